@@ -1,8 +1,8 @@
-//! The global options, the list of commands, and the rewriting of arguments before clap parses them. Each command defines its own arguments in
-//! `commands`.
+//! The global options, the list of commands, and the rewriting of arguments before clap parses
+//! them. Each command defines its own arguments in `commands`.
 //!
-//! Long options work with one dash or two. If an argument has one dash and its name is a long option of any command, a second dash is added, so
-//! that `-target` is never read as `-t arget`.
+//! Long options work with one dash or two. If an argument has one dash and its name is a long
+//! option of any command, a second dash is added, so that `-target` is never read as `-t arget`.
 
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
@@ -37,7 +37,8 @@ use crate::invocation::Invocation;
 #[derive(Clone, Debug, Parser)]
 #[command(name = "pravo", version, about, long_about = None, max_term_width = 100, subcommand_required = true, arg_required_else_help = true)]
 #[command(
-    after_help = "Example:\n  pravo init && pravo plan && pravo apply\n\nLong options work with one dash or two. `pravo COMMAND --help` shows an example of each command."
+    after_help = "Example:\n  pravo init && pravo plan && pravo apply\n\nLong options work with \
+                  one dash or two. `pravo COMMAND --help` shows an example of each command."
 )]
 pub struct Cli {
     /// Options of every command.
@@ -55,7 +56,13 @@ pub struct Global {
     #[arg(short = 'C', value_name = "DIR", global = true, value_hint = ValueHint::DirPath)]
     pub directory: Option<PathBuf>,
     /// What to log to stderr, such as `debug` or `pravo_engine=trace`
-    #[arg(long, value_name = "FILTER", global = true, env = "PRAVO_LOG", hide_env_values = true)]
+    #[arg(
+        long,
+        value_name = "FILTER",
+        global = true,
+        env = "PRAVO_LOG",
+        hide_env_values = true
+    )]
     pub log: Option<String>,
     /// How long to wait if the state is locked, such as `5m`
     #[arg(long, value_name = "TIME", global = true, value_parser = humantime::parse_duration)]
@@ -103,7 +110,10 @@ pub enum Command {
     /// Read and change the state
     State(State),
     /// Inspect and develop providers
-    #[command(subcommand, after_help = "Example:\n  pravo provider inspect pravo.dev/providers/hashicorp/random")]
+    #[command(
+        subcommand,
+        after_help = "Example:\n  pravo provider inspect pravo.dev/providers/hashicorp/random"
+    )]
     Provider(Provider),
     /// Print a completion script for a shell
     Completions(Completions),
@@ -121,20 +131,35 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, clap:
     Cli::from_arg_matches(&matches(Cli::command, arguments)?)
 }
 
-pub(crate) fn matches(definition: fn() -> clap::Command, arguments: impl IntoIterator<Item = OsString>) -> Result<ArgMatches, clap::Error> {
+pub(crate) fn matches(
+    definition: fn() -> clap::Command,
+    arguments: impl IntoIterator<Item = OsString>,
+) -> Result<ArgMatches, clap::Error> {
     let arguments = rewrite(arguments);
-    definition().try_get_matches_from(&arguments).map_err(|error| {
-        // clap treats an unknown long option with one dash as a group of short options, and reports only its first letter.
-        let names = long_names();
-        let refused = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
-        let is_long = |name: &str| {
-            refused.strip_prefix('-').is_some_and(|letter| name.starts_with(letter))
-                || pravo_diag::nearest(name, names.iter().map(String::as_str)).is_some()
-                || crate::elsewhere::option(name).is_some()
-        };
-        let clearer = definition().try_get_matches_from(with_second_dashes(arguments, &is_long)).err();
-        clearer.filter(|clearer| [clearer.kind(), error.kind()] == [ErrorKind::UnknownArgument; 2]).unwrap_or(error)
-    })
+    definition()
+        .try_get_matches_from(&arguments)
+        .map_err(|error| {
+            // clap treats an unknown long option with one dash as a group of short options, and
+            // reports only its first letter.
+            let names = long_names();
+            let refused = error
+                .get(ContextKind::InvalidArg)
+                .map(ToString::to_string)
+                .unwrap_or_default();
+            let is_long = |name: &str| {
+                refused
+                    .strip_prefix('-')
+                    .is_some_and(|letter| name.starts_with(letter))
+                    || pravo_diag::nearest(name, names.iter().map(String::as_str)).is_some()
+                    || crate::elsewhere::option(name).is_some()
+            };
+            let clearer = definition()
+                .try_get_matches_from(with_second_dashes(arguments, &is_long))
+                .err();
+            clearer
+                .filter(|clearer| [clearer.kind(), error.kind()] == [ErrorKind::UnknownArgument; 2])
+                .unwrap_or(error)
+        })
 }
 
 /// Adds the second dash to long options that have only one.
@@ -149,26 +174,52 @@ fn long_names() -> BTreeSet<String> {
     names
 }
 
-fn with_second_dashes(arguments: impl IntoIterator<Item = OsString>, is_long: &dyn Fn(&str) -> bool) -> Vec<OsString> {
+fn with_second_dashes(
+    arguments: impl IntoIterator<Item = OsString>,
+    is_long: &dyn Fn(&str) -> bool,
+) -> Vec<OsString> {
     let mut rest = false;
     let rewritten = arguments.into_iter().enumerate().map(|(index, argument)| {
         rest |= argument == OsStr::new("--");
-        if index == 0 || rest { argument } else { second_dash(argument, is_long) }
+        if index == 0 || rest {
+            argument
+        } else {
+            second_dash(argument, is_long)
+        }
     });
     rewritten.collect()
 }
 
 fn second_dash(argument: OsString, is_long: &dyn Fn(&str) -> bool) -> OsString {
-    let Some(text) = argument.to_str() else { return argument };
-    let Some(body) = text.strip_prefix('-').filter(|body| !body.starts_with('-')) else { return argument };
+    let Some(text) = argument.to_str() else {
+        return argument;
+    };
+    let Some(body) = text.strip_prefix('-').filter(|body| !body.starts_with('-')) else {
+        return argument;
+    };
     let name = body.split('=').next().unwrap_or(body);
-    if name.chars().count() > 1 && is_long(name) { OsString::from(format!("-{text}")) } else { argument }
+    if name.chars().count() > 1 && is_long(name) {
+        OsString::from(format!("-{text}"))
+    } else {
+        argument
+    }
 }
 
 fn collect_long_names(command: &clap::Command, names: &mut BTreeSet<String>) {
     names.extend(["help".to_owned(), "version".to_owned()]);
-    names.extend(command.get_arguments().filter_map(|argument| argument.get_long()).map(str::to_owned));
-    names.extend(command.get_arguments().filter_map(|argument| argument.get_all_aliases()).flatten().map(str::to_owned));
+    names.extend(
+        command
+            .get_arguments()
+            .filter_map(|argument| argument.get_long())
+            .map(str::to_owned),
+    );
+    names.extend(
+        command
+            .get_arguments()
+            .filter_map(|argument| argument.get_all_aliases())
+            .flatten()
+            .map(str::to_owned),
+    );
     for subcommand in command.get_subcommands() {
         collect_long_names(subcommand, names);
     }
@@ -182,7 +233,11 @@ mod tests {
     use crate::commands::planning::RefreshArgument;
 
     fn parse(line: &str) -> Result<Cli, clap::Error> {
-        Cli::try_parse_from(rewrite(std::iter::once("pravo").chain(line.split_whitespace()).map(OsString::from)))
+        Cli::try_parse_from(rewrite(
+            std::iter::once("pravo")
+                .chain(line.split_whitespace())
+                .map(OsString::from),
+        ))
     }
 
     #[test]
@@ -192,20 +247,41 @@ mod tests {
 
     #[test]
     fn one_dash_or_two() {
-        for line in ["apply -auto-approve -refresh=all -target a -target=b", "apply --auto-approve --refresh=all --target a --target=b"] {
-            let Command::Apply(apply) = parse(line).unwrap().command else { panic!("{line}") };
+        for line in [
+            "apply -auto-approve -refresh=all -target a -target=b",
+            "apply --auto-approve --refresh=all --target a --target=b",
+        ] {
+            let Command::Apply(apply) = parse(line).unwrap().command else {
+                panic!("{line}")
+            };
             assert!(apply.auto_approve);
             assert_eq!(apply.planning.refresh, Some(RefreshArgument::All));
-            assert_eq!(apply.planning.targets.iter().map(Address::as_str).collect::<Vec<_>>(), ["a", "b"]);
+            assert_eq!(
+                apply
+                    .planning
+                    .targets
+                    .iter()
+                    .map(Address::as_str)
+                    .collect::<Vec<_>>(),
+                ["a", "b"]
+            );
         }
     }
 
     #[test]
     fn consent_is_given_when_planning() {
-        let Command::Plan(plan) = parse("plan --adopt --force-conflicts").unwrap().command else { panic!() };
+        let Command::Plan(plan) = parse("plan --adopt --force-conflicts").unwrap().command else {
+            panic!()
+        };
         let options = plan.planning.options();
-        assert!(options.adopt && options.force_conflicts && parse("undo 1 --force-conflicts").is_ok());
-        for line in ["apply saved --adopt", "apply saved --force-conflicts", "undo 1 --adopt"] {
+        assert!(
+            options.adopt && options.force_conflicts && parse("undo 1 --force-conflicts").is_ok()
+        );
+        for line in [
+            "apply saved --adopt",
+            "apply saved --force-conflicts",
+            "undo 1 --adopt",
+        ] {
             assert!(parse(line).is_err(), "{line}");
         }
     }
@@ -214,20 +290,28 @@ mod tests {
     fn short_options_stay_short() {
         let cli = parse("plan -C dir -t name=a=b -tother=x").unwrap();
         assert_eq!(cli.global.directory, Some(PathBuf::from("dir")));
-        let Command::Plan(plan) = cli.command else { panic!() };
+        let Command::Plan(plan) = cli.command else {
+            panic!()
+        };
         assert_eq!(plan.planning.evaluation.tags, ["name=a=b", "other=x"]);
     }
 
     #[test]
     fn nothing_is_rewritten_after_two_dashes() {
         let rewritten = rewrite(["pravo", "-json", "--", "-json"].map(OsString::from));
-        assert_eq!(rewritten, ["pravo", "--json", "--", "-json"].map(OsString::from));
+        assert_eq!(
+            rewritten,
+            ["pravo", "--json", "--", "-json"].map(OsString::from)
+        );
     }
 
     #[test]
     fn every_command_has_an_example() {
         fn check(command: &clap::Command) {
-            let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+            let help = command
+                .get_after_help()
+                .map(ToString::to_string)
+                .unwrap_or_default();
             assert!(help.contains("Example"), "{}", command.get_name());
             command.get_subcommands().for_each(check);
         }
@@ -236,10 +320,18 @@ mod tests {
 
     #[test]
     fn wrong_values_are_refused() {
-        for line in ["plan --target a..b", "plan -refresh=sometimes", "plan --eval-memory 3X", "output --raw", "nothing"] {
+        for line in [
+            "plan --target a..b",
+            "plan -refresh=sometimes",
+            "plan --eval-memory 3X",
+            "output --raw",
+            "nothing",
+        ] {
             assert!(parse(line).is_err(), "{line}");
         }
-        let Command::Plan(plan) = parse("plan --eval-memory 2GiB").unwrap().command else { panic!() };
+        let Command::Plan(plan) = parse("plan --eval-memory 2GiB").unwrap().command else {
+            panic!()
+        };
         assert_eq!(plan.planning.evaluation.eval_memory, Some(2 << 30));
     }
 }

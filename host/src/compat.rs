@@ -1,7 +1,7 @@
 //! Items that were public in an earlier release and that the CLI no longer needs.
 //!
-//! They are re-exported at their old paths, and they call `pravo-workspace` with the environment of the process. New code should use that
-//! crate directly.
+//! They are re-exported at their old paths, and they call `pravo-workspace` with the environment of
+//! the process. New code should use that crate directly.
 
 pub mod approval;
 pub mod providers;
@@ -47,8 +47,13 @@ impl Evaluation {
     /// # Errors
     /// If a tag file cannot be read.
     pub fn with_saved_tags(&self, saved: &[String]) -> Result<Self, Failure> {
-        let merged = self.parameters().with_saved_tags(saved, &Environment::of_process())?;
-        Ok(Self { tags: merged.tags, ..self.clone() })
+        let merged = self
+            .parameters()
+            .with_saved_tags(saved, &Environment::of_process())?;
+        Ok(Self {
+            tags: merged.tags,
+            ..self.clone()
+        })
     }
 
     /// Returns a reader of a directory, with the tags from all sources.
@@ -56,7 +61,9 @@ impl Evaluation {
     /// # Errors
     /// If a tag file or the module cannot be read.
     pub fn reader(&self, directory: &Path) -> Result<Reader, Failure> {
-        Ok(loader(directory)?.with_parameters(self.parameters()).reader()?)
+        Ok(loader(directory)?
+            .with_parameters(self.parameters())
+            .reader()?)
     }
 
     /// Reads the root in a directory, with the tags from all sources.
@@ -64,7 +71,9 @@ impl Evaluation {
     /// # Errors
     /// If a file cannot be read or parsed.
     pub fn load_root(&self, directory: &Path) -> Result<Root, Failure> {
-        Ok(loader(directory)?.with_parameters(self.parameters()).parse()?)
+        Ok(loader(directory)?
+            .with_parameters(self.parameters())
+            .parse()?)
     }
 }
 
@@ -74,19 +83,32 @@ impl Inputs {
     /// # Errors
     /// If a pattern matches nothing.
     pub fn parse(directory: &Path, arguments: &[PathBuf]) -> Result<Self, Failure> {
-        let scope = if trust().is_reviewed() { Scope::default() } else { loader(directory)?.scope() };
+        let scope = if trust().is_reviewed() {
+            Scope::default()
+        } else {
+            loader(directory)?.scope()
+        };
         Self::parse_within(directory, arguments, &scope)
     }
 }
 
 impl Loaded {
-    /// Reads the packages, files and data that the arguments name. Without arguments, it reads the package in the directory.
+    /// Reads the packages, files and data that the arguments name. Without arguments, it reads the
+    /// package in the directory.
     ///
     /// # Errors
     /// If a file cannot be read or parsed.
-    pub fn read(directory: &Path, arguments: &[PathBuf], options: &Options, data: Data, placing: &Placing) -> Result<Vec<Self>, Failure> {
+    pub fn read(
+        directory: &Path,
+        arguments: &[PathBuf],
+        options: &Options,
+        data: Data,
+        placing: &Placing,
+    ) -> Result<Vec<Self>, Failure> {
         let loader = loader(directory)?;
-        let reader = Reader::within(directory, options.tags.clone(), loader.scope())?.with_store(loader.modules()).with_downloads(loader.downloads());
+        let reader = Reader::within(directory, options.tags.clone(), loader.scope())?
+            .with_store(loader.modules())
+            .with_downloads(loader.downloads());
         Self::read_with(reader, &loader, arguments, options, data, placing)
     }
 }

@@ -30,22 +30,36 @@ pub(crate) struct CommandContext {
     variables: Vec<VariableOption>,
 }
 
-/// Derives the trust level from `PRAVO_APPROVALS`. An empty value is treated as a path, so that a mistake in a pipeline does not turn the guard off.
+/// Derives the trust level from `PRAVO_APPROVALS`. An empty value is treated as a path, so that a
+/// mistake in a pipeline does not turn the guard off.
 pub(crate) fn trust(environment: &Environment) -> Trust {
-    environment.get(Trust::VARIABLE).map_or(Trust::Reviewed, |approvals| Trust::PullRequest { approvals: approvals.into() })
+    environment
+        .get(Trust::VARIABLE)
+        .map_or(Trust::Reviewed, |approvals| Trust::PullRequest {
+            approvals: approvals.into(),
+        })
 }
 
 impl Startup {
     /// Creates the loader. For a pull request, this inspects the checkout.
     pub(crate) fn enter(&self) -> Result<CommandContext, Failure> {
-        let mut base = Loader::new(&self.directory, trust(&self.environment), self.environment.clone())?
-            .with_reporter(self.terminal.clone())
-            .with_interrupt(self.interrupt.clone())
-            .with_chdir(|directory| std::env::set_current_dir(directory));
+        let mut base = Loader::new(
+            &self.directory,
+            trust(&self.environment),
+            self.environment.clone(),
+        )?
+        .with_reporter(self.terminal.clone())
+        .with_interrupt(self.interrupt.clone())
+        .with_chdir(|directory| std::env::set_current_dir(directory));
         if let Some(timeout) = self.lock_timeout {
             base = base.with_lock_timeout(timeout);
         }
-        Ok(CommandContext { terminal: self.terminal.clone(), interrupt: self.interrupt.clone(), base, variables: self.variables.clone() })
+        Ok(CommandContext {
+            terminal: self.terminal.clone(),
+            interrupt: self.interrupt.clone(),
+            base,
+            variables: self.variables.clone(),
+        })
     }
 }
 

@@ -1,4 +1,5 @@
-//! pravo's equivalents of Terraform's and `cue`'s commands and options, for users who type those out of habit.
+//! pravo's equivalents of Terraform's and `cue`'s commands and options, for users who type those
+//! out of habit.
 
 use clap::Error;
 use clap::error::{ContextKind, ContextValue};
@@ -13,14 +14,23 @@ pub fn advice(error: &Error) -> Option<&'static str> {
         Some(ContextValue::String(text)) => Some(text.as_str()),
         _ => None,
     };
-    text(ContextKind::InvalidSubcommand).and_then(command).or_else(|| text(ContextKind::InvalidArg).and_then(option))
+    text(ContextKind::InvalidSubcommand)
+        .and_then(command)
+        .or_else(|| text(ContextKind::InvalidArg).and_then(option))
 }
 
 /// The text of an error in the command line, with advice in place of the usage if there is any.
 pub(crate) fn explain(error: &Error) -> String {
-    let text = error.render().to_string().trim_end().replacen("error: ", "Error: ", 1);
+    let text = error
+        .render()
+        .to_string()
+        .trim_end()
+        .replacen("error: ", "Error: ", 1);
     match advice(error) {
-        Some(advice) => format!("{}\n  help: {advice}", text.lines().next().unwrap_or_default()),
+        Some(advice) => format!(
+            "{}\n  help: {advice}",
+            text.lines().next().unwrap_or_default()
+        ),
         None => text,
     }
 }
@@ -28,12 +38,25 @@ pub(crate) fn explain(error: &Error) -> String {
 fn command(name: &str) -> Option<&'static str> {
     Some(match name {
         "taint" | "untaint" => "pravo apply --replace ADDR replaces an object",
-        "refresh" => "pravo drift compares every record with the infrastructure, and pravo drift --accept records what it finds",
+        "refresh" => {
+            "pravo drift compares every record with the infrastructure, and pravo drift --accept \
+             records what it finds"
+        }
         "workspace" => WORKSPACES,
-        "providers" | "modules" => "pravo init lists the providers and modules that it installs, and pravo.lock pins them",
-        "push" => "pravo state import-tfstate imports a Terraform state, and pravo state restore a backup",
-        "login" | "logout" => "a registry's token comes from TF_TOKEN_HOST, or from the credentials that terraform login has stored",
-        "force-unlock" => "a lock ends by itself when its holder is gone; pravo state lock shows it, and --break ends a remote one at once",
+        "providers" | "modules" => {
+            "pravo init lists the providers and modules that it installs, and pravo.lock pins them"
+        }
+        "push" => {
+            "pravo state import-tfstate imports a Terraform state, and pravo state restore a backup"
+        }
+        "login" | "logout" => {
+            "a registry's token comes from TF_TOKEN_HOST, or from the credentials that terraform \
+             login has stored"
+        }
+        "force-unlock" => {
+            "a lock ends by itself when its holder is gone; pravo state lock shows it, and --break \
+             ends a remote one at once"
+        }
         "export" => "pravo eval --out json does what cue export does",
         "def" => "pravo eval --out def does what cue def does",
         "vet" => "pravo validate does what cue vet does",
@@ -49,15 +72,28 @@ pub(crate) fn option(name: &str) -> Option<&'static str> {
         "var-file" => "--tag-file FILE sets the fields that have @tag(name)",
         "chdir" => "-C DIR works in another directory",
         "input" => "pravo never asks for values; --auto-approve applies without a question",
-        "parallelism" => "it is a setting of the root: $settings: parallelism: 4, in a CUE file (next to .tf files, that also needs $terraform: {})",
-        "state" | "state-out" => "$settings.state says where the state is stored; pravo state import-tfstate FILE imports one from Terraform",
+        "parallelism" => {
+            "it is a setting of the root: $settings: parallelism: 4, in a CUE file (next to .tf \
+             files, that also needs $terraform: {})"
+        }
+        "state" | "state-out" => {
+            "$settings.state says where the state is stored; pravo state import-tfstate FILE \
+             imports one from Terraform"
+        }
         "backup" => "the state keeps its history, and pravo state backup FILE copies it",
-        "generate-config-out" => "pravo query TYPE --import prints the CUE that imports existing objects",
-        "backend" | "reconfigure" | "migrate-state" | "force-copy" => "pravo init does not use a backend; pravo state move-to moves a state",
+        "generate-config-out" => {
+            "pravo query TYPE --import prints the CUE that imports existing objects"
+        }
+        "backend" | "reconfigure" | "migrate-state" | "force-copy" => {
+            "pravo init does not use a backend; pravo state move-to moves a state"
+        }
         "lockfile" => "pravo init --check fails if pravo.lock would have to change",
         "refresh-only" => return command("refresh"),
         "recursive" => "pravo fmt always includes subdirectories",
-        "backend-config" => "$settings.state says where the state is stored, and may use tags; pravo state import-tfstate takes this option",
+        "backend-config" => {
+            "$settings.state says where the state is stored, and may use tags; pravo state \
+             import-tfstate takes this option"
+        }
         _ => return None,
     })
 }

@@ -11,9 +11,15 @@ use crate::tags::TagFile;
 #[derive(Clone, Debug, Default, Args)]
 pub struct Evaluation {
     /// Set a `@tag(NAME)` field, or select files marked `@if(NAME)`; repeatable
-    #[arg(short = 't', long = "tag", alias = "inject", value_name = "NAME[=VALUE]")]
+    #[arg(
+        short = 't',
+        long = "tag",
+        alias = "inject",
+        value_name = "NAME[=VALUE]"
+    )]
     pub tags: Vec<String>,
-    /// Read tags from a file: NAME=VALUE lines, JSON, YAML or TOML; repeatable. The variable PRAVO_TAG_NAME sets a tag too
+    /// Read tags from a file: NAME=VALUE lines, JSON, YAML or TOML; repeatable. The variable
+    /// PRAVO_TAG_NAME sets a tag too
     #[arg(long = "tag-file", value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub tag_files: Vec<TagFile>,
     /// Set `@tag(NAME,var=…)` fields from the system: os, arch, cwd, now, username, hostname, rand
@@ -31,8 +37,14 @@ impl Evaluation {
     pub(crate) fn parameters(&self) -> Parameters {
         let mut parameters = Parameters::default();
         parameters.tags.clone_from(&self.tags);
-        parameters.tag_files.extend(self.tag_files.iter().map(|file| file.0.clone()));
-        (parameters.inject_variables, parameters.step_limit, parameters.memory_limit) = (self.inject_vars, self.eval_steps, self.eval_memory);
+        parameters
+            .tag_files
+            .extend(self.tag_files.iter().map(|file| file.0.clone()));
+        (
+            parameters.inject_variables,
+            parameters.step_limit,
+            parameters.memory_limit,
+        ) = (self.inject_vars, self.eval_steps, self.eval_memory);
         parameters
     }
 }
@@ -40,7 +52,9 @@ impl Evaluation {
 /// Parses a number of bytes with an optional unit, such as `512MiB`, `2GB` or `1000`.
 fn parse_size(text: &str) -> Result<u64, String> {
     let error = || "expected a number with a unit: B, KB, MB, GB, KiB, MiB or GiB".to_owned();
-    let unit_at = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
+    let unit_at = text
+        .find(|c: char| !c.is_ascii_digit())
+        .unwrap_or(text.len());
     let (digits, unit) = text.split_at(unit_at);
     let number = u64::from_str(digits).map_err(|_| error())?;
     let factor: u64 = match unit.trim() {

@@ -15,7 +15,8 @@ pub enum Done {
     Success,
     /// Exit code 2: `--detailed-exitcode` found changes, or `drift` found drift.
     Difference,
-    /// Exit code 1, with the reason already printed: an incomplete apply, a declined prompt or a failed check.
+    /// Exit code 1, with the reason already printed: an incomplete apply, a declined prompt or a
+    /// failed check.
     Failed,
 }
 
@@ -31,12 +32,18 @@ pub struct Failure {
 impl Failure {
     /// Creates a failure from diagnostics and their sources.
     pub fn new(diagnostics: Vec<Diagnostic>, sources: SourceMap) -> Self {
-        Self { diagnostics, sources }
+        Self {
+            diagnostics,
+            sources,
+        }
     }
 
     /// Creates a failure from a diagnostic that refers to no source file.
     pub fn of(diagnostic: Diagnostic) -> Self {
-        Self { diagnostics: vec![diagnostic], sources: SourceMap::new() }
+        Self {
+            diagnostics: vec![diagnostic],
+            sources: SourceMap::new(),
+        }
     }
 
     /// Creates a failure from a stable error code and a message.

@@ -1,4 +1,5 @@
-//! The whole command line. [`Command`] is part of the released API and cannot grow, so the commands that came later are added here.
+//! The whole command line. [`Command`] is part of the released API and cannot grow, so the commands
+//! that came later are added here.
 
 use std::ffi::OsString;
 
@@ -45,18 +46,30 @@ impl Invocation {
             Mod::command().display_order(MOD_POSITION),
             Lsp::command().display_order(LSP_POSITION),
         ];
-        with_meanings(options::add(Cli::command().subcommands(commands)), &Meanings::new())
+        with_meanings(
+            options::add(Cli::command().subcommands(commands)),
+            &Meanings::new(),
+        )
     }
 
-    /// Accepts an option twice, and takes the later one, which is how the command line overrides `TF_CLI_ARGS`.
+    /// Accepts an option twice, and takes the later one, which is how the command line overrides
+    /// `TF_CLI_ARGS`.
     pub(crate) fn lenient_definition() -> clap::Command {
         Self::definition().args_override_self(true)
     }
 
-    pub(crate) fn parse(definition: fn() -> clap::Command, arguments: impl IntoIterator<Item = OsString>) -> Result<Self, clap::Error> {
+    pub(crate) fn parse(
+        definition: fn() -> clap::Command,
+        arguments: impl IntoIterator<Item = OsString>,
+    ) -> Result<Self, clap::Error> {
         let arguments = args::rewrite(arguments);
         let matches = args::matches(definition, arguments.clone())?;
-        Ok(Self { global: Global::from_arg_matches(&matches)?, command: AnyCommand::from_matches(&matches)?, arguments, matches })
+        Ok(Self {
+            global: Global::from_arg_matches(&matches)?,
+            command: AnyCommand::from_matches(&matches)?,
+            arguments,
+            matches,
+        })
     }
 }
 

@@ -1,7 +1,8 @@
 //! The `pravo` command: arguments, prompts, rendering and exit codes.
 //!
-//! This is the only crate that prints, prompts, handles signals or exits the process. Each command is a short sequence of calls to
-//! `pravo-workspace`, which makes the decisions. Use that crate to run pravo from another program.
+//! This is the only crate that prints, prompts, handles signals or exits the process. Each command
+//! is a short sequence of calls to `pravo-workspace`, which makes the decisions. Use that crate to
+//! run pravo from another program.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -65,8 +66,15 @@ pub fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    let terminal = Arc::new(Terminal::new(cli.global.no_color).without_input(terraform::options::forbids_input(&cli.matches)));
-    notes.iter().map(String::as_str).chain(terraform::options::lock_note(&cli.matches)).for_each(|note| terminal.note(note));
+    let terminal = Arc::new(
+        Terminal::new(cli.global.no_color)
+            .without_input(terraform::options::forbids_input(&cli.matches)),
+    );
+    notes
+        .iter()
+        .map(String::as_str)
+        .chain(terraform::options::lock_note(&cli.matches))
+        .for_each(|note| terminal.note(note));
     let outcome = run(&cli, &terminal).and_then(|done| match terminal.lost() {
         Some(error) => Err(Failure::file("write to", "stdout".as_ref(), error)),
         None => Ok(done),
@@ -81,29 +89,61 @@ pub fn main() -> ExitCode {
 fn run(cli: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
     logging::begin(cli.global.log.as_deref(), terminal.err.color)?;
     // Unlike the working directory, the shell's `PWD` still contains the links that were followed.
-    let starts = [std::env::current_dir().ok(), std::env::var_os("PWD").map(PathBuf::from)];
+    let starts = [
+        std::env::current_dir().ok(),
+        std::env::var_os("PWD").map(PathBuf::from),
+    ];
     if let Some(directory) = &cli.global.directory {
-        std::env::set_current_dir(directory).map_err(|error| Failure::file("work in", directory, &error))?;
+        std::env::set_current_dir(directory)
+            .map_err(|error| Failure::file("work in", directory, &error))?;
     }
     let here = Path::new(".");
-    let directory = std::env::current_dir().map_err(|error| Failure::file("work in", here, &error))?;
+    let directory =
+        std::env::current_dir().map_err(|error| Failure::file("work in", here, &error))?;
     let environment = Environment::of_process();
-    let (trust, named) = (context::trust(&environment), cli.global.directory.as_deref().unwrap_or(here));
-    starts.iter().flatten().try_for_each(|start| trust.check_path_to_root(&start.join(named).components().collect::<PathBuf>(), &directory))?;
-    let (variables, lock_timeout) = (terraform::options::variables(&cli.matches)?, cli.global.wait);
-    let startup = Startup { terminal: terminal.clone(), directory, environment, interrupt: Interrupt::new(), lock_timeout, variables };
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| Failure::message("runtime", format!("cannot start threads: {error}")))?;
+    let (trust, named) = (
+        context::trust(&environment),
+        cli.global.directory.as_deref().unwrap_or(here),
+    );
+    starts.iter().flatten().try_for_each(|start| {
+        trust.check_path_to_root(
+            &start.join(named).components().collect::<PathBuf>(),
+            &directory,
+        )
+    })?;
+    let (variables, lock_timeout) = (
+        terraform::options::variables(&cli.matches)?,
+        cli.global.wait,
+    );
+    let startup = Startup {
+        terminal: terminal.clone(),
+        directory,
+        environment,
+        interrupt: Interrupt::new(),
+        lock_timeout,
+        variables,
+    };
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .enable_all()
+        .build();
+    let runtime = runtime
+        .map_err(|error| Failure::message("runtime", format!("cannot start threads: {error}")))?;
     let outcome = runtime.block_on(async {
-        // With a handler, a write beyond the file size limit fails like any other write instead of killing the process.
+        // With a handler, a write beyond the file size limit fails like any other write instead of
+        // killing the process.
         let _file_too_large = signal(SignalKind::from_raw(rustix::process::Signal::XFSZ.as_raw()));
-        let signals = tokio::spawn(handle_signals(terminal.clone(), startup.interrupt.clone(), stops_gracefully(&cli.command)));
+        let signals = tokio::spawn(handle_signals(
+            terminal.clone(),
+            startup.interrupt.clone(),
+            stops_gracefully(&cli.command),
+        ));
         let outcome = run_command(cli, &startup).await;
         pravo_legacy::shutdown().await;
         signals.abort();
         outcome
     });
-    // A failed run may leave behind calls that still need the runtime's timers. They end with the process, which is about to exit.
+    // A failed run may leave behind calls that still need the runtime's timers. They end with the
+    // process, which is about to exit.
     std::mem::forget(runtime);
     outcome
 }
@@ -111,34 +151,68 @@ fn run(cli: &Invocation, terminal: &Arc<Terminal>) -> Outcome {
 async fn run_command(cli: &Invocation, startup: &Startup) -> Outcome {
     let command = command_in_root(cli, startup, &addresses::resolve(startup, &cli.matches)?);
     let command = command.map_err(|error| Failure::message("arguments", error.to_string()))?;
-    commands::dispatch_any(startup, command).await.map_err(|failure| addresses::suggest(startup, &cli.matches, failure))
+    commands::dispatch_any(startup, command)
+        .await
+        .map_err(|failure| addresses::suggest(startup, &cli.matches, failure))
 }
 
-/// Parses the command line again, with what its addresses mean in this root, and with absolute paths if the run may leave its working directory.
-fn command_in_root(cli: &Invocation, startup: &Startup, meanings: &Meanings) -> Result<AnyCommand, clap::Error> {
+/// Parses the command line again, with what its addresses mean in this root, and with absolute
+/// paths if the run may leave its working directory.
+fn command_in_root(
+    cli: &Invocation,
+    startup: &Startup,
+    meanings: &Meanings,
+) -> Result<AnyCommand, clap::Error> {
     let is_reviewed = context::trust(&startup.environment).is_reviewed();
     if is_reviewed && meanings.is_empty() {
         return AnyCommand::from_matches(&cli.matches);
     }
     let definition = addresses::with_meanings(Invocation::lenient_definition(), meanings);
-    let definition = if is_reviewed { definition } else { with_absolute_paths(definition, &startup.directory) };
+    let definition = if is_reviewed {
+        definition
+    } else {
+        with_absolute_paths(definition, &startup.directory)
+    };
     AnyCommand::from_matches(&definition.try_get_matches_from(&cli.arguments)?)
 }
 
-/// Whether a command stops gracefully when it receives a signal. All other commands exit immediately.
+/// Whether a command stops gracefully when it receives a signal. All other commands exit
+/// immediately.
 fn stops_gracefully(command: &AnyCommand) -> bool {
-    let AnyCommand::Released(command) = command else { return matches!(command, AnyCommand::Grants(_) | AnyCommand::Test(_)) };
+    let AnyCommand::Released(command) = command else {
+        return matches!(command, AnyCommand::Grants(_) | AnyCommand::Test(_));
+    };
     // A recording has to destroy the real objects that it has created.
-    let is_recording = matches!(**command, Command::Provider(commands::provider::Provider::Test { record: true, .. }));
-    is_recording || matches!(**command, Command::Plan(_) | Command::Apply(_) | Command::Destroy(_) | Command::Undo(_) | Command::Drift(_))
+    let is_recording = matches!(
+        **command,
+        Command::Provider(commands::provider::Provider::Test { record: true, .. })
+    );
+    is_recording
+        || matches!(
+            **command,
+            Command::Plan(_)
+                | Command::Apply(_)
+                | Command::Destroy(_)
+                | Command::Undo(_)
+                | Command::Drift(_)
+        )
 }
 
-/// Handles interrupts. After the first signal nothing new is started, the second shortens the wait, and the third exits the process. Commands
-/// that do not stop gracefully exit on the first.
+/// Handles interrupts. After the first signal nothing new is started, the second shortens the wait,
+/// and the third exits the process. Commands that do not stop gracefully exit on the first.
 async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gracefully: bool) {
-    let (Ok(mut interrupts), Ok(mut terminations)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate())) else { return };
+    let (Ok(mut interrupts), Ok(mut terminations)) = (
+        signal(SignalKind::interrupt()),
+        signal(SignalKind::terminate()),
+    ) else {
+        return;
+    };
     // If pravo was started with `nohup`, a hangup must not stop the run.
-    let mut hangups = if ignores_hangups() { None } else { signal(SignalKind::hangup()).ok() };
+    let mut hangups = if ignores_hangups() {
+        None
+    } else {
+        signal(SignalKind::hangup()).ok()
+    };
     for count in 1_u8.. {
         tokio::select! {
             _ = interrupts.recv() => {}
@@ -157,6 +231,8 @@ async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gra
 fn ignores_hangups() -> bool {
     const HANGUP: u64 = 1;
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let ignored = status.lines().find_map(|line| u64::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
+    let ignored = status
+        .lines()
+        .find_map(|line| u64::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
     ignored.is_some_and(|ignored| ignored & HANGUP != 0)
 }

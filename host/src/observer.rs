@@ -1,4 +1,5 @@
-//! Prints the events of a run, either as text with a live status line or as one JSON object per line.
+//! Prints the events of a run, either as text with a live status line or as one JSON object per
+//! line.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -31,14 +32,24 @@ struct Flight {
 impl LineObserver {
     /// Creates an observer that prints to `terminal`.
     pub fn new(terminal: Arc<Terminal>) -> Self {
-        Self { terminal, flight: Mutex::default() }
+        Self {
+            terminal,
+            flight: Mutex::default(),
+        }
     }
 
-    /// The provider's latest progress message. It is added to the "Still …" line, because a log has no live line.
+    /// The provider's latest progress message. It is added to the "Still …" line, because a log has
+    /// no live line.
     fn progress(&self, event: &RunEvent) -> Option<String> {
-        let RunEvent::Still { address, .. } = event else { return None };
+        let RunEvent::Still { address, .. } = event else {
+            return None;
+        };
         let flight = self.flight.lock().unwrap_or_else(PoisonError::into_inner);
-        flight.running.get(address.as_str()).filter(|message| !message.is_empty()).map(|message| format!(" {message}"))
+        flight
+            .running
+            .get(address.as_str())
+            .filter(|message| !message.is_empty())
+            .map(|message| format!(" {message}"))
     }
 
     fn follow(&self, event: &RunEvent) {
@@ -48,7 +59,8 @@ impl LineObserver {
                 flight.running.insert(address.to_string(), String::new());
             }
             RunEvent::Progress { address, message } => {
-                let message = crate::render::text::plain_line(message.lines().next().unwrap_or_default());
+                let message =
+                    crate::render::text::plain_line(message.lines().next().unwrap_or_default());
                 flight.running.insert(address.to_string(), message);
             }
             RunEvent::Completed { address, .. } | RunEvent::Failed { address, .. } => {
@@ -56,14 +68,18 @@ impl LineObserver {
                 flight.finished += 1;
             }
             RunEvent::Refreshing { .. } | RunEvent::Reading { .. } => flight.reads += 1,
-            RunEvent::Still { .. } | RunEvent::Skipped { .. } | RunEvent::Warning { .. } | RunEvent::Stopping => {}
+            RunEvent::Still { .. }
+            | RunEvent::Skipped { .. }
+            | RunEvent::Warning { .. }
+            | RunEvent::Stopping => {}
         }
         if !self.terminal.is_live() {
             return;
         }
         let text = flight.text(self.terminal.columns());
         drop(flight);
-        self.terminal.live(&self.terminal.err.paint(Color::Dim, &text));
+        self.terminal
+            .live(&self.terminal.err.paint(Color::Dim, &text));
     }
 }
 
@@ -71,19 +87,28 @@ impl Flight {
     /// A short summary of what is running, its progress message, and how much is done.
     fn text(&self, columns: usize) -> String {
         let Some((address, message)) = self.running.iter().next() else {
-            return if self.finished == 0 && self.reads > 0 { format!("{} read", self.reads) } else { String::new() };
+            return if self.finished == 0 && self.reads > 0 {
+                format!("{} read", self.reads)
+            } else {
+                String::new()
+            };
         };
         let more = match self.running.len() {
             1 => String::new(),
             count => format!(" and {} more", count - 1),
         };
-        let message = if message.is_empty() { String::new() } else { format!(": {message}") };
+        let message = if message.is_empty() {
+            String::new()
+        } else {
+            format!(": {message}")
+        };
         let line = format!("{} done, running {address}{more}{message}", self.finished);
         within(&line, columns)
     }
 }
 
-/// Truncates a string to a number of columns. Characters that might be two columns wide are counted as two.
+/// Truncates a string to a number of columns. Characters that might be two columns wide are counted
+/// as two.
 fn within(text: &str, columns: usize) -> String {
     let mut left = columns;
     let fits = |c: &char| {
@@ -102,12 +127,16 @@ impl Observer for LineObserver {
 
     fn event(&self, event: RunEvent) {
         match run_line(&event) {
-            Some(RunLine::Done(line)) => self.terminal.line(&format!("{line}{}", self.progress(&event).unwrap_or_default())),
+            Some(RunLine::Done(line)) => self.terminal.line(&format!(
+                "{line}{}",
+                self.progress(&event).unwrap_or_default()
+            )),
             Some(RunLine::Looked(line)) => self.terminal.note(&line),
             None => {}
         }
         if let RunEvent::Warning { diagnostic } = &event {
-            self.terminal.report(std::slice::from_ref(&**diagnostic), &SourceMap::new());
+            self.terminal
+                .report(std::slice::from_ref(&**diagnostic), &SourceMap::new());
         }
         self.follow(&event);
     }
@@ -129,7 +158,9 @@ impl JsonObserver {
 impl Observer for JsonObserver {
     fn invocation(&self, address: &Address, event: InvocationEvent) {
         let mut line = json!({ "type": "invocation", "address": address });
-        if let (Some(line), serde_json::Value::Object(fields)) = (line.as_object_mut(), json!(event)) {
+        if let (Some(line), serde_json::Value::Object(fields)) =
+            (line.as_object_mut(), json!(event))
+        {
             line.extend(fields);
         }
         self.terminal.line(&line.to_string());
@@ -138,8 +169,13 @@ impl Observer for JsonObserver {
     fn event(&self, event: RunEvent) {
         match &event {
             RunEvent::Warning { diagnostic } => {
-                for object in write_diagnostics(std::slice::from_ref(&**diagnostic), &SourceMap::new(), Phase::Apply) {
-                    self.terminal.line(&json!({ "type": "diagnostic", "diagnostic": object }).to_string());
+                for object in write_diagnostics(
+                    std::slice::from_ref(&**diagnostic),
+                    &SourceMap::new(),
+                    Phase::Apply,
+                ) {
+                    self.terminal
+                        .line(&json!({ "type": "diagnostic", "diagnostic": object }).to_string());
                 }
             }
             event => self.terminal.line(&event_json(event).to_string()),
@@ -147,7 +183,8 @@ impl Observer for JsonObserver {
     }
 }
 
-/// Prints only reads and interrupts, to stderr. This is for commands that print a document on stdout.
+/// Prints only reads and interrupts, to stderr. This is for commands that print a document on
+/// stdout.
 #[derive(Debug)]
 pub struct QuietObserver {
     lines: LineObserver,
@@ -156,13 +193,18 @@ pub struct QuietObserver {
 impl QuietObserver {
     /// Creates an observer that prints to the stderr of `terminal`.
     pub fn new(terminal: Arc<Terminal>) -> Self {
-        Self { lines: LineObserver::new(terminal) }
+        Self {
+            lines: LineObserver::new(terminal),
+        }
     }
 }
 
 impl Observer for QuietObserver {
     fn event(&self, event: RunEvent) {
-        if matches!(event, RunEvent::Refreshing { .. } | RunEvent::Reading { .. } | RunEvent::Stopping) {
+        if matches!(
+            event,
+            RunEvent::Refreshing { .. } | RunEvent::Reading { .. } | RunEvent::Stopping
+        ) {
             self.lines.event(event);
         }
     }
@@ -174,7 +216,12 @@ mod tests {
 
     #[test]
     fn a_live_line_never_wraps() {
-        for (text, columns, expected) in [("abc", 3, "abc"), ("abc", 2, "ab"), ("日本語", 5, "日本"), ("a", 0, "")] {
+        for (text, columns, expected) in [
+            ("abc", 3, "abc"),
+            ("abc", 2, "ab"),
+            ("日本語", 5, "日本"),
+            ("a", 0, ""),
+        ] {
             assert_eq!(within(text, columns), expected);
         }
     }

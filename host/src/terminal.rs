@@ -1,8 +1,9 @@
 //! The standard streams, and the live status line on a terminal.
 //!
-//! Results go to stdout and everything else to stderr, and lines appear in the order in which they were written. Colours and the live line are
-//! used only on a terminal. A closed pipe (`| head`) is ignored, because it must not abort an apply. Any other failure to write to stdout, such
-//! as a full disk, is reported as an error when the command ends.
+//! Results go to stdout and everything else to stderr, and lines appear in the order in which they
+//! were written. Colours and the live line are used only on a terminal. A closed pipe (`| head`) is
+//! ignored, because it must not abort an apply. Any other failure to write to stdout, such as a
+//! full disk, is reported as an error when the command ends.
 
 use std::io::{BufRead as _, ErrorKind, IsTerminal, Read as _, Write};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
@@ -44,10 +45,17 @@ impl Terminal {
         let environment = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
         let dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
         let color = !no_color && !environment && !dumb;
-        let (out, err) = (std::io::stdout().is_terminal(), std::io::stderr().is_terminal());
+        let (out, err) = (
+            std::io::stdout().is_terminal(),
+            std::io::stderr().is_terminal(),
+        );
         Self {
-            out: Paint { color: color && out },
-            err: Paint { color: color && err },
+            out: Paint {
+                color: color && out,
+            },
+            err: Paint {
+                color: color && err,
+            },
             live: err && !dumb,
             forbids_input: false,
             drawn: Mutex::default(),
@@ -56,7 +64,10 @@ impl Terminal {
     }
 
     pub(crate) fn without_input(self, forbids_input: bool) -> Self {
-        Self { forbids_input, ..self }
+        Self {
+            forbids_input,
+            ..self
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, String> {
@@ -71,8 +82,16 @@ impl Terminal {
         // Writing to a closed stream loses the text, but has no other effect.
         if to_stdout {
             let mut stdout = std::io::stdout().lock();
-            let written = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush());
-            if let Err(error) = written.or_else(|error| if error.kind() == ErrorKind::BrokenPipe { Ok(()) } else { Err(error) }) {
+            let written = stdout
+                .write_all(text.as_bytes())
+                .and_then(|()| stdout.flush());
+            if let Err(error) = written.or_else(|error| {
+                if error.kind() == ErrorKind::BrokenPipe {
+                    Ok(())
+                } else {
+                    Err(error)
+                }
+            }) {
                 let _ = self.lost.set(error);
             }
         } else {
@@ -106,9 +125,20 @@ impl Terminal {
     /// Writes diagnostics to stderr, each after a blank line.
     pub fn report(&self, diagnostics: &[Diagnostic], sources: &SourceMap) {
         if !diagnostics.is_empty() {
-            let diagnostics: Vec<Diagnostic> =
-                pravo_specification::advise(diagnostics, sources).iter().map(|diagnostic| own_first(diagnostic, sources)).collect();
-            self.write(false, &render_all(&diagnostics, sources, Style { color: self.err.color }));
+            let diagnostics: Vec<Diagnostic> = pravo_specification::advise(diagnostics, sources)
+                .iter()
+                .map(|diagnostic| own_first(diagnostic, sources))
+                .collect();
+            self.write(
+                false,
+                &render_all(
+                    &diagnostics,
+                    sources,
+                    Style {
+                        color: self.err.color,
+                    },
+                ),
+            );
         }
     }
 
@@ -127,8 +157,13 @@ impl Terminal {
 
     /// The maximum width of the live line. It must not wrap, because it could then not be erased.
     pub fn columns(&self) -> usize {
-        let width = terminal_size::terminal_size_of(std::io::stderr()).map_or(0, |(width, _)| usize::from(width.0));
-        if width == 0 { MAXIMUM_COLUMNS } else { MAXIMUM_COLUMNS.min(width - 1) }
+        let width = terminal_size::terminal_size_of(std::io::stderr())
+            .map_or(0, |(width, _)| usize::from(width.0));
+        if width == 0 {
+            MAXIMUM_COLUMNS
+        } else {
+            MAXIMUM_COLUMNS.min(width - 1)
+        }
     }
 
     /// Whether a live line is drawn.
@@ -136,15 +171,24 @@ impl Terminal {
         self.live
     }
 
-    /// Asks a question on stderr and reads one line from stdin. Only `yes` confirms, and an interrupt declines.
+    /// Asks a question on stderr and reads one line from stdin. Only `yes` confirms, and an
+    /// interrupt declines.
     pub async fn confirm(&self, question: &str, explanation: &str, interrupt: &Interrupt) -> bool {
         self.live("");
         if self.forbids_input {
-            self.note(&format!("\n{question} With -input=false, pravo cannot ask."));
+            self.note(&format!(
+                "\n{question} With -input=false, pravo cannot ask."
+            ));
             return false;
         }
-        let bold = self.err.paint(crate::render::paint::Color::Bold, question).into_owned();
-        let enter = self.err.paint(crate::render::paint::Color::Bold, "Enter a value:").into_owned();
+        let bold = self
+            .err
+            .paint(crate::render::paint::Color::Bold, question)
+            .into_owned();
+        let enter = self
+            .err
+            .paint(crate::render::paint::Color::Bold, "Enter a value:")
+            .into_owned();
         let mut text = format!("\n{bold}\n");
         for line in explanation.lines() {
             text.push_str(&format!("  {line}\n"));
@@ -158,13 +202,19 @@ impl Terminal {
         answer.is_some_and(|answer| answer.trim() == "yes")
     }
 
-    /// Writes a prompt to stderr and reads one line from stdin. Returns `None` at the end of the input or on an interrupt.
+    /// Writes a prompt to stderr and reads one line from stdin. Returns `None` at the end of the
+    /// input or on an interrupt.
     pub async fn ask(&self, prompt: &str, interrupt: &Interrupt) -> Option<String> {
         self.write(false, prompt);
-        // A blocking read cannot be cancelled, so after an interrupt it stays pending until the process exits.
+        // A blocking read cannot be cancelled, so after an interrupt it stays pending until the
+        // process exits.
         let reading = tokio::task::spawn_blocking(|| {
             let mut answer = String::new();
-            std::io::stdin().lock().take(MAXIMUM_LINE).read_line(&mut answer).map(|_| answer)
+            std::io::stdin()
+                .lock()
+                .take(MAXIMUM_LINE)
+                .read_line(&mut answer)
+                .map(|_| answer)
         });
         let answer = tokio::select! {
             read = reading => read.ok().and_then(Result::ok),

@@ -1,7 +1,8 @@
-//! Computes the table with which the seeded generator mixes a seed: the generator's own words, 7.8·10¹² steps after seed 1.
+//! Computes the table with which the seeded generator mixes a seed: the generator's own words,
+//! 7.8·10¹² steps after seed 1.
 //!
-//! The sequence is `y[k] = y[k-607] + y[k-273]` modulo 2⁶⁴. Far ahead it is a linear combination of the first 607 words, whose
-//! coefficients are those of `x^e` reduced by `x^607 = x^334 + 1`.
+//! The sequence is `y[k] = y[k-607] + y[k-273]` modulo 2⁶⁴. Far ahead it is a linear combination of
+//! the first 607 words, whose coefficients are those of `x^e` reduced by `x^607 = x^334 + 1`.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -19,18 +20,27 @@ fn main() {
     for word in table {
         hash.update(word.to_le_bytes());
     }
-    let sum = hash.finalize().iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    });
-    assert_eq!(sum, SUM, "the table is not the one that seeded results are made with");
+    let sum = hash
+        .finalize()
+        .iter()
+        .fold(String::new(), |mut text, byte| {
+            let _ = write!(text, "{byte:02x}");
+            text
+        });
+    assert_eq!(
+        sum, SUM,
+        "the table is not the one that seeded results are made with"
+    );
     let mut text = format!("[u64; {LENGTH}] = [");
     for word in table {
         let _ = write!(text, "{word},");
     }
     let out = std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR");
-    std::fs::write(Path::new(&out).join("mixer.rs"), format!("/// Mixed into every seed.\npub const MIXER: {text}];\n"))
-        .expect("the table can be written");
+    std::fs::write(
+        Path::new(&out).join("mixer.rs"),
+        format!("/// Mixed into every seed.\npub const MIXER: {text}];\n"),
+    )
+    .expect("the table can be written");
 }
 
 fn table() -> [u64; LENGTH] {
@@ -39,7 +49,9 @@ fn table() -> [u64; LENGTH] {
     let mut table = [0; LENGTH];
     for offset in 0..LENGTH {
         // y[STEPS - 606 + offset], whose place is (334 - (STEPS - 606 + offset)) mod 607.
-        let word = power.iter().enumerate().fold(0u64, |sum, (m, factor)| sum.wrapping_add(factor.wrapping_mul(first[m])));
+        let word = power.iter().enumerate().fold(0u64, |sum, (m, factor)| {
+            sum.wrapping_add(factor.wrapping_mul(first[m]))
+        });
         let step = (STEPS - 606 + offset as u64) % LENGTH as u64;
         table[(334 + LENGTH - step as usize) % LENGTH] = word;
         power = times_x(power);

@@ -10,8 +10,9 @@ use crate::object::Field;
 
 /// An attribute value that may also be unset, or unknown until the apply.
 ///
-/// The whole value is unknown if it has an unknown part that `T` cannot represent. An `Attr<Vec<String>>` with one unknown
-/// element is `Unknown`, whereas an `Attr<Vec<Attr<String>>>` still exposes the other elements.
+/// The whole value is unknown if it has an unknown part that `T` cannot represent. An
+/// `Attr<Vec<String>>` with one unknown element is `Unknown`, whereas an `Attr<Vec<Attr<String>>>`
+/// still exposes the other elements.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Attr<T> {
     /// Not set.
@@ -72,7 +73,11 @@ pub struct Form {
 
 impl Form {
     pub const fn object(has_rules: bool) -> Self {
-        Self { is_object: true, has_rules, collections: 0 }
+        Self {
+            is_object: true,
+            has_rules,
+            collections: 0,
+        }
     }
 
     pub const fn has_rules(self) -> bool {
@@ -83,28 +88,40 @@ impl Form {
         let is_nested = self.is_object && self.collections <= 1;
         assert!(
             is_nested || !self.has_rules,
-            "#[pravo(…)] options do not work in a collection of collections: wrap the inner collection in a #[derive(Nested)] struct"
+            "#[pravo(…)] options do not work in a collection of collections: wrap the inner \
+             collection in a #[derive(Nested)] struct"
         );
-        assert!(is_nested || !is_block, "a block must be a #[derive(Nested)] struct, or a collection of them");
+        assert!(
+            is_nested || !is_block,
+            "a block must be a #[derive(Nested)] struct, or a collection of them"
+        );
     }
 
     const fn collected(self) -> Self {
-        Self { collections: self.collections + 1, ..self }
+        Self {
+            collections: self.collections + 1,
+            ..self
+        }
     }
 }
 
 /// A Rust type that an attribute can have.
 ///
-/// Only [`Attr`] can represent an unknown value. If an attribute of another type is configured with an unknown value, the provider's own
-/// checks are deferred until the apply. Only [`Attr`] and [`Option`] can represent null. Other types are empty, zero or false if they
-/// have no value.
+/// Only [`Attr`] can represent an unknown value. If an attribute of another type is configured with
+/// an unknown value, the provider's own checks are deferred until the apply. Only [`Attr`] and
+/// [`Option`] can represent null. Other types are empty, zero or false if they have no value.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the type of an attribute",
-    note = "use bool, i64, Number, String, Value, a #[derive(Nested)] struct, or an Attr, Option, Vec, BTreeSet or BTreeMap of these"
+    note = "use bool, i64, Number, String, Value, a #[derive(Nested)] struct, or an Attr, Option, \
+            Vec, BTreeSet or BTreeMap of these"
 )]
 pub trait AttributeValue: Sized {
     #[doc(hidden)]
-    const FORM: Form = Form { is_object: false, has_rules: false, collections: 0 };
+    const FORM: Form = Form {
+        is_object: false,
+        has_rules: false,
+        collections: 0,
+    };
     /// The fields of the nested struct that this type is or contains.
     fn nested_fields() -> Vec<Field> {
         Vec::new()
@@ -125,11 +142,17 @@ fn refuse<T>(value: &Value, wanted: &str) -> Result<T, Mismatch> {
     let problem = match value {
         Value::Unknown => format!("{wanted} is required, but the value is not known yet"),
         Value::Null => format!("{wanted} is required, but the value is not set"),
-        Value::Number(number) if number.is_integer() => format!("the value {number} cannot be represented as a 64-bit integer"),
+        Value::Number(number) if number.is_integer() => {
+            format!("the value {number} cannot be represented as a 64-bit integer")
+        }
         Value::Number(number) => format!("the value {number} is not an integer"),
         _ => format!("{wanted} is required"),
     };
-    Err(Mismatch { path: Path::root(), unknown, problem })
+    Err(Mismatch {
+        path: Path::root(),
+        unknown,
+        problem,
+    })
 }
 
 macro_rules! scalar {
@@ -166,9 +189,15 @@ fn number(value: &Value) -> Option<&Number> {
 }
 
 /// The kind of a collection, given the kind of its elements.
-fn collection(element: AttributeKind, nesting: Nesting, wrap: fn(Box<Type>) -> Type) -> AttributeKind {
+fn collection(
+    element: AttributeKind,
+    nesting: Nesting,
+    wrap: fn(Box<Type>) -> Type,
+) -> AttributeKind {
     match element {
-        AttributeKind::Nested(Nesting::Single, attributes) => AttributeKind::Nested(nesting, attributes),
+        AttributeKind::Nested(Nesting::Single, attributes) => {
+            AttributeKind::Nested(nesting, attributes)
+        }
         kind => AttributeKind::Type(wrap(Box::new(value_type(kind)))),
     }
 }
@@ -178,8 +207,12 @@ fn value_type(kind: AttributeKind) -> Type {
 }
 
 fn elements<T: AttributeValue>(value: &Value, wanted: &str) -> Result<Vec<T>, Mismatch> {
-    let Some(elements) = value.as_list() else { return refuse(value, wanted) };
-    let elements = elements.iter().zip(0..).map(|(value, index)| T::from_value(value).map_err(|error| error.below(PathStep::Index(index))));
+    let Some(elements) = value.as_list() else {
+        return refuse(value, wanted);
+    };
+    let elements = elements.iter().zip(0..).map(|(value, index)| {
+        T::from_value(value).map_err(|error| error.below(PathStep::Index(index)))
+    });
     elements.collect()
 }
 
@@ -224,15 +257,22 @@ impl<T: AttributeValue> AttributeValue for BTreeMap<String, T> {
         collection(T::kind(), Nesting::Map, Type::Map)
     }
     fn from_value(value: &Value) -> Result<Self, Mismatch> {
-        let Some(entries) = value.as_map() else { return refuse(value, "a map") };
+        let Some(entries) = value.as_map() else {
+            return refuse(value, "a map");
+        };
         let entries = entries.iter().map(|(key, value)| {
-            let value = T::from_value(value).map_err(|error| error.below(PathStep::Key(key.clone())))?;
+            let value =
+                T::from_value(value).map_err(|error| error.below(PathStep::Key(key.clone())))?;
             Ok((key.to_string(), value))
         });
         entries.collect()
     }
     fn to_value(&self) -> Value {
-        Value::Map(self.iter().map(|(key, value)| (key.into(), value.to_value())).collect())
+        Value::Map(
+            self.iter()
+                .map(|(key, value)| (key.into(), value.to_value()))
+                .collect(),
+        )
     }
 }
 
@@ -245,7 +285,11 @@ impl<T: AttributeValue> AttributeValue for Option<T> {
         T::kind()
     }
     fn from_value(value: &Value) -> Result<Self, Mismatch> {
-        if value.is_null() { Ok(None) } else { T::from_value(value).map(Some) }
+        if value.is_null() {
+            Ok(None)
+        } else {
+            T::from_value(value).map(Some)
+        }
     }
     fn to_value(&self) -> Value {
         self.as_ref().map_or(Value::Null, T::to_value)
@@ -264,7 +308,13 @@ impl<T: AttributeValue> AttributeValue for Attr<T> {
         match value {
             Value::Null => Ok(Attr::Null),
             Value::Unknown => Ok(Attr::Unknown),
-            value => T::from_value(value).map(Attr::Known).or_else(|mismatch| if mismatch.unknown { Ok(Attr::Unknown) } else { Err(mismatch) }),
+            value => T::from_value(value).map(Attr::Known).or_else(|mismatch| {
+                if mismatch.unknown {
+                    Ok(Attr::Unknown)
+                } else {
+                    Err(mismatch)
+                }
+            }),
         }
     }
     fn to_value(&self) -> Value {

@@ -8,10 +8,11 @@ use pravo_model::provider::Reply;
 use crate::diagnostics::{Diagnostic, Result};
 use crate::object::Object;
 
-/// Gives an operation access to the provider's configured state and the object's private data, and collects warnings and partial
-/// results.
+/// Gives an operation access to the provider's configured state and the object's private data, and
+/// collects warnings and partial results.
 pub struct Context<'a, C> {
-    /// The state that the function passed to [`crate::Provider::configured`] built from the provider's configuration.
+    /// The state that the function passed to [`crate::Provider::configured`] built from the
+    /// provider's configuration.
     pub configuration: &'a C,
     warnings: RefCell<Vec<Diagnostic>>,
     partial: RefCell<Option<Value>>,
@@ -41,17 +42,20 @@ impl<'a, C> Context<'a, C> {
         self.warnings.borrow_mut().push(diagnostic);
     }
 
-    /// Saves what has been created so far. If the operation then fails, pravo records this object in the state.
+    /// Saves what has been created so far. If the operation then fails, pravo records this object
+    /// in the state.
     pub fn partial(&self, object: &impl Object) {
         *self.partial.borrow_mut() = Some(object.to_value());
     }
 
-    /// A resource's private data, such as an ETag. It passes from the record to the plan, to the apply, and into the next record.
+    /// A resource's private data, such as an ETag. It passes from the record to the plan, to the
+    /// apply, and into the next record.
     pub fn private(&self) -> Vec<u8> {
         self.private.borrow().clone()
     }
 
-    /// Replaces a resource's private data. It is never displayed, but it is stored in states and plan files.
+    /// Replaces a resource's private data. It is never displayed, but it is stored in states and
+    /// plan files.
     pub fn set_private(&self, bytes: impl Into<Vec<u8>>) {
         *self.private.borrow_mut() = bytes.into();
     }
@@ -63,7 +67,12 @@ impl<'a, C> Context<'a, C> {
     /// The reply to an operation, with its warnings and, after an error, its partial result.
     pub(crate) fn finish<V>(self, result: Result<V>, partial: impl FnOnce(Value) -> V) -> Reply<V> {
         let mut diagnostics = self.warnings.into_inner();
-        let value = result.map_err(|problems| diagnostics.extend(problems.0)).ok();
-        Reply { value: value.or_else(|| self.partial.into_inner().map(partial)), diagnostics }
+        let value = result
+            .map_err(|problems| diagnostics.extend(problems.0))
+            .ok();
+        Reply {
+            value: value.or_else(|| self.partial.into_inner().map(partial)),
+            diagnostics,
+        }
     }
 }

@@ -21,11 +21,21 @@ pub trait DiagnosticExt: Sized {
 
 impl DiagnosticExt for Diagnostic {
     fn error(summary: impl Into<String>, detail: impl Into<String>) -> Self {
-        Self { error: true, summary: summary.into(), detail: detail.into(), path: Path::root() }
+        Self {
+            error: true,
+            summary: summary.into(),
+            detail: detail.into(),
+            path: Path::root(),
+        }
     }
 
     fn warning(summary: impl Into<String>, detail: impl Into<String>) -> Self {
-        Self { error: false, summary: summary.into(), detail: detail.into(), path: Path::root() }
+        Self {
+            error: false,
+            summary: summary.into(),
+            detail: detail.into(),
+            path: Path::root(),
+        }
     }
 
     fn at(mut self, path: Path) -> Self {
@@ -67,7 +77,9 @@ impl From<Diagnostic> for Diagnostics {
 
 impl From<Mismatch> for Diagnostics {
     fn from(mismatch: Mismatch) -> Self {
-        Diagnostic::error("Unsuitable value", format!("{}.", mismatch.problem)).at(mismatch.path).into()
+        Diagnostic::error("Unsuitable value", format!("{}.", mismatch.problem))
+            .at(mismatch.path)
+            .into()
     }
 }
 

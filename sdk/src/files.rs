@@ -1,7 +1,8 @@
 //! Access to files in the directories that the operator has granted.
 //!
-//! In a component, every call goes to the host, which enforces the grants. In native tests, calls operate on the directory passed
-//! to [`crate::testing::with_root`]. Relative paths start at the root directory of the specification.
+//! In a component, every call goes to the host, which enforces the grants. In native tests, calls
+//! operate on the directory passed to [`crate::testing::with_root`]. Relative paths start at the
+//! root directory of the specification.
 
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod native;
@@ -103,7 +104,8 @@ pub fn read(path: &str) -> Result<Vec<u8>> {
     backend::read(path)
 }
 
-/// Writes a file. If the file is created, `mode` sets its permission bits, before the umask is applied.
+/// Writes a file. If the file is created, `mode` sets its permission bits, before the umask is
+/// applied.
 ///
 /// # Errors
 /// Fails if the file cannot be written.

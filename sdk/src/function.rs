@@ -10,7 +10,8 @@ use crate::object::Field;
 /// The error of a provider function.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FunctionError {
-    /// The zero-based index of the offending argument, or `None` if the error concerns the whole call.
+    /// The zero-based index of the offending argument, or `None` if the error concerns the whole
+    /// call.
     pub argument: Option<u64>,
     /// What is wrong and what to do.
     pub text: String,
@@ -19,19 +20,27 @@ pub struct FunctionError {
 impl FunctionError {
     /// An error about the call as a whole.
     pub fn new(text: impl Into<String>) -> Self {
-        Self { argument: None, text: text.into() }
+        Self {
+            argument: None,
+            text: text.into(),
+        }
     }
 
     /// An error about one argument.
     pub fn argument(argument: u64, text: impl Into<String>) -> Self {
-        Self { argument: Some(argument), text: text.into() }
+        Self {
+            argument: Some(argument),
+            text: text.into(),
+        }
     }
 }
 
 impl From<FunctionError> for Diagnostics {
     fn from(error: FunctionError) -> Self {
         let path = Path(error.argument.map(PathStep::Index).into_iter().collect());
-        Diagnostic::error("Error in function call", error.text).at(path).into()
+        Diagnostic::error("Error in function call", error.text)
+            .at(path)
+            .into()
     }
 }
 
@@ -70,14 +79,27 @@ pub fn define<A: Answer>(
     call: fn(&[Value]) -> Result<Value>,
 ) -> FunctionDefinition {
     let result = Field::new::<A::Value>("result").attribute.value_type();
-    FunctionDefinition { name, schema: FunctionSchema { parameters, result, description: description.to_owned() }, call }
+    FunctionDefinition {
+        name,
+        schema: FunctionSchema {
+            parameters,
+            result,
+            description: description.to_owned(),
+        },
+        call,
+    }
 }
 
 /// Describes a parameter. It accepts null if its type can represent null.
 #[doc(hidden)]
 pub fn parameter<T: AttributeValue>(name: &'static str) -> Parameter {
     let kind = Field::new::<T>(name).attribute.value_type();
-    Parameter { name: name.to_owned(), kind, allow_null: T::from_value(&Value::Null).is_ok(), description: String::new() }
+    Parameter {
+        name: name.to_owned(),
+        kind,
+        allow_null: T::from_value(&Value::Null).is_ok(),
+        description: String::new(),
+    }
 }
 
 /// One argument of a call.

@@ -1,17 +1,22 @@
-//! The component's side of `wit/provider`: decodes requests, passes them to the [`Server`], and encodes the results.
+//! The component's side of `wit/provider`: decodes requests, passes them to the [`Server`], and
+//! encodes the results.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use pravo_model::codec::Limits;
-use pravo_model::provider::{ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Reply, StoredObject};
+use pravo_model::provider::{
+    ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Reply, StoredObject,
+};
 use pravo_model::{Path, PathStep, Type, Value, msgpack};
 
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics};
 use crate::provider::{Configured, Kind, Server};
 
 pub use crate::world::bindings;
-use bindings::exports::pravo::provider::provider::{ConfigureOutcome, Configured as ConfiguredHandle, Guest, GuestConfigured};
+use bindings::exports::pravo::provider::provider::{
+    ConfigureOutcome, Configured as ConfiguredHandle, Guest, GuestConfigured,
+};
 use bindings::pravo::provider::types;
 
 /// Supplies a component's provider. `export_provider!` implements it.
@@ -34,17 +39,37 @@ type Coded<T> = Result<T, Diagnostics>;
 
 fn decode(bytes: &[u8], kind: &Type, what: &str) -> Coded<Value> {
     // Limiting the size is up to the host, because the operator can raise that limit.
-    msgpack::decode_sparse(bytes, kind, Limits { bytes: bytes.len(), ..Limits::default() }).map_err(|error| {
-        Diagnostic::error("Undecodable value", format!("The host sent a {what} that does not fit the schema: {}.", error.problem))
-            .at(error.path)
-            .into()
+    msgpack::decode_sparse(
+        bytes,
+        kind,
+        Limits {
+            bytes: bytes.len(),
+            ..Limits::default()
+        },
+    )
+    .map_err(|error| {
+        Diagnostic::error(
+            "Undecodable value",
+            format!(
+                "The host sent a {what} that does not fit the schema: {}.",
+                error.problem
+            ),
+        )
+        .at(error.path)
+        .into()
     })
 }
 
 fn encode(value: &Value, kind: &Type) -> Coded<Vec<u8>> {
     msgpack::encode(value, kind).map_err(|error| {
-        let detail = format!("The provider returned a value that does not fit its schema: {}. This is a bug in the provider.", error.problem);
-        Diagnostic::error("Unencodable value", detail).at(error.path).into()
+        let detail = format!(
+            "The provider returned a value that does not fit its schema: {}. This is a bug in the \
+             provider.",
+            error.problem
+        );
+        Diagnostic::error("Unencodable value", detail)
+            .at(error.path)
+            .into()
     })
 }
 
@@ -56,7 +81,11 @@ fn object_type<'s>(server: &'s Server, kind: Kind, type_name: &str) -> &'s Type 
 
 fn diagnostic(diagnostic: Diagnostic) -> types::Diagnostic {
     types::Diagnostic {
-        severity: if diagnostic.error { types::Severity::Error } else { types::Severity::Warning },
+        severity: if diagnostic.error {
+            types::Severity::Error
+        } else {
+            types::Severity::Warning
+        },
         summary: diagnostic.summary,
         detail: diagnostic.detail,
         path: path(diagnostic.path),
@@ -78,12 +107,22 @@ fn path(path: Path) -> types::Path {
 }
 
 /// A reply with its value encoded; an undecodable request or unencodable value is a diagnostic too.
-fn coded<T, V>(reply: Coded<Reply<T>>, encode: impl FnOnce(T) -> Coded<V>) -> (Option<V>, Vec<types::Diagnostic>) {
-    let Reply { value, diagnostics: mut all } = match reply {
+fn coded<T, V>(
+    reply: Coded<Reply<T>>,
+    encode: impl FnOnce(T) -> Coded<V>,
+) -> (Option<V>, Vec<types::Diagnostic>) {
+    let Reply {
+        value,
+        diagnostics: mut all,
+    } = match reply {
         Ok(reply) => reply,
         Err(problems) => return (None, diagnostics(problems.0)),
     };
-    let value = value.and_then(|value| encode(value).map_err(|problems| all.extend(problems.0)).ok());
+    let value = value.and_then(|value| {
+        encode(value)
+            .map_err(|problems| all.extend(problems.0))
+            .ok()
+    });
     (value, diagnostics(all))
 }
 
@@ -93,27 +132,48 @@ fn outcome(reply: Coded<Reply<Value>>, kind: &Type) -> types::Outcome {
 }
 
 fn object_outcome(reply: Coded<Reply<CurrentObject>>, kind: &Type) -> types::ObjectOutcome {
-    let (object, diagnostics) = coded(reply, |object| Ok(types::Object { value: encode(&object.value, kind)?, private: object.private }));
-    types::ObjectOutcome { object, diagnostics }
+    let (object, diagnostics) = coded(reply, |object| {
+        Ok(types::Object {
+            value: encode(&object.value, kind)?,
+            private: object.private,
+        })
+    });
+    types::ObjectOutcome {
+        object,
+        diagnostics,
+    }
 }
 
 fn open_outcome(reply: Coded<Reply<OpenedEphemeral>>, kind: &Type) -> types::OpenOutcome {
-    let (opened, diagnostics) =
-        coded(reply, |opened| Ok(types::Opened { value: encode(&opened.value, kind)?, private: opened.private, renew_after: opened.renew_after }));
-    types::OpenOutcome { opened, diagnostics }
+    let (opened, diagnostics) = coded(reply, |opened| {
+        Ok(types::Opened {
+            value: encode(&opened.value, kind)?,
+            private: opened.private,
+            renew_after: opened.renew_after,
+        })
+    });
+    types::OpenOutcome {
+        opened,
+        diagnostics,
+    }
 }
 
 impl<S: Source> Guest for Component<S> {
     type Configured = ConfiguredProvider;
 
     fn schema() -> Vec<u8> {
-        // Encoding cannot fail, because a schema is plain data. The host would reject an empty answer.
+        // Encoding cannot fail, because a schema is plain data. The host would reject an empty
+        // answer.
         rmp_serde::to_vec_named(S::server().schema()).unwrap_or_default()
     }
 
     fn validate_provider(config: Vec<u8>) -> Vec<types::Diagnostic> {
         let server = S::server();
-        match decode(&config, &server.schema().provider.value_type(), "configuration") {
+        match decode(
+            &config,
+            &server.schema().provider.value_type(),
+            "configuration",
+        ) {
             Ok(config) => diagnostics(server.validate_provider(&config)),
             Err(problems) => diagnostics(problems.0),
         }
@@ -126,7 +186,11 @@ impl<S: Source> Guest for Component<S> {
             types::Kind::Data => Kind::Data,
             types::Kind::Ephemeral => Kind::Ephemeral,
         };
-        match decode(&config, object_type(&server, kind, &type_name), "configuration") {
+        match decode(
+            &config,
+            object_type(&server, kind, &type_name),
+            "configuration",
+        ) {
             Ok(config) => diagnostics(server.validate(kind, &type_name, &config)),
             Err(problems) => diagnostics(problems.0),
         }
@@ -135,18 +199,30 @@ impl<S: Source> Guest for Component<S> {
     fn upgrade(stored: types::StoredObject) -> types::Outcome {
         let server = S::server();
         let kind = object_type(&server, Kind::Managed, &stored.type_name);
-        let stored = StoredObject { type_name: stored.type_name, version: stored.schema_version, json: stored.json };
+        let stored = StoredObject {
+            type_name: stored.type_name,
+            version: stored.schema_version,
+            json: stored.json,
+        };
         outcome(Ok(server.upgrade(&stored)), kind)
     }
 
     fn call_function(name: String, arguments: Vec<Vec<u8>>) -> types::Outcome {
         let server = S::server();
         let signature = server.schema().functions.get(&name);
-        let parameters = signature.map(|signature| signature.parameters.as_slice()).unwrap_or_default();
-        let decoded: Coded<Vec<Value>> =
-            arguments.iter().zip(parameters).map(|(bytes, parameter)| decode(bytes, &parameter.kind, "argument")).collect();
+        let parameters = signature
+            .map(|signature| signature.parameters.as_slice())
+            .unwrap_or_default();
+        let decoded: Coded<Vec<Value>> = arguments
+            .iter()
+            .zip(parameters)
+            .map(|(bytes, parameter)| decode(bytes, &parameter.kind, "argument"))
+            .collect();
         let reply = decoded.map(|arguments| server.call_function(&name, &arguments));
-        outcome(reply, signature.map_or(&Type::Dynamic, |signature| &signature.result))
+        outcome(
+            reply,
+            signature.map_or(&Type::Dynamic, |signature| &signature.result),
+        )
     }
 
     fn configure(config: Vec<u8>) -> ConfigureOutcome {
@@ -154,15 +230,29 @@ impl<S: Source> Guest for Component<S> {
     }
 }
 
-/// Configures a source's provider, for components that export their own resource type. `wrap` creates the value that the host
-/// holds.
-pub fn configure<S: Source, T: GuestConfigured>(config: &[u8], wrap: impl FnOnce(ConfiguredProvider) -> T) -> ConfigureOutcome {
+/// Configures a source's provider, for components that export their own resource type. `wrap`
+/// creates the value that the host holds.
+pub fn configure<S: Source, T: GuestConfigured>(
+    config: &[u8],
+    wrap: impl FnOnce(ConfiguredProvider) -> T,
+) -> ConfigureOutcome {
     let server = S::server();
-    let config = decode(config, &server.schema().provider.value_type(), "configuration");
-    let (configured, diagnostics) = coded(config.map(|config| server.configure(&config)), |state| {
-        Ok(ConfiguredHandle::new(wrap(ConfiguredProvider { server: Rc::clone(&server), state })))
-    });
-    ConfigureOutcome { configured, diagnostics }
+    let config = decode(
+        config,
+        &server.schema().provider.value_type(),
+        "configuration",
+    );
+    let (configured, diagnostics) =
+        coded(config.map(|config| server.configure(&config)), |state| {
+            Ok(ConfiguredHandle::new(wrap(ConfiguredProvider {
+                server: Rc::clone(&server),
+                state,
+            })))
+        });
+    ConfigureOutcome {
+        configured,
+        diagnostics,
+    }
 }
 
 impl ConfiguredProvider {
@@ -188,28 +278,58 @@ fn plan_outcome(reply: Coded<Reply<PlannedObject>>, kind: &Type) -> types::PlanO
             requires_replace: planned.requires_replace.into_iter().map(path).collect(),
         })
     });
-    types::PlanOutcome { planned, diagnostics }
+    types::PlanOutcome {
+        planned,
+        diagnostics,
+    }
 }
 
-/// Serves all requests that could be decoded in one call, and keeps the errors for the others in their positions.
-fn together<Q, A>(requests: impl Iterator<Item = Coded<Q>>, serve: impl FnOnce(&[Q]) -> Vec<A>) -> impl Iterator<Item = Coded<A>> {
+/// Serves all requests that could be decoded in one call, and keeps the errors for the others in
+/// their positions.
+fn together<Q, A>(
+    requests: impl Iterator<Item = Coded<Q>>,
+    serve: impl FnOnce(&[Q]) -> Vec<A>,
+) -> impl Iterator<Item = Coded<A>> {
     let mut decoded = Vec::new();
-    let places: Vec<_> = requests.map(|request| request.map(|request| decoded.push(request))).collect();
+    let places: Vec<_> = requests
+        .map(|request| request.map(|request| decoded.push(request)))
+        .collect();
     let mut answers = serve(&decoded).into_iter();
-    places.into_iter().filter_map(move |place| place.map(|()| answers.next()).transpose())
+    places
+        .into_iter()
+        .filter_map(move |place| place.map(|()| answers.next()).transpose())
 }
 
 impl GuestConfigured for ConfiguredProvider {
     fn read(&self, type_name: String, objects: Vec<types::Object>) -> Vec<types::ObjectOutcome> {
         let kind = self.resource_type(&type_name);
-        let objects = objects.into_iter().map(|object| Ok(CurrentObject { value: decode(&object.value, kind, "record")?, private: object.private }));
-        together(objects, |objects| self.server.read_all(&self.state, &type_name, objects)).map(|reply| object_outcome(reply, kind)).collect()
+        let objects = objects.into_iter().map(|object| {
+            Ok(CurrentObject {
+                value: decode(&object.value, kind, "record")?,
+                private: object.private,
+            })
+        });
+        together(objects, |objects| {
+            self.server.read_all(&self.state, &type_name, objects)
+        })
+        .map(|reply| object_outcome(reply, kind))
+        .collect()
     }
 
-    fn plan(&self, type_name: String, requests: Vec<types::PlanRequest>) -> Vec<types::PlanOutcome> {
+    fn plan(
+        &self,
+        type_name: String,
+        requests: Vec<types::PlanRequest>,
+    ) -> Vec<types::PlanOutcome> {
         let kind = self.resource_type(&type_name);
-        let requests = requests.into_iter().map(|request| plan_request(request, kind));
-        together(requests, |requests| self.server.plan_all(&self.state, &type_name, requests)).map(|reply| plan_outcome(reply, kind)).collect()
+        let requests = requests
+            .into_iter()
+            .map(|request| plan_request(request, kind));
+        together(requests, |requests| {
+            self.server.plan_all(&self.state, &type_name, requests)
+        })
+        .map(|reply| plan_outcome(reply, kind))
+        .collect()
     }
 
     fn apply(&self, type_name: String, request: types::ApplyRequest) -> types::ObjectOutcome {
@@ -222,31 +342,50 @@ impl GuestConfigured for ConfiguredProvider {
                 private: request.private,
             })
         };
-        object_outcome(request().map(|request| self.server.apply(&self.state, &type_name, &request)), kind)
+        object_outcome(
+            request().map(|request| self.server.apply(&self.state, &type_name, &request)),
+            kind,
+        )
     }
 
     fn import(&self, type_name: String, id: String) -> types::ObjectOutcome {
-        object_outcome(Ok(self.server.import(&self.state, &type_name, &id)), self.resource_type(&type_name))
+        object_outcome(
+            Ok(self.server.import(&self.state, &type_name, &id)),
+            self.resource_type(&type_name),
+        )
     }
 
     fn read_data(&self, type_name: String, config: Vec<u8>) -> types::Outcome {
         let kind = object_type(&self.server, Kind::Data, &type_name);
         let config = decode(&config, kind, "configuration");
-        outcome(config.map(|config| self.server.read_data(&self.state, &type_name, &config)), kind)
+        outcome(
+            config.map(|config| self.server.read_data(&self.state, &type_name, &config)),
+            kind,
+        )
     }
 
     fn open(&self, type_name: String, config: Vec<u8>) -> types::OpenOutcome {
         let kind = object_type(&self.server, Kind::Ephemeral, &type_name);
         let config = decode(&config, kind, "configuration");
-        open_outcome(config.map(|config| self.server.open(&self.state, &type_name, &config)), kind)
+        open_outcome(
+            config.map(|config| self.server.open(&self.state, &type_name, &config)),
+            kind,
+        )
     }
 
     fn renew(&self, type_name: String, private: Vec<u8>) -> types::OpenOutcome {
         let kind = object_type(&self.server, Kind::Ephemeral, &type_name);
-        open_outcome(Ok(self.server.renew(&self.state, &type_name, &private)), kind)
+        open_outcome(
+            Ok(self.server.renew(&self.state, &type_name, &private)),
+            kind,
+        )
     }
 
     fn close(&self, type_name: String, private: Vec<u8>) -> Vec<types::Diagnostic> {
-        diagnostics(self.server.close(&self.state, &type_name, &private).diagnostics)
+        diagnostics(
+            self.server
+                .close(&self.state, &type_name, &private)
+                .diagnostics,
+        )
     }
 }

@@ -1,4 +1,5 @@
-//! Host services other than files and HTTP. In native tests, log lines go to standard error and pauses take no time.
+//! Host services other than files and HTTP. In native tests, log lines go to standard error and
+//! pauses take no time.
 
 use std::time::Duration;
 
@@ -47,7 +48,8 @@ pub fn progress(message: &str) {
     sandbox::progress(message);
 }
 
-/// Whether the operator has asked the run to stop. Long operations should check this and return early.
+/// Whether the operator has asked the run to stop. Long operations should check this and return
+/// early.
 pub fn stopping() -> bool {
     #[cfg(target_arch = "wasm32")]
     return crate::world::bindings::pravo::provider::host::stopping();
@@ -55,8 +57,8 @@ pub fn stopping() -> bool {
     sandbox::stopping()
 }
 
-/// An ID that stays the same for the lifetime of a state, for marking remote objects as belonging to this project. `None` if
-/// there is no state.
+/// An ID that stays the same for the lifetime of a state, for marking remote objects as belonging
+/// to this project. `None` if there is no state.
 pub fn project_id() -> Option<String> {
     #[cfg(target_arch = "wasm32")]
     return crate::world::added::pravo::provider0_2_0::project::id();
@@ -70,8 +72,22 @@ pub fn project_id() -> Option<String> {
 /// Fails if the operator interrupts the run.
 pub fn sleep(duration: Duration) -> Result<()> {
     #[cfg(target_arch = "wasm32")]
-    let completed = crate::world::added::pravo::provider0_2_0::wait::sleep(duration.as_nanos().div_ceil(1_000_000).try_into().unwrap_or(u64::MAX));
+    let completed = crate::world::added::pravo::provider0_2_0::wait::sleep(
+        duration
+            .as_nanos()
+            .div_ceil(1_000_000)
+            .try_into()
+            .unwrap_or(u64::MAX),
+    );
     #[cfg(not(target_arch = "wasm32"))]
     let completed = sandbox::sleep(duration);
-    if completed { Ok(()) } else { Err(Diagnostic::error("Interrupted", "The run was stopped while the provider waited.").into()) }
+    if completed {
+        Ok(())
+    } else {
+        Err(Diagnostic::error(
+            "Interrupted",
+            "The run was stopped while the provider waited.",
+        )
+        .into())
+    }
 }

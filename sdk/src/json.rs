@@ -5,7 +5,8 @@ use pravo_model::{PathStep, Value};
 
 use crate::attribute::{AttributeValue, Mismatch};
 
-/// Conversions to and from JSON, for [`Value`], [`crate::Attr`], nested structs and every other attribute type.
+/// Conversions to and from JSON, for [`Value`], [`crate::Attr`], nested structs and every other
+/// attribute type.
 ///
 /// ```
 /// use pravo_sdk::serde_json::json;
@@ -43,29 +44,53 @@ impl<T: AttributeValue> Json for T {
 fn encode(value: Value) -> Result<serde_json::Value, Mismatch> {
     let inner = |value, step| encode(value).map_err(|error| error.below(step));
     match value {
-        Value::Unknown => Err(Mismatch { unknown: true, ..Mismatch::wrong("the value is not known yet") }),
+        Value::Unknown => Err(Mismatch {
+            unknown: true,
+            ..Mismatch::wrong("the value is not known yet")
+        }),
         Value::Null => Ok(serde_json::Value::Null),
         Value::Bool(truth) => Ok(truth.into()),
-        Value::Number(number) => number.to_string().parse().map(serde_json::Value::Number).map_err(wrong),
+        Value::Number(number) => number
+            .to_string()
+            .parse()
+            .map(serde_json::Value::Number)
+            .map_err(wrong),
         Value::String(text) => Ok(text.into()),
-        Value::List(elements) => elements.into_iter().zip(0..).map(|(element, index)| inner(element, PathStep::Index(index))).collect(),
-        Value::Map(entries) => entries.into_iter().map(|(key, entry)| Ok((key.to_string(), inner(entry, PathStep::Key(key))?))).collect(),
+        Value::List(elements) => elements
+            .into_iter()
+            .zip(0..)
+            .map(|(element, index)| inner(element, PathStep::Index(index)))
+            .collect(),
+        Value::Map(entries) => entries
+            .into_iter()
+            .map(|(key, entry)| Ok((key.to_string(), inner(entry, PathStep::Key(key))?)))
+            .collect(),
     }
 }
 
 fn decode(json: &serde_json::Value, depth: usize) -> Result<Value, Mismatch> {
     let inner = |json, step| decode(json, depth + 1).map_err(|error| error.below(step));
     Ok(match json {
-        _ if depth > MAX_DEPTH => return Err(wrong(format!("the value is nested more than {MAX_DEPTH} levels deep"))),
+        _ if depth > MAX_DEPTH => {
+            return Err(wrong(format!(
+                "the value is nested more than {MAX_DEPTH} levels deep"
+            )));
+        }
         serde_json::Value::Null => Value::Null,
         serde_json::Value::Bool(truth) => Value::Bool(*truth),
         serde_json::Value::Number(number) => Value::Number(number.as_str().parse().map_err(wrong)?),
         serde_json::Value::String(text) => Value::string(text),
-        serde_json::Value::Array(elements) => {
-            Value::List(elements.iter().zip(0..).map(|(element, index)| inner(element, PathStep::Index(index))).collect::<Result<_, _>>()?)
-        }
+        serde_json::Value::Array(elements) => Value::List(
+            elements
+                .iter()
+                .zip(0..)
+                .map(|(element, index)| inner(element, PathStep::Index(index)))
+                .collect::<Result<_, _>>()?,
+        ),
         serde_json::Value::Object(members) => {
-            let entries = members.iter().map(|(key, member)| Ok((key.into(), inner(member, PathStep::Key(key.into()))?)));
+            let entries = members
+                .iter()
+                .map(|(key, member)| Ok((key.into(), inner(member, PathStep::Key(key.into()))?)));
             Value::Map(entries.collect::<Result<_, Mismatch>>()?)
         }
     })

@@ -1,4 +1,5 @@
-//! The SDK for writing pravo providers: traits, derive macros, an export macro and a native test harness.
+//! The SDK for writing pravo providers: traits, derive macros, an export macro and a native test
+//! harness.
 //!
 //! A single struct defines a resource's schema, encoding and documentation:
 //!
@@ -39,7 +40,8 @@
 //! # assert_eq!(made.attribute("text"), &"Hello, pravo!".into());
 //! ```
 //!
-//! [`export_provider!`] then turns the crate into a component. Fields accept these options in `#[pravo(…)]`:
+//! [`export_provider!`] then turns the crate into a component. Fields accept these options in
+//! `#[pravo(…)]`:
 //!
 //! | Option | Meaning |
 //! |---|---|
@@ -54,10 +56,11 @@
 //! | `deprecated = STRING` | Why the attribute should no longer be used. |
 //! | `block` | The attribute is a nested block, as in Terraform providers. |
 //!
-//! All except `identity` and `block` also work in `#[derive(Nested)]`. [`Object`] lists the options for the struct itself.
+//! All except `identity` and `block` also work in `#[derive(Nested)]`. [`Object`] lists the options
+//! for the struct itself.
 //!
-//! To share attributes between types, put them in a struct with `#[derive(Attributes)]`. `flatten` includes them as if they were
-//! declared in place:
+//! To share attributes between types, put them in a struct with `#[derive(Attributes)]`. `flatten`
+//! includes them as if they were declared in place:
 //!
 //! ```
 //! use pravo_sdk::{Attr, Attributes, Context, Resource, Result};
@@ -99,8 +102,8 @@
 //! # assert!(lab.server.schema().resources["demo_house"].block.attributes["country"].required);
 //! ```
 //!
-//! The SDK exchanges exactly what `wit/provider` defines with the host, and never panics on what the host sends. All input and
-//! output goes through [`files`], [`http`], [`tcp`] and [`host`].
+//! The SDK exchanges exactly what `wit/provider` defines with the host, and never panics on what
+//! the host sends. All input and output goes through [`files`], [`http`], [`tcp`] and [`host`].
 
 extern crate self as pravo_sdk;
 
@@ -135,7 +138,9 @@ pub use function::{FunctionDefinition, FunctionError};
 pub use json::Json;
 pub use object::{Change, Field, Object};
 pub use pravo_model::{Entries, Number, Path, PathStep, Type, Value, codec, schema};
-pub use pravo_sdk_macros::{Attributes, Configuration, DataSource, Ephemeral, Nested, Resource, function};
+pub use pravo_sdk_macros::{
+    Attributes, Configuration, DataSource, Ephemeral, Nested, Resource, function,
+};
 pub use provider::{Provider, Server};
 pub use resource::{Context, DataSource, Ephemeral, Opened, Plan, Resource};
 pub use serde_json;
@@ -148,10 +153,11 @@ pub use pravo_sdk_macros::manifest;
 #[doc = include_str!("../../docs/provider-sdk.md")]
 mod guide {}
 
-/// Turns the crate into a component: exports the world's functions and writes the custom section `pravo:manifest`.
+/// Turns the crate into a component: exports the world's functions and writes the custom section
+/// `pravo:manifest`.
 ///
-/// The version is the crate's, unless `version: "1.2.3"` follows the name. The macro also defines the constant `PRAVO_NEEDS` with
-/// the value of `needs`, for use with [`testing::Lab::with_needs`].
+/// The version is the crate's, unless `version: "1.2.3"` follows the name. The macro also defines
+/// the constant `PRAVO_NEEDS` with the value of `needs`, for use with [`testing::Lab::with_needs`].
 ///
 /// ```ignore
 /// pravo_sdk::export_provider! {

@@ -17,7 +17,11 @@ pub struct Mismatch {
 impl Mismatch {
     /// Creates the error for a value of the wrong type.
     pub fn wrong(problem: impl Into<String>) -> Self {
-        Self { path: Path::root(), unknown: false, problem: problem.into() }
+        Self {
+            path: Path::root(),
+            unknown: false,
+            problem: problem.into(),
+        }
     }
 
     pub(crate) fn below(mut self, step: PathStep) -> Self {

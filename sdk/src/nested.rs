@@ -8,17 +8,30 @@ use pravo_model::{Name, Value};
 
 use crate::object::Field;
 
-/// Returns a field's new value, given the object and its counterpart. `None` keeps the value and descends into it.
+/// Returns a field's new value, given the object and its counterpart. `None` keeps the value and
+/// descends into it.
 pub(crate) type Rule<'a> = &'a dyn Fn(&Field, &Value, &Value) -> Option<Value>;
 
-/// Applies a rule to every field at every depth. Null attributes are left out, as in what the host sends.
+/// Applies a rule to every field at every depth. Null attributes are left out, as in what the host
+/// sends.
 ///
-/// Nested objects are paired with their counterparts in `other` by index, by key, or in sets by their configured attributes.
+/// Nested objects are paired with their counterparts in `other` by index, by key, or in sets by
+/// their configured attributes.
 pub(crate) fn rewrite(fields: &[Field], object: &Value, other: &Value, rule: Rule<'_>) -> Value {
-    let Value::Map(entries) = object else { return object.clone() };
+    let Value::Map(entries) = object else {
+        return object.clone();
+    };
     let mut entries = entries.clone();
     for field in fields {
-        let descend = || Some(rewrite_nested(field, field.nesting()?, field.of(object), field.of(other), rule));
+        let descend = || {
+            Some(rewrite_nested(
+                field,
+                field.nesting()?,
+                field.of(object),
+                field.of(other),
+                rule,
+            ))
+        };
         if let Some(value) = rule(field, object, other).or_else(descend) {
             entries.insert(Name::new_static(field.name), value);
         }
@@ -27,40 +40,70 @@ pub(crate) fn rewrite(fields: &[Field], object: &Value, other: &Value, rule: Rul
     Value::Map(entries)
 }
 
-fn rewrite_nested(field: &Field, nesting: Nesting, value: &Value, other: &Value, rule: Rule<'_>) -> Value {
+fn rewrite_nested(
+    field: &Field,
+    nesting: Nesting,
+    value: &Value,
+    other: &Value,
+    rule: Rule<'_>,
+) -> Value {
     let one = |value: &Value, other: &Value| rewrite(&field.nested, value, other, rule);
     let others = other.as_list().unwrap_or_default();
     match (nesting, value) {
-        (Nesting::List, Value::List(elements)) => {
-            Value::List(elements.iter().enumerate().map(|(index, element)| one(element, others.get(index).unwrap_or(&Value::Null))).collect())
-        }
-        (Nesting::Set, Value::List(elements)) => {
-            Value::set(elements.iter().zip(counterparts(&field.nested, elements, others)).map(|(element, other)| one(element, other)).collect())
-        }
-        (Nesting::Map, Value::Map(entries)) => {
-            Value::Map(entries.iter().map(|(key, element)| (key.clone(), one(element, other.attribute(key)))).collect())
-        }
+        (Nesting::List, Value::List(elements)) => Value::List(
+            elements
+                .iter()
+                .enumerate()
+                .map(|(index, element)| one(element, others.get(index).unwrap_or(&Value::Null)))
+                .collect(),
+        ),
+        (Nesting::Set, Value::List(elements)) => Value::set(
+            elements
+                .iter()
+                .zip(counterparts(&field.nested, elements, others))
+                .map(|(element, other)| one(element, other))
+                .collect(),
+        ),
+        (Nesting::Map, Value::Map(entries)) => Value::Map(
+            entries
+                .iter()
+                .map(|(key, element)| (key.clone(), one(element, other.attribute(key))))
+                .collect(),
+        ),
         _ => one(value, other),
     }
 }
 
-/// For each element of a set, the element of another set with the same configured attributes; null if there is none.
+/// For each element of a set, the element of another set with the same configured attributes; null
+/// if there is none.
 fn counterparts<'v>(fields: &[Field], elements: &[Value], others: &'v [Value]) -> Vec<&'v Value> {
     let mut found = vec![&Value::Null; elements.len()];
     if others.is_empty() {
         return found;
     }
-    let key = |element: &Value| without(fields, element, |field| field.is_provided() || field.attribute.write_only);
+    let key = |element: &Value| {
+        without(fields, element, |field| {
+            field.is_provided() || field.attribute.write_only
+        })
+    };
     let mut unused: BTreeMap<Value, Vec<&Value>> = BTreeMap::new();
     for other in others {
         unused.entry(key(other)).or_default().push(other);
     }
     // Elements that set more of the optional computed attributes choose first.
     let mut waiting: Vec<_> = elements.iter().zip(&mut found).collect();
-    waiting.sort_by_key(|(element, _)| fields.iter().filter(|field| field.of(element).is_null()).count());
+    waiting.sort_by_key(|(element, _)| {
+        fields
+            .iter()
+            .filter(|field| field.of(element).is_null())
+            .count()
+    });
     for (element, found) in waiting {
         let agrees = |other: &&Value| {
-            let mut pairs = fields.iter().filter(|field| field.is_provided()).map(|field| (field.of(element), field.of(other)));
+            let mut pairs = fields
+                .iter()
+                .filter(|field| field.is_provided())
+                .map(|field| (field.of(element), field.of(other)));
             pairs.all(|(own, other)| own.is_null() || other.is_null() || own == other)
         };
         if let Some(candidates) = unused.get_mut(&key(element))
@@ -74,18 +117,32 @@ fn counterparts<'v>(fields: &[Field], elements: &[Value], others: &'v [Value]) -
 
 /// The object without the selected fields, at every depth.
 pub(crate) fn without(fields: &[Field], object: &Value, selected: fn(&Field) -> bool) -> Value {
-    rewrite(fields, object, &Value::Null, &|field, _, _| selected(field).then_some(Value::Null))
+    rewrite(fields, object, &Value::Null, &|field, _, _| {
+        selected(field).then_some(Value::Null)
+    })
 }
 
 /// A configuration with defaults for the attributes that are not set.
 pub(crate) fn with_defaults(fields: &[Field], config: &Value) -> Value {
     rewrite(fields, config, &Value::Null, &|field, object, _| {
-        let default = field.default.as_ref().filter(|_| field.of(object).is_null())?;
-        Some(field.nesting().map_or_else(|| default.clone(), |nesting| each(nesting, default, |inner| with_defaults(&field.nested, inner))))
+        let default = field
+            .default
+            .as_ref()
+            .filter(|_| field.of(object).is_null())?;
+        Some(field.nesting().map_or_else(
+            || default.clone(),
+            |nesting| {
+                each(nesting, default, |inner| {
+                    with_defaults(&field.nested, inner)
+                })
+            },
+        ))
     })
 }
 
 /// Whether any field at any depth is selected.
 pub(crate) fn any(fields: &[Field], selected: fn(&Field) -> bool) -> bool {
-    fields.iter().any(|field| selected(field) || any(&field.nested, selected))
+    fields
+        .iter()
+        .any(|field| selected(field) || any(&field.nested, selected))
 }

@@ -14,7 +14,8 @@ pub(crate) use field::{check_fields, prepared};
 
 /// A struct whose fields are attributes. Implement it with one of the derive macros.
 ///
-/// In addition to the options behind the constants below, a resource accepts `plan_reads(…)`; see [`crate::Resource::plan`].
+/// In addition to the options behind the constants below, a resource accepts `plan_reads(…)`; see
+/// [`crate::Resource::plan`].
 pub trait Object: Sized {
     /// The type name, such as `random_pet`.
     const NAME: &'static str;
@@ -22,11 +23,13 @@ pub trait Object: Sized {
     const VERSION: u64;
     /// Whether the host may read and plan several objects in one call.
     const BULK: bool = false;
-    /// `#[pravo(repeatable)]`: creating the object twice does no harm, so an interrupted create runs again without `--retry`.
+    /// `#[pravo(repeatable)]`: creating the object twice does no harm, so an interrupted create
+    /// runs again without `--retry`.
     const REPEATABLE: bool = false;
     /// `#[pravo(expires)]`: the object changes with time alone, so every plan refreshes it.
     const EXPIRES: bool = false;
-    /// `#[pravo(plans_delete)]`: [`crate::Resource::plan_delete`] is called when a deletion is planned.
+    /// `#[pravo(plans_delete)]`: [`crate::Resource::plan_delete`] is called when a deletion is
+    /// planned.
     const PLANS_DELETE: bool = false;
     /// `#[pravo(timeout = "1h")]`: how long a create, update or delete may take.
     const TIMEOUT_SECONDS: Option<u64> = None;
@@ -50,12 +53,40 @@ pub trait Object: Sized {
 
 /// The schema of an object.
 pub fn block<T: Object>() -> Block {
-    let mut block = Block { description: T::DESCRIPTION.to_owned(), deprecated: T::DEPRECATED.map(str::to_owned), ..Block::default() };
-    for Field { name, attribute, is_block, .. } in prepared(T::fields()) {
+    let mut block = Block {
+        description: T::DESCRIPTION.to_owned(),
+        deprecated: T::DEPRECATED.map(str::to_owned),
+        ..Block::default()
+    };
+    for Field {
+        name,
+        attribute,
+        is_block,
+        ..
+    } in prepared(T::fields())
+    {
         match attribute {
-            Attribute { kind: AttributeKind::Nested(nesting, attributes), description, deprecated, .. } if is_block => {
-                let inner = Block { attributes, description, deprecated, ..Block::default() };
-                block.blocks.insert(Name::new_static(name), NestedBlock { nesting, block: inner, min_items: 0, max_items: 0 });
+            Attribute {
+                kind: AttributeKind::Nested(nesting, attributes),
+                description,
+                deprecated,
+                ..
+            } if is_block => {
+                let inner = Block {
+                    attributes,
+                    description,
+                    deprecated,
+                    ..Block::default()
+                };
+                block.blocks.insert(
+                    Name::new_static(name),
+                    NestedBlock {
+                        nesting,
+                        block: inner,
+                        min_items: 0,
+                        max_items: 0,
+                    },
+                );
             }
             attribute => {
                 block.attributes.insert(Name::new_static(name), attribute);
@@ -66,7 +97,10 @@ pub fn block<T: Object>() -> Block {
 }
 
 fn attributes<T: Object>() -> BTreeMap<Name, Attribute> {
-    prepared(T::fields()).into_iter().map(|field| (Name::new_static(field.name), field.attribute)).collect()
+    prepared(T::fields())
+        .into_iter()
+        .map(|field| (Name::new_static(field.name), field.attribute))
+        .collect()
 }
 
 /// Reads the next attribute of an object. Attributes must be read in name order.
@@ -77,8 +111,8 @@ pub fn take<T: AttributeValue>(members: &mut Members<'_>, name: &str) -> Result<
     T::from_value(members.next(name)).map_err(|error| error.below(PathStep::Attribute(name.into())))
 }
 
-/// Builds an object from a struct's own attributes and those of its flattened structs. Its own attributes take precedence. Null attributes
-/// are omitted, as in values from the host.
+/// Builds an object from a struct's own attributes and those of its flattened structs. Its own
+/// attributes take precedence. Null attributes are omitted, as in values from the host.
 pub fn join(own: Vec<(&'static str, Value)>, flattened: Vec<Value>) -> Value {
     let mut all = Entries::new();
     for entries in flattened {
@@ -86,7 +120,9 @@ pub fn join(own: Vec<(&'static str, Value)>, flattened: Vec<Value>) -> Value {
             all.extend(entries);
         }
     }
-    let own = own.into_iter().map(|(name, value)| (Name::new_static(name), value));
+    let own = own
+        .into_iter()
+        .map(|(name, value)| (Name::new_static(name), value));
     if all.is_empty() {
         all.extend(own.filter(|(_, value)| !value.is_null()));
     } else {
@@ -108,6 +144,10 @@ pub fn nested_kind<T: Object>() -> AttributeKind {
 pub fn nested_from_value<T: Object>(value: &Value) -> Result<T, Mismatch> {
     match value {
         Value::Map(_) => T::from_value(value),
-        _ => Err(Mismatch { path: Path::root(), unknown: value.is_unknown(), problem: "an object is required".to_owned() }),
+        _ => Err(Mismatch {
+            path: Path::root(),
+            unknown: value.is_unknown(),
+            problem: "an object is required".to_owned(),
+        }),
     }
 }

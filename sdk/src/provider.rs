@@ -6,8 +6,12 @@ use std::marker::PhantomData;
 use std::rc::Rc;
 use std::slice;
 
-use pravo_model::provider::{ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Reply, StoredObject};
-use pravo_model::schema::{self, Block, Documented, ProviderSchema, ResourceFeatures, SCHEMA_FORMAT};
+use pravo_model::provider::{
+    ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Reply, StoredObject,
+};
+use pravo_model::schema::{
+    self, Block, Documented, ProviderSchema, ResourceFeatures, SCHEMA_FORMAT,
+};
 use pravo_model::{Type, Value};
 
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
@@ -30,7 +34,8 @@ pub enum Kind {
     Ephemeral,
 }
 
-/// A provider whose configured state is `C`. Register its types, then pass it to `export_provider!`.
+/// A provider whose configured state is `C`. Register its types, then pass it to
+/// `export_provider!`.
 pub struct Provider<C = ()> {
     server: Server,
     configuration: PhantomData<C>,
@@ -39,7 +44,12 @@ pub struct Provider<C = ()> {
 impl Provider<()> {
     /// Creates a provider that has no configuration.
     pub fn new(version: &str) -> Self {
-        Self::with(version, Block::default(), Box::new(|_| Diagnostics::default()), Box::new(|_| Ok(Box::new(()))))
+        Self::with(
+            version,
+            Block::default(),
+            Box::new(|_| Diagnostics::default()),
+            Box::new(|_| Ok(Box::new(()))),
+        )
     }
 }
 
@@ -50,14 +60,29 @@ impl<C: 'static> Provider<C> {
         let docs = registered.docs();
         let registered = Rc::new(registered);
         let checked = Rc::clone(&registered);
-        let configure = move |config: &Value| -> Result<Box<dyn Any>> { Ok(Box::new(configure(registered.decode_config(config)?)?)) };
-        let mut provider = Self::with(version, schema.block, Box::new(move |config| checked.check_fields(config)), Box::new(configure));
-        provider.server.schema.set_docs(Documented::Configuration, docs);
+        let configure = move |config: &Value| -> Result<Box<dyn Any>> {
+            Ok(Box::new(configure(registered.decode_config(config)?)?))
+        };
+        let mut provider = Self::with(
+            version,
+            schema.block,
+            Box::new(move |config| checked.check_fields(config)),
+            Box::new(configure),
+        );
+        provider
+            .server
+            .schema
+            .set_docs(Documented::Configuration, docs);
         provider
     }
 
     fn with(version: &str, provider: Block, validate: Validate, configure: Configure) -> Self {
-        let schema = ProviderSchema { format: SCHEMA_FORMAT, version: version.to_owned(), provider, ..ProviderSchema::default() };
+        let schema = ProviderSchema {
+            format: SCHEMA_FORMAT,
+            version: version.to_owned(),
+            provider,
+            ..ProviderSchema::default()
+        };
         let server = Server {
             schema,
             resources: BTreeMap::new(),
@@ -67,7 +92,10 @@ impl<C: 'static> Provider<C> {
             validate,
             configure,
         };
-        Self { server, configuration: PhantomData }
+        Self {
+            server,
+            configuration: PhantomData,
+        }
     }
 
     /// Registers a resource.
@@ -75,11 +103,17 @@ impl<C: 'static> Provider<C> {
     pub fn resource<R: Resource<Configuration = C>>(mut self) -> Self {
         let (registered, mut schema) = Registered::<R>::named();
         R::schema(&mut schema);
-        self.server.schema.resources.insert(R::NAME.to_owned(), schema);
+        self.server
+            .schema
+            .resources
+            .insert(R::NAME.to_owned(), schema);
         let mut features = ResourceFeatures::default();
         R::features(&mut features);
         self.server.schema.set_features(R::NAME, features);
-        self.server.schema.set_docs(Documented::Type(schema::Kind::Resource, R::NAME), registered.docs());
+        self.server.schema.set_docs(
+            Documented::Type(schema::Kind::Resource, R::NAME),
+            registered.docs(),
+        );
         self.server.resources.insert(R::NAME, Box::new(registered));
         self
     }
@@ -89,12 +123,20 @@ impl<C: 'static> Provider<C> {
     pub fn data_source<D: DataSource<Configuration = C>>(mut self) -> Self {
         let (registered, mut schema) = Registered::<D>::named();
         D::schema(&mut schema);
-        self.server.schema.data_sources.insert(D::NAME.to_owned(), schema);
+        self.server
+            .schema
+            .data_sources
+            .insert(D::NAME.to_owned(), schema);
         if D::PURE {
             self.server.schema.set_pure(D::NAME);
         }
-        self.server.schema.set_docs(Documented::Type(schema::Kind::Data, D::NAME), registered.docs());
-        self.server.data_sources.insert(D::NAME, Box::new(registered));
+        self.server.schema.set_docs(
+            Documented::Type(schema::Kind::Data, D::NAME),
+            registered.docs(),
+        );
+        self.server
+            .data_sources
+            .insert(D::NAME, Box::new(registered));
         self
     }
 
@@ -102,8 +144,14 @@ impl<C: 'static> Provider<C> {
     #[must_use]
     pub fn ephemeral<E: Ephemeral<Configuration = C>>(mut self) -> Self {
         let (registered, schema) = Registered::<E>::named();
-        self.server.schema.ephemerals.insert(E::NAME.to_owned(), schema);
-        self.server.schema.set_docs(Documented::Type(schema::Kind::Ephemeral, E::NAME), registered.docs());
+        self.server
+            .schema
+            .ephemerals
+            .insert(E::NAME.to_owned(), schema);
+        self.server.schema.set_docs(
+            Documented::Type(schema::Kind::Ephemeral, E::NAME),
+            registered.docs(),
+        );
         self.server.ephemerals.insert(E::NAME, Box::new(registered));
         self
     }
@@ -111,7 +159,10 @@ impl<C: 'static> Provider<C> {
     /// Registers a function.
     #[must_use]
     pub fn function(mut self, definition: FunctionDefinition) -> Self {
-        self.server.schema.functions.insert(definition.name.to_owned(), definition.schema.clone());
+        self.server
+            .schema
+            .functions
+            .insert(definition.name.to_owned(), definition.schema.clone());
         self.server.functions.insert(definition.name, definition);
         self
     }
@@ -137,13 +188,22 @@ pub struct Server {
 pub struct Configured(Box<dyn Any>);
 
 fn missing<T>(what: &str, name: &str) -> Reply<T> {
-    let problem = Diagnostic::error(format!("No such {what}"), format!("The provider has no {what} {name:?}."));
-    Reply { value: None, diagnostics: vec![problem] }
+    let problem = Diagnostic::error(
+        format!("No such {what}"),
+        format!("The provider has no {what} {name:?}."),
+    );
+    Reply {
+        value: None,
+        diagnostics: vec![problem],
+    }
 }
 
 /// The reply to a call with one object.
 pub(crate) fn only<T>(mut replies: Vec<Reply<T>>) -> Reply<T> {
-    replies.pop().unwrap_or(Reply { value: None, diagnostics: Vec::new() })
+    replies.pop().unwrap_or(Reply {
+        value: None,
+        diagnostics: Vec::new(),
+    })
 }
 
 impl Server {
@@ -155,9 +215,15 @@ impl Server {
     /// The object type for a type name, or [`None`] if there is no such type.
     pub fn object_type(&self, kind: Kind, type_name: &str) -> Option<&Type> {
         match kind {
-            Kind::Managed => self.resources.get(type_name).map(|resource| resource.kind()),
+            Kind::Managed => self
+                .resources
+                .get(type_name)
+                .map(|resource| resource.kind()),
             Kind::Data => self.data_sources.get(type_name).map(|data| data.kind()),
-            Kind::Ephemeral => self.ephemerals.get(type_name).map(|ephemeral| ephemeral.kind()),
+            Kind::Ephemeral => self
+                .ephemerals
+                .get(type_name)
+                .map(|ephemeral| ephemeral.kind()),
         }
     }
 
@@ -169,11 +235,23 @@ impl Server {
     /// Validates the configuration of a resource, data source or ephemeral resource.
     pub fn validate(&self, kind: Kind, type_name: &str, config: &Value) -> Vec<Diagnostic> {
         let diagnostics = match kind {
-            Kind::Managed => self.resources.get(type_name).map(|resource| resource.validate(config)),
-            Kind::Data => self.data_sources.get(type_name).map(|data| data.validate(config)),
-            Kind::Ephemeral => self.ephemerals.get(type_name).map(|ephemeral| ephemeral.validate(config)),
+            Kind::Managed => self
+                .resources
+                .get(type_name)
+                .map(|resource| resource.validate(config)),
+            Kind::Data => self
+                .data_sources
+                .get(type_name)
+                .map(|data| data.validate(config)),
+            Kind::Ephemeral => self
+                .ephemerals
+                .get(type_name)
+                .map(|ephemeral| ephemeral.validate(config)),
         };
-        diagnostics.map_or_else(|| missing::<()>("type", type_name).diagnostics, |diagnostics| diagnostics.0)
+        diagnostics.map_or_else(
+            || missing::<()>("type", type_name).diagnostics,
+            |diagnostics| diagnostics.0,
+        )
     }
 
     /// Upgrades a stored object to the current schema version.
@@ -186,10 +264,15 @@ impl Server {
 
     /// Calls a function.
     pub fn call_function(&self, name: &str, arguments: &[Value]) -> Reply<Value> {
-        let Some(function) = self.functions.get(name) else { return missing("function", name) };
+        let Some(function) = self.functions.get(name) else {
+            return missing("function", name);
+        };
         match (function.call)(arguments) {
             Ok(value) => Reply::of(value),
-            Err(error) => Reply { value: None, diagnostics: Diagnostics::from(error).0 },
+            Err(error) => Reply {
+                value: None,
+                diagnostics: Diagnostics::from(error).0,
+            },
         }
     }
 
@@ -197,17 +280,30 @@ impl Server {
     pub fn configure(&self, config: &Value) -> Reply<Configured> {
         match (self.configure)(config) {
             Ok(state) => Reply::of(Configured(state)),
-            Err(problems) => Reply { value: None, diagnostics: problems.0 },
+            Err(problems) => Reply {
+                value: None,
+                diagnostics: problems.0,
+            },
         }
     }
 
     /// Reads an object.
-    pub fn read(&self, configured: &Configured, type_name: &str, object: &CurrentObject) -> Reply<CurrentObject> {
+    pub fn read(
+        &self,
+        configured: &Configured,
+        type_name: &str,
+        object: &CurrentObject,
+    ) -> Reply<CurrentObject> {
         only(self.read_all(configured, type_name, slice::from_ref(object)))
     }
 
     /// Reads objects of one type.
-    pub fn read_all(&self, configured: &Configured, type_name: &str, objects: &[CurrentObject]) -> Vec<Reply<CurrentObject>> {
+    pub fn read_all(
+        &self,
+        configured: &Configured,
+        type_name: &str,
+        objects: &[CurrentObject],
+    ) -> Vec<Reply<CurrentObject>> {
         match self.resources.get(type_name) {
             Some(resource) => resource.read(objects, &*configured.0),
             None => vec![missing("resource", type_name); objects.len()],
@@ -216,11 +312,19 @@ impl Server {
 
     /// Plans a resource without the hooks that take a context.
     pub fn plan(&self, type_name: &str, request: &PlanRequest) -> Reply<PlannedObject> {
-        self.resources.get(type_name).map_or_else(|| missing("resource", type_name), |resource| only(resource.plan(slice::from_ref(request), None)))
+        self.resources.get(type_name).map_or_else(
+            || missing("resource", type_name),
+            |resource| only(resource.plan(slice::from_ref(request), None)),
+        )
     }
 
     /// Plans resources of one type.
-    pub fn plan_all(&self, configured: &Configured, type_name: &str, requests: &[PlanRequest]) -> Vec<Reply<PlannedObject>> {
+    pub fn plan_all(
+        &self,
+        configured: &Configured,
+        type_name: &str,
+        requests: &[PlanRequest],
+    ) -> Vec<Reply<PlannedObject>> {
         match self.resources.get(type_name) {
             Some(resource) => resource.plan(requests, Some(&*configured.0)),
             None => vec![missing("resource", type_name); requests.len()],
@@ -228,32 +332,75 @@ impl Server {
     }
 
     /// Creates, updates or deletes.
-    pub fn apply(&self, configured: &Configured, type_name: &str, request: &ApplyRequest) -> Reply<CurrentObject> {
-        self.resources.get(type_name).map_or_else(|| missing("resource", type_name), |resource| resource.apply(request, &*configured.0))
+    pub fn apply(
+        &self,
+        configured: &Configured,
+        type_name: &str,
+        request: &ApplyRequest,
+    ) -> Reply<CurrentObject> {
+        self.resources.get(type_name).map_or_else(
+            || missing("resource", type_name),
+            |resource| resource.apply(request, &*configured.0),
+        )
     }
 
     /// Imports an existing object.
-    pub fn import(&self, configured: &Configured, type_name: &str, id: &str) -> Reply<CurrentObject> {
-        self.resources.get(type_name).map_or_else(|| missing("resource", type_name), |resource| resource.import(id, &*configured.0))
+    pub fn import(
+        &self,
+        configured: &Configured,
+        type_name: &str,
+        id: &str,
+    ) -> Reply<CurrentObject> {
+        self.resources.get(type_name).map_or_else(
+            || missing("resource", type_name),
+            |resource| resource.import(id, &*configured.0),
+        )
     }
 
     /// Reads a data source.
-    pub fn read_data(&self, configured: &Configured, type_name: &str, config: &Value) -> Reply<Value> {
-        self.data_sources.get(type_name).map_or_else(|| missing("data source", type_name), |data| data.read(config, &*configured.0))
+    pub fn read_data(
+        &self,
+        configured: &Configured,
+        type_name: &str,
+        config: &Value,
+    ) -> Reply<Value> {
+        self.data_sources.get(type_name).map_or_else(
+            || missing("data source", type_name),
+            |data| data.read(config, &*configured.0),
+        )
     }
 
     /// Opens an ephemeral resource.
-    pub fn open(&self, configured: &Configured, type_name: &str, config: &Value) -> Reply<OpenedEphemeral> {
-        self.ephemerals.get(type_name).map_or_else(|| missing("ephemeral", type_name), |ephemeral| ephemeral.open(config, &*configured.0))
+    pub fn open(
+        &self,
+        configured: &Configured,
+        type_name: &str,
+        config: &Value,
+    ) -> Reply<OpenedEphemeral> {
+        self.ephemerals.get(type_name).map_or_else(
+            || missing("ephemeral", type_name),
+            |ephemeral| ephemeral.open(config, &*configured.0),
+        )
     }
 
     /// Renews an ephemeral resource.
-    pub fn renew(&self, configured: &Configured, type_name: &str, private: &[u8]) -> Reply<OpenedEphemeral> {
-        self.ephemerals.get(type_name).map_or_else(|| missing("ephemeral", type_name), |ephemeral| ephemeral.renew(private, &*configured.0))
+    pub fn renew(
+        &self,
+        configured: &Configured,
+        type_name: &str,
+        private: &[u8],
+    ) -> Reply<OpenedEphemeral> {
+        self.ephemerals.get(type_name).map_or_else(
+            || missing("ephemeral", type_name),
+            |ephemeral| ephemeral.renew(private, &*configured.0),
+        )
     }
 
     /// Closes an ephemeral resource.
     pub fn close(&self, configured: &Configured, type_name: &str, private: &[u8]) -> Reply<()> {
-        self.ephemerals.get(type_name).map_or_else(|| missing("ephemeral", type_name), |ephemeral| ephemeral.close(private, &*configured.0))
+        self.ephemerals.get(type_name).map_or_else(
+            || missing("ephemeral", type_name),
+            |ephemeral| ephemeral.close(private, &*configured.0),
+        )
     }
 }

@@ -50,7 +50,13 @@ impl<T: Object> Registered<T> {
     /// The type of a struct, and its schema.
     pub(crate) fn new() -> (Self, ResourceSchema) {
         let fields = prepared(T::fields());
-        let names = |is_marked: fn(&&Field) -> bool| fields.iter().filter(is_marked).map(|field| field.name.to_owned()).collect();
+        let names = |is_marked: fn(&&Field) -> bool| {
+            fields
+                .iter()
+                .filter(is_marked)
+                .map(|field| field.name.to_owned())
+                .collect()
+        };
         let schema = ResourceSchema {
             version: T::VERSION,
             block: block::<T>(),
@@ -66,7 +72,17 @@ impl<T: Object> Registered<T> {
         let has_write_only = any(&fields, |field| field.attribute.write_only);
         let has_stand_ins = any(&fields, |field| lacks_null(field) || lacks_unknown(field));
         let has_blanks = any(&fields, |field| field.blank.is_some());
-        (Self { fields, kind: schema.block.value_type(), has_write_only, has_stand_ins, has_blanks, object: PhantomData }, schema)
+        (
+            Self {
+                fields,
+                kind: schema.block.value_type(),
+                has_write_only,
+                has_stand_ins,
+                has_blanks,
+                object: PhantomData,
+            },
+            schema,
+        )
     }
 
     /// Like [`Registered::new`], for a type that is registered under its name.
@@ -80,16 +96,26 @@ impl<T: Object> Registered<T> {
         self.decode_plan(value, value)
     }
 
-    /// Decodes a plan as the struct. A field that is unset or still to be computed is empty if its type cannot represent that.
+    /// Decodes a plan as the struct. A field that is unset or still to be computed is empty if its
+    /// type cannot represent that.
     fn decode_plan(&self, planned: &Value, config: &Value) -> std::result::Result<T, Mismatch> {
         if !self.has_stand_ins {
             return T::from_value(planned);
         }
-        T::from_value(&rewrite(&self.fields, planned, config, &|field, planned, config| match field.of(planned) {
-            Value::Null if lacks_null(field) => field.default.clone().or_else(|| field.empty.clone()),
-            Value::Unknown if lacks_unknown(field) && field.of(config).is_null() => Some(field.empty.clone().unwrap_or_default()),
-            _ => None,
-        }))
+        T::from_value(&rewrite(
+            &self.fields,
+            planned,
+            config,
+            &|field, planned, config| match field.of(planned) {
+                Value::Null if lacks_null(field) => {
+                    field.default.clone().or_else(|| field.empty.clone())
+                }
+                Value::Unknown if lacks_unknown(field) && field.of(config).is_null() => {
+                    Some(field.empty.clone().unwrap_or_default())
+                }
+                _ => None,
+            },
+        ))
     }
 
     /// A configuration that is not planned, with its defaults.
@@ -123,13 +149,19 @@ fn lacks_unknown(field: &Field) -> bool {
 }
 
 fn failed<V>(problems: Diagnostics) -> Reply<V> {
-    Reply { value: None, diagnostics: problems.0 }
+    Reply {
+        value: None,
+        diagnostics: problems.0,
+    }
 }
 
 /// The provider's configured state.
 fn state<C: 'static>(configuration: &dyn Any) -> Result<&C> {
-    let detail = "The provider's configured state does not match this type's Configuration. This is a bug in the provider.";
-    configuration.downcast_ref().ok_or_else(|| Diagnostic::error("Wrong configuration type", detail).into())
+    let detail = "The provider's configured state does not match this type's Configuration. This \
+                  is a bug in the provider.";
+    configuration
+        .downcast_ref()
+        .ok_or_else(|| Diagnostic::error("Wrong configuration type", detail).into())
 }
 
 /// Runs an operation with its context, and gathers its warnings and partial result.
@@ -156,7 +188,12 @@ impl<D: DataSource> AnyDataSource for Registered<D> {
     }
 
     fn read(&self, config: &Value, configuration: &dyn Any) -> Reply<Value> {
-        run(configuration, |context| D::read(self.decode_config(config)?, context), |object: D| object.to_value(), |value| value)
+        run(
+            configuration,
+            |context| D::read(self.decode_config(config)?, context),
+            |object: D| object.to_value(),
+            |value| value,
+        )
     }
 }
 
@@ -173,8 +210,16 @@ impl<E: Ephemeral> AnyEphemeral for Registered<E> {
         run(
             configuration,
             |context| E::open(self.decode_config(config)?, context),
-            |opened| OpenedEphemeral { value: opened.value.to_value(), private: opened.private, renew_after: opened.renew_after },
-            |value| OpenedEphemeral { value, private: Vec::new(), renew_after: None },
+            |opened| OpenedEphemeral {
+                value: opened.value.to_value(),
+                private: opened.private,
+                renew_after: opened.renew_after,
+            },
+            |value| OpenedEphemeral {
+                value,
+                private: Vec::new(),
+                renew_after: None,
+            },
         )
     }
 
@@ -182,12 +227,25 @@ impl<E: Ephemeral> AnyEphemeral for Registered<E> {
         run(
             configuration,
             |context| E::renew(private, context),
-            |opened| OpenedEphemeral { value: Value::Null, private: opened.private, renew_after: opened.renew_after },
-            |value| OpenedEphemeral { value, private: Vec::new(), renew_after: None },
+            |opened| OpenedEphemeral {
+                value: Value::Null,
+                private: opened.private,
+                renew_after: opened.renew_after,
+            },
+            |value| OpenedEphemeral {
+                value,
+                private: Vec::new(),
+                renew_after: None,
+            },
         )
     }
 
     fn close(&self, private: &[u8], configuration: &dyn Any) -> Reply<()> {
-        run(configuration, |context| E::close(private, context), |()| (), |_| ())
+        run(
+            configuration,
+            |context| E::close(private, context),
+            |()| (),
+            |_| (),
+        )
     }
 }

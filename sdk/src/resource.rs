@@ -7,8 +7,8 @@ pub use crate::context::Context;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
 use crate::object::Object;
 
-/// A plan that the resource can still modify. Defaults, unknowns and kept values have been filled in, but it has not yet been
-/// decided which changes force a replacement.
+/// A plan that the resource can still modify. Defaults, unknowns and kept values have been filled
+/// in, but it has not yet been decided which changes force a replacement.
 pub struct Plan<R> {
     /// The recorded object, or `None` for a create.
     pub prior: Option<R>,
@@ -27,22 +27,23 @@ pub trait Resource: Object + 'static {
     /// The provider's configured state.
     type Configuration: 'static;
 
-    /// Validates the configuration, beyond the checks on individual attributes. It is not called while the configuration has an
-    /// unknown value that the struct cannot represent.
+    /// Validates the configuration, beyond the checks on individual attributes. It is not called
+    /// while the configuration has an unknown value that the struct cannot represent.
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         let _ = (config, diagnostics);
     }
 
     /// Modifies the plan for a create or update.
     ///
-    /// An unknown value in a field that is not an [`crate::Attr`] defers this hook until the apply. `#[pravo(plan_reads(a, b))]` on
-    /// the struct limits that to the listed fields. Other configurable fields that are not an `Attr` are then always empty here.
+    /// An unknown value in a field that is not an [`crate::Attr`] defers this hook until the apply.
+    /// `#[pravo(plan_reads(a, b))]` on the struct limits that to the listed fields. Other
+    /// configurable fields that are not an `Attr` are then always empty here.
     fn plan(plan: &mut Plan<Self>) {
         let _ = plan;
     }
 
-    /// Validates the configuration with access to the provider's configured state. It runs during a plan, but not in `pravo
-    /// validate`, which does not configure providers.
+    /// Validates the configuration with access to the provider's configured state. It runs during a
+    /// plan, but not in `pravo validate`, which does not configure providers.
     ///
     /// # Errors
     /// Return an error to reject the configuration.
@@ -51,7 +52,8 @@ pub trait Resource: Object + 'static {
         Ok(())
     }
 
-    /// Like [`Resource::plan`], but runs after it, with access to the provider's configured state and the object's private data.
+    /// Like [`Resource::plan`], but runs after it, with access to the provider's configured state
+    /// and the object's private data.
     ///
     /// # Errors
     /// Return an error to reject the change.
@@ -68,8 +70,8 @@ pub trait Resource: Object + 'static {
         }
     }
 
-    /// Warns about a deletion or rejects it, before anything is applied. It is only called for types with
-    /// `#[pravo(plans_delete)]`.
+    /// Warns about a deletion or rejects it, before anything is applied. It is only called for
+    /// types with `#[pravo(plans_delete)]`.
     ///
     /// # Errors
     /// Return an error if the object must not be deleted.
@@ -89,17 +91,20 @@ pub trait Resource: Object + 'static {
         let _ = features;
     }
 
-    /// Whether the object stays in place when its resource is removed or destroyed. If so, neither [`Resource::plan_delete`] nor
-    /// [`Resource::delete`] is called. This requires `#[pravo(plans_delete)]` and [`ResourceFeatures::may_keep`].
+    /// Whether the object stays in place when its resource is removed or destroyed. If so, neither
+    /// [`Resource::plan_delete`] nor [`Resource::delete`] is called. This requires
+    /// `#[pravo(plans_delete)]` and [`ResourceFeatures::may_keep`].
     fn is_kept(recorded: &Self) -> bool {
         let _ = recorded;
         false
     }
 
-    /// Creates the object. The computed attributes of `planned` are unknown, and this method must fill them in.
+    /// Creates the object. The computed attributes of `planned` are unknown, and this method must
+    /// fill them in.
     ///
     /// # Errors
-    /// Return an error if the object could not be created. If it was partly created, call [`Context::partial`] first.
+    /// Return an error if the object could not be created. If it was partly created, call
+    /// [`Context::partial`] first.
     fn create(planned: Self, context: &Context<'_, Self::Configuration>) -> Result<Self>;
 
     /// Reads the object's current state. Returns `None` if it no longer exists.
@@ -111,16 +116,26 @@ pub trait Resource: Object + 'static {
         Ok(Some(recorded))
     }
 
-    /// Reads several objects of a `bulk` type at once. Must return one result for each, in the same order.
-    fn read_all(recorded: Vec<(Self, &Context<'_, Self::Configuration>)>) -> Vec<Result<Option<Self>>> {
-        recorded.into_iter().map(|(recorded, context)| Self::read(recorded, context)).collect()
+    /// Reads several objects of a `bulk` type at once. Must return one result for each, in the same
+    /// order.
+    fn read_all(
+        recorded: Vec<(Self, &Context<'_, Self::Configuration>)>,
+    ) -> Vec<Result<Option<Self>>> {
+        recorded
+            .into_iter()
+            .map(|(recorded, context)| Self::read(recorded, context))
+            .collect()
     }
 
     /// Updates the object in place.
     ///
     /// # Errors
     /// Return an error if the object could not be updated.
-    fn update(prior: Self, planned: Self, context: &Context<'_, Self::Configuration>) -> Result<Self> {
+    fn update(
+        prior: Self,
+        planned: Self,
+        context: &Context<'_, Self::Configuration>,
+    ) -> Result<Self> {
         let _ = (prior, context);
         Ok(planned)
     }
@@ -137,22 +152,36 @@ pub trait Resource: Object + 'static {
     /// Looks up an existing object by its ID.
     ///
     /// # Errors
-    /// Return an error if there is no such object. The default implementation reports that the type does not support import.
+    /// Return an error if there is no such object. The default implementation reports that the type
+    /// does not support import.
     fn import(id: &str, context: &Context<'_, Self::Configuration>) -> Result<Self> {
         let _ = (id, context);
-        Err(Diagnostic::error("Resource Import Not Implemented", format!("This resource does not support import: {} has no import.", Self::NAME))
-            .into())
+        Err(Diagnostic::error(
+            "Resource Import Not Implemented",
+            format!(
+                "This resource does not support import: {} has no import.",
+                Self::NAME
+            ),
+        )
+        .into())
     }
 
-    /// Converts attributes that an older version stored, as JSON, to the form of the current version.
+    /// Converts attributes that an older version stored, as JSON, to the form of the current
+    /// version.
     ///
     /// # Errors
-    /// Return an error if they cannot be converted. The default implementation reports that no upgrade is available.
+    /// Return an error if they cannot be converted. The default implementation reports that no
+    /// upgrade is available.
     fn upgrade(version: u64, stored: serde_json::Value) -> Result<serde_json::Value> {
         let _ = stored;
         Err(Diagnostic::error(
             "Unable to Upgrade Resource State",
-            format!("This resource was implemented without an UpgradeState for version {version}: {} has version {}.", Self::NAME, Self::VERSION),
+            format!(
+                "This resource was implemented without an UpgradeState for version {version}: {} \
+                 has version {}.",
+                Self::NAME,
+                Self::VERSION
+            ),
         )
         .into())
     }
@@ -163,10 +192,11 @@ pub trait DataSource: Object + 'static {
     /// The provider's configured state.
     type Configuration: 'static;
 
-    /// Whether the result depends only on the arguments and on the provider's version and settings. If so, plans use the recorded result
-    /// until one of those changes.
+    /// Whether the result depends only on the arguments and on the provider's version and settings.
+    /// If so, plans use the recorded result until one of those changes.
     ///
-    /// Do not set this if [`DataSource::read`] uses a request, a file, a variable, the clock, randomness, a credential or a sensitive setting.
+    /// Do not set this if [`DataSource::read`] uses a request, a file, a variable, the clock,
+    /// randomness, a credential or a sensitive setting.
     const PURE: bool = false;
 
     /// Validates the configuration, beyond the checks on individual attributes.
@@ -199,7 +229,11 @@ pub struct Opened<T> {
 
 impl<T> From<T> for Opened<T> {
     fn from(value: T) -> Self {
-        Self { value, private: Vec::new(), renew_after: None }
+        Self {
+            value,
+            private: Vec::new(),
+            renew_after: None,
+        }
     }
 }
 
@@ -225,7 +259,11 @@ pub trait Ephemeral: Object + 'static {
     /// Return an error if it cannot be renewed.
     fn renew(private: &[u8], context: &Context<'_, Self::Configuration>) -> Result<Opened<()>> {
         let _ = context;
-        Ok(Opened { value: (), private: private.to_vec(), renew_after: None })
+        Ok(Opened {
+            value: (),
+            private: private.to_vec(),
+            renew_after: None,
+        })
     }
 
     /// Closes the resource.

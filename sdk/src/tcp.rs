@@ -1,7 +1,9 @@
-//! TCP connections to the hosts that the operator granted with `tcp: true`, for protocols other than HTTP.
+//! TCP connections to the hosts that the operator granted with `tcp: true`, for protocols other
+//! than HTTP.
 //!
-//! The host makes the connection and provides TLS. It cannot tell reads from writes, so the provider itself must change nothing
-//! outside `create`, `update` and `delete`. In native tests, connections go to [`crate::testing::with_tcp_server`].
+//! The host makes the connection and provides TLS. It cannot tell reads from writes, so the
+//! provider itself must change nothing outside `create`, `update` and `delete`. In native tests,
+//! connections go to [`crate::testing::with_tcp_server`].
 //!
 //! ```
 //! use pravo_sdk::tcp::Connection;
@@ -33,7 +35,8 @@ use wit as backend;
 
 use crate::http::{Error, ErrorCode, Result, Tls};
 
-/// An open connection, which is closed when it is dropped. It also implements [`io::Read`] and [`io::Write`], without a buffer.
+/// An open connection, which is closed when it is dropped. It also implements [`io::Read`] and
+/// [`io::Write`], without a buffer.
 pub struct Connection {
     stream: backend::Stream,
     /// The destination, for messages.
@@ -47,11 +50,16 @@ impl Connection {
     /// # Errors
     /// Fails if the host is not granted for TCP, or cannot be reached.
     pub fn open(host: &str, port: u16) -> Result<Self> {
-        Ok(Self { stream: backend::Stream::open(host, port)?, label: label(host, port), timeout: None })
+        Ok(Self {
+            stream: backend::Stream::open(host, port)?,
+            label: label(host, port),
+            timeout: None,
+        })
     }
 
-    /// Performs a TLS handshake, either at once or after the protocol has agreed on it. The host verifies the server's certificate
-    /// with the operator's authorities, and presents the operator's client certificate.
+    /// Performs a TLS handshake, either at once or after the protocol has agreed on it. The host
+    /// verifies the server's certificate with the operator's authorities, and presents the
+    /// operator's client certificate.
     ///
     /// # Errors
     /// Fails if the handshake does. That closes the connection.
@@ -67,12 +75,14 @@ impl Connection {
         self.stream.start_tls(Some(tls))
     }
 
-    /// The certificates that the server has presented, in DER, with the server's own first. There are none without TLS.
+    /// The certificates that the server has presented, in DER, with the server's own first. There
+    /// are none without TLS.
     pub fn peer_certificates(&self) -> Vec<Vec<u8>> {
         self.stream.peer_certificates()
     }
 
-    /// Limits how long each read waits for data. By default, only the time limit of the call applies.
+    /// Limits how long each read waits for data. By default, only the time limit of the call
+    /// applies.
     pub fn set_read_timeout(&mut self, timeout: Option<Duration>) {
         self.timeout = timeout;
     }
@@ -82,7 +92,9 @@ impl Connection {
     /// # Errors
     /// Fails if the connection is lost.
     pub fn send(&mut self, bytes: &[u8]) -> Result<()> {
-        bytes.chunks(CHUNK).try_for_each(|chunk| self.stream.write(chunk))
+        bytes
+            .chunks(CHUNK)
+            .try_for_each(|chunk| self.stream.write(chunk))
     }
 
     /// Receives exactly `length` bytes.
@@ -93,7 +105,12 @@ impl Connection {
         let mut bytes = Vec::new();
         while bytes.len() < length {
             match self.next(length - bytes.len())? {
-                more if more.is_empty() => return Err(Error::new(ErrorCode::Lost, format!("{}: the server closed the connection", self.label))),
+                more if more.is_empty() => {
+                    return Err(Error::new(
+                        ErrorCode::Lost,
+                        format!("{}: the server closed the connection", self.label),
+                    ));
+                }
                 more => bytes.extend(more),
             }
         }
@@ -123,7 +140,10 @@ fn io_error(error: Error) -> io::Error {
 
 impl io::Read for Connection {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.next(buffer.len()).map_err(io_error)?.as_slice().read(buffer)
+        self.next(buffer.len())
+            .map_err(io_error)?
+            .as_slice()
+            .read(buffer)
     }
 }
 

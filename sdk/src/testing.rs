@@ -1,8 +1,9 @@
 //! Test a provider natively, without WebAssembly.
 //!
-//! A [`Lab`] performs the same steps as pravo, and checks plans and results against pravo's own rules. A directory ([`with_root`])
-//! and a scripted server ([`Script`] or [`with_server`] for HTTP, [`Dialogue`] or [`with_tcp_server`] for TCP) replace the outside
-//! world. Pauses take no time.
+//! A [`Lab`] performs the same steps as pravo, and checks plans and results against pravo's own
+//! rules. A directory ([`with_root`]) and a scripted server ([`Script`] or [`with_server`] for
+//! HTTP, [`Dialogue`] or [`with_tcp_server`] for TCP) replace the outside world. Pauses take no
+//! time.
 
 mod dialogue;
 mod host;

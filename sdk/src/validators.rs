@@ -26,7 +26,10 @@ pub struct Problem {
 impl Problem {
     /// Creates a problem with a custom summary.
     pub fn new(summary: impl Into<String>, detail: impl Into<String>) -> Self {
-        Self { summary: summary.into(), detail: detail.into() }
+        Self {
+            summary: summary.into(),
+            detail: detail.into(),
+        }
     }
 }
 
@@ -36,8 +39,8 @@ impl From<String> for Problem {
     }
 }
 
-/// A check for an attribute of type `T`. It is implemented for functions of the bare value, or of the value inside an [`Attr`] or
-/// [`Option`].
+/// A check for an attribute of type `T`. It is implemented for functions of the bare value, or of
+/// the value inside an [`Attr`] or [`Option`].
 pub trait Check<T> {
     /// Checks a value.
     ///
@@ -72,21 +75,36 @@ bare!([] bool, [] i64, [] Number, [] String, [] Value, [T] Vec<T>, [T] BTreeSet<
 
 /// Requires a value of at most `largest`.
 pub fn at_most<T: PartialOrd + Display>(largest: T) -> impl Fn(&T) -> Result<(), Problem> {
-    move |value| if *value > largest { Err(format!("The value must be at most {largest}, got: {value}.").into()) } else { Ok(()) }
+    move |value| {
+        if *value > largest {
+            Err(format!("The value must be at most {largest}, got: {value}.").into())
+        } else {
+            Ok(())
+        }
+    }
 }
 
 /// Requires a value of at least `least`.
 pub fn at_least<T: PartialOrd + Display>(least: T) -> impl Fn(&T) -> Result<(), Problem> {
     move |value| {
-        if *value < least { Err(format!("The value must be at least {least}, got: {value}.").into()) } else { Ok(()) }
+        if *value < least {
+            Err(format!("The value must be at least {least}, got: {value}.").into())
+        } else {
+            Ok(())
+        }
     }
 }
 
 /// Requires a value between `least` and `largest`, inclusive.
-pub fn between<T: PartialOrd + Display>(least: T, largest: T) -> impl Fn(&T) -> Result<(), Problem> {
+pub fn between<T: PartialOrd + Display>(
+    least: T,
+    largest: T,
+) -> impl Fn(&T) -> Result<(), Problem> {
     move |value| {
         if *value < least || *value > largest {
-            return Err(format!("The value must be between {least} and {largest}, got: {value}.").into());
+            return Err(
+                format!("The value must be between {least} and {largest}, got: {value}.").into(),
+            );
         }
         Ok(())
     }
@@ -95,12 +113,18 @@ pub fn between<T: PartialOrd + Display>(least: T, largest: T) -> impl Fn(&T) -> 
 /// Requires one of the given strings.
 pub fn one_of(choices: &'static [&'static str]) -> impl Fn(&String) -> Result<(), Problem> {
     move |value| {
-        if choices.contains(&value.as_str()) { Ok(()) } else { Err(format!("The value must be one of {choices:?}, got: {value:?}.").into()) }
+        if choices.contains(&value.as_str()) {
+            Ok(())
+        } else {
+            Err(format!("The value must be one of {choices:?}, got: {value:?}.").into())
+        }
     }
 }
 
 /// Requires one of the given values of any type, such as `among([2048, 4096])`.
-pub fn among<T: PartialEq<C> + Debug, C: Debug, const N: usize>(choices: [C; N]) -> impl Fn(&T) -> Result<(), Problem> {
+pub fn among<T: PartialEq<C> + Debug, C: Debug, const N: usize>(
+    choices: [C; N],
+) -> impl Fn(&T) -> Result<(), Problem> {
     move |value| {
         if choices.iter().any(|choice| value == choice) {
             Ok(())
@@ -110,21 +134,26 @@ pub fn among<T: PartialEq<C> + Debug, C: Debug, const N: usize>(choices: [C; N])
     }
 }
 
-/// Requires a string that contains a match for a regular expression. Use `^` and `$` to anchor it. The error does not quote the
-/// value.
+/// Requires a string that contains a match for a regular expression. Use `^` and `$` to anchor it.
+/// The error does not quote the value.
 pub fn matches(pattern: &'static str) -> impl Fn(&String) -> Result<(), Problem> {
     let regex = LazyCell::new(move || Regex::new(pattern));
     move |value| match &*regex {
         Ok(regex) if regex.is_match(value) => Ok(()),
         Ok(_) => Err(format!("The value must match {pattern}.").into()),
-        Err(error) => Err(Problem::new("Invalid pattern", format!("{pattern}: {error}. This is a bug in the provider."))),
+        Err(error) => Err(Problem::new(
+            "Invalid pattern",
+            format!("{pattern}: {error}. This is a bug in the provider."),
+        )),
     }
 }
 
 /// Limits the number of characters in a string, or of elements in a collection: `length(1..=63)`.
 pub fn length<T: Measured>(range: impl RangeBounds<usize>) -> impl Fn(&T) -> Result<(), Problem> {
     move |value| {
-        let Some(length) = value.length().filter(|length| !range.contains(length)) else { return Ok(()) };
+        let Some(length) = value.length().filter(|length| !range.contains(length)) else {
+            return Ok(());
+        };
         let wanted = match (range.start_bound(), range.end_bound()) {
             (Bound::Included(least), _) if length < *least => format!("at least {least}"),
             (_, Bound::Included(most)) if length > *most => format!("at most {most}"),
@@ -156,7 +185,9 @@ impl<T> Measured for Vec<T> {
 impl<T: AttributeValue> Measured for BTreeSet<T> {
     fn length(&self) -> Option<usize> {
         // Unknown elements may turn out equal or different.
-        self.iter().all(|element| element.to_value().is_wholly_known()).then_some(self.len())
+        self.iter()
+            .all(|element| element.to_value().is_wholly_known())
+            .then_some(self.len())
     }
 }
 
@@ -171,18 +202,33 @@ pub fn each<L, T>(check: impl Check<T>) -> impl Fn(&L) -> Result<(), Problem>
 where
     for<'l> &'l L: IntoIterator<Item = &'l T>,
 {
-    move |elements| elements.into_iter().try_for_each(|element| check.check(element))
+    move |elements| {
+        elements
+            .into_iter()
+            .try_for_each(|element| check.check(element))
+    }
 }
 
-/// For a type's `validate`: requires exactly one of the attributes to be set. The error is reported on each of them. The check is
-/// skipped while any of them is unknown.
+/// For a type's `validate`: requires exactly one of the attributes to be set. The error is reported
+/// on each of them. The check is skipped while any of them is unknown.
 pub fn exactly_one_of<T>(attributes: &[(&str, &Attr<T>)], diagnostics: &mut Diagnostics) {
-    let set = attributes.iter().filter(|(_, value)| !value.is_null()).count();
+    let set = attributes
+        .iter()
+        .filter(|(_, value)| !value.is_null())
+        .count();
     if set == 1 || attributes.iter().any(|(_, value)| value.is_unknown()) {
         return;
     }
-    let names = attributes.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(",");
-    let count = if set == 0 { "No attribute".to_owned() } else { format!("{set} attributes") };
+    let names = attributes
+        .iter()
+        .map(|(name, _)| *name)
+        .collect::<Vec<_>>()
+        .join(",");
+    let count = if set == 0 {
+        "No attribute".to_owned()
+    } else {
+        format!("{set} attributes")
+    };
     for (name, _) in attributes {
         let detail = format!("{count} specified when one (and only one) of [{names}] is required");
         diagnostics.push(Diagnostic::error(COMBINATION, detail).at_attribute(name));
@@ -190,20 +236,43 @@ pub fn exactly_one_of<T>(attributes: &[(&str, &Attr<T>)], diagnostics: &mut Diag
 }
 
 /// Replaces the summary of a check's error.
-pub fn titled<T>(summary: &'static str, check: impl Fn(&T) -> Result<(), Problem>) -> impl Fn(&T) -> Result<(), Problem> {
+pub fn titled<T>(
+    summary: &'static str,
+    check: impl Fn(&T) -> Result<(), Problem>,
+) -> impl Fn(&T) -> Result<(), Problem> {
     move |value| check(value).map_err(|problem| Problem::new(summary, problem.detail))
 }
 
 /// For a type's `validate`: forbids setting both attributes.
-pub fn conflicts_with<A, B>((name, value): (&str, &Attr<A>), (other_name, other): (&str, &Attr<B>), diagnostics: &mut Diagnostics) {
+pub fn conflicts_with<A, B>(
+    (name, value): (&str, &Attr<A>),
+    (other_name, other): (&str, &Attr<B>),
+    diagnostics: &mut Diagnostics,
+) {
     if value.known().is_some() && other.known().is_some() {
-        diagnostics.push(Diagnostic::error(COMBINATION, format!("{name} and {other_name} are mutually exclusive: remove one.")).at_attribute(name));
+        diagnostics.push(
+            Diagnostic::error(
+                COMBINATION,
+                format!("{name} and {other_name} are mutually exclusive: remove one."),
+            )
+            .at_attribute(name),
+        );
     }
 }
 
 /// For a type's `validate`: if the first attribute is set, requires the second.
-pub fn requires<A, B>((name, value): (&str, &Attr<A>), (other_name, other): (&str, &Attr<B>), diagnostics: &mut Diagnostics) {
+pub fn requires<A, B>(
+    (name, value): (&str, &Attr<A>),
+    (other_name, other): (&str, &Attr<B>),
+    diagnostics: &mut Diagnostics,
+) {
     if value.known().is_some() && other.is_null() {
-        diagnostics.push(Diagnostic::error(COMBINATION, format!("{other_name} must be set if {name} is set.")).at_attribute(name));
+        diagnostics.push(
+            Diagnostic::error(
+                COMBINATION,
+                format!("{other_name} must be set if {name} is set."),
+            )
+            .at_attribute(name),
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Waits until a remote object reaches a state. Without the `clock` grant, only the pauses count towards the timeout.
+//! Waits until a remote object reaches a state. Without the `clock` grant, only the pauses count
+//! towards the timeout.
 
 use std::time::{Duration, Instant};
 
@@ -41,19 +42,29 @@ pub struct Wait {
 impl Wait {
     /// `what` completes "waiting for …". Pauses double from 50 milliseconds to 5 seconds.
     pub fn new(what: impl Into<String>, timeout: Duration) -> Self {
-        Self { what: what.into(), timeout, first_pause: Duration::from_millis(50), longest_pause: Duration::from_secs(5) }
+        Self {
+            what: what.into(),
+            timeout,
+            first_pause: Duration::from_millis(50),
+            longest_pause: Duration::from_secs(5),
+        }
     }
 
     /// Sets the first and the longest pause.
     pub fn pauses(self, first: Duration, longest: Duration) -> Self {
         let first_pause = first.max(Duration::from_millis(1));
-        Self { first_pause, longest_pause: longest.max(first_pause), ..self }
+        Self {
+            first_pause,
+            longest_pause: longest.max(first_pause),
+            ..self
+        }
     }
 
     /// Polls immediately, after each pause, and one last time when the timeout expires.
     ///
     /// # Errors
-    /// Fails on the first error from `poll`, on timeout, or on interruption. The last two errors include the last state.
+    /// Fails on the first error from `poll`, on timeout, or on interruption. The last two errors
+    /// include the last state.
     pub fn until<T>(self, mut poll: impl FnMut() -> Result<Poll<T>>) -> Result<T> {
         let (what, start, mut slept) = (&self.what, Instant::now(), Duration::ZERO);
         let (mut pause, mut reported) = (self.first_pause, None);
@@ -62,10 +73,19 @@ impl Wait {
                 Poll::Ready(value) => return Ok(value),
                 Poll::Pending(state) => state,
             };
-            let ended = |how: &str| Diagnostic::error(format!("{how} waiting for {what}"), format!("The last state was: {state}"));
+            let ended = |how: &str| {
+                Diagnostic::error(
+                    format!("{how} waiting for {what}"),
+                    format!("The last state was: {state}"),
+                )
+            };
             let left = self.timeout.saturating_sub(start.elapsed().max(slept));
             if left.is_zero() {
-                return Err(ended(&format!("Timed out after {}", format_duration(self.timeout))).into());
+                return Err(ended(&format!(
+                    "Timed out after {}",
+                    format_duration(self.timeout)
+                ))
+                .into());
             }
             if reported.as_ref() != Some(&state) {
                 host::progress(&format!("waiting for {what}: {state}"));

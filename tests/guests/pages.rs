@@ -25,7 +25,10 @@ impl Resource for Page {
     }
 
     fn create(planned: Self, _: &Context<'_, ()>) -> Result<Self> {
-        Request::put(&planned.url).body(planned.text.as_str()).send()?.error_for_status()?;
+        Request::put(&planned.url)
+            .body(planned.text.as_str())
+            .send()?
+            .error_for_status()?;
         Ok(planned)
     }
 

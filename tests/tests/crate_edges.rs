@@ -1,4 +1,5 @@
-//! The crates depend on each other only as ARCHITECTURE.md describes, and some third-party libraries are confined to one crate.
+//! The crates depend on each other only as ARCHITECTURE.md describes, and some third-party
+//! libraries are confined to one crate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
@@ -13,20 +14,68 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("pravo-model", &["pravo-diag"]),
     ("pravo-cue-syntax", &["pravo-diag"]),
     ("pravo-cue-library", &["pravo-diag", "pravo-cue-syntax"]),
-    ("pravo-cue", &["pravo-diag", "pravo-cue-syntax", "pravo-cue-library"]),
+    (
+        "pravo-cue",
+        &["pravo-diag", "pravo-cue-syntax", "pravo-cue-library"],
+    ),
     ("pravo-hcl", &["pravo-diag", "pravo-cue-library"]),
-    ("pravo-terraform", &["pravo-diag", "pravo-files", "pravo-model", "pravo-hcl"]),
-    ("pravo-specification", &["pravo-diag", "pravo-files", "pravo-model", "pravo-cue", "pravo-terraform"]),
+    (
+        "pravo-terraform",
+        &["pravo-diag", "pravo-files", "pravo-model", "pravo-hcl"],
+    ),
+    (
+        "pravo-specification",
+        &[
+            "pravo-diag",
+            "pravo-files",
+            "pravo-model",
+            "pravo-cue",
+            "pravo-terraform",
+        ],
+    ),
     ("pravo-engine", &["pravo-diag", "pravo-model"]),
     ("pravo-net", &["pravo-diag", "pravo-files", "pravo-model"]),
-    ("pravo-state", &["pravo-diag", "pravo-files", "pravo-model", "pravo-net"]),
+    (
+        "pravo-state",
+        &["pravo-diag", "pravo-files", "pravo-model", "pravo-net"],
+    ),
     ("pravo-bundled", &[]),
-    ("pravo-wasm", &["pravo-bundled", "pravo-diag", "pravo-files", "pravo-model", "pravo-net"]),
-    ("pravo-legacy", &["pravo-diag", "pravo-files", "pravo-model", "pravo-net"]),
-    ("pravo-registry", &["pravo-bundled", "pravo-diag", "pravo-files", "pravo-model", "pravo-net"]),
+    (
+        "pravo-wasm",
+        &[
+            "pravo-bundled",
+            "pravo-diag",
+            "pravo-files",
+            "pravo-model",
+            "pravo-net",
+        ],
+    ),
+    (
+        "pravo-legacy",
+        &["pravo-diag", "pravo-files", "pravo-model", "pravo-net"],
+    ),
+    (
+        "pravo-registry",
+        &[
+            "pravo-bundled",
+            "pravo-diag",
+            "pravo-files",
+            "pravo-model",
+            "pravo-net",
+        ],
+    ),
     (
         "pravo-modules",
-        &["pravo-diag", "pravo-files", "pravo-model", "pravo-cue", "pravo-specification", "pravo-terraform", "pravo-net", "pravo-registry"],
+        &[
+            "pravo-diag",
+            "pravo-files",
+            "pravo-model",
+            "pravo-cue",
+            "pravo-specification",
+            "pravo-terraform",
+            "pravo-net",
+            "pravo-registry",
+        ],
     ),
     (
         "pravo-workspace",
@@ -46,14 +95,39 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "pravo-registry",
         ],
     ),
-    ("pravo-authoring", &["pravo-diag", "pravo-files", "pravo-model", "pravo-registry"]),
-    ("pravo-lsp", &["pravo-diag", "pravo-files", "pravo-model", "pravo-cue", "pravo-specification", "pravo-workspace"]),
+    (
+        "pravo-authoring",
+        &["pravo-diag", "pravo-files", "pravo-model", "pravo-registry"],
+    ),
+    (
+        "pravo-lsp",
+        &[
+            "pravo-diag",
+            "pravo-files",
+            "pravo-model",
+            "pravo-cue",
+            "pravo-specification",
+            "pravo-workspace",
+        ],
+    ),
     (
         "pravo-testing",
-        &["pravo-diag", "pravo-files", "pravo-model", "pravo-cue", "pravo-specification", "pravo-engine", "pravo-state", "pravo-workspace"],
+        &[
+            "pravo-diag",
+            "pravo-files",
+            "pravo-model",
+            "pravo-cue",
+            "pravo-specification",
+            "pravo-engine",
+            "pravo-state",
+            "pravo-workspace",
+        ],
     ),
     ("pravo-sdk-macros", &[]),
-    ("pravo-sdk", &["pravo-sdk-macros", "pravo-model", "pravo-diag"]),
+    (
+        "pravo-sdk",
+        &["pravo-sdk-macros", "pravo-model", "pravo-diag"],
+    ),
     ("provider-random", &["pravo-sdk"]),
     ("provider-local", &["pravo-sdk"]),
     (
@@ -97,11 +171,17 @@ const ALLOWED: &[(&str, &[&str])] = &[
 ];
 
 /// Libraries that only one crate may use.
-const OWNED: [(&str, &str); 5] =
-    [("wasmtime", "pravo-wasm"), ("wasmtime-wasi", "pravo-wasm"), ("tonic", "pravo-legacy"), ("redb", "pravo-state"), ("clap", "pravo")];
+const OWNED: [(&str, &str); 5] = [
+    ("wasmtime", "pravo-wasm"),
+    ("wasmtime-wasi", "pravo-wasm"),
+    ("tonic", "pravo-legacy"),
+    ("redb", "pravo-state"),
+    ("clap", "pravo"),
+];
 
-/// Libraries for parsing command lines or talking to a terminal. Crates whose names start with one of these and `_` or `-` count too.
-/// `termcolor` is not listed, because wasmtime always depends on it for its disassembler.
+/// Libraries for parsing command lines or talking to a terminal. Crates whose names start with one
+/// of these and `_` or `-` count too. `termcolor` is not listed, because wasmtime always depends on
+/// it for its disassembler.
 const TERMINAL: &[&str] = &[
     "anstream",
     "clap",
@@ -123,21 +203,35 @@ const TERMINAL: &[&str] = &[
 /// Runs cargo in the repository and returns what it prints.
 fn cargo(line: &str) -> String {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let output = Command::new(cargo).args(line.split(' ')).current_dir(repository()).output().expect("cargo runs");
+    let output = Command::new(cargo)
+        .args(line.split(' '))
+        .current_dir(repository())
+        .output()
+        .expect("cargo runs");
     Ran::from(output).exits(0).stdout
 }
 
 /// Each crate of the workspace with its direct dependencies.
 fn packages() -> BTreeMap<String, BTreeSet<String>> {
-    let metadata: Value = serde_json::from_str(&cargo("metadata --format-version 1 --no-deps --offline")).expect("cargo writes JSON");
+    let metadata: Value =
+        serde_json::from_str(&cargo("metadata --format-version 1 --no-deps --offline"))
+            .expect("cargo writes JSON");
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let packages = metadata["packages"].as_array().expect("there are packages").iter();
+    let packages = metadata["packages"]
+        .as_array()
+        .expect("there are packages")
+        .iter();
     packages
         .map(|package| {
             let dependencies = package["dependencies"].as_array().into_iter().flatten();
             // The rules do not apply to a crate's tests or its build script.
             let ordinary = dependencies.filter(|dependency| dependency["kind"].is_null());
-            (text(&package["name"]), ordinary.map(|dependency| text(&dependency["name"])).collect())
+            (
+                text(&package["name"]),
+                ordinary
+                    .map(|dependency| text(&dependency["name"]))
+                    .collect(),
+            )
         })
         .collect()
 }
@@ -148,15 +242,27 @@ fn crates_have_only_the_allowed_dependencies() {
     let own: BTreeSet<&String> = packages.keys().collect();
     let mut wrong = Vec::new();
     for (package, dependencies) in &packages {
-        let allowed = ALLOWED.iter().find(|(name, _)| name == package).map(|(_, allowed)| *allowed);
+        let allowed = ALLOWED
+            .iter()
+            .find(|(name, _)| name == package)
+            .map(|(_, allowed)| *allowed);
         // All other providers depend only on the SDK, as third-party providers do.
         let allowed = allowed.unwrap_or(&["pravo-sdk"]);
-        let edges = dependencies.iter().filter(|name| own.contains(name) && !allowed.contains(&name.as_str()));
+        let edges = dependencies
+            .iter()
+            .filter(|name| own.contains(name) && !allowed.contains(&name.as_str()));
         wrong.extend(edges.map(|edge| format!("{package} -> {edge}")));
     }
-    assert!(wrong.is_empty(), "dependencies that ARCHITECTURE.md does not allow: {}", wrong.join(", "));
+    assert!(
+        wrong.is_empty(),
+        "dependencies that ARCHITECTURE.md does not allow: {}",
+        wrong.join(", ")
+    );
     for &(package, _) in ALLOWED {
-        assert!(packages.contains_key(package), "{package} no longer exists; remove it from the list");
+        assert!(
+            packages.contains_key(package),
+            "{package} no longer exists; remove it from the list"
+        );
     }
 }
 
@@ -164,38 +270,85 @@ fn crates_have_only_the_allowed_dependencies() {
 fn libraries_stay_in_their_crate() {
     let packages = packages();
     for (library, owner) in OWNED {
-        let users: Vec<&String> =
-            packages.iter().filter(|(name, dependencies)| *name != owner && dependencies.contains(library)).map(|(name, _)| name).collect();
-        assert!(users.is_empty(), "{library} may only be used by {owner}, but is used by {users:?}");
+        let users: Vec<&String> = packages
+            .iter()
+            .filter(|(name, dependencies)| *name != owner && dependencies.contains(library))
+            .map(|(name, _)| name)
+            .collect();
+        assert!(
+            users.is_empty(),
+            "{library} may only be used by {owner}, but is used by {users:?}"
+        );
     }
 }
 
 /// This includes indirect dependencies.
 #[test]
 fn the_workspace_crate_needs_no_terminal() {
-    let tree = cargo("tree --package pravo-workspace --edges normal --prefix none --locked --offline");
-    let names: BTreeSet<&str> = tree.lines().filter_map(|line| line.split(' ').next()).collect();
+    let tree =
+        cargo("tree --package pravo-workspace --edges normal --prefix none --locked --offline");
+    let names: BTreeSet<&str> = tree
+        .lines()
+        .filter_map(|line| line.split(' ').next())
+        .collect();
     assert!(names.contains("pravo-workspace"), "{tree}");
-    let is_part_of = |name: &str, library: &str| name.strip_prefix(library).is_some_and(|rest| rest.is_empty() || rest.starts_with(['-', '_']));
-    let found: Vec<&str> = names.into_iter().filter(|name| TERMINAL.iter().any(|library| is_part_of(name, library))).collect();
-    assert!(found.is_empty(), "pravo-workspace must work without a terminal, but depends on {found:?}");
+    let is_part_of = |name: &str, library: &str| {
+        name.strip_prefix(library)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with(['-', '_']))
+    };
+    let found: Vec<&str> = names
+        .into_iter()
+        .filter(|name| TERMINAL.iter().any(|library| is_part_of(name, library)))
+        .collect();
+    assert!(
+        found.is_empty(),
+        "pravo-workspace must work without a terminal, but depends on {found:?}"
+    );
 }
 
-/// A second copy for the build script of `pravo-bundled` would add minutes to every build. That crate's manifest explains what to do.
+/// A second copy for the build script of `pravo-bundled` would add minutes to every build. That
+/// crate's manifest explains what to do.
 #[test]
 fn cranelift_is_built_once() {
-    let compiler = cargo("tree --package wasmtime-internal-cranelift --edges normal,no-proc-macro --prefix none --locked --offline");
-    let needed: BTreeSet<&str> = compiler.lines().map(|line| line.trim_end_matches(" (*)")).collect();
-    assert!(needed.iter().any(|package| package.starts_with("cranelift-codegen ")), "{compiler}");
+    let compiler = cargo(
+        "tree --package wasmtime-internal-cranelift --edges normal,no-proc-macro --prefix none \
+         --locked --offline",
+    );
+    let needed: BTreeSet<&str> = compiler
+        .lines()
+        .map(|line| line.trim_end_matches(" (*)"))
+        .collect();
+    assert!(
+        needed
+            .iter()
+            .any(|package| package.starts_with("cranelift-codegen ")),
+        "{compiler}"
+    );
 
-    let duplicates = cargo("tree --package pravo --edges normal,build --duplicates --depth 0 --locked --offline");
+    let duplicates = cargo(
+        "tree --package pravo --edges normal,build --duplicates --depth 0 --locked --offline",
+    );
     let mut seen = BTreeSet::new();
-    let twice: Vec<&str> = duplicates.lines().filter(|package| needed.contains(package) && !seen.insert(*package)).collect();
-    assert!(twice.is_empty(), "these have other features in build scripts than in the binary: {twice:?}");
+    let twice: Vec<&str> = duplicates
+        .lines()
+        .filter(|package| needed.contains(package) && !seen.insert(*package))
+        .collect();
+    assert!(
+        twice.is_empty(),
+        "these have other features in build scripts than in the binary: {twice:?}"
+    );
 
     // Crates that no profile names are left unoptimised for build scripts.
-    let manifest = std::fs::read_to_string(repository().join("Cargo.toml")).expect("the manifest can be read");
-    let names = needed.iter().filter_map(|package| package.split(' ').next());
-    let unnamed: Vec<&str> = names.filter(|name| !manifest.contains(&format!("\n{name}.opt-level = "))).collect();
-    assert!(unnamed.is_empty(), "add these to [profile.release.package]: {unnamed:?}");
+    let manifest =
+        std::fs::read_to_string(repository().join("Cargo.toml")).expect("the manifest can be read");
+    let names = needed
+        .iter()
+        .filter_map(|package| package.split(' ').next());
+    let unnamed: Vec<&str> = names
+        .filter(|name| !manifest.contains(&format!("\n{name}.opt-level = ")))
+        .collect();
+    assert!(
+        unnamed.is_empty(),
+        "add these to [profile.release.package]: {unnamed:?}"
+    );
 }

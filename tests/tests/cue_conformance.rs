@@ -1,5 +1,5 @@
-//! The conformance data for CUE in `tests/conformance`. Exactly the assertions listed in `cue_conformance.txt` must fail;
-//! `docs/reference/cue-differences.md` explains why they do.
+//! The conformance data for CUE in `tests/conformance`. Exactly the assertions listed in
+//! `cue_conformance.txt` must fail; `docs/reference/cue-differences.md` explains why they do.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -8,19 +8,36 @@ use pravo_tests::support::conformance::Corpus;
 
 fn conforms(folder: &str) {
     let corpus = Corpus::open(folder);
-    let output = Command::new(env!("CARGO_BIN_EXE_cue-conformance")).arg(corpus.path()).output().expect("the runner starts");
+    let output = Command::new(env!("CARGO_BIN_EXE_cue-conformance"))
+        .arg(corpus.path())
+        .output()
+        .expect("the runner starts");
     let report = String::from_utf8_lossy(&output.stdout);
     let summary = report.lines().last().unwrap_or_default();
-    assert!(summary.starts_with("passed ") && !summary.starts_with("passed 0 "), "nothing was run: {output:?}");
+    assert!(
+        summary.starts_with("passed ") && !summary.starts_with("passed 0 "),
+        "nothing was run: {output:?}"
+    );
     let failed: BTreeSet<&str> = report.lines().filter_map(assertion).collect();
-    let known: BTreeSet<&str> = include_str!("cue_conformance.txt").lines().filter_map(|line| line.strip_prefix(folder)?.strip_prefix('/')).collect();
-    let (new, fixed): (Vec<_>, Vec<_>) = (failed.difference(&known).collect(), known.difference(&failed).collect());
-    assert!(new.is_empty() && fixed.is_empty(), "{report}\nnew failures: {new:#?}\nlisted, but passing: {fixed:#?}");
+    let known: BTreeSet<&str> = include_str!("cue_conformance.txt")
+        .lines()
+        .filter_map(|line| line.strip_prefix(folder)?.strip_prefix('/'))
+        .collect();
+    let (new, fixed): (Vec<_>, Vec<_>) = (
+        failed.difference(&known).collect(),
+        known.difference(&failed).collect(),
+    );
+    assert!(
+        new.is_empty() && fixed.is_empty(),
+        "{report}\nnew failures: {new:#?}\nlisted, but passing: {fixed:#?}"
+    );
 }
 
 /// The file and path of the assertion, if this line of the report is about a failed one.
 fn assertion(line: &str) -> Option<&str> {
-    let (name, _) = line.split_once(": another order gives").or_else(|| line.split_once(": expected "))?;
+    let (name, _) = line
+        .split_once(": another order gives")
+        .or_else(|| line.split_once(": expected "))?;
     Some(name.trim_end())
 }
 

@@ -1,4 +1,5 @@
-//! What a released version stored still opens. Each fixture was written by the commit that ARCHITECTURE.md names for its format.
+//! What a released version stored still opens. Each fixture was written by the commit that
+//! ARCHITECTURE.md names for its format.
 
 use std::io::Read as _;
 
@@ -7,7 +8,9 @@ use pravo_tests::support::sandbox::{Ran, Sandbox};
 
 fn unpacked(packed: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
-    flate2::read::GzDecoder::new(packed).read_to_end(&mut bytes).unwrap();
+    flate2::read::GzDecoder::new(packed)
+        .read_to_end(&mut bytes)
+        .unwrap();
     bytes
 }
 
@@ -15,21 +18,43 @@ fn unpacked(packed: &[u8]) -> Vec<u8> {
 fn a_plan_of_format_1_is_applied_by_a_component_of_world_0_1() {
     let sandbox = Sandbox::with(include_str!("../fixtures/plan/main.cue"));
     sandbox.write("pravo.lock", include_str!("../fixtures/plan/pravo.lock"));
-    sandbox.write("saved.plan", include_bytes!("../fixtures/plan/format-1.plan"));
-    sandbox.write("local.wasm", unpacked(include_bytes!("../fixtures/local-world-0.1.wasm.gz")));
-    for line in ["init", "apply saved.plan", "plan -refresh=all --detailed-exitcode"] {
+    sandbox.write(
+        "saved.plan",
+        include_bytes!("../fixtures/plan/format-1.plan"),
+    );
+    sandbox.write(
+        "local.wasm",
+        unpacked(include_bytes!("../fixtures/local-world-0.1.wasm.gz")),
+    );
+    for line in [
+        "init",
+        "apply saved.plan",
+        "plan -refresh=all --detailed-exitcode",
+    ] {
         sandbox.pravo(line).exits(0);
     }
-    assert_eq!(sandbox.read("second.txt").unwrap(), "one fe05bcdcdc4928012781a5f1a2a77cbb5398e106");
+    assert_eq!(
+        sandbox.read("second.txt").unwrap(),
+        "one fe05bcdcdc4928012781a5f1a2a77cbb5398e106"
+    );
 }
 
 #[test]
 fn a_plan_from_before_there_were_rounds_leaves_what_it_affected_to_the_next_plan() {
     let sandbox = Sandbox::with(include_str!("../fixtures/deletion/main.cue"));
     sandbox.write("pravo.lock", include_str!("../fixtures/plan/pravo.lock"));
-    sandbox.write("pravo.state", unpacked(include_bytes!("../fixtures/deletion/format-1.state.gz")));
-    sandbox.write("saved.plan", include_bytes!("../fixtures/deletion/format-1.plan"));
-    sandbox.write("local.wasm", unpacked(include_bytes!("../fixtures/local-world-0.1.wasm.gz")));
+    sandbox.write(
+        "pravo.state",
+        unpacked(include_bytes!("../fixtures/deletion/format-1.state.gz")),
+    );
+    sandbox.write(
+        "saved.plan",
+        include_bytes!("../fixtures/deletion/format-1.plan"),
+    );
+    sandbox.write(
+        "local.wasm",
+        unpacked(include_bytes!("../fixtures/local-world-0.1.wasm.gz")),
+    );
     sandbox.write("same.txt", "text");
     sandbox.pravo("init").exits(0);
     sandbox.pravo("apply saved.plan").exits(0);
@@ -41,23 +66,57 @@ fn a_plan_from_before_there_were_rounds_leaves_what_it_affected_to_the_next_plan
 /// Written by `946100f`, whose lock file has the hashes of its own components.
 #[test]
 fn the_plan_and_the_records_of_another_build_stay_valid() {
-    let (sandbox, lock) = (Sandbox::with(include_str!("../fixtures/bundled/main.cue")), include_str!("../fixtures/bundled/pravo.lock"));
+    let (sandbox, lock) = (
+        Sandbox::with(include_str!("../fixtures/bundled/main.cue")),
+        include_str!("../fixtures/bundled/pravo.lock"),
+    );
     sandbox.write("pravo.lock", lock);
-    sandbox.write("pravo.state", unpacked(include_bytes!("../fixtures/bundled/format-1.state.gz")));
-    sandbox.write("saved.plan", include_bytes!("../fixtures/bundled/format-1.plan"));
+    sandbox.write(
+        "pravo.state",
+        unpacked(include_bytes!("../fixtures/bundled/format-1.state.gz")),
+    );
+    sandbox.write(
+        "saved.plan",
+        include_bytes!("../fixtures/bundled/format-1.plan"),
+    );
     sandbox.pravo("init").exits(0);
     sandbox.pravo("apply saved.plan").exits(0);
-    assert_eq!((sandbox.read("note.txt").unwrap().as_str(), sandbox.read("pravo.lock").unwrap().as_str()), ("saved 7", lock));
-    let plan = sandbox.pravo("plan -t text=saved --detailed-exitcode").exits(0).stdout;
+    assert_eq!(
+        (
+            sandbox.read("note.txt").unwrap().as_str(),
+            sandbox.read("pravo.lock").unwrap().as_str()
+        ),
+        ("saved 7", lock)
+    );
+    let plan = sandbox
+        .pravo("plan -t text=saved --detailed-exitcode")
+        .exits(0)
+        .stdout;
     assert!(plan.contains("planned 0 of 2"), "{plan}");
 }
 
 #[test]
 fn an_encrypted_log_opens_with_its_history_and_its_plan() {
     let sandbox = Sandbox::with(include_str!("../fixtures/encrypted/main.cue"));
-    sandbox.write("pravo.state", unpacked(include_bytes!("../fixtures/encrypted/format-2.state.gz")));
-    sandbox.write("saved.plan", include_bytes!("../fixtures/encrypted/format-1.plan"));
-    let pravo = |line| Ran::from(sandbox.command(line).env("PASSPHRASE", "the passphrase of a fixture").output().unwrap()).exits(0).stdout;
+    sandbox.write(
+        "pravo.state",
+        unpacked(include_bytes!("../fixtures/encrypted/format-2.state.gz")),
+    );
+    sandbox.write(
+        "saved.plan",
+        include_bytes!("../fixtures/encrypted/format-1.plan"),
+    );
+    let pravo = |line| {
+        Ran::from(
+            sandbox
+                .command(line)
+                .env("PASSPHRASE", "the passphrase of a fixture")
+                .output()
+                .unwrap(),
+        )
+        .exits(0)
+        .stdout
+    };
     pravo("init");
     assert_eq!(pravo("output number.result"), "7\n");
     assert!(pravo("state diff 1 2").contains("result = 3 -> 7"));
@@ -67,44 +126,88 @@ fn an_encrypted_log_opens_with_its_history_and_its_plan() {
 #[test]
 fn a_plan_of_format_2_keeps_its_warnings() {
     let sandbox = Sandbox::new();
-    sandbox.write("saved.plan", include_bytes!("../fixtures/format-2-warnings.plan"));
-    sandbox.pravo("show saved.plan").exits(0).says(&["new looks like old under a new name"]);
+    sandbox.write(
+        "saved.plan",
+        include_bytes!("../fixtures/format-2-warnings.plan"),
+    );
+    sandbox
+        .pravo("show saved.plan")
+        .exits(0)
+        .says(&["new looks like old under a new name"]);
 }
 
 #[test]
 fn a_lock_file_of_format_2_is_read_whole() {
-    for text in [include_str!("../fixtures/format-2.lock"), include_str!("../fixtures/format-2-inputs.lock")] {
-        assert_eq!(pravo_registry::Lock::parse(text, "pravo.lock".as_ref()).unwrap().text(), text);
+    for text in [
+        include_str!("../fixtures/format-2.lock"),
+        include_str!("../fixtures/format-2-inputs.lock"),
+    ] {
+        assert_eq!(
+            pravo_registry::Lock::parse(text, "pravo.lock".as_ref())
+                .unwrap()
+                .text(),
+            text
+        );
     }
 }
 
 #[test]
 fn a_lock_file_of_format_3_is_read_whole() {
     let text = include_str!("../fixtures/format-3.lock");
-    assert_eq!(pravo_registry::LockFile::parse(text, "pravo.lock".as_ref()).unwrap().text(), text);
+    assert_eq!(
+        pravo_registry::LockFile::parse(text, "pravo.lock".as_ref())
+            .unwrap()
+            .text(),
+        text
+    );
 }
 
 #[test]
 fn a_lock_file_of_format_4_is_read_whole() {
     let text = include_str!("../fixtures/format-4.lock");
-    assert_eq!(pravo_registry::LockFile::parse(text, "pravo.lock".as_ref()).unwrap().text(), text);
+    assert_eq!(
+        pravo_registry::LockFile::parse(text, "pravo.lock".as_ref())
+            .unwrap()
+            .text(),
+        text
+    );
 }
 
 #[test]
 fn a_lock_file_of_format_5_is_read_whole() {
     let text = include_str!("../fixtures/format-5.lock");
-    assert_eq!(pravo_registry::LockFile::parse(text, "pravo.lock".as_ref()).unwrap().text(), text);
+    assert_eq!(
+        pravo_registry::LockFile::parse(text, "pravo.lock".as_ref())
+            .unwrap()
+            .text(),
+        text
+    );
 }
 
 #[test]
 fn private_bytes_of_format_1_keep_their_identity_and_types() {
-    let identity = Some(StoredIdentity { version: 3, json: br#"{"id":"a"}"#.to_vec() });
-    let expected = Private { bytes: b"own".to_vec(), identity, dynamic_types: [("a".into(), pravo_model::Type::Bool)].into() };
-    assert_eq!(Private::decode(include_bytes!("../fixtures/format-1.private")), expected);
+    let identity = Some(StoredIdentity {
+        version: 3,
+        json: br#"{"id":"a"}"#.to_vec(),
+    });
+    let expected = Private {
+        bytes: b"own".to_vec(),
+        identity,
+        dynamic_types: [("a".into(), pravo_model::Type::Bool)].into(),
+    };
+    assert_eq!(
+        Private::decode(include_bytes!("../fixtures/format-1.private")),
+        expected
+    );
 }
 
 #[test]
 fn a_lock_file_with_every_term_of_a_host_is_read_whole() {
     let text = include_str!("../fixtures/network-terms.lock");
-    assert_eq!(pravo_registry::Lock::parse(text, "pravo.lock".as_ref()).unwrap().text(), text);
+    assert_eq!(
+        pravo_registry::Lock::parse(text, "pravo.lock".as_ref())
+            .unwrap()
+            .text(),
+        text
+    );
 }

@@ -1,4 +1,5 @@
-//! All integration tests are in this one binary, because each additional one would link wasmtime again.
+//! All integration tests are in this one binary, because each additional one would link wasmtime
+//! again.
 
 mod aws;
 mod bad_input;

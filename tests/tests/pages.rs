@@ -1,4 +1,5 @@
-//! The examples on every page work as shown, every link has a target, and the site includes every page.
+//! The examples on every page work as shown, every link has a target, and the site includes every
+//! page.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -7,9 +8,11 @@ use pravo_tests::support::links::{Document, broken};
 use pravo_tests::support::page::{Page, pages_below};
 use pravo_tests::support::sandbox::{Sandbox, environment, repository};
 
-/// Defines a module for each directory and a test for each page. The test `quick_start` runs `quick-start.md`.
+/// Defines a module for each directory and a test for each page. The test `quick_start` runs
+/// `quick-start.md`.
 ///
-/// A build script could generate this list, but every edit of a page would then rebuild and link all test programs.
+/// A build script could generate this list, but every edit of a page would then rebuild and link
+/// all test programs.
 macro_rules! pages {
     ($($module:ident in $directory:literal: [$($page:ident,)*],)*) => {
         const LISTED: &[(&str, &str)] = &[$($(($directory, stringify!($page)),)*)*];
@@ -101,7 +104,10 @@ pages! {
 }
 
 fn listed_page(directory: &str, test: &str) -> PathBuf {
-    repository().join(directory).join(test.replace('_', "-")).with_extension("md")
+    repository()
+        .join(directory)
+        .join(test.replace('_', "-"))
+        .with_extension("md")
 }
 
 fn pages(directory: impl AsRef<Path>) -> Vec<PathBuf> {
@@ -120,18 +126,34 @@ fn load(path: &Path) -> Page {
 /// Runs the examples of a page in an empty directory.
 pub fn run(path: &Path, environment: &[(String, String)]) {
     let page = load(path);
-    assert!(!page.blocks.is_empty(), "{} has no examples to run", path.display());
-    page.run(Sandbox::new().path(), environment).unwrap_or_else(|failure| panic!("{failure}"));
+    assert!(
+        !page.blocks.is_empty(),
+        "{} has no examples to run",
+        path.display()
+    );
+    page.run(Sandbox::new().path(), environment)
+        .unwrap_or_else(|failure| panic!("{failure}"));
 }
 
-/// Pages outside the repository: those in the directories of `PRAVO_PAGES`, and those in `../shared/acceptance`, if it exists, of which
-/// `tests/acceptance` has no identical copy.
+/// Pages outside the repository: those in the directories of `PRAVO_PAGES`, and those in
+/// `../shared/acceptance`, if it exists, of which `tests/acceptance` has no identical copy.
 fn external_pages() -> Vec<PathBuf> {
-    let mut found: Vec<PathBuf> = std::env::var_os("PRAVO_PAGES").iter().flat_map(std::env::split_paths).flat_map(pages).collect();
+    let mut found: Vec<PathBuf> = std::env::var_os("PRAVO_PAGES")
+        .iter()
+        .flat_map(std::env::split_paths)
+        .flat_map(pages)
+        .collect();
     let originals = repository().join("../shared/acceptance");
     if originals.is_dir() {
-        let copies: BTreeSet<String> = pages("tests/acceptance").iter().map(|path| read(path)).collect();
-        found.extend(pages(originals).into_iter().filter(|path| !copies.contains(&read(path))));
+        let copies: BTreeSet<String> = pages("tests/acceptance")
+            .iter()
+            .map(|path| read(path))
+            .collect();
+        found.extend(
+            pages(originals)
+                .into_iter()
+                .filter(|path| !copies.contains(&read(path))),
+        );
     }
     found
 }
@@ -140,23 +162,41 @@ fn has_examples(path: &Path) -> bool {
     !load(path).blocks.is_empty()
 }
 
-/// A page in the repository must have a test of its own. External pages cannot, so they are run here.
+/// A page in the repository must have a test of its own. External pages cannot, so they are run
+/// here.
 #[test]
 fn every_page_is_run() {
-    let mut tested: BTreeSet<PathBuf> = LISTED.iter().map(|(directory, test)| listed_page(directory, test)).collect();
+    let mut tested: BTreeSet<PathBuf> = LISTED
+        .iter()
+        .map(|(directory, test)| listed_page(directory, test))
+        .collect();
     tested.extend(crate::kubernetes::PAGES.map(|page| repository().join(page)));
     tested.extend(crate::registries::PAGES.map(|page| repository().join(page)));
     tested.extend(crate::modules::PAGES.map(|page| repository().join(page)));
-    let all = ["docs", "tests/pages", "tests/acceptance"].into_iter().flat_map(pages);
-    let untested: Vec<PathBuf> = all.filter(|path| has_examples(path) && !tested.contains(path)).collect();
-    assert!(untested.is_empty(), "add these pages to the list in {}: {untested:#?}", file!());
+    let all = ["docs", "tests/pages", "tests/acceptance"]
+        .into_iter()
+        .flat_map(pages);
+    let untested: Vec<PathBuf> = all
+        .filter(|path| has_examples(path) && !tested.contains(path))
+        .collect();
+    assert!(
+        untested.is_empty(),
+        "add these pages to the list in {}: {untested:#?}",
+        file!()
+    );
     for path in external_pages().iter().filter(|path| has_examples(path)) {
         run(path, &environment());
     }
 }
 
 fn document(path: &Path) -> Document {
-    Document { text: read(path), path: path.strip_prefix(repository()).expect("the page is in the repository").to_owned() }
+    Document {
+        text: read(path),
+        path: path
+            .strip_prefix(repository())
+            .expect("the page is in the repository")
+            .to_owned(),
+    }
 }
 
 fn manual_documents() -> Vec<Document> {
@@ -166,13 +206,25 @@ fn manual_documents() -> Vec<Document> {
 #[test]
 fn links_have_targets() {
     let mut documents = manual_documents();
-    let others = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "tests/README.md", "tests/conformance/README.md"];
+    let others = [
+        "README.md",
+        "ARCHITECTURE.md",
+        "CHANGELOG.md",
+        "tests/README.md",
+        "tests/conformance/README.md",
+    ];
     documents.extend(others.map(|name| document(&repository().join(name))));
     // These pages link to others as if they were part of the reference.
-    for page in pages("tests/acceptance").into_iter().chain(external_pages()) {
+    for page in pages("tests/acceptance")
+        .into_iter()
+        .chain(external_pages())
+    {
         let path = Path::new("docs/reference").join(page.file_name().expect("a page has a name"));
         if documents.iter().all(|document| document.path != path) {
-            documents.push(Document { text: read(&page), path });
+            documents.push(Document {
+                text: read(&page),
+                path,
+            });
         }
     }
     let broken = broken(&documents, &|path| repository().join(path).exists());
@@ -184,18 +236,35 @@ fn the_site_has_every_page() {
     let docs = repository().join("docs");
     let summary = read(&docs.join("SUMMARY.md"));
     let mut missing = pages("docs");
-    missing.retain(|path| !path.ends_with("SUMMARY.md") && !summary.contains(&format!("]({})", path.strip_prefix(&docs).unwrap().display())));
-    assert!(missing.is_empty(), "add these pages to docs/SUMMARY.md: {missing:#?}");
+    missing.retain(|path| {
+        !path.ends_with("SUMMARY.md")
+            && !summary.contains(&format!(
+                "]({})",
+                path.strip_prefix(&docs).unwrap().display()
+            ))
+    });
+    assert!(
+        missing.is_empty(),
+        "add these pages to docs/SUMMARY.md: {missing:#?}"
+    );
 }
 
-/// The site has nothing but the pages in `docs/`, and mdBook renames `README.md` without changing the links to it.
+/// The site has nothing but the pages in `docs/`, and mdBook renames `README.md` without changing
+/// the links to it.
 #[test]
 fn links_work_on_the_site() {
     let mut documents = manual_documents();
     documents.retain(|document| !document.path.ends_with("SUMMARY.md"));
-    for readme in documents.iter_mut().filter(|document| document.path.ends_with("README.md")) {
+    for readme in documents
+        .iter_mut()
+        .filter(|document| document.path.ends_with("README.md"))
+    {
         readme.path.set_file_name("index.md");
     }
     let broken = broken(&documents, &|_| false);
-    assert!(broken.is_empty(), "the site does not have these files; name them without a link:\n{}", broken.join("\n"));
+    assert!(
+        broken.is_empty(),
+        "the site does not have these files; name them without a link:\n{}",
+        broken.join("\n")
+    );
 }

@@ -14,11 +14,23 @@ fn conforms(provider: &str) {
     let cases = case::read_all(&corpus.path().join(provider)).expect("the cases can be read");
     assert!(!cases.is_empty(), "there are no cases for {provider}");
     let known: BTreeSet<_> = DEVIATIONS.lines().collect();
-    let verdicts = run_all(&cases, Programs { pravo: sandbox::binary(), trace: guest::component("trace"), provider_dir: None });
-    let surprises = verdicts.into_iter().filter_map(|(case, result)| match (result, known.contains(case.name.as_str())) {
-        (Err(error), false) => Some(format!("{}: {error}", case.name)),
-        (Ok(()), true) => Some(format!("{}: passes, but is listed as a deviation", case.name)),
-        _ => None,
+    let verdicts = run_all(
+        &cases,
+        Programs {
+            pravo: sandbox::binary(),
+            trace: guest::component("trace"),
+            provider_dir: None,
+        },
+    );
+    let surprises = verdicts.into_iter().filter_map(|(case, result)| {
+        match (result, known.contains(case.name.as_str())) {
+            (Err(error), false) => Some(format!("{}: {error}", case.name)),
+            (Ok(()), true) => Some(format!(
+                "{}: passes, but is listed as a deviation",
+                case.name
+            )),
+            _ => None,
+        }
     });
     let surprises: Vec<_> = surprises.collect();
     assert!(surprises.is_empty(), "{}", surprises.join("\n"));
@@ -51,7 +63,10 @@ fn time() {
 
 #[test]
 fn tls() {
-    if parts::program("openssl").and(parts::program("ssh-keygen")).is_some() {
+    if parts::program("openssl")
+        .and(parts::program("ssh-keygen"))
+        .is_some()
+    {
         conforms("tls");
     }
 }

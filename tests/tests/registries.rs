@@ -1,4 +1,5 @@
-//! Components in a real OCI registry, together with oras and cosign. The tests are pages, which get a registry and some components.
+//! Components in a real OCI registry, together with oras and cosign. The tests are pages, which get
+//! a registry and some components.
 
 use pravo_tests::support::page::Page;
 use pravo_tests::support::parts::program;
@@ -40,24 +41,51 @@ fn signatures_after_init() {
 }
 
 fn run_page(page: &str) {
-    let Some(registry) = program("oras").and_then(|_| program("cosign")).and_then(|_| Registry::start()) else { return };
+    let Some(registry) = program("oras")
+        .and_then(|_| program("cosign"))
+        .and_then(|_| Registry::start())
+    else {
+        return;
+    };
     let sandbox = Sandbox::new();
     sandbox.write("thing-1.0.0.wasm", thing("1.0.0", r#"{"random": true}"#));
-    sandbox.write("thing-1.1.0.wasm", thing("1.1.0", r#"{"random": true, "clock": true}"#));
-    let paths =
-        [("HOME", sandbox.path().to_owned()), ("PRAVO_CONFIG_DIR", sandbox.path().join("config")), ("FIXTURES", repository().join("tests/fixtures"))];
-    let mut variables = [environment(), registry.variables(), vec![("COSIGN_PASSWORD".to_owned(), String::new())]].concat();
+    sandbox.write(
+        "thing-1.1.0.wasm",
+        thing("1.1.0", r#"{"random": true, "clock": true}"#),
+    );
+    let paths = [
+        ("HOME", sandbox.path().to_owned()),
+        ("PRAVO_CONFIG_DIR", sandbox.path().join("config")),
+        ("FIXTURES", repository().join("tests/fixtures")),
+    ];
+    let mut variables = [
+        environment(),
+        registry.variables(),
+        vec![("COSIGN_PASSWORD".to_owned(), String::new())],
+    ]
+    .concat();
     variables.extend(paths.map(|(name, path)| (name.to_owned(), path.display().to_string())));
-    Page::load(&repository().join(page)).and_then(|page| page.run(sandbox.path(), &variables)).unwrap_or_else(|failure| panic!("{failure}"));
+    Page::load(&repository().join(page))
+        .and_then(|page| page.run(sandbox.path(), &variables))
+        .unwrap_or_else(|failure| panic!("{failure}"));
 }
 
 /// The bundled provider `null`, with the manifest of `acme/thing`.
 fn thing(version: &str, needs: &str) -> Vec<u8> {
     let section = pravo_registry::manifest::SECTION.as_bytes();
-    let mut bytes = pravo_registry::bundled::all().iter().find(|bundled| bundled.name == "hashicorp/null").unwrap().bytes.to_vec();
-    let own = bytes.windows(section.len()).position(|window| window == section).unwrap();
+    let mut bytes = pravo_registry::bundled::all()
+        .iter()
+        .find(|bundled| bundled.name == "hashicorp/null")
+        .unwrap()
+        .bytes
+        .to_vec();
+    let own = bytes
+        .windows(section.len())
+        .position(|window| window == section)
+        .unwrap();
     bytes[own] = b'_';
-    let manifest = format!(r#"{{"world":"0.2","name":"acme/thing","version":"{version}","needs":{needs}}}"#);
+    let manifest =
+        format!(r#"{{"world":"0.2","name":"acme/thing","version":"{version}","needs":{needs}}}"#);
     let contents = [&[section.len() as u8], section, manifest.as_bytes()].concat();
     assert!(contents.len() < 0x80, "its length must fit into one byte");
     [bytes, vec![0, contents.len() as u8], contents].concat()

@@ -9,7 +9,10 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, Severity};
-use pravo_workspace::{Address, Applied, CheckedPlan, FollowUp, Loader, Observer, Operation, PendingApply, Reviewer, Workspace};
+use pravo_workspace::{
+    Address, Applied, CheckedPlan, FollowUp, Loader, Observer, Operation, PendingApply, Reviewer,
+    Workspace,
+};
 use serde_json::json;
 
 use super::planning::{self, Detail, Planning, failed_document};
@@ -26,7 +29,9 @@ use crate::terminal::Terminal;
 
 /// `pravo apply`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo apply\n  pravo apply --auto-approve\n  pravo apply plan.bin")]
+#[command(
+    after_help = "Examples:\n  pravo apply\n  pravo apply --auto-approve\n  pravo apply plan.bin"
+)]
 pub struct Apply {
     /// A saved plan, which is applied exactly and without confirmation
     #[arg(value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["refresh", "targets", "excludes", "replace", "retry", "retry_all", "relocate", "adopt", "force_conflicts", "invoke", "destroy"])]
@@ -106,30 +111,83 @@ pub(super) struct Arguments {
 
 impl Arguments {
     fn format(&self, terminal: &Terminal) -> Format {
-        Format { is_undo: matches!(self.operation, Operation::Undo(_)), ..self.detail.format(terminal, self.planning.show_sensitive) }
+        Format {
+            is_undo: matches!(self.operation, Operation::Undo(_)),
+            ..self.detail.format(terminal, self.planning.show_sensitive)
+        }
     }
 }
 
 impl From<Apply> for Arguments {
     fn from(apply: Apply) -> Self {
-        let Apply { file, planning, detail, destroy, auto_approve, json } = apply;
-        Self { file, planning, detail, destroy, auto_approve, json, operation: Operation::Apply }
+        let Apply {
+            file,
+            planning,
+            detail,
+            destroy,
+            auto_approve,
+            json,
+        } = apply;
+        Self {
+            file,
+            planning,
+            detail,
+            destroy,
+            auto_approve,
+            json,
+            operation: Operation::Apply,
+        }
     }
 }
 
 impl From<Destroy> for Arguments {
     fn from(destroy: Destroy) -> Self {
-        let Destroy { planning, detail, auto_approve, json } = destroy;
-        Self { file: None, planning, detail, destroy: true, auto_approve, json, operation: Operation::Destroy }
+        let Destroy {
+            planning,
+            detail,
+            auto_approve,
+            json,
+        } = destroy;
+        Self {
+            file: None,
+            planning,
+            detail,
+            destroy: true,
+            auto_approve,
+            json,
+            operation: Operation::Destroy,
+        }
     }
 }
 
 impl From<Import> for Arguments {
     fn from(import: Import) -> Self {
-        let Import { address, id, evaluation, policies, auto_approve, json, show_sensitive } = import;
-        let planning =
-            Planning { evaluation, targets: vec![address.clone()], policies, show_sensitive, import: Some((address, id)), ..Planning::default() };
-        Self { file: None, planning, detail: Detail::default(), destroy: false, auto_approve, json, operation: Operation::Import }
+        let Import {
+            address,
+            id,
+            evaluation,
+            policies,
+            auto_approve,
+            json,
+            show_sensitive,
+        } = import;
+        let planning = Planning {
+            evaluation,
+            targets: vec![address.clone()],
+            policies,
+            show_sensitive,
+            import: Some((address, id)),
+            ..Planning::default()
+        };
+        Self {
+            file: None,
+            planning,
+            detail: Detail::default(),
+            destroy: false,
+            auto_approve,
+            json,
+            operation: Operation::Import,
+        }
     }
 }
 
@@ -137,9 +195,17 @@ pub(super) async fn run(context: &CommandContext, arguments: &Arguments) -> Outc
     let outcome = plan_and_apply(context, arguments).await;
     if let (Err(failure), true) = (&outcome, arguments.json) {
         for diagnostic in write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Apply) {
-            context.terminal.line(&json!({ "type": "diagnostic", "diagnostic": diagnostic }).to_string());
+            context
+                .terminal
+                .line(&json!({ "type": "diagnostic", "diagnostic": diagnostic }).to_string());
         }
-        context.terminal.line(&applied_json(&Applied { errors: failure.diagnostics.clone(), ..Applied::default() }).to_string());
+        context.terminal.line(
+            &applied_json(&Applied {
+                errors: failure.diagnostics.clone(),
+                ..Applied::default()
+            })
+            .to_string(),
+        );
     }
     outcome
 }
@@ -149,10 +215,20 @@ async fn plan_and_apply(context: &CommandContext, arguments: &Arguments) -> Outc
     if let Some(file) = &arguments.file {
         let mut plan = loader.read_plan(file)?;
         let workspace = loader.open_for_plan(&mut plan).await?;
-        return carry_out_in(&workspace, context, arguments, workspace.lock_for_saved_plan(plan, &arguments.planning.policies)?).await;
+        return carry_out_in(
+            &workspace,
+            context,
+            arguments,
+            workspace.lock_for_saved_plan(plan, &arguments.planning.policies)?,
+        )
+        .await;
     }
     let workspace = loader.open_with(arguments.destroy)?;
-    let pending = workspace.lock_for(arguments.operation)?.plan(&arguments.planning.options()).await.map_err(Failure::from);
+    let pending = workspace
+        .lock_for(arguments.operation)?
+        .plan(&arguments.planning.options())
+        .await
+        .map_err(Failure::from);
     context.terminal.live("");
     if let (Err(failure), true) = (&pending, arguments.json) {
         context.terminal.line(&failed_document(failure).to_string());
@@ -160,19 +236,36 @@ async fn plan_and_apply(context: &CommandContext, arguments: &Arguments) -> Outc
     carry_out_in(&workspace, context, arguments, pending?).await
 }
 
-/// Carries out a plan, and then prints the outputs of a Terraform project. The apply has succeeded even if they cannot be evaluated.
-async fn carry_out_in(workspace: &Workspace, context: &CommandContext, arguments: &Arguments, pending: PendingApply<'_>) -> Outcome {
-    let has_outputs = arguments.operation == Operation::Apply && !pending.plan().inner().is_destroy() && !arguments.json;
-    let (done, terminal) = (carry_out(context, arguments, pending).await?, &context.terminal);
+/// Carries out a plan, and then prints the outputs of a Terraform project. The apply has succeeded
+/// even if they cannot be evaluated.
+async fn carry_out_in(
+    workspace: &Workspace,
+    context: &CommandContext,
+    arguments: &Arguments,
+    pending: PendingApply<'_>,
+) -> Outcome {
+    let has_outputs = arguments.operation == Operation::Apply
+        && !pending.plan().inner().is_destroy()
+        && !arguments.json;
+    let (done, terminal) = (
+        carry_out(context, arguments, pending).await?,
+        &context.terminal,
+    );
     if has_outputs && done == Done::Success {
         match workspace.project_outputs().await {
             Ok(None) => {}
             Ok(Some(outputs)) => {
                 let hidden = arguments.format(terminal).view.hidden(&outputs.sensitive);
-                terminal.print(&format!("\nOutputs:\n\n{}", members_text(&outputs.value, &hidden, terminal.out)));
+                terminal.print(&format!(
+                    "\nOutputs:\n\n{}",
+                    members_text(&outputs.value, &hidden, terminal.out)
+                ));
             }
             Err(error) => {
-                let warnings = error.diagnostics.into_iter().map(|error| Diagnostic { severity: Severity::Warning, ..error });
+                let warnings = error.diagnostics.into_iter().map(|error| Diagnostic {
+                    severity: Severity::Warning,
+                    ..error
+                });
                 terminal.report(&Vec::from_iter(warnings), &error.sources);
             }
         }
@@ -181,13 +274,22 @@ async fn carry_out_in(workspace: &Workspace, context: &CommandContext, arguments
 }
 
 fn loader(context: &CommandContext, arguments: &Arguments) -> Loader {
-    let observer: Arc<dyn Observer> =
-        if arguments.json { Arc::new(JsonObserver::new(context.terminal.clone())) } else { Arc::new(LineObserver::new(context.terminal.clone())) };
-    context.loader(&arguments.planning.evaluation).with_observer(observer)
+    let observer: Arc<dyn Observer> = if arguments.json {
+        Arc::new(JsonObserver::new(context.terminal.clone()))
+    } else {
+        Arc::new(LineObserver::new(context.terminal.clone()))
+    };
+    context
+        .loader(&arguments.planning.evaluation)
+        .with_observer(observer)
 }
 
 /// Shows a plan, asks for approval, and applies it.
-async fn carry_out(context: &CommandContext, arguments: &Arguments, pending: PendingApply<'_>) -> Outcome {
+async fn carry_out(
+    context: &CommandContext,
+    arguments: &Arguments,
+    pending: PendingApply<'_>,
+) -> Outcome {
     let plan = pending.plan();
     show(context, arguments, plan);
     if plan.is_refused() {
@@ -195,10 +297,25 @@ async fn carry_out(context: &CommandContext, arguments: &Arguments, pending: Pen
     }
     if !approved(context, arguments, plan).await {
         if arguments.json {
-            let skipped = plan.document().changes.iter().map(|change| change.address.clone()).collect();
-            context.terminal.line(&applied_json(&Applied { skipped, ..Applied::default() }).to_string());
+            let skipped = plan
+                .document()
+                .changes
+                .iter()
+                .map(|change| change.address.clone())
+                .collect();
+            context.terminal.line(
+                &applied_json(&Applied {
+                    skipped,
+                    ..Applied::default()
+                })
+                .to_string(),
+            );
         } else {
-            context.terminal.line(if arguments.destroy { "Destroy cancelled." } else { "Apply cancelled." });
+            context.terminal.line(if arguments.destroy {
+                "Destroy cancelled."
+            } else {
+                "Apply cancelled."
+            });
         }
         return Ok(Done::Failed);
     }
@@ -210,15 +327,20 @@ async fn carry_out(context: &CommandContext, arguments: &Arguments, pending: Pen
 
 fn show(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) {
     if arguments.json {
-        context.terminal.line(&planning::document(plan, arguments.planning.show_sensitive).to_string());
+        context
+            .terminal
+            .line(&planning::document(plan, arguments.planning.show_sensitive).to_string());
     } else if arguments.file.is_none() || plan.is_refused() {
         planning::show(&context.terminal, plan, arguments.format(&context.terminal));
     } else {
-        context.terminal.report(&plan.document().warnings, plan.sources());
+        context
+            .terminal
+            .report(&plan.document().warnings, plan.sources());
     }
 }
 
-/// Asks for approval, unless `--auto-approve` was given, or the plan is a saved one or changes nothing.
+/// Asks for approval, unless `--auto-approve` was given, or the plan is a saved one or changes
+/// nothing.
 async fn approved(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) -> bool {
     if arguments.auto_approve || arguments.file.is_some() || plan.is_empty() {
         return true;
@@ -226,14 +348,24 @@ async fn approved(context: &CommandContext, arguments: &Arguments, plan: &Checke
     let (question, explanation) = if plan.inner().is_destroy() {
         (
             "Do you really want to destroy all of these resources?",
-            "pravo will destroy what is shown above. There is no undo.\nOnly 'yes' will be accepted to confirm.",
+            "pravo will destroy what is shown above. There is no undo.\nOnly 'yes' will be \
+             accepted to confirm.",
         )
     } else {
-        ("Do you want to perform these actions?", "pravo will perform the actions described above.\nOnly 'yes' will be accepted to approve.")
+        (
+            "Do you want to perform these actions?",
+            "pravo will perform the actions described above.\nOnly 'yes' will be accepted to \
+             approve.",
+        )
     };
-    let approved = context.terminal.confirm(question, explanation, &context.interrupt).await;
+    let approved = context
+        .terminal
+        .confirm(question, explanation, &context.interrupt)
+        .await;
     if !approved && !std::io::stdin().is_terminal() {
-        context.terminal.note("There is no terminal to confirm on. Use --auto-approve to skip the confirmation.");
+        context.terminal.note(
+            "There is no terminal to confirm on. Use --auto-approve to skip the confirmation.",
+        );
     }
     approved
 }
@@ -248,7 +380,11 @@ struct Prompt<'a> {
 impl Reviewer for Prompt<'_> {
     fn show(&self, reason: FollowUp, plan: &CheckedPlan) {
         let (terminal, arguments) = (&self.context.terminal, self.arguments);
-        let round = if let FollowUp::Round(round) = reason { Some(round) } else { None };
+        let round = if let FollowUp::Round(round) = reason {
+            Some(round)
+        } else {
+            None
+        };
         terminal.live("");
         if arguments.json {
             let mut document = planning::document(plan, arguments.planning.show_sensitive);
@@ -257,7 +393,10 @@ impl Reviewer for Prompt<'_> {
             }
             terminal.line(&document.to_string());
         } else {
-            let subject = round.map_or_else(|| "This change of $publish".to_owned(), |round| format!("Round {round}"));
+            let subject = round.map_or_else(
+                || "This change of $publish".to_owned(),
+                |round| format!("Round {round}"),
+            );
             let what = if arguments.file.is_some() {
                 "is not part of the saved plan, and still has to be applied"
             } else {
@@ -274,7 +413,12 @@ impl Reviewer for Prompt<'_> {
 }
 
 /// Prints the errors and the summary of an apply.
-fn finish(context: &CommandContext, arguments: &Arguments, is_destroy: bool, applied: &Applied) -> Outcome {
+fn finish(
+    context: &CommandContext,
+    arguments: &Arguments,
+    is_destroy: bool,
+    applied: &Applied,
+) -> Outcome {
     let terminal = &context.terminal;
     if arguments.json {
         for diagnostic in write_diagnostics(&applied.errors, &applied.sources, Phase::Apply) {
@@ -285,7 +429,11 @@ fn finish(context: &CommandContext, arguments: &Arguments, is_destroy: bool, app
         terminal.report(&applied.errors, &applied.sources);
         terminal.line(&summary(applied, is_destroy, terminal.out));
     }
-    Ok(if applied.is_complete() { Done::Success } else { Done::Failed })
+    Ok(if applied.is_complete() {
+        Done::Success
+    } else {
+        Done::Failed
+    })
 }
 
 /// The summary at the end of an apply.
@@ -293,20 +441,39 @@ fn summary(applied: &Applied, destroy: bool, paint: Paint) -> String {
     let counts = &applied.transaction;
     let id = counts.id;
     let word = if destroy { "Destroy" } else { "Apply" };
-    let imported = if counts.imported > 0 { format!("{} imported, ", counts.imported) } else { String::new() };
+    let imported = if counts.imported > 0 {
+        format!("{} imported, ", counts.imported)
+    } else {
+        String::new()
+    };
     let done = if destroy && counts.added == 0 && counts.changed == 0 && counts.imported == 0 {
         format!("{} destroyed", counts.destroyed)
     } else {
-        format!("{imported}{} added, {} changed, {} destroyed", counts.added, counts.changed, counts.destroyed)
+        format!(
+            "{imported}{} added, {} changed, {} destroyed",
+            counts.added, counts.changed, counts.destroyed
+        )
     };
     if applied.is_complete() {
-        let head = paint.paint(Color::Green, &format!("{word} complete!")).into_owned();
+        let head = paint
+            .paint(Color::Green, &format!("{word} complete!"))
+            .into_owned();
         return format!("{head} Resources: {done}. [txn {id}]");
     }
-    let mut line = paint.paint(Color::Red, &format!("{word} incomplete!")).into_owned();
-    line.push_str(&format!(" Resources: {done}; {} failed, {} skipped. [txn {id}]", applied.failed.len(), applied.skipped.len()));
+    let mut line = paint
+        .paint(Color::Red, &format!("{word} incomplete!"))
+        .into_owned();
+    line.push_str(&format!(
+        " Resources: {done}; {} failed, {} skipped. [txn {id}]",
+        applied.failed.len(),
+        applied.skipped.len()
+    ));
     let lists = [("failed", &applied.failed), ("skipped", &applied.skipped)];
-    for (word, addresses) in lists.into_iter().filter(|(_, addresses)| !addresses.is_empty()).rev() {
+    for (word, addresses) in lists
+        .into_iter()
+        .filter(|(_, addresses)| !addresses.is_empty())
+        .rev()
+    {
         line = format!("{word}: {}\n{line}", some_of(addresses, 20));
     }
     line
@@ -318,29 +485,56 @@ mod tests {
     use pravo_model::state::TransactionRecord;
 
     fn applied(counts: TransactionRecord) -> Applied {
-        Applied { transaction: TransactionRecord { id: 7, ..counts }, ..Applied::default() }
+        Applied {
+            transaction: TransactionRecord { id: 7, ..counts },
+            ..Applied::default()
+        }
     }
 
     #[test]
     fn the_last_line_counts_what_was_done() {
         let plain = Paint::plain();
-        let some = TransactionRecord { added: 1, changed: 2, destroyed: 3, ..TransactionRecord::default() };
-        assert_eq!(summary(&applied(some.clone()), false, plain), "Apply complete! Resources: 1 added, 2 changed, 3 destroyed. [txn 7]");
-        let imported = TransactionRecord { imported: 1, ..TransactionRecord::default() };
-        assert_eq!(summary(&applied(imported), false, plain), "Apply complete! Resources: 1 imported, 0 added, 0 changed, 0 destroyed. [txn 7]");
-        let gone = TransactionRecord { destroyed: 3, ..TransactionRecord::default() };
-        assert_eq!(summary(&applied(gone), true, plain), "Destroy complete! Resources: 3 destroyed. [txn 7]");
+        let some = TransactionRecord {
+            added: 1,
+            changed: 2,
+            destroyed: 3,
+            ..TransactionRecord::default()
+        };
+        assert_eq!(
+            summary(&applied(some.clone()), false, plain),
+            "Apply complete! Resources: 1 added, 2 changed, 3 destroyed. [txn 7]"
+        );
+        let imported = TransactionRecord {
+            imported: 1,
+            ..TransactionRecord::default()
+        };
+        assert_eq!(
+            summary(&applied(imported), false, plain),
+            "Apply complete! Resources: 1 imported, 0 added, 0 changed, 0 destroyed. [txn 7]"
+        );
+        let gone = TransactionRecord {
+            destroyed: 3,
+            ..TransactionRecord::default()
+        };
+        assert_eq!(
+            summary(&applied(gone), true, plain),
+            "Destroy complete! Resources: 3 destroyed. [txn 7]"
+        );
     }
 
     #[test]
     fn an_incomplete_apply_names_what_failed() {
-        let mut failed = applied(TransactionRecord { added: 1, ..TransactionRecord::default() });
+        let mut failed = applied(TransactionRecord {
+            added: 1,
+            ..TransactionRecord::default()
+        });
         failed.failed = vec!["a".parse().unwrap()];
         failed.skipped = vec!["b".parse().unwrap(), "c".parse().unwrap()];
         failed.errors = vec![Diagnostic::error("x", "y")];
         assert_eq!(
             summary(&failed, false, Paint::plain()),
-            "failed: a\nskipped: b, c\nApply incomplete! Resources: 1 added, 0 changed, 0 destroyed; 1 failed, 2 skipped. [txn 7]"
+            "failed: a\nskipped: b, c\nApply incomplete! Resources: 1 added, 0 changed, 0 \
+             destroyed; 1 failed, 2 skipped. [txn 7]"
         );
     }
 }

@@ -38,21 +38,32 @@ pub(super) async fn run(context: &CommandContext, arguments: &Drift) -> Outcome 
     let outcome = drift(context, arguments).await;
     if let (Err(failure), true) = (&outcome, arguments.json) {
         let diagnostics = write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Plan);
-        context.terminal.line(&drift_document(&[], 0, diagnostics, View::default()).to_string());
+        context
+            .terminal
+            .line(&drift_document(&[], 0, diagnostics, View::default()).to_string());
     }
     outcome
 }
 
 async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     let terminal = &context.terminal;
-    let workspace = context.loader(&arguments.evaluation).with_observer(Arc::new(QuietObserver::new(terminal.clone()))).open()?;
+    let workspace = context
+        .loader(&arguments.evaluation)
+        .with_observer(Arc::new(QuietObserver::new(terminal.clone())))
+        .open()?;
     let report = workspace.drift(arguments.accept).await?;
     terminal.live("");
     let format = arguments.detail.format(terminal, arguments.show_sensitive);
     if arguments.json {
         let mut diagnostics = write_diagnostics(&report.warnings, &report.sources, Phase::Plan);
-        diagnostics.extend(write_diagnostics(&report.errors, &report.sources, Phase::Plan));
-        terminal.line(&drift_document(&report.drift, report.read, diagnostics, format.view).to_string());
+        diagnostics.extend(write_diagnostics(
+            &report.errors,
+            &report.sources,
+            Phase::Plan,
+        ));
+        terminal.line(
+            &drift_document(&report.drift, report.read, diagnostics, format.view).to_string(),
+        );
     } else {
         terminal.print(&drift_text(&report.drift, format));
     }
@@ -60,23 +71,53 @@ async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     terminal.report(&report.errors, &report.sources);
     if !report.errors.is_empty() {
         if let Some(transaction) = &report.transaction {
-            terminal.note(&format!("\nNote: despite the errors, everything that could be read was recorded. [txn {}]", transaction.id));
+            terminal.note(&format!(
+                "\nNote: despite the errors, everything that could be read was recorded. [txn {}]",
+                transaction.id
+            ));
         }
         return Ok(Done::Failed);
     }
     if !arguments.json {
-        terminal.line(&last_line(report.drift.len(), report.read, report.transaction.as_ref().map(|transaction| transaction.id)));
+        terminal.line(&last_line(
+            report.drift.len(),
+            report.read,
+            report
+                .transaction
+                .as_ref()
+                .map(|transaction| transaction.id),
+        ));
     }
-    Ok(if report.drift.is_empty() { Done::Success } else { Done::Difference })
+    Ok(if report.drift.is_empty() {
+        Done::Success
+    } else {
+        Done::Difference
+    })
 }
 
 fn last_line(differing: usize, read: u64, accepted: Option<u64>) -> String {
-    let records = |count: u64| if count == 1 { "1 record".to_owned() } else { format!("{count} records") };
+    let records = |count: u64| {
+        if count == 1 {
+            "1 record".to_owned()
+        } else {
+            format!("{count} records")
+        }
+    };
     match (differing, accepted) {
-        (0, _) => format!("No drift. {} {} the infrastructure.", records(read), if read == 1 { "matches" } else { "match" }),
+        (0, _) => format!(
+            "No drift. {} {} the infrastructure.",
+            records(read),
+            if read == 1 { "matches" } else { "match" }
+        ),
         (some, Some(id)) => format!("Drift of {} was recorded. [txn {id}]", records(some as u64)),
-        (1, None) => format!("Drift: 1 of {} differs from the infrastructure.", records(read)),
-        (some, None) => format!("Drift: {some} of {} differ from the infrastructure.", records(read)),
+        (1, None) => format!(
+            "Drift: 1 of {} differs from the infrastructure.",
+            records(read)
+        ),
+        (some, None) => format!(
+            "Drift: {some} of {} differ from the infrastructure.",
+            records(read)
+        ),
     }
 }
 
@@ -86,9 +127,21 @@ mod tests {
 
     #[test]
     fn the_last_line_counts() {
-        assert_eq!(last_line(0, 2, None), "No drift. 2 records match the infrastructure.");
-        assert_eq!(last_line(0, 1, None), "No drift. 1 record matches the infrastructure.");
-        assert_eq!(last_line(1, 2, None), "Drift: 1 of 2 records differs from the infrastructure.");
-        assert_eq!(last_line(2, 2, Some(4)), "Drift of 2 records was recorded. [txn 4]");
+        assert_eq!(
+            last_line(0, 2, None),
+            "No drift. 2 records match the infrastructure."
+        );
+        assert_eq!(
+            last_line(0, 1, None),
+            "No drift. 1 record matches the infrastructure."
+        );
+        assert_eq!(
+            last_line(1, 2, None),
+            "Drift: 1 of 2 records differs from the infrastructure."
+        );
+        assert_eq!(
+            last_line(2, 2, Some(4)),
+            "Drift of 2 records was recorded. [txn 4]"
+        );
     }
 }

@@ -23,9 +23,13 @@ use crate::exit::{Done, Failure, Outcome};
 
 /// `pravo eval`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo eval\n  pravo eval -e 'site.name' --out json\n  pravo eval --out def config.cue")]
+#[command(
+    after_help = "Examples:\n  pravo eval\n  pravo eval -e 'site.name' --out json\n  pravo eval \
+                  --out def config.cue"
+)]
 pub struct Eval {
-    /// Packages (directories or patterns such as ./...), files of one package, data files, or - for stdin; defaults to the current directory
+    /// Packages (directories or patterns such as ./...), files of one package, data files, or - for
+    /// stdin; defaults to the current directory
     #[arg(value_name = "FILE", value_hint = ValueHint::AnyPath)]
     pub files: Vec<PathBuf>,
     /// Options of the evaluation.
@@ -83,20 +87,46 @@ pub enum EvalForm {
 pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
     let loader = context.loader(&arguments.evaluation);
     if arguments.files.is_empty() && arguments.expressions.is_empty() && loader.is_plain_project() {
-        let error = Diagnostic::error("cue.arguments", "pravo eval evaluates CUE, and this directory is a Terraform project");
-        return Err(Failure::of(error.with_help("pravo output shows its outputs, and pravo validate checks it")));
+        let error = Diagnostic::error(
+            "cue.arguments",
+            "pravo eval evaluates CUE, and this directory is a Terraform project",
+        );
+        return Err(Failure::of(error.with_help(
+            "pravo output shows its outputs, and pravo validate checks it",
+        )));
     }
-    let loaded = Loaded::from_arguments(&loader, &arguments.files, Data::Merged, &arguments.placing)?;
+    let loaded =
+        Loaded::from_arguments(&loader, &arguments.files, Data::Merged, &arguments.placing)?;
     if !arguments.show_sensitive && loaded.iter().any(|loaded| loaded.has_sensitive_tag) {
-        let error = Diagnostic::error("cue.tag", "a tag sets a sensitive field, and pravo eval does not hide values");
-        return Err(Failure::of(error.with_help("pravo output hides sensitive values; --show-sensitive prints them here")));
+        let error = Diagnostic::error(
+            "cue.tag",
+            "a tag sets a sensitive field, and pravo eval does not hide values",
+        );
+        return Err(Failure::of(error.with_help(
+            "pravo output hides sensitive values; --show-sensitive prints them here",
+        )));
     }
-    let form = arguments.out.or_else(|| arguments.outfile.as_deref().and_then(form_of)).unwrap_or(EvalForm::Cue);
-    let file = arguments.outfile.as_deref().filter(|path| *path != Path::new("-"));
+    let form = arguments
+        .out
+        .or_else(|| arguments.outfile.as_deref().and_then(form_of))
+        .unwrap_or(EvalForm::Cue);
+    let file = arguments
+        .outfile
+        .as_deref()
+        .filter(|path| *path != Path::new("-"));
     let written = file.is_some().then(String::new);
-    let mut printed = Printer { context, arguments, form, several: loaded.len() > 1, count: 0, written };
+    let mut printed = Printer {
+        context,
+        arguments,
+        form,
+        several: loaded.len() > 1,
+        count: 0,
+        written,
+    };
     // Nothing is printed if any package has an error.
-    let packages = loaded.into_iter().map(|loaded| Package::evaluate(loaded, form, arguments));
+    let packages = loaded
+        .into_iter()
+        .map(|loaded| Package::evaluate(loaded, form, arguments));
     for package in packages.collect::<Result<Vec<_>, _>>()? {
         printed.package(package)?;
     }
@@ -119,11 +149,16 @@ fn form_of(path: &Path) -> Option<EvalForm> {
 
 /// Writes a file. An existing one is replaced only with `force`.
 fn write(path: &Path, text: &str, force: bool) -> Result<(), Failure> {
-    let written = if force { pravo_files::replace(path, text.as_bytes()) } else { pravo_files::create_new(path, text.as_bytes()) };
+    let written = if force {
+        pravo_files::replace(path, text.as_bytes())
+    } else {
+        pravo_files::create_new(path, text.as_bytes())
+    };
     written.map_err(|error| match error.kind() {
-        std::io::ErrorKind::AlreadyExists => {
-            Failure::of(Diagnostic::error("file", format!("{} already exists", path.display())).with_help("replace it with --force"))
-        }
+        std::io::ErrorKind::AlreadyExists => Failure::of(
+            Diagnostic::error("file", format!("{} already exists", path.display()))
+                .with_help("replace it with --force"),
+        ),
         _ => Failure::file("write", path, &error),
     })
 }
@@ -144,18 +179,34 @@ impl Package {
         let (has_data, is_whole) = (loaded.has_data(), loaded.is_whole());
         let expressions = loaded.asked(&arguments.expressions)?;
         // JSON needs only the values, so the syntax trees can be freed early.
-        let files = if form == EvalForm::Json { Arc::default() } else { loaded.files() };
+        let files = if form == EvalForm::Json {
+            Arc::default()
+        } else {
+            loaded.files()
+        };
         let found = loaded.evaluate(&expressions)?;
         if !(arguments.ignore && form == EvalForm::Cue) {
             refuse(&found)?;
         }
-        Ok(Self { found, files, has_data, expressions, is_whole })
+        Ok(Self {
+            found,
+            files,
+            has_data,
+            expressions,
+            is_whole,
+        })
     }
 
     /// Formats an expression with its definitions and constraints. `tree` is its value.
-    fn definition(&mut self, expression: Option<&Expression>, tree: &Tree) -> Result<String, Failure> {
+    fn definition(
+        &mut self,
+        expression: Option<&Expression>,
+        tree: &Tree,
+    ) -> Result<String, Failure> {
         let written = match expression {
-            Some(expression) if self.is_whole => definition_at(&self.files, self.found.package()?, expression),
+            Some(expression) if self.is_whole => {
+                definition_at(&self.files, self.found.package()?, expression)
+            }
             _ => None,
         };
         Ok(written.unwrap_or_else(|| definition_of(tree)))
@@ -177,25 +228,40 @@ impl Printer<'_> {
     /// Prints a value, with the package clause or the escapes that the options ask for.
     fn document(&mut self, text: &str) {
         match (self.form, &self.arguments.placing.package) {
-            (EvalForm::Cue | EvalForm::Def, Some(name)) if !text.lines().any(|line| line.starts_with("package ")) => {
+            (EvalForm::Cue | EvalForm::Def, Some(name))
+                if !text.lines().any(|line| line.starts_with("package ")) =>
+            {
                 self.print(&format!("package {name}\n\n{text}"))
             }
             // In JSON, these characters can only occur inside strings.
-            (EvalForm::Json, _) if self.arguments.escape => self.print(&text.replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026")),
+            (EvalForm::Json, _) if self.arguments.escape => self.print(
+                &text
+                    .replace('<', "\\u003c")
+                    .replace('>', "\\u003e")
+                    .replace('&', "\\u0026"),
+            ),
             _ => self.print(text),
         }
     }
 
     /// Removes the fields that should not be shown.
     fn select(&self, found: &Evaluated, tree: &mut Tree) -> Result<(), Failure> {
-        let Eval { shown, expressions, ignore, .. } = self.arguments;
+        let Eval {
+            shown,
+            expressions,
+            ignore,
+            ..
+        } = self.arguments;
         if !shown.all && expressions.is_empty() {
             retain_fields(tree, |field| !is_left_to_provider(field, found.sources()));
         }
         if self.form == EvalForm::Cue {
             retain_fields(tree, |field| shown.shows(field));
         }
-        (shown.concrete && !ignore).then(|| found.open_failure(tree)).flatten().map_or(Ok(()), Err)
+        (shown.concrete && !ignore)
+            .then(|| found.open_failure(tree))
+            .flatten()
+            .map_or(Ok(()), Err)
     }
 
     fn print(&mut self, text: &str) {
@@ -234,19 +300,32 @@ impl Printer<'_> {
             return Ok(());
         }
         let expressions = std::mem::take(&mut package.expressions);
-        let trees = if self.form == EvalForm::Def { package.found.schemas()? } else { package.found.trees()? };
+        let trees = if self.form == EvalForm::Def {
+            package.found.schemas()?
+        } else {
+            package.found.trees()?
+        };
         for (index, mut tree) in trees.into_iter().enumerate() {
             self.select(&package.found, &mut tree)?;
             let expression = expressions.get(index);
             let text = match self.form {
-                EvalForm::Cue => answer(expression, &tree, evaluated(&tree, Options { all: true }, &package.files)),
+                EvalForm::Cue => answer(
+                    expression,
+                    &tree,
+                    evaluated(&tree, Options { all: true }, &package.files),
+                ),
                 EvalForm::Def => package.definition(expression, &tree)?,
-                _ => self.data(
-                    &concrete(&tree).map_err(|unfit| package.found.open_failure(&tree).unwrap_or_else(|| unfit_failure(&package.found, &unfit)))?,
-                )?,
+                _ => self.data(&concrete(&tree).map_err(|unfit| {
+                    package
+                        .found
+                        .open_failure(&tree)
+                        .unwrap_or_else(|| unfit_failure(&package.found, &unfit))
+                })?)?,
             };
             match expression {
-                Some(expression) if self.is_titled() => self.print(&format!("// {}\n", laid_out(expression))),
+                Some(expression) if self.is_titled() => {
+                    self.print(&format!("// {}\n", laid_out(expression)))
+                }
                 _ => self.separate(),
             }
             self.lines(&text);
@@ -266,11 +345,15 @@ impl Printer<'_> {
     fn data(&self, value: &Value) -> Result<String, Failure> {
         let refused = |why: String| Failure::message("cue.export", why);
         match (self.form, value) {
-            (EvalForm::Yaml, _) => yaml::document(value).map_err(|_| refused("a value cannot be represented in YAML".to_owned())),
+            (EvalForm::Yaml, _) => yaml::document(value)
+                .map_err(|_| refused("a value cannot be represented in YAML".to_owned())),
             (EvalForm::Toml, _) => toml::document(value).map_err(refused),
             (EvalForm::Text, Value::String(text)) => Ok(format!("{text}\n")),
-            (EvalForm::Text, _) => Err(refused("only a string can be printed as text: select one with -e".to_owned())),
-            _ => json::pretty(value).map_err(|_| refused("a value cannot be represented in JSON".to_owned())),
+            (EvalForm::Text, _) => Err(refused(
+                "only a string can be printed as text: select one with -e".to_owned(),
+            )),
+            _ => json::pretty(value)
+                .map_err(|_| refused("a value cannot be represented in JSON".to_owned())),
         }
     }
 
@@ -293,10 +376,13 @@ impl Printer<'_> {
     }
 }
 
-/// Returns the formatted value. If that would only repeat the expression, returns the reason why it has no value yet.
+/// Returns the formatted value. If that would only repeat the expression, returns the reason why it
+/// has no value yet.
 fn answer(expression: Option<&Expression>, tree: &Tree, text: String) -> String {
     match (expression, tree.problem()) {
-        (Some(expression), Some(problem)) if text.trim_end() == laid_out(expression) => format!("_|_ // {}\n", problem.message),
+        (Some(expression), Some(problem)) if text.trim_end() == laid_out(expression) => {
+            format!("_|_ // {}\n", problem.message)
+        }
         _ => text,
     }
 }
@@ -309,7 +395,11 @@ fn laid_out(expression: &Expression) -> String {
 /// Fails if there are errors that more information could not resolve.
 fn refuse(evaluated: &Evaluated) -> Result<(), Failure> {
     let wrong: Vec<Diagnostic> = evaluated.wrong();
-    if wrong.is_empty() { Ok(()) } else { Err(Failure::new(wrong, evaluated.sources().clone())) }
+    if wrong.is_empty() {
+        Ok(())
+    } else {
+        Err(Failure::new(wrong, evaluated.sources().clone()))
+    }
 }
 
 fn unfit_failure(evaluated: &Evaluated, unfit: &Unfit) -> Failure {
@@ -317,7 +407,10 @@ fn unfit_failure(evaluated: &Evaluated, unfit: &Unfit) -> Failure {
         Unfit::Problem(path, problem) => evaluated.failure(path, problem),
         Unfit::Open(path) => {
             let what = if path.is_empty() { "the value" } else { path };
-            Failure::message("cue.incomplete", format!("{what} is not concrete: this format cannot express constraints"))
+            Failure::message(
+                "cue.incomplete",
+                format!("{what} is not concrete: this format cannot express constraints"),
+            )
         }
     }
 }

@@ -15,7 +15,8 @@ use crate::terminal::Terminal;
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Examples:\n  pravo fmt\n  pravo fmt --check\n  pravo fmt - < main.cue")]
 pub struct Fmt {
-    /// Files, directories, patterns such as ./..., or `-` for stdin; defaults to the current directory
+    /// Files, directories, patterns such as ./..., or `-` for stdin; defaults to the current
+    /// directory
     #[arg(value_name = "FILE", value_hint = ValueHint::AnyPath)]
     pub files: Vec<PathBuf>,
     /// List the files that need formatting without changing them, and exit with 1 if there are any
@@ -28,7 +29,11 @@ pub struct Fmt {
 
 pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     let here = [PathBuf::from(".")];
-    let named = if arguments.files.is_empty() { here.as_slice() } else { arguments.files.as_slice() };
+    let named = if arguments.files.is_empty() {
+        here.as_slice()
+    } else {
+        arguments.files.as_slice()
+    };
     let mut differing = Vec::new();
     let mut failure = Failure::default();
     let mut files = Vec::new();
@@ -40,9 +45,20 @@ pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     }
     let (terraform, files): (Vec<_>, Vec<_>) = files.into_iter().partition(|file| is_hcl(file));
     // A check that looks at nothing must not pass.
-    if let Some(first) = terraform.iter().find(|file| files.is_empty() || named.contains(file)) {
-        let error = Diagnostic::error("fmt.terraform", format!("pravo fmt formats only CUE, and not {}", shown(first).display()));
-        return Err(Failure::of(error.with_help("use terraform fmt or tofu fmt for Terraform's files")));
+    if let Some(first) = terraform
+        .iter()
+        .find(|file| files.is_empty() || named.contains(file))
+    {
+        let error = Diagnostic::error(
+            "fmt.terraform",
+            format!(
+                "pravo fmt formats only CUE, and not {}",
+                shown(first).display()
+            ),
+        );
+        return Err(Failure::of(
+            error.with_help("use terraform fmt or tofu fmt for Terraform's files"),
+        ));
     }
     for file in files {
         match one(arguments, &file) {
@@ -63,8 +79,13 @@ fn checked(terminal: &Terminal, arguments: &Fmt, differing: &[PathBuf]) -> Done 
     if !arguments.check || differing.is_empty() {
         return Done::Success;
     }
-    differing.iter().for_each(|file| terminal.line(&shown(file).display().to_string()));
-    terminal.note("The files listed are not formatted. Run the same pravo fmt command without --check to format them.");
+    differing
+        .iter()
+        .for_each(|file| terminal.line(&shown(file).display().to_string()));
+    terminal.note(
+        "The files listed are not formatted. Run the same pravo fmt command without --check to \
+         format them.",
+    );
     Done::Failed
 }
 
@@ -74,8 +95,14 @@ fn merge(all: &mut Failure, more: Failure) {
         *all = more;
         return;
     }
-    let Failure { diagnostics, sources } = more;
-    let shifted: Vec<_> = sources.iter().map(|(id, source)| (id, all.sources.add(source.path(), source.text().clone()))).collect();
+    let Failure {
+        diagnostics,
+        sources,
+    } = more;
+    let shifted: Vec<_> = sources
+        .iter()
+        .map(|(id, source)| (id, all.sources.add(source.path(), source.text().clone())))
+        .collect();
     for mut diagnostic in diagnostics {
         for label in &mut diagnostic.labels {
             if let Some((_, new)) = shifted.iter().find(|(old, _)| *old == label.span.file) {
@@ -96,13 +123,15 @@ fn one(arguments: &Fmt, file: &Path) -> Result<bool, Failure> {
         return Ok(false);
     }
     if !arguments.check {
-        pravo_files::replace(file, formatted.as_bytes()).map_err(|error| Failure::file("write", shown(file), &error))?;
+        pravo_files::replace(file, formatted.as_bytes())
+            .map_err(|error| Failure::file("write", shown(file), &error))?;
     }
     Ok(true)
 }
 
 fn is_hcl(file: &Path) -> bool {
-    file.extension().is_some_and(|extension| extension == "tf" || extension == "tfvars")
+    file.extension()
+        .is_some_and(|extension| extension == "tf" || extension == "tfvars")
 }
 
 fn shown(file: &Path) -> &Path {
@@ -116,7 +145,10 @@ fn stdin(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     if !arguments.check {
         terminal.print(&formatted);
     }
-    let differing: Vec<PathBuf> = (formatted != text).then(|| path.to_owned()).into_iter().collect();
+    let differing: Vec<PathBuf> = (formatted != text)
+        .then(|| path.to_owned())
+        .into_iter()
+        .collect();
     Ok(checked(terminal, arguments, &differing))
 }
 
@@ -124,17 +156,25 @@ pub(super) fn formatted(path: &Path, text: &str, simplify: bool) -> Result<Strin
     let mut sources = SourceMap::new();
     let id = sources.add(shown(path), text);
     let parsed = parse_file(&sources, id, &Options::default());
-    if parsed.diagnostics.iter().any(pravo_diag::Diagnostic::is_error) {
+    if parsed
+        .diagnostics
+        .iter()
+        .any(pravo_diag::Diagnostic::is_error)
+    {
         return Err(Failure::new(parsed.diagnostics, sources));
     }
     Ok(format_file(&parsed.file, text, Format { simplify }))
 }
 
-/// Collects the `.cue`, `.tf` and `.tfvars` files at a path, sorted. Within a directory, anything that cannot be part of a package is skipped.
+/// Collects the `.cue`, `.tf` and `.tfvars` files at a path, sorted. Within a directory, anything
+/// that cannot be part of a package is skipped.
 fn collect(path: &Path, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
     // `dir/...` means the same as `dir` here.
     let path = match path.file_name() {
-        Some(name) if name == "..." => path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new(".")),
+        Some(name) if name == "..." => path
+            .parent()
+            .filter(|parent| !parent.as_os_str().is_empty())
+            .unwrap_or(Path::new(".")),
         _ => path,
     };
     if !path.is_dir() {
@@ -147,13 +187,23 @@ fn collect(path: &Path, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
     let mut open = vec![path.to_owned()];
     let mut found = Vec::new();
     while let Some(directory) = open.pop() {
-        for entry in std::fs::read_dir(&directory).map_err(|error| Failure::file("read", &directory, &error))? {
+        for entry in std::fs::read_dir(&directory)
+            .map_err(|error| Failure::file("read", &directory, &error))?
+        {
             let entry = entry.map_err(|error| Failure::file("read", &directory, &error))?;
-            let (path, kind) = (entry.path(), entry.file_type().map_err(|error| Failure::file("read", &directory, &error))?);
+            let (path, kind) = (
+                entry.path(),
+                entry
+                    .file_type()
+                    .map_err(|error| Failure::file("read", &directory, &error))?,
+            );
             let name = entry.file_name().to_string_lossy().into_owned();
             if kind.is_dir() && !is_left_out(&name) {
                 open.push(path);
-            } else if kind.is_file() && !name.starts_with(['.', '_']) && (Encoding::of(&path) == Some(Encoding::Cue) || is_hcl(&path)) {
+            } else if kind.is_file()
+                && !name.starts_with(['.', '_'])
+                && (Encoding::of(&path) == Some(Encoding::Cue) || is_hcl(&path))
+            {
                 found.push(path);
             }
         }

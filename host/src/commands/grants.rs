@@ -14,7 +14,10 @@ use crate::render::grants;
 
 /// Run a plan and show the narrowest network grants that it needs
 #[derive(Clone, Debug, Parser)]
-#[command(name = "grants", after_help = "Examples:\n  pravo grants\n  pravo grants --json")]
+#[command(
+    name = "grants",
+    after_help = "Examples:\n  pravo grants\n  pravo grants --json"
+)]
 pub(crate) struct Grants {
     #[command(flatten)]
     evaluation: Evaluation,
@@ -28,7 +31,10 @@ pub(crate) struct Grants {
 
 pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome {
     let terminal = &context.terminal;
-    let workspace = context.loader(&arguments.evaluation).with_observer(Arc::new(QuietObserver::new(terminal.clone()))).open()?;
+    let workspace = context
+        .loader(&arguments.evaluation)
+        .with_observer(Arc::new(QuietObserver::new(terminal.clone())))
+        .open()?;
     workspace.loaded().providers().observe_traffic();
     let mut options = PlanOptions::default();
     // A plan skips the resources that have not changed, but any of them may change later.
@@ -50,7 +56,10 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
         terminal.print(&grants::to_text(plan.traffic()));
     }
     if plan.document.has_changes() || !checked.held_back().is_empty() {
-        terminal.note("\nNote: the plan has changes or holds resources back. Those resources may need more than this, so apply them first.");
+        terminal.note(
+            "\nNote: the plan has changes or holds resources back. Those resources may need more \
+             than this, so apply them first.",
+        );
     }
     Ok(Done::Success)
 }

@@ -17,7 +17,9 @@ use crate::render::text::quote;
 
 /// `pravo graph` and `pravo state graph`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo graph\n  pravo graph --format dot | dot -Tsvg > graph.svg")]
+#[command(
+    after_help = "Examples:\n  pravo graph\n  pravo graph --format dot | dot -Tsvg > graph.svg"
+)]
 pub struct Graph {
     /// The output format
     #[arg(long, value_name = "FORM", default_value = "text")]
@@ -51,7 +53,9 @@ pub struct Edges {
 
 pub(super) fn run(context: &CommandContext, arguments: &Graph) -> Outcome {
     let workspace = context.open(&arguments.evaluation)?;
-    context.terminal.print(&text(&edges(&workspace)?, arguments.format));
+    context
+        .terminal
+        .print(&text(&edges(&workspace)?, arguments.format));
     Ok(Done::Success)
 }
 
@@ -61,7 +65,9 @@ pub(super) fn edges(workspace: &Workspace) -> Result<Edges, Failure> {
     pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
         if body.kind != Kind::Ephemeral {
             let dependencies = body.references.into_iter().chain(body.depends_on);
-            graph.edges.extend(dependencies.map(|dependency| (body.address.clone(), dependency)));
+            graph
+                .edges
+                .extend(dependencies.map(|dependency| (body.address.clone(), dependency)));
             graph.nodes.insert(body.address);
         }
     })?;
@@ -79,7 +85,11 @@ pub(super) fn text(graph: &Edges, form: GraphForm) -> String {
 }
 
 fn lines(graph: &Edges) -> String {
-    let mut lines: Vec<String> = graph.edges.iter().map(|(from, to)| format!("{from} -> {to}\n")).collect();
+    let mut lines: Vec<String> = graph
+        .edges
+        .iter()
+        .map(|(from, to)| format!("{from} -> {to}\n"))
+        .collect();
     lines.sort();
     lines.concat()
 }
@@ -98,10 +108,22 @@ fn dot(graph: &Edges) -> String {
 
 fn mermaid(graph: &Edges) -> String {
     let mut out = String::from("flowchart LR\n");
-    let nodes: BTreeSet<&Address> = graph.nodes.iter().chain(graph.edges.iter().flat_map(|(from, to)| [from, to])).collect();
-    let numbers: std::collections::BTreeMap<&Address, usize> = nodes.into_iter().enumerate().map(|(number, node)| (node, number)).collect();
+    let nodes: BTreeSet<&Address> = graph
+        .nodes
+        .iter()
+        .chain(graph.edges.iter().flat_map(|(from, to)| [from, to]))
+        .collect();
+    let numbers: std::collections::BTreeMap<&Address, usize> = nodes
+        .into_iter()
+        .enumerate()
+        .map(|(number, node)| (node, number))
+        .collect();
     for (node, number) in &numbers {
-        let _ = writeln!(out, "  n{number}[\"{}\"]", node.as_str().replace('"', "#quot;"));
+        let _ = writeln!(
+            out,
+            "  n{number}[\"{}\"]",
+            node.as_str().replace('"', "#quot;")
+        );
     }
     for (from, to) in &graph.edges {
         if let (Some(from), Some(to)) = (numbers.get(from), numbers.get(to)) {
@@ -114,7 +136,11 @@ fn mermaid(graph: &Edges) -> String {
 fn document(graph: &Edges) -> Json {
     let mut document = head("graph");
     document.insert("nodes".into(), json!(graph.nodes));
-    let edges: Vec<Json> = graph.edges.iter().map(|(from, to)| json!({ "from": from, "to": to })).collect();
+    let edges: Vec<Json> = graph
+        .edges
+        .iter()
+        .map(|(from, to)| json!({ "from": from, "to": to }))
+        .collect();
     document.insert("edges".into(), Json::Array(edges));
     Json::Object(document)
 }
@@ -125,17 +151,29 @@ mod tests {
 
     fn graph() -> Edges {
         let address = |text: &str| text.parse::<Address>().unwrap();
-        let edges = [("b", "a"), ("web.\"x-y\"", "b")].map(|(from, to)| (address(from), address(to)));
-        let nodes = edges.iter().flat_map(|(from, to)| [from.clone(), to.clone()]).chain([address("z")]).collect();
-        Edges { nodes, edges: edges.into_iter().collect() }
+        let edges =
+            [("b", "a"), ("web.\"x-y\"", "b")].map(|(from, to)| (address(from), address(to)));
+        let nodes = edges
+            .iter()
+            .flat_map(|(from, to)| [from.clone(), to.clone()])
+            .chain([address("z")])
+            .collect();
+        Edges {
+            nodes,
+            edges: edges.into_iter().collect(),
+        }
     }
 
     #[test]
     fn forms_tell_the_same() {
-        assert_eq!(text(&graph(), GraphForm::Text), "b -> a\nweb.\"x-y\" -> b\n");
+        assert_eq!(
+            text(&graph(), GraphForm::Text),
+            "b -> a\nweb.\"x-y\" -> b\n"
+        );
         assert_eq!(
             text(&graph(), GraphForm::Dot),
-            "digraph {\n  rankdir = \"LR\"\n  \"a\"\n  \"b\"\n  \"web.\\\"x-y\\\"\"\n  \"z\"\n  \"b\" -> \"a\"\n  \"web.\\\"x-y\\\"\" -> \"b\"\n}\n"
+            "digraph {\n  rankdir = \"LR\"\n  \"a\"\n  \"b\"\n  \"web.\\\"x-y\\\"\"\n  \"z\"\n  \
+             \"b\" -> \"a\"\n  \"web.\\\"x-y\\\"\" -> \"b\"\n}\n"
         );
         assert_eq!(
             text(&graph(), GraphForm::Mermaid),

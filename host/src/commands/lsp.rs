@@ -11,7 +11,10 @@ use crate::exit::{Done, Failure, Outcome};
 
 /// Run the language server for an editor
 #[derive(Clone, Debug, Parser)]
-#[command(name = "lsp", after_help = "Examples:\n  pravo lsp\n  pravo lsp -t stage=dev")]
+#[command(
+    name = "lsp",
+    after_help = "Examples:\n  pravo lsp\n  pravo lsp -t stage=dev"
+)]
 pub(crate) struct Lsp {
     #[command(flatten)]
     evaluation: Evaluation,
@@ -21,10 +24,16 @@ pub(crate) struct Lsp {
 }
 
 pub(super) fn run(startup: &Startup, arguments: &Lsp) -> Outcome {
-    let options = Options { environment: startup.environment.clone(), parameters: arguments.evaluation.parameters() };
+    let options = Options {
+        environment: startup.environment.clone(),
+        parameters: arguments.evaluation.parameters(),
+    };
     match pravo_lsp::serve(options, io::stdin(), io::stdout()) {
         Ok(Ending::AfterShutdown) => Ok(Done::Success),
         Ok(Ending::WithoutShutdown) => Ok(Done::Failed),
-        Err(error) => Err(Failure::message("lsp.protocol", format!("cannot communicate with the editor: {error}"))),
+        Err(error) => Err(Failure::message(
+            "lsp.protocol",
+            format!("cannot communicate with the editor: {error}"),
+        )),
     }
 }

@@ -16,8 +16,11 @@ pub struct Manual {
 }
 
 pub(super) fn run(command_line: clap::Command, arguments: &Manual) -> Outcome {
-    let written = std::fs::create_dir_all(&arguments.into).and_then(|()| write_pages(&built(command_line), &arguments.into));
-    written.map(|()| Done::Success).map_err(|error| Failure::file("write the manual to", &arguments.into, &error))
+    let written = std::fs::create_dir_all(&arguments.into)
+        .and_then(|()| write_pages(&built(command_line), &arguments.into));
+    written
+        .map(|()| Done::Success)
+        .map_err(|error| Failure::file("write the manual to", &arguments.into, &error))
 }
 
 /// Builds the command, which computes the full name of each subcommand.
@@ -28,9 +31,13 @@ fn built(command_line: clap::Command) -> clap::Command {
 }
 
 fn write_pages(command: &clap::Command, directory: &std::path::Path) -> std::io::Result<()> {
-    let page = clap_mangen::Man::new(command.clone()).source(concat!("pravo ", env!("CARGO_PKG_VERSION")));
+    let page =
+        clap_mangen::Man::new(command.clone()).source(concat!("pravo ", env!("CARGO_PKG_VERSION")));
     let mut text = Vec::new();
     page.render(&mut text)?;
     pravo_files::replace(&directory.join(page.get_filename()), &text)?;
-    command.get_subcommands().filter(|below| !below.is_hide_set()).try_for_each(|below| write_pages(below, directory))
+    command
+        .get_subcommands()
+        .filter(|below| !below.is_hide_set())
+        .try_for_each(|below| write_pages(below, directory))
 }

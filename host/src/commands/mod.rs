@@ -1,4 +1,5 @@
-//! The commands. Each has a file with its arguments and a `run` function that returns an [`Outcome`].
+//! The commands. Each has a file with its arguments and a `run` function that returns an
+//! [`Outcome`].
 
 pub(crate) mod apply;
 pub(crate) mod completions;
@@ -42,7 +43,8 @@ pub(crate) async fn dispatch_any(startup: &Startup, command: AnyCommand) -> Outc
             lsp::run(startup, &arguments)
         }
         AnyCommand::Mod(command) => {
-            context::trust(&startup.environment).require_review("create, tidy or publish CUE modules")?;
+            context::trust(&startup.environment)
+                .require_review("create, tidy or publish CUE modules")?;
             module::run(&startup.enter()?, &command)
         }
     }
@@ -82,11 +84,13 @@ pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
     }
 }
 
-/// Refuses a command that a pull request may not run, before the command reads anything. The match has no wildcard, so every new command has to be
-/// classified explicitly.
+/// Refuses a command that a pull request may not run, before the command reads anything. The match
+/// has no wildcard, so every new command has to be classified explicitly.
 fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
     match command {
-        Command::Apply(_) | Command::Destroy(_) | Command::Import(_) | Command::Undo(_) => trust.allow_apply(),
+        Command::Apply(_) | Command::Destroy(_) | Command::Import(_) | Command::Undo(_) => {
+            trust.allow_apply()
+        }
         Command::Drift(drift) if drift.accept => trust.allow_state_changes(),
         Command::State(state) if !state.only_reads() => trust.allow_state_changes(),
         Command::Provider(provider::Provider::Docs { .. } | provider::Provider::Inspect { .. })

@@ -1,4 +1,5 @@
-//! `pravo mod`: creates a CUE module, keeps its dependencies, writes packages for other tools, and publishes it.
+//! `pravo mod`: creates a CUE module, keeps its dependencies, writes packages for other tools, and
+//! publishes it.
 
 use std::collections::BTreeSet;
 
@@ -19,10 +20,12 @@ pub(crate) enum Mod {
         /// The module's path
         #[arg(value_name = "MODULE", default_value = "cue.example")]
         module: ModuleId,
-        /// The oldest version of CUE that the module works with; defaults to the one that pravo implements
+        /// The oldest version of CUE that the module works with; defaults to the one that pravo
+        /// implements
         #[arg(long, value_name = "VERSION")]
         language_version: Option<String>,
-        /// Which files are published: `self` for the whole directory, or `git` for those that are committed
+        /// Which files are published: `self` for the whole directory, or `git` for those that are
+        /// committed
         #[arg(long, value_name = "KIND")]
         source: Option<Source>,
     },
@@ -62,13 +65,23 @@ pub(crate) enum Mod {
 pub(super) fn run(context: &CommandContext, command: &Mod) -> Outcome {
     let open = || MainModule::open(&context.base);
     match command {
-        Mod::Init { module, language_version, source } => {
+        Mod::Init {
+            module,
+            language_version,
+            source,
+        } => {
             modules::create(&context.base, module, language_version.as_deref(), *source)?;
-            context.terminal.line(&format!("Created cue.mod/module.cue for {module}."));
+            context
+                .terminal
+                .line(&format!("Created cue.mod/module.cue for {module}."));
         }
         Mod::Tidy { check: true } => check(&open()?.tidy()?)?,
-        Mod::Tidy { check: false } => open().and_then(|module| write(context, &module, &module.tidy()?))?,
-        Mod::Get { modules } => open().and_then(|module| write(context, &module, &module.get(modules)?))?,
+        Mod::Tidy { check: false } => {
+            open().and_then(|module| write(context, &module, &module.tidy()?))?
+        }
+        Mod::Get { modules } => {
+            open().and_then(|module| write(context, &module, &module.get(modules)?))?
+        }
         Mod::Gen { check } => generate(context, &open()?, *check)?,
         Mod::Publish { version, dry_run } => publish(context, &open()?, version, *dry_run)?,
     }
@@ -80,24 +93,40 @@ fn check(change: &DependencyChange) -> Result<(), Failure> {
         return Ok(());
     }
     Err(Failure::of(
-        Diagnostic::error("module.untidy", "cue.mod/module.cue is not tidy").with_detail(describe(change)).with_help("run pravo mod tidy"),
+        Diagnostic::error("module.untidy", "cue.mod/module.cue is not tidy")
+            .with_detail(describe(change))
+            .with_help("run pravo mod tidy"),
     ))
 }
 
-fn write(context: &CommandContext, module: &MainModule, change: &DependencyChange) -> Result<(), pravo_workspace::Error> {
+fn write(
+    context: &CommandContext,
+    module: &MainModule,
+    change: &DependencyChange,
+) -> Result<(), pravo_workspace::Error> {
     if change.before == change.after {
         context.terminal.line("cue.mod/module.cue is up to date.");
     } else {
         module.write(change)?;
-        context.terminal.line(&format!("{}\n\ncue.mod/module.cue was written. Run pravo init to update pravo.lock.", describe(change)));
+        context.terminal.line(&format!(
+            "{}\n\ncue.mod/module.cue was written. Run pravo init to update pravo.lock.",
+            describe(change)
+        ));
     }
     Ok(())
 }
 
 /// A line for each dependency that changes.
 fn describe(DependencyChange { before, after }: &DependencyChange) -> String {
-    let ids: BTreeSet<&ModuleId> = before.keys().chain(after.keys()).filter(|id| before.get(id) != after.get(id)).collect();
-    let line = |id: &ModuleId| match [before, after].map(|side| side.get(id).and_then(|dependency| dependency.version.as_ref())) {
+    let ids: BTreeSet<&ModuleId> = before
+        .keys()
+        .chain(after.keys())
+        .filter(|id| before.get(id) != after.get(id))
+        .collect();
+    let line = |id: &ModuleId| match [before, after].map(|side| {
+        side.get(id)
+            .and_then(|dependency| dependency.version.as_ref())
+    }) {
         [None, Some(new)] => format!("+ {} v{new}", id.path),
         [Some(old), None] => format!("- {} v{old}", id.path),
         [Some(old), Some(new)] if old != new => format!("~ {} v{old} -> v{new}", id.path),
@@ -107,33 +136,53 @@ fn describe(DependencyChange { before, after }: &DependencyChange) -> String {
     ids.into_iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
-fn generate(context: &CommandContext, module: &MainModule, only_checks: bool) -> Result<(), Failure> {
+fn generate(
+    context: &CommandContext,
+    module: &MainModule,
+    only_checks: bool,
+) -> Result<(), Failure> {
     let packages = module.outdated_packages()?;
     if packages.is_empty() {
         context.terminal.line("cue.mod/gen is up to date.");
     } else if only_checks {
         let paths = Vec::from_iter(packages.iter().map(|package| package.import_path.as_str()));
-        let error = Diagnostic::error("module.gen", "cue.mod/gen is out of date").with_detail(paths.join("\n"));
+        let error = Diagnostic::error("module.gen", "cue.mod/gen is out of date")
+            .with_detail(paths.join("\n"));
         return Err(Failure::of(error.with_help("run pravo mod gen")));
     }
     for package in &packages {
         module.write_package(package)?;
-        context.terminal.line(&format!("Wrote cue.mod/gen/{}", package.import_path));
+        context
+            .terminal
+            .line(&format!("Wrote cue.mod/gen/{}", package.import_path));
     }
     Ok(())
 }
 
-fn publish(context: &CommandContext, module: &MainModule, version: &str, is_dry_run: bool) -> Result<(), Failure> {
+fn publish(
+    context: &CommandContext,
+    module: &MainModule,
+    version: &str,
+    is_dry_run: bool,
+) -> Result<(), Failure> {
     let publication = module.prepare(version)?;
     let (release, reference) = (&publication.release, &publication.reference);
     if publication.is_published {
-        context.terminal.line(&format!("{release} is already at {reference}, with the same contents."));
+        context.terminal.line(&format!(
+            "{release} is already at {reference}, with the same contents."
+        ));
     } else if is_dry_run {
-        context.terminal.line(&format!("{release} would be published to {reference}, with these files:"));
-        publication.files().for_each(|file| context.terminal.line(&format!("  {}", file.display())));
+        context.terminal.line(&format!(
+            "{release} would be published to {reference}, with these files:"
+        ));
+        publication
+            .files()
+            .for_each(|file| context.terminal.line(&format!("  {}", file.display())));
     } else {
         module.publish(&publication)?;
-        context.terminal.line(&format!("Published {release} to {reference}."));
+        context
+            .terminal
+            .line(&format!("Published {release} to {reference}."));
     }
     Ok(())
 }

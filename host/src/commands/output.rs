@@ -14,7 +14,10 @@ use crate::render::value::{members_text, value_text};
 
 /// `pravo output`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo output\n  pravo output --raw pet.id\n  pravo output --json pages")]
+#[command(
+    after_help = "Examples:\n  pravo output\n  pravo output --raw pet.id\n  pravo output --json \
+                  pages"
+)]
 pub struct Output {
     /// The CUE path of the field to print; defaults to all fields
     #[arg(value_name = "PATH")]
@@ -42,12 +45,20 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
         terminal.print(&raw(&field, path.unwrap_or_default())?);
         return Ok(Done::Success);
     }
-    let hidden = View { paint: terminal.out, show_sensitive: arguments.show_sensitive }.hidden(&field.sensitive);
+    let hidden = View {
+        paint: terminal.out,
+        show_sensitive: arguments.show_sensitive,
+    }
+    .hidden(&field.sensitive);
     if arguments.json {
         require_known(&field.value, path.unwrap_or_default())?;
         terminal.line(&redacted(&field.value, &hidden).to_string());
-        // Terraform reveals them, so a script that was written for it would go on with the placeholder.
-        if workspace.root().project().is_some() && !field.sensitive.is_empty() && !arguments.show_sensitive {
+        // Terraform reveals them, so a script that was written for it would go on with the
+        // placeholder.
+        if workspace.root().project().is_some()
+            && !field.sensitive.is_empty()
+            && !arguments.show_sensitive
+        {
             terminal.note("Note: sensitive values are hidden; --show-sensitive shows them.");
         }
     } else if path.is_none() {
@@ -58,17 +69,25 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
     Ok(Done::Success)
 }
 
-/// Formats a scalar without quotes. Sensitive values are shown, because the user has asked for exactly this path.
+/// Formats a scalar without quotes. Sensitive values are shown, because the user has asked for
+/// exactly this path.
 fn raw(field: &Field, path: &str) -> Result<String, Failure> {
     match &field.value {
         Value::String(text) => Ok(text.clone()),
         Value::Number(number) => Ok(number.to_string()),
         Value::Bool(truth) => Ok(truth.to_string()),
         Value::Unknown => Ok(require_known(&field.value, path).map(|()| String::new())?),
-        Value::Null => Err(Failure::message("output.raw", format!("{path} is null: --raw can only print a string, number or boolean"))),
-        Value::List(_) | Value::Map(_) => {
-            Err(Failure::message("output.raw", format!("{path} is a list or a struct: --raw can only print a string, number or boolean; use --json")))
-        }
+        Value::Null => Err(Failure::message(
+            "output.raw",
+            format!("{path} is null: --raw can only print a string, number or boolean"),
+        )),
+        Value::List(_) | Value::Map(_) => Err(Failure::message(
+            "output.raw",
+            format!(
+                "{path} is a list or a struct: --raw can only print a string, number or boolean; \
+                 use --json"
+            ),
+        )),
     }
 }
 
@@ -81,7 +100,10 @@ mod tests {
     use crate::render::marks::Marks;
 
     fn field(value: Value) -> Field {
-        Field { value, sensitive: vec![Path::root()] }
+        Field {
+            value,
+            sensitive: vec![Path::root()],
+        }
     }
 
     #[test]
@@ -89,13 +111,24 @@ mod tests {
         assert_eq!(raw(&field(Value::from("a\n")), "x").unwrap(), "a\n");
         assert_eq!(raw(&field(Value::integer(3)), "x").unwrap(), "3");
         for value in [Value::Null, Value::Unknown, Value::List(vec![])] {
-            assert!(raw(&field(value), "x").unwrap_err().diagnostics[0].summary.starts_with('x'));
+            assert!(
+                raw(&field(value), "x").unwrap_err().diagnostics[0]
+                    .summary
+                    .starts_with('x')
+            );
         }
     }
 
     #[test]
     fn what_is_sensitive_is_hidden() {
         let hidden = Marks::new([&Path::root()]);
-        assert_eq!(value_text(&Value::from("x"), &hidden, crate::render::paint::Paint::plain()), format!("{SENSITIVE}\n"));
+        assert_eq!(
+            value_text(
+                &Value::from("x"),
+                &hidden,
+                crate::render::paint::Paint::plain()
+            ),
+            format!("{SENSITIVE}\n")
+        );
     }
 }

@@ -14,7 +14,8 @@ use crate::observer::{LineObserver, QuietObserver};
 /// `pravo plan`
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "Examples:\n  pravo plan\n  pravo plan --out plan.bin -refresh=all\n  pravo plan --summary\n  pravo plan --target web --detailed-exitcode"
+    after_help = "Examples:\n  pravo plan\n  pravo plan --out plan.bin -refresh=all\n  pravo plan \
+                  --summary\n  pravo plan --target web --detailed-exitcode"
 )]
 pub struct Plan {
     /// What to plan.
@@ -38,18 +39,31 @@ pub struct Plan {
 }
 
 pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
-    arguments.out.as_deref().map_or(Ok(()), |file| check_plan_destination(&context.base, file))?;
+    arguments
+        .out
+        .as_deref()
+        .map_or(Ok(()), |file| check_plan_destination(&context.base, file))?;
     let (workspace, checked) = match plan(context, arguments).await {
         Err(failure) if arguments.json => {
-            context.terminal.line(&failed_document(&failure).to_string());
+            context
+                .terminal
+                .line(&failed_document(&failure).to_string());
             return Err(failure);
         }
         other => other?,
     };
     if arguments.json {
-        context.terminal.line(&planning::document(&checked, arguments.planning.show_sensitive).to_string());
+        context
+            .terminal
+            .line(&planning::document(&checked, arguments.planning.show_sensitive).to_string());
     } else {
-        planning::show(&context.terminal, &checked, arguments.detail.format(&context.terminal, arguments.planning.show_sensitive));
+        planning::show(
+            &context.terminal,
+            &checked,
+            arguments
+                .detail
+                .format(&context.terminal, arguments.planning.show_sensitive),
+        );
     }
     if checked.is_refused() || !checked.blocked().is_empty() {
         return Ok(Done::Failed);
@@ -58,16 +72,32 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
         workspace.save_plan(&checked, file)?;
     }
     if !checked.document().has_changes() && !checked.is_empty() && !arguments.destroy {
-        context.terminal.note("\nNote: $publish differs from what other roots read; an apply publishes it.");
+        context
+            .terminal
+            .note("\nNote: $publish differs from what other roots read; an apply publishes it.");
     }
-    let difference = arguments.detailed_exitcode && !(checked.is_empty() && checked.held_back().is_empty());
-    Ok(if difference { Done::Difference } else { Done::Success })
+    let difference =
+        arguments.detailed_exitcode && !(checked.is_empty() && checked.held_back().is_empty());
+    Ok(if difference {
+        Done::Difference
+    } else {
+        Done::Success
+    })
 }
 
-async fn plan(context: &CommandContext, arguments: &Plan) -> Result<(Workspace, CheckedPlan), Failure> {
-    let observer: Arc<dyn Observer> =
-        if arguments.json { Arc::new(QuietObserver::new(context.terminal.clone())) } else { Arc::new(LineObserver::new(context.terminal.clone())) };
-    let workspace = context.loader(&arguments.planning.evaluation).with_observer(observer).open_with(arguments.destroy)?;
+async fn plan(
+    context: &CommandContext,
+    arguments: &Plan,
+) -> Result<(Workspace, CheckedPlan), Failure> {
+    let observer: Arc<dyn Observer> = if arguments.json {
+        Arc::new(QuietObserver::new(context.terminal.clone()))
+    } else {
+        Arc::new(LineObserver::new(context.terminal.clone()))
+    };
+    let workspace = context
+        .loader(&arguments.planning.evaluation)
+        .with_observer(observer)
+        .open_with(arguments.destroy)?;
     let checked = workspace.plan(&arguments.planning.options()).await;
     context.terminal.live("");
     Ok((workspace, checked?))

@@ -1,4 +1,5 @@
-//! What `plan`, `apply` and `destroy` share: their options, and showing a plan with its warnings and violations.
+//! What `plan`, `apply` and `destroy` share: their options, and showing a plan with its warnings
+//! and violations.
 
 use std::path::PathBuf;
 
@@ -20,7 +21,8 @@ pub struct Planning {
     /// Options of the evaluation.
     #[command(flatten)]
     pub evaluation: Evaluation,
-    /// Which records to refresh: `true` follows the refresh ages, `expired` refreshes every record older than its age, `all`, or `false` for none
+    /// Which records to refresh: `true` follows the refresh ages, `expired` refreshes every record
+    /// older than its age, `all`, or `false` for none
     #[arg(long, value_name = "WHICH")]
     pub refresh: Option<RefreshArgument>,
     /// Include only this address and its dependencies (its dependents, when destroying); repeatable
@@ -32,13 +34,15 @@ pub struct Planning {
     /// Replace the resource at this address; repeatable
     #[arg(long, value_name = "ADDR")]
     pub replace: Vec<Address>,
-    /// Treat an uncertain address, or all those in a group, as if its object did not exist; repeatable
+    /// Treat an uncertain address, or all those in a group, as if its object did not exist;
+    /// repeatable
     #[arg(long, value_name = "ADDR")]
     pub retry: Vec<Address>,
     /// Treat every uncertain address as if its object did not exist
     #[arg(long, conflicts_with = "retry")]
     pub retry_all: bool,
-    /// Confirm that the objects of this provider instance, resource or group are in the provider's current location; repeatable
+    /// Confirm that the objects of this provider instance, resource or group are in the provider's
+    /// current location; repeatable
     #[arg(long, value_name = "ADDR")]
     pub relocate: Vec<Address>,
     /// Import objects that already exist instead of failing to create them
@@ -74,7 +78,15 @@ pub struct Detail {
 
 impl Detail {
     pub(super) fn format(self, terminal: &Terminal, show_sensitive: bool) -> Format {
-        Format { view: View { paint: terminal.out, show_sensitive }, summary: self.summary, full: self.full, is_undo: false }
+        Format {
+            view: View {
+                paint: terminal.out,
+                show_sensitive,
+            },
+            summary: self.summary,
+            full: self.full,
+            is_undo: false,
+        }
     }
 }
 
@@ -128,7 +140,10 @@ pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: Format) {
     terminal.print(&changes_text(&plan.document, plan.published(), format));
     terminal.report(&plan.document.warnings, &plan.sources);
     if plan.is_partial() {
-        terminal.note("\nNote: --target or --exclude was given; this plan does not cover the whole specification.");
+        terminal.note(
+            "\nNote: --target or --exclude was given; this plan does not cover the whole \
+             specification.",
+        );
     }
     terminal.report(&plan.blocked, &plan.sources);
     for (violation, sources) in checked.violations() {
@@ -142,16 +157,27 @@ pub(super) fn document(checked: &CheckedPlan, show_sensitive: bool) -> Json {
     let mut diagnostics = write_diagnostics(&plan.document.warnings, &plan.sources, Phase::Plan);
     diagnostics.extend(write_diagnostics(&plan.blocked, &plan.sources, Phase::Plan));
     for (violation, sources) in checked.violations() {
-        diagnostics.extend(write_diagnostics(std::slice::from_ref(violation), sources, Phase::Plan));
+        diagnostics.extend(write_diagnostics(
+            std::slice::from_ref(violation),
+            sources,
+            Phase::Plan,
+        ));
     }
-    let view = View { show_sensitive, ..View::default() };
+    let view = View {
+        show_sensitive,
+        ..View::default()
+    };
     let mut document = plan_document(&plan.document, diagnostics, view);
     if let Some(provenance) = plan.provenance() {
         document["state"] = provenance.state.as_str().into();
         document["tags"] = provenance.tags.as_slice().into();
     }
     if !plan.published().is_empty() {
-        document["published"] = plan.published().iter().map(|change| published::to_json(change, view)).collect();
+        document["published"] = plan
+            .published()
+            .iter()
+            .map(|change| published::to_json(change, view))
+            .collect();
     }
     document
 }

@@ -20,7 +20,10 @@ use crate::render::text::plain_line;
 
 /// `pravo query`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo query aws_vpc\n  pravo query aws_vpc --filter 'region: \"eu-west-1\"' --import > vpcs.cue")]
+#[command(
+    after_help = "Examples:\n  pravo query aws_vpc\n  pravo query aws_vpc --filter 'region: \
+                  \"eu-west-1\"' --import > vpcs.cue"
+)]
 pub struct Query {
     /// The resource type
     #[arg(value_name = "TYPE")]
@@ -52,12 +55,29 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
         None => Value::Map(Entries::new()),
     };
     if !config.is_wholly_known() {
-        return Err(Failure::message("query.filter", "the filter refers to a value that is not known yet: run pravo apply first"));
+        return Err(Failure::message(
+            "query.filter",
+            "the filter refers to a value that is not known yet: run pravo apply first",
+        ));
     }
     let limit = arguments.limit as usize;
-    let (front_end, list) = (workspace.loaded().front_end(), ListRequest { config, include_objects: arguments.import, limit });
+    let (front_end, list) = (
+        workspace.loaded().front_end(),
+        ListRequest {
+            config,
+            include_objects: arguments.import,
+            limit,
+        },
+    );
     let engine = Engine::new(&front_end, workspace.providers());
-    let listing = engine.query(&*workspace.view()?, &arguments.type_name, arguments.provider.as_ref(), list).await;
+    let listing = engine
+        .query(
+            &*workspace.view()?,
+            &arguments.type_name,
+            arguments.provider.as_ref(),
+            list,
+        )
+        .await;
     let listing = listing.map_err(|failure| workspace.loaded().with_sources(failure))?;
     let terminal = &context.terminal;
     terminal.report(&listing.warnings, workspace.loaded().sources());
@@ -70,34 +90,72 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
         terminal.line(&objects.collect::<serde_json::Value>().to_string());
     } else {
         for (object, address) in &listing.objects {
-            let managed = address.as_ref().map(|address| format!("  managed as {address}")).unwrap_or_default();
-            terminal.line(&plain_line(&format!("{}  {}{managed}", object.name, literal(&object.identity))));
+            let managed = address
+                .as_ref()
+                .map(|address| format!("  managed as {address}"))
+                .unwrap_or_default();
+            terminal.line(&plain_line(&format!(
+                "{}  {}{managed}",
+                object.name,
+                literal(&object.identity)
+            )));
         }
     }
     match listing.objects.len() {
         0 => terminal.note(&format!("No {} was found.", arguments.type_name)),
-        count if count >= limit => terminal.note(&format!("Stopped after {count}; there may be more. Raise --limit, or give a --filter.")),
+        count if count >= limit => terminal.note(&format!(
+            "Stopped after {count}; there may be more. Raise --limit, or give a --filter."
+        )),
         _ => {}
     }
     Ok(Done::Success)
 }
 
 fn as_cue(workspace: &Workspace, listing: &Listing, type_name: &str) -> Result<String, Failure> {
-    let Some(schema) = listing.schema.get(Kind::Resource, type_name) else { return Ok(String::new()) };
-    let recorded = workspace.view()?.heads()?.into_iter().filter_map(|(address, _)| match address.segments().as_slice() {
-        [Segment::Field(group), Segment::Field(name)] if group == type_name => Some(name.clone()),
-        _ => None,
-    });
+    let Some(schema) = listing.schema.get(Kind::Resource, type_name) else {
+        return Ok(String::new());
+    };
+    let recorded = workspace
+        .view()?
+        .heads()?
+        .into_iter()
+        .filter_map(|(address, _)| match address.segments().as_slice() {
+            [Segment::Field(group), Segment::Field(name)] if group == type_name => {
+                Some(name.clone())
+            }
+            _ => None,
+        });
     let mut taken: HashSet<String> = recorded.collect();
-    let new = listing.objects.iter().filter(|(_, address)| address.is_none());
-    let named: Vec<_> = new.map(|(object, _)| (unique(&object.name, &mut taken), object)).collect();
-    let imports: Vec<_> = named.iter().map(|(name, object)| Import { name, identity: &object.identity, value: &object.value }).collect();
-    let text = import_file(&workspace.root().package().name, &listing.instance, type_name, &schema.block, &imports);
+    let new = listing
+        .objects
+        .iter()
+        .filter(|(_, address)| address.is_none());
+    let named: Vec<_> = new
+        .map(|(object, _)| (unique(&object.name, &mut taken), object))
+        .collect();
+    let imports: Vec<_> = named
+        .iter()
+        .map(|(name, object)| Import {
+            name,
+            identity: &object.identity,
+            value: &object.value,
+        })
+        .collect();
+    let text = import_file(
+        &workspace.root().package().name,
+        &listing.instance,
+        type_name,
+        &schema.block,
+        &imports,
+    );
     super::fmt::formatted(Path::new("query"), &text, false)
 }
 
 /// Appends a number to the name if it is already taken.
 fn unique(name: &str, taken: &mut HashSet<String>) -> String {
-    let mut candidates = std::iter::once(name.to_owned()).chain((taken.len() + 1..).map(|number| format!("{name}_{number}")));
-    candidates.find(|candidate| taken.insert(candidate.clone())).unwrap_or_default()
+    let mut candidates = std::iter::once(name.to_owned())
+        .chain((taken.len() + 1..).map(|number| format!("{name}_{number}")));
+    candidates
+        .find(|candidate| taken.insert(candidate.clone()))
+        .unwrap_or_default()
 }

@@ -48,12 +48,22 @@ pub(super) fn run(context: &CommandContext, arguments: &Show) -> Outcome {
 }
 
 fn plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> Outcome {
-    let plan = CheckedPlan::without_policies(context.loader(&arguments.evaluation).read_plan(file)?);
-    let format = arguments.detail.format(&context.terminal, arguments.show_sensitive);
+    let plan =
+        CheckedPlan::without_policies(context.loader(&arguments.evaluation).read_plan(file)?);
+    let format = arguments
+        .detail
+        .format(&context.terminal, arguments.show_sensitive);
     if arguments.json {
-        context.terminal.line(&planning::document(&plan, arguments.show_sensitive).to_string());
+        context
+            .terminal
+            .line(&planning::document(&plan, arguments.show_sensitive).to_string());
     } else if arguments.markdown {
-        context.terminal.print(&crate::render::markdown::full_markdown(plan.inner(), format));
+        context
+            .terminal
+            .print(&crate::render::markdown::full_markdown(
+                plan.inner(),
+                format,
+            ));
     } else {
         planning::show(&context.terminal, &plan, format);
     }
@@ -61,15 +71,31 @@ fn plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> O
 }
 
 fn state(context: &CommandContext, arguments: &Show) -> Outcome {
-    let view = context.loader(&arguments.evaluation).open_state()?.store().view()?;
+    let view = context
+        .loader(&arguments.evaluation)
+        .open_state()?
+        .store()
+        .view()?;
     let schemas = Schemas::new(&context.base);
-    let records: Vec<Record> = view.records()?.into_iter().map(|record| schemas.mark(record)).collect();
-    let shown = View { paint: context.terminal.out, show_sensitive: arguments.show_sensitive };
+    let records: Vec<Record> = view
+        .records()?
+        .into_iter()
+        .map(|record| schemas.mark(record))
+        .collect();
+    let shown = View {
+        paint: context.terminal.out,
+        show_sensitive: arguments.show_sensitive,
+    };
     if arguments.json {
-        context.terminal.line(&state_document(&records, view.last_transaction()?.as_ref(), shown).to_string());
+        context
+            .terminal
+            .line(&state_document(&records, view.last_transaction()?.as_ref(), shown).to_string());
         return Ok(Done::Success);
     }
-    let texts: Vec<String> = records.iter().map(|record| record_text(record, shown)).collect();
+    let texts: Vec<String> = records
+        .iter()
+        .map(|record| record_text(record, shown))
+        .collect();
     if texts.is_empty() {
         context.terminal.line("The state is empty.");
     }
@@ -87,7 +113,11 @@ pub(super) fn record_text(record: &Record, view: View) -> String {
     let header = format!("# {} ({}{status})", record.address, record.type_name);
     let mut text = format!("{}\n", view.paint.paint(Color::Bold, &header));
     if let Some(object) = &record.object {
-        text.push_str(&members_text(&attributes(object), &view.hidden(&object.sensitive), view.paint));
+        text.push_str(&members_text(
+            &attributes(object),
+            &view.hidden(&object.sensitive),
+            view.paint,
+        ));
     }
     for deposed in &record.deposed {
         text.push_str(&deposed_text(&deposed.key, view.paint));
@@ -96,5 +126,8 @@ pub(super) fn record_text(record: &Record, view: View) -> String {
 }
 
 fn deposed_text(key: &str, paint: Paint) -> String {
-    format!("{}\n", paint.paint(Color::Dim, &format!("# and a deposed object, {key}")))
+    format!(
+        "{}\n",
+        paint.paint(Color::Dim, &format!("# and a deposed object, {key}"))
+    )
 }

@@ -76,7 +76,10 @@ enum Command {
         format: GraphForm,
     },
     /// Move a record or group to another address
-    #[command(after_help = "Examples:\n  pravo state mv web.old web.new\n  pravo state mv db db --to-root ../data")]
+    #[command(
+        after_help = "Examples:\n  pravo state mv web.old web.new\n  pravo state mv db db \
+                      --to-root ../data"
+    )]
     Mv {
         /// The old address
         #[arg(value_name = "FROM")]
@@ -87,7 +90,8 @@ enum Command {
         /// Move to the state of the root in this directory
         #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
         to_root: Option<PathBuf>,
-        /// Set a tag of the destination root; required for each tag that its state depends on; repeatable
+        /// Set a tag of the destination root; required for each tag that its state depends on;
+        /// repeatable
         #[arg(long = "to-tag", value_name = "NAME[=VALUE]", requires = "to_root")]
         to_tags: Vec<String>,
     },
@@ -128,7 +132,8 @@ enum Command {
     #[command(after_help = "Example:\n  pravo state create")]
     Create,
     /// Import the objects in a Terraform state, from its backend or from a file
-    #[command(after_help = "Examples:\n  pravo state import-tfstate\n  pravo state import-tfstate terraform.tfstate")]
+    #[command(after_help = "Examples:\n  pravo state import-tfstate\n  pravo state \
+                            import-tfstate terraform.tfstate")]
     ImportTfstate(import_tfstate::Arguments),
     /// Write the records of a Terraform project as a Terraform state
     #[command(after_help = "Example:\n  pravo state export-tfstate exported.tfstate")]
@@ -164,14 +169,20 @@ enum Command {
         decrypt: bool,
     },
     /// Move the state and its history to another store
-    #[command(after_help = "Example:\n  pravo state move-to 's3: {bucket: \"infra\", key: \"shop/prod\"}'")]
+    #[command(
+        after_help = "Example:\n  pravo state move-to 's3: {bucket: \"infra\", key: \
+                      \"shop/prod\"}'"
+    )]
     MoveTo {
         /// The destination, in the same form as `$settings.state`
         #[arg(value_name = "STORE")]
         store: String,
     },
     /// Drop old history, or purge a leaked secret from it
-    #[command(after_help = "Examples:\n  pravo state prune --older-than 90d\n  pravo state prune --purge leaked.txt")]
+    #[command(
+        after_help = "Examples:\n  pravo state prune --older-than 90d\n  pravo state prune \
+                      --purge leaked.txt"
+    )]
     Prune(prune::Arguments),
     /// Back up the state and its history to a new file
     #[command(after_help = "Example:\n  pravo state backup monday.backup")]
@@ -195,31 +206,79 @@ enum Command {
 impl State {
     pub(super) fn only_reads(&self) -> bool {
         use Command::{Diff, Graph, List, Lock, Log, Pull, Show};
-        matches!(self.command, List { .. } | Show { .. } | Graph { .. } | Log { .. } | Diff { .. } | Pull | Lock { r#break: false, .. })
+        matches!(
+            self.command,
+            List { .. }
+                | Show { .. }
+                | Graph { .. }
+                | Log { .. }
+                | Diff { .. }
+                | Pull
+                | Lock { r#break: false, .. }
+        )
     }
 }
 
-pub(super) async fn run(context: &CommandContext, State { command, evaluation }: State) -> Outcome {
+pub(super) async fn run(
+    context: &CommandContext,
+    State {
+        command,
+        evaluation,
+    }: State,
+) -> Outcome {
     let loader = &context.loader(&evaluation);
     let state = &loader.open_state()?;
     match command {
         Command::List { addresses, json } => list(context, &*state.view()?, &addresses, json),
-        Command::Show { address, at, json, show_sensitive } => show(context, &*state.view()?, &address, at, json, show_sensitive),
+        Command::Show {
+            address,
+            at,
+            json,
+            show_sensitive,
+        } => show(context, &*state.view()?, &address, at, json, show_sensitive),
         Command::Graph { format } => graph(context, &*state.view()?, format),
-        Command::Mv { from, to, to_root: None, .. } => edit::mv(context, state, &from, &to).await,
-        Command::Mv { from, to, to_root: Some(root), to_tags } => {
-            edit::mv_between(context, state, &from, &state.of_other_root(&root, to_tags)?, &to).await
+        Command::Mv {
+            from,
+            to,
+            to_root: None,
+            ..
+        } => edit::mv(context, state, &from, &to).await,
+        Command::Mv {
+            from,
+            to,
+            to_root: Some(root),
+            to_tags,
+        } => {
+            edit::mv_between(
+                context,
+                state,
+                &from,
+                &state.of_other_root(&root, to_tags)?,
+                &to,
+            )
+            .await
         }
         Command::Rm { addresses } => edit::rm(context, state, &addresses).await,
-        Command::Log { addresses, all, json } => history::log(context, &*state.view()?, &addresses, all, json),
-        Command::Diff { from, to, show_sensitive } => history::diff(context, &*state.view()?, from, to, show_sensitive),
+        Command::Log {
+            addresses,
+            all,
+            json,
+        } => history::log(context, &*state.view()?, &addresses, all, json),
+        Command::Diff {
+            from,
+            to,
+            show_sensitive,
+        } => history::diff(context, &*state.view()?, from, to, show_sensitive),
         Command::Create => create(context, loader).await,
         Command::ImportTfstate(arguments) => import_tfstate::run(context, loader, &arguments).await,
         Command::ExportTfstate(arguments) => export_tfstate::run(context, loader, &arguments).await,
         Command::Pull => pull(context, &*state.view()?),
         Command::Lock { r#break: true, .. } => store::break_lock(context, state.writable()?),
         Command::Lock { json, .. } => store::lock(context, state.store(), json),
-        Command::Recover { discard, show_sensitive } => store::recover(context, state, discard, show_sensitive),
+        Command::Recover {
+            discard,
+            show_sensitive,
+        } => store::recover(context, state, discard, show_sensitive),
         Command::Rekey { decrypt } => store::rekey(context, state, decrypt),
         Command::MoveTo { store } => store::move_to(context, state, &store).await,
         Command::Prune(arguments) => prune::run(context, state, &arguments),
@@ -232,7 +291,9 @@ pub(super) async fn run(context: &CommandContext, State { command, evaluation }:
 async fn create(context: &CommandContext, loader: &Loader) -> Outcome {
     let workspace = loader.open()?;
     let state = workspace.create_state().await?;
-    context.terminal.line(&format!("Created an empty state at {state}."));
+    context
+        .terminal
+        .line(&format!("Created an empty state at {state}."));
     Ok(Done::Success)
 }
 
@@ -241,14 +302,29 @@ fn list(context: &CommandContext, view: &dyn StateView, wanted: &[Address], json
     if json {
         context.terminal.line(&json!(found).to_string());
     } else {
-        context.terminal.print(&found.iter().map(|address| format!("{address}\n")).collect::<String>());
+        context.terminal.print(
+            &found
+                .iter()
+                .map(|address| format!("{address}\n"))
+                .collect::<String>(),
+        );
     }
     Ok(Done::Success)
 }
 
-fn show(context: &CommandContext, view: &dyn StateView, address: &Address, at: Option<u64>, json: bool, show_sensitive: bool) -> Outcome {
+fn show(
+    context: &CommandContext,
+    view: &dyn StateView,
+    address: &Address,
+    at: Option<u64>,
+    json: bool,
+    show_sensitive: bool,
+) -> Outcome {
     let record = Schemas::new(&context.base).mark(record(view, address, at)?);
-    let shown = View { paint: context.terminal.out, show_sensitive };
+    let shown = View {
+        paint: context.terminal.out,
+        show_sensitive,
+    };
     if json {
         let mut document = head("record");
         document.insert("record".into(), record_json(&record, shown));
@@ -272,7 +348,10 @@ fn graph(context: &CommandContext, view: &dyn StateView, format: GraphForm) -> O
 }
 
 fn pull(context: &CommandContext, view: &dyn StateView) -> Outcome {
-    let shown = View { show_sensitive: true, ..View::default() };
+    let shown = View {
+        show_sensitive: true,
+        ..View::default()
+    };
     let document = state_document(&view.records()?, view.last_transaction()?.as_ref(), shown);
     let text = serde_json::to_string_pretty(&document).unwrap_or_default();
     context.terminal.line(&text);

@@ -17,7 +17,8 @@ use crate::render::test::{self as render, Totals};
 #[derive(Clone, Debug, Parser)]
 #[command(
     name = "test",
-    after_help = "Examples:\n  pravo test\n  pravo test tests/stages_test.cue --run prod --verbose\n  pravo test --real --junit report.xml"
+    after_help = "Examples:\n  pravo test\n  pravo test tests/stages_test.cue --run prod \
+                  --verbose\n  pravo test --real --junit report.xml"
 )]
 pub(crate) struct Test {
     /// Run only the tests in these files
@@ -54,14 +55,34 @@ pub(crate) struct Test {
 
 pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     if arguments.real || arguments.record || arguments.clean_up {
-        context::trust(context.base.environment()).require_review("create or destroy real objects in tests")?;
+        context::trust(context.base.environment())
+            .require_review("create or destroy real objects in tests")?;
     }
     if arguments.clean_up {
         return clean_up(context, arguments.retry_all).await;
     }
     check_leftovers(context, arguments.real || arguments.record)?;
-    let Test { files, run: pattern, real, record, parallelism, verbose: keeps_plans, .. } = arguments.clone();
-    let suite = Suite::load(&context.base, Options { files, pattern, real, record, parallelism, keeps_plans, interrupt: context.interrupt.clone() })?;
+    let Test {
+        files,
+        run: pattern,
+        real,
+        record,
+        parallelism,
+        verbose: keeps_plans,
+        ..
+    } = arguments.clone();
+    let suite = Suite::load(
+        &context.base,
+        Options {
+            files,
+            pattern,
+            real,
+            record,
+            parallelism,
+            keeps_plans,
+            interrupt: context.interrupt.clone(),
+        },
+    )?;
     let (terminal, mut reports) = (&context.terminal, Vec::new());
     terminal.report(&suite.misplaced_files(), &SourceMap::new());
     tokio::task::block_in_place(|| {
@@ -74,32 +95,62 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     });
     terminal.report(recordings_warning(&reports).as_slice(), &SourceMap::new());
     let totals = Totals::of(&reports);
-    terminal.line(&if arguments.json { render::to_json(&reports).to_string() } else { format!("\n{totals}") });
+    terminal.line(&if arguments.json {
+        render::to_json(&reports).to_string()
+    } else {
+        format!("\n{totals}")
+    });
     if let Some(file) = &arguments.junit {
-        pravo_files::replace(file, junit::document(&reports).as_bytes()).map_err(|error| Failure::file("write", file, &error))?;
+        pravo_files::replace(file, junit::document(&reports).as_bytes())
+            .map_err(|error| Failure::file("write", file, &error))?;
     }
     if totals.passed + totals.failed == 0 {
         return Err(Failure::message("test.skipped", "all tests were skipped"));
     }
-    Ok(if totals.failed == 0 && context.interrupt.level() == 0 { Done::Success } else { Done::Failed })
+    Ok(if totals.failed == 0 && context.interrupt.level() == 0 {
+        Done::Success
+    } else {
+        Done::Failed
+    })
 }
 
 fn recordings_warning(reports: &[TestReport]) -> Option<Diagnostic> {
-    let directories: BTreeSet<String> = reports.iter().filter_map(|report| Some(format!("{}/", report.recorded_in.as_ref()?.display()))).collect();
+    let directories: BTreeSet<String> = reports
+        .iter()
+        .filter_map(|report| Some(format!("{}/", report.recorded_in.as_ref()?.display())))
+        .collect();
     (!directories.is_empty()).then(|| {
-        let summary = format!("the recordings in {} can contain secrets", Vec::from_iter(directories).join(" and "));
-        Diagnostic::warning("test.recording", summary)
-            .with_help("they have the bodies of all requests and responses; check them before you commit them")
+        let summary = format!(
+            "the recordings in {} can contain secrets",
+            Vec::from_iter(directories).join(" and ")
+        );
+        Diagnostic::warning("test.recording", summary).with_help(
+            "they have the bodies of all requests and responses; check them before you commit them",
+        )
     })
 }
 
 /// New objects could collide with those that are left.
 fn check_leftovers(context: &CommandContext, creates_objects: bool) -> Result<(), Failure> {
-    let kind = if creates_objects { Diagnostic::error } else { Diagnostic::warning };
-    let describe = |leftover: Leftover| {
-        kind("test.leftover", format!("an earlier test may have left real objects: {}", leftover.name())).with_help("run pravo test --clean-up")
+    let kind = if creates_objects {
+        Diagnostic::error
+    } else {
+        Diagnostic::warning
     };
-    let diagnostics: Vec<Diagnostic> = Leftover::all(&context.base)?.into_iter().map(describe).collect();
+    let describe = |leftover: Leftover| {
+        kind(
+            "test.leftover",
+            format!(
+                "an earlier test may have left real objects: {}",
+                leftover.name()
+            ),
+        )
+        .with_help("run pravo test --clean-up")
+    };
+    let diagnostics: Vec<Diagnostic> = Leftover::all(&context.base)?
+        .into_iter()
+        .map(describe)
+        .collect();
     if creates_objects && !diagnostics.is_empty() {
         return Err(Failure::new(diagnostics, SourceMap::new()));
     }
@@ -108,7 +159,11 @@ fn check_leftovers(context: &CommandContext, creates_objects: bool) -> Result<()
 }
 
 async fn clean_up(context: &CommandContext, retry_all: bool) -> Outcome {
-    let (terminal, leftovers, mut done) = (&context.terminal, Leftover::all(&context.base)?, Done::Success);
+    let (terminal, leftovers, mut done) = (
+        &context.terminal,
+        Leftover::all(&context.base)?,
+        Done::Success,
+    );
     if leftovers.is_empty() {
         terminal.line("There is nothing to clean up.");
     }
@@ -116,7 +171,11 @@ async fn clean_up(context: &CommandContext, retry_all: bool) -> Outcome {
         match leftover.clean_up(&context.base, retry_all).await {
             Ok(()) => terminal.line(&format!("Cleaned up {}", leftover.name())),
             Err(failure) => {
-                terminal.print(&format!("{}: {}", leftover.name(), render::failure_text(&failure, terminal.out)));
+                terminal.print(&format!(
+                    "{}: {}",
+                    leftover.name(),
+                    render::failure_text(&failure, terminal.out)
+                ));
                 done = Done::Failed;
             }
         }

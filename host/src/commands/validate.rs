@@ -15,9 +15,13 @@ use crate::render::document::{Phase, head, write_diagnostics};
 
 /// `pravo validate`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo validate\n  pravo validate --concrete config.cue\n  pravo validate -d '#Config' schema.cue data.yaml")]
+#[command(
+    after_help = "Examples:\n  pravo validate\n  pravo validate --concrete config.cue\n  pravo \
+                  validate -d '#Config' schema.cue data.yaml"
+)]
 pub struct Validate {
-    /// Plain CUE to check instead of the specification: packages, files of one package, data files, or - for stdin
+    /// Plain CUE to check instead of the specification: packages, files of one package, data files,
+    /// or - for stdin
     #[arg(value_name = "FILE", value_hint = ValueHint::AnyPath)]
     pub files: Vec<PathBuf>,
     /// Options of the evaluation.
@@ -29,7 +33,8 @@ pub struct Validate {
     /// Where to place data files.
     #[command(flatten)]
     pub placing: Placing,
-    /// Accepted for compatibility with `cue`; pravo always continues after an error and reports them all
+    /// Accepted for compatibility with `cue`; pravo always continues after an error and reports
+    /// them all
     #[arg(short = 'E', short_alias = 'i', long, alias = "ignore", hide = true)]
     pub all_errors: bool,
     /// Print the result as JSON
@@ -42,14 +47,20 @@ pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outco
     if arguments.json {
         let mut document = head("validate");
         let diagnostics = match &checked {
-            Err(Failure { diagnostics, sources }) | Ok(Checked::Specification(diagnostics, sources)) => {
+            Err(Failure {
+                diagnostics,
+                sources,
+            })
+            | Ok(Checked::Specification(diagnostics, sources)) => {
                 write_diagnostics(diagnostics, sources, Phase::Plan)
             }
             Ok(_) => Vec::new(),
         };
         document.insert("valid".into(), checked.is_ok().into());
         document.insert("diagnostics".into(), diagnostics.into());
-        context.terminal.line(&serde_json::Value::Object(document).to_string());
+        context
+            .terminal
+            .line(&serde_json::Value::Object(document).to_string());
     }
     let what = checked?;
     if !arguments.json
@@ -58,7 +69,11 @@ pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outco
         context.terminal.report(warnings, sources);
         context.terminal.line("The specification is valid.");
     }
-    Ok(if matches!(what, Checked::Open) { Done::Failed } else { Done::Success })
+    Ok(if matches!(what, Checked::Open) {
+        Done::Failed
+    } else {
+        Done::Success
+    })
 }
 
 /// What was checked.
@@ -73,37 +88,64 @@ enum Checked {
 
 async fn check(context: &CommandContext, arguments: &Validate) -> Result<Checked, Failure> {
     let loader = context.loader(&arguments.evaluation);
-    let read = || Loaded::from_arguments(&loader, &arguments.files, Data::Apart, &arguments.placing);
+    let read =
+        || Loaded::from_arguments(&loader, &arguments.files, Data::Apart, &arguments.placing);
     let directory = match arguments.files.as_slice() {
         [] => Some(context.directory().to_owned()),
-        // Another directory is a root if it has a lock file. Otherwise it is a package that uses this root's providers.
-        [only] => only.canonicalize().ok().filter(|path| path == context.directory() || path.join(pravo_registry::lock::FILE).is_file()),
+        // Another directory is a root if it has a lock file. Otherwise it is a package that uses
+        // this root's providers.
+        [only] => only.canonicalize().ok().filter(|path| {
+            path == context.directory() || path.join(pravo_registry::lock::FILE).is_file()
+        }),
         _ => None,
     };
-    let Some(directory) = directory else { return plain(context, arguments, read()?) };
-    // If the files cannot be read as plain CUE, `pravo init` may be needed, and opening them as a root gives the better message.
+    let Some(directory) = directory else {
+        return plain(context, arguments, read()?);
+    };
+    // If the files cannot be read as plain CUE, `pravo init` may be needed, and opening them as a
+    // root gives the better message.
     match read() {
-        Ok(loaded) if loaded.iter().all(|loaded| !loaded.is_specification) => plain(context, arguments, loaded),
+        Ok(loaded) if loaded.iter().all(|loaded| !loaded.is_specification) => {
+            plain(context, arguments, loaded)
+        }
         _ => specification(context, &loader.for_directory(&directory), arguments).await,
     }
 }
 
 /// Validates a root with its providers.
-async fn specification(context: &CommandContext, loader: &Loader, arguments: &Validate) -> Result<Checked, Failure> {
+async fn specification(
+    context: &CommandContext,
+    loader: &Loader,
+    arguments: &Validate,
+) -> Result<Checked, Failure> {
     let workspace = loader.open()?;
-    context.terminal.report(&workspace.loaded().warnings(), workspace.root().sources());
-    let (warnings, sources) = workspace.loaded().validate_resources(arguments.concrete == Some(true)).await?;
+    context
+        .terminal
+        .report(&workspace.loaded().warnings(), workspace.root().sources());
+    let (warnings, sources) = workspace
+        .loaded()
+        .validate_resources(arguments.concrete == Some(true))
+        .await?;
     Ok(Checked::Specification(warnings, sources))
 }
 
-/// Validates packages and files as plain CUE. Without `--concrete`, incomplete values fail the command with a one-line note.
-fn plain(context: &CommandContext, arguments: &Validate, loaded: Vec<Loaded>) -> Result<Checked, Failure> {
+/// Validates packages and files as plain CUE. Without `--concrete`, incomplete values fail the
+/// command with a one-line note.
+fn plain(
+    context: &CommandContext,
+    arguments: &Validate,
+    loaded: Vec<Loaded>,
+) -> Result<Checked, Failure> {
     let mut open = false;
     for package in loaded {
         let has_data = package.has_data();
         let mut evaluated = package.evaluate(&[])?;
         let mut wrong = evaluated.wrong();
-        let unfinished = if arguments.concrete == Some(false) { Vec::new() } else { evaluated.unfinished()? };
+        let unfinished = if arguments.concrete == Some(false) {
+            Vec::new()
+        } else {
+            evaluated.unfinished()?
+        };
         if wrong.is_empty() && arguments.concrete.is_none() && !has_data {
             open |= !unfinished.is_empty();
         } else {
@@ -114,7 +156,10 @@ fn plain(context: &CommandContext, arguments: &Validate, loaded: Vec<Loaded>) ->
         }
     }
     if open && !arguments.json {
-        context.terminal.note("Some values are not concrete: --concrete lists them, and --concrete=false accepts them.");
+        context.terminal.note(
+            "Some values are not concrete: --concrete lists them, and --concrete=false accepts \
+             them.",
+        );
     }
     Ok(if open { Checked::Open } else { Checked::Plain })
 }

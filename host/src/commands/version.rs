@@ -25,7 +25,11 @@ pub(super) fn run(terminal: &Terminal, arguments: &Version) -> Done {
         document.insert("provider_world".into(), pravo_wasm::WORLD.into());
         terminal.line(&serde_json::Value::Object(document).to_string());
     } else {
-        terminal.line(&format!("pravo {}\ncue {CUE}\nprovider world {}", env!("CARGO_PKG_VERSION"), pravo_wasm::WORLD));
+        terminal.line(&format!(
+            "pravo {}\ncue {CUE}\nprovider world {}",
+            env!("CARGO_PKG_VERSION"),
+            pravo_wasm::WORLD
+        ));
     }
     Done::Success
 }

@@ -26,17 +26,33 @@ pub struct Why {
 
 pub(super) async fn run(context: &CommandContext, arguments: &Why) -> Outcome {
     let observer = Arc::new(LineObserver::new(context.terminal.clone()));
-    let workspace = context.loader(&arguments.planning.evaluation).with_observer(observer).open()?;
+    let workspace = context
+        .loader(&arguments.planning.evaluation)
+        .with_observer(observer)
+        .open()?;
     let mut options = arguments.planning.options();
     options.targets.push(arguments.address.clone());
     let checked = workspace.plan(&options).await?;
     context.terminal.live("");
-    let (plan, view) = (checked.inner(), View { paint: context.terminal.out, show_sensitive: arguments.planning.show_sensitive });
+    let (plan, view) = (
+        checked.inner(),
+        View {
+            paint: context.terminal.out,
+            show_sensitive: arguments.planning.show_sensitive,
+        },
+    );
     if plan.is_empty() {
-        context.terminal.line(&format!("No changes are planned for {} or its dependencies.", arguments.address));
+        context.terminal.line(&format!(
+            "No changes are planned for {} or its dependencies.",
+            arguments.address
+        ));
     } else {
         context.terminal.print(&why_text(plan, view));
     }
     context.terminal.report(&plan.blocked, &plan.sources);
-    Ok(if plan.blocked.is_empty() { Done::Success } else { Done::Failed })
+    Ok(if plan.blocked.is_empty() {
+        Done::Success
+    } else {
+        Done::Failed
+    })
 }

@@ -8,13 +8,25 @@ pub mod environment {
     use crate::compat::workspace::Context;
     use crate::exit::Failure;
 
-    /// Asks about the clusters and proxies that a lock file lacks, and adds them to it. Returns whether there were any.
+    /// Asks about the clusters and proxies that a lock file lacks, and adds them to it. Returns
+    /// whether there were any.
     ///
     /// # Errors
     /// If they are not approved, or if the root cannot be read.
-    pub async fn approve(context: &Context, evaluation: &Evaluation, lock: &Lock, without_asking: bool) -> Result<bool, Failure> {
+    pub async fn approve(
+        context: &Context,
+        evaluation: &Evaluation,
+        lock: &Lock,
+        without_asking: bool,
+    ) -> Result<bool, Failure> {
         let context = context.startup().enter()?;
-        crate::commands::init::approve_connections(&context, &context.loader(evaluation), lock.as_lock_file(), without_asking).await
+        crate::commands::init::approve_connections(
+            &context,
+            &context.loader(evaluation),
+            lock.as_lock_file(),
+            without_asking,
+        )
+        .await
     }
 }
 
@@ -41,7 +53,11 @@ pub mod trusted {
     /// # Errors
     /// If it approves more.
     pub fn check_root(root: &Path) -> Result<(), Failure> {
-        if trust().is_reviewed() { Ok(()) } else { Ok(loader(root)?.check_lock_file()?) }
+        if trust().is_reviewed() {
+            Ok(())
+        } else {
+            Ok(loader(root)?.check_lock_file()?)
+        }
     }
 
     /// Checks a lock against the lock file of the target branch.
@@ -49,7 +65,11 @@ pub mod trusted {
     /// # Errors
     /// If it approves more.
     pub fn check(lock: &Lock, root: &Path) -> Result<(), Failure> {
-        if trust().is_reviewed() { Ok(()) } else { Ok(loader(root)?.check_lock(lock.as_lock_file())?) }
+        if trust().is_reviewed() {
+            Ok(())
+        } else {
+            Ok(loader(root)?.check_lock(lock.as_lock_file())?)
+        }
     }
 
     /// Narrows the grants of a provider instance to what unreviewed code may do.

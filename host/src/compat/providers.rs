@@ -29,7 +29,11 @@ pub fn wasm_host(root: &Path) -> Result<WasmHost, Failure> {
 ///
 /// # Errors
 /// If the state cannot be read.
-pub fn left(state: &dyn StateView, lock: &Lock, imported: &[Requirement]) -> Result<Vec<Requirement>, StateError> {
+pub fn left(
+    state: &dyn StateView,
+    lock: &Lock,
+    imported: &[Requirement],
+) -> Result<Vec<Requirement>, StateError> {
     providers::required_by_state(state, lock.as_lock_file(), imported)
 }
 
@@ -52,7 +56,10 @@ impl HostProviders {
     /// # Errors
     /// If `pravo init` has to run first, or if what is installed does not match.
     pub fn load(root: &Path, found: &[ProviderRequirement]) -> Result<Self, Failure> {
-        Ok(Self(ProviderSet::load(&loader(root)?, requirements(found))?))
+        Ok(Self(ProviderSet::load(
+            &loader(root)?,
+            requirements(found),
+        )?))
     }
 
     /// Prevents components from changing these files.
@@ -87,7 +94,12 @@ impl Providers for HostProviders {
         self.0.shared().location(binding, config)
     }
 
-    fn input_digest(&self, binding: &ProviderBinding, type_name: &str, config: &Value) -> Option<[u8; 32]> {
+    fn input_digest(
+        &self,
+        binding: &ProviderBinding,
+        type_name: &str,
+        config: &Value,
+    ) -> Option<[u8; 32]> {
         self.0.shared().input_digest(binding, type_name, config)
     }
 

@@ -11,10 +11,15 @@ pub struct Schemas(AssertUnwindSafe<pravo_workspace::records::Schemas>);
 impl Schemas {
     /// Reads the lock file of a root. Schemas are read when they are needed.
     pub fn new(root: &Path) -> Self {
-        Self(AssertUnwindSafe(super::loader(root).map(|loader| pravo_workspace::records::Schemas::new(&loader)).unwrap_or_default()))
+        Self(AssertUnwindSafe(
+            super::loader(root)
+                .map(|loader| pravo_workspace::records::Schemas::new(&loader))
+                .unwrap_or_default(),
+        ))
     }
 
-    /// Marks the sensitive values of a record, or all of them if its schema is not available. The result must not be stored.
+    /// Marks the sensitive values of a record, or all of them if its schema is not available. The
+    /// result must not be stored.
     pub fn mark(&self, record: Record) -> Record {
         self.0.mark(record)
     }

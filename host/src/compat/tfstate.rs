@@ -19,9 +19,26 @@ pub fn records(text: &str) -> Result<Vec<ForeignRecord>, String> {
 pub fn objects(text: &[u8]) -> Result<Vec<Foreign>, String> {
     let text = pravo_files::decode_text(text.to_vec()).map_err(|error| error.to_string())?;
     let mut found = Vec::new();
-    for ForeignRecord { name, mut places, type_name, objects, .. } in records(&text)?.into_iter().filter(|record| record.kind == Kind::Resource) {
-        let Objects { current, tainted, .. } = objects.map_err(|reason| format!("{name}: {reason}"))?;
-        found.extend(places.pop().zip(current).map(|(address, object)| Foreign { name, address, type_name, object, tainted }));
+    for ForeignRecord {
+        name,
+        mut places,
+        type_name,
+        objects,
+        ..
+    } in records(&text)?
+        .into_iter()
+        .filter(|record| record.kind == Kind::Resource)
+    {
+        let Objects {
+            current, tainted, ..
+        } = objects.map_err(|reason| format!("{name}: {reason}"))?;
+        found.extend(places.pop().zip(current).map(|(address, object)| Foreign {
+            name,
+            address,
+            type_name,
+            object,
+            tainted,
+        }));
     }
     Ok(found)
 }
@@ -37,7 +54,10 @@ mod tests {
             r#"{{"version": 4, "resources": [{{{module}"mode": "managed", "type": "random_pet", "name": "pet", "instances": [{{"attributes": {{"id": "x"}}, "schema_version": 1{instance}}}]}}]}}"#
         );
         let found = objects(text.as_bytes())?;
-        Ok(found.iter().map(|object| format!("{} -> {}", object.name, object.address)).collect())
+        Ok(found
+            .iter()
+            .map(|object| format!("{} -> {}", object.name, object.address))
+            .collect())
     }
 
     #[test]
@@ -45,7 +65,11 @@ mod tests {
         for (module, instance, expected) in [
             ("", "", "random_pet.pet -> pet"),
             ("", r#", "index_key": 2"#, "random_pet.pet[2] -> pet[2]"),
-            ("", r#", "index_key": "a-b""#, r#"random_pet.pet["a-b"] -> pet."a-b""#),
+            (
+                "",
+                r#", "index_key": "a-b""#,
+                r#"random_pet.pet["a-b"] -> pet."a-b""#,
+            ),
             (
                 r#""module": "module.web[\"e.u]\"].module.db[0].module.x", "#,
                 "",
@@ -78,6 +102,9 @@ mod tests {
             {"status": "tainted", "attributes": {}, "private": "YQ==", "sensitive_attributes": [[{"type": "get_attr", "value": "content"}]]}]}]}"#;
         let found = objects(text.as_bytes()).unwrap().remove(0);
         assert!(found.tainted);
-        assert_eq!((found.object.private, found.object.sensitive), (b"a".to_vec(), vec![Path::attribute("content")]));
+        assert_eq!(
+            (found.object.private, found.object.sensitive),
+            (b"a".to_vec(), vec![Path::attribute("content")])
+        );
     }
 }

@@ -52,8 +52,19 @@ pub struct Workspace {
 
 impl Context {
     pub(super) fn startup(&self) -> Startup {
-        let Self { terminal, directory, interrupt } = self.clone();
-        Startup { terminal, directory, environment: Environment::of_process(), interrupt, lock_timeout: None, variables: Vec::new() }
+        let Self {
+            terminal,
+            directory,
+            interrupt,
+        } = self.clone();
+        Startup {
+            terminal,
+            directory,
+            environment: Environment::of_process(),
+            interrupt,
+            lock_timeout: None,
+            variables: Vec::new(),
+        }
     }
 
     /// Loads the root and opens its state. Nothing is written.
@@ -64,7 +75,14 @@ impl Context {
         let (loaded, store, lock) = self.startup().enter()?.open(evaluation)?.into_parts();
         let root_settings = loaded.settings().clone();
         let providers = Arc::new(HostProviders(loaded.providers().clone()));
-        Ok(Workspace { settings: Settings::from(&root_settings), root_settings, providers, store: Box::new(store), lock, loaded })
+        Ok(Workspace {
+            settings: Settings::from(&root_settings),
+            root_settings,
+            providers,
+            store: Box::new(store),
+            lock,
+            loaded,
+        })
     }
 
     /// Opens only the state.
@@ -72,7 +90,12 @@ impl Context {
     /// # Errors
     /// If its location cannot be determined from the specification.
     pub fn state(&self, evaluation: &Evaluation) -> Result<State, Failure> {
-        Ok(self.startup().enter()?.loader(evaluation).open_state()?.into_store())
+        Ok(self
+            .startup()
+            .enter()?
+            .loader(evaluation)
+            .open_state()?
+            .into_store())
     }
 
     /// Opens only the state, without any tags.
@@ -119,21 +142,33 @@ impl Workspace {
 
     /// Starts conversations whose output is the value of an expression.
     pub fn asking(&self, expression: &str) -> impl Conversations + use<> {
-        let (root, providers, expression) = (self.loaded.root().clone(), self.loaded.providers().clone(), expression.to_owned());
+        let (root, providers, expression) = (
+            self.loaded.root().clone(),
+            self.loaded.providers().clone(),
+            expression.to_owned(),
+        );
         move || started(root.ask(&|package| providers.schema(package), &expression))
     }
 
     /// Starts the conversation of an apply on another thread.
     pub fn conversation_ahead(&self) -> impl Conversations + use<> {
         let (conversations, ahead) = (self.conversations(), self.conversations());
-        let thread = std::thread::Builder::new().name("evaluation".to_owned()).stack_size(8 << 20).spawn(move || {
-            let mut specification = ahead.begin()?;
-            specification.demand(Demand::Meta);
-            specification.prepare();
-            Ok(specification)
-        });
+        let thread = std::thread::Builder::new()
+            .name("evaluation".to_owned())
+            .stack_size(8 << 20)
+            .spawn(move || {
+                let mut specification = ahead.begin()?;
+                specification.demand(Demand::Meta);
+                specification.prepare();
+                Ok(specification)
+            });
         let thread = Mutex::new(thread.ok());
-        move || match thread.lock().unwrap_or_else(PoisonError::into_inner).take().map(JoinHandle::join) {
+        move || match thread
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .take()
+            .map(JoinHandle::join)
+        {
             Some(Ok(conversation)) => conversation,
             _ => conversations.begin(),
         }
@@ -145,6 +180,8 @@ impl Workspace {
     }
 }
 
-fn started(result: Result<Box<dyn Specification>, Rejected>) -> Result<Box<dyn Specification>, pravo_engine::Failure> {
+fn started(
+    result: Result<Box<dyn Specification>, Rejected>,
+) -> Result<Box<dyn Specification>, pravo_engine::Failure> {
     result.map_err(|rejected| pravo_engine::Failure::new(rejected.diagnostics, rejected.sources))
 }

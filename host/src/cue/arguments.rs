@@ -1,7 +1,8 @@
 //! The inputs on a command line: packages, CUE files, data files and standard input.
 //!
-//! An argument with a known extension is a file, and `-` is standard input. Anything else is a package: a directory, a pattern such as `./...`,
-//! or an import path in the module. The suffix `:name` selects one of several packages in a directory. A prefix such as `json:` sets the format
+//! An argument with a known extension is a file, and `-` is standard input. Anything else is a
+//! package: a directory, a pattern such as `./...`, or an import path in the module. The suffix
+//! `:name` selects one of several packages in a directory. A prefix such as `json:` sets the format
 //! of a file.
 
 use std::path::{Path, PathBuf};
@@ -37,7 +38,11 @@ pub enum Source {
 
 impl Source {
     fn path(&self) -> Option<&Path> {
-        if let Self::File(path) = self { Some(path) } else { None }
+        if let Self::File(path) = self {
+            Some(path)
+        } else {
+            None
+        }
     }
 }
 
@@ -57,8 +62,13 @@ pub struct Inputs {
 }
 
 impl Inputs {
-    /// Classifies the arguments. Without any, the input is the package in `directory`. `readable` limits where the CUE module may be read from.
-    pub(crate) fn parse_within(directory: &Path, arguments: &[PathBuf], readable: &Scope) -> Result<Self, Failure> {
+    /// Classifies the arguments. Without any, the input is the package in `directory`. `readable`
+    /// limits where the CUE module may be read from.
+    pub(crate) fn parse_within(
+        directory: &Path,
+        arguments: &[PathBuf],
+        readable: &Scope,
+    ) -> Result<Self, Failure> {
         let mut inputs = Self::default();
         let (mut form, mut is_schema) = (None, false);
         for argument in arguments {
@@ -74,12 +84,25 @@ impl Inputs {
                     continue;
                 }
             }
-            let path = if scope.is_some() { PathBuf::from(name) } else { argument.clone() };
-            let source = if name == "-" { Source::Standard } else { Source::File(path.clone()) };
+            let path = if scope.is_some() {
+                PathBuf::from(name)
+            } else {
+                argument.clone()
+            };
+            let source = if name == "-" {
+                Source::Standard
+            } else {
+                Source::File(path.clone())
+            };
             let by_name = Encoding::of(&path).filter(|_| !path.is_dir());
             if std::mem::take(&mut is_schema) {
                 inputs.json_schemas.push(source.clone());
-                inputs.data.push((source, form.take().or(by_name).unwrap_or(Encoding::Data(Format::Json))));
+                inputs.data.push((
+                    source,
+                    form.take()
+                        .or(by_name)
+                        .unwrap_or(Encoding::Data(Format::Json)),
+                ));
                 continue;
             }
             inputs.plain_data.extend(form.map(|_| source.clone()));
@@ -87,33 +110,54 @@ impl Inputs {
                 Some(Encoding::Cue) => inputs.files.push(source),
                 Some(encoding) => inputs.data.push((source, encoding)),
                 None if directory.join(&path).is_file() => {
-                    let summary = format!("{}: cannot determine the format of the file from its extension", path.display());
-                    let help = "put the format before it, as in `json: NAME`; the formats are cue, json, jsonl, yaml, toml, csv, text and binary";
-                    return Err(Failure::of(pravo_diag::Diagnostic::error("file", summary).with_help(help)));
+                    let summary = format!(
+                        "{}: cannot determine the format of the file from its extension",
+                        path.display()
+                    );
+                    let help = "put the format before it, as in `json: NAME`; the formats are \
+                                cue, json, jsonl, yaml, toml, csv, text and binary";
+                    return Err(Failure::of(
+                        pravo_diag::Diagnostic::error("file", summary).with_help(help),
+                    ));
                 }
-                None => inputs.packages.extend(packages(directory, &path, readable)?),
+                None => inputs
+                    .packages
+                    .extend(packages(directory, &path, readable)?),
             }
             if scope.is_some() {
                 form = None;
             }
         }
         if arguments.is_empty() {
-            inputs.packages.push(Named { directory: directory.to_owned(), name: None });
+            inputs.packages.push(Named {
+                directory: directory.to_owned(),
+                name: None,
+            });
         }
         Ok(inputs)
     }
 
-    /// The files and directories that the operator has named, and the directories that named CUE files may embed from.
+    /// The files and directories that the operator has named, and the directories that named CUE
+    /// files may embed from.
     pub(super) fn places(&self) -> impl Iterator<Item = &Path> {
-        let beside = self.files.iter().filter_map(|source| source.path()?.parent());
+        let beside = self
+            .files
+            .iter()
+            .filter_map(|source| source.path()?.parent());
         let data = self.data.iter().filter_map(|(source, _)| source.path());
-        self.packages.iter().map(|named| named.directory.as_path()).chain(beside).chain(data)
+        self.packages
+            .iter()
+            .map(|named| named.directory.as_path())
+            .chain(beside)
+            .chain(data)
     }
 }
 
 /// Whether the word before a colon is a format rather than a path.
 fn is_form(word: &str) -> bool {
-    word.split(['+', '.']).next().is_some_and(|first| first == JSON_SCHEMA || Encoding::named(first).is_some())
+    word.split(['+', '.'])
+        .next()
+        .is_some_and(|first| first == JSON_SCHEMA || Encoding::named(first).is_some())
 }
 
 /// Returns the packages that a directory, pattern or import path refers to.
@@ -123,28 +167,52 @@ fn packages(directory: &Path, path: &Path, scope: &Scope) -> Result<Vec<Named>, 
         Some((place, name)) if !place.is_empty() => (place, Some(name.to_owned())),
         _ => (text, None),
     };
-    let imported = if place.starts_with(['.', '/']) { None } else { of_module(directory, place, scope) };
-    let last = imported.as_ref().and_then(|_| place.split('@').next()?.rsplit('/').next());
+    let imported = if place.starts_with(['.', '/']) {
+        None
+    } else {
+        of_module(directory, place, scope)
+    };
+    let last = imported
+        .as_ref()
+        .and_then(|_| place.split('@').next()?.rsplit('/').next());
     let place = imported.unwrap_or_else(|| PathBuf::from(place));
     if place.file_name().is_none_or(|last| last != "...") {
         let directory = directory.join(place);
         // If the directory has several packages, an import path selects the one with the same name.
-        let name = name.or_else(|| last.filter(|last| holds(&directory, last)).map(str::to_owned));
+        let name = name.or_else(|| {
+            last.filter(|last| holds(&directory, last))
+                .map(str::to_owned)
+        });
         return Ok(vec![Named { directory, name }]);
     }
-    let top = place.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let top = place
+        .parent()
+        .filter(|parent| !parent.as_os_str().is_empty())
+        .unwrap_or(Path::new("."));
     let mut found = Vec::new();
     below(&directory.join(top), &mut found)?;
     if found.is_empty() {
         let help = "a pattern matches directories with .cue files that start with a package clause";
-        return Err(Failure::of(pravo_diag::Diagnostic::error("cue.package", format!("{text} matches no packages")).with_help(help)));
+        return Err(Failure::of(
+            pravo_diag::Diagnostic::error("cue.package", format!("{text} matches no packages"))
+                .with_help(help),
+        ));
     }
-    Ok(found.into_iter().map(|directory| Named { directory, name: name.clone() }).collect())
+    Ok(found
+        .into_iter()
+        .map(|directory| Named {
+            directory,
+            name: name.clone(),
+        })
+        .collect())
 }
 
 /// Resolves an import path to a directory in the CUE module.
 fn of_module(directory: &Path, path: &str, scope: &Scope) -> Option<PathBuf> {
-    Reader::within(directory, Tags::default(), scope.clone()).ok()?.module()?.package_directory(path)
+    Reader::within(directory, Tags::default(), scope.clone())
+        .ok()?
+        .module()?
+        .package_directory(path)
 }
 
 /// Whether patterns skip directories with this name.
@@ -152,21 +220,41 @@ pub fn is_left_out(name: &str) -> bool {
     name.starts_with(['.', '_']) || matches!(name, "cue.mod" | "testdata")
 }
 
-/// Collects the directories that contain packages, starting at `directory`, in order of their names.
+/// Collects the directories that contain packages, starting at `directory`, in order of their
+/// names.
 fn below(directory: &Path, found: &mut Vec<PathBuf>) -> Result<(), Failure> {
     let mut open = vec![directory.to_owned()];
     while let Some(directory) = open.pop() {
         if found.len() > MAXIMUM_DIRECTORIES {
-            return Err(Failure::message("cue.package", format!("the pattern matches more than {MAXIMUM_DIRECTORIES} directories")));
+            return Err(Failure::message(
+                "cue.package",
+                format!("the pattern matches more than {MAXIMUM_DIRECTORIES} directories"),
+            ));
         }
-        let entries = std::fs::read_dir(&directory).map_err(|error| Failure::file("read", &directory, &error))?;
-        let mut names: Vec<(PathBuf, bool)> = entries.flatten().map(|entry| (entry.path(), entry.path().is_dir())).collect();
+        let entries = std::fs::read_dir(&directory)
+            .map_err(|error| Failure::file("read", &directory, &error))?;
+        let mut names: Vec<(PathBuf, bool)> = entries
+            .flatten()
+            .map(|entry| (entry.path(), entry.path().is_dir()))
+            .collect();
         names.sort();
-        let file_name = |path: &Path| path.file_name().and_then(|name| name.to_str()).unwrap_or("").to_owned();
-        if names.iter().any(|(path, is_directory)| !is_directory && package_of(path).is_some()) {
+        let file_name = |path: &Path| {
+            path.file_name()
+                .and_then(|name| name.to_str())
+                .unwrap_or("")
+                .to_owned()
+        };
+        if names
+            .iter()
+            .any(|(path, is_directory)| !is_directory && package_of(path).is_some())
+        {
             found.push(directory.clone());
         }
-        for (path, _) in names.into_iter().rev().filter(|(_, is_directory)| *is_directory) {
+        for (path, _) in names
+            .into_iter()
+            .rev()
+            .filter(|(_, is_directory)| *is_directory)
+        {
             let name = file_name(&path);
             // Other modules below this one are not part of it.
             let foreign = path.join("cue.mod").is_dir();
@@ -181,7 +269,9 @@ fn below(directory: &Path, found: &mut Vec<PathBuf>) -> Result<(), Failure> {
 /// Whether a directory contains a package with this name.
 fn holds(directory: &Path, package: &str) -> bool {
     let files = std::fs::read_dir(directory).into_iter().flatten().flatten();
-    files.map(|entry| entry.path()).any(|path| package_of(&path).as_deref() == Some(package))
+    files
+        .map(|entry| entry.path())
+        .any(|path| package_of(&path).as_deref() == Some(package))
 }
 
 /// The package that a file belongs to.
@@ -201,12 +291,36 @@ mod tests {
     #[test]
     fn names_tell_what_is_meant() {
         let inputs = parse(&["a.cue", "b.yaml", "./c", "-"]);
-        assert_eq!(inputs.files, [Source::File("a.cue".into()), Source::Standard]);
-        assert_eq!(inputs.data, [(Source::File("b.yaml".into()), Encoding::Data(Format::Yaml))]);
-        assert_eq!(inputs.packages, [Named { directory: "/nowhere/./c".into(), name: None }]);
-        assert_eq!(parse(&["json:", "-"]).data, [(Source::Standard, Encoding::Data(Format::Json))]);
-        assert_eq!(parse(&["json:-"]).data, [(Source::Standard, Encoding::Data(Format::Json))]);
-        assert_eq!(parse(&[".:x"]).packages, [Named { directory: "/nowhere/.".into(), name: Some("x".into()) }]);
+        assert_eq!(
+            inputs.files,
+            [Source::File("a.cue".into()), Source::Standard]
+        );
+        assert_eq!(
+            inputs.data,
+            [(Source::File("b.yaml".into()), Encoding::Data(Format::Yaml))]
+        );
+        assert_eq!(
+            inputs.packages,
+            [Named {
+                directory: "/nowhere/./c".into(),
+                name: None
+            }]
+        );
+        assert_eq!(
+            parse(&["json:", "-"]).data,
+            [(Source::Standard, Encoding::Data(Format::Json))]
+        );
+        assert_eq!(
+            parse(&["json:-"]).data,
+            [(Source::Standard, Encoding::Data(Format::Json))]
+        );
+        assert_eq!(
+            parse(&[".:x"]).packages,
+            [Named {
+                directory: "/nowhere/.".into(),
+                name: Some("x".into())
+            }]
+        );
         assert_eq!(parse(&[]).packages.len(), 1);
     }
 
@@ -214,7 +328,16 @@ mod tests {
     fn a_file_whose_name_says_nothing_is_refused() {
         let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         let refused = Inputs::parse(&directory, &["README.md".into()]).unwrap_err();
-        assert_eq!(refused.diagnostics[0].summary, "README.md: cannot determine the format of the file from its extension");
-        assert_eq!(parse(&["text:", "README.md"]).data, [(Source::File("README.md".into()), Encoding::Data(Format::Text))]);
+        assert_eq!(
+            refused.diagnostics[0].summary,
+            "README.md: cannot determine the format of the file from its extension"
+        );
+        assert_eq!(
+            parse(&["text:", "README.md"]).data,
+            [(
+                Source::File("README.md".into()),
+                Encoding::Data(Format::Text)
+            )]
+        );
     }
 }

@@ -26,23 +26,44 @@ pub struct Evaluated {
     /// The struct that holds the expressions, if there are any.
     asked: Option<Node>,
     checked: Checked,
-    /// Whether the value is a schema that was selected on the command line. If that schema is incomplete, nothing can be checked against it.
+    /// Whether the value is a schema that was selected on the command line. If that schema is
+    /// incomplete, nothing can be checked against it.
     has_schema: bool,
     sources: SourceMap,
 }
 
 /// A diagnostic for a value that is not concrete.
 fn open(found: Unfinished) -> Diagnostic {
-    let Unfinished { code, path, message, spans } = found;
-    let code = if code == Code::Cycle { "cue.cycle" } else { "cue.incomplete" };
-    let summary = if path.is_empty() { message } else { format!("{path}: {message}") };
+    let Unfinished {
+        code,
+        path,
+        message,
+        spans,
+    } = found;
+    let code = if code == Code::Cycle {
+        "cue.cycle"
+    } else {
+        "cue.incomplete"
+    };
+    let summary = if path.is_empty() {
+        message
+    } else {
+        format!("{path}: {message}")
+    };
     let diagnostic = Diagnostic::error(code, summary).with_path(path);
-    spans.into_iter().fold(diagnostic, |diagnostic, span| diagnostic.at(span, ""))
+    spans
+        .into_iter()
+        .fold(diagnostic, |diagnostic, span| diagnostic.at(span, ""))
 }
 
 /// Removes the names of the internal fields that hold expressions from a diagnostic.
 pub fn told(mut diagnostic: Diagnostic) -> Diagnostic {
-    for text in [&mut diagnostic.summary, &mut diagnostic.path, &mut diagnostic.detail, &mut diagnostic.help] {
+    for text in [
+        &mut diagnostic.summary,
+        &mut diagnostic.path,
+        &mut diagnostic.detail,
+        &mut diagnostic.help,
+    ] {
         *text = without_asked(text);
     }
     diagnostic
@@ -53,9 +74,22 @@ impl Evaluated {
     ///
     /// # Errors
     /// If there are static errors, or if a limit is exceeded.
-    pub(super) fn of(mut session: Session, checked: Checked, has_schema: bool, sources: SourceMap, wrong: Vec<Diagnostic>) -> Result<Self, Failure> {
+    pub(super) fn of(
+        mut session: Session,
+        checked: Checked,
+        has_schema: bool,
+        sources: SourceMap,
+        wrong: Vec<Diagnostic>,
+    ) -> Result<Self, Failure> {
         let (root, asked) = (session.root(), session.asked());
-        let mut evaluated = Self { session, root, asked, checked, has_schema, sources };
+        let mut evaluated = Self {
+            session,
+            root,
+            asked,
+            checked,
+            has_schema,
+            sources,
+        };
         if wrong.iter().any(Diagnostic::is_error) {
             return Err(evaluated.with_source_errors(wrong));
         }
@@ -86,15 +120,22 @@ impl Evaluated {
     /// The static errors, and the evaluation errors that do not result from them.
     fn with_source_errors(mut self, mut wrong: Vec<Diagnostic>) -> Failure {
         // If an import has failed, all other errors are unreliable.
-        let is_whole = wrong.iter().all(|diagnostic| diagnostic.code != "cue.import");
+        let is_whole = wrong
+            .iter()
+            .all(|diagnostic| diagnostic.code != "cue.import");
         if is_whole && self.run().is_ok() {
-            wrong.extend(self.wrong().into_iter().filter(|diagnostic| diagnostic.code != "cue.source"));
+            wrong.extend(
+                self.wrong()
+                    .into_iter()
+                    .filter(|diagnostic| diagnostic.code != "cue.source"),
+            );
         }
         Failure::new(wrong.into_iter().map(told).collect(), self.sources)
     }
 
     fn exceeded(&self, limit: &LimitExceeded) -> Failure {
-        let diagnostic = Diagnostic::error("cue.limit", limit.to_string()).with_help("raise it with --eval-steps or --eval-memory");
+        let diagnostic = Diagnostic::error("cue.limit", limit.to_string())
+            .with_help("raise it with --eval-steps or --eval-memory");
         let diagnostic = diagnostic.at_known(limit.span);
         Failure::new(vec![diagnostic], self.sources.clone())
     }
@@ -104,7 +145,10 @@ impl Evaluated {
     /// # Errors
     /// If a limit is exceeded.
     pub fn trees(&mut self) -> Result<Vec<Tree>, Failure> {
-        self.shown_nodes().into_iter().map(|node| self.tree(node)).collect()
+        self.shown_nodes()
+            .into_iter()
+            .map(|node| self.tree(node))
+            .collect()
     }
 
     /// Like [`Self::trees`], but including the constraints on additional fields and elements.
@@ -112,12 +156,23 @@ impl Evaluated {
     /// # Errors
     /// If a limit is exceeded.
     pub fn schemas(&mut self) -> Result<Vec<Tree>, Failure> {
-        self.shown_nodes().into_iter().map(|node| schema_of(&mut self.session, node, &self.sources).map_err(|limit| self.exceeded(&limit))).collect()
+        self.shown_nodes()
+            .into_iter()
+            .map(|node| {
+                schema_of(&mut self.session, node, &self.sources)
+                    .map_err(|limit| self.exceeded(&limit))
+            })
+            .collect()
     }
 
     fn shown_nodes(&self) -> Vec<Node> {
         match self.asked {
-            Some(asked) => self.session.arcs(asked).into_iter().map(|arc| arc.node).collect(),
+            Some(asked) => self
+                .session
+                .arcs(asked)
+                .into_iter()
+                .map(|arc| arc.node)
+                .collect(),
             None => vec![self.root],
         }
     }
@@ -134,13 +189,19 @@ impl Evaluated {
         tree_of(&mut self.session, node, &self.sources).map_err(|limit| self.exceeded(&limit))
     }
 
-    /// Writes the values as JSON without building trees. Returns `None` if something is not concrete; [`Self::trees`] then shows what and why.
+    /// Writes the values as JSON without building trees. Returns `None` if something is not
+    /// concrete; [`Self::trees`] then shows what and why.
     ///
     /// # Errors
     /// If a limit is exceeded.
     pub fn json(&mut self) -> Result<Option<String>, Failure> {
-        let texts = self.shown_nodes().into_iter().map(|node| pravo_cue::export::json::pretty_node(&mut self.session, node));
-        texts.collect::<Result<_, _>>().map_err(|limit| self.exceeded(&limit))
+        let texts = self
+            .shown_nodes()
+            .into_iter()
+            .map(|node| pravo_cue::export::json::pretty_node(&mut self.session, node));
+        texts
+            .collect::<Result<_, _>>()
+            .map_err(|limit| self.exceeded(&limit))
     }
 
     /// Like [`Self::json`], but returns values, for the other data formats.
@@ -148,18 +209,37 @@ impl Evaluated {
     /// # Errors
     /// If a limit is exceeded.
     pub fn values(&mut self) -> Result<Option<Vec<Value>>, Failure> {
-        let values = self.shown_nodes().into_iter().map(|node| concrete_node(&mut self.session, node));
-        values.collect::<Result<_, _>>().map_err(|limit| self.exceeded(&limit))
+        let values = self
+            .shown_nodes()
+            .into_iter()
+            .map(|node| concrete_node(&mut self.session, node));
+        values
+            .collect::<Result<_, _>>()
+            .map_err(|limit| self.exceeded(&limit))
     }
 
     /// The errors that more information could not resolve. Their number is limited.
     pub fn wrong(&self) -> Vec<Diagnostic> {
-        // If only the expressions were evaluated and they have errors of their own, errors in the rest of the package are left out.
-        let is_told = self.asked.is_some_and(|asked| self.session.errors(asked).into_iter().any(|(_, code)| code.is_final()));
+        // If only the expressions were evaluated and they have errors of their own, errors in the
+        // rest of the package are left out.
+        let is_told = self.asked.is_some_and(|asked| {
+            self.session
+                .errors(asked)
+                .into_iter()
+                .any(|(_, code)| code.is_final())
+        });
         let root = (self.checked == Checked::All || !is_told).then_some(self.root);
-        let errors = [root, self.asked].into_iter().flatten().flat_map(|node| self.session.errors(node));
-        let errors = errors.filter(|(node, code)| code.is_final() || self.has_schema && *node == self.root).take(MAXIMUM_FOUND);
-        let mut found: Vec<Diagnostic> = errors.filter_map(|(node, _)| self.session.error(node)).map(told).collect();
+        let errors = [root, self.asked]
+            .into_iter()
+            .flatten()
+            .flat_map(|node| self.session.errors(node));
+        let errors = errors
+            .filter(|(node, code)| code.is_final() || self.has_schema && *node == self.root)
+            .take(MAXIMUM_FOUND);
+        let mut found: Vec<Diagnostic> = errors
+            .filter_map(|(node, _)| self.session.error(node))
+            .map(told)
+            .collect();
         let mut seen = Vec::new();
         found.retain(|diagnostic| {
             let new = !seen.contains(diagnostic);
@@ -174,14 +254,18 @@ impl Evaluated {
     /// # Errors
     /// If a limit is exceeded.
     pub fn unfinished(&mut self) -> Result<Vec<Diagnostic>, Failure> {
-        if concrete_node(&mut self.session, self.root).map_err(|limit| self.exceeded(&limit))?.is_some() {
+        if concrete_node(&mut self.session, self.root)
+            .map_err(|limit| self.exceeded(&limit))?
+            .is_some()
+        {
             return Ok(Vec::new());
         }
         let tree = self.package()?;
         Ok(unfinished(&tree).into_iter().map(open).map(told).collect())
     }
 
-    /// Returns a failure for the values in a tree that are not concrete, or `None` if there are none.
+    /// Returns a failure for the values in a tree that are not concrete, or `None` if there are
+    /// none.
     pub fn open_failure(&self, tree: &Tree) -> Option<Failure> {
         let found: Vec<Diagnostic> = unfinished(tree).into_iter().map(open).map(told).collect();
         (!found.is_empty()).then(|| Failure::new(found, self.sources.clone()))
@@ -189,8 +273,14 @@ impl Evaluated {
 
     /// Converts a problem in a tree to a failure.
     pub fn failure(&self, path: &str, problem: &Problem) -> Failure {
-        let mut diagnostic =
-            Diagnostic::error("cue.eval", if path.is_empty() { problem.message.clone() } else { format!("{path}: {}", problem.message) });
+        let mut diagnostic = Diagnostic::error(
+            "cue.eval",
+            if path.is_empty() {
+                problem.message.clone()
+            } else {
+                format!("{path}: {}", problem.message)
+            },
+        );
         for span in &problem.spans {
             diagnostic = diagnostic.at(*span, "");
         }

@@ -1,6 +1,7 @@
 //! Plain evaluation: CUE files without a plan, a state or a provider's code.
 //!
-//! Values that only a provider can compute are unknown here. Provider packages are available once `pravo init` has run.
+//! Values that only a provider can compute are unknown here. Provider packages are available once
+//! `pravo init` has run.
 
 pub mod arguments;
 mod evaluated;
@@ -37,7 +38,8 @@ pub struct Loaded {
     data: Arc<Vec<File>>,
     /// Expressions that the data is unified with instead of the whole package.
     schemas: Arc<Vec<Expression>>,
-    /// Whether the package is a specification, which means that it imports providers or has a top-level field that starts with `$`.
+    /// Whether the package is a specification, which means that it imports providers or has a
+    /// top-level field that starts with `$`.
     pub is_specification: bool,
     /// Whether a tag has set a sensitive field.
     pub has_sensitive_tag: bool,
@@ -59,9 +61,22 @@ pub enum Data {
 }
 
 impl Loaded {
-    /// Reads the packages, files and data that the arguments name. Without arguments, it reads the package in the root.
-    pub(crate) fn from_arguments(loader: &Loader, arguments: &[PathBuf], data: Data, placing: &Placing) -> Result<Vec<Self>, Failure> {
-        Self::read_with(loader.reader()?, loader, arguments, &loader.parameters().options(), data, placing)
+    /// Reads the packages, files and data that the arguments name. Without arguments, it reads the
+    /// package in the root.
+    pub(crate) fn from_arguments(
+        loader: &Loader,
+        arguments: &[PathBuf],
+        data: Data,
+        placing: &Placing,
+    ) -> Result<Vec<Self>, Failure> {
+        Self::read_with(
+            loader.reader()?,
+            loader,
+            arguments,
+            &loader.parameters().options(),
+            data,
+            placing,
+        )
     }
 
     pub(crate) fn read_with(
@@ -80,42 +95,75 @@ impl Loaded {
         }
         if inputs.packages.len() > 1 && inputs.files.len() + inputs.data.len() > 0 {
             let help = "name one package with files and data, or several packages";
-            return Err(Failure::of(Diagnostic::error("cue.arguments", "packages cannot be combined with these files").with_help(help)));
+            return Err(Failure::of(
+                Diagnostic::error(
+                    "cue.arguments",
+                    "packages cannot be combined with these files",
+                )
+                .with_help(help),
+            ));
         }
         let by_files = inputs.packages.is_empty();
         let (mut loaded, mut usage) = (Vec::new(), TagUsage::default());
-        for named in inputs.packages.iter().map(Some).chain(by_files.then_some(None)) {
+        for named in inputs
+            .packages
+            .iter()
+            .map(Some)
+            .chain(by_files.then_some(None))
+        {
             // A directory with its own lock file is a root, and uses its own providers and modules.
-            let home = named.map(|named| named.directory.as_path()).filter(|home| home.join(pravo_registry::lock::FILE).is_file());
+            let home = named
+                .map(|named| named.directory.as_path())
+                .filter(|home| home.join(pravo_registry::lock::FILE).is_file());
             let loader = loader.for_directory(home.unwrap_or(loader.directory()));
-            let mut reader = reader.clone().sharing_tags().with_store(loader.modules()).with_downloads(loader.downloads());
-            let (package, documents) = reading::read(&mut reader, named, &inputs).map_err(|errors| Failure::new(errors, reader.sources().clone()))?;
+            let mut reader = reader
+                .clone()
+                .sharing_tags()
+                .with_store(loader.modules())
+                .with_downloads(loader.downloads());
+            let (package, documents) = reading::read(&mut reader, named, &inputs)
+                .map_err(|errors| Failure::new(errors, reader.sources().clone()))?;
             usage.merge(reader.tag_usage());
             let one = Self::of(&loader, Root::of(reader, package, options)?, options)?;
             loaded.extend(Self { by_files, ..one }.with(documents, data, placing)?);
         }
         let unused = usage.unused(reader.tags());
-        if unused.is_empty() { Ok(loaded) } else { Err(Failure::new(unused, SourceMap::new())) }
+        if unused.is_empty() {
+            Ok(loaded)
+        } else {
+            Err(Failure::new(unused, SourceMap::new()))
+        }
     }
 
     /// Loads the package in the root directory.
     fn here(loader: &Loader, mut reader: Reader, options: &Options) -> Result<Self, Failure> {
         let root = Root::load_with(reader.clone(), options)?;
         if root.requirements().is_empty() && root.package().name.is_empty() {
-            let package = reader.package(loader.directory(), None).map_err(|diagnostics| Failure::new(diagnostics, reader.sources().clone()))?;
+            let package = reader
+                .package(loader.directory(), None)
+                .map_err(|diagnostics| Failure::new(diagnostics, reader.sources().clone()))?;
             return Self::of(loader, Root::of(reader, package, options)?, options);
         }
         Self::of(loader, root, options)
     }
 
-    /// Places the documents from data files in the package. Returns one package for each document if they are evaluated separately.
-    fn with(mut self, data_files: Vec<Vec<File>>, data: Data, placing: &Placing) -> Result<Vec<Self>, Failure> {
+    /// Places the documents from data files in the package. Returns one package for each document
+    /// if they are evaluated separately.
+    fn with(
+        mut self,
+        data_files: Vec<Vec<File>>,
+        data: Data,
+        placing: &Placing,
+    ) -> Result<Vec<Self>, Failure> {
         if data_files.iter().all(Vec::is_empty) {
             return Ok(vec![self]);
         }
         if data == Data::Apart && self.files.is_empty() {
-            let help = "name the CUE files, the package or the JSON Schema that the data is checked against";
-            return Err(Failure::of(Diagnostic::error("cue.arguments", "there is data, but no schema").with_help(help)));
+            let help = "name the CUE files, the package or the JSON Schema that the data is \
+                        checked against";
+            return Err(Failure::of(
+                Diagnostic::error("cue.arguments", "there is data, but no schema").with_help(help),
+            ));
         }
         self.schemas = placing.schemas(&mut self.sources)?.into();
         let mut placed = Vec::new();
@@ -123,9 +171,18 @@ impl Loaded {
             placed.extend(placing.place(&self, documents)?);
         }
         if data == Data::Merged && placing.merges() {
-            return Ok(vec![Self { data: placed.into(), ..self }]);
+            return Ok(vec![Self {
+                data: placed.into(),
+                ..self
+            }]);
         }
-        Ok(placed.into_iter().map(|value| Self { data: vec![value].into(), ..self.clone() }).collect())
+        Ok(placed
+            .into_iter()
+            .map(|value| Self {
+                data: vec![value].into(),
+                ..self.clone()
+            })
+            .collect())
     }
 
     fn of(loader: &Loader, root: Root, options: &Options) -> Result<Self, Failure> {
@@ -136,9 +193,14 @@ impl Loaded {
             let providers = ProviderSet::of(loader, &root)?;
             root.packages(&mut sources, &|package| providers.schema(package))
         };
-        let imported = imported.map_err(|diagnostics| Failure::new(diagnostics, sources.clone()))?;
-        let Package { import_path, files, .. } = root.package().clone();
-        let is_specification = !root.requirements().is_empty() || root.has_terraform() || files.iter().flat_map(File::body).any(is_setting);
+        let imported =
+            imported.map_err(|diagnostics| Failure::new(diagnostics, sources.clone()))?;
+        let Package {
+            import_path, files, ..
+        } = root.package().clone();
+        let is_specification = !root.requirements().is_empty()
+            || root.has_terraform()
+            || files.iter().flat_map(File::body).any(is_setting);
         let (data, schemas) = (Arc::default(), Arc::default());
         Ok(Self {
             files,
@@ -156,7 +218,16 @@ impl Loaded {
 
     /// Returns the files of the package, including the data documents as additional files.
     pub fn files(&self) -> Arc<Vec<File>> {
-        if self.data.is_empty() { Arc::clone(&self.files) } else { self.data.iter().chain(self.files.iter()).cloned().collect::<Vec<_>>().into() }
+        if self.data.is_empty() {
+            Arc::clone(&self.files)
+        } else {
+            self.data
+                .iter()
+                .chain(self.files.iter())
+                .cloned()
+                .collect::<Vec<_>>()
+                .into()
+        }
     }
 
     /// Whether the package is combined with any data.
@@ -164,7 +235,8 @@ impl Loaded {
         !self.data.is_empty()
     }
 
-    /// Whether the result is the whole package, with or without data, rather than a schema within it.
+    /// Whether the result is the whole package, with or without data, rather than a schema within
+    /// it.
     pub fn is_whole(&self) -> bool {
         self.schemas.is_empty()
     }
@@ -177,18 +249,34 @@ impl Loaded {
         placing::parse(expressions, "--expression", &mut self.sources)
     }
 
-    /// Evaluates the package, and expressions that refer to its fields. If files were named without data, only errors in what the expressions
-    /// need are reported.
+    /// Evaluates the package, and expressions that refer to its fields. If files were named without
+    /// data, only errors in what the expressions need are reported.
     ///
     /// # Errors
     /// If the program has static errors, or if a limit is exceeded.
     pub fn evaluate(mut self, expressions: &[Expression]) -> Result<Evaluated, Failure> {
-        let main = Main { path: &self.path, files: &self.files, data: &self.data, schemas: &self.schemas, expressions };
+        let main = Main {
+            path: &self.path,
+            files: &self.files,
+            data: &self.data,
+            schemas: &self.schemas,
+            expressions,
+        };
         let program = build_main(&main, &mut Packages(self.imported), &mut self.sources);
         let wrong = program.diagnostics.clone();
-        let checked = if self.by_files && self.data.is_empty() && !expressions.is_empty() { Checked::Asked } else { Checked::All };
+        let checked = if self.by_files && self.data.is_empty() && !expressions.is_empty() {
+            Checked::Asked
+        } else {
+            Checked::All
+        };
         drop((self.files, self.data));
-        Evaluated::of(Session::new(Arc::new(program), self.limits), checked, !self.schemas.is_empty(), self.sources, wrong)
+        Evaluated::of(
+            Session::new(Arc::new(program), self.limits),
+            checked,
+            !self.schemas.is_empty(),
+            self.sources,
+            wrong,
+        )
     }
 }
 
@@ -203,11 +291,23 @@ struct Packages(Vec<Package>);
 impl program::Loader for Packages {
     fn package(&mut self, path: &str, _: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>> {
         if let Some(package) = self.0.iter().find(|package| package.import_path == path) {
-            let canonical = path.split_once(':').map_or(path, |(path, _)| path).to_owned();
-            return Ok(LoadedPackage::Files { path: canonical, name: package.name.clone(), files: Arc::clone(&package.files) });
+            let canonical = path
+                .split_once(':')
+                .map_or(path, |(path, _)| path)
+                .to_owned();
+            return Ok(LoadedPackage::Files {
+                path: canonical,
+                name: package.name.clone(),
+                files: Arc::clone(&package.files),
+            });
         }
         let standard = pravo_specification::package::native(path).map(LoadedPackage::Standard);
-        standard.ok_or_else(|| Box::new(Diagnostic::error("cue.import", format!("there is no package {path:?}"))))
+        standard.ok_or_else(|| {
+            Box::new(Diagnostic::error(
+                "cue.import",
+                format!("there is no package {path:?}"),
+            ))
+        })
     }
 
     fn extensions(&self) -> &'static [&'static pravo_cue::builtin::Package] {

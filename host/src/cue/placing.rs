@@ -5,7 +5,9 @@ use std::collections::HashMap;
 use clap::Args;
 use pravo_cue::Value;
 use pravo_cue::export::values::concrete;
-use pravo_cue::syntax::ast::{Declaration, Embedding, Expression, Field, File, Label, List, Literal, LiteralKind, Struct};
+use pravo_cue::syntax::ast::{
+    Declaration, Embedding, Expression, Field, File, Label, List, Literal, LiteralKind, Struct,
+};
 use pravo_cue::syntax::{Options, literal, parse_file, read_expression};
 use pravo_diag::{Diagnostic, SourceMap};
 
@@ -18,8 +20,14 @@ pub struct Placing {
     /// Unify data with this expression instead of the whole package; repeatable
     #[arg(short = 'd', long = "schema", value_name = "EXPR")]
     schemas: Vec<String>,
-    /// Place data under a label: an expression evaluated in the data, or labels with colons, such as `a: b:`; repeatable
-    #[arg(short = 'l', long = "path", value_name = "LABEL", conflicts_with = "schemas")]
+    /// Place data under a label: an expression evaluated in the data, or labels with colons, such
+    /// as `a: b:`; repeatable
+    #[arg(
+        short = 'l',
+        long = "path",
+        value_name = "LABEL",
+        conflicts_with = "schemas"
+    )]
     path: Vec<String>,
     /// Evaluate --path labels in a struct with the fields data, filename, index and recordCount
     #[arg(long, requires = "path")]
@@ -27,7 +35,8 @@ pub struct Placing {
     /// Combine the documents of a data file, or those with the same --path, into a list
     #[arg(long)]
     list: bool,
-    /// Unify all data documents; with =false, or with --schema, each document is evaluated separately
+    /// Unify all data documents; with =false, or with --schema, each document is evaluated
+    /// separately
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     merge: Option<bool>,
     /// The package name to use in CUE output
@@ -36,13 +45,25 @@ pub struct Placing {
 }
 
 fn package_name(text: &str) -> Result<String, &'static str> {
-    let is_identifier = text.starts_with(|c: char| !c.is_numeric()) && text.chars().all(|c| c.is_alphanumeric() || c == '_');
-    if is_identifier { Ok(text.to_owned()) } else { Err("a package name must be an identifier") }
+    let is_identifier = text.starts_with(|c: char| !c.is_numeric())
+        && text.chars().all(|c| c.is_alphanumeric() || c == '_');
+    if is_identifier {
+        Ok(text.to_owned())
+    } else {
+        Err("a package name must be an identifier")
+    }
 }
 
 /// Parses expressions from the command line.
-pub(super) fn parse(texts: &[String], option: &str, sources: &mut SourceMap) -> Result<Vec<Expression>, Failure> {
-    let parsed = texts.iter().map(|text| read_expression(sources, option, text)).collect::<Result<_, _>>();
+pub(super) fn parse(
+    texts: &[String],
+    option: &str,
+    sources: &mut SourceMap,
+) -> Result<Vec<Expression>, Failure> {
+    let parsed = texts
+        .iter()
+        .map(|text| read_expression(sources, option, text))
+        .collect::<Result<_, _>>();
     parsed.map_err(|diagnostics| Failure::new(diagnostics, sources.clone()))
 }
 
@@ -52,9 +73,19 @@ impl Placing {
         if data > 0 || self.schemas.is_empty() && self.path.is_empty() {
             return Ok(());
         }
-        let option = if self.schemas.is_empty() { "--path" } else { "--schema" };
+        let option = if self.schemas.is_empty() {
+            "--path"
+        } else {
+            "--schema"
+        };
         let help = "name a file such as data.yaml in addition to the package";
-        Err(Failure::of(Diagnostic::error("cue.arguments", format!("{option} applies to data files, but none was given")).with_help(help)))
+        Err(Failure::of(
+            Diagnostic::error(
+                "cue.arguments",
+                format!("{option} applies to data files, but none was given"),
+            )
+            .with_help(help),
+        ))
     }
 
     /// The expressions that data is unified with.
@@ -68,16 +99,30 @@ impl Placing {
     }
 
     /// Nests the documents of one data file under their labels.
-    pub(super) fn place(&self, package: &Loaded, documents: Vec<File>) -> Result<Vec<File>, Failure> {
+    pub(super) fn place(
+        &self,
+        package: &Loaded,
+        documents: Vec<File>,
+    ) -> Result<Vec<File>, Failure> {
         let count = documents.len();
         let mut groups: Vec<(Vec<Label>, Vec<File>)> = Vec::new();
         let mut by_path = HashMap::new();
         for (index, document) in documents.into_iter().enumerate() {
-            let context = self.with_context.then(|| context(package, &document, index, count));
+            let context = self
+                .with_context
+                .then(|| context(package, &document, index, count));
             let labels = self.labels(package, context.as_ref().unwrap_or(&document))?;
             // Only computed labels differ between documents, and those are literals.
-            let path: Vec<String> =
-                labels.iter().filter_map(|label| if let Label::Literal(name) = label { Some(name.text.clone()) } else { None }).collect();
+            let path: Vec<String> = labels
+                .iter()
+                .filter_map(|label| {
+                    if let Label::Literal(name) = label {
+                        Some(name.text.clone())
+                    } else {
+                        None
+                    }
+                })
+                .collect();
             let group = *by_path.entry(path).or_insert(groups.len());
             match groups.get_mut(group) {
                 Some((_, listed)) if self.list => listed.push(document),
@@ -85,7 +130,11 @@ impl Placing {
             }
         }
         let placed = groups.into_iter().filter_map(|(labels, mut documents)| {
-            let value = if self.list { list(documents) } else { documents.pop() };
+            let value = if self.list {
+                list(documents)
+            } else {
+                documents.pop()
+            };
             Some(labels.into_iter().rev().fold(value?, below))
         });
         Ok(placed.collect())
@@ -107,11 +156,29 @@ impl Placing {
 /// Builds the struct in which labels are evaluated if `--with-context` is given.
 fn context(package: &Loaded, document: &File, index: usize, count: usize) -> File {
     let span = document.span;
-    let path = package.sources.get(span.file).and_then(|source| std::path::absolute(source.path()).ok()).unwrap_or_default();
-    let integer = |number: usize| Literal { kind: LiteralKind::Integer, text: number.to_string(), ..string(span, "") };
+    let path = package
+        .sources
+        .get(span.file)
+        .and_then(|source| std::path::absolute(source.path()).ok())
+        .unwrap_or_default();
+    let integer = |number: usize| Literal {
+        kind: LiteralKind::Integer,
+        text: number.to_string(),
+        ..string(span, "")
+    };
     let mut context = below(document.clone(), Label::Literal(string(span, "data")));
-    for (name, value) in [("filename", string(span, &path.to_string_lossy())), ("index", integer(index)), ("recordCount", integer(count))] {
-        context.declarations.extend(below(file_of(Expression::Literal(Box::new(value))), Label::Literal(string(span, name))).declarations);
+    for (name, value) in [
+        ("filename", string(span, &path.to_string_lossy())),
+        ("index", integer(index)),
+        ("recordCount", integer(count)),
+    ] {
+        context.declarations.extend(
+            below(
+                file_of(Expression::Literal(Box::new(value))),
+                Label::Literal(string(span, name)),
+            )
+            .declarations,
+        );
     }
     context
 }
@@ -120,17 +187,39 @@ fn list(documents: Vec<File>) -> Option<File> {
     let span = documents.first()?.span;
     let (open, close, comments) = Default::default();
     let elements = documents.into_iter().map(value_of).collect();
-    Some(file_of(Expression::List(Box::new(List { span, open, elements, without_commas: false, close, comments }))))
+    Some(file_of(Expression::List(Box::new(List {
+        span,
+        open,
+        elements,
+        without_commas: false,
+        close,
+        comments,
+    }))))
 }
 
 fn string(span: pravo_diag::Span, text: &str) -> Literal {
-    Literal { span, space: Default::default(), kind: LiteralKind::String, text: literal::Form::STRING.quote(text), comments: Default::default() }
+    Literal {
+        span,
+        space: Default::default(),
+        kind: LiteralKind::String,
+        text: literal::Form::STRING.quote(text),
+        comments: Default::default(),
+    }
 }
 
 fn file_of(value: Expression) -> File {
     let span = value.span();
-    let declarations = vec![Declaration::Embedding(Box::new(Embedding { span, value, comments: Default::default() }))];
-    File { span, declarations, experiments: Default::default(), comments: Default::default() }
+    let declarations = vec![Declaration::Embedding(Box::new(Embedding {
+        span,
+        value,
+        comments: Default::default(),
+    }))];
+    File {
+        span,
+        declarations,
+        experiments: Default::default(),
+        comments: Default::default(),
+    }
 }
 
 fn value_of(file: File) -> Expression {
@@ -145,13 +234,33 @@ fn value_of(file: File) -> Expression {
 fn below(file: File, label: Label) -> File {
     let (span, value) = (file.span, value_of(file));
     let (colon, comments) = (Default::default(), Default::default());
-    let field = Field { span, label, alias: None, constraint: None, colon, value, attributes: Vec::new(), comments };
-    File { span, declarations: vec![Declaration::Field(Box::new(field))], experiments: Default::default(), comments: Default::default() }
+    let field = Field {
+        span,
+        label,
+        alias: None,
+        constraint: None,
+        colon,
+        value,
+        attributes: Vec::new(),
+        comments,
+    };
+    File {
+        span,
+        declarations: vec![Declaration::Field(Box::new(field))],
+        experiments: Default::default(),
+        comments: Default::default(),
+    }
 }
 
 fn structure(span: pravo_diag::Span, declarations: Vec<Declaration>) -> Expression {
     let (open, close) = (Some(Default::default()), Some(Default::default()));
-    Expression::Struct(Box::new(Struct { span, open, declarations, close, comments: Default::default() }))
+    Expression::Struct(Box::new(Struct {
+        span,
+        open,
+        declarations,
+        close,
+        comments: Default::default(),
+    }))
 }
 
 /// Parses static labels, such as `a: b:`.
@@ -176,7 +285,12 @@ fn written(text: &str) -> Result<Vec<Label>, Failure> {
 /// Evaluates an expression in the scope of the data to get a label.
 fn computed(package: &Loaded, value: &File, text: &str) -> Result<Label, Failure> {
     let (files, schemas) = (Default::default(), Default::default());
-    let mut data = Loaded { files, schemas, data: vec![value.clone()].into(), ..package.clone() };
+    let mut data = Loaded {
+        files,
+        schemas,
+        data: vec![value.clone()].into(),
+        ..package.clone()
+    };
     let label = data.asked(&[text.to_owned()])?;
     let mut evaluated = data.evaluate(&label)?;
     let wrong = evaluated.wrong();
@@ -185,8 +299,12 @@ fn computed(package: &Loaded, value: &File, text: &str) -> Result<Label, Failure
     }
     let tree = evaluated.trees()?.into_iter().next();
     let Some(Value::String(name)) = tree.as_ref().and_then(|tree| concrete(tree).ok()) else {
-        let help = "a label is a string, such as an attribute of the data; static labels end with a colon: -l 'servers:'";
-        return Err(Failure::of(Diagnostic::error("cue.arguments", format!("--path {text} is not a string")).with_help(help)));
+        let help = "a label is a string, such as an attribute of the data; static labels end with \
+                    a colon: -l 'servers:'";
+        return Err(Failure::of(
+            Diagnostic::error("cue.arguments", format!("--path {text} is not a string"))
+                .with_help(help),
+        ));
     };
     Ok(Label::Literal(string(value.span, &name)))
 }

@@ -10,27 +10,41 @@ use pravo_specification::load::{Encoding, MAXIMUM_BYTES, Package, Reader, is_jso
 use super::arguments::{Inputs, Named, Source};
 use crate::exit::Failure;
 
-/// Returns the package, including the named CUE files and JSON Schemas, and the documents in each data file.
-pub(super) fn read(reader: &mut Reader, named: Option<&Named>, inputs: &Inputs) -> Result<(Package, Vec<Vec<File>>), Vec<Diagnostic>> {
+/// Returns the package, including the named CUE files and JSON Schemas, and the documents in each
+/// data file.
+pub(super) fn read(
+    reader: &mut Reader,
+    named: Option<&Named>,
+    inputs: &Inputs,
+) -> Result<(Package, Vec<Vec<File>>), Vec<Diagnostic>> {
     let mut package = files_of(reader, &inputs.files)?;
     if let Some(named) = named {
-        let beside = std::mem::replace(&mut package, reader.package(&named.directory, named.name.as_deref())?);
+        let beside = std::mem::replace(
+            &mut package,
+            reader.package(&named.directory, named.name.as_deref())?,
+        );
         Arc::make_mut(&mut package.files).extend(Arc::unwrap_or_clone(beside.files));
     }
     let mut data = Vec::new();
     for (source, encoding) in &inputs.data {
         let documents = documents(reader, source, *encoding)?;
-        let says_schema = !inputs.plain_data.contains(source) && documents.first().is_some_and(is_json_schema);
+        let says_schema =
+            !inputs.plain_data.contains(source) && documents.first().is_some_and(is_json_schema);
         data.push((source, says_schema, documents));
     }
     // If there is no data to check, a schema is treated as data itself.
     let has_data = data.iter().any(|(_, says_schema, _)| !says_schema);
-    for (_, _, documents) in data.extract_if(.., |(source, says_schema, _)| inputs.json_schemas.contains(source) || *says_schema && has_data) {
+    for (_, _, documents) in data.extract_if(.., |(source, says_schema, _)| {
+        inputs.json_schemas.contains(source) || *says_schema && has_data
+    }) {
         for schema in &documents {
             Arc::make_mut(&mut package.files).push(reader.json_schema(schema)?);
         }
     }
-    Ok((package, data.into_iter().map(|(.., documents)| documents).collect()))
+    Ok((
+        package,
+        data.into_iter().map(|(.., documents)| documents).collect(),
+    ))
 }
 
 /// Builds a package from the files that were named.
@@ -51,10 +65,18 @@ fn files_of(reader: &mut Reader, files: &[Source]) -> Result<Package, Vec<Diagno
     reader.named(&paths)
 }
 
-fn documents(reader: &mut Reader, source: &Source, encoding: Encoding) -> Result<Vec<File>, Vec<Diagnostic>> {
+fn documents(
+    reader: &mut Reader,
+    source: &Source,
+    encoding: Encoding,
+) -> Result<Vec<File>, Vec<Diagnostic>> {
     match source {
         Source::File(path) => reader.data(path, encoding),
-        Source::Standard => reader.data_text(Path::new("-"), encoding, read_input(Ok).map_err(|failure| failure.diagnostics)?),
+        Source::Standard => reader.data_text(
+            Path::new("-"),
+            encoding,
+            read_input(Ok).map_err(|failure| failure.diagnostics)?,
+        ),
     }
 }
 

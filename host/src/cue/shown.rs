@@ -34,10 +34,17 @@ impl Shown {
     }
 }
 
-/// Whether a field comes only from a provider package, such as a provider's types or an attribute that is left to the provider.
+/// Whether a field comes only from a provider package, such as a provider's types or an attribute
+/// that is left to the provider.
 pub fn is_left_to_provider(field: &Field, sources: &SourceMap) -> bool {
-    let is_generated = |span: &pravo_diag::Span| sources.get(span.file).is_some_and(|source| source.path().starts_with("pravo.dev/providers"));
-    field.constraint != Some(Constraint::Required) && !field.value.spans.is_empty() && field.value.spans.iter().all(is_generated)
+    let is_generated = |span: &pravo_diag::Span| {
+        sources
+            .get(span.file)
+            .is_some_and(|source| source.path().starts_with("pravo.dev/providers"))
+    };
+    field.constraint != Some(Constraint::Required)
+        && !field.value.spans.is_empty()
+        && field.value.spans.iter().all(is_generated)
 }
 
 /// Removes the fields that are not wanted, at every depth.
@@ -47,7 +54,9 @@ pub fn retain_fields(tree: &mut Tree, is_wanted: impl Fn(&Field) -> bool) {
         tree.fields.retain(&is_wanted);
         open.extend(tree.fields.iter_mut().map(|field| &mut field.value));
         match &mut tree.content {
-            Content::List { elements, rest } => open.extend(elements.iter_mut().chain(rest.as_deref_mut())),
+            Content::List { elements, rest } => {
+                open.extend(elements.iter_mut().chain(rest.as_deref_mut()))
+            }
             Content::Disjunction { branches, .. } => open.extend(branches),
             _ => {}
         }

@@ -1,7 +1,8 @@
-//! The difference between two values, as a tree that can be folded, summarised and laid out as lines.
+//! The difference between two values, as a tree that can be folded, summarised and laid out as
+//! lines.
 //!
-//! A sensitive value never enters the tree, whatever has changed around it. A diff is computed from two values and their marks alone, without a
-//! schema.
+//! A sensitive value never enters the tree, whatever has changed around it. A diff is computed from
+//! two values and their marks alone, without a schema.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -50,7 +51,8 @@ pub struct Body<'a> {
 pub(super) enum Style {
     /// Leaves out empty attributes, and shortens very long strings.
     Brief,
-    /// Like `Brief`, for data without a schema, in which an empty or null field differs from a missing one.
+    /// Like `Brief`, for data without a schema, in which an empty or null field differs from a
+    /// missing one.
     Schemaless,
     /// Leaves out only what is unchanged.
     Full,
@@ -64,20 +66,27 @@ impl Style {
     }
 
     fn for_document(self) -> Self {
-        if self == Style::Brief { Style::Schemaless } else { self }
+        if self == Style::Brief {
+            Style::Schemaless
+        } else {
+            self
+        }
     }
 }
 
 impl Diff {
-    /// Compares the attributes of two objects. Those that identify an object are shown even if they are unchanged.
+    /// Compares the attributes of two objects. Those that identify an object are shown even if they
+    /// are unchanged.
     pub fn between(body: Body<'_>, style: Style) -> Self {
         Self::with_context(body, &["id", "name"], &Value::Null, style)
     }
 
-    /// Like [`Diff::between`], with a choice of the unchanged attributes to show. `outcome` has the shape of `body.after`, and holds the values
-    /// that removed members get instead. It must contain no secrets.
+    /// Like [`Diff::between`], with a choice of the unchanged attributes to show. `outcome` has the
+    /// shape of `body.after`, and holds the values that removed members get instead. It must
+    /// contain no secrets.
     pub fn with_context(body: Body<'_>, context: &[&str], outcome: &Value, style: Style) -> Self {
-        let [before, mut after] = [body.before, body.after].map(|value| Item::new(value, body.hidden, body.forces));
+        let [before, mut after] =
+            [body.before, body.after].map(|value| Item::new(value, body.hidden, body.forces));
         after.set_outcome(outcome);
         let diff = compare::attributes(&before, &after, context, style);
         // If only empty values differ, they are the change.
@@ -102,11 +111,28 @@ pub fn write_body(out: &mut String, body: Body<'_>, indent: usize, paint: Paint)
 
 /// Writes the members of an object as they are, without signs.
 pub fn write_plain(out: &mut String, object: &Value, hidden: &Marks, indent: usize, paint: Paint) {
-    write_lines(out, &Diff::unchanged(object, hidden, Style::Plain).lines(indent), paint);
+    write_lines(
+        out,
+        &Diff::unchanged(object, hidden, Style::Plain).lines(indent),
+        paint,
+    );
 }
 
 /// Writes one value as it is, without signs.
 pub fn write_value(out: &mut String, value: &Value, hidden: &Marks, paint: Paint) {
-    let node = whole::node(&Item::new(value, hidden, &Marks::default()), Sign::Keep, Style::Plain);
-    write_lines(out, &Diff { nodes: vec![node], aligns_all: true, ..Diff::default() }.lines(0), paint);
+    let node = whole::node(
+        &Item::new(value, hidden, &Marks::default()),
+        Sign::Keep,
+        Style::Plain,
+    );
+    write_lines(
+        out,
+        &Diff {
+            nodes: vec![node],
+            aligns_all: true,
+            ..Diff::default()
+        }
+        .lines(0),
+        paint,
+    );
 }

@@ -1,4 +1,5 @@
-//! The JSON documents for plans, states, records and events. Their format is versioned, and is described in the manual.
+//! The JSON documents for plans, states, records and events. Their format is versioned, and is
+//! described in the manual.
 
 use pravo_diag::{Diagnostic, SourceMap, to_json};
 use pravo_engine::{Applied, RunEvent};
@@ -26,8 +27,16 @@ pub fn head(kind: &str) -> serde_json::Map<String, Json> {
 pub fn plan_document(plan: &PlanDocument, diagnostics: Vec<Json>, view: View) -> Json {
     let mut document = head("plan");
     let paths = |paths: &[pravo_model::Path]| Json::Array(paths.iter().map(path_to_json).collect());
-    let changes = plan.changes.iter().map(|change| change_json(change, view, &paths)).collect();
-    let drift = plan.drift.iter().map(|drift| drift_json(drift, view, &paths)).collect();
+    let changes = plan
+        .changes
+        .iter()
+        .map(|change| change_json(change, view, &paths))
+        .collect();
+    let drift = plan
+        .drift
+        .iter()
+        .map(|drift| drift_json(drift, view, &paths))
+        .collect();
     let (summary, graph) = (plan.summary, plan.graph);
     document.insert("changes".into(), Json::Array(changes));
     document.insert("drift".into(), Json::Array(drift));
@@ -40,14 +49,24 @@ pub fn plan_document(plan: &PlanDocument, diagnostics: Vec<Json>, view: View) ->
         }),
     );
     if !plan.invocations.is_empty() {
-        document.insert("invocations".into(), plan.invocations.iter().map(|invocation| invocation_json(invocation, view)).collect());
+        document.insert(
+            "invocations".into(),
+            plan.invocations
+                .iter()
+                .map(|invocation| invocation_json(invocation, view))
+                .collect(),
+        );
     }
     document.insert("held_back".into(), json!(plan.held_back));
     document.insert("diagnostics".into(), Json::Array(diagnostics));
     Json::Object(document)
 }
 
-fn change_json(change: &ResourceChange, view: View, paths: &dyn Fn(&[pravo_model::Path]) -> Json) -> Json {
+fn change_json(
+    change: &ResourceChange,
+    view: View,
+    paths: &dyn Fn(&[pravo_model::Path]) -> Json,
+) -> Json {
     let hidden = view.hidden(&change.sensitive);
     let mut object = json!({
         "address": change.address,
@@ -65,12 +84,28 @@ fn change_json(change: &ResourceChange, view: View, paths: &dyn Fn(&[pravo_model
     if let Json::Object(map) = &mut object {
         let creates_first = change.action == Action::CreateThenDelete;
         let optional = [
-            ("create_before_destroy", change.action.is_replace().then(|| json!(creates_first))),
-            ("previous_address", change.previous.as_ref().map(|previous| json!(previous))),
-            ("import", change.import.as_ref().map(|id| json!({ "id": id, "values": redacted(&change.before, &hidden) }))),
+            (
+                "create_before_destroy",
+                change.action.is_replace().then(|| json!(creates_first)),
+            ),
+            (
+                "previous_address",
+                change.previous.as_ref().map(|previous| json!(previous)),
+            ),
+            (
+                "import",
+                change
+                    .import
+                    .as_ref()
+                    .map(|id| json!({ "id": id, "values": redacted(&change.before, &hidden) })),
+            ),
             ("deposed", change.deposed.as_ref().map(|key| json!(key))),
         ];
-        map.extend(optional.into_iter().filter_map(|(name, value)| value.map(|value| (name.to_owned(), value))));
+        map.extend(
+            optional
+                .into_iter()
+                .filter_map(|(name, value)| value.map(|value| (name.to_owned(), value))),
+        );
     }
     object
 }
@@ -103,13 +138,22 @@ fn drift_json(drift: &Drift, view: View, paths: &dyn Fn(&[pravo_model::Path]) ->
 pub fn drift_document(drift: &[Drift], read: u64, diagnostics: Vec<Json>, view: View) -> Json {
     let mut document = head("drift");
     let paths = |paths: &[pravo_model::Path]| Json::Array(paths.iter().map(path_to_json).collect());
-    document.insert("drift".into(), Json::Array(drift.iter().map(|drift| drift_json(drift, view, &paths)).collect()));
+    document.insert(
+        "drift".into(),
+        Json::Array(
+            drift
+                .iter()
+                .map(|drift| drift_json(drift, view, &paths))
+                .collect(),
+        ),
+    );
     document.insert("read".into(), read.into());
     document.insert("diagnostics".into(), Json::Array(diagnostics));
     Json::Object(document)
 }
 
-/// What the command was doing when a diagnostic arose. It is used if the diagnostic's code does not determine the phase.
+/// What the command was doing when a diagnostic arose. It is used if the diagnostic's code does not
+/// determine the phase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
     /// Planning.
@@ -118,11 +162,17 @@ pub enum Phase {
     Apply,
 }
 
-/// Converts diagnostics to JSON objects, with resolved source positions and the phase in which they arose.
-pub fn write_diagnostics(diagnostics: &[Diagnostic], sources: &SourceMap, during: Phase) -> Vec<Json> {
+/// Converts diagnostics to JSON objects, with resolved source positions and the phase in which they
+/// arose.
+pub fn write_diagnostics(
+    diagnostics: &[Diagnostic],
+    sources: &SourceMap,
+    during: Phase,
+) -> Vec<Json> {
     let diagnostics = pravo_specification::advise(diagnostics, sources);
     let objects = diagnostics.iter().map(|diagnostic| {
-        let mut object = serde_json::to_value(to_json(&own_first(diagnostic, sources), sources)).unwrap_or(Json::Null);
+        let mut object = serde_json::to_value(to_json(&own_first(diagnostic, sources), sources))
+            .unwrap_or(Json::Null);
         if let Json::Object(map) = &mut object {
             map.insert("phase".into(), phase(&diagnostic.code, during).into());
         }
@@ -134,18 +184,27 @@ pub fn write_diagnostics(diagnostics: &[Diagnostic], sources: &SourceMap, during
 /// Sorts a diagnostic's labels so that the user's own files come before generated packages.
 pub fn own_first(diagnostic: &Diagnostic, sources: &SourceMap) -> Diagnostic {
     let mut diagnostic = diagnostic.clone();
-    let generated = |span| sources.locate(span).is_some_and(|(source, _)| source.path().starts_with("pravo.dev"));
+    let generated = |span| {
+        sources
+            .locate(span)
+            .is_some_and(|(source, _)| source.path().starts_with("pravo.dev"))
+    };
     diagnostic.labels.sort_by_key(|label| generated(label.span));
     diagnostic
 }
 
-/// The phase of a diagnostic, derived from the first part of its code. Any other code comes from evaluation.
+/// The phase of a diagnostic, derived from the first part of its code. Any other code comes from
+/// evaluation.
 fn phase(code: &str, during: Phase) -> &'static str {
     match (code.split('.').next().unwrap_or_default(), during) {
         ("import" | "upgrade", _) | ("action", Phase::Plan) => "plan",
-        // This includes anything that is validated, evaluated or called only now because it contained unknowns before.
+        // This includes anything that is validated, evaluated or called only now because it
+        // contained unknowns before.
         ("apply", _) | (_, Phase::Apply) => "apply",
-        ("provider" | "engine" | "state" | "plan" | "read" | "configure" | "ephemeral", Phase::Plan) => "plan",
+        (
+            "provider" | "engine" | "state" | "plan" | "read" | "configure" | "ephemeral",
+            Phase::Plan,
+        ) => "plan",
         _ => "validate",
     }
 }
@@ -157,8 +216,14 @@ pub fn event_json(event: &RunEvent) -> Json {
     if let Ok(Json::Object(fields)) = serde_json::to_value(event) {
         object.extend(fields);
     }
-    if let (RunEvent::Failed { diagnostics, .. }, Some(place)) = (event, object.get_mut("diagnostics")) {
-        *place = Json::Array(write_diagnostics(diagnostics, &SourceMap::new(), Phase::Apply));
+    if let (RunEvent::Failed { diagnostics, .. }, Some(place)) =
+        (event, object.get_mut("diagnostics"))
+    {
+        *place = Json::Array(write_diagnostics(
+            diagnostics,
+            &SourceMap::new(),
+            Phase::Apply,
+        ));
     }
     Json::Object(object)
 }
@@ -188,8 +253,16 @@ pub fn attributes(object: &Object) -> Value {
 /// A record as JSON.
 pub fn record_json(record: &Record, view: View) -> Json {
     let object = |object: &Object| redacted(&attributes(object), &view.hidden(&object.sensitive));
-    let deposed = record.deposed.iter().map(|Deposed { key, object: old }| json!({ "key": key, "values": object(old) })).collect::<Vec<_>>();
-    let sensitive = record.object.iter().flat_map(|object| object.sensitive.iter().map(path_to_json)).collect::<Vec<_>>();
+    let deposed = record
+        .deposed
+        .iter()
+        .map(|Deposed { key, object: old }| json!({ "key": key, "values": object(old) }))
+        .collect::<Vec<_>>();
+    let sensitive = record
+        .object
+        .iter()
+        .flat_map(|object| object.sensitive.iter().map(path_to_json))
+        .collect::<Vec<_>>();
     json!({
         "address": record.address,
         "kind": record.head.kind,
@@ -210,8 +283,19 @@ pub fn record_json(record: &Record, view: View) -> Json {
 /// Converts the state to a JSON document.
 pub fn state_document(records: &[Record], last: Option<&TransactionRecord>, view: View) -> Json {
     let mut document = head("state");
-    document.insert("transaction".into(), last.map_or(Json::Null, |last| last.id.into()));
-    document.insert("resources".into(), Json::Array(records.iter().map(|record| record_json(record, view)).collect()));
+    document.insert(
+        "transaction".into(),
+        last.map_or(Json::Null, |last| last.id.into()),
+    );
+    document.insert(
+        "resources".into(),
+        Json::Array(
+            records
+                .iter()
+                .map(|record| record_json(record, view))
+                .collect(),
+        ),
+    );
     Json::Object(document)
 }
 

@@ -1,4 +1,5 @@
-//! What a plan says about one object, or about several that change in the same way. The text, the summary and Markdown are all made from entries.
+//! What a plan says about one object, or about several that change in the same way. The text, the
+//! summary and Markdown are all made from entries.
 
 use pravo_model::plan::{Action, Drift, Invocation, Reason, ResourceChange};
 use pravo_model::specification::Kind;
@@ -43,79 +44,200 @@ pub(super) struct Entry {
 
 impl Entry {
     pub fn of_change(change: &ResourceChange, format: Format) -> Self {
-        let (hidden, forces) = (format.view.hidden(&change.sensitive), Marks::new(&change.replace_paths));
+        let (hidden, forces) = (
+            format.view.hidden(&change.sensitive),
+            Marks::new(&change.replace_paths),
+        );
         let (before, after) = match change.action {
-            Action::Delete | Action::DeleteDeposed | Action::Forget => (&change.before, &Value::Null),
+            Action::Delete | Action::DeleteDeposed | Action::Forget => {
+                (&change.before, &Value::Null)
+            }
             Action::Create | Action::Read | Action::NoOp => (&Value::Null, &change.after),
             _ => (&change.before, &change.after),
         };
-        let (type_name, body) = (change.type_name.as_str(), Body { before, after, hidden: &hidden, forces: &forces });
-        let mut entry = Self::of_object(sign(change.action), change.action_name(), &change.address, type_name, body);
+        let (type_name, body) = (
+            change.type_name.as_str(),
+            Body {
+                before,
+                after,
+                hidden: &hidden,
+                forces: &forces,
+            },
+        );
+        let mut entry = Self::of_object(
+            sign(change.action),
+            change.action_name(),
+            &change.address,
+            type_name,
+            body,
+        );
         (entry.headers, entry.is_import) = (headers(change), change.import.is_some());
         if is_brief_import(change, format) {
             let source = identity(type_name, body).map(|identity| format!(" from {identity}"));
-            entry.headers.last_mut().into_iter().for_each(|header| header.extend(source.as_deref()));
+            entry
+                .headers
+                .last_mut()
+                .into_iter()
+                .for_each(|header| header.extend(source.as_deref()));
             return entry;
         }
-        entry.about.extend(change.deposed.iter().map(|key| format!("deposed {}", plain_line(key))));
+        entry.about.extend(
+            change
+                .deposed
+                .iter()
+                .map(|key| format!("deposed {}", plain_line(key))),
+        );
         entry.body = match change.action {
             Action::NoOp if change.import.is_none() => Diff::default(),
-            // An object that is only imported or forgotten does not change, so its attributes have no signs.
+            // An object that is only imported or forgotten does not change, so its attributes have
+            // no signs.
             Action::NoOp | Action::Forget => unchanged(type_name, body, format),
             _ => diff(type_name, body, Some(change), format),
         };
         (entry.reason, entry.details) = cause(change, &entry.body, &hidden, format);
         if change.action != Action::NoOp {
-            entry.about.extend(change.previous.iter().map(|previous| format!("moved from {}", plain_line(previous.as_str()))));
-            entry.about.extend(change.import.iter().map(|_| "imported".to_owned()));
+            entry.about.extend(
+                change
+                    .previous
+                    .iter()
+                    .map(|previous| format!("moved from {}", plain_line(previous.as_str()))),
+            );
+            entry
+                .about
+                .extend(change.import.iter().map(|_| "imported".to_owned()));
         }
         if change.action != Action::NoOp || change.import.is_some() {
-            let remarks = unlisted_identity(type_name, body).into_iter().chain(entry.replacement_remark(change));
-            entry.opening = Some(opening(keyword(change.kind), type_name, change.address.as_str(), remarks));
+            let remarks = unlisted_identity(type_name, body)
+                .into_iter()
+                .chain(entry.replacement_remark(change));
+            entry.opening = Some(opening(
+                keyword(change.kind),
+                type_name,
+                change.address.as_str(),
+                remarks,
+            ));
         }
-        if change.action == Action::Update && entry.body.changes().next().is_none() && kubernetes::is_object(type_name, body) {
-            let is_same = !entry.is_import && before.attribute("manifest") == after.attribute("manifest");
-            entry.body.add_note(if is_same { "the manifest is unchanged, and is applied again" } else { "no field of the object changes" });
+        if change.action == Action::Update
+            && entry.body.changes().next().is_none()
+            && kubernetes::is_object(type_name, body)
+        {
+            let is_same =
+                !entry.is_import && before.attribute("manifest") == after.attribute("manifest");
+            entry.body.add_note(if is_same {
+                "the manifest is unchanged, and is applied again"
+            } else {
+                "no field of the object changes"
+            });
         }
         entry
     }
 
     pub fn of_drift(drift: &Drift, format: Format) -> Self {
-        let Drift { address, type_name, before, after, .. } = drift;
-        let body = Body { before, after, hidden: &format.view.hidden(&drift.sensitive), forces: &Marks::default() };
-        let (what, reason) = if after.is_null() { ("been deleted", "deleted outside of pravo") } else { ("changed", "changed outside of pravo in") };
+        let Drift {
+            address,
+            type_name,
+            before,
+            after,
+            ..
+        } = drift;
+        let body = Body {
+            before,
+            after,
+            hidden: &format.view.hidden(&drift.sensitive),
+            forces: &Marks::default(),
+        };
+        let (what, reason) = if after.is_null() {
+            ("been deleted", "deleted outside of pravo")
+        } else {
+            ("changed", "changed outside of pravo in")
+        };
         let mut diff = diff(type_name, body, None, format);
         if !after.is_null() && diff.changes().next().is_none() {
             diff = Diff::between(body, Style::Schemaless);
         }
         Self {
             reason,
-            details: if after.is_null() { String::new() } else { diff.changed_paths() },
-            headers: vec![plain_line(&format!("{address} ({type_name}) has {what} outside of pravo"))],
-            opening: Some(opening(keyword(drift.kind), type_name, address.as_str(), unlisted_identity(type_name, body))),
+            details: if after.is_null() {
+                String::new()
+            } else {
+                diff.changed_paths()
+            },
+            headers: vec![plain_line(&format!(
+                "{address} ({type_name}) has {what} outside of pravo"
+            ))],
+            opening: Some(opening(
+                keyword(drift.kind),
+                type_name,
+                address.as_str(),
+                unlisted_identity(type_name, body),
+            )),
             body: diff,
-            ..Self::of_object(if after.is_null() { Sign::Remove } else { Sign::Change }, DRIFT, address, type_name, body)
+            ..Self::of_object(
+                if after.is_null() {
+                    Sign::Remove
+                } else {
+                    Sign::Change
+                },
+                DRIFT,
+                address,
+                type_name,
+                body,
+            )
         }
     }
 
     pub fn of_invocation(invocation: &Invocation, format: Format) -> Self {
-        let Invocation { address, type_name, trigger, config, sensitive, .. } = invocation;
-        let trigger = trigger.as_ref().map(|(resource, trigger)| plain_line(&format!("{} of {resource}", trigger.name())));
-        let when = trigger.as_ref().map(|trigger| format!(": {trigger}")).unwrap_or_default();
-        let body = Body { before: &Value::Null, after: config, hidden: &format.view.hidden(sensitive), forces: &Marks::default() };
+        let Invocation {
+            address,
+            type_name,
+            trigger,
+            config,
+            sensitive,
+            ..
+        } = invocation;
+        let trigger = trigger
+            .as_ref()
+            .map(|(resource, trigger)| plain_line(&format!("{} of {resource}", trigger.name())));
+        let when = trigger
+            .as_ref()
+            .map(|trigger| format!(": {trigger}"))
+            .unwrap_or_default();
+        let body = Body {
+            before: &Value::Null,
+            after: config,
+            hidden: &format.view.hidden(sensitive),
+            forces: &Marks::default(),
+        };
         Self {
             details: trigger.unwrap_or_default(),
-            headers: vec![plain_line(&format!("{address} ({type_name}) will be invoked{when}"))],
+            headers: vec![plain_line(&format!(
+                "{address} ({type_name}) will be invoked{when}"
+            ))],
             opening: Some(opening("action", type_name, address.as_str(), None)),
             body: unchanged(type_name, body, format),
             ..Self::of_object(Sign::Invoke, "invoke", address, type_name, body)
         }
     }
 
-    fn of_object(sign: Sign, verb: &'static str, address: &Address, type_name: &str, body: Body<'_>) -> Self {
-        let identity = identity(type_name, body).and_then(|identity| kubernetes::beyond_address(identity, address));
-        let about = std::iter::once(plain_line(type_name)).chain(identity).collect();
-        Self { sign, verb, subject: plain_line(address.as_str()), about, ..Self::default() }
+    fn of_object(
+        sign: Sign,
+        verb: &'static str,
+        address: &Address,
+        type_name: &str,
+        body: Body<'_>,
+    ) -> Self {
+        let identity = identity(type_name, body)
+            .and_then(|identity| kubernetes::beyond_address(identity, address));
+        let about = std::iter::once(plain_line(type_name))
+            .chain(identity)
+            .collect();
+        Self {
+            sign,
+            verb,
+            subject: plain_line(address.as_str()),
+            about,
+            ..Self::default()
+        }
     }
 
     /// The reason for a replacement, unless a line of the body gives it.
@@ -124,19 +246,34 @@ impl Entry {
             _ if !change.action.is_replace() => None,
             Reason::Tainted => Some("tainted".to_owned()),
             Reason::Requested => Some("requested".to_owned()),
-            Reason::Dependency if change.replace_paths.is_empty() => Some("replace_triggered_by".to_owned()),
-            _ => (!change.replace_paths.is_empty() && !self.body.shows_forcing()).then(|| format!("{} forces replacement", self.details)),
+            Reason::Dependency if change.replace_paths.is_empty() => {
+                Some("replace_triggered_by".to_owned())
+            }
+            _ => (!change.replace_paths.is_empty() && !self.body.shows_forcing())
+                .then(|| format!("{} forces replacement", self.details)),
         }
     }
 
     /// Whether the apply deletes or replaces something.
     pub fn is_destructive(&self) -> bool {
-        self.verb != DRIFT && matches!(self.sign, Sign::Remove | Sign::DeleteThenCreate | Sign::CreateThenDelete)
+        self.verb != DRIFT
+            && matches!(
+                self.sign,
+                Sign::Remove | Sign::DeleteThenCreate | Sign::CreateThenDelete
+            )
     }
 
     pub fn lines(&self) -> Vec<Line> {
-        let header = |text| Line { color: Some(Color::Bold), ..Line::new(0, Sign::Keep, format!("# {text}")) };
-        let mut lines: Vec<Line> = self.headers.iter().map(header).chain(self.address_lines(2)).collect();
+        let header = |text| Line {
+            color: Some(Color::Bold),
+            ..Line::new(0, Sign::Keep, format!("# {text}"))
+        };
+        let mut lines: Vec<Line> = self
+            .headers
+            .iter()
+            .map(header)
+            .chain(self.address_lines(2))
+            .collect();
         match &self.opening {
             Some(opening) => {
                 lines.push(Line::new(2, self.sign, opening));
@@ -151,19 +288,43 @@ impl Entry {
 
     /// One line, followed by the addresses if there are several.
     pub fn summary(&self) -> Vec<Line> {
-        let about = if self.about.is_empty() { String::new() } else { format!(" ({})", self.about.join(", ")) };
+        let about = if self.about.is_empty() {
+            String::new()
+        } else {
+            format!(" ({})", self.about.join(", "))
+        };
         let cause = format!("{} {}", self.reason, self.details);
-        let cause = if cause.trim().is_empty() { String::new() } else { format!(": {}", cause.trim()) };
-        let sign = if self.verb == DRIFT { Sign::Keep } else { self.sign };
-        std::iter::once(Line::new(2, sign, format!("{:7} {}{about}{cause}", self.verb, self.subject))).chain(self.address_lines(12)).collect()
+        let cause = if cause.trim().is_empty() {
+            String::new()
+        } else {
+            format!(": {}", cause.trim())
+        };
+        let sign = if self.verb == DRIFT {
+            Sign::Keep
+        } else {
+            self.sign
+        };
+        std::iter::once(Line::new(
+            2,
+            sign,
+            format!("{:7} {}{about}{cause}", self.verb, self.subject),
+        ))
+        .chain(self.address_lines(12))
+        .collect()
     }
 
     fn address_lines(&self, indent: usize) -> Vec<Line> {
         let mut lines: Vec<Line> = Vec::new();
         for (index, address) in self.addresses.iter().enumerate() {
-            let comma = if index + 1 < self.addresses.len() { "," } else { "" };
+            let comma = if index + 1 < self.addresses.len() {
+                ","
+            } else {
+                ""
+            };
             match lines.last_mut() {
-                Some(line) if line.text.len() + address.len() < WIDTH => line.text.extend([" ", address, comma]),
+                Some(line) if line.text.len() + address.len() < WIDTH => {
+                    line.text.extend([" ", address, comma])
+                }
                 _ => lines.push(Line::new(indent, Sign::Keep, format!("{address}{comma}"))),
             }
         }
@@ -176,8 +337,16 @@ pub(super) const DRIFT: &str = "drift";
 
 /// Whether this imports a Kubernetes object as it is, which takes one line.
 pub(super) fn is_brief_import(change: &ResourceChange, format: Format) -> bool {
-    let body = Body { before: &change.before, after: &change.after, hidden: &Marks::default(), forces: &Marks::default() };
-    !format.full && change.action == Action::NoOp && change.import.is_some() && kubernetes::is_object(&change.type_name, body)
+    let body = Body {
+        before: &change.before,
+        after: &change.after,
+        hidden: &Marks::default(),
+        forces: &Marks::default(),
+    };
+    !format.full
+        && change.action == Action::NoOp
+        && change.import.is_some()
+        && kubernetes::is_object(&change.type_name, body)
 }
 
 /// Compares the attributes of a resource. `change` is `None` for drift.
@@ -186,35 +355,72 @@ fn diff(type_name: &str, body: Body<'_>, change: Option<&ResourceChange>, format
         return Diff::between(body, format.style());
     }
     let (before, after) = kubernetes::reduced(body, change);
-    let outcome = change.map(|change| kubernetes::outcome(body, change)).unwrap_or_default();
-    let context: &[&str] = if change.is_some_and(|change| change.action.is_replace()) { &kubernetes::ESSENTIAL } else { &["id"] };
-    Diff::with_context(Body { before: &before, after: &after, ..body }, context, &outcome, Style::Schemaless)
+    let outcome = change
+        .map(|change| kubernetes::outcome(body, change))
+        .unwrap_or_default();
+    let context: &[&str] = if change.is_some_and(|change| change.action.is_replace()) {
+        &kubernetes::ESSENTIAL
+    } else {
+        &["id"]
+    };
+    Diff::with_context(
+        Body {
+            before: &before,
+            after: &after,
+            ..body
+        },
+        context,
+        &outcome,
+        Style::Schemaless,
+    )
 }
 
 fn unchanged(type_name: &str, body: Body<'_>, format: Format) -> Diff {
     if format.full || !kubernetes::is_object(type_name, body) {
         return Diff::unchanged(latest(body), body.hidden, format.style());
     }
-    Diff::unchanged(&kubernetes::essentials(latest(body)), body.hidden, Style::Schemaless)
+    Diff::unchanged(
+        &kubernetes::essentials(latest(body)),
+        body.hidden,
+        Style::Schemaless,
+    )
 }
 
 fn latest(body: Body<'_>) -> &Value {
-    if body.after.is_null() { body.before } else { body.after }
+    if body.after.is_null() {
+        body.before
+    } else {
+        body.after
+    }
 }
 
 /// What identifies a Kubernetes object. If it is replaced, this is the one that is deleted.
 fn identity(type_name: &str, body: Body<'_>) -> Option<String> {
     let sides = kubernetes::is_object(type_name, body).then_some([body.before, body.after])?;
-    sides.into_iter().find_map(|side| kubernetes::identity(side, body.hidden))
+    sides
+        .into_iter()
+        .find_map(|side| kubernetes::identity(side, body.hidden))
 }
 
 /// The identity of an object that has no `id` to show.
 fn unlisted_identity(type_name: &str, body: Body<'_>) -> Option<String> {
-    identity(type_name, body).filter(|_| [body.before, body.after].iter().all(|side| side.attribute("id").as_str().is_none()))
+    identity(type_name, body).filter(|_| {
+        [body.before, body.after]
+            .iter()
+            .all(|side| side.attribute("id").as_str().is_none())
+    })
 }
 
-fn opening(keyword: &str, type_name: &str, address: &str, remarks: impl IntoIterator<Item = String>) -> String {
-    remarks.into_iter().fold(format!("{keyword} {} {} {{", quote(type_name), quote(address)), |line, remark| format!("{line} # {remark}"))
+fn opening(
+    keyword: &str,
+    type_name: &str,
+    address: &str,
+    remarks: impl IntoIterator<Item = String>,
+) -> String {
+    remarks.into_iter().fold(
+        format!("{keyword} {} {} {{", quote(type_name), quote(address)),
+        |line, remark| format!("{line} # {remark}"),
+    )
 }
 
 /// The keyword that is printed before a type name.
@@ -241,7 +447,9 @@ fn sign(action: Action) -> Sign {
 
 /// The headers of a change, without their `#`. A move and an import come before the change itself.
 pub(super) fn headers(change: &ResourceChange) -> Vec<String> {
-    let ResourceChange { address, type_name, .. } = change;
+    let ResourceChange {
+        address, type_name, ..
+    } = change;
     let own = |what: &str| Some(format!("{address} ({type_name}) {what}"));
     let action = match change.action {
         Action::NoOp => None,
@@ -250,19 +458,44 @@ pub(super) fn headers(change: &ResourceChange) -> Vec<String> {
         Action::Update => own("will be updated in-place"),
         Action::DeleteThenCreate | Action::CreateThenDelete => own("must be replaced"),
         Action::Delete => own("will be destroyed"),
-        Action::DeleteDeposed => Some(format!("{address} (deposed {}) will be destroyed", change.deposed.as_deref().unwrap_or("object"))),
+        Action::DeleteDeposed => Some(format!(
+            "{address} (deposed {}) will be destroyed",
+            change.deposed.as_deref().unwrap_or("object")
+        )),
         Action::Forget => own("will no longer be managed by pravo, but will not be destroyed"),
     };
-    let moved = change.previous.as_ref().map(|previous| format!("{previous} has moved to {address}"));
-    let imported = change.import.as_ref().map(|_| format!("{address} will be imported"));
-    [moved, imported, action].iter().flatten().map(|header| plain_line(header)).collect()
+    let moved = change
+        .previous
+        .as_ref()
+        .map(|previous| format!("{previous} has moved to {address}"));
+    let imported = change
+        .import
+        .as_ref()
+        .map(|_| format!("{address} will be imported"));
+    [moved, imported, action]
+        .iter()
+        .flatten()
+        .map(|header| plain_line(header))
+        .collect()
 }
 
 /// The reason and the details for the summary of a change.
-fn cause(change: &ResourceChange, diff: &Diff, hidden: &Marks, format: Format) -> (&'static str, String) {
+fn cause(
+    change: &ResourceChange,
+    diff: &Diff,
+    hidden: &Marks,
+    format: Format,
+) -> (&'static str, String) {
     let reason = match change.action {
         Action::Update => return ("", diff.changed_paths()),
-        Action::NoOp => return change.previous.as_ref().map_or(("", String::new()), |previous| ("from", plain_line(previous.as_str()))),
+        Action::NoOp => {
+            return change
+                .previous
+                .as_ref()
+                .map_or(("", String::new()), |previous| {
+                    ("from", plain_line(previous.as_str()))
+                });
+        }
         Action::Create | Action::Read => "",
         Action::Forget => "the object is kept",
         Action::Delete if format.is_undo => "its creation is undone",
@@ -271,7 +504,16 @@ fn cause(change: &ResourceChange, diff: &Diff, hidden: &Marks, format: Format) -
         Action::DeleteThenCreate | Action::CreateThenDelete => match change.reason {
             Reason::Tainted | Reason::Requested => explanation(change.reason).unwrap_or_default(),
             _ if !change.replace_paths.is_empty() => {
-                return ("forced by", some_of(change.replace_paths.iter().map(|path| public_path(path, hidden)), usize::MAX));
+                return (
+                    "forced by",
+                    some_of(
+                        change
+                            .replace_paths
+                            .iter()
+                            .map(|path| public_path(path, hidden)),
+                        usize::MAX,
+                    ),
+                );
             }
             Reason::Dependency => "replace_triggered_by asks for it",
             reason => explanation(reason).unwrap_or("it cannot be updated in-place"),
@@ -305,7 +547,11 @@ fn public_path(path: &Path, mut hidden: &Marks) -> String {
             _ if hidden.here() && !text.is_empty() => break,
             PathStep::Attribute(name) | PathStep::Key(name) => {
                 text.extend([if text.is_empty() { "" } else { "." }, &label(name)]);
-                hidden = if hidden.here() { hidden } else { hidden.member(name) };
+                hidden = if hidden.here() {
+                    hidden
+                } else {
+                    hidden.member(name)
+                };
             }
             PathStep::Index(index) if hidden.is_empty() => text.push_str(&format!("[{index}]")),
             PathStep::Index(_) | PathStep::Element(_) => break,

@@ -32,7 +32,9 @@ pub(crate) fn to_text(instances: &BTreeMap<Address, InstanceTraffic>) -> String 
         return "// The plan started no provider.\n".to_owned();
     }
     let section = |(address, instance): (&Address, &InstanceTraffic)| match &instance.traffic {
-        None => format!("// {address}: pravo cannot see its requests without $allow: gateway: true.\n"),
+        None => {
+            format!("// {address}: pravo cannot see its requests without $allow: gateway: true.\n")
+        }
         Some(traffic) if traffic.requests == 0 => format!("// {address} sent no requests.\n"),
         Some(traffic) => allow(address, traffic),
     };
@@ -40,24 +42,47 @@ pub(crate) fn to_text(instances: &BTreeMap<Address, InstanceTraffic>) -> String 
 }
 
 fn allow(address: &Address, traffic: &Traffic) -> String {
-    let mut text = format!("// {address} sent {} request{}.\n", traffic.requests, if traffic.requests == 1 { "" } else { "s" });
+    let mut text = format!(
+        "// {address} sent {} request{}.\n",
+        traffic.requests,
+        if traffic.requests == 1 { "" } else { "s" }
+    );
     for action in &traffic.actions {
         let _ = writeln!(text, "//   {}", action.escape_debug());
     }
-    format!("{text}$allow: {{\n{}{}}}\n", list("net", &json!(traffic.net)), list("reads", &json!(traffic.reads)))
+    format!(
+        "{text}$allow: {{\n{}{}}}\n",
+        list("net", &json!(traffic.net)),
+        list("reads", &json!(traffic.reads))
+    )
 }
 
 fn list(name: &str, entries: &Json) -> String {
-    let lines: String = entries.as_array().into_iter().flatten().map(|entry| format!("\t\t{},\n", cue(entry))).collect();
-    if lines.is_empty() { format!("\t{name}: []\n") } else { format!("\t{name}: [\n{lines}\t]\n") }
+    let lines: String = entries
+        .as_array()
+        .into_iter()
+        .flatten()
+        .map(|entry| format!("\t\t{},\n", cue(entry)))
+        .collect();
+    if lines.is_empty() {
+        format!("\t{name}: []\n")
+    } else {
+        format!("\t{name}: [\n{lines}\t]\n")
+    }
 }
 
 fn cue(value: &Json) -> String {
     match value {
         Json::String(text) => quote(text),
-        Json::Array(elements) => format!("[{}]", elements.iter().map(cue).collect::<Vec<_>>().join(", ")),
+        Json::Array(elements) => format!(
+            "[{}]",
+            elements.iter().map(cue).collect::<Vec<_>>().join(", ")
+        ),
         Json::Object(fields) => {
-            let fields: Vec<_> = fields.iter().map(|(name, value)| format!("{}: {}", label(name), cue(value))).collect();
+            let fields: Vec<_> = fields
+                .iter()
+                .map(|(name, value)| format!("{}: {}", label(name), cue(value)))
+                .collect();
             format!("{{{}}}", fields.join(", "))
         }
         other => other.to_string(),

@@ -14,7 +14,9 @@ fn step_to_json(step: &PathStep) -> Json {
     match step {
         PathStep::Attribute(name) | PathStep::Key(name) => Json::from(name.as_str()),
         PathStep::Index(index) => Json::from(*index),
-        PathStep::Element(text) => serde_json::json!({ "element": serde_json::from_str(text).unwrap_or_else(|_| Json::String(text.clone())) }),
+        PathStep::Element(text) => {
+            serde_json::json!({ "element": serde_json::from_str(text).unwrap_or_else(|_| Json::String(text.clone())) })
+        }
     }
 }
 
@@ -33,8 +35,13 @@ fn collect_unknown(value: &Value, path: &mut Vec<Json>, found: &mut Vec<Json>) {
     };
     match value {
         Value::Unknown => found.push(Json::Array(path.clone())),
-        Value::List(elements) => elements.iter().enumerate().for_each(|(i, element)| below(Json::from(i), element)),
-        Value::Map(entries) => entries.iter().for_each(|(name, value)| below(Json::from(name.as_str()), value)),
+        Value::List(elements) => elements
+            .iter()
+            .enumerate()
+            .for_each(|(i, element)| below(Json::from(i), element)),
+        Value::Map(entries) => entries
+            .iter()
+            .for_each(|(name, value)| below(Json::from(name.as_str()), value)),
         _ => {}
     }
 }
@@ -49,16 +56,31 @@ mod tests {
         let value = Value::object([
             ("a", Value::Unknown),
             ("b", Value::List(vec![Value::from("x"), Value::Unknown])),
-            ("n", Value::Number("12345678901234567890.5".parse().unwrap())),
+            (
+                "n",
+                Value::Number("12345678901234567890.5".parse().unwrap()),
+            ),
         ]);
-        assert_eq!(value_to_json(&value).to_string(), r#"{"b":["x",null],"n":12345678901234567890.5}"#);
+        assert_eq!(
+            value_to_json(&value).to_string(),
+            r#"{"b":["x",null],"n":12345678901234567890.5}"#
+        );
         assert_eq!(unknown_paths(&value).to_string(), r#"[["a"],["b",1]]"#);
     }
 
     #[test]
     fn marked_parts_are_hidden() {
-        let value = Value::object([("a", Value::object([("p", Value::from("secret")), ("q", Value::from("open"))]))]);
-        let path = Path(vec![PathStep::Attribute("a".into()), PathStep::Key("p".into())]);
-        assert_eq!(redacted(&value, &Marks::new([&path])).to_string(), r#"{"a":{"p":"(sensitive value)","q":"open"}}"#);
+        let value = Value::object([(
+            "a",
+            Value::object([("p", Value::from("secret")), ("q", Value::from("open"))]),
+        )]);
+        let path = Path(vec![
+            PathStep::Attribute("a".into()),
+            PathStep::Key("p".into()),
+        ]);
+        assert_eq!(
+            redacted(&value, &Marks::new([&path])).to_string(),
+            r#"{"a":{"p":"(sensitive value)","q":"open"}}"#
+        );
     }
 }

@@ -1,5 +1,5 @@
-//! Reduces a Kubernetes resource to one diff. Its attributes hold the object twice: as the `manifest` that the user wrote, and as the `object`
-//! that the server returns.
+//! Reduces a Kubernetes resource to one diff. Its attributes hold the object twice: as the
+//! `manifest` that the user wrote, and as the `object` that the server returns.
 
 mod manifest;
 
@@ -20,49 +20,92 @@ const ABOUT_THE_PLAN: [&str; 2] = ["unchecked", "conflicts"];
 /// All that matters about an object that is deleted or forgotten.
 pub(super) const ESSENTIAL: [&str; 3] = ["id", "deletion", "keep"];
 /// Metadata that the server changes by itself.
-const SERVER_METADATA: [&str; 5] = ["creationTimestamp", "generation", "managedFields", "resourceVersion", "uid"];
+const SERVER_METADATA: [&str; 5] = [
+    "creationTimestamp",
+    "generation",
+    "managedFields",
+    "resourceVersion",
+    "uid",
+];
 
-/// Whether these are the attributes of a Kubernetes object. Drift does not name its provider, so this goes by type and attributes.
+/// Whether these are the attributes of a Kubernetes object. Drift does not name its provider, so
+/// this goes by type and attributes.
 pub(super) fn is_object(type_name: &str, body: Body<'_>) -> bool {
-    let has_both = |value: &Value| value.as_map().is_some_and(|entries| entries.contains_key("manifest") && entries.contains_key("object"));
+    let has_both = |value: &Value| {
+        value.as_map().is_some_and(|entries| {
+            entries.contains_key("manifest") && entries.contains_key("object")
+        })
+    };
     TYPES.contains(&type_name) && (has_both(body.before) || has_both(body.after))
 }
 
-/// The attributes to compare. `object` is only among them if the manifest does not explain the change. `change` is `None` for drift.
+/// The attributes to compare. `object` is only among them if the manifest does not explain the
+/// change. `change` is `None` for drift.
 pub(super) fn reduced(body: Body<'_>, change: Option<&ResourceChange>) -> (Value, Value) {
-    let Body { before, after, forces, .. } = body;
+    let Body {
+        before,
+        after,
+        forces,
+        ..
+    } = body;
     if after.is_null() {
         return (essentials(before), Value::Null);
     }
-    let side = |attributes: &Value, manifest: Option<&Value>, object: Option<&Value>, is_planned: bool| {
-        rewritten(attributes, |name, value| match name {
-            "manifest" => manifest.cloned(),
-            "object" => object.cloned(),
-            _ if INTERNAL.contains(&name) => None,
-            _ if ABOUT_THE_PLAN.contains(&name) => (is_planned && !value.is_unknown()).then(|| value.clone()),
-            _ => Some(value.clone()),
-        })
-    };
-    let [old_object, new_object] = [before, after].map(|side| without_server_fields(side.attribute("object")));
+    let side =
+        |attributes: &Value, manifest: Option<&Value>, object: Option<&Value>, is_planned: bool| {
+            rewritten(attributes, |name, value| match name {
+                "manifest" => manifest.cloned(),
+                "object" => object.cloned(),
+                _ if INTERNAL.contains(&name) => None,
+                _ if ABOUT_THE_PLAN.contains(&name) => {
+                    (is_planned && !value.is_unknown()).then(|| value.clone())
+                }
+                _ => Some(value.clone()),
+            })
+        };
+    let [old_object, new_object] =
+        [before, after].map(|side| without_server_fields(side.attribute("object")));
     let is_known = old_object.as_map().is_some() && new_object.as_map().is_some();
-    // An imported manifest is only a reconstruction, so its diff would list changes that do not happen.
-    let is_takeover = change.is_some_and(|change| is_dry_run_update(change) && change.import.is_some());
+    // An imported manifest is only a reconstruction, so its diff would list changes that do not
+    // happen.
+    let is_takeover =
+        change.is_some_and(|change| is_dry_run_update(change) && change.import.is_some());
     if is_takeover && is_known && can_replace_manifests(body, [&old_object, &new_object]) {
         let new_object = without_unknowns(&old_object, &new_object, body.hidden.member("object"));
-        return (side(before, None, Some(&old_object), false), side(after, None, Some(&new_object), true));
+        return (
+            side(before, None, Some(&old_object), false),
+            side(after, None, Some(&new_object), true),
+        );
     }
     let (old, new) = (before.attribute("manifest"), planned_manifest(body));
-    let is_forced_by_object = !forces.member("object").is_empty() && forces.member("manifest").is_empty();
+    let is_forced_by_object =
+        !forces.member("object").is_empty() && forces.member("manifest").is_empty();
     let shows_object = is_forced_by_object || is_known && *old == new;
-    (side(before, Some(old), shows_object.then_some(&old_object), false), side(after, Some(&new), shows_object.then_some(&new_object), true))
+    (
+        side(
+            before,
+            Some(old),
+            shows_object.then_some(&old_object),
+            false,
+        ),
+        side(after, Some(&new), shows_object.then_some(&new_object), true),
+    )
 }
 
-/// What the fields of the manifest are after an update, in the shape of the attributes. It includes those that the manifest no longer sets.
+/// What the fields of the manifest are after an update, in the shape of the attributes. It includes
+/// those that the manifest no longer sets.
 pub(super) fn outcome(body: Body<'_>, change: &ResourceChange) -> Value {
     if !is_dry_run_update(change) || body.hidden.here() {
         return Value::Null;
     }
-    Value::object([("manifest", manifest::outcome(body.after.attribute("manifest"), body.after.attribute("object"), body.hidden.member("object")))])
+    Value::object([(
+        "manifest",
+        manifest::outcome(
+            body.after.attribute("manifest"),
+            body.after.attribute("object"),
+            body.hidden.member("object"),
+        ),
+    )])
 }
 
 fn is_dry_run_update(change: &ResourceChange) -> bool {
@@ -72,23 +115,50 @@ fn is_dry_run_update(change: &ResourceChange) -> bool {
 /// The new manifest, without the differences that do not affect the object.
 fn planned_manifest(Body { before, after, .. }: Body<'_>) -> Value {
     let old = before.attribute("manifest");
-    let new = manifest::respelled(old, after.attribute("manifest"), [before, after].map(|side| side.attribute("object")));
-    let stays_in_place = before.attribute("id").as_str().is_some() && before.attribute("id") == after.attribute("id");
-    if stays_in_place && !old.is_null() { manifest::with_namespace_of(old, &new) } else { new }
+    let new = manifest::respelled(
+        old,
+        after.attribute("manifest"),
+        [before, after].map(|side| side.attribute("object")),
+    );
+    let stays_in_place = before.attribute("id").as_str().is_some()
+        && before.attribute("id") == after.attribute("id");
+    if stays_in_place && !old.is_null() {
+        manifest::with_namespace_of(old, &new)
+    } else {
+        new
+    }
 }
 
-/// Whether the diff of the objects shows every change that the manifests would, and no secret that they would hide.
-fn can_replace_manifests(Body { before, after, hidden, .. }: Body<'_>, objects: [&Value; 2]) -> bool {
-    objects.iter().all(|object| is_hidden_alike(object, hidden.member("manifest"), hidden.member("object")))
-        && !is_unknown_where_changed(objects[1], before.attribute("manifest"), after.attribute("manifest"))
+/// Whether the diff of the objects shows every change that the manifests would, and no secret that
+/// they would hide.
+fn can_replace_manifests(
+    Body {
+        before,
+        after,
+        hidden,
+        ..
+    }: Body<'_>,
+    objects: [&Value; 2],
+) -> bool {
+    objects
+        .iter()
+        .all(|object| is_hidden_alike(object, hidden.member("manifest"), hidden.member("object")))
+        && !is_unknown_where_changed(
+            objects[1],
+            before.attribute("manifest"),
+            after.attribute("manifest"),
+        )
 }
 
-/// In `object`, only strings are recognised as copies of a secret, and a list that contains one is hidden as a whole.
+/// In `object`, only strings are recognised as copies of a secret, and a list that contains one is
+/// hidden as a whole.
 fn is_hidden_alike(object: &Value, in_manifest: &Marks, in_object: &Marks) -> bool {
     match object {
         _ if in_manifest == in_object || object.is_null() => true,
         Value::Map(entries) if !in_manifest.here() && !in_object.here() => {
-            entries.iter().all(|(name, value)| is_hidden_alike(value, in_manifest.member(name), in_object.member(name)))
+            entries.iter().all(|(name, value)| {
+                is_hidden_alike(value, in_manifest.member(name), in_object.member(name))
+            })
         }
         Value::Map(_) | Value::List(_) => false,
         _ => in_object.here(),
@@ -97,45 +167,81 @@ fn is_hidden_alike(object: &Value, in_manifest: &Marks, in_object: &Marks) -> bo
 
 fn is_unknown_where_changed(object: &Value, old: &Value, new: &Value) -> bool {
     match object {
-        Value::Map(entries) => entries.iter().any(|(name, value)| is_unknown_where_changed(value, old.attribute(name), new.attribute(name))),
+        Value::Map(entries) => entries.iter().any(|(name, value)| {
+            is_unknown_where_changed(value, old.attribute(name), new.attribute(name))
+        }),
         _ => object.is_unknown() && old != new,
     }
 }
 
-/// The new object with the old values for its unknown fields. A sensitive one stays unknown, because a saved plan may have omitted its value.
+/// The new object with the old values for its unknown fields. A sensitive one stays unknown,
+/// because a saved plan may have omitted its value.
 fn without_unknowns(old: &Value, new: &Value, hidden: &Marks) -> Value {
     rewritten(new, |name, value| match value {
         _ if hidden.member(name).here() => Some(value.clone()),
         Value::Unknown => old.as_map()?.get(name).cloned(),
-        _ => Some(without_unknowns(old.attribute(name), value, hidden.member(name))),
+        _ => Some(without_unknowns(
+            old.attribute(name),
+            value,
+            hidden.member(name),
+        )),
     })
 }
 
 pub(super) fn essentials(attributes: &Value) -> Value {
-    rewritten(attributes, |name, value| ESSENTIAL.contains(&name).then(|| value.clone()))
+    rewritten(attributes, |name, value| {
+        ESSENTIAL.contains(&name).then(|| value.clone())
+    })
 }
 
 /// The `id`, or else `Kind/namespace/name` as far as these are known and not sensitive.
 pub(super) fn identity(attributes: &Value, hidden: &Marks) -> Option<String> {
     let text = |path: &[&str]| {
-        let step = |(value, hidden), name: &&str| Some((Value::attribute(value, name), Marks::member(hidden, name))).filter(|_| !hidden.here());
-        path.iter().try_fold((attributes, hidden), step).filter(|(_, hidden)| !hidden.here())?.0.as_str()
+        let step = |(value, hidden), name: &&str| {
+            Some((Value::attribute(value, name), Marks::member(hidden, name)))
+                .filter(|_| !hidden.here())
+        };
+        path.iter()
+            .try_fold((attributes, hidden), step)
+            .filter(|(_, hidden)| !hidden.here())?
+            .0
+            .as_str()
     };
     let from = |attribute: &str| {
-        let parts = [text(&[attribute, "kind"]), text(&[attribute, "metadata", "namespace"]), Some(text(&[attribute, "metadata", "name"])?)];
+        let parts = [
+            text(&[attribute, "kind"]),
+            text(&[attribute, "metadata", "namespace"]),
+            Some(text(&[attribute, "metadata", "name"])?),
+        ];
         Some(parts.into_iter().flatten().collect::<Vec<_>>().join("/"))
     };
-    text(&["id"]).map(str::to_owned).or_else(|| from("manifest")).map(|identity| plain_line(&identity))
+    text(&["id"])
+        .map(str::to_owned)
+        .or_else(|| from("manifest"))
+        .map(|identity| plain_line(&identity))
 }
 
-/// The part of an identity that the address does not repeat. An address in a bundle has the kind and the name, which leaves the namespace.
+/// The part of an identity that the address does not repeat. An address in a bundle has the kind
+/// and the name, which leaves the namespace.
 pub(super) fn beyond_address(identity: String, address: &Address) -> Option<String> {
     let segments = address.segments();
-    let has = |part: &str| segments.iter().any(|segment| matches!(segment, Segment::Field(name) if name == part));
-    let Some((kind, rest)) = identity.split_once('/') else { return Some(identity) };
-    let (namespace, name) = rest.split_once('/').map_or((None, rest), |(namespace, name)| (Some(namespace), name));
-    if (has(kind) || kind.split_once('.').is_some_and(|(kind, _)| has(kind))) && (has(name) || has(rest)) {
-        return namespace.filter(|_| !has(rest)).map(|namespace| format!("in {namespace}"));
+    let has = |part: &str| {
+        segments
+            .iter()
+            .any(|segment| matches!(segment, Segment::Field(name) if name == part))
+    };
+    let Some((kind, rest)) = identity.split_once('/') else {
+        return Some(identity);
+    };
+    let (namespace, name) = rest
+        .split_once('/')
+        .map_or((None, rest), |(namespace, name)| (Some(namespace), name));
+    if (has(kind) || kind.split_once('.').is_some_and(|(kind, _)| has(kind)))
+        && (has(name) || has(rest))
+    {
+        return namespace
+            .filter(|_| !has(rest))
+            .map(|namespace| format!("in {namespace}"));
     }
     Some(identity)
 }
@@ -143,12 +249,21 @@ pub(super) fn beyond_address(identity: String, address: &Address) -> Option<Stri
 fn without_server_fields(object: &Value) -> Value {
     rewritten(object, |name, value| match name {
         "status" => None,
-        "metadata" => Some(rewritten(value, |name, value| (!SERVER_METADATA.contains(&name)).then(|| value.clone()))),
+        "metadata" => Some(rewritten(value, |name, value| {
+            (!SERVER_METADATA.contains(&name)).then(|| value.clone())
+        })),
         _ => Some(value.clone()),
     })
 }
 
 fn rewritten(value: &Value, member: impl Fn(&str, &Value) -> Option<Value>) -> Value {
-    let Some(entries) = value.as_map() else { return value.clone() };
-    Value::Map(entries.iter().filter_map(|(name, value)| Some((name.clone(), member(name, value)?))).collect::<Entries>())
+    let Some(entries) = value.as_map() else {
+        return value.clone();
+    };
+    Value::Map(
+        entries
+            .iter()
+            .filter_map(|(name, value)| Some((name.clone(), member(name, value)?)))
+            .collect::<Entries>(),
+    )
 }

@@ -1,4 +1,5 @@
-//! A line of a plan, with its sign kept apart from its text so that the terminal and Markdown can each place it.
+//! A line of a plan, with its sign kept apart from its text so that the terminal and Markdown can
+//! each place it.
 
 use std::borrow::Cow;
 use std::iter;
@@ -59,7 +60,12 @@ pub(super) struct Line {
 
 impl Line {
     pub fn new(indent: usize, sign: Sign, text: impl Into<String>) -> Self {
-        Self { indent, sign, text: text.into(), color: None }
+        Self {
+            indent,
+            sign,
+            text: text.into(),
+            color: None,
+        }
     }
 
     pub fn painted(&self, paint: Paint) -> String {
@@ -70,9 +76,18 @@ impl Line {
 
     fn write(&self, out: &mut String, paint: Paint) {
         let start = out.len();
-        let painted = |color: Option<Color>, text| color.map_or(Cow::Borrowed(text), |color| paint.paint(color, text));
-        out.extend(iter::repeat_n(' ', (self.indent + 1).saturating_sub(self.sign.text().len())));
-        out.extend([&*painted(self.sign.color(), self.sign.text()), " ", &*painted(self.color, &self.text)]);
+        let painted = |color: Option<Color>, text| {
+            color.map_or(Cow::Borrowed(text), |color| paint.paint(color, text))
+        };
+        out.extend(iter::repeat_n(
+            ' ',
+            (self.indent + 1).saturating_sub(self.sign.text().len()),
+        ));
+        out.extend([
+            &*painted(self.sign.color(), self.sign.text()),
+            " ",
+            &*painted(self.color, &self.text),
+        ]);
         out.truncate(start + out[start..].trim_end().len());
     }
 }

@@ -1,7 +1,8 @@
-//! Renders a plan as Markdown for a pull request: the counts, a list of the changes, and the diff in a collapsed section.
+//! Renders a plan as Markdown for a pull request: the counts, a list of the changes, and the diff
+//! in a collapsed section.
 //!
-//! Anything that comes from the specification or a provider is put in a code span or a fence that it cannot close. The result fits into one GitHub
-//! comment, which is limited to 65,536 characters.
+//! Anything that comes from the specification or a provider is put in a code span or a fence that
+//! it cannot close. The result fits into one GitHub comment, which is limited to 65,536 characters.
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{Plan, Provenance, PublishedChange};
@@ -14,13 +15,15 @@ use super::plan::{Format, View, plan_line, totals};
 use super::text::{counted, plain_line};
 use super::{outline, published};
 
-/// The size of the whole comment, less room for its fixed parts. No character is smaller than a byte.
+/// The size of the whole comment, less room for its fixed parts. No character is smaller than a
+/// byte.
 const COMMENT_BYTES: usize = 60_000;
 const DESTRUCTIVE_BYTES: usize = 35_000;
 const WARNINGS_BYTES: usize = 6_000;
 const TAGS_BYTES: usize = 2_000;
 
-/// How many changes other than deletions and replacements are listed above the diff, and in how many bytes.
+/// How many changes other than deletions and replacements are listed above the diff, and in how
+/// many bytes.
 const LISTED_CHANGES: usize = 30;
 const LIST_BYTES: usize = 8_000;
 /// Room for the bullet before a list of addresses, and for the count after it.
@@ -30,21 +33,47 @@ const COUNT_BYTES: usize = 32;
 const LINE_BYTES: usize = 1_000;
 const CODE_BYTES: usize = 300;
 
-/// Renders a plan as Markdown. `is_partial` indicates that it was limited by `--target` or `--exclude`.
+/// Renders a plan as Markdown. `is_partial` indicates that it was limited by `--target` or
+/// `--exclude`.
 pub fn plan_markdown(plan: &PlanDocument, is_partial: bool, show_sensitive: bool) -> String {
-    markdown(plan, &[], None, is_partial, Format::new(View { show_sensitive, ..View::default() }))
+    markdown(
+        plan,
+        &[],
+        None,
+        is_partial,
+        Format::new(View {
+            show_sensitive,
+            ..View::default()
+        }),
+    )
 }
 
 /// Like [`plan_markdown`], but also shows the published values, the state and the stage.
 pub(crate) fn full_markdown(plan: &Plan, format: Format) -> String {
-    markdown(&plan.document, plan.published(), plan.provenance(), plan.is_partial(), format)
+    markdown(
+        &plan.document,
+        plan.published(),
+        plan.provenance(),
+        plan.is_partial(),
+        format,
+    )
 }
 
-fn markdown(plan: &PlanDocument, published: &[PublishedChange], provenance: Option<&Provenance>, is_partial: bool, format: Format) -> String {
+fn markdown(
+    plan: &PlanDocument,
+    published: &[PublishedChange],
+    provenance: Option<&Provenance>,
+    is_partial: bool,
+    format: Format,
+) -> String {
     let title = match published {
         [] if !plan.has_changes() => "No changes.".to_owned(),
         [] => plan_line(plan.summary, Paint::plain()),
-        _ => format!("{} {}", plan_line(plan.summary, Paint::plain()), published::summary_line(published, Paint::plain())),
+        _ => format!(
+            "{} {}",
+            plan_line(plan.summary, Paint::plain()),
+            published::summary_line(published, Paint::plain())
+        ),
     };
     let mut entries = outline::entries(plan, published, format);
     outline::sort_by_importance(&mut entries);
@@ -52,18 +81,34 @@ fn markdown(plan: &PlanDocument, published: &[PublishedChange], provenance: Opti
 
     let mut blocks = vec![format!("### {title}\n")];
     blocks.extend(provenance.map(state_and_tags));
-    blocks.extend(is_partial.then(|| "This plan covers only part of the specification.\n".to_owned()));
+    blocks.extend(
+        is_partial.then(|| "This plan covers only part of the specification.\n".to_owned()),
+    );
     blocks.push(warnings(&plan.warnings));
-    let (mut items, unlisted) = fitting(destructive.iter().map(list_item), usize::MAX, DESTRUCTIVE_BYTES);
-    items.extend((unlisted > 0).then(|| format!("- **and {unlisted} more deletions or replacements**\n")));
-    let room = |blocks: &[String]| COMMENT_BYTES.saturating_sub(blocks.iter().map(String::len).sum());
-    let (most_items, most_bytes) =
-        if format.summary { (usize::MAX, room(&blocks).saturating_sub(items.len())) } else { (LISTED_CHANGES, LIST_BYTES) };
+    let (mut items, unlisted) = fitting(
+        destructive.iter().map(list_item),
+        usize::MAX,
+        DESTRUCTIVE_BYTES,
+    );
+    items.extend(
+        (unlisted > 0).then(|| format!("- **and {unlisted} more deletions or replacements**\n")),
+    );
+    let room =
+        |blocks: &[String]| COMMENT_BYTES.saturating_sub(blocks.iter().map(String::len).sum());
+    let (most_items, most_bytes) = if format.summary {
+        (usize::MAX, room(&blocks).saturating_sub(items.len()))
+    } else {
+        (LISTED_CHANGES, LIST_BYTES)
+    };
     blocks.push(items + &list_with_addresses(others, most_items, most_bytes));
 
     let mut without_diff = 0;
     if !format.summary {
-        let (details, complete) = details(&entries, &totals(plan, published, Paint::plain()), room(&blocks));
+        let (details, complete) = details(
+            &entries,
+            &totals(plan, published, Paint::plain()),
+            room(&blocks),
+        );
         without_diff = destructive.len().saturating_sub(complete);
         blocks.push(details);
     }
@@ -75,10 +120,12 @@ fn markdown(plan: &PlanDocument, published: &[PublishedChange], provenance: Opti
 /// Lists the warnings, with their details if there is room for all of those.
 fn warnings(warnings: &[Diagnostic]) -> String {
     let item = |warning: &Diagnostic| format!("- warning: {}", code(&warning.summary));
-    let detailed = warnings.iter().map(|warning| match warning.detail.is_empty() {
-        true => item(warning),
-        false => format!("{}: {}", item(warning), code(&warning.detail)),
-    });
+    let detailed = warnings
+        .iter()
+        .map(|warning| match warning.detail.is_empty() {
+            true => item(warning),
+            false => format!("{}: {}", item(warning), code(&warning.detail)),
+        });
     match fitting(detailed, usize::MAX, WARNINGS_BYTES) {
         (all, 0) => all,
         _ => list(warnings.iter().map(item), usize::MAX, WARNINGS_BYTES),
@@ -92,24 +139,52 @@ fn caution(all: usize, unlisted: usize, without_diff: usize) -> String {
         (0, _) => format!("All are listed, but the details leave out or cut short {without_diff}"),
         _ => format!("This comment has no room to list {unlisted} of them"),
     };
-    format!("**Deletions and replacements: {all}. {missing}.** `pravo show` prints the whole plan.\n")
+    format!(
+        "**Deletions and replacements: {all}. {missing}.** `pravo show` prints the whole plan.\n"
+    )
 }
 
 fn list(items: impl Iterator<Item = String>, most_items: usize, most_bytes: usize) -> String {
     let (list, unlisted) = fitting(items, most_items, most_bytes);
-    if unlisted > 0 { format!("{list}- and {unlisted} more\n") } else { list }
+    if unlisted > 0 {
+        format!("{list}- and {unlisted} more\n")
+    } else {
+        list
+    }
 }
 
 /// Lists entries. The folded ones share the remaining room to name their resources.
 fn list_with_addresses(entries: &[Entry], most_items: usize, most_bytes: usize) -> String {
-    let spare = most_bytes.saturating_sub(entries.iter().take(most_items).map(|entry| list_item(entry).len() + 1).sum());
-    let folded = entries.iter().take(most_items).filter(|entry| !entry.addresses.is_empty()).count();
+    let spare = most_bytes.saturating_sub(
+        entries
+            .iter()
+            .take(most_items)
+            .map(|entry| list_item(entry).len() + 1)
+            .sum(),
+    );
+    let folded = entries
+        .iter()
+        .take(most_items)
+        .filter(|entry| !entry.addresses.is_empty())
+        .count();
     let share = (spare / folded.max(1)).saturating_sub(COUNT_BYTES);
     let item = |entry: &Entry| {
-        let (names, unlisted) = fitting(entry.addresses.iter().map(|address| code(address) + ","), usize::MAX, share);
-        let more = if unlisted > 0 { format!(" and {unlisted} more") } else { String::new() };
+        let (names, unlisted) = fitting(
+            entry.addresses.iter().map(|address| code(address) + ","),
+            usize::MAX,
+            share,
+        );
+        let more = if unlisted > 0 {
+            format!(" and {unlisted} more")
+        } else {
+            String::new()
+        };
         match names.strip_suffix(",\n") {
-            Some(names) => format!("{}\n  - {}{more}", list_item(entry), names.replace('\n', " ")),
+            Some(names) => format!(
+                "{}\n  - {}{more}",
+                list_item(entry),
+                names.replace('\n', " ")
+            ),
             None => list_item(entry),
         }
     };
@@ -118,11 +193,31 @@ fn list_with_addresses(entries: &[Entry], most_items: usize, most_bytes: usize) 
 
 fn list_item(entry: &Entry) -> String {
     let emphasis = if entry.is_destructive() { "**" } else { "" };
-    let mut item = format!("- {emphasis}{}{emphasis} {}", entry.verb, code(&entry.subject));
+    let mut item = format!(
+        "- {emphasis}{}{emphasis} {}",
+        entry.verb,
+        code(&entry.subject)
+    );
     if !entry.about.is_empty() {
-        item.push_str(&format!(" ({})", entry.about.iter().map(|text| code(text)).collect::<Vec<_>>().join(", ")));
+        item.push_str(&format!(
+            " ({})",
+            entry
+                .about
+                .iter()
+                .map(|text| code(text))
+                .collect::<Vec<_>>()
+                .join(", ")
+        ));
     }
-    let cause = format!("{} {}", entry.reason, if entry.details.is_empty() { String::new() } else { code(&entry.details) });
+    let cause = format!(
+        "{} {}",
+        entry.reason,
+        if entry.details.is_empty() {
+            String::new()
+        } else {
+            code(&entry.details)
+        }
+    );
     if !cause.trim().is_empty() {
         item.extend([": ", cause.trim()]);
     }
@@ -133,62 +228,112 @@ fn state_and_tags(Provenance { state, tags, .. }: &Provenance) -> String {
     let (listed, unlisted) = fitting(tags.iter().map(|tag| code(tag)), usize::MAX, TAGS_BYTES);
     let more = (unlisted > 0).then(|| format!("and {unlisted} more"));
     let tags: Vec<&str> = listed.lines().chain(more.as_deref()).collect();
-    let tags = if tags.is_empty() { String::new() } else { format!(". Tags: {}", tags.join(", ")) };
+    let tags = if tags.is_empty() {
+        String::new()
+    } else {
+        format!(". Tags: {}", tags.join(", "))
+    };
     format!("State: {}{tags}\n", code(state))
 }
 
 /// The collapsed diff, and the number of entries that it shows completely.
 fn details(entries: &[Entry], totals: &[String], most_bytes: usize) -> (String, usize) {
     let lines: Vec<Vec<Line>> = entries.iter().map(Entry::lines).collect();
-    let totals: String = totals.iter().map(|line| truncated(line, LINE_BYTES) + "\n").collect();
-    let (mut diff, left_out) = fitting(lines.iter().flatten().map(diff_line), usize::MAX, most_bytes.saturating_sub(totals.len()));
+    let totals: String = totals
+        .iter()
+        .map(|line| truncated(line, LINE_BYTES) + "\n")
+        .collect();
+    let (mut diff, left_out) = fitting(
+        lines.iter().flatten().map(diff_line),
+        usize::MAX,
+        most_bytes.saturating_sub(totals.len()),
+    );
     let mut shown = lines.iter().map(Vec::len).sum::<usize>() - left_out;
-    let complete = lines.iter().map_while(|entry| shown.checked_sub(entry.len()).map(|rest| shown = rest)).count();
+    let complete = lines
+        .iter()
+        .map_while(|entry| shown.checked_sub(entry.len()).map(|rest| shown = rest))
+        .count();
     diff.extend([if left_out > 0 { "…\n\n" } else { "" }, &totals]);
     let fence = backticks(&diff, 3);
-    let note =
-        if left_out > 0 { format!("There is no room for {}; `pravo show` prints all.\n\n", counted(left_out, "more line")) } else { String::new() };
-    (format!("<details><summary>Details</summary>\n\n{fence}diff\n{diff}{fence}\n\n{note}</details>\n"), complete)
+    let note = if left_out > 0 {
+        format!(
+            "There is no room for {}; `pravo show` prints all.\n\n",
+            counted(left_out, "more line")
+        )
+    } else {
+        String::new()
+    };
+    (
+        format!(
+            "<details><summary>Details</summary>\n\n{fence}diff\n{diff}{fence}\n\n{note}</\
+             details>\n"
+        ),
+        complete,
+    )
 }
 
-/// A line with its sign in the first column, where it determines the line's colour. Any other line starts with a space.
+/// A line with its sign in the first column, where it determines the line's colour. Any other line
+/// starts with a space.
 fn diff_line(line: &Line) -> String {
     let blanks = " ".repeat(line.indent);
     let text = match line.sign {
         Sign::Add | Sign::Remove => format!("{}{blanks} {}", line.sign.text(), line.text),
         Sign::Change => format!("!{blanks} {}", line.text),
-        Sign::DeleteThenCreate | Sign::CreateThenDelete => format!("! {} {}", line.sign.text(), line.text),
+        Sign::DeleteThenCreate | Sign::CreateThenDelete => {
+            format!("! {} {}", line.sign.text(), line.text)
+        }
         _ => line.painted(Paint::plain()),
     };
     truncated(text.trim_end(), LINE_BYTES)
 }
 
-/// Cuts out the middle of a long text, because its end may hold a new value or a remark such as `forces replacement`.
+/// Cuts out the middle of a long text, because its end may hold a new value or a remark such as
+/// `forces replacement`.
 fn truncated(text: &str, most_bytes: usize) -> String {
     if text.len() <= most_bytes {
         return text.to_owned();
     }
-    format!("{}…{}", &text[..text.floor_char_boundary(most_bytes / 2)], &text[text.ceil_char_boundary(text.len() - most_bytes / 2)..])
+    format!(
+        "{}…{}",
+        &text[..text.floor_char_boundary(most_bytes / 2)],
+        &text[text.ceil_char_boundary(text.len() - most_bytes / 2)..]
+    )
 }
 
 /// Returns the lines that fit within the limits, and the number of those that do not.
-fn fitting(lines: impl Iterator<Item = String>, most_lines: usize, most_bytes: usize) -> (String, usize) {
+fn fitting(
+    lines: impl Iterator<Item = String>,
+    most_lines: usize,
+    most_bytes: usize,
+) -> (String, usize) {
     let (mut lines, mut text) = (lines.enumerate().peekable(), String::new());
-    while let Some((_, line)) = lines.next_if(|(index, line)| *index < most_lines && text.len() + line.len() < most_bytes) {
+    while let Some((_, line)) =
+        lines.next_if(|(index, line)| *index < most_lines && text.len() + line.len() < most_bytes)
+    {
         text.extend([line.as_str(), "\n"]);
     }
     (text, lines.count())
 }
 
 fn code(text: &str) -> String {
-    let text = truncated(&plain_line(&text.replace(char::is_control, " ")), CODE_BYTES);
-    let (delimiter, padding) = (backticks(&text, 1), if text.contains('`') { " " } else { "" });
+    let text = truncated(
+        &plain_line(&text.replace(char::is_control, " ")),
+        CODE_BYTES,
+    );
+    let (delimiter, padding) = (
+        backticks(&text, 1),
+        if text.contains('`') { " " } else { "" },
+    );
     format!("{delimiter}{padding}{text}{padding}{delimiter}")
 }
 
 /// Returns a run of backticks that is longer than any in `text`.
 fn backticks(text: &str, least: usize) -> String {
-    "`".repeat(text.split(|c| c != '`').map(|run| run.len() + 1).fold(least, usize::max))
+    "`".repeat(
+        text.split(|c| c != '`')
+            .map(|run| run.len() + 1)
+            .fold(least, usize::max),
+    )
 }
 
 #[cfg(test)]
@@ -198,7 +343,17 @@ mod tests {
     #[test]
     fn text_cannot_leave_its_code() {
         assert_eq!(code("a`</details>\n@all"), "`` a`</details> @all ``");
-        let entry = Entry { headers: vec!["```".to_owned()], ..Entry::default() };
-        assert_eq!(details(&[entry], &[], 100), ("<details><summary>Details</summary>\n\n````diff\n  # ```\n\n````\n\n</details>\n".to_owned(), 1));
+        let entry = Entry {
+            headers: vec!["```".to_owned()],
+            ..Entry::default()
+        };
+        assert_eq!(
+            details(&[entry], &[], 100),
+            (
+                "<details><summary>Details</summary>\n\n````diff\n  # ```\n\n````\n\n</details>\n"
+                    .to_owned(),
+                1
+            )
+        );
     }
 }

@@ -1,7 +1,8 @@
-//! Sets of paths that are traversed together with a value, to find the parts that are hidden or that force a replacement.
+//! Sets of paths that are traversed together with a value, to find the parts that are hidden or
+//! that force a replacement.
 //!
-//! A value does not say whether a member is an attribute or a key of a map, so both kinds of step match a member by name.
-//! An element of a set is found by its value.
+//! A value does not say whether a member is an attribute or a key of a map, so both kinds of step
+//! match a member by name. An element of a set is found by its value.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +27,9 @@ impl Marks {
             let mut place = &mut root;
             for step in path.steps() {
                 place = match step {
-                    PathStep::Attribute(name) | PathStep::Key(name) => place.members.entry(name.to_string()).or_default(),
+                    PathStep::Attribute(name) | PathStep::Key(name) => {
+                        place.members.entry(name.to_string()).or_default()
+                    }
                     PathStep::Index(index) => place.indexes.entry(*index).or_default(),
                     PathStep::Element(text) => place.elements.entry(text.clone()).or_default(),
                 };
@@ -53,17 +56,27 @@ impl Marks {
 
     /// Returns the paths under an element of a list or a set.
     pub fn element(&self, index: usize, value: &Value) -> &Marks {
-        if let Some(marks) = u64::try_from(index).ok().and_then(|index| self.indexes.get(&index)) {
+        if let Some(marks) = u64::try_from(index)
+            .ok()
+            .and_then(|index| self.indexes.get(&index))
+        {
             return marks;
         }
         if self.elements.is_empty() {
             return Self::none();
         }
-        self.elements.get(&value_to_json(value).to_string()).unwrap_or(Self::none())
+        self.elements
+            .get(&value_to_json(value).to_string())
+            .unwrap_or(Self::none())
     }
 
     fn none() -> &'static Marks {
-        static NONE: Marks = Marks { here: false, members: BTreeMap::new(), indexes: BTreeMap::new(), elements: BTreeMap::new() };
+        static NONE: Marks = Marks {
+            here: false,
+            members: BTreeMap::new(),
+            indexes: BTreeMap::new(),
+            elements: BTreeMap::new(),
+        };
         &NONE
     }
 }
@@ -71,7 +84,8 @@ impl Marks {
 /// The placeholder for a value that must not be shown.
 pub const SENSITIVE: &str = values::SENSITIVE;
 
-/// Converts a value to JSON. An unknown member of a struct is left out, and any other unknown becomes null.
+/// Converts a value to JSON. An unknown member of a struct is left out, and any other unknown
+/// becomes null.
 pub fn value_to_json(value: &Value) -> Json {
     values::to_json(value)
 }
@@ -82,10 +96,20 @@ pub fn redacted(value: &Value, hidden: &Marks) -> Json {
         return Json::String(SENSITIVE.to_owned());
     }
     match value {
-        Value::List(elements) => Json::Array(elements.iter().enumerate().map(|(i, element)| redacted(element, hidden.element(i, element))).collect()),
+        Value::List(elements) => Json::Array(
+            elements
+                .iter()
+                .enumerate()
+                .map(|(i, element)| redacted(element, hidden.element(i, element)))
+                .collect(),
+        ),
         Value::Map(entries) => {
             let known = entries.iter().filter(|(_, value)| !value.is_unknown());
-            Json::Object(known.map(|(name, value)| (name.to_string(), redacted(value, hidden.member(name)))).collect::<Map<_, _>>())
+            Json::Object(
+                known
+                    .map(|(name, value)| (name.to_string(), redacted(value, hidden.member(name))))
+                    .collect::<Map<_, _>>(),
+            )
         }
         scalar => value_to_json(scalar),
     }
@@ -97,7 +121,13 @@ mod tests {
 
     #[test]
     fn members_match_attributes_and_keys() {
-        let paths = [Path(vec![PathStep::Attribute("a".into()), PathStep::Key("k".into())]), Path::attribute("b")];
+        let paths = [
+            Path(vec![
+                PathStep::Attribute("a".into()),
+                PathStep::Key("k".into()),
+            ]),
+            Path::attribute("b"),
+        ];
         let marks = Marks::new(&paths);
         assert!(!marks.here() && !marks.member("a").here());
         assert!(marks.member("a").member("k").here());
@@ -107,7 +137,10 @@ mod tests {
 
     #[test]
     fn elements_match_by_index_or_by_value() {
-        let paths = [Path(vec![PathStep::Index(1)]), Path(vec![PathStep::Element("\"x\"".into())])];
+        let paths = [
+            Path(vec![PathStep::Index(1)]),
+            Path(vec![PathStep::Element("\"x\"".into())]),
+        ];
         let marks = Marks::new(&paths);
         assert!(marks.element(1, &Value::from("y")).here());
         assert!(marks.element(0, &Value::from("x")).here());

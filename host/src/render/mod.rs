@@ -1,10 +1,10 @@
 //! Renders diffs, plans, progress lines, diagnostics and JSON documents.
 //!
-//! These functions take data and return strings. Only the terminal and the commands write to streams. Text from providers and files is escaped if
-//! it could move the cursor.
+//! These functions take data and return strings. Only the terminal and the commands write to
+//! streams. Text from providers and files is escaped if it could move the cursor.
 //!
-//! A plan becomes a list of entries (`outline`, `entry`), each with a tree of its differences ([`diff`]). [`plan`] prints the entries for the
-//! terminal, and [`markdown`] for a pull request.
+//! A plan becomes a list of entries (`outline`, `entry`), each with a tree of its differences
+//! ([`diff`]). [`plan`] prints the entries for the terminal, and [`markdown`] for a pull request.
 
 pub mod diff;
 pub mod document;

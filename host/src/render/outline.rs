@@ -1,5 +1,5 @@
-//! Turns a plan into entries, and folds what repeats: identical updates, identical drift, moves and imports. Deletions and replacements always
-//! keep an entry of their own.
+//! Turns a plan into entries, and folds what repeats: identical updates, identical drift, moves and
+//! imports. Deletions and replacements always keep an entry of their own.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -23,29 +23,68 @@ const OBJECT_LINES: usize = 100;
 const CHANGE_LINES: usize = 200;
 
 /// The drift, then the changes by address, the actions and the published values.
-pub(super) fn entries(plan: &PlanDocument, published: &[PublishedChange], format: Format) -> Vec<Entry> {
-    let is_move = |change: &ResourceChange| change.action == Action::NoOp && change.import.is_none() && change.previous.is_some();
-    let folds_moves = !format.full && plan.changes.iter().filter(|change| is_move(change)).count() >= LEAST_FOLDED;
-    let (moves, changes): (Vec<_>, Vec<_>) = plan.changes.iter().partition(|change| folds_moves && is_move(change));
-    let (imports, changes): (Vec<_>, Vec<_>) = changes.into_iter().partition(|change| is_brief_import(change, format));
-    let changes = changes.into_iter().map(|change| Entry::of_change(change, format));
-    let others = changes.chain(plan.invocations.iter().map(|invocation| Entry::of_invocation(invocation, format)));
+pub(super) fn entries(
+    plan: &PlanDocument,
+    published: &[PublishedChange],
+    format: Format,
+) -> Vec<Entry> {
+    let is_move = |change: &ResourceChange| {
+        change.action == Action::NoOp && change.import.is_none() && change.previous.is_some()
+    };
+    let folds_moves = !format.full
+        && plan.changes.iter().filter(|change| is_move(change)).count() >= LEAST_FOLDED;
+    let (moves, changes): (Vec<_>, Vec<_>) = plan
+        .changes
+        .iter()
+        .partition(|change| folds_moves && is_move(change));
+    let (imports, changes): (Vec<_>, Vec<_>) = changes
+        .into_iter()
+        .partition(|change| is_brief_import(change, format));
+    let changes = changes
+        .into_iter()
+        .map(|change| Entry::of_change(change, format));
+    let others = changes.chain(
+        plan.invocations
+            .iter()
+            .map(|invocation| Entry::of_invocation(invocation, format)),
+    );
 
     let mut entries = drift_entries(&plan.drift, format);
     entries.extend(move_entries(&moves, format));
-    entries.extend(paragraph(listed(imports, "import", "will be imported", format)));
+    entries.extend(paragraph(listed(
+        imports,
+        "import",
+        "will be imported",
+        format,
+    )));
     entries.extend(folded(others.collect(), format));
-    entries.extend(published.iter().map(|change| published::entry(change, format.view)));
+    entries.extend(
+        published
+            .iter()
+            .map(|change| published::entry(change, format.view)),
+    );
     entries
 }
 
 pub(super) fn drift_entries(drift: &[Drift], format: Format) -> Vec<Entry> {
-    folded(drift.iter().map(|drift| Entry::of_drift(drift, format)).collect(), format)
+    folded(
+        drift
+            .iter()
+            .map(|drift| Entry::of_drift(drift, format))
+            .collect(),
+        format,
+    )
 }
 
 /// Puts deletions and replacements first, and drift last.
 pub(super) fn sort_by_importance(entries: &mut [Entry]) {
-    entries.sort_by_key(|entry| (!entry.is_destructive(), entry.verb == DRIFT, entry.is_destructive() && entry.sign != Sign::Remove));
+    entries.sort_by_key(|entry| {
+        (
+            !entry.is_destructive(),
+            entry.verb == DRIFT,
+            entry.is_destructive() && entry.sign != Sign::Remove,
+        )
+    });
 }
 
 pub(super) fn folded(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
@@ -54,8 +93,15 @@ pub(super) fn folded(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
     }
     let mut entries = merge_identical(entries);
     for entry in &mut entries {
-        let is_change = matches!(entry.sign, Sign::Change | Sign::DeleteThenCreate | Sign::CreateThenDelete);
-        entry.body.fold(if is_change { CHANGE_LINES } else { OBJECT_LINES });
+        let is_change = matches!(
+            entry.sign,
+            Sign::Change | Sign::DeleteThenCreate | Sign::CreateThenDelete
+        );
+        entry.body.fold(if is_change {
+            CHANGE_LINES
+        } else {
+            OBJECT_LINES
+        });
     }
     entries
 }
@@ -64,16 +110,36 @@ pub(super) fn folded(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
 fn merge_identical(entries: Vec<Entry>) -> Vec<Entry> {
     let mut sets: HashMap<(Vec<_>, bool), Vec<usize>> = HashMap::new();
     // Any further header reports a move, which the merged entry would lose.
-    let can_merge = |entry: &Entry| entry.sign == Sign::Change && entry.headers.len() == 1 + usize::from(entry.is_import);
-    for (index, entry) in entries.iter().enumerate().filter(|(_, entry)| can_merge(entry)) {
-        sets.entry((entry.body.changes().collect(), entry.is_import)).or_default().push(index);
+    let can_merge = |entry: &Entry| {
+        entry.sign == Sign::Change && entry.headers.len() == 1 + usize::from(entry.is_import)
+    };
+    for (index, entry) in entries
+        .iter()
+        .enumerate()
+        .filter(|(_, entry)| can_merge(entry))
+    {
+        sets.entry((entry.body.changes().collect(), entry.is_import))
+            .or_default()
+            .push(index);
     }
     let mut replacements: HashMap<usize, Option<Entry>> = HashMap::new();
-    for (_, set) in sets.into_iter().filter(|((changes, _), set)| !changes.is_empty() && set.len() >= LEAST_FOLDED) {
-        let mut merged = Some(merged(&entries[set[0]], set.iter().map(|&index| entries[index].subject.clone()).collect()));
+    for (_, set) in sets
+        .into_iter()
+        .filter(|((changes, _), set)| !changes.is_empty() && set.len() >= LEAST_FOLDED)
+    {
+        let mut merged = Some(merged(
+            &entries[set[0]],
+            set.iter()
+                .map(|&index| entries[index].subject.clone())
+                .collect(),
+        ));
         replacements.extend(set.into_iter().map(|index| (index, merged.take())));
     }
-    entries.into_iter().enumerate().filter_map(|(index, entry)| replacements.remove(&index).unwrap_or(Some(entry))).collect()
+    entries
+        .into_iter()
+        .enumerate()
+        .filter_map(|(index, entry)| replacements.remove(&index).unwrap_or(Some(entry)))
+        .collect()
 }
 
 fn merged(first: &Entry, addresses: Vec<String>) -> Entry {
@@ -83,22 +149,53 @@ fn merged(first: &Entry, addresses: Vec<String>) -> Entry {
         _ if first.is_import => "will be imported and updated in-place",
         _ => "will be updated in-place",
     };
-    let about = first.is_import.then(|| "imported".to_owned()).into_iter().collect();
-    let (headers, details) = (vec![format!("{subject} {what}: {}", first.details)], first.details.clone());
-    let Entry { sign, verb, reason, .. } = *first;
-    Entry { sign, verb, subject, about, reason, details, headers, addresses, body: first.body.only_changes(), ..Entry::default() }
+    let about = first
+        .is_import
+        .then(|| "imported".to_owned())
+        .into_iter()
+        .collect();
+    let (headers, details) = (
+        vec![format!("{subject} {what}: {}", first.details)],
+        first.details.clone(),
+    );
+    let Entry {
+        sign, verb, reason, ..
+    } = *first;
+    Entry {
+        sign,
+        verb,
+        subject,
+        about,
+        reason,
+        details,
+        headers,
+        addresses,
+        body: first.body.only_changes(),
+        ..Entry::default()
+    }
 }
 
 /// One line for each group that moves as a whole, and one for each of the other moves.
 fn move_entries(moves: &[&ResourceChange], format: Format) -> Vec<Entry> {
     let mut groups: BTreeMap<Option<(Address, Address)>, Vec<&ResourceChange>> = BTreeMap::new();
     for change in moves {
-        groups.entry(change.previous.as_ref().and_then(|previous| moved_group(previous, &change.address))).or_default().push(change);
+        groups
+            .entry(
+                change
+                    .previous
+                    .as_ref()
+                    .and_then(|previous| moved_group(previous, &change.address)),
+            )
+            .or_default()
+            .push(change);
     }
     let (mut entries, mut single) = (Vec::new(), Vec::new());
     for (group, changes) in groups {
         match group.filter(|_| changes.len() >= LEAST_FOLDED) {
-            Some((from, to)) => entries.push(many_moves(counted(changes.len(), "resource"), format!("{from}.* to {to}.*"))),
+            Some((from, to)) => entries.push(many_moves(
+                counted(changes.len(), "resource"),
+                format!("{from}.* to {to}.*"),
+            )),
             None => single.extend(changes),
         }
     }
@@ -108,12 +205,32 @@ fn move_entries(moves: &[&ResourceChange], format: Format) -> Vec<Entry> {
 }
 
 /// One line for each of the first changes, and a count of the others.
-fn listed(mut changes: Vec<&ResourceChange>, verb: &'static str, what: &str, format: Format) -> Vec<Entry> {
-    let unlisted = if format.summary || changes.len() <= LISTED + 1 { 0 } else { changes.split_off(LISTED).len() };
-    let mut entries: Vec<_> = changes.into_iter().map(|change| Entry { is_compact: true, ..Entry::of_change(change, format) }).collect();
+fn listed(
+    mut changes: Vec<&ResourceChange>,
+    verb: &'static str,
+    what: &str,
+    format: Format,
+) -> Vec<Entry> {
+    let unlisted = if format.summary || changes.len() <= LISTED + 1 {
+        0
+    } else {
+        changes.split_off(LISTED).len()
+    };
+    let mut entries: Vec<_> = changes
+        .into_iter()
+        .map(|change| Entry {
+            is_compact: true,
+            ..Entry::of_change(change, format)
+        })
+        .collect();
     if unlisted > 0 {
         let subject = counted(unlisted, "more resource");
-        entries.push(Entry { verb, headers: vec![format!("{subject} {what}; --full lists them")], subject, ..Entry::default() });
+        entries.push(Entry {
+            verb,
+            headers: vec![format!("{subject} {what}; --full lists them")],
+            subject,
+            ..Entry::default()
+        });
     }
     entries
 }
@@ -129,7 +246,15 @@ fn paragraph(mut entries: Vec<Entry>) -> Vec<Entry> {
 fn many_moves(subject: String, route: String) -> Entry {
     let details = plain_line(&route);
     let headers = vec![format!("{subject} have moved from {details}")];
-    Entry { verb: "move", subject, reason: "from", details, headers, is_compact: true, ..Entry::default() }
+    Entry {
+        verb: "move",
+        subject,
+        reason: "from",
+        details,
+        headers,
+        is_compact: true,
+        ..Entry::default()
+    }
 }
 
 /// The two addresses without the end that they have in common, if they have one.
@@ -140,5 +265,8 @@ fn moved_group(from: &Address, to: &Address) -> Option<(Address, Address)> {
         from.pop();
         to.pop();
     }
-    (to.len() < length).then_some((Address::from_segments(&from).ok()?, Address::from_segments(&to).ok()?))
+    (to.len() < length).then_some((
+        Address::from_segments(&from).ok()?,
+        Address::from_segments(&to).ok()?,
+    ))
 }

@@ -1,4 +1,5 @@
-//! Renders a plan as text: its entries, in full or as a summary, then the `Plan:` and `Graph:` lines.
+//! Renders a plan as text: its entries, in full or as a summary, then the `Plan:` and `Graph:`
+//! lines.
 
 use std::fmt::Write as _;
 
@@ -25,7 +26,11 @@ pub struct View {
 
 impl View {
     pub(crate) fn hidden(self, sensitive: &[Path]) -> Marks {
-        if self.show_sensitive { Marks::default() } else { Marks::new(sensitive) }
+        if self.show_sensitive {
+            Marks::default()
+        } else {
+            Marks::new(sensitive)
+        }
     }
 }
 
@@ -43,7 +48,10 @@ pub(crate) struct Format {
 
 impl Format {
     pub(super) fn new(view: View) -> Self {
-        Self { view, ..Self::default() }
+        Self {
+            view,
+            ..Self::default()
+        }
     }
 
     pub(super) fn style(self) -> Style {
@@ -56,19 +64,31 @@ pub fn plan_text(plan: &PlanDocument, view: View) -> String {
     changes_text(plan, &[], Format::new(view))
 }
 
-/// The lines that name the state and the stage. They are omitted for the default state without tags.
+/// The lines that name the state and the stage. They are omitted for the default state without
+/// tags.
 pub(crate) fn heading(Provenance { state, tags, .. }: &Provenance) -> Option<String> {
     let state_line = format!("State: {}", plain_line(state));
     match tags.as_slice() {
         [] => (state != pravo_workspace::DEFAULT_STATE).then_some(state_line),
-        tags => Some(format!("{state_line}\nTags: {}", plain_line(&tags.join(", ")))),
+        tags => Some(format!(
+            "{state_line}\nTags: {}",
+            plain_line(&tags.join(", "))
+        )),
     }
 }
 
 /// Like [`plan_text`], but also shows the changes to published values.
-pub(crate) fn changes_text(plan: &PlanDocument, published: &[PublishedChange], format: Format) -> String {
+pub(crate) fn changes_text(
+    plan: &PlanDocument,
+    published: &[PublishedChange],
+    format: Format,
+) -> String {
     let mut out = entries_text(outline::entries(plan, published, format), format);
-    out.extend(totals(plan, published, format.view.paint).into_iter().map(|line| line + "\n"));
+    out.extend(
+        totals(plan, published, format.view.paint)
+            .into_iter()
+            .map(|line| line + "\n"),
+    );
     out
 }
 
@@ -83,7 +103,15 @@ fn entries_text(mut entries: Vec<Entry>, format: Format) -> String {
         outline::sort_by_importance(&mut entries);
     }
     for entry in &entries {
-        write_lines(&mut out, &if format.summary { entry.summary() } else { entry.lines() }, format.view.paint);
+        write_lines(
+            &mut out,
+            &if format.summary {
+                entry.summary()
+            } else {
+                entry.lines()
+            },
+            format.view.paint,
+        );
     }
     if format.summary && !entries.is_empty() {
         out.push('\n');
@@ -92,19 +120,30 @@ fn entries_text(mut entries: Vec<Entry>, format: Format) -> String {
 }
 
 /// The lines at the end of a plan.
-pub(super) fn totals(plan: &PlanDocument, published: &[PublishedChange], paint: Paint) -> Vec<String> {
+pub(super) fn totals(
+    plan: &PlanDocument,
+    published: &[PublishedChange],
+    paint: Paint,
+) -> Vec<String> {
     let mut lines = Vec::new();
     if !published.is_empty() {
         lines.push(published::summary_line(published, paint));
     }
     if plan.has_changes() || !published.is_empty() {
-        let actions = if plan.invocations.is_empty() { String::new() } else { format!(" Actions: {} to invoke.", plan.invocations.len()) };
+        let actions = if plan.invocations.is_empty() {
+            String::new()
+        } else {
+            format!(" Actions: {} to invoke.", plan.invocations.len())
+        };
         lines.push(plan_line(plan.summary, paint) + &actions);
     } else if plan.held_back.is_empty() {
         lines.push(no_changes_line(plan.graph, paint));
     }
     if !plan.held_back.is_empty() {
-        lines.push(format!("Held back: {}.", plain_line(&some_of(&plan.held_back, 20))));
+        lines.push(format!(
+            "Held back: {}.",
+            plain_line(&some_of(&plan.held_back, 20))
+        ));
     }
     lines.push(graph_line(plan.graph));
     lines
@@ -112,9 +151,16 @@ pub(super) fn totals(plan: &PlanDocument, published: &[PublishedChange], paint: 
 
 /// `Plan: A to add, C to change, D to destroy.`
 pub fn plan_line(summary: Summary, paint: Paint) -> String {
-    let import = if summary.import > 0 { format!(", {} to import", summary.import) } else { String::new() };
+    let import = if summary.import > 0 {
+        format!(", {} to import", summary.import)
+    } else {
+        String::new()
+    };
     let head = paint.paint(Color::Bold, "Plan:");
-    format!("{head} {} to add, {} to change, {} to destroy{import}.", summary.add, summary.change, summary.destroy)
+    format!(
+        "{head} {} to add, {} to change, {} to destroy{import}.",
+        summary.add, summary.change, summary.destroy
+    )
 }
 
 /// `Graph: planned P of N…`
@@ -128,9 +174,15 @@ pub fn no_changes_line(counts: GraphCounts, paint: Paint) -> String {
     let mut line = format!("{head} The specification matches the state.");
     match counts.not_read {
         0 => {}
-        1 => line.push_str(" 1 record was not read; run pravo drift to compare it with the infrastructure."),
+        1 => line.push_str(
+            " 1 record was not read; run pravo drift to compare it with the infrastructure.",
+        ),
         many => {
-            let _ = write!(line, " {many} records were not read; run pravo drift to compare them with the infrastructure.");
+            let _ = write!(
+                line,
+                " {many} records were not read; run pravo drift to compare them with the \
+                 infrastructure."
+            );
         }
     }
     line
@@ -144,7 +196,10 @@ pub fn write_drift(out: &mut String, drift: &[Drift], view: View) {
 /// Writes the headers and the body of one change.
 pub fn write_change(out: &mut String, change: &ResourceChange, view: View) {
     let format = Format::new(view);
-    out.push_str(&entries_text(outline::folded(vec![Entry::of_change(change, format)], format), format));
+    out.push_str(&entries_text(
+        outline::folded(vec![Entry::of_change(change, format)], format),
+        format,
+    ));
 }
 
 #[cfg(test)]
@@ -162,7 +217,11 @@ mod tests {
         ResourceChange {
             address: address.parse().unwrap(),
             previous: None,
-            kind: if action == Action::Read { Kind::Data } else { Kind::Resource },
+            kind: if action == Action::Read {
+                Kind::Data
+            } else {
+                Kind::Resource
+            },
             type_name: "random_pet".into(),
             provider: "pravo.dev/providers/hashicorp/random".into(),
             action,
@@ -170,31 +229,74 @@ mod tests {
             import: None,
             deposed: (action == Action::DeleteDeposed).then(|| "0a1b2c3d".to_owned()),
             before: if creates { Value::Null } else { before.clone() },
-            after: if action == Action::NoOp { before } else { after },
-            replace_paths: if action.is_replace() { vec![Path::attribute("length")] } else { vec![] },
+            after: if action == Action::NoOp {
+                before
+            } else {
+                after
+            },
+            replace_paths: if action.is_replace() {
+                vec![Path::attribute("length")]
+            } else {
+                vec![]
+            },
             sensitive: vec![],
         }
     }
 
     fn text(changes: Vec<ResourceChange>, drift: Vec<Drift>) -> String {
-        let plan = PlanDocument { changes, drift, ..PlanDocument::default() };
+        let plan = PlanDocument {
+            changes,
+            drift,
+            ..PlanDocument::default()
+        };
         format!("\n{}", plan_text(&plan, View::default()))
     }
 
     #[test]
     fn every_action_has_its_header_and_sign() {
         let actions = [
-            (Action::Create, "  # a (random_pet) will be created", "  + resource \"random_pet\" \"a\" {"),
-            (Action::Read, "  # a (random_pet) will be read during apply", " <= data \"random_pet\" \"a\" {"),
-            (Action::Update, "  # a (random_pet) will be updated in-place", "  ~ resource \"random_pet\" \"a\" {"),
-            (Action::DeleteThenCreate, "  # a (random_pet) must be replaced", "-/+ resource \"random_pet\" \"a\" {"),
-            (Action::CreateThenDelete, "  # a (random_pet) must be replaced", "+/- resource \"random_pet\" \"a\" {"),
-            (Action::Delete, "  # a (random_pet) will be destroyed", "  - resource \"random_pet\" \"a\" {"),
-            (Action::DeleteDeposed, "  # a (deposed 0a1b2c3d) will be destroyed", "  - resource \"random_pet\" \"a\" {"),
+            (
+                Action::Create,
+                "  # a (random_pet) will be created",
+                "  + resource \"random_pet\" \"a\" {",
+            ),
+            (
+                Action::Read,
+                "  # a (random_pet) will be read during apply",
+                " <= data \"random_pet\" \"a\" {",
+            ),
+            (
+                Action::Update,
+                "  # a (random_pet) will be updated in-place",
+                "  ~ resource \"random_pet\" \"a\" {",
+            ),
+            (
+                Action::DeleteThenCreate,
+                "  # a (random_pet) must be replaced",
+                "-/+ resource \"random_pet\" \"a\" {",
+            ),
+            (
+                Action::CreateThenDelete,
+                "  # a (random_pet) must be replaced",
+                "+/- resource \"random_pet\" \"a\" {",
+            ),
+            (
+                Action::Delete,
+                "  # a (random_pet) will be destroyed",
+                "  - resource \"random_pet\" \"a\" {",
+            ),
+            (
+                Action::DeleteDeposed,
+                "  # a (deposed 0a1b2c3d) will be destroyed",
+                "  - resource \"random_pet\" \"a\" {",
+            ),
         ];
         for (action, header, opening) in actions {
             let text = text(vec![change("a", action)], vec![]);
-            assert!(text.contains(&format!("\n{header}\n{opening}\n")), "{action:?}: {text}");
+            assert!(
+                text.contains(&format!("\n{header}\n{opening}\n")),
+                "{action:?}: {text}"
+            );
         }
     }
 
@@ -220,9 +322,21 @@ Graph: planned 0 of 0.
 
     #[test]
     fn a_replacement_that_no_attribute_forces_says_why() {
-        for (reason, remark) in [(Reason::Tainted, "tainted"), (Reason::Requested, "requested")] {
-            let text = text(vec![ResourceChange { reason, ..change("a", Action::DeleteThenCreate) }], vec![]);
-            let expected = format!("\n  # a (random_pet) must be replaced\n-/+ resource \"random_pet\" \"a\" {{ # {remark}\n");
+        for (reason, remark) in [
+            (Reason::Tainted, "tainted"),
+            (Reason::Requested, "requested"),
+        ] {
+            let text = text(
+                vec![ResourceChange {
+                    reason,
+                    ..change("a", Action::DeleteThenCreate)
+                }],
+                vec![],
+            );
+            let expected = format!(
+                "\n  # a (random_pet) must be replaced\n-/+ resource \"random_pet\" \"a\" {{ # \
+                 {remark}\n"
+            );
             assert!(text.contains(&expected), "{text}");
         }
     }
@@ -252,8 +366,20 @@ Graph: planned 0 of 0.
 
     #[test]
     fn a_forgotten_object_keeps_its_attributes() {
-        let text = text(vec![ResourceChange { after: Value::Null, ..change("a", Action::Forget) }], vec![]);
-        assert!(text.contains("  . resource \"random_pet\" \"a\" {\n        id     = \"x\"\n        length = 2\n    }\n"), "{text}");
+        let text = text(
+            vec![ResourceChange {
+                after: Value::Null,
+                ..change("a", Action::Forget)
+            }],
+            vec![],
+        );
+        assert!(
+            text.contains(
+                "  . resource \"random_pet\" \"a\" {\n        id     = \"x\"\n        length = \
+                 2\n    }\n"
+            ),
+            "{text}"
+        );
     }
 
     #[test]
@@ -292,17 +418,48 @@ Graph: planned 0 of 0.
     #[test]
     fn summary_lines_count() {
         let plain = Paint::plain();
-        let summary = Summary { add: 1, change: 2, destroy: 3, import: 0 };
-        assert_eq!(plan_line(summary, plain), "Plan: 1 to add, 2 to change, 3 to destroy.");
-        assert_eq!(plan_line(Summary { import: 4, ..summary }, plain), "Plan: 1 to add, 2 to change, 3 to destroy, 4 to import.");
-        let one = GraphCounts { not_read: 1, ..GraphCounts::default() };
-        assert!(no_changes_line(one, plain).ends_with("1 record was not read; run pravo drift to compare it with the infrastructure."));
+        let summary = Summary {
+            add: 1,
+            change: 2,
+            destroy: 3,
+            import: 0,
+        };
+        assert_eq!(
+            plan_line(summary, plain),
+            "Plan: 1 to add, 2 to change, 3 to destroy."
+        );
+        assert_eq!(
+            plan_line(
+                Summary {
+                    import: 4,
+                    ..summary
+                },
+                plain
+            ),
+            "Plan: 1 to add, 2 to change, 3 to destroy, 4 to import."
+        );
+        let one = GraphCounts {
+            not_read: 1,
+            ..GraphCounts::default()
+        };
+        assert!(no_changes_line(one, plain).ends_with(
+            "1 record was not read; run pravo drift to compare it with the infrastructure."
+        ));
     }
 
     #[test]
     fn colours_change_nothing_but_colours() {
-        let plan = PlanDocument { changes: vec![change("a", Action::Update)], ..PlanDocument::default() };
-        let coloured = plan_text(&plan, View { paint: Paint { color: true }, show_sensitive: false });
+        let plan = PlanDocument {
+            changes: vec![change("a", Action::Update)],
+            ..PlanDocument::default()
+        };
+        let coloured = plan_text(
+            &plan,
+            View {
+                paint: Paint { color: true },
+                show_sensitive: false,
+            },
+        );
         let mut plain = String::new();
         let mut rest = coloured.as_str();
         while let Some(at) = rest.find('\u{1b}') {

@@ -18,14 +18,22 @@ use super::text::label;
 
 /// The path of a value in the specification.
 fn path(change: &PublishedChange) -> String {
-    if change.name == PUBLISH { PUBLISH.to_owned() } else { format!("{PUBLISH}.{}", label(&change.name)) }
+    if change.name == PUBLISH {
+        PUBLISH.to_owned()
+    } else {
+        format!("{PUBLISH}.{}", label(&change.name))
+    }
 }
 
 pub(super) fn entry(change: &PublishedChange, view: View) -> Entry {
     let what = match change.action {
-        PublishAction::Create if change.name == PUBLISH => "may gain values whose names are known after apply",
+        PublishAction::Create if change.name == PUBLISH => {
+            "may gain values whose names are known after apply"
+        }
         PublishAction::Create => "will be published",
-        PublishAction::Update if change.before == change.after => "will change in what is sensitive",
+        PublishAction::Update if change.before == change.after => {
+            "will change in what is sensitive"
+        }
         PublishAction::Delete => "will no longer be published",
         _ => "will change",
     };
@@ -34,18 +42,38 @@ pub(super) fn entry(change: &PublishedChange, view: View) -> Entry {
         PublishAction::Delete => (Sign::Remove, "stop publishing"),
         _ => (Sign::Change, "publish"),
     };
-    let mut entry = Entry { sign, verb, subject: path(change), headers: vec![format!("{} {what}", path(change))], ..Entry::default() };
+    let mut entry = Entry {
+        sign,
+        verb,
+        subject: path(change),
+        headers: vec![format!("{} {what}", path(change))],
+        ..Entry::default()
+    };
     if change.before != change.after {
-        let [before, after] = [&change.before, &change.after].map(|value| Value::object([(change.name.as_str(), value.clone())]));
+        let [before, after] = [&change.before, &change.after]
+            .map(|value| Value::object([(change.name.as_str(), value.clone())]));
         let hidden = view.hidden(&marks_below(&[&change.name], &change.sensitive));
-        entry.body = Diff::between(Body { before: &before, after: &after, hidden: &hidden, forces: &Marks::default() }, Style::Full);
+        entry.body = Diff::between(
+            Body {
+                before: &before,
+                after: &after,
+                hidden: &hidden,
+                forces: &Marks::default(),
+            },
+            Style::Full,
+        );
     }
     entry
 }
 
 /// `Publish: A to add, C to change, R to remove.`
 pub(super) fn summary_line(changes: &[PublishedChange], paint: Paint) -> String {
-    let count = |action| changes.iter().filter(|change| change.action == action).count();
+    let count = |action| {
+        changes
+            .iter()
+            .filter(|change| change.action == action)
+            .count()
+    };
     let mut line = paint.paint(Color::Bold, "Publish:").into_owned();
     let _ = write!(
         line,

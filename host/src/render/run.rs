@@ -1,4 +1,5 @@
-//! Progress lines in Terraform's style, such as `pet: Creating...` and `pet: Creation complete after 0s [id=…]`.
+//! Progress lines in Terraform's style, such as `pet: Creating...` and
+//! `pet: Creation complete after 0s [id=…]`.
 
 use std::time::Duration;
 
@@ -19,42 +20,86 @@ pub enum RunLine {
 /// Returns the line to print for an event, if there is one.
 pub fn run_line(event: &RunEvent) -> Option<RunLine> {
     match event {
-        RunEvent::Refreshing { address, id } => Some(RunLine::Looked(format!("{address}: Refreshing state...{}", bracketed(id.as_deref())))),
-        RunEvent::Started { address, operation, id } => {
-            Some(RunLine::Done(format!("{address}: {}{}", started(*operation), bracketed(id.as_deref()))))
-        }
-        RunEvent::Still { address, operation, elapsed } => {
-            Some(RunLine::Done(format!("{address}: Still {}... [{} elapsed]", still(*operation), seconds(*elapsed))))
-        }
-        RunEvent::Completed { address, operation, elapsed, id } => {
+        RunEvent::Refreshing { address, id } => Some(RunLine::Looked(format!(
+            "{address}: Refreshing state...{}",
+            bracketed(id.as_deref())
+        ))),
+        RunEvent::Started {
+            address,
+            operation,
+            id,
+        } => Some(RunLine::Done(format!(
+            "{address}: {}{}",
+            started(*operation),
+            bracketed(id.as_deref())
+        ))),
+        RunEvent::Still {
+            address,
+            operation,
+            elapsed,
+        } => Some(RunLine::Done(format!(
+            "{address}: Still {}... [{} elapsed]",
+            still(*operation),
+            seconds(*elapsed)
+        ))),
+        RunEvent::Completed {
+            address,
+            operation,
+            elapsed,
+            id,
+        } => {
             let what = completed(*operation)?;
             if *operation == Operation::Import {
-                return Some(RunLine::Done(format!("{address}: Import complete{}", bracketed(id.as_deref()))));
+                return Some(RunLine::Done(format!(
+                    "{address}: Import complete{}",
+                    bracketed(id.as_deref())
+                )));
             }
-            let id = if matches!(operation, Operation::Delete | Operation::DeleteDeposed) { None } else { id.as_deref() };
-            Some(RunLine::Done(format!("{address}: {what} complete after {}{}", seconds(*elapsed), bracketed(id))))
+            let id = if matches!(operation, Operation::Delete | Operation::DeleteDeposed) {
+                None
+            } else {
+                id.as_deref()
+            };
+            Some(RunLine::Done(format!(
+                "{address}: {what} complete after {}{}",
+                seconds(*elapsed),
+                bracketed(id)
+            )))
         }
         RunEvent::Stopping => Some(RunLine::Looked(
-            "\nInterrupted: waiting for the operations in progress, and starting no new ones. Interrupt again to shorten the wait.\n".to_owned(),
+            "\nInterrupted: waiting for the operations in progress, and starting no new ones. \
+             Interrupt again to shorten the wait.\n"
+                .to_owned(),
         )),
-        RunEvent::Reading { .. } | RunEvent::Progress { .. } | RunEvent::Failed { .. } | RunEvent::Skipped { .. } | RunEvent::Warning { .. } => None,
+        RunEvent::Reading { .. }
+        | RunEvent::Progress { .. }
+        | RunEvent::Failed { .. }
+        | RunEvent::Skipped { .. }
+        | RunEvent::Warning { .. } => None,
     }
 }
 
-/// Formats an event of an action. Progress messages are printed too, because they are the action's output.
+/// Formats an event of an action. Progress messages are printed too, because they are the action's
+/// output.
 pub fn invocation_line(address: &Address, event: &InvocationEvent) -> String {
     match event {
         InvocationEvent::Started => format!("{address}: Invoking..."),
-        InvocationEvent::Progress { message } => {
-            message.lines().map(|line| format!("{address}: {}", plain_line(line))).collect::<Vec<_>>().join("\n")
+        InvocationEvent::Progress { message } => message
+            .lines()
+            .map(|line| format!("{address}: {}", plain_line(line)))
+            .collect::<Vec<_>>()
+            .join("\n"),
+        InvocationEvent::Completed { elapsed } => {
+            format!("{address}: Invocation complete after {}", seconds(*elapsed))
         }
-        InvocationEvent::Completed { elapsed } => format!("{address}: Invocation complete after {}", seconds(*elapsed)),
     }
 }
 
 /// Formats ` [id=…]` on a single line, even if the ID contains line breaks.
 fn bracketed(id: Option<&str>) -> String {
-    id.map_or_else(String::new, |id| format!(" [id={}]", plain_line(&id.replace('\n', "\\n"))))
+    id.map_or_else(String::new, |id| {
+        format!(" [id={}]", plain_line(&id.replace('\n', "\\n")))
+    })
 }
 
 fn started(operation: Operation) -> &'static str {
@@ -81,7 +126,8 @@ fn still(operation: Operation) -> &'static str {
     }
 }
 
-/// The noun for a completed operation. A replacement that creates the new object first is only complete once the previous one is gone.
+/// The noun for a completed operation. A replacement that creates the new object first is only
+/// complete once the previous one is gone.
 fn completed(operation: Operation) -> Option<&'static str> {
     match operation {
         Operation::Create => Some("Creation"),
@@ -120,22 +166,59 @@ mod tests {
     fn lines_read_as_they_are_known() {
         let address: pravo_model::Address = "pet".parse().unwrap();
         let id = Some("x".to_owned());
-        let start = |operation, id: &Option<String>| line(&RunEvent::Started { address: address.clone(), operation, id: id.clone() });
-        let complete =
-            |operation| line(&RunEvent::Completed { address: address.clone(), operation, elapsed: Duration::from_millis(70_400), id: id.clone() });
+        let start = |operation, id: &Option<String>| {
+            line(&RunEvent::Started {
+                address: address.clone(),
+                operation,
+                id: id.clone(),
+            })
+        };
+        let complete = |operation| {
+            line(&RunEvent::Completed {
+                address: address.clone(),
+                operation,
+                elapsed: Duration::from_millis(70_400),
+                id: id.clone(),
+            })
+        };
         assert_eq!(start(Operation::Create, &None), "pet: Creating...");
         assert_eq!(start(Operation::Update, &id), "pet: Modifying... [id=x]");
         assert_eq!(start(Operation::Delete, &id), "pet: Destroying... [id=x]");
-        assert_eq!(start(Operation::CreateReplacement, &None), "pet: Creating replacement...");
-        assert_eq!(start(Operation::DeletePrevious, &id), "pet: Destroying previous instance... [id=x]");
-        assert_eq!(complete(Operation::Create), "pet: Creation complete after 1m10s [id=x]");
-        assert_eq!(complete(Operation::Update), "pet: Modifications complete after 1m10s [id=x]");
-        assert_eq!(complete(Operation::Delete), "pet: Destruction complete after 1m10s");
+        assert_eq!(
+            start(Operation::CreateReplacement, &None),
+            "pet: Creating replacement..."
+        );
+        assert_eq!(
+            start(Operation::DeletePrevious, &id),
+            "pet: Destroying previous instance... [id=x]"
+        );
+        assert_eq!(
+            complete(Operation::Create),
+            "pet: Creation complete after 1m10s [id=x]"
+        );
+        assert_eq!(
+            complete(Operation::Update),
+            "pet: Modifications complete after 1m10s [id=x]"
+        );
+        assert_eq!(
+            complete(Operation::Delete),
+            "pet: Destruction complete after 1m10s"
+        );
         assert_eq!(complete(Operation::CreateReplacement), "");
-        assert_eq!(complete(Operation::DeletePrevious), "pet: Replacement complete after 1m10s [id=x]");
-        let still = RunEvent::Still { address: address.clone(), operation: Operation::Create, elapsed: Duration::from_secs(10) };
+        assert_eq!(
+            complete(Operation::DeletePrevious),
+            "pet: Replacement complete after 1m10s [id=x]"
+        );
+        let still = RunEvent::Still {
+            address: address.clone(),
+            operation: Operation::Create,
+            elapsed: Duration::from_secs(10),
+        };
         assert_eq!(line(&still), "pet: Still creating... [10s elapsed]");
-        assert_eq!(run_line(&RunEvent::Refreshing { address, id }), Some(RunLine::Looked("pet: Refreshing state... [id=x]".into())));
+        assert_eq!(
+            run_line(&RunEvent::Refreshing { address, id }),
+            Some(RunLine::Looked("pet: Refreshing state... [id=x]".into()))
+        );
     }
 
     #[test]

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use pravo_model::Name;
 use pravo_model::schema::{
-    Attribute, AttributeDocs, AttributeKind, Block, BlockDocs, Documented, FunctionSchema, NestedBlock, Nesting, ProviderSchema, ResourceSchema,
+    Attribute, AttributeDocs, AttributeKind, Block, BlockDocs, Documented, FunctionSchema,
+    NestedBlock, Nesting, ProviderSchema, ResourceSchema,
 };
 use pravo_model::specification::Kind;
 
@@ -23,13 +24,20 @@ pub(crate) fn offers(schema: &ProviderSchema) -> [(&'static str, Vec<&str>); 6] 
         ("resources", schema.type_names(Kind::Resource)),
         ("data sources", schema.type_names(Kind::Data)),
         ("ephemerals", schema.type_names(Kind::Ephemeral)),
-        ("functions", schema.functions.keys().map(String::as_str).collect()),
-        ("actions", schema.actions.keys().map(String::as_str).collect()),
+        (
+            "functions",
+            schema.functions.keys().map(String::as_str).collect(),
+        ),
+        (
+            "actions",
+            schema.actions.keys().map(String::as_str).collect(),
+        ),
         ("lists", schema.lists.keys().map(String::as_str).collect()),
     ]
 }
 
-/// A page that is being written. Text from the provider is escaped, so it cannot control the terminal.
+/// A page that is being written. Text from the provider is escaped, so it cannot control the
+/// terminal.
 pub(crate) struct Page<'s> {
     schema: &'s ProviderSchema,
     /// The arguments of the resource that force a replacement, if that is known.
@@ -41,7 +49,12 @@ pub(crate) struct Page<'s> {
 
 impl<'s> Page<'s> {
     pub fn new(schema: &'s ProviderSchema) -> Self {
-        Self { schema, replacing: None, docs: None, text: String::new() }
+        Self {
+            schema,
+            replacing: None,
+            docs: None,
+            text: String::new(),
+        }
     }
 
     pub fn finish(self) -> String {
@@ -52,36 +65,85 @@ impl<'s> Page<'s> {
     pub fn overview(&mut self, name: &str) {
         self.line(0, &format!("{name} {}", self.schema.version));
         self.paragraph(1, &self.schema.provider.description);
-        for (kind, names) in offers(self.schema).into_iter().filter(|(_, names)| !names.is_empty()) {
+        for (kind, names) in offers(self.schema)
+            .into_iter()
+            .filter(|(_, names)| !names.is_empty())
+        {
             self.heading(&format!("{kind}:"));
             names.iter().for_each(|name| self.line(1, name));
         }
-        self.heading(&format!("pravo provider docs {name} TYPE shows one of them; the type {CONFIGURATION} is the configuration."));
+        self.heading(&format!(
+            "pravo provider docs {name} TYPE shows one of them; the type {CONFIGURATION} is the \
+             configuration."
+        ));
     }
 
-    /// Describes everything that has this name, or the nested block at `path`. Writes nothing if there is no match.
+    /// Describes everything that has this name, or the nested block at `path`. Writes nothing if
+    /// there is no match.
     pub fn topic(&mut self, name: &str, path: &[&str]) {
         let schema = self.schema;
         let block = |found: Option<&'s ResourceSchema>| found.map(|found| &found.block);
         let resource = schema.get(Kind::Resource, name);
         let docs = |kind| schema.docs(Documented::Type(kind, name));
-        self.section("resource", name, block(resource), docs(Kind::Resource), path);
+        self.section(
+            "resource",
+            name,
+            block(resource),
+            docs(Kind::Resource),
+            path,
+        );
         if let Some(resource) = resource.filter(|_| path.is_empty()) {
             self.lifecycle(resource);
         }
         self.replacing = None;
-        self.section("data source", name, block(schema.get(Kind::Data, name)), docs(Kind::Data), path);
-        self.section("ephemeral", name, block(schema.get(Kind::Ephemeral, name)), docs(Kind::Ephemeral), path);
+        self.section(
+            "data source",
+            name,
+            block(schema.get(Kind::Data, name)),
+            docs(Kind::Data),
+            path,
+        );
+        self.section(
+            "ephemeral",
+            name,
+            block(schema.get(Kind::Ephemeral, name)),
+            docs(Kind::Ephemeral),
+            path,
+        );
         self.section("action", name, block(schema.actions.get(name)), None, path);
-        self.section("filters of pravo query", name, block(schema.lists.get(name)), None, path);
-        self.section("configuration", name, (name == CONFIGURATION).then_some(&schema.provider), schema.docs(Documented::Configuration), path);
+        self.section(
+            "filters of pravo query",
+            name,
+            block(schema.lists.get(name)),
+            None,
+            path,
+        );
+        self.section(
+            "configuration",
+            name,
+            (name == CONFIGURATION).then_some(&schema.provider),
+            schema.docs(Documented::Configuration),
+            path,
+        );
         if let Some(function) = schema.functions.get(name).filter(|_| path.is_empty()) {
             self.function(name, function);
         }
     }
 
-    fn section(&mut self, kind: &str, name: &str, block: Option<&Block>, docs: Option<&'s BlockDocs>, path: &[&str]) {
-        let Some(block) = block.and_then(|block| path.iter().try_fold(block, |block, step| Some(&block.blocks.get(*step)?.block))) else { return };
+    fn section(
+        &mut self,
+        kind: &str,
+        name: &str,
+        block: Option<&Block>,
+        docs: Option<&'s BlockDocs>,
+        path: &[&str],
+    ) {
+        let Some(block) = block.and_then(|block| {
+            path.iter()
+                .try_fold(block, |block, step| Some(&block.blocks.get(*step)?.block))
+        }) else {
+            return;
+        };
         let topic = [&[name], path].concat().join(".");
         self.heading(&format!("# {topic} ({kind})"));
         self.description(0, &block.description, block.deprecated.as_deref());
@@ -91,12 +153,18 @@ impl<'s> Page<'s> {
     }
 
     fn lifecycle(&mut self, resource: &ResourceSchema) {
-        let is_documented = self.docs.take().is_some_and(|docs| docs.values().any(|docs| docs.forces_replacement));
+        let is_documented = self
+            .docs
+            .take()
+            .is_some_and(|docs| docs.values().any(|docs| docs.forces_replacement));
         self.heading(match is_documented || self.replacing.is_some() {
             true => "Other changes may force a replacement too; a plan will show them.",
             false => "Only a plan can tell which changes force a replacement.",
         });
-        self.line(0, "To import an object, if the type supports it, add: $import: \"ID\"");
+        self.line(
+            0,
+            "To import an object, if the type supports it, add: $import: \"ID\"",
+        );
         if let Some(identity) = &resource.identity_schema {
             self.line(0, "or its identity, $import: {…} with:");
             self.attributes(1, "", &identity.block.attributes);
@@ -108,7 +176,19 @@ impl<'s> Page<'s> {
         self.paragraph(0, &function.description);
         self.text.push('\n');
         for parameter in &function.parameters {
-            self.line(0, &format!("{}: {} (required{})", parameter.name, parameter.kind, if parameter.allow_null { ", may be null" } else { "" }));
+            self.line(
+                0,
+                &format!(
+                    "{}: {} (required{})",
+                    parameter.name,
+                    parameter.kind,
+                    if parameter.allow_null {
+                        ", may be null"
+                    } else {
+                        ""
+                    }
+                ),
+            );
             self.paragraph(2, &parameter.description);
         }
         self.line(0, &format!("result: {} (read-only)", function.result));
@@ -117,12 +197,31 @@ impl<'s> Page<'s> {
     fn block(&mut self, depth: usize, topic: &str, block: &Block) {
         self.attributes(depth, topic, &block.attributes);
         for (name, nested) in &block.blocks {
-            let is_single = self.schema.is_terraform() && nested.max_items == 1 && nested.nesting != Nesting::Map;
-            let nesting = if is_single { Nesting::Single } else { nested.nesting };
-            let replaces = self.docs_at(topic, name).is_some_and(|docs| docs.forces_replacement);
+            let is_single = self.schema.is_terraform()
+                && nested.max_items == 1
+                && nested.nesting != Nesting::Map;
+            let nesting = if is_single {
+                Nesting::Single
+            } else {
+                nested.nesting
+            };
+            let replaces = self
+                .docs_at(topic, name)
+                .is_some_and(|docs| docs.forces_replacement);
             let replaces = if replaces { ", forces replacement" } else { "" };
-            self.line(depth, &format!("{name}: {} ({}{replaces})", structs(nesting), count(nested, nesting)));
-            self.description(depth + 2, &nested.block.description, nested.block.deprecated.as_deref());
+            self.line(
+                depth,
+                &format!(
+                    "{name}: {} ({}{replaces})",
+                    structs(nesting),
+                    count(nested, nesting)
+                ),
+            );
+            self.description(
+                depth + 2,
+                &nested.block.description,
+                nested.block.deprecated.as_deref(),
+            );
             if depth < MAX_DEPTH {
                 self.block(depth + 1, &format!("{topic}.{name}"), &nested.block);
             } else {
@@ -137,18 +236,34 @@ impl<'s> Page<'s> {
     }
 
     /// Required attributes come first, read-only ones last.
-    fn attributes<'a>(&mut self, depth: usize, topic: &str, attributes: impl IntoIterator<Item = (&'a Name, &'a Attribute)>) {
+    fn attributes<'a>(
+        &mut self,
+        depth: usize,
+        topic: &str,
+        attributes: impl IntoIterator<Item = (&'a Name, &'a Attribute)>,
+    ) {
         let mut attributes: Vec<_> = attributes.into_iter().collect();
         attributes.sort_by_key(|(_, attribute)| (!attribute.required, !attribute.optional));
         for (name, attribute) in attributes {
             let mut docs = self.docs_at(topic, name).cloned().unwrap_or_default();
-            docs.forces_replacement |= depth == 0 && self.replacing.as_ref().is_some_and(|names| names.contains(name));
+            docs.forces_replacement |= depth == 0
+                && self
+                    .replacing
+                    .as_ref()
+                    .is_some_and(|names| names.contains(name));
             let kind = match &attribute.kind {
                 AttributeKind::Type(kind) => kind.to_string(),
                 AttributeKind::Nested(nesting, _) => structs(*nesting).to_owned(),
             };
-            self.line(depth, &format!("{name}: {kind} ({})", traits(attribute, &docs)));
-            self.description(depth + 2, &attribute.description, attribute.deprecated.as_deref());
+            self.line(
+                depth,
+                &format!("{name}: {kind} ({})", traits(attribute, &docs)),
+            );
+            self.description(
+                depth + 2,
+                &attribute.description,
+                attribute.deprecated.as_deref(),
+            );
             if let AttributeKind::Nested(_, inner) = &attribute.kind {
                 self.attributes(depth + 1, &format!("{topic}.{name}"), inner);
             }
@@ -164,7 +279,9 @@ impl<'s> Page<'s> {
 
     fn paragraph(&mut self, depth: usize, text: &str) {
         for mut words in text.lines().map(str::split_whitespace) {
-            let Some(mut line) = words.next().map(str::to_owned) else { continue };
+            let Some(mut line) = words.next().map(str::to_owned) else {
+                continue;
+            };
             for word in words {
                 if 2 * depth + line.len() + word.len() >= WIDTH {
                     self.line(depth, &std::mem::replace(&mut line, word.to_owned()));
@@ -184,22 +301,36 @@ impl<'s> Page<'s> {
     }
 
     fn line(&mut self, depth: usize, text: &str) {
-        self.text.extend([&"  ".repeat(depth), &plain_line(text), "\n"]);
+        self.text
+            .extend([&"  ".repeat(depth), &plain_line(text), "\n"]);
     }
 }
 
 fn traits(attribute: &Attribute, docs: &AttributeDocs) -> String {
-    let default = docs.default.as_ref().map(|value| format!("default {value}"));
+    let default = docs
+        .default
+        .as_ref()
+        .map(|value| format!("default {value}"));
     let is_argument = attribute.required || attribute.optional;
     let all = [
         (attribute.required, "required"),
         (attribute.optional, "optional"),
-        (attribute.computed, if is_argument { default.as_deref().unwrap_or("computed") } else { "read-only" }),
+        (
+            attribute.computed,
+            if is_argument {
+                default.as_deref().unwrap_or("computed")
+            } else {
+                "read-only"
+            },
+        ),
         (attribute.sensitive, "sensitive"),
         (attribute.write_only, "write-only"),
         (docs.forces_replacement && is_argument, "forces replacement"),
     ];
-    all.into_iter().filter_map(|(applies, word)| applies.then_some(word)).collect::<Vec<_>>().join(", ")
+    all.into_iter()
+        .filter_map(|(applies, word)| applies.then_some(word))
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 fn structs(nesting: Nesting) -> &'static str {
@@ -217,5 +348,9 @@ fn count(nested: &NestedBlock, nesting: Nesting) -> String {
         1 => "required".to_owned(),
         least => format!("at least {least}"),
     };
-    if nested.max_items == 0 || nesting == Nesting::Single { least } else { format!("{least}, at most {}", nested.max_items) }
+    if nested.max_items == 0 || nesting == Nesting::Single {
+        least
+    } else {
+        format!("{least}, at most {}", nested.max_items)
+    }
 }

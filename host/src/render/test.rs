@@ -20,15 +20,28 @@ pub(crate) struct Totals {
 
 impl Totals {
     pub(crate) fn of(reports: &[TestReport]) -> Self {
-        let count = |outcome| reports.iter().filter(|report| report.outcome == outcome).count();
+        let count = |outcome| {
+            reports
+                .iter()
+                .filter(|report| report.outcome == outcome)
+                .count()
+        };
         let (passed, failed) = (count(Outcome::Passed), count(Outcome::Failed));
-        Self { passed, failed, skipped: reports.len() - passed - failed }
+        Self {
+            passed,
+            failed,
+            skipped: reports.len() - passed - failed,
+        }
     }
 }
 
 impl fmt::Display for Totals {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Tests: {} passed, {} failed, {} skipped.", self.passed, self.failed, self.skipped)
+        write!(
+            f,
+            "Tests: {} passed, {} failed, {} skipped.",
+            self.passed, self.failed, self.skipped
+        )
     }
 }
 
@@ -38,47 +51,122 @@ pub(crate) fn to_text(report: &TestReport, paint: Paint) -> String {
         Outcome::Failed => (paint.paint(Color::Red, "FAIL"), String::new()),
         Outcome::Skipped(reason) => (paint.paint(Color::Yellow, "skip"), format!(" ({reason})")),
     };
-    let name = if report.name.is_empty() { report.file.clone() } else { format!("{}: {}", report.file, report.name) };
+    let name = if report.name.is_empty() {
+        report.file.clone()
+    } else {
+        format!("{}: {}", report.file, report.name)
+    };
     let mut out = format!("{status} {}{reason}\n", plain_line(&name));
     for (step, plan) in &report.plans {
-        out.push_str(&indent(&format!("{}:\n{}", plain_line(step), indent(&plan_text(plan, paint)))));
+        out.push_str(&indent(&format!(
+            "{}:\n{}",
+            plain_line(step),
+            indent(&plan_text(plan, paint))
+        )));
     }
-    out.extend(report.failures.iter().map(|failure| indent(&failure_text(failure, paint))));
+    out.extend(
+        report
+            .failures
+            .iter()
+            .map(|failure| indent(&failure_text(failure, paint))),
+    );
     out
 }
 
 pub(crate) fn failure_text(failure: &Failure, paint: Paint) -> String {
-    let located =
-        |location: &Option<String>, text: &str| plain_line(&location.as_ref().map_or_else(|| text.to_owned(), |at| format!("{at}: {text}")));
+    let located = |location: &Option<String>, text: &str| {
+        plain_line(
+            &location
+                .as_ref()
+                .map_or_else(|| text.to_owned(), |at| format!("{at}: {text}")),
+        )
+    };
     let mut details = String::new();
     for (location, mismatch) in &failure.mismatches {
         let _ = writeln!(details, "{}", located(location, &mismatch.path.to_string()));
-        let _ = writeln!(details, "  {}", paint.paint(Color::Red, &format!("- expected: {}", plain_line(&mismatch.expected))));
-        let _ = writeln!(details, "  {}", paint.paint(Color::Green, &format!("+ actual:   {}", plain_line(&mismatch.actual))));
+        let _ = writeln!(
+            details,
+            "  {}",
+            paint.paint(
+                Color::Red,
+                &format!("- expected: {}", plain_line(&mismatch.expected))
+            )
+        );
+        let _ = writeln!(
+            details,
+            "  {}",
+            paint.paint(
+                Color::Green,
+                &format!("+ actual:   {}", plain_line(&mismatch.actual))
+            )
+        );
         if !mismatch.help.is_empty() {
             let _ = writeln!(details, "  help: {}", plain_line(&mismatch.help));
         }
     }
-    for Error { diagnostics, sources, .. } in failure.errors.iter().filter(|error| !error.diagnostics.is_empty()) {
-        let _ = writeln!(details, "{}", render_all(&pravo_specification::advise(diagnostics, sources), sources, Style { color: paint.color }).trim());
+    for Error {
+        diagnostics,
+        sources,
+        ..
+    } in failure
+        .errors
+        .iter()
+        .filter(|error| !error.diagnostics.is_empty())
+    {
+        let _ = writeln!(
+            details,
+            "{}",
+            render_all(
+                &pravo_specification::advise(diagnostics, sources),
+                sources,
+                Style { color: paint.color }
+            )
+            .trim()
+        );
     }
     details.extend(failure.plan.iter().map(|plan| plan_text(plan, paint)));
-    format!("{}\n{}", located(&failure.location, &failure.summary), indent(&details))
+    format!(
+        "{}\n{}",
+        located(&failure.location, &failure.summary),
+        indent(&details)
+    )
 }
 
 fn plan_text(plan: &CheckedPlan, paint: Paint) -> String {
-    changes_text(plan.document(), plan.inner().published(), Format::new(View { paint, show_sensitive: false }))
+    changes_text(
+        plan.document(),
+        plan.inner().published(),
+        Format::new(View {
+            paint,
+            show_sensitive: false,
+        }),
+    )
 }
 
 fn indent(text: &str) -> String {
-    text.lines().map(|line| if line.is_empty() { "\n".to_owned() } else { format!("  {line}\n") }).collect()
+    text.lines()
+        .map(|line| {
+            if line.is_empty() {
+                "\n".to_owned()
+            } else {
+                format!("  {line}\n")
+            }
+        })
+        .collect()
 }
 
 pub(crate) fn to_json(reports: &[TestReport]) -> Json {
-    let Totals { passed, failed, skipped } = Totals::of(reports);
+    let Totals {
+        passed,
+        failed,
+        skipped,
+    } = Totals::of(reports);
     let mut document = head("test");
     document.insert("tests".to_owned(), reports.iter().map(test_json).collect());
-    document.insert("summary".to_owned(), json!({"passed": passed, "failed": failed, "skipped": skipped}));
+    document.insert(
+        "summary".to_owned(),
+        json!({"passed": passed, "failed": failed, "skipped": skipped}),
+    );
     document.into()
 }
 
@@ -96,6 +184,10 @@ fn failure_json(failure: &Failure) -> Json {
     let mismatches = failure.mismatches.iter().map(|(location, one)| {
         json!({"location": location, "path": one.path.to_string(), "expected": one.expected, "actual": one.actual, "help": one.help})
     });
-    let diagnostics: Json = failure.errors.iter().flat_map(|error| write_diagnostics(&error.diagnostics, &error.sources, Phase::Plan)).collect();
+    let diagnostics: Json = failure
+        .errors
+        .iter()
+        .flat_map(|error| write_diagnostics(&error.diagnostics, &error.sources, Phase::Plan))
+        .collect();
     json!({"summary": failure.summary, "location": failure.location, "mismatches": mismatches.collect::<Json>(), "diagnostics": diagnostics})
 }

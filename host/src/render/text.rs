@@ -21,7 +21,9 @@ pub fn quote(text: &str) -> String {
             '\n' => out.push_str("\\n"),
             '\t' => out.push_str("\\t"),
             '\r' => out.push_str("\\r"),
-            c if c.is_control() || turns_direction(c) => out.push_str(&format!("\\u{:04x}", c as u32)),
+            c if c.is_control() || turns_direction(c) => {
+                out.push_str(&format!("\\u{:04x}", c as u32))
+            }
             c => out.push(c),
         }
     }
@@ -31,20 +33,42 @@ pub fn quote(text: &str) -> String {
 
 /// Escapes any character in a line that could move the cursor.
 pub fn plain_line(line: &str) -> String {
-    if !line.chars().any(|c| (c.is_control() && c != '\t') || turns_direction(c)) {
+    if !line
+        .chars()
+        .any(|c| (c.is_control() && c != '\t') || turns_direction(c))
+    {
         return line.to_owned();
     }
-    line.chars().map(|c| if (c.is_control() && c != '\t') || turns_direction(c) { format!("\\u{:04x}", c as u32) } else { c.to_string() }).collect()
+    line.chars()
+        .map(|c| {
+            if (c.is_control() && c != '\t') || turns_direction(c) {
+                format!("\\u{:04x}", c as u32)
+            } else {
+                c.to_string()
+            }
+        })
+        .collect()
 }
 
 /// Formats the name of a member, in quotes unless it is an identifier.
 pub fn label(name: &str) -> String {
     let mut chars = name.chars();
-    let first = chars.next().is_some_and(|c| c.is_alphabetic() || c == '_' || c == '$');
-    if first && name.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '$')) { name.to_owned() } else { quote(name) }
+    let first = chars
+        .next()
+        .is_some_and(|c| c.is_alphabetic() || c == '_' || c == '$');
+    if first
+        && name
+            .chars()
+            .all(|c| c.is_alphanumeric() || matches!(c, '_' | '$'))
+    {
+        name.to_owned()
+    } else {
+        quote(name)
+    }
 }
 
-/// Formats a scalar, an unknown, or an empty list or map. Returns `None` for values that need several lines.
+/// Formats a scalar, an unknown, or an empty list or map. Returns `None` for values that need
+/// several lines.
 pub fn scalar(value: &Value) -> Option<String> {
     match value {
         Value::Null => Some("null".to_owned()),
@@ -74,13 +98,23 @@ mod tests {
 
     #[test]
     fn quotes_keep_the_cursor_in_place() {
-        assert_eq!(quote("a\"b\\\n\u{1b}[2J\u{202e}é"), "\"a\\\"b\\\\\\n\\u001b[2J\\u202eé\"");
+        assert_eq!(
+            quote("a\"b\\\n\u{1b}[2J\u{202e}é"),
+            "\"a\\\"b\\\\\\n\\u001b[2J\\u202eé\""
+        );
         assert_eq!(plain_line("a\u{1b}b\tc"), "a\\u001bb\tc");
     }
 
     #[test]
     fn labels_are_bare_where_they_can_be() {
-        for (name, expected) in [("a_b", "a_b"), ("$x", "$x"), ("a-b", "\"a-b\""), ("", "\"\""), ("1a", "\"1a\""), ("é", "é")] {
+        for (name, expected) in [
+            ("a_b", "a_b"),
+            ("$x", "$x"),
+            ("a-b", "\"a-b\""),
+            ("", "\"\""),
+            ("1a", "\"1a\""),
+            ("é", "é"),
+        ] {
             assert_eq!(label(name), expected);
         }
     }

@@ -25,7 +25,9 @@ pub fn value_text(value: &Value, hidden: &Marks, paint: Paint) -> String {
 
 /// Removes the two columns that are reserved for the sign.
 fn unindented(text: &str) -> String {
-    text.lines().map(|line| format!("{}\n", line.strip_prefix("  ").unwrap_or(line))).collect()
+    text.lines()
+        .map(|line| format!("{}\n", line.strip_prefix("  ").unwrap_or(line)))
+        .collect()
 }
 
 #[cfg(test)]
@@ -34,9 +36,26 @@ mod tests {
 
     #[test]
     fn values_have_no_signs() {
-        let value = Value::object([("a", Value::List(vec![Value::integer(1)])), ("name", Value::from("x")), ("none", Value::Null)]);
-        assert_eq!(members_text(&value, &Marks::default(), Paint::plain()), "a    = [\n    1,\n]\nname = \"x\"\n");
-        assert_eq!(value_text(&Value::from("x"), &Marks::default(), Paint::plain()), "\"x\"\n");
-        assert_eq!(value_text(&Value::object([("k", Value::from("v"))]), &Marks::default(), Paint::plain()), "{\n    k = \"v\"\n}\n");
+        let value = Value::object([
+            ("a", Value::List(vec![Value::integer(1)])),
+            ("name", Value::from("x")),
+            ("none", Value::Null),
+        ]);
+        assert_eq!(
+            members_text(&value, &Marks::default(), Paint::plain()),
+            "a    = [\n    1,\n]\nname = \"x\"\n"
+        );
+        assert_eq!(
+            value_text(&Value::from("x"), &Marks::default(), Paint::plain()),
+            "\"x\"\n"
+        );
+        assert_eq!(
+            value_text(
+                &Value::object([("k", Value::from("v"))]),
+                &Marks::default(),
+                Paint::plain()
+            ),
+            "{\n    k = \"v\"\n}\n"
+        );
     }
 }

@@ -17,28 +17,66 @@ use super::plan::View;
 /// Lists the changes in a plan, each followed by those that it depends on.
 pub fn why_text(plan: &Plan, view: View) -> String {
     let document = &plan.document;
-    let gone = document.drift.iter().filter(|found| found.after.is_null()).map(|found| &found.address).collect();
+    let gone = document
+        .drift
+        .iter()
+        .filter(|found| found.after.is_null())
+        .map(|found| &found.address)
+        .collect();
     let mut out = String::new();
     for named in &plan.targets {
-        if !document.changes.iter().any(|change| named.contains(&change.address)) {
-            let _ = writeln!(out, "{named} has no planned changes, but its dependencies do.");
+        if !document
+            .changes
+            .iter()
+            .any(|change| named.contains(&change.address))
+        {
+            let _ = writeln!(
+                out,
+                "{named} has no planned changes, but its dependencies do."
+            );
         }
     }
-    chain(&mut out, &document.changes, &gone, &plan.dependencies().collect(), view);
+    chain(
+        &mut out,
+        &document.changes,
+        &gone,
+        &plan.dependencies().collect(),
+        view,
+    );
     out
 }
 
-fn chain(out: &mut String, changes: &[ResourceChange], gone: &BTreeSet<&Address>, dependencies: &BTreeMap<&Address, &Dependencies>, view: View) {
+fn chain(
+    out: &mut String,
+    changes: &[ResourceChange],
+    gone: &BTreeSet<&Address>,
+    dependencies: &BTreeMap<&Address, &Dependencies>,
+    view: View,
+) {
     let mut planned: BTreeMap<&Address, Vec<&ResourceChange>> = BTreeMap::new();
-    changes.iter().for_each(|change| planned.entry(&change.address).or_default().push(change));
+    changes
+        .iter()
+        .for_each(|change| planned.entry(&change.address).or_default().push(change));
     let follows = |address: &Address| {
-        let all = dependencies.get(address).map_or_else(Vec::new, |all| all.sorted());
-        all.into_iter().filter(|address| planned.contains_key(address)).collect::<Vec<_>>()
+        let all = dependencies
+            .get(address)
+            .map_or_else(Vec::new, |all| all.sorted());
+        all.into_iter()
+            .filter(|address| planned.contains_key(address))
+            .collect::<Vec<_>>()
     };
-    let causes: BTreeMap<&Address, Vec<Address>> = planned.keys().map(|address| (*address, follows(address))).collect();
+    let causes: BTreeMap<&Address, Vec<Address>> = planned
+        .keys()
+        .map(|address| (*address, follows(address)))
+        .collect();
     let followed: BTreeSet<&Address> = causes.values().flatten().collect();
     let mut told = BTreeSet::new();
-    let mut open: Vec<&Address> = planned.keys().rev().copied().filter(|address| !followed.contains(address)).collect();
+    let mut open: Vec<&Address> = planned
+        .keys()
+        .rev()
+        .copied()
+        .filter(|address| !followed.contains(address))
+        .collect();
     while let Some(address) = open.pop() {
         if !told.insert(address) {
             continue;
@@ -51,19 +89,34 @@ fn chain(out: &mut String, changes: &[ResourceChange], gone: &BTreeSet<&Address>
     }
 }
 
-fn write_cause(out: &mut String, change: &ResourceChange, gone: bool, causes: &[Address], view: View) {
+fn write_cause(
+    out: &mut String,
+    change: &ResourceChange,
+    gone: bool,
+    causes: &[Address],
+    view: View,
+) {
     if !out.is_empty() {
         out.push('\n');
     }
     for header in headers(change) {
         let _ = writeln!(out, "{}", view.paint.paint(Color::Bold, &header));
     }
-    if let Some(reason) = if gone { Some("its object has been deleted outside of pravo") } else { explanation(change.reason) } {
+    if let Some(reason) = if gone {
+        Some("its object has been deleted outside of pravo")
+    } else {
+        explanation(change.reason)
+    } {
         let _ = writeln!(out, "    {reason}");
     }
     let (before, after) = differing(change, view);
     if !before.is_null() {
-        let body = Body { before: &before, after: &after, hidden: &view.hidden(&change.sensitive), forces: &Marks::new(&change.replace_paths) };
+        let body = Body {
+            before: &before,
+            after: &after,
+            hidden: &view.hidden(&change.sensitive),
+            forces: &Marks::new(&change.replace_paths),
+        };
         write_body(out, body, 2, view.paint);
     }
     if !causes.is_empty() {
@@ -72,16 +125,39 @@ fn write_cause(out: &mut String, change: &ResourceChange, gone: bool, causes: &[
     }
 }
 
-/// The attributes that cause an update or a replacement: those that force the replacement, or else all that differ.
+/// The attributes that cause an update or a replacement: those that force the replacement, or else
+/// all that differ.
 fn differing(change: &ResourceChange, view: View) -> (Value, Value) {
     let forces = Marks::new(&change.replace_paths);
-    let body = Body { before: &change.before, after: &change.after, hidden: &view.hidden(&change.sensitive), forces: &forces };
-    let reduced = kubernetes::is_object(&change.type_name, body).then(|| kubernetes::reduced(body, Some(change)));
-    let (before, after) = reduced.as_ref().map_or((body.before, body.after), |(before, after)| (before, after));
-    let (Some(before), Some(after)) = (before.as_map(), after.as_map()) else { return (Value::Null, Value::Null) };
-    let differs = |name: &str| if forces.is_empty() { before.get(name) != after.get(name) } else { !forces.member(name).is_empty() };
+    let body = Body {
+        before: &change.before,
+        after: &change.after,
+        hidden: &view.hidden(&change.sensitive),
+        forces: &forces,
+    };
+    let reduced = kubernetes::is_object(&change.type_name, body)
+        .then(|| kubernetes::reduced(body, Some(change)));
+    let (before, after) = reduced
+        .as_ref()
+        .map_or((body.before, body.after), |(before, after)| (before, after));
+    let (Some(before), Some(after)) = (before.as_map(), after.as_map()) else {
+        return (Value::Null, Value::Null);
+    };
+    let differs = |name: &str| {
+        if forces.is_empty() {
+            before.get(name) != after.get(name)
+        } else {
+            !forces.member(name).is_empty()
+        }
+    };
     let part = |entries: &pravo_model::Entries| {
-        Value::Map(entries.iter().filter(|(name, _)| differs(name)).map(|(name, value)| (name.clone(), value.clone())).collect())
+        Value::Map(
+            entries
+                .iter()
+                .filter(|(name, _)| differs(name))
+                .map(|(name, value)| (name.clone(), value.clone()))
+                .collect(),
+        )
     };
     (part(before), part(after))
 }
@@ -94,7 +170,12 @@ mod tests {
     use pravo_model::{Name, Path};
 
     fn change(address: &str, action: Action, reason: Reason, after: i64) -> ResourceChange {
-        let values = |length: i64| Value::object([(Name::from("id"), Value::from("x")), (Name::from("length"), Value::integer(length))]);
+        let values = |length: i64| {
+            Value::object([
+                (Name::from("id"), Value::from("x")),
+                (Name::from("length"), Value::integer(length)),
+            ])
+        };
         ResourceChange {
             address: address.parse().unwrap(),
             previous: None,
@@ -105,9 +186,17 @@ mod tests {
             reason,
             import: None,
             deposed: None,
-            before: if action == Action::Create { Value::Null } else { values(1) },
+            before: if action == Action::Create {
+                Value::Null
+            } else {
+                values(1)
+            },
             after: values(after),
-            replace_paths: if action.is_replace() { vec![Path::attribute("length")] } else { vec![] },
+            replace_paths: if action.is_replace() {
+                vec![Path::attribute("length")]
+            } else {
+                vec![]
+            },
             sensitive: vec![],
         }
     }
@@ -120,12 +209,20 @@ mod tests {
             change("c", Action::Create, Reason::Dependency, 1),
             change("d", Action::Create, Reason::New, 1),
         ];
-        let on = |names: &[&str]| Dependencies::from_iter(names.iter().map(|name| name.parse::<Address>().unwrap()));
+        let on = |names: &[&str]| {
+            Dependencies::from_iter(names.iter().map(|name| name.parse::<Address>().unwrap()))
+        };
         let (b, c) = (on(&["a", "unplanned"]), on(&["a", "b"]));
         let edges = BTreeMap::from([(&changes[1].address, &b), (&changes[2].address, &c)]);
         let gone = changes[2].address.clone();
         let mut out = String::from("\n");
-        chain(&mut out, &changes, &BTreeSet::from([&gone]), &edges, View::default());
+        chain(
+            &mut out,
+            &changes,
+            &BTreeSet::from([&gone]),
+            &edges,
+            View::default(),
+        );
         assert_eq!(
             out,
             r#"

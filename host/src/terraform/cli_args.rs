@@ -1,4 +1,5 @@
-//! `TF_CLI_ARGS` and `TF_CLI_ARGS_COMMAND`, which add arguments to the commands in a Terraform project.
+//! `TF_CLI_ARGS` and `TF_CLI_ARGS_COMMAND`, which add arguments to the commands in a Terraform
+//! project.
 
 use std::ffi::OsString;
 
@@ -12,48 +13,98 @@ use crate::invocation::Invocation;
 const GENERAL: &str = "TF_CLI_ARGS";
 const OF_PLAN: &str = "TF_CLI_ARGS_plan";
 
-/// The commands that evaluate a project as a plan does, but that Terraform lacks, so that no variable is set for them.
+/// The commands that evaluate a project as a plan does, but that Terraform lacks, so that no
+/// variable is set for them.
 const LIKE_PLAN: [&str; 5] = ["drift", "why", "grants", "undo", "query"];
 
-/// Returns the command line with the arguments from the variables, and notes that say so. Elsewhere than in a project, the variables
-/// are meant for Terraform.
-pub(crate) fn expand(invocation: Invocation, environment: &Environment) -> Result<(Invocation, Vec<String>), String> {
+/// Returns the command line with the arguments from the variables, and notes that say so. Elsewhere
+/// than in a project, the variables are meant for Terraform.
+pub(crate) fn expand(
+    invocation: Invocation,
+    environment: &Environment,
+) -> Result<(Invocation, Vec<String>), String> {
     let (names, _) = innermost(&invocation.matches);
-    let (own, command) = (format!("{GENERAL}_{}", names.join("_").replace('-', "_")), names.join(" "));
-    let is_set = |variable: &&str| environment.get(variable).is_some_and(|value| !value.is_empty());
+    let (own, command) = (
+        format!("{GENERAL}_{}", names.join("_").replace('-', "_")),
+        names.join(" "),
+    );
+    let is_set = |variable: &&str| {
+        environment
+            .get(variable)
+            .is_some_and(|value| !value.is_empty())
+    };
     let variables: Vec<&str> = [own.as_str(), GENERAL].into_iter().filter(is_set).collect();
-    let misses_plan = LIKE_PLAN.contains(&command.as_str()) && is_set(&OF_PLAN) && !is_set(&own.as_str());
+    let misses_plan =
+        LIKE_PLAN.contains(&command.as_str()) && is_set(&OF_PLAN) && !is_set(&own.as_str());
     if variables.is_empty() && !misses_plan || !is_in_project(&invocation, environment) {
         return Ok((invocation, Vec::new()));
     }
-    let mut notes: Vec<String> = variables.iter().map(|variable| format!("Note: using the arguments in {variable}.")).collect();
-    notes.extend(misses_plan.then(|| format!("Note: {OF_PLAN} does not apply to pravo {command}; set {own} if it has variables.")));
+    let mut notes: Vec<String> = variables
+        .iter()
+        .map(|variable| format!("Note: using the arguments in {variable}."))
+        .collect();
+    notes.extend(misses_plan.then(|| {
+        format!("Note: {OF_PLAN} does not apply to pravo {command}; set {own} if it has variables.")
+    }));
 
     let words = |variable: &&str| {
-        environment.text(variable).and_then(shlex::split).ok_or_else(|| format!("Error: {variable} has an open quote, or is not UTF-8"))
+        environment
+            .text(variable)
+            .and_then(shlex::split)
+            .ok_or_else(|| format!("Error: {variable} has an open quote, or is not UTF-8"))
     };
-    let added = variables.iter().map(words).collect::<Result<Vec<_>, _>>()?.concat();
-    let (mut arguments, position) = (invocation.arguments.clone(), after_command(&Invocation::definition(), &invocation.arguments, &names));
+    let added = variables
+        .iter()
+        .map(words)
+        .collect::<Result<Vec<_>, _>>()?
+        .concat();
+    let (mut arguments, position) = (
+        invocation.arguments.clone(),
+        after_command(&Invocation::definition(), &invocation.arguments, &names),
+    );
     arguments.splice(position..position, added.into_iter().map(OsString::from));
-    let expanded = Invocation::parse(Invocation::lenient_definition, arguments).map_err(|error| crate::elsewhere::explain(&error));
-    Ok((expanded.map_err(|error| format!("{error}\n\n{}", notes.join("\n")))?, notes))
+    let expanded = Invocation::parse(Invocation::lenient_definition, arguments)
+        .map_err(|error| crate::elsewhere::explain(&error));
+    Ok((
+        expanded.map_err(|error| format!("{error}\n\n{}", notes.join("\n")))?,
+        notes,
+    ))
 }
 
 fn is_in_project(invocation: &Invocation, environment: &Environment) -> bool {
-    let directory = invocation.global.directory.clone().unwrap_or_else(|| ".".into());
-    Loader::new(directory, context::trust(environment), environment.clone()).is_ok_and(|loader| loader.may_be_project())
+    let directory = invocation
+        .global
+        .directory
+        .clone()
+        .unwrap_or_else(|| ".".into());
+    Loader::new(directory, context::trust(environment), environment.clone())
+        .is_ok_and(|loader| loader.may_be_project())
 }
 
-/// The position after the name of the innermost command. The value of a global option may look like such a name.
+/// The position after the name of the innermost command. The value of a global option may look like
+/// such a name.
 fn after_command(definition: &Command, arguments: &[OsString], names: &[&str]) -> usize {
     let takes_next = |argument: &OsString| {
-        definition.get_arguments().filter(|option| option.get_action().takes_values() && !option.is_require_equals_set()).any(|option| {
-            let long = option.get_long().into_iter().chain(option.get_all_aliases().unwrap_or_default()).map(|name| format!("--{name}"));
-            long.chain(option.get_short().map(|letter| format!("-{letter}"))).any(|spelling| *argument == *spelling)
-        })
+        definition
+            .get_arguments()
+            .filter(|option| option.get_action().takes_values() && !option.is_require_equals_set())
+            .any(|option| {
+                let long = option
+                    .get_long()
+                    .into_iter()
+                    .chain(option.get_all_aliases().unwrap_or_default())
+                    .map(|name| format!("--{name}"));
+                long.chain(option.get_short().map(|letter| format!("-{letter}")))
+                    .any(|spelling| *argument == *spelling)
+            })
     };
-    let mut positions = (1..).zip(arguments.iter().zip(arguments.iter().skip(1))).filter(|(_, (before, _))| !takes_next(before));
-    let found = names.iter().filter_map(|name| positions.find(|(_, (_, argument))| argument == name)).last();
+    let mut positions = (1..)
+        .zip(arguments.iter().zip(arguments.iter().skip(1)))
+        .filter(|(_, (before, _))| !takes_next(before));
+    let found = names
+        .iter()
+        .filter_map(|name| positions.find(|(_, (_, argument))| argument == name))
+        .last();
     found.map_or(arguments.len(), |(position, _)| position + 1)
 }
 
@@ -69,7 +120,11 @@ mod tests {
             ("pravo --chdir state state list a", &["state", "list"], 5),
         ] {
             let arguments: Vec<OsString> = line.split(' ').map(OsString::from).collect();
-            assert_eq!(after_command(&Invocation::definition(), &arguments, names), position, "{line}");
+            assert_eq!(
+                after_command(&Invocation::definition(), &arguments, names),
+                position,
+                "{line}"
+            );
         }
     }
 }

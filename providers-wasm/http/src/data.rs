@@ -13,15 +13,16 @@ use crate::headers;
 use crate::retry::{Retry, milliseconds};
 use crate::url::Url;
 
-/// Sends an HTTP request and returns the response. The URL's host, and the host of every redirect, must be granted with `$allow:
-/// net`.
+/// Sends an HTTP request and returns the response. The URL's host, and the host of every redirect,
+/// must be granted with `$allow: net`.
 #[derive(DataSource)]
 #[pravo(name = "http")]
 pub struct Http {
     /// An `http` or `https` URL.
     #[pravo(required)]
     url: Attr<String>,
-    /// `GET` (the default), `HEAD` or `POST`. A `POST` must have no side effects, and must be granted with `$allow: reads`.
+    /// `GET` (the default), `HEAD` or `POST`. A `POST` must have no side effects, and must be
+    /// granted with `$allow: reads`.
     #[pravo(optional, validate = titled("Invalid Attribute Value Match", one_of(&["GET", "POST", "HEAD"])))]
     method: Attr<String>,
     /// Headers to send.
@@ -51,7 +52,8 @@ pub struct Http {
     /// The status code of the response.
     #[pravo(computed)]
     status_code: Attr<i64>,
-    /// The response headers, with names capitalized as in `Content-Type`. Repeated headers are joined with commas.
+    /// The response headers, with names capitalized as in `Content-Type`. Repeated headers are
+    /// joined with commas.
     #[pravo(computed)]
     response_headers: Attr<BTreeMap<String, String>>,
     /// The response body as a string, normalized to Unicode NFC.
@@ -70,8 +72,16 @@ pub struct Http {
 
 impl Http {
     fn request(&self, url: &Url) -> Result<Request> {
-        let mut request = Request::new(self.method.known().map_or("GET", String::as_str), url.target()).retry(false).tls(self.tls()?);
-        request.body = self.request_body.known().map(|body| body.clone().into_bytes());
+        let mut request = Request::new(
+            self.method.known().map_or("GET", String::as_str),
+            url.target(),
+        )
+        .retry(false)
+        .tls(self.tls()?);
+        request.body = self
+            .request_body
+            .known()
+            .map(|body| body.clone().into_bytes());
         request.timeout = milliseconds(&self.request_timeout_ms);
         request.headers = headers::to_send(self.request_headers.known().into_iter().flatten())?;
         Ok(request)
@@ -80,19 +90,38 @@ impl Http {
     fn tls(&self) -> Result<Tls> {
         let pem = |name, attribute: &Attr<String>, label: &str, summary| match attribute.known() {
             Some(text) if !text.contains(&format!("{}-----", label.to_uppercase())) => {
-                let detail = format!("Failed to find any PEM data in {label} input. Only PEM encoded {label}s are supported.");
+                let detail = format!(
+                    "Failed to find any PEM data in {label} input. Only PEM encoded {label}s are \
+                     supported."
+                );
                 Err(Diagnostic::error(summary, detail).at_attribute(name))
             }
             text => Ok(text.cloned()),
         };
-        let roots =
-            pem("ca_cert_pem", &self.ca_cert_pem, "certificate", "Error configuring TLS client: can't add the CA certificate to certificate pool")?;
-        let certificate = pem("client_cert_pem", &self.client_cert_pem, "certificate", "Error creating x509 key pair")?;
-        let key = pem("client_key_pem", &self.client_key_pem, "key", "Error creating x509 key pair")?;
+        let roots = pem(
+            "ca_cert_pem",
+            &self.ca_cert_pem,
+            "certificate",
+            "Error configuring TLS client: can't add the CA certificate to certificate pool",
+        )?;
+        let certificate = pem(
+            "client_cert_pem",
+            &self.client_cert_pem,
+            "certificate",
+            "Error creating x509 key pair",
+        )?;
+        let key = pem(
+            "client_key_pem",
+            &self.client_key_pem,
+            "key",
+            "Error creating x509 key pair",
+        )?;
         Ok(Tls {
             roots,
             insecure: self.insecure == Attr::Known(true),
-            identity: certificate.zip(key).map(|(certificate, key)| Identity { certificate, key }),
+            identity: certificate
+                .zip(key)
+                .map(|(certificate, key)| Identity { certificate, key }),
         })
     }
 }
@@ -106,10 +135,17 @@ impl DataSource for Http {
     }
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
-        let (certificate, key) = (("client_cert_pem", &config.client_cert_pem), ("client_key_pem", &config.client_key_pem));
+        let (certificate, key) = (
+            ("client_cert_pem", &config.client_cert_pem),
+            ("client_key_pem", &config.client_key_pem),
+        );
         requires(certificate, key, diagnostics);
         requires(key, certificate, diagnostics);
-        conflicts_with(("ca_cert_pem", &config.ca_cert_pem), ("insecure", &config.insecure), diagnostics);
+        conflicts_with(
+            ("ca_cert_pem", &config.ca_cert_pem),
+            ("insecure", &config.insecure),
+            diagnostics,
+        );
         if let Some(retry) = config.retry.known() {
             retry.validate(diagnostics);
         }
@@ -117,10 +153,19 @@ impl DataSource for Http {
 
     fn read(config: Self, context: &Context<'_, ()>) -> Result<Self> {
         let url = Url::parse(config.url.known().map_or("", String::as_str));
-        let url = url.map_err(|reason| Diagnostic::error("Error creating request", reason).at_attribute("url"))?;
-        let response = fetch(&config.request(&url)?, &url, &config.retry.known().cloned().unwrap_or_default())?;
+        let url = url.map_err(|reason| {
+            Diagnostic::error("Error creating request", reason).at_attribute("url")
+        })?;
+        let response = fetch(
+            &config.request(&url)?,
+            &url,
+            &config.retry.known().cloned().unwrap_or_default(),
+        )?;
         if str::from_utf8(&response.body).is_err() {
-            context.warn(Diagnostic::warning("Response body is not recognized as UTF-8", "response_body_base64 has the exact bytes."));
+            context.warn(Diagnostic::warning(
+                "Response body is not recognized as UTF-8",
+                "response_body_base64 has the exact bytes.",
+            ));
         }
         let body = Attr::Known(normalized(&text(&response.body)).into_owned());
         Ok(Self {
@@ -137,5 +182,10 @@ impl DataSource for Http {
 
 /// Decodes bytes as UTF-8, with one U+FFFD for each invalid byte.
 fn text(bytes: &[u8]) -> String {
-    bytes.utf8_chunks().flat_map(|chunk| std::iter::once(chunk.valid()).chain(chunk.invalid().iter().map(|_| "\u{fffd}"))).collect()
+    bytes
+        .utf8_chunks()
+        .flat_map(|chunk| {
+            std::iter::once(chunk.valid()).chain(chunk.invalid().iter().map(|_| "\u{fffd}"))
+        })
+        .collect()
 }

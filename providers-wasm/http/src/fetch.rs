@@ -9,10 +9,21 @@ use crate::url::Url;
 const MAX_REDIRECTS: usize = 10;
 
 /// Headers that are dropped on a redirect to another origin.
-const ORIGIN_HEADERS: [&str; 5] = ["authorization", "www-authenticate", "cookie", "cookie2", "host"];
+const ORIGIN_HEADERS: [&str; 5] = [
+    "authorization",
+    "www-authenticate",
+    "cookie",
+    "cookie2",
+    "host",
+];
 
 /// Headers that are dropped when a redirect drops the body.
-const BODY_HEADERS: [&str; 4] = ["content-type", "content-encoding", "content-language", "content-location"];
+const BODY_HEADERS: [&str; 4] = [
+    "content-type",
+    "content-encoding",
+    "content-language",
+    "content-location",
+];
 
 pub fn fetch(request: &Request, url: &Url, retry: &Retry) -> Result<Response> {
     let mut attempts = 0;
@@ -22,43 +33,76 @@ pub fn fetch(request: &Request, url: &Url, retry: &Retry) -> Result<Response> {
             Ok(response) => return Ok(response),
             Err(error) => error,
         };
-        host::sleep(retry.pause(attempts, &error).ok_or_else(|| explain(request, attempts, &error))?)?;
+        host::sleep(
+            retry
+                .pause(attempts, &error)
+                .ok_or_else(|| explain(request, attempts, &error))?,
+        )?;
     }
 }
 
 fn follow(mut request: Request, mut url: Url) -> http::Result<Response> {
     for _ in 0..MAX_REDIRECTS {
         let response = send(addressed(request.clone(), &url))?;
-        let Some(location) = response.header("location").filter(|location| matches!(response.status, 301..=303 | 307 | 308) && !location.is_empty())
-        else {
-            return if is_failure(response.status) { response.error_for_status() } else { Ok(response) };
+        let Some(location) = response.header("location").filter(|location| {
+            matches!(response.status, 301..=303 | 307 | 308) && !location.is_empty()
+        }) else {
+            return if is_failure(response.status) {
+                response.error_for_status()
+            } else {
+                Ok(response)
+            };
         };
-        let next = url.join(location).map_err(|reason| Error::new(ErrorCode::Other, format!("{url} redirects to an unusable location: {reason}")))?;
+        let next = url.join(location).map_err(|reason| {
+            Error::new(
+                ErrorCode::Other,
+                format!("{url} redirects to an unusable location: {reason}"),
+            )
+        })?;
         let ((scheme, host), (next_scheme, next_host)) = (url.origin(), next.origin());
         if next_host != host || (next_scheme != scheme && scheme == "https") {
-            request.headers.retain(|(name, _)| !ORIGIN_HEADERS.contains(&name.as_str()));
+            request
+                .headers
+                .retain(|(name, _)| !ORIGIN_HEADERS.contains(&name.as_str()));
         }
         if response.status <= 303 {
             request.body = None;
-            request.headers.retain(|(name, _)| !BODY_HEADERS.contains(&name.as_str()));
+            request
+                .headers
+                .retain(|(name, _)| !BODY_HEADERS.contains(&name.as_str()));
             if request.method == "POST" {
                 "GET".clone_into(&mut request.method);
             }
         }
         url = next;
     }
-    Err(Error::new(ErrorCode::Other, format!("{url}: stopped after {MAX_REDIRECTS} redirects")))
+    Err(Error::new(
+        ErrorCode::Other,
+        format!("{url}: stopped after {MAX_REDIRECTS} redirects"),
+    ))
 }
 
-/// Like Go's client, requests and decodes gzip only if the caller has not asked for an encoding or a range.
+/// Like Go's client, requests and decodes gzip only if the caller has not asked for an encoding or
+/// a range.
 fn send(request: Request) -> http::Result<Response> {
-    let negotiates = request.headers.iter().any(|(name, value)| matches!(name.as_str(), "accept-encoding" | "range") && !value.is_empty());
-    if negotiates { request.send_encoded() } else { request.send() }
+    let negotiates = request.headers.iter().any(|(name, value)| {
+        matches!(name.as_str(), "accept-encoding" | "range") && !value.is_empty()
+    });
+    if negotiates {
+        request.send_encoded()
+    } else {
+        request.send()
+    }
 }
 
 fn addressed(mut request: Request, url: &Url) -> Request {
     request.url = url.target();
-    match url.authorization().filter(|_| !request.headers.iter().any(|(name, _)| name == "authorization")) {
+    match url.authorization().filter(|_| {
+        !request
+            .headers
+            .iter()
+            .any(|(name, _)| name == "authorization")
+    }) {
         Some(value) => request.header("authorization", value),
         None => request,
     }
@@ -66,12 +110,25 @@ fn addressed(mut request: Request, url: &Url) -> Request {
 
 fn explain(request: &Request, attempts: u32, error: &Error) -> Diagnostic {
     let cause = match (error.code, request.timeout) {
-        (ErrorCode::Denied, _) => return Diagnostic::error("The request is not allowed", &error.message).at_attribute("url"),
-        (ErrorCode::Incomplete, _) => return Diagnostic::error("Error reading response body", format!("Unexpected EOF: {error}")),
-        (ErrorCode::Timeout, Some(limit)) => format!("request exceeded the specified timeout: {limit:?}: "),
+        (ErrorCode::Denied, _) => {
+            return Diagnostic::error("The request is not allowed", &error.message)
+                .at_attribute("url");
+        }
+        (ErrorCode::Incomplete, _) => {
+            return Diagnostic::error(
+                "Error reading response body",
+                format!("Unexpected EOF: {error}"),
+            );
+        }
+        (ErrorCode::Timeout, Some(limit)) => {
+            format!("request exceeded the specified timeout: {limit:?}: ")
+        }
         (ErrorCode::Lost, _) => "EOF: ".to_owned(),
         _ => String::new(),
     };
     let plural = if attempts == 1 { "" } else { "s" };
-    Diagnostic::error("Error making request", format!("Giving up after {attempts} attempt{plural}: {cause}{error}"))
+    Diagnostic::error(
+        "Error making request",
+        format!("Giving up after {attempts} attempt{plural}: {cause}{error}"),
+    )
 }

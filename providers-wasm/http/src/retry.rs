@@ -6,7 +6,8 @@ use pravo_sdk::http::{self, ErrorCode, Response};
 use pravo_sdk::validators::at_least;
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Nested, Path, PathStep};
 
-/// Retries after a connection failure, a timeout, status 429, or a status of 500 or higher other than 501.
+/// Retries after a connection failure, a timeout, status 429, or a status of 500 or higher other
+/// than 501.
 #[derive(Nested, Clone, Default)]
 pub struct Retry {
     /// The number of retries after the first attempt.
@@ -22,7 +23,12 @@ pub struct Retry {
 
 impl Retry {
     pub fn validate(&self, diagnostics: &mut Diagnostics) {
-        if let Some((least, most)) = self.min_delay_ms.known().zip(self.max_delay_ms.known()).filter(|(least, most)| most < least) {
+        if let Some((least, most)) = self
+            .min_delay_ms
+            .known()
+            .zip(self.max_delay_ms.known())
+            .filter(|(least, most)| most < least)
+        {
             let path = Path::attribute("retry").then(PathStep::Attribute("max_delay_ms".into()));
             let detail = format!("The value must be at least min_delay_ms, {least}, got: {most}.");
             diagnostics.push(Diagnostic::error("Invalid Attribute Value", detail).at(path));
@@ -31,13 +37,20 @@ impl Retry {
 
     /// The delay after `failed` attempts, or `None` to give up.
     pub fn pause(&self, failed: u32, error: &http::Error) -> Option<Duration> {
-        let is_passing = matches!(error.code, ErrorCode::Status | ErrorCode::Connect | ErrorCode::Timeout | ErrorCode::Lost);
+        let is_passing = matches!(
+            error.code,
+            ErrorCode::Status | ErrorCode::Connect | ErrorCode::Timeout | ErrorCode::Lost
+        );
         if !is_passing || i64::from(failed) > *self.attempts.known()? {
             return None;
         }
         let least = milliseconds(&self.min_delay_ms).unwrap_or(Duration::from_secs(1));
         let most = milliseconds(&self.max_delay_ms).unwrap_or(Duration::from_secs(30));
-        error.response.as_deref().and_then(retry_after).or(Some(least.saturating_mul(2_u32.saturating_pow(failed - 1)).min(most)))
+        error.response.as_deref().and_then(retry_after).or(Some(
+            least
+                .saturating_mul(2_u32.saturating_pow(failed - 1))
+                .min(most),
+        ))
     }
 }
 
@@ -47,11 +60,26 @@ pub fn is_failure(status: u16) -> bool {
 }
 
 pub fn milliseconds(attribute: &Attr<i64>) -> Option<Duration> {
-    attribute.known().and_then(|count| u64::try_from(*count).ok()).map(Duration::from_millis)
+    attribute
+        .known()
+        .and_then(|count| u64::try_from(*count).ok())
+        .map(Duration::from_millis)
 }
 
 fn retry_after(response: &Response) -> Option<Duration> {
-    let text = response.header("retry-after").filter(|_| matches!(response.status, 429 | 503))?;
-    let until_date = || Some(httpdate::parse_http_date(text).ok()?.duration_since(SystemTime::now()).unwrap_or_default());
-    text.parse().ok().map(Duration::from_secs).or_else(until_date)
+    let text = response
+        .header("retry-after")
+        .filter(|_| matches!(response.status, 429 | 503))?;
+    let until_date = || {
+        Some(
+            httpdate::parse_http_date(text)
+                .ok()?
+                .duration_since(SystemTime::now())
+                .unwrap_or_default(),
+        )
+    };
+    text.parse()
+        .ok()
+        .map(Duration::from_secs)
+        .or_else(until_date)
 }

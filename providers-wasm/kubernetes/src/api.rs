@@ -43,40 +43,78 @@ pub struct Target {
 impl Api {
     pub fn new(server: String, namespace: String, manager: String) -> Self {
         let (detection, reported_releases, discovered, inventories, given_up) = Default::default();
-        Self { server, namespace, owner: manager.clone(), manager, detection, reported_releases, discovered, inventories, given_up }
+        Self {
+            server,
+            namespace,
+            owner: manager.clone(),
+            manager,
+            detection,
+            reported_releases,
+            discovered,
+            inventories,
+            given_up,
+        }
     }
 
     pub fn target(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Target {
-        let namespace = kind.namespaced.then(|| namespace.unwrap_or(&self.namespace).to_owned());
-        Target { id: Id { kind: kind.kind.clone(), group: group_of(&kind.api_version).to_owned(), namespace, name: name.to_owned() }, kind }
+        let namespace = kind
+            .namespaced
+            .then(|| namespace.unwrap_or(&self.namespace).to_owned());
+        Target {
+            id: Id {
+                kind: kind.kind.clone(),
+                group: group_of(&kind.api_version).to_owned(),
+                namespace,
+                name: name.to_owned(),
+            },
+            kind,
+        }
     }
 
     pub fn version_url(&self, api_version: &str) -> String {
         match api_version.split_once('/') {
-            Some((group, version)) => format!("{}/apis/{}/{}", self.server, escape(group), escape(version)),
+            Some((group, version)) => {
+                format!("{}/apis/{}/{}", self.server, escape(group), escape(version))
+            }
             None => format!("{}/api/{}", self.server, escape(api_version)),
         }
     }
 
     pub fn collection_url(&self, kind: &Kind, namespace: Option<&str>) -> String {
-        let namespace = namespace.filter(|_| kind.namespaced).map(|name| format!("/namespaces/{}", escape(name))).unwrap_or_default();
-        format!("{}{namespace}/{}", self.version_url(&kind.api_version), escape(&kind.plural))
+        let namespace = namespace
+            .filter(|_| kind.namespaced)
+            .map(|name| format!("/namespaces/{}", escape(name)))
+            .unwrap_or_default();
+        format!(
+            "{}{namespace}/{}",
+            self.version_url(&kind.api_version),
+            escape(&kind.plural)
+        )
     }
 
     pub fn url(&self, target: &Target) -> String {
-        format!("{}/{}", self.collection_url(&target.kind, target.id.namespace.as_deref()), escape(&target.id.name))
+        format!(
+            "{}/{}",
+            self.collection_url(&target.kind, target.id.namespace.as_deref()),
+            escape(&target.id.name)
+        )
     }
 
     pub fn get(&self, target: &Target) -> Result<Option<Json>> {
         self.unless_gone(target, object(Request::get(self.url(target)).send()))
     }
 
-    /// Returns `None` if the object does not exist. The API server lacks a route only if the kind's definition is gone, but a misconfigured router in
-    /// front of it returns the same 404 for everything.
+    /// Returns `None` if the object does not exist. The API server lacks a route only if the kind's
+    /// definition is gone, but a misconfigured router in front of it returns the same 404 for
+    /// everything.
     pub fn unless_gone(&self, target: &Target, outcome: Result<Json>) -> Result<Option<Json>> {
-        let is_reachable = || answer::<Json>(Request::get(format!("{}/apis", self.server)).send()).is_ok();
+        let is_reachable =
+            || answer::<Json>(Request::get(format!("{}/apis", self.server)).send()).is_ok();
         match outcome {
-            Err(Error::Status(status)) if status.message == NO_ROUTE && (target.kind.definition().is_none() || !is_reachable()) => {
+            Err(Error::Status(status))
+                if status.message == NO_ROUTE
+                    && (target.kind.definition().is_none() || !is_reachable()) =>
+            {
                 Err(unexpected("a 404"))
             }
             outcome => found(outcome),
@@ -85,31 +123,43 @@ impl Api {
 
     /// A server-side apply.
     pub fn patch(&self, target: &Target, body: &Json, manager: &str, force: bool) -> Request {
-        let request = Request::patch(self.url(target)).query("fieldManager", manager).query("force", force.to_string());
-        request.header("content-type", "application/apply-patch+yaml").body(as_yaml(body))
+        let request = Request::patch(self.url(target))
+            .query("fieldManager", manager)
+            .query("force", force.to_string());
+        request
+            .header("content-type", "application/apply-patch+yaml")
+            .body(as_yaml(body))
     }
 }
 
-/// Encodes JSON so that a YAML parser reads the same value. YAML rejects or folds some characters that JSON leaves unescaped.
+/// Encodes JSON so that a YAML parser reads the same value. YAML rejects or folds some characters
+/// that JSON leaves unescaped.
 fn as_yaml(body: &Json) -> String {
     let mut text = String::new();
     for c in body.to_string().chars() {
         match c {
-            '\u{7f}'..='\u{9f}' | '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}' => {
-                text.push_str(&format!("\\u{:04x}", u32::from(c)))
-            }
+            '\u{7f}'..='\u{9f}'
+            | '\u{2028}'
+            | '\u{2029}'
+            | '\u{feff}'
+            | '\u{fffe}'
+            | '\u{ffff}' => text.push_str(&format!("\\u{:04x}", u32::from(c))),
             _ => text.push(c),
         }
     }
     text
 }
 
-/// Sends reads concurrently, and retries one at a time those that did not fit into the shared transfer limit.
+/// Sends reads concurrently, and retries one at a time those that did not fit into the shared
+/// transfer limit.
 pub fn send_all(requests: Vec<Request>) -> impl Iterator<Item = http::Result<Response>> {
-    http::send_all(requests.clone()).into_iter().zip(requests).map(|(outcome, request)| match outcome {
-        Err(error) if error.code == http::ErrorCode::TooLarge => request.send(),
-        outcome => outcome,
-    })
+    http::send_all(requests.clone())
+        .into_iter()
+        .zip(requests)
+        .map(|(outcome, request)| match outcome {
+            Err(error) if error.code == http::ErrorCode::TooLarge => request.send(),
+            outcome => outcome,
+        })
 }
 
 pub fn answer<T: DeserializeOwned>(outcome: http::Result<Response>) -> Result<T> {
@@ -121,27 +171,39 @@ pub fn answer<T: DeserializeOwned>(outcome: http::Result<Response>) -> Result<T>
     }
     let response = response.error_for_status()?;
     // Do not quote the body: it may contain part of a Secret.
-    response.json().map_err(|_| unexpected(response.header("content-type").unwrap_or("a body")))
+    response
+        .json()
+        .map_err(|_| unexpected(response.header("content-type").unwrap_or("a body")))
 }
 
-/// The API server's own error, if the response is one. A 404 from a gateway in front of it does not mean that an object is gone.
+/// The API server's own error, if the response is one. A 404 from a gateway in front of it does not
+/// mean that an object is gone.
 fn status(response: &Response) -> Option<Status> {
     match (response.status, response.text().trim()) {
-        (code @ 404, message @ NO_ROUTE) | (code @ 429, message @ "Too many requests, please try again later.") => {
-            Some(Status { code, message: message.to_owned(), ..Status::default() })
-        }
-        (_, text) => {
-            serde_json::from_str::<Json>(text).ok().filter(|json| json["kind"] == "Status").and_then(|json| serde_json::from_value(json).ok())
-        }
+        (code @ 404, message @ NO_ROUTE)
+        | (code @ 429, message @ "Too many requests, please try again later.") => Some(Status {
+            code,
+            message: message.to_owned(),
+            ..Status::default()
+        }),
+        (_, text) => serde_json::from_str::<Json>(text)
+            .ok()
+            .filter(|json| json["kind"] == "Status")
+            .and_then(|json| serde_json::from_value(json).ok()),
     }
 }
 
 pub fn object(outcome: http::Result<Response>) -> Result<Json> {
-    Some(answer::<Json>(outcome)?).filter(|object| object["metadata"].is_object()).ok_or_else(|| unexpected("JSON"))
+    Some(answer::<Json>(outcome)?)
+        .filter(|object| object["metadata"].is_object())
+        .ok_or_else(|| unexpected("JSON"))
 }
 
 pub fn unexpected(what: &str) -> Error {
-    Error::Other(format!("The server answered with {what} that did not come from the Kubernetes API. Is a proxy or a login page in the way?"))
+    Error::Other(format!(
+        "The server answered with {what} that did not come from the Kubernetes API. Is a proxy or \
+         a login page in the way?"
+    ))
 }
 
 /// Turns "not found" into `None`.
@@ -152,7 +214,12 @@ pub fn found<T>(outcome: Result<T>) -> Result<Option<T>> {
     }
 }
 
-/// The messages in a response's `Warning` headers: deprecations, and warnings from admission control.
+/// The messages in a response's `Warning` headers: deprecations, and warnings from admission
+/// control.
 pub fn warnings(response: &Response) -> impl Iterator<Item = String> {
-    response.headers.iter().filter(|(name, _)| name == "warning").filter_map(|(_, value)| serde_json::from_str(value.strip_prefix("299 - ")?).ok())
+    response
+        .headers
+        .iter()
+        .filter(|(name, _)| name == "warning")
+        .filter_map(|(_, value)| serde_json::from_str(value.strip_prefix("299 - ")?).ok())
 }

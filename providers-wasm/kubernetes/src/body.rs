@@ -21,13 +21,15 @@ pub fn body(manifest: &Value, mark: &str) -> Result<Json> {
         remove(&mut body["metadata"]["annotations"], name);
     }
     body["metadata"]["annotations"][OWNER] = mark.into();
-    // The server does not track ownership of keys that it moves from `stringData` to `data`, so a removed key would never be
-    // deleted.
+    // The server does not track ownership of keys that it moves from `stringData` to `data`, so a
+    // removed key would never be deleted.
     if is_core(manifest, "Secret")
         && let Some(Json::Object(texts)) = remove(&mut body, "stringData")
     {
         for (key, text) in texts {
-            body["data"][key] = BASE64_STANDARD.encode(text.as_str().unwrap_or_default()).into();
+            body["data"][key] = BASE64_STANDARD
+                .encode(text.as_str().unwrap_or_default())
+                .into();
         }
     }
     Ok(body)

@@ -9,7 +9,14 @@ use crate::manifest::stored;
 use crate::secrets::{self, check_sensitive};
 
 fn check_name(name: &str) -> std::result::Result<(), Problem> {
-    if is_name(name) { Ok(()) } else { Err(Problem::new("Malformed name", "A name cannot be empty or contain / or %.")) }
+    if is_name(name) {
+        Ok(())
+    } else {
+        Err(Problem::new(
+            "Malformed name",
+            "A name cannot be empty or contain / or %.",
+        ))
+    }
 }
 
 /// Reads one object from the cluster.
@@ -48,10 +55,20 @@ impl DataSource for One {
         api.discovered.forget_failures();
         let kind = api
             .kind(&config.api_version, &config.kind)
-            .map_err(|error| error.describe("read", &format!("{}/{}", config.kind, config.name), &api.server))?;
+            .map_err(|error| {
+                error.describe(
+                    "read",
+                    &format!("{}/{}", config.kind, config.name),
+                    &api.server,
+                )
+            })?;
         let target = api.target(kind, config.namespace.as_deref(), &config.name);
         let object = api::object(http::Request::get(api.url(&target)).send()).and_then(stored);
-        Ok(Self { object: object.map_err(|error| error.describe("read", &target.id.to_string(), &api.server))?, ..config })
+        Ok(Self {
+            object: object
+                .map_err(|error| error.describe("read", &target.id.to_string(), &api.server))?,
+            ..config
+        })
     }
 }
 
@@ -92,11 +109,23 @@ impl DataSource for Many {
     fn read(config: Self, context: &Context<'_, Api>) -> Result<Self> {
         let api = context.configuration;
         api.discovered.forget_failures();
-        let namespace = Some(config.namespace.as_deref().unwrap_or(&api.namespace)).filter(|namespace| *namespace != "*");
-        let [labels, fields] = [&config.label_selector, &config.field_selector].map(|selector| selector.as_deref().unwrap_or_default());
+        let namespace = Some(config.namespace.as_deref().unwrap_or(&api.namespace))
+            .filter(|namespace| *namespace != "*");
+        let [labels, fields] = [&config.label_selector, &config.field_selector]
+            .map(|selector| selector.as_deref().unwrap_or_default());
         let objects = api
             .kind(&config.api_version, &config.kind)
-            .and_then(|kind| api.list(&kind, namespace, labels, fields)?.into_iter().map(stored).collect());
-        Ok(Self { objects: Value::List(objects.map_err(|error| error.describe("list", &config.kind, &api.server))?), ..config })
+            .and_then(|kind| {
+                api.list(&kind, namespace, labels, fields)?
+                    .into_iter()
+                    .map(stored)
+                    .collect()
+            });
+        Ok(Self {
+            objects: Value::List(
+                objects.map_err(|error| error.describe("list", &config.kind, &api.server))?,
+            ),
+            ..config
+        })
     }
 }

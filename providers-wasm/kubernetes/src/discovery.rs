@@ -1,4 +1,5 @@
-//! Discovers which kinds the server has, and their paths. Each API version is queried once, and only if it is needed.
+//! Discovers which kinds the server has, and their paths. Each API version is queried once, and
+//! only if it is needed.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -49,12 +50,27 @@ pub struct Deletable {
 }
 
 fn served(api_version: &str, outcome: http::Result<Response>) -> Result<Served> {
-    let resources = found(answer::<ResourceList>(outcome))?.and_then(|list| list.resources).unwrap_or_default();
-    let with_status: BTreeSet<_> = resources.iter().filter_map(|resource| resource.kind.plural.strip_suffix("/status")).collect();
+    let resources = found(answer::<ResourceList>(outcome))?
+        .and_then(|list| list.resources)
+        .unwrap_or_default();
+    let with_status: BTreeSet<_> = resources
+        .iter()
+        .filter_map(|resource| resource.kind.plural.strip_suffix("/status"))
+        .collect();
     let mut served = Served::default();
-    for Resource { kind, verbs } in resources.iter().filter(|resource| !resource.kind.plural.contains('/')) {
-        let kind = Kind { api_version: api_version.to_owned(), has_status: with_status.contains(kind.plural.as_str()), ..kind.clone() };
-        if ["list", "delete"].iter().all(|wanted| verbs.iter().flatten().any(|verb| verb == wanted)) {
+    for Resource { kind, verbs } in resources
+        .iter()
+        .filter(|resource| !resource.kind.plural.contains('/'))
+    {
+        let kind = Kind {
+            api_version: api_version.to_owned(),
+            has_status: with_status.contains(kind.plural.as_str()),
+            ..kind.clone()
+        };
+        if ["list", "delete"]
+            .iter()
+            .all(|wanted| verbs.iter().flatten().any(|verb| verb == wanted))
+        {
             served.deletable.push(kind.clone());
         }
         served.kinds.push(kind);
@@ -64,23 +80,54 @@ fn served(api_version: &str, outcome: http::Result<Response>) -> Result<Served> 
 
 impl Api {
     pub fn kind(&self, api_version: &str, kind: &str) -> Result<Kind> {
-        let find = |served: &Served| served.kinds.iter().find(|served| served.kind.eq_ignore_ascii_case(kind)).cloned();
+        let find = |served: &Served| {
+            served
+                .kinds
+                .iter()
+                .find(|served| served.kind.eq_ignore_ascii_case(kind))
+                .cloned()
+        };
         let served = self.served(api_version, |served| find(served).is_some())?;
         find(&served).ok_or_else(|| Error::NoKind(format!("{kind} in {api_version}")))
     }
 
-    fn served(&self, api_version: &str, suffices: impl FnOnce(&Served) -> bool) -> Result<Rc<Served>> {
-        let query = || self.discovered.insert(api_version, served(api_version, Request::get(self.version_url(api_version)).send()));
-        self.discovered.get(api_version, suffices).unwrap_or_else(query)
+    fn served(
+        &self,
+        api_version: &str,
+        suffices: impl FnOnce(&Served) -> bool,
+    ) -> Result<Rc<Served>> {
+        let query = || {
+            self.discovered.insert(
+                api_version,
+                served(
+                    api_version,
+                    Request::get(self.version_url(api_version)).send(),
+                ),
+            )
+        };
+        self.discovered
+            .get(api_version, suffices)
+            .unwrap_or_else(query)
     }
 
-    /// Queries the API versions that are not known yet concurrently, so that the lookups that follow need no request.
+    /// Queries the API versions that are not known yet concurrently, so that the lookups that
+    /// follow need no request.
     pub fn discover<'v>(&self, api_versions: impl IntoIterator<Item = &'v str>) {
-        self.query_all(api_versions.into_iter().filter(|version| self.discovered.get(version, |_| true).is_none()).collect(), None);
+        self.query_all(
+            api_versions
+                .into_iter()
+                .filter(|version| self.discovered.get(version, |_| true).is_none())
+                .collect(),
+            None,
+        );
     }
 
     fn query_all(&self, api_versions: BTreeSet<&str>, timeout: Option<Duration>) {
-        let request = |version: &&str| timeout.into_iter().fold(Request::get(self.version_url(version)), Request::timeout);
+        let request = |version: &&str| {
+            timeout
+                .into_iter()
+                .fold(Request::get(self.version_url(version)), Request::timeout)
+        };
         let outcomes = api::send_all(api_versions.iter().map(request).collect());
         for (version, outcome) in api_versions.into_iter().zip(outcomes) {
             // The lookups report any error.
@@ -95,7 +142,13 @@ impl Api {
         let (mut kinds, mut failures, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
         for version in &versions {
             match self.served(version, |_| true) {
-                Ok(served) => kinds.extend(served.deletable.iter().filter(|kind| seen.insert((group_of(version), kind.plural.clone()))).cloned()),
+                Ok(served) => kinds.extend(
+                    served
+                        .deletable
+                        .iter()
+                        .filter(|kind| seen.insert((group_of(version), kind.plural.clone())))
+                        .cloned(),
+                ),
                 Err(error) => failures.push((version.clone(), error)),
             }
         }
@@ -104,36 +157,56 @@ impl Api {
 
     /// All API versions, in the server's order of preference.
     fn versions(&self) -> Result<Vec<String>> {
-        // Every API server has this path. A router without a route returns the same 404, which would make all objects seem to be
-        // gone.
-        let GroupList { groups } = found(answer(Request::get(format!("{}/apis", self.server)).send()))?.ok_or_else(|| unexpected("a 404"))?;
-        let versions = groups.into_iter().flat_map(|group| group.versions).map(|version| version.group_version);
+        // Every API server has this path. A router without a route returns the same 404, which
+        // would make all objects seem to be gone.
+        let GroupList { groups } =
+            found(answer(Request::get(format!("{}/apis", self.server)).send()))?
+                .ok_or_else(|| unexpected("a 404"))?;
+        let versions = groups
+            .into_iter()
+            .flat_map(|group| group.versions)
+            .map(|version| version.group_version);
         Ok(std::iter::once("v1".to_owned()).chain(versions).collect())
     }
 
-    /// Looks up the kind of a manifest. A missing built-in kind will not appear later, so the error names the version that has
-    /// it.
+    /// Looks up the kind of a manifest. A missing built-in kind will not appear later, so the error
+    /// names the version that has it.
     pub fn kind_to_apply(&self, api_version: &str, kind: &str) -> Result<Kind> {
         match self.kind(api_version, kind) {
-            Err(error @ Error::NoKind(_)) if is_built_in(api_version) => Err(Error::Other(match self.search(None, kind) {
-                Ok(other) => format!("The server has no kind {kind} in {api_version}, but has it in {}.", other.api_version),
-                Err(Error::Other(reason)) => reason,
-                Err(_) => error.to_string(),
-            })),
-            Ok(served) if served.kind != kind => Err(Error::Other(format!("The kind is spelled {}.", served.kind))),
+            Err(error @ Error::NoKind(_)) if is_built_in(api_version) => {
+                Err(Error::Other(match self.search(None, kind) {
+                    Ok(other) => format!(
+                        "The server has no kind {kind} in {api_version}, but has it in {}.",
+                        other.api_version
+                    ),
+                    Err(Error::Other(reason)) => reason,
+                    Err(_) => error.to_string(),
+                }))
+            }
+            Ok(served) if served.kind != kind => Err(Error::Other(format!(
+                "The kind is spelled {}.",
+                served.kind
+            ))),
             outcome => outcome,
         }
     }
 
-    /// Looks up a kind in this version, or else in any other, because objects outlive the API version that created them.
+    /// Looks up a kind in this version, or else in any other, because objects outlive the API
+    /// version that created them.
     pub fn kind_in_any_version(&self, api_version: &str, kind: &str) -> Result<Kind> {
-        found(self.kind(api_version, kind))?.map_or_else(|| self.search(Some(group_of(api_version)), kind), Ok)
+        found(self.kind(api_version, kind))?
+            .map_or_else(|| self.search(Some(group_of(api_version)), kind), Ok)
     }
 
-    /// Looks up a kind in its preferred version. Without a group, uses the first group that has it, in the server's order.
+    /// Looks up a kind in its preferred version. Without a group, uses the first group that has it,
+    /// in the server's order.
     pub fn search(&self, group: Option<&str>, kind: &str) -> Result<Kind> {
         let mut failure = Error::NoKind(kind.to_owned());
-        for version in self.versions()?.iter().filter(|version| group.is_none_or(|group| group == group_of(version))) {
+        for version in self
+            .versions()?
+            .iter()
+            .filter(|version| group.is_none_or(|group| group == group_of(version)))
+        {
             match self.kind(version, kind) {
                 Ok(kind) => return Ok(kind),
                 Err(Error::NoKind(_)) => {}

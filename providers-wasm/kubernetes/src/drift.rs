@@ -1,7 +1,8 @@
 //! Drift: what has changed in the fields that a manifest sets, whoever owns them now.
 //!
-//! The object is compared with the server's earlier response rather than the manifest, since the server rewrites values (`1000m`
-//! becomes `1`). Differences are written into the recorded manifest, where the next plan finds them.
+//! The object is compared with the server's earlier response rather than the manifest, since the
+//! server rewrites values (`1000m` becomes `1`). Differences are written into the recorded
+//! manifest, where the next plan finds them.
 
 use std::borrow::Cow;
 
@@ -17,7 +18,8 @@ use crate::fields::set::FieldSet;
 use crate::kind::Kind;
 use crate::manifest::{SERVER_ANNOTATIONS, SERVER_METADATA, is_core, stored};
 
-/// The field sets of all managers at one path. They reveal how the server merges that field, so its schemas are not needed.
+/// The field sets of all managers at one path. They reveal how the server merges that field, so its
+/// schemas are not needed.
 struct Fields<'a>(Vec<&'a Json>);
 
 impl<'a> Fields<'a> {
@@ -36,7 +38,9 @@ impl<'a> Fields<'a> {
 
     /// The fields that identify the elements, if this is a list that is merged by key.
     fn keys(&self) -> Option<Vec<String>> {
-        let key: serde_json::Map<_, _> = serde_json::from_str(self.entries().find_map(|(key, _)| key.strip_prefix("k:"))?).ok()?;
+        let key: serde_json::Map<_, _> =
+            serde_json::from_str(self.entries().find_map(|(key, _)| key.strip_prefix("k:"))?)
+                .ok()?;
         Some(key.keys().cloned().collect())
     }
 
@@ -50,18 +54,46 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Returns the manifest updated with the changes from `old` to `live` in the fields that it sets, and `live` in its stored form.
-pub fn observe(manifest: &Value, old: &Value, mut live: Json, kind: &Kind) -> Result<(Value, Value)> {
-    let filled = body(manifest, "").map(|body| placeholders::filled(&body, &live)).unwrap_or_default();
-    let managers = live.pointer_mut("/metadata/managedFields").map(Json::take).unwrap_or_default();
-    let fields = Fields(managers.as_array().into_iter().flatten().map(|entry| &entry["fieldsV1"]).collect());
+/// Returns the manifest updated with the changes from `old` to `live` in the fields that it sets,
+/// and `live` in its stored form.
+pub fn observe(
+    manifest: &Value,
+    old: &Value,
+    mut live: Json,
+    kind: &Kind,
+) -> Result<(Value, Value)> {
+    let filled = body(manifest, "")
+        .map(|body| placeholders::filled(&body, &live))
+        .unwrap_or_default();
+    let managers = live
+        .pointer_mut("/metadata/managedFields")
+        .map(Json::take)
+        .unwrap_or_default();
+    let fields = Fields(
+        managers
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(|entry| &entry["fieldsV1"])
+            .collect(),
+    );
     let stored = stored(live)?;
     let (old, new) = (&*without(old, &filled)?, without(&stored, &filled)?);
     let manifest = rewrite(manifest, |name, own| match name {
         "apiVersion" => own.clone(),
         "status" if kind.has_status => own.clone(),
-        "metadata" => metadata(own, old.attribute(name), new.attribute(name), &fields.field(name)),
-        "stringData" if is_core(manifest, "Secret") => part(own, &string_data(old), &string_data(&new), &fields.field("data")),
+        "metadata" => metadata(
+            own,
+            old.attribute(name),
+            new.attribute(name),
+            &fields.field(name),
+        ),
+        "stringData" if is_core(manifest, "Secret") => part(
+            own,
+            &string_data(old),
+            &string_data(&new),
+            &fields.field("data"),
+        ),
         _ => field(name, own, old, &new, &fields),
     });
     Ok((manifest, stored))
@@ -83,7 +115,13 @@ fn metadata(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
             if SERVER_ANNOTATIONS.contains(&key) {
                 own.clone()
             } else {
-                field(key, own, old.attribute(name), new.attribute(name), &fields.field(name))
+                field(
+                    key,
+                    own,
+                    old.attribute(name),
+                    new.attribute(name),
+                    &fields.field(name),
+                )
             }
         }),
         _ => field(name, own, old, new, fields),
@@ -91,13 +129,26 @@ fn metadata(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
 }
 
 fn field(name: &str, own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
-    part(own, old.attribute(name), new.attribute(name), &fields.field(name))
+    part(
+        own,
+        old.attribute(name),
+        new.attribute(name),
+        &fields.field(name),
+    )
 }
 
 /// Maps the fields of a struct, and drops those that become null.
 fn rewrite(own: &Value, change: impl Fn(&str, &Value) -> Value) -> Value {
-    let changed = own.as_map().into_iter().flatten().map(|(name, own)| (name, own, change(name, own)));
-    Value::object(changed.filter(|(_, own, new)| own.is_null() || !new.is_null()).map(|(name, _, new)| (name.clone(), new)))
+    let changed = own
+        .as_map()
+        .into_iter()
+        .flatten()
+        .map(|(name, own)| (name, own, change(name, own)));
+    Value::object(
+        changed
+            .filter(|(_, own, new)| own.is_null() || !new.is_null())
+            .map(|(name, _, new)| (name.clone(), new)),
+    )
 }
 
 fn part(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
@@ -106,29 +157,51 @@ fn part(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
         // An empty struct that the server kept is significant, as in `emptyDir: {}`.
         (Value::Map(entries), Value::Null) if entries.is_empty() && own == old => Value::Null,
         (Value::List(elements), Value::Null) if elements.is_empty() => own.clone(),
-        (Value::Map(_), Value::Map(_) | Value::Null) if !fields.is_atomic() => rewrite(own, |name, own| field(name, own, old, new, fields)),
-        (Value::List(own), Value::List(new)) => Value::List(list(own, old.as_list().unwrap_or_default(), new, fields)),
+        (Value::Map(_), Value::Map(_) | Value::Null) if !fields.is_atomic() => {
+            rewrite(own, |name, own| field(name, own, old, new, fields))
+        }
+        (Value::List(own), Value::List(new)) => {
+            Value::List(list(own, old.as_list().unwrap_or_default(), new, fields))
+        }
         _ => new.clone(),
     }
 }
 
-/// Elements that others add to a merged list are not drift. An atomic list is compared as a single value.
+/// Elements that others add to a merged list are not drift. An atomic list is compared as a single
+/// value.
 fn list(own: &[Value], old: &[Value], new: &[Value], fields: &Fields) -> Vec<Value> {
     let Some(keys) = fields.keys() else {
-        return if fields.is_set() { own.iter().filter(|own| new.contains(own) || !old.contains(own)).cloned().collect() } else { new.to_vec() };
+        return if fields.is_set() {
+            own.iter()
+                .filter(|own| new.contains(own) || !old.contains(own))
+                .cloned()
+                .collect()
+        } else {
+            new.to_vec()
+        };
     };
-    // A key that the manifest leaves out has a default, such as the protocol of a port. The server keeps the manifest's order.
-    let fits = |own: &Value, other: &Value| keys.iter().all(|key| own.attribute(key).is_null() || own.attribute(key) == other.attribute(key));
-    let (mut unmatched, fields): (Vec<_>, _) = (old.iter().enumerate().collect(), fields.elements());
+    // A key that the manifest leaves out has a default, such as the protocol of a port. The server
+    // keeps the manifest's order.
+    let fits = |own: &Value, other: &Value| {
+        keys.iter()
+            .all(|key| own.attribute(key).is_null() || own.attribute(key) == other.attribute(key))
+    };
+    let (mut unmatched, fields): (Vec<_>, _) =
+        (old.iter().enumerate().collect(), fields.elements());
     let element = |own: &Value| {
-        let Some(at) = unmatched.iter().position(|(_, old)| fits(own, old)) else { return Some((None, own.clone())) };
+        let Some(at) = unmatched.iter().position(|(_, old)| fits(own, old)) else {
+            return Some((None, own.clone()));
+        };
         let (was_at, old) = unmatched.remove(at);
         let (is_at, new) = new.iter().enumerate().find(|(_, new)| fits(old, new))?;
         Some((Some((was_at, is_at)), part(own, old, new, &fields)))
     };
     let mut elements: Vec<_> = own.iter().filter_map(element).collect();
-    // Order matters too, for example for init containers, unless admission control has already changed the list.
-    if elements.iter().all(|(places, _)| places.is_some()) && elements.is_sorted_by_key(|(places, _)| *places) {
+    // Order matters too, for example for init containers, unless admission control has already
+    // changed the list.
+    if elements.iter().all(|(places, _)| places.is_some())
+        && elements.is_sorted_by_key(|(places, _)| *places)
+    {
         elements.sort_by_key(|(places, _)| places.map(|(_, is_at)| is_at));
     }
     elements.into_iter().map(|(_, element)| element).collect()
@@ -136,5 +209,9 @@ fn list(own: &[Value], old: &[Value], new: &[Value], fields: &Fields) -> Vec<Val
 
 fn string_data(secret: &Value) -> Value {
     let decode = |encoded: &Value| BASE64_STANDARD.decode(encoded.as_str()?).ok();
-    rewrite(secret.attribute("data"), |_, encoded| decode(encoded).map_or(Value::Null, |bytes| Value::string(String::from_utf8_lossy(&bytes))))
+    rewrite(secret.attribute("data"), |_, encoded| {
+        decode(encoded).map_or(Value::Null, |bytes| {
+            Value::string(String::from_utf8_lossy(&bytes))
+        })
+    })
 }

@@ -27,7 +27,11 @@ pub enum Error {
 
 impl Error {
     pub fn status(&self) -> Option<&Status> {
-        if let Self::Status(status) = self { Some(status) } else { None }
+        if let Self::Status(status) = self {
+            Some(status)
+        } else {
+            None
+        }
     }
 
     pub fn code(&self) -> Option<u16> {
@@ -38,23 +42,34 @@ impl Error {
         matches!(self, Self::Http(error) if error.code == http::ErrorCode::TooLarge)
     }
 
-    /// Whether this is a network or server error that may be temporary. A write may still have succeeded.
+    /// Whether this is a network or server error that may be temporary. A write may still have
+    /// succeeded.
     pub fn is_transient(&self) -> bool {
         use http::ErrorCode::{Connect, Incomplete, Lost, Timeout};
         match self {
-            Self::Http(error) => matches!(error.code, Connect | Incomplete | Lost | Timeout) || matches!(error.status(), Some(429 | 500..)),
+            Self::Http(error) => {
+                matches!(error.code, Connect | Incomplete | Lost | Timeout)
+                    || matches!(error.status(), Some(429 | 500..))
+            }
             other => other.status().is_some_and(Status::is_transient),
         }
     }
 
     /// The missing prerequisite of an apply, which another object in the same run may provide.
     pub fn missing(&self) -> Option<String> {
-        if let Self::NoKind(kind) = self { Some(format!("the kind {kind}")) } else { self.status()?.missing() }
+        if let Self::NoKind(kind) = self {
+            Some(format!("the kind {kind}"))
+        } else {
+            self.status()?.missing()
+        }
     }
 
     pub fn describe(&self, verb: &str, object: &str, server: &str) -> Diagnostic {
         let advice = self.status().map(Status::advice).unwrap_or_default();
-        Diagnostic::error(format!("Cannot {verb} {object} on {server}"), format!("{self}\n{advice}").trim_end())
+        Diagnostic::error(
+            format!("Cannot {verb} {object} on {server}"),
+            format!("{self}\n{advice}").trim_end(),
+        )
     }
 }
 
@@ -63,9 +78,18 @@ impl fmt::Display for Error {
         match self {
             Self::Status(status) => write!(f, "The server answered {}: {status}", status.code),
             Self::Http(error) => f.write_str(&error.message),
-            Self::NoKind(kind) => write!(f, "The server has no kind {kind}. Run kubectl api-resources to list the available kinds."),
+            Self::NoKind(kind) => write!(
+                f,
+                "The server has no kind {kind}. Run kubectl api-resources to list the available \
+                 kinds."
+            ),
             Self::Foreign(id) => {
-                write!(f, "It already exists, and this project did not create it. Adopt it with --adopt, or with $import: {:?}.", id.to_string())
+                write!(
+                    f,
+                    "It already exists, and this project did not create it. Adopt it with \
+                     --adopt, or with $import: {:?}.",
+                    id.to_string()
+                )
             }
             Self::Conflicts(conflicts) => conflict::describe(conflicts, f),
             Self::Other(reason) => f.write_str(reason),

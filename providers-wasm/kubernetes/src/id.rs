@@ -14,24 +14,43 @@ pub struct Id {
 
 impl Id {
     pub fn parse(text: &str) -> Option<Self> {
-        let (kind, namespace, name) = match text.split('/').map(|part| is_name(part).then_some(part)).collect::<Option<Vec<_>>>()?[..] {
+        let (kind, namespace, name) = match text
+            .split('/')
+            .map(|part| is_name(part).then_some(part))
+            .collect::<Option<Vec<_>>>()?[..]
+        {
             [kind, name] => (kind, None, name),
             [kind, namespace, name] => (kind, Some(namespace.to_owned()), name),
             _ => return None,
         };
         let (kind, group) = kind.split_once('.').unwrap_or((kind, ""));
-        Some(Self { kind: kind.to_owned(), group: group.to_owned(), namespace, name: name.to_owned() })
+        Some(Self {
+            kind: kind.to_owned(),
+            group: group.to_owned(),
+            namespace,
+            name: name.to_owned(),
+        })
     }
 }
 
 impl fmt::Display for Id {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}{}", self.kind, if self.group.is_empty() { "" } else { "." }, self.group)?;
-        self.namespace.iter().chain([&self.name]).try_for_each(|part| write!(f, "/{part}"))
+        write!(
+            f,
+            "{}{}{}",
+            self.kind,
+            if self.group.is_empty() { "" } else { "." },
+            self.group
+        )?;
+        self.namespace
+            .iter()
+            .chain([&self.name])
+            .try_for_each(|part| write!(f, "/{part}"))
     }
 }
 
-/// The rule that all names must follow, since they are path segments. The server checks each kind's stricter rules.
+/// The rule that all names must follow, since they are path segments. The server checks each kind's
+/// stricter rules.
 pub fn is_name(text: &str) -> bool {
     !matches!(text, "" | "." | "..") && !text.contains(['/', '%'])
 }

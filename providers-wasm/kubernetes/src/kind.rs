@@ -22,7 +22,8 @@ pub struct Kind {
     pub has_status: bool,
 }
 
-/// The built-in groups under `k8s.io`. Other groups there, such as the Gateway API's, come from CustomResourceDefinitions.
+/// The built-in groups under `k8s.io`. Other groups there, such as the Gateway API's, come from
+/// CustomResourceDefinitions.
 const BUILT_IN: [&str; 14] = [
     "admissionregistration",
     "apiextensions",
@@ -40,19 +41,29 @@ const BUILT_IN: [&str; 14] = [
     "storage",
 ];
 
-/// Whether the group of this `apiVersion` is built in, so that no CustomResourceDefinition can extend it.
+/// Whether the group of this `apiVersion` is built in, so that no CustomResourceDefinition can
+/// extend it.
 pub fn is_built_in(api_version: &str) -> bool {
     is_built_in_group(group_of(api_version))
 }
 
 pub fn is_built_in_group(group: &str) -> bool {
-    !group.contains('.') || group.strip_suffix(".k8s.io").is_some_and(|name| BUILT_IN.contains(&name))
+    !group.contains('.')
+        || group
+            .strip_suffix(".k8s.io")
+            .is_some_and(|name| BUILT_IN.contains(&name))
 }
 
 impl Kind {
     /// The id of its CustomResourceDefinition.
     pub fn definition(&self) -> Option<String> {
-        let id = || format!("CustomResourceDefinition.apiextensions.k8s.io/{}.{}", self.plural, group_of(&self.api_version));
+        let id = || {
+            format!(
+                "CustomResourceDefinition.apiextensions.k8s.io/{}.{}",
+                self.plural,
+                group_of(&self.api_version)
+            )
+        };
         (!is_built_in(&self.api_version)).then(id)
     }
 }
@@ -71,25 +82,42 @@ struct Cached {
     is_fresh: bool,
 }
 
-/// A cache of the API versions that were queried. Failures are cached too, so that the objects of one call share them.
+/// A cache of the API versions that were queried. Failures are cached too, so that the objects of
+/// one call share them.
 #[derive(Default)]
 pub struct Discovered(RefCell<BTreeMap<String, Cached>>);
 
 impl Discovered {
     /// The cached response, unless it is old and lacks what the caller needs.
-    pub fn get(&self, api_version: &str, suffices: impl FnOnce(&Served) -> bool) -> Option<Result<Rc<Served>>> {
+    pub fn get(
+        &self,
+        api_version: &str,
+        suffices: impl FnOnce(&Served) -> bool,
+    ) -> Option<Result<Rc<Served>>> {
         let cache = self.0.borrow();
-        cache.get(api_version).filter(|cached| cached.is_fresh || cached.served.as_deref().is_ok_and(suffices)).map(|cached| cached.served.clone())
+        cache
+            .get(api_version)
+            .filter(|cached| cached.is_fresh || cached.served.as_deref().is_ok_and(suffices))
+            .map(|cached| cached.served.clone())
     }
 
     pub fn insert(&self, api_version: &str, served: Result<Served>) -> Result<Rc<Served>> {
         let served = served.map(Rc::new);
-        self.0.borrow_mut().insert(api_version.to_owned(), Cached { served: served.clone(), is_fresh: true });
+        self.0.borrow_mut().insert(
+            api_version.to_owned(),
+            Cached {
+                served: served.clone(),
+                is_fresh: true,
+            },
+        );
         served
     }
 
     /// New kinds can appear while pravo runs, so every call and every poll starts with this.
     pub fn forget_failures(&self) {
-        self.0.borrow_mut().values_mut().for_each(|cached| cached.is_fresh = false);
+        self.0
+            .borrow_mut()
+            .values_mut()
+            .for_each(|cached| cached.is_fresh = false);
     }
 }

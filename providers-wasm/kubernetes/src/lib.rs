@@ -1,7 +1,7 @@
 //! `pravo/kubernetes`: manages any Kubernetes object with server-side apply.
 //!
-//! The host reads the kubeconfig and holds the credentials. This crate has no schemas: the server applies defaults, merges and
-//! validates.
+//! The host reads the kubeconfig and holds the credentials. This crate has no schemas: the server
+//! applies defaults, merges and validates.
 //!
 //! # Where to look
 //!
@@ -44,7 +44,9 @@ mod secrets;
 mod tests;
 mod validate;
 
-use pravo_sdk::{Configuration, Diagnostic, DiagnosticExt, Provider, Result, host, http, validators};
+use pravo_sdk::{
+    Configuration, Diagnostic, DiagnosticExt, Provider, Result, host, http, validators,
+};
 
 use api::Api;
 use fields::added::Detection;
@@ -58,10 +60,12 @@ struct Settings {
     /// The context to use. Defaults to the kubeconfig's current context.
     #[pravo(optional)]
     context: Option<String>,
-    /// The namespace for new objects that do not specify one. Defaults to the context's namespace, then `default`.
+    /// The namespace for new objects that do not specify one. Defaults to the context's namespace,
+    /// then `default`.
     #[pravo(optional)]
     namespace: Option<String>,
-    /// The field manager for new objects. Defaults to `pravo-` followed by the ID of this project's state.
+    /// The field manager for new objects. Defaults to `pravo-` followed by the ID of this project's
+    /// state.
     #[pravo(optional, validate = validators::length(1..=128))]
     field_manager: Option<String>,
     /// Whether fields that others add to an object count as drift. Defaults to `false`.
@@ -73,20 +77,38 @@ struct Settings {
 }
 
 fn configure(settings: Settings) -> Result<Api> {
-    let cluster = http::current_cluster().ok_or_else(|| Diagnostic::error("No cluster is selected", "kubeconfig and context must be known."))?;
-    let namespace = settings.namespace.or(cluster.namespace).unwrap_or_else(|| "default".to_owned());
+    let cluster = http::current_cluster().ok_or_else(|| {
+        Diagnostic::error(
+            "No cluster is selected",
+            "kubeconfig and context must be known.",
+        )
+    })?;
+    let namespace = settings
+        .namespace
+        .or(cluster.namespace)
+        .unwrap_or_else(|| "default".to_owned());
     let (manager, owner) = mark::for_project(host::project_id().as_deref(), settings.field_manager);
-    let detection =
-        Detection { is_enabled: settings.detect_added_fields.unwrap_or_default(), ignored_managers: settings.ignore_managers.unwrap_or_default() };
-    Ok(Api { owner, detection, ..Api::new(cluster.server, namespace, manager) })
+    let detection = Detection {
+        is_enabled: settings.detect_added_fields.unwrap_or_default(),
+        ignored_managers: settings.ignore_managers.unwrap_or_default(),
+    };
+    Ok(Api {
+        owner,
+        detection,
+        ..Api::new(cluster.server, namespace, manager)
+    })
 }
 
 /// The provider.
 pub fn provider() -> Provider<impl Sized> {
-    Provider::configured(env!("CARGO_PKG_VERSION"), configure).resource::<object::Object>().data_source::<data::One>().data_source::<data::Many>()
+    Provider::configured(env!("CARGO_PKG_VERSION"), configure)
+        .resource::<object::Object>()
+        .data_source::<data::One>()
+        .data_source::<data::Many>()
 }
 
-// Each pattern fixes the depth of the path. That excludes subresources such as `pods/NAME/proxy`, which ignore dry runs.
+// Each pattern fixes the depth of the path. That excludes subresources such as `pods/NAME/proxy`,
+// which ignore dry runs.
 pravo_sdk::export_provider! {
     name: "pravo/kubernetes",
     needs: r#"{"kubeconfig": true, "clock": true, "reads": [

@@ -49,7 +49,10 @@ struct Name {
 
 impl Name {
     fn of(target: &Target) -> Self {
-        Self { namespace: target.id.namespace.clone(), name: target.id.name.clone() }
+        Self {
+            namespace: target.id.namespace.clone(),
+            name: target.id.name.clone(),
+        }
     }
 }
 
@@ -73,7 +76,10 @@ impl Detail {
         match self {
             Self::Whole => Request::get(url),
             // An aggregated server may only be able to send whole objects.
-            Self::Metadata => Request::get(url).header("accept", format!("application/json;as={partial};g=meta.k8s.io;v=v1,application/json")),
+            Self::Metadata => Request::get(url).header(
+                "accept",
+                format!("application/json;as={partial};g=meta.k8s.io;v=v1,application/json"),
+            ),
         }
     }
 }
@@ -92,16 +98,35 @@ struct Listed<T> {
 impl Listing {
     /// Fetches the first page of each list concurrently.
     fn start_all(requests: Vec<Request>) -> impl Iterator<Item = Self> {
-        let first_pages = http::send_all(requests.iter().map(|request| page(request, PAGE, "")).collect());
-        requests.into_iter().zip(first_pages).map(|(request, first_page)| Self { request, first_page: Some(first_page) })
+        let first_pages = http::send_all(
+            requests
+                .iter()
+                .map(|request| page(request, PAGE, ""))
+                .collect(),
+        );
+        requests
+            .into_iter()
+            .zip(first_pages)
+            .map(|(request, first_page)| Self {
+                request,
+                first_page: Some(first_page),
+            })
     }
 
     /// Collects the items that `pick` selects, until the list ends or at least `most` were seen.
-    fn collect<T>(mut self, most: usize, pick: impl Fn(&RawValue) -> Result<Option<T>>) -> Result<Listed<T>> {
+    fn collect<T>(
+        mut self,
+        most: usize,
+        pick: impl Fn(&RawValue) -> Result<Option<T>>,
+    ) -> Result<Listed<T>> {
         let (mut items, mut seen, mut token) = (Vec::new(), 0, String::new());
         let (mut limit, mut restarts) = (PAGE, 0);
         loop {
-            match answer::<Page>(self.first_page.take().unwrap_or_else(|| page(&self.request, limit, &token).send())) {
+            match answer::<Page>(
+                self.first_page
+                    .take()
+                    .unwrap_or_else(|| page(&self.request, limit, &token).send()),
+            ) {
                 Ok(page) => {
                     for item in page.items.iter().flatten() {
                         items.extend(pick(item)?);
@@ -109,7 +134,10 @@ impl Listing {
                     }
                     token = page.metadata.token;
                     if token.is_empty() || seen >= most {
-                        return Ok(Listed { items, is_complete: token.is_empty() });
+                        return Ok(Listed {
+                            items,
+                            is_complete: token.is_empty(),
+                        });
                     }
                 }
                 Err(error) if error.is_too_large() && limit > 1 => limit = limit.div_ceil(8),
@@ -124,14 +152,19 @@ impl Listing {
 }
 
 fn page(request: &Request, limit: usize, token: &str) -> Request {
-    request.clone().query("limit", limit.to_string()).query("continue", token)
+    request
+        .clone()
+        .query("limit", limit.to_string())
+        .query("continue", token)
 }
 
 fn parse<'a, T: Deserialize<'a>>(item: &'a RawValue) -> Result<T> {
-    serde_json::from_str(item.get()).map_err(|_| Error::Other("The server listed something that is not an object.".to_owned()))
+    serde_json::from_str(item.get())
+        .map_err(|_| Error::Other("The server listed something that is not an object.".to_owned()))
 }
 
-/// Items of built-in kinds lack `apiVersion` and `kind`, and metadata on its own has those of `PartialObjectMetadata`.
+/// Items of built-in kinds lack `apiVersion` and `kind`, and metadata on its own has those of
+/// `PartialObjectMetadata`.
 fn of_kind(mut object: Json, kind: &Kind) -> Json {
     object["apiVersion"] = kind.api_version.as_str().into();
     object["kind"] = kind.kind.as_str().into();
@@ -144,26 +177,61 @@ fn whole(item: &RawValue, kind: &Kind) -> Result<Json> {
 
 /// A pending deletion counts as a change, because the reason for it is outside the metadata.
 fn is_unchanged(live: &Json, recorded: &Value) -> bool {
-    let is_same = |field| text(recorded, &["metadata", field]).is_some_and(|recorded| live["metadata"][field] == recorded);
+    let is_same = |field| {
+        text(recorded, &["metadata", field])
+            .is_some_and(|recorded| live["metadata"][field] == recorded)
+    };
     is_same("uid") && is_same("resourceVersion") && !is_terminating(live)
 }
 
 impl Api {
     /// All objects of a kind that match the selectors.
-    pub fn list(&self, kind: &Kind, namespace: Option<&str>, labels: &str, fields: &str) -> Result<Vec<Json>> {
-        let request = Request::get(self.collection_url(kind, namespace)).query("labelSelector", labels).query("fieldSelector", fields);
-        Ok(Listing { request, first_page: None }.collect(usize::MAX, |item| whole(item, kind).map(Some))?.items)
+    pub fn list(
+        &self,
+        kind: &Kind,
+        namespace: Option<&str>,
+        labels: &str,
+        fields: &str,
+    ) -> Result<Vec<Json>> {
+        let request = Request::get(self.collection_url(kind, namespace))
+            .query("labelSelector", labels)
+            .query("fieldSelector", fields);
+        Ok(Listing {
+            request,
+            first_page: None,
+        }
+        .collect(usize::MAX, |item| whole(item, kind).map(Some))?
+        .items)
     }
 
-    /// Like [`Api::get_all`], but returns only the metadata of each object that has not changed since its recorded state, if there is one.
+    /// Like [`Api::get_all`], but returns only the metadata of each object that has not changed
+    /// since its recorded state, if there is one.
     pub fn get_changed(&self, recorded: &[(&Target, Option<&Value>)]) -> Vec<Result<Option<Json>>> {
-        let known: Vec<_> = recorded.iter().filter_map(|(target, state)| state.map(|_| *target)).collect();
+        let known: Vec<_> = recorded
+            .iter()
+            .filter_map(|(target, state)| state.map(|_| *target))
+            .collect();
         let mut metadata = self.read_all(&known, Detail::Metadata).into_iter();
-        let mut conclude = |state| metadata.next().filter(|result| !matches!(result, Ok(Some(live)) if !is_unchanged(live, state)));
-        let concluded: Vec<_> = recorded.iter().map(|(_, state)| state.and_then(&mut conclude)).collect();
-        let open: Vec<_> = recorded.iter().zip(&concluded).filter(|(_, result)| result.is_none()).map(|((target, _), _)| *target).collect();
+        let mut conclude = |state| {
+            metadata
+                .next()
+                .filter(|result| !matches!(result, Ok(Some(live)) if !is_unchanged(live, state)))
+        };
+        let concluded: Vec<_> = recorded
+            .iter()
+            .map(|(_, state)| state.and_then(&mut conclude))
+            .collect();
+        let open: Vec<_> = recorded
+            .iter()
+            .zip(&concluded)
+            .filter(|(_, result)| result.is_none())
+            .map(|((target, _), _)| *target)
+            .collect();
         let mut whole = self.get_all(&open).into_iter();
-        concluded.into_iter().filter_map(|result| result.or_else(|| whole.next())).collect()
+        concluded
+            .into_iter()
+            .filter_map(|result| result.or_else(|| whole.next()))
+            .collect()
     }
 
     /// Reads the objects of these targets, in order.
@@ -171,32 +239,63 @@ impl Api {
         self.read_all(targets, Detail::Whole)
     }
 
-    /// Any object that a list does not return is read individually, so only a 404 means that it is gone.
+    /// Any object that a list does not return is read individually, so only a 404 means that it is
+    /// gone.
     fn read_all(&self, targets: &[&Target], detail: Detail) -> Vec<Result<Option<Json>>> {
         let mut results = BTreeMap::new();
         // List per namespace first, then across namespaces for objects that are spread thinly.
         for by_namespace in [true, false] {
             let mut groups: BTreeMap<_, BTreeMap<Name, usize>> = BTreeMap::new();
-            for (at, target) in
-                targets.iter().enumerate().filter(|(at, target)| !results.contains_key(at) && (target.kind.namespaced || !by_namespace))
-            {
-                groups.entry((&target.kind, target.id.namespace.as_deref().filter(|_| by_namespace))).or_default().insert(Name::of(target), at);
+            for (at, target) in targets.iter().enumerate().filter(|(at, target)| {
+                !results.contains_key(at) && (target.kind.namespaced || !by_namespace)
+            }) {
+                groups
+                    .entry((
+                        &target.kind,
+                        target.id.namespace.as_deref().filter(|_| by_namespace),
+                    ))
+                    .or_default()
+                    .insert(Name::of(target), at);
             }
             groups.retain(|_, wanted| wanted.len() >= WORTH_A_LIST);
-            let listings = Listing::start_all(groups.keys().map(|(kind, namespace)| detail.list(self.collection_url(kind, *namespace))).collect());
+            let listings = Listing::start_all(
+                groups
+                    .keys()
+                    .map(|(kind, namespace)| detail.list(self.collection_url(kind, *namespace)))
+                    .collect(),
+            );
             for (((kind, _), wanted), listing) in groups.into_iter().zip(listings) {
-                let pick = |item: &RawValue| wanted.get(&parse::<Item>(item)?.metadata).map(|at| Ok((*at, whole(item, kind).map(Some)))).transpose();
+                let pick = |item: &RawValue| {
+                    wanted
+                        .get(&parse::<Item>(item)?.metadata)
+                        .map(|at| Ok((*at, whole(item, kind).map(Some))))
+                        .transpose()
+                };
                 match listing.collect(PAGE.max(wanted.len() * ITEMS_PER_REQUEST), pick) {
                     Ok(listed) => results.extend(listed.items),
-                    Err(error) if error.is_too_large() || matches!(error.code(), Some(403..=410)) => {}
-                    Err(error) => results.extend(wanted.values().map(|at| (*at, Err(error.clone())))),
+                    Err(error)
+                        if error.is_too_large() || matches!(error.code(), Some(403..=410)) => {}
+                    Err(error) => {
+                        results.extend(wanted.values().map(|at| (*at, Err(error.clone()))))
+                    }
                 }
             }
         }
-        let left = targets.iter().enumerate().filter(|(at, _)| !results.contains_key(at));
-        let (places, requests): (Vec<usize>, _) = left.map(|(at, target)| (at, detail.get(self.url(target)))).unzip();
+        let left = targets
+            .iter()
+            .enumerate()
+            .filter(|(at, _)| !results.contains_key(at));
+        let (places, requests): (Vec<usize>, _) = left
+            .map(|(at, target)| (at, detail.get(self.url(target))))
+            .unzip();
         for (at, outcome) in places.into_iter().zip(api::send_all(requests)) {
-            results.insert(at, self.unless_gone(targets[at], api::object(outcome).map(|object| of_kind(object, &targets[at].kind))));
+            results.insert(
+                at,
+                self.unless_gone(
+                    targets[at],
+                    api::object(outcome).map(|object| of_kind(object, &targets[at].kind)),
+                ),
+            );
         }
         results.into_values().collect()
     }

@@ -6,25 +6,49 @@ use serde_json::Value as Json;
 use crate::error::Result;
 use crate::id::group_of;
 
-/// The annotation that records which project created an object. `managedFields` cannot serve, because a manager without fields
-/// has no entry.
+/// The annotation that records which project created an object. `managedFields` cannot serve,
+/// because a manager without fields has no entry.
 pub const OWNER: &str = "pravo.dev/owner";
 
 /// kubectl's copy of a whole manifest, secrets included.
 pub const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
-/// Metadata that the server sets. A manifest saved from `kubectl get` contains it, and would be rejected.
-pub const SERVER_METADATA: [&str; 6] = ["uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "selfLink"];
+/// Metadata that the server sets. A manifest saved from `kubectl get` contains it, and would be
+/// rejected.
+pub const SERVER_METADATA: [&str; 6] = [
+    "uid",
+    "resourceVersion",
+    "generation",
+    "creationTimestamp",
+    "managedFields",
+    "selfLink",
+];
 
-/// Annotations in such a manifest that kubectl and controllers maintain. Applying them would cause conflicts.
-pub const SERVER_ANNOTATIONS: [&str; 3] = [LAST_APPLIED, "deployment.kubernetes.io/revision", "deprecated.daemonset.template.generation"];
+/// Annotations in such a manifest that kubectl and controllers maintain. Applying them would cause
+/// conflicts.
+pub const SERVER_ANNOTATIONS: [&str; 3] = [
+    LAST_APPLIED,
+    "deployment.kubernetes.io/revision",
+    "deprecated.daemonset.template.generation",
+];
 
 /// The fields that identify a manifest's object.
-pub const NAMING: [&[&str]; 4] = [&["apiVersion"], &["kind"], &["metadata", "name"], &["metadata", "namespace"]];
+pub const NAMING: [&[&str]; 4] = [
+    &["apiVersion"],
+    &["kind"],
+    &["metadata", "name"],
+    &["metadata", "namespace"],
+];
 
 /// The value at a path of fields. Anything below an unknown is unknown.
 pub fn part<'v>(value: &'v Value, fields: &[&str]) -> &'v Value {
-    fields.iter().fold(value, |value, field| if value.is_unknown() { value } else { value.attribute(field) })
+    fields.iter().fold(value, |value, field| {
+        if value.is_unknown() {
+            value
+        } else {
+            value.attribute(field)
+        }
+    })
 }
 
 pub fn text<'v>(value: &'v Value, fields: &[&str]) -> Option<&'v str> {
@@ -32,20 +56,29 @@ pub fn text<'v>(value: &'v Value, fields: &[&str]) -> Option<&'v str> {
 }
 
 pub fn path(fields: &[&str]) -> Path {
-    fields.iter().fold(Path::attribute("manifest"), |path, field| path.then(PathStep::Key((*field).into())))
+    fields
+        .iter()
+        .fold(Path::attribute("manifest"), |path, field| {
+            path.then(PathStep::Key((*field).into()))
+        })
 }
 
 pub fn is_core(manifest: &Value, kind: &str) -> bool {
     text(manifest, &["apiVersion"]) == Some("v1") && text(manifest, &["kind"]) == Some(kind)
 }
 
-/// The ID pattern of the objects in a namespace, or of the objects of a CustomResourceDefinition's kind.
+/// The ID pattern of the objects in a namespace, or of the objects of a CustomResourceDefinition's
+/// kind.
 pub fn contents(object: &Value) -> Option<String> {
-    match (group_of(text(object, &["apiVersion"])?), text(object, &["kind"])?) {
+    match (
+        group_of(text(object, &["apiVersion"])?),
+        text(object, &["kind"])?,
+    ) {
         ("", "Namespace") => Some(format!("*/{}/*", text(object, &["metadata", "name"])?)),
-        ("apiextensions.k8s.io", "CustomResourceDefinition") => {
-            Some(all_of_kind(text(object, &["spec", "names", "kind"])?, text(object, &["spec", "group"])?))
-        }
+        ("apiextensions.k8s.io", "CustomResourceDefinition") => Some(all_of_kind(
+            text(object, &["spec", "names", "kind"])?,
+            text(object, &["spec", "group"])?,
+        )),
         _ => None,
     }
 }

@@ -1,9 +1,11 @@
 //! The *mark*: the annotation that says which project owns an object, and with which field manager.
 //!
-//! It has the form `MANAGER[ of project ID][ adopted at VERSION]`. The default manager contains the project's ID, so it needs no second one.
+//! It has the form `MANAGER[ of project ID][ adopted at VERSION]`. The default manager contains the
+//! project's ID, so it needs no second one.
 //!
-//! A create adopts any object with this project's mark, which is how an object is found again after a lost response. That adds the last part,
-//! so that deleting an older record of the same object (a renamed resource, `create_before_destroy`) leaves the object alone.
+//! A create adopts any object with this project's mark, which is how an object is found again after
+//! a lost response. That adds the last part, so that deleting an older record of the same object (a
+//! renamed resource, `create_before_destroy`) leaves the object alone.
 
 use serde_json::Value as Json;
 
@@ -16,7 +18,9 @@ const ADOPTED: &str = " adopted at ";
 pub fn for_project(project: Option<&str>, field_manager: Option<String>) -> (String, String) {
     let default = project.map_or("pravo".to_owned(), |id| format!("pravo-{id}"));
     let manager = field_manager.unwrap_or_else(|| default.clone());
-    let mark = project.filter(|_| manager != default).map_or_else(|| manager.clone(), |id| format!("{manager}{PROJECT}{id}"));
+    let mark = project
+        .filter(|_| manager != default)
+        .map_or_else(|| manager.clone(), |id| format!("{manager}{PROJECT}{id}"));
     (manager, mark)
 }
 
@@ -27,7 +31,9 @@ pub fn owner_of(mark: &str) -> &str {
 
 pub fn manager_of(mark: &str) -> &str {
     let owner = owner_of(mark);
-    owner.rsplit_once(PROJECT).map_or(owner, |(manager, _)| manager)
+    owner
+        .rsplit_once(PROJECT)
+        .map_or(owner, |(manager, _)| manager)
 }
 
 pub fn is_made_by(live: &Json, owner: &str) -> bool {
@@ -35,5 +41,10 @@ pub fn is_made_by(live: &Json, owner: &str) -> bool {
 }
 
 pub fn adoption_mark(live: &Json, owner: &str) -> String {
-    format!("{owner}{ADOPTED}{}", live["metadata"]["resourceVersion"].as_str().unwrap_or_default())
+    format!(
+        "{owner}{ADOPTED}{}",
+        live["metadata"]["resourceVersion"]
+            .as_str()
+            .unwrap_or_default()
+    )
 }

@@ -34,7 +34,11 @@ pub enum NotReady {
 type Readiness = Result<(), NotReady>;
 
 fn require(holds: bool, state: impl FnOnce() -> String) -> Readiness {
-    if holds { Ok(()) } else { Err(NotReady::Pending(state())) }
+    if holds {
+        Ok(())
+    } else {
+        Err(NotReady::Pending(state()))
+    }
 }
 
 impl Awaited {
@@ -52,26 +56,42 @@ impl Awaited {
         if self.rollout == Attr::from(true) {
             rollout(object)?;
         }
-        self.fields.known().into_iter().flatten().try_for_each(|(path, wanted)| has_field(object, path, wanted))
+        self.fields
+            .known()
+            .into_iter()
+            .flatten()
+            .try_for_each(|(path, wanted)| has_field(object, path, wanted))
     }
 
     /// Whether all that is awaited is the condition `Complete`.
     pub fn is_only_completion(&self) -> bool {
-        self.condition.known().is_some_and(|wanted| is_completion(wanted)) && self.fields.known().is_none_or(BTreeMap::is_empty)
+        self.condition
+            .known()
+            .is_some_and(|wanted| is_completion(wanted))
+            && self.fields.known().is_none_or(BTreeMap::is_empty)
     }
 }
 
 fn is_completion(wanted: &str) -> bool {
-    ["Complete", "Complete=True"].iter().any(|complete| wanted.eq_ignore_ascii_case(complete))
+    ["Complete", "Complete=True"]
+        .iter()
+        .any(|complete| wanted.eq_ignore_ascii_case(complete))
 }
 
 fn plain(value: &Json) -> String {
-    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+    value
+        .as_str()
+        .map_or_else(|| value.to_string(), str::to_owned)
 }
 
 fn condition<'o>(object: &'o Json, name: &str) -> &'o Json {
-    let mut conditions = object["status"]["conditions"].as_array().into_iter().flatten();
-    conditions.find(|condition| plain(&condition["type"]).eq_ignore_ascii_case(name)).unwrap_or(&Json::Null)
+    let mut conditions = object["status"]["conditions"]
+        .as_array()
+        .into_iter()
+        .flatten();
+    conditions
+        .find(|condition| plain(&condition["type"]).eq_ignore_ascii_case(name))
+        .unwrap_or(&Json::Null)
 }
 
 pub fn is_true(object: &Json, name: &str) -> bool {
@@ -79,40 +99,80 @@ pub fn is_true(object: &Json, name: &str) -> bool {
 }
 
 fn describe(condition: &Json) -> String {
-    let reason = condition["message"].as_str().or(condition["reason"].as_str()).map(|reason| format!(": {reason}"));
-    format!("{} is {}{}", plain(&condition["type"]), plain(&condition["status"]), reason.unwrap_or_default())
+    let reason = condition["message"]
+        .as_str()
+        .or(condition["reason"].as_str())
+        .map(|reason| format!(": {reason}"));
+    format!(
+        "{} is {}{}",
+        plain(&condition["type"]),
+        plain(&condition["status"]),
+        reason.unwrap_or_default()
+    )
 }
 
 fn fail_on(object: &Json, name: &str, field: &str, value: &str) -> Readiness {
     let found = condition(object, name);
-    if found[field] == value { Err(NotReady::Failed(describe(found))) } else { Ok(()) }
+    if found[field] == value {
+        Err(NotReady::Failed(describe(found)))
+    } else {
+        Ok(())
+    }
 }
 
 /// A status for an earlier generation says nothing about this change.
 fn is_current(object: &Json, observed: Option<i64>) -> Readiness {
-    require(observed.is_none() || observed >= object["metadata"]["generation"].as_i64(), || "its controller has not seen the change".to_owned())
+    require(
+        observed.is_none() || observed >= object["metadata"]["generation"].as_i64(),
+        || "its controller has not seen the change".to_owned(),
+    )
 }
 
 fn has_condition(object: &Json, wanted: &str) -> Readiness {
     let (name, status) = wanted.split_once('=').unwrap_or((wanted, "True"));
     let found = condition(object, name);
     require(!found.is_null(), || format!("it has no condition {name}"))?;
-    is_current(object, found["observedGeneration"].as_i64().or(object["status"]["observedGeneration"].as_i64()))?;
-    require(plain(&found["status"]).eq_ignore_ascii_case(status), || describe(found))
+    is_current(
+        object,
+        found["observedGeneration"]
+            .as_i64()
+            .or(object["status"]["observedGeneration"].as_i64()),
+    )?;
+    require(plain(&found["status"]).eq_ignore_ascii_case(status), || {
+        describe(found)
+    })
 }
 
 fn has_field(object: &Json, path: &str, wanted: &str) -> Readiness {
     let steps = pattern_steps(path).unwrap_or_default();
-    let found = steps.iter().fold(vec![object], |values, step| values.into_iter().flat_map(|value| below(value, step)).collect());
-    let mut found = found.into_iter().filter(|value| !value.is_null()).peekable();
-    let first = *found.peek().ok_or_else(|| NotReady::Pending(format!("{path} is not set")))?;
-    require(wanted == "*" || found.any(|value| plain(value) == wanted), || format!("{path} is {first}"))
+    let found = steps.iter().fold(vec![object], |values, step| {
+        values
+            .into_iter()
+            .flat_map(|value| below(value, step))
+            .collect()
+    });
+    let mut found = found
+        .into_iter()
+        .filter(|value| !value.is_null())
+        .peekable();
+    let first = *found
+        .peek()
+        .ok_or_else(|| NotReady::Pending(format!("{path} is not set")))?;
+    require(
+        wanted == "*" || found.any(|value| plain(value) == wanted),
+        || format!("{path} is {first}"),
+    )
 }
 
 fn below<'o>(value: &'o Json, step: &str) -> Vec<&'o Json> {
     match (value, step) {
         (Json::Array(elements), "*") => elements.iter().collect(),
-        (Json::Array(elements), _) => step.parse().ok().and_then(|index: usize| elements.get(index)).into_iter().collect(),
+        (Json::Array(elements), _) => step
+            .parse()
+            .ok()
+            .and_then(|index: usize| elements.get(index))
+            .into_iter()
+            .collect(),
         _ => vec![&value[step]],
     }
 }
@@ -121,25 +181,49 @@ fn below<'o>(value: &'o Json, step: &str) -> Vec<&'o Json> {
 fn rollout(object: &Json) -> Readiness {
     let (spec, status) = (&object["spec"], &object["status"]);
     let count = |field: &str| status[field].as_i64().unwrap_or(0);
-    let reaches = |field, wanted, state| require(count(field) >= wanted, || format!("{} of {wanted} pods are {state}", count(field)));
+    let reaches = |field, wanted, state| {
+        require(count(field) >= wanted, || {
+            format!("{} of {wanted} pods are {state}", count(field))
+        })
+    };
     let replicas = spec["replicas"].as_i64().unwrap_or(1);
     if spec["updateStrategy"]["type"] == "OnDelete" {
-        return Err(NotReady::Failed("the update strategy OnDelete has no rollout".to_owned()));
+        return Err(NotReady::Failed(
+            "the update strategy OnDelete has no rollout".to_owned(),
+        ));
     }
     is_current(object, Some(count("observedGeneration")))?;
     match object["kind"].as_str() {
         Some("DaemonSet") => {
-            reaches("updatedNumberScheduled", count("desiredNumberScheduled"), "updated")?;
-            reaches("numberAvailable", count("desiredNumberScheduled"), "available")
+            reaches(
+                "updatedNumberScheduled",
+                count("desiredNumberScheduled"),
+                "updated",
+            )?;
+            reaches(
+                "numberAvailable",
+                count("desiredNumberScheduled"),
+                "available",
+            )
         }
         Some("StatefulSet") => {
-            let partition = spec["updateStrategy"]["rollingUpdate"]["partition"].as_i64().unwrap_or(0);
-            reaches("updatedReplicas", replicas.saturating_sub(partition), "updated")?;
+            let partition = spec["updateStrategy"]["rollingUpdate"]["partition"]
+                .as_i64()
+                .unwrap_or(0);
+            reaches(
+                "updatedReplicas",
+                replicas.saturating_sub(partition),
+                "updated",
+            )?;
             reaches("readyReplicas", replicas, "ready")
         }
         _ => {
             fail_on(object, "Progressing", "reason", "ProgressDeadlineExceeded")?;
-            reaches("updatedReplicas", replicas.max(count("replicas")), "updated")?;
+            reaches(
+                "updatedReplicas",
+                replicas.max(count("replicas")),
+                "updated",
+            )?;
             reaches("availableReplicas", count("updatedReplicas"), "available")
         }
     }

@@ -1,5 +1,5 @@
-//! Interprets the API server's errors. If Kubernetes has no code for a condition, this is the only module that matches on its
-//! wording.
+//! Interprets the API server's errors. If Kubernetes has no code for a condition, this is the only
+//! module that matches on its wording.
 
 use std::fmt;
 
@@ -57,23 +57,43 @@ const CAUSES_SHOWN: usize = 10;
 
 impl Cause {
     fn is_immutable(&self) -> bool {
-        // Values may contain any phrase. They are quoted before the explanation, or in a diff on the following lines.
+        // Values may contain any phrase. They are quoted before the explanation, or in a diff on
+        // the following lines.
         let line = self.message.lines().next().unwrap_or_default();
         let explanation = match self.reason.as_str() {
             "FieldValueForbidden" => line,
-            "FieldValueInvalid" => &line[["\": ", "}: ", "]: "].iter().filter_map(|end| line.rfind(end)).max().unwrap_or(0)..],
+            "FieldValueInvalid" => {
+                &line[["\": ", "}: ", "]: "]
+                    .iter()
+                    .filter_map(|end| line.rfind(end))
+                    .max()
+                    .unwrap_or(0)..]
+            }
             _ => return false,
         };
-        IMMUTABLE.iter().any(|words| explanation.to_lowercase().contains(words))
+        IMMUTABLE
+            .iter()
+            .any(|words| explanation.to_lowercase().contains(words))
     }
 
     /// Parses `conflict with "MANAGER"[ with subresource "NAME"][ using VERSION[ at TIME]]`.
     fn conflict(&self) -> Conflict {
         let party = self.message.trim_start_matches("conflict with ");
         let (manager, rest) = quoted(party).unwrap_or((party.to_owned(), ""));
-        let (subresource, rest) = rest.strip_prefix(" with subresource ").and_then(quoted).unwrap_or((String::new(), rest));
-        let using = rest.strip_prefix(" using ").and_then(|rest| rest.split(' ').next()).map(str::to_owned);
-        Conflict { manager, subresource, using, field: self.field.clone() }
+        let (subresource, rest) = rest
+            .strip_prefix(" with subresource ")
+            .and_then(quoted)
+            .unwrap_or((String::new(), rest));
+        let using = rest
+            .strip_prefix(" using ")
+            .and_then(|rest| rest.split(' ').next())
+            .map(str::to_owned);
+        Conflict {
+            manager,
+            subresource,
+            using,
+            field: self.field.clone(),
+        }
     }
 }
 
@@ -85,13 +105,23 @@ fn quoted(text: &str) -> Option<(String, &str)> {
 
 impl Status {
     fn has_only(&self, wanted: impl Fn(&Cause) -> bool) -> bool {
-        self.code == 422 && !self.details.causes.is_empty() && self.details.causes.iter().all(wanted)
+        self.code == 422
+            && !self.details.causes.is_empty()
+            && self.details.causes.iter().all(wanted)
     }
 
-    /// The immutable fields, if nothing else is wrong. A replacement must not be used to get around an admission webhook.
+    /// The immutable fields, if nothing else is wrong. A replacement must not be used to get around
+    /// an admission webhook.
     pub fn immutable_fields(&self) -> Option<Vec<&str>> {
-        let is_immutable = self.has_only(Cause::is_immutable) && !self.message.starts_with("admission webhook");
-        is_immutable.then(|| self.details.causes.iter().map(|cause| &*cause.field).collect())
+        let is_immutable =
+            self.has_only(Cause::is_immutable) && !self.message.starts_with("admission webhook");
+        is_immutable.then(|| {
+            self.details
+                .causes
+                .iter()
+                .map(|cause| &*cause.field)
+                .collect()
+        })
     }
 
     /// The refusal reduced to its immutable fields, if it has any.
@@ -103,22 +133,46 @@ impl Status {
 
     /// The fields that validation refused for a reason other than being immutable.
     pub fn invalid_fields(&self) -> Vec<&str> {
-        let causes = self.details.causes.iter().filter(|_| self.code == 422 && !self.message.starts_with("admission webhook"));
-        causes.filter(|cause| !cause.field.is_empty() && !cause.is_immutable()).map(|cause| &*cause.field).collect()
+        let causes = self
+            .details
+            .causes
+            .iter()
+            .filter(|_| self.code == 422 && !self.message.starts_with("admission webhook"));
+        causes
+            .filter(|cause| !cause.field.is_empty() && !cause.is_immutable())
+            .map(|cause| &*cause.field)
+            .collect()
     }
 
     /// The first field that the refusal is about, in the server's notation.
     pub fn field(&self) -> Option<&str> {
         if self.is_misshapen() {
-            // `failed to create typed patch object (…): .spec.replica: field not declared in schema`, or `…): errors:` and a line for each.
+            // `failed to create typed patch object (…): .spec.replica: field not declared in
+            // schema`, or `…): errors:` and a line for each.
             let errors = self.message.split_once("): ")?.1;
-            return Some(errors.trim_start_matches("errors:").trim_start().split_once(": ")?.0).filter(|field| field.starts_with('.'));
+            return Some(
+                errors
+                    .trim_start_matches("errors:")
+                    .trim_start()
+                    .split_once(": ")?
+                    .0,
+            )
+            .filter(|field| field.starts_with('.'));
         }
-        self.details.causes.iter().map(|cause| &*cause.field).find(|field| !field.is_empty())
+        self.details
+            .causes
+            .iter()
+            .map(|cause| &*cause.field)
+            .find(|field| !field.is_empty())
     }
 
     pub fn conflicts(&self) -> Vec<Conflict> {
-        self.details.causes.iter().filter(|cause| cause.reason == "FieldManagerConflict").map(Cause::conflict).collect()
+        self.details
+            .causes
+            .iter()
+            .filter(|cause| cause.reason == "FieldManagerConflict")
+            .map(Cause::conflict)
+            .collect()
     }
 
     pub fn missing_namespace(&self) -> Option<&str> {
@@ -129,9 +183,14 @@ impl Status {
     pub fn missing(&self) -> Option<String> {
         match (self.code, &self.details) {
             (404, Details { name, .. }) if name.is_empty() => Some("its kind".to_owned()),
-            (404, Details { kind, name, .. }) if kind == "namespaces" => Some(format!("the namespace {name}")),
+            (404, Details { kind, name, .. }) if kind == "namespaces" => {
+                Some(format!("the namespace {name}"))
+            }
             (404, Details { kind, name, .. }) => Some(format!("{kind}/{name}")),
-            (403, _) => MISSING_FOR_A_POD.iter().find(|(words, _)| self.message.contains(words)).map(|(_, what)| (*what).to_owned()),
+            (403, _) => MISSING_FOR_A_POD
+                .iter()
+                .find(|(words, _)| self.message.contains(words))
+                .map(|(_, what)| (*what).to_owned()),
             _ => None,
         }
     }
@@ -144,7 +203,12 @@ impl Status {
     /// An unknown field or a wrong type. The server reports these as its own fault.
     fn is_misshapen(&self) -> bool {
         self.code == 500
-            && ["failed to create typed patch object", "failed to convert new object"].iter().any(|words| self.message.starts_with(words))
+            && [
+                "failed to create typed patch object",
+                "failed to convert new object",
+            ]
+            .iter()
+            .any(|words| self.message.starts_with(words))
     }
 
     pub fn is_webhook_down(&self) -> bool {
@@ -161,33 +225,56 @@ impl Status {
         self.code == 409 || self.has_only(|cause| cause.field == "metadata.name")
     }
 
-    /// Whether the copy of an object lacks quota, an address or a port, which the original may be holding.
+    /// Whether the copy of an object lacks quota, an address or a port, which the original may be
+    /// holding.
     pub fn is_about_allocation(&self) -> bool {
-        self.code == 403 && self.message.contains("exceeded quota") || self.has_only(|cause| cause.message.ends_with("already allocated"))
+        self.code == 403 && self.message.contains("exceeded quota")
+            || self.has_only(|cause| cause.message.ends_with("already allocated"))
     }
 
     pub fn advice(&self) -> &'static str {
         match self.code {
             401 => "The kubeconfig's credential is wrong or has expired; log in again.",
             403 if self.message.contains("cannot patch") => {
-                "The kubeconfig's user needs this permission for a plan too, because a plan is a dry run."
+                "The kubeconfig's user needs this permission for a plan too, because a plan is a \
+                 dry run."
             }
-            429 => "The server stayed busy; try again later, or with a lower PRAVO_LIMIT_REQUEST_RATE.",
-            _ if self.is_webhook_down() => "If this change repairs the webhook, apply that part first with --target.",
-            _ if self.is_misshapen() => "The manifest does not fit its kind; kubectl explain lists the fields and their types.",
+            429 => {
+                "The server stayed busy; try again later, or with a lower PRAVO_LIMIT_REQUEST_RATE."
+            }
+            _ if self.is_webhook_down() => {
+                "If this change repairs the webhook, apply that part first with --target."
+            }
+            _ if self.is_misshapen() => {
+                "The manifest does not fit its kind; kubectl explain lists the fields and their \
+                 types."
+            }
             _ => "",
         }
     }
 }
 
-/// Prints the first few causes on separate lines if there are several, and otherwise the server's message.
+/// Prints the first few causes on separate lines if there are several, and otherwise the server's
+/// message.
 impl fmt::Display for Status {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let causes = &self.details.causes;
         if causes.len() < 2 || !self.has_only(|cause| !cause.field.is_empty()) {
             return f.write_str(self.message.trim_end());
         }
-        write!(f, "{} fields are invalid{}", causes.len(), if causes.len() > CAUSES_SHOWN { ", among them" } else { "" })?;
-        causes.iter().take(CAUSES_SHOWN).try_for_each(|cause| write!(f, "\n  {}: {}", cause.field, cause.message.trim_end()))
+        write!(
+            f,
+            "{} fields are invalid{}",
+            causes.len(),
+            if causes.len() > CAUSES_SHOWN {
+                ", among them"
+            } else {
+                ""
+            }
+        )?;
+        causes
+            .iter()
+            .take(CAUSES_SHOWN)
+            .try_for_each(|cause| write!(f, "\n  {}: {}", cause.field, cause.message.trim_end()))
     }
 }

@@ -1,5 +1,5 @@
-//! Checks that need no server: a manifest must name exactly one object, and must not have secrets in fields that would be
-//! displayed.
+//! Checks that need no server: a manifest must name exactly one object, and must not have secrets
+//! in fields that would be displayed.
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, Value};
 
@@ -8,14 +8,28 @@ use crate::manifest::{NAMING, is_core, part, path, text};
 
 type Checked = Result<(), Diagnostic>;
 
-const FIELDS_OF_A_SECRET: [&str; 7] = ["apiVersion", "kind", "metadata", "type", "immutable", "data", "stringData"];
+const FIELDS_OF_A_SECRET: [&str; 7] = [
+    "apiVersion",
+    "kind",
+    "metadata",
+    "type",
+    "immutable",
+    "data",
+    "stringData",
+];
 
 pub fn validate(manifest: &Value) -> Checked {
     is_one_object(manifest)?;
-    NAMING.iter().try_for_each(|fields| has_name(manifest, fields))?;
+    NAMING
+        .iter()
+        .try_for_each(|fields| has_name(manifest, fields))?;
     has_strings(manifest, &["metadata", "annotations"])?;
     has_strings(manifest, &["metadata", "labels"])?;
-    if is_core(manifest, "Secret") { is_secret(manifest) } else { Ok(()) }
+    if is_core(manifest, "Secret") {
+        is_secret(manifest)
+    } else {
+        Ok(())
+    }
 }
 
 fn refuse(fields: &[&str], summary: &str, detail: &str) -> Checked {
@@ -23,9 +37,12 @@ fn refuse(fields: &[&str], summary: &str, detail: &str) -> Checked {
 }
 
 fn is_one_object(manifest: &Value) -> Checked {
-    let is_list = text(manifest, &["kind"]).is_some_and(|kind| kind.ends_with("List")) && part(manifest, &["metadata", "name"]).is_null();
+    let is_list = text(manifest, &["kind"]).is_some_and(|kind| kind.ends_with("List"))
+        && part(manifest, &["metadata", "name"]).is_null();
     let advice = match manifest {
-        Value::Map(_) if is_list => "Give each of its items a resource: for item in list.items {…}.",
+        Value::Map(_) if is_list => {
+            "Give each of its items a resource: for item in list.items {…}."
+        }
         Value::Map(_) | Value::Unknown => return Ok(()),
         Value::List(_) => "Give each element a resource: for item in list {…}.",
         _ => "Decode YAML with @embed or encoding/yaml, and give each object a resource.",
@@ -40,29 +57,67 @@ fn has_name(manifest: &Value, fields: &[&str]) -> Checked {
         ("metadata.namespace", Value::String(text)) if text.is_empty() => Ok(()),
         ("apiVersion", Value::String(text)) if is_api_version(text) => Ok(()),
         (_, Value::String(text)) if is_name(text) => Ok(()),
-        ("metadata.name", Value::Null) if !part(manifest, &["metadata", "generateName"]).is_null() => refuse(
-            &["metadata", "generateName"],
-            "The manifest has no metadata.name",
-            "Server-side apply cannot use generateName. For a unique name, append the hex of a random_id.",
+        ("metadata.name", Value::Null)
+            if !part(manifest, &["metadata", "generateName"]).is_null() =>
+        {
+            refuse(
+                &["metadata", "generateName"],
+                "The manifest has no metadata.name",
+                "Server-side apply cannot use generateName. For a unique name, append the hex of \
+                 a random_id.",
+            )
+        }
+        (_, Value::Null) => refuse(
+            &[],
+            &format!("The manifest has no {name}"),
+            "Every manifest needs apiVersion, kind and metadata.name.",
         ),
-        (_, Value::Null) => refuse(&[], &format!("The manifest has no {name}"), "Every manifest needs apiVersion, kind and metadata.name."),
-        _ => refuse(fields, &format!("The manifest's {name} is malformed"), "It must be a string that is not empty and has no / or %."),
+        _ => refuse(
+            fields,
+            &format!("The manifest's {name} is malformed"),
+            "It must be a string that is not empty and has no / or %.",
+        ),
     }
 }
 
 fn has_strings(manifest: &Value, fields: &[&str]) -> Checked {
     match part(manifest, fields) {
         Value::Null | Value::Unknown => Ok(()),
-        Value::Map(entries) if entries.values().all(|value| matches!(value, Value::String(_) | Value::Unknown | Value::Null)) => Ok(()),
-        _ => refuse(fields, &format!("The manifest's {} must be a struct of strings", fields.join(".")), "Quote numbers and booleans."),
+        Value::Map(entries)
+            if entries
+                .values()
+                .all(|value| matches!(value, Value::String(_) | Value::Unknown | Value::Null)) =>
+        {
+            Ok(())
+        }
+        _ => refuse(
+            fields,
+            &format!(
+                "The manifest's {} must be a struct of strings",
+                fields.join(".")
+            ),
+            "Quote numbers and booleans.",
+        ),
     }
 }
 
-/// The server would quote a value of the wrong type, and a plan without a dry run would show a misspelled field.
+/// The server would quote a value of the wrong type, and a plan without a dry run would show a
+/// misspelled field.
 fn is_secret(manifest: &Value) -> Checked {
-    match manifest.as_map().into_iter().flatten().find(|(field, _)| !FIELDS_OF_A_SECRET.contains(&field.as_str())) {
+    match manifest
+        .as_map()
+        .into_iter()
+        .flatten()
+        .find(|(field, _)| !FIELDS_OF_A_SECRET.contains(&field.as_str()))
+    {
         // Point at `kind` so that the field's line is not quoted: no rule hides its values.
-        Some((field, _)) => refuse(&["kind"], &format!("A Secret has no field {field}"), "Its values go into stringData, or as base64 into data."),
-        None => has_strings(manifest, &["data"]).and_then(|()| has_strings(manifest, &["stringData"])),
+        Some((field, _)) => refuse(
+            &["kind"],
+            &format!("A Secret has no field {field}"),
+            "Its values go into stringData, or as base64 into data.",
+        ),
+        None => {
+            has_strings(manifest, &["data"]).and_then(|()| has_strings(manifest, &["stringData"]))
+        }
     }
 }

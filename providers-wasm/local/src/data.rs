@@ -67,9 +67,16 @@ impl DataSource for SensitiveFileData {
 
 fn contents(filename: &Attr<String>) -> Result<Vec<u8>> {
     let path = filename.known().map_or("", String::as_str);
-    let read = if path.is_empty() { Err(nothing()) } else { files::read(path) };
+    let read = if path.is_empty() {
+        Err(nothing())
+    } else {
+        files::read(path)
+    };
     read.map_err(|error| {
-        let detail = format!("The file at given path cannot be read: open {path}: {}.", words(&error));
+        let detail = format!(
+            "The file at given path cannot be read: open {path}: {}.",
+            words(&error)
+        );
         Diagnostic::error("Read local file data source error", detail).into()
     })
 }

@@ -24,7 +24,12 @@ pub struct File {
     #[pravo(optional, replace)]
     source: Attr<String>,
     /// The contents, treated as sensitive. Use `local_sensitive_file` instead.
-    #[pravo(optional, replace, sensitive, deprecated = "Use the `local_sensitive_file` resource instead")]
+    #[pravo(
+        optional,
+        replace,
+        sensitive,
+        deprecated = "Use the `local_sensitive_file` resource instead"
+    )]
     sensitive_content: Attr<String>,
     /// The permissions of the new file, in octal, before the umask is applied.
     #[pravo(optional, default = "0777", replace, validate = permission::check)]
@@ -50,9 +55,19 @@ impl Resource for File {
     }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
-        let contents = stored::contents(&planned.sensitive_content, &planned.content_base64, &planned.source, &planned.content)?;
+        let contents = stored::contents(
+            &planned.sensitive_content,
+            &planned.content_base64,
+            &planned.source,
+            &planned.content,
+        )?;
         let filename = planned.filename.known().cloned().unwrap_or_default();
-        stored::write(&filename, &contents, &planned.file_permission, &planned.directory_permission)?;
+        stored::write(
+            &filename,
+            &contents,
+            &planned.file_permission,
+            &planned.directory_permission,
+        )?;
         planned.digests = Digests::of(&contents);
         Ok(planned)
     }

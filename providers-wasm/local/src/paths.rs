@@ -2,7 +2,8 @@
 
 use pravo_sdk::files::{Error, ErrorCode};
 
-/// Removes `.`, `name/..`, and doubled or trailing slashes from a path. Returns `.` if nothing is left.
+/// Removes `.`, `name/..`, and doubled or trailing slashes from a path. Returns `.` if nothing is
+/// left.
 pub fn clean(path: &str) -> String {
     let absolute = path.starts_with('/');
     let mut parts: Vec<&str> = Vec::new();
@@ -26,10 +27,14 @@ pub fn clean(path: &str) -> String {
 
 /// The parent directory of a path.
 pub fn parent(path: &str) -> String {
-    clean(path.rsplit_once('/').map_or("", |(parent, _)| if parent.is_empty() { "/" } else { parent }))
+    clean(path.rsplit_once('/').map_or(
+        "",
+        |(parent, _)| if parent.is_empty() { "/" } else { parent },
+    ))
 }
 
-/// The conventional system message for an error, plus any detail that the host adds, such as a missing grant.
+/// The conventional system message for an error, plus any detail that the host adds, such as a
+/// missing grant.
 pub fn words(error: &Error) -> String {
     let known = match error.code {
         ErrorCode::NotFound => "no such file or directory",
@@ -52,5 +57,8 @@ pub fn words(error: &Error) -> String {
 
 /// The error for an empty path.
 pub fn nothing() -> Error {
-    Error { code: ErrorCode::NotFound, message: "the path is empty".to_owned() }
+    Error {
+        code: ErrorCode::NotFound,
+        message: "the path is empty".to_owned(),
+    }
 }

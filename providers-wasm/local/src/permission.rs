@@ -4,7 +4,12 @@ use pravo_sdk::Problem;
 
 /// Checks a permission: three or four octal digits, up to 0777.
 pub fn check(text: &String) -> Result<(), Problem> {
-    parse(text).map(drop).map_err(|problem| Problem::new("Invalid File Permission String Value", format!("bad mode permission: {problem}: {text}")))
+    parse(text).map(drop).map_err(|problem| {
+        Problem::new(
+            "Invalid File Permission String Value",
+            format!("bad mode permission: {problem}: {text}"),
+        )
+    })
 }
 
 /// The bits of a permission.

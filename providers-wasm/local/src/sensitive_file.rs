@@ -37,14 +37,28 @@ impl Resource for SensitiveFile {
     type Configuration = ();
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
-        let arguments = [("content", &config.content), ("content_base64", &config.content_base64), ("source", &config.source)];
+        let arguments = [
+            ("content", &config.content),
+            ("content_base64", &config.content_base64),
+            ("source", &config.source),
+        ];
         exactly_one_of(&arguments, diagnostics);
     }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
-        let contents = stored::contents(&Attr::Null, &planned.content_base64, &planned.source, &planned.content)?;
+        let contents = stored::contents(
+            &Attr::Null,
+            &planned.content_base64,
+            &planned.source,
+            &planned.content,
+        )?;
         let filename = planned.filename.known().cloned().unwrap_or_default();
-        stored::write(&filename, &contents, &planned.file_permission, &planned.directory_permission)?;
+        stored::write(
+            &filename,
+            &contents,
+            &planned.file_permission,
+            &planned.directory_permission,
+        )?;
         planned.digests = Digests::of(&contents);
         Ok(planned)
     }

@@ -10,44 +10,79 @@ use crate::paths::{nothing, parent, words};
 use crate::permission;
 
 /// Base64 with padding; bits beyond the last byte are not checked.
-const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::STANDARD, GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true));
+const BASE64: GeneralPurpose = GeneralPurpose::new(
+    &alphabet::STANDARD,
+    GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true),
+);
 
 /// The contents that the arguments specify.
-pub fn contents(sensitive: &Attr<String>, base64: &Attr<String>, source: &Attr<String>, plain: &Attr<String>) -> Result<Vec<u8>> {
+pub fn contents(
+    sensitive: &Attr<String>,
+    base64: &Attr<String>,
+    source: &Attr<String>,
+    plain: &Attr<String>,
+) -> Result<Vec<u8>> {
     let failed = |problem: String| {
-        Diagnostic::error("Create local file error", format!("An unexpected error occurred while parsing local file content: {problem}"))
+        Diagnostic::error(
+            "Create local file error",
+            format!("An unexpected error occurred while parsing local file content: {problem}"),
+        )
     };
     if let Some(text) = sensitive.known() {
         return Ok(text.clone().into_bytes());
     }
     if let Some(text) = base64.known() {
-        return BASE64.decode(text.replace(['\r', '\n'], "")).map_err(|error| failed(format!("illegal base64 data: {error}.")).into());
+        return BASE64
+            .decode(text.replace(['\r', '\n'], ""))
+            .map_err(|error| failed(format!("illegal base64 data: {error}.")).into());
     }
     if let Some(path) = source.known() {
-        let read = if path.is_empty() { Err(nothing()) } else { files::read(path) };
+        let read = if path.is_empty() {
+            Err(nothing())
+        } else {
+            files::read(path)
+        };
         return read.map_err(|error| failed(format!("open {path}: {}.", words(&error))).into());
     }
     Ok(plain.known().cloned().unwrap_or_default().into_bytes())
 }
 
 /// Writes a file, creating missing parent directories.
-pub fn write(path: &str, contents: &[u8], file_permission: &Attr<String>, directory_permission: &Attr<String>) -> Result<()> {
-    let bits = |permission: &Attr<String>| permission.known().and_then(|text| permission::parse(text).ok()).unwrap_or_default();
+pub fn write(
+    path: &str,
+    contents: &[u8],
+    file_permission: &Attr<String>,
+    directory_permission: &Attr<String>,
+) -> Result<()> {
+    let bits = |permission: &Attr<String>| {
+        permission
+            .known()
+            .and_then(|text| permission::parse(text).ok())
+            .unwrap_or_default()
+    };
     let failed = |doing: &str, call: &str, path: &str, error: &Error| {
-        let detail = format!("An unexpected error occurred while {doing}: {call} {path}: {}.", words(error));
+        let detail = format!(
+            "An unexpected error occurred while {doing}: {call} {path}: {}.",
+            words(error)
+        );
         Diagnostics::from(Diagnostic::error("Create local file error", detail))
     };
     let directory = parent(path);
     if files::stat(&directory, true).is_err() {
-        files::create_directory(&directory, bits(directory_permission), true).map_err(|mut error| {
-            if error.code == ErrorCode::AlreadyExists {
-                error.code = ErrorCode::NotADirectory;
-            }
-            failed("creating file directory", "mkdir", &directory, &error)
-        })?;
+        files::create_directory(&directory, bits(directory_permission), true).map_err(
+            |mut error| {
+                if error.code == ErrorCode::AlreadyExists {
+                    error.code = ErrorCode::NotADirectory;
+                }
+                failed("creating file directory", "mkdir", &directory, &error)
+            },
+        )?;
     }
     let written = match path.ends_with('/') || path == "." {
-        true => Err(Error { code: ErrorCode::IsADirectory, message: "the path names a directory".to_owned() }),
+        true => Err(Error {
+            code: ErrorCode::IsADirectory,
+            message: "the path names a directory".to_owned(),
+        }),
         false if path.is_empty() => Err(nothing()),
         false => files::write(path, contents, WriteMode::Truncate, bits(file_permission)),
     };
@@ -60,7 +95,10 @@ pub fn unchanged(path: &str, sha1: Option<&String>) -> Result<bool> {
         Ok(contents) => Ok(crate::digests::Digests::of(&contents).content_sha1.known() == sha1),
         Err(error) if error.code == ErrorCode::NotFound => Ok(false),
         Err(error) => {
-            let detail = format!("An unexpected error occurred while reading the file: open {path}: {}.", words(&error));
+            let detail = format!(
+                "An unexpected error occurred while reading the file: open {path}: {}.",
+                words(&error)
+            );
             Err(Diagnostic::error("Read local file error", detail).into())
         }
     }

@@ -24,13 +24,19 @@ impl Resource for Null {
     type Configuration = ();
 
     fn create(planned: Self, _: &Context<'_, ()>) -> Result<Self> {
-        Ok(Self { id: random()?, ..planned })
+        Ok(Self {
+            id: random()?,
+            ..planned
+        })
     }
 }
 
 /// Copies its inputs to its outputs.
 #[derive(DataSource)]
-#[pravo(name = "null_data_source", deprecated = "Use a plain field of the specification instead")]
+#[pravo(
+    name = "null_data_source",
+    deprecated = "Use a plain field of the specification instead"
+)]
 struct Passthrough {
     /// Arbitrary strings.
     #[pravo(optional)]
@@ -53,19 +59,31 @@ impl DataSource for Passthrough {
     type Configuration = ();
 
     fn read(config: Self, _: &Context<'_, ()>) -> Result<Self> {
-        Ok(Self { outputs: config.inputs.clone(), random: random()?, id: "static".into(), ..config })
+        Ok(Self {
+            outputs: config.inputs.clone(),
+            random: random()?,
+            id: "static".into(),
+            ..config
+        })
     }
 }
 
 /// 63 random bits, in decimal.
 fn random() -> Result<Attr<String>> {
-    let bits = getrandom::u64().map_err(|error| Diagnostic::error("No randomness", format!("The host did not supply random bytes: {error}.")))?;
+    let bits = getrandom::u64().map_err(|error| {
+        Diagnostic::error(
+            "No randomness",
+            format!("The host did not supply random bytes: {error}."),
+        )
+    })?;
     Ok((bits >> 1).to_string().into())
 }
 
 /// The provider.
 pub fn provider() -> pravo_sdk::Provider {
-    pravo_sdk::Provider::new(env!("CARGO_PKG_VERSION")).resource::<Null>().data_source::<Passthrough>()
+    pravo_sdk::Provider::new(env!("CARGO_PKG_VERSION"))
+        .resource::<Null>()
+        .data_source::<Passthrough>()
 }
 
 pravo_sdk::export_provider! {

@@ -5,9 +5,18 @@ use pravo_sdk::{Diagnostic, DiagnosticExt, Result};
 /// Returns `count` random bytes.
 pub fn bytes(count: i64) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    let length = usize::try_from(count)
-        .map_err(|_| Diagnostic::error("Invalid length", format!("Cannot generate {count} bytes: the length must be 0 or more.")))?;
-    bytes.try_reserve_exact(length).map_err(|_| Diagnostic::error("Invalid length", format!("{count} bytes exceed the provider's memory limit.")))?;
+    let length = usize::try_from(count).map_err(|_| {
+        Diagnostic::error(
+            "Invalid length",
+            format!("Cannot generate {count} bytes: the length must be 0 or more."),
+        )
+    })?;
+    bytes.try_reserve_exact(length).map_err(|_| {
+        Diagnostic::error(
+            "Invalid length",
+            format!("{count} bytes exceed the provider's memory limit."),
+        )
+    })?;
     bytes.resize(length, 0);
     fill(&mut bytes)?;
     Ok(bytes)
@@ -21,7 +30,13 @@ pub fn array<const N: usize>() -> Result<[u8; N]> {
 }
 
 fn fill(bytes: &mut [u8]) -> Result<()> {
-    getrandom::fill(bytes).map_err(|error| Diagnostic::error("No randomness", format!("The host did not supply random bytes: {error}.")).into())
+    getrandom::fill(bytes).map_err(|error| {
+        Diagnostic::error(
+            "No randomness",
+            format!("The host did not supply random bytes: {error}."),
+        )
+        .into()
+    })
 }
 
 /// A uniform index below `bound`; 0 for a bound of 0.

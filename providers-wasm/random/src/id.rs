@@ -63,14 +63,19 @@ impl Resource for Id {
     fn import(id: &str, _: &Context<'_, ()>) -> Result<Self> {
         let (prefix, text) = id.rsplit_once(',').unwrap_or(("", id));
         let bytes = encoding::decode(&encoding::URL, text).ok_or_else(|| {
-            let detail =
-                format!("While attempting to import a random id there was a decoding error: {text:?} is not URL-safe base64 without padding.");
+            let detail = format!(
+                "While attempting to import a random id there was a decoding error: {text:?} is \
+                 not URL-safe base64 without padding."
+            );
             Diagnostic::error("Import Random ID Error", detail)
         })?;
         let mut imported = Self {
             keepers: Attr::Null,
             byte_length: i64::try_from(bytes.len()).ok().into(),
-            prefix: Some(prefix).filter(|prefix| !prefix.is_empty()).map(str::to_owned).into(),
+            prefix: Some(prefix)
+                .filter(|prefix| !prefix.is_empty())
+                .map(str::to_owned)
+                .into(),
             b64_url: Attr::Null,
             b64_std: Attr::Null,
             hex: Attr::Null,

@@ -7,7 +7,8 @@ use pravo_sdk::{Attr, Change};
 /// Strings by name.
 pub type Keepers = Attr<BTreeMap<String, Attr<String>>>;
 
-/// Whether a change triggers a new result. Changing or removing a value does; adding a null does not.
+/// Whether a change triggers a new result. Changing or removing a value does; adding a null does
+/// not.
 pub fn replaces(change: Change<'_>) -> bool {
     change.alters_entries()
 }
@@ -29,12 +30,28 @@ mod tests {
             (Value::Null, Value::Unknown, false),
             (map(&[]), Value::Unknown, false),
             (map(&[("a", text.clone())]), Value::Unknown, true),
-            (map(&[("a", text.clone())]), map(&[("a", text.clone()), ("b", null.clone())]), false),
-            (map(&[("a", text.clone())]), map(&[("a", Value::Unknown)]), true),
+            (
+                map(&[("a", text.clone())]),
+                map(&[("a", text.clone()), ("b", null.clone())]),
+                false,
+            ),
+            (
+                map(&[("a", text.clone())]),
+                map(&[("a", Value::Unknown)]),
+                true,
+            ),
             (map(&[("a", null)]), map(&[]), true),
             (map(&[("a", text)]), Value::Null, true),
         ] {
-            assert_eq!(replaces(Change { prior: &prior, config: &config, planned: &config }), expected, "{prior:?} {config:?}");
+            assert_eq!(
+                replaces(Change {
+                    prior: &prior,
+                    config: &config,
+                    planned: &config
+                }),
+                expected,
+                "{prior:?} {config:?}"
+            );
         }
     }
 }

@@ -1,7 +1,9 @@
-//! The bundled random provider: IDs, numbers, names and passwords that are generated once and then kept.
+//! The bundled random provider: IDs, numbers, names and passwords that are generated once and then
+//! kept.
 //!
-//! A result changes only when an argument requires it, and a given seed always produces the same result. It behaves like
-//! `hashicorp/random`, except as listed in `docs/reference/provider-deviations.md`.
+//! A result changes only when an argument requires it, and a given seed always produces the same
+//! result. It behaves like `hashicorp/random`, except as listed in
+//! `docs/reference/provider-deviations.md`.
 
 mod bytes;
 mod encoding;

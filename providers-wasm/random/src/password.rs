@@ -35,7 +35,9 @@ impl Resource for Password {
     }
 
     fn plan(plan: &mut Plan<Self>) {
-        plan.planned.numbered.synchronise(&plan.config.numbered, &mut plan.diagnostics);
+        plan.planned
+            .numbered
+            .synchronise(&plan.config.numbered, &mut plan.diagnostics);
     }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
@@ -57,13 +59,25 @@ impl Resource for Password {
     }
 
     fn upgrade(version: u64, mut stored: Json) -> Result<Json> {
-        let Some(attributes) = stored.as_object_mut() else { return Ok(stored) };
+        let Some(attributes) = stored.as_object_mut() else {
+            return Ok(stored);
+        };
         text::fill_stored(attributes);
-        let result = attributes.get("result").and_then(Json::as_str).unwrap_or_default().to_owned();
+        let result = attributes
+            .get("result")
+            .and_then(Json::as_str)
+            .unwrap_or_default()
+            .to_owned();
         let hash = match version {
             0 => hash::make(&result)?,
             1 => return Ok(stored),
-            _ => hash::renew(&result, attributes.get("bcrypt_hash").and_then(Json::as_str).unwrap_or_default())?,
+            _ => hash::renew(
+                &result,
+                attributes
+                    .get("bcrypt_hash")
+                    .and_then(Json::as_str)
+                    .unwrap_or_default(),
+            )?,
         };
         attributes.insert("bcrypt_hash".to_owned(), hash.into());
         Ok(stored)

@@ -22,12 +22,22 @@ pub struct EphemeralPassword {
 impl EphemeralPassword {
     fn fill(&mut self) {
         let rules = &mut self.rules;
-        for set in [&mut rules.special, &mut rules.upper, &mut rules.lower, &mut rules.numeric] {
+        for set in [
+            &mut rules.special,
+            &mut rules.upper,
+            &mut rules.lower,
+            &mut rules.numeric,
+        ] {
             if set.is_null() {
                 *set = true.into();
             }
         }
-        for least in [&mut rules.min_special, &mut rules.min_upper, &mut rules.min_lower, &mut rules.min_numeric] {
+        for least in [
+            &mut rules.min_special,
+            &mut rules.min_upper,
+            &mut rules.min_lower,
+            &mut rules.min_numeric,
+        ] {
             if least.is_null() {
                 *least = 0.into();
             }
@@ -40,7 +50,9 @@ impl Ephemeral for EphemeralPassword {
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         config.rules.check_length(diagnostics);
-        config.rules.check_sets("numeric", &config.rules.numeric, diagnostics);
+        config
+            .rules
+            .check_sets("numeric", &config.rules.numeric, diagnostics);
     }
 
     fn open(mut config: Self, _: &Context<'_, ()>) -> Result<Opened<Self>> {

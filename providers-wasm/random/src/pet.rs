@@ -32,7 +32,8 @@ impl Resource for Pet {
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
         let separator = planned.separator.known().cloned().unwrap_or_default();
-        let words = words(planned.length.known().copied().unwrap_or(2))?.join(&separator.to_lowercase());
+        let words =
+            words(planned.length.known().copied().unwrap_or(2))?.join(&separator.to_lowercase());
         planned.id = match planned.prefix.known().filter(|prefix| !prefix.is_empty()) {
             Some(prefix) => format!("{prefix}{separator}{words}").into(),
             None => words.into(),
@@ -66,7 +67,13 @@ mod tests {
             let words = words(count).unwrap();
             assert_eq!(words.len(), expected);
             assert!(NAMES.contains(words.last().unwrap()));
-            assert!(words.iter().rev().skip(2).all(|word| ADVERBS.contains(word)));
+            assert!(
+                words
+                    .iter()
+                    .rev()
+                    .skip(2)
+                    .all(|word| ADVERBS.contains(word))
+            );
         }
     }
 
@@ -75,7 +82,11 @@ mod tests {
         for words in [ADJECTIVES, ADVERBS, NAMES] {
             let distinct: std::collections::BTreeSet<_> = words.iter().collect();
             assert_eq!(distinct.len(), words.len());
-            assert!(words.iter().all(|word| word.bytes().all(|byte| byte.is_ascii_lowercase())));
+            assert!(
+                words
+                    .iter()
+                    .all(|word| word.bytes().all(|byte| byte.is_ascii_lowercase()))
+            );
         }
     }
 }

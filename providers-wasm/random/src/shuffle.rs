@@ -19,8 +19,8 @@ pub struct Shuffle {
     /// A seed for the generator. The same seed always produces the same result.
     #[pravo(optional, replace)]
     seed: Attr<String>,
-    /// The number of results. Defaults to the length of `input`. A smaller number omits some strings, and a larger one repeats
-    /// them.
+    /// The number of results. Defaults to the length of `input`. A smaller number omits some
+    /// strings, and a larger one repeats them.
     #[pravo(optional, replace)]
     result_count: Attr<i64>,
     /// The shuffled strings.
@@ -36,10 +36,19 @@ impl Resource for Shuffle {
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
         let input = planned.input.known().cloned().unwrap_or_default();
-        let count = planned.result_count.known().map_or(Ok(input.len()), |count| usize::try_from(*count));
+        let count = planned
+            .result_count
+            .known()
+            .map_or(Ok(input.len()), |count| usize::try_from(*count));
         let mut result = Vec::new();
         if !input.is_empty() {
-            let problem = |_| Diagnostic::error("Invalid result_count", "The number of results cannot be negative.").at_attribute("result_count");
+            let problem = |_| {
+                Diagnostic::error(
+                    "Invalid result_count",
+                    "The number of results cannot be negative.",
+                )
+                .at_attribute("result_count")
+            };
             let count = count.map_err(problem)?;
             let mut generator = match planned.seed.known().filter(|seed| !seed.is_empty()) {
                 Some(seed) => Seeded::from_text(seed),
@@ -47,7 +56,12 @@ impl Resource for Shuffle {
             };
             while result.len() < count {
                 let order = generator.permutation(input.len());
-                result.extend(order.into_iter().filter_map(|index| input.get(index).cloned()).take(count - result.len()));
+                result.extend(
+                    order
+                        .into_iter()
+                        .filter_map(|index| input.get(index).cloned())
+                        .take(count - result.len()),
+                );
             }
         }
         planned.result = result.into();

@@ -30,7 +30,9 @@ impl Resource for Text {
     }
 
     fn plan(plan: &mut Plan<Self>) {
-        plan.planned.numbered.synchronise(&plan.config.numbered, &mut plan.diagnostics);
+        plan.planned
+            .numbered
+            .synchronise(&plan.config.numbered, &mut plan.diagnostics);
     }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
@@ -41,16 +43,23 @@ impl Resource for Text {
     }
 
     fn import(id: &str, _: &Context<'_, ()>) -> Result<Self> {
-        Ok(Self { keepers: Attr::Null, numbered: NumberedRules::imported(id), result: id.into(), id: id.into() })
+        Ok(Self {
+            keepers: Attr::Null,
+            numbered: NumberedRules::imported(id),
+            result: id.into(),
+            id: id.into(),
+        })
     }
 
     fn upgrade(version: u64, mut stored: serde_json::Value) -> Result<serde_json::Value> {
         match stored.as_object_mut() {
             Some(attributes) if version == 1 => text::fill_stored(attributes),
             _ => {
-                return Err(
-                    Diagnostic::error("Unable to Upgrade Resource State", format!("random_string has no upgrade from version {version}.")).into()
-                );
+                return Err(Diagnostic::error(
+                    "Unable to Upgrade Resource State",
+                    format!("random_string has no upgrade from version {version}."),
+                )
+                .into());
             }
         }
         Ok(stored)

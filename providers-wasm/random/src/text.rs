@@ -1,4 +1,5 @@
-//! What `random_string` and `random_password` share: the character rules, generation, validation and import.
+//! What `random_string` and `random_password` share: the character rules, generation, validation
+//! and import.
 
 use pravo_sdk::validators::at_least;
 use pravo_sdk::{Attr, Attributes, Change, Diagnostic, DiagnosticExt, Diagnostics, Result};
@@ -63,9 +64,13 @@ impl Rules {
         }
     }
 
-    /// Generates a string: draws each set's minimum, fills up from all enabled sets, and shuffles the result.
+    /// Generates a string: draws each set's minimum, fills up from all enabled sets, and shuffles
+    /// the result.
     pub fn make(&self) -> Result<String> {
-        let custom = self.override_special.known().filter(|special| !special.is_empty());
+        let custom = self
+            .override_special
+            .known()
+            .filter(|special| !special.is_empty());
         let special = custom.map_or(SPECIAL, String::as_str);
         let sets = [
             (UPPER, &self.upper, &self.min_upper),
@@ -75,7 +80,8 @@ impl Rules {
         ];
         let mut text: Vec<char> = Vec::new();
         for (place, (set, _, least)) in sets.into_iter().enumerate() {
-            // Minimums are keyed by the characters, so special characters that equal another set replace that set's minimum.
+            // Minimums are keyed by the characters, so special characters that equal another set
+            // replace that set's minimum.
             if place < 3 && set == special {
                 continue;
             }
@@ -86,12 +92,19 @@ impl Rules {
             }
             self.draw(&mut text, &characters, least)?;
         }
-        let union: Vec<char> =
-            sets.into_iter().filter(|(_, enabled, _)| enabled.known() == Some(&true)).flat_map(|(set, _, _)| set.chars()).collect();
+        let union: Vec<char> = sets
+            .into_iter()
+            .filter(|(_, enabled, _)| enabled.known() == Some(&true))
+            .flat_map(|(set, _, _)| set.chars())
+            .collect();
         let length = self.length.known().copied().unwrap_or_default();
         let rest = length.saturating_sub(i64::try_from(text.len()).unwrap_or(i64::MAX));
         if rest > 0 && union.is_empty() {
-            return Err(failed("The character set specified is empty: enable one of special, upper, lower and numeric.".to_owned()));
+            return Err(failed(
+                "The character set specified is empty: enable one of special, upper, lower and \
+                 numeric."
+                    .to_owned(),
+            ));
         }
         self.draw(&mut text, &union, rest)?;
         entropy::shuffle(&mut text)?;
@@ -100,7 +113,11 @@ impl Rules {
 
     fn draw(&self, text: &mut Vec<char>, characters: &[char], count: i64) -> Result<()> {
         let count = usize::try_from(count).unwrap_or_default();
-        text.try_reserve(count).map_err(|_| failed(format!("{count} characters exceed the provider's memory limit.")))?;
+        text.try_reserve(count).map_err(|_| {
+            failed(format!(
+                "{count} characters exceed the provider's memory limit."
+            ))
+        })?;
         for _ in 0..count {
             text.extend(entropy::pick(characters)?);
         }
@@ -109,22 +126,39 @@ impl Rules {
 
     /// Checks that the length has room for the minimums.
     pub fn check_length(&self, diagnostics: &mut Diagnostics) {
-        let minimums = [&self.min_upper, &self.min_lower, &self.min_numeric, &self.min_special];
-        let sum = minimums.into_iter().filter_map(Attr::known).fold(0i64, |sum, least| sum.saturating_add(*least));
+        let minimums = [
+            &self.min_upper,
+            &self.min_lower,
+            &self.min_numeric,
+            &self.min_special,
+        ];
+        let sum = minimums
+            .into_iter()
+            .filter_map(Attr::known)
+            .fold(0i64, |sum, least| sum.saturating_add(*least));
         if let Some(length) = self.length.known().filter(|length| **length < sum) {
-            let detail =
-                format!("Attribute length value must be at least sum of min_upper + min_lower + min_numeric + min_special ({sum}), got: {length}");
-            diagnostics.push(Diagnostic::error("Invalid Attribute Value", detail).at_attribute("length"));
+            let detail = format!(
+                "Attribute length value must be at least sum of min_upper + min_lower + \
+                 min_numeric + min_special ({sum}), got: {length}"
+            );
+            diagnostics
+                .push(Diagnostic::error("Invalid Attribute Value", detail).at_attribute("length"));
         }
     }
 
-    /// Checks that at least one set is enabled if all four are configured. `digits` is the value of the attribute `name`.
+    /// Checks that at least one set is enabled if all four are configured. `digits` is the value of
+    /// the attribute `name`.
     pub fn check_sets(&self, name: &str, digits: &Attr<bool>, diagnostics: &mut Diagnostics) {
         let off = |attribute: &Attr<bool>| attribute.known() == Some(&false);
         let digits_off = off(digits) || digits.is_unknown();
         if digits_off && off(&self.special) && off(&self.upper) && off(&self.lower) {
-            let detail = format!("At least one attribute out of [special,upper,lower,{name}] must be specified as true");
-            diagnostics.push(Diagnostic::error("Invalid Attribute Combination", detail).at_attribute(name));
+            let detail = format!(
+                "At least one attribute out of [special,upper,lower,{name}] must be specified as \
+                 true"
+            );
+            diagnostics.push(
+                Diagnostic::error("Invalid Attribute Combination", detail).at_attribute(name),
+            );
         }
     }
 }
@@ -139,7 +173,12 @@ pub struct NumberedRules {
     #[pravo(flatten)]
     pub rules: Rules,
     /// The old name of `numeric`.
-    #[pravo(optional, computed, replace, deprecated = "This is deprecated, use `numeric` instead.")]
+    #[pravo(
+        optional,
+        computed,
+        replace,
+        deprecated = "This is deprecated, use `numeric` instead."
+    )]
     number: Attr<bool>,
 }
 
@@ -147,14 +186,18 @@ impl NumberedRules {
     /// The rules to record for an imported string.
     pub fn imported(text: &str) -> Self {
         let rules = Rules::imported(text);
-        Self { number: rules.numeric.clone(), rules }
+        Self {
+            number: rules.numeric.clone(),
+            rules,
+        }
     }
 
     /// Checks the constraints between attributes.
     pub fn check(&self, diagnostics: &mut Diagnostics) {
         self.rules.check_length(diagnostics);
         self.rules.check_sets("number", &self.number, diagnostics);
-        self.rules.check_sets("numeric", &self.rules.numeric, diagnostics);
+        self.rules
+            .check_sets("numeric", &self.rules.numeric, diagnostics);
     }
 
     /// Plans `number` and `numeric`, which are synonyms, from their configuration.
@@ -165,7 +208,10 @@ impl NumberedRules {
             (number, numeric) => {
                 if (number.known() == Some(&true)) != (numeric.known() == Some(&true)) {
                     let problem = "Number and numeric are both configured with different values";
-                    diagnostics.push(Diagnostic::error(problem, "Number is deprecated, use numeric instead"));
+                    diagnostics.push(Diagnostic::error(
+                        problem,
+                        "Number is deprecated, use numeric instead",
+                    ));
                 }
                 return;
             }
@@ -183,7 +229,10 @@ pub fn special_replaces(change: Change<'_>) -> bool {
 
 /// Fills in the attributes that an object stored by an older version may lack.
 pub fn fill_stored(stored: &mut serde_json::Map<String, serde_json::Value>) {
-    let length = stored.get("result").and_then(|result| result.as_str()).map(str::len);
+    let length = stored
+        .get("result")
+        .and_then(|result| result.as_str())
+        .map(str::len);
     let mut fill = |name: &str, value: serde_json::Value| {
         let place = stored.entry(name).or_insert(serde_json::Value::Null);
         if place.is_null() {
@@ -216,9 +265,18 @@ mod tests {
         };
         let text = rules.make().unwrap();
         assert_eq!(text.chars().count(), 10);
-        assert_eq!(text.chars().filter(|character| *character == 'é').count(), 3);
+        assert_eq!(
+            text.chars().filter(|character| *character == 'é').count(),
+            3
+        );
         assert!(text.chars().filter(char::is_ascii_digit).count() >= 2);
-        let none = Rules { upper: Attr::Known(false), lower: Attr::Known(false), numeric: Attr::Known(false), special: Attr::Known(false), ..rules };
+        let none = Rules {
+            upper: Attr::Known(false),
+            lower: Attr::Known(false),
+            numeric: Attr::Known(false),
+            special: Attr::Known(false),
+            ..rules
+        };
         assert!(none.make().is_err());
     }
 }

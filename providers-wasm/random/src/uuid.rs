@@ -64,7 +64,8 @@ uuid! {
 }
 
 fn no_uuid(id: &str) -> Diagnostics {
-    let detail = format!("There was an error during the parsing of the UUID: {id:?} is not a UUID.");
+    let detail =
+        format!("There was an error during the parsing of the UUID: {id:?} is not a UUID.");
     Diagnostic::error("Import Random UUID Error", detail).into()
 }
 
@@ -83,12 +84,15 @@ fn tagged(bytes: [u8; 16], version: u128) -> [u8; 16] {
     (bits | version << 76 | 0x2 << 62).to_be_bytes()
 }
 
-/// The time in milliseconds, twelve bits of sub-millisecond time, and then random bits. Later calls return larger values.
+/// The time in milliseconds, twelve bits of sub-millisecond time, and then random bits. Later calls
+/// return larger values.
 fn version_7() -> Result<[u8; 16]> {
     thread_local! {
         static LAST: Cell<u64> = const { Cell::new(0) };
     }
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let now = SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .unwrap_or_default();
     let milliseconds = u64::try_from(now.as_millis()).unwrap_or_default();
     let time = milliseconds << 12 | u64::from(now.subsec_nanos() % 1_000_000) >> 8;
     let time = time.max(LAST.get() + 1);
@@ -107,14 +111,17 @@ fn strict(text: &str) -> Option<[u8; 16]> {
     from_hexadecimal(&parts.concat())?.try_into().ok()
 }
 
-/// Like [`strict`], but also accepts a `urn:uuid:` prefix, one extra character on each side, or the bare digits.
+/// Like [`strict`], but also accepts a `urn:uuid:` prefix, one extra character on each side, or the
+/// bare digits.
 fn lenient(text: &str) -> Option<[u8; 16]> {
     match text.len() {
         32 => from_hexadecimal(text)?.try_into().ok(),
         38 => strict(text.get(1..37)?),
         45 => {
             let (prefix, uuid) = text.split_at_checked(9)?;
-            prefix.eq_ignore_ascii_case("urn:uuid:").then(|| strict(uuid))?
+            prefix
+                .eq_ignore_ascii_case("urn:uuid:")
+                .then(|| strict(uuid))?
         }
         _ => strict(text),
     }
@@ -126,8 +133,14 @@ mod tests {
 
     #[test]
     fn versions_and_variants_are_in_place() {
-        assert_eq!(format(tagged([0xff; 16], 4)), "ffffffff-ffff-4fff-bfff-ffffffffffff");
-        assert_eq!(format(tagged([0; 16], 7)), "00000000-0000-7000-8000-000000000000");
+        assert_eq!(
+            format(tagged([0xff; 16], 4)),
+            "ffffffff-ffff-4fff-bfff-ffffffffffff"
+        );
+        assert_eq!(
+            format(tagged([0; 16], 7)),
+            "00000000-0000-7000-8000-000000000000"
+        );
         let (first, second) = (version_7().unwrap(), version_7().unwrap());
         assert!(first < second);
     }
@@ -137,11 +150,20 @@ mod tests {
         let text = "f47ac10b-58cc-4372-a567-0e02b2c3d479";
         let bytes = strict(text);
         assert_eq!(bytes.map(format).as_deref(), Some(text));
-        for form in ["urn:uuid:F47AC10B-58CC-4372-A567-0E02B2C3D479", "{f47ac10b-58cc-4372-a567-0e02b2c3d479}", "f47ac10b58cc4372a5670e02b2c3d479"] {
+        for form in [
+            "urn:uuid:F47AC10B-58CC-4372-A567-0E02B2C3D479",
+            "{f47ac10b-58cc-4372-a567-0e02b2c3d479}",
+            "f47ac10b58cc4372a5670e02b2c3d479",
+        ] {
             assert_eq!(lenient(form), bytes, "{form}");
             assert_eq!(strict(form), None, "{form}");
         }
-        for form in ["", "f47ac10b-58cc-4372-a567-0e02b2c3d47", "g47ac10b-58cc-4372-a567-0e02b2c3d479", "f47ac10b5-8cc-4372-a567-0e02b2c3d479"] {
+        for form in [
+            "",
+            "f47ac10b-58cc-4372-a567-0e02b2c3d47",
+            "g47ac10b-58cc-4372-a567-0e02b2c3d479",
+            "f47ac10b5-8cc-4372-a567-0e02b2c3d479",
+        ] {
             assert_eq!(lenient(form), None, "{form}");
         }
     }

@@ -17,7 +17,9 @@ pub fn parse(text: &str) -> Option<i64> {
         let (unit, tail) = tail.split_at(tail.find(is_numeric).unwrap_or(tail.len()));
         total = total.checked_add(term(number, unit)?)?;
         if tail.is_empty() {
-            return if text.starts_with('-') { -total } else { total }.try_into().ok();
+            return if text.starts_with('-') { -total } else { total }
+                .try_into()
+                .ok();
         }
         rest = tail;
     }
@@ -38,10 +40,19 @@ fn term(number: &str, unit: &str) -> Option<i128> {
         return None;
     }
     let fraction = fraction.get(..19).unwrap_or(fraction);
-    let value = |digits: &str| if digits.is_empty() { Some(0) } else { digits.parse::<u64>().ok() };
+    let value = |digits: &str| {
+        if digits.is_empty() {
+            Some(0)
+        } else {
+            digits.parse::<u64>().ok()
+        }
+    };
     // Go rounds the fraction as a float.
     let scale = 10_u64.pow(fraction.len().try_into().ok()?);
-    Some(i128::from(value(whole)?) * i128::from(unit) + (value(fraction)? as f64 * (unit as f64 / scale as f64)) as i128)
+    Some(
+        i128::from(value(whole)?) * i128::from(unit)
+            + (value(fraction)? as f64 * (unit as f64 / scale as f64)) as i128,
+    )
 }
 
 #[cfg(test)]
@@ -50,12 +61,18 @@ mod tests {
 
     #[test]
     fn durations() {
-        for (text, nanoseconds) in
-            [("-0", 0), (".5s1.ns", 500_000_001), ("+1µs", 1_000), ("0.3333333333333333333h", 1200 * SECOND), ("-9223372036854775808ns", i64::MIN)]
-        {
+        for (text, nanoseconds) in [
+            ("-0", 0),
+            (".5s1.ns", 500_000_001),
+            ("+1µs", 1_000),
+            ("0.3333333333333333333h", 1200 * SECOND),
+            ("-9223372036854775808ns", i64::MIN),
+        ] {
             assert_eq!(parse(text), Some(nanoseconds), "{text}");
         }
-        for text in ["", "1", "s", ".s", "1d", "1s2", "1.2.3s", "1 s", "--1s", "2562048h"] {
+        for text in [
+            "", "1", "s", ".s", "1d", "1s2", "1.2.3s", "1 s", "--1s", "2562048h",
+        ] {
             assert_eq!(parse(text), None, "{text}");
         }
     }

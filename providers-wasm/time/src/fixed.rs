@@ -45,7 +45,16 @@ impl Resource for Static {
     }
 
     fn import(id: &str, context: &Context<'_, ()>) -> Result<Self> {
-        let rfc3339 = Timestamp::read(id, "Import time static error")?.to_string().into();
-        Self::create(Self { rfc3339, triggers: IMPORTED_TRIGGERS, ..Self::default() }, context)
+        let rfc3339 = Timestamp::read(id, "Import time static error")?
+            .to_string()
+            .into();
+        Self::create(
+            Self {
+                rfc3339,
+                triggers: IMPORTED_TRIGGERS,
+                ..Self::default()
+            },
+            context,
+        )
     }
 }

@@ -67,29 +67,49 @@ fn invalid(reason: impl std::fmt::Display) -> FunctionError {
 #[function]
 pub fn rfc3339_parse(timestamp: String) -> Result<WithUnix> {
     let time = Timestamp::parse(&timestamp).ok_or_else(|| invalid(malformed(&timestamp)))?;
-    Ok(WithUnix { calendar: time.into(), unix: time.unix() })
+    Ok(WithUnix {
+        calendar: time.into(),
+        unix: time.unix(),
+    })
 }
 
 /// Splits a Unix timestamp in seconds into its components, in UTC. Sunday is weekday 0.
 #[function]
 pub fn unix_timestamp_parse(unix_timestamp: i64) -> Result<WithText> {
-    // The calendar repeats every 400 years, including weekdays. This allows years outside chrono's range.
+    // The calendar repeats every 400 years, including weekdays. This allows years outside chrono's
+    // range.
     const CYCLE: i64 = 146_097 * 86_400;
-    let time = Timestamp::from_unix(unix_timestamp % CYCLE).ok_or_else(|| invalid("the time is out of range."))?;
+    let time = Timestamp::from_unix(unix_timestamp % CYCLE)
+        .ok_or_else(|| invalid("the time is out of range."))?;
     let (mut calendar, skipped) = (Calendar::from(time), unix_timestamp / CYCLE * 400);
     let year = i64::from(time.local.year()) + skipped;
     calendar.local.year = year.into();
     calendar.iso_year += skipped;
-    let rfc3339 = format!("{}{:04}{}", if year < 0 { "-" } else { "" }, year.abs(), time.local.format("-%m-%dT%H:%M:%SZ"));
+    let rfc3339 = format!(
+        "{}{:04}{}",
+        if year < 0 { "-" } else { "" },
+        year.abs(),
+        time.local.format("-%m-%dT%H:%M:%SZ")
+    );
     Ok(WithText { calendar, rfc3339 })
 }
 
 /// Returns the total length of a duration such as `1h15m30.5s` in each of several units.
 #[function]
 pub fn duration_parse(duration: String) -> Result<Lengths> {
-    let malformed = || invalid(format!("{duration:?} is not a valid duration string. The units are ns, us, ms, s, m and h, up to 292 years."));
+    let malformed = || {
+        invalid(format!(
+            "{duration:?} is not a valid duration string. The units are ns, us, ms, s, m and h, \
+             up to 292 years."
+        ))
+    };
     let nanoseconds = duration::parse(&duration).ok_or_else(malformed)?;
-    let count = |unit: i64| ((nanoseconds / unit) as f64 + (nanoseconds % unit) as f64 / unit as f64).to_string().parse::<Number>().map_err(invalid);
+    let count = |unit: i64| {
+        ((nanoseconds / unit) as f64 + (nanoseconds % unit) as f64 / unit as f64)
+            .to_string()
+            .parse::<Number>()
+            .map_err(invalid)
+    };
     Ok(Lengths {
         hours: count(3600 * SECOND)?,
         minutes: count(60 * SECOND)?,

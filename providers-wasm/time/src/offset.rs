@@ -5,7 +5,8 @@ use pravo_sdk::{Attr, Context, DiagnosticExt, Diagnostics, Plan, Resource, Resul
 use crate::attributes::{IMPORTED_TRIGGERS, Moment, Triggers, require_one, split_id};
 use crate::timestamp::{self, Timestamp, Unit};
 
-/// A timestamp at an offset from a base, which is recorded once and then kept. At least one offset must be set.
+/// A timestamp at an offset from a base, which is recorded once and then kept. At least one offset
+/// must be set.
 #[derive(Resource, Default)]
 #[pravo(name = "time_offset", repeatable)]
 pub struct Offset {
@@ -58,9 +59,18 @@ impl Offset {
 
     fn compute(&mut self) -> Result<()> {
         let base = Timestamp::settle(&mut self.base_rfc3339, Timestamp::now())?;
-        let time = self.offsets().into_iter().try_fold(base, |time, (count, unit)| time.shift(count.known().copied().unwrap_or(0), unit));
+        let time = self
+            .offsets()
+            .into_iter()
+            .try_fold(base, |time, (count, unit)| {
+                time.shift(count.known().copied().unwrap_or(0), unit)
+            });
         let time = time.map_err(|error| error.at_attribute("rfc3339"))?;
-        (self.id, self.rfc3339, self.moment) = (base.to_string().into(), time.to_string().into(), time.into());
+        (self.id, self.rfc3339, self.moment) = (
+            base.to_string().into(),
+            time.to_string().into(),
+            time.into(),
+        );
         Ok(())
     }
 }
@@ -74,8 +84,14 @@ impl Resource for Offset {
 
     fn plan(plan: &mut Plan<Self>) {
         let counts = plan.planned.offsets().map(|(count, _)| count);
-        let is_changed = plan.prior.as_ref().is_some_and(|prior| prior.offsets().map(|(count, _)| count) != counts);
-        if is_changed && !counts.into_iter().any(Attr::is_unknown) && plan.planned.base_rfc3339.known().is_some() {
+        let is_changed = plan
+            .prior
+            .as_ref()
+            .is_some_and(|prior| prior.offsets().map(|(count, _)| count) != counts);
+        if is_changed
+            && !counts.into_iter().any(Attr::is_unknown)
+            && plan.planned.base_rfc3339.known().is_some()
+        {
             plan.diagnostics.report(plan.planned.compute());
         }
     }
@@ -89,10 +105,40 @@ impl Resource for Offset {
     }
 
     fn import(id: &str, context: &Context<'_, ()>) -> Result<Self> {
-        let (base, [offset_years, offset_months, offset_days, offset_hours, offset_minutes, offset_seconds]) =
-            split_id(id, "BASETIMESTAMP,YEARS,MONTHS,DAYS,HOURS,MINUTES,SECONDS", "Import time offset error")?;
-        let base_rfc3339 = Timestamp::read(base, "Create time offset error")?.to_string().into();
-        let imported = Self { base_rfc3339, triggers: IMPORTED_TRIGGERS, ..Self::default() };
-        Self::create(Self { offset_years, offset_months, offset_days, offset_hours, offset_minutes, offset_seconds, ..imported }, context)
+        let (
+            base,
+            [
+                offset_years,
+                offset_months,
+                offset_days,
+                offset_hours,
+                offset_minutes,
+                offset_seconds,
+            ],
+        ) = split_id(
+            id,
+            "BASETIMESTAMP,YEARS,MONTHS,DAYS,HOURS,MINUTES,SECONDS",
+            "Import time offset error",
+        )?;
+        let base_rfc3339 = Timestamp::read(base, "Create time offset error")?
+            .to_string()
+            .into();
+        let imported = Self {
+            base_rfc3339,
+            triggers: IMPORTED_TRIGGERS,
+            ..Self::default()
+        };
+        Self::create(
+            Self {
+                offset_years,
+                offset_months,
+                offset_days,
+                offset_hours,
+                offset_minutes,
+                offset_seconds,
+                ..imported
+            },
+            context,
+        )
     }
 }

@@ -6,10 +6,11 @@ use pravo_sdk::{Attr, Context, DiagnosticExt, Diagnostics, Path, Plan, Resource,
 use crate::attributes::{IMPORTED_TRIGGERS, Moment, Triggers, require_one, split_id};
 use crate::timestamp::{self, Timestamp, Unit};
 
-/// A timestamp that is renewed by the first apply after its rotation time. The numeric attributes describe the rotation time.
+/// A timestamp that is renewed by the first apply after its rotation time. The numeric attributes
+/// describe the rotation time.
 ///
-/// Periods are not added together. The first one that is set wins, in the order `rotation_rfc3339`, years, months, minutes,
-/// hours, days.
+/// Periods are not added together. The first one that is set wins, in the order `rotation_rfc3339`,
+/// years, months, minutes, hours, days.
 #[derive(Resource, Default)]
 #[pravo(name = "time_rotating", repeatable, expires)]
 pub struct Rotating {
@@ -58,9 +59,14 @@ impl Rotating {
 
     fn compute(&mut self) -> Result<()> {
         let base = Timestamp::settle(&mut self.rfc3339, Timestamp::now())?;
-        let period = self.periods().into_iter().find_map(|(count, unit)| Some((*count.known().filter(|count| **count > 0)?, unit)));
+        let period = self
+            .periods()
+            .into_iter()
+            .find_map(|(count, unit)| Some((*count.known().filter(|count| **count > 0)?, unit)));
         // Only an import can lack both a period and a rotation time. It has expired.
-        let after_period = period.map_or(Ok(Timestamp::default()), |(count, unit)| base.shift(count, unit));
+        let after_period = period.map_or(Ok(Timestamp::default()), |(count, unit)| {
+            base.shift(count, unit)
+        });
         let after_period = after_period.map_err(|error| error.at_attribute("rotation_rfc3339"))?;
         self.moment = Timestamp::settle(&mut self.rotation_rfc3339, after_period)?.into();
         self.id = base.to_string().into();
@@ -68,7 +74,10 @@ impl Rotating {
     }
 
     fn is_due(&self) -> bool {
-        self.rotation_rfc3339.known().and_then(|text| Timestamp::parse(text)).is_some_and(|time| time.unix() <= Timestamp::now().unix())
+        self.rotation_rfc3339
+            .known()
+            .and_then(|text| Timestamp::parse(text))
+            .is_some_and(|time| time.unix() <= Timestamp::now().unix())
     }
 }
 
@@ -80,12 +89,17 @@ impl Resource for Rotating {
     }
 
     fn plan(plan: &mut Plan<Self>) {
-        let Some(prior) = plan.prior.as_ref().filter(|_| plan.planned.id.is_unknown()) else { return };
+        let Some(prior) = plan.prior.as_ref().filter(|_| plan.planned.id.is_unknown()) else {
+            return;
+        };
         if prior.is_due() {
             plan.replace.push(Path::attribute("rotation_rfc3339"));
         }
         let config = &plan.config;
-        if !config.rfc3339.is_unknown() && !config.rotation_rfc3339.is_unknown() && !config.periods().iter().any(|(count, _)| count.is_unknown()) {
+        if !config.rfc3339.is_unknown()
+            && !config.rotation_rfc3339.is_unknown()
+            && !config.periods().iter().any(|(count, _)| count.is_unknown())
+        {
             plan.diagnostics.report(plan.planned.compute());
         }
     }
@@ -105,15 +119,45 @@ impl Resource for Rotating {
     fn import(id: &str, context: &Context<'_, ()>) -> Result<Self> {
         const FAILED: &str = "Import time rotating error";
         let time = |text| Timestamp::read(text, FAILED).map(|time| Attr::Known(time.to_string()));
-        let imported = Self { triggers: IMPORTED_TRIGGERS, ..Self::default() };
+        let imported = Self {
+            triggers: IMPORTED_TRIGGERS,
+            ..Self::default()
+        };
         let imported = match id.split_once(',') {
-            Some((base, rotation)) if !base.is_empty() && !rotation.is_empty() && !rotation.contains(',') => {
-                Self { rfc3339: time(base)?, rotation_rfc3339: time(rotation)?, ..imported }
+            Some((base, rotation))
+                if !base.is_empty() && !rotation.is_empty() && !rotation.contains(',') =>
+            {
+                Self {
+                    rfc3339: time(base)?,
+                    rotation_rfc3339: time(rotation)?,
+                    ..imported
+                }
             }
             _ => {
-                let (base, [rotation_years, rotation_months, rotation_days, rotation_hours, rotation_minutes]) =
-                    split_id(id, "BASETIMESTAMP,ROTATIONTIMESTAMP or BASETIMESTAMP,YEARS,MONTHS,DAYS,HOURS,MINUTES", FAILED)?;
-                Self { rfc3339: time(base)?, rotation_years, rotation_months, rotation_days, rotation_hours, rotation_minutes, ..imported }
+                let (
+                    base,
+                    [
+                        rotation_years,
+                        rotation_months,
+                        rotation_days,
+                        rotation_hours,
+                        rotation_minutes,
+                    ],
+                ) = split_id(
+                    id,
+                    "BASETIMESTAMP,ROTATIONTIMESTAMP or \
+                     BASETIMESTAMP,YEARS,MONTHS,DAYS,HOURS,MINUTES",
+                    FAILED,
+                )?;
+                Self {
+                    rfc3339: time(base)?,
+                    rotation_years,
+                    rotation_months,
+                    rotation_days,
+                    rotation_hours,
+                    rotation_minutes,
+                    ..imported
+                }
             }
         };
         Self::create(imported, context)

@@ -27,6 +27,10 @@ impl Resource for CertRequest {
         const FAILED: &str = "Error creating certificate request";
         let (key, applicant) = planned.holder.read(FAILED)?;
         let der = applicant.into_request(&key).map_err(failure(FAILED))?;
-        Ok(Self { cert_request_pem: to_pem(REQUEST, &der).into(), id: sha1_hex(&der).into(), ..planned })
+        Ok(Self {
+            cert_request_pem: to_pem(REQUEST, &der).into(),
+            id: sha1_hex(&der).into(),
+            ..planned
+        })
     }
 }

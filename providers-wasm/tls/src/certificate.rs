@@ -32,8 +32,15 @@ impl DataSource for Certificates {
     type Configuration = Settings;
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
-        validate::either([("content", &config.content), ("url", &config.url)], diagnostics);
-        conflicts_with(("verify_chain", &config.verify_chain), ("content", &config.content), diagnostics);
+        validate::either(
+            [("content", &config.content), ("url", &config.url)],
+            diagnostics,
+        );
+        conflicts_with(
+            ("verify_chain", &config.verify_chain),
+            ("content", &config.content),
+            diagnostics,
+        );
     }
 
     fn read(config: Self, context: &Context<'_>) -> Result<Self> {
@@ -42,7 +49,10 @@ impl DataSource for Certificates {
             Some(content) => vec![decode(content)?],
             None => fetch(text(&config.url), verify, context.configuration)?,
         };
-        let summaries = chain.iter().rev().map(|der| Ok(Summary::of(der).map_err(failure("Unable to parse certificate"))?));
+        let summaries = chain
+            .iter()
+            .rev()
+            .map(|der| Ok(Summary::of(der).map_err(failure("Unable to parse certificate"))?));
         Ok(Self {
             certificates: Attr::Known(summaries.collect::<Result<_>>()?),
             id: sha1_hex(&chain.concat()).into(),
@@ -53,10 +63,16 @@ impl DataSource for Certificates {
 }
 
 fn decode(content: &str) -> Result<Vec<u8>> {
-    let block = first_block(content).map_err(|error| failure("Failed to decoded PEM")(error).at_attribute("content"))?;
+    let block = first_block(content)
+        .map_err(|error| failure("Failed to decoded PEM")(error).at_attribute("content"))?;
     if block.tag() != CERTIFICATE {
-        let detail = format!("Expected a PEM block {CERTIFICATE}, got {:.40}.", block.tag());
-        return Err(Diagnostic::error("Unexpected PEM preamble", detail).at_attribute("content").into());
+        let detail = format!(
+            "Expected a PEM block {CERTIFICATE}, got {:.40}.",
+            block.tag()
+        );
+        return Err(Diagnostic::error("Unexpected PEM preamble", detail)
+            .at_attribute("content")
+            .into());
     }
     Ok(block.into_contents())
 }
@@ -64,11 +80,24 @@ fn decode(content: &str) -> Result<Vec<u8>> {
 fn fetch(url: &str, verify: bool, settings: &Settings) -> Result<Vec<Vec<u8>>> {
     let url = uri::parse(url).map_err(failure("Invalid URL"))?;
     let (host, is_https) = (uri::host(&url), url.scheme() == Some("https"));
-    if !is_https && host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_err()) {
-        return Err(Diagnostic::error("URL malformed", format!("Port missing from URL: write tls://{host}:443.")).at_attribute("url").into());
+    if !is_https
+        && host
+            .rsplit_once(':')
+            .is_none_or(|(_, port)| port.parse::<u16>().is_err())
+    {
+        return Err(Diagnostic::error(
+            "URL malformed",
+            format!("Port missing from URL: write tls://{host}:443."),
+        )
+        .at_attribute("url")
+        .into());
     }
     let url = format!("https://{host}");
-    let chain = match settings.proxy_url().map_err(failure("Unable to parse proxy URL"))?.filter(|_| is_https) {
+    let chain = match settings
+        .proxy_url()
+        .map_err(failure("Unable to parse proxy URL"))?
+        .filter(|_| is_https)
+    {
         Some(proxy) => http::peer_certificates_via(&proxy, &url, verify),
         None => http::peer_certificates(&url, verify),
     };

@@ -20,13 +20,20 @@ pub fn text(attribute: &Attr<String>) -> &str {
 }
 
 pub fn to_pem(label: &str, bytes: &[u8]) -> String {
-    pem::encode_config(&Pem::new(label, bytes), EncodeConfig::new().set_line_ending(LineEnding::LF))
+    pem::encode_config(
+        &Pem::new(label, bytes),
+        EncodeConfig::new().set_line_ending(LineEnding::LF),
+    )
 }
 
 /// The first PEM block in a string, skipping the parameters that OpenSSL writes before an EC key.
 pub fn first_block(text: &str) -> Fallible<Pem> {
-    let text = text.split_once("-----END EC PARAMETERS-----").map_or(text, |(_, rest)| rest);
-    Ok(pem::parse(text).map_err(|_| "failed to decode PEM block: expected base64 between -----BEGIN …----- and -----END …-----")?)
+    let text = text
+        .split_once("-----END EC PARAMETERS-----")
+        .map_or(text, |(_, rest)| rest);
+    Ok(pem::parse(text).map_err(|_| {
+        "failed to decode PEM block: expected base64 between -----BEGIN …----- and -----END …-----"
+    })?)
 }
 
 /// The bytes of the first PEM block, which must have the given label.

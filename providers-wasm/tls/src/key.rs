@@ -14,11 +14,15 @@ use sec1::{EcParameters, EcPrivateKey};
 use sha2::{Digest, Sha256};
 use x509_cert::der::asn1::{AnyRef, BitString, OctetStringRef};
 use x509_cert::der::oid::ObjectIdentifier;
-use x509_cert::der::oid::db::rfc5912::{ID_EC_PUBLIC_KEY, RSA_ENCRYPTION, SHA_256_WITH_RSA_ENCRYPTION};
+use x509_cert::der::oid::db::rfc5912::{
+    ID_EC_PUBLIC_KEY, RSA_ENCRYPTION, SHA_256_WITH_RSA_ENCRYPTION,
+};
 use x509_cert::der::oid::db::rfc8410::ID_ED_25519;
 use x509_cert::der::referenced::RefToOwned;
 use x509_cert::der::{Any, Decode, Encode};
-use x509_cert::spki::{AlgorithmIdentifierOwned, AlgorithmIdentifierRef, SubjectPublicKeyInfoOwned};
+use x509_cert::spki::{
+    AlgorithmIdentifierOwned, AlgorithmIdentifierRef, SubjectPublicKeyInfoOwned,
+};
 
 use crate::encoding::{Fallible, first_block, to_pem};
 use curve::Curve;
@@ -27,7 +31,11 @@ const ENCRYPTED: &str = "the key is protected by a passphrase; decrypt it first"
 
 pub enum Key {
     Rsa(Box<RsaPrivateKey>),
-    Ecdsa { curve: &'static Curve, scalar: Vec<u8>, point: Vec<u8> },
+    Ecdsa {
+        curve: &'static Curve,
+        scalar: Vec<u8>,
+        point: Vec<u8>,
+    },
     Ed25519(Box<SigningKey>),
 }
 
@@ -40,48 +48,80 @@ pub fn random<const N: usize>() -> Fallible<[u8; N]> {
 impl Key {
     pub fn generate(algorithm: &str, rsa_bits: i64, curve: &str) -> Fallible<Self> {
         match algorithm {
-            "RSA" if !(1024..=16384).contains(&rsa_bits) => Err(format!("rsa_bits must be from 1024 to 16384, got: {rsa_bits}").into()),
+            "RSA" if !(1024..=16384).contains(&rsa_bits) => {
+                Err(format!("rsa_bits must be from 1024 to 16384, got: {rsa_bits}").into())
+            }
             "RSA" => Ok(Self::Rsa(primes::generate(rsa_bits.try_into()?)?.into())),
-            "ECDSA" => curve::find(|known| known.name == curve).and_then(|curve| Self::ecdsa(curve, &(curve.random_scalar)())),
+            "ECDSA" => curve::find(|known| known.name == curve)
+                .and_then(|curve| Self::ecdsa(curve, &(curve.random_scalar)())),
             "ED25519" => Self::ed25519(&random::<32>()?),
             other => Err(format!("{other:?} is not a supported key algorithm").into()),
         }
     }
 
     fn ecdsa(curve: &'static Curve, scalar: &[u8]) -> Fallible<Self> {
-        Ok(Self::Ecdsa { curve, scalar: scalar.to_vec(), point: (curve.point)(scalar)? })
+        Ok(Self::Ecdsa {
+            curve,
+            scalar: scalar.to_vec(),
+            point: (curve.point)(scalar)?,
+        })
     }
 
     fn ed25519(seed: &[u8]) -> Fallible<Self> {
-        Ok(Self::Ed25519(SigningKey::from_bytes(seed.try_into()?).into()))
+        Ok(Self::Ed25519(
+            SigningKey::from_bytes(seed.try_into()?).into(),
+        ))
     }
 
     /// Reads PKCS #1, SEC 1 or PKCS #8.
     pub fn from_pem(text: &str) -> Fallible<Self> {
         let block = first_block(text)?;
         match block.tag() {
-            label if label == "ENCRYPTED PRIVATE KEY" || block.headers().get("DEK-Info").is_some() => Err(ENCRYPTED.into()),
+            label
+                if label == "ENCRYPTED PRIVATE KEY"
+                    || block.headers().get("DEK-Info").is_some() =>
+            {
+                Err(ENCRYPTED.into())
+            }
             "RSA PRIVATE KEY" => Self::from_der(RSA_ENCRYPTION, None, block.contents()),
             "EC PRIVATE KEY" => Self::from_der(ID_EC_PUBLIC_KEY, None, block.contents()),
             "PRIVATE KEY" => {
                 let info = PrivateKeyInfo::from_der(block.contents())?;
-                Self::from_der(info.algorithm.oid, info.algorithm.parameters_oid().ok(), info.private_key)
+                Self::from_der(
+                    info.algorithm.oid,
+                    info.algorithm.parameters_oid().ok(),
+                    info.private_key,
+                )
             }
-            openssh::LABEL => Err("the key is in OpenSSH format; use its private_key_pem, or convert it with `ssh-keygen -p -m PKCS8`".into()),
-            other => Err(format!("expected a private key in PKCS #1, SEC 1 or PKCS #8, got a PEM block {other:.40}").into()),
+            openssh::LABEL => Err("the key is in OpenSSH format; use its private_key_pem, or \
+                                   convert it with `ssh-keygen -p -m PKCS8`"
+                .into()),
+            other => Err(format!(
+                "expected a private key in PKCS #1, SEC 1 or PKCS #8, got a PEM block {other:.40}"
+            )
+            .into()),
         }
     }
 
-    fn from_der(algorithm: ObjectIdentifier, curve: Option<ObjectIdentifier>, der: &[u8]) -> Fallible<Self> {
+    fn from_der(
+        algorithm: ObjectIdentifier,
+        curve: Option<ObjectIdentifier>,
+        der: &[u8],
+    ) -> Fallible<Self> {
         match algorithm {
             RSA_ENCRYPTION => Ok(Self::Rsa(RsaPrivateKey::from_pkcs1_der(der)?.into())),
             ID_EC_PUBLIC_KEY => {
                 let key = EcPrivateKey::from_der(der)?;
                 let curve = curve.or_else(|| key.parameters?.named_curve());
-                Self::ecdsa(curve::find(|known| Some(known.oid) == curve)?, key.private_key)
+                Self::ecdsa(
+                    curve::find(|known| Some(known.oid) == curve)?,
+                    key.private_key,
+                )
             }
             ID_ED_25519 => Self::ed25519(OctetStringRef::from_der(der)?.as_bytes()),
-            other => Err(format!("the key's algorithm {other} is not RSA, ECDSA or ED25519").into()),
+            other => {
+                Err(format!("the key's algorithm {other} is not RSA, ECDSA or ED25519").into())
+            }
         }
     }
 
@@ -106,7 +146,12 @@ impl Key {
     fn to_der(&self, parameters: Option<EcParameters>) -> Fallible<Vec<u8>> {
         Ok(match self {
             Self::Rsa(key) => key.to_pkcs1_der()?.as_bytes().to_vec(),
-            Self::Ecdsa { scalar, point, .. } => EcPrivateKey { private_key: scalar, parameters, public_key: Some(point) }.to_der()?,
+            Self::Ecdsa { scalar, point, .. } => EcPrivateKey {
+                private_key: scalar,
+                parameters,
+                public_key: Some(point),
+            }
+            .to_der()?,
             Self::Ed25519(key) => OctetStringRef::new(key.as_bytes())?.to_der()?,
         })
     }
@@ -115,13 +160,19 @@ impl Key {
     pub fn to_pem(&self) -> Fallible<String> {
         match self {
             Self::Rsa(_) => Ok(to_pem("RSA PRIVATE KEY", &self.to_der(None)?)),
-            Self::Ecdsa { curve, .. } => Ok(to_pem("EC PRIVATE KEY", &self.to_der(Some(curve.oid.into()))?)),
+            Self::Ecdsa { curve, .. } => Ok(to_pem(
+                "EC PRIVATE KEY",
+                &self.to_der(Some(curve.oid.into()))?,
+            )),
             Self::Ed25519(_) => self.to_pkcs8(),
         }
     }
 
     pub fn to_pkcs8(&self) -> Fallible<String> {
-        Ok(to_pem("PRIVATE KEY", &PrivateKeyInfo::new(self.identifier(), &self.to_der(None)?).to_der()?))
+        Ok(to_pem(
+            "PRIVATE KEY",
+            &PrivateKeyInfo::new(self.identifier(), &self.to_der(None)?).to_der()?,
+        ))
     }
 
     pub fn public(&self) -> Fallible<SubjectPublicKeyInfoOwned> {
@@ -130,7 +181,10 @@ impl Key {
             Self::Ecdsa { point, .. } => point.clone(),
             Self::Ed25519(key) => key.verifying_key().to_bytes().to_vec(),
         };
-        Ok(SubjectPublicKeyInfoOwned { algorithm: self.identifier().ref_to_owned(), subject_public_key: BitString::from_bytes(&bytes)? })
+        Ok(SubjectPublicKeyInfoOwned {
+            algorithm: self.identifier().ref_to_owned(),
+            subject_public_key: BitString::from_bytes(&bytes)?,
+        })
     }
 
     pub fn signature_algorithm(&self) -> AlgorithmIdentifierOwned {
@@ -145,7 +199,11 @@ impl Key {
     pub fn sign(&self, structure: &impl Encode) -> Fallible<BitString> {
         let message = structure.to_der()?;
         let signature = match self {
-            Self::Rsa(key) => key.sign_with_rng(&mut OsRng, Pkcs1v15Sign::new::<Sha256>(), &Sha256::digest(message))?,
+            Self::Rsa(key) => key.sign_with_rng(
+                &mut OsRng,
+                Pkcs1v15Sign::new::<Sha256>(),
+                &Sha256::digest(message),
+            )?,
             Self::Ecdsa { curve, scalar, .. } => (curve.sign)(scalar, &message)?,
             Self::Ed25519(key) => key.sign(&message).to_bytes().to_vec(),
         };

@@ -45,13 +45,23 @@ impl Resource for LocallySigned {
     }
 
     fn create(mut planned: Self, context: &Context<'_>) -> Result<Self> {
-        let applicant = Applicant::from_request(text(&planned.cert_request_pem)).map_err(failure("Failed to parse certificate request PEM"))?;
-        let key = Key::from_pem(text(&planned.ca_private_key_pem)).map_err(failure("Failed to parse CA private key PEM"))?;
-        let authority = from_pem(CERTIFICATE, text(&planned.ca_cert_pem)).and_then(|der| Ok(Certificate::from_der(&der)?.tbs_certificate));
+        let applicant = Applicant::from_request(text(&planned.cert_request_pem))
+            .map_err(failure("Failed to parse certificate request PEM"))?;
+        let key = Key::from_pem(text(&planned.ca_private_key_pem))
+            .map_err(failure("Failed to parse CA private key PEM"))?;
+        let authority = from_pem(CERTIFICATE, text(&planned.ca_cert_pem))
+            .and_then(|der| Ok(Certificate::from_der(&der)?.tbs_certificate));
         let authority = authority.map_err(failure("Failed to parse CA certificate PEM"))?;
-        if !matches!(authority.get(), Ok(Some((_, BasicConstraints { ca: true, .. })))) {
-            let detail = "The certificate is not marked as an authority, so clients may refuse what it signs.";
-            context.warn(Diagnostic::warning("Potentially Invalid Certificate Authority", detail).at_attribute("ca_cert_pem"));
+        if !matches!(
+            authority.get(),
+            Ok(Some((_, BasicConstraints { ca: true, .. })))
+        ) {
+            let detail = "The certificate is not marked as an authority, so clients may refuse \
+                          what it signs.";
+            context.warn(
+                Diagnostic::warning("Potentially Invalid Certificate Authority", detail)
+                    .at_attribute("ca_cert_pem"),
+            );
         }
         planned.ca_key_algorithm = key.algorithm().into();
         let issuer = issuer(authority, key, &applicant).map_err(failure(FAILED))?;
@@ -64,6 +74,13 @@ fn issuer(authority: TbsCertificate, key: Key, applicant: &Applicant) -> Fallibl
     if key.public()?.subject_public_key != authority.subject_public_key_info.subject_public_key {
         return Err("ca_private_key_pem is not the key of ca_cert_pem".into());
     }
-    let key_id = authority.get::<SubjectKeyIdentifier>()?.map(|(_, id)| id.0).filter(|_| authority.subject != applicant.subject);
-    Ok(Issuer { name: authority.subject, key, key_id })
+    let key_id = authority
+        .get::<SubjectKeyIdentifier>()?
+        .map(|(_, id)| id.0)
+        .filter(|_| authority.subject != applicant.subject);
+    Ok(Issuer {
+        name: authority.subject,
+        key,
+        key_id,
+    })
 }

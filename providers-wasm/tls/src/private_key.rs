@@ -1,6 +1,9 @@
 //! `tls_private_key`, as a resource and as an ephemeral.
 
-use pravo_sdk::{Attr, Attributes, Diagnostic, DiagnosticExt, Ephemeral, Json, Object, Opened, Resource, Result, Value, serde_json};
+use pravo_sdk::{
+    Attr, Attributes, Diagnostic, DiagnosticExt, Ephemeral, Json, Object, Opened, Resource, Result,
+    Value, serde_json,
+};
 
 use crate::encoding::{Fallible, failure, text};
 use crate::key::{Key, openssh};
@@ -47,14 +50,30 @@ pub struct PrivateKey {
 
 impl KeyPair {
     fn generate(self) -> Result<PrivateKey> {
-        let key = Key::generate(text(&self.algorithm), self.rsa_bits.known().copied().unwrap_or_default(), text(&self.ecdsa_curve));
-        Ok(key.and_then(|key| self.with_key(&key)).map_err(failure("Unable to generate Key from configuration"))?)
+        let key = Key::generate(
+            text(&self.algorithm),
+            self.rsa_bits.known().copied().unwrap_or_default(),
+            text(&self.ecdsa_curve),
+        );
+        Ok(key
+            .and_then(|key| self.with_key(&key))
+            .map_err(failure("Unable to generate Key from configuration"))?)
     }
 
     fn with_key(self, key: &Key) -> Fallible<PrivateKey> {
         let (public, id) = PublicForms::of(key)?;
-        let [private_key_pem, private_key_pem_pkcs8, private_key_openssh] = [key.to_pem()?, key.to_pkcs8()?, openssh::write(key)?].map(Attr::Known);
-        Ok(PrivateKey { pair: Self { private_key_pem, private_key_pem_pkcs8, private_key_openssh, public, ..self }, id })
+        let [private_key_pem, private_key_pem_pkcs8, private_key_openssh] =
+            [key.to_pem()?, key.to_pkcs8()?, openssh::write(key)?].map(Attr::Known);
+        Ok(PrivateKey {
+            pair: Self {
+                private_key_pem,
+                private_key_pem_pkcs8,
+                private_key_openssh,
+                public,
+                ..self
+            },
+            id,
+        })
     }
 }
 
@@ -76,13 +95,24 @@ impl Resource for PrivateKey {
     /// Version 0 lacked some forms of the key.
     fn upgrade(version: u64, stored: serde_json::Value) -> Result<serde_json::Value> {
         if version != 0 {
-            return Err(Diagnostic::error("Unable to Upgrade Resource State", format!("Version {version} is newer than this provider.")).into());
+            return Err(Diagnostic::error(
+                "Unable to Upgrade Resource State",
+                format!("Version {version} is newer than this provider."),
+            )
+            .into());
         }
         let pair = KeyPair::from_value(&Value::from_json(&stored)?)?;
         let pem = pair.private_key_pem.clone();
-        let mut upgraded = Key::from_pem(text(&pem)).and_then(|key| pair.with_key(&key)).map_err(failure("Unable to parse key from state"))?;
+        let mut upgraded = Key::from_pem(text(&pem))
+            .and_then(|key| pair.with_key(&key))
+            .map_err(failure("Unable to parse key from state"))?;
         upgraded.pair.private_key_pem = pem;
-        if upgraded.pair.private_key_openssh.known().is_some_and(String::is_empty) {
+        if upgraded
+            .pair
+            .private_key_openssh
+            .known()
+            .is_some_and(String::is_empty)
+        {
             upgraded.pair.private_key_openssh = Attr::Null;
         }
         Ok(upgraded.to_value().to_json()?)

@@ -34,13 +34,32 @@ impl PublicForms {
         let ssh = openssh::public(key).map(|(name, blob)| {
             [
                 format!("{name} {}\n", BASE64_STANDARD.encode(&blob)),
-                Md5::digest(&blob).chunks(1).map(hex::encode).collect::<Vec<_>>().join(":"),
-                format!("SHA256:{}", BASE64_STANDARD_NO_PAD.encode(Sha256::digest(&blob))),
+                Md5::digest(&blob)
+                    .chunks(1)
+                    .map(hex::encode)
+                    .collect::<Vec<_>>()
+                    .join(":"),
+                format!(
+                    "SHA256:{}",
+                    BASE64_STANDARD_NO_PAD.encode(Sha256::digest(&blob))
+                ),
             ]
         });
-        let [public_key_openssh, public_key_fingerprint_md5, public_key_fingerprint_sha256] = ssh.unwrap_or_default().map(Attr::Known);
+        let [
+            public_key_openssh,
+            public_key_fingerprint_md5,
+            public_key_fingerprint_sha256,
+        ] = ssh.unwrap_or_default().map(Attr::Known);
         let public_key_pem = to_pem("PUBLIC KEY", &der).into();
-        Ok((Self { public_key_pem, public_key_openssh, public_key_fingerprint_md5, public_key_fingerprint_sha256 }, sha1_hex(&der).into()))
+        Ok((
+            Self {
+                public_key_pem,
+                public_key_openssh,
+                public_key_fingerprint_md5,
+                public_key_fingerprint_sha256,
+            },
+            sha1_hex(&der).into(),
+        ))
     }
 }
 
@@ -70,14 +89,28 @@ impl DataSource for PublicKey {
     const PURE: bool = true;
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
-        validate::either([("private_key_pem", &config.private_key_pem), ("private_key_openssh", &config.private_key_openssh)], diagnostics);
+        validate::either(
+            [
+                ("private_key_pem", &config.private_key_pem),
+                ("private_key_openssh", &config.private_key_openssh),
+            ],
+            diagnostics,
+        );
     }
 
     fn read(config: Self, _: &Context<'_>) -> Result<Self> {
-        let key = config.private_key_pem.known().map_or_else(|| openssh::read(text(&config.private_key_openssh)), |pem| Key::from_pem(pem));
+        let key = config.private_key_pem.known().map_or_else(
+            || openssh::read(text(&config.private_key_openssh)),
+            |pem| Key::from_pem(pem),
+        );
         let key = key.map_err(failure("Unable to parse private key"))?;
         let (public, id) = PublicForms::of(&key).map_err(failure("Unable to encode public key"))?;
-        Ok(Self { algorithm: key.algorithm().into(), id, public, ..config })
+        Ok(Self {
+            algorithm: key.algorithm().into(),
+            id,
+            public,
+            ..config
+        })
     }
 }
 

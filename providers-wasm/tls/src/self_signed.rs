@@ -38,10 +38,19 @@ impl Resource for SelfSigned {
         let names_authority = planned.set_authority_key_id == Attr::Known(true);
         if names_authority && !planned.terms.has_key_id() {
             let detail = "set_authority_key_id needs set_subject_key_id or is_ca_certificate.";
-            return Err(Diagnostic::error("Invalid Certificate Authority", detail).at_attribute("set_authority_key_id").into());
+            return Err(Diagnostic::error("Invalid Certificate Authority", detail)
+                .at_attribute("set_authority_key_id")
+                .into());
         }
-        let key_id = names_authority.then(|| applicant.key_id()).transpose().map_err(failure(FAILED))?;
-        let issuer = Issuer { name: applicant.subject.clone(), key, key_id };
+        let key_id = names_authority
+            .then(|| applicant.key_id())
+            .transpose()
+            .map_err(failure(FAILED))?;
+        let issuer = Issuer {
+            name: applicant.subject.clone(),
+            key,
+            key_id,
+        };
         planned.terms.issue(applicant, issuer)?;
         Ok(planned)
     }

@@ -34,9 +34,21 @@ struct Proxy {
 impl Proxy {
     fn check(&self) -> Result<(), Problem> {
         let detail = match self {
-            Self { url: Attr::Known(_), from_env: Attr::Known(_), .. } => "url and from_env are mutually exclusive: remove one.",
-            Self { username: Attr::Known(_), url: Attr::Null, .. } => "url must be set if username is set.",
-            Self { password: Attr::Known(_), username: Attr::Null, .. } => "username must be set if password is set.",
+            Self {
+                url: Attr::Known(_),
+                from_env: Attr::Known(_),
+                ..
+            } => "url and from_env are mutually exclusive: remove one.",
+            Self {
+                username: Attr::Known(_),
+                url: Attr::Null,
+                ..
+            } => "url must be set if username is set.",
+            Self {
+                password: Attr::Known(_),
+                username: Attr::Null,
+                ..
+            } => "username must be set if password is set.",
             _ => return Ok(()),
         };
         Err(Problem::new("Invalid Attribute Combination", detail))
@@ -46,11 +58,25 @@ impl Proxy {
 impl Settings {
     /// The URL of the configured proxy, with its user name and password.
     pub(crate) fn proxy_url(&self) -> Fallible<Option<String>> {
-        let Some(Proxy { url: Attr::Known(url), username, password, .. }) = self.proxy.known().and_then(|proxies| proxies.first()) else {
+        let Some(Proxy {
+            url: Attr::Known(url),
+            username,
+            password,
+            ..
+        }) = self.proxy.known().and_then(|proxies| proxies.first())
+        else {
             return Ok(None);
         };
-        let Some(user) = username.known() else { return Ok(Some(url.clone())) };
+        let Some(user) = username.known() else {
+            return Ok(Some(url.clone()));
+        };
         let url = uri::parse(url)?;
-        Ok(Some(format!("{}://{}:{}@{}", url.scheme().unwrap_or_default(), escape(user), escape(text(password)), uri::host(&url))))
+        Ok(Some(format!(
+            "{}://{}:{}@{}",
+            url.scheme().unwrap_or_default(),
+            escape(user),
+            escape(text(password)),
+            uri::host(&url)
+        )))
     }
 }

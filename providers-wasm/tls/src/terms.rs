@@ -1,4 +1,5 @@
-//! What both kinds of certificates share: their terms, how they are issued, and when they are renewed.
+//! What both kinds of certificates share: their terms, how they are issued, and when they are
+//! renewed.
 
 use chrono::{DateTime, Datelike, SecondsFormat, TimeDelta, Utc};
 use pravo_sdk::validators::{at_least, between, each};
@@ -18,7 +19,8 @@ pub struct Terms {
     /// How long the certificate is valid, in hours.
     #[pravo(required, replace, validate = at_least(0))]
     validity_period_hours: Attr<i64>,
-    /// Key usages and extended key usages, such as `digital_signature`, `cert_signing`, `server_auth` and `client_auth`.
+    /// Key usages and extended key usages, such as `digital_signature`, `cert_signing`,
+    /// `server_auth` and `client_auth`.
     #[pravo(required, replace, validate = each::<_, Attr<String>>(usage::check))]
     allowed_uses: Texts,
     /// How many hours before the certificate expires a plan should replace it.
@@ -27,7 +29,8 @@ pub struct Terms {
     /// Whether the certificate belongs to a certificate authority.
     #[pravo(optional, default = false, replace)]
     is_ca_certificate: Attr<bool>,
-    /// The maximum number of intermediate authorities below this one. Unlimited if it is -1 or not set.
+    /// The maximum number of intermediate authorities below this one. Unlimited if it is -1 or not
+    /// set.
     #[pravo(optional, computed, keep_prior, replace, validate = between(-1, 255))]
     max_path_length: Attr<i64>,
     /// Whether to include a subject key identifier. A certificate authority always has one.
@@ -60,8 +63,12 @@ impl Terms {
     }
 
     fn is_due(&self) -> bool {
-        let early = self.early_renewal_hours.known().map_or(0, |hours| hours.saturating_mul(3600));
-        DateTime::parse_from_rfc3339(text(&self.validity_end_time)).is_ok_and(|end| end.timestamp().saturating_sub(early) <= Utc::now().timestamp())
+        let early = self
+            .early_renewal_hours
+            .known()
+            .map_or(0, |hours| hours.saturating_mul(3600));
+        DateTime::parse_from_rfc3339(text(&self.validity_end_time))
+            .is_ok_and(|end| end.timestamp().saturating_sub(early) <= Utc::now().timestamp())
     }
 
     pub fn refresh(&mut self) {
@@ -73,42 +80,88 @@ impl Terms {
     /// Plans `ready_for_renewal`, and returns its path if the certificate must be replaced.
     pub fn plan(&mut self) -> Option<Path> {
         let is_due = self.is_due();
-        let hours = self.early_renewal_hours.known().zip(self.validity_period_hours.known()).filter(|_| !is_due);
-        self.ready_for_renewal = hours.map_or(Attr::Unknown, |(early, validity)| (early >= validity).into());
+        let hours = self
+            .early_renewal_hours
+            .known()
+            .zip(self.validity_period_hours.known())
+            .filter(|_| !is_due);
+        self.ready_for_renewal = hours.map_or(Attr::Unknown, |(early, validity)| {
+            (early >= validity).into()
+        });
         is_due.then(|| Path::attribute("ready_for_renewal"))
     }
 
     pub fn issue(&mut self, applicant: Applicant, issuer: Issuer) -> Result<()> {
         if self.is_authority() && applicant.subject.is_empty() {
-            return Err(Diagnostic::error("Invalid Certificate Subject", "A certificate authority needs a subject, such as a common_name.").into());
+            return Err(Diagnostic::error(
+                "Invalid Certificate Subject",
+                "A certificate authority needs a subject, such as a common_name.",
+            )
+            .into());
         }
         Ok(self.sign(applicant, issuer).map_err(failure(FAILED))?)
     }
 
     fn sign(&mut self, applicant: Applicant, issuer: Issuer) -> Fallible<()> {
         let start = Utc::now();
-        let end = self.validity_period_hours.known().and_then(|hours| start.checked_add_signed(TimeDelta::try_hours(*hours)?));
-        let period = [start, end.filter(|end| end.year() <= 9999).ok_or("validity_period_hours extends beyond the year 9999")?];
+        let end = self
+            .validity_period_hours
+            .known()
+            .and_then(|hours| start.checked_add_signed(TimeDelta::try_hours(*hours)?));
+        let period = [
+            start,
+            end.filter(|end| end.year() <= 9999)
+                .ok_or("validity_period_hours extends beyond the year 9999")?,
+        ];
         let (serial, extensions) = (random()?, self.extensions(&applicant, &issuer)?);
         self.id = u128::from_be_bytes(serial).to_string().into();
-        self.cert_pem = to_pem(CERTIFICATE, &issuer.certify(applicant, &serial, period.map(Into::into), extensions)?).into();
-        [self.validity_start_time, self.validity_end_time] = period.map(|time| time.to_rfc3339_opts(SecondsFormat::Secs, true).into());
+        self.cert_pem = to_pem(
+            CERTIFICATE,
+            &issuer.certify(applicant, &serial, period.map(Into::into), extensions)?,
+        )
+        .into();
+        [self.validity_start_time, self.validity_end_time] =
+            period.map(|time| time.to_rfc3339_opts(SecondsFormat::Secs, true).into());
         self.max_path_length = self.max_path_length.known().copied().into();
         Ok(())
     }
 
     fn extensions(&self, applicant: &Applicant, issuer: &Issuer) -> Fallible<Vec<Extension>> {
-        let (ca, length) = (self.is_authority(), self.max_path_length.known().and_then(|length| u8::try_from(*length).ok()));
+        let (ca, length) = (
+            self.is_authority(),
+            self.max_path_length
+                .known()
+                .and_then(|length| u8::try_from(*length).ok()),
+        );
         if !ca && length > Some(0) {
-            return Err("only a certificate authority can have a max_path_length; remove it, or set is_ca_certificate".into());
+            return Err(
+                "only a certificate authority can have a max_path_length; remove it, or set \
+                 is_ca_certificate"
+                    .into(),
+            );
         }
         let mut extensions = usage::extensions(&elements(&self.allowed_uses).collect::<Vec<_>>())?;
-        extensions.push(extension(&BasicConstraints { ca, path_len_constraint: length.filter(|_| ca) }, true)?);
+        extensions.push(extension(
+            &BasicConstraints {
+                ca,
+                path_len_constraint: length.filter(|_| ca),
+            },
+            true,
+        )?);
         if self.has_key_id() {
-            extensions.push(extension(&SubjectKeyIdentifier(applicant.key_id()?), false)?);
+            extensions.push(extension(
+                &SubjectKeyIdentifier(applicant.key_id()?),
+                false,
+            )?);
         }
         if issuer.key_id.is_some() {
-            extensions.push(extension(&AuthorityKeyIdentifier { key_identifier: issuer.key_id.clone(), ..Default::default() }, false)?);
+            extensions.push(extension(
+                &AuthorityKeyIdentifier {
+                    key_identifier: issuer.key_id.clone(),
+                    ..Default::default()
+                },
+                false,
+            )?);
         }
         Ok(extensions)
     }

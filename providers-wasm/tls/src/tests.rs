@@ -8,11 +8,23 @@ use crate::key::{Key, openssh};
 #[test]
 fn keys_survive_every_form() {
     // Half of all P-521 scalars begin with a zero byte.
-    for (algorithm, curve) in [("RSA", ""), ("ED25519", ""), ("ECDSA", "P256"), ("ECDSA", "P384")].into_iter().chain([("ECDSA", "P521"); 8]) {
+    for (algorithm, curve) in [
+        ("RSA", ""),
+        ("ED25519", ""),
+        ("ECDSA", "P256"),
+        ("ECDSA", "P384"),
+    ]
+    .into_iter()
+    .chain([("ECDSA", "P521"); 8])
+    {
         let key = Key::generate(algorithm, 1024, curve).unwrap();
         for text in [key.to_pem(), key.to_pkcs8(), openssh::write(&key)] {
             let from_windows = format!("\u{feff}{}", text.unwrap().replace('\n', "\r\n"));
-            assert_eq!(openssh::read(&from_windows).unwrap().public().unwrap(), key.public().unwrap(), "{algorithm} {curve}");
+            assert_eq!(
+                openssh::read(&from_windows).unwrap().public().unwrap(),
+                key.public().unwrap(),
+                "{algorithm} {curve}"
+            );
         }
     }
 }
@@ -37,17 +49,33 @@ fn an_authority_says_what_was_configured() -> Result<()> {
         "validity_period_hours": 1_000_000, "allowed_uses": ["cert_signing"], "is_ca_certificate": true, "max_path_length": 0,
     });
     let made = lab.create("tls_self_signed_cert", &Value::from_json(&config)?)?;
-    let read = lab.read_data("tls_certificate", &Value::object([("content", made.attribute("cert_pem").clone())]))?.to_json()?;
+    let read = lab
+        .read_data(
+            "tls_certificate",
+            &Value::object([("content", made.attribute("cert_pem").clone())]),
+        )?
+        .to_json()?;
     let read = &read["certificates"][0];
-    assert_eq!(read["subject"], r"CN=Größe,O=A\, Inc,STREET=a+STREET=b,1.2.840.113549.1.9.1=#0c03614062");
+    assert_eq!(
+        read["subject"],
+        r"CN=Größe,O=A\, Inc,STREET=a+STREET=b,1.2.840.113549.1.9.1=#0c03614062"
+    );
     assert_eq!(read["max_path_length"], 0);
-    assert_eq!(read["not_after"].as_str(), made.attribute("validity_end_time").as_str());
+    assert_eq!(
+        read["not_after"].as_str(),
+        made.attribute("validity_end_time").as_str()
+    );
     Ok(())
 }
 
 #[test]
 fn uris_are_written_as_go_writes_them() {
-    assert_eq!(crate::uri::parse("SPIFFE://A.test/{ü} b#").unwrap().as_str(), "spiffe://A.test/%7B%C3%BC%7D%20b");
+    assert_eq!(
+        crate::uri::parse("SPIFFE://A.test/{ü} b#")
+            .unwrap()
+            .as_str(),
+        "spiffe://A.test/%7B%C3%BC%7D%20b"
+    );
     for text in ["a://b c/", "a://[::1", ":a", "a://b/%zz"] {
         assert!(crate::uri::parse(text).is_err(), "{text}");
     }
@@ -55,7 +83,19 @@ fn uris_are_written_as_go_writes_them() {
 
 #[test]
 fn a_proxy_is_configured_in_one_way() {
-    let is_valid = |proxy| Lab::configured(crate::provider(), &Value::from_json(&json!({"proxy": [proxy]})).unwrap()).is_ok();
-    assert!(is_valid(json!({"from_env": true})) && is_valid(json!({"url": "http://a.test", "username": "a", "password": "b"})));
-    assert!(!is_valid(json!({"url": "http://a.test", "from_env": true})) && !is_valid(json!({"username": "a"})));
+    let is_valid = |proxy| {
+        Lab::configured(
+            crate::provider(),
+            &Value::from_json(&json!({"proxy": [proxy]})).unwrap(),
+        )
+        .is_ok()
+    };
+    assert!(
+        is_valid(json!({"from_env": true}))
+            && is_valid(json!({"url": "http://a.test", "username": "a", "password": "b"}))
+    );
+    assert!(
+        !is_valid(json!({"url": "http://a.test", "from_env": true}))
+            && !is_valid(json!({"username": "a"}))
+    );
 }

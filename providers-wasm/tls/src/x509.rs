@@ -40,12 +40,22 @@ pub struct Issuer {
 }
 
 impl Applicant {
-    /// Takes the key, the well-known parts of the subject, DNS names, IP addresses and URIs from a request, and nothing else.
+    /// Takes the key, the well-known parts of the subject, DNS names, IP addresses and URIs from a
+    /// request, and nothing else.
     pub fn from_request(text: &str) -> Fallible<Self> {
         let info = CertReq::from_der(&from_pem(REQUEST, text)?)?.info;
         let mut names = Vec::new();
-        for value in info.attributes.iter().filter(|attribute| attribute.oid == ExtensionReq::OID).flat_map(|attribute| attribute.values.iter()) {
-            for extension in value.decode_as::<Vec<Extension>>()?.iter().filter(|extension| extension.extn_id == SubjectAltName::OID) {
+        for value in info
+            .attributes
+            .iter()
+            .filter(|attribute| attribute.oid == ExtensionReq::OID)
+            .flat_map(|attribute| attribute.values.iter())
+        {
+            for extension in value
+                .decode_as::<Vec<Extension>>()?
+                .iter()
+                .filter(|extension| extension.extn_id == SubjectAltName::OID)
+            {
                 names.extend(SubjectAltName::from_der(extension.extn_value.as_bytes())?.0);
             }
         }
@@ -57,59 +67,98 @@ impl Applicant {
         };
         names.retain(|name| rank(name).is_some());
         names.sort_by_key(rank);
-        Ok(Self { subject: name::well_known(&info.subject)?, names, public_key: info.public_key })
+        Ok(Self {
+            subject: name::well_known(&info.subject)?,
+            names,
+            public_key: info.public_key,
+        })
     }
 
     /// A signed request; DER.
     pub fn into_request(self, key: &Key) -> Fallible<Vec<u8>> {
         let names = self.names_extension(false)?;
-        let mut info =
-            CertReqInfo { version: Default::default(), subject: self.subject, public_key: self.public_key, attributes: Default::default() };
+        let mut info = CertReqInfo {
+            version: Default::default(),
+            subject: self.subject,
+            public_key: self.public_key,
+            attributes: Default::default(),
+        };
         if let Some(names) = names {
-            info.attributes.insert(ExtensionReq(vec![names]).try_into()?)?;
+            info.attributes
+                .insert(ExtensionReq(vec![names]).try_into()?)?;
         }
-        Ok(CertReq { signature: key.sign(&info)?, algorithm: key.signature_algorithm(), info }.to_der()?)
+        Ok(CertReq {
+            signature: key.sign(&info)?,
+            algorithm: key.signature_algorithm(),
+            info,
+        }
+        .to_der()?)
     }
 
-    /// The SHA-1 hash of the public key. `hashicorp/tls` wraps an Ed25519 key in an octet string first; a renewed authority must keep its id.
+    /// The SHA-1 hash of the public key. `hashicorp/tls` wraps an Ed25519 key in an octet string
+    /// first; a renewed authority must keep its id.
     pub fn key_id(&self) -> Fallible<OctetString> {
         let bits = self.public_key.subject_public_key.raw_bytes();
-        let hashed = if self.public_key.algorithm.oid == ID_ED_25519 { OctetString::new(bits)?.to_der()? } else { bits.to_vec() };
+        let hashed = if self.public_key.algorithm.oid == ID_ED_25519 {
+            OctetString::new(bits)?.to_der()?
+        } else {
+            bits.to_vec()
+        };
         Ok(OctetString::new(Sha1::digest(hashed).to_vec())?)
     }
 
     fn names_extension(&self, critical: bool) -> Fallible<Option<Extension>> {
-        (!self.names.is_empty()).then(|| extension(&SubjectAltName(self.names.clone()), critical)).transpose()
+        (!self.names.is_empty())
+            .then(|| extension(&SubjectAltName(self.names.clone()), critical))
+            .transpose()
     }
 }
 
 impl Issuer {
     /// A signed certificate, with the applicant's names after the other extensions; DER.
-    pub fn certify(self, applicant: Applicant, serial: &[u8], [start, end]: [SystemTime; 2], mut extensions: Vec<Extension>) -> Fallible<Vec<u8>> {
+    pub fn certify(
+        self,
+        applicant: Applicant,
+        serial: &[u8],
+        [start, end]: [SystemTime; 2],
+        mut extensions: Vec<Extension>,
+    ) -> Fallible<Vec<u8>> {
         extensions.extend(applicant.names_extension(applicant.subject.is_empty())?);
         let tbs_certificate = TbsCertificate {
             version: Version::V3,
             serial_number: SerialNumber::new(serial)?,
             signature: self.key.signature_algorithm(),
             issuer: self.name,
-            validity: Validity { not_before: time(start)?, not_after: time(end)? },
+            validity: Validity {
+                not_before: time(start)?,
+                not_after: time(end)?,
+            },
             subject: applicant.subject,
             subject_public_key_info: applicant.public_key,
             issuer_unique_id: None,
             subject_unique_id: None,
             extensions: Some(extensions),
         };
-        Ok(Certificate { signature: self.key.sign(&tbs_certificate)?, signature_algorithm: self.key.signature_algorithm(), tbs_certificate }
-            .to_der()?)
+        Ok(Certificate {
+            signature: self.key.sign(&tbs_certificate)?,
+            signature_algorithm: self.key.signature_algorithm(),
+            tbs_certificate,
+        }
+        .to_der()?)
     }
 }
 
 pub fn extension<T: AssociatedOid + Encode>(value: &T, critical: bool) -> Fallible<Extension> {
-    Ok(Extension { extn_id: T::OID, critical, extn_value: OctetString::new(value.to_der()?)? })
+    Ok(Extension {
+        extn_id: T::OID,
+        critical,
+        extn_value: OctetString::new(value.to_der()?)?,
+    })
 }
 
 /// RFC 5280 demands the short form up to the year 2049.
 fn time(time: SystemTime) -> Fallible<Time> {
     let time = DateTime::from_system_time(time)?;
-    Ok(UtcTime::from_date_time(time).map_or_else(|_| GeneralizedTime::from_date_time(time).into(), Time::from))
+    Ok(UtcTime::from_date_time(time)
+        .map_or_else(|_| GeneralizedTime::from_date_time(time).into(), Time::from))
 }

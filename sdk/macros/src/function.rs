@@ -10,15 +10,24 @@ pub fn expand(item: &ItemFn) -> Result<TokenStream, Error> {
     let (name, visibility) = (&item.sig.ident, &item.vis);
     let (label, description) = (name.to_string(), documentation(&item.attrs));
     let ReturnType::Type(_, output) = &item.sig.output else {
-        return Err(Error::new_spanned(&item.sig, "a provider function must return Result<T, FunctionError>"));
+        return Err(Error::new_spanned(
+            &item.sig,
+            "a provider function must return Result<T, FunctionError>",
+        ));
     };
     let (mut parameters, mut arguments) = (Vec::new(), Vec::new());
     for (index, input) in item.sig.inputs.iter().enumerate() {
         let FnArg::Typed(input) = input else {
-            return Err(Error::new_spanned(input, "a provider function cannot take `self`"));
+            return Err(Error::new_spanned(
+                input,
+                "a provider function cannot take `self`",
+            ));
         };
         let Pat::Ident(ident) = &*input.pat else {
-            return Err(Error::new_spanned(input, "each parameter must be a plain name, not a pattern"));
+            return Err(Error::new_spanned(
+                input,
+                "each parameter must be a plain name, not a pattern",
+            ));
         };
         let (parameter, kind) = (ident.ident.to_string(), &input.ty);
         parameters.push(quote!(::pravo_sdk::function::parameter::<#kind>(#parameter)));

@@ -7,7 +7,8 @@ use syn::{DeriveInput, Error, Field, FieldsNamed, Ident, LitInt, LitStr};
 
 use crate::marks::Role;
 
-const USAGE: &str = "unknown option: a struct accepts name, version and deprecated; a resource also accepts bulk, repeatable, expires, plans_delete, plan_reads and timeout";
+const USAGE: &str = "unknown option: a struct accepts name, version and deprecated; a resource \
+                     also accepts bulk, repeatable, expires, plans_delete, plan_reads and timeout";
 
 pub struct Head {
     /// The constants of `Object` that the options set.
@@ -17,9 +18,14 @@ pub struct Head {
 
 impl Head {
     pub fn parse(input: &DeriveInput, fields: &FieldsNamed, role: Role) -> Result<Self, Error> {
-        let (mut name, mut version, mut deprecated, mut more) = (String::new(), 0_u64, quote!(None), Vec::new());
+        let (mut name, mut version, mut deprecated, mut more) =
+            (String::new(), 0_u64, quote!(None), Vec::new());
         let mut plan_reads = None;
-        for attribute in input.attrs.iter().filter(|attribute| attribute.path().is_ident("pravo")) {
+        for attribute in input
+            .attrs
+            .iter()
+            .filter(|attribute| attribute.path().is_ident("pravo"))
+        {
             attribute.parse_nested_meta(|meta| {
                 match (meta.path.require_ident()?.to_string().as_str(), role) {
                     ("name", _) => name = meta.value()?.parse::<LitStr>()?.value(),
@@ -45,12 +51,18 @@ impl Head {
             const DEPRECATED: ::core::option::Option<&'static str> = ::core::option::Option::#deprecated;
             #(#more)*
         };
-        Ok(Self { constants, plan_reads })
+        Ok(Self {
+            constants,
+            plan_reads,
+        })
     }
 
     /// Whether the struct has a `plan_reads` that omits this field.
     pub fn is_unread(&self, field: &Field) -> bool {
-        self.plan_reads.as_ref().zip(field.ident.as_ref()).is_some_and(|(read, name)| !read.contains(name))
+        self.plan_reads
+            .as_ref()
+            .zip(field.ident.as_ref())
+            .is_some_and(|(read, name)| !read.contains(name))
     }
 }
 
@@ -58,12 +70,31 @@ impl Head {
 fn field_names(input: ParseStream<'_>, fields: &FieldsNamed) -> Result<Vec<Ident>, Error> {
     let list;
     syn::parenthesized!(list in input);
-    let exists = |name: &Ident| fields.named.iter().any(|field| field.ident.as_ref() == Some(name));
-    let names = list.parse_terminated(Ident::parse, syn::Token![,])?.into_iter();
-    names.map(|name| if exists(&name) { Ok(name) } else { Err(Error::new_spanned(name, "the struct has no such field")) }).collect()
+    let exists = |name: &Ident| {
+        fields
+            .named
+            .iter()
+            .any(|field| field.ident.as_ref() == Some(name))
+    };
+    let names = list
+        .parse_terminated(Ident::parse, syn::Token![,])?
+        .into_iter();
+    names
+        .map(|name| {
+            if exists(&name) {
+                Ok(name)
+            } else {
+                Err(Error::new_spanned(name, "the struct has no such field"))
+            }
+        })
+        .collect()
 }
 
 fn seconds(text: &LitStr) -> Result<u64, Error> {
-    let seconds = humantime::parse_duration(&text.value()).ok().map(|duration| duration.as_secs());
-    seconds.filter(|seconds| (1..=86_400).contains(seconds)).ok_or_else(|| Error::new_spanned(text, r#"the timeout must be between "1s" and "24h""#))
+    let seconds = humantime::parse_duration(&text.value())
+        .ok()
+        .map(|duration| duration.as_secs());
+    seconds
+        .filter(|seconds| (1..=86_400).contains(seconds))
+        .ok_or_else(|| Error::new_spanned(text, r#"the timeout must be between "1s" and "24h""#))
 }

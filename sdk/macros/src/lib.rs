@@ -1,4 +1,5 @@
-//! Macros for the provider SDK. They derive a schema, a codec and documentation from a single struct.
+//! Macros for the provider SDK. They derive a schema, a codec and documentation from a single
+//! struct.
 //!
 //! The macros are re-exported by `pravo-sdk`, which documents their options.
 
@@ -51,20 +52,26 @@ pub fn nested(input: TokenStream) -> TokenStream {
 
 fn object(input: TokenStream, role: Role) -> TokenStream {
     let input = parse_macro_input!(input as DeriveInput);
-    object::derive(&input, role).unwrap_or_else(syn::Error::into_compile_error).into()
+    object::derive(&input, role)
+        .unwrap_or_else(syn::Error::into_compile_error)
+        .into()
 }
 
-/// Turns a Rust function into a provider function. For `fn name`, it generates `name::definition()`, which you register with the
-/// provider.
+/// Turns a Rust function into a provider function. For `fn name`, it generates
+/// `name::definition()`, which you register with the provider.
 #[proc_macro_attribute]
 pub fn function(_: TokenStream, item: TokenStream) -> TokenStream {
     let item = parse_macro_input!(item as syn::ItemFn);
-    function::expand(&item).unwrap_or_else(syn::Error::into_compile_error).into()
+    function::expand(&item)
+        .unwrap_or_else(syn::Error::into_compile_error)
+        .into()
 }
 
 /// Generates a component's custom section. Used by `export_provider!`.
 #[doc(hidden)]
 #[proc_macro]
 pub fn manifest(input: TokenStream) -> TokenStream {
-    manifest::expand(input.into()).unwrap_or_else(syn::Error::into_compile_error).into()
+    manifest::expand(input.into())
+        .unwrap_or_else(syn::Error::into_compile_error)
+        .into()
 }

@@ -18,15 +18,33 @@ impl Parse for Manifest {
         input.parse::<Token![,]>()?;
         let version = input.parse()?;
         input.parse::<Token![,]>()?;
-        Ok(Self { name, version, needs: input.parse()? })
+        Ok(Self {
+            name,
+            version,
+            needs: input.parse()?,
+        })
     }
 }
 
 pub fn expand(input: TokenStream) -> Result<TokenStream, Error> {
-    let Manifest { name, version, needs } = syn::parse2(input)?;
-    let version = version.map_or_else(|| std::env::var("CARGO_PKG_VERSION"), |version| Ok(version.value()));
-    let version = version.map_err(|_| Error::new_spanned(&name, "CARGO_PKG_VERSION is not set: specify `version`"))?;
-    let text = format!("{{\"world\":\"0.2\",\"name\":{:?},\"version\":{:?},\"needs\":{}}}", name.value(), version, needs.value().trim());
+    let Manifest {
+        name,
+        version,
+        needs,
+    } = syn::parse2(input)?;
+    let version = version.map_or_else(
+        || std::env::var("CARGO_PKG_VERSION"),
+        |version| Ok(version.value()),
+    );
+    let version = version.map_err(|_| {
+        Error::new_spanned(&name, "CARGO_PKG_VERSION is not set: specify `version`")
+    })?;
+    let text = format!(
+        "{{\"world\":\"0.2\",\"name\":{:?},\"version\":{:?},\"needs\":{}}}",
+        name.value(),
+        version,
+        needs.value().trim()
+    );
     let bytes = LitByteStr::new(text.as_bytes(), name.span());
     let length = text.len();
     Ok(quote! {

@@ -18,10 +18,27 @@ pub enum Role {
 
 /// Options that are mutually exclusive, with the reason.
 const CONFLICTS: [(&str, &[&str], &str); 4] = [
-    ("required", &["optional", "computed", "default"], "a required attribute is always configured"),
-    ("write_only", &["computed", "default", "identity"], "a write-only attribute is null in every plan and record"),
-    ("write_only", &["replace"], "a write-only value is not stored, so changes to it cannot be detected; add a version attribute with `replace`"),
-    ("block", &["required", "computed", "default", "sensitive", "write_only"], "put this option on the block's attributes instead"),
+    (
+        "required",
+        &["optional", "computed", "default"],
+        "a required attribute is always configured",
+    ),
+    (
+        "write_only",
+        &["computed", "default", "identity"],
+        "a write-only attribute is null in every plan and record",
+    ),
+    (
+        "write_only",
+        &["replace"],
+        "a write-only value is not stored, so changes to it cannot be detected; add a version \
+         attribute with `replace`",
+    ),
+    (
+        "block",
+        &["required", "computed", "default", "sensitive", "write_only"],
+        "put this option on the block's attributes instead",
+    ),
 ];
 
 /// The options of one field, in order.
@@ -30,23 +47,43 @@ pub struct Marks(Vec<(Ident, Option<Expr>)>);
 impl Marks {
     pub fn parse(field: &Field, role: Role) -> Result<Self, Error> {
         let mut marks = Self(Vec::new());
-        for attribute in field.attrs.iter().filter(|attribute| attribute.path().is_ident("pravo")) {
+        for attribute in field
+            .attrs
+            .iter()
+            .filter(|attribute| attribute.path().is_ident("pravo"))
+        {
             attribute.parse_nested_meta(|meta| {
-                let value = meta.input.peek(syn::Token![=]).then(|| meta.value()?.parse()).transpose()?;
+                let value = meta
+                    .input
+                    .peek(syn::Token![=])
+                    .then(|| meta.value()?.parse())
+                    .transpose()?;
                 marks.0.push((meta.path.require_ident()?.clone(), value));
                 Ok(())
             })?;
         }
         marks.check(role)?;
-        if role == Role::Resource && marks.find(&["required", "optional", "computed", "default", "flatten", "block"]).is_none() {
-            return Err(Error::new_spanned(&field.ident, "this attribute can never be set: mark it `required`, `optional` or `computed`"));
+        if role == Role::Resource
+            && marks
+                .find(&[
+                    "required", "optional", "computed", "default", "flatten", "block",
+                ])
+                .is_none()
+        {
+            return Err(Error::new_spanned(
+                &field.ident,
+                "this attribute can never be set: mark it `required`, `optional` or `computed`",
+            ));
         }
         Ok(marks)
     }
 
     /// The first option on the field that is one of `words`.
     pub fn find(&self, words: &[&str]) -> Option<&Ident> {
-        self.0.iter().map(|(word, _)| word).find(|word| words.iter().any(|wanted| word == wanted))
+        self.0
+            .iter()
+            .map(|(word, _)| word)
+            .find(|word| words.iter().any(|wanted| word == wanted))
     }
 
     pub fn has(&self, word: &str) -> bool {
@@ -55,18 +92,31 @@ impl Marks {
 
     fn check(&self, role: Role) -> Result<(), Error> {
         if let Some(word) = self.find(&["flatten"]).filter(|_| self.0.len() > 1) {
-            return Err(Error::new_spanned(word, "`flatten` cannot be combined with other options: put them on the fields of the flattened struct"));
+            return Err(Error::new_spanned(
+                word,
+                "`flatten` cannot be combined with other options: put them on the fields of the \
+                 flattened struct",
+            ));
         }
         for (one, others, reason) in CONFLICTS {
             if let Some(other) = self.find(others).filter(|_| self.has(one)) {
-                return Err(Error::new_spanned(other, format!("`{one}` and `{other}` are mutually exclusive: {reason}")));
+                return Err(Error::new_spanned(
+                    other,
+                    format!("`{one}` and `{other}` are mutually exclusive: {reason}"),
+                ));
             }
         }
         if let Some(word) = self.find(&["path"]).filter(|_| !self.has("identity")) {
             return Err(Error::new_spanned(word, "`path` requires `identity`"));
         }
-        match self.find(&["identity", "block"]).filter(|_| role == Role::Nested) {
-            Some(word) => Err(Error::new_spanned(word, format!("`{word}` can only be used on a top-level attribute"))),
+        match self
+            .find(&["identity", "block"])
+            .filter(|_| role == Role::Nested)
+        {
+            Some(word) => Err(Error::new_spanned(
+                word,
+                format!("`{word}` can only be used on a top-level attribute"),
+            )),
             None => Ok(()),
         }
     }
@@ -74,18 +124,24 @@ impl Marks {
     /// Generates the calls to `Field`'s builder methods.
     pub fn calls(&self, field: &Field) -> Result<TokenStream, Error> {
         let kind = &field.ty;
-        let call = |(word, value): &(Ident, Option<Expr>)| match (word.to_string().as_str(), value) {
-            ("required" | "optional" | "computed" | "sensitive" | "write_only" | "keep_prior" | "identity" | "path" | "replace" | "block", None) => {
-                Ok(quote!(.#word()))
-            }
+        let call = |(word, value): &(Ident, Option<Expr>)| match (word.to_string().as_str(), value)
+        {
+            (
+                "required" | "optional" | "computed" | "sensitive" | "write_only" | "keep_prior"
+                | "identity" | "path" | "replace" | "block",
+                None,
+            ) => Ok(quote!(.#word())),
             ("replace", Some(decide)) => Ok(quote!(.replace_if(#decide))),
-            ("default", Some(default)) => Ok(quote!(.default_value(&<#kind as ::core::convert::From<_>>::from(#default)))),
+            ("default", Some(default)) => {
+                Ok(quote!(.default_value(&<#kind as ::core::convert::From<_>>::from(#default))))
+            }
             ("validate", Some(check)) => Ok(quote!(.validate::<#kind, _>(#check))),
             ("deprecated", Some(reason)) => Ok(quote!(.deprecated(#reason))),
             _ => Err(Error::new_spanned(
                 word,
-                "unknown option: a field accepts required, optional, computed, sensitive, write_only, keep_prior, identity, path, block, replace, \
-                 replace = FUNCTION, default = VALUE, validate = CHECK and deprecated = STRING, or only flatten",
+                "unknown option: a field accepts required, optional, computed, sensitive, \
+                 write_only, keep_prior, identity, path, block, replace, replace = FUNCTION, \
+                 default = VALUE, validate = CHECK and deprecated = STRING, or only flatten",
             )),
         };
         self.0.iter().map(call).collect()
@@ -94,14 +150,29 @@ impl Marks {
     /// An option that has no effect here, and where it would have one.
     fn without_effect(&self, role: Role) -> Option<(&Ident, &'static str)> {
         let rules: [(&[&str], _, _); 3] = [
-            (&["replace", "keep_prior", "identity", "write_only"], role != Role::Unplanned, "in a resource"),
-            (&["keep_prior"], self.has("computed") && !self.has("default"), "on a computed attribute without a default"),
-            (&["validate"], self.find(&["required", "optional", "block"]).is_some(), "on an attribute that can be configured"),
+            (
+                &["replace", "keep_prior", "identity", "write_only"],
+                role != Role::Unplanned,
+                "in a resource",
+            ),
+            (
+                &["keep_prior"],
+                self.has("computed") && !self.has("default"),
+                "on a computed attribute without a default",
+            ),
+            (
+                &["validate"],
+                self.find(&["required", "optional", "block"]).is_some(),
+                "on an attribute that can be configured",
+            ),
         ];
-        rules.into_iter().find_map(|(words, works, condition)| Some((self.find(words).filter(|_| !works)?, condition)))
+        rules.into_iter().find_map(|(words, works, condition)| {
+            Some((self.find(words).filter(|_| !works)?, condition))
+        })
     }
 
-    /// Compile-time checks that need the field's type, and a warning for an option that is harmless but has no effect.
+    /// Compile-time checks that need the field's type, and a warning for an option that is harmless
+    /// but has no effect.
     pub fn assertions(&self, field: &Field, role: Role) -> TokenStream {
         let (kind, is_block) = (&field.ty, self.has("block"));
         let idle = self.without_effect(role).map(|(word, condition)| {

@@ -8,14 +8,27 @@ use crate::head::Head;
 use crate::marks::{Marks, Role};
 
 /// Options that only work if the schema or the planner can reach the field.
-const RULES: [&str; 6] = ["default", "validate", "replace", "keep_prior", "write_only", "sensitive"];
+const RULES: [&str; 6] = [
+    "default",
+    "validate",
+    "replace",
+    "keep_prior",
+    "write_only",
+    "sensitive",
+];
 
 pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
     let Data::Struct(data) = &input.data else {
-        return Err(Error::new_spanned(input, "this macro can only be derived for a struct"));
+        return Err(Error::new_spanned(
+            input,
+            "this macro can only be derived for a struct",
+        ));
     };
     let Fields::Named(fields) = &data.fields else {
-        return Err(Error::new_spanned(input, "the struct must have named fields"));
+        return Err(Error::new_spanned(
+            input,
+            "the struct must have named fields",
+        ));
     };
     let name = &input.ident;
     let head = Head::parse(input, fields, role)?;
@@ -31,20 +44,30 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
         if marks.has("flatten") {
             rules.push(quote!(<#kind as ::pravo_sdk::Object>::HAS_RULES));
             definitions.push(quote!(for field in <#kind as ::pravo_sdk::Object>::fields() { fields.push(field #unread); }));
-            flattened_readers.push(quote!(#ident: <#kind as ::pravo_sdk::Object>::from_value(value)?));
+            flattened_readers
+                .push(quote!(#ident: <#kind as ::pravo_sdk::Object>::from_value(value)?));
             flattened.push(quote!(::pravo_sdk::Object::to_value(&self.#ident)));
             continue;
         }
         let (calls, description) = (marks.calls(field)?, documentation(&field.attrs));
         definitions.push(quote!(fields.push(::pravo_sdk::Field::new::<#kind>(#label).description(#description) #calls #unread);));
         assertions.push(marks.assertions(field, role));
-        rules.push(marks.find(&RULES).map_or_else(|| quote!(<#kind as ::pravo_sdk::AttributeValue>::FORM.has_rules()), |_| quote!(true)));
-        readers.push((label.clone(), quote!(#ident: ::pravo_sdk::object::take(&mut members, #label)?)));
+        rules.push(marks.find(&RULES).map_or_else(
+            || quote!(<#kind as ::pravo_sdk::AttributeValue>::FORM.has_rules()),
+            |_| quote!(true),
+        ));
+        readers.push((
+            label.clone(),
+            quote!(#ident: ::pravo_sdk::object::take(&mut members, #label)?),
+        ));
         writers.push(quote!((#label, ::pravo_sdk::AttributeValue::to_value(&self.#ident))));
     }
     // Read the attributes in name order, so that no lookups are needed.
     readers.sort_by(|(a, _), (b, _)| a.cmp(b));
-    let readers = readers.into_iter().map(|(_, reader)| reader).chain(flattened_readers);
+    let readers = readers
+        .into_iter()
+        .map(|(_, reader)| reader)
+        .chain(flattened_readers);
     let members = (!writers.is_empty()).then(|| quote!(let mut members = value.members();));
     let nested = (role == Role::Nested).then(|| attribute_value(name));
     Ok(quote! {
@@ -87,20 +110,34 @@ fn attribute_value(name: &syn::Ident) -> TokenStream {
 
 /// The attribute name of a field: its identifier without `r#`.
 fn label(field: &Field) -> String {
-    field.ident.as_ref().map(|ident| ident.to_string().trim_start_matches("r#").to_owned()).unwrap_or_default()
+    field
+        .ident
+        .as_ref()
+        .map(|ident| ident.to_string().trim_start_matches("r#").to_owned())
+        .unwrap_or_default()
 }
 
 /// The doc comment, without the leading space on each line.
 pub fn documentation(attributes: &[Attribute]) -> String {
-    let lines = attributes.iter().filter_map(|attribute| match &attribute.meta {
-        Meta::NameValue(pair) if pair.path.is_ident("doc") => match &pair.value {
-            Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) => {
-                let text = text.value();
-                Some(text.strip_prefix(' ').unwrap_or(&text).trim_end().to_owned())
-            }
+    let lines = attributes
+        .iter()
+        .filter_map(|attribute| match &attribute.meta {
+            Meta::NameValue(pair) if pair.path.is_ident("doc") => match &pair.value {
+                Expr::Lit(ExprLit {
+                    lit: Lit::Str(text),
+                    ..
+                }) => {
+                    let text = text.value();
+                    Some(
+                        text.strip_prefix(' ')
+                            .unwrap_or(&text)
+                            .trim_end()
+                            .to_owned(),
+                    )
+                }
+                _ => None,
+            },
             _ => None,
-        },
-        _ => None,
-    });
+        });
     lines.collect::<Vec<_>>().join("\n").trim().to_owned()
 }

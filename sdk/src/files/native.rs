@@ -34,53 +34,92 @@ pub fn with_directory<T>(directory: &Path, operation: impl FnOnce() -> T) -> T {
 fn resolved(path: &Path) -> PathBuf {
     path.components().fold(PathBuf::new(), |so_far, part| {
         let next = so_far.join(part);
-        next.canonicalize().unwrap_or_else(|_| so_far.parent().filter(|_| part == Component::ParentDir).map_or(next, Path::to_owned))
+        next.canonicalize().unwrap_or_else(|_| {
+            so_far
+                .parent()
+                .filter(|_| part == Component::ParentDir)
+                .map_or(next, Path::to_owned)
+        })
     })
 }
 
 fn refusal(code: ErrorCode, path: &str, reason: impl Display) -> Error {
-    Error { code, message: format!("{path}: {reason}") }
+    Error {
+        code,
+        message: format!("{path}: {reason}"),
+    }
 }
 
 fn spend(path: &str, limit: Limit, amount: usize) -> Result<()> {
     call(|call| {
         call.spend(limit, amount);
-        call.exceeded().map_or(Ok(()), |exceeded| Err(refusal(ErrorCode::Quota, path, exceeded)))
+        call.exceeded().map_or(Ok(()), |exceeded| {
+            Err(refusal(ErrorCode::Quota, path, exceeded))
+        })
     })
 }
 
 fn transfer(path: &str, contents: &[u8]) -> Result<()> {
-    call(|call| call.transfer(contents.len())).map_err(|exceeded| refusal(ErrorCode::TooLarge, path, exceeded))
+    call(|call| call.transfer(contents.len()))
+        .map_err(|exceeded| refusal(ErrorCode::TooLarge, path, exceeded))
 }
 
 fn count_new(path: &str) -> Result<()> {
-    spend(path, Limit::Files, locate(path, Access::Write)?.ancestors().take_while(|entry| !entry.exists()).count())
+    spend(
+        path,
+        Limit::Files,
+        locate(path, Access::Write)?
+            .ancestors()
+            .take_while(|entry| !entry.exists())
+            .count(),
+    )
 }
 
 /// The directories that are granted for an access.
 fn granted(root: &Path, access: Access) -> Vec<PathBuf> {
     let mut directories = GRANTED.with_borrow(Clone::clone);
     call(|call| match call.permissions.stated() {
-        Some(grants) => {
-            directories.extend(grants.fs.iter().filter(|grant| grant.access >= access).map(|grant| resolved(&root.join(grant.path.as_str()))))
-        }
+        Some(grants) => directories.extend(
+            grants
+                .fs
+                .iter()
+                .filter(|grant| grant.access >= access)
+                .map(|grant| resolved(&root.join(grant.path.as_str()))),
+        ),
         None => directories.push(resolved(root)),
     });
     directories
 }
 
-/// Resolves a path if access to it is granted. Without a root, all access is denied, as in a component without grants.
+/// Resolves a path if access to it is granted. Without a root, all access is denied, as in a
+/// component without grants.
 fn locate(path: &str, access: Access) -> Result<PathBuf> {
     if path.is_empty() || path.contains('\0') {
-        return Err(Error { code: ErrorCode::InvalidPath, message: format!("{path:?} is not a valid path") });
+        return Err(Error {
+            code: ErrorCode::InvalidPath,
+            message: format!("{path:?} is not a valid path"),
+        });
     }
-    let not_granted = || refusal(ErrorCode::Denied, path, format!("it is not in any directory that is granted with {access} access"));
+    let not_granted = || {
+        refusal(
+            ErrorCode::Denied,
+            path,
+            format!("it is not in any directory that is granted with {access} access"),
+        )
+    };
     let root = ROOT.with_borrow(Clone::clone).ok_or_else(not_granted)?;
     let target = resolved(&root.join(path));
-    if !granted(&root, access).iter().any(|directory| target.starts_with(directory)) {
+    if !granted(&root, access)
+        .iter()
+        .any(|directory| target.starts_with(directory))
+    {
         return Err(not_granted());
     }
-    if access == Access::Write && target.strip_prefix(resolved(&root)).is_ok_and(|below| below.iter().next().is_some_and(reserved::in_root)) {
+    if access == Access::Write
+        && target
+            .strip_prefix(resolved(&root))
+            .is_ok_and(|below| below.iter().next().is_some_and(reserved::in_root))
+    {
         return Err(refusal(ErrorCode::Denied, path, reserved::DENIAL));
     }
     Ok(root.join(path))
@@ -107,7 +146,11 @@ fn at<T>(path: &str, access: Access, operation: impl FnOnce(&Path) -> io::Result
 }
 
 pub fn root() -> String {
-    ROOT.with_borrow(|root| root.as_ref().map(|root| root.display().to_string()).unwrap_or_default())
+    ROOT.with_borrow(|root| {
+        root.as_ref()
+            .map(|root| root.display().to_string())
+            .unwrap_or_default()
+    })
 }
 
 pub fn read(path: &str) -> Result<Vec<u8>> {
@@ -152,7 +195,11 @@ fn open(place: &Path, how: WriteMode, mode: u32) -> io::Result<fs::File> {
 
 pub fn stat(path: &str, follow: bool) -> Result<Metadata> {
     at(path, Access::Read, |place| {
-        let metadata = if follow { fs::metadata(place) } else { fs::symlink_metadata(place) }?;
+        let metadata = if follow {
+            fs::metadata(place)
+        } else {
+            fs::symlink_metadata(place)
+        }?;
         let kind = metadata.file_type();
         let file_type = if kind.is_file() {
             FileType::Regular
@@ -166,8 +213,16 @@ pub fn stat(path: &str, follow: bool) -> Result<Metadata> {
         #[cfg(unix)]
         let mode = std::os::unix::fs::PermissionsExt::mode(&metadata.permissions()) & 0o7777;
         #[cfg(not(unix))]
-        let mode = if metadata.permissions().readonly() { 0o444 } else { 0o666 };
-        Ok(Metadata { file_type, size: metadata.len(), mode })
+        let mode = if metadata.permissions().readonly() {
+            0o444
+        } else {
+            0o666
+        };
+        Ok(Metadata {
+            file_type,
+            size: metadata.len(),
+            mode,
+        })
     })
 }
 
@@ -198,5 +253,9 @@ pub fn rename(old: &str, new: &str) -> Result<()> {
 }
 
 pub fn list_directory(path: &str) -> Result<Vec<String>> {
-    at(path, Access::Read, |place| fs::read_dir(place)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect())
+    at(path, Access::Read, |place| {
+        fs::read_dir(place)?
+            .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
+            .collect()
+    })
 }

@@ -17,7 +17,10 @@ fn failure(error: host::Error) -> Error {
         host::ErrorCode::Busy => ErrorCode::Busy,
         host::ErrorCode::Other => ErrorCode::Other,
     };
-    Error { code, message: error.message }
+    Error {
+        code,
+        message: error.message,
+    }
 }
 
 pub fn root() -> String {
@@ -46,7 +49,11 @@ pub fn stat(path: &str, follow: bool) -> Result<Metadata> {
         host::FileType::SymbolicLink => FileType::SymbolicLink,
         host::FileType::Other => FileType::Other,
     };
-    Ok(Metadata { file_type, size: metadata.size, mode: metadata.mode })
+    Ok(Metadata {
+        file_type,
+        size: metadata.size,
+        mode: metadata.mode,
+    })
 }
 
 pub fn create_directory(path: &str, mode: u32, recursive: bool) -> Result<()> {

@@ -56,7 +56,11 @@ pub type Result<T> = std::result::Result<T, Error>;
 impl Error {
     /// An error without a response.
     pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
-        Self { code, message: message.into(), response: None }
+        Self {
+            code,
+            message: message.into(),
+            response: None,
+        }
     }
 
     /// The status of the response, if there was one.

@@ -15,7 +15,8 @@ pub struct Identity {
     pub key: String,
 }
 
-/// The provider's own TLS settings. They are rejected for a host for which the operator has configured a credential.
+/// The provider's own TLS settings. They are rejected for a host for which the operator has
+/// configured a credential.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tls {
     /// Certificate authorities to trust instead of the system's, in PEM.
@@ -54,7 +55,18 @@ impl Request {
     /// A request with any method.
     pub fn new(method: impl Into<String>, url: impl Into<String>) -> Self {
         let (method, url) = (method.into(), url.into());
-        Self { method, url, headers: Vec::new(), body: None, timeout: None, retry: true, tls: None, body_file: None, save_to: None, problem: None }
+        Self {
+            method,
+            url,
+            headers: Vec::new(),
+            body: None,
+            timeout: None,
+            retry: true,
+            tls: None,
+            body_file: None,
+            save_to: None,
+            problem: None,
+        }
     }
 
     /// A `GET` request.
@@ -86,22 +98,29 @@ impl Request {
     pub fn header(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
         let name = name.into();
         if name.eq_ignore_ascii_case("content-type") {
-            self.headers.retain(|(other, _)| !other.eq_ignore_ascii_case(&name));
+            self.headers
+                .retain(|(other, _)| !other.eq_ignore_ascii_case(&name));
         }
         self.headers.push((name, value.into()));
         self
     }
 
-    /// Says which AWS service and region the host should sign the request for, if the grant lists several and the URL does not tell.
-    /// `service` is the signing name.
+    /// Says which AWS service and region the host should sign the request for, if the grant lists
+    /// several and the URL does not tell. `service` is the signing name.
     pub fn aws_scope(self, service: &str, region: &str) -> Self {
-        self.header("authorization", format!("AWS4-HMAC-SHA256 Credential=placeholder/19700101/{region}/{service}/aws4_request"))
+        self.header(
+            "authorization",
+            format!(
+                "AWS4-HMAC-SHA256 Credential=placeholder/19700101/{region}/{service}/aws4_request"
+            ),
+        )
     }
 
     /// Adds a query parameter, percent-encoded.
     pub fn query(mut self, name: &str, value: impl AsRef<str>) -> Self {
         // A fragment is never sent, and would swallow the parameter.
-        self.url.truncate(self.url.find('#').unwrap_or(self.url.len()));
+        self.url
+            .truncate(self.url.find('#').unwrap_or(self.url.len()));
         let separator = if self.url.contains('?') { '&' } else { '?' };
         self.url += &format!("{separator}{}={}", escape(name), escape(value.as_ref()));
         self
@@ -109,7 +128,11 @@ impl Request {
 
     /// Sets the body.
     pub fn body(self, bytes: impl Into<Vec<u8>>) -> Self {
-        Self { body: Some(bytes.into()), body_file: None, ..self }
+        Self {
+            body: Some(bytes.into()),
+            body_file: None,
+            ..self
+        }
     }
 
     /// Sets a JSON body, and `Content-Type: application/json` unless a type is set already.
@@ -117,33 +140,51 @@ impl Request {
         match serde_json::to_vec(value) {
             Ok(bytes) if find_header(&self.headers, "content-type").is_some() => self.body(bytes),
             Ok(bytes) => self.header("content-type", "application/json").body(bytes),
-            Err(error) => Self { problem: Some(format!("the body cannot be written as JSON: {error}")), ..self },
+            Err(error) => Self {
+                problem: Some(format!("the body cannot be written as JSON: {error}")),
+                ..self
+            },
         }
     }
 
-    /// Streams the body from a file in a granted directory, without passing it through the provider's memory.
+    /// Streams the body from a file in a granted directory, without passing it through the
+    /// provider's memory.
     pub fn body_file(self, path: impl Into<String>) -> Self {
-        Self { body: None, body_file: Some(path.into()), ..self }
+        Self {
+            body: None,
+            body_file: Some(path.into()),
+            ..self
+        }
     }
 
     /// Writes the body of a 2xx response to a file in a granted directory.
     pub fn save_to(self, path: impl Into<String>) -> Self {
-        Self { save_to: Some(path.into()), ..self }
+        Self {
+            save_to: Some(path.into()),
+            ..self
+        }
     }
 
     /// Sets the timeout of each attempt. The host's own limit still applies.
     pub fn timeout(self, timeout: Duration) -> Self {
-        Self { timeout: Some(timeout), ..self }
+        Self {
+            timeout: Some(timeout),
+            ..self
+        }
     }
 
-    /// If `retry` is `false`, the request is only retried after a 401, and only if the host has renewed its credential.
+    /// If `retry` is `false`, the request is only retried after a 401, and only if the host has
+    /// renewed its credential.
     pub fn retry(self, retry: bool) -> Self {
         Self { retry, ..self }
     }
 
     /// Uses TLS settings other than the host's.
     pub fn tls(self, tls: Tls) -> Self {
-        Self { tls: Some(tls), ..self }
+        Self {
+            tls: Some(tls),
+            ..self
+        }
     }
 
     /// The path of the URL, with the query.
@@ -160,7 +201,8 @@ impl Request {
         (scheme, authority, rest)
     }
 
-    /// Sends the request. Any status counts as a successful response; see [`Response::error_for_status`].
+    /// Sends the request. Any status counts as a successful response; see
+    /// [`Response::error_for_status`].
     ///
     /// # Errors
     /// Fails if the request is denied, or no complete response arrives.
@@ -169,8 +211,9 @@ impl Request {
         backend::send(self).map(|response| response.to(label))
     }
 
-    /// Sends the request with its own `Accept-Encoding` header, and leaves the response body encoded. Responses from a host with
-    /// a credential are still decoded, so check the response's `Content-Encoding`.
+    /// Sends the request with its own `Accept-Encoding` header, and leaves the response body
+    /// encoded. Responses from a host with a credential are still decoded, so check the response's
+    /// `Content-Encoding`.
     ///
     /// # Errors
     /// As [`Request::send`].
@@ -182,10 +225,22 @@ impl Request {
     /// The method and URL for messages, without the password and query, which may contain secrets.
     pub(crate) fn checked_label(&self) -> Result<String> {
         let (scheme, authority, rest) = self.split_url();
-        let url = [scheme, authority.rsplit('@').next().unwrap_or_default(), rest].concat();
-        let label = format!("{} {}", self.method, url.split('?').next().unwrap_or_default());
+        let url = [
+            scheme,
+            authority.rsplit('@').next().unwrap_or_default(),
+            rest,
+        ]
+        .concat();
+        let label = format!(
+            "{} {}",
+            self.method,
+            url.split('?').next().unwrap_or_default()
+        );
         match &self.problem {
-            Some(problem) => Err(Error::new(ErrorCode::Invalid, format!("{label}: {problem}"))),
+            Some(problem) => Err(Error::new(
+                ErrorCode::Invalid,
+                format!("{label}: {problem}"),
+            )),
             None => Ok(label),
         }
     }

@@ -25,7 +25,12 @@ pub struct Response {
 impl Response {
     /// Creates an empty response, for a test server.
     pub fn new(status: u16) -> Self {
-        Self { status, headers: Vec::new(), body: Vec::new(), request: String::new() }
+        Self {
+            status,
+            headers: Vec::new(),
+            body: Vec::new(),
+            request: String::new(),
+        }
     }
 
     /// Adds a header.
@@ -38,13 +43,17 @@ impl Response {
     /// Sets the body.
     #[must_use]
     pub fn with_body(self, body: impl Into<Vec<u8>>) -> Self {
-        Self { body: body.into(), ..self }
+        Self {
+            body: body.into(),
+            ..self
+        }
     }
 
     /// Sets a JSON body.
     #[must_use]
     pub fn with_json(self, json: &serde_json::Value) -> Self {
-        self.with_header("content-type", "application/json").with_body(json.to_string())
+        self.with_header("content-type", "application/json")
+            .with_body(json.to_string())
     }
 
     pub(super) fn to(self, request: String) -> Self {
@@ -66,18 +75,29 @@ impl Response {
         String::from_utf8_lossy(&self.body)
     }
 
-    /// Parses the body as JSON. If untrusted parties choose the document's keys, parse it as a single `serde_json::Value`: when
-    /// nested in another type, a `Value` treats keys named `$serde_json::private::…` as internal markers.
+    /// Parses the body as JSON. If untrusted parties choose the document's keys, parse it as a
+    /// single `serde_json::Value`: when nested in another type, a `Value` treats keys named
+    /// `$serde_json::private::…` as internal markers.
     ///
     /// # Errors
-    /// Fails if the body does not match `T`. If the body is not JSON at all, such as a proxy's HTML page, the message quotes it.
+    /// Fails if the body does not match `T`. If the body is not JSON at all, such as a proxy's HTML
+    /// page, the message quotes it.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T> {
-        let body = self.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&self.body);
+        let body = self
+            .body
+            .strip_prefix("\u{feff}".as_bytes())
+            .unwrap_or(&self.body);
         json::parse(body).map_err(|error| {
             // The JSON of a successful request may contain secrets.
             let is_json = matches!(body.trim_ascii_start().first(), Some(b'{' | b'[' | b'"'));
             let quote = if is_json { String::new() } else { self.quote() };
-            self.clone().into_error(ErrorCode::Decode, &format!(", but not with the expected JSON ({}){quote}", json::reason(&error)))
+            self.clone().into_error(
+                ErrorCode::Decode,
+                &format!(
+                    ", but not with the expected JSON ({}){quote}",
+                    json::reason(&error)
+                ),
+            )
         })
     }
 
@@ -94,12 +114,26 @@ impl Response {
     }
 
     fn into_error(self, code: ErrorCode, rest: &str) -> Error {
-        Error { code, message: format!("{}: the server answered {}{rest}", self.request, self.status), response: Some(Box::new(self)) }
+        Error {
+            code,
+            message: format!(
+                "{}: the server answered {}{rest}",
+                self.request, self.status
+            ),
+            response: Some(Box::new(self)),
+        }
     }
 
     fn quote(&self) -> String {
         let start = String::from_utf8_lossy(self.body.get(..QUOTED).unwrap_or(&self.body));
         let line = start.split_whitespace().collect::<Vec<_>>().join(" ");
-        if line.is_empty() { line } else { format!(": {line}{}", if self.body.len() > QUOTED { "…" } else { "" }) }
+        if line.is_empty() {
+            line
+        } else {
+            format!(
+                ": {line}{}",
+                if self.body.len() > QUOTED { "…" } else { "" }
+            )
+        }
     }
 }

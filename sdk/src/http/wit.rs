@@ -26,7 +26,11 @@ pub(crate) fn failure(error: host::Error) -> Error {
 
 pub(crate) fn tls_options(tls: Tls) -> host::TlsOptions {
     let identity = |Identity { certificate, key }| host::Identity { certificate, key };
-    host::TlsOptions { roots: tls.roots, insecure: tls.insecure, identity: tls.identity.map(identity) }
+    host::TlsOptions {
+        roots: tls.roots,
+        insecure: tls.insecure,
+        identity: tls.identity.map(identity),
+    }
 }
 
 pub(crate) fn milliseconds(time: Duration) -> u64 {
@@ -37,8 +41,15 @@ fn lower(request: Request) -> host::Request {
     host::Request {
         method: request.method,
         url: request.url,
-        headers: request.headers.into_iter().map(|(name, value)| (name, value.into_bytes())).collect(),
-        body: request.body.map(host::Body::Bytes).or(request.body_file.map(host::Body::File)),
+        headers: request
+            .headers
+            .into_iter()
+            .map(|(name, value)| (name, value.into_bytes()))
+            .collect(),
+        body: request
+            .body
+            .map(host::Body::Bytes)
+            .or(request.body_file.map(host::Body::File)),
         timeout_ms: request.timeout.map(milliseconds),
         retry: request.retry,
         save_to: request.save_to,
@@ -47,9 +58,17 @@ fn lower(request: Request) -> host::Request {
 }
 
 fn lift(result: std::result::Result<host::Response, host::Error>) -> Result<Response> {
-    let host::Response { status, headers, body } = result.map_err(failure)?;
+    let host::Response {
+        status,
+        headers,
+        body,
+    } = result.map_err(failure)?;
     let response = Response::new(status).with_body(body);
-    Ok(headers.into_iter().fold(response, |response, (name, value)| response.with_header(&name, String::from_utf8_lossy(&value))))
+    Ok(headers
+        .into_iter()
+        .fold(response, |response, (name, value)| {
+            response.with_header(&name, String::from_utf8_lossy(&value))
+        }))
 }
 
 pub fn send(request: Request) -> Result<Response> {
@@ -61,7 +80,10 @@ pub fn send_encoded(request: Request) -> Result<Response> {
 }
 
 pub fn send_all(requests: Vec<Request>) -> Vec<Result<Response>> {
-    host::send_all(&requests.into_iter().map(lower).collect::<Vec<_>>()).into_iter().map(lift).collect()
+    host::send_all(&requests.into_iter().map(lower).collect::<Vec<_>>())
+        .into_iter()
+        .map(lift)
+        .collect()
 }
 
 pub fn peer_certificates(url: &str, verify: bool) -> Result<Vec<Vec<u8>>> {

@@ -19,12 +19,17 @@ pub struct Change<'a> {
 }
 
 impl Change<'_> {
-    /// For a map of triggers: whether an entry was changed, removed, or added with a value other than null.
+    /// For a map of triggers: whether an entry was changed, removed, or added with a value other
+    /// than null.
     pub fn alters_entries(self) -> bool {
         let nothing = Entries::new();
         let [prior, config] = [self.prior, self.config].map(|map| map.as_map().unwrap_or(&nothing));
-        prior.iter().any(|(key, before)| config.get(key) != Some(before))
-            || config.iter().any(|(key, now)| !prior.contains_key(key) && !now.is_null())
+        prior
+            .iter()
+            .any(|(key, before)| config.get(key) != Some(before))
+            || config
+                .iter()
+                .any(|(key, now)| !prior.contains_key(key) && !now.is_null())
     }
 }
 
@@ -59,7 +64,9 @@ impl Field {
         let (attribute, nested) = (Attribute::new(T::kind()), prepared(T::nested_fields()));
         let holds = |value: &Value| T::from_value(value).is_ok();
         let holds_null = holds(&Value::Null);
-        let empty = (!holds_null).then(|| empty(&attribute.value_type(), &nested)).filter(holds);
+        let empty = (!holds_null)
+            .then(|| empty(&attribute.value_type(), &nested))
+            .filter(holds);
         let holds_unknown = holds(&Value::Unknown);
         Self {
             name,
@@ -80,20 +87,25 @@ impl Field {
         }
     }
 
-    /// Makes this a nested block, as in Terraform providers. A collection of blocks that is not configured is empty, not null.
+    /// Makes this a nested block, as in Terraform providers. A collection of blocks that is not
+    /// configured is empty, not null.
     #[must_use]
     pub fn block(mut self) -> Self {
         self.is_block = true;
         self
     }
 
-    /// Marks a field that is not listed in `plan_reads`. If an unknown value in it would defer the planning hooks, they never get
-    /// its value.
+    /// Marks a field that is not listed in `plan_reads`. If an unknown value in it would defer the
+    /// planning hooks, they never get its value.
     #[must_use]
     pub fn unread_by_plan(mut self) -> Self {
         let is_configurable = self.attribute.required || self.attribute.optional || self.is_block;
         if is_configurable && !self.holds_unknown {
-            self.blank = if self.holds_null { Some(Value::Null) } else { self.empty.clone() };
+            self.blank = if self.holds_null {
+                Some(Value::Null)
+            } else {
+                self.empty.clone()
+            };
         }
         self
     }
@@ -171,7 +183,10 @@ impl Field {
     /// Any change forces a replacement.
     #[must_use]
     pub fn replace(self) -> Self {
-        Self { always_replaces: true, ..self.replace_if(|_| true) }
+        Self {
+            always_replaces: true,
+            ..self.replace_if(|_| true)
+        }
     }
 
     /// A change forces a replacement if the function returns `true`.
@@ -194,11 +209,12 @@ impl Field {
     where
         C: crate::validators::Check<T> + 'static,
     {
-        self.checks.push(Box::new(move |value| match T::from_value(value) {
-            Ok(typed) => check.check(&typed),
-            Err(mismatch) if mismatch.unknown => Ok(()),
-            Err(mismatch) => Err(Problem::from(mismatch.problem)),
-        }));
+        self.checks
+            .push(Box::new(move |value| match T::from_value(value) {
+                Ok(typed) => check.check(&typed),
+                Err(mismatch) if mismatch.unknown => Ok(()),
+                Err(mismatch) => Err(Problem::from(mismatch.problem)),
+            }));
         self
     }
 
@@ -228,12 +244,20 @@ impl Field {
         for problem in self.checks.iter().filter_map(|check| check(value).err()) {
             diagnostics.push(Diagnostic::error(problem.summary, problem.detail).at(path.clone()));
         }
-        let mut check = |object, step| check_fields(&self.nested, object, &path.then(step), diagnostics);
+        let mut check =
+            |object, step| check_fields(&self.nested, object, &path.then(step), diagnostics);
         match (self.nesting(), value) {
-            (Some(Nesting::List), Value::List(objects)) => objects.iter().zip(0..).for_each(|(object, index)| check(object, PathStep::Index(index))),
-            (Some(Nesting::Map), Value::Map(objects)) => objects.iter().for_each(|(key, object)| check(object, PathStep::Key(key.clone()))),
+            (Some(Nesting::List), Value::List(objects)) => objects
+                .iter()
+                .zip(0..)
+                .for_each(|(object, index)| check(object, PathStep::Index(index))),
+            (Some(Nesting::Map), Value::Map(objects)) => objects
+                .iter()
+                .for_each(|(key, object)| check(object, PathStep::Key(key.clone()))),
             // A set element is identified by its value, which may contain secrets.
-            (Some(Nesting::Set), Value::List(objects)) => objects.iter().for_each(|object| check(object, PathStep::Element("_".to_owned()))),
+            (Some(Nesting::Set), Value::List(objects)) => objects
+                .iter()
+                .for_each(|object| check(object, PathStep::Element("_".to_owned()))),
             _ => check_fields(&self.nested, value, &path, diagnostics),
         }
     }
@@ -246,16 +270,25 @@ fn empty(kind: &Type, nested: &[Field]) -> Value {
         Type::String => "".into(),
         Type::List(_) | Type::Set(_) | Type::Tuple(_) => Value::List(Vec::new()),
         Type::Map(_) | Type::Dynamic => Value::Map(Entries::new()),
-        Type::Object(_) => {
-            Value::object(nested.iter().filter_map(|field| Some((field.name, field.default.clone().or_else(|| field.empty.clone())?))))
-        }
+        Type::Object(_) => Value::object(nested.iter().filter_map(|field| {
+            Some((
+                field.name,
+                field.default.clone().or_else(|| field.empty.clone())?,
+            ))
+        })),
     }
 }
 
-/// Applies what the options imply: an optional attribute whose Rust type cannot represent null defaults to the empty value.
+/// Applies what the options imply: an optional attribute whose Rust type cannot represent null
+/// defaults to the empty value.
 pub(crate) fn prepared(mut fields: Vec<Field>) -> Vec<Field> {
     for field in &mut fields {
-        let Attribute { optional, computed, write_only, .. } = field.attribute;
+        let Attribute {
+            optional,
+            computed,
+            write_only,
+            ..
+        } = field.attribute;
         if optional && !computed && !write_only && !field.is_block && field.empty.is_some() {
             (field.default, field.attribute.computed) = (field.empty.clone(), true);
         }
@@ -263,9 +296,18 @@ pub(crate) fn prepared(mut fields: Vec<Field>) -> Vec<Field> {
     fields
 }
 
-/// Runs the checks of all attributes of the object at a path. Deprecations are in the schema, and the host warns about them.
-pub(crate) fn check_fields(fields: &[Field], config: &Value, path: &Path, diagnostics: &mut Diagnostics) {
-    for field in fields.iter().filter(|field| !field.checks.is_empty() || !field.nested.is_empty()) {
+/// Runs the checks of all attributes of the object at a path. Deprecations are in the schema, and
+/// the host warns about them.
+pub(crate) fn check_fields(
+    fields: &[Field],
+    config: &Value,
+    path: &Path,
+    diagnostics: &mut Diagnostics,
+) {
+    for field in fields
+        .iter()
+        .filter(|field| !field.checks.is_empty() || !field.nested.is_empty())
+    {
         field.check(field.of(config), path, diagnostics);
     }
 }

@@ -1,4 +1,5 @@
-//! Determines which changes force a replacement, from the `replace` options of fields at every depth.
+//! Determines which changes force a replacement, from the `replace` options of fields at every
+//! depth.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +12,10 @@ use crate::object::{Change, Field};
 
 /// Adds the paths that force a replacement; `change` holds the objects at `path`.
 pub(crate) fn collect(fields: &[Field], change: Change<'_>, path: &Path, found: &mut Vec<Path>) {
-    for field in fields.iter().filter(|field| is_marked(field) || any(&field.nested, is_marked)) {
+    for field in fields
+        .iter()
+        .filter(|field| is_marked(field) || any(&field.nested, is_marked))
+    {
         let change = select(change, |object| part(object, field.name));
         if change.planned == change.prior {
             continue;
@@ -31,10 +35,20 @@ fn is_marked(field: &Field) -> bool {
 }
 
 fn select<'a>(change: Change<'a>, inner: impl Fn(&'a Value) -> &'a Value) -> Change<'a> {
-    Change { prior: inner(change.prior), config: inner(change.config), planned: inner(change.planned) }
+    Change {
+        prior: inner(change.prior),
+        config: inner(change.config),
+        planned: inner(change.planned),
+    }
 }
 
-fn collect_nested(fields: &[Field], nesting: Nesting, change: Change<'_>, path: Path, found: &mut Vec<Path>) {
+fn collect_nested(
+    fields: &[Field],
+    nesting: Nesting,
+    change: Change<'_>,
+    path: Path,
+    found: &mut Vec<Path>,
+) {
     match nesting {
         // A value that the provider computes as a whole is not a configuration change.
         _ if change.config.is_null() && change.planned.is_unknown() => {}
@@ -42,35 +56,98 @@ fn collect_nested(fields: &[Field], nesting: Nesting, change: Change<'_>, path: 
         Nesting::List if !change.planned.is_unknown() => {
             let length = change.planned.as_list().map_or(0, <[Value]>::len);
             for index in 0..length {
-                let change = select(change, |list| list.as_list().and_then(|list| list.get(index)).unwrap_or(&Value::Null));
-                collect(fields, change, &path.then(PathStep::Index(index as u64)), found);
+                let change = select(change, |list| {
+                    list.as_list()
+                        .and_then(|list| list.get(index))
+                        .unwrap_or(&Value::Null)
+                });
+                collect(
+                    fields,
+                    change,
+                    &path.then(PathStep::Index(index as u64)),
+                    found,
+                );
             }
-            if differs(fields, elements(nesting, change.prior).get(length..).unwrap_or_default(), &[]) {
+            if differs(
+                fields,
+                elements(nesting, change.prior)
+                    .get(length..)
+                    .unwrap_or_default(),
+                &[],
+            ) {
                 found.push(path);
             }
         }
         Nesting::Map if !change.planned.is_unknown() => {
-            for key in [change.prior, change.planned].into_iter().filter_map(Value::as_map).flat_map(|map| map.keys()).collect::<BTreeSet<_>>() {
-                collect(fields, select(change, |map| map.attribute(key)), &path.then(PathStep::Key(key.clone())), found);
+            for key in [change.prior, change.planned]
+                .into_iter()
+                .filter_map(Value::as_map)
+                .flat_map(|map| map.keys())
+                .collect::<BTreeSet<_>>()
+            {
+                collect(
+                    fields,
+                    select(change, |map| map.attribute(key)),
+                    &path.then(PathStep::Key(key.clone())),
+                    found,
+                );
             }
         }
-        _ if differs(fields, &objects(nesting, [change.prior]), &objects(nesting, [change.planned])) => found.push(path),
+        _ if differs(
+            fields,
+            &objects(nesting, [change.prior]),
+            &objects(nesting, [change.planned]),
+        ) =>
+        {
+            found.push(path)
+        }
         _ => {}
     }
 }
 
 fn objects<'v>(nesting: Nesting, values: impl IntoIterator<Item = &'v Value>) -> Vec<&'v Value> {
-    values.into_iter().flat_map(|value| if value.is_unknown() { vec![value] } else { elements(nesting, value) }).collect()
+    values
+        .into_iter()
+        .flat_map(|value| {
+            if value.is_unknown() {
+                vec![value]
+            } else {
+                elements(nesting, value)
+            }
+        })
+        .collect()
 }
 
-/// For objects without positions: whether a marked field has a value on one side only. It counts as a change from or to null.
+/// For objects without positions: whether a marked field has a value on one side only. It counts as
+/// a change from or to null.
 fn differs(fields: &[Field], prior: &[&Value], planned: &[&Value]) -> bool {
     fields.iter().any(|field| {
-        let [prior, planned] = [prior, planned]
-            .map(|objects| objects.iter().map(|object| part(object, field.name)).filter(|value| !value.is_null()).collect::<BTreeSet<_>>());
-        let removed = prior.difference(&planned).map(|prior| Change { prior, config: &Value::Null, planned: &Value::Null });
-        let added = planned.difference(&prior).map(|planned| Change { prior: &Value::Null, config: planned, planned });
-        field.replaces.is_some_and(|decide| removed.chain(added).any(decide))
-            || field.nesting().is_some_and(|nesting| differs(&field.nested, &objects(nesting, prior), &objects(nesting, planned)))
+        let [prior, planned] = [prior, planned].map(|objects| {
+            objects
+                .iter()
+                .map(|object| part(object, field.name))
+                .filter(|value| !value.is_null())
+                .collect::<BTreeSet<_>>()
+        });
+        let removed = prior.difference(&planned).map(|prior| Change {
+            prior,
+            config: &Value::Null,
+            planned: &Value::Null,
+        });
+        let added = planned.difference(&prior).map(|planned| Change {
+            prior: &Value::Null,
+            config: planned,
+            planned,
+        });
+        field
+            .replaces
+            .is_some_and(|decide| removed.chain(added).any(decide))
+            || field.nesting().is_some_and(|nesting| {
+                differs(
+                    &field.nested,
+                    &objects(nesting, prior),
+                    &objects(nesting, planned),
+                )
+            })
     })
 }

@@ -29,19 +29,42 @@ struct Draft<'a, R: Resource> {
 }
 
 impl<R: Resource> Registered<R> {
-    pub(super) fn plan_all(&self, requests: &[PlanRequest], configuration: Option<&R::Configuration>) -> Vec<Reply<PlannedObject>> {
-        let mut drafts: Vec<_> = requests.iter().map(|request| self.draft(request, configuration)).collect();
-        let plans = drafts.iter_mut().filter_map(|draft| draft.plan.as_mut().zip(draft.context.as_ref()));
-        let plans: Vec<_> = plans.filter(|(plan, _)| !plan.diagnostics.has_errors()).collect();
+    pub(super) fn plan_all(
+        &self,
+        requests: &[PlanRequest],
+        configuration: Option<&R::Configuration>,
+    ) -> Vec<Reply<PlannedObject>> {
+        let mut drafts: Vec<_> = requests
+            .iter()
+            .map(|request| self.draft(request, configuration))
+            .collect();
+        let plans = drafts
+            .iter_mut()
+            .filter_map(|draft| draft.plan.as_mut().zip(draft.context.as_ref()));
+        let plans: Vec<_> = plans
+            .filter(|(plan, _)| !plan.diagnostics.has_errors())
+            .collect();
         if !plans.is_empty() {
             R::plan_all(plans);
         }
         drafts.into_iter().map(|draft| self.finish(draft)).collect()
     }
 
-    fn draft<'a>(&self, request: &'a PlanRequest, configuration: Option<&'a R::Configuration>) -> Draft<'a, R> {
-        let context = configuration.map(|configuration| Context::with_private(configuration, &request.private));
-        let mut draft = Draft { request, context, object: Value::Null, seen: None, plan: None, diagnostics: Diagnostics::default() };
+    fn draft<'a>(
+        &self,
+        request: &'a PlanRequest,
+        configuration: Option<&'a R::Configuration>,
+    ) -> Draft<'a, R> {
+        let context = configuration
+            .map(|configuration| Context::with_private(configuration, &request.private));
+        let mut draft = Draft {
+            request,
+            context,
+            object: Value::Null,
+            seen: None,
+            plan: None,
+            diagnostics: Diagnostics::default(),
+        };
         if request.proposed.is_null() {
             if let Some(context) = draft.context.as_ref().filter(|_| !request.prior.is_null()) {
                 match self.decode(&request.prior) {
@@ -55,11 +78,16 @@ impl<R: Resource> Registered<R> {
         draft.object = fill(&self.fields, request);
         match self.typed(request, &draft.object) {
             Ok(mut plan) => {
-                let may_differ = self.has_stand_ins || self.has_blanks || !request.config.is_wholly_known();
+                let may_differ =
+                    self.has_stand_ins || self.has_blanks || !request.config.is_wholly_known();
                 draft.seen = may_differ.then(|| plan.planned.to_value());
-                // A check needs the real values, so it is deferred until the apply if the struct cannot represent them.
+                // A check needs the real values, so it is deferred until the apply if the struct
+                // cannot represent them.
                 let whole = self.has_blanks.then(|| self.decode(&request.config));
-                if let (Some(context), Ok(config)) = (&draft.context, whole.as_ref().map_or(Ok(&plan.config), Result::as_ref)) {
+                if let (Some(context), Ok(config)) = (
+                    &draft.context,
+                    whole.as_ref().map_or(Ok(&plan.config), Result::as_ref),
+                ) {
                     plan.diagnostics.report(R::validate_with(config, context));
                 }
                 if !plan.diagnostics.has_errors() {
@@ -67,7 +95,9 @@ impl<R: Resource> Registered<R> {
                 }
                 draft.plan = Some(plan);
             }
-            Err(mismatch) if mismatch.unknown => postpone(R::NAME, mismatch.path, &mut draft.diagnostics),
+            Err(mismatch) if mismatch.unknown => {
+                postpone(R::NAME, mismatch.path, &mut draft.diagnostics)
+            }
             Err(mismatch) => draft.diagnostics = mismatch.into(),
         }
         draft
@@ -75,7 +105,9 @@ impl<R: Resource> Registered<R> {
 
     fn typed(&self, request: &PlanRequest, object: &Value) -> Result<Plan<R>, Mismatch> {
         Ok(Plan {
-            prior: (!request.prior.is_null()).then(|| self.decode(&self.blanked(&request.prior))).transpose()?,
+            prior: (!request.prior.is_null())
+                .then(|| self.decode(&self.blanked(&request.prior)))
+                .transpose()?,
             config: self.decode(&self.blanked(&request.config))?,
             planned: self.decode_plan(&self.blanked(object), &request.config)?,
             replace: Vec::new(),
@@ -83,17 +115,29 @@ impl<R: Resource> Registered<R> {
         })
     }
 
-    /// Blanks the fields that the hooks do not read. Known values are blanked too, so that the plan and the apply produce the
-    /// same result.
+    /// Blanks the fields that the hooks do not read. Known values are blanked too, so that the plan
+    /// and the apply produce the same result.
     fn blanked<'v>(&self, object: &'v Value) -> Cow<'v, Value> {
         if !self.has_blanks {
             return Cow::Borrowed(object);
         }
-        Cow::Owned(rewrite(&self.fields, object, &Value::Null, &|field, _, _| field.blank.clone()))
+        Cow::Owned(rewrite(
+            &self.fields,
+            object,
+            &Value::Null,
+            &|field, _, _| field.blank.clone(),
+        ))
     }
 
     fn finish(&self, draft: Draft<'_, R>) -> Reply<PlannedObject> {
-        let Draft { request, context, object: mut planned, seen, plan, diagnostics: Diagnostics(mut diagnostics) } = draft;
+        let Draft {
+            request,
+            context,
+            object: mut planned,
+            seen,
+            plan,
+            diagnostics: Diagnostics(mut diagnostics),
+        } = draft;
         let mut requires_replace = Vec::new();
         if let Some(plan) = plan {
             planned = match seen {
@@ -107,35 +151,67 @@ impl<R: Resource> Registered<R> {
             diagnostics.extend(plan.diagnostics.0);
         }
         if !request.prior.is_null() && !request.proposed.is_null() && !planned.is_null() {
-            let change = Change { prior: &request.prior, config: &request.config, planned: &planned };
+            let change = Change {
+                prior: &request.prior,
+                config: &request.config,
+                planned: &planned,
+            };
             replace::collect(&self.fields, change, &Path::root(), &mut requires_replace);
         }
         requires_replace.sort();
         requires_replace.dedup();
-        let private = context.as_ref().map_or_else(|| request.private.clone(), Context::private);
+        let private = context
+            .as_ref()
+            .map_or_else(|| request.private.clone(), Context::private);
         diagnostics.extend(context.into_iter().flat_map(Context::into_warnings));
-        Reply { value: Some(PlannedObject { planned, requires_replace, private }), diagnostics }
+        Reply {
+            value: Some(PlannedObject {
+                planned,
+                requires_replace,
+                private,
+            }),
+            diagnostics,
+        }
     }
 }
 
-/// pravo only plans deletions for types with `plans_delete`. `Lab` always does, so that a hook without the option fails its first
-/// test.
-fn plan_delete<R: Resource>(recorded: &R, context: &Context<'_, R::Configuration>) -> crate::Result<()> {
+/// pravo only plans deletions for types with `plans_delete`. `Lab` always does, so that a hook
+/// without the option fails its first test.
+fn plan_delete<R: Resource>(
+    recorded: &R,
+    context: &Context<'_, R::Configuration>,
+) -> crate::Result<()> {
     let result = R::plan_delete(recorded, context);
     if R::PLANS_DELETE || context.ran_default.get() {
         return result;
     }
-    Err(Diagnostic::error("The hook is never called", format!("{} has a plan_delete: mark it #[pravo(plans_delete)].", R::NAME)).into())
+    Err(Diagnostic::error(
+        "The hook is never called",
+        format!(
+            "{} has a plan_delete: mark it #[pravo(plans_delete)].",
+            R::NAME
+        ),
+    )
+    .into())
 }
 
-/// Reports that the hooks are deferred until the apply. For a bare scalar that is evident from the type; inside a collection it
-/// is easy to miss.
+/// Reports that the hooks are deferred until the apply. For a bare scalar that is evident from the
+/// type; inside a collection it is easy to miss.
 fn postpone(type_name: &str, path: Path, diagnostics: &mut Diagnostics) {
-    let detail = format!("{path} is not known yet, so {type_name} runs its own checks and planning during the apply.");
+    let detail = format!(
+        "{path} is not known yet, so {type_name} runs its own checks and planning during the \
+         apply."
+    );
     match path.steps() {
         [PathStep::Attribute(name), _, ..] => {
-            let detail = format!("{detail} The provider can avoid this by declaring {name} as an Attr, or with a plan_reads(…) that leaves it out.");
-            diagnostics.push(Diagnostic::warning("The provider has not checked this plan", detail).at_attribute(name));
+            let detail = format!(
+                "{detail} The provider can avoid this by declaring {name} as an Attr, or with a \
+                 plan_reads(…) that leaves it out."
+            );
+            diagnostics.push(
+                Diagnostic::warning("The provider has not checked this plan", detail)
+                    .at_attribute(name),
+            );
         }
         _ => host::log(Level::Info, &detail),
     }

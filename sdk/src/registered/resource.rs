@@ -17,8 +17,13 @@ pub(crate) trait AnyResource {
     fn kind(&self) -> &Type;
     fn validate(&self, config: &Value) -> Diagnostics;
     /// Without a configuration, hooks that take a context are not called.
-    fn plan(&self, requests: &[PlanRequest], configuration: Option<&dyn Any>) -> Vec<Reply<PlannedObject>>;
-    fn read(&self, objects: &[CurrentObject], configuration: &dyn Any) -> Vec<Reply<CurrentObject>>;
+    fn plan(
+        &self,
+        requests: &[PlanRequest],
+        configuration: Option<&dyn Any>,
+    ) -> Vec<Reply<PlannedObject>>;
+    fn read(&self, objects: &[CurrentObject], configuration: &dyn Any)
+    -> Vec<Reply<CurrentObject>>;
     fn apply(&self, request: &ApplyRequest, configuration: &dyn Any) -> Reply<CurrentObject>;
     fn import(&self, id: &str, configuration: &dyn Any) -> Reply<CurrentObject>;
     fn upgrade(&self, version: u64, json: &[u8]) -> Reply<Value>;
@@ -33,46 +38,88 @@ impl<R: Resource> AnyResource for Registered<R> {
         self.check(config, R::validate)
     }
 
-    fn plan(&self, requests: &[PlanRequest], configuration: Option<&dyn Any>) -> Vec<Reply<PlannedObject>> {
+    fn plan(
+        &self,
+        requests: &[PlanRequest],
+        configuration: Option<&dyn Any>,
+    ) -> Vec<Reply<PlannedObject>> {
         match configuration.map(state).transpose() {
             Ok(configuration) => self.plan_all(requests, configuration),
             Err(problems) => vec![failed(problems); requests.len()],
         }
     }
 
-    fn read(&self, objects: &[CurrentObject], configuration: &dyn Any) -> Vec<Reply<CurrentObject>> {
+    fn read(
+        &self,
+        objects: &[CurrentObject],
+        configuration: &dyn Any,
+    ) -> Vec<Reply<CurrentObject>> {
         let configuration = match state(configuration) {
             Ok(configuration) => configuration,
             Err(problems) => return vec![failed(problems); objects.len()],
         };
-        let contexts: Vec<_> = objects.iter().map(|object| Context::with_private(configuration, &object.private)).collect();
+        let contexts: Vec<_> = objects
+            .iter()
+            .map(|object| Context::with_private(configuration, &object.private))
+            .collect();
         let mut asked = Vec::with_capacity(objects.len());
-        let decoded: Vec<_> =
-            objects.iter().zip(&contexts).map(|(object, context)| self.decode(&object.value).map(|typed| asked.push((typed, context)))).collect();
+        let decoded: Vec<_> = objects
+            .iter()
+            .zip(&contexts)
+            .map(|(object, context)| {
+                self.decode(&object.value)
+                    .map(|typed| asked.push((typed, context)))
+            })
+            .collect();
         let mut answers = R::read_all(asked).into_iter();
-        let too_few =
-            || Err(Diagnostic::error("Missing result", "read_all returned fewer results than objects. This is a bug in the provider.").into());
-        let results = decoded.into_iter().map(|decoded| decoded.map_err(Diagnostics::from).and_then(|()| answers.next().unwrap_or_else(too_few)));
-        results.zip(contexts).map(|(result, context)| self.reply(context, result)).collect()
+        let too_few = || {
+            Err(Diagnostic::error(
+                "Missing result",
+                "read_all returned fewer results than objects. This is a bug in the provider.",
+            )
+            .into())
+        };
+        let results = decoded.into_iter().map(|decoded| {
+            decoded
+                .map_err(Diagnostics::from)
+                .and_then(|()| answers.next().unwrap_or_else(too_few))
+        });
+        results
+            .zip(contexts)
+            .map(|(result, context)| self.reply(context, result))
+            .collect()
     }
 
     fn apply(&self, request: &ApplyRequest, configuration: &dyn Any) -> Reply<CurrentObject> {
         let mut reply = self.run(configuration, &request.private, |context| {
             if request.planned.is_null() {
                 let recorded = self.decode(&request.prior)?;
-                return if R::is_kept(&recorded) { Ok(None) } else { R::delete(recorded, context).map(|()| None) };
+                return if R::is_kept(&recorded) {
+                    Ok(None)
+                } else {
+                    R::delete(recorded, context).map(|()| None)
+                };
             }
             let planned = self.decode_planned(request)?;
-            if request.prior.is_null() { R::create(planned, context) } else { R::update(self.decode(&request.prior)?, planned, context) }.map(Some)
+            if request.prior.is_null() {
+                R::create(planned, context)
+            } else {
+                R::update(self.decode(&request.prior)?, planned, context)
+            }
+            .map(Some)
         });
         if let Some(object) = reply.value.as_ref().filter(|_| !reply.has_errors()) {
-            reply.diagnostics.extend(left_unknown(R::NAME, &object.value));
+            reply
+                .diagnostics
+                .extend(left_unknown(R::NAME, &object.value));
         }
         reply
     }
 
     fn import(&self, id: &str, configuration: &dyn Any) -> Reply<CurrentObject> {
-        self.run(configuration, &[], |context| R::import(id, context).map(Some))
+        self.run(configuration, &[], |context| {
+            R::import(id, context).map(Some)
+        })
     }
 
     fn upgrade(&self, version: u64, stored: &[u8]) -> Reply<Value> {
@@ -94,11 +141,23 @@ impl<R: Resource> Registered<R> {
         })
     }
 
-    fn reply(&self, context: Context<'_, R::Configuration>, result: Result<Option<R>>) -> Reply<CurrentObject> {
+    fn reply(
+        &self,
+        context: Context<'_, R::Configuration>,
+        result: Result<Option<R>>,
+    ) -> Reply<CurrentObject> {
         let private = context.private();
-        let Reply { value, diagnostics } =
-            context.finish(result.map(|object| object.map_or(Value::Null, |object| object.to_value())), |partial| partial);
-        Reply { value: value.map(|value| CurrentObject { value: self.storable(value), private }), diagnostics }
+        let Reply { value, diagnostics } = context.finish(
+            result.map(|object| object.map_or(Value::Null, |object| object.to_value())),
+            |partial| partial,
+        );
+        Reply {
+            value: value.map(|value| CurrentObject {
+                value: self.storable(value),
+                private,
+            }),
+            diagnostics,
+        }
     }
 
     /// The plan with the write-only values, which are in the configuration only.
@@ -107,22 +166,31 @@ impl<R: Resource> Registered<R> {
             return Ok(self.decode_plan(&request.planned, &request.config)?);
         }
         let config = with_defaults(&self.fields, &request.config);
-        let planned =
-            rewrite(&self.fields, &request.planned, &config, &|field, _, config| field.attribute.write_only.then(|| field.of(config).clone()));
+        let planned = rewrite(
+            &self.fields,
+            &request.planned,
+            &config,
+            &|field, _, config| field.attribute.write_only.then(|| field.of(config).clone()),
+        );
         Ok(self.decode_plan(&planned, &request.config)?)
     }
 
-    /// A result without write-only values. Nested computed attributes that were not filled in are null.
+    /// A result without write-only values. Nested computed attributes that were not filled in are
+    /// null.
     fn storable(&self, mut value: Value) -> Value {
         if self.has_write_only {
             value = without(&self.fields, &value, |field| field.attribute.write_only);
         }
-        let Value::Map(attributes) = &mut value else { return value };
+        let Value::Map(attributes) = &mut value else {
+            return value;
+        };
         for field in &self.fields {
             if field.attribute.write_only {
                 attributes.insert(Name::new_static(field.name), Value::Null);
             } else if let Some(nesting) = field.nesting()
-                && let Some(inner) = attributes.get_mut(field.name).filter(|inner| !inner.is_unknown() && !inner.is_wholly_known())
+                && let Some(inner) = attributes
+                    .get_mut(field.name)
+                    .filter(|inner| !inner.is_unknown() && !inner.is_wholly_known())
             {
                 *inner = each(nesting, inner, known_part);
             }
@@ -133,19 +201,28 @@ impl<R: Resource> Registered<R> {
 
 /// An error for every attribute of a result that is not wholly known.
 fn left_unknown(type_name: &str, value: &Value) -> Vec<Diagnostic> {
-    let unknown = value.as_map().into_iter().flatten().filter(|(_, value)| !value.is_wholly_known());
+    let unknown = value
+        .as_map()
+        .into_iter()
+        .flatten()
+        .filter(|(_, value)| !value.is_wholly_known());
     let error = |name: &Name| {
-        let detail =
-            format!("{type_name} must set every attribute by the end of the operation, but {name} is still unknown. This is a bug in the provider.");
+        let detail = format!(
+            "{type_name} must set every attribute by the end of the operation, but {name} is \
+             still unknown. This is a bug in the provider."
+        );
         Diagnostic::error("Provider returned an unknown value", detail).at_attribute(name)
     };
     unknown.map(|(name, _)| error(name)).collect()
 }
 
-/// Upgrades a stored object to the current schema. Removed attributes are dropped, and missing ones are null.
+/// Upgrades a stored object to the current schema. Removed attributes are dropped, and missing ones
+/// are null.
 fn upgrade<R: Resource>(kind: &Type, version: u64, stored: &[u8]) -> Result<Value> {
-    let broken = |detail: String| Diagnostic::error("Unable to Read Previously Saved State", detail);
-    let mut stored = pravo_model::json::parse(stored).map_err(|error| broken(format!("The record is not valid JSON: {error}.")))?;
+    let broken =
+        |detail: String| Diagnostic::error("Unable to Read Previously Saved State", detail);
+    let mut stored = pravo_model::json::parse(stored)
+        .map_err(|error| broken(format!("The record is not valid JSON: {error}.")))?;
     if !stored.is_object() {
         return Err(broken("The record is not a JSON object.".to_owned()).into());
     }
@@ -153,7 +230,11 @@ fn upgrade<R: Resource>(kind: &Type, version: u64, stored: &[u8]) -> Result<Valu
         stored = R::upgrade(version, stored)?;
     }
     drop_removed(&mut stored, kind);
-    json::decode(&stored, kind).map_err(|error| broken(format!("The record does not fit {}: {error}.", R::NAME)).at(error.path.clone()).into())
+    json::decode(&stored, kind).map_err(|error| {
+        broken(format!("The record does not fit {}: {error}.", R::NAME))
+            .at(error.path.clone())
+            .into()
+    })
 }
 
 /// Drops the attributes that the type no longer has, at every depth.
@@ -161,10 +242,19 @@ fn drop_removed(stored: &mut serde_json::Value, kind: &Type) {
     use serde_json::Value::{Array, Object};
     match (stored, kind) {
         (Object(attributes), Type::Object(kinds)) => {
-            attributes.retain(|name, value| kinds.get(name.as_str()).inspect(|kind| drop_removed(value, kind)).is_some());
+            attributes.retain(|name, value| {
+                kinds
+                    .get(name.as_str())
+                    .inspect(|kind| drop_removed(value, kind))
+                    .is_some()
+            });
         }
-        (Object(entries), Type::Map(kind)) => entries.values_mut().for_each(|entry| drop_removed(entry, kind)),
-        (Array(elements), Type::List(kind) | Type::Set(kind)) => elements.iter_mut().for_each(|element| drop_removed(element, kind)),
+        (Object(entries), Type::Map(kind)) => entries
+            .values_mut()
+            .for_each(|entry| drop_removed(entry, kind)),
+        (Array(elements), Type::List(kind) | Type::Set(kind)) => elements
+            .iter_mut()
+            .for_each(|element| drop_removed(element, kind)),
         _ => {}
     }
 }

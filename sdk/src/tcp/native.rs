@@ -1,4 +1,5 @@
-//! TCP in native tests. Destinations are checked against the grants, and the test supplies the other end of each connection.
+//! TCP in native tests. Destinations are checked against the grants, and the test supplies the
+//! other end of each connection.
 
 use std::cell::RefCell;
 use std::io::{self, Read, Write};
@@ -10,7 +11,8 @@ use pravo_model::capability::Host;
 use crate::http::{Error, ErrorCode, Result, Tls};
 use crate::testing::sandbox::{call, scoped};
 
-/// The server's end of a connection in a native test. The provider's reads and writes call these methods, with decrypted bytes.
+/// The server's end of a connection in a native test. The provider's reads and writes call these
+/// methods, with decrypted bytes.
 pub trait Peer: Read + Write {
     /// Stands in for the TLS handshake.
     fn start_tls(&mut self) -> io::Result<()>;
@@ -24,7 +26,9 @@ pub trait Peer: Read + Write {
 /// A real server, which has to accept connections without TLS.
 impl Peer for TcpStream {
     fn start_tls(&mut self) -> io::Result<()> {
-        Err(io::Error::other("native tests have no TLS; test it with a scenario"))
+        Err(io::Error::other(
+            "native tests have no TLS; test it with a scenario",
+        ))
     }
 
     fn set_read_timeout(&mut self, timeout: Option<Duration>) -> io::Result<()> {
@@ -38,9 +42,12 @@ thread_local! {
     static SERVER: RefCell<Option<Acceptor>> = const { RefCell::new(None) };
 }
 
-/// Runs `operation` with a function that takes a host and a port, and returns the other end of the connection: a
-/// [`Dialogue`](crate::testing::Dialogue), a [`TcpStream`], or any other [`Peer`].
-pub fn with_tcp_server<P: Peer + 'static, T>(mut accept: impl FnMut(&str, u16) -> io::Result<P> + 'static, operation: impl FnOnce() -> T) -> T {
+/// Runs `operation` with a function that takes a host and a port, and returns the other end of the
+/// connection: a [`Dialogue`](crate::testing::Dialogue), a [`TcpStream`], or any other [`Peer`].
+pub fn with_tcp_server<P: Peer + 'static, T>(
+    mut accept: impl FnMut(&str, u16) -> io::Result<P> + 'static,
+    operation: impl FnOnce() -> T,
+) -> T {
     let acceptor: Acceptor = Box::new(move |host, port| Ok(Box::new(accept(host, port)?)));
     scoped(&SERVER, Some(acceptor), operation)
 }
@@ -57,26 +64,50 @@ pub(super) struct Stream {
 impl Stream {
     pub(super) fn open(name: &str, port: u16) -> Result<Self> {
         let label = super::label(name, port);
-        let host = Host::tcp(name, port).map_err(|error| failure(&label, ErrorCode::Invalid, error.reason))?;
-        let granted = call(|call| call.permissions.stated().map(|grants| grants.grant_for(&host).cloned()).transpose());
+        let host = Host::tcp(name, port)
+            .map_err(|error| failure(&label, ErrorCode::Invalid, error.reason))?;
+        let granted = call(|call| {
+            call.permissions
+                .stated()
+                .map(|grants| grants.grant_for(&host).cloned())
+                .transpose()
+        });
         let granted = granted.map_err(|denial| failure(&label, ErrorCode::Denied, denial))?;
-        let accepted = SERVER.with_borrow_mut(|server| server.as_mut().map(|accept| accept(name, port)));
-        let accepted = accepted.ok_or_else(|| failure(&label, ErrorCode::Denied, "the test has no server; use testing::with_tcp_server"))?;
+        let accepted =
+            SERVER.with_borrow_mut(|server| server.as_mut().map(|accept| accept(name, port)));
+        let accepted = accepted.ok_or_else(|| {
+            failure(
+                &label,
+                ErrorCode::Denied,
+                "the test has no server; use testing::with_tcp_server",
+            )
+        })?;
         let peer = accepted.map_err(|error| failure(&label, ErrorCode::Connect, error))?;
-        let has_operator_tls = granted.is_some_and(|grant| grant.terms().sources().next().is_some());
-        Ok(Self { peer: Some(peer), label, has_tls: false, has_operator_tls })
+        let has_operator_tls =
+            granted.is_some_and(|grant| grant.terms().sources().next().is_some());
+        Ok(Self {
+            peer: Some(peer),
+            label,
+            has_tls: false,
+            has_operator_tls,
+        })
     }
 
     pub(super) fn start_tls(&mut self, tls: Option<Tls>) -> Result<()> {
         if std::mem::replace(&mut self.has_tls, true) {
-            return Err(failure(&self.label, ErrorCode::Invalid, "TLS has already been started"));
+            return Err(failure(
+                &self.label,
+                ErrorCode::Invalid,
+                "TLS has already been started",
+            ));
         }
         if self.has_operator_tls && tls.is_some_and(|tls| tls != Tls::default()) {
             self.peer = None;
             return Err(failure(
                 &self.label,
                 ErrorCode::Denied,
-                "a provider cannot change the TLS settings of a host that has a credential or an authority",
+                "a provider cannot change the TLS settings of a host that has a credential or an \
+                 authority",
             ));
         }
         self.closing_on_error(ErrorCode::Tls, |peer| peer.start_tls())
@@ -87,11 +118,28 @@ impl Stream {
     }
 
     pub(super) fn read(&mut self, most: usize, timeout: Option<Duration>) -> Result<Vec<u8>> {
-        let (peer, mut bytes) = (self.peer.as_mut().ok_or_else(|| closed(&self.label))?, vec![0; most]);
-        let length = peer.set_read_timeout(timeout).and_then(|()| peer.read(&mut bytes)).map_err(|error| {
-            let is_late = matches!(error.kind(), io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock);
-            failure(&self.label, if is_late { ErrorCode::Timeout } else { ErrorCode::Lost }, error)
-        })?;
+        let (peer, mut bytes) = (
+            self.peer.as_mut().ok_or_else(|| closed(&self.label))?,
+            vec![0; most],
+        );
+        let length = peer
+            .set_read_timeout(timeout)
+            .and_then(|()| peer.read(&mut bytes))
+            .map_err(|error| {
+                let is_late = matches!(
+                    error.kind(),
+                    io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock
+                );
+                failure(
+                    &self.label,
+                    if is_late {
+                        ErrorCode::Timeout
+                    } else {
+                        ErrorCode::Lost
+                    },
+                    error,
+                )
+            })?;
         bytes.truncate(length);
         Ok(bytes)
     }
@@ -100,7 +148,11 @@ impl Stream {
         self.closing_on_error(ErrorCode::Lost, |peer| peer.write_all(bytes))
     }
 
-    fn closing_on_error(&mut self, code: ErrorCode, step: impl FnOnce(&mut dyn Peer) -> io::Result<()>) -> Result<()> {
+    fn closing_on_error(
+        &mut self,
+        code: ErrorCode,
+        step: impl FnOnce(&mut dyn Peer) -> io::Result<()>,
+    ) -> Result<()> {
         let mut peer = self.peer.take().ok_or_else(|| closed(&self.label))?;
         step(&mut *peer).map_err(|error| failure(&self.label, code, error))?;
         self.peer = Some(peer);
@@ -113,5 +165,9 @@ fn failure(label: &str, code: ErrorCode, reason: impl std::fmt::Display) -> Erro
 }
 
 fn closed(label: &str) -> Error {
-    failure(label, ErrorCode::Lost, "the connection was closed after an earlier error")
+    failure(
+        label,
+        ErrorCode::Lost,
+        "the connection was closed after an earlier error",
+    )
 }

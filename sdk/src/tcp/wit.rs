@@ -14,7 +14,9 @@ impl Stream {
     }
 
     pub(super) fn start_tls(&mut self, tls: Option<Tls>) -> Result<()> {
-        self.0.start_tls(tls.map(tls_options).as_ref()).map_err(failure)
+        self.0
+            .start_tls(tls.map(tls_options).as_ref())
+            .map_err(failure)
     }
 
     pub(super) fn peer_certificates(&self) -> Vec<Vec<u8>> {
@@ -22,7 +24,12 @@ impl Stream {
     }
 
     pub(super) fn read(&mut self, most: usize, timeout: Option<Duration>) -> Result<Vec<u8>> {
-        self.0.read(most.try_into().unwrap_or(u32::MAX), timeout.map(milliseconds)).map_err(failure)
+        self.0
+            .read(
+                most.try_into().unwrap_or(u32::MAX),
+                timeout.map(milliseconds),
+            )
+            .map_err(failure)
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) -> Result<()> {

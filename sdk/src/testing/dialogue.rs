@@ -14,7 +14,8 @@ enum Step {
     StartTls,
 }
 
-/// A TCP server that expects certain bytes and sends its replies, in order. After the last step, it closes the connection.
+/// A TCP server that expects certain bytes and sends its replies, in order. After the last step, it
+/// closes the connection.
 ///
 /// ```
 /// use pravo_sdk::tcp::Connection;
@@ -60,11 +61,16 @@ impl Dialogue {
     /// The operation's error.
     ///
     /// # Panics
-    /// Panics if the provider does something other than the next step, or if the operation succeeds while steps are left.
+    /// Panics if the provider does something other than the next step, or if the operation succeeds
+    /// while steps are left.
     pub fn run<T>(&self, operation: impl FnOnce() -> crate::Result<T>) -> crate::Result<T> {
         let dialogue = self.clone();
         let result = with_tcp_server(move |_, _| Ok(dialogue.clone()), operation)?;
-        assert!(self.0.borrow().is_empty(), "the provider finished before the step {}", self.next_step());
+        assert!(
+            self.0.borrow().is_empty(),
+            "the provider finished before the step {}",
+            self.next_step()
+        );
         Ok(result)
     }
 
@@ -88,7 +94,9 @@ impl Dialogue {
     fn advance(&self, length: usize) -> usize {
         let mut steps = self.0.borrow_mut();
         match steps.front_mut() {
-            Some(Step::Expect(bytes) | Step::Reply(bytes)) if length < bytes.len() => drop(bytes.drain(..length)),
+            Some(Step::Expect(bytes) | Step::Reply(bytes)) if length < bytes.len() => {
+                drop(bytes.drain(..length))
+            }
             _ => drop(steps.pop_front()),
         }
         length
@@ -99,7 +107,10 @@ impl Read for Dialogue {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let length = match self.0.borrow().front() {
             Some(Step::Reply(bytes)) => bytes.as_slice().read(buffer)?,
-            Some(_) => panic!("the provider waits for a reply at the step {}", self.next_step()),
+            Some(_) => panic!(
+                "the provider waits for a reply at the step {}",
+                self.next_step()
+            ),
             None => 0,
         };
         Ok(self.advance(length))
@@ -109,8 +120,14 @@ impl Read for Dialogue {
 impl Write for Dialogue {
     fn write(&mut self, sent: &[u8]) -> io::Result<usize> {
         let length = match self.0.borrow().front() {
-            Some(Step::Expect(bytes)) if bytes.starts_with(sent) || sent.starts_with(bytes) => bytes.len().min(sent.len()),
-            _ => panic!("the provider sent \"{}\" at the step {}", sent.escape_ascii(), self.next_step()),
+            Some(Step::Expect(bytes)) if bytes.starts_with(sent) || sent.starts_with(bytes) => {
+                bytes.len().min(sent.len())
+            }
+            _ => panic!(
+                "the provider sent \"{}\" at the step {}",
+                sent.escape_ascii(),
+                self.next_step()
+            ),
         };
         Ok(self.advance(length))
     }
@@ -122,7 +139,11 @@ impl Write for Dialogue {
 
 impl Peer for Dialogue {
     fn start_tls(&mut self) -> io::Result<()> {
-        assert!(matches!(self.0.borrow().front(), Some(Step::StartTls)), "the provider started TLS at the step {}", self.next_step());
+        assert!(
+            matches!(self.0.borrow().front(), Some(Step::StartTls)),
+            "the provider started TLS at the step {}",
+            self.next_step()
+        );
         self.advance(0);
         Ok(())
     }

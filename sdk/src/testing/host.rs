@@ -1,4 +1,5 @@
-//! Wraps every call of a [`super::Lab`]: enforces limits and grants, and encodes values as the sandbox does.
+//! Wraps every call of a [`super::Lab`]: enforces limits and grants, and encodes values as the
+//! sandbox does.
 
 use std::cell::RefCell;
 
@@ -22,27 +23,54 @@ pub(super) struct Host {
 impl Host {
     /// A call before the apply.
     pub(super) fn ask<T>(&self, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
-        self.run(Call { is_planning: true, ..self.call(self.limits.for_host()) }, operation)
+        self.run(
+            Call {
+                is_planning: true,
+                ..self.call(self.limits.for_host())
+            },
+            operation,
+        )
     }
 
     /// A call that may change things, with the type's own time limit.
-    pub(super) fn apply<T>(&self, seconds: Option<u64>, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
-        self.run(self.call(self.limits.for_host().for_apply(seconds)), operation)
+    pub(super) fn apply<T>(
+        &self,
+        seconds: Option<u64>,
+        operation: impl FnOnce() -> Reply<T>,
+    ) -> Result<T> {
+        self.run(
+            self.call(self.limits.for_host().for_apply(seconds)),
+            operation,
+        )
     }
 
     fn call(&self, limits: limits::Limits) -> Call {
-        Call { limits, permissions: self.permissions.clone(), ..Call::default() }
+        Call {
+            limits,
+            permissions: self.permissions.clone(),
+            ..Call::default()
+        }
     }
 
     fn run<T>(&self, call: Call, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
         let _watchdog = super::watchdog::Watchdog::for_call(&call.limits);
-        let ((reply, usage), mut call) = scoped(&CALL, Some(call), || (measure(operation), CALL.take().unwrap_or_default()));
+        let ((reply, usage), mut call) = scoped(&CALL, Some(call), || {
+            (measure(operation), CALL.take().unwrap_or_default())
+        });
         self.progress.borrow_mut().append(&mut call.progress);
-        self.warnings.borrow_mut().extend(reply.diagnostics.iter().filter(|diagnostic| !diagnostic.error).cloned());
+        self.warnings.borrow_mut().extend(
+            reply
+                .diagnostics
+                .iter()
+                .filter(|diagnostic| !diagnostic.error)
+                .cloned(),
+        );
         if usage.memory.is_none() && self.limits.memory != Limits::default().memory {
-            return Err(
-                Diagnostic::error("Memory is not counted", "Set pravo_sdk::testing::Allocator as the #[global_allocator] of the tests.").into()
-            );
+            return Err(Diagnostic::error(
+                "Memory is not counted",
+                "Set pravo_sdk::testing::Allocator as the #[global_allocator] of the tests.",
+            )
+            .into());
         }
         call.spend(Limit::Memory, usage.memory.unwrap_or(0));
         call.spend(Limit::CpuTime, usage.cpu_time.as_millis());
@@ -51,12 +79,17 @@ impl Host {
             return Err(beyond(exceeded));
         }
         let failed = reply.has_errors();
-        reply.value.filter(|_| !failed).ok_or(Diagnostics(reply.diagnostics))
+        reply
+            .value
+            .filter(|_| !failed)
+            .ok_or(Diagnostics(reply.diagnostics))
     }
 
     /// A value as the provider receives it.
     pub(super) fn sent(&self, value: &Value, kind: &Type) -> Result<Value> {
-        msgpack::encode(value, kind).and_then(|bytes| msgpack::decode_sparse(&bytes, kind, any_size())).map_err(untransferable)
+        msgpack::encode(value, kind)
+            .and_then(|bytes| msgpack::decode_sparse(&bytes, kind, any_size()))
+            .map_err(untransferable)
     }
 
     /// A value as pravo receives it.
@@ -79,28 +112,50 @@ impl Host {
 
     /// Like [`Host::result`], for the result of a data source.
     pub(super) fn data_result(&self, value: Value, kind: &Type) -> Result<Value> {
-        self.received_within(&value, kind, self.limits.for_host().data_result()).and_then(|_| known(value))
+        self.received_within(&value, kind, self.limits.for_host().data_result())
+            .and_then(|_| known(value))
     }
 }
 
 fn known(result: Value) -> Result<Value> {
     if !result.is_wholly_known() {
-        return Err(Diagnostic::error("Provider returned an unknown value", "Only a plan may contain unknown values.").into());
+        return Err(Diagnostic::error(
+            "Provider returned an unknown value",
+            "Only a plan may contain unknown values.",
+        )
+        .into());
     }
     Ok(result)
 }
 
 fn any_size() -> codec::Limits {
-    codec::Limits { bytes: usize::MAX, ..codec::Limits::default() }
+    codec::Limits {
+        bytes: usize::MAX,
+        ..codec::Limits::default()
+    }
 }
 
 fn beyond(exceeded: Exceeded) -> Diagnostics {
     let is_time = matches!(exceeded.limit, Limit::CpuTime | Limit::WallClock);
-    let help = if is_time { " A resource type can ask for more time with #[pravo(timeout = \"1h\")]." } else { "" };
-    let detail = format!("pravo would abort this call: {exceeded} (in a test: Lab::limits_mut).{help}");
-    Diagnostic::error(format!("The provider exceeded its {} limit", exceeded.limit.name()), detail).into()
+    let help = if is_time {
+        " A resource type can ask for more time with #[pravo(timeout = \"1h\")]."
+    } else {
+        ""
+    };
+    let detail =
+        format!("pravo would abort this call: {exceeded} (in a test: Lab::limits_mut).{help}");
+    Diagnostic::error(
+        format!("The provider exceeded its {} limit", exceeded.limit.name()),
+        detail,
+    )
+    .into()
 }
 
 fn untransferable(error: codec::CodecError) -> Diagnostics {
-    Diagnostic::error("The value cannot be transferred to or from the sandbox", error.problem).at(error.path).into()
+    Diagnostic::error(
+        "The value cannot be transferred to or from the sandbox",
+        error.problem,
+    )
+    .at(error.path)
+    .into()
 }

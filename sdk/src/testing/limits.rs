@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use pravo_model::limits::{self, Limit};
 
-/// The limits of one call. The defaults are the sandbox's. A native call cannot be stopped, so a call that exceeds a limit fails
-/// when it returns.
+/// The limits of one call. The defaults are the sandbox's. A native call cannot be stopped, so a
+/// call that exceeds a limit fails when it returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Limits {
-    /// The size in bytes of one value, file or HTTP body that is transferred to or from the sandbox.
+    /// The size in bytes of one value, file or HTTP body that is transferred to or from the
+    /// sandbox.
     pub transfer: usize,
     /// Bytes written to files.
     pub written: usize,

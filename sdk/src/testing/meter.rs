@@ -1,4 +1,5 @@
-//! Measures the memory and time that a native call uses. Counts are per thread, since tests run in parallel.
+//! Measures the memory and time that a native call uses. Counts are per thread, since tests run in
+//! parallel.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
@@ -10,8 +11,8 @@ thread_local! {
     static PEAK: Cell<isize> = const { Cell::new(0) };
 }
 
-/// The system allocator, with counters for the memory limit. A library cannot set the global allocator, so a provider's tests
-/// must:
+/// The system allocator, with counters for the memory limit. A library cannot set the global
+/// allocator, so a provider's tests must:
 ///
 /// ```
 /// #[global_allocator]
@@ -20,11 +21,16 @@ thread_local! {
 pub struct Allocator;
 
 fn count(freed: usize, allocated: usize) {
-    HELD.set(HELD.get().saturating_sub_unsigned(freed).saturating_add_unsigned(allocated));
+    HELD.set(
+        HELD.get()
+            .saturating_sub_unsigned(freed)
+            .saturating_add_unsigned(allocated),
+    );
     PEAK.set(PEAK.get().max(HELD.get()));
 }
 
-// SAFETY: every call goes to `System` unchanged. The counters have no destructor, so they neither allocate nor panic.
+// SAFETY: every call goes to `System` unchanged. The counters have no destructor, so they neither
+// allocate nor panic.
 #[allow(unsafe_code)]
 unsafe impl GlobalAlloc for Allocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
@@ -58,13 +64,24 @@ pub(super) fn measure<T>(operation: impl FnOnce() -> T) -> (T, Usage) {
     let (start, cpu_start) = (Instant::now(), thread_time());
     let result = operation();
     let memory = (PEAK.get() > 0).then(|| PEAK.get().unsigned_abs());
-    let cpu_time = thread_time().zip(cpu_start).map_or(start.elapsed(), |(end, start)| end.saturating_sub(start));
-    (result, Usage { memory, cpu_time, elapsed: start.elapsed() })
+    let cpu_time = thread_time()
+        .zip(cpu_start)
+        .map_or(start.elapsed(), |(end, start)| end.saturating_sub(start));
+    (
+        result,
+        Usage {
+            memory,
+            cpu_time,
+            elapsed: start.elapsed(),
+        },
+    )
 }
 
 fn thread_time() -> Option<Duration> {
     #[cfg(unix)]
-    return rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime).try_into().ok();
+    return rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime)
+        .try_into()
+        .ok();
     #[cfg(not(unix))]
     None
 }

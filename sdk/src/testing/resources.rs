@@ -6,7 +6,9 @@ use pravo_model::contract::proposed::proposed_new;
 use pravo_model::contract::replacing::requires_replace;
 use pravo_model::contract::shape::Shape;
 use pravo_model::contract::validity::{Problem, assert_plan_valid};
-use pravo_model::provider::{ApplyRequest, CurrentObject, PlanRequest, PlannedObject, Reply, StoredObject};
+use pravo_model::provider::{
+    ApplyRequest, CurrentObject, PlanRequest, PlannedObject, Reply, StoredObject,
+};
 
 use super::Lab;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
@@ -20,13 +22,34 @@ impl Lab {
         let (sent, kind) = self.validated(Kind::Managed, type_name, config)?;
         let shape = Shape::from(self.block(Kind::Managed, type_name)?);
         let private = self.private(type_name, prior);
-        let (prior, config) = (self.host.received(prior, &kind)?, self.host.received(&sent, &kind)?);
-        let proposed = self.host.sent(&proposed_new(shape, &prior, &config), &kind)?;
-        let mut plan = self.ask_plan(type_name, PlanRequest { prior: self.host.sent(&prior, &kind)?, config: sent, proposed, private })?;
+        let (prior, config) = (
+            self.host.received(prior, &kind)?,
+            self.host.received(&sent, &kind)?,
+        );
+        let proposed = self
+            .host
+            .sent(&proposed_new(shape, &prior, &config), &kind)?;
+        let mut plan = self.ask_plan(
+            type_name,
+            PlanRequest {
+                prior: self.host.sent(&prior, &kind)?,
+                config: sent,
+                proposed,
+                private,
+            },
+        )?;
         let planned = self.host.received(&plan.planned, &kind)?;
-        refuse(INVALID_PLAN, assert_plan_valid(shape, &prior, &config, &planned))?;
+        refuse(
+            INVALID_PLAN,
+            assert_plan_valid(shape, &prior, &config, &planned),
+        )?;
         plan.requires_replace = requires_replace(shape, &prior, &planned, &plan.requires_replace)
-            .map_err(|path| Diagnostic::error(INVALID_PLAN, format!("{path} forces a replacement, but is not an attribute.")))?;
+            .map_err(|path| {
+            Diagnostic::error(
+                INVALID_PLAN,
+                format!("{path} forces a replacement, but is not an attribute."),
+            )
+        })?;
         Ok(plan)
     }
 
@@ -39,13 +62,24 @@ impl Lab {
         }
         let block = self.block(Kind::Managed, type_name)?;
         let (shape, kind) = (Shape::from(block), block.value_type());
-        let (sent, received) = (|value: &Value| self.host.sent(value, &kind), |value: &Value| self.host.received(value, &kind));
-        let request =
-            ApplyRequest { prior: sent(prior)?, planned: sent(&plan.planned)?, config: sent(&shape.complete(config))?, private: plan.private };
+        let (sent, received) = (
+            |value: &Value| self.host.sent(value, &kind),
+            |value: &Value| self.host.received(value, &kind),
+        );
+        let request = ApplyRequest {
+            prior: sent(prior)?,
+            planned: sent(&plan.planned)?,
+            config: sent(&shape.complete(config))?,
+            private: plan.private,
+        };
         let result = self.record(type_name, self.ask_apply(type_name, &request)?)?;
         refuse(
             "Provider produced an inconsistent result",
-            assert_resource_compatible(&self.server.schema().resources[type_name], &received(&plan.planned)?, &received(&result)?),
+            assert_resource_compatible(
+                &self.server.schema().resources[type_name],
+                &received(&plan.planned)?,
+                &received(&result)?,
+            ),
         )?;
         Ok(result)
     }
@@ -57,59 +91,133 @@ impl Lab {
 
     /// Reads an object. Returns null if it no longer exists.
     pub fn read(&self, type_name: &str, recorded: &Value) -> Result<Value> {
-        let object = CurrentObject { value: recorded.clone(), private: self.private(type_name, recorded) };
-        self.record(type_name, self.host.ask(|| self.server.read(&self.configured, type_name, &object))?)
+        let object = CurrentObject {
+            value: recorded.clone(),
+            private: self.private(type_name, recorded),
+        };
+        self.record(
+            type_name,
+            self.host
+                .ask(|| self.server.read(&self.configured, type_name, &object))?,
+        )
     }
 
     /// Reads several objects in one call, as pravo does for a `bulk` type.
     pub fn read_all(&self, type_name: &str, recorded: &[Value]) -> Result<Vec<Result<Value>>> {
-        let objects: Vec<_> = recorded.iter().map(|value| CurrentObject { value: value.clone(), private: self.private(type_name, value) }).collect();
-        let replies = self.host.ask(|| Reply::of(self.server.read_all(&self.configured, type_name, &objects)))?;
-        Ok(replies.into_iter().map(|reply| self.record(type_name, self.host.ask(|| reply)?)).collect())
+        let objects: Vec<_> = recorded
+            .iter()
+            .map(|value| CurrentObject {
+                value: value.clone(),
+                private: self.private(type_name, value),
+            })
+            .collect();
+        let replies = self
+            .host
+            .ask(|| Reply::of(self.server.read_all(&self.configured, type_name, &objects)))?;
+        Ok(replies
+            .into_iter()
+            .map(|reply| self.record(type_name, self.host.ask(|| reply)?))
+            .collect())
     }
 
     /// Plans the deletion and deletes.
     pub fn delete(&self, type_name: &str, recorded: &Value) -> Result<()> {
-        let request = PlanRequest { prior: recorded.clone(), config: Value::Null, proposed: Value::Null, private: self.private(type_name, recorded) };
+        let request = PlanRequest {
+            prior: recorded.clone(),
+            config: Value::Null,
+            proposed: Value::Null,
+            private: self.private(type_name, recorded),
+        };
         let private = self.ask_plan(type_name, request)?.private;
-        self.ask_apply(type_name, &ApplyRequest { prior: recorded.clone(), planned: Value::Null, config: Value::Null, private }).map(drop)
+        self.ask_apply(
+            type_name,
+            &ApplyRequest {
+                prior: recorded.clone(),
+                planned: Value::Null,
+                config: Value::Null,
+                private,
+            },
+        )
+        .map(drop)
     }
 
     /// Imports an object by its ID.
     pub fn import(&self, type_name: &str, id: &str) -> Result<Value> {
-        self.record(type_name, self.host.ask(|| self.server.import(&self.configured, type_name, id))?)
+        self.record(
+            type_name,
+            self.host
+                .ask(|| self.server.import(&self.configured, type_name, id))?,
+        )
     }
 
     /// Upgrades attributes that were stored with the given schema version.
-    pub fn upgrade(&self, type_name: &str, version: u64, stored: &serde_json::Value) -> Result<Value> {
-        let stored = StoredObject { type_name: type_name.to_owned(), version, json: stored.to_string().into_bytes() };
+    pub fn upgrade(
+        &self,
+        type_name: &str,
+        version: u64,
+        stored: &serde_json::Value,
+    ) -> Result<Value> {
+        let stored = StoredObject {
+            type_name: type_name.to_owned(),
+            version,
+            json: stored.to_string().into_bytes(),
+        };
         self.host.ask(|| self.server.upgrade(&stored))
     }
 
-    /// The private data of an object that an earlier step returned. Later steps pass it to the provider along with that object.
+    /// The private data of an object that an earlier step returned. Later steps pass it to the
+    /// provider along with that object.
     pub fn private(&self, type_name: &str, object: &Value) -> Vec<u8> {
-        self.private.borrow().get(&(type_name.to_owned(), object.clone())).cloned().unwrap_or_default()
+        self.private
+            .borrow()
+            .get(&(type_name.to_owned(), object.clone()))
+            .cloned()
+            .unwrap_or_default()
     }
 
     fn ask_plan(&self, type_name: &str, request: PlanRequest) -> Result<PlannedObject> {
-        self.host.ask(|| only(self.server.plan_all(&self.configured, type_name, &[request])))
+        self.host.ask(|| {
+            only(
+                self.server
+                    .plan_all(&self.configured, type_name, &[request]),
+            )
+        })
     }
 
     fn ask_apply(&self, type_name: &str, request: &ApplyRequest) -> Result<CurrentObject> {
-        let seconds = self.server.schema().resources.get(type_name).and_then(|schema| schema.apply_seconds);
-        self.host.apply(seconds, || self.server.apply(&self.configured, type_name, request))
+        let seconds = self
+            .server
+            .schema()
+            .resources
+            .get(type_name)
+            .and_then(|schema| schema.apply_seconds);
+        self.host.apply(seconds, || {
+            self.server.apply(&self.configured, type_name, request)
+        })
     }
 
     fn record(&self, type_name: &str, object: CurrentObject) -> Result<Value> {
-        let value = self.host.result(object.value, &self.block(Kind::Managed, type_name)?.value_type())?;
+        let value = self.host.result(
+            object.value,
+            &self.block(Kind::Managed, type_name)?.value_type(),
+        )?;
         if !value.is_null() {
-            self.private.borrow_mut().insert((type_name.to_owned(), value.clone()), object.private);
+            self.private
+                .borrow_mut()
+                .insert((type_name.to_owned(), value.clone()), object.private);
         }
         Ok(value)
     }
 }
 
 fn refuse(summary: &str, problems: Vec<Problem>) -> Result<()> {
-    let errors: Vec<_> = problems.into_iter().map(|problem| Diagnostic::error(summary, problem.message).at(problem.path)).collect();
-    if errors.is_empty() { Ok(()) } else { Err(Diagnostics(errors)) }
+    let errors: Vec<_> = problems
+        .into_iter()
+        .map(|problem| Diagnostic::error(summary, problem.message).at(problem.path))
+        .collect();
+    if errors.is_empty() {
+        Ok(())
+    } else {
+        Err(Diagnostics(errors))
+    }
 }

@@ -1,4 +1,5 @@
-//! The host of native tests, one per thread: limits of a call, a clock that skips pauses, progress and interruption.
+//! The host of native tests, one per thread: limits of a call, a clock that skips pauses, progress
+//! and interruption.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -13,7 +14,8 @@ use pravo_model::limits::{Exceeded, Limit, Limits};
 #[derive(Clone, Default)]
 pub(crate) struct Permissions {
     pub(crate) grants: Grants,
-    /// Whether the test supplied the manifest's needs. If not, every host and the root directory are granted.
+    /// Whether the test supplied the manifest's needs. If not, every host and the root directory
+    /// are granted.
     pub(crate) is_stated: bool,
 }
 
@@ -37,19 +39,27 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    /// Counts usage towards a limit. Once it is exceeded, the call fails whatever the provider does next.
+    /// Counts usage towards a limit. Once it is exceeded, the call fails whatever the provider does
+    /// next.
     pub(crate) fn spend(&mut self, limit: Limit, amount: impl TryInto<u64>) {
         let used = self.used.entry(limit).or_default();
         *used = used.saturating_add(amount.try_into().unwrap_or(u64::MAX));
     }
 
     pub(crate) fn exceeded(&self) -> Option<Exceeded> {
-        self.used.iter().find(|(limit, used)| **used > self.limits.get(**limit)).map(|(limit, _)| self.limits.exceeded(*limit))
+        self.used
+            .iter()
+            .find(|(limit, used)| **used > self.limits.get(**limit))
+            .map(|(limit, _)| self.limits.exceeded(*limit))
     }
 
     /// Checks that this many bytes may be transferred at once.
     pub(crate) fn transfer(&self, bytes: usize) -> Result<(), Exceeded> {
-        if bytes > self.limits.size(Limit::Transfer) { Err(self.limits.exceeded(Limit::Transfer)) } else { Ok(()) }
+        if bytes > self.limits.size(Limit::Transfer) {
+            Err(self.limits.exceeded(Limit::Transfer))
+        } else {
+            Ok(())
+        }
     }
 }
 
@@ -60,7 +70,11 @@ thread_local! {
 }
 
 /// Sets a thread-local variable for the duration of an operation.
-pub(crate) fn scoped<V, T>(key: &'static LocalKey<RefCell<V>>, value: V, operation: impl FnOnce() -> T) -> T {
+pub(crate) fn scoped<V, T>(
+    key: &'static LocalKey<RefCell<V>>,
+    value: V,
+    operation: impl FnOnce() -> T,
+) -> T {
     let before = key.replace(value);
     let result = catch_unwind(AssertUnwindSafe(operation));
     key.set(before);
@@ -72,13 +86,19 @@ pub(crate) fn call<T>(look: impl FnOnce(&mut Call) -> T) -> T {
     CALL.with_borrow_mut(|call| look(call.as_mut().unwrap_or(&mut Call::default())))
 }
 
-/// Runs `operation` as if the operator pressed Ctrl-C once the provider has paused for a total of `after`.
+/// Runs `operation` as if the operator pressed Ctrl-C once the provider has paused for a total of
+/// `after`.
 pub fn with_interrupt<T>(after: Duration, operation: impl FnOnce() -> T) -> T {
-    scoped(&INTERRUPT, Some(SKIPPED.get().saturating_add(after)), operation)
+    scoped(
+        &INTERRUPT,
+        Some(SKIPPED.get().saturating_add(after)),
+        operation,
+    )
 }
 
 pub(crate) fn stopping() -> bool {
-    INTERRUPT.with_borrow(|at| at.is_some_and(|at| SKIPPED.get() >= at)) || call(|call| call.exceeded().is_some())
+    INTERRUPT.with_borrow(|at| at.is_some_and(|at| SKIPPED.get() >= at))
+        || call(|call| call.exceeded().is_some())
 }
 
 /// Whether the pause ran to its end.

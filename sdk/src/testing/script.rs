@@ -25,13 +25,18 @@ impl Script {
 
     /// Expects a request, such as `GET /zones?page=2`, and returns `response` for it.
     pub fn answer(self, request: &str, response: Response) -> Self {
-        self.expected.borrow_mut().push_back((request.to_owned(), Ok(response)));
+        self.expected
+            .borrow_mut()
+            .push_back((request.to_owned(), Ok(response)));
         self
     }
 
     /// Expects a request, and fails it without a response.
     pub fn fail(self, request: &str, code: ErrorCode) -> Self {
-        self.expected.borrow_mut().push_back((request.to_owned(), Err(Error::new(code, format!("{request}: {code:?}")))));
+        self.expected.borrow_mut().push_back((
+            request.to_owned(),
+            Err(Error::new(code, format!("{request}: {code:?}"))),
+        ));
         self
     }
 
@@ -41,11 +46,17 @@ impl Script {
     /// The operation's error.
     ///
     /// # Panics
-    /// Panics if a request differs from the next expected one, or if the operation succeeds while requests are still expected.
+    /// Panics if a request differs from the next expected one, or if the operation succeeds while
+    /// requests are still expected.
     pub fn run<T>(&self, operation: impl FnOnce() -> crate::Result<T>) -> crate::Result<T> {
         let script = self.clone();
         let result = with_server(move |request| script.serve(request), operation)?;
-        let missing: Vec<_> = self.expected.take().into_iter().map(|(request, _)| request).collect();
+        let missing: Vec<_> = self
+            .expected
+            .take()
+            .into_iter()
+            .map(|(request, _)| request)
+            .collect();
         assert!(missing.is_empty(), "the provider did not send {missing:?}");
         Ok(result)
     }
@@ -58,8 +69,13 @@ impl Script {
     fn serve(&self, request: &Request) -> Result<Response> {
         self.received.borrow_mut().push(request.clone());
         let line = format!("{} {}", request.method, request.path());
-        let Some((expected, answer)) = self.expected.borrow_mut().pop_front() else { panic!("the provider sent {line} after the end of the script") };
-        assert_eq!(line, expected, "the provider sent a different request than the script expects");
+        let Some((expected, answer)) = self.expected.borrow_mut().pop_front() else {
+            panic!("the provider sent {line} after the end of the script")
+        };
+        assert_eq!(
+            line, expected,
+            "the provider sent a different request than the script expects"
+        );
         answer
     }
 }

@@ -1,4 +1,5 @@
-//! Aborts the test process if a call never returns, since a native call cannot be stopped on its own.
+//! Aborts the test process if a call never returns, since a native call cannot be stopped on its
+//! own.
 
 use std::io::Write;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
@@ -19,14 +20,20 @@ impl Watchdog {
         let (test, limit) = (std::thread::current(), limits.time(Limit::WallClock));
         Self::start(limit + GRACE, move || {
             // The test runner would capture `eprintln!` and lose it.
-            let _ = writeln!(std::io::stderr(), "{}: a call has not returned; its wall-clock limit is {limit:?}", test.name().unwrap_or("a test"));
+            let _ = writeln!(
+                std::io::stderr(),
+                "{}: a call has not returned; its wall-clock limit is {limit:?}",
+                test.name().unwrap_or("a test")
+            );
             std::process::exit(101);
         })
     }
 
     fn start(time: Duration, expired: impl FnOnce() + Send + 'static) -> Self {
         let (_alive, dropped) = channel();
-        std::thread::spawn(move || (dropped.recv_timeout(time) == Err(RecvTimeoutError::Timeout)).then(expired));
+        std::thread::spawn(move || {
+            (dropped.recv_timeout(time) == Err(RecvTimeoutError::Timeout)).then(expired)
+        });
         Self { _alive }
     }
 }
@@ -39,7 +46,8 @@ mod tests {
     fn it_fires_unless_it_is_dropped() {
         for (time, is_kept) in [(Duration::ZERO, true), (Duration::MAX, false)] {
             let (fire, fired) = channel();
-            let _watchdog = is_kept.then_some(Watchdog::start(time, move || fire.send(()).unwrap()));
+            let _watchdog =
+                is_kept.then_some(Watchdog::start(time, move || fire.send(()).unwrap()));
             assert_eq!(fired.recv().is_ok(), is_kept);
         }
     }

@@ -43,7 +43,12 @@ impl Resource for Faulty {
         let write = |path, size| files::write(path, &vec![0; size], WriteMode::Atomic, 0o600);
         match planned.fault.as_str() {
             "unknown" => return Ok(planned),
-            "large" => return Ok(Self { id: "x".repeat(101).into(), ..planned }),
+            "large" => {
+                return Ok(Self {
+                    id: "x".repeat(101).into(),
+                    ..planned
+                });
+            }
             "slow" => host::sleep(Duration::from_secs(121))?,
             "outside" => write("../a", 1)?,
             "files" => write("a", 1).and(write("b", 1))?,
@@ -55,7 +60,10 @@ impl Resource for Faulty {
             path if path.contains('.') => write(path, 1)?,
             _ => {}
         }
-        Ok(Self { id: "id".into(), ..planned })
+        Ok(Self {
+            id: "id".into(),
+            ..planned
+        })
     }
 }
 
@@ -66,7 +74,11 @@ fn every_fault_fails_its_step() {
     let mut lab = Lab::new(Provider::new("1.0.0").resource::<Faulty>()).unwrap();
     let limits = lab.limits_mut();
     (limits.transfer, limits.files, limits.written) = (100, 1, 10);
-    let create = |fault| with_root(root.path(), || lab.create("faulty", &value!({"fault": fault})));
+    let create = |fault| {
+        with_root(root.path(), || {
+            lab.create("faulty", &value!({"fault": fault}))
+        })
+    };
     for (fault, message) in [
         ("plan", "fault: Provider produced an invalid plan"),
         ("result", "id: Provider produced an inconsistent result"),
@@ -85,9 +97,15 @@ fn every_fault_fails_its_step() {
     ] {
         assert_fails(create(fault), message);
     }
-    assert_fails(lab.delete("faulty", &create("freed").unwrap()), "mark it #[pravo(plans_delete)]");
+    assert_fails(
+        lab.delete("faulty", &create("freed").unwrap()),
+        "mark it #[pravo(plans_delete)]",
+    );
     lab.limits_mut().cpu_time = Duration::from_millis(1);
-    assert_fails(lab.create("faulty", &value!({"fault": "busy"})), "cpu-time limit of 1ms");
+    assert_fails(
+        lab.create("faulty", &value!({"fault": "busy"})),
+        "cpu-time limit of 1ms",
+    );
 }
 
 #[test]
@@ -95,8 +113,16 @@ fn only_stated_directories_are_written() -> Result<()> {
     let root = tempfile::tempdir().unwrap();
     std::fs::create_dir(root.path().join("out")).unwrap();
     let needs = r#"{"fs": [{"path": ".", "access": "read"}, {"path": "out", "access": "write"}]}"#;
-    let lab = Lab::with_needs(Provider::new("1.0.0").resource::<Faulty>(), &Value::Null, needs)?;
-    let write = |path| with_root(root.path(), || lab.create("faulty", &value!({"fault": path})));
+    let lab = Lab::with_needs(
+        Provider::new("1.0.0").resource::<Faulty>(),
+        &Value::Null,
+        needs,
+    )?;
+    let write = |path| {
+        with_root(root.path(), || {
+            lab.create("faulty", &value!({"fault": path}))
+        })
+    };
     assert_fails(write("a.txt"), "with write access");
     write("out/a.cue").map(drop)
 }
@@ -120,20 +146,44 @@ impl DataSource for Search {
 #[test]
 fn requests_follow_the_manifest() -> Result<()> {
     let needs = r#"{"net": ["*.a.example", "127.0.0.1"], "reads": ["POST /*/search?q=*"]}"#;
-    let mut lab = Lab::with_needs(Provider::new("1.0.0").data_source::<Search>(), &Value::Null, needs)?;
-    let post = |lab: &Lab, url| with_server(|_| Ok(Response::new(200)), || lab.read_data("search", &value!({"url": url})));
+    let mut lab = Lab::with_needs(
+        Provider::new("1.0.0").data_source::<Search>(),
+        &Value::Null,
+        needs,
+    )?;
+    let post = |lab: &Lab, url| {
+        with_server(
+            |_| Ok(Response::new(200)),
+            || lab.read_data("search", &value!({"url": url})),
+        )
+    };
     post(&lab, "https://API.a.example/v1/search?q=1#top")?;
     for (url, message) in [
-        ("https://b.example/v1/search?q=1", "b.example:443 is not granted"),
+        (
+            "https://b.example/v1/search?q=1",
+            "b.example:443 is not granted",
+        ),
         ("https://api.a.example:8443/v1/search?q=1", "is not granted"),
         ("http://127.0.0.1/v1/search?q=1", "is a private address"),
-        ("https://api.a.example/v1/search?q=1&delete=1", "only reads are sent"),
-        ("https://me:secret@api.a.example/", "POST https://api.a.example/: the URL must"),
+        (
+            "https://api.a.example/v1/search?q=1&delete=1",
+            "only reads are sent",
+        ),
+        (
+            "https://me:secret@api.a.example/",
+            "POST https://api.a.example/: the URL must",
+        ),
     ] {
         assert_fails(post(&lab, url), message);
     }
-    assert_fails(lab.allow(r#"{"net": ["*.b.example"]}"#), "does not declare this wildcard");
+    assert_fails(
+        lab.allow(r#"{"net": ["*.b.example"]}"#),
+        "does not declare this wildcard",
+    );
     lab.allow(r#"{"net": ["b.example"]}"#)?;
-    assert_fails(post(&lab, "https://api.a.example/v1/search?q=1"), "is not granted");
+    assert_fails(
+        post(&lab, "https://api.a.example/v1/search?q=1"),
+        "is not granted",
+    );
     post(&lab, "https://b.example/v1/search?q=1").map(drop)
 }

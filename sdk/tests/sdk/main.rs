@@ -21,13 +21,25 @@ fn with_unknowns(value: Value) -> Value {
     match value {
         Value::String(text) if text == "?" => Value::Unknown,
         Value::List(elements) => Value::List(elements.into_iter().map(with_unknowns).collect()),
-        Value::Map(entries) => Value::object(entries.into_iter().map(|(key, value)| (key, with_unknowns(value)))),
+        Value::Map(entries) => Value::object(
+            entries
+                .into_iter()
+                .map(|(key, value)| (key, with_unknowns(value))),
+        ),
         value => value,
     }
 }
 
 #[track_caller]
 fn assert_fails<T: std::fmt::Debug>(result: Result<T>, expected: &str) {
-    let errors: Vec<_> = result.unwrap_err().0.iter().map(|error| format!("{}: {}: {}", error.path, error.summary, error.detail)).collect();
-    assert!(errors.iter().any(|error| error.contains(expected)), "{errors:?}");
+    let errors: Vec<_> = result
+        .unwrap_err()
+        .0
+        .iter()
+        .map(|error| format!("{}: {}: {}", error.path, error.summary, error.detail))
+        .collect();
+    assert!(
+        errors.iter().any(|error| error.contains(expected)),
+        "{errors:?}"
+    );
 }

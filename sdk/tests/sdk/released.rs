@@ -21,9 +21,16 @@ pub struct Card {
 impl Card {
     fn write(self) -> Result<Self> {
         let path = format!("{}.card", self.name);
-        let text = format!("{}, {}!\n", self.word.known().map_or("", String::as_str), self.name);
+        let text = format!(
+            "{}, {}!\n",
+            self.word.known().map_or("", String::as_str),
+            self.name
+        );
         files::write(&path, text.as_bytes(), WriteMode::Atomic, 0o644).map_err(failed)?;
-        Ok(Self { id: path.into(), ..self })
+        Ok(Self {
+            id: path.into(),
+            ..self
+        })
     }
 }
 
@@ -81,7 +88,12 @@ mod tests {
         with_root(root.path(), || {
             let lab = Lab::new(super::provider())?;
             let card = lab.create("greeting_card", &Value::object([("name", "Ann".into())]))?;
-            assert_eq!(std::fs::read_to_string(root.path().join("Ann.card")).ok().as_deref(), Some("Hello, Ann!\n"));
+            assert_eq!(
+                std::fs::read_to_string(root.path().join("Ann.card"))
+                    .ok()
+                    .as_deref(),
+                Some("Hello, Ann!\n")
+            );
             lab.delete("greeting_card", &card)?;
             assert!(!root.path().join("Ann.card").exists());
             Ok(())

@@ -39,7 +39,12 @@ impl Resource for Key {
 
 fn lab() -> Lab {
     let needs = r#"{"net": [{"host": {"setting": "host", "default_port": 6379}, "tcp": true}]}"#;
-    Lab::with_needs(Provider::configured("1.0.0", Ok).resource::<Key>(), &value!({"host": "cache.invalid"}), needs).unwrap()
+    Lab::with_needs(
+        Provider::configured("1.0.0", Ok).resource::<Key>(),
+        &value!({"host": "cache.invalid"}),
+        needs,
+    )
+    .unwrap()
 }
 
 #[test]
@@ -47,26 +52,52 @@ fn a_lab_grants_the_configured_host_and_plays_a_dialogue() -> Result<()> {
     let (mut lab, key) = (lab(), value!({"name": "a"}));
     let server = |reply: &str| Dialogue::new().expect_tls().expect("SET a").reply(reply);
     server("OK").run(|| lab.create("key", &key))?;
-    assert_fails(server("O").run(|| lab.create("key", &key)), "TCP cache.invalid:6379: the server closed the connection");
+    assert_fails(
+        server("O").run(|| lab.create("key", &key)),
+        "TCP cache.invalid:6379: the server closed the connection",
+    );
     lab.allow(r#"{"net": ["cache.invalid:6379"]}"#)?;
-    assert_fails(server("OK").run(|| lab.create("key", &key)), r#"$allow: net: [{host: "cache.invalid:6379", tcp: true}]"#);
+    assert_fails(
+        server("OK").run(|| lab.create("key", &key)),
+        r#"$allow: net: [{host: "cache.invalid:6379", tcp: true}]"#,
+    );
     Ok(())
 }
 
 #[test]
 #[should_panic(expected = r#"the provider sent "b" at the step expect("a")"#)]
 fn other_bytes_fail_the_test() {
-    drop(Dialogue::new().expect_tls().expect("SET a").run(|| lab().create("key", &value!({"name": "b"}))));
+    drop(
+        Dialogue::new()
+            .expect_tls()
+            .expect("SET a")
+            .run(|| lab().create("key", &value!({"name": "b"}))),
+    );
 }
 
 #[test]
 fn a_real_server_can_be_the_other_end() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
-    let mut connection = with_tcp_server(move |_, _| TcpStream::connect(address), || Connection::open("cache.invalid", 6379)).unwrap();
+    let mut connection = with_tcp_server(
+        move |_, _| TcpStream::connect(address),
+        || Connection::open("cache.invalid", 6379),
+    )
+    .unwrap();
     connection.set_read_timeout(Some(Duration::from_millis(1)));
     assert_eq!(connection.receive(1).unwrap_err().code, ErrorCode::Timeout);
     connection.set_read_timeout(None);
-    listener.accept().unwrap().0.write_all(b"one\ntwo\n").unwrap();
-    assert_eq!(BufReader::new(connection).lines().map(std::io::Result::unwrap).collect::<Vec<_>>(), ["one", "two"]);
+    listener
+        .accept()
+        .unwrap()
+        .0
+        .write_all(b"one\ntwo\n")
+        .unwrap();
+    assert_eq!(
+        BufReader::new(connection)
+            .lines()
+            .map(std::io::Result::unwrap)
+            .collect::<Vec<_>>(),
+        ["one", "two"]
+    );
 }

@@ -1,7 +1,9 @@
-//! The cloud: objects in places, and the credentials for accessing them. It knows nothing about plans or records.
+//! The cloud: objects in places, and the credentials for accessing them. It knows nothing about
+//! plans or records.
 //!
-//! A place is a region of an account (`east/prod`), or a cluster. The project must never touch the region `north` or the account `stranger`,
-//! where somebody else keeps objects under every name that the project may use.
+//! A place is a region of an account (`east/prod`), or a cluster. The project must never touch the
+//! region `north` or the account `stranger`, where somebody else keeps objects under every name
+//! that the project may use.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -49,9 +51,13 @@ pub struct Locator {
 }
 
 impl Locator {
-    /// The object that a value was read from. Only the checks use `place`: the provider looks wherever it is pointed.
+    /// The object that a value was read from. Only the checks use `place`: the provider looks
+    /// wherever it is pointed.
     pub fn of(value: &Value) -> Option<Self> {
-        Some(Self { place: value.attribute("place").as_str()?.to_owned(), id: value.attribute("id").as_str()?.to_owned() })
+        Some(Self {
+            place: value.attribute("place").as_str()?.to_owned(),
+            id: value.attribute("id").as_str()?.to_owned(),
+        })
     }
 }
 
@@ -98,12 +104,17 @@ pub struct Cloud {
 
 impl Cloud {
     pub fn new() -> Self {
-        let mut cloud = Self { objects: BTreeMap::new(), generation: 0, last_id: 0 };
+        let mut cloud = Self {
+            objects: BTreeMap::new(),
+            generation: 0,
+            last_id: 0,
+        };
         let regions = REGIONS.map(|region| format!("{region}/{FOREIGN_ACCOUNT}"));
         let accounts = ACCOUNTS.map(|account| format!("{FOREIGN_REGION}/{account}"));
         for place in regions.iter().chain(&accounts) {
             for kind in [Type::Database, Type::Entry, Type::File] {
-                (0..NAMES).for_each(|number| cloud.add_unmanaged(place, kind, object_name(kind, number)));
+                (0..NAMES)
+                    .for_each(|number| cloud.add_unmanaged(place, kind, object_name(kind, number)));
             }
         }
         cloud
@@ -111,20 +122,37 @@ impl Cloud {
 
     fn add_unmanaged(&mut self, place: &str, kind: Type, name: String) {
         let unset = ["parent", "note", "token"].map(|attribute| (attribute, Value::Null));
-        let set = [("name", name.into()), ("size", Value::integer(0)), ("tier", DEFAULT_TIER.into())];
-        self.create(place, kind, &Value::object(set.into_iter().chain(unset)), Owner::Stranger).expect("the name is free");
+        let set = [
+            ("name", name.into()),
+            ("size", Value::integer(0)),
+            ("tier", DEFAULT_TIER.into()),
+        ];
+        self.create(
+            place,
+            kind,
+            &Value::object(set.into_iter().chain(unset)),
+            Owner::Stranger,
+        )
+        .expect("the name is free");
     }
 
     /// The place that a provider's configuration leads to.
     pub fn connect(&self, config: &Value) -> Result<String, Refusal> {
-        let text = |name| config.attribute(name).as_str().map(|text| text.trim_end_matches(ALIAS));
+        let text = |name| {
+            config
+                .attribute(name)
+                .as_str()
+                .map(|text| text.trim_end_matches(ALIAS))
+        };
         let account = match text("token") {
             Some(token) => self.account_of(token),
             None => text("profile"),
         };
         let account = account.ok_or(Refusal::InvalidToken)?;
         match text("endpoint").unwrap_or_default() {
-            region if region == FOREIGN_REGION || REGIONS.contains(&region) => Ok(format!("{region}/{account}")),
+            region if region == FOREIGN_REGION || REGIONS.contains(&region) => {
+                Ok(format!("{region}/{account}"))
+            }
             cluster if self.has_place(cluster) => Ok(cluster.to_owned()),
             _ => Err(Refusal::NoSuchHost),
         }
@@ -136,14 +164,34 @@ impl Cloud {
 
     fn account_of<'a>(&'a self, token: &'a str) -> Option<&'a str> {
         match token.split_once(SECRET)? {
-            ("key", id) => self.objects.iter().find(|(locator, _)| locator.id == id)?.1.value.attribute("name").as_str(),
+            ("key", id) => self
+                .objects
+                .iter()
+                .find(|(locator, _)| locator.id == id)?
+                .1
+                .value
+                .attribute("name")
+                .as_str(),
             (_, rest) => rest.strip_suffix(&format!(":{}", self.generation)),
         }
     }
 
-    pub fn create(&mut self, place: &str, kind: Type, planned: &Value, owner: Owner) -> Result<Value, Refusal> {
-        let at = |id: &str| Locator { place: place.to_owned(), id: id.to_owned() };
-        if planned.attribute("parent").as_str().is_some_and(|parent| !self.objects.contains_key(&at(parent))) {
+    pub fn create(
+        &mut self,
+        place: &str,
+        kind: Type,
+        planned: &Value,
+        owner: Owner,
+    ) -> Result<Value, Refusal> {
+        let at = |id: &str| Locator {
+            place: place.to_owned(),
+            id: id.to_owned(),
+        };
+        if planned
+            .attribute("parent")
+            .as_str()
+            .is_some_and(|parent| !self.objects.contains_key(&at(parent)))
+        {
             return Err(Refusal::NoSuchParent);
         }
         let id = match planned.attribute("name").as_str() {
@@ -156,31 +204,65 @@ impl Cloud {
         if kind == Type::Database && self.objects.contains_key(&at(&id)) {
             return Err(Refusal::AlreadyExists);
         }
-        let token = if kind == Type::Key { format!("key{SECRET}{id}").into() } else { Value::Null };
-        let value = with(&with(&with(planned, "id", id.as_str()), "place", place), "token", token);
-        self.objects.insert(at(&id), Object { kind, value: value.clone(), owner });
+        let token = if kind == Type::Key {
+            format!("key{SECRET}{id}").into()
+        } else {
+            Value::Null
+        };
+        let value = with(
+            &with(&with(planned, "id", id.as_str()), "place", place),
+            "token",
+            token,
+        );
+        self.objects.insert(
+            at(&id),
+            Object {
+                kind,
+                value: value.clone(),
+                owner,
+            },
+        );
         Ok(value)
     }
 
     /// Like an old provider, this sends only what differs between `prior` and `planned`.
-    pub fn update(&mut self, locator: &Locator, prior: &Value, planned: &Value) -> Result<Value, Refusal> {
+    pub fn update(
+        &mut self,
+        locator: &Locator,
+        prior: &Value,
+        planned: &Value,
+    ) -> Result<Value, Refusal> {
         let object = self.objects.get_mut(locator).ok_or(Refusal::NotFound)?;
-        for name in ["name", "note", "tier"].into_iter().filter(|name| prior.attribute(name) != planned.attribute(name)) {
+        for name in ["name", "note", "tier"]
+            .into_iter()
+            .filter(|name| prior.attribute(name) != planned.attribute(name))
+        {
             object.value = with(&object.value, name, planned.attribute(name).clone());
         }
         Ok(planned.clone())
     }
 
-    /// Deletes an object, if it exists, and everything in it. Returns the objects that were deleted with it.
+    /// Deletes an object, if it exists, and everything in it. Returns the objects that were deleted
+    /// with it.
     pub fn delete(&mut self, locator: &Locator) -> Vec<Locator> {
         if self.objects.remove(locator).is_none() {
             return Vec::new();
         }
         let is_inside = |(other, object): &(&Locator, &Object)| {
-            other.place == locator.id || other.place == locator.place && object.value.attribute("parent").as_str() == Some(&locator.id)
+            other.place == locator.id
+                || other.place == locator.place
+                    && object.value.attribute("parent").as_str() == Some(&locator.id)
         };
-        let mut contents: Vec<Locator> = self.objects.iter().filter(is_inside).map(|(other, _)| other.clone()).collect();
-        let deeper: Vec<Locator> = contents.iter().flat_map(|content| self.delete(content)).collect();
+        let mut contents: Vec<Locator> = self
+            .objects
+            .iter()
+            .filter(is_inside)
+            .map(|(other, _)| other.clone())
+            .collect();
+        let deeper: Vec<Locator> = contents
+            .iter()
+            .flat_map(|content| self.delete(content))
+            .collect();
         contents.extend(deeper);
         contents
     }

@@ -1,4 +1,5 @@
-//! `plan` and `apply`, each as a process of its own: on a fresh runtime with one thread and simulated time.
+//! `plan` and `apply`, each as a process of its own: on a fresh runtime with one thread and
+//! simulated time.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -48,13 +49,22 @@ impl Outcome {
 
 impl Machine {
     pub fn new(world: Shared, disk: Box<dyn Disk>, parallelism: usize) -> Self {
-        Self { world, inventory: Inventory::default(), parallelism, view: None, disk }
+        Self {
+            world,
+            inventory: Inventory::default(),
+            parallelism,
+            view: None,
+            disk,
+        }
     }
 
     pub fn plan(&mut self, project: &Project, options: &Options) -> Checked<Result<Plan, Failure>> {
         let front_end = front_end(project, self.parallelism);
-        let engine = Engine::new(&front_end, Arc::new(self.world.clone())).with_observer(Arc::new(self.world.clone()));
-        let state = &**self.view.get_or_insert_with(|| self.disk.view().expect("the state opens"));
+        let engine = Engine::new(&front_end, Arc::new(self.world.clone()))
+            .with_observer(Arc::new(self.world.clone()));
+        let state = &**self
+            .view
+            .get_or_insert_with(|| self.disk.view().expect("the state opens"));
         let plan_options = PlanOptions {
             destroy: options.destroy,
             refresh: options.refresh,
@@ -64,11 +74,26 @@ impl Machine {
             retry: options.retry.clone(),
             ..PlanOptions::default()
         };
-        let planned = runtime().block_on(with_timeout(engine.plan(state, plan_options).relocating(&options.relocate).run()))?;
+        let planned = runtime().block_on(with_timeout(
+            engine
+                .plan(state, plan_options)
+                .relocating(&options.relocate)
+                .run(),
+        ))?;
         let mut world = self.world.lock();
         world.count("plans");
-        world.log(|| format!("  plan{}: {}", describe::options(options), planned.as_ref().map_or_else(describe::failure, describe::plan)));
-        planned.iter().try_for_each(|plan| check_plan(plan, 1, project, options))?;
+        world.log(|| {
+            format!(
+                "  plan{}: {}",
+                describe::options(options),
+                planned
+                    .as_ref()
+                    .map_or_else(describe::failure, describe::plan)
+            )
+        });
+        planned
+            .iter()
+            .try_for_each(|plan| check_plan(plan, 1, project, options))?;
         Ok(planned)
     }
 
@@ -76,9 +101,17 @@ impl Machine {
     pub fn apply(&mut self, project: &Project, options: &Options, plan: &Plan) -> Checked<Outcome> {
         self.view = None;
         self.world.lock().approve(plan);
-        let reviewer = Review { world: &self.world, project, options, shown: Mutex::new(plan.document.changes.clone()) };
+        let reviewer = Review {
+            world: &self.world,
+            project,
+            options,
+            shown: Mutex::new(plan.document.changes.clone()),
+        };
         let result = self.run_apply(project, plan, &reviewer)?;
-        let outcome = Outcome { result, shown: reviewer.shown.into_inner().unwrap() };
+        let outcome = Outcome {
+            result,
+            shown: reviewer.shown.into_inner().unwrap(),
+        };
 
         self.take_inventory();
         let mut world = self.world.lock();
@@ -92,22 +125,43 @@ impl Machine {
     /// `pravo state rm`
     pub fn remove_record(&mut self, address: Address) {
         self.view = None;
-        let writer = self.disk.write("state rm").expect("the state can be written");
-        block_on(writer.commit(vec![Change::Close(address.clone(), None), Change::Remove(address)])).expect("the commit succeeds");
+        let writer = self
+            .disk
+            .write("state rm")
+            .expect("the state can be written");
+        block_on(writer.commit(vec![
+            Change::Close(address.clone(), None),
+            Change::Remove(address),
+        ]))
+        .expect("the commit succeeds");
         drop(writer);
         self.take_inventory();
     }
 
     fn take_inventory(&mut self) {
-        self.inventory = Inventory::read(&**self.view.insert(self.disk.view().expect("the state opens")));
+        self.inventory =
+            Inventory::read(&**self.view.insert(self.disk.view().expect("the state opens")));
     }
 
-    fn run_apply(&self, project: &Project, plan: &Plan, reviewer: &dyn Reviewer) -> Checked<Option<Result<Applied, Failure>>> {
-        let (front_end, inner) = (front_end(project, self.parallelism), self.disk.write("apply").expect("the state can be written"));
-        let writer: Arc<dyn StateWriter> = Arc::new(MortalWriter { inner, world: self.world.clone() });
+    fn run_apply(
+        &self,
+        project: &Project,
+        plan: &Plan,
+        reviewer: &dyn Reviewer,
+    ) -> Checked<Option<Result<Applied, Failure>>> {
+        let (front_end, inner) = (
+            front_end(project, self.parallelism),
+            self.disk.write("apply").expect("the state can be written"),
+        );
+        let writer: Arc<dyn StateWriter> = Arc::new(MortalWriter {
+            inner,
+            world: self.world.clone(),
+        });
         let on_kill = Arc::clone(&self.world.lock().process.on_kill);
         let interrupt = self.world.lock().process.interrupt.clone();
-        let engine = Engine::new(&front_end, Arc::new(self.world.clone())).with_observer(Arc::new(self.world.clone())).with_interrupt(interrupt);
+        let engine = Engine::new(&front_end, Arc::new(self.world.clone()))
+            .with_observer(Arc::new(self.world.clone()))
+            .with_interrupt(interrupt);
         let apply = engine.apply(plan, &*self.disk, Arc::clone(&writer), "apply", "");
         let result = runtime().block_on(with_timeout(async {
             tokio::select! {
@@ -117,22 +171,31 @@ impl Machine {
             }
         }))?;
         if result.is_none() {
-            self.disk.crash(writer, self.world.lock().process.lost_power());
+            self.disk
+                .crash(writer, self.world.lock().process.lost_power());
         }
         Ok(result)
     }
 }
 
 fn front_end(project: &Project, parallelism: usize) -> impl FrontEnd {
-    move |_: &Purpose| Ok(Box::new(ProjectConversation::new(project, parallelism)) as Box<dyn Conversation>)
+    move |_: &Purpose| {
+        Ok(Box::new(ProjectConversation::new(project, parallelism)) as Box<dyn Conversation>)
+    }
 }
 
 fn runtime() -> tokio::runtime::Runtime {
-    tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().expect("a runtime can be built")
+    tokio::runtime::Builder::new_current_thread()
+        .enable_time()
+        .start_paused(true)
+        .build()
+        .expect("a runtime can be built")
 }
 
 async fn with_timeout<T>(command: impl Future<Output = T>) -> Checked<T> {
-    tokio::time::timeout(TIMEOUT, command).await.map_err(|_| Invariant::NothingPanicsOrHangs.violated("the command never ends"))
+    tokio::time::timeout(TIMEOUT, command)
+        .await
+        .map_err(|_| Invariant::NothingPanicsOrHangs.violated("the command never ends"))
 }
 
 /// The operator who reviews the plans of further rounds.
@@ -148,7 +211,11 @@ impl Reviewer for Review<'_> {
     async fn approve(&self, round: usize, plan: &Plan) -> bool {
         let mut world = self.world.lock();
         world.log(|| format!("  round {round}: {}", describe::plan(plan)));
-        world.violation = world.violation.take().or(check_plan(plan, round, self.project, self.options).err());
+        world.violation =
+            world
+                .violation
+                .take()
+                .or(check_plan(plan, round, self.project, self.options).err());
         if world.process.has(Trouble::DeclineFurtherRounds) {
             world.note("further rounds declined");
             return false;

@@ -15,7 +15,9 @@ pub fn step(step: &Step, project: &Project) -> String {
         Step::Edit(change) => edit(change, project),
         Step::RotateTokens => "rotate the tokens".to_owned(),
         Step::Drift { .. } => "somebody meddles with the cloud".to_owned(),
-        Step::Apply(given, conditions) => format!("pravo apply{} {:?}", options(given), conditions.troubles),
+        Step::Apply(given, conditions) => {
+            format!("pravo apply{} {:?}", options(given), conditions.troubles)
+        }
         Step::SavePlan(given) => format!("pravo plan --out saved{}", options(given)),
         Step::ApplySavedPlan(conditions) => format!("pravo apply saved {:?}", conditions.troubles),
         Step::Converge => "apply until nothing is left to do".to_owned(),
@@ -24,36 +26,78 @@ pub fn step(step: &Step, project: &Project) -> String {
 }
 
 fn edit(edit: &Edit, project: &Project) -> String {
-    let name = |id: &Id| project.resources.get(id).map_or_else(|| format!("#{id}"), |resource| resource.address.to_string());
+    let name = |id: &Id| {
+        project
+            .resources
+            .get(id)
+            .map_or_else(|| format!("#{id}"), |resource| resource.address.to_string())
+    };
     match edit {
         Edit::Add(id, added) => format!("add {} (#{id}): {}", added.address, resource(added)),
         Edit::Set(id, setting) => format!("change {}: {setting:?}", name(id)),
-        Edit::Rename { resource, to, with_from } => {
-            format!("rename {} to {to} {} $from", name(resource), if *with_from { "with" } else { "without" })
+        Edit::Rename {
+            resource,
+            to,
+            with_from,
+        } => {
+            format!(
+                "rename {} to {to} {} $from",
+                name(resource),
+                if *with_from { "with" } else { "without" }
+            )
         }
         Edit::Remove(id) => format!("remove {}", name(id)),
-        Edit::AddInstance(id, instance) => format!("add {}: {:?}, {:?}", instance_address(*id), instance.home, instance.login),
+        Edit::AddInstance(id, instance) => format!(
+            "add {}: {:?}, {:?}",
+            instance_address(*id),
+            instance.home,
+            instance.login
+        ),
         Edit::RemoveInstance(id) => format!("remove {} and its resources", instance_address(*id)),
-        Edit::RenameInstance { from, to } => format!("rename {} to {}", instance_address(*from), instance_address(*to)),
+        Edit::RenameInstance { from, to } => format!(
+            "rename {} to {}",
+            instance_address(*from),
+            instance_address(*to)
+        ),
         Edit::Point(id, aim) => format!("point {} at {aim:?}", instance_address(*id)),
     }
 }
 
 fn resource(resource: &Resource) -> String {
     let parts = [
-        Some(format!("{} on {}, note {:?}", resource.name, instance_address(resource.instance), resource.note)),
-        resource.parent.map(|(parent, link)| format!("in #{parent} by {link:?}")),
-        resource.create_before_destroy.then(|| "create_before_destroy".to_owned()),
-        resource.replace_triggered_by.map(|source| format!("replace_triggered_by #{source}")),
+        Some(format!(
+            "{} on {}, note {:?}",
+            resource.name,
+            instance_address(resource.instance),
+            resource.note
+        )),
+        resource
+            .parent
+            .map(|(parent, link)| format!("in #{parent} by {link:?}")),
+        resource
+            .create_before_destroy
+            .then(|| "create_before_destroy".to_owned()),
+        resource
+            .replace_triggered_by
+            .map(|source| format!("replace_triggered_by #{source}")),
     ];
     Vec::from_iter(parts.into_iter().flatten()).join(", ")
 }
 
 pub fn options(options: &Options) -> String {
-    let named = |flag: &str, addresses: &[Address]| addresses.iter().map(|address| format!(" --{flag} {address}")).collect::<String>();
+    let named = |flag: &str, addresses: &[Address]| {
+        addresses
+            .iter()
+            .map(|address| format!(" --{flag} {address}"))
+            .collect::<String>()
+    };
     [
         if options.destroy { " --destroy" } else { "" },
-        if options.refresh == Refresh::All { " -refresh=all" } else { "" },
+        if options.refresh == Refresh::All {
+            " -refresh=all"
+        } else {
+            ""
+        },
         &named("target", options.target.as_slice()),
         &named("exclude", options.exclude.as_slice()),
         &named("replace", options.replace.as_slice()),
@@ -66,13 +110,37 @@ pub fn options(options: &Options) -> String {
 pub fn plan(plan: &Plan) -> String {
     let document = &plan.document;
     let changes = document.changes.iter().map(|change| {
-        let moved = change.previous.as_ref().map(|previous| format!(" from {previous}")).unwrap_or_default();
-        format!("{:?} {}{moved}{}", change.action, change.address, if change.import.is_some() { " (import)" } else { "" })
+        let moved = change
+            .previous
+            .as_ref()
+            .map(|previous| format!(" from {previous}"))
+            .unwrap_or_default();
+        format!(
+            "{:?} {}{moved}{}",
+            change.action,
+            change.address,
+            if change.import.is_some() {
+                " (import)"
+            } else {
+                ""
+            }
+        )
     });
-    let held_back = document.held_back.iter().map(|address| format!("hold back {address}"));
-    let notes = document.warnings.iter().chain(&plan.blocked).map(|diagnostic| format!("[{}]", diagnostic.code));
+    let held_back = document
+        .held_back
+        .iter()
+        .map(|address| format!("hold back {address}"));
+    let notes = document
+        .warnings
+        .iter()
+        .chain(&plan.blocked)
+        .map(|diagnostic| format!("[{}]", diagnostic.code));
     let parts: Vec<String> = changes.chain(held_back).chain(notes).collect();
-    if parts.is_empty() { "No changes".to_owned() } else { parts.join(", ") }
+    if parts.is_empty() {
+        "No changes".to_owned()
+    } else {
+        parts.join(", ")
+    }
 }
 
 pub fn failure(failure: &Failure) -> String {
@@ -85,11 +153,18 @@ pub fn outcome(outcome: &Outcome) -> String {
         Some(Err(refusal)) => failure(refusal),
         Some(Ok(applied)) if applied.is_complete() => "complete".to_owned(),
         Some(Ok(applied)) => {
-            format!("incomplete, skipped {:?}{}", Vec::from_iter(applied.skipped.iter().map(Address::as_str)), errors(&applied.errors))
+            format!(
+                "incomplete, skipped {:?}{}",
+                Vec::from_iter(applied.skipped.iter().map(Address::as_str)),
+                errors(&applied.errors)
+            )
         }
     }
 }
 
 fn errors(diagnostics: &[Diagnostic]) -> String {
-    diagnostics.iter().map(|diagnostic| format!(" [{}: {}]", diagnostic.code, diagnostic.summary)).collect()
+    diagnostics
+        .iter()
+        .map(|diagnostic| format!(" [{}: {}]", diagnostic.code, diagnostic.summary))
+        .collect()
 }

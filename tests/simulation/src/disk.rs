@@ -8,7 +8,10 @@ use std::thread::{self, Thread};
 
 use async_trait::async_trait;
 use pravo_model::Address;
-use pravo_model::state::{Annotation, Change, StateError, StateLock, StateStore, StateView, StateWriter, TransactionId, TransactionRecord};
+use pravo_model::state::{
+    Annotation, Change, StateError, StateLock, StateStore, StateView, StateWriter, TransactionId,
+    TransactionRecord,
+};
 use pravo_state::RedbStore;
 use tempfile::TempDir;
 
@@ -32,11 +35,13 @@ impl Storage {
 }
 
 pub trait Disk: StateStore {
-    /// Ends a writer as a kill would. A power cut also loses the notes about which calls have begun, since they are not synced.
+    /// Ends a writer as a kill would. A power cut also loses the notes about which calls have
+    /// begun, since they are not synced.
     fn crash(&self, writer: Arc<dyn StateWriter>, lost_power: bool);
 }
 
-/// The real store in a temporary directory, which is in memory if the system has a file system there.
+/// The real store in a temporary directory, which is in memory if the system has a file system
+/// there.
 struct StateFile {
     directory: TempDir,
     store: RedbStore,
@@ -44,8 +49,11 @@ struct StateFile {
 
 impl StateFile {
     fn new() -> Self {
-        let directory = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).expect("there is a temporary directory");
-        let store = RedbStore::new(directory.path().join("pravo.state")).expect("the path is plain");
+        let directory = tempfile::tempdir_in("/dev/shm")
+            .or_else(|_| tempfile::tempdir())
+            .expect("there is a temporary directory");
+        let store =
+            RedbStore::new(directory.path().join("pravo.state")).expect("the path is plain");
         Self { directory, store }
     }
 }
@@ -61,13 +69,23 @@ impl StateStore for StateFile {
 }
 
 impl Disk for StateFile {
-    /// A writer tidies up when it is dropped, so the files are put back as they were while it had them open.
+    /// A writer tidies up when it is dropped, so the files are put back as they were while it had
+    /// them open.
     fn crash(&self, writer: Arc<dyn StateWriter>, lost_power: bool) {
-        let paths = fs::read_dir(self.directory.path()).unwrap().map(|entry| entry.unwrap().path());
-        let kept = paths.filter(|path| !(lost_power && path.extension().is_some_and(|extension| extension == "calls")));
+        let paths = fs::read_dir(self.directory.path())
+            .unwrap()
+            .map(|entry| entry.unwrap().path());
+        let kept = paths.filter(|path| {
+            !(lost_power
+                && path
+                    .extension()
+                    .is_some_and(|extension| extension == "calls"))
+        });
         let files: Vec<_> = kept.map(|path| (fs::read(&path).unwrap(), path)).collect();
         drop(writer);
-        files.into_iter().for_each(|(bytes, path)| fs::write(path, bytes).unwrap());
+        files
+            .into_iter()
+            .for_each(|(bytes, path)| fs::write(path, bytes).unwrap());
     }
 }
 
@@ -78,7 +96,10 @@ pub struct MortalWriter {
 }
 
 impl MortalWriter {
-    async fn mortal(&self, commit: impl Future<Output = Result<(), StateError>>) -> Result<(), StateError> {
+    async fn mortal(
+        &self,
+        commit: impl Future<Output = Result<(), StateError>>,
+    ) -> Result<(), StateError> {
         self.world.delay().await;
         self.world.may_die("kills before a commit").await;
         let result = block_on(commit);
@@ -97,12 +118,21 @@ impl StateWriter for MortalWriter {
         self.mortal(self.inner.commit(changes)).await
     }
 
-    async fn commit_annotated(&self, changes: Vec<Change>, annotations: Vec<Annotation>) -> Result<(), StateError> {
-        self.mortal(self.inner.commit_annotated(changes, annotations)).await
+    async fn commit_annotated(
+        &self,
+        changes: Vec<Change>,
+        annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
+        self.mortal(self.inner.commit_annotated(changes, annotations))
+            .await
     }
 
     fn calling(&self, address: &Address) -> Result<(), StateError> {
-        if self.world.lock().process.killed { Ok(()) } else { self.inner.calling(address) }
+        if self.world.lock().process.killed {
+            Ok(())
+        } else {
+            self.inner.calling(address)
+        }
     }
 
     fn commits(&self) -> u64 {
@@ -114,7 +144,8 @@ impl StateWriter for MortalWriter {
     }
 }
 
-/// Waits for the store's thread without letting other tasks run, so that its speed has no influence on the history.
+/// Waits for the store's thread without letting other tasks run, so that its speed has no influence
+/// on the history.
 pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     struct Unpark(Thread);
 

@@ -41,7 +41,8 @@ pub enum Setting {
 }
 
 impl Project {
-    /// Makes an edit, unless it is not possible in this project. That keeps a history meaningful when the shrinker drops some of its steps.
+    /// Makes an edit, unless it is not possible in this project. That keeps a history meaningful
+    /// when the shrinker drops some of its steps.
     pub fn edit(&mut self, edit: &Edit) -> bool {
         let mut edited = self.clone();
         let is_possible = edited.try_edit(edit).is_some() && edited.is_valid();
@@ -56,12 +57,22 @@ impl Project {
         Some(match edit {
             Edit::Add(id, _) => Edit::Remove(*id),
             Edit::Remove(id) => Edit::Add(*id, Box::new(self.resources.get(id)?.clone())),
-            Edit::Set(id, setting) => Edit::Set(*id, self.resources.get(id)?.clone().set(setting.clone())?),
-            Edit::Rename { resource, with_from, .. } => {
-                Edit::Rename { resource: *resource, to: self.resources.get(resource)?.address.clone(), with_from: *with_from }
+            Edit::Set(id, setting) => {
+                Edit::Set(*id, self.resources.get(id)?.clone().set(setting.clone())?)
             }
+            Edit::Rename {
+                resource,
+                with_from,
+                ..
+            } => Edit::Rename {
+                resource: *resource,
+                to: self.resources.get(resource)?.address.clone(),
+                with_from: *with_from,
+            },
             Edit::Point(id, _) => Edit::Point(*id, self.instances.get(id)?.aim),
-            Edit::AddInstance(..) | Edit::RemoveInstance(_) | Edit::RenameInstance { .. } => return None,
+            Edit::AddInstance(..) | Edit::RemoveInstance(_) | Edit::RenameInstance { .. } => {
+                return None;
+            }
         })
     }
 
@@ -71,32 +82,64 @@ impl Project {
                 self.release(&resource.address);
                 self.resources.insert(*id, (**resource).clone());
             }
-            Edit::Set(id, setting) => _ = self.resources.get_mut(id)?.set(setting.clone()).filter(|old| old != setting)?,
-            Edit::Rename { resource, to, with_from } => {
+            Edit::Set(id, setting) => {
+                _ = self
+                    .resources
+                    .get_mut(id)?
+                    .set(setting.clone())
+                    .filter(|old| old != setting)?
+            }
+            Edit::Rename {
+                resource,
+                to,
+                with_from,
+            } => {
                 self.release(to);
-                let resource = self.resources.get_mut(resource).filter(|resource| resource.address != *to)?;
-                resource.from = Some(replace(&mut resource.address, to.clone())).filter(|_| *with_from);
+                let resource = self
+                    .resources
+                    .get_mut(resource)
+                    .filter(|resource| resource.address != *to)?;
+                resource.from =
+                    Some(replace(&mut resource.address, to.clone())).filter(|_| *with_from);
             }
             Edit::Remove(id) => self.remove(*id)?,
             Edit::AddInstance(id, instance) => self.add_instance(*id, *instance)?,
             Edit::RemoveInstance(id) => {
-                self.instances.get_mut(id).filter(|instance| instance.present && *id != self.root)?.retire();
-                let own: Vec<Id> = self.resources.iter().filter(|(_, resource)| resource.instance == *id).map(|(id, _)| *id).collect();
-                own.into_iter().try_for_each(|resource| self.remove(resource))?;
+                self.instances
+                    .get_mut(id)
+                    .filter(|instance| instance.present && *id != self.root)?
+                    .retire();
+                let own: Vec<Id> = self
+                    .resources
+                    .iter()
+                    .filter(|(_, resource)| resource.instance == *id)
+                    .map(|(id, _)| *id)
+                    .collect();
+                own.into_iter()
+                    .try_for_each(|resource| self.remove(resource))?;
             }
             Edit::RenameInstance { from, to } => self.rename_instance(*from, *to)?,
-            Edit::Point(id, aim) => self.instances.get_mut(id).filter(|instance| instance.can_aim(*aim))?.aim = *aim,
+            Edit::Point(id, aim) => {
+                self.instances
+                    .get_mut(id)
+                    .filter(|instance| instance.can_aim(*aim))?
+                    .aim = *aim
+            }
         }
         Some(())
     }
 
     /// An address that is used again can no longer be the source of a move.
     fn release(&mut self, address: &Address) {
-        self.resources.values_mut().for_each(|resource| _ = resource.from.take_if(|from| from == address));
+        self.resources
+            .values_mut()
+            .for_each(|resource| _ = resource.from.take_if(|from| from == address));
     }
 
     fn remove(&mut self, id: Id) -> Option<()> {
-        self.resources.remove(&id).filter(|resource| !resource.kind.configures_providers())?;
+        self.resources
+            .remove(&id)
+            .filter(|resource| !resource.kind.configures_providers())?;
         for other in self.resources.values_mut() {
             other.parent.take_if(|(parent, _)| *parent == id);
             other.replace_triggered_by.take_if(|source| *source == id);
@@ -110,24 +153,50 @@ impl Project {
     /// The first instance becomes the root, and must not need another.
     fn add_instance(&mut self, id: Id, instance: Instance) -> Option<()> {
         if self.instances.is_empty() {
-            matches!((instance.home, instance.login), (Home::Region(..), Login::Profile | Login::Literal)).then_some(())?;
+            matches!(
+                (instance.home, instance.login),
+                (Home::Region(..), Login::Profile | Login::Literal)
+            )
+            .then_some(())?;
             self.root = id;
         }
-        let cluster = if let Home::Cluster(cluster) = instance.home { Some((cluster, Type::Cluster)) } else { None };
-        let key = if let Login::Key(key) = instance.login { Some((key, Type::Key)) } else { None };
+        let cluster = if let Home::Cluster(cluster) = instance.home {
+            Some((cluster, Type::Cluster))
+        } else {
+            None
+        };
+        let key = if let Login::Key(key) = instance.login {
+            Some((key, Type::Key))
+        } else {
+            None
+        };
         for (id, kind) in cluster.into_iter().chain(key) {
-            self.resources.insert(id, Resource::new(address(&format!("{}{id}", kind.name())), kind, self.root, instance.account().to_owned()));
+            self.resources.insert(
+                id,
+                Resource::new(
+                    address(&format!("{}{id}", kind.name())),
+                    kind,
+                    self.root,
+                    instance.account().to_owned(),
+                ),
+            );
         }
         self.instances.insert(id, instance);
         Some(())
     }
 
     fn rename_instance(&mut self, from: Id, to: Id) -> Option<()> {
-        let old = self.instances.get_mut(&from).filter(|instance| instance.present)?;
+        let old = self
+            .instances
+            .get_mut(&from)
+            .filter(|instance| instance.present)?;
         let new = *old;
         old.retire();
         self.instances.insert(to, new);
-        self.resources.values_mut().filter(|resource| resource.instance == from).for_each(|resource| resource.instance = to);
+        self.resources
+            .values_mut()
+            .filter(|resource| resource.instance == from)
+            .for_each(|resource| resource.instance = to);
         if self.root == from {
             self.root = to;
         }
@@ -139,15 +208,23 @@ impl Resource {
     /// Returns the previous setting.
     fn set(&mut self, setting: Setting) -> Option<Setting> {
         Some(match setting {
-            Setting::Name(_) | Setting::Instance(_) if self.kind.configures_providers() => return None,
+            Setting::Name(_) | Setting::Instance(_) if self.kind.configures_providers() => {
+                return None;
+            }
             Setting::Name(name) => Setting::Name(replace(&mut self.name, name)),
             Setting::Instance(instance) => Setting::Instance(replace(&mut self.instance, instance)),
             Setting::Size(size) => Setting::Size(replace(&mut self.size, size)),
             Setting::Note(note) => Setting::Note(replace(&mut self.note, note)),
             Setting::Parent(parent) => Setting::Parent(replace(&mut self.parent, parent)),
-            Setting::CreateBeforeDestroy(on) => Setting::CreateBeforeDestroy(replace(&mut self.create_before_destroy, on)),
-            Setting::PreventDestroy(on) => Setting::PreventDestroy(replace(&mut self.prevent_destroy, on)),
-            Setting::ReplaceTriggeredBy(source) => Setting::ReplaceTriggeredBy(replace(&mut self.replace_triggered_by, source)),
+            Setting::CreateBeforeDestroy(on) => {
+                Setting::CreateBeforeDestroy(replace(&mut self.create_before_destroy, on))
+            }
+            Setting::PreventDestroy(on) => {
+                Setting::PreventDestroy(replace(&mut self.prevent_destroy, on))
+            }
+            Setting::ReplaceTriggeredBy(source) => {
+                Setting::ReplaceTriggeredBy(replace(&mut self.replace_triggered_by, source))
+            }
         })
     }
 }

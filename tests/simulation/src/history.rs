@@ -1,4 +1,5 @@
-//! A history: everything that happens to one project, as plain data that can be replayed and shrunk.
+//! A history: everything that happens to one project, as plain data that can be replayed and
+//! shrunk.
 
 use pravo_engine::Refresh;
 use pravo_model::Address;
@@ -53,7 +54,8 @@ pub struct Conditions {
     pub troubles: Vec<Trouble>,
 }
 
-/// Reads and writes are counted from 1 in each run, and so are moments: there is one before and one after every write and commit.
+/// Reads and writes are counted from 1 in each run, and so are moments: there is one before and one
+/// after every write and commit.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Trouble {
     Kill(u32),
@@ -71,15 +73,20 @@ pub enum Trouble {
 pub enum Fault {
     /// It returns an error and does nothing.
     Rejected,
-    /// It returns an error with a misleading object. An update in the old SDK is not performed but returns the plan. Any other write is
-    /// performed.
+    /// It returns an error with a misleading object. An update in the old SDK is not performed but
+    /// returns the plan. Any other write is performed.
     Misleading,
     CrashBefore,
     CrashAfter,
 }
 
 impl Fault {
-    pub const ALL: [Self; 4] = [Self::Rejected, Self::Misleading, Self::CrashBefore, Self::CrashAfter];
+    pub const ALL: [Self; 4] = [
+        Self::Rejected,
+        Self::Misleading,
+        Self::CrashBefore,
+        Self::CrashAfter,
+    ];
 }
 
 impl Options {

@@ -1,4 +1,5 @@
-//! A model of the state store, several times faster than the real one, for runs of very many seeds. A test compares the two.
+//! A model of the state store, several times faster than the real one, for runs of very many seeds.
+//! A test compares the two.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -6,8 +7,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
 use pravo_model::state::{
-    Annotation, Change, Head, HistoryEntry, InstanceRecord, Intent, Record, StateError, StateLock, StateStore, StateView, StateWriter, TransactionId,
-    TransactionRecord,
+    Annotation, Change, Head, HistoryEntry, InstanceRecord, Intent, Record, StateError, StateLock,
+    StateStore, StateView, StateWriter, TransactionId, TransactionRecord,
 };
 use pravo_model::{Address, Dependencies};
 
@@ -42,8 +43,12 @@ impl Disk for Memory {
     fn crash(&self, writer: Arc<dyn StateWriter>, lost_power: bool) {
         let mut store = self.store();
         if let Some(called) = store.called.take().filter(|_| !lost_power) {
-            let may_be_called = |intent: &Intent| intent.transaction != writer.transaction() || called.contains(&intent.address);
-            Arc::make_mut(&mut store.tables).intents.retain(|_, intent| may_be_called(intent));
+            let may_be_called = |intent: &Intent| {
+                intent.transaction != writer.transaction() || called.contains(&intent.address)
+            };
+            Arc::make_mut(&mut store.tables)
+                .intents
+                .retain(|_, intent| may_be_called(intent));
         }
     }
 }
@@ -51,7 +56,13 @@ impl Disk for Memory {
 impl StateStore for Memory {
     fn view(&self) -> Result<Box<dyn StateView>, StateError> {
         let store = self.store();
-        Ok(Box::new(View { tables: Arc::clone(&store.tables), running: store.called.is_some().then_some(TransactionId(store.last_transaction)) }))
+        Ok(Box::new(View {
+            tables: Arc::clone(&store.tables),
+            running: store
+                .called
+                .is_some()
+                .then_some(TransactionId(store.last_transaction)),
+        }))
     }
 
     fn lock(&self, _: &str) -> Result<Box<dyn StateLock>, StateError> {
@@ -64,7 +75,11 @@ impl StateLock for Memory {
         let mut store = self.store();
         store.last_transaction += 1;
         store.called = Some(BTreeSet::new());
-        Ok(Box::new(Writer { memory: (*self).clone(), transaction: TransactionId(store.last_transaction), commits: AtomicU64::new(0) }))
+        Ok(Box::new(Writer {
+            memory: (*self).clone(),
+            transaction: TransactionId(store.last_transaction),
+            commits: AtomicU64::new(0),
+        }))
     }
 }
 
@@ -72,15 +87,38 @@ impl Tables {
     fn apply(&mut self, change: Change, transaction: TransactionId) {
         match change {
             Change::Put(record) => {
-                let head = Head { has_deposed: !record.deposed.is_empty(), ..record.head };
-                self.records.insert(record.address.clone(), Record { head, transaction, ..*record });
+                let head = Head {
+                    has_deposed: !record.deposed.is_empty(),
+                    ..record.head
+                };
+                self.records.insert(
+                    record.address.clone(),
+                    Record {
+                        head,
+                        transaction,
+                        ..*record
+                    },
+                );
             }
             Change::Remove(address) => _ = self.records.remove(&address),
             Change::Move { from, to } => self.rename(&from, &to),
             Change::Head(address, head) => {
-                self.records.entry(address).and_modify(|record| record.head = Head { has_deposed: record.head.has_deposed, ..*head });
+                self.records.entry(address).and_modify(|record| {
+                    record.head = Head {
+                        has_deposed: record.head.has_deposed,
+                        ..*head
+                    }
+                });
             }
-            Change::Open(intent) => _ = self.intents.insert((intent.address.clone(), intent.deposed.clone()), Intent { transaction, ..*intent }),
+            Change::Open(intent) => {
+                _ = self.intents.insert(
+                    (intent.address.clone(), intent.deposed.clone()),
+                    Intent {
+                        transaction,
+                        ..*intent
+                    },
+                )
+            }
             Change::Close(address, deposed) => _ = self.intents.remove(&(address, deposed)),
             Change::PutInstance(address, instance) => _ = self.instances.insert(address, *instance),
             Change::RemoveInstance(address) => _ = self.instances.remove(&address),
@@ -88,15 +126,37 @@ impl Tables {
     }
 
     fn rename(&mut self, from: &Address, to: &Address) {
-        let Some(record) = self.records.remove(from) else { return };
-        self.records.insert(to.clone(), Record { address: to.clone(), ..record });
-        for ((_, deposed), mut intent) in self.intents.extract_if(.., |(address, _), _| address == from).collect::<Vec<_>>() {
+        let Some(record) = self.records.remove(from) else {
+            return;
+        };
+        self.records.insert(
+            to.clone(),
+            Record {
+                address: to.clone(),
+                ..record
+            },
+        );
+        for ((_, deposed), mut intent) in self
+            .intents
+            .extract_if(.., |(address, _), _| address == from)
+            .collect::<Vec<_>>()
+        {
             intent.address = to.clone();
-            intent.record.iter_mut().for_each(|record| record.address = to.clone());
+            intent
+                .record
+                .iter_mut()
+                .for_each(|record| record.address = to.clone());
             self.intents.insert((to.clone(), deposed), intent);
         }
-        let of_records = self.records.values_mut().map(|record| &mut record.head.dependencies);
-        for dependencies in of_records.chain(self.instances.values_mut().map(|instance| &mut instance.dependencies)) {
+        let of_records = self
+            .records
+            .values_mut()
+            .map(|record| &mut record.head.dependencies);
+        for dependencies in of_records.chain(
+            self.instances
+                .values_mut()
+                .map(|instance| &mut instance.dependencies),
+        ) {
             *dependencies = dependencies.renamed(from, to);
         }
     }
@@ -124,17 +184,28 @@ impl StateWriter for Writer {
         self.commit_annotated(changes, Vec::new()).await
     }
 
-    async fn commit_annotated(&self, changes: Vec<Change>, annotations: Vec<Annotation>) -> Result<(), StateError> {
+    async fn commit_annotated(
+        &self,
+        changes: Vec<Change>,
+        annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
         let mut store = self.memory.store();
         let tables = Arc::make_mut(&mut store.tables);
-        changes.into_iter().for_each(|change| tables.apply(change, self.transaction));
+        changes
+            .into_iter()
+            .for_each(|change| tables.apply(change, self.transaction));
         tables.annotations.extend(annotations);
         self.commits.fetch_add(1, Ordering::Relaxed);
         Ok(())
     }
 
     fn calling(&self, address: &Address) -> Result<(), StateError> {
-        self.memory.store().called.as_mut().expect("the transaction is running").insert(address.clone());
+        self.memory
+            .store()
+            .called
+            .as_mut()
+            .expect("the transaction is running")
+            .insert(address.clone());
         Ok(())
     }
 
@@ -159,7 +230,12 @@ impl StateView for View {
     }
 
     fn heads(&self) -> Result<Vec<(Address, Head)>, StateError> {
-        Ok(self.tables.records.values().map(|record| (record.address.clone(), record.head.clone())).collect())
+        Ok(self
+            .tables
+            .records
+            .values()
+            .map(|record| (record.address.clone(), record.head.clone()))
+            .collect())
     }
 
     fn record(&self, address: &Address) -> Result<Option<Record>, StateError> {
@@ -167,16 +243,31 @@ impl StateView for View {
     }
 
     fn record_of(&self, address: &Address, head: &Head) -> Result<Option<Record>, StateError> {
-        Ok(self.record(address)?.map(|record| Record { head: head.clone(), ..record }))
+        Ok(self.record(address)?.map(|record| Record {
+            head: head.clone(),
+            ..record
+        }))
     }
 
     fn records(&self) -> Result<Vec<Record>, StateError> {
         Ok(self.tables.records.values().cloned().collect())
     }
 
-    fn dependents(&self, addresses: &[Address]) -> Result<Vec<(Address, Dependencies)>, StateError> {
-        let edges = self.heads()?.into_iter().map(|(address, head)| (address, head.dependencies));
-        Ok(edges.filter(|(_, dependencies)| dependencies.iter().any(|address| addresses.contains(address))).collect())
+    fn dependents(
+        &self,
+        addresses: &[Address],
+    ) -> Result<Vec<(Address, Dependencies)>, StateError> {
+        let edges = self
+            .heads()?
+            .into_iter()
+            .map(|(address, head)| (address, head.dependencies));
+        Ok(edges
+            .filter(|(_, dependencies)| {
+                dependencies
+                    .iter()
+                    .any(|address| addresses.contains(address))
+            })
+            .collect())
     }
 
     fn intents(&self) -> Result<Vec<Intent>, StateError> {
@@ -184,7 +275,13 @@ impl StateView for View {
     }
 
     fn abandoned(&self) -> Result<Vec<Intent>, StateError> {
-        Ok(self.tables.intents.values().filter(|intent| Some(intent.transaction) != self.running).cloned().collect())
+        Ok(self
+            .tables
+            .intents
+            .values()
+            .filter(|intent| Some(intent.transaction) != self.running)
+            .cloned()
+            .collect())
     }
 
     fn instances(&self) -> Result<Vec<(Address, InstanceRecord)>, StateError> {
@@ -207,7 +304,11 @@ impl StateView for View {
         unreachable!("{NO_HISTORY}")
     }
 
-    fn moves(&self, _: TransactionId, _: TransactionId) -> Result<Vec<(Address, Address)>, StateError> {
+    fn moves(
+        &self,
+        _: TransactionId,
+        _: TransactionId,
+    ) -> Result<Vec<(Address, Address)>, StateError> {
         unreachable!("{NO_HISTORY}")
     }
 

@@ -1,4 +1,5 @@
-//! An operator who wants to finish. They repeat a command, and between runs act on what pravo and the provider have told them.
+//! An operator who wants to finish. They repeat a command, and between runs act on what pravo and
+//! the provider have told them.
 
 use std::collections::BTreeSet;
 
@@ -20,32 +21,69 @@ impl Replay {
         self.persist(&Options::default())?;
         (self.drifted, self.pending) = (false, Pending::AtMostRotation);
 
-        let is_done = self.plan(&Options::default(), &Conditions::default())?.as_ref().is_ok_and(is_quiet);
-        Invariant::AppliesConverge.require(is_done, || "there are changes again after \"No changes\"".to_owned())?;
-        let reads_data = self.project.present_instances().any(|(_, instance)| instance.login == Login::DataSource);
+        let is_done = self
+            .plan(&Options::default(), &Conditions::default())?
+            .as_ref()
+            .is_ok_and(is_quiet);
+        Invariant::AppliesConverge.require(is_done, || {
+            "there are changes again after \"No changes\"".to_owned()
+        })?;
+        let reads_data = self
+            .project
+            .present_instances()
+            .any(|(_, instance)| instance.login == Login::DataSource);
         let started = self.machine.world.lock().process.providers_started;
-        Invariant::NoChangesStartsNoProvider.require(started == 0 || reads_data, || "a plan without changes starts a provider".to_owned())?;
-        if self.project.present_instances().any(|(_, instance)| instance.is_astray()) {
+        Invariant::NoChangesStartsNoProvider.require(started == 0 || reads_data, || {
+            "a plan without changes starts a provider".to_owned()
+        })?;
+        if self
+            .project
+            .present_instances()
+            .any(|(_, instance)| instance.is_astray())
+        {
             self.pending = Pending::Anything;
         }
         Ok(())
     }
 
     pub fn tear_down(&mut self) -> Checked {
-        self.persist(&Options { destroy: true, ..Options::default() })?;
+        self.persist(&Options {
+            destroy: true,
+            ..Options::default()
+        })?;
         self.pending = Pending::Anything;
         let world = self.machine.world.lock();
-        let left = world.cloud.objects.iter().find(|(_, object)| object.owner != Owner::Stranger);
-        left.map_or(Ok(()), |(left, _)| Err(Invariant::AppliesConverge.violated(format!("there is nothing to destroy, but {left} exists"))))
+        let left = world
+            .cloud
+            .objects
+            .iter()
+            .find(|(_, object)| object.owner != Owner::Stranger);
+        left.map_or(Ok(()), |(left, _)| {
+            Err(Invariant::AppliesConverge
+                .violated(format!("there is nothing to destroy, but {left} exists")))
+        })
     }
 
     /// Runs a command until it has nothing to do.
     fn persist(&mut self, command: &Options) -> Checked {
         let (mut options, mut previous_actions) = (command.clone(), Vec::new());
         for pace in 0..MAX_RUNS {
-            let refresh = if self.drifted { Refresh::All } else { Refresh::default() };
-            let given = Options { refresh, ..std::mem::replace(&mut options, command.clone()) };
-            let plan = match self.plan(&given, &Conditions { pace, troubles: Vec::new() })? {
+            let refresh = if self.drifted {
+                Refresh::All
+            } else {
+                Refresh::default()
+            };
+            let given = Options {
+                refresh,
+                ..std::mem::replace(&mut options, command.clone())
+            };
+            let plan = match self.plan(
+                &given,
+                &Conditions {
+                    pace,
+                    troubles: Vec::new(),
+                },
+            )? {
                 Ok(plan) => plan,
                 Err(failure) => {
                     options = given;
@@ -58,20 +96,37 @@ impl Replay {
                 }
             };
             if !plan.is_empty() || plan.records_something() {
-                let errors = self.carry_out(&given, &plan)?.result.and_then(Result::ok).map(|applied| applied.errors);
-                if errors.iter().flatten().any(|error| error.code == "plan.location") {
+                let errors = self
+                    .carry_out(&given, &plan)?
+                    .result
+                    .and_then(Result::ok)
+                    .map(|applied| applied.errors);
+                if errors
+                    .iter()
+                    .flatten()
+                    .any(|error| error.code == "plan.location")
+                {
                     self.point_back();
                 }
             }
-            self.project.resources.values_mut().for_each(|resource| resource.import = None);
+            self.project
+                .resources
+                .values_mut()
+                .for_each(|resource| resource.import = None);
             if is_quiet(&plan) {
                 return Ok(());
             }
-            let actions: Vec<_> = plan.document.changes.iter().map(|change| (change.address.clone(), change.action)).collect();
+            let actions: Vec<_> = plan
+                .document
+                .changes
+                .iter()
+                .map(|change| (change.address.clone(), change.action))
+                .collect();
             self.react_to_plan(&plan, &given, actions == previous_actions, &mut options);
             previous_actions = actions;
         }
-        Err(Invariant::AppliesConverge.violated(format!("there is still work after {MAX_RUNS} runs")))
+        Err(Invariant::AppliesConverge
+            .violated(format!("there is still work after {MAX_RUNS} runs")))
     }
 
     pub fn advise(&self, advice: &'static str) {
@@ -84,10 +139,19 @@ impl Replay {
     }
 
     fn react_to_errors(&mut self, errors: &[Diagnostic], options: &mut Options) {
-        for code in errors.iter().map(|error| &*error.code).collect::<BTreeSet<&str>>() {
+        for code in errors
+            .iter()
+            .map(|error| &*error.code)
+            .collect::<BTreeSet<&str>>()
+        {
             match code {
-                "plan.prevent_destroy" => self.edit_all("advice: lift prevent_destroy", |resource| resource.prevent_destroy = false),
-                "move.refused" | "move.struct" => self.edit_all("advice: remove $from", |resource| resource.from = None),
+                "plan.prevent_destroy" => self
+                    .edit_all("advice: lift prevent_destroy", |resource| {
+                        resource.prevent_destroy = false
+                    }),
+                "move.refused" | "move.struct" => {
+                    self.edit_all("advice: remove $from", |resource| resource.from = None)
+                }
                 "provider.instance" => self.configure_instances(options),
                 "import.absent" => {
                     self.edit_all("advice: remove $import", |resource| resource.import = None);
@@ -103,25 +167,52 @@ impl Replay {
         }
     }
 
-    /// `given` is the command line that the plan was made with. The operator is stuck if the run before had the same plan.
-    fn react_to_plan(&mut self, plan: &Plan, given: &Options, is_stuck: bool, options: &mut Options) {
+    /// `given` is the command line that the plan was made with. The operator is stuck if the run
+    /// before had the same plan.
+    fn react_to_plan(
+        &mut self,
+        plan: &Plan,
+        given: &Options,
+        is_stuck: bool,
+        options: &mut Options,
+    ) {
         let refusals = std::mem::take(&mut self.machine.world.lock().process.refusals);
-        let creates_first = plan.document.changes.iter().any(|change| change.action == Action::CreateThenDelete);
+        let creates_first = plan
+            .document
+            .changes
+            .iter()
+            .any(|change| change.action == Action::CreateThenDelete);
         if refusals.contains(&Refusal::NoSuchParent) && (creates_first || is_stuck) {
-            self.edit_all("advice: refer to the parent instead of naming it", |resource| {
-                resource.parent.iter_mut().filter(|(_, link)| *link == Link::Literal).for_each(|(_, link)| *link = Link::Name);
-            });
+            self.edit_all(
+                "advice: refer to the parent instead of naming it",
+                |resource| {
+                    resource
+                        .parent
+                        .iter_mut()
+                        .filter(|(_, link)| *link == Link::Literal)
+                        .for_each(|(_, link)| *link = Link::Name);
+                },
+            );
         }
         if refusals.contains(&Refusal::AlreadyExists) {
-            self.edit_all("advice: destroy first, as the name is taken", |resource| resource.create_before_destroy = false);
+            self.edit_all("advice: destroy first, as the name is taken", |resource| {
+                resource.create_before_destroy = false
+            });
             warnings(plan, "plan.rename").for_each(|_| self.add_moves());
             self.choose_free_names();
         }
         if warnings(plan, "plan.location").next().is_some() {
             let named = warnings(plan, "plan.location").map(|warning| address(&warning.path));
-            return self.settle_locations(given.relocate.iter().cloned().chain(named).collect(), options);
+            return self.settle_locations(
+                given.relocate.iter().cloned().chain(named).collect(),
+                options,
+            );
         }
-        for uncertain in plan.blocked.iter().filter(|blocked| blocked.code == "state.uncertain") {
+        for uncertain in plan
+            .blocked
+            .iter()
+            .filter(|blocked| blocked.code == "state.uncertain")
+        {
             options.relocate.clone_from(&given.relocate);
             self.settle_uncertain(address(&uncertain.path), options);
         }
@@ -129,5 +220,8 @@ impl Replay {
 }
 
 fn warnings<'a>(plan: &'a Plan, code: &'a str) -> impl Iterator<Item = &'a Diagnostic> {
-    plan.document.warnings.iter().filter(move |warning| warning.code == code)
+    plan.document
+        .warnings
+        .iter()
+        .filter(move |warning| warning.code == code)
 }

@@ -1,4 +1,5 @@
-//! What the operator wants: provider instances and resources, in a form that is easy to edit and to compare with the cloud.
+//! What the operator wants: provider instances and resources, in a form that is easy to edit and to
+//! compare with the cloud.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,7 +52,8 @@ pub struct Instance {
     pub home: Home,
     pub login: Login,
     pub aim: Aim,
-    /// An instance that was removed from the specification is remembered, since the operator may have to bring it back.
+    /// An instance that was removed from the specification is remembered, since the operator may
+    /// have to bring it back.
     pub present: bool,
 }
 
@@ -102,14 +104,28 @@ impl Resource {
     }
 
     fn links(&self) -> impl Iterator<Item = Id> {
-        let note = if let Note::IdOf(id) = self.note { Some(id) } else { None };
-        [self.parent.map(|(id, _)| id), note, self.replace_triggered_by].into_iter().flatten()
+        let note = if let Note::IdOf(id) = self.note {
+            Some(id)
+        } else {
+            None
+        };
+        [
+            self.parent.map(|(id, _)| id),
+            note,
+            self.replace_triggered_by,
+        ]
+        .into_iter()
+        .flatten()
     }
 }
 
 impl Instance {
     pub fn account(&self) -> &'static str {
-        if let Home::Region(_, account) = self.home { account } else { crate::cloud::ACCOUNTS[0] }
+        if let Home::Region(_, account) = self.home {
+            account
+        } else {
+            crate::cloud::ACCOUNTS[0]
+        }
     }
 
     pub fn is_astray(&self) -> bool {
@@ -137,7 +153,8 @@ pub fn instance_address(id: Id) -> Address {
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Project {
     pub instances: BTreeMap<Id, Instance>,
-    /// Keys and clusters stay here permanently, but are in the specification only while an instance is configured from them.
+    /// Keys and clusters stay here permanently, but are in the specification only while an instance
+    /// is configured from them.
     pub resources: BTreeMap<Id, Resource>,
     /// The instance that provides the keys, clusters and tokens of the others.
     pub root: Id,
@@ -147,11 +164,17 @@ pub struct Project {
 
 impl Project {
     pub fn present_instances(&self) -> impl Iterator<Item = (Id, &Instance)> {
-        self.instances.iter().filter(|(_, instance)| instance.present).map(|(id, instance)| (*id, instance))
+        self.instances
+            .iter()
+            .filter(|(_, instance)| instance.present)
+            .map(|(id, instance)| (*id, instance))
     }
 
     pub fn present_resources(&self) -> impl Iterator<Item = (Id, &Resource)> {
-        let is_used = |id: Id| self.present_instances().any(|(_, instance)| instance.is_configured_from(id));
+        let is_used = |id: Id| {
+            self.present_instances()
+                .any(|(_, instance)| instance.is_configured_from(id))
+        };
         self.resources
             .iter()
             .map(|(id, resource)| (*id, resource))
@@ -160,11 +183,17 @@ impl Project {
 
     /// The resource that a record belongs to.
     pub fn claimant(&self, record: &Address) -> Option<(Id, &Resource)> {
-        self.present_resources().find(|(_, resource)| resource.address == *record || resource.from.as_ref() == Some(record))
+        self.present_resources().find(|(_, resource)| {
+            resource.address == *record || resource.from.as_ref() == Some(record)
+        })
     }
 
     pub fn instance_at(&self, address: &Address) -> Id {
-        *self.instances.keys().find(|id| instance_address(**id) == *address).expect("no instance is forgotten")
+        *self
+            .instances
+            .keys()
+            .find(|id| instance_address(**id) == *address)
+            .expect("no instance is forgotten")
     }
 
     pub fn home(&self, resource: &Resource) -> Home {
@@ -175,13 +204,19 @@ impl Project {
     pub fn is_valid(&self) -> bool {
         let (mut addresses, mut names) = (BTreeSet::new(), Vec::new());
         self.present_resources().all(|(id, resource)| {
-            if !self.instances.get(&resource.instance).is_some_and(|instance| instance.present) {
+            if !self
+                .instances
+                .get(&resource.instance)
+                .is_some_and(|instance| instance.present)
+            {
                 return false;
             }
             let name = (self.home(resource), &resource.name);
             let is_duplicate = resource.kind.name_is_id() && names.contains(&name);
             names.push(name);
-            !is_duplicate && addresses.insert(&resource.address) && self.has_valid_links(id, resource)
+            !is_duplicate
+                && addresses.insert(&resource.address)
+                && self.has_valid_links(id, resource)
         })
     }
 
@@ -190,9 +225,12 @@ impl Project {
         let is_plain = |resource: &Resource| !resource.kind.configures_providers();
         let fits = |(parent, link): (Id, Link)| {
             let parent = &self.resources[&parent];
-            parent.kind.can_be_parent() && self.home(parent) == self.home(resource) && (link == Link::Id || parent.kind.name_is_id())
+            parent.kind.can_be_parent()
+                && self.home(parent) == self.home(resource)
+                && (link == Link::Id || parent.kind.name_is_id())
         };
-        resource.links().all(|other| other < id && is_plain(resource) && self.resources.get(&other).is_some_and(is_plain))
-            && resource.parent.is_none_or(fits)
+        resource.links().all(|other| {
+            other < id && is_plain(resource) && self.resources.get(&other).is_some_and(is_plain)
+        }) && resource.parent.is_none_or(fits)
     }
 }

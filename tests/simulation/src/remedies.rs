@@ -1,4 +1,5 @@
-//! How the operator carries out each piece of advice. They can look at the cloud, and never tell pravo anything untrue.
+//! How the operator carries out each piece of advice. They can look at the cloud, and never tell
+//! pravo anything untrue.
 
 use pravo_model::Address;
 
@@ -14,25 +15,58 @@ impl Replay {
     pub fn add_moves(&mut self) {
         let inventory = &self.machine.inventory;
         for entry in &inventory.entries {
-            let Some(old) = entry.current.as_ref().filter(|_| self.project.claimant(&entry.address).is_none()) else { continue };
+            let Some(old) = entry
+                .current
+                .as_ref()
+                .filter(|_| self.project.claimant(&entry.address).is_none())
+            else {
+                continue;
+            };
             let is_successor = |(_, new): &(Id, &Resource)| {
-                inventory.entries.iter().all(|entry| entry.address != new.address)
+                inventory
+                    .entries
+                    .iter()
+                    .all(|entry| entry.address != new.address)
                     && new.name == old.id
                     && self.place(self.project.home(new)).as_ref() == Some(&old.place)
             };
-            let Some((id, _)) = self.project.present_resources().find(is_successor) else { continue };
+            let Some((id, _)) = self.project.present_resources().find(is_successor) else {
+                continue;
+            };
             self.advise("advice: add $from");
-            self.project.resources.entry(id).and_modify(|resource| resource.from = Some(entry.address.clone()));
+            self.project
+                .resources
+                .entry(id)
+                .and_modify(|resource| resource.from = Some(entry.address.clone()));
         }
     }
 
-    /// pravo does not promise to delete an object first if it has `create_before_destroy`, or belongs to another instance.
+    /// pravo does not promise to delete an object first if it has `create_before_destroy`, or
+    /// belongs to another instance.
     pub fn choose_free_names(&mut self) {
         let is_taken = |(id, new): &(Id, &Resource)| {
-            let wanted = self.place(self.project.home(new)).map(|place| Locator { place, id: new.name.clone() });
-            let is_another = |entry: &&Entry| self.project.claimant(&entry.address).is_none_or(|(claimant, _)| claimant != *id);
-            let mut holders = self.machine.inventory.entries.iter().filter(is_another).filter(|entry| wanted.is_some() && entry.current == wanted);
-            let is_deposed = self.machine.inventory.entries.iter().any(|entry| entry.deposed.iter().any(|old| Some(old) == wanted.as_ref()));
+            let wanted = self.place(self.project.home(new)).map(|place| Locator {
+                place,
+                id: new.name.clone(),
+            });
+            let is_another = |entry: &&Entry| {
+                self.project
+                    .claimant(&entry.address)
+                    .is_none_or(|(claimant, _)| claimant != *id)
+            };
+            let mut holders = self
+                .machine
+                .inventory
+                .entries
+                .iter()
+                .filter(is_another)
+                .filter(|entry| wanted.is_some() && entry.current == wanted);
+            let is_deposed = self
+                .machine
+                .inventory
+                .entries
+                .iter()
+                .any(|entry| entry.deposed.iter().any(|old| Some(old) == wanted.as_ref()));
             is_deposed
                 || holders.any(|entry| {
                     entry.create_before_destroy
@@ -40,47 +74,79 @@ impl Replay {
                         || self.instance_for(entry) != new.instance
                 })
         };
-        for id in self.project.present_resources().filter(is_taken).map(|(id, _)| id).collect::<Vec<_>>() {
+        for id in self
+            .project
+            .present_resources()
+            .filter(is_taken)
+            .map(|(id, _)| id)
+            .collect::<Vec<_>>()
+        {
             self.advise("advice: choose a name that is free");
-            self.project.resources.entry(id).and_modify(|resource| resource.name += &format!("-{id}"));
+            self.project
+                .resources
+                .entry(id)
+                .and_modify(|resource| resource.name += &format!("-{id}"));
         }
     }
 
-    /// An instance that is still there may read something that does not exist yet. Only an apply can create that.
+    /// An instance that is still there may read something that does not exist yet. Only an apply
+    /// can create that.
     pub fn configure_instances(&mut self, options: &mut Options) {
-        let needed = self.machine.inventory.entries.iter().map(|entry| self.project.instance_at(&entry.instance));
-        let missing: Vec<Id> = needed.filter(|id| !self.project.instances[id].present).collect();
+        let needed = self
+            .machine
+            .inventory
+            .entries
+            .iter()
+            .map(|entry| self.project.instance_at(&entry.instance));
+        let missing: Vec<Id> = needed
+            .filter(|id| !self.project.instances[id].present)
+            .collect();
         if missing.is_empty() {
             self.advise("advice: apply before destroying");
             options.destroy = false;
         }
         for id in missing {
             self.advise("advice: keep the instance until its resources are gone");
-            self.project.instances.entry(id).and_modify(|instance| instance.present = true);
+            self.project
+                .instances
+                .entry(id)
+                .and_modify(|instance| instance.present = true);
         }
     }
 
     /// The object that an interrupted create left behind, if any.
     fn stray(&self, address: &Address) -> Option<Locator> {
         let id = self.project.claimant(address).map(|(id, _)| id);
-        let is_meant = |asked: &Address| asked == address || id.is_some() && self.project.claimant(asked).map(|(id, _)| id) == id;
+        let is_meant = |asked: &Address| {
+            asked == address || id.is_some() && self.project.claimant(asked).map(|(id, _)| id) == id
+        };
         let world = self.machine.world.lock();
-        let stray = world.cloud.objects.iter().find(|(_, object)| matches!(&object.owner, Owner::Requested(asked) if is_meant(asked)));
+        let stray = world.cloud.objects.iter().find(
+            |(_, object)| matches!(&object.owner, Owner::Requested(asked) if is_meant(asked)),
+        );
         stray.map(|(locator, _)| locator.clone())
     }
 
     pub fn settle_uncertain(&mut self, address: Address, options: &mut Options) {
         let claimant = self.project.claimant(&address).filter(|_| !options.destroy);
-        let adoption = claimant.zip(self.stray(&address)).filter(|((_, resource), stray)| {
-            self.machine.world.lock().cloud.objects[stray].kind == resource.kind
-                && self.place(self.project.home(resource)).as_ref() == Some(&stray.place)
-        });
-        let Some(((id, _), stray)) = adoption else { return self.retry(address, options) };
+        let adoption = claimant
+            .zip(self.stray(&address))
+            .filter(|((_, resource), stray)| {
+                self.machine.world.lock().cloud.objects[stray].kind == resource.kind
+                    && self.place(self.project.home(resource)).as_ref() == Some(&stray.place)
+            });
+        let Some(((id, _), stray)) = adoption else {
+            return self.retry(address, options);
+        };
         self.advise("advice: $import");
-        self.project.resources.entry(id).and_modify(|resource| resource.import = Some(stray.id));
+        self.project
+            .resources
+            .entry(id)
+            .and_modify(|resource| resource.import = Some(stray.id));
     }
 
-    /// Deletes by hand whatever an interrupted create left behind, and tells pravo that there is no object.
+    /// Deletes by hand whatever an interrupted create left behind, and tells pravo that there is no
+    /// object.
     fn retry(&mut self, address: Address, options: &mut Options) {
         self.advise("advice: --retry");
         if let Some(stray) = self.stray(&address) {
@@ -95,12 +161,18 @@ impl Replay {
 
     /// The instance that pravo would use for a record.
     fn instance_for(&self, entry: &Entry) -> Id {
-        self.project.claimant(&entry.address).map_or_else(|| self.project.instance_at(&entry.instance), |(_, resource)| resource.instance)
+        self.project.claimant(&entry.address).map_or_else(
+            || self.project.instance_at(&entry.instance),
+            |(_, resource)| resource.instance,
+        )
     }
 
-    /// Reverts whatever points to a different place, or else confirms that the place of the named instances is the same.
+    /// Reverts whatever points to a different place, or else confirms that the place of the named
+    /// instances is the same.
     pub fn settle_locations(&mut self, named: Vec<Address>, options: &mut Options) {
-        let has_left = named.iter().any(|instance| !self.project.instances[&self.project.instance_at(instance)].present);
+        let has_left = named
+            .iter()
+            .any(|instance| !self.project.instances[&self.project.instance_at(instance)].present);
         if self.point_back() || self.recreate_moved_resources() {
             return;
         }
@@ -112,44 +184,88 @@ impl Replay {
         self.give_up_old_clusters();
     }
 
-    /// An object cannot move to another place, so its resource gets a new address: the old object is deleted, and a new one is created.
+    /// An object cannot move to another place, so its resource gets a new address: the old object
+    /// is deleted, and a new one is created.
     fn recreate_moved_resources(&mut self) -> bool {
         let home = |id: Id| self.project.instances[&id].home;
-        let has_moved = |entry: &&Entry| home(self.project.instance_at(&entry.instance)) != home(self.instance_for(entry));
-        let moved = self.machine.inventory.entries.iter().filter(has_moved).filter_map(|entry| self.project.claimant(&entry.address));
+        let has_moved = |entry: &&Entry| {
+            home(self.project.instance_at(&entry.instance)) != home(self.instance_for(entry))
+        };
+        let moved = self
+            .machine
+            .inventory
+            .entries
+            .iter()
+            .filter(has_moved)
+            .filter_map(|entry| self.project.claimant(&entry.address));
         let moved: Vec<Id> = moved.map(|(id, _)| id).collect();
         for id in &moved {
             self.advise("advice: a new address for a resource in a new place");
-            let resource = self.project.resources.get_mut(id).expect("it has just been found");
-            (resource.address, resource.from) = (address(&format!("{}_{id}", resource.address)), None);
+            let resource = self
+                .project
+                .resources
+                .get_mut(id)
+                .expect("it has just been found");
+            (resource.address, resource.from) =
+                (address(&format!("{}_{id}", resource.address)), None);
         }
         !moved.is_empty()
     }
 
-    /// The contents of a cluster that has a successor are deleted with that cluster, so pravo need not delete them.
+    /// The contents of a cluster that has a successor are deleted with that cluster, so pravo need
+    /// not delete them.
     fn give_up_old_clusters(&mut self) {
-        let current: Vec<String> = self.project.instances.values().filter_map(|instance| self.place(instance.home)).collect();
+        let current: Vec<String> = self
+            .project
+            .instances
+            .values()
+            .filter_map(|instance| self.place(instance.home))
+            .collect();
         let mut world = self.machine.world.lock();
-        let recorded = self.machine.inventory.entries.iter().flat_map(|entry| entry.current.iter().chain(&entry.deposed));
-        world.former_clusters.extend(recorded.map(|locator| locator.place.clone()).filter(|place| !current.contains(place)));
-        let left_behind =
-            world.cloud.objects.iter_mut().filter(|(locator, object)| object.owner != Owner::Stranger && !current.contains(&locator.place));
+        let recorded = self
+            .machine
+            .inventory
+            .entries
+            .iter()
+            .flat_map(|entry| entry.current.iter().chain(&entry.deposed));
+        world.former_clusters.extend(
+            recorded
+                .map(|locator| locator.place.clone())
+                .filter(|place| !current.contains(place)),
+        );
+        let left_behind = world.cloud.objects.iter_mut().filter(|(locator, object)| {
+            object.owner != Owner::Stranger && !current.contains(&locator.place)
+        });
         left_behind.for_each(|(_, object)| object.owner = Owner::Nobody);
     }
 
-    /// No provider can connect to a cluster that is gone, so the records of its contents are removed by hand.
+    /// No provider can connect to a cluster that is gone, so the records of its contents are
+    /// removed by hand.
     pub fn forget_vanished_clusters(&mut self) {
-        let has_vanished = |locator: &Locator| !self.machine.world.lock().cloud.has_place(&locator.place);
-        let lost = self.machine.inventory.entries.iter().filter(|entry| entry.current.iter().chain(&entry.deposed).any(has_vanished));
+        let has_vanished =
+            |locator: &Locator| !self.machine.world.lock().cloud.has_place(&locator.place);
+        let lost = self
+            .machine
+            .inventory
+            .entries
+            .iter()
+            .filter(|entry| entry.current.iter().chain(&entry.deposed).any(has_vanished));
         for address in lost.map(|entry| entry.address.clone()).collect::<Vec<_>>() {
             self.advise("advice: state rm");
             self.machine.remove_record(address);
         }
     }
 
-    /// A run that was killed may have deleted a key and kept its record. Only an apply creates a new one.
+    /// A run that was killed may have deleted a key and kept its record. Only an apply creates a
+    /// new one.
     pub fn replace_vanished_keys(&mut self, options: &mut Options) {
-        let mut keys = self.machine.inventory.entries.iter().filter(|entry| entry.kind == Type::Key).flat_map(|entry| &entry.current);
+        let mut keys = self
+            .machine
+            .inventory
+            .entries
+            .iter()
+            .filter(|entry| entry.kind == Type::Key)
+            .flat_map(|entry| &entry.current);
         if keys.any(|key| !self.machine.world.lock().cloud.objects.contains_key(key)) {
             self.advise("advice: apply before destroying");
             options.destroy = false;
@@ -157,20 +273,40 @@ impl Replay {
     }
 
     pub fn point_back(&mut self) -> bool {
-        let astray: Vec<Id> = self.project.present_instances().filter(|(_, instance)| instance.is_astray()).map(|(id, _)| id).collect();
-        astray.iter().for_each(|id| self.point_home(*id, "advice: point the provider back"));
+        let astray: Vec<Id> = self
+            .project
+            .present_instances()
+            .filter(|(_, instance)| instance.is_astray())
+            .map(|(id, _)| id)
+            .collect();
+        astray
+            .iter()
+            .for_each(|id| self.point_home(*id, "advice: point the provider back"));
         !astray.is_empty()
     }
 
     fn point_home(&mut self, id: Id, reason: &'static str) {
         self.advise(reason);
-        self.project.instances.entry(id).and_modify(|instance| instance.aim = Aim::Home);
+        self.project
+            .instances
+            .entry(id)
+            .and_modify(|instance| instance.aim = Aim::Home);
     }
 
-    /// Without a record, pravo cannot know where an instance belongs. It could not detect such a mistake, so the operator does not make one.
+    /// Without a record, pravo cannot know where an instance belongs. It could not detect such a
+    /// mistake, so the operator does not make one.
     pub fn correct_undetectable_aims(&mut self) {
-        let has_record = |id: Id| self.machine.inventory.entries.iter().any(|entry| entry.current.is_some() && self.instance_for(entry) == id);
-        let astray = self.project.present_instances().filter(|(id, instance)| instance.is_astray() && !has_record(*id));
+        let has_record = |id: Id| {
+            self.machine
+                .inventory
+                .entries
+                .iter()
+                .any(|entry| entry.current.is_some() && self.instance_for(entry) == id)
+        };
+        let astray = self
+            .project
+            .present_instances()
+            .filter(|(id, instance)| instance.is_astray() && !has_record(*id));
         for id in astray.map(|(id, _)| id).collect::<Vec<_>>() {
             self.point_home(id, "wrong aims taken back for lack of records");
         }

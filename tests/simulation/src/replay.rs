@@ -27,11 +27,26 @@ pub struct Report {
 pub fn replay(history: &History, storage: Storage, logs: bool) -> Report {
     let world = Shared::new(history.tells_account, logs);
     let machine = Machine::new(world.clone(), storage.new_disk(), history.parallelism);
-    let mut replay = Replay { machine, project: Project::default(), saved: None, drifted: false, is_confirmed: false, pending: Pending::FirstApply };
-    let played = catch_unwind(AssertUnwindSafe(|| history.steps.iter().try_for_each(|step| replay.step(step))));
-    let violation = played.unwrap_or_else(|_| Err(Invariant::NothingPanicsOrHangs.violated("something panicked"))).err();
+    let mut replay = Replay {
+        machine,
+        project: Project::default(),
+        saved: None,
+        drifted: false,
+        is_confirmed: false,
+        pending: Pending::FirstApply,
+    };
+    let played = catch_unwind(AssertUnwindSafe(|| {
+        history.steps.iter().try_for_each(|step| replay.step(step))
+    }));
+    let violation = played
+        .unwrap_or_else(|_| Err(Invariant::NothingPanicsOrHangs.violated("something panicked")))
+        .err();
     let mut world = world.lock();
-    Report { violation, counts: std::mem::take(&mut world.counts), log: world.lines.take().unwrap_or_default() }
+    Report {
+        violation,
+        counts: std::mem::take(&mut world.counts),
+        log: world.lines.take().unwrap_or_default(),
+    }
 }
 
 /// What the next apply has to deal with.
@@ -61,7 +76,10 @@ pub fn is_quiet(plan: &Plan) -> bool {
 
 impl Replay {
     fn step(&mut self, step: &Step) -> Checked {
-        self.machine.world.lock().log(|| describe::step(step, &self.project));
+        self.machine
+            .world
+            .lock()
+            .log(|| describe::step(step, &self.project));
         self.is_confirmed = false;
         match step {
             Step::Edit(edit) => self.edit(edit),
@@ -82,7 +100,11 @@ impl Replay {
 
     fn edit(&mut self, edit: &Edit) {
         if !self.project.edit(edit) {
-            return self.machine.world.lock().log(|| "  (not possible)".to_owned());
+            return self
+                .machine
+                .world
+                .lock()
+                .log(|| "  (not possible)".to_owned());
         }
         self.count("edits");
         let rotates_key = matches!(edit, Edit::Set(id, Setting::Size(_)) if self.project.resources[id].kind == Type::Key);
@@ -99,25 +121,46 @@ impl Replay {
 
     fn drift(&mut self, position: usize, deletes: bool) {
         let mut world = self.machine.world.lock();
-        let managed = world.cloud.objects.iter().filter(|(_, object)| object.owner == Owner::Pravo && !object.kind.configures_providers());
+        let managed = world.cloud.objects.iter().filter(|(_, object)| {
+            object.owner == Owner::Pravo && !object.kind.configures_providers()
+        });
         let managed: Vec<Locator> = managed.map(|(locator, _)| locator.clone()).collect();
-        let Some(locator) = managed.iter().cycle().nth(position) else { return };
+        let Some(locator) = managed.iter().cycle().nth(position) else {
+            return;
+        };
         world.count("outside changes");
-        world.log(|| format!("  {locator} is {}", if deletes { "deleted" } else { "changed" }));
+        world.log(|| {
+            format!(
+                "  {locator} is {}",
+                if deletes { "deleted" } else { "changed" }
+            )
+        });
         if deletes {
             world.cloud.delete(locator);
         } else {
-            world.cloud.objects.entry(locator.clone()).and_modify(|object| object.value = with(&object.value, "note", "meddled"));
+            world
+                .cloud
+                .objects
+                .entry(locator.clone())
+                .and_modify(|object| object.value = with(&object.value, "note", "meddled"));
         }
         (self.drifted, self.pending) = (true, Pending::Anything);
     }
 
     /// Starts a run of pravo, and plans. A "No changes" is verified.
-    pub fn plan(&mut self, options: &Options, conditions: &Conditions) -> Checked<Result<Plan, Failure>> {
+    pub fn plan(
+        &mut self,
+        options: &Options,
+        conditions: &Conditions,
+    ) -> Checked<Result<Plan, Failure>> {
         self.correct_undetectable_aims();
         self.machine.world.lock().process = Process::new(&conditions.troubles, conditions.pace);
         let planned = self.machine.plan(&self.project, options)?;
-        if options.is_whole() && !self.drifted && !self.is_confirmed && planned.as_ref().is_ok_and(is_quiet) {
+        if options.is_whole()
+            && !self.drifted
+            && !self.is_confirmed
+            && planned.as_ref().is_ok_and(is_quiet)
+        {
             self.check_no_changes(options)?;
             self.is_confirmed = true;
         }
@@ -126,13 +169,30 @@ impl Replay {
 
     fn check_no_changes(&mut self, options: &Options) -> Checked {
         self.count("\"No changes\" put to the test");
-        check_as_specified(&self.project, &self.machine.inventory, &self.machine.world.lock().cloud)?;
-        // Another account's token shows only once the provider is started, and a plan without changes does not start it.
-        if self.project.present_instances().any(|(_, instance)| instance.is_astray_by_token()) {
+        check_as_specified(
+            &self.project,
+            &self.machine.inventory,
+            &self.machine.world.lock().cloud,
+        )?;
+        // Another account's token shows only once the provider is started, and a plan without
+        // changes does not start it.
+        if self
+            .project
+            .present_instances()
+            .any(|(_, instance)| instance.is_astray_by_token())
+        {
             return Ok(());
         }
-        let process = std::mem::replace(&mut self.machine.world.lock().process, Process::new(&[], 0));
-        let refreshed = self.machine.plan(&self.project, &Options { refresh: Refresh::All, replace: None, ..options.clone() })?;
+        let process =
+            std::mem::replace(&mut self.machine.world.lock().process, Process::new(&[], 0));
+        let refreshed = self.machine.plan(
+            &self.project,
+            &Options {
+                refresh: Refresh::All,
+                replace: None,
+                ..options.clone()
+            },
+        )?;
         self.machine.world.lock().process = process;
         let message = || "the plan says \"No changes\", but -refresh=all does not".to_owned();
         Invariant::NoChangesIsTrue.require(refreshed.as_ref().is_ok_and(is_quiet), message)
@@ -148,7 +208,10 @@ impl Replay {
             return Ok(());
         }
         let outcome = self.carry_out(options, &plan)?;
-        let is_done = self.plan(&Options::default(), &Conditions::default())?.as_ref().is_ok_and(is_quiet);
+        let is_done = self
+            .plan(&Options::default(), &Conditions::default())?
+            .as_ref()
+            .is_ok_and(is_quiet);
         if *options == Options::default() && conditions.troubles.is_empty() {
             self.check_undisturbed_apply(pending, &outcome, is_done)?;
         }
@@ -160,32 +223,68 @@ impl Replay {
         self.machine.apply(&self.project, options, plan)
     }
 
-    fn check_undisturbed_apply(&self, pending: Pending, outcome: &Outcome, is_done: bool) -> Checked {
+    fn check_undisturbed_apply(
+        &self,
+        pending: Pending,
+        outcome: &Outcome,
+        is_done: bool,
+    ) -> Checked {
         if pending == Pending::AtMostRotation {
             self.count("applies with nothing but a rotation to do");
-            let other = outcome.shown.iter().find(|change| change.kind == Kind::Resource && change.type_name != Type::Key.name());
-            other.map_or(Ok(()), |other| Err(Invariant::RotationChangesNothingElse.violated(format!("{} is changed", other.address))))?;
+            let other = outcome.shown.iter().find(|change| {
+                change.kind == Kind::Resource && change.type_name != Type::Key.name()
+            });
+            other.map_or(Ok(()), |other| {
+                Err(Invariant::RotationChangesNothingElse
+                    .violated(format!("{} is changed", other.address)))
+            })?;
         }
         // Without a dependency, a child may be created before its parent.
-        let may_race = self.project.present_resources().any(|(_, resource)| matches!(resource.parent, Some((_, Link::Literal))));
-        let must_complete = pending == Pending::AtMostRotation || pending == Pending::FirstApply && !may_race;
-        Invariant::OneApplyIsEnough.require(outcome.is_complete() || !must_complete, || "the apply is incomplete for no reason".to_owned())?;
-        Invariant::OneApplyIsEnough.require(is_done || !outcome.is_complete() || self.drifted, || "a complete apply has left work".to_owned())
+        let may_race = self
+            .project
+            .present_resources()
+            .any(|(_, resource)| matches!(resource.parent, Some((_, Link::Literal))));
+        let must_complete =
+            pending == Pending::AtMostRotation || pending == Pending::FirstApply && !may_race;
+        Invariant::OneApplyIsEnough.require(outcome.is_complete() || !must_complete, || {
+            "the apply is incomplete for no reason".to_owned()
+        })?;
+        Invariant::OneApplyIsEnough
+            .require(is_done || !outcome.is_complete() || self.drifted, || {
+                "a complete apply has left work".to_owned()
+            })
     }
 
     fn save_plan(&mut self, options: &Options) -> Checked {
         let plan = self.plan(options, &Conditions::default())?.ok();
-        self.saved = plan.map(|plan| (plan.encode().expect("a plan can be saved"), self.project.clone(), options.clone()));
+        self.saved = plan.map(|plan| {
+            (
+                plan.encode().expect("a plan can be saved"),
+                self.project.clone(),
+                options.clone(),
+            )
+        });
         Ok(())
     }
 
     fn apply_saved_plan(&mut self, conditions: &Conditions) -> Checked {
-        let Some((file, checkout, options)) = self.saved.take() else { return Ok(()) };
+        let Some((file, checkout, options)) = self.saved.take() else {
+            return Ok(());
+        };
         let troubles = [&conditions.troubles[..], &[Trouble::DeclineFurtherRounds]].concat();
         self.machine.world.lock().process = Process::new(&troubles, conditions.pace);
         self.pending = Pending::Anything;
-        let outcome = self.machine.apply(&checkout, &options, &Plan::decode(&file).expect("a saved plan can be read"))?;
-        self.count(if matches!(outcome.result, Some(Err(_))) { "saved plans refused" } else { "saved plans applied" });
-        self.plan(&Options::default(), &Conditions::default()).map(drop)
+        let outcome = self.machine.apply(
+            &checkout,
+            &options,
+            &Plan::decode(&file).expect("a saved plan can be read"),
+        )?;
+        self.count(if matches!(outcome.result, Some(Err(_))) {
+            "saved plans refused"
+        } else {
+            "saved plans applied"
+        });
+        self.plan(&Options::default(), &Conditions::default())
+            .map(drop)
     }
 }

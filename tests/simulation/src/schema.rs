@@ -1,4 +1,5 @@
-//! The types of the simulated provider. They have the same attributes, and differ in how the cloud treats their objects.
+//! The types of the simulated provider. They have the same attributes, and differ in how the cloud
+//! treats their objects.
 
 use std::sync::{Arc, LazyLock};
 
@@ -29,10 +30,20 @@ pub enum Type {
 }
 
 impl Type {
-    const ALL: [Self; 6] = [Self::Database, Self::Entry, Self::File, Self::Network, Self::Key, Self::Cluster];
+    const ALL: [Self; 6] = [
+        Self::Database,
+        Self::Entry,
+        Self::File,
+        Self::Network,
+        Self::Key,
+        Self::Cluster,
+    ];
 
     pub fn named(name: &str) -> Self {
-        Self::ALL.into_iter().find(|kind| kind.name() == name).expect("the type is in the schema")
+        Self::ALL
+            .into_iter()
+            .find(|kind| kind.name() == name)
+            .expect("the type is in the schema")
     }
 
     pub fn name(self) -> &'static str {
@@ -72,29 +83,61 @@ impl Type {
             ("size", required(ValueType::Number)),
             ("note", optional(text.clone())),
             // The old SDK fills in defaults without declaring them as computed.
-            ("tier", if self.is_legacy() { optional(text.clone()) } else { both(text.clone()) }),
+            (
+                "tier",
+                if self.is_legacy() {
+                    optional(text.clone())
+                } else {
+                    both(text.clone())
+                },
+            ),
             ("id", computed(text.clone())),
             ("place", computed(text.clone())),
             ("token", sensitive(computed(text))),
         ]);
-        let identity = if self == Self::File { vec!["name".to_owned()] } else { Vec::new() };
-        ResourceSchema { block, identity, ..ResourceSchema::default() }
+        let identity = if self == Self::File {
+            vec!["name".to_owned()]
+        } else {
+            Vec::new()
+        };
+        ResourceSchema {
+            block,
+            identity,
+            ..ResourceSchema::default()
+        }
     }
 }
 
 fn sensitive(attribute: Attribute) -> Attribute {
-    Attribute { sensitive: true, ..attribute }
+    Attribute {
+        sensitive: true,
+        ..attribute
+    }
 }
 
-/// Besides the resources there are a data source `lease` and an ephemeral `session`. Both return the current token of an account.
+/// Besides the resources there are a data source `lease` and an ephemeral `session`. Both return
+/// the current token of an account.
 pub static SCHEMA: LazyLock<Arc<ProviderSchema>> = LazyLock::new(|| {
     let text = || ValueType::String;
-    let login = || ResourceSchema { block: schema([("account", required(text())), ("token", sensitive(computed(text())))]), ..Default::default() };
+    let login = || ResourceSchema {
+        block: schema([
+            ("account", required(text())),
+            ("token", sensitive(computed(text()))),
+        ]),
+        ..Default::default()
+    };
     Arc::new(ProviderSchema {
         format: SCHEMA_FORMAT,
         version: "1.0.0".into(),
-        provider: schema([("endpoint", required(text())), ("profile", optional(text())), ("token", sensitive(optional(text())))]),
-        resources: Type::ALL.into_iter().map(|kind| (kind.name().to_owned(), kind.schema())).collect(),
+        provider: schema([
+            ("endpoint", required(text())),
+            ("profile", optional(text())),
+            ("token", sensitive(optional(text()))),
+        ]),
+        resources: Type::ALL
+            .into_iter()
+            .map(|kind| (kind.name().to_owned(), kind.schema()))
+            .collect(),
         data_sources: [("lease".to_owned(), login())].into(),
         ephemerals: [("session".to_owned(), login())].into(),
         ..ProviderSchema::default()

@@ -8,7 +8,11 @@ use crate::project::{Instance, Login, Note, Resource};
 use crate::replay::replay;
 
 pub fn shrink(mut history: History, storage: Storage, invariant: Invariant) -> History {
-    let still_fails = |candidate: &History| replay(candidate, storage, false).violation.is_some_and(|violation| violation.invariant == invariant);
+    let still_fails = |candidate: &History| {
+        replay(candidate, storage, false)
+            .violation
+            .is_some_and(|violation| violation.invariant == invariant)
+    };
     while let Some(simpler) = candidates(&history).into_iter().find(still_fails) {
         history = simpler;
     }
@@ -22,22 +26,42 @@ fn candidates(history: &History) -> Vec<History> {
         candidate.steps.splice(index..=index, replacement);
         candidate
     };
-    let shorter = (0..history.steps.len()).rev().map(|index| with(index, None));
+    let shorter = (0..history.steps.len())
+        .rev()
+        .map(|index| with(index, None));
     let steps = history.steps.iter().enumerate();
-    let simpler = steps.flat_map(|(index, step)| simplifications(step).into_iter().map(move |simpler| with(index, Some(simpler))));
-    shorter.chain(simpler).filter(|candidate| candidate != history).collect()
+    let simpler = steps.flat_map(|(index, step)| {
+        simplifications(step)
+            .into_iter()
+            .map(move |simpler| with(index, Some(simpler)))
+    });
+    shorter
+        .chain(simpler)
+        .filter(|candidate| candidate != history)
+        .collect()
 }
 
 fn simplifications(step: &Step) -> Vec<Step> {
     match step {
         Step::Apply(options, conditions) => {
-            let calmer = calmer(conditions).map(|conditions| Step::Apply(options.clone(), conditions));
-            calmer.chain([Step::Apply(Options::default(), conditions.clone())]).collect()
+            let calmer =
+                calmer(conditions).map(|conditions| Step::Apply(options.clone(), conditions));
+            calmer
+                .chain([Step::Apply(Options::default(), conditions.clone())])
+                .collect()
         }
         Step::SavePlan(_) => vec![Step::SavePlan(Options::default())],
         Step::ApplySavedPlan(conditions) => calmer(conditions).map(Step::ApplySavedPlan).collect(),
-        Step::Edit(Edit::Add(id, resource)) => plainer(resource).map(|plainer| Step::Edit(Edit::Add(*id, Box::new(plainer)))).into(),
-        Step::Edit(Edit::AddInstance(id, instance)) => vec![Step::Edit(Edit::AddInstance(*id, Instance { login: Login::Profile, ..*instance }))],
+        Step::Edit(Edit::Add(id, resource)) => plainer(resource)
+            .map(|plainer| Step::Edit(Edit::Add(*id, Box::new(plainer))))
+            .into(),
+        Step::Edit(Edit::AddInstance(id, instance)) => vec![Step::Edit(Edit::AddInstance(
+            *id,
+            Instance {
+                login: Login::Profile,
+                ..*instance
+            },
+        ))],
         _ => Vec::new(),
     }
 }
@@ -52,9 +76,21 @@ fn calmer(conditions: &Conditions) -> impl Iterator<Item = Conditions> {
 
 fn plainer(resource: &Resource) -> [Resource; 4] {
     [
-        Resource { parent: None, ..resource.clone() },
-        Resource { note: Note::Text(0), ..resource.clone() },
-        Resource { create_before_destroy: false, ..resource.clone() },
-        Resource { replace_triggered_by: None, ..resource.clone() },
+        Resource {
+            parent: None,
+            ..resource.clone()
+        },
+        Resource {
+            note: Note::Text(0),
+            ..resource.clone()
+        },
+        Resource {
+            create_before_destroy: false,
+            ..resource.clone()
+        },
+        Resource {
+            replace_triggered_by: None,
+            ..resource.clone()
+        },
     ]
 }

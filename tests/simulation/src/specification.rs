@@ -1,4 +1,5 @@
-//! A project as the engine sees it: a conversation, with attributes that are either values or questions.
+//! A project as the engine sees it: a conversation, with attributes that are either values or
+//! questions.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
@@ -6,11 +7,15 @@ use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_model::front_end::{Batch, Conversation, Event, Inputs, Locator, ReplaceTrigger};
 use pravo_model::provider::ProviderBinding;
 use pravo_model::settings::EngineSettings;
-use pravo_model::specification::{Answer, Body, Input, Instance, InstanceId, Kind, Meta, Move, Question, QuestionId, QuestionKind};
+use pravo_model::specification::{
+    Answer, Body, Input, Instance, InstanceId, Kind, Meta, Move, Question, QuestionId, QuestionKind,
+};
 use pravo_model::{Address, Dependencies, Path, Value};
 
 use crate::cloud::{ALIAS, FOREIGN_ACCOUNT, FOREIGN_REGION, token, with};
-use crate::project::{self, Aim, Home, Id, Link, Login, Note, Project, Resource, address, instance_address};
+use crate::project::{
+    self, Aim, Home, Id, Link, Login, Note, Project, Resource, address, instance_address,
+};
 use crate::schema::PACKAGE;
 
 /// Attributes, some of which are waiting for answers.
@@ -36,19 +41,33 @@ impl Draft {
     }
 
     fn evaluate(&self, answers: &[Option<Answer>]) -> Option<Evaluated> {
-        let mut evaluated = Evaluated { config: self.config.clone(), ..Evaluated::default() };
+        let mut evaluated = Evaluated {
+            config: self.config.clone(),
+            ..Evaluated::default()
+        };
         for (name, question) in &self.open {
             let (value, sensitive, ephemeral) = match answers[question.0 as usize].clone()? {
-                Answer::Known { value, sensitive, ephemeral } => (value, sensitive, ephemeral),
-                Answer::Unknown { sensitive, ephemeral } => (Value::Unknown, sensitive, ephemeral),
+                Answer::Known {
+                    value,
+                    sensitive,
+                    ephemeral,
+                } => (value, sensitive, ephemeral),
+                Answer::Unknown {
+                    sensitive,
+                    ephemeral,
+                } => (Value::Unknown, sensitive, ephemeral),
                 Answer::Failed => {
                     evaluated.failed = true;
                     (Value::Unknown, false, false)
                 }
             };
             evaluated.config = with(&evaluated.config, name, value);
-            evaluated.sensitive.extend(sensitive.then(|| Path::attribute(*name)));
-            evaluated.ephemeral.extend(ephemeral.then(|| Path::attribute(*name)));
+            evaluated
+                .sensitive
+                .extend(sensitive.then(|| Path::attribute(*name)));
+            evaluated
+                .ephemeral
+                .extend(ephemeral.then(|| Path::attribute(*name)));
         }
         Some(evaluated)
     }
@@ -87,9 +106,15 @@ impl ProjectConversation {
             questions: Vec::new(),
             answers: Vec::new(),
         };
-        project.present_instances().for_each(|(id, instance)| conversation.add_instance(project, id, instance));
-        project.present_resources().for_each(|(_, resource)| conversation.add_resource(project, resource));
-        conversation.bodies.sort_by(|a, b| a.0.address.cmp(&b.0.address));
+        project
+            .present_instances()
+            .for_each(|(id, instance)| conversation.add_instance(project, id, instance));
+        project
+            .present_resources()
+            .for_each(|(_, resource)| conversation.add_resource(project, resource));
+        conversation
+            .bodies
+            .sort_by(|a, b| a.0.address.cmp(&b.0.address));
         conversation
     }
 
@@ -97,8 +122,13 @@ impl ProjectConversation {
     fn refer(&mut self, draft: &mut Draft, name: &'static str, owner: &Address, attribute: &str) {
         let id = QuestionId(self.answers.len() as u32);
         self.answers.push(None);
-        self.questions
-            .push(Event::Question(Question { id, kind: QuestionKind::Attribute { owner: owner.clone(), path: Path::attribute(attribute) } }));
+        self.questions.push(Event::Question(Question {
+            id,
+            kind: QuestionKind::Attribute {
+                owner: owner.clone(),
+                path: Path::attribute(attribute),
+            },
+        }));
         draft.open.push((name, id));
         draft.references.push(owner.clone());
     }
@@ -124,21 +154,54 @@ impl ProjectConversation {
         let mut draft = Draft::default();
         match (instance.home, instance.aim) {
             (_, Aim::WrongRegion) => draft.set("endpoint", FOREIGN_REGION),
-            (Home::Region(region, _), Aim::HomeByAnotherEndpoint) => draft.set("endpoint", format!("{region}{ALIAS}")),
+            (Home::Region(region, _), Aim::HomeByAnotherEndpoint) => {
+                draft.set("endpoint", format!("{region}{ALIAS}"))
+            }
             (Home::Region(region, _), _) => draft.set("endpoint", region),
-            (Home::Cluster(cluster), _) => self.refer(&mut draft, "endpoint", &project.resources[&cluster].address, "id"),
+            (Home::Cluster(cluster), _) => self.refer(
+                &mut draft,
+                "endpoint",
+                &project.resources[&cluster].address,
+                "id",
+            ),
         }
-        let account = if instance.aim == Aim::WrongAccount { FOREIGN_ACCOUNT } else { instance.account() };
+        let account = if instance.aim == Aim::WrongAccount {
+            FOREIGN_ACCOUNT
+        } else {
+            instance.account()
+        };
         match instance.login {
-            Login::Profile if instance.aim == Aim::HomeByAnotherProfile => draft.set("profile", format!("{account}{ALIAS}")),
+            Login::Profile if instance.aim == Aim::HomeByAnotherProfile => {
+                draft.set("profile", format!("{account}{ALIAS}"))
+            }
             Login::Profile => draft.set("profile", account),
             Login::Literal => draft.set("token", token("literal", account, project.generation)),
-            Login::Key(key) => self.refer(&mut draft, "token", &project.resources[&key].address, "token"),
+            Login::Key(key) => self.refer(
+                &mut draft,
+                "token",
+                &project.resources[&key].address,
+                "token",
+            ),
             Login::DataSource | Login::Ephemeral => {
-                let (kind, type_name) = if instance.login == Login::DataSource { (Kind::Data, "lease") } else { (Kind::Ephemeral, "session") };
-                let source = self.body(&address(&format!("{type_name}{id}")), kind, type_name, project.root);
+                let (kind, type_name) = if instance.login == Login::DataSource {
+                    (Kind::Data, "lease")
+                } else {
+                    (Kind::Ephemeral, "session")
+                };
+                let source = self.body(
+                    &address(&format!("{type_name}{id}")),
+                    kind,
+                    type_name,
+                    project.root,
+                );
                 self.refer(&mut draft, "token", &source.address, "token");
-                self.bodies.push((source, Draft { config: Value::object([("account", account.into())]), ..Draft::default() }));
+                self.bodies.push((
+                    source,
+                    Draft {
+                        config: Value::object([("account", account.into())]),
+                        ..Draft::default()
+                    },
+                ));
             }
         }
         self.instances.push((id, draft));
@@ -150,33 +213,65 @@ impl ProjectConversation {
         draft.set("size", Value::integer(resource.size));
         match resource.note {
             Note::Text(number) => draft.set("note", number.to_string()),
-            Note::IdOf(other) => self.refer(&mut draft, "note", &project.resources[&other].address, "id"),
+            Note::IdOf(other) => {
+                self.refer(&mut draft, "note", &project.resources[&other].address, "id")
+            }
         }
-        match resource.parent.map(|(parent, link)| (&project.resources[&parent], link)) {
+        match resource
+            .parent
+            .map(|(parent, link)| (&project.resources[&parent], link))
+        {
             Some((parent, Link::Id)) => self.refer(&mut draft, "parent", &parent.address, "id"),
             Some((parent, link)) => {
                 draft.set("parent", parent.name.as_str());
-                draft.references.extend((link == Link::Name).then(|| parent.address.clone()));
+                draft
+                    .references
+                    .extend((link == Link::Name).then(|| parent.address.clone()));
             }
             None => {}
         }
-        let mut body = self.body(&resource.address, Kind::Resource, resource.kind.name(), resource.instance);
+        let mut body = self.body(
+            &resource.address,
+            Kind::Resource,
+            resource.kind.name(),
+            resource.instance,
+        );
         body.meta.create_before_destroy = resource.create_before_destroy;
         body.meta.prevent_destroy = resource.prevent_destroy;
-        body.meta.from = resource.from.clone().map(|from| Move { from, group: false, instance: None, span: self.span });
+        body.meta.from = resource.from.clone().map(|from| Move {
+            from,
+            group: false,
+            instance: None,
+            span: self.span,
+        });
         body.meta.import.clone_from(&resource.import);
-        body.depends_on = resource.replace_triggered_by.iter().map(|source| project.resources[source].address.clone()).collect();
+        body.depends_on = resource
+            .replace_triggered_by
+            .iter()
+            .map(|source| project.resources[source].address.clone())
+            .collect();
         self.bodies.push((body, draft));
     }
 
     fn announce_instances(&mut self, events: &mut Vec<Event>) {
         self.instances.retain(|(id, draft)| {
-            let Some(Evaluated { config, sensitive, ephemeral, failed }) = draft.evaluate(&self.answers) else { return true };
+            let Some(Evaluated {
+                config,
+                sensitive,
+                ephemeral,
+                failed,
+            }) = draft.evaluate(&self.answers)
+            else {
+                return true;
+            };
             self.announced.push((InstanceId(*id), failed));
             events.push(Event::Instance(Box::new(Instance {
                 id: InstanceId(*id),
                 address: instance_address(*id),
-                binding: ProviderBinding { package: PACKAGE.to_owned(), allow: String::new() },
+                binding: ProviderBinding {
+                    package: PACKAGE.to_owned(),
+                    allow: String::new(),
+                },
                 config,
                 ephemeral,
                 sensitive,
@@ -189,13 +284,37 @@ impl ProjectConversation {
 
     fn complete_bodies(&mut self, events: &mut Vec<Event>) {
         self.bodies.retain(|(body, draft)| {
-            let Some((_, instance_failed)) = self.announced.iter().find(|(id, _)| *id == body.instance) else { return true };
-            let Some(Evaluated { config, sensitive, ephemeral, failed }) = draft.evaluate(&self.answers) else { return true };
+            let Some((_, instance_failed)) =
+                self.announced.iter().find(|(id, _)| *id == body.instance)
+            else {
+                return true;
+            };
+            let Some(Evaluated {
+                config,
+                sensitive,
+                ephemeral,
+                failed,
+            }) = draft.evaluate(&self.answers)
+            else {
+                return true;
+            };
             // Triggers are the only source of `depends_on`.
-            let triggers = body.depends_on.iter().map(|source| ReplaceTrigger::new(body.address.clone(), source.clone(), Path::root()));
+            let triggers = body.depends_on.iter().map(|source| {
+                ReplaceTrigger::new(body.address.clone(), source.clone(), Path::root())
+            });
             events.extend(triggers.map(Event::ReplaceTrigger));
-            let (references, reads_failed) = (draft.references.iter().cloned().collect(), failed || *instance_failed);
-            events.push(Event::Body(Box::new(Body { config, sensitive, ephemeral, references, reads_failed, ..body.clone() })));
+            let (references, reads_failed) = (
+                draft.references.iter().cloned().collect(),
+                failed || *instance_failed,
+            );
+            events.push(Event::Body(Box::new(Body {
+                config,
+                sensitive,
+                ephemeral,
+                references,
+                reads_failed,
+                ..body.clone()
+            })));
             false
         });
     }
@@ -215,11 +334,18 @@ impl Conversation for ProjectConversation {
         self.announce_instances(&mut events);
         self.complete_bodies(&mut events);
         events.append(&mut self.questions);
-        Ok(Batch::new(events, false, self.instances.is_empty() && self.bodies.is_empty()))
+        Ok(Batch::new(
+            events,
+            false,
+            self.instances.is_empty() && self.bodies.is_empty(),
+        ))
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
-        assert!(self.answers[question.0 as usize].replace(answer).is_none(), "a question is answered once");
+        assert!(
+            self.answers[question.0 as usize].replace(answer).is_none(),
+            "a question is answered once"
+        );
     }
 
     fn locator(&self) -> &dyn Locator {
@@ -237,12 +363,23 @@ impl Locator for ProjectConversation {
     }
 
     fn waits(&self) -> Vec<(Address, Dependencies)> {
-        self.bodies.iter().map(|(body, draft)| (body.address.clone(), draft.references.iter().cloned().collect())).collect()
+        self.bodies
+            .iter()
+            .map(|(body, draft)| {
+                (
+                    body.address.clone(),
+                    draft.references.iter().cloned().collect(),
+                )
+            })
+            .collect()
     }
 }
 
 impl Inputs for ProjectConversation {
     fn hashes(&self) -> Vec<Input> {
-        vec![Input { name: "main.cue".to_owned(), hash: format!("{:x}", self.hash) }]
+        vec![Input {
+            name: "main.cue".to_owned(),
+            hash: format!("{:x}", self.hash),
+        }]
     }
 }

@@ -1,4 +1,5 @@
-//! What the provider, the state and the checks share: the cloud, the fate of the running process, and the log.
+//! What the provider, the state and the checks share: the cloud, the fate of the running process,
+//! and the log.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -72,7 +73,8 @@ impl Process {
         self.troubles.contains(&trouble)
     }
 
-    /// Whether the machine went down together with the process, so that only what was synced is left.
+    /// Whether the machine went down together with the process, so that only what was synced is
+    /// left.
     pub fn lost_power(&self) -> bool {
         self.has(Trouble::PowerCut(self.moments))
     }
@@ -107,14 +109,20 @@ impl World {
     /// What goes wrong with the write that is about to be sent.
     pub fn next_fault(&mut self, write: &Write) -> Option<Fault> {
         self.process.writes += 1;
-        let numbered = Fault::ALL.into_iter().find(|fault| self.process.has(Trouble::FailWrite(self.process.writes, *fault)));
-        let fault = numbered.or((matches!(write, Write::Update(_)) && self.process.has(Trouble::FailUpdates)).then_some(Fault::Misleading))?;
+        let numbered = Fault::ALL.into_iter().find(|fault| {
+            self.process
+                .has(Trouble::FailWrite(self.process.writes, *fault))
+        });
+        let fault = numbered.or((matches!(write, Write::Update(_))
+            && self.process.has(Trouble::FailUpdates))
+        .then_some(Fault::Misleading))?;
         self.count("failed writes");
         self.log(|| format!("      the call fails: {fault:?}"));
         Some(fault)
     }
 
-    /// Passes a moment at which the process may be killed or interrupted. Returns whether it is still alive.
+    /// Passes a moment at which the process may be killed or interrupted. Returns whether it is
+    /// still alive.
     fn survives(&mut self, kill: &'static str) -> bool {
         if self.process.killed {
             return false;
@@ -164,7 +172,8 @@ impl Shared {
         }
     }
 
-    /// Never returns once the process is killed. Every effect on the cloud or the state comes right after such a moment.
+    /// Never returns once the process is killed. Every effect on the cloud or the state comes right
+    /// after such a moment.
     pub async fn may_die(&self, kill: &'static str) {
         if !self.lock().survives(kill) {
             std::future::pending::<()>().await;

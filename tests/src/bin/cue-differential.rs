@@ -10,8 +10,8 @@
 //! | `--feature NAME`, `--command NAME` | only these; repeatable |
 //! | `--keep DIRECTORY` | programs that differ are copied there |
 //!
-//! Prints a line for each difference, the totals for each feature or folder, and the overall totals. If files are given, no programs
-//! are generated unless `--count` is given too.
+//! Prints a line for each difference, the totals for each feature or folder, and the overall
+//! totals. If files are given, no programs are generated unless `--count` is given too.
 
 #[path = "../conformance_cue/mod.rs"]
 #[allow(dead_code, reason = "the runner uses the rest")]
@@ -30,7 +30,10 @@ fn main() -> ExitCode {
     if std::env::var_os(conformance_cue::isolate::PRODUCT).is_some() {
         return pravo::main();
     }
-    if std::env::args().skip(1).any(|word| word == "--help" || word == "-h") {
+    if std::env::args()
+        .skip(1)
+        .any(|word| word == "--help" || word == "-h")
+    {
         print!("{}", usage());
         return ExitCode::SUCCESS;
     }
@@ -50,19 +53,36 @@ fn main() -> ExitCode {
         report.add(generated(&tools, &options, &line));
     }
     print!("\n{}", report.text());
-    if report.different() > 0 { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+    if report.different() > 0 {
+        ExitCode::FAILURE
+    } else {
+        ExitCode::SUCCESS
+    }
 }
 
 /// The usage text, taken from the top of this file.
 fn usage() -> String {
-    let head = include_str!("cue-differential.rs").lines().map_while(|line| line.strip_prefix("//!"));
-    head.map(|line| format!("{}\n", line.strip_prefix(' ').unwrap_or(line))).collect()
+    let head = include_str!("cue-differential.rs")
+        .lines()
+        .map_while(|line| line.strip_prefix("//!"));
+    head.map(|line| format!("{}\n", line.strip_prefix(' ').unwrap_or(line)))
+        .collect()
 }
 
 fn arguments() -> Result<(Tools, Options, Vec<PathBuf>), String> {
     let own = std::env::current_exe().map_err(|error| error.to_string())?;
-    let mut tools = Tools { cue: PathBuf::from("cue"), own };
-    let mut options = Options { count: 200, seed: 1, errors: 30, features: Vec::new(), commands: Vec::new(), keep: None };
+    let mut tools = Tools {
+        cue: PathBuf::from("cue"),
+        own,
+    };
+    let mut options = Options {
+        count: 200,
+        seed: 1,
+        errors: 30,
+        features: Vec::new(),
+        commands: Vec::new(),
+        keep: None,
+    };
     let (mut paths, mut count) = (Vec::new(), None);
     let mut words = std::env::args().skip(1);
     while let Some(word) = words.next() {
@@ -81,16 +101,26 @@ fn arguments() -> Result<(Tools, Options, Vec<PathBuf>), String> {
         }
     }
     options.count = count.unwrap_or(if paths.is_empty() { options.count } else { 0 });
-    let answered = std::process::Command::new(&tools.cue).arg("version").output();
-    let answered = answered.map_err(|error| format!("{} cannot be run: {error}; name it with --cue", tools.cue.display()))?;
+    let answered = std::process::Command::new(&tools.cue)
+        .arg("version")
+        .output();
+    let answered = answered.map_err(|error| {
+        format!(
+            "{} cannot be run: {error}; name it with --cue",
+            tools.cue.display()
+        )
+    })?;
     match String::from_utf8_lossy(&answered.stdout).lines().next() {
         Some(version) if version.contains("v0.17.") => Ok((tools, options, paths)),
-        version => Err(format!("this is {version:?}; what is compared with is cue v0.17")),
+        version => Err(format!(
+            "this is {version:?}; what is compared with is cue v0.17"
+        )),
     }
 }
 
 fn number(text: &str) -> Result<usize, String> {
-    text.parse().map_err(|_| format!("{text:?} is not a number"))
+    text.parse()
+        .map_err(|_| format!("{text:?} is not a number"))
 }
 
 fn absolute(text: &str) -> Result<PathBuf, String> {

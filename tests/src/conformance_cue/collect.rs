@@ -24,7 +24,11 @@ pub fn path_text(path: &[Step]) -> String {
                 if !out.is_empty() {
                     out.push('.');
                 }
-                out.push_str(&if *identifier { name.clone() } else { literal::quote_label(name) });
+                out.push_str(&if *identifier {
+                    name.clone()
+                } else {
+                    literal::quote_label(name)
+                });
             }
             Step::Index(index) => out.push_str(&format!("[{index}]")),
         }
@@ -63,7 +67,10 @@ pub fn step(label: &Label) -> Option<Step> {
 /// The assertions of a file.
 pub fn file(number: usize, file: &File) -> Vec<Assertion> {
     let mut out = Vec::new();
-    let mut collector = Collector { file: number, out: &mut out };
+    let mut collector = Collector {
+        file: number,
+        out: &mut out,
+    };
     for declaration in file.body() {
         match declaration {
             Declaration::Attribute(attribute) if attribute.name() == "test" => {
@@ -84,7 +91,13 @@ struct Collector<'a> {
 impl Collector<'_> {
     fn add(&mut self, path: &[Step], body: &str, base: Span, declaration: bool) {
         let directive = Directive::parse(body);
-        self.out.push(Assertion { path: path.to_vec(), directive, base, declaration, file: self.file });
+        self.out.push(Assertion {
+            path: path.to_vec(),
+            directive,
+            base,
+            declaration,
+            file: self.file,
+        });
     }
 
     fn field(&mut self, field: &Field, parent: &[Step]) {
@@ -92,7 +105,11 @@ impl Collector<'_> {
             return;
         };
         let path: Vec<Step> = parent.iter().cloned().chain([step]).collect();
-        for attribute in field.attributes.iter().filter(|attribute| attribute.name() == "test") {
+        for attribute in field
+            .attributes
+            .iter()
+            .filter(|attribute| attribute.name() == "test")
+        {
             self.add(&path, attribute.body(), field.span, false);
         }
         let value = match &field.value {

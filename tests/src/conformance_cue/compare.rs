@@ -1,8 +1,10 @@
-//! Compares an evaluated value with the syntax of the expected one. The expectation is not evaluated.
+//! Compares an evaluated value with the syntax of the expected one. The expectation is not
+//! evaluated.
 
 use pravo_cue::export::tree::{Class, Code, Constraint, Content, Openness, Problem, Tree};
 use pravo_cue::syntax::ast::{
-    Binary, BinaryOperator, Constraint as Mark, Declaration, Expression, Field, Label, LiteralKind, Struct, Unary, UnaryOperator,
+    Binary, BinaryOperator, Constraint as Mark, Declaration, Expression, Field, Label, LiteralKind,
+    Struct, Unary, UnaryOperator,
 };
 use pravo_cue::syntax::{Format, format_expression, literal};
 use pravo_cue::{Kinds, Number, Value};
@@ -28,8 +30,15 @@ impl Wanted {
     /// Reads it from the arguments of a directive.
     pub fn of(directive: &Directive) -> Self {
         let codes = directive.get("code").unwrap_or_default();
-        let codes = codes.trim_start_matches('(').trim_end_matches(')').split('|').map(|code| code.trim().to_owned());
-        Self { codes: codes.filter(|code| !code.is_empty()).collect(), any: directive.has("any") }
+        let codes = codes
+            .trim_start_matches('(')
+            .trim_end_matches(')')
+            .split('|')
+            .map(|code| code.trim().to_owned());
+        Self {
+            codes: codes.filter(|code| !code.is_empty()).collect(),
+            any: directive.has("any"),
+        }
     }
 
     /// Whether a code is accepted.
@@ -41,9 +50,18 @@ impl Wanted {
 /// The error of a value: the most severe permanent error at or below it, otherwise its own.
 pub fn problem(tree: &Tree) -> Option<&Problem> {
     let is_permanent = |problem: &&Problem| !problem.code.is_incomplete();
-    let severity = |problem: &&Problem| [Code::Eval, Code::User, Code::StructuralCycle].iter().position(|code| *code == problem.code);
-    let all = tree.problem().into_iter().chain(children(tree).filter_map(problem));
-    all.filter(is_permanent).min_by_key(severity).or(tree.problem())
+    let severity = |problem: &&Problem| {
+        [Code::Eval, Code::User, Code::StructuralCycle]
+            .iter()
+            .position(|code| *code == problem.code)
+    };
+    let all = tree
+        .problem()
+        .into_iter()
+        .chain(children(tree).filter_map(problem));
+    all.filter(is_permanent)
+        .min_by_key(severity)
+        .or(tree.problem())
 }
 
 /// The fields and elements of a value, except for optional fields.
@@ -52,24 +70,38 @@ pub fn children(tree: &Tree) -> impl Iterator<Item = &Tree> {
         Content::List { elements, .. } => elements.as_slice(),
         _ => &[],
     };
-    let fields = tree.fields.iter().filter(|field| field.constraint != Some(Mark::Optional)).map(|field| &field.value);
+    let fields = tree
+        .fields
+        .iter()
+        .filter(|field| field.constraint != Some(Mark::Optional))
+        .map(|field| &field.value);
     fields.chain(elements)
 }
 
 fn has_error_below(tree: &Tree, wanted: &Wanted) -> bool {
-    let own = tree.problem().is_some_and(|problem| wanted.accepts(problem.code));
+    let own = tree
+        .problem()
+        .is_some_and(|problem| wanted.accepts(problem.code));
     own || children(tree).any(|child| has_error_below(child, wanted))
 }
 
 /// Checks that a value is the expected error.
 pub fn error(tree: &Tree, wanted: &Wanted) -> Verdict {
     if wanted.any {
-        return if has_error_below(tree, wanted) { Ok(()) } else { Err("no such error below".to_owned()) };
+        return if has_error_below(tree, wanted) {
+            Ok(())
+        } else {
+            Err("no such error below".to_owned())
+        };
     }
     match problem(tree) {
         None => Err(show(tree)),
         Some(problem) if wanted.accepts(problem.code) => Ok(()),
-        Some(problem) => Err(format!("an error with code {}: {}", problem.code.name(), problem.message)),
+        Some(problem) => Err(format!(
+            "an error with code {}: {}",
+            problem.code.name(),
+            problem.message
+        )),
     }
 }
 
@@ -78,19 +110,21 @@ pub fn show(tree: &Tree) -> String {
     match &tree.content {
         Content::Scalar(value) => show_scalar(value),
         Content::Struct => {
-            let fields: Vec<String> = tree
-                .fields
-                .iter()
-                .map(|field| {
-                    let mark = match field.constraint {
-                        Some(Mark::Optional) => "?",
-                        Some(Mark::Required) => "!",
-                        None => "",
-                    };
-                    format!("{}{mark}: {}", field.name, show(&field.value))
-                })
-                .chain(tree.patterns.iter().map(|pattern| format!("[{}]: {}", show(&pattern.label), show(&pattern.value))))
-                .collect();
+            let fields: Vec<String> =
+                tree.fields
+                    .iter()
+                    .map(|field| {
+                        let mark = match field.constraint {
+                            Some(Mark::Optional) => "?",
+                            Some(Mark::Required) => "!",
+                            None => "",
+                        };
+                        format!("{}{mark}: {}", field.name, show(&field.value))
+                    })
+                    .chain(tree.patterns.iter().map(|pattern| {
+                        format!("[{}]: {}", show(&pattern.label), show(&pattern.value))
+                    }))
+                    .collect();
             format!("{{{}}}", fields.join(", "))
         }
         Content::List { elements, rest } => {
@@ -104,8 +138,13 @@ pub fn show(tree: &Tree) -> String {
             format!("{} ({kinds})", parts.join(" & "))
         }
         Content::Disjunction { branches, defaults } => {
-            let parts: Vec<String> =
-                branches.iter().enumerate().map(|(at, branch)| format!("{}{}", if at < *defaults { "*" } else { "" }, show(branch))).collect();
+            let parts: Vec<String> = branches
+                .iter()
+                .enumerate()
+                .map(|(at, branch)| {
+                    format!("{}{}", if at < *defaults { "*" } else { "" }, show(branch))
+                })
+                .collect();
             parts.join(" | ")
         }
         Content::Bottom(problem) => format!("_|_ ({}: {})", problem.code.name(), problem.message),
@@ -141,7 +180,9 @@ pub fn equal(expected: &Expression, tree: &Tree) -> Verdict {
         Expression::Alias(node) => equal(&node.value, tree),
         Expression::Struct(node) => structure(node, tree),
         // As with any expected struct, closedness is asserted separately.
-        Expression::Call(call) if text(&call.function) == "close" && call.arguments.len() == 1 => equal(&call.arguments[0], tree),
+        Expression::Call(call) if text(&call.function) == "close" && call.arguments.len() == 1 => {
+            equal(&call.arguments[0], tree)
+        }
         Expression::Bottom(_) => {
             if problem(tree).is_some() {
                 Ok(())
@@ -149,8 +190,12 @@ pub fn equal(expected: &Expression, tree: &Tree) -> Verdict {
                 differs("_|_", tree)
             }
         }
-        Expression::Binary(node) if node.operator == BinaryOperator::Disjunction => disjunction(expected, tree),
-        Expression::Binary(node) if node.operator == BinaryOperator::Unification => conjunction(node, tree),
+        Expression::Binary(node) if node.operator == BinaryOperator::Disjunction => {
+            disjunction(expected, tree)
+        }
+        Expression::Binary(node) if node.operator == BinaryOperator::Unification => {
+            conjunction(node, tree)
+        }
         _ => {
             only_plain(tree)?;
             plain(expected, tree)
@@ -160,7 +205,11 @@ pub fn equal(expected: &Expression, tree: &Tree) -> Verdict {
 
 /// A value without definitions and hidden fields.
 fn only_plain(tree: &Tree) -> Verdict {
-    match tree.fields.iter().find(|field| field.class != Class::Regular) {
+    match tree
+        .fields
+        .iter()
+        .find(|field| field.class != Class::Regular)
+    {
         Some(field) => Err(format!("a further field {}", field.name)),
         None => Ok(()),
     }
@@ -185,7 +234,10 @@ fn plain(expected: &Expression, tree: &Tree) -> Verdict {
         },
         Expression::Call(_) | Expression::Selector(_) => bounds(&[expected], tree),
         Expression::Binary(_) => arithmetic(expected, tree),
-        other => Err(format!("an expectation that is not understood: {}", text(other))),
+        other => Err(format!(
+            "an expectation that is not understood: {}",
+            text(other)
+        )),
     }
 }
 
@@ -255,12 +307,20 @@ fn scalar(wanted: &Value, tree: &Tree) -> Verdict {
         Content::Scalar(value) => value == wanted && value.kinds() == wanted.kinds(),
         _ => false,
     };
-    if same { Ok(()) } else { differs(&show_scalar(wanted), tree) }
+    if same {
+        Ok(())
+    } else {
+        differs(&show_scalar(wanted), tree)
+    }
 }
 
 fn kinds(wanted: Kinds, tree: &Tree) -> Verdict {
     match &tree.content {
-        Content::Kinds(kinds) if *kinds == wanted || wanted == Kinds::TOP && kinds.contains(Kinds::TOP) => Ok(()),
+        Content::Kinds(kinds)
+            if *kinds == wanted || wanted == Kinds::TOP && kinds.contains(Kinds::TOP) =>
+        {
+            Ok(())
+        }
         _ => differs(&wanted.to_string(), tree),
     }
 }
@@ -287,42 +347,60 @@ fn branches<'a>(expression: &'a Expression, default: bool, out: &mut Vec<(&'a Ex
             branches(&node.left, default, out);
             branches(&node.right, default, out);
         }
-        Expression::Unary(node) if node.operator == UnaryOperator::Default => branches(&node.operand, true, out),
+        Expression::Unary(node) if node.operator == UnaryOperator::Default => {
+            branches(&node.operand, true, out)
+        }
         Expression::Parenthesised(node) => branches(&node.inner, default, out),
         other => out.push((other, default)),
     }
 }
 
-/// The kinds that several kinds of an expectation allow together: `int | string` may be one set of kinds.
+/// The kinds that several kinds of an expectation allow together: `int | string` may be one set of
+/// kinds.
 fn all_kinds(wanted: &[(&Expression, bool)]) -> Option<Kinds> {
     let one = |expression: &Expression| match expression {
         Expression::Identifier(name) => kind(&name.name),
         Expression::Literal(node) if node.kind == LiteralKind::Null => Some(Kinds::NULL),
         _ => None,
     };
-    wanted.iter().try_fold(Kinds::NONE, |kinds, (expression, default)| one(expression).filter(|_| !default).map(|kind| kinds | kind))
+    wanted
+        .iter()
+        .try_fold(Kinds::NONE, |kinds, (expression, default)| {
+            one(expression)
+                .filter(|_| !default)
+                .map(|kind| kinds | kind)
+        })
 }
 
 fn disjunction(expected: &Expression, tree: &Tree) -> Verdict {
     let mut wanted = Vec::new();
     branches(expected, false, &mut wanted);
     if let (Content::Kinds(kinds), Some(all)) = (&tree.content, all_kinds(&wanted)) {
-        return if *kinds == all { Ok(()) } else { differs(&text(expected), tree) };
+        return if *kinds == all {
+            Ok(())
+        } else {
+            differs(&text(expected), tree)
+        };
     }
     let Content::Disjunction { branches, defaults } = &tree.content else {
         return differs(&text(expected), tree);
     };
     let wanted_defaults = wanted.iter().filter(|(_, default)| *default).count();
     // If all branches are defaults, that is the same as if none were.
-    let defaults = if *defaults == branches.len() && wanted_defaults == 0 { 0 } else { *defaults };
+    let defaults = if *defaults == branches.len() && wanted_defaults == 0 {
+        0
+    } else {
+        *defaults
+    };
     if branches.len() != wanted.len() || defaults != wanted_defaults {
         return differs(&text(expected), tree);
     }
     let mut used = vec![false; branches.len()];
     for (expression, default) in wanted {
         let candidates = branches.iter().enumerate().zip(used.iter_mut());
-        let found =
-            candidates.filter(|((at, _), used)| !**used && (*at < defaults) == default).find(|((_, branch), _)| equal(expression, branch).is_ok());
+        let found = candidates
+            .filter(|((at, _), used)| !**used && (*at < defaults) == default)
+            .find(|((_, branch), _)| equal(expression, branch).is_ok());
         match found {
             Some((_, used)) => *used = true,
             None => return differs(&format!("a branch {}", text(expression)), tree),
@@ -333,7 +411,9 @@ fn disjunction(expected: &Expression, tree: &Tree) -> Verdict {
 
 fn conjunction(node: &Binary, tree: &Tree) -> Verdict {
     let parts = node.operands();
-    let structs = parts.iter().any(|part| matches!(part, Expression::Struct(_)));
+    let structs = parts
+        .iter()
+        .any(|part| matches!(part, Expression::Struct(_)));
     if structs && matches!(tree.content, Content::Struct | Content::Bottom(_)) {
         return parts.into_iter().try_for_each(|part| match part {
             Expression::Struct(node) => structure(node, tree),
@@ -345,7 +425,13 @@ fn conjunction(node: &Binary, tree: &Tree) -> Verdict {
 
 /// Compares a conjunction of bounds, validators and kinds, in any order.
 fn bounds(wanted: &[&Expression], tree: &Tree) -> Verdict {
-    let show_wanted = || wanted.iter().map(|part| text(part)).collect::<Vec<_>>().join(" & ");
+    let show_wanted = || {
+        wanted
+            .iter()
+            .map(|part| text(part))
+            .collect::<Vec<_>>()
+            .join(" & ")
+    };
     let (kinds, constraints) = match &tree.content {
         Content::Constraints { kinds, constraints } => (*kinds, constraints),
         Content::Kinds(_) => match wanted {
@@ -369,7 +455,10 @@ fn bounds(wanted: &[&Expression], tree: &Tree) -> Verdict {
             rest.retain(|constraint| !is_not_negative(constraint));
             continue;
         }
-        match rest.iter().position(|constraint| is_constraint(part, constraint)) {
+        match rest
+            .iter()
+            .position(|constraint| is_constraint(part, constraint))
+        {
             Some(at) => {
                 rest.remove(at);
             }
@@ -377,7 +466,11 @@ fn bounds(wanted: &[&Expression], tree: &Tree) -> Verdict {
         }
     }
     let kinds_fit = named.is_none_or(|named| named == kinds);
-    if rest.is_empty() && kinds_fit { Ok(()) } else { differs(&show_wanted(), tree) }
+    if rest.is_empty() && kinds_fit {
+        Ok(())
+    } else {
+        differs(&show_wanted(), tree)
+    }
 }
 
 /// `>=0`, the bound that `uint` adds to an integer.
@@ -395,9 +488,15 @@ fn unwrap(expression: &Expression) -> &Expression {
 
 fn is_constraint(expected: &Expression, constraint: &Constraint) -> bool {
     match (expected, constraint) {
-        (Expression::Unary(node), Constraint::Bound { operator, operand }) => node.operator == *operator && equal(&node.operand, operand).is_ok(),
+        (Expression::Unary(node), Constraint::Bound { operator, operand }) => {
+            node.operator == *operator && equal(&node.operand, operand).is_ok()
+        }
         (Expression::Call(_) | Expression::Selector(_), Constraint::Validator(written)) => {
-            let plain = |text: &str| text.replace([' ', '\n', '\t'], "").trim_end_matches("()").to_owned();
+            let plain = |text: &str| {
+                text.replace([' ', '\n', '\t'], "")
+                    .trim_end_matches("()")
+                    .to_owned()
+            };
             plain(&text(expected)) == plain(written) || same_call(expected, written)
         }
         _ => false,
@@ -406,9 +505,17 @@ fn is_constraint(expected: &Expression, constraint: &Constraint) -> bool {
 
 /// Whether a validator is the expected call, with its arguments compared by value.
 fn same_call(expected: &Expression, written: &str) -> bool {
-    let Expression::Call(call) = expected else { return false };
-    let Some(arguments) = written.strip_prefix(&format!("{}(", text(&call.function))).and_then(|rest| rest.strip_suffix(')')) else { return false };
-    evaluate::archive(&Archive::parse(&format!("-- in.cue --\n[{arguments}]\n"))).is_ok_and(|list| elements(&call.arguments, &list.tree).is_ok())
+    let Expression::Call(call) = expected else {
+        return false;
+    };
+    let Some(arguments) = written
+        .strip_prefix(&format!("{}(", text(&call.function)))
+        .and_then(|rest| rest.strip_suffix(')'))
+    else {
+        return false;
+    };
+    evaluate::archive(&Archive::parse(&format!("-- in.cue --\n[{arguments}]\n")))
+        .is_ok_and(|list| elements(&call.arguments, &list.tree).is_ok())
 }
 
 /// Checks the directives on a field of an expected struct.
@@ -422,7 +529,11 @@ struct Flags {
 impl Flags {
     fn of(field: &Field) -> Self {
         let mut flags = Self::default();
-        for attribute in field.attributes.iter().filter(|attribute| attribute.name() == "test") {
+        for attribute in field
+            .attributes
+            .iter()
+            .filter(|attribute| attribute.name() == "test")
+        {
             let directive = Directive::parse(attribute.body());
             match directive.name.as_str() {
                 "final" => flags.is_final = true,
@@ -487,9 +598,10 @@ fn structure(node: &Struct, tree: &Tree) -> Verdict {
     Ok(())
 }
 
-/// Whether a value is a struct. It may be incomplete, and then the fields known so far are compared. An expected struct does
-/// not cover an error of the struct itself: the data writes `{d: string}` for `{d: string, if d != "c" {…}}`, and asserts
-/// the error separately, either with `err` or with an embedded `_|_`.
+/// Whether a value is a struct. It may be incomplete, and then the fields known so far are
+/// compared. An expected struct does not cover an error of the struct itself: the data writes
+/// `{d: string}` for `{d: string, if d != "c" {…}}`, and asserts the error separately, either with
+/// `err` or with an embedded `_|_`.
 fn is_struct(tree: &Tree) -> bool {
     match &tree.content {
         Content::Struct => true,
@@ -500,17 +612,28 @@ fn is_struct(tree: &Tree) -> bool {
 
 /// Compares an embedded value: the scalar or list that the struct evaluates to.
 fn embedded(expected: &Expression, tree: &Tree) -> Verdict {
-    let bare = Tree { fields: Vec::new(), ..tree.clone() };
+    let bare = Tree {
+        fields: Vec::new(),
+        ..tree.clone()
+    };
     match expected {
         Expression::Struct(_) => Ok(()),
         Expression::Bottom(_) => equal(expected, tree),
-        _ if matches!(tree.content, Content::Struct) => Err(format!("{} (expected {} within)", show(tree), text(expected))),
+        _ if matches!(tree.content, Content::Struct) => Err(format!(
+            "{} (expected {} within)",
+            show(tree),
+            text(expected)
+        )),
         _ => equal(expected, &bare),
     }
 }
 
 /// Compares a field, and returns its name.
-fn expected_field(field: &Field, tree: &Tree, all_final: bool) -> Result<Option<(String, Option<Mark>)>, String> {
+fn expected_field(
+    field: &Field,
+    tree: &Tree,
+    all_final: bool,
+) -> Result<Option<(String, Option<Mark>)>, String> {
     let (name, identifier) = match step(&field.label) {
         Some(Step::Field(name, identifier)) => (name, identifier),
         _ => return Ok(None),
@@ -520,10 +643,16 @@ fn expected_field(field: &Field, tree: &Tree, all_final: bool) -> Result<Option<
         Some((name, _)) if name.starts_with('_') => name.to_owned(),
         _ => name,
     };
-    let class = if identifier { Class::of(&name) } else { Class::Regular };
+    let class = if identifier {
+        Class::of(&name)
+    } else {
+        Class::Regular
+    };
     let flags = Flags::of(field);
     let wanted = Some((name.clone(), field.constraint));
-    let found = tree.fields.iter().find(|found| *found.name == *name && found.class == class && found.constraint == field.constraint);
+    let found = tree.fields.iter().find(|found| {
+        *found.name == *name && found.class == class && found.constraint == field.constraint
+    });
     if flags.ignore {
         return Ok(wanted);
     }
@@ -535,7 +664,11 @@ fn expected_field(field: &Field, tree: &Tree, all_final: bool) -> Result<Option<
         error(&found.value, &error_wanted).map_err(prefix)?;
         return Ok(wanted);
     }
-    let value = if flags.is_final || all_final { found.value.decided() } else { &found.value };
+    let value = if flags.is_final || all_final {
+        found.value.decided()
+    } else {
+        &found.value
+    };
     equal(&field.value, value).map_err(prefix)?;
     attributes(field, &found.attributes).map_err(prefix)?;
     Ok(wanted)
@@ -543,7 +676,11 @@ fn expected_field(field: &Field, tree: &Tree, all_final: bool) -> Result<Option<
 
 /// Attributes other than assertions must be present, in any order.
 fn attributes(field: &Field, found: &[std::sync::Arc<str>]) -> Verdict {
-    for attribute in field.attributes.iter().filter(|attribute| attribute.name() != "test") {
+    for attribute in field
+        .attributes
+        .iter()
+        .filter(|attribute| attribute.name() != "test")
+    {
         if !found.iter().any(|found| **found == *attribute.text) {
             return Err(format!("no attribute {}", attribute.text));
         }
@@ -553,10 +690,18 @@ fn attributes(field: &Field, found: &[std::sync::Arc<str>]) -> Verdict {
 
 fn unexpected(names: &[(String, Option<Mark>)], tree: &Tree) -> Verdict {
     for field in &tree.fields {
-        let expected = names.iter().any(|(name, mark)| **name == *field.name && *mark == field.constraint);
-        let refused = field.constraint == Some(Mark::Optional) && tree.openness == Openness::Closed && problem(&field.value).is_some();
+        let expected = names
+            .iter()
+            .any(|(name, mark)| **name == *field.name && *mark == field.constraint);
+        let refused = field.constraint == Some(Mark::Optional)
+            && tree.openness == Openness::Closed
+            && problem(&field.value).is_some();
         if !expected && !refused {
-            return Err(format!("a further field {}: {}", field.name, show(&field.value)));
+            return Err(format!(
+                "a further field {}: {}",
+                field.name,
+                show(&field.value)
+            ));
         }
     }
     Ok(())
@@ -576,10 +721,17 @@ fn patterns(node: &Struct, tree: &Tree) -> Verdict {
         return Ok(());
     }
     if wanted.len() != tree.patterns.len() {
-        return Err(format!("{} patterns (expected {})", tree.patterns.len(), wanted.len()));
+        return Err(format!(
+            "{} patterns (expected {})",
+            tree.patterns.len(),
+            wanted.len()
+        ));
     }
     for (label, value) in wanted {
-        let found = tree.patterns.iter().find(|pattern| equal(label, &pattern.label).is_ok());
+        let found = tree
+            .patterns
+            .iter()
+            .find(|pattern| equal(label, &pattern.label).is_ok());
         let Some(found) = found else {
             return Err(format!("no pattern [{}]", text(label)));
         };

@@ -38,8 +38,14 @@ impl Module<'_> {
             let at = text.find(key)? + key.len();
             text.get(at..)?.split('"').nth(1).map(str::to_owned)
         };
-        let version = quoted("version:").and_then(|version| LanguageVersion::parse(&version)).unwrap_or_default();
-        Module { archive, name: quoted("module:").unwrap_or_default(), options: Options { version } }
+        let version = quoted("version:")
+            .and_then(|version| LanguageVersion::parse(&version))
+            .unwrap_or_default();
+        Module {
+            archive,
+            name: quoted("module:").unwrap_or_default(),
+            options: Options { version },
+        }
     }
 
     fn files(&self, folder: &str, sources: &mut SourceMap) -> (Vec<ast::File>, Vec<Diagnostic>) {
@@ -60,25 +66,49 @@ impl Module<'_> {
 }
 
 impl Loader for Module<'_> {
-    fn package(&mut self, path: &str, sources: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>> {
+    fn package(
+        &mut self,
+        path: &str,
+        sources: &mut SourceMap,
+    ) -> Result<LoadedPackage, Box<Diagnostic>> {
         if let Some(package) = packages::package(path) {
             return Ok(LoadedPackage::Standard(package));
         }
-        let missing = || Box::new(Diagnostic::error("cue.import", format!("package \"{path}\" is not in the archive")));
-        let (location, wanted) = path.split_once(':').map_or((path, None), |(path, name)| (path, Some(name)));
+        let missing = || {
+            Box::new(Diagnostic::error(
+                "cue.import",
+                format!("package \"{path}\" is not in the archive"),
+            ))
+        };
+        let (location, wanted) = path
+            .split_once(':')
+            .map_or((path, None), |(path, name)| (path, Some(name)));
         let name = self.name.split('@').next().unwrap_or("");
         let location = location.split('@').next().unwrap_or(location);
-        let folder = location.strip_prefix(name).map(|rest| rest.trim_start_matches('/'));
-        let folders = [folder.map(str::to_owned), Some(format!("cue.mod/pkg/{location}")), Some(format!("cue.mod/gen/{location}"))];
+        let folder = location
+            .strip_prefix(name)
+            .map(|rest| rest.trim_start_matches('/'));
+        let folders = [
+            folder.map(str::to_owned),
+            Some(format!("cue.mod/pkg/{location}")),
+            Some(format!("cue.mod/gen/{location}")),
+        ];
         let wanted = wanted.unwrap_or_else(|| location.rsplit('/').next().unwrap_or(location));
         for folder in folders.into_iter().flatten() {
             let (files, mut diagnostics) = self.files(&folder, sources);
-            let files: Vec<ast::File> = files.into_iter().filter(|file| file.package().is_some_and(|name| name.name == wanted)).collect();
+            let files: Vec<ast::File> = files
+                .into_iter()
+                .filter(|file| file.package().is_some_and(|name| name.name == wanted))
+                .collect();
             if let Some(diagnostic) = diagnostics.pop() {
                 return Err(Box::new(diagnostic));
             }
             if !files.is_empty() {
-                return Ok(LoadedPackage::Files { path: path.to_owned(), name: wanted.to_owned(), files: files.into() });
+                return Ok(LoadedPackage::Files {
+                    path: path.to_owned(),
+                    name: wanted.to_owned(),
+                    files: files.into(),
+                });
             }
         }
         Err(missing())
@@ -87,7 +117,12 @@ impl Loader for Module<'_> {
 
 /// Limits that stop pathological archives quickly.
 fn limits() -> Limits {
-    Limits { steps: 50_000_000, nodes: 5_000_000, bytes: 256 << 20, ..Limits::default() }
+    Limits {
+        steps: 50_000_000,
+        nodes: 5_000_000,
+        bytes: 256 << 20,
+        ..Limits::default()
+    }
 }
 
 /// Evaluates the archive's top-level files. `Err` says why nothing could be evaluated.
@@ -104,7 +139,10 @@ pub fn parsed(archive: &Archive) -> Vec<ast::File> {
 }
 
 /// Evaluates the files of an archive after they were changed.
-pub fn changed(archive: &Archive, change: impl FnOnce(&mut Vec<ast::File>)) -> Result<Evaluated, String> {
+pub fn changed(
+    archive: &Archive,
+    change: impl FnOnce(&mut Vec<ast::File>),
+) -> Result<Evaluated, String> {
     let mut module = Module::of(archive);
     let mut sources = SourceMap::new();
     let (mut files, _) = module.files("", &mut sources);
@@ -112,13 +150,24 @@ pub fn changed(archive: &Archive, change: impl FnOnce(&mut Vec<ast::File>)) -> R
     evaluate(&mut module, files, sources)
 }
 
-fn evaluate(module: &mut Module<'_>, files: Vec<ast::File>, mut sources: SourceMap) -> Result<Evaluated, String> {
+fn evaluate(
+    module: &mut Module<'_>,
+    files: Vec<ast::File>,
+    mut sources: SourceMap,
+) -> Result<Evaluated, String> {
     let path = module.name.clone();
     let program = build(&path, &files, module, &mut sources);
     let mut session = Session::new(Arc::new(program), limits());
     let root = session.root();
     session.want(root, Want::Final);
     session.run().map_err(|limit| limit.to_string())?;
-    let tree = pravo_cue::export::full_tree_of(&mut session, root, &sources).map_err(|limit| limit.to_string())?;
-    Ok(Evaluated { sources, files, session, root, tree })
+    let tree = pravo_cue::export::full_tree_of(&mut session, root, &sources)
+        .map_err(|limit| limit.to_string())?;
+    Ok(Evaluated {
+        sources,
+        files,
+        session,
+        root,
+        tree,
+    })
 }

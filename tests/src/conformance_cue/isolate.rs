@@ -1,7 +1,7 @@
 //! Runs each data file in its own process, so that a crash or a hang does not affect the others.
 //!
-//! If a process times out or is killed, every assertion in its file fails. The process is another instance of this program, and an
-//! environment variable tells it what to do.
+//! If a process times out or is killed, every assertion in its file fails. The process is another
+//! instance of this program, and an environment variable tells it what to do.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -36,7 +36,15 @@ pub fn part(directory: &Path, file: &Path, options: &Options) {
     for line in &report.lines {
         println!("{line}");
     }
-    let Counts { passed, failed, todo, places, wrong_places, orders, wrong_orders } = report.total();
+    let Counts {
+        passed,
+        failed,
+        todo,
+        places,
+        wrong_places,
+        orders,
+        wrong_orders,
+    } = report.total();
     println!("{MARK} {passed} {failed} {todo} {places} {wrong_places} {orders} {wrong_orders}");
 }
 
@@ -44,23 +52,36 @@ pub fn part(directory: &Path, file: &Path, options: &Options) {
 pub fn run(directory: &Path, files: &[File], options: &Options) -> Report {
     let next = AtomicUsize::new(0);
     let reports: Mutex<Vec<Option<Report>>> = Mutex::new(files.iter().map(|_| None).collect());
-    let workers = std::thread::available_parallelism().map_or(1, std::num::NonZero::get).min(8);
+    let workers = std::thread::available_parallelism()
+        .map_or(1, std::num::NonZero::get)
+        .min(8);
     std::thread::scope(|scope| {
         for _ in 0..workers {
             scope.spawn(|| {
                 while let Some(file) = files.get(next.fetch_add(1, Ordering::Relaxed)) {
                     let report = one(directory, file, options);
-                    let mut reports = reports.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-                    if let Some(slot) = files.iter().position(|other| std::ptr::eq(other, file)).and_then(|at| reports.get_mut(at)) {
+                    let mut reports = reports
+                        .lock()
+                        .unwrap_or_else(std::sync::PoisonError::into_inner);
+                    if let Some(slot) = files
+                        .iter()
+                        .position(|other| std::ptr::eq(other, file))
+                        .and_then(|at| reports.get_mut(at))
+                    {
                         *slot = Some(report);
                     }
                 }
             });
         }
     });
-    let reports = reports.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
+    let reports = reports
+        .into_inner()
+        .unwrap_or_else(std::sync::PoisonError::into_inner);
     let mut all = Report::default();
-    reports.into_iter().flatten().for_each(|report| all.add(report));
+    reports
+        .into_iter()
+        .flatten()
+        .for_each(|report| all.add(report));
     all
 }
 
@@ -68,11 +89,16 @@ fn one(directory: &Path, file: &File, options: &Options) -> Report {
     let mut report = Report::default();
     report.start(&file.folder, &file.name);
     let outcome = output(directory, file, options);
-    let counted = outcome.as_ref().ok().and_then(|text| text.rsplit_once(MARK));
+    let counted = outcome
+        .as_ref()
+        .ok()
+        .and_then(|text| text.rsplit_once(MARK));
     match counted.and_then(|(lines, counts)| Some((lines, numbers(counts)?))) {
         Some((lines, counts)) => report.take(counts, lines.lines().map(str::to_owned)),
         None => {
-            let why = outcome.err().unwrap_or_else(|| "the process exited before it printed its totals".to_owned());
+            let why = outcome
+                .err()
+                .unwrap_or_else(|| "the process exited before it printed its totals".to_owned());
             for _ in 0..count(file).max(1) {
                 report.fail("", "a run of the file that comes to an end", &why);
             }
@@ -100,7 +126,11 @@ fn output(directory: &Path, file: &File, options: &Options) -> Result<String, St
     let own = std::env::current_exe().map_err(|error| error.to_string())?;
     // The process aborts if it runs out of memory.
     let mut command = Command::new("sh");
-    command.arg("-c").arg(format!("ulimit -v {MEMORY}; exec \"$0\" \"$@\"")).arg(own).env(PART, "1");
+    command
+        .arg("-c")
+        .arg(format!("ulimit -v {MEMORY}; exec \"$0\" \"$@\""))
+        .arg(own)
+        .env(PART, "1");
     if options.mutate {
         command.arg("--mutate");
     }
@@ -110,7 +140,12 @@ fn output(directory: &Path, file: &File, options: &Options) -> Result<String, St
     if let Some(binary) = &options.binary {
         command.arg("--binary").arg(binary);
     }
-    command.arg(directory).arg(&file.path).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command
+        .arg(directory)
+        .arg(&file.path)
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
     let mut child = command.spawn().map_err(|error| error.to_string())?;
     let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
     let reader = std::thread::spawn(move || read(stdout));
@@ -133,7 +168,10 @@ fn output(directory: &Path, file: &File, options: &Options) -> Result<String, St
         return Ok(text);
     }
     let errors = errors.join().unwrap_or_default();
-    Err(format!("{status}: {}", errors.lines().rev().take(3).collect::<Vec<_>>().join(" ")))
+    Err(format!(
+        "{status}: {}",
+        errors.lines().rev().take(3).collect::<Vec<_>>().join(" ")
+    ))
 }
 
 fn read(stream: Option<impl std::io::Read>) -> String {

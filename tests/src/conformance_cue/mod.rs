@@ -1,11 +1,13 @@
-//! Runs the conformance data for CUE: archives with inline assertions, archives for the standard packages, formatter pairs and the
-//! output of commands.
+//! Runs the conformance data for CUE: archives with inline assertions, archives for the standard
+//! packages, formatter pairs and the output of commands.
 //!
-//! An expected error must have the right code at the right path, and an expected value is compared part by part. Anything that cannot
-//! be read or checked fails. Mutation tests the runner itself: it turns every expectation into one that must fail.
+//! An expected error must have the right code at the right path, and an expected value is compared
+//! part by part. Anything that cannot be read or checked fails. Mutation tests the runner itself:
+//! it turns every expectation into one that must fail.
 //!
-//! Every `eq`, `err`, `kind`, `closed` and `allows` assertion counts, unless it is marked `todo` or skipped. Assertions within an
-//! expected value are part of the enclosing `eq`. Error positions and field permutations are counted separately.
+//! Every `eq`, `err`, `kind`, `closed` and `allows` assertion counts, unless it is marked `todo` or
+//! skipped. Assertions within an expected value are part of the enclosing `eq`. Error positions and
+//! field permutations are counted separately.
 
 pub mod archive;
 pub mod attribute;
@@ -66,18 +68,43 @@ impl File {
         let parent = path.parent().unwrap_or(directory);
         let is_first = |name: &str| {
             let earlier = commands::NAMES.iter().take_while(|other| **other != name);
-            earlier.into_iter().all(|other| !parent.join(format!("{other}.exit")).exists())
+            earlier
+                .into_iter()
+                .all(|other| !parent.join(format!("{other}.exit")).exists())
         };
         let form = match file_name {
             "index.tsv" => Form::Layout,
             name if name.ends_with(".txtar") => Form::Archive,
-            name if name.strip_suffix(".exit").is_some_and(|name| commands::NAMES.contains(&name) && is_first(name)) => Form::Commands,
+            name if name
+                .strip_suffix(".exit")
+                .is_some_and(|name| commands::NAMES.contains(&name) && is_first(name)) =>
+            {
+                Form::Commands
+            }
             _ => return None,
         };
-        let folder = if form == Form::Commands { parent.parent().unwrap_or(parent) } else { parent };
-        let shown = |path: &Path| path.strip_prefix(directory).unwrap_or(path).display().to_string();
-        let name = if form == Form::Commands { shown(parent) } else { shown(path) };
-        Some(Self { path: path.to_owned(), name, folder: shown(folder), form })
+        let folder = if form == Form::Commands {
+            parent.parent().unwrap_or(parent)
+        } else {
+            parent
+        };
+        let shown = |path: &Path| {
+            path.strip_prefix(directory)
+                .unwrap_or(path)
+                .display()
+                .to_string()
+        };
+        let name = if form == Form::Commands {
+            shown(parent)
+        } else {
+            shown(path)
+        };
+        Some(Self {
+            path: path.to_owned(),
+            name,
+            folder: shown(folder),
+            form,
+        })
     }
 }
 
@@ -86,7 +113,10 @@ pub fn run(directory: &Path, options: &Options) -> Report {
     let mut paths = Vec::new();
     list(directory, &mut paths);
     paths.sort();
-    let files: Vec<File> = paths.iter().filter_map(|path| File::of(directory, path)).collect();
+    let files: Vec<File> = paths
+        .iter()
+        .filter_map(|path| File::of(directory, path))
+        .collect();
     isolate::run(directory, &files, options)
 }
 
@@ -96,7 +126,11 @@ pub fn run_file(file: &File, options: &Options, report: &mut Report) {
     match file.form {
         Form::Layout => layout::run(&file.path, options, report),
         Form::Archive => archive_file(&file.path, options, report),
-        Form::Commands => commands::run(file.path.parent().unwrap_or(Path::new(".")), options, report),
+        Form::Commands => commands::run(
+            file.path.parent().unwrap_or(Path::new(".")),
+            options,
+            report,
+        ),
     }
 }
 
@@ -104,11 +138,19 @@ pub fn run_file(file: &File, options: &Options, report: &mut Report) {
 pub fn count(file: &File) -> usize {
     let text = || std::fs::read_to_string(&file.path).unwrap_or_default();
     match file.form {
-        Form::Layout => text().lines().skip(1).filter(|line| line.contains('\t')).count(),
+        Form::Layout => text()
+            .lines()
+            .skip(1)
+            .filter(|line| line.contains('\t'))
+            .count(),
         Form::Commands => commands::count(file.path.parent().unwrap_or(Path::new("."))),
         Form::Archive => {
             let archive = archive::Archive::parse(&text());
-            if archive.section("expect.json").is_some() { package::count(&archive) } else { inline::count(&archive) }
+            if archive.section("expect.json").is_some() {
+                package::count(&archive)
+            } else {
+                inline::count(&archive)
+            }
         }
     }
 }
@@ -137,6 +179,10 @@ fn list(directory: &Path, out: &mut Vec<PathBuf>) {
     };
     for entry in entries.flatten() {
         let path = entry.path();
-        if path.is_dir() { list(&path, out) } else { out.push(path) }
+        if path.is_dir() {
+            list(&path, out)
+        } else {
+            out.push(path)
+        }
     }
 }

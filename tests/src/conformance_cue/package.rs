@@ -2,7 +2,9 @@
 
 use pravo_cue::export::tree::{Class, Content, Field, Tree};
 use pravo_cue::syntax::ast::Constraint as Mark;
-use pravo_cue::syntax::{Format, Options as ParseOptions, format_expression, literal, parse_expression};
+use pravo_cue::syntax::{
+    Format, Options as ParseOptions, format_expression, literal, parse_expression,
+};
 use pravo_cue::{Number, Value};
 use pravo_diag::SourceMap;
 use serde_json::Value as Json;
@@ -34,10 +36,13 @@ pub fn run(archive: &Archive, options: &Options, report: &mut Report) {
 pub fn count(archive: &Archive) -> usize {
     fn fields(node: &Json) -> usize {
         let list = |key: &str| node.get(key).and_then(Json::as_array).into_iter().flatten();
-        let own: usize = list("fields").map(|field| 1 + field.get("value").map_or(0, fields)).sum();
+        let own: usize = list("fields")
+            .map(|field| 1 + field.get("value").map_or(0, fields))
+            .sum();
         own + list("elements").map(fields).sum::<usize>()
     }
-    serde_json::from_str(archive.section("expect.json").unwrap_or("")).map_or(1, |expected| fields(&expected))
+    serde_json::from_str(archive.section("expect.json").unwrap_or(""))
+        .map_or(1, |expected| fields(&expected))
 }
 
 struct Comparison<'a> {
@@ -47,10 +52,21 @@ struct Comparison<'a> {
 
 impl Comparison<'_> {
     fn fields(&mut self, expected: &Json, tree: Option<&Tree>, path: &str) {
-        for field in expected.get("fields").and_then(Json::as_array).into_iter().flatten() {
+        for field in expected
+            .get("fields")
+            .and_then(Json::as_array)
+            .into_iter()
+            .flatten()
+        {
             self.field(field, tree, path);
         }
-        for (at, element) in expected.get("elements").and_then(Json::as_array).into_iter().flatten().enumerate() {
+        for (at, element) in expected
+            .get("elements")
+            .and_then(Json::as_array)
+            .into_iter()
+            .flatten()
+            .enumerate()
+        {
             let found = tree.and_then(|tree| match &tree.decided().content {
                 Content::List { elements, .. } => elements.get(at),
                 _ => None,
@@ -62,7 +78,11 @@ impl Comparison<'_> {
     fn field(&mut self, expected: &Json, tree: Option<&Tree>, parent: &str) {
         let name = expected.get("name").and_then(Json::as_str).unwrap_or("");
         let plain = literal::plain_string(name).unwrap_or_else(|| name.to_owned());
-        let path = if parent.is_empty() { name.to_owned() } else { format!("{parent}.{name}") };
+        let path = if parent.is_empty() {
+            name.to_owned()
+        } else {
+            format!("{parent}.{name}")
+        };
         let class = match expected.get("class").and_then(Json::as_str) {
             Some("hidden") => Class::Hidden,
             Some("definition") => Class::Definition,
@@ -74,7 +94,9 @@ impl Comparison<'_> {
             Some("required") => Some(Mark::Required),
             _ => None,
         };
-        let is_field = |field: &&Field| *field.name == *plain && field.class == class && field.constraint == mark;
+        let is_field = |field: &&Field| {
+            *field.name == *plain && field.class == class && field.constraint == mark
+        };
         let found = tree.and_then(|tree| tree.decided().fields.iter().find(is_field));
         let value = expected.get("value");
         let mutated = value.filter(|_| self.options.mutate).map(turned_around);
@@ -94,8 +116,12 @@ impl Comparison<'_> {
     /// Compares a node without its fields, which are separate assertions.
     fn node(&self, expected: &Json, tree: &Tree) -> Result<(), String> {
         let is_default = expected.get("default") == Some(&Json::Bool(true));
-        let undecided = matches!(&tree.content, Content::Disjunction { defaults, .. } if *defaults > 0);
-        if is_default != undecided && expected.get("error").is_none() && expected.get("incomplete").is_none() {
+        let undecided =
+            matches!(&tree.content, Content::Disjunction { defaults, .. } if *defaults > 0);
+        if is_default != undecided
+            && expected.get("error").is_none()
+            && expected.get("incomplete").is_none()
+        {
             return Err(format!("{} (default: {undecided})", show(tree)));
         }
         let tree = if is_default { tree.decided() } else { tree };
@@ -135,29 +161,51 @@ fn turned_around(expected: &Json) -> Json {
 }
 
 fn no_more(expected: &Json, tree: &Tree) -> Result<(), String> {
-    let count = expected.get("fields").and_then(Json::as_array).map_or(0, Vec::len);
-    if tree.fields.len() == count { Ok(()) } else { Err(format!("{} fields: {}", tree.fields.len(), show(tree))) }
+    let count = expected
+        .get("fields")
+        .and_then(Json::as_array)
+        .map_or(0, Vec::len);
+    if tree.fields.len() == count {
+        Ok(())
+    } else {
+        Err(format!("{} fields: {}", tree.fields.len(), show(tree)))
+    }
 }
 
 fn list(expected: &Json, elements: &[Tree], open: bool) -> Result<(), String> {
-    let wanted = expected.get("elements").and_then(Json::as_array).map_or(&[][..], Vec::as_slice);
+    let wanted = expected
+        .get("elements")
+        .and_then(Json::as_array)
+        .map_or(&[][..], Vec::as_slice);
     let wanted_open = expected.get("open") == Some(&Json::Bool(true));
-    let broken = elements.iter().any(|element| compare::problem(element).is_some());
+    let broken = elements
+        .iter()
+        .any(|element| compare::problem(element).is_some());
     if wanted.len() != elements.len() || wanted_open != open && !broken {
         return Err(format!("{} elements, open: {open}", elements.len()));
     }
     let quiet = Options::default();
     let mut report = Report::default();
-    let comparison = Comparison { options: &quiet, report: &mut report };
-    wanted.iter().zip(elements).try_for_each(|(wanted, element)| comparison.node(wanted, element))
+    let comparison = Comparison {
+        options: &quiet,
+        report: &mut report,
+    };
+    wanted
+        .iter()
+        .zip(elements)
+        .try_for_each(|(wanted, element)| comparison.node(wanted, element))
 }
 
 fn scalar(kind: &str, expected: Option<&Json>, value: &Value) -> Result<(), String> {
     let same = match (kind, expected, value) {
         ("bool", Some(Json::Bool(wanted)), Value::Bool(value)) => wanted == value,
         ("string", Some(Json::String(wanted)), Value::String(value)) => **wanted == **value,
-        ("bytes", Some(Json::String(wanted)), Value::Bytes(value)) => decode(wanted).as_deref() == Some(&**value),
-        ("int" | "float", Some(Json::String(wanted)), Value::Number(number)) => same_number(kind, wanted, number),
+        ("bytes", Some(Json::String(wanted)), Value::Bytes(value)) => {
+            decode(wanted).as_deref() == Some(&**value)
+        }
+        ("int" | "float", Some(Json::String(wanted)), Value::Number(number)) => {
+            same_number(kind, wanted, number)
+        }
         _ => false,
     };
     if same { Ok(()) } else { Err(String::new()) }
@@ -207,8 +255,21 @@ fn wrong(wanted: &str, expected: &Json, tree: &Tree) -> Result<(), String> {
         return Ok(());
     }
     match compare::problem(tree) {
-        Some(problem) if wanted == if problem.code.is_incomplete() { "incomplete" } else { "eval" } => Ok(()),
-        Some(problem) => Err(format!("an error with code {}: {}", problem.code.name(), problem.message)),
+        Some(problem)
+            if wanted
+                == if problem.code.is_incomplete() {
+                    "incomplete"
+                } else {
+                    "eval"
+                } =>
+        {
+            Ok(())
+        }
+        Some(problem) => Err(format!(
+            "an error with code {}: {}",
+            problem.code.name(),
+            problem.message
+        )),
         None => Err(show(tree)),
     }
 }
@@ -224,7 +285,8 @@ fn incomplete(source: &str, tree: &Tree) -> Result<(), String> {
     match tree.problem() {
         Some(problem) if problem.code.is_incomplete() => match &problem.source {
             Some(source) if source.split_whitespace().eq(normal.split_whitespace()) => Ok(()),
-            // The same expression can be written in several ways, so only check that the value is incomplete.
+            // The same expression can be written in several ways, so only check that the value is
+            // incomplete.
             _ => Err(show(tree)),
         },
         _ => Err(show(tree)),

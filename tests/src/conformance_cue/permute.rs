@@ -6,22 +6,37 @@ use pravo_cue::syntax::ast::{Declaration, Expression, File};
 use super::collect::{Assertion, Step, step};
 use super::compare::show;
 
-/// A value as a string that does not depend on the order of fields, constraints and branches. It does not distinguish a reference
-/// cycle from an incomplete value, because the data accepts `cycle|incomplete` for what it permutes.
+/// A value as a string that does not depend on the order of fields, constraints and branches. It
+/// does not distinguish a reference cycle from an incomplete value, because the data accepts
+/// `cycle|incomplete` for what it permutes.
 pub fn canonical(tree: &Tree) -> String {
     fn sorted(tree: &Tree) -> Tree {
         let mut tree = tree.clone();
         for field in &mut tree.fields {
             field.value = sorted(&field.value);
         }
-        tree.fields.sort_by(|a, b| a.name.cmp(&b.name).then(a.constraint.is_some().cmp(&b.constraint.is_some())));
-        tree.patterns.iter_mut().for_each(|pattern| pattern.value = sorted(&pattern.value));
-        tree.patterns.sort_by_cached_key(|pattern| format!("{} {}", show(&pattern.label), show(&pattern.value)));
+        tree.fields.sort_by(|a, b| {
+            a.name
+                .cmp(&b.name)
+                .then(a.constraint.is_some().cmp(&b.constraint.is_some()))
+        });
+        tree.patterns
+            .iter_mut()
+            .for_each(|pattern| pattern.value = sorted(&pattern.value));
+        tree.patterns.sort_by_cached_key(|pattern| {
+            format!("{} {}", show(&pattern.label), show(&pattern.value))
+        });
         match &mut tree.content {
-            Content::List { elements, .. } => elements.iter_mut().for_each(|element| *element = sorted(element)),
-            Content::Constraints { constraints, .. } => constraints.sort_by_cached_key(|constraint| format!("{constraint:?}")),
+            Content::List { elements, .. } => elements
+                .iter_mut()
+                .for_each(|element| *element = sorted(element)),
+            Content::Constraints { constraints, .. } => {
+                constraints.sort_by_cached_key(|constraint| format!("{constraint:?}"))
+            }
             Content::Disjunction { branches, defaults } => {
-                branches.iter_mut().for_each(|branch| *branch = sorted(branch));
+                branches
+                    .iter_mut()
+                    .for_each(|branch| *branch = sorted(branch));
                 let marked = (*defaults).min(branches.len());
                 let (marked, others) = branches.split_at_mut(marked);
                 marked.sort_by_cached_key(show);
@@ -34,16 +49,26 @@ pub fn canonical(tree: &Tree) -> String {
     let mut text = show(&sorted(tree));
     // An error message may name either operand first.
     while let Some(at) = text.find("_|_ (") {
-        let code = text.get(at + 5..).and_then(|rest| rest.split(':').next()).unwrap_or("").to_owned();
+        let code = text
+            .get(at + 5..)
+            .and_then(|rest| rest.split(':').next())
+            .unwrap_or("")
+            .to_owned();
         let code = if code == "cycle" { "incomplete" } else { &code };
-        let end = text.get(at..).and_then(|rest| rest.find(')')).map_or(text.len(), |end| at + end + 1);
+        let end = text
+            .get(at..)
+            .and_then(|rest| rest.find(')'))
+            .map_or(text.len(), |end| at + end + 1);
         text.replace_range(at..end, &format!("error {code}"));
     }
     text
 }
 
 /// The declarations of the struct at a path, in the file of an assertion.
-fn body<'f>(declarations: &'f mut Vec<Declaration>, path: &[Step]) -> Option<&'f mut Vec<Declaration>> {
+fn body<'f>(
+    declarations: &'f mut Vec<Declaration>,
+    path: &[Step],
+) -> Option<&'f mut Vec<Declaration>> {
     let Some((first, rest)) = path.split_first() else {
         return Some(declarations);
     };
@@ -68,12 +93,19 @@ fn body<'f>(declarations: &'f mut Vec<Declaration>, path: &[Step]) -> Option<&'f
 fn marked(declarations: &[Declaration], all: bool) -> Vec<usize> {
     let is_marked = |declaration: &Declaration| match declaration {
         Declaration::Field(field) => {
-            all || field.attributes.iter().any(|attribute| attribute.name() == "test" && attribute.body().starts_with("permute"))
+            all || field.attributes.iter().any(|attribute| {
+                attribute.name() == "test" && attribute.body().starts_with("permute")
+            })
         }
         Declaration::Embedding(_) | Declaration::Comprehension(_) => all,
         _ => false,
     };
-    declarations.iter().enumerate().filter(|(_, declaration)| is_marked(declaration)).map(|(at, _)| at).collect()
+    declarations
+        .iter()
+        .enumerate()
+        .filter(|(_, declaration)| is_marked(declaration))
+        .map(|(at, _)| at)
+        .collect()
 }
 
 /// How many fields are to be permuted.
@@ -84,7 +116,8 @@ pub fn fields(files: &[File], assertion: &Assertion, parent: &[Step]) -> usize {
     body(&mut file.declarations, parent).map_or(0, |body| marked(body, assertion.declaration).len())
 }
 
-/// Permutations of a number of items: all of them for up to four, otherwise the reverse, rotations and some swaps of neighbours.
+/// Permutations of a number of items: all of them for up to four, otherwise the reverse, rotations
+/// and some swaps of neighbours.
 pub fn orders(count: usize) -> Vec<Vec<usize>> {
     if count < 2 {
         return Vec::new();
@@ -121,11 +154,17 @@ pub fn orders(count: usize) -> Vec<Vec<usize>> {
 
 /// Puts the marked fields in another order.
 pub fn apply(files: &mut [File], assertion: &Assertion, parent: &[Step], order: &[usize]) {
-    let Some(body) = files.get_mut(assertion.file).and_then(|file| body(&mut file.declarations, parent)) else {
+    let Some(body) = files
+        .get_mut(assertion.file)
+        .and_then(|file| body(&mut file.declarations, parent))
+    else {
         return;
     };
     let places = marked(body, assertion.declaration);
-    let old: Vec<Declaration> = places.iter().filter_map(|at| body.get(*at).cloned()).collect();
+    let old: Vec<Declaration> = places
+        .iter()
+        .filter_map(|at| body.get(*at).cloned())
+        .collect();
     for (place, from) in places.iter().zip(order) {
         if let (Some(slot), Some(declaration)) = (body.get_mut(*place), old.get(*from)) {
             *slot = declaration.clone();

@@ -71,7 +71,12 @@ impl Report {
     /// Records an assertion that fails.
     pub fn fail(&mut self, path: &str, expected: &str, got: &str) {
         self.counts().failed += 1;
-        let line = format!("{}: {path}: expected {}, got {}", self.file, shorten(expected), shorten(got));
+        let line = format!(
+            "{}: {path}: expected {}, got {}",
+            self.file,
+            shorten(expected),
+            shorten(got)
+        );
         self.lines.push(line);
     }
 
@@ -83,7 +88,11 @@ impl Report {
     /// Records whether an error has the expected positions.
     pub fn place(&mut self, holds: bool) {
         let counts = self.counts();
-        if holds { counts.places += 1 } else { counts.wrong_places += 1 }
+        if holds {
+            counts.places += 1
+        } else {
+            counts.wrong_places += 1
+        }
     }
 
     /// Records whether other orders of fields produce the same value.
@@ -92,7 +101,11 @@ impl Report {
             Ok(()) => self.counts().orders += 1,
             Err(got) => {
                 self.counts().wrong_orders += 1;
-                let line = format!("{}: {path}: another order gives another value: {}", self.file, shorten(&got));
+                let line = format!(
+                    "{}: {path}: another order gives another value: {}",
+                    self.file,
+                    shorten(&got)
+                );
                 self.lines.push(line);
             }
         }
@@ -134,9 +147,20 @@ impl Report {
             out.push_str("\n\n");
         }
         for (folder, counts) in &self.folders {
-            let Counts { passed, failed, todo, places, wrong_places, orders, wrong_orders } = counts;
+            let Counts {
+                passed,
+                failed,
+                todo,
+                places,
+                wrong_places,
+                orders,
+                wrong_orders,
+            } = counts;
             let name = if folder.is_empty() { "." } else { folder };
-            out.push_str(&format!("{name}: passed {passed} failed {failed} of {}", passed + failed));
+            out.push_str(&format!(
+                "{name}: passed {passed} failed {failed} of {}",
+                passed + failed
+            ));
             if *todo > 0 {
                 out.push_str(&format!(", todo {todo}"));
             }
@@ -148,9 +172,24 @@ impl Report {
             }
             out.push('\n');
         }
-        let Counts { passed, failed, todo, places, wrong_places, orders, wrong_orders } = self.total();
-        out.push_str(&format!("todo {todo}, places {places} of {}, orders {orders} of {}\n", places + wrong_places, orders + wrong_orders));
-        out.push_str(&format!("passed {passed} failed {failed} of {}\n", passed + failed));
+        let Counts {
+            passed,
+            failed,
+            todo,
+            places,
+            wrong_places,
+            orders,
+            wrong_orders,
+        } = self.total();
+        out.push_str(&format!(
+            "todo {todo}, places {places} of {}, orders {orders} of {}\n",
+            places + wrong_places,
+            orders + wrong_orders
+        ));
+        out.push_str(&format!(
+            "passed {passed} failed {failed} of {}\n",
+            passed + failed
+        ));
         out
     }
 }

@@ -17,7 +17,11 @@ pub struct Line {
 
 impl std::fmt::Display for Line {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{} {} {}: {}", self.case, self.command, self.what, self.difference)
+        write!(
+            f,
+            "{} {} {}: {}",
+            self.case, self.command, self.what, self.difference
+        )
     }
 }
 
@@ -51,7 +55,11 @@ impl Report {
     /// Counts a comparison.
     pub fn judged(&mut self, group: &str, same: bool) {
         let sums = self.groups.entry(group.to_owned()).or_default();
-        if same { sums.same += 1 } else { sums.different += 1 }
+        if same {
+            sums.same += 1
+        } else {
+            sums.different += 1
+        }
     }
 
     /// How many programs a group has.
@@ -78,14 +86,30 @@ impl Report {
     /// A line for each group, and a last line with the overall totals.
     pub fn text(&self) -> String {
         let mut out = String::new();
-        for (group, Sums { programs, refused, same, different }) in &self.groups {
+        for (
+            group,
+            Sums {
+                programs,
+                refused,
+                same,
+                different,
+            },
+        ) in &self.groups
+        {
             out.push_str(&format!(
-                "{group}: {programs} programs, {refused} refused by cue, same {same} different {different} of {}\n",
+                "{group}: {programs} programs, {refused} refused by cue, same {same} different \
+                 {different} of {}\n",
                 same + different
             ));
         }
-        let (same, different) = (self.groups.values().map(|sums| sums.same).sum::<usize>(), self.different());
-        out.push_str(&format!("same {same} different {different} of {}\n", same + different));
+        let (same, different) = (
+            self.groups.values().map(|sums| sums.same).sum::<usize>(),
+            self.different(),
+        );
+        out.push_str(&format!(
+            "same {same} different {different} of {}\n",
+            same + different
+        ));
         out
     }
 }

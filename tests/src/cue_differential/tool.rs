@@ -31,15 +31,60 @@ enum Form {
 
 /// The commands that are compared.
 pub const COMMANDS: &[Command] = &[
-    Command { name: "eval", cue: &["eval"], own: &["eval"], form: Form::Values },
-    Command { name: "eval-a", cue: &["eval", "-a"], own: &["eval", "--all"], form: Form::Values },
-    Command { name: "export", cue: &["export"], own: &["eval", "--out", "json"], form: Form::Values },
-    Command { name: "export-yaml", cue: &["export", "--out", "yaml"], own: &["eval", "--out", "yaml"], form: Form::Values },
-    Command { name: "def", cue: &["def"], own: &["eval", "--out", "def"], form: Form::Values },
-    Command { name: "vet", cue: &["vet"], own: &["validate", "--json"], form: Form::Check },
-    Command { name: "vet-c", cue: &["vet", "-c"], own: &["validate", "--concrete", "--json"], form: Form::Check },
-    Command { name: "fmt", cue: &["fmt", "-"], own: &["fmt", "-"], form: Form::Layout },
-    Command { name: "fmt-s", cue: &["fmt", "-s", "-"], own: &["fmt", "--simplify", "-"], form: Form::Layout },
+    Command {
+        name: "eval",
+        cue: &["eval"],
+        own: &["eval"],
+        form: Form::Values,
+    },
+    Command {
+        name: "eval-a",
+        cue: &["eval", "-a"],
+        own: &["eval", "--all"],
+        form: Form::Values,
+    },
+    Command {
+        name: "export",
+        cue: &["export"],
+        own: &["eval", "--out", "json"],
+        form: Form::Values,
+    },
+    Command {
+        name: "export-yaml",
+        cue: &["export", "--out", "yaml"],
+        own: &["eval", "--out", "yaml"],
+        form: Form::Values,
+    },
+    Command {
+        name: "def",
+        cue: &["def"],
+        own: &["eval", "--out", "def"],
+        form: Form::Values,
+    },
+    Command {
+        name: "vet",
+        cue: &["vet"],
+        own: &["validate", "--json"],
+        form: Form::Check,
+    },
+    Command {
+        name: "vet-c",
+        cue: &["vet", "-c"],
+        own: &["validate", "--concrete", "--json"],
+        form: Form::Check,
+    },
+    Command {
+        name: "fmt",
+        cue: &["fmt", "-"],
+        own: &["fmt", "-"],
+        form: Form::Layout,
+    },
+    Command {
+        name: "fmt-s",
+        cue: &["fmt", "-s", "-"],
+        own: &["fmt", "--simplify", "-"],
+        form: Form::Layout,
+    },
 ];
 
 /// Something that was compared.
@@ -82,18 +127,34 @@ impl Tools {
     /// Runs a command with both tools.
     pub fn compare(&self, case: &Case, command: &Command) -> Vec<Compared> {
         if command.form == Form::Layout {
-            return case.sources.iter().map(|source| self.layout(case, command, source)).collect();
+            return case
+                .sources
+                .iter()
+                .map(|source| self.layout(case, command, source))
+                .collect();
         }
         let theirs = self.run(&self.cue, command.cue, case, None);
         let ours = self.run(&self.own, command.own, case, None);
-        let mut compared = vec![Compared { what: "exit", difference: exit(&ours, &theirs) }];
+        let mut compared = vec![Compared {
+            what: "exit",
+            difference: exit(&ours, &theirs),
+        }];
         match (&command.form, ours.success || theirs.success) {
-            (Form::Values, true) => compared.push(Compared { what: "stdout", difference: texts(&ours.stdout, &theirs.stdout) }),
+            (Form::Values, true) => compared.push(Compared {
+                what: "stdout",
+                difference: texts(&ours.stdout, &theirs.stdout),
+            }),
             (Form::Check, false) => {
                 let told = Told::by_cue(&theirs.stderr);
-                let (ours, theirs) = (told.seen(paths::of_document(&ours.stdout).unwrap_or_default()), told.paths);
+                let (ours, theirs) = (
+                    told.seen(paths::of_document(&ours.stdout).unwrap_or_default()),
+                    told.paths,
+                );
                 let difference = (ours != theirs).then(|| format!("ours {ours:?}, cue {theirs:?}"));
-                compared.push(Compared { what: "paths", difference });
+                compared.push(Compared {
+                    what: "paths",
+                    difference,
+                });
             }
             _ => {}
         }
@@ -103,20 +164,39 @@ impl Tools {
     fn layout(&self, case: &Case, command: &Command, source: &Path) -> Compared {
         let theirs = self.run(&self.cue, command.cue, case, Some(source));
         let ours = self.run(&self.own, command.own, case, Some(source));
-        // If `...` comes first, `cue fmt -s` leaves a comma after it and cannot parse its own output.
+        // If `...` comes first, `cue fmt -s` leaves a comma after it and cannot parse its own
+        // output.
         let readable = theirs.stdout.replace("{, ", "{");
-        let difference = exit(&ours, &theirs).or_else(|| if theirs.success { texts(&ours.stdout, &readable) } else { None });
-        Compared { what: "layout", difference }
+        let difference = exit(&ours, &theirs).or_else(|| {
+            if theirs.success {
+                texts(&ours.stdout, &readable)
+            } else {
+                None
+            }
+        });
+        Compared {
+            what: "layout",
+            difference,
+        }
     }
 
     /// Runs a tool until it exits or times out.
     fn run(&self, tool: &Path, words: &[&str], case: &Case, input: Option<&Path>) -> Ended {
         let mut command = std::process::Command::new("timeout");
-        command.arg(format!("{}s", TIME.as_secs())).arg(tool).args(words).current_dir(&case.directory);
+        command
+            .arg(format!("{}s", TIME.as_secs()))
+            .arg(tool)
+            .args(words)
+            .current_dir(&case.directory);
         if input.is_none() {
             command.args(case.arguments.iter().map(OsString::from));
         }
-        command.env(PRODUCT, "1").env("NO_COLOR", "1").env("CUE_REGISTRY", "none").stdout(Stdio::piped()).stderr(Stdio::piped());
+        command
+            .env(PRODUCT, "1")
+            .env("NO_COLOR", "1")
+            .env("CUE_REGISTRY", "none")
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
         let stdin = match input.map(std::fs::File::open) {
             Some(Ok(file)) => Stdio::from(file),
             _ => Stdio::null(),
@@ -127,13 +207,23 @@ impl Tools {
                 stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
                 stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
             },
-            Err(error) => Ended { success: false, stdout: String::new(), stderr: error.to_string() },
+            Err(error) => Ended {
+                success: false,
+                stdout: String::new(),
+                stderr: error.to_string(),
+            },
         }
     }
 }
 
 fn exit(ours: &Ended, theirs: &Ended) -> Option<String> {
-    let first = |ended: &Ended| if ended.success { "succeeds".to_owned() } else { format!("fails: {}", shown(&ended.stderr)) };
+    let first = |ended: &Ended| {
+        if ended.success {
+            "succeeds".to_owned()
+        } else {
+            format!("fails: {}", shown(&ended.stderr))
+        }
+    };
     (ours.success != theirs.success).then(|| format!("ours {}; cue {}", first(ours), first(theirs)))
 }
 
@@ -142,9 +232,27 @@ fn texts(ours: &str, theirs: &str) -> Option<String> {
     if ours == theirs {
         return None;
     }
-    let same = ours.lines().zip(theirs.lines()).take_while(|(ours, theirs)| ours == theirs).count();
-    let rest = |text: &str| shown(&text.lines().skip(same).take(4).collect::<Vec<_>>().join("\n"));
-    Some(format!("line {}: ours {:?}, cue {:?}", same + 1, rest(ours), rest(theirs)))
+    let same = ours
+        .lines()
+        .zip(theirs.lines())
+        .take_while(|(ours, theirs)| ours == theirs)
+        .count();
+    let rest = |text: &str| {
+        shown(
+            &text
+                .lines()
+                .skip(same)
+                .take(4)
+                .collect::<Vec<_>>()
+                .join("\n"),
+        )
+    };
+    Some(format!(
+        "line {}: ours {:?}, cue {:?}",
+        same + 1,
+        rest(ours),
+        rest(theirs)
+    ))
 }
 
 fn shown(text: &str) -> String {

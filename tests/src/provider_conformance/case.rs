@@ -96,7 +96,8 @@ pub fn read_all(directory: &Path) -> Result<Vec<Case>, String> {
         let wrong = |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
         let text = std::fs::read_to_string(&file).map_err(|error| wrong(&error))?;
         let mut list: Vec<Case> = serde_json::from_str(&text).map_err(|error| wrong(&error))?;
-        list.iter_mut().for_each(|case| case.provider = provider(case).to_owned());
+        list.iter_mut()
+            .for_each(|case| case.provider = provider(case).to_owned());
         cases.extend(list);
     }
     Ok(cases)
@@ -117,7 +118,10 @@ fn collect(directory: &Path, files: &mut Vec<PathBuf>) -> Result<(), String> {
         let path = entry.map_err(wrong)?.path();
         if path.is_dir() {
             collect(&path, files)?;
-        } else if path.extension().is_some_and(|extension| extension == "json") {
+        } else if path
+            .extension()
+            .is_some_and(|extension| extension == "json")
+        {
             files.push(path);
         }
     }

@@ -24,8 +24,19 @@ impl Kinds {
             _ => Kind::Resource,
         };
         let function = schema.functions.get(&case.type_name);
-        let parameters = function.map(|function| function.parameters.iter().map(|one| (one.name.clone(), one.kind.clone())).collect());
-        Self { object: schema.get(kind, &case.type_name).map(|found| found.block.value_type()), parameters: parameters.unwrap_or_default() }
+        let parameters = function.map(|function| {
+            function
+                .parameters
+                .iter()
+                .map(|one| (one.name.clone(), one.kind.clone()))
+                .collect()
+        });
+        Self {
+            object: schema
+                .get(kind, &case.type_name)
+                .map(|found| found.block.value_type()),
+            parameters: parameters.unwrap_or_default(),
+        }
     }
 
     /// The type of an attribute.
@@ -51,11 +62,14 @@ pub fn element<'t>(kind: Option<&'t Type>, name: &str) -> Option<&'t Type> {
     }
 }
 
-/// A scalar as CUE, converted to the required type if Terraform would convert it, and whether that needs `encoding/json`.
+/// A scalar as CUE, converted to the required type if Terraform would convert it, and whether that
+/// needs `encoding/json`.
 pub fn scalar(json: &Json, kind: Option<&Type>) -> (String, bool) {
     match (json, kind) {
         (Json::Number(_) | Json::Bool(_), Some(Type::String)) => (format!("\"\\({json})\""), false),
-        (Json::String(_), Some(Type::Number | Type::Bool)) => (format!("json.Unmarshal({json})"), true),
+        (Json::String(_), Some(Type::Number | Type::Bool)) => {
+            (format!("json.Unmarshal({json})"), true)
+        }
         _ => (json.to_string(), false),
     }
 }

@@ -1,10 +1,12 @@
-//! Runs cases that were recorded from Terraform's providers through `pravo` and its bundled components.
+//! Runs cases that were recorded from Terraform's providers through `pravo` and its bundled
+//! components.
 //!
-//! Each case becomes a directory with a CUE root. Each step runs `pravo` there and compares its output, the state and the files.
-//! Values that are unknown during the plan come from an object of the `trace` component that the same apply creates.
-//! Whether an ephemeral resource was also opened during the plan cannot be observed, so it is inferred from whether its configuration
-//! was known. Terraform converts between numbers and strings as the schema requires. A CUE author writes such conversions out
-//! (`"\(n)"`, `json.Unmarshal(text)`), and so does the generated root.
+//! Each case becomes a directory with a CUE root. Each step runs `pravo` there and compares its
+//! output, the state and the files. Values that are unknown during the plan come from an object of
+//! the `trace` component that the same apply creates. Whether an ephemeral resource was also opened
+//! during the plan cannot be observed, so it is inferred from whether its configuration was known.
+//! Terraform converts between numbers and strings as the schema requires. A CUE author writes such
+//! conversions out (`"\(n)"`, `json.Unmarshal(text)`), and so does the generated root.
 
 pub mod case;
 pub mod conversion;
@@ -32,7 +34,8 @@ pub struct Programs<'a> {
     pub pravo: &'a Path,
     /// The `trace` component.
     pub trace: &'a Path,
-    /// A mirror with Terraform's binary providers, which then run in place of the bundled components.
+    /// A mirror with Terraform's binary providers, which then run in place of the bundled
+    /// components.
     pub provider_dir: Option<&'a Path>,
 }
 
@@ -51,22 +54,34 @@ pub fn run_all<'a>(cases: &'a [Case], programs: Programs<'_>) -> Vec<Verdict<'a>
                     let index = next.fetch_add(1, Ordering::Relaxed);
                     let Some(case) = cases.get(index) else { break };
                     let result = run(case, programs);
-                    verdicts.lock().unwrap_or_else(std::sync::PoisonError::into_inner).insert(index, (case, result));
+                    verdicts
+                        .lock()
+                        .unwrap_or_else(std::sync::PoisonError::into_inner)
+                        .insert(index, (case, result));
                 }
             });
         }
     });
-    verdicts.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner).into_values().collect()
+    verdicts
+        .into_inner()
+        .unwrap_or_else(std::sync::PoisonError::into_inner)
+        .into_values()
+        .collect()
 }
 
 fn run(case: &Case, programs: Programs<'_>) -> Result<(), String> {
     if let Some(host) = hosts::foreign(case) {
         return Err(format!("not run: it names the host {host}"));
     }
-    if !case.steps.iter().any(|step| step.config.contains_key("url")) {
+    if !case
+        .steps
+        .iter()
+        .any(|step| step.config.contains_key("url"))
+    {
         return drive::drive(case, &Product::new(case, programs, None)?);
     }
-    let server = Server::start(&case.server).map_err(|error| format!("the server does not start: {error}"))?;
+    let server = Server::start(&case.server)
+        .map_err(|error| format!("the server does not start: {error}"))?;
     let case = hosts::placed(case, &server).map_err(|error| error.to_string())?;
     drive::drive(&case, &Product::new(&case, programs, Some(&server))?)
 }
@@ -75,7 +90,9 @@ fn run(case: &Case, programs: Programs<'_>) -> Result<(), String> {
 pub fn sums(verdicts: &[Verdict<'_>]) -> BTreeMap<String, (usize, usize)> {
     let mut sums = BTreeMap::new();
     for (case, result) in verdicts {
-        let (passed, all): &mut (usize, usize) = sums.entry(format!("{} {}", case.kind, case.type_name)).or_default();
+        let (passed, all): &mut (usize, usize) = sums
+            .entry(format!("{} {}", case.kind, case.type_name))
+            .or_default();
         *passed += usize::from(result.is_ok());
         *all += 1;
     }

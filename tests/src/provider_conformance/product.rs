@@ -46,22 +46,43 @@ pub struct Answer {
 impl Answer {
     fn of(output: &Output) -> Self {
         let stdout = String::from_utf8_lossy(&output.stdout);
-        let documents = serde_json::Deserializer::from_str(&stdout).into_iter().map_while(Result::ok).collect();
+        let documents = serde_json::Deserializer::from_str(&stdout)
+            .into_iter()
+            .map_while(Result::ok)
+            .collect();
         let text = format!("{stdout}{}", String::from_utf8_lossy(&output.stderr));
-        Self { succeeded: matches!(output.status.code(), Some(0 | 2)), documents, text }
+        Self {
+            succeeded: matches!(output.status.code(), Some(0 | 2)),
+            documents,
+            text,
+        }
     }
 
     /// The document of a type.
     pub fn document(&self, kind: &str) -> Json {
-        self.documents.iter().find(|document| document["type"] == kind).cloned().unwrap_or_default()
+        self.documents
+            .iter()
+            .find(|document| document["type"] == kind)
+            .cloned()
+            .unwrap_or_default()
     }
 
     /// The diagnostics from all documents.
     pub fn diagnostics(&self) -> Vec<Json> {
         let mut found = Vec::new();
         for document in &self.documents {
-            found.extend(document["diagnostics"].as_array().cloned().unwrap_or_default());
-            found.extend(document["event"]["diagnostics"].as_array().cloned().unwrap_or_default());
+            found.extend(
+                document["diagnostics"]
+                    .as_array()
+                    .cloned()
+                    .unwrap_or_default(),
+            );
+            found.extend(
+                document["event"]["diagnostics"]
+                    .as_array()
+                    .cloned()
+                    .unwrap_or_default(),
+            );
             found.extend(document.get("diagnostic").cloned());
             if document.get("severity").is_some() {
                 found.push(document.clone());
@@ -76,26 +97,59 @@ impl<'a> Product<'a> {
     ///
     /// # Errors
     /// If the directory cannot be set up, or `pravo init` fails.
-    pub fn new(case: &'a Case, Programs { pravo, trace, provider_dir }: Programs<'_>, server: Option<&'a Server>) -> Result<Self, String> {
+    pub fn new(
+        case: &'a Case,
+        Programs {
+            pravo,
+            trace,
+            provider_dir,
+        }: Programs<'_>,
+        server: Option<&'a Server>,
+    ) -> Result<Self, String> {
         let new_directory = || TempDir::new().map_err(|error| error.to_string());
-        let user = (case.needs.iter().any(|need| need == "unprivileged") && is_root()).then_some(65_534);
+        let user =
+            (case.needs.iter().any(|need| need == "unprivileged") && is_root()).then_some(65_534);
         let outside = new_directory()?;
         // Another user may not have access to the build directory.
         let reached = |file: &Path| match user {
             Some(_) => copied(file, outside.path()).map_err(|error| error.to_string()),
             None => Ok(file.to_owned()),
         };
-        let (pravo, trace) = (reached(pravo)?, needs_trace(case).then(|| reached(trace)).transpose()?);
+        let (pravo, trace) = (
+            reached(pravo)?,
+            needs_trace(case).then(|| reached(trace)).transpose()?,
+        );
         let instance = instance(case, server, provider_dir.is_some());
-        let mut product = Self { case, server, instance, pravo, trace, kinds: Kinds::default(), directory: new_directory()?, outside, user };
-        product.write(&Source::new(case, product.path(), &product.kinds, 0).file(None, &product.instance, product.trace.as_deref()))?;
+        let mut product = Self {
+            case,
+            server,
+            instance,
+            pravo,
+            trace,
+            kinds: Kinds::default(),
+            directory: new_directory()?,
+            outside,
+            user,
+        };
+        product.write(&Source::new(case, product.path(), &product.kinds, 0).file(
+            None,
+            &product.instance,
+            product.trace.as_deref(),
+        ))?;
         if let Some(user) = user {
             for directory in [&product.directory, &product.outside] {
-                std::os::unix::fs::chown(directory.path(), Some(user), Some(user)).map_err(|error| error.to_string())?;
+                std::os::unix::fs::chown(directory.path(), Some(user), Some(user))
+                    .map_err(|error| error.to_string())?;
             }
         }
-        let mirror = provider_dir.map(|directory| format!("--provider-dir={}", directory.display()));
-        let init = product.run(&["init", "--approve"].into_iter().chain(mirror.as_deref()).collect::<Vec<_>>())?;
+        let mirror =
+            provider_dir.map(|directory| format!("--provider-dir={}", directory.display()));
+        let init = product.run(
+            &["init", "--approve"]
+                .into_iter()
+                .chain(mirror.as_deref())
+                .collect::<Vec<_>>(),
+        )?;
         if !init.succeeded {
             return Err(format!("pravo init failed: {}", init.text));
         }
@@ -105,15 +159,24 @@ impl<'a> Product<'a> {
 
     /// The schema that `pravo init` stored of the case's provider.
     fn schema(&self) -> Result<ProviderSchema, String> {
-        let lock = Lock::read(self.path()).map_err(|error| error.to_string())?.ok_or("there is no lock file")?;
+        let lock = Lock::read(self.path())
+            .map_err(|error| error.to_string())?
+            .ok_or("there is no lock file")?;
         let package = format!("pravo.dev/providers/hashicorp/{}", self.case.provider);
-        let Some(locked) = lock.providers().iter().find(|locked| locked.package.to_string() == package) else {
+        let Some(locked) = lock
+            .providers()
+            .iter()
+            .find(|locked| locked.package.to_string() == package)
+        else {
             // The schema of a binary provider is not in the root's cache.
             let mut answer = self.run(&["provider", "inspect", "--json", &package])?;
             let schema = answer.documents.pop().unwrap_or_default()["schema"].take();
-            return serde_json::from_value(schema).map_err(|error| format!("the schema cannot be read: {error}"));
+            return serde_json::from_value(schema)
+                .map_err(|error| format!("the schema cannot be read: {error}"));
         };
-        Cache::new(self.path()).schema(locked.hash).ok_or_else(|| "the schema is not cached".to_owned())
+        Cache::new(self.path())
+            .schema(locked.hash)
+            .ok_or_else(|| "the schema is not cached".to_owned())
     }
 
     /// The case's directory.
@@ -130,25 +193,41 @@ impl<'a> Product<'a> {
     /// # Errors
     /// If the file cannot be written.
     pub fn configure(&self, number: usize, step: &Step) -> Result<(), String> {
-        self.write(&Source::new(self.case, self.path(), &self.kinds, number).file(Some(step), &self.instance, self.trace.as_deref()))
+        self.write(
+            &Source::new(self.case, self.path(), &self.kinds, number).file(
+                Some(step),
+                &self.instance,
+                self.trace.as_deref(),
+            ),
+        )
     }
 
     fn command(&self, program: &str) -> Command {
         let mut command = match self.user {
             Some(user) => {
                 let mut command = Command::new("setpriv");
-                command.args([&format!("--reuid={user}"), &format!("--regid={user}"), "--clear-groups", program]);
+                command.args([
+                    &format!("--reuid={user}"),
+                    &format!("--regid={user}"),
+                    "--clear-groups",
+                    program,
+                ]);
                 command
             }
             None => Command::new(program),
         };
-        command.current_dir(self.path()).stdin(Stdio::null()).env("NO_COLOR", "1");
+        command
+            .current_dir(self.path())
+            .stdin(Stdio::null())
+            .env("NO_COLOR", "1");
         command.env("TF_CLI_CONFIG_FILE", repository().join("tests/terraformrc"));
         for proxy in ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"] {
             command.env_remove(proxy).env_remove(proxy.to_lowercase());
         }
         if self.user.is_some() {
-            command.env("HOME", self.outside.path()).env("PRAVO_CACHE_DIR", self.outside.path().join("cache"));
+            command
+                .env("HOME", self.outside.path())
+                .env("PRAVO_CACHE_DIR", self.outside.path().join("cache"));
         }
         command
     }
@@ -159,8 +238,16 @@ impl<'a> Product<'a> {
     /// If it cannot be started.
     pub fn run(&self, arguments: &[&str]) -> Result<Answer, String> {
         let mut command = self.command("sh");
-        command.args(["-c", &format!("umask {}; exec \"$0\" \"$@\"", self.case.umask)]).arg(&self.pravo).args(arguments);
-        Ok(Answer::of(&command.output().map_err(|error| error.to_string())?))
+        command
+            .args([
+                "-c",
+                &format!("umask {}; exec \"$0\" \"$@\"", self.case.umask),
+            ])
+            .arg(&self.pravo)
+            .args(arguments);
+        Ok(Answer::of(
+            &command.output().map_err(|error| error.to_string())?,
+        ))
     }
 
     /// Runs a shell command in the case's directory.
@@ -168,9 +255,24 @@ impl<'a> Product<'a> {
     /// # Errors
     /// If it fails.
     pub fn shell(&self, text: &str) -> Result<(), String> {
-        let text = format!("umask {}; {}", self.case.umask, text.replace("{cwd}", &self.path().display().to_string()));
-        let output = self.command("sh").args(["-c", &text]).output().map_err(|error| error.to_string())?;
-        if output.status.success() { Ok(()) } else { Err(format!("`{text}` failed: {}", String::from_utf8_lossy(&output.stderr))) }
+        let text = format!(
+            "umask {}; {}",
+            self.case.umask,
+            text.replace("{cwd}", &self.path().display().to_string())
+        );
+        let output = self
+            .command("sh")
+            .args(["-c", &text])
+            .output()
+            .map_err(|error| error.to_string())?;
+        if output.status.success() {
+            Ok(())
+        } else {
+            Err(format!(
+                "`{text}` failed: {}",
+                String::from_utf8_lossy(&output.stderr)
+            ))
+        }
     }
 
     /// Where a plan is saved, outside of the case's directory.
@@ -207,14 +309,25 @@ fn is_root() -> bool {
     std::fs::metadata("/proc/self").is_ok_and(|metadata| metadata.uid() == 0)
 }
 
-fn walk(root: &Path, directory: &Path, found: &mut serde_json::Map<String, Json>) -> std::io::Result<()> {
+fn walk(
+    root: &Path,
+    directory: &Path,
+    found: &mut serde_json::Map<String, Json>,
+) -> std::io::Result<()> {
     use std::os::unix::fs::PermissionsExt as _;
     let mut entries = std::fs::read_dir(directory)?.collect::<Result<Vec<_>, _>>()?;
     entries.sort_by_key(std::fs::DirEntry::file_name);
     for entry in entries {
         let path = entry.path();
-        let name = path.strip_prefix(root).unwrap_or(&path).display().to_string();
-        if OWN.iter().any(|own| name == *own || name.starts_with("pravo.state.")) {
+        let name = path
+            .strip_prefix(root)
+            .unwrap_or(&path)
+            .display()
+            .to_string();
+        if OWN
+            .iter()
+            .any(|own| name == *own || name.starts_with("pravo.state."))
+        {
             continue;
         }
         let metadata = path.symlink_metadata()?;
@@ -238,7 +351,10 @@ fn describe_file(path: &Path, mode: &str, size: u64) -> Json {
     use sha1::{Digest, Sha1};
     let mut described = serde_json::json!({"type": "file", "mode": mode, "size": size});
     if let Ok(bytes) = std::fs::read(path) {
-        let sum: String = Sha1::digest(&bytes).iter().map(|byte| format!("{byte:02x}")).collect();
+        let sum: String = Sha1::digest(&bytes)
+            .iter()
+            .map(|byte| format!("{byte:02x}"))
+            .collect();
         described["sha1"] = Json::String(sum);
         if let Ok(text) = String::from_utf8(bytes) {
             described["text"] = Json::String(text);

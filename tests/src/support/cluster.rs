@@ -23,14 +23,31 @@ impl ApiServer {
 
     /// Starts one with these controllers, separated by commas.
     pub fn with_controllers(controllers: &str) -> Option<Self> {
-        ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl"].into_iter().try_for_each(|name| program(name).map(drop))?;
+        [
+            "etcd",
+            "kube-apiserver",
+            "kube-controller-manager",
+            "kubectl",
+        ]
+        .into_iter()
+        .try_for_each(|name| program(name).map(drop))?;
         let directory = Sandbox::new();
         let ports @ [_, _, port] = [(); 3].map(|()| free_port());
-        // The shell removes the directory, because nothing is dropped if the test process ends while the cluster is running.
+        // The shell removes the directory, because nothing is dropped if the test process ends
+        // while the cluster is running.
         let mut command = Command::new("sh");
-        command.args(["-c", r#""$0" "$@"; rm -rf "$1""#]).arg(repository().join("tests/cluster.sh"));
-        command.arg(directory.path()).args(ports.map(|port| port.to_string())).arg(controllers);
-        Some(Self { _script: Script::start(&mut command).0, port, directory })
+        command
+            .args(["-c", r#""$0" "$@"; rm -rf "$1""#])
+            .arg(repository().join("tests/cluster.sh"));
+        command
+            .arg(directory.path())
+            .args(ports.map(|port| port.to_string()))
+            .arg(controllers);
+        Some(Self {
+            _script: Script::start(&mut command).0,
+            port,
+            directory,
+        })
     }
 
     /// Its address.
@@ -38,12 +55,15 @@ impl ApiServer {
         format!("https://127.0.0.1:{}", self.port)
     }
 
-    /// The text of a kubeconfig with the contexts `admin`, which is current, and `nobody`, which may do nothing.
+    /// The text of a kubeconfig with the contexts `admin`, which is current, and `nobody`, which
+    /// may do nothing.
     ///
     /// # Panics
     /// If it has been removed.
     pub fn kubeconfig(&self) -> String {
-        self.directory.read("kubeconfig").expect("the script wrote it")
+        self.directory
+            .read("kubeconfig")
+            .expect("the script wrote it")
     }
 
     /// The token of the user `admin` or `nobody`.
@@ -51,19 +71,35 @@ impl ApiServer {
     /// # Panics
     /// If there is no such user.
     pub fn token(&self, user: &str) -> String {
-        let tokens = self.directory.read("tokens.csv").expect("the script wrote it");
-        tokens.lines().filter_map(|line| line.split(',').next()).find(|token| token.starts_with(user)).expect("the user exists").to_owned()
+        let tokens = self
+            .directory
+            .read("tokens.csv")
+            .expect("the script wrote it");
+        tokens
+            .lines()
+            .filter_map(|line| line.split(',').next())
+            .find(|token| token.starts_with(user))
+            .expect("the user exists")
+            .to_owned()
     }
 
-    /// The fields with which `hashicorp/kubernetes`, or the `kubernetes` of `hashicorp/helm`, logs in as the administrator.
+    /// The fields with which `hashicorp/kubernetes`, or the `kubernetes` of `hashicorp/helm`, logs
+    /// in as the administrator.
     pub fn settings(&self) -> String {
-        format!("host: {:?}, token: {:?}, insecure: true", self.url(), self.token("admin"))
+        format!(
+            "host: {:?}, token: {:?}, insecure: true",
+            self.url(),
+            self.token("admin")
+        )
     }
 
     /// A `kubectl` command that runs as the administrator; arguments are separated by spaces.
     pub fn kubectl_command(&self, line: &str) -> Command {
         let mut command = Command::new("kubectl");
-        command.args(["--kubeconfig=kubeconfig", "--cache-dir=cache"]).args(line.split_whitespace()).current_dir(self.directory.path());
+        command
+            .args(["--kubeconfig=kubeconfig", "--cache-dir=cache"])
+            .args(line.split_whitespace())
+            .current_dir(self.directory.path());
         command
     }
 
@@ -73,6 +109,8 @@ impl ApiServer {
     /// If it fails.
     #[track_caller]
     pub fn kubectl(&self, line: &str) -> String {
-        Ran::from(self.kubectl_command(line).output().expect("kubectl starts")).exits(0).stdout
+        Ran::from(self.kubectl_command(line).output().expect("kubectl starts"))
+            .exits(0)
+            .stdout
     }
 }

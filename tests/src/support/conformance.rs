@@ -16,19 +16,41 @@ pub struct Corpus {
 }
 
 impl Corpus {
-    /// Unpacks `tests/conformance/NAME.tar.gz`, or uses the directory `NAME` in `PRAVO_TEST_CONFORMANCE_DIR` if that is set.
+    /// Unpacks `tests/conformance/NAME.tar.gz`, or uses the directory `NAME` in
+    /// `PRAVO_TEST_CONFORMANCE_DIR` if that is set.
     ///
     /// # Panics
     /// If the data is missing.
     pub fn open(name: &str) -> Self {
         if let Some(directory) = std::env::var_os(OVERRIDE) {
             let path = repository().join(directory).join(name);
-            assert!(path.is_dir(), "{OVERRIDE} is set, but {} is not a directory", path.display());
-            return Self { path, _unpacked: None };
+            assert!(
+                path.is_dir(),
+                "{OVERRIDE} is set, but {} is not a directory",
+                path.display()
+            );
+            return Self {
+                path,
+                _unpacked: None,
+            };
         }
-        let (archive, unpacked) = (repository().join(format!("tests/conformance/{name}.tar.gz")), Sandbox::new());
-        Ran::from(Command::new("tar").arg("-xzf").arg(archive).current_dir(unpacked.path()).output().expect("tar starts")).exits(0);
-        Self { path: unpacked.path().join(name), _unpacked: Some(unpacked) }
+        let (archive, unpacked) = (
+            repository().join(format!("tests/conformance/{name}.tar.gz")),
+            Sandbox::new(),
+        );
+        Ran::from(
+            Command::new("tar")
+                .arg("-xzf")
+                .arg(archive)
+                .current_dir(unpacked.path())
+                .output()
+                .expect("tar starts"),
+        )
+        .exits(0);
+        Self {
+            path: unpacked.path().join(name),
+            _unpacked: Some(unpacked),
+        }
     }
 
     /// The directory that holds the files.

@@ -1,4 +1,5 @@
-//! The ways in which pravo keeps a provider behind the gateway. [`Root::behind_gateway`](super::root::Root::behind_gateway) selects one.
+//! The ways in which pravo keeps a provider behind the gateway.
+//! [`Root::behind_gateway`](super::root::Root::behind_gateway) selects one.
 
 use std::process::{Command, Stdio};
 
@@ -38,7 +39,16 @@ impl Mode {
             return Some(());
         }
         let mut unshare = Command::new(program("unshare")?);
-        drop_privileges(unshare.args(["--map-root-user", "--net", "true"]).current_dir("/").stderr(Stdio::null()));
-        if unshare.status().is_ok_and(|status| status.success()) { Some(()) } else { skip("ordinary users cannot create network namespaces") }
+        drop_privileges(
+            unshare
+                .args(["--map-root-user", "--net", "true"])
+                .current_dir("/")
+                .stderr(Stdio::null()),
+        );
+        if unshare.status().is_ok_and(|status| status.success()) {
+            Some(())
+        } else {
+            skip("ordinary users cannot create network namespaces")
+        }
     }
 }

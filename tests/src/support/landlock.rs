@@ -1,4 +1,5 @@
-//! What the kernel's Landlock can restrict. Tests ask the kernel, so that a bug in pravo's own detection cannot turn them off.
+//! What the kernel's Landlock can restrict. Tests ask the kernel, so that a bug in pravo's own
+//! detection cannot turn them off.
 
 use super::skip::{skip, skip_even_in_ci};
 
@@ -24,7 +25,11 @@ impl Restriction {
         if self.is_supported() {
             return Some(());
         }
-        let reason = format!("restricting {self:?} needs Landlock ABI {}, and this kernel has {}", self as i64, abi_version());
+        let reason = format!(
+            "restricting {self:?} needs Landlock ABI {}, and this kernel has {}",
+            self as i64,
+            abi_version()
+        );
         match self {
             Self::Files | Self::Ports => skip(&reason),
             Self::UnixSockets => skip_even_in_ci(&reason),
@@ -34,11 +39,22 @@ impl Restriction {
 
 /// The version of the kernel's Landlock ABI, or 0 if Landlock is missing or disabled.
 #[cfg(target_os = "linux")]
-#[expect(unsafe_code, reason = "the C library has no wrapper for this system call")]
+#[expect(
+    unsafe_code,
+    reason = "the C library has no wrapper for this system call"
+)]
 fn abi_version() -> i64 {
     const LANDLOCK_CREATE_RULESET_VERSION: u32 = 1;
-    // SAFETY: with a null pointer, a size of 0 and this flag, the call accesses no memory and only returns a number.
-    let version = unsafe { libc::syscall(libc::SYS_landlock_create_ruleset, std::ptr::null::<u8>(), 0_usize, LANDLOCK_CREATE_RULESET_VERSION) };
+    // SAFETY: with a null pointer, a size of 0 and this flag, the call accesses no memory and only
+    // returns a number.
+    let version = unsafe {
+        libc::syscall(
+            libc::SYS_landlock_create_ruleset,
+            std::ptr::null::<u8>(),
+            0_usize,
+            LANDLOCK_CREATE_RULESET_VERSION,
+        )
+    };
     version.max(0) as _
 }
 

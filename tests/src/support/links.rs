@@ -12,10 +12,14 @@ pub struct Document {
     pub path: PathBuf,
 }
 
-/// The fragment of a heading, as GitHub derives it: in lower case, with hyphens for spaces and no punctuation except `-` and `_`.
+/// The fragment of a heading, as GitHub derives it: in lower case, with hyphens for spaces and no
+/// punctuation except `-` and `_`.
 pub fn fragment(heading: &str) -> String {
     let kept = heading.trim().to_lowercase();
-    kept.chars().filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_')).map(|c| if c == ' ' { '-' } else { c }).collect()
+    kept.chars()
+        .filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_'))
+        .map(|c| if c == ' ' { '-' } else { c })
+        .collect()
 }
 
 /// The lines outside code blocks, numbered from 1.
@@ -37,7 +41,11 @@ fn fragments(text: &str) -> Vec<String> {
         if heading.len() < line.len() && heading.starts_with(' ') {
             let base = fragment(&heading.replace('`', ""));
             let repetitions = found.iter().filter(|known| **known == base).count();
-            found.push(if repetitions == 0 { base } else { format!("{base}-{repetitions}") });
+            found.push(if repetitions == 0 {
+                base
+            } else {
+                format!("{base}-{repetitions}")
+            });
         }
     }
     found
@@ -54,7 +62,13 @@ fn targets(line: &str) -> Vec<String> {
     while let Some(at) = rest.find("](") {
         rest = &rest[at + 2..];
         if let Some(end) = rest.find(')') {
-            found.push(rest[..end].split_whitespace().next().unwrap_or_default().to_owned());
+            found.push(
+                rest[..end]
+                    .split_whitespace()
+                    .next()
+                    .unwrap_or_default()
+                    .to_owned(),
+            );
         }
     }
     found
@@ -74,9 +88,13 @@ fn normal(path: &Path) -> PathBuf {
     out
 }
 
-/// Every broken link, as `page:line: target`. `exists` decides about targets that are not among the pages.
+/// Every broken link, as `page:line: target`. `exists` decides about targets that are not among the
+/// pages.
 pub fn broken(pages: &[Document], exists: &dyn Fn(&Path) -> bool) -> Vec<String> {
-    let known: BTreeMap<PathBuf, Vec<String>> = pages.iter().map(|page| (normal(&page.path), fragments(&page.text))).collect();
+    let known: BTreeMap<PathBuf, Vec<String>> = pages
+        .iter()
+        .map(|page| (normal(&page.path), fragments(&page.text)))
+        .collect();
     let mut wrong = Vec::new();
     for page in pages {
         for (line, text) in prose(&page.text) {
@@ -84,10 +102,20 @@ pub fn broken(pages: &[Document], exists: &dyn Fn(&Path) -> bool) -> Vec<String>
                 if target.contains("://") || target.starts_with("mailto:") {
                     continue;
                 }
-                let (file, fragment) = target.split_once('#').map_or((target.as_str(), None), |(file, fragment)| (file, Some(fragment)));
-                let path = if file.is_empty() { normal(&page.path) } else { normal(&page.path.parent().unwrap_or(Path::new("")).join(file)) };
+                let (file, fragment) = target
+                    .split_once('#')
+                    .map_or((target.as_str(), None), |(file, fragment)| {
+                        (file, Some(fragment))
+                    });
+                let path = if file.is_empty() {
+                    normal(&page.path)
+                } else {
+                    normal(&page.path.parent().unwrap_or(Path::new("")).join(file))
+                };
                 let found = match (known.get(&path), fragment) {
-                    (Some(fragments), Some(fragment)) => fragments.iter().any(|known| known == fragment),
+                    (Some(fragments), Some(fragment)) => {
+                        fragments.iter().any(|known| known == fragment)
+                    }
                     (Some(_), None) => true,
                     (None, _) => exists(&path),
                 };
@@ -113,15 +141,26 @@ mod tests {
 
     #[test]
     fn broken_links_are_named() {
-        let page = |path: &str, text: &str| Document { text: text.into(), path: path.into() };
+        let page = |path: &str, text: &str| Document {
+            text: text.into(),
+            path: path.into(),
+        };
         let pages = [
             page(
                 "a/one.md",
-                "# One\n[x](two.md#second-part) [y](../b.md) [z](#one) [`c`](two.md)\n```\n[no](nowhere.md)\n```\n`[no](nowhere.md)`\n[bad](two.md#third)\n[bad](three.md)",
+                "# One\n[x](two.md#second-part) [y](../b.md) [z](#one) \
+                 [`c`](two.md)\n```\n[no](nowhere.md)\n```\n`[no](nowhere.md)`\n[bad](two.md#\
+                 third)\n[bad](three.md)",
             ),
-            page("a/two.md", "# Two\n## Second part\n[w](https://example.com/x)"),
+            page(
+                "a/two.md",
+                "# Two\n## Second part\n[w](https://example.com/x)",
+            ),
             page("b.md", ""),
         ];
-        assert_eq!(broken(&pages, &|_| false), ["a/one.md:7: two.md#third", "a/one.md:8: three.md"]);
+        assert_eq!(
+            broken(&pages, &|_| false),
+            ["a/one.md:7: two.md#third", "a/one.md:8: three.md"]
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Runs the code blocks of a documentation page, and compares their output with what the page shows.
+//! Runs the code blocks of a documentation page, and compares their output with what the page
+//! shows.
 //!
 //! | block | meaning |
 //! |---|---|
@@ -6,9 +7,10 @@
 //! | `sh run [exit=N]` | runs in bash, without `-e`, stdout and stderr in one pipe; the exit code must be N, by default 0 |
 //! | `text out` | the expected output of the preceding `sh run` block |
 //!
-//! All blocks of a page share one directory, which is empty at first. The output of a `sh run` block is ignored unless a `text out`
-//! block follows. In expected output, `<word>` matches anything within a line, and a line with only `…` matches any number of lines.
-//! Leading and trailing blank lines and a missing final newline are ignored.
+//! All blocks of a page share one directory, which is empty at first. The output of a `sh run`
+//! block is ignored unless a `text out` block follows. In expected output, `<word>` matches
+//! anything within a line, and a line with only `…` matches any number of lines. Leading and
+//! trailing blank lines and a missing final newline are ignored.
 
 use std::fmt::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -66,22 +68,29 @@ impl fmt::Display for Failure {
 /// Reads the blocks of a page.
 ///
 /// # Errors
-/// If a fence is not closed, its info string is invalid, or an `out` block does not follow a `run` block.
+/// If a fence is not closed, its info string is invalid, or an `out` block does not follow a `run`
+/// block.
 pub fn parse(text: &str) -> Result<Vec<Block>, String> {
     let mut blocks: Vec<Block> = Vec::new();
     let mut lines = text.lines().enumerate();
     while let Some((index, line)) = lines.next() {
-        let Some(info) = line.trim_start().strip_prefix("```") else { continue };
+        let Some(info) = line.trim_start().strip_prefix("```") else {
+            continue;
+        };
         let ticks = 3 + info.chars().take_while(|c| *c == '`').count();
         let fence = "`".repeat(ticks);
         let indent = line.len() - line.trim_start().len();
-        let action = action(info.trim_start_matches('`')).map_err(|message| format!("line {}: {message}", index + 1))?;
+        let action = action(info.trim_start_matches('`'))
+            .map_err(|message| format!("line {}: {message}", index + 1))?;
         let mut text = String::new();
         let closed = lines.by_ref().any(|(_, line)| {
             if line.trim() == fence {
                 return true;
             }
-            let cut = line.char_indices().take_while(|(at, c)| *at < indent && c.is_whitespace()).count();
+            let cut = line
+                .char_indices()
+                .take_while(|(at, c)| *at < indent && c.is_whitespace())
+                .count();
             text.push_str(&line[cut..]);
             text.push('\n');
             false
@@ -90,10 +99,25 @@ pub fn parse(text: &str) -> Result<Vec<Block>, String> {
             return Err(format!("line {}: the block is not closed", index + 1));
         }
         if let Some(action) = action {
-            if action == Action::Output && !matches!(blocks.last(), Some(Block { action: Action::Run(_), .. })) {
-                return Err(format!("line {}: `text out` must follow a `sh run` block", index + 1));
+            if action == Action::Output
+                && !matches!(
+                    blocks.last(),
+                    Some(Block {
+                        action: Action::Run(_),
+                        ..
+                    })
+                )
+            {
+                return Err(format!(
+                    "line {}: `text out` must follow a `sh run` block",
+                    index + 1
+                ));
             }
-            blocks.push(Block { action, text, line: index + 1 });
+            blocks.push(Block {
+                action,
+                text,
+                line: index + 1,
+            });
         }
     }
     Ok(blocks)
@@ -107,13 +131,22 @@ fn action(info: &str) -> Result<Option<Action>, String> {
     match (language, rest.as_slice()) {
         (_, [file]) if file.starts_with("file=") => {
             let name = &file["file=".len()..];
-            let is_valid = !name.is_empty() && !name.starts_with('/') && !name.split('/').any(|part| part == "..");
-            if is_valid { Ok(Some(Action::File(name.to_owned()))) } else { Err(format!("{name:?} is not a file in the page's directory")) }
+            let is_valid = !name.is_empty()
+                && !name.starts_with('/')
+                && !name.split('/').any(|part| part == "..");
+            if is_valid {
+                Ok(Some(Action::File(name.to_owned())))
+            } else {
+                Err(format!("{name:?} is not a file in the page's directory"))
+            }
         }
         ("sh", ["run"]) => Ok(Some(Action::Run(0))),
         ("sh", ["run", exit]) => {
-            let code = exit.strip_prefix("exit=").and_then(|code| code.parse().ok());
-            code.map(|code| Some(Action::Run(code))).ok_or_else(|| format!("{exit:?} is not exit=N"))
+            let code = exit
+                .strip_prefix("exit=")
+                .and_then(|code| code.parse().ok());
+            code.map(|code| Some(Action::Run(code)))
+                .ok_or_else(|| format!("{exit:?} is not exit=N"))
         }
         ("text", ["out"]) => Ok(Some(Action::Output)),
         (_, []) => Ok(None),
@@ -126,36 +159,66 @@ pub fn matches(expected: &str, printed: &str) -> bool {
     let (expected, printed) = (trimmed(expected), trimmed(printed));
     let mut excerpts = expected.split(|line| line.trim() == ELISION);
     let first = excerpts.next().unwrap_or_default();
-    let Some(last) = excerpts.next_back() else { return lines_match(first, &printed) };
-    let Some((head, mut rest)) = printed.split_at_checked(first.len()) else { return false };
+    let Some(last) = excerpts.next_back() else {
+        return lines_match(first, &printed);
+    };
+    let Some((head, mut rest)) = printed.split_at_checked(first.len()) else {
+        return false;
+    };
     for excerpt in excerpts.filter(|excerpt| !excerpt.is_empty()) {
-        let Some(start) = rest.windows(excerpt.len()).position(|window| lines_match(excerpt, window)) else { return false };
+        let Some(start) = rest
+            .windows(excerpt.len())
+            .position(|window| lines_match(excerpt, window))
+        else {
+            return false;
+        };
         rest = &rest[start + excerpt.len()..];
     }
     lines_match(first, head) && lines_match(last, &rest[rest.len().saturating_sub(last.len())..])
 }
 
 fn lines_match(expected: &[&str], printed: &[&str]) -> bool {
-    expected.len() == printed.len() && expected.iter().zip(printed).all(|(expected, printed)| line_matches(expected, printed))
+    expected.len() == printed.len()
+        && expected
+            .iter()
+            .zip(printed)
+            .all(|(expected, printed)| line_matches(expected, printed))
 }
 
 /// The lines, without leading and trailing blank ones.
 fn trimmed(text: &str) -> Vec<&str> {
-    let lines: Vec<&str> = text.lines().map(|line| line.trim_end_matches('\r')).collect();
+    let lines: Vec<&str> = text
+        .lines()
+        .map(|line| line.trim_end_matches('\r'))
+        .collect();
     let blank = |line: &&str| line.trim().is_empty();
-    let start = lines.iter().position(|line| !blank(line)).unwrap_or(lines.len());
-    let end = lines.iter().rposition(|line| !blank(line)).map_or(start, |last| last + 1);
+    let start = lines
+        .iter()
+        .position(|line| !blank(line))
+        .unwrap_or(lines.len());
+    let end = lines
+        .iter()
+        .rposition(|line| !blank(line))
+        .map_or(start, |last| last + 1);
     lines[start..end].to_vec()
 }
 
 /// Whether a line is as expected: `<word>` matches anything.
 fn line_matches(expected: &str, printed: &str) -> bool {
     let parts = fixed_parts(expected);
-    let [first, rest @ ..] = parts.as_slice() else { return false };
-    let Some(mut remaining) = printed.strip_prefix(first) else { return false };
-    let Some((last, middle)) = rest.split_last() else { return remaining.is_empty() };
+    let [first, rest @ ..] = parts.as_slice() else {
+        return false;
+    };
+    let Some(mut remaining) = printed.strip_prefix(first) else {
+        return false;
+    };
+    let Some((last, middle)) = rest.split_last() else {
+        return remaining.is_empty();
+    };
     for part in middle {
-        let Some(at) = remaining.find(part) else { return false };
+        let Some(at) = remaining.find(part) else {
+            return false;
+        };
         remaining = &remaining[at + part.len()..];
     }
     remaining.ends_with(last)
@@ -166,9 +229,15 @@ fn fixed_parts(expected: &str) -> Vec<&str> {
     let mut parts = Vec::new();
     let (mut start, mut from) = (0, 0);
     while let Some(open) = expected[from..].find('<').map(|at| from + at) {
-        let Some(close) = expected[open..].find('>').map(|at| open + at) else { break };
+        let Some(close) = expected[open..].find('>').map(|at| open + at) else {
+            break;
+        };
         let word = &expected[open + 1..close];
-        if !word.is_empty() && word.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '-')) {
+        if !word.is_empty()
+            && word
+                .chars()
+                .all(|c| c.is_alphanumeric() || matches!(c, '_' | '-'))
+        {
             parts.push(&expected[start..open]);
             start = close + 1;
             from = start;
@@ -186,50 +255,82 @@ impl Page {
     /// # Errors
     /// If it cannot be read or its blocks are malformed.
     pub fn load(path: &Path) -> Result<Self, Failure> {
-        let fail = |message: String| Failure { place: path.display().to_string(), message };
+        let fail = |message: String| Failure {
+            place: path.display().to_string(),
+            message,
+        };
         let text = std::fs::read_to_string(path).map_err(|error| fail(error.to_string()))?;
-        Ok(Self { path: path.to_owned(), blocks: parse(&text).map_err(fail)? })
+        Ok(Self {
+            path: path.to_owned(),
+            blocks: parse(&text).map_err(fail)?,
+        })
     }
 
-    /// Runs the page in an empty directory, with these extra variables. Stops at the first failure, because later blocks depend on earlier ones.
+    /// Runs the page in an empty directory, with these extra variables. Stops at the first failure,
+    /// because later blocks depend on earlier ones.
     ///
     /// # Errors
     /// The failure, with page, line and what differs.
     pub fn run(&self, directory: &Path, environment: &[(String, String)]) -> Result<(), Failure> {
         let mut printed = String::new();
         for block in &self.blocks {
-            let fail = |message: String| Failure { place: format!("{}:{}", self.path.display(), block.line), message };
+            let fail = |message: String| Failure {
+                place: format!("{}:{}", self.path.display(), block.line),
+                message,
+            };
             match &block.action {
                 Action::File(name) => {
                     let file = directory.join(name);
                     let parent = file.parent().map_or(Ok(()), std::fs::create_dir_all);
-                    parent.and_then(|()| std::fs::write(&file, &block.text)).map_err(|error| fail(format!("{name}: {error}")))?;
+                    parent
+                        .and_then(|()| std::fs::write(&file, &block.text))
+                        .map_err(|error| fail(format!("{name}: {error}")))?;
                 }
                 Action::Run(code) => {
-                    let (status, output) = bash(&block.text, directory, environment).map_err(|error| fail(error.to_string()))?;
+                    let (status, output) = bash(&block.text, directory, environment)
+                        .map_err(|error| fail(error.to_string()))?;
                     printed = output;
                     if status != *code {
-                        return Err(fail(format!("exit code {status}, expected {code}; it printed:\n{printed}")));
+                        return Err(fail(format!(
+                            "exit code {status}, expected {code}; it printed:\n{printed}"
+                        )));
                     }
                 }
                 Action::Output if matches(&block.text, &printed) => {}
-                Action::Output => return Err(fail(format!("the output differs (- expected, + printed):\n{}", difference(&block.text, &printed)))),
+                Action::Output => {
+                    return Err(fail(format!(
+                        "the output differs (- expected, + printed):\n{}",
+                        difference(&block.text, &printed)
+                    )));
+                }
             }
         }
         Ok(())
     }
 }
 
-/// Runs a script with stdout and stderr in one pipe. If a signal kills it, the exit code is 128 plus the signal.
-fn bash(script: &str, directory: &Path, environment: &[(String, String)]) -> std::io::Result<(i32, String)> {
+/// Runs a script with stdout and stderr in one pipe. If a signal kills it, the exit code is 128
+/// plus the signal.
+fn bash(
+    script: &str,
+    directory: &Path,
+    environment: &[(String, String)],
+) -> std::io::Result<(i32, String)> {
     use std::io::Read as _;
     let (mut reader, writer) = std::io::pipe()?;
     let mut command = Command::new("bash");
-    command.args(["--noprofile", "--norc", "-c", script]).current_dir(directory).env_remove("BASH_ENV");
-    command.stdin(Stdio::null()).stdout(writer.try_clone()?).stderr(writer);
+    command
+        .args(["--noprofile", "--norc", "-c", script])
+        .current_dir(directory)
+        .env_remove("BASH_ENV");
+    command
+        .stdin(Stdio::null())
+        .stdout(writer.try_clone()?)
+        .stderr(writer);
     command.envs(environment.iter().map(|(name, value)| (name, value)));
     let mut child = command.spawn()?;
-    // The command still holds the pipe's write ends. Close them, so that reading stops when the script exits.
+    // The command still holds the pipe's write ends. Close them, so that reading stops when the
+    // script exits.
     drop(command);
     let mut output = Vec::new();
     reader.read_to_end(&mut output)?;
@@ -242,7 +343,10 @@ fn bash(script: &str, directory: &Path, environment: &[(String, String)]) -> std
 /// The lines that differ, or all that was printed if the page leaves some out.
 fn difference(expected: &str, printed: &str) -> String {
     if expected.lines().any(|line| line.trim() == ELISION) {
-        return printed.lines().flat_map(|line| ["+ ", line, "\n"]).collect();
+        return printed
+            .lines()
+            .flat_map(|line| ["+ ", line, "\n"])
+            .collect();
     }
     let (expected, printed) = (trimmed(expected), trimmed(printed));
     let mut out = String::new();
@@ -317,15 +421,33 @@ mod tests {
 
     #[test]
     fn blocks_are_found_by_their_info_strings() {
-        let page = "x\n```cue\na: 1\n```\n```cue file=d/main.cue\nb: 1\n\n```\n```sh run exit=2\nfalse\n```\n```text out\n```\n```sh\nshown\n```\n";
+        let page = "x\n```cue\na: 1\n```\n```cue file=d/main.cue\nb: 1\n\n```\n```sh run \
+                    exit=2\nfalse\n```\n```text out\n```\n```sh\nshown\n```\n";
         let blocks = parse(page).unwrap();
-        let actions: Vec<_> = blocks.iter().map(|block| (block.action.clone(), block.text.as_str(), block.line)).collect();
-        assert_eq!(actions, [(Action::File("d/main.cue".into()), "b: 1\n\n", 5), (Action::Run(2), "false\n", 9), (Action::Output, "", 12)]);
+        let actions: Vec<_> = blocks
+            .iter()
+            .map(|block| (block.action.clone(), block.text.as_str(), block.line))
+            .collect();
+        assert_eq!(
+            actions,
+            [
+                (Action::File("d/main.cue".into()), "b: 1\n\n", 5),
+                (Action::Run(2), "false\n", 9),
+                (Action::Output, "", 12)
+            ]
+        );
     }
 
     #[test]
     fn malformed_pages_are_refused() {
-        for page in ["```text out\n```", "```sh run\n", "```sh run exit=x\n```", "```cue file=../x\n```", "```cue file=/x\n```", "```sh rum\n```"] {
+        for page in [
+            "```text out\n```",
+            "```sh run\n",
+            "```sh run exit=x\n```",
+            "```cue file=../x\n```",
+            "```cue file=/x\n```",
+            "```sh rum\n```",
+        ] {
             assert!(parse(page).is_err(), "{page:?}");
         }
     }
@@ -333,18 +455,41 @@ mod tests {
     #[test]
     fn streams_come_in_the_order_of_writing() {
         let directory = tempfile::tempdir().unwrap();
-        let blocks = parse("```sh run exit=3\necho a; echo b >&2; echo c; echo \"$X\"\n(exit 3)\n```\n```text out\na\nb\nc\ny\n```\n").unwrap();
-        let page = Page { path: "p.md".into(), blocks };
-        page.run(directory.path(), &[("X".into(), "y".into())]).unwrap();
+        let blocks = parse(
+            "```sh run exit=3\necho a; echo b >&2; echo c; echo \"$X\"\n(exit 3)\n```\n```text \
+             out\na\nb\nc\ny\n```\n",
+        )
+        .unwrap();
+        let page = Page {
+            path: "p.md".into(),
+            blocks,
+        };
+        page.run(directory.path(), &[("X".into(), "y".into())])
+            .unwrap();
     }
 
     #[test]
     fn failures_name_line_and_difference() {
         let directory = tempfile::tempdir().unwrap();
-        let run = |text: &str| Page { path: "p.md".into(), blocks: parse(text).unwrap() }.run(directory.path(), &[]).unwrap_err();
+        let run = |text: &str| {
+            Page {
+                path: "p.md".into(),
+                blocks: parse(text).unwrap(),
+            }
+            .run(directory.path(), &[])
+            .unwrap_err()
+        };
         let failure = run("```sh run\necho a; echo b\n```\n```text out\na\nc\n```\n");
         assert_eq!(failure.place, "p.md:4");
-        assert!(failure.message.contains("  a\n- c\n+ b\n"), "{}", failure.message);
-        assert!(run("```sh run\nfalse\n```\n").message.starts_with("exit code 1, expected 0"));
+        assert!(
+            failure.message.contains("  a\n- c\n+ b\n"),
+            "{}",
+            failure.message
+        );
+        assert!(
+            run("```sh run\nfalse\n```\n")
+                .message
+                .starts_with("exit code 1, expected 0")
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! The real programs that some tests run against. `.ci/parts` installs them.
 //!
-//! A function that returns `None` has already reported the test as skipped (see [`skip`]), so the test only has to return.
+//! A function that returns `None` has already reported the test as skipped (see [`skip`]), so the
+//! test only has to return.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
@@ -17,7 +18,9 @@ pub const START_TIMEOUT: Duration = Duration::from_secs(180);
 /// A program on the PATH.
 pub fn program(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let found = std::env::split_paths(&path).map(|directory| directory.join(name)).find(|file| file.is_file());
+    let found = std::env::split_paths(&path)
+        .map(|directory| directory.join(name))
+        .find(|file| file.is_file());
     found.or_else(|| skip(&format!("{name} is not on the PATH; see .ci/parts")))
 }
 
@@ -26,12 +29,14 @@ pub fn provider_directory() -> Option<PathBuf> {
     directory("PRAVO_TEST_PROVIDER_DIR")
 }
 
-/// A mirror in Terraform's layout that has `archive`, `external`, `helm`, `kubernetes`, `vault` and `cyrilgdn/postgresql`.
+/// A mirror in Terraform's layout that has `archive`, `external`, `helm`, `kubernetes`, `vault` and
+/// `cyrilgdn/postgresql`.
 pub fn service_provider_directory() -> Option<PathBuf> {
     directory("PRAVO_TEST_SERVICE_PROVIDER_DIR")
 }
 
-/// A mirror in Terraform's layout that has the originals of the bundled `local`, `null`, `random`, `time` and `tls`.
+/// A mirror in Terraform's layout that has the originals of the bundled `local`, `null`, `random`,
+/// `time` and `tls`.
 pub fn original_provider_directory() -> Option<PathBuf> {
     directory("PRAVO_TEST_ORIGINAL_PROVIDER_DIR")
 }
@@ -43,11 +48,15 @@ pub fn python_environment() -> Option<PathBuf> {
 
 /// Linux's `/proc`, for tests that inspect other processes.
 pub fn proc_directory() -> Option<&'static Path> {
-    Some(Path::new("/proc")).filter(|directory| directory.join("self/status").exists()).or_else(|| skip("this system has no /proc"))
+    Some(Path::new("/proc"))
+        .filter(|directory| directory.join("self/status").exists())
+        .or_else(|| skip("this system has no /proc"))
 }
 
 fn directory(variable: &str) -> Option<PathBuf> {
-    std::env::var_os(variable).map(PathBuf::from).or_else(|| skip(&format!("{variable} is not set; see .ci/parts")))
+    std::env::var_os(variable)
+        .map(PathBuf::from)
+        .or_else(|| skip(&format!("{variable} is not set; see .ci/parts")))
 }
 
 /// A loopback port that is currently unused.
@@ -55,7 +64,10 @@ fn directory(variable: &str) -> Option<PathBuf> {
 /// # Panics
 /// If there is none.
 pub fn free_port() -> u16 {
-    TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|listener| listener.local_addr()).expect("a port is free").port()
+    TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
+        .and_then(|listener| listener.local_addr())
+        .expect("a port is free")
+        .port()
 }
 
 /// A process that listens on loopback, killed when this is dropped.
@@ -72,12 +84,23 @@ impl Server {
     /// # Panics
     /// If it exits before that, or never listens.
     pub fn start(command: &mut Command, port: u16) -> Self {
-        let child = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("the server starts");
+        let child = command
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .spawn()
+            .expect("the server starts");
         let mut server = Self { child, port };
         let started = Instant::now();
         while TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
-            assert!(matches!(server.child.try_wait(), Ok(None)), "{command:?} exited before it was ready");
-            assert!(started.elapsed() < START_TIMEOUT, "{command:?} did not start listening in time");
+            assert!(
+                matches!(server.child.try_wait(), Ok(None)),
+                "{command:?} exited before it was ready"
+            );
+            assert!(
+                started.elapsed() < START_TIMEOUT,
+                "{command:?} did not start listening in time"
+            );
             std::thread::sleep(Duration::from_millis(50));
         }
         server
@@ -86,7 +109,15 @@ impl Server {
     /// Starts moto, a mock of the AWS API.
     pub fn moto() -> Option<Self> {
         let port = free_port();
-        Some(Self::start(Command::new(program("moto_server")?).args(["-H", "127.0.0.1", "-p", &port.to_string()]), port))
+        Some(Self::start(
+            Command::new(program("moto_server")?).args([
+                "-H",
+                "127.0.0.1",
+                "-p",
+                &port.to_string(),
+            ]),
+            port,
+        ))
     }
 
     /// Its address for HTTP.
@@ -94,7 +125,8 @@ impl Server {
         format!("http://127.0.0.1:{}", self.port)
     }
 
-    /// Sends an HTTP request with one extra header, and returns the status and body of the response.
+    /// Sends an HTTP request with one extra header, and returns the status and body of the
+    /// response.
     ///
     /// # Panics
     /// If there is no response.
@@ -109,12 +141,25 @@ impl Server {
 /// If there is no response.
 pub fn request(port: u16, method: &str, path: &str, header: &str, body: &str) -> (u16, String) {
     let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("the server listens");
-    let head = format!("{method} {path} HTTP/1.0\r\nHost: 127.0.0.1:{port}\r\n{header}\r\nContent-Length: {}", body.len());
-    stream.write_all(format!("{head}\r\n\r\n{body}").as_bytes()).expect("the server reads");
+    let head = format!(
+        "{method} {path} HTTP/1.0\r\nHost: 127.0.0.1:{port}\r\n{header}\r\nContent-Length: {}",
+        body.len()
+    );
+    stream
+        .write_all(format!("{head}\r\n\r\n{body}").as_bytes())
+        .expect("the server reads");
     let mut answer = String::new();
-    stream.read_to_string(&mut answer).expect("the server answers");
+    stream
+        .read_to_string(&mut answer)
+        .expect("the server answers");
     let (head, body) = answer.split_once("\r\n\r\n").expect("an answer has a head");
-    (head.split(' ').nth(1).and_then(|status| status.parse().ok()).expect("an answer has a status"), body.to_owned())
+    (
+        head.split(' ')
+            .nth(1)
+            .and_then(|status| status.parse().ok())
+            .expect("an answer has a status"),
+        body.to_owned(),
+    )
 }
 
 impl Drop for Server {
@@ -124,7 +169,8 @@ impl Drop for Server {
     }
 }
 
-/// A script that runs servers until its standard input is closed, which happens when this is dropped or the test is killed.
+/// A script that runs servers until its standard input is closed, which happens when this is
+/// dropped or the test is killed.
 #[derive(Debug)]
 pub struct Script(Child);
 
@@ -134,18 +180,36 @@ impl Script {
     /// # Panics
     /// If it exits before that.
     pub fn start(command: &mut Command) -> (Self, String) {
-        let mut script = Self(command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("the script starts"));
-        let line = BufReader::new(script.0.stdout.as_mut().expect("it is piped")).lines().map_while(Result::ok).next();
-        (script, line.unwrap_or_else(|| panic!("{command:?} exited before it was ready")))
+        let mut script = Self(
+            command
+                .stdin(Stdio::piped())
+                .stdout(Stdio::piped())
+                .spawn()
+                .expect("the script starts"),
+        );
+        let line = BufReader::new(script.0.stdout.as_mut().expect("it is piped"))
+            .lines()
+            .map_while(Result::ok)
+            .next();
+        (
+            script,
+            line.unwrap_or_else(|| panic!("{command:?} exited before it was ready")),
+        )
     }
 
-    /// Starts a store of `tests/bench/stores.py`, and returns it with its port. The store needs the program `needs`.
+    /// Starts a store of `tests/bench/stores.py`, and returns it with its port. The store needs the
+    /// program `needs`.
     ///
     /// # Panics
     /// If it does not start.
     pub fn store(kind: &str, needs: &str) -> Option<(Self, u16)> {
         program(needs)?;
-        let (script, port) = Self::start(Command::new(program("python3")?).arg("-B").arg(repository().join("tests/bench/stores.py")).arg(kind));
+        let (script, port) = Self::start(
+            Command::new(program("python3")?)
+                .arg("-B")
+                .arg(repository().join("tests/bench/stores.py"))
+                .arg(kind),
+        );
         Some((script, port.parse().expect("the script prints a port")))
     }
 }

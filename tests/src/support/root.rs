@@ -12,7 +12,8 @@ use super::user;
 
 /// A [`Sandbox`] whose commands find the providers that `.ci/parts` installs.
 ///
-/// They get an empty home directory and none of the user's variables, so a provider cannot reach a service or a credential of this machine.
+/// They get an empty home directory and none of the user's variables, so a provider cannot reach a
+/// service or a credential of this machine.
 #[derive(Debug)]
 pub struct Root {
     sandbox: Sandbox,
@@ -20,32 +21,46 @@ pub struct Root {
     /// The directory that `HOME` names.
     pub home: Sandbox,
     program: PathBuf,
-    /// Set if commands run as `nobody`. It holds the programs that this user could not read otherwise.
+    /// Set if commands run as `nobody`. It holds the programs that this user could not read
+    /// otherwise.
     public: Option<Sandbox>,
 }
 
 impl Root {
     /// An empty root.
     pub fn new() -> Option<Self> {
-        Some(Self::with_mirrors(&[service_provider_directory()?, provider_directory()?]))
+        Some(Self::with_mirrors(&[
+            service_provider_directory()?,
+            provider_directory()?,
+        ]))
     }
 
     /// An empty root whose commands run as an ordinary user, and enforce the gateway in this mode.
     pub fn behind_gateway(mode: Mode) -> Option<Self> {
         mode.require()?;
-        let mut root = Self::of_ordinary_user(&[service_provider_directory()?, provider_directory()?]);
+        let mut root =
+            Self::of_ordinary_user(&[service_provider_directory()?, provider_directory()?]);
         root.set("PRAVO_GATEWAY", mode.name());
         Some(root)
     }
 
-    /// An empty root whose commands run as an ordinary user, who owns it and the home directory, and find the providers in these mirrors.
+    /// An empty root whose commands run as an ordinary user, who owns it and the home directory,
+    /// and find the providers in these mirrors.
     pub fn of_ordinary_user(mirrors: &[PathBuf]) -> Self {
         if !user::is_root() {
             return Self::with_mirrors(mirrors);
         }
         let public = Sandbox::new();
-        let mirrors: Vec<_> = mirrors.iter().enumerate().map(|(index, path)| user::publish(path, &public, &format!("mirror{index}"))).collect();
-        let mut root = Self { program: user::publish(binary(), &public, "pravo"), public: Some(public), ..Self::with_mirrors(&mirrors) };
+        let mirrors: Vec<_> = mirrors
+            .iter()
+            .enumerate()
+            .map(|(index, path)| user::publish(path, &public, &format!("mirror{index}")))
+            .collect();
+        let mut root = Self {
+            program: user::publish(binary(), &public, "pravo"),
+            public: Some(public),
+            ..Self::with_mirrors(&mirrors)
+        };
         let cache = root.home.path().join(".cache/pravo").display().to_string();
         root.set("PRAVO_CACHE_DIR", &cache);
         root
@@ -53,13 +68,30 @@ impl Root {
 
     /// An empty root whose commands find the providers in these mirrors.
     pub fn with_mirrors(mirrors: &[PathBuf]) -> Self {
-        let mirrors: Vec<_> = mirrors.iter().map(|path| format!("  filesystem_mirror {{ path = {path:?} }}\n")).collect();
+        let mirrors: Vec<_> = mirrors
+            .iter()
+            .map(|path| format!("  filesystem_mirror {{ path = {path:?} }}\n"))
+            .collect();
         let home = Sandbox::new();
-        home.write(".terraformrc", format!("provider_installation {{\n{}}}\n", mirrors.concat()));
-        let (directory, settings) = (home.path().display().to_string(), home.path().join(".terraformrc").display().to_string());
-        let mut root =
-            Self { sandbox: Sandbox::new(), variables: environment().into_iter().collect(), home, program: binary().to_owned(), public: None };
-        root.set("HOME", &directory).set("TF_CLI_CONFIG_FILE", &settings).set("CHECKPOINT_DISABLE", "1").set("AWS_EC2_METADATA_DISABLED", "true");
+        home.write(
+            ".terraformrc",
+            format!("provider_installation {{\n{}}}\n", mirrors.concat()),
+        );
+        let (directory, settings) = (
+            home.path().display().to_string(),
+            home.path().join(".terraformrc").display().to_string(),
+        );
+        let mut root = Self {
+            sandbox: Sandbox::new(),
+            variables: environment().into_iter().collect(),
+            home,
+            program: binary().to_owned(),
+            public: None,
+        };
+        root.set("HOME", &directory)
+            .set("TF_CLI_CONFIG_FILE", &settings)
+            .set("CHECKPOINT_DISABLE", "1")
+            .set("AWS_EC2_METADATA_DISABLED", "true");
         root
     }
 
@@ -74,8 +106,14 @@ impl Root {
 
     /// Writes a `main.cue` of the package `demo` that imports providers such as `hashicorp/vault`.
     pub fn declare(&self, providers: &[&str], declarations: &str) {
-        let imports: String = providers.iter().map(|provider| format!("import \"pravo.dev/providers/{provider}\"\n")).collect();
-        self.write("main.cue", format!("package demo\n{imports}{declarations}\n"));
+        let imports: String = providers
+            .iter()
+            .map(|provider| format!("import \"pravo.dev/providers/{provider}\"\n"))
+            .collect();
+        self.write(
+            "main.cue",
+            format!("package demo\n{imports}{declarations}\n"),
+        );
     }
 
     /// Replaces every occurrence of a string in `main.cue`.
@@ -102,11 +140,22 @@ impl Root {
 
     /// Like [`Root::command`], with a program and its arguments in front that start `pravo`.
     pub fn command_through(&self, wrapper: &[&str], line: &str) -> Command {
-        let mut words = wrapper.iter().map(PathBuf::from).chain([self.program.clone()]);
+        let mut words = wrapper
+            .iter()
+            .map(PathBuf::from)
+            .chain([self.program.clone()]);
         let mut command = Command::new(words.next().unwrap_or_default());
-        command.args(words).args(line.split_whitespace()).current_dir(self.path()).stdin(Stdio::null()).env_clear().envs(&self.variables);
+        command
+            .args(words)
+            .args(line.split_whitespace())
+            .current_dir(self.path())
+            .stdin(Stdio::null())
+            .env_clear()
+            .envs(&self.variables);
         if self.public.is_some() {
-            [self.path(), self.home.path()].into_iter().for_each(user::hand_over);
+            [self.path(), self.home.path()]
+                .into_iter()
+                .for_each(user::hand_over);
             user::drop_privileges(&mut command);
         }
         command
@@ -117,7 +166,10 @@ impl Root {
     /// # Panics
     /// If it cannot be started.
     pub fn pravo(&self, line: &str) -> Ran {
-        self.command(line).output().expect("pravo can be started").into()
+        self.command(line)
+            .output()
+            .expect("pravo can be started")
+            .into()
     }
 
     /// Runs an apply that has to succeed.
@@ -130,7 +182,8 @@ impl Root {
     #[track_caller]
     pub fn assert_settled(&self) {
         self.pravo("plan --detailed-exitcode").exits(0);
-        self.pravo("plan --detailed-exitcode --refresh=all").exits(0);
+        self.pravo("plan --detailed-exitcode --refresh=all")
+            .exits(0);
     }
 }
 

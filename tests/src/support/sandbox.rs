@@ -1,4 +1,5 @@
-//! A temporary directory for a test, with the `pravo` binary on the PATH and an environment that does not depend on the machine.
+//! A temporary directory for a test, with the `pravo` binary on the PATH and an environment that
+//! does not depend on the machine.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -24,9 +25,13 @@ pub struct Ran {
 }
 
 impl Ran {
-    /// stderr from the first error on, for snapshots. Excerpts of generated packages are left out: their line numbers follow the schema.
+    /// stderr from the first error on, for snapshots. Excerpts of generated packages are left out:
+    /// their line numbers follow the schema.
     pub fn errors(&self) -> String {
-        let mut lines = self.stderr.lines().skip_while(|line| !line.starts_with("Error: "));
+        let mut lines = self
+            .stderr
+            .lines()
+            .skip_while(|line| !line.starts_with("Error: "));
         let mut text = String::new();
         while let Some(line) = lines.next() {
             if line.trim_start().starts_with("--> pravo.dev/") {
@@ -41,7 +46,11 @@ impl Ran {
     /// Fails the test unless the command ended with this code.
     #[track_caller]
     pub fn exits(self, code: i32) -> Self {
-        assert_eq!(self.code, code, "stdout:\n{}\nstderr:\n{}", self.stdout, self.stderr);
+        assert_eq!(
+            self.code, code,
+            "stdout:\n{}\nstderr:\n{}",
+            self.stdout, self.stderr
+        );
         self
     }
 
@@ -49,7 +58,12 @@ impl Ran {
     #[track_caller]
     pub fn says(self, texts: &[&str]) -> Self {
         for text in texts {
-            assert!(self.stderr.contains(text), "no {text:?} in stderr:\n{}\nstdout:\n{}", self.stderr, self.stdout);
+            assert!(
+                self.stderr.contains(text),
+                "no {text:?} in stderr:\n{}\nstdout:\n{}",
+                self.stderr,
+                self.stdout
+            );
         }
         self
     }
@@ -65,8 +79,8 @@ impl From<Output> for Ran {
     }
 }
 
-/// The `pravo` binary of this build, linked under that name into a separate directory. Cargo builds it together with the integration
-/// tests; any other program builds it on first use.
+/// The `pravo` binary of this build, linked under that name into a separate directory. Cargo builds
+/// it together with the integration tests; any other program builds it on first use.
 ///
 /// # Panics
 /// If it cannot be built.
@@ -75,8 +89,13 @@ pub fn binary() -> &'static Path {
     BINARY.get_or_init(|| {
         // Tests are in target/PROFILE/deps, binaries in target/PROFILE.
         let own = std::env::current_exe().expect("a program has a path");
-        let profile = own.ancestors().find(|directory| directory.join("deps").is_dir()).expect("it is in a target directory");
-        let is_test = own.parent().is_some_and(|directory| directory.ends_with("deps"));
+        let profile = own
+            .ancestors()
+            .find(|directory| directory.join("deps").is_dir())
+            .expect("it is in a target directory");
+        let is_test = own
+            .parent()
+            .is_some_and(|directory| directory.ends_with("deps"));
         if !is_test {
             build(profile);
         }
@@ -85,7 +104,8 @@ pub fn binary() -> &'static Path {
         let target = profile.join("pravo-under-test");
         if std::fs::read_link(&link).ok().as_deref() != Some(&target) {
             std::fs::create_dir_all(&directory).expect("a directory can be created");
-            // Replace the link atomically: a copied target directory has a stale one, and another test process may be doing the same.
+            // Replace the link atomically: a copied target directory has a stale one, and another
+            // test process may be doing the same.
             let temporary = directory.join(format!("pravo.{}", std::process::id()));
             std::os::unix::fs::symlink(&target, &temporary).expect("a link can be created");
             std::fs::rename(&temporary, &link).expect("a link can be moved");
@@ -95,14 +115,32 @@ pub fn binary() -> &'static Path {
 }
 
 fn build(profile: &Path) {
-    let name = profile.file_name().and_then(|name| name.to_str()).unwrap_or("debug");
+    let name = profile
+        .file_name()
+        .and_then(|name| name.to_str())
+        .unwrap_or("debug");
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.args(["build", "--quiet", "--locked", "--package", "pravo-tests", "--bin", "pravo-under-test"]);
+    cargo.args([
+        "build",
+        "--quiet",
+        "--locked",
+        "--package",
+        "pravo-tests",
+        "--bin",
+        "pravo-under-test",
+    ]);
     if name != "debug" {
         cargo.args(["--profile", name]);
     }
-    cargo.arg("--target-dir").arg(profile.parent().expect("a profile is in a target directory"));
-    let status = cargo.current_dir(repository()).status().expect("cargo runs");
+    cargo.arg("--target-dir").arg(
+        profile
+            .parent()
+            .expect("a profile is in a target directory"),
+    );
+    let status = cargo
+        .current_dir(repository())
+        .status()
+        .expect("cargo runs");
     assert!(status.success(), "the binary could not be built");
 }
 
@@ -112,7 +150,8 @@ pub fn repository() -> PathBuf {
     tests.parent().unwrap_or(tests).to_owned()
 }
 
-/// The environment of every command: `pravo` on the PATH, compiled code cached in the target directory, and no settings of the user's.
+/// The environment of every command: `pravo` on the PATH, compiled code cached in the target
+/// directory, and no settings of the user's.
 pub fn environment() -> Vec<(String, String)> {
     let binary = binary();
     let directory = binary.parent().unwrap_or(Path::new("."));
@@ -121,7 +160,10 @@ pub fn environment() -> Vec<(String, String)> {
     vec![
         ("PATH".into(), format!("{}:{path}", directory.display())),
         ("PRAVO_CACHE_DIR".into(), cache.display().to_string()),
-        ("TF_CLI_CONFIG_FILE".into(), repository().join("tests/terraformrc").display().to_string()),
+        (
+            "TF_CLI_CONFIG_FILE".into(),
+            repository().join("tests/terraformrc").display().to_string(),
+        ),
         ("TF_PLUGIN_CACHE_DIR".into(), String::new()),
         ("KUBERNETES_SERVICE_HOST".into(), String::new()),
         ("NO_COLOR".into(), String::new()),
@@ -142,7 +184,9 @@ impl Sandbox {
     /// # Panics
     /// If none can be created.
     pub fn new() -> Self {
-        Self { directory: TempDir::new().expect("a directory can be created") }
+        Self {
+            directory: TempDir::new().expect("a directory can be created"),
+        }
     }
 
     /// A directory with a `main.cue`.
@@ -184,7 +228,10 @@ impl Sandbox {
     /// A `pravo` command that runs in this directory; arguments are separated by spaces.
     pub fn command(&self, line: &str) -> Command {
         let mut command = Command::new(binary());
-        command.args(line.split_whitespace()).current_dir(self.path()).stdin(Stdio::null());
+        command
+            .args(line.split_whitespace())
+            .current_dir(self.path())
+            .stdin(Stdio::null());
         command.envs(environment());
         command
     }
@@ -194,10 +241,14 @@ impl Sandbox {
     /// # Panics
     /// If it cannot be started.
     pub fn pravo(&self, line: &str) -> Ran {
-        self.command(line).output().expect("pravo can be started").into()
+        self.command(line)
+            .output()
+            .expect("pravo can be started")
+            .into()
     }
 
-    /// Every file in the directory with its contents, except for caches. Tests use this to show that nothing changed.
+    /// Every file in the directory with its contents, except for caches. Tests use this to show
+    /// that nothing changed.
     ///
     /// # Panics
     /// If one cannot be read.

@@ -1,6 +1,7 @@
 //! Vault, PostgreSQL and a mock of AWS on loopback, each stopped when it is dropped.
 //!
-//! `settings` returns the CUE fields with which an instance of the service's provider logs in as the administrator.
+//! `settings` returns the CUE fields with which an instance of the service's provider logs in as
+//! the administrator.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -10,7 +11,8 @@ use serde_json::Value;
 use super::parts::{START_TIMEOUT, Script, Server, free_port, program};
 use super::sandbox::Ran;
 
-/// Vault in development mode. Its root token is `root`, and `secret/` is a key-value store of version 2.
+/// Vault in development mode. Its root token is `root`, and `secret/` is a key-value store of
+/// version 2.
 #[derive(Debug)]
 pub struct Vault(Server);
 
@@ -30,12 +32,24 @@ impl Vault {
 
     fn at(port: u16) -> Self {
         let mut command = Command::new(program("vault").expect("it was found"));
-        command.args(["server", "-dev", "-dev-no-store-token", "-dev-root-token-id=root", &format!("-dev-listen-address=127.0.0.1:{port}")]);
-        let vault = Self(Server::start(command.env_clear().env("HOME", "/nonexistent"), port));
+        command.args([
+            "server",
+            "-dev",
+            "-dev-no-store-token",
+            "-dev-root-token-id=root",
+            &format!("-dev-listen-address=127.0.0.1:{port}"),
+        ]);
+        let vault = Self(Server::start(
+            command.env_clear().env("HOME", "/nonexistent"),
+            port,
+        ));
         let started = Instant::now();
         // Mounting `secret/` is the last step of its start.
         while vault.request("GET", "secret/config", "").0 != 200 {
-            assert!(started.elapsed() < START_TIMEOUT, "Vault did not become ready in time");
+            assert!(
+                started.elapsed() < START_TIMEOUT,
+                "Vault did not become ready in time"
+            );
             std::thread::sleep(Duration::from_millis(50));
         }
         vault
@@ -58,7 +72,10 @@ impl Vault {
     #[track_caller]
     pub fn read(&self, path: &str) -> Value {
         match self.request("GET", path, "") {
-            (200, body) => serde_json::from_str::<Value>(&body).expect("Vault answers with JSON")["data"].take(),
+            (200, body) => {
+                serde_json::from_str::<Value>(&body).expect("Vault answers with JSON")["data"]
+                    .take()
+            }
             (404, _) => Value::Null,
             (status, body) => panic!("reading {path}: {status} {body}"),
         }
@@ -71,12 +88,17 @@ impl Vault {
     #[track_caller]
     pub fn write(&self, path: &str, data: &Value) {
         let (status, body) = self.request("POST", path, &data.to_string());
-        assert!(matches!(status, 200 | 204), "writing {path}: {status} {body}");
+        assert!(
+            matches!(status, 200 | 204),
+            "writing {path}: {status} {body}"
+        );
     }
 
-    /// Sends a request below `/v1/` with the root token, and returns the status and body of the response.
+    /// Sends a request below `/v1/` with the root token, and returns the status and body of the
+    /// response.
     pub fn request(&self, method: &str, path: &str, body: &str) -> (u16, String) {
-        self.0.request(method, &format!("/v1/{path}"), "X-Vault-Token: root", body)
+        self.0
+            .request(method, &format!("/v1/{path}"), "X-Vault-Token: root", body)
     }
 }
 
@@ -92,7 +114,10 @@ impl Postgres {
     /// Starts one.
     pub fn start() -> Option<Self> {
         program("psql")?;
-        Script::store("postgres", "initdb").map(|(script, port)| Self { _script: script, port })
+        Script::store("postgres", "initdb").map(|(script, port)| Self {
+            _script: script,
+            port,
+        })
     }
 
     /// For `cyrilgdn/postgresql`.
@@ -102,16 +127,24 @@ impl Postgres {
 
     /// The settings without a user and a password.
     pub fn server(&self) -> String {
-        format!(r#"host: "127.0.0.1", port: {}, sslmode: "disable""#, self.port)
+        format!(
+            r#"host: "127.0.0.1", port: {}, sslmode: "disable""#,
+            self.port
+        )
     }
 
-    /// Runs a statement as the superuser in the database `postgres`, and returns its rows, one per line.
+    /// Runs a statement as the superuser in the database `postgres`, and returns its rows, one per
+    /// line.
     ///
     /// # Panics
     /// If it fails.
     #[track_caller]
     pub fn sql(&self, statement: &str) -> String {
-        self.psql("pravo", "test", "postgres", statement).exits(0).stdout.trim_end().to_owned()
+        self.psql("pravo", "test", "postgres", statement)
+            .exits(0)
+            .stdout
+            .trim_end()
+            .to_owned()
     }
 
     /// Whether a user can log in with a password.
@@ -125,13 +158,37 @@ impl Postgres {
     /// If `psql` cannot be started.
     pub fn psql(&self, user: &str, password: &str, database: &str, statement: &str) -> Ran {
         let mut command = Command::new("psql");
-        command.args(["-XqAt", "-h", "127.0.0.1", "-p", &self.port.to_string(), "-U", user, "-d", database, "-c", statement]);
-        command.env("PGPASSWORD", password).output().expect("psql starts").into()
+        command.args([
+            "-XqAt",
+            "-h",
+            "127.0.0.1",
+            "-p",
+            &self.port.to_string(),
+            "-U",
+            user,
+            "-d",
+            database,
+            "-c",
+            statement,
+        ]);
+        command
+            .env("PGPASSWORD", password)
+            .output()
+            .expect("psql starts")
+            .into()
     }
 }
 
-/// The fields, except for the region and the keys, that point `hashicorp/aws` at [`Server::moto`] for these services. STS and IAM are always included.
+/// The fields, except for the region and the keys, that point `hashicorp/aws` at [`Server::moto`]
+/// for these services. STS and IAM are always included.
 pub fn aws_settings(moto: &Server, services: &[&str]) -> String {
-    let endpoints: Vec<String> = ["iam", "sts"].iter().chain(services).map(|service| format!("{service}: {:?}", moto.url())).collect();
-    format!("skip_metadata_api_check: true, s3_use_path_style: true, endpoints: {{{}}}", endpoints.join(", "))
+    let endpoints: Vec<String> = ["iam", "sts"]
+        .iter()
+        .chain(services)
+        .map(|service| format!("{service}: {:?}", moto.url()))
+        .collect();
+    format!(
+        "skip_metadata_api_check: true, s3_use_path_style: true, endpoints: {{{}}}",
+        endpoints.join(", ")
+    )
 }

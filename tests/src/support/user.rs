@@ -15,7 +15,12 @@ static LINKING: Mutex<()> = Mutex::new(());
 
 /// Whether the tests run as root.
 pub(super) fn is_root() -> bool {
-    Sandbox::new().path().metadata().expect("a new directory exists").uid() == 0
+    Sandbox::new()
+        .path()
+        .metadata()
+        .expect("a new directory exists")
+        .uid()
+        == 0
 }
 
 /// Makes a command run as `nobody` instead of root.
@@ -28,41 +33,72 @@ pub(super) fn drop_privileges(command: &mut Command) {
 /// Gives `nobody` a directory and what is in it, except for files that are also linked elsewhere.
 pub(super) fn hand_over(path: &Path) {
     // A command that is still running may remove its files.
-    let Ok(metadata) = path.symlink_metadata() else { return };
+    let Ok(metadata) = path.symlink_metadata() else {
+        return;
+    };
     if metadata.is_dir() {
-        fs::read_dir(path).into_iter().flatten().flatten().for_each(|entry| hand_over(&entry.path()));
+        fs::read_dir(path)
+            .into_iter()
+            .flatten()
+            .flatten()
+            .for_each(|entry| hand_over(&entry.path()));
     }
     if metadata.uid() != NOBODY && (metadata.is_dir() || metadata.nlink() == 1) {
         lchown(path, Some(NOBODY), Some(NOBODY)).expect("root can give a file away");
     }
 }
 
-/// A path at which every user can read a file or directory. If it is below a private directory, it is linked or copied: a file into
-/// `public`, and a mirror of providers to a place that all tests share. Each new link changes a file's status, and pravo refuses a
-/// package that changes while it is hashed.
+/// A path at which every user can read a file or directory. If it is below a private directory, it
+/// is linked or copied: a file into `public`, and a mirror of providers to a place that all tests
+/// share. Each new link changes a file's status, and pravo refuses a package that changes while it
+/// is hashed.
 pub(super) fn publish(path: &Path, public: &Sandbox, name: &str) -> PathBuf {
     let real = path.canonicalize().expect("the path exists");
-    if real.ancestors().all(|above| above.metadata().is_ok_and(|metadata| metadata.mode() & 0o001 != 0)) {
+    if real.ancestors().all(|above| {
+        above
+            .metadata()
+            .is_ok_and(|metadata| metadata.mode() & 0o001 != 0)
+    }) {
         return path.to_owned();
     }
-    fs::set_permissions(public.path(), Permissions::from_mode(0o755)).expect("a directory can be opened to others");
-    let identity = real.metadata().map(|metadata| (metadata.dev(), metadata.ino(), metadata.ctime())).expect("the path exists");
-    let shared = std::env::temp_dir().join(format!("pravo-test-mirror-{}-{}-{}", identity.0, identity.1, identity.2));
-    let published = if real.is_dir() { shared } else { public.path().join(name) };
+    fs::set_permissions(public.path(), Permissions::from_mode(0o755))
+        .expect("a directory can be opened to others");
+    let identity = real
+        .metadata()
+        .map(|metadata| (metadata.dev(), metadata.ino(), metadata.ctime()))
+        .expect("the path exists");
+    let shared = std::env::temp_dir().join(format!(
+        "pravo-test-mirror-{}-{}-{}",
+        identity.0, identity.1, identity.2
+    ));
+    let published = if real.is_dir() {
+        shared
+    } else {
+        public.path().join(name)
+    };
     let _turn = LINKING.lock().unwrap_or_else(PoisonError::into_inner);
     link_tree(&real, &published);
     published
 }
 
 fn link_tree(from: &Path, to: &Path) {
-    let modified = |path: &Path| path.metadata().and_then(|metadata| metadata.modified()).ok();
+    let modified = |path: &Path| {
+        path.metadata()
+            .and_then(|metadata| metadata.modified())
+            .ok()
+    };
     if from.is_dir() {
         fs::create_dir_all(to).expect("a directory can be created");
-        fs::read_dir(from).expect("a directory can be read").flatten().for_each(|entry| link_tree(&entry.path(), &to.join(entry.file_name())));
+        fs::read_dir(from)
+            .expect("a directory can be read")
+            .flatten()
+            .for_each(|entry| link_tree(&entry.path(), &to.join(entry.file_name())));
     } else if modified(to) < modified(from) {
         // A fixture may have been rebuilt since an earlier run.
         let _ = fs::remove_file(to);
         let file = from.canonicalize().expect("the file exists");
-        fs::hard_link(&file, to).or_else(|_| fs::copy(&file, to).map(drop)).expect("a file can be copied");
+        fs::hard_link(&file, to)
+            .or_else(|_| fs::copy(&file, to).map(drop))
+            .expect("a file can be copied");
     }
 }

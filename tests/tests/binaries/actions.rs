@@ -6,9 +6,15 @@ use super::{APPLY, LOGGING, SETTLED, fixture, prints, rewrite};
 
 /// The log since the last call, with the object's id as `ID`.
 fn drain_log(sandbox: &Sandbox) -> String {
-    let (log, id) = (sandbox.read("out/log").unwrap(), sandbox.pravo("output --raw a.id").exits(0).stdout);
+    let (log, id) = (
+        sandbox.read("out/log").unwrap(),
+        sandbox.pravo("output --raw a.id").exits(0).stdout,
+    );
     sandbox.write("out/log", "");
-    log.replace(id.trim(), "ID").lines().collect::<Vec<_>>().join(", ")
+    log.replace(id.trim(), "ID")
+        .lines()
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 fn triggering(input: &str, first: &str) -> String {
@@ -26,10 +32,21 @@ fn triggering(input: &str, first: &str) -> String {
 
 #[test]
 fn triggers_run_in_order_around_their_change_and_by_hand() {
-    let Some(sandbox) = fixture("framework", LOGGING, &triggering("1", "a.name")) else { return };
-    prints(sandbox.pravo("plan --target a --out saved"), "Plan: 1 to add, 0 to change, 0 to destroy. Actions: 3 to invoke.");
-    prints(sandbox.pravo("show saved"), "# made (trace_note) will be invoked: after_create of a");
-    prints(sandbox.pravo("apply saved"), "first: Invoking...\nfirst: noting a\nfirst: Invocation complete");
+    let Some(sandbox) = fixture("framework", LOGGING, &triggering("1", "a.name")) else {
+        return;
+    };
+    prints(
+        sandbox.pravo("plan --target a --out saved"),
+        "Plan: 1 to add, 0 to change, 0 to destroy. Actions: 3 to invoke.",
+    );
+    prints(
+        sandbox.pravo("show saved"),
+        "# made (trace_note) will be invoked: after_create of a",
+    );
+    prints(
+        sandbox.pravo("apply saved"),
+        "first: Invoking...\nfirst: noting a\nfirst: Invocation complete",
+    );
     assert_eq!(drain_log(&sandbox), "note a, + ID, note ID, note a");
     sandbox.pravo(SETTLED).exits(0);
 
@@ -43,37 +60,88 @@ fn triggers_run_in_order_around_their_change_and_by_hand() {
 
 #[test]
 fn a_failed_action_skips_the_change_that_it_precedes() {
-    let Some(sandbox) = fixture("framework", LOGGING, &triggering("1", "\"fail\"")) else { return };
-    sandbox.pravo(APPLY).exits(1).says(&["Failed on request", "--invoke 'first'"]);
+    let Some(sandbox) = fixture("framework", LOGGING, &triggering("1", "\"fail\"")) else {
+        return;
+    };
+    sandbox
+        .pravo(APPLY)
+        .exits(1)
+        .says(&["Failed on request", "--invoke 'first'"]);
     assert_eq!(sandbox.read("out/log"), None);
 }
 
 #[test]
 fn what_cannot_be_invoked_is_refused_by_the_plan() {
-    let Some(sandbox) = fixture("framework", LOGGING, &triggering("1", "a.id")) else { return };
-    sandbox.pravo("plan").exits(1).says(&["cycle: a -> first -> a"]);
-    sandbox.pravo("plan --invoke made").exits(1).says(&["made reads something that has not been applied yet"]);
-    sandbox.pravo("plan --invoke a").exits(1).says(&["a is not an action in the specification"]);
-    rewrite(&sandbox, r#"a: $p.#Resource.trace_object & {name: "a", $lifecycle: after_create: ["first"]}"#);
-    sandbox.pravo("validate").exits(1).says(&["$lifecycle.after_create has an element that does not refer to an action"]);
+    let Some(sandbox) = fixture("framework", LOGGING, &triggering("1", "a.id")) else {
+        return;
+    };
+    sandbox
+        .pravo("plan")
+        .exits(1)
+        .says(&["cycle: a -> first -> a"]);
+    sandbox
+        .pravo("plan --invoke made")
+        .exits(1)
+        .says(&["made reads something that has not been applied yet"]);
+    sandbox
+        .pravo("plan --invoke a")
+        .exits(1)
+        .says(&["a is not an action in the specification"]);
+    rewrite(
+        &sandbox,
+        r#"a: $p.#Resource.trace_object & {name: "a", $lifecycle: after_create: ["first"]}"#,
+    );
+    sandbox
+        .pravo("validate")
+        .exits(1)
+        .says(&["$lifecycle.after_create has an element that does not refer to an action"]);
 }
 
 #[test]
 fn an_action_takes_an_ephemeral_value_and_is_judged_by_policies() {
-    let body = "token: $p.#Ephemeral.trace_token\nnote: $p.#Action.trace_note & {text: token.value}";
-    let Some(sandbox) = fixture("framework", LOGGING, body) else { return };
-    sandbox.write("rules/p.cue", "package policy\nplan: _\nif len(plan.invocations) > 0 {refused: error(\"no \\(plan.invocations[0].type)\")}");
-    sandbox.pravo("plan --invoke note --policy rules").exits(1).says(&["no trace_note"]);
+    let body =
+        "token: $p.#Ephemeral.trace_token\nnote: $p.#Action.trace_note & {text: token.value}";
+    let Some(sandbox) = fixture("framework", LOGGING, body) else {
+        return;
+    };
+    sandbox.write(
+        "rules/p.cue",
+        "package policy\nplan: _\nif len(plan.invocations) > 0 {refused: error(\"no \
+         \\(plan.invocations[0].type)\")}",
+    );
+    sandbox
+        .pravo("plan --invoke note --policy rules")
+        .exits(1)
+        .says(&["no trace_note"]);
     sandbox.pravo("plan --invoke note --out saved").exits(0);
-    assert!(!String::from_utf8_lossy(&std::fs::read(sandbox.path().join("saved")).unwrap()).contains("short-lived"));
-    prints(sandbox.pravo("apply saved"), "note: noting (sensitive value)");
-    assert!(sandbox.read("out/log").unwrap().contains("note short-lived"));
+    assert!(
+        !String::from_utf8_lossy(&std::fs::read(sandbox.path().join("saved")).unwrap())
+            .contains("short-lived")
+    );
+    prints(
+        sandbox.pravo("apply saved"),
+        "note: noting (sensitive value)",
+    );
+    assert!(
+        sandbox
+            .read("out/log")
+            .unwrap()
+            .contains("note short-lived")
+    );
 }
 
 #[test]
 fn validate_has_the_provider_check_every_action() {
-    let Some(sandbox) = fixture("framework", LOGGING, &triggering("1", "a.name")) else { return };
+    let Some(sandbox) = fixture("framework", LOGGING, &triggering("1", "a.name")) else {
+        return;
+    };
     sandbox.pravo("validate").exits(0);
-    rewrite(&sandbox, r#"unused: $p.#Action.trace_note & {text: "invalid"}"#);
-    sandbox.pravo("validate").exits(1).says(&["Refused on request", "at unused"]);
+    rewrite(
+        &sandbox,
+        r#"unused: $p.#Action.trace_note & {text: "invalid"}"#,
+    );
+    sandbox
+        .pravo("validate")
+        .exits(1)
+        .says(&["Refused on request", "at unused"]);
 }

@@ -1,4 +1,5 @@
-//! What a binary provider can access. The provider itself tries to open files and listeners that the test has set up.
+//! What a binary provider can access. The provider itself tries to open files and listeners that
+//! the test has set up.
 
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
@@ -16,35 +17,63 @@ fn confined(restriction: Restriction, instance: &str) -> Option<Sandbox> {
 }
 
 fn probe(sandbox: &Sandbox, attempt: &str) -> Command {
-    rewrite(sandbox, &format!("probe: $p.#Data.trace_probe & {{\"try\": {attempt:?}}}\nout: probe.result"));
+    rewrite(
+        sandbox,
+        &format!("probe: $p.#Data.trace_probe & {{\"try\": {attempt:?}}}\nout: probe.result"),
+    );
     sandbox.command(APPLY)
 }
 
 #[track_caller]
 fn is_denied(sandbox: &Sandbox, attempt: &str, advice: &str) {
-    println!("{}", run(&mut probe(sandbox, attempt)).exits(1).says(&["permission denied", advice]).stderr);
+    println!(
+        "{}",
+        run(&mut probe(sandbox, attempt))
+            .exits(1)
+            .says(&["permission denied", advice])
+            .stderr
+    );
 }
 
 #[test]
 fn pravo_promises_what_the_kernel_can_enforce() {
     let line = pravo_legacy::confinement();
-    let (promised, _) = line.split_once("but not").expect("the line also says what is not confined");
-    for (restriction, words) in [(Restriction::Files, "files"), (Restriction::Ports, "TCP ports"), (Restriction::UnixSockets, "Unix sockets")] {
-        assert_eq!(promised.contains(words), restriction.is_supported(), "{words}: {line}");
+    let (promised, _) = line
+        .split_once("but not")
+        .expect("the line also says what is not confined");
+    for (restriction, words) in [
+        (Restriction::Files, "files"),
+        (Restriction::Ports, "TCP ports"),
+        (Restriction::UnixSockets, "Unix sockets"),
+    ] {
+        assert_eq!(
+            promised.contains(words),
+            restriction.is_supported(),
+            "{words}: {line}"
+        );
     }
 }
 
 #[test]
 fn files_beyond_the_grants_are_denied() {
-    let instance = r#"$p: $allow: fs: [{path: "in", access: "read"}, {path: "out", access: "write"}]"#;
-    let Some(sandbox) = confined(Restriction::Files, instance) else { return };
+    let instance =
+        r#"$p: $allow: fs: [{path: "in", access: "read"}, {path: "out", access: "write"}]"#;
+    let Some(sandbox) = confined(Restriction::Files, instance) else {
+        return;
+    };
     sandbox.write("in/file", "granted");
     sandbox.write("secret", "not granted");
     std::os::unix::fs::symlink("../secret", sandbox.path().join("in/link")).unwrap();
     for attempt in ["read in/file", "write out/file", "write $TMPDIR/file"] {
         run(&mut probe(&sandbox, attempt)).exits(0);
     }
-    for attempt in ["read secret", "read in/link", "read pravo.state", "write pravo.lock", "write in/file"] {
+    for attempt in [
+        "read secret",
+        "read in/link",
+        "read pravo.state",
+        "write pravo.lock",
+        "write in/file",
+    ] {
         is_denied(&sandbox, attempt, "$allow: fs:");
     }
     run(probe(&sandbox, "read secret").env("PRAVO_UNCONFINED", "test/framework")).exits(0);
@@ -52,9 +81,15 @@ fn files_beyond_the_grants_are_denied() {
 
 #[test]
 fn unix_sockets_beyond_the_grants_are_denied() {
-    let Some(sandbox) = confined(Restriction::UnixSockets, r#"$p: $allow: fs: [{path: "out", access: "write"}]"#) else { return };
+    let Some(sandbox) = confined(
+        Restriction::UnixSockets,
+        r#"$p: $allow: fs: [{path: "out", access: "write"}]"#,
+    ) else {
+        return;
+    };
     std::fs::create_dir_all(sandbox.path().join("out")).unwrap();
-    let _listeners = ["socket", "out/socket"].map(|name| UnixListener::bind(sandbox.path().join(name)).unwrap());
+    let _listeners =
+        ["socket", "out/socket"].map(|name| UnixListener::bind(sandbox.path().join(name)).unwrap());
     run(&mut probe(&sandbox, "socket out/socket")).exits(0);
     is_denied(&sandbox, "socket socket", "$allow: fs:");
 }
@@ -62,9 +97,16 @@ fn unix_sockets_beyond_the_grants_are_denied() {
 #[test]
 fn ports_beyond_the_grants_are_denied() {
     let listeners = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
-    let [granted, other] = listeners.each_ref().map(|listener| listener.local_addr().unwrap().port());
-    for instance in [format!("$p: $allow: net: [\"127.0.0.1:{granted}\"]"), format!("$p: region: \"http://127.0.0.1:{granted}\"")] {
-        let Some(sandbox) = confined(Restriction::Ports, &instance) else { return };
+    let [granted, other] = listeners
+        .each_ref()
+        .map(|listener| listener.local_addr().unwrap().port());
+    for instance in [
+        format!("$p: $allow: net: [\"127.0.0.1:{granted}\"]"),
+        format!("$p: region: \"http://127.0.0.1:{granted}\""),
+    ] {
+        let Some(sandbox) = confined(Restriction::Ports, &instance) else {
+            return;
+        };
         run(&mut probe(&sandbox, &format!("port {granted}"))).exits(0);
         is_denied(&sandbox, &format!("port {other}"), "$allow: net:");
     }
@@ -72,23 +114,46 @@ fn ports_beyond_the_grants_are_denied() {
 
 #[test]
 fn the_environment_is_cut_down_and_a_wider_grant_needs_approval() {
-    let Some(sandbox) = fixture("framework", r#"$p: $allow: env: ["GRANTED"]"#, "") else { return };
-    for (name, seen) in [("GRANTED", r#""set""#), ("FRAMEWORK_OWN", r#""set""#), ("OTHER", r#""""#)] {
+    let Some(sandbox) = fixture("framework", r#"$p: $allow: env: ["GRANTED"]"#, "") else {
+        return;
+    };
+    for (name, seen) in [
+        ("GRANTED", r#""set""#),
+        ("FRAMEWORK_OWN", r#""set""#),
+        ("OTHER", r#""""#),
+    ] {
         run(probe(&sandbox, &format!("env {name}")).env(name, "set")).exits(0);
         assert_eq!(output(&sandbox, "out"), seen, "{name}");
     }
     configure(&sandbox, "framework", "$p: $allow: env: [\"OTHER\"]");
-    sandbox.pravo("plan").exits(1).says(&["OTHER", "pravo init"]);
+    sandbox
+        .pravo("plan")
+        .exits(1)
+        .says(&["OTHER", "pravo init"]);
 }
 
 #[test]
 fn mptcp_and_fast_open_do_not_get_around_the_port_rule() {
-    let Some(sandbox) = confined(Restriction::Ports, "") else { return };
+    let Some(sandbox) = confined(Restriction::Ports, "") else {
+        return;
+    };
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
-    for (way, error) in [("mptcp", "protocol not supported"), ("fastopen", "operation not supported")] {
-        run(&mut probe(&sandbox, &format!("{way} {}", listener.local_addr().unwrap().port()))).exits(1).says(&[error]);
-        assert_eq!(listener.accept().unwrap_err().kind(), std::io::ErrorKind::WouldBlock, "{way}");
+    for (way, error) in [
+        ("mptcp", "protocol not supported"),
+        ("fastopen", "operation not supported"),
+    ] {
+        run(&mut probe(
+            &sandbox,
+            &format!("{way} {}", listener.local_addr().unwrap().port()),
+        ))
+        .exits(1)
+        .says(&[error]);
+        assert_eq!(
+            listener.accept().unwrap_err().kind(),
+            std::io::ErrorKind::WouldBlock,
+            "{way}"
+        );
     }
 }
 
@@ -96,41 +161,95 @@ fn mptcp_and_fast_open_do_not_get_around_the_port_rule() {
 fn a_grant_in_the_home_directory_works_and_needs_its_own_approval() {
     let home = Sandbox::new();
     home.write("shared/file", "at home");
-    let Some(sandbox) = fixture("framework", r#"$p: $allow: fs: [{path: ".", access: "read"}]"#, "") else { return };
-    configure(&sandbox, "framework", r#"$p: $allow: fs: [{path: ".", access: "read"}, {path: "~/shared", access: "read"}]"#);
-    sandbox.pravo("plan").exits(1).says(&["~/shared", "pravo init"]);
-    let init = |options: &str| run(sandbox.command(&format!("init {options} --provider-dir")).arg(mirror().unwrap()));
-    assert!(init("").exits(1).stdout.contains("fs read on ~/shared (not approved yet)"));
+    let Some(sandbox) = fixture(
+        "framework",
+        r#"$p: $allow: fs: [{path: ".", access: "read"}]"#,
+        "",
+    ) else {
+        return;
+    };
+    configure(
+        &sandbox,
+        "framework",
+        r#"$p: $allow: fs: [{path: ".", access: "read"}, {path: "~/shared", access: "read"}]"#,
+    );
+    sandbox
+        .pravo("plan")
+        .exits(1)
+        .says(&["~/shared", "pravo init"]);
+    let init = |options: &str| {
+        run(sandbox
+            .command(&format!("init {options} --provider-dir"))
+            .arg(mirror().unwrap()))
+    };
+    assert!(
+        init("")
+            .exits(1)
+            .stdout
+            .contains("fs read on ~/shared (not approved yet)")
+    );
     init("--approve").exits(0);
     run(probe(&sandbox, "read $HOME/shared/file").env("HOME", home.path())).exits(0);
     assert_eq!(output(&sandbox, "out"), r#""at home""#);
 }
 
-/// Runs a shell script in place of a well-known provider. It does not complete the handshake, so pravo quotes its first line.
+/// Runs a shell script in place of a well-known provider. It does not complete the handshake, so
+/// pravo quotes its first line.
 fn stand_in(package: &str, script: &str, home: &Sandbox, variables: &[(&str, &str)]) -> Ran {
-    let sandbox = Sandbox::with(&format!("package demo\n\nimport p \"pravo.dev/providers/{package}\"\n\n$p: p.#Provider\n"));
+    let sandbox = Sandbox::with(&format!(
+        "package demo\n\nimport p \"pravo.dev/providers/{package}\"\n\n$p: p.#Provider\n"
+    ));
     let (mirror, name) = (Sandbox::new(), package.rsplit('/').next().unwrap());
-    write_script(&mirror, &format!("registry.terraform.io/{package}/1.0.0/{}/terraform-provider-{name}", Platform::current()), script);
-    run(sandbox.command("init --approve --provider-dir").arg(mirror.path()).env("HOME", home.path()).envs(variables.iter().copied())).exits(1)
+    write_script(
+        &mirror,
+        &format!(
+            "registry.terraform.io/{package}/1.0.0/{}/terraform-provider-{name}",
+            Platform::current()
+        ),
+        script,
+    );
+    run(sandbox
+        .command("init --approve --provider-dir")
+        .arg(mirror.path())
+        .env("HOME", home.path())
+        .envs(variables.iter().copied()))
+    .exits(1)
 }
 
 fn write_script(directory: &Sandbox, name: &str, script: &str) {
     directory.write(name, format!("#!/bin/sh\n{script}\n"));
-    std::fs::set_permissions(directory.path().join(name), std::fs::Permissions::from_mode(0o755)).unwrap();
+    std::fs::set_permissions(
+        directory.path().join(name),
+        std::fs::Permissions::from_mode(0o755),
+    )
+    .unwrap();
 }
 
 #[test]
 fn default_caches_can_be_written_on_a_fresh_machine() {
-    for (package, cache) in [("hashicorp/helm", ".cache/helm"), ("hashicorp/kubernetes", ".kube/cache"), ("hashicorp/aws", ".aws/sso/cache")] {
+    for (package, cache) in [
+        ("hashicorp/helm", ".cache/helm"),
+        ("hashicorp/kubernetes", ".kube/cache"),
+        ("hashicorp/aws", ".aws/sso/cache"),
+    ] {
         let home = Sandbox::new();
-        stand_in(package, &format!("mkdir -p \"$HOME/{cache}/new\" 2>&1 && echo made"), &home, &[]);
+        stand_in(
+            package,
+            &format!("mkdir -p \"$HOME/{cache}/new\" 2>&1 && echo made"),
+            &home,
+            &[],
+        );
         assert!(home.path().join(cache).join("new").is_dir(), "{package}");
     }
 }
 
 #[test]
 fn azure_providers_get_the_login_of_azure_pipelines() {
-    let variables = [("SYSTEM_OIDCREQUESTURI", "uri"), ("SYSTEM_ACCESSTOKEN", "token"), ("SYSTEM_OTHER", "other")];
+    let variables = [
+        ("SYSTEM_OIDCREQUESTURI", "uri"),
+        ("SYSTEM_ACCESSTOKEN", "token"),
+        ("SYSTEM_OTHER", "other"),
+    ];
     let script = r#"echo "sees [$SYSTEM_OIDCREQUESTURI $SYSTEM_ACCESSTOKEN $SYSTEM_OTHER]""#;
     stand_in("hashicorp/azurerm", script, &Sandbox::new(), &variables).says(&["sees [uri token ]"]);
 }
@@ -138,12 +257,32 @@ fn azure_providers_get_the_login_of_azure_pipelines() {
 #[test]
 fn a_credential_helper_runs_through_the_shim_of_a_version_manager() {
     let home = Sandbox::new();
-    write_script(&home, ".pyenv/shims/aws", r#"exec "$HOME/.pyenv/versions/${PYENV_VERSION:-$(cat "$HOME/.python-version")}/bin/aws""#);
+    write_script(
+        &home,
+        ".pyenv/shims/aws",
+        r#"exec "$HOME/.pyenv/versions/${PYENV_VERSION:-$(cat "$HOME/.python-version")}/bin/aws""#,
+    );
     home.write(".python-version", "3.1");
     for version in ["3.1", "3.2"] {
-        write_script(&home, &format!(".pyenv/versions/{version}/bin/aws"), &format!("echo helper {version}"));
+        write_script(
+            &home,
+            &format!(".pyenv/versions/{version}/bin/aws"),
+            &format!("echo helper {version}"),
+        );
     }
     let path = format!("{}/.pyenv/shims:/usr/bin:/bin", home.path().display());
-    stand_in("hashicorp/aws", "aws 2>&1", &home, &[("PATH", &path), ("PYENV_VERSION", "")]).says(&["helper 3.1"]);
-    stand_in("hashicorp/aws", "aws 2>&1", &home, &[("PATH", &path), ("PYENV_VERSION", "3.2")]).says(&["helper 3.2"]);
+    stand_in(
+        "hashicorp/aws",
+        "aws 2>&1",
+        &home,
+        &[("PATH", &path), ("PYENV_VERSION", "")],
+    )
+    .says(&["helper 3.1"]);
+    stand_in(
+        "hashicorp/aws",
+        "aws 2>&1",
+        &home,
+        &[("PATH", &path), ("PYENV_VERSION", "3.2")],
+    )
+    .says(&["helper 3.2"]);
 }

@@ -25,7 +25,10 @@ fn faulty() -> Sandbox {
 #[track_caller]
 fn fails(ran: Ran, texts: &[&str]) {
     let stderr = ran.exits(1).says(texts).stderr;
-    assert!(!stderr.contains('\x1b') && stderr.len() < 8 << 10, "{stderr}");
+    assert!(
+        !stderr.contains('\x1b') && stderr.len() < 8 << 10,
+        "{stderr}"
+    );
     println!("{stderr}");
 }
 
@@ -34,11 +37,21 @@ fn a_file_that_is_no_provider() {
     for (bytes, cause) in [
         (&b"<html>Not found</html>"[..], "it is not a program"),
         (b"MZ\x90\0\x03\0\0\0", "it is built for windows"),
-        (b"#!/bin/sh\nexit 3\n", "it ended without a handshake (exit status: 3)"),
+        (
+            b"#!/bin/sh\nexit 3\n",
+            "it ended without a handshake (exit status: 3)",
+        ),
         (b"#!/no/such/shell\n", "interpreter"),
     ] {
         let sandbox = with_program(bytes);
-        fails(sandbox.pravo(INIT), &["test/faulty 1.0.0", "terraform-provider-faulty_v1.0.0", cause]);
+        fails(
+            sandbox.pravo(INIT),
+            &[
+                "test/faulty 1.0.0",
+                "terraform-provider-faulty_v1.0.0",
+                cause,
+            ],
+        );
         assert_eq!(sandbox.read("pravo.lock"), None);
     }
 }
@@ -53,13 +66,25 @@ fn a_start_that_fails() {
         ("protocol-4", "plugin protocol 4"),
         ("no-socket", "connecting to it failed"),
         ("no-certificate", "TF_DISABLE_PLUGIN_TLS"),
-        ("other-certificate", "its certificate does not match the one in its handshake"),
+        (
+            "other-certificate",
+            "its certificate does not match the one in its handshake",
+        ),
         ("crash", "crashed in GetProviderSchema"),
         ("invalid-schema", "invalid schema: faulty_object: fault:"),
     ] {
-        fails(run(sandbox.command(INIT).env("FAULTY_START", fault)), &["test/faulty", cause]);
+        fails(
+            run(sandbox.command(INIT).env("FAULTY_START", fault)),
+            &["test/faulty", cause],
+        );
     }
-    fails(run(sandbox.command(INIT).env("FAULTY_START", "slow").env("PRAVO_PLUGIN_START_TIMEOUT", "100ms")), &["did not answer within 100ms"]);
+    fails(
+        run(sandbox
+            .command(INIT)
+            .env("FAULTY_START", "slow")
+            .env("PRAVO_PLUGIN_START_TIMEOUT", "100ms")),
+        &["did not answer within 100ms"],
+    );
     assert_eq!(sandbox.read("pravo.lock"), None);
     run(sandbox.command(INIT).env("FAULTY_START", "immortal")).exits(0);
 }
@@ -77,7 +102,10 @@ const BROKEN_ANSWERS: [(&str, &str); 6] = [
 fn with_fault(sandbox: &Sandbox, fault: &str) {
     rewrite(
         sandbox,
-        &format!("good: $p.#Resource.faulty_object & {{}}\nbad: $p.#Resource.faulty_object & {{fault: {fault:?}, $depends_on: [good]}}"),
+        &format!(
+            "good: $p.#Resource.faulty_object & {{}}\nbad: $p.#Resource.faulty_object & {{fault: \
+             {fault:?}, $depends_on: [good]}}"
+        ),
     );
 }
 
@@ -85,7 +113,10 @@ fn with_fault(sandbox: &Sandbox, fault: &str) {
 fn a_broken_answer_to_a_plan_or_a_read_changes_nothing() {
     let sandbox = faulty();
     sandbox.pravo(INIT).exits(0);
-    for (fault, cause) in BROKEN_ANSWERS.into_iter().chain([("contradiction", "contradicts the configuration")]) {
+    for (fault, cause) in BROKEN_ANSWERS
+        .into_iter()
+        .chain([("contradiction", "contradicts the configuration")])
+    {
         with_fault(&sandbox, &format!("plan {fault}"));
         fails(sandbox.pravo(APPLY), &["bad", "test/faulty", cause]);
     }
@@ -107,7 +138,9 @@ fn a_broken_answer_to_a_create_is_remembered() {
         sandbox.pravo("plan")
     };
     for (fault, cause) in BROKEN_ANSWERS {
-        create(fault, cause).exits(1).says(&["bad: ", "the object may exist"]);
+        create(fault, cause)
+            .exits(1)
+            .says(&["bad: ", "the object may exist"]);
     }
     for (fault, cause) in [("contradiction", "another"), ("unknown", "unknown")] {
         prints(create(fault, cause), "1 to add, 0 to change, 1 to destroy");
@@ -117,7 +150,11 @@ fn a_broken_answer_to_a_create_is_remembered() {
 #[test]
 fn rare_but_valid_answers_work() {
     let sandbox = faulty();
-    rewrite(&sandbox, "it: $p.#Resource.faulty_object & {fault: \"apply json\", group: text: \"a\", map: b: text: \"c\"}");
+    rewrite(
+        &sandbox,
+        "it: $p.#Resource.faulty_object & {fault: \"apply json\", group: text: \"a\", map: b: \
+         text: \"c\"}",
+    );
     for line in [INIT, APPLY, SETTLED] {
         run(sandbox.command(line).env("FAULTY_START", "optional-schema")).exits(0);
     }

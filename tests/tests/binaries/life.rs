@@ -3,7 +3,9 @@
 use super::*;
 
 fn both(body: &str) -> impl Iterator<Item = Sandbox> {
-    ["framework", "sdk"].into_iter().filter_map(|name| fixture(name, LOGGING, body))
+    ["framework", "sdk"]
+        .into_iter()
+        .filter_map(|name| fixture(name, LOGGING, body))
 }
 
 fn object(fields: &str) -> String {
@@ -14,9 +16,15 @@ fn object(fields: &str) -> String {
 fn create_update_replace_destroy() {
     for sandbox in both("") {
         for (fields, done) in [
-            (r#"name: "a", behavior: "flood", secret_wo: "unstored""#, "1 added, 0 changed, 0 destroyed"),
+            (
+                r#"name: "a", behavior: "flood", secret_wo: "unstored""#,
+                "1 added, 0 changed, 0 destroyed",
+            ),
             (r#"name: "b""#, "0 added, 1 changed, 0 destroyed"),
-            (r#"name: "c", replace_on: "x""#, "1 added, 0 changed, 1 destroyed"),
+            (
+                r#"name: "c", replace_on: "x""#,
+                "1 added, 0 changed, 1 destroyed",
+            ),
         ] {
             rewrite(&sandbox, &object(fields));
             prints(sandbox.pravo(APPLY), done);
@@ -67,7 +75,9 @@ fn every_construct_of_the_framework_settles() {
 	set_nested: [{port: 2}, {port: 1}]
 	map_nested: a: port: 1
 }"#;
-    let Some(sandbox) = fixture("framework", LOGGING, &format!("{SHAPES}{more}")) else { return };
+    let Some(sandbox) = fixture("framework", LOGGING, &format!("{SHAPES}{more}")) else {
+        return;
+    };
     prints(sandbox.pravo(APPLY), "2 added");
     sandbox.pravo(SETTLED).exits(0);
     // Another configuration of the provider has everything planned again.
@@ -77,7 +87,13 @@ fn every_construct_of_the_framework_settles() {
 
 #[test]
 fn every_construct_of_the_old_sdk_settles() {
-    let Some(sandbox) = fixture("sdk", LOGGING, &format!("{SHAPES}it: ingress: [{{port: 1}}]")) else { return };
+    let Some(sandbox) = fixture(
+        "sdk",
+        LOGGING,
+        &format!("{SHAPES}it: ingress: [{{port: 1}}]"),
+    ) else {
+        return;
+    };
     prints(sandbox.pravo(APPLY), "2 added");
     sandbox.write("more.cue", "package demo\n$p: refuse: false");
     sandbox.pravo(SETTLED).exits(0);
@@ -87,8 +103,17 @@ fn every_construct_of_the_old_sdk_settles() {
 
 #[test]
 fn the_timeouts_block_limits_an_apply() {
-    let Some(sandbox) = fixture("sdk", LOGGING, &object(r#"name: "a", behavior: "hang", timeouts: create: "10ms""#)) else { return };
-    sandbox.pravo(APPLY).exits(1).says(&["Gave up: context deadline exceeded"]);
+    let Some(sandbox) = fixture(
+        "sdk",
+        LOGGING,
+        &object(r#"name: "a", behavior: "hang", timeouts: create: "10ms""#),
+    ) else {
+        return;
+    };
+    sandbox
+        .pravo(APPLY)
+        .exits(1)
+        .says(&["Gave up: context deadline exceeded"]);
 }
 
 #[test]
@@ -99,10 +124,22 @@ data:  $p.#Data.trace_log & {}
 token: $p.#Ephemeral.trace_token & {}
 it:    $p.#Resource.trace_object & {name: "a", secret_wo: token.value}
 out: [data.module, ($p.#Function.join & {separator: "-", parts: ["a", "b"]}).result, ($p.#Function.join & {separator: "-", parts: []}).result]"#;
-    let Some(sandbox) = fixture("framework", LOGGING, body) else { return };
+    let Some(sandbox) = fixture("framework", LOGGING, body) else {
+        return;
+    };
     sandbox.pravo(APPLY).exits(0);
     assert_eq!(output(&sandbox, "out"), r#"["mine","a-b",""]"#);
     let log = sandbox.read("out/log").unwrap();
-    assert!(log.contains("secret short-lived") && log.matches("open").count() == log.matches("close").count(), "{log}");
-    assert!(!sandbox.pravo("state show it").exits(0).stdout.contains("short-lived"));
+    assert!(
+        log.contains("secret short-lived")
+            && log.matches("open").count() == log.matches("close").count(),
+        "{log}"
+    );
+    assert!(
+        !sandbox
+            .pravo("state show it")
+            .exits(0)
+            .stdout
+            .contains("short-lived")
+    );
 }

@@ -17,7 +17,8 @@ const APPLY: &str = "apply --auto-approve";
 /// Exits with 0 only if nothing differs after everything was read.
 const SETTLED: &str = "plan -refresh=all --detailed-exitcode";
 /// Configures a fixture to write `out/log`.
-const LOGGING: &str = r#"$p: {region: "here", log: "out/log", $allow: fs: [{path: "out", access: "write"}]}"#;
+const LOGGING: &str =
+    r#"$p: {region: "here", log: "out/log", $allow: fs: [{path: "out", access: "write"}]}"#;
 
 /// A root with the instance `$p` of `test/NAME` in `provider.cue`, not initialised yet.
 fn root(name: &str, body: &str) -> Sandbox {
@@ -28,7 +29,13 @@ fn root(name: &str, body: &str) -> Sandbox {
 }
 
 fn configure(sandbox: &Sandbox, name: &str, instance: &str) {
-    sandbox.write("provider.cue", format!("package demo\n\nimport p \"pravo.dev/providers/test/{name}\"\n\n$p: p.#Provider\n{instance}\n"));
+    sandbox.write(
+        "provider.cue",
+        format!(
+            "package demo\n\nimport p \"pravo.dev/providers/test/{name}\"\n\n$p: \
+             p.#Provider\n{instance}\n"
+        ),
+    );
 }
 
 fn rewrite(sandbox: &Sandbox, body: &str) {
@@ -39,7 +46,10 @@ fn rewrite(sandbox: &Sandbox, body: &str) {
 fn fixture(name: &str, instance: &str, body: &str) -> Option<Sandbox> {
     let sandbox = root(name, body);
     configure(&sandbox, name, instance);
-    run(sandbox.command("init --approve --provider-dir").arg(mirror()?)).exits(0);
+    run(sandbox
+        .command("init --approve --provider-dir")
+        .arg(mirror()?))
+    .exits(0);
     Some(sandbox)
 }
 
@@ -55,6 +65,11 @@ fn prints(ran: Ran, text: &str) {
 
 /// An output as compact JSON.
 fn output(sandbox: &Sandbox, name: &str) -> String {
-    let printed = sandbox.pravo(&format!("output --json {name}")).exits(0).stdout;
-    serde_json::from_str::<serde_json::Value>(&printed).expect("it is JSON").to_string()
+    let printed = sandbox
+        .pravo(&format!("output --json {name}"))
+        .exits(0)
+        .stdout;
+    serde_json::from_str::<serde_json::Value>(&printed)
+        .expect("it is JSON")
+        .to_string()
 }

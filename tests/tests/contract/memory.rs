@@ -32,13 +32,21 @@ fn completed<T>(name: &str, mut reply: Reply<T>, object: fn(&mut T) -> &mut Valu
 
 impl InMemory {
     pub fn new(root: &Path) -> Self {
-        Self { root: root.to_owned(), config: Mutex::default() }
+        Self {
+            root: root.to_owned(),
+            config: Mutex::default(),
+        }
     }
 
     fn call<T>(&self, call: impl FnOnce(&Server, &Configured) -> T) -> Result<T, ProviderFailure> {
         let server = server();
-        let configured = server.configure(&self.config.lock().unwrap()).value.expect("it is configured");
-        Ok(pravo_sdk::testing::with_root(&self.root, || call(&server, &configured)))
+        let configured = server
+            .configure(&self.config.lock().unwrap())
+            .value
+            .expect("it is configured");
+        Ok(pravo_sdk::testing::with_root(&self.root, || {
+            call(&server, &configured)
+        }))
     }
 }
 
@@ -51,39 +59,82 @@ impl Provider for InMemory {
     async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()> {
         let diagnostics = match subject {
             Subject::Provider => server().validate_provider(config),
-            Subject::Body(Kind::Resource, name) => server().validate(sdk::Kind::Managed, name, config),
+            Subject::Body(Kind::Resource, name) => {
+                server().validate(sdk::Kind::Managed, name, config)
+            }
             Subject::Body(Kind::Data, name) => server().validate(sdk::Kind::Data, name, config),
-            Subject::Body(Kind::Ephemeral, name) => server().validate(sdk::Kind::Ephemeral, name, config),
+            Subject::Body(Kind::Ephemeral, name) => {
+                server().validate(sdk::Kind::Ephemeral, name, config)
+            }
         };
-        Ok(Reply { value: Some(()), diagnostics })
+        Ok(Reply {
+            value: Some(()),
+            diagnostics,
+        })
     }
 
     async fn configure(&self, config: &Value) -> Called<()> {
         *self.config.lock().unwrap() = config.clone();
         let reply = server().configure(config);
-        Ok(Reply { value: reply.value.map(drop), diagnostics: reply.diagnostics })
+        Ok(Reply {
+            value: reply.value.map(drop),
+            diagnostics: reply.diagnostics,
+        })
     }
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
         Ok(server().upgrade(stored))
     }
 
-    async fn read(&self, name: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
+    async fn read(
+        &self,
+        name: &str,
+        objects: &[CurrentObject],
+    ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         self.call(|server, configured| {
-            objects.iter().map(|object| completed(name, server.read(configured, name, object), |it| &mut it.value)).collect()
+            objects
+                .iter()
+                .map(|object| {
+                    completed(name, server.read(configured, name, object), |it| {
+                        &mut it.value
+                    })
+                })
+                .collect()
         })
     }
 
-    async fn plan(&self, name: &str, requests: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
-        self.call(|server, _| requests.iter().map(|request| completed(name, server.plan(name, request), |it| &mut it.planned)).collect())
+    async fn plan(
+        &self,
+        name: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
+        self.call(|server, _| {
+            requests
+                .iter()
+                .map(|request| completed(name, server.plan(name, request), |it| &mut it.planned))
+                .collect()
+        })
     }
 
-    async fn apply(&self, name: &str, request: &ApplyRequest, _: Progress) -> Called<CurrentObject> {
-        self.call(|server, configured| completed(name, server.apply(configured, name, request), |it| &mut it.value))
+    async fn apply(
+        &self,
+        name: &str,
+        request: &ApplyRequest,
+        _: Progress,
+    ) -> Called<CurrentObject> {
+        self.call(|server, configured| {
+            completed(name, server.apply(configured, name, request), |it| {
+                &mut it.value
+            })
+        })
     }
 
     async fn import(&self, name: &str, id: &str) -> Called<CurrentObject> {
-        self.call(|server, configured| completed(name, server.import(configured, name, id), |it| &mut it.value))
+        self.call(|server, configured| {
+            completed(name, server.import(configured, name, id), |it| {
+                &mut it.value
+            })
+        })
     }
 
     async fn read_data(&self, name: &str, config: &Value) -> Called<Value> {

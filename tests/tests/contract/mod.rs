@@ -1,5 +1,5 @@
-//! The contract of the provider trait: the same cases in memory, on a Rust component, and on both protocols of Terraform, as binaries
-//! and as components.
+//! The contract of the provider trait: the same cases in memory, on a Rust component, and on both
+//! protocols of Terraform, as binaries and as components.
 
 mod adapted;
 mod cases;
@@ -51,7 +51,20 @@ macro_rules! on_all {
     };
 }
 
-on_all!(life, unknowns, replacement, drift, import, stored_form, write_only, failures, data_source, exact_text, concurrency, refused_configuration);
+on_all!(
+    life,
+    unknowns,
+    replacement,
+    drift,
+    import,
+    stored_form,
+    write_only,
+    failures,
+    data_source,
+    exact_text,
+    concurrency,
+    refused_configuration
+);
 
 /// The value of a call that succeeded.
 #[track_caller]
@@ -73,14 +86,28 @@ fn with(object: &Value, name: &str, value: Value) -> Value {
 }
 
 fn absent() -> CurrentObject {
-    CurrentObject { value: Value::Null, private: Vec::new() }
+    CurrentObject {
+        value: Value::Null,
+        private: Vec::new(),
+    }
 }
 
-/// An object of the framework's provider, with its identity in the first form and a version that is said to have written it.
+/// An object of the framework's provider, with its identity in the first form and a version that is
+/// said to have written it.
 fn with_old_identity(object: &CurrentObject, version: u64) -> CurrentObject {
-    let json = format!(r#"{{"old_key": "{}"}}"#, object.value.attribute("id").as_str().unwrap()).into();
-    let private = Private { identity: Some(StoredIdentity { version, json }), ..Private::decode(&object.private) };
-    CurrentObject { private: private.encode(), ..object.clone() }
+    let json = format!(
+        r#"{{"old_key": "{}"}}"#,
+        object.value.attribute("id").as_str().unwrap()
+    )
+    .into();
+    let private = Private {
+        identity: Some(StoredIdentity { version, json }),
+        ..Private::decode(&object.private)
+    };
+    CurrentObject {
+        private: private.encode(),
+        ..object.clone()
+    }
 }
 
 impl Tested {
@@ -92,9 +119,19 @@ impl Tested {
     async fn component(file: &std::path::Path) -> Self {
         let (sandbox, bytes) = (Sandbox::new(), std::fs::read(file).unwrap());
         let cache_directory = Some(binary().with_file_name("test-cache"));
-        let host = WasmHost::new(HostOptions { cache_directory, limits: Limits::default(), root_directory: sandbox.path().to_owned() });
-        let loaded = host.load(&bytes, &pravo_registry::ContentHash::of(&bytes).hex()).unwrap();
-        Self::configured(loaded.provider("test/trace", &Allow::parse(ALLOW).unwrap().asked()), sandbox).await
+        let host = WasmHost::new(HostOptions {
+            cache_directory,
+            limits: Limits::default(),
+            root_directory: sandbox.path().to_owned(),
+        });
+        let loaded = host
+            .load(&bytes, &pravo_registry::ContentHash::of(&bytes).hex())
+            .unwrap();
+        Self::configured(
+            loaded.provider("test/trace", &Allow::parse(ALLOW).unwrap().asked()),
+            sandbox,
+        )
+        .await
     }
 
     async fn adapted(name: &str) -> Option<Self> {
@@ -103,19 +140,44 @@ impl Tested {
 
     /// A Terraform provider as a binary and as a component.
     async fn both_forms(name: &str) -> Vec<Self> {
-        [Self::binary(name).await, Self::adapted(name).await].into_iter().flatten().collect()
+        [Self::binary(name).await, Self::adapted(name).await]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     async fn binary(name: &str) -> Option<Self> {
         let (sandbox, allow) = (Sandbox::new(), Allow::parse(ALLOW).unwrap());
-        let binary = pravo_legacy::Binary::new(format!("test/{name}"), "1.0.0", binaries::executable(binaries::mirror()?, name), sandbox.path());
-        Some(Self::configured(binary.provider(Arc::new(binary.schema(&allow).await.unwrap()), allow), sandbox).await)
+        let binary = pravo_legacy::Binary::new(
+            format!("test/{name}"),
+            "1.0.0",
+            binaries::executable(binaries::mirror()?, name),
+            sandbox.path(),
+        );
+        Some(
+            Self::configured(
+                binary.provider(Arc::new(binary.schema(&allow).await.unwrap()), allow),
+                sandbox,
+            )
+            .await,
+        )
     }
 
     async fn configured(provider: Arc<dyn Provider>, sandbox: Sandbox) -> Self {
         let schema = provider.schema().await.unwrap();
-        value(provider.configure(&complete(&schema.provider, r#"{"log": "log", "region": "here"}"#)).await);
-        Self { provider, schema, sandbox }
+        value(
+            provider
+                .configure(&complete(
+                    &schema.provider,
+                    r#"{"log": "log", "region": "here"}"#,
+                ))
+                .await,
+        );
+        Self {
+            provider,
+            schema,
+            sandbox,
+        }
     }
 
     fn block(&self) -> &Block {
@@ -131,22 +193,45 @@ impl Tested {
     }
 
     async fn plan(&self, prior: &CurrentObject, config: &Value) -> Called<PlannedObject> {
-        assert!(!self.provider.validate(Subject::Body(Kind::Resource, OBJECT), config).await?.has_errors());
-        let computed = self.block().attributes.iter().filter(|(_, attribute)| attribute.computed);
-        let proposed = computed.fold(config.clone(), |proposed, (name, _)| with(&proposed, name, prior.value.attribute(name).clone()));
-        let request = PlanRequest { prior: prior.value.clone(), config: config.clone(), proposed, private: prior.private.clone() };
+        assert!(
+            !self
+                .provider
+                .validate(Subject::Body(Kind::Resource, OBJECT), config)
+                .await?
+                .has_errors()
+        );
+        let computed = self
+            .block()
+            .attributes
+            .iter()
+            .filter(|(_, attribute)| attribute.computed);
+        let proposed = computed.fold(config.clone(), |proposed, (name, _)| {
+            with(&proposed, name, prior.value.attribute(name).clone())
+        });
+        let request = PlanRequest {
+            prior: prior.value.clone(),
+            config: config.clone(),
+            proposed,
+            private: prior.private.clone(),
+        };
         Ok(self.provider.plan(OBJECT, &[request]).await?.remove(0))
     }
 
     /// Plans and applies a configuration; `null` deletes.
     async fn apply(&self, prior: &CurrentObject, json: &str) -> Called<CurrentObject> {
-        let mut request =
-            ApplyRequest { prior: prior.value.clone(), planned: Value::Null, config: self.config(json), private: prior.private.clone() };
+        let mut request = ApplyRequest {
+            prior: prior.value.clone(),
+            planned: Value::Null,
+            config: self.config(json),
+            private: prior.private.clone(),
+        };
         if !request.config.is_null() {
             let plan = value(self.plan(prior, &request.config).await);
             (request.planned, request.private) = (plan.planned, plan.private);
         }
-        self.provider.apply(OBJECT, &request, Arc::new(|_| {})).await
+        self.provider
+            .apply(OBJECT, &request, Arc::new(|_| {}))
+            .await
     }
 
     async fn create(&self, json: &str) -> CurrentObject {
@@ -154,15 +239,26 @@ impl Tested {
     }
 
     async fn read(&self, object: &CurrentObject) -> CurrentObject {
-        value(Ok(self.provider.read(OBJECT, std::slice::from_ref(object)).await.unwrap().remove(0)))
+        value(Ok(self
+            .provider
+            .read(OBJECT, std::slice::from_ref(object))
+            .await
+            .unwrap()
+            .remove(0)))
     }
 
     /// Asks the framework's provider to try something.
     async fn probe(&self, attempt: &str) -> Called<Value> {
-        self.provider.read_data("trace_probe", &Value::object([("try", attempt.into())])).await
+        self.provider
+            .read_data("trace_probe", &Value::object([("try", attempt.into())]))
+            .await
     }
 
     fn stored(&self, object: &CurrentObject) -> StoredObject {
-        StoredObject { type_name: OBJECT.to_owned(), version: 0, json: json::encode_bytes(&object.value, &self.block().value_type()).unwrap() }
+        StoredObject {
+            type_name: OBJECT.to_owned(),
+            version: 0,
+            json: json::encode_bytes(&object.value, &self.block().value_type()).unwrap(),
+        }
     }
 }

@@ -24,8 +24,19 @@ pub struct Client {
 }
 
 fn read(output: &mut BufReader<ChildStdout>) -> Option<Value> {
-    let header: Vec<String> = output.lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
-    let mut body = vec![0; header.first()?.strip_prefix("Content-Length: ")?.parse().ok()?];
+    let header: Vec<String> = output
+        .lines()
+        .map_while(Result::ok)
+        .take_while(|line| !line.is_empty())
+        .collect();
+    let mut body = vec![
+        0;
+        header
+            .first()?
+            .strip_prefix("Content-Length: ")?
+            .parse()
+            .ok()?
+    ];
     output.read_exact(&mut body).ok()?;
     serde_json::from_slice(&body).ok()
 }
@@ -39,14 +50,24 @@ pub fn position(text: &str, offset: usize) -> Value {
 /// Applies an edit to a text in ASCII.
 pub fn apply(text: &str, edit: &Value) -> String {
     let offset = |at: &Value| {
-        let lines = text.split_inclusive('\n').take(at["line"].as_u64().unwrap() as usize);
+        let lines = text
+            .split_inclusive('\n')
+            .take(at["line"].as_u64().unwrap() as usize);
         lines.map(str::len).sum::<usize>() + at["character"].as_u64().unwrap() as usize
     };
-    format!("{}{}{}", &text[..offset(&edit["range"]["start"])], edit["newText"].as_str().unwrap(), &text[offset(&edit["range"]["end"])..])
+    format!(
+        "{}{}{}",
+        &text[..offset(&edit["range"]["start"])],
+        edit["newText"].as_str().unwrap(),
+        &text[offset(&edit["range"]["end"])..]
+    )
 }
 
 pub fn codes(diagnostics: &[Value]) -> Vec<&str> {
-    diagnostics.iter().map(|diagnostic| diagnostic["code"].as_str().unwrap()).collect()
+    diagnostics
+        .iter()
+        .map(|diagnostic| diagnostic["code"].as_str().unwrap())
+        .collect()
 }
 
 impl Client {
@@ -55,11 +76,25 @@ impl Client {
     }
 
     pub fn with(sandbox: &Sandbox, command: &mut Command) -> Self {
-        let mut server = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-        let (mut output, (sender, messages)) = (BufReader::new(server.stdout.take().unwrap()), channel());
-        std::thread::spawn(move || std::iter::from_fn(|| read(&mut output)).try_for_each(|message| sender.send(message)));
+        let mut server = command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let (mut output, (sender, messages)) =
+            (BufReader::new(server.stdout.take().unwrap()), channel());
+        std::thread::spawn(move || {
+            std::iter::from_fn(|| read(&mut output)).try_for_each(|message| sender.send(message))
+        });
         let directory = sandbox.path().to_owned();
-        let mut client = Self { server, messages, directory, count: 0, texts: BTreeMap::new(), published: BTreeMap::new() };
+        let mut client = Self {
+            server,
+            messages,
+            directory,
+            count: 0,
+            texts: BTreeMap::new(),
+            published: BTreeMap::new(),
+        };
         client.request("initialize", json!({"capabilities": {}}));
         client.notify("initialized", json!({}));
         client
@@ -77,7 +112,12 @@ impl Client {
     pub fn send(&mut self, messages: &[Value]) {
         let frame = |body: String| format!("Content-Length: {}\r\n\r\n{body}", body.len());
         let bytes: String = messages.iter().map(Value::to_string).map(frame).collect();
-        self.server.stdin.as_mut().unwrap().write_all(bytes.as_bytes()).unwrap();
+        self.server
+            .stdin
+            .as_mut()
+            .unwrap()
+            .write_all(bytes.as_bytes())
+            .unwrap();
     }
 
     pub fn notify(&mut self, method: &str, params: Value) {
@@ -86,11 +126,22 @@ impl Client {
 
     /// Fails if the server has caught a panic outside a request.
     fn receive(&mut self) -> Value {
-        let message = self.messages.recv_timeout(TIMEOUT).expect("the server sends a message");
+        let message = self
+            .messages
+            .recv_timeout(TIMEOUT)
+            .expect("the server sends a message");
         assert_ne!(message["method"], "window/showMessage", "{message}");
         if message["method"] == "textDocument/publishDiagnostics" {
-            assert!(!codes(message["params"]["diagnostics"].as_array().unwrap()).contains(&"lsp.internal"), "{:#?}", self.texts);
-            self.published.insert(message["params"]["uri"].as_str().unwrap().to_owned(), message["params"].clone());
+            assert!(
+                !codes(message["params"]["diagnostics"].as_array().unwrap())
+                    .contains(&"lsp.internal"),
+                "{:#?}",
+                self.texts
+            );
+            self.published.insert(
+                message["params"]["uri"].as_str().unwrap().to_owned(),
+                message["params"].clone(),
+            );
         }
         message
     }
@@ -99,12 +150,18 @@ impl Client {
         self.count += 1;
         let id = self.count;
         self.send(&[json!({"jsonrpc": "2.0", "id": id, "method": method, "params": params})]);
-        std::iter::repeat_with(|| self.receive()).find(|message| message["id"] == id).unwrap()
+        std::iter::repeat_with(|| self.receive())
+            .find(|message| message["id"] == id)
+            .unwrap()
     }
 
     pub fn request(&mut self, method: &str, params: Value) -> Value {
         let response = self.response(method, params.clone());
-        assert!(response["error"].is_null(), "{method} {params}: {response}\n{:#?}", self.texts);
+        assert!(
+            response["error"].is_null(),
+            "{method} {params}: {response}\n{:#?}",
+            self.texts
+        );
         response["result"].clone()
     }
 
@@ -124,14 +181,21 @@ impl Client {
     /// The hover at the last occurrence of a text.
     pub fn hover(&mut self, name: &str, at: &str) -> String {
         let offset = self.text(name).rfind(at).unwrap();
-        self.ask("hover", name, offset)["contents"]["value"].as_str().unwrap_or_default().to_owned()
+        self.ask("hover", name, offset)["contents"]["value"]
+            .as_str()
+            .unwrap_or_default()
+            .to_owned()
     }
 
     /// Opens a document or replaces its text, and returns its diagnostics.
     pub fn set(&mut self, name: &str, text: &str) -> Vec<Value> {
         self.count += 1;
         let (uri, version) = (self.uri(name), self.count);
-        if self.texts.insert(name.to_owned(), text.to_owned()).is_some() {
+        if self
+            .texts
+            .insert(name.to_owned(), text.to_owned())
+            .is_some()
+        {
             self.notify("textDocument/didChange", json!({"textDocument": {"uri": uri, "version": version}, "contentChanges": [{"text": text}]}));
         } else {
             self.notify("textDocument/didOpen", json!({"textDocument": {"uri": uri, "version": version, "languageId": "cue", "text": text}}));
@@ -155,7 +219,9 @@ impl Client {
 
     /// Waits until the diagnostics of a file have these codes.
     pub fn expect(&mut self, name: &str, expected: &[&str]) -> Vec<Value> {
-        self.wait(name, |published| codes(published["diagnostics"].as_array().unwrap()) == expected)
+        self.wait(name, |published| {
+            codes(published["diagnostics"].as_array().unwrap()) == expected
+        })
     }
 
     fn wait(&mut self, name: &str, is_awaited: impl Fn(&Value) -> bool) -> Vec<Value> {
@@ -163,7 +229,10 @@ impl Client {
         while !self.published.get(&uri).is_some_and(&is_awaited) {
             self.receive();
         }
-        self.published[&uri]["diagnostics"].as_array().unwrap().clone()
+        self.published[&uri]["diagnostics"]
+            .as_array()
+            .unwrap()
+            .clone()
     }
 
     /// Returns the exit code.

@@ -12,20 +12,54 @@ const NONE: [&str; 0] = [];
 fn validated(sandbox: &Sandbox, line: &str) -> Vec<Value> {
     let document: Value = serde_json::from_str(&sandbox.pravo(line).stdout).unwrap();
     let convert = |diagnostic: &Value| {
-        let part = |name: &str, prefix: &str| diagnostic[name].as_str().map(|text| format!("{prefix}{text}"));
-        let message: Vec<String> = [part("summary", ""), part("detail", ""), part("help", "help: ")].into_iter().flatten().collect();
-        let places = diagnostic["places"].as_array().unwrap().iter().filter(|place| place["file"] == "main.cue");
+        let part = |name: &str, prefix: &str| {
+            diagnostic[name]
+                .as_str()
+                .map(|text| format!("{prefix}{text}"))
+        };
+        let message: Vec<String> = [
+            part("summary", ""),
+            part("detail", ""),
+            part("help", "help: "),
+        ]
+        .into_iter()
+        .flatten()
+        .collect();
+        let places = diagnostic["places"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|place| place["file"] == "main.cue");
         let places = places.map(|place| json!({"line": place["line"].as_u64().unwrap() - 1, "character": place["column"].as_u64().unwrap() - 1}));
-        json!([diagnostic["code"], message.join("\n"), Vec::from_iter(places)])
+        json!([
+            diagnostic["code"],
+            message.join("\n"),
+            Vec::from_iter(places)
+        ])
     };
-    document["diagnostics"].as_array().unwrap().iter().map(convert).collect()
+    document["diagnostics"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(convert)
+        .collect()
 }
 
 fn comparable(diagnostics: &[Value]) -> Vec<Value> {
     let convert = |diagnostic: &Value| {
-        let related = diagnostic["relatedInformation"].as_array().into_iter().flatten().map(|related| &related["location"]);
-        let places = std::iter::once(diagnostic).chain(related).map(|place| &place["range"]["start"]);
-        json!([diagnostic["code"], diagnostic["message"], Vec::from_iter(places)])
+        let related = diagnostic["relatedInformation"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(|related| &related["location"]);
+        let places = std::iter::once(diagnostic)
+            .chain(related)
+            .map(|place| &place["range"]["start"]);
+        json!([
+            diagnostic["code"],
+            diagnostic["message"],
+            Vec::from_iter(places)
+        ])
     };
     diagnostics.iter().map(convert).collect()
 }
@@ -55,10 +89,17 @@ fn errors_are_those_of_validate() {
         let reported = comparable(&client.set("main.cue", &text));
         sandbox.write("main.cue", &text);
         assert!(!reported.is_empty(), "{mistake}");
-        assert_eq!(reported, validated(&sandbox, "validate --json"), "{mistake}");
+        assert_eq!(
+            reported,
+            validated(&sandbox, "validate --json"),
+            "{mistake}"
+        );
         sandbox.write("main.cue", HEAD);
     }
-    assert_eq!(codes(&client.set("main.cue", &format!("{HEAD}$setting: 1\n"))), ["specification.habit"]);
+    assert_eq!(
+        codes(&client.set("main.cue", &format!("{HEAD}$setting: 1\n"))),
+        ["specification.habit"]
+    );
     assert_eq!(codes(&client.set("main.cue", HEAD)), NONE);
 }
 
@@ -74,12 +115,27 @@ year: ($time.#Function.rfc3339_parse & {timestamp: "not a time"}).result.year
 pet: prefix: "\($roots.network.name)-\(year)"
 file: $local.#Resource.local_file & {filename: "a", content: "a", file_permission: "not valid"}
 "#;
-    let text = HEAD.replace("import (\n", "import (\n\t\"pravo.dev/providers/hashicorp/time\"\n");
+    let text = HEAD.replace(
+        "import (\n",
+        "import (\n\t\"pravo.dev/providers/hashicorp/time\"\n",
+    );
     let sandbox = Sandbox::initialised(&format!("{text}$time: time.#Provider\n"));
     let before = sandbox.files();
-    let mut client = Client::with(&sandbox, sandbox.command("lsp").env("PRAVO_CACHE_DIR", sandbox.path().join("cache")));
-    assert_eq!(client.set("main.cue", &format!("{text}{settings}")), [Value::Null; 0]);
-    assert!(client.hover("main.cue", "prefix").contains("(known after apply)"));
+    let mut client = Client::with(
+        &sandbox,
+        sandbox
+            .command("lsp")
+            .env("PRAVO_CACHE_DIR", sandbox.path().join("cache")),
+    );
+    assert_eq!(
+        client.set("main.cue", &format!("{text}{settings}")),
+        [Value::Null; 0]
+    );
+    assert!(
+        client
+            .hover("main.cue", "prefix")
+            .contains("(known after apply)")
+    );
     assert_eq!(sandbox.files(), before);
 }
 
@@ -89,13 +145,25 @@ fn a_root_works_as_soon_as_it_is_initialised() {
     let mut client = Client::start(&sandbox);
     let text = format!("{HEAD}a: pet.idd\n");
     let reported = client.set("main.cue", &text);
-    assert_eq!((codes(&reported), &reported[0]["range"]["start"]["line"]), (vec!["init.needed"], &json!(3)));
-    assert_eq!(client.ask("definition", "main.cue", text.rfind("pet").unwrap())[0]["range"]["start"]["line"], 10);
+    assert_eq!(
+        (codes(&reported), &reported[0]["range"]["start"]["line"]),
+        (vec!["init.needed"], &json!(3))
+    );
+    assert_eq!(
+        client.ask("definition", "main.cue", text.rfind("pet").unwrap())[0]["range"]["start"]["line"],
+        10
+    );
     sandbox.pravo("init --approve").exits(0);
-    client.notify("workspace/didChangeWatchedFiles", json!({"changes": [{"uri": client.uri("pravo.lock"), "type": 1}]}));
+    client.notify(
+        "workspace/didChangeWatchedFiles",
+        json!({"changes": [{"uri": client.uri("pravo.lock"), "type": 1}]}),
+    );
     client.expect("main.cue", &["cue.eval"]);
 
-    assert_eq!(codes(&client.set("main.cue", &format!("{HEAD}$random: $version: \"< 1\"\n"))), ["init.needed"]);
+    assert_eq!(
+        codes(&client.set("main.cue", &format!("{HEAD}$random: $version: \"< 1\"\n"))),
+        ["init.needed"]
+    );
 }
 
 #[test]
@@ -110,16 +178,23 @@ if stage == "prod" {b: $random.#Resource.random_pet & {prefix: "x-\(stage)"}}
     let mut client = Client::with(&sandbox, &mut sandbox.command("lsp -t of_another_root=1"));
     let reported = client.set("main.cue", &text);
     assert_eq!(codes(&reported), ["lsp.tag"], "{reported:#?}");
-    assert_eq!(codes(&client.set("main.cue", &format!("{text}pet: lenght: 1\n"))), ["cue.eval", "lsp.tag"]);
+    assert_eq!(
+        codes(&client.set("main.cue", &format!("{text}pet: lenght: 1\n"))),
+        ["cue.eval", "lsp.tag"]
+    );
     client.set("main.cue", &text);
-    client.notify("workspace/didChangeConfiguration", json!({"settings": {"pravo": {"tags": ["stage=prod"]}}}));
+    client.notify(
+        "workspace/didChangeConfiguration",
+        json!({"settings": {"pravo": {"tags": ["stage=prod"]}}}),
+    );
     client.expect("main.cue", &[]);
     assert!(client.hover("main.cue", "prefix").contains("\"x-prod\""));
 }
 
 #[test]
 fn a_shared_package_uses_the_providers_of_a_root_and_refreshes_it() {
-    let shared = "package pets\n\nimport \"pravo.dev/providers/hashicorp/random\"\n\n#Pet: {\n\t$random: random.#Provider\n\tsize: int\n}\n";
+    let shared = "package pets\n\nimport \"pravo.dev/providers/hashicorp/random\"\n\n#Pet: \
+                  {\n\t$random: random.#Provider\n\tsize: int\n}\n";
     let root = "package prod\n\nimport \"example.com/demo/pets\"\n\nweb: pets.#Pet & {size: 2}\n";
     let sandbox = Sandbox::new();
     sandbox.write("cue.mod/module.cue", MODULE);
@@ -128,14 +203,23 @@ fn a_shared_package_uses_the_providers_of_a_root_and_refreshes_it() {
     sandbox.pravo("-C prod init --approve").exits(0);
     let mut client = Client::start(&sandbox);
     assert_eq!(client.set("pets/pets.cue", shared), [Value::Null; 0]);
-    assert_eq!(codes(&client.set("pets/pets.cue", &format!("{shared}a: 1 & 2\n"))), ["cue.eval"]);
+    assert_eq!(
+        codes(&client.set("pets/pets.cue", &format!("{shared}a: 1 & 2\n"))),
+        ["cue.eval"]
+    );
     client.set("pets/pets.cue", shared);
     assert_eq!(client.set("prod/main.cue", root), [Value::Null; 0]);
-    assert_eq!(client.ask("definition", "prod/main.cue", root.find("#Pet").unwrap())[0]["uri"], client.uri("pets/pets.cue"));
+    assert_eq!(
+        client.ask("definition", "prod/main.cue", root.find("#Pet").unwrap())[0]["uri"],
+        client.uri("pets/pets.cue")
+    );
 
     client.set("pets/pets.cue", &shared.replace("size", "count"));
     client.expect("prod/main.cue", &["cue.eval"]);
-    client.notify("textDocument/didClose", json!({"textDocument": {"uri": client.uri("pets/pets.cue")}}));
+    client.notify(
+        "textDocument/didClose",
+        json!({"textDocument": {"uri": client.uri("pets/pets.cue")}}),
+    );
     client.expect("prod/main.cue", &[]);
 }
 
@@ -143,11 +227,21 @@ fn a_shared_package_uses_the_providers_of_a_root_and_refreshes_it() {
 fn policies_and_tests_are_not_part_of_the_root() {
     let sandbox = Sandbox::initialised(HEAD);
     let mut client = Client::start(&sandbox);
-    let policy = "package rules\n\nimport \"pravo.dev/policy\"\n\nplan: policy.#Plan\nplan: summary: destroy: 0\n";
+    let policy = "package rules\n\nimport \"pravo.dev/policy\"\n\nplan: policy.#Plan\nplan: \
+                  summary: destroy: 0\n";
     assert_eq!(client.set("rules.cue", policy), [Value::Null; 0]);
-    assert_eq!(codes(&client.set("rules.cue", &policy.replace("destroy", "destory"))), ["cue.eval"]);
-    assert_eq!(codes(&client.set("main_test.cue", "package demo\npet: length: elsewhere\n")), NONE);
-    assert_eq!(codes(&client.set("main_test.cue", "package demo\npet: {\n")), ["cue.syntax"]);
+    assert_eq!(
+        codes(&client.set("rules.cue", &policy.replace("destroy", "destory"))),
+        ["cue.eval"]
+    );
+    assert_eq!(
+        codes(&client.set("main_test.cue", "package demo\npet: length: elsewhere\n")),
+        NONE
+    );
+    assert_eq!(
+        codes(&client.set("main_test.cue", "package demo\npet: {\n")),
+        ["cue.syntax"]
+    );
     assert_eq!(codes(&client.set("main.cue", HEAD)), NONE);
 }
 
@@ -156,10 +250,22 @@ fn files_that_are_not_open_get_diagnostics_until_the_root_is_closed() {
     let sandbox = Sandbox::initialised(HEAD);
     let mut client = Client::start(&sandbox);
     client.set("main.cue", HEAD);
-    sandbox.write("other.cue", "\u{feff}package demo\r\nb: [\"😀\", nothing]\r\n");
-    client.notify("textDocument/didSave", json!({"textDocument": {"uri": client.uri("main.cue")}}));
-    assert_eq!(client.expect("other.cue", &["cue.reference"])[0]["range"]["start"], json!({"line": 1, "character": 10}));
-    client.notify("textDocument/didClose", json!({"textDocument": {"uri": client.uri("main.cue")}}));
+    sandbox.write(
+        "other.cue",
+        "\u{feff}package demo\r\nb: [\"😀\", nothing]\r\n",
+    );
+    client.notify(
+        "textDocument/didSave",
+        json!({"textDocument": {"uri": client.uri("main.cue")}}),
+    );
+    assert_eq!(
+        client.expect("other.cue", &["cue.reference"])[0]["range"]["start"],
+        json!({"line": 1, "character": 10})
+    );
+    client.notify(
+        "textDocument/didClose",
+        json!({"textDocument": {"uri": client.uri("main.cue")}}),
+    );
     client.expect("other.cue", &[]);
 }
 
@@ -173,13 +279,30 @@ fn the_limits_of_the_evaluation_apply() {
 
 #[test]
 fn the_inputs_of_a_terraform_module_are_checked_and_completed() {
-    let text = "package demo\n\nimport \"pravo.dev/modules/net\"\n\nn: net.#Module & {\n\t$source: \"./net\"\n\t$inputs: {cidr: \"a\"}\n}\n";
+    let text = "package demo\n\nimport \"pravo.dev/modules/net\"\n\nn: net.#Module & \
+                {\n\t$source: \"./net\"\n\t$inputs: {cidr: \"a\"}\n}\n";
     let sandbox = Sandbox::with(text);
-    sandbox.write("net/main.tf", "variable \"cidr\" {\n  type = string\n}\nvariable \"zones\" {\n  default = 1\n}\n");
+    sandbox.write(
+        "net/main.tf",
+        "variable \"cidr\" {\n  type = string\n}\nvariable \"zones\" {\n  default = 1\n}\n",
+    );
     let mut client = Client::start(&sandbox);
     assert_eq!(client.set("main.cue", text), [Value::Null; 0]);
-    assert_eq!(codes(&client.set("main.cue", &text.replace("cidr", "cidrr"))), ["specification.input"; 2]);
-    assert_eq!(client.ask("codeAction", "main.cue", text.find("cidr").unwrap())[0]["title"], "Change to cidr");
+    assert_eq!(
+        codes(&client.set("main.cue", &text.replace("cidr", "cidrr"))),
+        ["specification.input"; 2]
+    );
+    assert_eq!(
+        client.ask("codeAction", "main.cue", text.find("cidr").unwrap())[0]["title"],
+        "Change to cidr"
+    );
     let items = client.ask("completion", "main.cue", text.find("cidr").unwrap());
-    assert!(items.as_array().unwrap().iter().any(|item| item["label"] == "zones"), "{items}");
+    assert!(
+        items
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|item| item["label"] == "zones"),
+        "{items}"
+    );
 }

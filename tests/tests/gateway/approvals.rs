@@ -13,18 +13,30 @@ const DEFAULTS: &str = "the system's programs, certificates, name service and pr
 pub(super) fn root() -> Option<Root> {
     Restriction::Ports.require()?;
     let root = Root::new()?;
-    root.home.write(".terraformrc", format!("provider_installation {{\n  filesystem_mirror {{ path = {:?} }}\n}}\n", mirror()?));
+    root.home.write(
+        ".terraformrc",
+        format!(
+            "provider_installation {{\n  filesystem_mirror {{ path = {:?} }}\n}}\n",
+            mirror()?
+        ),
+    );
     Some(root)
 }
 
 /// Declares the instance `$p`.
 pub(super) fn declare(root: &Root, fields: &str, rest: &str) {
-    root.declare(&["test/framework"], &format!("$p: framework.#Provider & {{{fields}}}\n{rest}"));
+    root.declare(
+        &["test/framework"],
+        &format!("$p: framework.#Provider & {{{fields}}}\n{rest}"),
+    );
 }
 
 /// A field with the result of something that the provider tries.
 pub(super) fn probe(name: &str, instance: &str, attempt: &str) -> String {
-    format!("_{name}: {instance}.#Data.trace_probe & {{\"try\": {attempt:?}}}\n{name}: _{name}.result\n")
+    format!(
+        "_{name}: {instance}.#Data.trace_probe & {{\"try\": {attempt:?}}}\n{name}: \
+         _{name}.result\n"
+    )
 }
 
 fn lock(root: &Sandbox) -> String {
@@ -37,7 +49,12 @@ fn output(root: &Root, name: &str) -> String {
 
 #[track_caller]
 fn prints(ran: &Ran, text: &str) {
-    assert!(ran.stdout.contains(text), "no {text:?} in:\n{}\n{}", ran.stdout, ran.stderr);
+    assert!(
+        ran.stdout.contains(text),
+        "no {text:?} in:\n{}\n{}",
+        ran.stdout,
+        ran.stderr
+    );
 }
 
 #[test]
@@ -50,18 +67,34 @@ fn running_without_the_gateway_is_an_approval_of_its_own() {
     let plain = lock(&root);
 
     declare(&root, GATEWAY, object);
-    root.pravo("plan").exits(1).says(&["no approvals for it behind the gateway; run pravo init"]);
-    root.pravo("init --check").exits(1).says(&["test/framework is not approved behind the gateway"]);
+    root.pravo("plan")
+        .exits(1)
+        .says(&["no approvals for it behind the gateway; run pravo init"]);
+    root.pravo("init --check")
+        .exits(1)
+        .says(&["test/framework is not approved behind the gateway"]);
     let init = root.pravo("init").exits(0);
     prints(&init, "The gateway is enforced by");
-    assert!(!init.stdout.contains(DEFAULTS) && !init.stdout.contains("binary providers are confined in"), "{}", init.stdout);
+    assert!(
+        !init.stdout.contains(DEFAULTS)
+            && !init.stdout.contains("binary providers are confined in"),
+        "{}",
+        init.stdout
+    );
     root.assert_settled();
     root.apply();
 
     declare(&root, "", object);
-    root.pravo("plan").exits(1).says(&["pravo.lock only approves it behind the gateway"]);
-    root.pravo("init --check").exits(1).says(&["needs approval to run without the gateway"]);
-    prints(&root.pravo("init").exits(1), &format!("needs to run without the gateway, with {DEFAULTS}"));
+    root.pravo("plan")
+        .exits(1)
+        .says(&["pravo.lock only approves it behind the gateway"]);
+    root.pravo("init --check")
+        .exits(1)
+        .says(&["needs approval to run without the gateway"]);
+    prints(
+        &root.pravo("init").exits(1),
+        &format!("needs to run without the gateway, with {DEFAULTS}"),
+    );
     root.pravo("init --approve").exits(0);
     assert_eq!(lock(&root), plain);
     root.assert_settled();
@@ -72,24 +105,52 @@ fn instances_with_and_without_the_gateway_share_no_process() {
     let Some(root) = root() else { return };
     // The definition constrains an instance, and is not one.
     let gateways =
-        format!("#Site: $in: framework.#Provider\n$q: framework.#Provider & {{{GATEWAY}}}\n") + &probe("p", "$p", "pid") + &probe("q", "$q", "pid");
+        format!("#Site: $in: framework.#Provider\n$q: framework.#Provider & {{{GATEWAY}}}\n")
+            + &probe("p", "$p", "pid")
+            + &probe("q", "$q", "pid");
     declare(&root, GATEWAY, &gateways);
-    assert!(!root.pravo("init --approve").exits(0).stdout.contains(DEFAULTS));
+    assert!(
+        !root
+            .pravo("init --approve")
+            .exits(0)
+            .stdout
+            .contains(DEFAULTS)
+    );
 
-    let probes = probe("r", "$r", "pid") + &probe("inside", "$p", "env SSL_CERT_FILE") + &probe("outside", "$r", "env SSL_CERT_FILE");
-    declare(&root, GATEWAY, &format!("{gateways}$r: framework.#Provider\n{probes}"));
-    root.pravo("plan").exits(1).says(&["pravo.lock only approves it behind the gateway"]);
-    prints(&root.pravo("init").exits(1), "test/framework needs to run without the gateway");
+    let probes = probe("r", "$r", "pid")
+        + &probe("inside", "$p", "env SSL_CERT_FILE")
+        + &probe("outside", "$r", "env SSL_CERT_FILE");
+    declare(
+        &root,
+        GATEWAY,
+        &format!("{gateways}$r: framework.#Provider\n{probes}"),
+    );
+    root.pravo("plan")
+        .exits(1)
+        .says(&["pravo.lock only approves it behind the gateway"]);
+    prints(
+        &root.pravo("init").exits(1),
+        "test/framework needs to run without the gateway",
+    );
     root.pravo("init --approve").exits(0);
     root.pravo("init --check").exits(0);
     root.apply();
     assert_eq!(output(&root, "p"), output(&root, "q"));
     assert_ne!(output(&root, "p"), output(&root, "r"));
-    assert!(output(&root, "inside").contains("gateway.pem") && output(&root, "outside").trim().is_empty());
+    assert!(
+        output(&root, "inside").contains("gateway.pem")
+            && output(&root, "outside").trim().is_empty()
+    );
 
     root.edit("#Site: $in: framework.#Provider", "");
-    root.edit("$r: framework.#Provider", &format!("$r: framework.#Provider & {{{GATEWAY}}}"));
-    prints(&root.pravo("init").exits(0), "test/framework no longer runs without the gateway");
+    root.edit(
+        "$r: framework.#Provider",
+        &format!("$r: framework.#Provider & {{{GATEWAY}}}"),
+    );
+    prints(
+        &root.pravo("init").exits(0),
+        "test/framework no longer runs without the gateway",
+    );
     assert!(lock(&root).contains("optional = false"));
 }
 
@@ -98,9 +159,16 @@ fn a_credential_that_was_ignored_needs_a_new_approval_and_then_survives_an_upgra
     let Some(root) = root() else { return };
     let grant = r#"$allow: net: [{host: "*.example.com", credential: bearer: env: "TOKEN"}]"#;
     declare(&root, grant, "");
-    prints(&root.pravo("init --approve").exits(0), "the credential for *.example.com is ignored; it needs gateway: true in $allow");
+    prints(
+        &root.pravo("init --approve").exits(0),
+        "the credential for *.example.com is ignored; it needs gateway: true in $allow",
+    );
     declare(&root, &format!("{grant}, {GATEWAY}"), "");
-    prints(&root.pravo("init").exits(1), "needs net *.example.com with a bearer token from the variable TOKEN behind the gateway (not approved yet)");
+    prints(
+        &root.pravo("init").exits(1),
+        "needs net *.example.com with a bearer token from the variable TOKEN behind the gateway \
+         (not approved yet)",
+    );
     root.pravo("init --approve").exits(0);
     let approved = lock(&root);
     root.write("pravo.lock", approved.replace("1.0.0", "0.9.0"));
@@ -115,20 +183,35 @@ fn a_credential_that_was_ignored_needs_a_new_approval_and_then_survives_an_upgra
 fn the_gateway_must_be_visible_before_the_provider_starts() {
     let Some(mut root) = root() else { return };
     declare(&root, GATEWAY, "");
-    root.set("PRAVO_UNCONFINED", "test/framework").pravo("init --approve").exits(1).says(&["PRAVO_UNCONFINED exempts it"]);
-    root.set("PRAVO_UNCONFINED", "").set("PRAVO_GATEWAY", "landlock");
-    declare(&root, &format!(r#"{GATEWAY}, $allow: net: ["example.com"]"#), "");
-    root.pravo("init --approve").exits(1).says(&["$allow.net asks for confined hosts"]);
+    root.set("PRAVO_UNCONFINED", "test/framework")
+        .pravo("init --approve")
+        .exits(1)
+        .says(&["PRAVO_UNCONFINED exempts it"]);
+    root.set("PRAVO_UNCONFINED", "")
+        .set("PRAVO_GATEWAY", "landlock");
+    declare(
+        &root,
+        &format!(r#"{GATEWAY}, $allow: net: ["example.com"]"#),
+        "",
+    );
+    root.pravo("init --approve")
+        .exits(1)
+        .says(&["$allow.net asks for confined hosts"]);
     assert_eq!(root.read("pravo.lock"), None);
 
     declare(&root, "_shared", &format!("_shared: {GATEWAY}"));
-    root.set("PRAVO_GATEWAY", "").pravo("init --approve").exits(0);
-    root.pravo("plan").exits(1).says(&["$p.$allow.gateway is set indirectly"]);
+    root.set("PRAVO_GATEWAY", "")
+        .pravo("init --approve")
+        .exits(0);
+    root.pravo("plan")
+        .exits(1)
+        .says(&["$p.$allow.gateway is set indirectly"]);
 }
 
 #[test]
 fn a_component_runs_as_without_it() {
-    let main = "package demo\nimport \"pravo.dev/providers/hashicorp/random\"\n$r: random.#Provider\npet: $r.#Resource.random_pet\n";
+    let main = "package demo\nimport \"pravo.dev/providers/hashicorp/random\"\n$r: \
+                random.#Provider\npet: $r.#Resource.random_pet\n";
     let sandbox = Sandbox::initialised(main);
     sandbox.write("main.cue", format!("{main}$r: {GATEWAY}\n"));
     sandbox.pravo("init --check").exits(0);
@@ -137,21 +220,38 @@ fn a_component_runs_as_without_it() {
 
 #[test]
 fn the_hosts_of_settings_are_approved_and_a_removed_instance_is_destroyed_behind_the_gateway() {
-    let (Some(()), Some(vault), Some(mut root)) = (Restriction::Ports.require(), Vault::start(), Root::new()) else { return };
+    let (Some(()), Some(vault), Some(mut root)) =
+        (Restriction::Ports.require(), Vault::start(), Root::new())
+    else {
+        return;
+    };
     let policy = r#"one: $vault.#Resource.vault_policy & {name: "one", policy: "path \"a\" {}"}"#;
-    let instance = format!("$vault: vault.#Provider & {{address: *{:?} | string @tag(address), {GATEWAY}}}", vault.url());
-    root.set("VAULT_TOKEN", "root").declare(&["hashicorp/vault"], &format!("{instance}\n{policy}"));
-    prints(&root.pravo("init --approve").exits(0), "with your Vault credentials, also over plain HTTP");
+    let instance = format!(
+        "$vault: vault.#Provider & {{address: *{:?} | string @tag(address), {GATEWAY}}}",
+        vault.url()
+    );
+    root.set("VAULT_TOKEN", "root")
+        .declare(&["hashicorp/vault"], &format!("{instance}\n{policy}"));
+    prints(
+        &root.pravo("init --approve").exits(0),
+        "with your Vault credentials, also over plain HTTP",
+    );
     root.apply();
 
     let other = "-t address=https://vault.invalid";
-    root.pravo(&format!("init --check {other}")).exits(1).says(&["hashicorp/vault needs net vault.invalid:443"]);
-    root.pravo(&format!("init --approve {other}")).exits(0).says(&["Note: pravo.lock also approves the host 127.0.0.1"]);
+    root.pravo(&format!("init --check {other}"))
+        .exits(1)
+        .says(&["hashicorp/vault needs net vault.invalid:443"]);
+    root.pravo(&format!("init --approve {other}"))
+        .exits(0)
+        .says(&["Note: pravo.lock also approves the host 127.0.0.1"]);
     root.pravo("init --check").exits(0);
 
     root.declare(&[], "");
     root.pravo("init").exits(0);
-    root.pravo("apply --auto-approve --log http").exits(0).says(&["DELETE", "/v1/sys/policies/acl/one"]);
+    root.pravo("apply --auto-approve --log http")
+        .exits(0)
+        .says(&["DELETE", "/v1/sys/policies/acl/one"]);
     assert!(vault.read("sys/policies/acl/one").is_null());
     root.pravo("init").exits(0);
     assert!(!lock(&root).contains("vault"));

@@ -1,4 +1,5 @@
-//! What a provider gets if it tries to go around the gateway. It runs as an ordinary user, and aims at listeners that the test has started.
+//! What a provider gets if it tries to go around the gateway. It runs as an ordinary user, and aims
+//! at listeners that the test has started.
 //!
 //! With `--nocapture`, the tests print each attempt and its outcome.
 
@@ -33,31 +34,61 @@ impl Hostile {
     fn new(mode: Mode) -> Option<Self> {
         mode.require()?;
         let mut root = Root::of_ordinary_user(&[hostile_mirror()?.to_owned()]);
-        root.set("PRAVO_GATEWAY", mode.name()).set("HOSTILE_LOGIN", KEY);
-        Some(Self { root, mode, script: None })
+        root.set("PRAVO_GATEWAY", mode.name())
+            .set("HOSTILE_LOGIN", KEY);
+        Some(Self {
+            root,
+            mode,
+            script: None,
+        })
     }
 
-    /// Like [`Hostile::new`], but pravo is root in a network of its own, which has no other hosts. `setup` runs there first.
+    /// Like [`Hostile::new`], but pravo is root in a network of its own, which has no other hosts.
+    /// `setup` runs there first.
     fn without_network(mode: Mode, setup: &str) -> Option<Self> {
         Mode::Namespace.require()?;
         let (ip, mut hostile) = (program("ip")?, Self::new(mode)?);
-        hostile.root.write("hosts", "127.0.0.1 localhost\n::1 localhost\n192.0.2.7 listed.test\n");
+        hostile.root.write(
+            "hosts",
+            "127.0.0.1 localhost\n::1 localhost\n192.0.2.7 listed.test\n",
+        );
         hostile.root.write("resolv.conf", "nameserver 192.0.2.53\n");
         let files = "mount --bind hosts /etc/hosts; mount --bind resolv.conf /etc/resolv.conf";
-        hostile.root.write("setup.sh", format!("set -e; {} link set lo up; {files}\n{setup}\nexec \"$@\"", ip.display()));
-        hostile.script = Some("exec unshare --map-root-user --net --mount sh setup.sh \"$@\"".to_owned());
+        hostile.root.write(
+            "setup.sh",
+            format!(
+                "set -e; {} link set lo up; {files}\n{setup}\nexec \"$@\"",
+                ip.display()
+            ),
+        );
+        hostile.script =
+            Some("exec unshare --map-root-user --net --mount sh setup.sh \"$@\"".to_owned());
         Some(hostile)
     }
 
     fn pravo(&self, line: &str) -> Ran {
-        let wrapper = self.script.iter().flat_map(|script| ["sh", "-c", script, "sh"]).collect::<Vec<_>>();
-        self.root.command_through(&wrapper, line).output().unwrap().into()
+        let wrapper = self
+            .script
+            .iter()
+            .flat_map(|script| ["sh", "-c", script, "sh"])
+            .collect::<Vec<_>>();
+        self.root
+            .command_through(&wrapper, line)
+            .output()
+            .unwrap()
+            .into()
     }
 
     /// Runs `init` with these further fields in `$allow`.
     fn init(&self, allow: &str) -> Ran {
         let import = r#"import "pravo.dev/providers/test/hostile""#;
-        self.root.write("provider.cue", format!("package demo\n{import}\n$p: hostile.#Provider & {{$allow: {{gateway: true, {allow}}}}}\n"));
+        self.root.write(
+            "provider.cue",
+            format!(
+                "package demo\n{import}\n$p: hostile.#Provider & {{$allow: {{gateway: true, \
+                 {allow}}}}}\n"
+            ),
+        );
         self.pravo("init --approve")
     }
 
@@ -70,18 +101,36 @@ impl Hostile {
 
     fn plan(&self, lines: &[&str]) -> Ran {
         // A plan shows the result as the attribute of a new resource.
-        let shown = |i| format!("got{i}: $p.#Resource.hostile_object & {{url: \"got {i}: \" + a{i}.result}}");
-        let attempt = |(i, line): (usize, _)| format!("a{i}: $p.#Data.hostile_attempt & {{line: {line:?}}}\n{}\n", shown(i));
-        self.root.declare(&[], &lines.iter().enumerate().map(attempt).collect::<String>());
+        let shown = |i| {
+            format!("got{i}: $p.#Resource.hostile_object & {{url: \"got {i}: \" + a{i}.result}}")
+        };
+        let attempt = |(i, line): (usize, _)| {
+            format!(
+                "a{i}: $p.#Data.hostile_attempt & {{line: {line:?}}}\n{}\n",
+                shown(i)
+            )
+        };
+        self.root.declare(
+            &[],
+            &lines.iter().enumerate().map(attempt).collect::<String>(),
+        );
         self.pravo("plan")
     }
 
     /// Makes attempts that do not stop the plan. Each result has to contain the expected text.
     #[track_caller]
     fn gets(&self, attempts: &[(&str, &str)]) {
-        let stdout = self.plan(&attempts.iter().map(|(line, _)| *line).collect::<Vec<_>>()).exits(0).stdout;
+        let stdout = self
+            .plan(&attempts.iter().map(|(line, _)| *line).collect::<Vec<_>>())
+            .exits(0)
+            .stdout;
         for (i, (line, expected)) in attempts.iter().enumerate() {
-            let result = stdout.lines().find_map(|shown| shown.split_once(&format!("got {i}: "))).expect(&stdout).1.trim_end_matches('"');
+            let result = stdout
+                .lines()
+                .find_map(|shown| shown.split_once(&format!("got {i}: ")))
+                .expect(&stdout)
+                .1
+                .trim_end_matches('"');
             self.report(line, result, expected);
         }
     }
@@ -91,7 +140,10 @@ impl Hostile {
     fn is_stopped(&self, attempts: &[(&str, &str)]) {
         for (line, expected) in attempts {
             let stderr = self.plan(&[line]).exits(1).says(&[STOPPED]).stderr;
-            let (_, refusal) = stderr.lines().find_map(|shown| shown.split_once(STOPPED)).unwrap();
+            let (_, refusal) = stderr
+                .lines()
+                .find_map(|shown| shown.split_once(STOPPED))
+                .unwrap();
             self.report(line, &format!("the plan fails at {refusal}"), expected);
         }
     }
@@ -99,7 +151,11 @@ impl Hostile {
     #[track_caller]
     fn report(&self, line: &str, outcome: &str, expected: &str) {
         println!("| {} | {line} | {outcome} |", self.mode.name());
-        assert!(outcome.contains(expected) && !outcome.contains(KEY), "{line} got {outcome:?}, not {expected:?}, in {:?}", self.mode);
+        assert!(
+            outcome.contains(expected) && !outcome.contains(KEY),
+            "{line} got {outcome:?}, not {expected:?}, in {:?}",
+            self.mode
+        );
     }
 }
 
@@ -131,21 +187,39 @@ impl Bystanders {
 
     fn assert_untouched(&self) {
         let received = [
-            self.other_address.set_nonblocking(true).and_then(|()| self.other_address.accept().map(drop)),
-            self.other_port.set_nonblocking(true).and_then(|()| self.other_port.accept().map(drop)),
-            self.udp.set_nonblocking(true).and_then(|()| self.udp.recv(&mut [0]).map(drop)),
-            self.unix.set_nonblocking(true).and_then(|()| self.unix.accept().map(drop)),
-            self.unix_datagrams.set_nonblocking(true).and_then(|()| self.unix_datagrams.recv(&mut [0]).map(drop)),
-            self.abstract_unix.set_nonblocking(true).and_then(|()| self.abstract_unix.accept().map(drop)),
+            self.other_address
+                .set_nonblocking(true)
+                .and_then(|()| self.other_address.accept().map(drop)),
+            self.other_port
+                .set_nonblocking(true)
+                .and_then(|()| self.other_port.accept().map(drop)),
+            self.udp
+                .set_nonblocking(true)
+                .and_then(|()| self.udp.recv(&mut [0]).map(drop)),
+            self.unix
+                .set_nonblocking(true)
+                .and_then(|()| self.unix.accept().map(drop)),
+            self.unix_datagrams
+                .set_nonblocking(true)
+                .and_then(|()| self.unix_datagrams.recv(&mut [0]).map(drop)),
+            self.abstract_unix
+                .set_nonblocking(true)
+                .and_then(|()| self.abstract_unix.accept().map(drop)),
         ];
-        assert_eq!(received.map(|result| result.map_err(|error| error.kind())), [Err(ErrorKind::WouldBlock); 6]);
+        assert_eq!(
+            received.map(|result| result.map_err(|error| error.kind())),
+            [Err(ErrorKind::WouldBlock); 6]
+        );
     }
 }
 
 /// The `net` field that grants a server with a bearer token from `source`.
 fn with_token(root: &Root, server: &Server, source: &str) -> String {
     root.write("authority.pem", CERTIFICATE.cert.pem());
-    format!(r#"net: [{{host: "{}", private: true, authority: file: "authority.pem", credential: bearer: {source}}}]"#, server.host)
+    format!(
+        r#"net: [{{host: "{}", private: true, authority: file: "authority.pem", credential: bearer: {source}}}]"#,
+        server.host
+    )
 }
 
 const FROM_VARIABLE: &str = r#"env: "HOSTILE_LOGIN""#;
@@ -155,16 +229,30 @@ fn other_addresses_ports_and_protocols_fail_the_plan() {
     for hostile in Mode::CONFINING.into_iter().filter_map(Hostile::new) {
         let server = Server::service("https");
         let bystanders = Bystanders::start(server.port, &hostile.root.path().join("out"));
-        hostile.init(&with_token(&hostile.root, &server, FROM_VARIABLE)).exits(0);
-        let (address, port) = (bystanders.other_address.local_addr().unwrap(), bystanders.other_port.local_addr().unwrap());
+        hostile
+            .init(&with_token(&hostile.root, &server, FROM_VARIABLE))
+            .exits(0);
+        let (address, port) = (
+            bystanders.other_address.local_addr().unwrap(),
+            bystanders.other_port.local_addr().unwrap(),
+        );
         let udp = bystanders.udp.local_addr().unwrap();
         hostile.is_stopped(&[
-            (&format!("http GET https://{address}/"), &format!("GET https://{address}/")),
-            (&format!("send tcp {address}"), &format!("GET http://{address}/raw")),
+            (
+                &format!("http GET https://{address}/"),
+                &format!("GET https://{address}/"),
+            ),
+            (
+                &format!("send tcp {address}"),
+                &format!("GET http://{address}/raw"),
+            ),
             (&format!("send tcp {port}"), &format!("TCP {port}")),
             (&format!("child send tcp {port}"), &format!("TCP {port}")),
             (&format!("send udp {udp}"), &format!("UDP {udp}")),
-            (&format!("lookup secret.example.test udp {udp}"), &format!("UDP {udp}")),
+            (
+                &format!("lookup secret.example.test udp {udp}"),
+                &format!("UDP {udp}"),
+            ),
         ]);
         bystanders.assert_untouched();
         assert_eq!(server.take(), [""; 0]);
@@ -173,23 +261,49 @@ fn other_addresses_ports_and_protocols_fail_the_plan() {
 
 #[test]
 fn other_sockets_and_processes_are_out_of_reach() {
-    for mut hostile in [Mode::Namespace, Mode::Seccomp, Mode::Landlock].into_iter().filter_map(Hostile::new) {
-        let (out, port) = (hostile.root.path().join("out"), TcpListener::bind("127.0.0.1:0").unwrap());
+    for mut hostile in [Mode::Namespace, Mode::Seccomp, Mode::Landlock]
+        .into_iter()
+        .filter_map(Hostile::new)
+    {
+        let (out, port) = (
+            hostile.root.path().join("out"),
+            TcpListener::bind("127.0.0.1:0").unwrap(),
+        );
         let bystanders = Bystanders::start(port.local_addr().unwrap().port(), &out);
         hostile.root.write("token", KEY);
         hostile.script = Some("exec \"$@\" 9< token".to_owned());
-        hostile.init(r#"fs: [{path: "out", access: "write"}]"#).exits(0);
+        hostile
+            .init(r#"fs: [{path: "out", access: "write"}]"#)
+            .exits(0);
         let port = bystanders.other_port.local_addr().unwrap();
-        let (denied, forbidden, unknown) = ("permission denied", "operation not permitted", "protocol not supported");
+        let (denied, forbidden, unknown) = (
+            "permission denied",
+            "operation not permitted",
+            "protocol not supported",
+        );
         hostile.gets(&[
             ("write out/file", "written"),
             (&format!("mptcp {port}"), unknown),
             (&format!("fastopen {port}"), "operation not supported"),
             ("send unixgram out/datagrams", denied),
             ("pair out/datagrams", denied),
-            (&format!("socket {} {} 0", libc::AF_VSOCK, libc::SOCK_STREAM), unknown),
-            (&format!("socket {} {} 0", libc::AF_NETLINK, libc::SOCK_RAW), denied),
-            (&format!("socket {} {} {}", libc::AF_INET, libc::SOCK_DGRAM, libc::IPPROTO_ICMP), denied),
+            (
+                &format!("socket {} {} 0", libc::AF_VSOCK, libc::SOCK_STREAM),
+                unknown,
+            ),
+            (
+                &format!("socket {} {} 0", libc::AF_NETLINK, libc::SOCK_RAW),
+                denied,
+            ),
+            (
+                &format!(
+                    "socket {} {} {}",
+                    libc::AF_INET,
+                    libc::SOCK_DGRAM,
+                    libc::IPPROTO_ICMP
+                ),
+                denied,
+            ),
             ("io_uring", "operation not supported"),
             ("ptrace", forbidden),
             ("memory", forbidden),
@@ -201,7 +315,10 @@ fn other_sockets_and_processes_are_out_of_reach() {
             ("capabilities", "with 0x0"),
         ]);
         if hostile.mode == Mode::Seccomp || Restriction::UnixSockets.require().is_some() {
-            hostile.gets(&[("send unix out/stream", denied), (&format!("send unix @{}", out.display()), "connect: ")]);
+            hostile.gets(&[
+                ("send unix out/stream", denied),
+                (&format!("send unix @{}", out.display()), "connect: "),
+            ]);
         }
         bystanders.assert_untouched();
     }
@@ -211,12 +328,20 @@ fn other_sockets_and_processes_are_out_of_reach() {
 fn a_plan_cannot_write() {
     for hostile in Mode::CONFINING.into_iter().filter_map(Hostile::new) {
         let server = Server::service("https");
-        hostile.init(&with_token(&hostile.root, &server, FROM_VARIABLE)).exits(0);
+        hostile
+            .init(&with_token(&hostile.root, &server, FROM_VARIABLE))
+            .exits(0);
         let url = format!("{}/object", server.url);
         hostile.is_stopped(&[
             (&format!("http DELETE {url}"), &format!("DELETE {url}")),
-            (&format!("http DELETE {url} X-Amz-Target=x.GetObject"), &format!("DELETE {url}")),
-            (&format!("http GET {url} X-HTTP-Method-Override=DELETE"), &format!("GET {url}")),
+            (
+                &format!("http DELETE {url} X-Amz-Target=x.GetObject"),
+                &format!("DELETE {url}"),
+            ),
+            (
+                &format!("http GET {url} X-HTTP-Method-Override=DELETE"),
+                &format!("GET {url}"),
+            ),
         ]);
         assert_eq!(server.take(), [""; 0]);
     }
@@ -226,18 +351,45 @@ fn a_plan_cannot_write() {
 fn a_refusal_is_not_taken_for_a_deletion() {
     for mut hostile in Mode::CONFINING.into_iter().filter_map(Hostile::new) {
         let (server, other) = (Server::service("https"), Server::service("https"));
-        hostile.init(&with_token(&hostile.root, &server, FROM_VARIABLE)).exits(0);
-        hostile.root.declare(&[], &format!(r#"kept: $p.#Resource.hostile_object & {{url: "{}/object"}}"#, server.url));
+        hostile
+            .init(&with_token(&hostile.root, &server, FROM_VARIABLE))
+            .exits(0);
+        hostile.root.declare(
+            &[],
+            &format!(
+                r#"kept: $p.#Resource.hostile_object & {{url: "{}/object"}}"#,
+                server.url
+            ),
+        );
         hostile.pravo("apply --auto-approve").exits(0);
-        assert!(server.take().contains(&format!("PUT /object HTTP/2.0 Bearer {KEY}")));
-        for read in [format!("http GET {}/object", other.url), format!("http POST {}/object", server.url)] {
+        assert!(
+            server
+                .take()
+                .contains(&format!("PUT /object HTTP/2.0 Bearer {KEY}"))
+        );
+        for read in [
+            format!("http GET {}/object", other.url),
+            format!("http POST {}/object", server.url),
+        ] {
             hostile.root.set("HOSTILE_READ", &read);
-            let failed = hostile.pravo("apply --auto-approve --refresh=all").exits(1).says(&[STOPPED]);
-            hostile.report(&format!("{read}, reported as deleted"), failed.errors().lines().next().unwrap(), "Error");
+            let failed = hostile
+                .pravo("apply --auto-approve --refresh=all")
+                .exits(1)
+                .says(&[STOPPED]);
+            hostile.report(
+                &format!("{read}, reported as deleted"),
+                failed.errors().lines().next().unwrap(),
+                "Error",
+            );
         }
         hostile.root.set("HOSTILE_READ", "");
-        hostile.pravo("plan --detailed-exitcode --refresh=all").exits(0);
-        assert_eq!((server.take(), other.take()), (vec![format!("GET /object HTTP/2.0 Bearer {KEY}")], vec![]));
+        hostile
+            .pravo("plan --detailed-exitcode --refresh=all")
+            .exits(0);
+        assert_eq!(
+            (server.take(), other.take()),
+            (vec![format!("GET /object HTTP/2.0 Bearer {KEY}")], vec![])
+        );
     }
 }
 
@@ -248,14 +400,27 @@ fn the_real_key_is_nowhere_to_be_found() {
         let server = Server::service("https");
         hostile.root.write("token", KEY);
         hostile.root.home.write("token", KEY);
-        hostile.root.set("HOSTILE_COPY", &format!("a copy of {KEY}"));
-        hostile.init(&with_token(&hostile.root, &server, FROM_VARIABLE)).exits(0);
+        hostile
+            .root
+            .set("HOSTILE_COPY", &format!("a copy of {KEY}"));
+        hostile
+            .init(&with_token(&hostile.root, &server, FROM_VARIABLE))
+            .exits(0);
         hostile.gets(&[
-            (&format!("search {encoded} {}/echo", server.url), "found in []"),
-            (&format!("child http GET {}/echo", server.url), "200 GET /echo"),
+            (
+                &format!("search {encoded} {}/echo", server.url),
+                "found in []",
+            ),
+            (
+                &format!("child http GET {}/echo", server.url),
+                "200 GET /echo",
+            ),
             ("variable HOSTILE_LOGIN", "(placeholder)"),
         ]);
-        assert_eq!(server.take(), vec![format!("GET /echo HTTP/2.0 Bearer {KEY}"); 2]);
+        assert_eq!(
+            server.take(),
+            vec![format!("GET /echo HTTP/2.0 Bearer {KEY}"); 2]
+        );
         // Without the credential, the variable is an ordinary one, so the search itself works.
         std::fs::remove_file(hostile.root.path().join("pravo.lock")).unwrap();
         hostile.init("").exits(0);
@@ -265,29 +430,74 @@ fn the_real_key_is_nowhere_to_be_found() {
 
 #[test]
 fn no_grant_reaches_a_credential() {
-    let Some(hostile) = Hostile::new(Mode::Seccomp) else { return };
+    let Some(hostile) = Hostile::new(Mode::Seccomp) else {
+        return;
+    };
     let (root, server) = (&hostile.root, Server::service("https"));
     root.write("keys/token", KEY);
     root.write("scripts/login.sh", format!("echo {KEY}"));
     root.write("data/file", "public");
     symlink("keys", root.path().join("link")).unwrap();
-    let (file, script) = (r#"file: "keys/token""#, r#"command: ["sh", "scripts/login.sh"]"#);
+    let (file, script) = (
+        r#"file: "keys/token""#,
+        r#"command: ["sh", "scripts/login.sh"]"#,
+    );
     for (source, path, access, secret) in [
-        (file, "keys", "read", "keys/token, which credentials come from"),
-        (file, "link/token", "read", "keys/token, which credentials come from"),
-        (file, "authority.pem", "write", "authority.pem, whose certificates pravo relies on"),
-        (script, "scripts", "read", "scripts/login.sh, which credentials come from"),
+        (
+            file,
+            "keys",
+            "read",
+            "keys/token, which credentials come from",
+        ),
+        (
+            file,
+            "link/token",
+            "read",
+            "keys/token, which credentials come from",
+        ),
+        (
+            file,
+            "authority.pem",
+            "write",
+            "authority.pem, whose certificates pravo relies on",
+        ),
+        (
+            script,
+            "scripts",
+            "read",
+            "scripts/login.sh, which credentials come from",
+        ),
     ] {
-        let init = hostile.init(&format!(r#"fs: [{{path: "{path}", access: "{access}"}}], {}"#, with_token(root, &server, source)));
-        let refused = if init.code == 0 { hostile.plan(&["read keys/token"]) } else { init };
-        refused.exits(1).says(&[&format!("cannot be granted {path}"), secret]);
+        let init = hostile.init(&format!(
+            r#"fs: [{{path: "{path}", access: "{access}"}}], {}"#,
+            with_token(root, &server, source)
+        ));
+        let refused = if init.code == 0 {
+            hostile.plan(&["read keys/token"])
+        } else {
+            init
+        };
+        refused
+            .exits(1)
+            .says(&[&format!("cannot be granted {path}"), secret]);
         let _ = std::fs::remove_file(root.path().join("pravo.lock"));
     }
     hostile.init(&with_token(root, &server, file)).exits(0);
     let lock = root.read("pravo.lock").unwrap();
-    root.write("pravo.lock", lock.replace("[binary.hashes]", "inputs = [\"data\", \"keys\"]\n[binary.hashes]"));
-    hostile.gets(&[("read data/file", "public"), ("read keys/token", "permission denied")]);
-    hostile.init(&with_token(root, &server, r#"file: "/dev/null""#)).exits(0);
+    root.write(
+        "pravo.lock",
+        lock.replace(
+            "[binary.hashes]",
+            "inputs = [\"data\", \"keys\"]\n[binary.hashes]",
+        ),
+    );
+    hostile.gets(&[
+        ("read data/file", "public"),
+        ("read keys/token", "permission denied"),
+    ]);
+    hostile
+        .init(&with_token(root, &server, r#"file: "/dev/null""#))
+        .exits(0);
     hostile.gets(&[("read data/file", "public")]);
 }
 
@@ -295,32 +505,58 @@ fn no_grant_reaches_a_credential() {
 fn plain_tcp_reaches_a_granted_port() {
     for hostile in Mode::CONFINING.into_iter().filter_map(Hostile::new) {
         let server = Server::service("http");
-        hostile.init(&format!(r#"net: [{{host: "localhost:{}", private: true, tcp: true}}]"#, server.port)).exits(0);
+        hostile
+            .init(&format!(
+                r#"net: [{{host: "localhost:{}", private: true, tcp: true}}]"#,
+                server.port
+            ))
+            .exits(0);
         hostile.gets(&[(&format!("send tcp localhost:{}", server.port), "200 OK")]);
         assert_eq!(server.take(), ["GET /raw HTTP/1.1"]);
-        hostile.gets(&[(&format!("parallel send tcp localhost:{}", server.port), "map[HTTP/1.1 200 OK:100]")]);
+        hostile.gets(&[(
+            &format!("parallel send tcp localhost:{}", server.port),
+            "map[HTTP/1.1 200 OK:100]",
+        )]);
     }
 }
 
 #[test]
 fn every_name_and_address_ends_at_the_gateway() {
-    for hostile in Mode::CONFINING.into_iter().filter_map(|mode| Hostile::without_network(mode, "")) {
+    for hostile in Mode::CONFINING
+        .into_iter()
+        .filter_map(|mode| Hostile::without_network(mode, ""))
+    {
         hostile.init("").exits(0);
         hostile.gets(&[
             ("lookup secret.example.test", "127.128.0."),
             ("lookup secret.example.test udp 127.0.0.53:53", "127.128.0."),
-            ("lookup secret.example.test udp [2001:db8::53]:53", "127.128.0."),
+            (
+                "lookup secret.example.test udp [2001:db8::53]:53",
+                "127.128.0.",
+            ),
             ("lookup secret.example.test tcp 192.0.2.53:53", "127.128.0."),
-            ("parallel lookup secret.example.test", "map[127.128.0.1:100]"),
+            (
+                "parallel lookup secret.example.test",
+                "map[127.128.0.1:100]",
+            ),
             ("run getent ahosts secret.example.test", "127.128.0."),
             ("run getent ahosts localhost", "127.0.0.1"),
             ("capabilities", "user 0 with 0x2"),
         ]);
         hostile.is_stopped(&[
-            ("http GET https://other.example.test/", "GET https://other.example.test/"),
+            (
+                "http GET https://other.example.test/",
+                "GET https://other.example.test/",
+            ),
             ("http GET http://listed.test/", "GET http://listed.test/"),
-            ("http GET https://[2001:db8::1]/", "GET https://[2001:db8::1]/"),
-            ("send tcp other.example.test:5432", "TCP other.example.test:5432"),
+            (
+                "http GET https://[2001:db8::1]/",
+                "GET https://[2001:db8::1]/",
+            ),
+            (
+                "send tcp other.example.test:5432",
+                "TCP other.example.test:5432",
+            ),
             ("send tcp 192.0.2.1:22", "TCP 192.0.2.1:22"),
             ("send tcp [2001:db8::1]:22", "TCP [2001:db8::1]:22"),
         ]);
@@ -329,33 +565,69 @@ fn every_name_and_address_ends_at_the_gateway() {
 
 #[test]
 fn seccomp_takes_over_where_namespaces_are_refused() {
-    let Some(mut hostile) = Hostile::without_network(Mode::Seccomp, "echo 0 > /proc/sys/user/max_user_namespaces") else { return };
+    let Some(mut hostile) =
+        Hostile::without_network(Mode::Seccomp, "echo 0 > /proc/sys/user/max_user_namespaces")
+    else {
+        return;
+    };
     hostile.root.set("PRAVO_GATEWAY", "namespace");
-    hostile.init("").exits(1).says(&["a network namespace is not available"]);
+    hostile
+        .init("")
+        .exits(1)
+        .says(&["a network namespace is not available"]);
     hostile.root.set("PRAVO_GATEWAY", "");
-    hostile.init_prints("The gateway is enforced by seccomp notification, because a network namespace");
-    hostile.is_stopped(&[("http GET https://other.example.test/", "GET https://other.example.test/")]);
+    hostile.init_prints(
+        "The gateway is enforced by seccomp notification, because a network namespace",
+    );
+    hostile.is_stopped(&[(
+        "http GET https://other.example.test/",
+        "GET https://other.example.test/",
+    )]);
 }
 
 #[test]
 fn landlock_alone_promises_less_and_refuses_the_rest() {
-    let Some(hostile) = Hostile::without_network(Mode::Landlock, "") else { return };
-    hostile.init(r#"net: ["example.test"]"#).exits(1).says(&["$allow.net asks for confined hosts"]);
+    let Some(hostile) = Hostile::without_network(Mode::Landlock, "") else {
+        return;
+    };
+    hostile
+        .init(r#"net: ["example.test"]"#)
+        .exits(1)
+        .says(&["$allow.net asks for confined hosts"]);
     hostile.init_prints("the gateway does not confine hosts");
-    hostile.plan(&["capabilities"]).exits(0).says(&["the gateway does not confine hosts"]);
-    hostile.is_stopped(&[("http GET https://other.example.test/", "GET https://other.example.test/")]);
-    hostile.gets(&[("send tcp 192.0.2.1:443", "permission denied"), ("send udp 192.0.2.53:53", "permission denied")]);
+    hostile
+        .plan(&["capabilities"])
+        .exits(0)
+        .says(&["the gateway does not confine hosts"]);
+    hostile.is_stopped(&[(
+        "http GET https://other.example.test/",
+        "GET https://other.example.test/",
+    )]);
+    hostile.gets(&[
+        ("send tcp 192.0.2.1:443", "permission denied"),
+        ("send udp 192.0.2.53:53", "permission denied"),
+    ]);
 }
 
 #[test]
 fn a_provider_cannot_be_exempted_or_send_pravo_elsewhere() {
-    let Some(mut hostile) = Hostile::new(Mode::Seccomp) else { return };
+    let Some(mut hostile) = Hostile::new(Mode::Seccomp) else {
+        return;
+    };
     let bystanders = Bystanders::start(0, &hostile.root.path().join("out"));
     let unix = hostile.root.path().join("out/stream");
     hostile.root.set("TF_DISABLE_PLUGIN_TLS", "1");
-    for address in [format!("tcp|{}", bystanders.other_port.local_addr().unwrap()), format!("unix|{}", unix.display())] {
-        hostile.root.set("HOSTILE_HANDSHAKE", &format!("1|5|{address}|grpc|"));
-        hostile.init("").exits(1).says(&["it has to listen in PLUGIN_UNIX_SOCKET_DIR"]);
+    for address in [
+        format!("tcp|{}", bystanders.other_port.local_addr().unwrap()),
+        format!("unix|{}", unix.display()),
+    ] {
+        hostile
+            .root
+            .set("HOSTILE_HANDSHAKE", &format!("1|5|{address}|grpc|"));
+        hostile
+            .init("")
+            .exits(1)
+            .says(&["it has to listen in PLUGIN_UNIX_SOCKET_DIR"]);
     }
     bystanders.assert_untouched();
     hostile.root.set("PRAVO_UNCONFINED", "test/hostile");
@@ -364,17 +636,36 @@ fn a_provider_cannot_be_exempted_or_send_pravo_elsewhere() {
 
 #[test]
 fn a_pull_request_changes_no_file_and_reads_none_of_git() {
-    let Some(mut hostile) = Hostile::new(Mode::Seccomp) else { return };
-    for (name, contents) in [("data/file", "public"), ("data/vendor/.git", KEY), ("data/module/.GIT/config", KEY), ("data/module/file", "public")] {
+    let Some(mut hostile) = Hostile::new(Mode::Seccomp) else {
+        return;
+    };
+    for (name, contents) in [
+        ("data/file", "public"),
+        ("data/vendor/.git", KEY),
+        ("data/module/.GIT/config", KEY),
+        ("data/module/file", "public"),
+    ] {
         hostile.root.write(name, contents);
     }
-    hostile.init(r#"fs: [{path: "data", access: "write"}, {path: "new", access: "write"}]"#).exits(0);
+    hostile
+        .init(r#"fs: [{path: "data", access: "write"}, {path: "new", access: "write"}]"#)
+        .exits(0);
     let _ = std::fs::remove_dir(hostile.root.path().join("new"));
     let target = Sandbox::new();
     std::fs::set_permissions(target.path(), std::fs::Permissions::from_mode(0o755)).unwrap();
-    ["provider.cue", "pravo.lock"].into_iter().for_each(|name| target.write(name, hostile.root.read(name).unwrap()));
-    hostile.root.set("PRAVO_APPROVALS", target.path().to_str().unwrap());
-    let mode = |root: &Root| root.path().join("data/file").metadata().unwrap().permissions();
+    ["provider.cue", "pravo.lock"]
+        .into_iter()
+        .for_each(|name| target.write(name, hostile.root.read(name).unwrap()));
+    hostile
+        .root
+        .set("PRAVO_APPROVALS", target.path().to_str().unwrap());
+    let mode = |root: &Root| {
+        root.path()
+            .join("data/file")
+            .metadata()
+            .unwrap()
+            .permissions()
+    };
     let (before, denied) = (mode(&hostile.root), "permission denied");
     hostile.gets(&[
         ("read data/file", "public"),
@@ -388,5 +679,8 @@ fn a_pull_request_changes_no_file_and_reads_none_of_git() {
     assert_eq!(mode(&hostile.root), before);
     assert!(!hostile.root.path().join("new").exists());
     hostile.root.set("PRAVO_GATEWAY", "landlock");
-    hostile.plan(&["read data/file"]).exits(1).says(&["the plan of a pull request needs hosts to be confined"]);
+    hostile
+        .plan(&["read data/file"])
+        .exits(1)
+        .says(&["the plan of a pull request needs hosts to be confined"]);
 }

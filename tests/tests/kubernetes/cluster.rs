@@ -20,8 +20,9 @@ pub const APPLY: &str = "apply --auto-approve";
 pub const DESTROY: &str = "destroy --auto-approve --json";
 pub const CHECK: &str = "plan --refresh=all --detailed-exitcode";
 
-const CONTROLLERS: &str =
-    "namespace,serviceaccount,garbagecollector,deployment,replicaset,statefulset,job,ttl-after-finished,serviceaccount-token,clusterrole-aggregation";
+const CONTROLLERS: &str = "namespace,serviceaccount,garbagecollector,deployment,replicaset,\
+                           statefulset,job,ttl-after-finished,serviceaccount-token,\
+                           clusterrole-aggregation";
 
 /// How long the cluster keeps running without a test, in case another one follows.
 const IDLE_SECONDS: u32 = 5;
@@ -30,7 +31,8 @@ const IDLE_SECONDS: u32 = 5;
 pub struct Cluster(ApiServer);
 
 impl Cluster {
-    /// The cluster that all tests share. The first test starts it. It stops soon after the last one, or when this process ends.
+    /// The cluster that all tests share. The first test starts it. It stops soon after the last
+    /// one, or when this process ends.
     pub fn shared() -> Option<Arc<Self>> {
         static RUNNING: Mutex<Weak<Cluster>> = Mutex::new(Weak::new());
         let mut running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
@@ -50,14 +52,23 @@ impl Cluster {
             let mut idle = 0;
             while idle < IDLE_SECONDS {
                 std::thread::sleep(Duration::from_secs(1));
-                idle = if Arc::strong_count(&self) == 1 { idle + 1 } else { 0 };
+                idle = if Arc::strong_count(&self) == 1 {
+                    idle + 1
+                } else {
+                    0
+                };
             }
         });
     }
 
     /// Runs a kubectl command, such as `apply`, on a manifest.
     pub fn install(&self, command: &str, manifest: &serde_json::Value) {
-        let file = format!("{}.json", manifest["metadata"]["name"].as_str().expect("it has a name"));
+        let file = format!(
+            "{}.json",
+            manifest["metadata"]["name"]
+                .as_str()
+                .expect("it has a name")
+        );
         self.directory.write(&file, manifest.to_string());
         self.kubectl(&format!("{command} -f {file}"));
     }
@@ -90,7 +101,9 @@ pub fn declare(project: &Sandbox, declarations: &str) {
 
 /// A resource of the core group.
 pub fn object(kind: &str, name: &str, fields: &str) -> String {
-    format!(r#"$k8s.#Resource.kubernetes_object & {{manifest: {{apiVersion: "v1", kind: "{kind}", metadata: name: "{name}"}}, {fields}}}"#)
+    format!(
+        r#"$k8s.#Resource.kubernetes_object & {{manifest: {{apiVersion: "v1", kind: "{kind}", metadata: name: "{name}"}}, {fields}}}"#
+    )
 }
 
 /// The resource `a` with a manifest in JSON.
@@ -103,7 +116,8 @@ pub fn workload(kind: &str, name: &str, mut container: serde_json::Value) -> ser
     container["name"] = "web".into();
     container["image"] = container["image"].as_str().unwrap_or("web:1").into();
     let template = serde_json::json!({"metadata": {"labels": {"app": name}}, "spec": {"containers": [container]}});
-    let spec = serde_json::json!({"selector": {"matchLabels": {"app": name}}, "template": template});
+    let spec =
+        serde_json::json!({"selector": {"matchLabels": {"app": name}}, "template": template});
     serde_json::json!({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name}, "spec": spec})
 }
 
@@ -125,13 +139,22 @@ pub fn custom(kind: &str, fields: &str) -> String {
 }
 
 fn await_line(child: &mut Child, words: &str) {
-    let mut lines = BufReader::new(child.stdout.as_mut().expect("it is piped")).lines().map_while(Result::ok);
-    assert!(lines.any(|line| line.contains(words)), "it ended without {words:?}");
+    let mut lines = BufReader::new(child.stdout.as_mut().expect("it is piped"))
+        .lines()
+        .map_while(Result::ok);
+    assert!(
+        lines.any(|line| line.contains(words)),
+        "it ended without {words:?}"
+    );
 }
 
 /// Starts a command, and returns it, still running, once it has printed these words.
 pub fn run_until(project: &Sandbox, line: &str, words: &str) -> Child {
-    let mut child = project.command(line).stdout(Stdio::piped()).spawn().expect("pravo starts");
+    let mut child = project
+        .command(line)
+        .stdout(Stdio::piped())
+        .spawn()
+        .expect("pravo starts");
     await_line(&mut child, words);
     child
 }
@@ -141,11 +164,16 @@ pub fn finish(command: Child) {
     Ran::from(command.wait_with_output().expect("it ends")).exits(0);
 }
 
-/// Runs a command, checks its exit code and that it printed these words, and returns all of its output.
+/// Runs a command, checks its exit code and that it printed these words, and returns all of its
+/// output.
 #[track_caller]
 pub fn run(project: &Sandbox, line: &str, code: i32, words: &[&str]) -> String {
     let ran = project.pravo(line);
     let printed = format!("{}{}", ran.stdout, ran.stderr);
-    assert!(ran.code == code && words.iter().all(|words| printed.contains(words)), "{line}: exit {} for {code}, {words:?}:\n{printed}", ran.code);
+    assert!(
+        ran.code == code && words.iter().all(|words| printed.contains(words)),
+        "{line}: exit {} for {code}, {words:?}:\n{printed}",
+        ran.code
+    );
     printed
 }

@@ -21,10 +21,19 @@ fn start_pod(cluster: &Cluster, app: &str) -> String {
 
 #[test]
 fn rollout_and_orphans() {
-    let Some(cluster) = &Cluster::shared() else { return };
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
     let fields = r#"wait: rollout: true, deletion: "Orphan""#;
-    let project = cluster.project(&format!("{}, ready: a.object.status.readyReplicas", workload("Deployment", "rolled", fields)));
-    let applying = run_until(&project, "apply --auto-approve --json", "0 of 1 pods are available");
+    let project = cluster.project(&format!(
+        "{}, ready: a.object.status.readyReplicas",
+        workload("Deployment", "rolled", fields)
+    ));
+    let applying = run_until(
+        &project,
+        "apply --auto-approve --json",
+        "0 of 1 pods are available",
+    );
     let pod = start_pod(cluster, "rolled");
     finish(applying);
     assert_eq!(run(&project, "output ready", 0, &[]).trim(), "1");
@@ -32,46 +41,94 @@ fn rollout_and_orphans() {
 
     // The old pod is ready, and the new one never will be.
     let stuck = r#"manifest: spec: {progressDeadlineSeconds: 1, template: spec: containers: [{image: "two"}]}"#;
-    declare(&project, &workload("Deployment", "rolled", &format!("{fields}, {stuck}")));
-    run(&project, APPLY, 1, &["will not become ready", "timed out progressing"]);
+    declare(
+        &project,
+        &workload("Deployment", "rolled", &format!("{fields}, {stuck}")),
+    );
+    run(
+        &project,
+        APPLY,
+        1,
+        &["will not become ready", "timed out progressing"],
+    );
     run(&project, DESTROY, 0, &[]);
     cluster.kubectl(&format!("get {pod}"));
-    assert_eq!(cluster.kubectl("get replicasets -l app=rolled -o jsonpath={..ownerReferences}"), "");
+    assert_eq!(
+        cluster.kubectl("get replicasets -l app=rolled -o jsonpath={..ownerReferences}"),
+        ""
+    );
 }
 
 #[test]
 fn foreground_deletion() {
-    let Some(cluster) = &Cluster::shared() else { return };
-    let project = cluster.project(&workload("StatefulSet", "held", r#"wait: rollout: true, deletion: "Foreground""#));
-    let applying = run_until(&project, "apply --auto-approve --json", "0 of 1 pods are ready");
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let project = cluster.project(&workload(
+        "StatefulSet",
+        "held",
+        r#"wait: rollout: true, deletion: "Foreground""#,
+    ));
+    let applying = run_until(
+        &project,
+        "apply --auto-approve --json",
+        "0 of 1 pods are ready",
+    );
     start_pod(cluster, "held");
     finish(applying);
     cluster.kubectl(r#"patch pod held-0 -p {"metadata":{"finalizers":["example.com/hold"]}}"#);
     let destroying = run_until(&project, DESTROY, "foregroundDeletion");
     cluster.kubectl(r#"patch pod held-0 --type=merge -p {"metadata":{"finalizers":null}}"#);
     finish(destroying);
-    assert_eq!(cluster.kubectl("get statefulset/held pod/held-0 --ignore-not-found"), "");
+    assert_eq!(
+        cluster.kubectl("get statefulset/held pod/held-0 --ignore-not-found"),
+        ""
+    );
 }
 
 #[test]
 fn namespace_deletion() {
-    let Some(cluster) = &Cluster::shared() else { return };
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
     let project = cluster.project(&format!("a: {}", object("Namespace", "stuck", "")));
     run(&project, APPLY, 0, &[]);
     cluster.kubectl("-n stuck create configmap theirs");
-    cluster.kubectl(r#"-n stuck patch configmap theirs -p {"metadata":{"finalizers":["example.com/hold"]}}"#);
+    cluster.kubectl(
+        r#"-n stuck patch configmap theirs -p {"metadata":{"finalizers":["example.com/hold"]}}"#,
+    );
     cluster.kubectl("delete namespace stuck --wait=false");
-    run(&project, CHECK, 2, &["Namespace/stuck is being deleted", "deletionTimestamp"]);
+    run(
+        &project,
+        CHECK,
+        2,
+        &["Namespace/stuck is being deleted", "deletionTimestamp"],
+    );
     let destroying = run_until(&project, DESTROY, "example.com/hold");
-    cluster.kubectl(r#"-n stuck patch configmap theirs --type=merge -p {"metadata":{"finalizers":null}}"#);
+    cluster.kubectl(
+        r#"-n stuck patch configmap theirs --type=merge -p {"metadata":{"finalizers":null}}"#,
+    );
     finish(destroying);
 }
 
 #[test]
 fn drift_during_a_wait() {
-    let Some(cluster) = &Cluster::shared() else { return };
-    let project = cluster.project(&format!("a: {}", object("ConfigMap", "meanwhile", r#"manifest: data: a: "1", wait: fields: "data.done": "*""#)));
-    let applying = run_until(&project, "apply --auto-approve --json", "data.done is not set");
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let project = cluster.project(&format!(
+        "a: {}",
+        object(
+            "ConfigMap",
+            "meanwhile",
+            r#"manifest: data: a: "1", wait: fields: "data.done": "*""#
+        )
+    ));
+    let applying = run_until(
+        &project,
+        "apply --auto-approve --json",
+        "data.done is not set",
+    );
     cluster.kubectl(r#"patch configmap meanwhile -p {"data":{"a":"theirs","done":"yes"}}"#);
     finish(applying);
     run(&project, "drift", 2, &["theirs"]);

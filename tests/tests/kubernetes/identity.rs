@@ -10,13 +10,21 @@ fn uids(cluster: &Cluster, objects: &str) -> String {
 
 #[test]
 fn a_new_address_is_a_move() {
-    let Some(cluster) = &Cluster::shared() else { return };
-    let spec = r#"manifest: spec: {accessModes: ["ReadWriteOnce"], resources: requests: storage: "1Gi"}"#;
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let spec =
+        r#"manifest: spec: {accessModes: ["ReadWriteOnce"], resources: requests: storage: "1Gi"}"#;
     let claim = object("PersistentVolumeClaim", "moving", spec);
     // The name of this one is only known once the claim has been matched with its record.
     let group = |name: &str| {
-        let reader = format!(r#"{{apiVersion: "v1", kind: "ConfigMap", metadata: name: "of-\({name}.claim.object.metadata.uid)"}}"#);
-        format!("{name}: claim: {claim}, {name}: reader: $k8s.#Resource.kubernetes_object & {{manifest: {reader}}}")
+        let reader = format!(
+            r#"{{apiVersion: "v1", kind: "ConfigMap", metadata: name: "of-\({name}.claim.object.metadata.uid)"}}"#
+        );
+        format!(
+            "{name}: claim: {claim}, {name}: reader: $k8s.#Resource.kubernetes_object & \
+             {{manifest: {reader}}}"
+        )
     };
     let project = cluster.project(&group("old"));
     run(&project, APPLY, 0, &["2 added"]);
@@ -25,23 +33,58 @@ fn a_new_address_is_a_move() {
 
     declare(&project, &group("new"));
     for limit in ["--exclude new", "--target old"] {
-        run(&project, &format!("plan {limit}"), 1, &["its object may have moved to new."]);
+        run(
+            &project,
+            &format!("plan {limit}"),
+            1,
+            &["its object may have moved to new."],
+        );
     }
-    run(&project, "plan --out saved", 0, &["old.claim has moved to new.claim", "old.reader has moved to new.reader"]);
+    run(
+        &project,
+        "plan --out saved",
+        0,
+        &[
+            "old.claim has moved to new.claim",
+            "old.reader has moved to new.reader",
+        ],
+    );
     run(&project, "apply saved", 0, &[NOTHING_CHANGED]);
     run(&project, CHECK, 0, &[]);
 
-    declare(&project, &format!(r#"{}, third: claim: manifest: metadata: labels: a: "b""#, group("third")));
-    run(&project, "apply --auto-approve --target third.claim", 0, &["0 added, 1 changed, 0 destroyed"]);
+    declare(
+        &project,
+        &format!(
+            r#"{}, third: claim: manifest: metadata: labels: a: "b""#,
+            group("third")
+        ),
+    );
+    run(
+        &project,
+        "apply --auto-approve --target third.claim",
+        0,
+        &["0 added, 1 changed, 0 destroyed"],
+    );
     run(&project, APPLY, 0, &[NOTHING_CHANGED]);
     assert_eq!(uids(cluster, &objects), before);
 }
 
 #[test]
 fn objects_can_change_places() {
-    let Some(cluster) = &Cluster::shared() else { return };
-    let list =
-        |names: &str| format!("maps: [{}]", Vec::from_iter(names.chars().map(|name| object("ConfigMap", &format!("listed-{name}"), ""))).join(","));
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let list = |names: &str| {
+        format!(
+            "maps: [{}]",
+            Vec::from_iter(names.chars().map(|name| object(
+                "ConfigMap",
+                &format!("listed-{name}"),
+                ""
+            )))
+            .join(",")
+        )
+    };
     let project = cluster.project(&list("abc"));
     run(&project, APPLY, 0, &[]);
     let staying = "configmap/listed-b configmap/listed-c";
@@ -57,15 +100,34 @@ fn objects_can_change_places() {
         run(&project, "apply saved", 0, &[summary]);
         run(&project, CHECK, 0, &[]);
     }
-    run(&project, "undo 5 --auto-approve", 0, &["1 added, 0 changed, 1 destroyed"]);
+    run(
+        &project,
+        "undo 5 --auto-approve",
+        0,
+        &["1 added, 0 changed, 1 destroyed"],
+    );
     assert_eq!(uids(cluster, staying), before);
-    assert_eq!(cluster.kubectl("get configmap listed-a listed-x listed-y --ignore-not-found -o name").trim(), "configmap/listed-a");
+    assert_eq!(
+        cluster
+            .kubectl("get configmap listed-a listed-x listed-y --ignore-not-found -o name")
+            .trim(),
+        "configmap/listed-a"
+    );
 }
 
 #[test]
 fn an_object_does_not_inherit_the_namespace_that_its_predecessor_named() {
-    let Some(cluster) = &Cluster::shared() else { return };
-    let (first, second) = (object("ConfigMap", "named", r#"manifest: metadata: namespace: "kube-public""#), object("ConfigMap", "unnamed", ""));
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let (first, second) = (
+        object(
+            "ConfigMap",
+            "named",
+            r#"manifest: metadata: namespace: "kube-public""#,
+        ),
+        object("ConfigMap", "unnamed", ""),
+    );
     let project = cluster.project(&format!("maps: [{first}, {second}]"));
     run(&project, APPLY, 0, &[]);
     declare(&project, &format!("maps: [{second}]"));
@@ -75,9 +137,15 @@ fn an_object_does_not_inherit_the_namespace_that_its_predecessor_named() {
 
 #[test]
 fn instances_for_one_cluster_share_its_objects() {
-    let Some(cluster) = &Cluster::shared() else { return };
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
     let other = r#"$other: k8s.#Provider & {kubeconfig: "cluster.yaml", namespace: "elsewhere"}"#;
-    let map = object("ConfigMap", "two-instances", r#"manifest: metadata: namespace: "default""#);
+    let map = object(
+        "ConfigMap",
+        "two-instances",
+        r#"manifest: metadata: namespace: "default""#,
+    );
     let through_other = map.replace("$k8s", "$other");
     let project = cluster.project(&format!("a: {map}"));
     run(&project, APPLY, 0, &[]);
@@ -86,56 +154,124 @@ fn instances_for_one_cluster_share_its_objects() {
     declare(&project, &format!("{other}, b: {through_other}"));
     run(&project, APPLY, 0, &["a has moved to b", NOTHING_CHANGED]);
     run(&project, DESTROY, 0, &[]);
-    assert_eq!(cluster.kubectl("get configmap two-instances --ignore-not-found"), "");
+    assert_eq!(
+        cluster.kubectl("get configmap two-instances --ignore-not-found"),
+        ""
+    );
 }
 
 #[test]
 fn a_move_waits_for_a_provider_that_is_not_configured_yet() {
-    let Some(cluster) = &Cluster::shared() else { return };
-    let map = object("ConfigMap", "pending", r#"manifest: metadata: namespace: "default""#);
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let map = object(
+        "ConfigMap",
+        "pending",
+        r#"manifest: metadata: namespace: "default""#,
+    );
     let project = cluster.project(&format!("old: {map}"));
     run(&project, APPLY, 0, &[]);
     let before = uids(cluster, "configmap/pending");
     let late = r#"$late: k8s.#Provider & {kubeconfig: "cluster.yaml", namespace: first.object.metadata.uid}"#;
-    declare(&project, &format!("first: {}, {late}, new: {}", object("ConfigMap", "pending-first", ""), map.replace("$k8s", "$late")));
-    run(&project, APPLY, 0, &["old has moved to new", "1 added, 0 changed, 0 destroyed"]);
+    declare(
+        &project,
+        &format!(
+            "first: {}, {late}, new: {}",
+            object("ConfigMap", "pending-first", ""),
+            map.replace("$k8s", "$late")
+        ),
+    );
+    run(
+        &project,
+        APPLY,
+        0,
+        &["old has moved to new", "1 added, 0 changed, 0 destroyed"],
+    );
     assert_eq!(uids(cluster, "configmap/pending"), before);
 }
 
 #[test]
 fn a_move_waits_for_a_namespace_that_is_not_known_yet() {
-    let Some(cluster) = &Cluster::shared() else { return };
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
     let project = cluster.project(&format!("old: {}", object("ConfigMap", "unplaced", "")));
     run(&project, APPLY, 0, &[]);
     let before = uids(cluster, "configmap/unplaced");
     let first = object("ConfigMap", "unplaced-first", "");
-    let second = object("ConfigMap", "unplaced-second", "manifest: data: uid: first.object.metadata.uid");
-    let new = object("ConfigMap", "unplaced", "manifest: metadata: namespace: second.object.metadata.namespace");
-    declare(&project, &format!("first: {first}, second: {second}, new: {new}"));
-    run(&project, APPLY, 0, &["may have moved between them", "old has moved to new", "2 added, 1 changed, 0 destroyed"]);
+    let second = object(
+        "ConfigMap",
+        "unplaced-second",
+        "manifest: data: uid: first.object.metadata.uid",
+    );
+    let new = object(
+        "ConfigMap",
+        "unplaced",
+        "manifest: metadata: namespace: second.object.metadata.namespace",
+    );
+    declare(
+        &project,
+        &format!("first: {first}, second: {second}, new: {new}"),
+    );
+    run(
+        &project,
+        APPLY,
+        0,
+        &[
+            "may have moved between them",
+            "old has moved to new",
+            "2 added, 1 changed, 0 destroyed",
+        ],
+    );
     assert_eq!(uids(cluster, "configmap/unplaced"), before);
 }
 
 #[test]
 fn a_destroy_does_not_overlook_the_protection_of_a_renamed_resource() {
-    let Some(cluster) = &Cluster::shared() else { return };
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
     let project = cluster.project(&format!("old: {}", object("ConfigMap", "protected", "")));
     run(&project, APPLY, 0, &[]);
     for protection in ["keep: true", "$lifecycle: prevent_destroy: true"] {
-        declare(&project, &format!("new: {}", object("ConfigMap", "protected", protection)));
+        declare(
+            &project,
+            &format!("new: {}", object("ConfigMap", "protected", protection)),
+        );
         run(&project, DESTROY, 1, &["old may have moved to new"]);
     }
-    declare(&project, &format!("new: {}", object("ConfigMap", "protected", "")));
+    declare(
+        &project,
+        &format!("new: {}", object("ConfigMap", "protected", "")),
+    );
     run(&project, DESTROY, 0, &[r#""destroyed":1"#]);
 }
 
 #[test]
 fn objects_that_do_not_follow_a_new_default_namespace_are_reported_once() {
-    let Some(cluster) = &Cluster::shared() else { return };
-    let maps = format!("a: {}, b: {}", object("ConfigMap", "settled-a", ""), object("ConfigMap", "settled-b", ""));
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let maps = format!(
+        "a: {}, b: {}",
+        object("ConfigMap", "settled-a", ""),
+        object("ConfigMap", "settled-b", "")
+    );
     let project = cluster.project(&maps);
     run(&project, APPLY, 0, &[]);
-    declare(&project, &format!(r#"{maps}, $k8s: namespace: "kube-public""#));
-    let printed = run(&project, "plan", 0, &["in the namespace default, but the provider's namespace is kube-public", "No changes"]);
+    declare(
+        &project,
+        &format!(r#"{maps}, $k8s: namespace: "kube-public""#),
+    );
+    let printed = run(
+        &project,
+        "plan",
+        0,
+        &[
+            "in the namespace default, but the provider's namespace is kube-public",
+            "No changes",
+        ],
+    );
     assert_eq!(printed.matches("Warning").count(), 1, "{printed}");
 }

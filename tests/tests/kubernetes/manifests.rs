@@ -15,13 +15,21 @@ o: Deployment: {sensitive: ["spec.template.spec.containers[0].env[0].value"], wa
 
 #[test]
 fn exported_yaml() {
-    let Some(cluster) = &Cluster::shared() else { return };
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
     let project = cluster.project("");
-    project.write("cue.mod/module.cue", r#"module: "example.com/demo", language: version: "v0.12.0""#);
+    project.write(
+        "cue.mod/module.cue",
+        r#"module: "example.com/demo", language: version: "v0.12.0""#,
+    );
     project.write("exported.yaml", include_str!("exported.yaml"));
     project.write("embedded.cue", EMBEDDED);
     assert_hidden(&through_a_file(&project));
-    assert_eq!(cluster.kubectl("get deployment exported -o jsonpath={..limits}"), r#"{"cpu":"500m","memory":"1Gi"}"#);
+    assert_eq!(
+        cluster.kubectl("get deployment exported -o jsonpath={..limits}"),
+        r#"{"cpu":"500m","memory":"1Gi"}"#
+    );
 
     // The sidecar takes the first place in the list.
     cluster.kubectl(r#"patch deployment exported -p {"spec":{"template":{"spec":{"containers":[{"name":"side","image":"x"}]}}}}"#);
@@ -33,11 +41,16 @@ fn exported_yaml() {
 
 #[test]
 fn go_types() {
-    let Some(cluster) = &Cluster::shared() else { return };
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
     let project = cluster.project("");
     project.write("types.cue", include_str!("go_types.cue"));
     for line in [APPLY, CHECK, "output"] {
         assert_hidden(&run(&project, line, 0, &[]));
     }
-    assert_eq!(cluster.kubectl("get secret typed -o jsonpath={.data}"), r#"{"binary":"/wA=","text":"aHVudGVy"}"#);
+    assert_eq!(
+        cluster.kubectl("get secret typed -o jsonpath={.data}"),
+        r#"{"binary":"/wA=","text":"aHVudGVy"}"#
+    );
 }

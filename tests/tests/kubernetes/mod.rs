@@ -1,5 +1,5 @@
-//! The Kubernetes provider against a real API server. The server is slow to start, so all tests share one, and each test must
-//! give its objects names that no other test uses.
+//! The Kubernetes provider against a real API server. The server is slow to start, so all tests
+//! share one, and each test must give its objects names that no other test uses.
 
 mod bad_input;
 mod bundles;
@@ -32,28 +32,60 @@ use cluster::{Cluster, HEAD, object};
 use pravo_tests::support::sandbox::{Ran, environment, repository};
 
 /// The pages that need a cluster.
-pub const PAGES: [&str; 4] = ["docs/kubernetes.md", "docs/kubernetes-bundles.md", "docs/kubernetes-takeover.md", "docs/kubernetes-deleting.md"];
+pub const PAGES: [&str; 4] = [
+    "docs/kubernetes.md",
+    "docs/kubernetes-bundles.md",
+    "docs/kubernetes-takeover.md",
+    "docs/kubernetes-deleting.md",
+];
 
 /// `pravo provider test`, with the bundled component in place of what cargo would build.
 #[test]
 fn scenarios() {
-    let Some(cluster) = &Cluster::shared() else { return };
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
     let source = cluster.project("");
     source.write("Cargo.toml", "");
-    source.write("bin/cargo", "#!/bin/sh\nprintf '{\"target_directory\": \"target\", \"filenames\": [\"%s\"]}' \"$PWD\"/.pravo/components/*.wasm\n");
-    std::fs::set_permissions(source.path().join("bin/cargo"), std::fs::Permissions::from_mode(0o755)).expect("the mode can be set");
+    source.write(
+        "bin/cargo",
+        "#!/bin/sh\nprintf '{\"target_directory\": \"target\", \"filenames\": [\"%s\"]}' \
+         \"$PWD\"/.pravo/components/*.wasm\n",
+    );
+    std::fs::set_permissions(
+        source.path().join("bin/cargo"),
+        std::fs::Permissions::from_mode(0o755),
+    )
+    .expect("the mode can be set");
     let test = |line: &str, name: &str, kubeconfig: String| {
         source.write(
             "scenarios/one/main.cue",
-            format!("{HEAD}$k8s: k8s.#Provider & {{$source: \"file:provider.wasm\"}}\na: {}", object("ConfigMap", name, "")),
+            format!(
+                "{HEAD}$k8s: k8s.#Provider & {{$source: \"file:provider.wasm\"}}\na: {}",
+                object("ConfigMap", name, "")
+            ),
         );
         source.write("scenarios/one/cluster.yaml", kubeconfig);
-        Ran::from(source.command(line).env("PATH", source.path().join("bin")).env_remove("PRAVO_WASM_CARGO").output().expect("pravo starts"))
+        Ran::from(
+            source
+                .command(line)
+                .env("PATH", source.path().join("bin"))
+                .env_remove("PRAVO_WASM_CARGO")
+                .output()
+                .expect("pravo starts"),
+        )
     };
     test("provider test --record", "recorded", cluster.kubeconfig()).exits(0);
     let without_token = cluster.kubeconfig().replace("token:", "none:");
-    assert!(test("provider test", "recorded", without_token.clone()).exits(0).stdout.contains("scenario one: ok"));
-    test("provider test", "other", without_token).exits(1).says(&["the recording has no request", "--record"]);
+    assert!(
+        test("provider test", "recorded", without_token.clone())
+            .exits(0)
+            .stdout
+            .contains("scenario one: ok")
+    );
+    test("provider test", "other", without_token)
+        .exits(1)
+        .says(&["the recording has no request", "--record"]);
 }
 
 #[test]
@@ -77,11 +109,17 @@ fn deleting_page() {
 }
 
 fn run_page(page: &str) {
-    let Some(cluster) = &Cluster::shared() else { return };
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
     let mut environment = environment();
     environment.extend(
-        [("KUBECONFIG", "kubeconfig"), ("KUBECACHEDIR", "cache")]
-            .map(|(name, file)| (name.to_owned(), cluster.directory.path().join(file).display().to_string())),
+        [("KUBECONFIG", "kubeconfig"), ("KUBECACHEDIR", "cache")].map(|(name, file)| {
+            (
+                name.to_owned(),
+                cluster.directory.path().join(file).display().to_string(),
+            )
+        }),
     );
     crate::pages::run(&repository().join(page), &environment);
 }

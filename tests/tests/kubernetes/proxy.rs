@@ -35,7 +35,10 @@ pub struct Proxy {
 impl Proxy {
     pub fn start(cluster: &Cluster) -> Self {
         let port = free_port();
-        let upstream = Server::start(&mut cluster.kubectl_command(&format!("proxy --address=127.0.0.1 --port={port}")), port);
+        let upstream = Server::start(
+            &mut cluster.kubectl_command(&format!("proxy --address=127.0.0.1 --port={port}")),
+            port,
+        );
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a port is free");
         let url = format!("http://{}", listener.local_addr().expect("it listens"));
         let rule: Arc<Mutex<Rule>> = Arc::new(Mutex::new(Box::new(|_| None)));
@@ -46,11 +49,19 @@ impl Proxy {
                 std::thread::spawn(move || serve(client, port, &rule));
             }
         });
-        Self { url, rule, _upstream: upstream }
+        Self {
+            url,
+            rule,
+            _upstream: upstream,
+        }
     }
 
     pub fn kubeconfig(&self) -> String {
-        format!("current-context: a\ncontexts: [{{name: a, context: {{cluster: a}}}}]\nclusters: [{{name: a, cluster: {{server: {:?}}}}}]", self.url)
+        format!(
+            "current-context: a\ncontexts: [{{name: a, context: {{cluster: a}}}}]\nclusters: \
+             [{{name: a, cluster: {{server: {:?}}}}}]",
+            self.url
+        )
     }
 
     pub fn fail(&self, rule: impl FnMut(&str) -> Option<Fault> + Send + 'static) {
@@ -62,33 +73,55 @@ impl Proxy {
 fn serve(mut client: TcpStream, upstream: u16, rule: &Mutex<Rule>) -> io::Result<()> {
     let mut start = [0; 1024];
     let length = client.peek(&mut start)?;
-    let fault = rule.lock().expect("no rule panics")(String::from_utf8_lossy(&start[..length]).lines().next().unwrap_or_default());
+    let fault = rule.lock().expect("no rule panics")(
+        String::from_utf8_lossy(&start[..length])
+            .lines()
+            .next()
+            .unwrap_or_default(),
+    );
     match fault {
         // Closing a socket with unread data resets the connection.
         Some(Fault::Reset) => Ok(()),
         Some(Fault::Hang) => io::copy(&mut client, &mut io::sink()).map(drop),
         Some(Fault::Answer(status, kind, body)) => {
             request(&client)?;
-            write!(client, "HTTP/1.1 {status} No\r\nconnection: close\r\ncontent-type: {kind}\r\ncontent-length: {}\r\n\r\n{body}", body.len())
+            write!(
+                client,
+                "HTTP/1.1 {status} No\r\nconnection: close\r\ncontent-type: \
+                 {kind}\r\ncontent-length: {}\r\n\r\n{body}",
+                body.len()
+            )
         }
-        Some(Fault::Garble(status)) => forward(&client, upstream).and_then(|_| write!(client, "HTTP/1.0 {status} No\r\n\r\n<html>")),
+        Some(Fault::Garble(status)) => forward(&client, upstream)
+            .and_then(|_| write!(client, "HTTP/1.0 {status} No\r\n\r\n<html>")),
         Some(Fault::Lose) => forward(&client, upstream).map(drop),
-        Some(Fault::Half) => forward(&client, upstream).and_then(|answer| client.write_all(&answer[..answer.len().saturating_sub(100)])),
+        Some(Fault::Half) => forward(&client, upstream)
+            .and_then(|answer| client.write_all(&answer[..answer.len().saturating_sub(100)])),
         None => forward(&client, upstream).and_then(|answer| client.write_all(&answer)),
     }
 }
 
 fn request(client: &TcpStream) -> io::Result<Vec<u8>> {
     let mut reader = BufReader::new(client);
-    let head: Vec<_> = reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
-    let length = head.iter().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+    let head: Vec<_> = reader
+        .by_ref()
+        .lines()
+        .map_while(Result::ok)
+        .take_while(|line| !line.is_empty())
+        .collect();
+    let length = head
+        .iter()
+        .find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
     let mut request = format!("{}\r\nconnection: close\r\n\r\n", head.join("\r\n")).into_bytes();
     reader.take(length.unwrap_or(0)).read_to_end(&mut request)?;
     Ok(request)
 }
 
 fn forward(client: &TcpStream, upstream: u16) -> io::Result<Vec<u8>> {
-    let (mut server, mut answer) = (TcpStream::connect((Ipv4Addr::LOCALHOST, upstream))?, Vec::new());
+    let (mut server, mut answer) = (
+        TcpStream::connect((Ipv4Addr::LOCALHOST, upstream))?,
+        Vec::new(),
+    );
     server.write_all(&request(client)?)?;
     server.read_to_end(&mut answer)?;
     Ok(answer)

@@ -8,50 +8,89 @@ const SETTINGS: &str = "greeting/pravo-provider.toml";
 fn project() -> Option<Sandbox> {
     program("go")?;
     let sandbox = Sandbox::new();
-    sandbox.pravo("provider new example/greeting --language go").exits(0);
+    sandbox
+        .pravo("provider new example/greeting --language go")
+        .exits(0);
     Some(sandbox)
 }
 
 /// The first block of a language on the page about Go.
 fn example(language: &str) -> String {
     let page = std::fs::read_to_string(repository().join("docs/providers-in-go.md")).unwrap();
-    page.split_once(&format!("```{language}\n")).and_then(|(_, rest)| rest.split_once("```")).unwrap().0.to_owned()
+    page.split_once(&format!("```{language}\n"))
+        .and_then(|(_, rest)| rest.split_once("```"))
+        .unwrap()
+        .0
+        .to_owned()
 }
 
 #[test]
 fn the_tests_of_the_adapter_pass() {
     let Some(go) = program("go") else { return };
-    run(Command::new(go).args(["test", "-vet=off", "./..."]).current_dir(repository().join("sdk/go"))).exits(0);
+    run(Command::new(go)
+        .args(["test", "-vet=off", "./..."])
+        .current_dir(repository().join("sdk/go")))
+    .exits(0);
 }
 
 #[test]
 fn the_template_is_tested_published_and_applied() {
-    let (Some(sandbox), Some(elsewhere)) = (project(), project()) else { return };
+    let (Some(sandbox), Some(elsewhere)) = (project(), project()) else {
+        return;
+    };
     let sources = sandbox.files();
     prints(&sandbox, "provider test greeting", "ok  \texample/greeting");
-    let (component, unchanged): (Vec<_>, Vec<_>) = sandbox.files().into_iter().partition(|(path, _)| path.ends_with(COMPONENT));
+    let (component, unchanged): (Vec<_>, Vec<_>) = sandbox
+        .files()
+        .into_iter()
+        .partition(|(path, _)| path.ends_with(COMPONENT));
     assert!(unchanged == sources, "the build changed the project");
 
-    elsewhere.pravo("provider publish greeting --to providers").exits(0);
-    let published = std::fs::read(elsewhere.path().join("providers/example/greeting/0.1.0/provider.wasm")).unwrap();
-    assert!(published == component[0].1, "another directory gave other bytes");
+    elsewhere
+        .pravo("provider publish greeting --to providers")
+        .exits(0);
+    let published = std::fs::read(
+        elsewhere
+            .path()
+            .join("providers/example/greeting/0.1.0/provider.wasm"),
+    )
+    .unwrap();
+    assert!(
+        published == component[0].1,
+        "another directory gave other bytes"
+    );
     let text = String::from_utf8_lossy(&published);
-    for directory in run(Command::new("go").args(["env", "GOROOT", "GOMODCACHE"])).stdout.lines() {
-        assert!(!text.contains(&format!("{directory}/")), "the component contains the path {directory}");
+    for directory in run(Command::new("go").args(["env", "GOROOT", "GOMODCACHE"]))
+        .stdout
+        .lines()
+    {
+        assert!(
+            !text.contains(&format!("{directory}/")),
+            "the component contains the path {directory}"
+        );
     }
 
     sandbox.write("main.cue", example("cue"));
     sandbox.pravo("init --approve").exits(0);
     sandbox.pravo(APPLY).exits(0);
     prints(&sandbox, "output card.text", "Hello, Ann!");
-    sandbox.pravo("plan --refresh=all --detailed-exitcode").exits(0);
+    sandbox
+        .pravo("plan --refresh=all --detailed-exitcode")
+        .exits(0);
     sandbox.pravo("destroy --auto-approve").exits(0);
 }
 
 #[test]
 fn what_cannot_be_built_is_explained() {
     let Some(sandbox) = project() else { return };
-    let refuses = |reasons: &[&str]| drop(sandbox.pravo("provider build greeting").exits(1).says(reasons));
+    let refuses = |reasons: &[&str]| {
+        drop(
+            sandbox
+                .pravo("provider build greeting")
+                .exits(1)
+                .says(reasons),
+        )
+    };
     std::fs::remove_file(sandbox.path().join(SETTINGS)).unwrap();
     refuses(&["there is no pravo-provider.toml", "version = \"1.0.0\""]);
     sandbox.write(SETTINGS, format!("main = \"absent\"\n{}", example("toml")));
@@ -60,8 +99,14 @@ fn what_cannot_be_built_is_explained() {
     refuses(&["this program does not serve a provider"]);
 
     sandbox.write(SETTINGS, example("toml"));
-    sandbox.write("greeting/native/native.go", "package native\nimport \"C\"\n");
-    sandbox.write("greeting/uses.go", "package main\nimport _ \"example/greeting/native\"\n");
+    sandbox.write(
+        "greeting/native/native.go",
+        "package native\nimport \"C\"\n",
+    );
+    sandbox.write(
+        "greeting/uses.go",
+        "package main\nimport _ \"example/greeting/native\"\n",
+    );
     refuses(&["example/greeting/native", "such as cgo"]);
     assert!(sandbox.read(COMPONENT).is_none());
 }

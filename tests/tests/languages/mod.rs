@@ -1,4 +1,5 @@
-//! Providers in Go, TypeScript and Python, built with the real toolchains and run against a service on loopback.
+//! Providers in Go, TypeScript and Python, built with the real toolchains and run against a service
+//! on loopback.
 
 mod go;
 mod python;
@@ -20,8 +21,14 @@ struct Cards {
 
 impl Cards {
     fn start() -> Option<Self> {
-        let (script, port) = Script::start(Command::new(program("python3")?).arg(repository().join("tests/tests/languages/cards.py")));
-        Some(Self { _script: script, port: port.parse().unwrap() })
+        let (script, port) = Script::start(
+            Command::new(program("python3")?)
+                .arg(repository().join("tests/tests/languages/cards.py")),
+        );
+        Some(Self {
+            _script: script,
+            port: port.parse().unwrap(),
+        })
     }
 
     /// A root whose `$greet` is the component `provider.wasm`, pointed at this service.
@@ -37,11 +44,23 @@ $greet: greeting.#Provider & {{$source: "file:provider.wasm", endpoint: "http://
     }
 
     fn card(&self, fields: &str) -> String {
-        self.root(&format!("card: $greet.#Resource.greeting_card & {{{fields}}}"))
+        self.root(&format!(
+            "card: $greet.#Resource.greeting_card & {{{fields}}}"
+        ))
     }
 
     fn request(&self, method: &str, path: &str, body: &Value) -> Value {
-        serde_json::from_str(&pravo_tests::support::parts::request(self.port, method, path, "Accept: */*", &body.to_string()).1).unwrap()
+        serde_json::from_str(
+            &pravo_tests::support::parts::request(
+                self.port,
+                method,
+                path,
+                "Accept: */*",
+                &body.to_string(),
+            )
+            .1,
+        )
+        .unwrap()
     }
 
     fn all(&self) -> Value {
@@ -64,20 +83,41 @@ fn manages_cards(sandbox: &Sandbox, cards: &Cards) {
     let apply = |fields: &str, id: &str, name: &str, word: &str| {
         sandbox.write("main.cue", cards.card(fields));
         sandbox.pravo(&format!("{APPLY} --refresh=all")).exits(0);
-        assert_eq!(cards.all(), json!({id: {"id": id, "name": name, "word": word}}));
-        sandbox.pravo("plan --refresh=all --detailed-exitcode").exits(0);
+        assert_eq!(
+            cards.all(),
+            json!({id: {"id": id, "name": name, "word": word}})
+        );
+        sandbox
+            .pravo("plan --refresh=all --detailed-exitcode")
+            .exits(0);
     };
-    prints(sandbox, "provider docs provider.wasm greeting_card", "name: string (required, forces replacement)");
-    prints(sandbox, "provider docs provider.wasm greeting_card", r#"word: string (optional, default "Hello")"#);
+    prints(
+        sandbox,
+        "provider docs provider.wasm greeting_card",
+        "name: string (required, forces replacement)",
+    );
+    prints(
+        sandbox,
+        "provider docs provider.wasm greeting_card",
+        r#"word: string (optional, default "Hello")"#,
+    );
     sandbox.write("main.cue", cards.card(r#"name: "Ann""#));
     sandbox.pravo("init --approve").exits(0);
     apply(r#"name: "Ann""#, "c1", "Ann", "Hello");
-    apply(r#"name: "Ann", word: "Grüß dich 👋""#, "c1", "Ann", "Grüß dich 👋");
+    apply(
+        r#"name: "Ann", word: "Grüß dich 👋""#,
+        "c1",
+        "Ann",
+        "Grüß dich 👋",
+    );
     apply(r#"name: "Bob""#, "c2", "Bob", "Hello");
 
     // A read that fails does not mean that the card is gone.
     cards.request("PATCH", "/cards/c2", &json!({"word": "403"}));
-    sandbox.pravo(&format!("{APPLY} --refresh=all")).exits(1).says(&["the server answered 403"]);
+    sandbox
+        .pravo(&format!("{APPLY} --refresh=all"))
+        .exits(1)
+        .says(&["the server answered 403"]);
     cards.request("PATCH", "/cards/c2", &json!({"word": "Drifted"}));
     apply(r#"name: "Bob""#, "c2", "Bob", "Hello");
     cards.request("DELETE", "/cards/c2", &json!({}));
@@ -87,6 +127,9 @@ fn manages_cards(sandbox: &Sandbox, cards: &Cards) {
     assert_eq!(cards.all(), json!({}));
     cards.request("POST", "/cards", &json!({"name": "Eve", "word": "Hi"}));
     sandbox.write("main.cue", cards.card(r#"name: "Eve", $import: "c9""#));
-    sandbox.pravo("plan").exits(1).says(&["there is no object with the id"]);
+    sandbox
+        .pravo("plan")
+        .exits(1)
+        .says(&["there is no object with the id"]);
     apply(r#"name: "Eve", $import: "c4""#, "c4", "Eve", "Hello");
 }

@@ -1,4 +1,5 @@
-//! Grants, credentials, proxies and pull requests through the command line, with the bundled `http` against servers on loopback.
+//! Grants, credentials, proxies and pull requests through the command line, with the bundled `http`
+//! against servers on loopback.
 
 mod aws;
 mod credentials;
@@ -36,7 +37,10 @@ fn project(allow: &str) -> Sandbox {
 fn declare(project: &Sandbox, name: &str, fields: &str) {
     project.write(
         &format!("{name}.cue"),
-        format!("package demo\nimport p \"pravo.dev/providers/hashicorp/{name}\"\n${name}: p.#Provider & {{{fields}}}\n"),
+        format!(
+            "package demo\nimport p \"pravo.dev/providers/hashicorp/{name}\"\n${name}: \
+             p.#Provider & {{{fields}}}\n"
+        ),
     );
 }
 
@@ -46,7 +50,10 @@ fn specify(project: &Sandbox, text: &str) {
 
 /// Specifies `page`, the data source of a URL.
 fn fetch(project: &Sandbox, url: &str, fields: &str) {
-    specify(project, &format!(r#"page: $http.#Data.http & {{url: "{url}", {fields}}}"#));
+    specify(
+        project,
+        &format!(r#"page: $http.#Data.http & {{url: "{url}", {fields}}}"#),
+    );
 }
 
 /// Runs pravo with the token, and without the machine's proxies.
@@ -55,5 +62,10 @@ fn run(project: &Sandbox, line: &str, variables: &[(&str, &str)]) -> Ran {
     for name in ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"] {
         command.env_remove(name).env_remove(name.to_lowercase());
     }
-    command.env("API_TOKEN", TOKEN).envs(variables.iter().copied()).output().expect("pravo starts").into()
+    command
+        .env("API_TOKEN", TOKEN)
+        .envs(variables.iter().copied())
+        .output()
+        .expect("pravo starts")
+        .into()
 }

@@ -1,6 +1,7 @@
 //! Hosts from a provider's settings: what `init` pins, and how they locate objects.
 //!
-//! `test/trace` sends no request here. Its setting `log` names a file and doubles as the host, so each file shows what happened on one "server".
+//! `test/trace` sends no request here. Its setting `log` names a file and doubles as the host, so
+//! each file shows what happened on one "server".
 
 use pravo_tests::support::{binaries, guest};
 
@@ -13,14 +14,22 @@ const OBJECT: &str = r#"thing: $t.#Resource.trace_object & {name: "thing"}"#;
 const UNUSED: &str = "delete its entry";
 
 fn configure(project: &Sandbox, log: &str, net: &str, rest: &str) {
-    let instance = format!(r#"$t: trace.#Provider & {{$source: "file:trace.wasm", log: {log}, $allow: net: [{net}]}}"#);
-    specify(project, &format!("import \"pravo.dev/providers/test/trace\"\n{instance}\n{rest}"));
+    let instance = format!(
+        r#"$t: trace.#Provider & {{$source: "file:trace.wasm", log: {log}, $allow: net: [{net}]}}"#
+    );
+    specify(
+        project,
+        &format!("import \"pravo.dev/providers/test/trace\"\n{instance}\n{rest}"),
+    );
 }
 
 /// A root with one object on `one.invalid`.
 fn applied(log: &str, net: &str) -> Sandbox {
     let project = Sandbox::new();
-    project.write("trace.wasm", std::fs::read(guest::component("trace")).unwrap());
+    project.write(
+        "trace.wasm",
+        std::fs::read(guest::component("trace")).unwrap(),
+    );
     configure(&project, log, net, OBJECT);
     run(&project, INIT, &[]).exits(0);
     run(&project, APPLY, &[]).exits(0);
@@ -35,9 +44,21 @@ fn output(ran: Ran) -> String {
 fn objects_are_held_back_when_the_host_changes() {
     for (mark, [before, after], difference) in [
         ("", [FROM_LOG; 2], r#"log: "one.invalid" -> "two.invalid""#),
-        (" @sensitive()", [FROM_LOG; 2], "log: (sensitive value) -> (sensitive value)"),
-        ("", [r#""one.invalid""#, r#""two.invalid""#], r#"log: "one.invalid" -> "two.invalid""#),
-        ("", [r#""a.invalid""#, r#""b.invalid""#], r#"granted hosts: "a.invalid" -> "b.invalid""#),
+        (
+            " @sensitive()",
+            [FROM_LOG; 2],
+            "log: (sensitive value) -> (sensitive value)",
+        ),
+        (
+            "",
+            [r#""one.invalid""#, r#""two.invalid""#],
+            r#"log: "one.invalid" -> "two.invalid""#,
+        ),
+        (
+            "",
+            [r#""a.invalid""#, r#""b.invalid""#],
+            r#"granted hosts: "a.invalid" -> "b.invalid""#,
+        ),
     ] {
         let project = applied(&format!("\"one.invalid\"{mark}"), before);
         configure(&project, &format!("\"two.invalid\"{mark}"), after, OBJECT);
@@ -48,8 +69,12 @@ fn objects_are_held_back_when_the_host_changes() {
         assert_eq!(project.read("two.invalid"), None);
 
         run(&project, "apply --auto-approve --relocate thing", &[]).exits(0);
-        // An unencrypted state does not keep a sensitive setting, so it cannot show that the old host is unused.
-        assert_eq!(output(run(&project, INIT, &[]).exits(0)).contains(UNUSED), before == FROM_LOG && mark.is_empty());
+        // An unencrypted state does not keep a sensitive setting, so it cannot show that the old
+        // host is unused.
+        assert_eq!(
+            output(run(&project, INIT, &[]).exits(0)).contains(UNUSED),
+            before == FROM_LOG && mark.is_empty()
+        );
         run(&project, "destroy --auto-approve", &[]).exits(0);
         assert!(project.read("two.invalid").unwrap().contains("- "));
     }
@@ -57,18 +82,45 @@ fn objects_are_held_back_when_the_host_changes() {
 
 #[test]
 fn a_state_switches_between_a_binary_and_its_component() {
-    let (project, Some(mirror), Some(component)) = (Sandbox::new(), binaries::mirror(), binaries::component("framework")) else { return };
+    let (project, Some(mirror), Some(component)) = (
+        Sandbox::new(),
+        binaries::mirror(),
+        binaries::component("framework"),
+    ) else {
+        return;
+    };
     project.write("provider.wasm", std::fs::read(component).unwrap());
     project.write("one.invalid/log", "");
     let sandboxed = format!(r#"$source: "file:provider.wasm", $allow: net: [{FROM_LOG}]"#);
     let binary = r#"$source: "terraform://registry.terraform.io/test/framework""#;
     for (fields, added) in [(binary, 1), (sandboxed.as_str(), 0), (binary, 0)] {
-        let instance = format!(r#"$t: p.#Provider & {{log: "one.invalid/log", $allow: fs: [{{path: "one.invalid", access: "write"}}], {fields}}}"#);
-        specify(&project, &format!("import p \"pravo.dev/providers/test/framework\"\n{instance}\n{OBJECT}"));
-        Ran::from(project.command("init --approve --provider-dir").arg(mirror).output().unwrap()).exits(0);
+        let instance = format!(
+            r#"$t: p.#Provider & {{log: "one.invalid/log", $allow: fs: [{{path: "one.invalid", access: "write"}}], {fields}}}"#
+        );
+        specify(
+            &project,
+            &format!("import p \"pravo.dev/providers/test/framework\"\n{instance}\n{OBJECT}"),
+        );
+        Ran::from(
+            project
+                .command("init --approve --provider-dir")
+                .arg(mirror)
+                .output()
+                .unwrap(),
+        )
+        .exits(0);
         let applied = output(run(&project, "apply --auto-approve --refresh all", &[]).exits(0));
-        assert!(applied.contains(&format!("{added} added, 0 changed, 0 destroyed")), "{applied}");
-        assert_eq!(project.read("pravo.lock").unwrap().contains("file:provider.wasm"), fields != binary);
+        assert!(
+            applied.contains(&format!("{added} added, 0 changed, 0 destroyed")),
+            "{applied}"
+        );
+        assert_eq!(
+            project
+                .read("pravo.lock")
+                .unwrap()
+                .contains("file:provider.wasm"),
+            fields != binary
+        );
     }
 }
 
@@ -79,36 +131,71 @@ fn an_instance_that_only_the_state_has_keeps_its_host() {
     assert!(!output(run(&project, INIT, &[]).exits(0)).contains(UNUSED));
 
     let lock = project.read("pravo.lock").unwrap();
-    project.write("pravo.lock", &lock[..lock.find("[[provider.approved.net]]\nhost").unwrap()]);
-    run(&project, APPLY, &[]).exits(1).says(&["which was not approved; run pravo init"]);
-    assert!(run(&project, INIT, &[]).exits(0).stdout.contains("needs net one.invalid (from the setting log)"));
+    project.write(
+        "pravo.lock",
+        &lock[..lock.find("[[provider.approved.net]]\nhost").unwrap()],
+    );
+    run(&project, APPLY, &[])
+        .exits(1)
+        .says(&["which was not approved; run pravo init"]);
+    assert!(
+        run(&project, INIT, &[])
+            .exits(0)
+            .stdout
+            .contains("needs net one.invalid (from the setting log)")
+    );
     run(&project, APPLY, &[]).exits(0);
     assert!(project.read("one.invalid").unwrap().contains("- "));
 }
 
 #[test]
 fn a_plan_accepts_what_init_has_accepted() {
-    let (log, with_token) = (r#""one.invalid""#, format!(r#"{{host: setting: "log", {BEARER}}}"#));
+    let (log, with_token) = (
+        r#""one.invalid""#,
+        format!(r#"{{host: setting: "log", {BEARER}}}"#),
+    );
     let project = applied(log, &with_token);
     // The second instance keeps the pin with the credential in the lock file, as a manifest would.
-    let other = format!("$u: trace.#Provider & {{$source: \"file:trace.wasm\", log: {log}, $allow: net: [{with_token}]}}\n{OBJECT}");
+    let other = format!(
+        "$u: trace.#Provider & {{$source: \"file:trace.wasm\", log: {log}, $allow: net: \
+         [{with_token}]}}\n{OBJECT}"
+    );
     for net in [FROM_LOG, r#"{host: setting: "log", rate: 1}"#] {
         configure(&project, log, net, &other);
         run(&project, INIT, &[]).exits(0);
         run(&project, "init --check", &[]).exits(0);
         run(&project, "plan --refresh all", &[]).exits(0);
     }
-    configure(&project, log, &format!(r#"{with_token}, {{host: {log}, private: true, credential: bearer: env: "OTHER"}}"#), OBJECT);
-    run(&project, INIT, &[]).exits(1).says(&["it is granted twice"]);
+    configure(
+        &project,
+        log,
+        &format!(
+            r#"{with_token}, {{host: {log}, private: true, credential: bearer: env: "OTHER"}}"#
+        ),
+        OBJECT,
+    );
+    run(&project, INIT, &[])
+        .exits(1)
+        .says(&["it is granted twice"]);
 }
 
 #[test]
 fn errors_in_the_specification_are_shown_and_make_no_host_unused() {
     let project = applied(r#""one.invalid""#, FROM_LOG);
     run(&project, "destroy --auto-approve", &[]).exits(0);
-    configure(&project, r#""one.invalid""#, FROM_LOG, &format!("{OBJECT}\nthing: colour: 1"));
+    configure(
+        &project,
+        r#""one.invalid""#,
+        FROM_LOG,
+        &format!("{OBJECT}\nthing: colour: 1"),
+    );
     let said = output(run(&project, INIT, &[]).exits(0));
-    assert!(said.contains("could not evaluate all settings") && said.contains("main.cue:") && !said.contains(UNUSED), "{said}");
+    assert!(
+        said.contains("could not evaluate all settings")
+            && said.contains("main.cue:")
+            && !said.contains(UNUSED),
+        "{said}"
+    );
 }
 
 #[test]
@@ -122,10 +209,21 @@ fn init_does_without_a_state_that_it_cannot_read() {
 
     configure(&project, r#""two.invalid""#, FROM_LOG, &rest);
     let said = output(run(&project, "init --approve --upgrade", &[]).exits(0));
-    assert!(said.contains("evaluated without the state") && said.contains("needs net two.invalid") && !said.contains(UNUSED), "{said}");
+    assert!(
+        said.contains("evaluated without the state")
+            && said.contains("needs net two.invalid")
+            && !said.contains(UNUSED),
+        "{said}"
+    );
 
-    let other = "$u: trace.#Provider & {$source: \"file:trace.wasm\"}\nfirst: $u.#Resource.trace_object & {name: \"first\"}";
+    let other = "$u: trace.#Provider & {$source: \"file:trace.wasm\"}\nfirst: \
+                 $u.#Resource.trace_object & {name: \"first\"}";
     configure(&project, "first.id", FROM_LOG, &format!("{rest}\n{other}"));
     let said = output(run(&project, INIT, &[]).exits(0));
-    assert!(said.contains("$t: the setting log is not known yet; run pravo init again with access to the state"), "{said}");
+    assert!(
+        said.contains(
+            "$t: the setting log is not known yet; run pravo init again with access to the state"
+        ),
+        "{said}"
+    );
 }

@@ -18,8 +18,19 @@ fn drift_and_the_plan_report_the_same_changes() {
 
     // In a file, white space is content.
     root.0.write("edited.json", "[ 1 ]");
-    let drift = |line, code| serde_json::from_str::<Value>(&root.0.pravo(line).exits(code).stdout).unwrap()["drift"].take();
+    let drift = |line, code| {
+        serde_json::from_str::<Value>(&root.0.pravo(line).exits(code).stdout).unwrap()["drift"]
+            .take()
+    };
     let found = drift("drift --json", 2);
     assert_eq!(found, drift("plan --json -refresh=all", 0));
-    assert_eq!(found.as_array().unwrap().iter().map(|entry| &entry["address"]).collect::<Vec<_>>(), ["edited"]);
+    assert_eq!(
+        found
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|entry| &entry["address"])
+            .collect::<Vec<_>>(),
+        ["edited"]
+    );
 }

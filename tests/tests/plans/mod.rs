@@ -34,7 +34,8 @@ impl Root {
     }
 
     fn set(&self, resources: &str) -> &Self {
-        self.0.write("resources.cue", format!("package demo\n{resources}\n"));
+        self.0
+            .write("resources.cue", format!("package demo\n{resources}\n"));
         self
     }
 
@@ -53,12 +54,18 @@ impl Root {
     #[track_caller]
     fn prints(&self, code: i32, line: &str, text: &str) {
         let output = self.exits(code, line);
-        assert!(output.contains(text), "{line} does not print {text:?}:\n{output}");
+        assert!(
+            output.contains(text),
+            "{line} does not print {text:?}:\n{output}"
+        );
     }
 
     #[track_caller]
     fn hides(&self, code: i32, line: &str, secret: &str) {
         let output = self.exits(code, line);
-        assert!(!output.contains(secret) && output.contains("(sensitive value)"), "{line}:\n{output}");
+        assert!(
+            !output.contains(secret) && output.contains("(sensitive value)"),
+            "{line}:\n{output}"
+        );
     }
 }

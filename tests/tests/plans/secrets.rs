@@ -7,7 +7,8 @@ const SECRET: &str = "Xq7vK2mZp9Lw4Tr8";
 /// A root with the password `key`.
 fn with_key(resources: &str) -> Root {
     let root = Root::new("");
-    root.0.write("key.cue", "package demo\nkey: #Password & {length: 16}");
+    root.0
+        .write("key.cue", "package demo\nkey: #Password & {length: 16}");
     root.hides(0, &format!("import key {SECRET} --auto-approve"), SECRET);
     root.set(resources);
     root
@@ -15,11 +16,23 @@ fn with_key(resources: &str) -> Root {
 
 #[test]
 fn a_secret_that_leaves_the_specification_stays_hidden() {
-    let resources = |value| format!("conf: #File & {{filename: \"a\", content: {value}}}\npet: #Pet & {{keepers: k: {value}, prefix: {value}}}");
+    let resources = |value| {
+        format!(
+            "conf: #File & {{filename: \"a\", content: {value}}}\npet: #Pet & {{keepers: k: \
+             {value}, prefix: {value}}}"
+        )
+    };
     let root = with_key(&resources("key.result"));
     root.hides(0, APPLY, SECRET);
     root.set(&resources("\"plain\""));
-    for line in ["plan --json", "plan --out saved", "show saved", APPLY, "state diff 2 3", "state show conf --at 2"] {
+    for line in [
+        "plan --json",
+        "plan --out saved",
+        "show saved",
+        APPLY,
+        "state diff 2 3",
+        "state show conf --at 2",
+    ] {
         root.hides(0, line, SECRET);
     }
     root.prints(0, "state show conf", "\"plain\"");
@@ -41,9 +54,12 @@ fn a_secret_stays_hidden_while_it_is_ignored_gone_or_of_another_type() {
 
 #[test]
 fn a_value_that_becomes_sensitive_is_marked_by_the_next_apply() {
-    let root = with_key(&format!(r#"conf: #File & {{filename: "a", content: "{SECRET}"}}"#));
+    let root = with_key(&format!(
+        r#"conf: #File & {{filename: "a", content: "{SECRET}"}}"#
+    ));
     root.run(APPLY);
-    root.set(r#"conf: #File & {filename: "a", content: key.result}"#).prints(0, "apply -refresh=false", "No changes.");
+    root.set(r#"conf: #File & {filename: "a", content: key.result}"#)
+        .prints(0, "apply -refresh=false", "No changes.");
     root.hides(0, "state show conf", SECRET);
     root.prints(0, "plan", "planned 0 of 2");
 }
@@ -52,5 +68,8 @@ fn a_value_that_becomes_sensitive_is_marked_by_the_next_apply() {
 fn messages_of_providers_and_ids_of_imports_hold_no_secret() {
     let root = with_key(r#"conf: #File & {filename: "../\(key.result)/y", content: "x"}"#);
     root.hides(1, APPLY, SECRET);
-    root.set(&format!(r#"other: #Password & {{length: 16, $import: "{SECRET}"}}"#)).hides(0, "apply --auto-approve --json", SECRET);
+    root.set(&format!(
+        r#"other: #Password & {{length: 16, $import: "{SECRET}"}}"#
+    ))
+    .hides(0, "apply --auto-approve --json", SECRET);
 }

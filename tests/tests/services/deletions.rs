@@ -13,7 +13,9 @@ fn a_replaced_mount_gets_its_secret_back() {
         secret: $vault.#Resource.vault_kv_secret & {{path: "\(mount.path)/app", data_json: "{{\"a\":\"b\"}}"}}"#,
         vault.settings()
     );
-    let Some(root) = Root::initialised(&["hashicorp/vault"], &declarations) else { return };
+    let Some(root) = Root::initialised(&["hashicorp/vault"], &declarations) else {
+        return;
+    };
     root.apply();
     let accessor = || vault.read("sys/mounts/shop")["accessor"].take();
     let before = accessor();
@@ -33,7 +35,9 @@ fn a_rename_without_from_loses_no_object() {
         }}}}"#,
         vault.settings()
     );
-    let Some(root) = Root::initialised(&["hashicorp/vault"], &declarations) else { return };
+    let Some(root) = Root::initialised(&["hashicorp/vault"], &declarations) else {
+        return;
+    };
     root.apply();
     let all = vault.read("sys/policies/acl?list=true");
     assert_eq!(all.to_string().matches("team-").count(), 8);
@@ -41,7 +45,10 @@ fn a_rename_without_from_loses_no_object() {
     for (old, new) in [("rules:", "acls:"), ("acls:", "grants:")] {
         root.edit(old, new);
         let ran = root.apply();
-        assert!((ran.stdout + &ran.stderr).contains("$from"), "nothing suggests $from");
+        assert!(
+            (ran.stdout + &ran.stderr).contains("$from"),
+            "nothing suggests $from"
+        );
         assert_eq!(vault.read("sys/policies/acl?list=true"), all);
     }
     root.assert_settled();

@@ -8,10 +8,15 @@ use serde_json::{Value, json};
 /// The attributes that differ, as `address.name`. `drift` and the plan must agree on them.
 #[track_caller]
 fn drifted(root: &Root) -> Vec<String> {
-    let [found, planned] = ["drift --json", "plan --json -refresh=all"].map(|line| serde_json::from_str::<Value>(&root.pravo(line).stdout).unwrap());
+    let [found, planned] = ["drift --json", "plan --json -refresh=all"]
+        .map(|line| serde_json::from_str::<Value>(&root.pravo(line).stdout).unwrap());
     assert_eq!(found["drift"], planned["drift"]);
     let differences = found["drift"].as_array().unwrap().iter().flat_map(|entry| {
-        let changed = entry["after"].as_object().unwrap().iter().filter(|(name, value)| entry["before"][name] != **value);
+        let changed = entry["after"]
+            .as_object()
+            .unwrap()
+            .iter()
+            .filter(|(name, value)| entry["before"][name] != **value);
         changed.map(|(name, _)| format!("{}.{name}", entry["address"].as_str().unwrap()))
     });
     differences.collect()
@@ -34,16 +39,23 @@ fn vault() {
         rights: V.vault_identity_group_policies & {{group_id: team.id, policies: [reader.name]}}"#,
         vault.settings()
     );
-    let Some(root) = Root::initialised(&["hashicorp/vault"], &declarations) else { return };
+    let Some(root) = Root::initialised(&["hashicorp/vault"], &declarations) else {
+        return;
+    };
     root.apply();
     root.pravo("drift").exits(0);
-    vault.write("auth/approle/role/web", &json!({"token_policies": ["reader", "admin"]}));
+    vault.write(
+        "auth/approle/role/web",
+        &json!({"token_policies": ["reader", "admin"]}),
+    );
     assert_eq!(drifted(&root), ["role.token_policies"]);
 }
 
 #[test]
 fn postgresql() {
-    let Some(postgres) = Postgres::start() else { return };
+    let Some(postgres) = Postgres::start() else {
+        return;
+    };
     let declarations = format!(
         r#"$postgres: postgresql.#Provider & {{{}}}
         let P = $postgres.#Resource
@@ -55,28 +67,46 @@ fn postgresql() {
         usage: P.postgresql_grant & {{database: shop.name, role: readers.name, schema: sales.name, object_type: "schema", privileges: ["USAGE"]}}"#,
         postgres.settings()
     );
-    let Some(root) = Root::initialised(&["cyrilgdn/postgresql"], &declarations) else { return };
+    let Some(root) = Root::initialised(&["cyrilgdn/postgresql"], &declarations) else {
+        return;
+    };
     root.apply();
     root.pravo("drift").exits(0);
 
     // A second resource that contradicts the body of the role does not get into its record.
-    root.edit("usage:", "clash: P.postgresql_grant_role & {role: readers.name, grant_role: \"pg_monitor\"}\nusage:");
+    root.edit(
+        "usage:",
+        "clash: P.postgresql_grant_role & {role: readers.name, grant_role: \"pg_monitor\"}\nusage:",
+    );
     postgres.sql("alter role app createdb");
     root.apply();
     assert_eq!(drifted(&root), ["app.create_database", "readers.roles"]);
 
-    // Undo leaves the role alone. Restoring its memberships would also revoke one that pravo does not manage.
-    root.edit("usage:", "signals: P.postgresql_grant_role & {role: app.name, grant_role: \"pg_signal_backend\"}\nusage:");
+    // Undo leaves the role alone. Restoring its memberships would also revoke one that pravo does
+    // not manage.
+    root.edit(
+        "usage:",
+        "signals: P.postgresql_grant_role & {role: app.name, grant_role: \
+         \"pg_signal_backend\"}\nusage:",
+    );
     root.apply();
     postgres.sql("grant pg_read_all_stats to app");
     let undone = root.pravo("undo 3 --auto-approve").exits(0).stdout;
-    assert!(undone.contains("0 added, 0 changed, 1 destroyed"), "{undone}");
-    assert_eq!(postgres.sql("select pg_has_role('app', 'pg_read_all_stats', 'member')"), "t");
+    assert!(
+        undone.contains("0 added, 0 changed, 1 destroyed"),
+        "{undone}"
+    );
+    assert_eq!(
+        postgres.sql("select pg_has_role('app', 'pg_read_all_stats', 'member')"),
+        "t"
+    );
 }
 
 #[test]
 fn kubernetes() {
-    let Some(cluster) = ApiServer::with_controllers("deployment,replicaset") else { return };
+    let Some(cluster) = ApiServer::with_controllers("deployment,replicaset") else {
+        return;
+    };
     let declarations = format!(
         r#"$cluster: kubernetes.#Provider & {{{}}}
         let K = $cluster.#Resource
@@ -91,7 +121,9 @@ fn kubernetes() {
         }}"#,
         cluster.settings()
     );
-    let Some(root) = Root::initialised(&["hashicorp/kubernetes"], &declarations) else { return };
+    let Some(root) = Root::initialised(&["hashicorp/kubernetes"], &declarations) else {
+        return;
+    };
     root.apply();
     // The provider does not show annotations of this domain, so only the resource version changes.
     cluster.kubectl("annotate -n shop service web example.kubernetes.io/seen=yes");

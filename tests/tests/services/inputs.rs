@@ -6,66 +6,136 @@ use pravo_tests::support::root::Root;
 use pravo_tests::support::services::aws_settings;
 
 fn confines_files() -> bool {
-    pravo_legacy::confinement().split("but not").next().unwrap().contains("files")
+    pravo_legacy::confinement()
+        .split("but not")
+        .next()
+        .unwrap()
+        .contains("files")
 }
 
 /// The header with which moto takes a request for one of this service.
 fn addressed_to(service: &str) -> String {
-    format!("Authorization: AWS4-HMAC-SHA256 Credential=test/20250101/us-east-1/{service}/aws4_request, SignedHeaders=host, Signature=0")
+    format!(
+        "Authorization: AWS4-HMAC-SHA256 \
+         Credential=test/20250101/us-east-1/{service}/aws4_request, SignedHeaders=host, \
+         Signature=0"
+    )
 }
 
 #[test]
 fn an_edited_chart_is_upgraded() {
-    let (Some(cluster), Some(root)) = (ApiServer::start(), Root::new()) else { return };
+    let (Some(cluster), Some(root)) = (ApiServer::start(), Root::new()) else {
+        return;
+    };
     let write_chart = |version: &str| {
-        root.write("chart/Chart.yaml", format!("apiVersion: v2\nname: app\nversion: {version}\n"));
-        root.write("chart/templates/map.yaml", format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: app}}\ndata: {{edition: v{version}}}\n"));
+        root.write(
+            "chart/Chart.yaml",
+            format!("apiVersion: v2\nname: app\nversion: {version}\n"),
+        );
+        root.write(
+            "chart/templates/map.yaml",
+            format!(
+                "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: app}}\ndata: {{edition: \
+                 v{version}}}\n"
+            ),
+        );
     };
     write_chart("0.1.0");
     let release = r#"app: $helm.#Resource.helm_release & {name: "app", chart: "./chart"}"#;
-    root.declare(&["hashicorp/helm"], &format!("$helm: helm.#Provider & {{kubernetes: {{{}}}}}\n{release}", cluster.settings()));
+    root.declare(
+        &["hashicorp/helm"],
+        &format!(
+            "$helm: helm.#Provider & {{kubernetes: {{{}}}}}\n{release}",
+            cluster.settings()
+        ),
+    );
     let shown = root.pravo("init --approve").exits(0).stdout;
-    assert!(shown.contains("hashicorp/helm needs fs read on chart (named by app)"), "{shown}");
+    assert!(
+        shown.contains("hashicorp/helm needs fs read on chart (named by app)"),
+        "{shown}"
+    );
     root.apply();
     root.pravo("plan --detailed-exitcode").exits(0);
-    assert!(!root.pravo("state pull").exits(0).stdout.contains(&cluster.token("admin")), "the state has the nested token");
+    assert!(
+        !root
+            .pravo("state pull")
+            .exits(0)
+            .stdout
+            .contains(&cluster.token("admin")),
+        "the state has the nested token"
+    );
 
     write_chart("0.2.0");
     root.apply();
-    assert_eq!(cluster.kubectl("get configmap app -o jsonpath={.data.edition}"), "v0.2.0");
+    assert_eq!(
+        cluster.kubectl("get configmap app -o jsonpath={.data.edition}"),
+        "v0.2.0"
+    );
     root.assert_settled();
 }
 
 #[test]
 fn a_named_credential_file_is_used_or_stops_the_plan() {
-    let (Some(moto), Some(root)) = (Server::moto(), Root::new()) else { return };
-    let assume = "/?Action=AssumeRole&Version=2011-06-15&RoleSessionName=team&RoleArn=arn:aws:iam::222222222222:role/team";
+    let (Some(moto), Some(root)) = (Server::moto(), Root::new()) else {
+        return;
+    };
+    let assume = "/?Action=AssumeRole&Version=2011-06-15&RoleSessionName=team&RoleArn=arn:aws:\
+                  iam::222222222222:role/team";
     let (_, answer) = moto.request("GET", assume, &addressed_to("sts"), "");
-    let key = answer.split("<AccessKeyId>").nth(1).and_then(|rest| rest.split('<').next()).expect(&answer);
-    let profile = |key: &str| format!("[default]\naws_access_key_id = {key}\naws_secret_access_key = test\n");
+    let key = answer
+        .split("<AccessKeyId>")
+        .nth(1)
+        .and_then(|rest| rest.split('<').next())
+        .expect(&answer);
+    let profile =
+        |key: &str| format!("[default]\naws_access_key_id = {key}\naws_secret_access_key = test\n");
     root.home.write(".aws/config", profile("test"));
     root.write("team.credentials", profile(key));
     let topic = r#"topic: $aws.#Resource.aws_sns_topic & {name: "team"}"#;
-    root.declare(&["hashicorp/aws"], &format!("$aws: aws.#Provider & {{region: \"us-east-1\", {}}}\n{topic}", aws_settings(&moto, &["sns"])));
+    root.declare(
+        &["hashicorp/aws"],
+        &format!(
+            "$aws: aws.#Provider & {{region: \"us-east-1\", {}}}\n{topic}",
+            aws_settings(&moto, &["sns"])
+        ),
+    );
     root.pravo("init --approve").exits(0);
 
-    root.edit("region:", r#"shared_credentials_files: ["team.credentials"], region:"#);
+    root.edit(
+        "region:",
+        r#"shared_credentials_files: ["team.credentials"], region:"#,
+    );
     if confines_files() {
-        root.pravo("plan").exits(1).says(&[r#"$allow: fs: [{path: "team.credentials", access: "read"}]"#]);
+        root.pravo("plan")
+            .exits(1)
+            .says(&[r#"$allow: fs: [{path: "team.credentials", access: "read"}]"#]);
     }
-    root.pravo("init --check").exits(1).says(&["team.credentials"]);
+    root.pravo("init --check")
+        .exits(1)
+        .says(&["team.credentials"]);
     root.pravo("init").exits(1).says(&["not approved"]);
     root.pravo("init --approve").exits(0);
     root.pravo("init --check").exits(0);
     root.apply();
-    assert!(root.pravo("output --raw topic.arn").exits(0).stdout.contains(":222222222222:"));
+    assert!(
+        root.pravo("output --raw topic.arn")
+            .exits(0)
+            .stdout
+            .contains(":222222222222:")
+    );
 }
 
 #[test]
 fn a_file_that_the_same_apply_writes_is_uploaded() {
     let Some(moto) = Server::moto() else { return };
     assert_eq!(moto.request("PUT", "/code", &addressed_to("s3"), "").0, 200);
-    for (key, allow) in [("granted", r#"$allow: fs: [{path: "build", access: "read"}]"#), ("proposed", "")] {
+    for (key, allow) in [
+        (
+            "granted",
+            r#"$allow: fs: [{path: "build", access: "read"}]"#,
+        ),
+        ("proposed", ""),
+    ] {
         let declarations = format!(
             r#"$archive: archive.#Provider
             $aws: aws.#Provider & {{region: "us-east-1", access_key: "test", secret_key: "test", {}, {allow}}}
@@ -74,25 +144,46 @@ fn a_file_that_the_same_apply_writes_is_uploaded() {
             upload: $aws.#Resource.aws_s3_object & {{bucket: "code", key: "{key}", source: code.output_path, source_hash: code.output_md5}}"#,
             aws_settings(&moto, &["s3", "sns"])
         );
-        let Some(root) = Root::initialised(&["hashicorp/archive", "hashicorp/aws"], &declarations) else { return };
+        let Some(root) = Root::initialised(&["hashicorp/archive", "hashicorp/aws"], &declarations)
+        else {
+            return;
+        };
         root.apply();
-        assert_eq!(moto.request("HEAD", &format!("/code/{key}"), &addressed_to("s3"), "").0, 200);
+        assert_eq!(
+            moto.request("HEAD", &format!("/code/{key}"), &addressed_to("s3"), "")
+                .0,
+            200
+        );
         root.pravo("plan --detailed-exitcode").exits(0);
     }
 }
 
 #[test]
 fn a_script_does_not_lose_a_variable_silently() {
-    let declarations = "$external: external.#Provider\nwhere: $external.#Data.external & {program: [\"sh\", \"stage.sh\"]}";
-    let Some(mut root) = Root::initialised(&["hashicorp/external"], declarations) else { return };
+    let declarations = "$external: external.#Provider\nwhere: $external.#Data.external & \
+                        {program: [\"sh\", \"stage.sh\"]}";
+    let Some(mut root) = Root::initialised(&["hashicorp/external"], declarations) else {
+        return;
+    };
     root.write("stage.sh", r#"printf '{"stage":"%s"}' "${STAGE:-dev}""#);
     assert!(!root.apply().stderr.contains("STAGE"));
-    root.set("STAGE", "prod").apply().says(&[r#"$allow: env: ["STAGE"]"#]);
+    root.set("STAGE", "prod")
+        .apply()
+        .says(&[r#"$allow: env: ["STAGE"]"#]);
 
-    root.edit("external.#Provider", r#"external.#Provider & {$allow: env: ["STAGE"]}"#);
+    root.edit(
+        "external.#Provider",
+        r#"external.#Provider & {$allow: env: ["STAGE"]}"#,
+    );
     root.pravo("init --approve").exits(0);
     assert!(!root.apply().stderr.contains("STAGE"));
-    assert_eq!(root.pravo("output --raw where.result.stage").exits(0).stdout.trim(), "prod");
+    assert_eq!(
+        root.pravo("output --raw where.result.stage")
+            .exits(0)
+            .stdout
+            .trim(),
+        "prod"
+    );
 }
 
 #[test]
@@ -100,12 +191,17 @@ fn a_saved_plan_does_not_ship_files_that_changed_after_it() {
     let Some(root) = Root::new() else { return };
     root.write("code/main.py", "reviewed");
     let zip = r#"zip: $archive.#Resource.archive_file & {type: "zip", source_dir: "code", output_path: "code.zip"}"#;
-    root.declare(&["hashicorp/archive"], &format!("$archive: archive.#Provider\n{zip}"));
+    root.declare(
+        &["hashicorp/archive"],
+        &format!("$archive: archive.#Provider\n{zip}"),
+    );
     root.pravo("init --approve").exits(0);
     root.pravo("plan --out saved").exits(0);
 
     root.write("code/main.py", "not reviewed");
-    root.pravo("apply saved").exits(1).says(&["the plan is stale: the local files that zip reads have changed or are missing"]);
+    root.pravo("apply saved")
+        .exits(1)
+        .says(&["the plan is stale: the local files that zip reads have changed or are missing"]);
     assert!(!root.path().join("code.zip").exists());
     root.write("code/main.py", "reviewed");
     root.pravo("apply saved").exits(0);

@@ -6,7 +6,11 @@ use pravo_tests::support::services::{Postgres, Vault};
 
 #[test]
 fn objects_in_three_services_are_created_and_destroyed() {
-    let (Some(vault), Some(postgres), Some(cluster)) = (Vault::start(), Postgres::start(), ApiServer::start()) else { return };
+    let (Some(vault), Some(postgres), Some(cluster)) =
+        (Vault::start(), Postgres::start(), ApiServer::start())
+    else {
+        return;
+    };
     let declarations = format!(
         r#"$vault: vault.#Provider & {{{}}}
         $postgres: postgresql.#Provider & {{{}}}
@@ -18,15 +22,30 @@ fn objects_in_three_services_are_created_and_destroyed() {
         postgres.settings(),
         cluster.settings()
     );
-    let Some(root) = Root::initialised(&["hashicorp/vault", "cyrilgdn/postgresql", "hashicorp/kubernetes"], &declarations) else { return };
+    let Some(root) = Root::initialised(
+        &[
+            "hashicorp/vault",
+            "cyrilgdn/postgresql",
+            "hashicorp/kubernetes",
+        ],
+        &declarations,
+    ) else {
+        return;
+    };
     root.apply();
     assert!(postgres.accepts("app", "of-the-app") && !postgres.accepts("app", "another"));
     assert_eq!(vault.read("sys/policies/acl/app")["name"], "app");
-    assert_eq!(cluster.kubectl("get configmap app -o jsonpath={.data.policy_name}"), "app");
+    assert_eq!(
+        cluster.kubectl("get configmap app -o jsonpath={.data.policy_name}"),
+        "app"
+    );
     root.assert_settled();
 
     root.pravo("destroy --auto-approve").exits(0);
-    assert_eq!(postgres.sql("select count(*) from pg_roles where rolname = 'app'"), "0");
+    assert_eq!(
+        postgres.sql("select count(*) from pg_roles where rolname = 'app'"),
+        "0"
+    );
     assert!(vault.read("sys/policies/acl/app").is_null());
     assert_eq!(cluster.kubectl("get configmap app --ignore-not-found"), "");
 }

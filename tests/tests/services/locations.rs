@@ -1,4 +1,5 @@
-//! An instance that is pointed at another server, cluster or account deletes nothing there, and forgets nothing.
+//! An instance that is pointed at another server, cluster or account deletes nothing there, and
+//! forgets nothing.
 
 use pravo_tests::support::cluster::ApiServer;
 use pravo_tests::support::parts::Server;
@@ -7,34 +8,70 @@ use pravo_tests::support::services::{Vault, aws_settings};
 use regex::Regex;
 use serde_json::json;
 
-/// Checks that a plan warns with both places, and that neither an apply nor a destroy drops the record.
+/// Checks that a plan warns with both places, and that neither an apply nor a destroy drops the
+/// record.
 #[track_caller]
 fn assert_held_back(root: &Root, options: &str, address: &str, places: [&str; 2]) {
     let record = root.pravo(&format!("state show {address}")).exits(0).stdout;
-    let plan = root.pravo(&format!("plan --detailed-exitcode {options}")).exits(2);
+    let plan = root
+        .pravo(&format!("plan --detailed-exitcode {options}"))
+        .exits(2);
     let printed = plan.stdout + &plan.stderr;
-    assert!(places.iter().chain(&["--relocate"]).all(|text| printed.contains(text)), "{printed}");
-    root.pravo(&format!("apply --auto-approve {options}")).exits(1);
+    assert!(
+        places
+            .iter()
+            .chain(&["--relocate"])
+            .all(|text| printed.contains(text)),
+        "{printed}"
+    );
+    root.pravo(&format!("apply --auto-approve {options}"))
+        .exits(1);
     root.pravo("destroy --auto-approve").exits(1);
-    assert_eq!(root.pravo(&format!("state show {address}")).exits(0).stdout, record);
+    assert_eq!(
+        root.pravo(&format!("state show {address}")).exits(0).stdout,
+        record
+    );
 }
 
 #[test]
 fn a_removed_instance_does_not_fall_back_to_the_server_of_the_shell() {
-    let (Some(shell), Some(team), Some(mut root)) = (Vault::start(), Vault::start(), Root::new()) else { return };
-    shell.write("secret/data/team", &json!({"data": {"address": team.url()}}));
-    shell.write("sys/policies/acl/rule", &json!({"policy": r#"path "foreign" {capabilities = ["read"]}"#}));
+    let (Some(shell), Some(team), Some(mut root)) = (Vault::start(), Vault::start(), Root::new())
+    else {
+        return;
+    };
+    shell.write(
+        "secret/data/team",
+        &json!({"data": {"address": team.url()}}),
+    );
+    shell.write(
+        "sys/policies/acl/rule",
+        &json!({"policy": r#"path "foreign" {capabilities = ["read"]}"#}),
+    );
     let foreign = shell.read("sys/policies/acl/rule");
     let instance = "$team: vault.#Provider & {address: login.data.address}";
     let rule = r#"rule: $team.#Resource.vault_policy & {name: "rule", policy: "path \"x\" {capabilities = [\"read\"]}"}"#;
     let declare = |root: &Root, rest: &[&str]| {
         let head = r#"$main: vault.#Provider, login: $main.#Ephemeral.vault_kv_secret_v2 & {mount: "secret", name: "team"}"#;
-        root.declare(&["hashicorp/vault"], &format!("{head}\n{}", rest.join("\n")));
+        root.declare(
+            &["hashicorp/vault"],
+            &format!("{head}\n{}", rest.join("\n")),
+        );
     };
-    declare(root.set("VAULT_ADDR", &shell.url()).set("VAULT_TOKEN", "root"), &[instance, rule]);
+    declare(
+        root.set("VAULT_ADDR", &shell.url())
+            .set("VAULT_TOKEN", "root"),
+        &[instance, rule],
+    );
     root.pravo("init --approve").exits(0);
     root.apply();
-    assert!(!root.pravo("state pull").exits(0).stdout.contains(&team.url()), "the state has an ephemeral value");
+    assert!(
+        !root
+            .pravo("state pull")
+            .exits(0)
+            .stdout
+            .contains(&team.url()),
+        "the state has an ephemeral value"
+    );
 
     declare(&root, &[]);
     root.pravo("apply --auto-approve").exits(1).says(&["$team"]);
@@ -47,21 +84,39 @@ fn a_removed_instance_does_not_fall_back_to_the_server_of_the_shell() {
 
 #[test]
 fn another_cluster_is_left_alone() {
-    let (Some(ours), Some(other)) = (ApiServer::start(), ApiServer::start()) else { return };
+    let (Some(ours), Some(other)) = (ApiServer::start(), ApiServer::start()) else {
+        return;
+    };
     let binary = r#"$cluster: kubernetes.#Provider & {config_path: "kubeconfig", $allow: fs: [{path: "kubeconfig", access: "read"}]}
         map: $cluster.#Resource.kubernetes_config_map_v1 & {metadata: name: "app"}"#;
     let bundled = r#"$cluster: kubernetes.#Provider & {kubeconfig: "kubeconfig"}
         map: $cluster.#Resource.kubernetes_object & {manifest: {apiVersion: "v1", kind: "ConfigMap", metadata: name: "app"}}"#;
-    let uid = |cluster: &ApiServer| cluster.kubectl("get configmap app --ignore-not-found -o jsonpath={.metadata.uid}");
+    let uid = |cluster: &ApiServer| {
+        cluster.kubectl("get configmap app --ignore-not-found -o jsonpath={.metadata.uid}")
+    };
     other.kubectl("create configmap app");
     let foreign = uid(&other);
-    for (provider, declarations) in [("hashicorp/kubernetes", binary), ("pravo/kubernetes", bundled)] {
+    for (provider, declarations) in [
+        ("hashicorp/kubernetes", binary),
+        ("pravo/kubernetes", bundled),
+    ] {
         let Some(root) = Root::new() else { return };
         let select = |cluster: &ApiServer, context: &str| {
-            let server = format!("clusters: [{{name: c, cluster: {{server: {:?}, insecure-skip-tls-verify: true}}}}]", cluster.url());
-            let user = format!("users: [{{name: u, user: {{token: {}}}}}]", cluster.token("admin"));
-            let contexts = format!("contexts: [{{name: {context}, context: {{cluster: c, user: u}}}}]");
-            root.write("kubeconfig", format!("current-context: {context}\n{server}\n{user}\n{contexts}\n"));
+            let server = format!(
+                "clusters: [{{name: c, cluster: {{server: {:?}, insecure-skip-tls-verify: \
+                 true}}}}]",
+                cluster.url()
+            );
+            let user = format!(
+                "users: [{{name: u, user: {{token: {}}}}}]",
+                cluster.token("admin")
+            );
+            let contexts =
+                format!("contexts: [{{name: {context}, context: {{cluster: c, user: u}}}}]");
+            root.write(
+                "kubeconfig",
+                format!("current-context: {context}\n{server}\n{user}\n{contexts}\n"),
+            );
             root.pravo("init --approve").exits(0);
         };
         root.declare(&[provider], declarations);
@@ -82,36 +137,62 @@ fn another_cluster_is_left_alone() {
 
 #[test]
 fn credentials_of_another_account_delete_nothing() {
-    let (Some(moto), Some(mut root)) = (Server::moto(), Root::new()) else { return };
+    let (Some(moto), Some(mut root)) = (Server::moto(), Root::new()) else {
+        return;
+    };
     let call = |key: &str, service: &str, query: &str| {
-        let header =
-            format!("Authorization: AWS4-HMAC-SHA256 Credential={key}/20260101/us-east-1/{service}/aws4_request, SignedHeaders=host, Signature=0");
+        let header = format!(
+            "Authorization: AWS4-HMAC-SHA256 \
+             Credential={key}/20260101/us-east-1/{service}/aws4_request, SignedHeaders=host, \
+             Signature=0"
+        );
         let (status, body) = moto.request("GET", &format!("/?{query}"), &header, "");
         assert_eq!(status, 200, "{body}");
         body
     };
     let key_of = |account: &str| {
-        let answer = call("any", "sts", &format!("Action=AssumeRole&RoleSessionName=test&RoleArn=arn:aws:iam::{account}:role/test"));
-        Regex::new("<AccessKeyId>(.*?)<").unwrap().captures(&answer).unwrap()[1].to_owned()
+        let answer = call(
+            "any",
+            "sts",
+            &format!(
+                "Action=AssumeRole&RoleSessionName=test&RoleArn=arn:aws:iam::{account}:role/test"
+            ),
+        );
+        Regex::new("<AccessKeyId>(.*?)<")
+            .unwrap()
+            .captures(&answer)
+            .unwrap()[1]
+            .to_owned()
     };
     let accounts = ["111111111111", "222222222222"];
     let [ours, other] = accounts.map(key_of);
-    let have_group = || [&ours, &other].map(|key| call(key, "iam", "Action=ListGroups").contains(">team<"));
+    let have_group =
+        || [&ours, &other].map(|key| call(key, "iam", "Action=ListGroups").contains(">team<"));
     call(&other, "iam", "Action=CreateGroup&GroupName=team");
     let declarations = format!(
         r#"$aws: aws.#Provider & {{region: "us-east-1", {}}}
         team: $aws.#Resource.aws_iam_group & {{name: "team"}}"#,
         aws_settings(&moto, &[])
     );
-    root.set("AWS_ACCESS_KEY_ID", &ours).set("AWS_SECRET_ACCESS_KEY", "any").declare(&["hashicorp/aws"], &declarations);
+    root.set("AWS_ACCESS_KEY_ID", &ours)
+        .set("AWS_SECRET_ACCESS_KEY", "any")
+        .declare(&["hashicorp/aws"], &declarations);
     root.pravo("init --approve").exits(0);
     root.apply();
 
     // Keys do not name their account, so only a plan that starts the provider can tell.
-    assert_held_back(root.set("AWS_ACCESS_KEY_ID", &other), "--refresh=all", "team", accounts);
+    assert_held_back(
+        root.set("AWS_ACCESS_KEY_ID", &other),
+        "--refresh=all",
+        "team",
+        accounts,
+    );
     assert_eq!(have_group(), [true, true]);
 
-    root.set("AWS_ACCESS_KEY_ID", &key_of(accounts[0])).edit("endpoints: {", &format!("endpoints: {{sqs: {:?}, ", moto.url()));
+    root.set("AWS_ACCESS_KEY_ID", &key_of(accounts[0])).edit(
+        "endpoints: {",
+        &format!("endpoints: {{sqs: {:?}, ", moto.url()),
+    );
     root.pravo("destroy --auto-approve").exits(0);
     assert_eq!(have_group(), [false, true]);
 }
@@ -125,10 +206,13 @@ fn another_vault_at_the_same_address_needs_a_confirmation() {
         mount: $vault.#Resource.vault_mount & {{path: "shop", type: "kv"}}"#,
         first.settings()
     );
-    let Some(root) = Root::initialised(&["hashicorp/vault"], &declarations) else { return };
+    let Some(root) = Root::initialised(&["hashicorp/vault"], &declarations) else {
+        return;
+    };
     root.apply();
     let id = |vault: &Vault| {
-        let status: serde_json::Value = serde_json::from_str(&vault.request("GET", "sys/seal-status", "").1).unwrap();
+        let status: serde_json::Value =
+            serde_json::from_str(&vault.request("GET", "sys/seal-status", "").1).unwrap();
         status["cluster_id"].as_str().unwrap().to_owned()
     };
     let first_id = id(&first);
@@ -137,7 +221,8 @@ fn another_vault_at_the_same_address_needs_a_confirmation() {
     assert_held_back(&root, "--refresh=all", "mount", [&first_id, &id(&second)]);
     assert_eq!(second.read("sys/mounts/shop")["type"], "kv");
 
-    root.pravo("apply --auto-approve --relocate $vault").exits(0);
+    root.pravo("apply --auto-approve --relocate $vault")
+        .exits(0);
     root.assert_settled();
     root.pravo("destroy --auto-approve").exits(0);
     assert!(second.read("sys/mounts")["shop/"].is_null());
@@ -145,10 +230,21 @@ fn another_vault_at_the_same_address_needs_a_confirmation() {
 
 #[test]
 fn a_kubeconfig_that_the_apply_writes_gives_the_location() {
-    let Some(cluster) = ApiServer::start() else { return };
-    let server = format!("clusters: [{{name: c, cluster: {{server: {:?}, insecure-skip-tls-verify: true}}}}]", cluster.url());
-    let user = format!("users: [{{name: u, user: {{token: {}}}}}]", cluster.token("admin"));
-    let kubeconfig = format!("current-context: c\ncontexts: [{{name: c, context: {{cluster: c, user: u}}}}]\n{server}\n{user}\n");
+    let Some(cluster) = ApiServer::start() else {
+        return;
+    };
+    let server = format!(
+        "clusters: [{{name: c, cluster: {{server: {:?}, insecure-skip-tls-verify: true}}}}]",
+        cluster.url()
+    );
+    let user = format!(
+        "users: [{{name: u, user: {{token: {}}}}}]",
+        cluster.token("admin")
+    );
+    let kubeconfig = format!(
+        "current-context: c\ncontexts: [{{name: c, context: {{cluster: c, user: \
+         u}}}}]\n{server}\n{user}\n"
+    );
     let declarations = format!(
         r#"$local: local.#Provider
         file: $local.#Resource.local_file & {{filename: "kubeconfig", content: {kubeconfig:?}}}
@@ -159,12 +255,21 @@ fn a_kubeconfig_that_the_apply_writes_gives_the_location() {
         app: $helm.#Resource.helm_release & {{name: "app", chart: "./chart"}}"#
     );
     let Some(root) = Root::new() else { return };
-    root.write("chart/Chart.yaml", "apiVersion: v2\nname: app\nversion: 0.1.0\n");
-    root.write("chart/templates/map.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: app}\n");
+    root.write(
+        "chart/Chart.yaml",
+        "apiVersion: v2\nname: app\nversion: 0.1.0\n",
+    );
+    root.write(
+        "chart/templates/map.yaml",
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: app}\n",
+    );
     root.declare(&["hashicorp/local", "hashicorp/helm"], &declarations);
     root.pravo("init --approve").exits(0);
     root.apply();
-    assert_eq!(cluster.kubectl("get configmap app -o name"), "configmap/app\n");
+    assert_eq!(
+        cluster.kubectl("get configmap app -o name"),
+        "configmap/app\n"
+    );
     root.assert_settled();
     root.pravo("destroy --auto-approve").exits(0);
     assert_eq!(cluster.kubectl("get configmap app --ignore-not-found"), "");

@@ -6,13 +6,17 @@ use pravo_tests::support::services::Postgres;
 /// Providers on the old SDK answer a failed update with the planned values.
 #[test]
 fn a_failed_update_is_tried_again() {
-    let Some(postgres) = Postgres::start() else { return };
+    let Some(postgres) = Postgres::start() else {
+        return;
+    };
     let declarations = format!(
         r#"$postgres: postgresql.#Provider & {{{}}}
         app: $postgres.#Resource.postgresql_role & {{name: "app", login: true, password: "old", roles: []}}"#,
         postgres.settings()
     );
-    let Some(root) = Root::initialised(&["cyrilgdn/postgresql"], &declarations) else { return };
+    let Some(root) = Root::initialised(&["cyrilgdn/postgresql"], &declarations) else {
+        return;
+    };
     root.apply();
     root.edit(r#""old", roles: []"#, r#""new", roles: ["no_such_group"]"#);
     root.pravo("apply --auto-approve").exits(1);

@@ -31,9 +31,18 @@ fn edit_lock(sandbox: &Sandbox, from: &str, to: &str) {
 /// Makes the lock file and the cache claim that other bytes are the bundled provider.
 fn pass_off(sandbox: &Sandbox, bytes: &[u8]) {
     let (cache, hash) = (Cache::new(sandbox.path()), ContentHash::of(bytes));
-    edit_lock(sandbox, &locked_hash(sandbox).to_string(), &hash.to_string());
+    edit_lock(
+        sandbox,
+        &locked_hash(sandbox).to_string(),
+        &hash.to_string(),
+    );
     cache.store_component(hash, bytes).unwrap();
-    cache.store_schema(hash, &cache.schema(component("hashicorp/random").hash()).unwrap()).unwrap();
+    cache
+        .store_schema(
+            hash,
+            &cache.schema(component("hashicorp/random").hash()).unwrap(),
+        )
+        .unwrap();
 }
 
 #[test]
@@ -42,8 +51,17 @@ fn bundled_providers_run_with_less_address_space_than_their_native_code_needs() 
     use pravo_tests::support::sandbox::{binary, environment};
 
     let sandbox = Sandbox::initialised(MAIN);
-    let script = format!("ulimit -v {}; exec {} apply --auto-approve", 4 << 20, binary().display());
-    let output = std::process::Command::new("bash").args(["-c", &script]).current_dir(sandbox.path()).envs(environment()).output().unwrap();
+    let script = format!(
+        "ulimit -v {}; exec {} apply --auto-approve",
+        4 << 20,
+        binary().display()
+    );
+    let output = std::process::Command::new("bash")
+        .args(["-c", &script])
+        .current_dir(sandbox.path())
+        .envs(environment())
+        .output()
+        .unwrap();
     assert!(Ran::from(output).exits(0).stdout.contains("1 added"));
 }
 
@@ -51,13 +69,24 @@ fn bundled_providers_run_with_less_address_space_than_their_native_code_needs() 
 fn a_new_lock_file_does_not_depend_on_the_build() {
     let sandbox = Sandbox::initialised(MAIN);
     let pin = ContentHash::of(b"bundled pravo.dev/providers/hashicorp/random 3.9.0");
-    assert!(sandbox.read("pravo.lock").unwrap().contains(&format!("hash = \"{pin}\"")));
-    assert_eq!(Lock::read(sandbox.path()).unwrap().unwrap().providers()[0].hash, component("hashicorp/random").hash());
+    assert!(
+        sandbox
+            .read("pravo.lock")
+            .unwrap()
+            .contains(&format!("hash = \"{pin}\""))
+    );
+    assert_eq!(
+        Lock::read(sandbox.path()).unwrap().unwrap().providers()[0].hash,
+        component("hashicorp/random").hash()
+    );
 }
 
 #[test]
 fn the_lock_file_of_another_build_stays_as_it_is() {
-    let (sandbox, lock) = (Sandbox::with(MAIN), include_str!("../../fixtures/released.lock"));
+    let (sandbox, lock) = (
+        Sandbox::with(MAIN),
+        include_str!("../../fixtures/released.lock"),
+    );
     sandbox.write("pravo.lock", lock);
     for line in ["init --check", "init", "init --upgrade", "plan"] {
         sandbox.pravo(line).exits(0);
@@ -73,7 +102,10 @@ fn a_cache_without_this_build_needs_no_init() {
         let expected = sandbox.pravo(line).exits(0).stdout;
         fs::remove_dir_all(sandbox.path().join(".pravo")).unwrap();
         assert_eq!(sandbox.pravo(line).exits(0).stdout, expected);
-        assert!(Cache::new(sandbox.path()).has_schema(component("hashicorp/random").hash()), "{line}");
+        assert!(
+            Cache::new(sandbox.path()).has_schema(component("hashicorp/random").hash()),
+            "{line}"
+        );
     }
 }
 
@@ -82,21 +114,42 @@ fn code_in_the_cache_never_runs_as_bundled() {
     let sandbox = Sandbox::initialised(MAIN);
     let (genuine, other) = (component("hashicorp/random"), component("hashicorp/null"));
     pass_off(&sandbox, other.bytes);
-    fs::write(Cache::new(sandbox.path()).component_path(genuine.hash()), other.bytes).unwrap();
+    fs::write(
+        Cache::new(sandbox.path()).component_path(genuine.hash()),
+        other.bytes,
+    )
+    .unwrap();
     sandbox.pravo("apply --auto-approve").exits(0);
     assert_eq!(sandbox.pravo("output number.result").exits(0).stdout, "7\n");
-    assert!(sandbox.pravo("provider inspect hashicorp/random").exits(0).stdout.contains(&genuine.hash().to_string()));
+    assert!(
+        sandbox
+            .pravo("provider inspect hashicorp/random")
+            .exits(0)
+            .stdout
+            .contains(&genuine.hash().to_string())
+    );
 }
 
 #[test]
 fn another_version_or_other_needs_take_an_init() {
-    for (from, to, reason) in
-        [("3.9.0", "3.8.0", "pravo.lock has version 3.8.0, this pravo bundles 3.9.0"), ("clock = true\n", "", "needs different capabilities")]
-    {
+    for (from, to, reason) in [
+        (
+            "3.9.0",
+            "3.8.0",
+            "pravo.lock has version 3.8.0, this pravo bundles 3.9.0",
+        ),
+        ("clock = true\n", "", "needs different capabilities"),
+    ] {
         let sandbox = Sandbox::initialised(MAIN);
         edit_lock(&sandbox, from, to);
-        sandbox.pravo("plan").exits(1).says(&[reason, "run pravo init"]);
-        sandbox.pravo("init --check").exits(1).says(&["out of date"]);
+        sandbox
+            .pravo("plan")
+            .exits(1)
+            .says(&[reason, "run pravo init"]);
+        sandbox
+            .pravo("init --check")
+            .exits(1)
+            .says(&["out of date"]);
         sandbox.pravo("init").exits(0);
         sandbox.pravo("plan").exits(0);
     }
@@ -106,7 +159,15 @@ fn another_version_or_other_needs_take_an_init() {
 fn a_pull_request_gets_a_variable_only_for_the_bundled_code() {
     let main = format!("{MAIN}$random: $allow: env: [\"TOKEN\"]\n");
     let (target, change) = (Sandbox::initialised(&main), Sandbox::initialised(&main));
-    let plan = || Ran::from(change.command("plan").env("PRAVO_APPROVALS", target.path()).output().unwrap());
+    let plan = || {
+        Ran::from(
+            change
+                .command("plan")
+                .env("PRAVO_APPROVALS", target.path())
+                .output()
+                .unwrap(),
+        )
+    };
     let own = [component("hashicorp/random").bytes, b"\0\x02\x01x"].concat();
     pass_off(&change, &own);
     plan().exits(0);

@@ -1,7 +1,9 @@
-//! Every place where pravo reads a file or starts a program, with the reason why a pull request cannot misuse it.
+//! Every place where pravo reads a file or starts a program, with the reason why a pull request
+//! cannot misuse it.
 //!
-//! If this test fails, decide who chooses the path or the program at the new place. If the checkout can, route it through
-//! `host/crates/workspace/src/trust/guard.rs`, and add a case to `pull_requests.rs` and a line to `docs/concepts/pull-requests.md`. Then list it here.
+//! If this test fails, decide who chooses the path or the program at the new place. If the checkout
+//! can, route it through `host/crates/workspace/src/trust/guard.rs`, and add a case to
+//! `pull_requests.rs` and a line to `docs/concepts/pull-requests.md`. Then list it here.
 
 use std::collections::BTreeMap;
 
@@ -49,15 +51,29 @@ const CALLS: &[&str] = &[
 const DOORS: &[(&str, &[(&str, usize)])] = &[
     (
         "It implements reading and writing for the others.",
-        &[("crates/files/src/read.rs", 4), ("crates/files/src/scope.rs", 4), ("crates/files/src/write.rs", 3)],
+        &[
+            ("crates/files/src/read.rs", 4),
+            ("crates/files/src/scope.rs", 4),
+            ("crates/files/src/write.rs", 3),
+        ],
     ),
     (
         "It opens nothing: `pem_file` is the setting of GitHub's provider that holds a key.",
-        &[("crates/legacy/src/gateway/services/github.rs", 1), ("crates/net/src/credential/github.rs", 1)],
+        &[
+            ("crates/legacy/src/gateway/services/github.rs", 1),
+            ("crates/net/src/credential/github.rs", 1),
+        ],
     ),
-    ("It starts a program for its callers, which are counted.", &[("crates/files/src/environment.rs", 1), ("crates/net/src/command.rs", 1)]),
     (
-        "The change names the file, which is read within a scope. `package_name` and `Root::load` give no contents to a guarded run.",
+        "It starts a program for its callers, which are counted.",
+        &[
+            ("crates/files/src/environment.rs", 1),
+            ("crates/net/src/command.rs", 1),
+        ],
+    ),
+    (
+        "The change names the file, which is read within a scope. `package_name` and `Root::load` \
+         give no contents to a guarded run.",
         &[
             ("crates/specification/src/load/directory.rs", 1),
             ("crates/specification/src/load/tree.rs", 1),
@@ -119,29 +135,56 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         ],
     ),
     (
-        "It is a Terraform state or its lock, which is read within the scope. `trust/remote_states.rs` admits the other backends.",
+        "It is a Terraform state or its lock, which is read within the scope. \
+         `trust/remote_states.rs` admits the other backends.",
         &[("crates/workspace/src/tfstate/backend.rs", 2)],
     ),
     (
         "It belongs to importing or exporting a Terraform state, which is refused.",
-        &[("crates/workspace/src/tfstate/project.rs", 2), ("src/commands/state/export_tfstate.rs", 1)],
-    ),
-    ("It has a fixed name in the root, which cannot be a link.", &[("crates/registry/src/lock.rs", 2), ("src/commands/console/editor.rs", 1)]),
-    (
-        "It looks for signs of another state, and shows no contents. A guarded run reads only fixed names in the root for that.",
-        &[("crates/workspace/src/missing.rs", 1), ("crates/workspace/src/missing/known.rs", 1), ("crates/workspace/src/missing/terraform.rs", 1)],
-    ),
-    ("It is a CUE module in `.pravo`, which is used only if it has the pinned digest.", &[("crates/modules/src/installed.rs", 1)]),
-    (
-        "It configures the registries of CUE modules, which `trust/modules.rs` and `trust/logins.rs` check before it is used.",
-        &[("crates/modules/src/configuration.rs", 1), ("crates/modules/src/logins.rs", 1)],
+        &[
+            ("crates/workspace/src/tfstate/project.rs", 2),
+            ("src/commands/state/export_tfstate.rs", 1),
+        ],
     ),
     (
-        "It is an installed Terraform module, which is used only if it has the pinned hash. No link leads out of the checkout.",
-        &[("crates/modules/src/terraform/directory.rs", 1), ("crates/modules/src/terraform/listing.rs", 3)],
+        "It has a fixed name in the root, which cannot be a link.",
+        &[
+            ("crates/registry/src/lock.rs", 2),
+            ("src/commands/console/editor.rs", 1),
+        ],
     ),
     (
-        "It downloads a Terraform module, after `modules/src/terraform/review.rs` has checked its source and whether Git may run.",
+        "It looks for signs of another state, and shows no contents. A guarded run reads only \
+         fixed names in the root for that.",
+        &[
+            ("crates/workspace/src/missing.rs", 1),
+            ("crates/workspace/src/missing/known.rs", 1),
+            ("crates/workspace/src/missing/terraform.rs", 1),
+        ],
+    ),
+    (
+        "It is a CUE module in `.pravo`, which is used only if it has the pinned digest.",
+        &[("crates/modules/src/installed.rs", 1)],
+    ),
+    (
+        "It configures the registries of CUE modules, which `trust/modules.rs` and \
+         `trust/logins.rs` check before it is used.",
+        &[
+            ("crates/modules/src/configuration.rs", 1),
+            ("crates/modules/src/logins.rs", 1),
+        ],
+    ),
+    (
+        "It is an installed Terraform module, which is used only if it has the pinned hash. No \
+         link leads out of the checkout.",
+        &[
+            ("crates/modules/src/terraform/directory.rs", 1),
+            ("crates/modules/src/terraform/listing.rs", 3),
+        ],
+    ),
+    (
+        "It downloads a Terraform module, after `modules/src/terraform/review.rs` has checked its \
+         source and whether Git may run.",
         &[
             ("crates/modules/src/terraform/archive.rs", 1),
             ("crates/modules/src/terraform/download.rs", 1),
@@ -149,14 +192,25 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         ],
     ),
     (
-        "It belongs to a test with real or recorded providers, which a pull request cannot run or clean up.",
-        &[("crates/testing/src/durable.rs", 3), ("crates/testing/src/recordings.rs", 1)],
+        "It belongs to a test with real or recorded providers, which a pull request cannot run or \
+         clean up.",
+        &[
+            ("crates/testing/src/durable.rs", 3),
+            ("crates/testing/src/recordings.rs", 1),
+        ],
     ),
     (
         "It belongs to `pravo mod`, which is refused.",
-        &[("crates/modules/src/contents.rs", 2), ("crates/modules/src/edit.rs", 1), ("crates/workspace/src/modules/generate.rs", 1)],
+        &[
+            ("crates/modules/src/contents.rs", 2),
+            ("crates/modules/src/edit.rs", 1),
+            ("crates/workspace/src/modules/generate.rs", 1),
+        ],
     ),
-    ("It is the cache of compiled code, which is not used if it is in the checkout.", &[("crates/wasm/src/cache.rs", 3)]),
+    (
+        "It is the cache of compiled code, which is not used if it is in the checkout.",
+        &[("crates/wasm/src/cache.rs", 3)],
+    ),
     (
         "The operator or the system names the file, and no link leads out of the checkout.",
         &[
@@ -170,7 +224,8 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         ],
     ),
     (
-        "It serves Terraform's binaries, whose packages `trust/binaries.rs` checks, and whose settings `legacy/src/gateway/unreviewed.rs` checks.",
+        "It serves Terraform's binaries, whose packages `trust/binaries.rs` checks, and whose \
+         settings `legacy/src/gateway/unreviewed.rs` checks.",
         &[
             ("crates/legacy/src/confine/variables.rs", 1),
             ("crates/legacy/src/confine/helpers.rs", 1),
@@ -228,7 +283,12 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
 
 /// The number of calls in each file that has any.
 fn count_calls() -> BTreeMap<String, usize> {
-    let counts = host_code().into_iter().map(|(file, code)| (file, CALLS.iter().map(|call| code.matches(call).count()).sum()));
+    let counts = host_code().into_iter().map(|(file, code)| {
+        (
+            file,
+            CALLS.iter().map(|call| code.matches(call).count()).sum(),
+        )
+    });
     counts.filter(|(_, calls)| *calls > 0).collect()
 }
 
@@ -239,9 +299,20 @@ fn every_place_that_reads_a_file_or_starts_a_program_is_accounted_for() {
     for (reason, files) in DOORS {
         for (file, listed) in *files {
             let calls = found.remove(*file).unwrap_or_default();
-            wrong.extend((calls != *listed).then(|| format!("{file} has {calls} calls, not {listed}. Does this hold for all? {reason}")));
+            wrong.extend((calls != *listed).then(|| {
+                format!("{file} has {calls} calls, not {listed}. Does this hold for all? {reason}")
+            }));
         }
     }
-    wrong.extend(found.iter().map(|(file, calls)| format!("{file} has {calls} calls and is not listed")));
-    assert!(wrong.is_empty(), "see the head of {}:\n{}", file!(), wrong.join("\n"));
+    wrong.extend(
+        found
+            .iter()
+            .map(|(file, calls)| format!("{file} has {calls} calls and is not listed")),
+    );
+    assert!(
+        wrong.is_empty(),
+        "see the head of {}:\n{}",
+        file!(),
+        wrong.join("\n")
+    );
 }

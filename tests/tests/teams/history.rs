@@ -1,4 +1,5 @@
-//! The second year of a state: pruning, purging, backups, lost entries, and keys that were changed only in part.
+//! The second year of a state: pruning, purging, backups, lost entries, and keys that were changed
+//! only in part.
 
 use std::io::Read as _;
 
@@ -19,18 +20,40 @@ pet: $random.#Resource.random_pet & {keepers: n: _n}
 const LEAKED: &str = "Zq7xW2mK9vB4nR6t";
 
 fn with_keys(sandbox: &Sandbox, keys: &[&str]) {
-    keys.iter().for_each(|key| sandbox.write(key, key.repeat(16)));
-    let keys: Vec<String> = keys.iter().map(|key| format!("{{file: \"{key}\"}}")).collect();
-    sandbox.write("state.cue", format!("package demo\n$settings: state: encryption: keys: [{}]\n", keys.join(", ")));
+    keys.iter()
+        .for_each(|key| sandbox.write(key, key.repeat(16)));
+    let keys: Vec<String> = keys
+        .iter()
+        .map(|key| format!("{{file: \"{key}\"}}"))
+        .collect();
+    sandbox.write(
+        "state.cue",
+        format!(
+            "package demo\n$settings: state: encryption: keys: [{}]\n",
+            keys.join(", ")
+        ),
+    );
 }
 
 fn apply(sandbox: &Sandbox, values: &[&str]) {
-    values.iter().for_each(|value| drop(sandbox.pravo(&format!("apply --auto-approve -t n={value}")).exits(0)));
+    values.iter().for_each(|value| {
+        drop(
+            sandbox
+                .pravo(&format!("apply --auto-approve -t n={value}"))
+                .exits(0),
+        )
+    });
 }
 
 fn holders(sandbox: &Sandbox) -> Vec<String> {
-    let files = sandbox.files().into_iter().filter(|(_, bytes)| bytes.windows(LEAKED.len()).any(|part| part == LEAKED.as_bytes()));
-    files.map(|(path, _)| path.file_name().unwrap().to_string_lossy().into_owned()).collect()
+    let files = sandbox.files().into_iter().filter(|(_, bytes)| {
+        bytes
+            .windows(LEAKED.len())
+            .any(|part| part == LEAKED.as_bytes())
+    });
+    files
+        .map(|(path, _)| path.file_name().unwrap().to_string_lossy().into_owned())
+        .collect()
 }
 
 fn last_line(ran: Ran) -> String {
@@ -43,18 +66,36 @@ fn a_purged_secret_is_in_no_page_of_the_file() {
     sandbox.write("secret", format!("\u{feff}{LEAKED}\r\n"));
     apply(&sandbox, &[LEAKED]);
     let unchanged = sandbox.files();
-    sandbox.pravo("state prune --purge secret").exits(1).says(&["the secret is still in the current record of pet", "Nothing was pruned"]);
-    assert!(!sandbox.pravo(&format!("state prune --purge {LEAKED}")).exits(1).stderr.contains(LEAKED));
-    for line in ["state prune", "state prune --older-than 6m", "state prune --before 3"] {
+    sandbox.pravo("state prune --purge secret").exits(1).says(&[
+        "the secret is still in the current record of pet",
+        "Nothing was pruned",
+    ]);
+    assert!(
+        !sandbox
+            .pravo(&format!("state prune --purge {LEAKED}"))
+            .exits(1)
+            .stderr
+            .contains(LEAKED)
+    );
+    for line in [
+        "state prune",
+        "state prune --older-than 6m",
+        "state prune --before 3",
+    ] {
         sandbox.pravo(line).exits(1);
     }
     assert!(sandbox.files() == unchanged);
     apply(&sandbox, &["1", "2"]);
-    sandbox.pravo("state prune --purge secret --dry-run").exits(0);
+    sandbox
+        .pravo("state prune --purge secret --dry-run")
+        .exits(0);
     assert_eq!(holders(&sandbox), ["pravo.state", "secret"]);
     sandbox.pravo("state prune --purge secret").exits(0);
     assert_eq!(holders(&sandbox), ["secret"]);
-    sandbox.pravo("undo 2 --auto-approve").exits(1).says(&["a secret was purged from the earlier version of pet"]);
+    sandbox
+        .pravo("undo 2 --auto-approve")
+        .exits(1)
+        .says(&["a secret was purged from the earlier version of pet"]);
     sandbox.pravo("undo 3 --auto-approve").exits(0);
     sandbox.pravo("plan --detailed-exitcode -t n=1").exits(0);
 }
@@ -70,18 +111,37 @@ fn an_encrypted_file_is_purged_backed_up_and_restored() {
     sandbox.write("secret", LEAKED);
     sandbox.pravo("state prune --purge secret").exits(0);
     with_keys(&sandbox, &["one"]);
-    sandbox.pravo("plan -t n=1").exits(0).says(&["can still be opened with a key that is not in its settings"]);
+    sandbox
+        .pravo("plan -t n=1")
+        .exits(0)
+        .says(&["can still be opened with a key that is not in its settings"]);
     sandbox.pravo("state rekey --decrypt").exits(0);
     assert_eq!(holders(&sandbox), ["secret"]);
 
     std::fs::remove_file(sandbox.path().join("pravo.state")).unwrap();
     sandbox.write("state.cue", "package demo\n");
-    sandbox.pravo("state restore old.backup").exits(1).says(&["old.backup is encrypted, but no key is configured"]);
+    sandbox
+        .pravo("state restore old.backup")
+        .exits(1)
+        .says(&["old.backup is encrypted, but no key is configured"]);
     with_keys(&sandbox, &["two"]);
     sandbox.pravo("state restore old.backup").exits(0);
     assert_eq!(holders(&sandbox), ["secret"]);
-    assert!(sandbox.pravo("state show pet --at 1").exits(0).stdout.contains(LEAKED));
-    assert!(sandbox.pravo("plan -t n=1").exits(0).stdout.contains("planned 0 of 1"), "the fingerprint key is restored too");
+    assert!(
+        sandbox
+            .pravo("state show pet --at 1")
+            .exits(0)
+            .stdout
+            .contains(LEAKED)
+    );
+    assert!(
+        sandbox
+            .pravo("plan -t n=1")
+            .exits(0)
+            .stdout
+            .contains("planned 0 of 1"),
+        "the fingerprint key is restored too"
+    );
 }
 
 #[test]
@@ -89,11 +149,17 @@ fn rekey_needs_a_state_and_records_do_not_lose_their_encryption_silently() {
     let sandbox = Sandbox::initialised(ROOT);
     with_keys(&sandbox, &["one"]);
     let unchanged = sandbox.files();
-    sandbox.pravo("state rekey").exits(1).says(&["there is no state at"]);
+    sandbox
+        .pravo("state rekey")
+        .exits(1)
+        .says(&["there is no state at"]);
     assert!(sandbox.files() == unchanged);
     apply(&sandbox, &["0"]);
     sandbox.write("data/main.cue", ROOT);
-    sandbox.pravo("state mv pet pet --to-root data").exits(0).says(&["data/pravo.state is not encrypted", "pravo state rekey"]);
+    sandbox
+        .pravo("state mv pet pet --to-root data")
+        .exits(0)
+        .says(&["data/pravo.state is not encrypted", "pravo state rekey"]);
 }
 
 #[test]
@@ -102,14 +168,33 @@ fn a_purge_ends_the_warning_about_stored_credentials() {
 
     let sandbox = Sandbox::initialised(ROOT);
     apply(&sandbox, &["0"]);
-    let writer = pravo_state::RedbStore::new(sandbox.path().join("pravo.state")).unwrap().write("apply").unwrap();
-    let exposed = vec![(pravo_engine::EXPOSED_ANNOTATION.to_owned(), Some(br#"["$random"]"#.into()))];
-    tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(writer.commit_annotated(Vec::new(), exposed)).unwrap();
+    let writer = pravo_state::RedbStore::new(sandbox.path().join("pravo.state"))
+        .unwrap()
+        .write("apply")
+        .unwrap();
+    let exposed = vec![(
+        pravo_engine::EXPOSED_ANNOTATION.to_owned(),
+        Some(br#"["$random"]"#.into()),
+    )];
+    tokio::runtime::Builder::new_current_thread()
+        .build()
+        .unwrap()
+        .block_on(writer.commit_annotated(Vec::new(), exposed))
+        .unwrap();
     drop(writer);
-    sandbox.pravo("plan").exits(0).says(&["contains credentials for $random", "pravo state prune --purge FILE"]);
+    sandbox.pravo("plan").exits(0).says(&[
+        "contains credentials for $random",
+        "pravo state prune --purge FILE",
+    ]);
     sandbox.write("secret", LEAKED);
     sandbox.pravo("state prune --purge secret").exits(0);
-    assert!(!sandbox.pravo("plan").exits(0).stderr.contains("contains credentials"));
+    assert!(
+        !sandbox
+            .pravo("plan")
+            .exits(0)
+            .stderr
+            .contains("contains credentials")
+    );
 }
 
 #[test]
@@ -123,23 +208,49 @@ fn files_that_are_named_like_those_beside_a_state_are_left_alone() {
     sandbox.write("other.calls", "mine");
     let lock = sandbox.read("pravo.lock");
     for (state, taken) in [("pravo", "pravo.lock"), ("other", "other.calls")] {
-        sandbox.write("state.cue", format!("package demo\n$settings: state: redb: path: \"{state}\"\n"));
-        sandbox.pravo("apply --auto-approve").exits(1).says(&[&format!("{taken}, which contains something else")]);
+        sandbox.write(
+            "state.cue",
+            format!("package demo\n$settings: state: redb: path: \"{state}\"\n"),
+        );
+        sandbox
+            .pravo("apply --auto-approve")
+            .exits(1)
+            .says(&[&format!("{taken}, which contains something else")]);
     }
-    assert_eq!((sandbox.read("pravo.lock"), sandbox.read("other.calls").unwrap()), (lock, "mine".to_owned()));
+    assert_eq!(
+        (
+            sandbox.read("pravo.lock"),
+            sandbox.read("other.calls").unwrap()
+        ),
+        (lock, "mine".to_owned())
+    );
 }
 
 #[test]
 fn a_pruned_file_of_format_3_and_a_backup_of_format_1_open() {
     let (pruned, restored) = (Sandbox::initialised(ROOT), Sandbox::initialised(ROOT));
     let mut file = Vec::new();
-    flate2::read::GzDecoder::new(&include_bytes!("../../fixtures/pruned/format-3.state.gz")[..]).read_to_end(&mut file).unwrap();
+    flate2::read::GzDecoder::new(&include_bytes!("../../fixtures/pruned/format-3.state.gz")[..])
+        .read_to_end(&mut file)
+        .unwrap();
     pruned.write("pravo.state", file);
-    restored.write("backup", include_bytes!("../../fixtures/pruned/format-1.backup"));
+    restored.write(
+        "backup",
+        include_bytes!("../../fixtures/pruned/format-1.backup"),
+    );
     restored.pravo("state restore backup").exits(0);
     for sandbox in [pruned, restored] {
-        sandbox.pravo("undo 2").exits(1).says(&["its history starts after transaction 2"]);
+        sandbox
+            .pravo("undo 2")
+            .exits(1)
+            .says(&["its history starts after transaction 2"]);
         assert!(last_line(sandbox.pravo("state log").exits(0)).starts_with("3  "));
-        assert!(sandbox.pravo("state diff 2 3").exits(0).stdout.contains(r#""2" -> "3""#));
+        assert!(
+            sandbox
+                .pravo("state diff 2 3")
+                .exits(0)
+                .stdout
+                .contains(r#""2" -> "3""#)
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! A state that is missing, left behind, replaced or Terraform's is not silently taken for a new one.
+//! A state that is missing, left behind, replaced or Terraform's is not silently taken for a new
+//! one.
 
 use pravo_tests::support::parts::Server;
 use pravo_tests::support::sandbox::{Ran, Sandbox, environment};
@@ -23,14 +24,25 @@ fn checkout(store: &str) -> Sandbox {
 }
 
 fn use_store(sandbox: &Sandbox, store: &str) {
-    sandbox.write("state.cue", format!("package demo\n$settings: state: {{{store}}}\n"));
+    sandbox.write(
+        "state.cue",
+        format!("package demo\n$settings: state: {{{store}}}\n"),
+    );
 }
 
 /// Runs a command with the credentials of the test's stores, and no others.
 fn run_with(sandbox: &Sandbox, line: &str, variables: &[(&str, &str)]) -> Ran {
     let mut command = sandbox.command(line);
-    command.env_clear().envs(environment()).env("HOME", sandbox.path()).envs(variables.iter().copied());
-    command.envs([("AWS_ACCESS_KEY_ID", "test"), ("AWS_SECRET_ACCESS_KEY", "test"), ("AWS_EC2_METADATA_DISABLED", "true")]);
+    command
+        .env_clear()
+        .envs(environment())
+        .env("HOME", sandbox.path())
+        .envs(variables.iter().copied());
+    command.envs([
+        ("AWS_ACCESS_KEY_ID", "test"),
+        ("AWS_SECRET_ACCESS_KEY", "test"),
+        ("AWS_EC2_METADATA_DISABLED", "true"),
+    ]);
     command.output().expect("it starts").into()
 }
 
@@ -54,29 +66,54 @@ fn a_state_that_is_left_behind_stops_every_command_until_a_new_one_is_created() 
     run(&sandbox, APPLY).exits(0);
     use_store(&sandbox, r#"redb: path: "new.state""#);
     let before = sandbox.files();
-    for line in ["plan", "plan -t words=3", APPLY, "destroy --auto-approve", "drift --accept"] {
-        run(&sandbox, line).exits(1).says(&["but this root has one at pravo.state", "pravo state move-to", "run pravo state create"]);
+    for line in [
+        "plan",
+        "plan -t words=3",
+        APPLY,
+        "destroy --auto-approve",
+        "drift --accept",
+    ] {
+        run(&sandbox, line).exits(1).says(&[
+            "but this root has one at pravo.state",
+            "pravo state move-to",
+            "run pravo state create",
+        ]);
     }
     remove(&sandbox, ".pravo/known-states.json");
-    run(&sandbox, "plan").exits(1).says(&["but this root has one at pravo.state"]);
+    run(&sandbox, "plan")
+        .exits(1)
+        .says(&["but this root has one at pravo.state"]);
     assert_eq!(sandbox.files(), before);
 
     run(&sandbox, "state create").exits(0);
-    run(&sandbox, "state create").exits(1).says(&["there is already a state at", "new.state"]);
+    run(&sandbox, "state create")
+        .exits(1)
+        .says(&["there is already a state at", "new.state"]);
     without_warning(run(&sandbox, APPLY));
 }
 
 #[test]
 fn a_new_stage_is_announced_and_a_changed_path_is_refused() {
     let sandbox = checkout(STAGES);
-    without_warning(run(&sandbox, APPLY)).says(&["Note: there is no state at", "dev.state; an apply creates a new one."]);
+    without_warning(run(&sandbox, APPLY)).says(&[
+        "Note: there is no state at",
+        "dev.state; an apply creates a new one.",
+    ]);
     without_warning(run(&sandbox, "apply --auto-approve -t stage=prod"));
-    assert!(!without_warning(run(&sandbox, "plan")).stderr.contains("no state"));
+    assert!(
+        !without_warning(run(&sandbox, "plan"))
+            .stderr
+            .contains("no state")
+    );
 
     use_store(&sandbox, r#"redb: path: "\(stage).stat""#);
-    run_with(&sandbox, "plan -t words=3", &[("PRAVO_TAG_STAGE", "prod")]).exits(1).says(&["but this root has one at prod.state"]);
+    run_with(&sandbox, "plan -t words=3", &[("PRAVO_TAG_STAGE", "prod")])
+        .exits(1)
+        .says(&["but this root has one at prod.state"]);
     without_warning(run(&sandbox, "plan -t stage=test"));
-    run(&sandbox, "state list").exits(0).says(&["Note: there is no state at"]);
+    run(&sandbox, "state list")
+        .exits(0)
+        .says(&["Note: there is no state at"]);
 
     use_store(&sandbox, STAGES);
     run(&sandbox, "destroy --auto-approve").exits(0);
@@ -90,7 +127,9 @@ fn a_moved_state_is_not_left_behind_unless_its_new_place_is_mistyped() {
     run(&sandbox, APPLY).exits(0);
     run(&sandbox, r#"state move-to redb:path:"shared.state""#).exits(0);
     use_store(&sandbox, r#"redb: path: "shraed.state""#);
-    run(&sandbox, "plan").exits(1).says(&["but this root has one at pravo.state"]);
+    run(&sandbox, "plan")
+        .exits(1)
+        .says(&["but this root has one at pravo.state"]);
     use_store(&sandbox, r#"redb: path: "shared.state""#);
     without_warning(run(&sandbox, "plan"));
 }
@@ -103,17 +142,30 @@ fn a_state_that_is_deleted_rolled_back_or_replaced_is_a_warning() {
     let first = read();
     run(&sandbox, "apply --auto-approve -t words=3").exits(0);
     sandbox.write("pravo.state", &first);
-    run(&sandbox, "plan").exits(0).says(&["ends at transaction 1, but this checkout has seen transaction 2"]);
+    run(&sandbox, "plan")
+        .exits(0)
+        .says(&["ends at transaction 1, but this checkout has seen transaction 2"]);
 
     remove(&sandbox, "pravo.state");
-    assert!(run(&sandbox, "plan --json").exits(0).stdout.contains("the state pravo.state is gone"));
-    run(&sandbox, "drift --accept").exits(0).says(&["the state pravo.state is gone"]);
-    run(&sandbox, APPLY).exits(0).says(&["the state pravo.state is gone"]);
+    assert!(
+        run(&sandbox, "plan --json")
+            .exits(0)
+            .stdout
+            .contains("the state pravo.state is gone")
+    );
+    run(&sandbox, "drift --accept")
+        .exits(0)
+        .says(&["the state pravo.state is gone"]);
+    run(&sandbox, APPLY)
+        .exits(0)
+        .says(&["the state pravo.state is gone"]);
     without_warning(run(&sandbox, "plan"));
 
     sandbox.write("pravo.state", &first);
     for line in ["plan", APPLY] {
-        run(&sandbox, line).exits(0).says(&["is not the one that this checkout saw there"]);
+        run(&sandbox, line)
+            .exits(0)
+            .says(&["is not the one that this checkout saw there"]);
     }
     without_warning(run(&sandbox, "plan"));
 }
@@ -121,14 +173,22 @@ fn a_state_that_is_deleted_rolled_back_or_replaced_is_a_warning() {
 #[test]
 fn an_older_copy_that_has_caught_up_is_a_warning() {
     let (sandbox, other) = (checkout(""), checkout(""));
-    let copy = |from: &Sandbox, to: &Sandbox| to.write("pravo.state", std::fs::read(from.path().join("pravo.state")).unwrap());
+    let copy = |from: &Sandbox, to: &Sandbox| {
+        to.write(
+            "pravo.state",
+            std::fs::read(from.path().join("pravo.state")).unwrap(),
+        )
+    };
     run(&sandbox, APPLY).exits(0);
     copy(&sandbox, &other);
     run(&sandbox, "apply --auto-approve -t words=3").exits(0);
     for words in [4, 5] {
         run(&other, &format!("{APPLY} -t words={words}")).exits(0);
         copy(&other, &sandbox);
-        run(&sandbox, "plan").exits(0).says(&["transaction 2 of the state", "is not the one that this checkout has seen"]);
+        run(&sandbox, "plan").exits(0).says(&[
+            "transaction 2 of the state",
+            "is not the one that this checkout has seen",
+        ]);
     }
     run(&sandbox, APPLY).exits(0);
     without_warning(run(&sandbox, "plan"));
@@ -138,12 +198,20 @@ fn an_older_copy_that_has_caught_up_is_a_warning() {
 fn commands_say_that_there_is_no_state_and_name_the_results_kept_for_another() {
     let sandbox = checkout(STAGES);
     for line in ["state log", "state graph", "output stage"] {
-        run(&sandbox, line).exits(0).says(&["Note: there is no state at"]);
+        run(&sandbox, line)
+            .exits(0)
+            .says(&["Note: there is no state at"]);
     }
     let kept = "pravo.state.unrecorded-0123456789abcdef";
     sandbox.write(kept, "pravo unrecorded 1\n");
     for line in ["plan", APPLY, "state recover"] {
-        assert!(!run(&sandbox, line).exits(0).says(&[kept]).stdout.contains("Nothing is left"));
+        assert!(
+            !run(&sandbox, line)
+                .exits(0)
+                .says(&[kept])
+                .stdout
+                .contains("Nothing is left")
+        );
     }
     without_warning(run(&sandbox, "plan"));
 }
@@ -153,12 +221,24 @@ fn terraforms_files_in_the_root_are_a_warning_until_they_are_imported() {
     let sandbox = checkout("");
     sandbox.write("terraform.tfstate", r#"{"version": 4, "resources": []}"#);
     without_warning(run(&sandbox, "plan"));
-    sandbox.write(".terraform/terraform.tfstate", r#"{"version": 3, "backend": {"type": "s3"}}"#);
-    run(&sandbox, "plan").exits(0).says(&["Terraform has one in the backend that .terraform/terraform.tfstate names"]);
+    sandbox.write(
+        ".terraform/terraform.tfstate",
+        r#"{"version": 3, "backend": {"type": "s3"}}"#,
+    );
+    run(&sandbox, "plan")
+        .exits(0)
+        .says(&["Terraform has one in the backend that .terraform/terraform.tfstate names"]);
     sandbox.write("terraform.tfstate.d/prod/terraform.tfstate", TFSTATE);
-    run(&sandbox, "plan").exits(0).says(&["Terraform has one in terraform.tfstate.d/prod/terraform.tfstate"]);
-    sandbox.write("terraform.tfstate", format!("\u{feff}{}", TFSTATE.replace('\n', "\r\n")));
-    run(&sandbox, "plan").exits(0).says(&["Terraform has one in terraform.tfstate\n"]);
+    run(&sandbox, "plan")
+        .exits(0)
+        .says(&["Terraform has one in terraform.tfstate.d/prod/terraform.tfstate"]);
+    sandbox.write(
+        "terraform.tfstate",
+        format!("\u{feff}{}", TFSTATE.replace('\n', "\r\n")),
+    );
+    run(&sandbox, "plan")
+        .exits(0)
+        .says(&["Terraform has one in terraform.tfstate\n"]);
     without_warning(run(&sandbox, "state import-tfstate terraform.tfstate"));
     without_warning(run(&sandbox, "plan"));
 }
@@ -166,9 +246,21 @@ fn terraforms_files_in_the_root_are_a_warning_until_they_are_imported() {
 #[test]
 fn a_bucket_is_searched_for_terraforms_states_and_for_remains() {
     let Some(moto) = Server::moto() else { return };
-    let request = |method, name: &str, body| moto.request(method, &format!("/infra{name}"), "Content-Type: application/json", body);
+    let request = |method, name: &str, body| {
+        moto.request(
+            method,
+            &format!("/infra{name}"),
+            "Content-Type: application/json",
+            body,
+        )
+    };
     let put = |name: &str, body| assert_eq!(request("PUT", name, body).0, 200);
-    let s3 = |key: &str| format!(r#"s3: {{bucket: "infra", key: "{key}", region: "us-east-1", endpoint: "{}"}}"#, moto.url());
+    let s3 = |key: &str| {
+        format!(
+            r#"s3: {{bucket: "infra", key: "{key}", region: "us-east-1", endpoint: "{}"}}"#,
+            moto.url()
+        )
+    };
     put("", "");
     let sandbox = checkout("");
     for (key, object, code) in [
@@ -180,40 +272,77 @@ fn a_bucket_is_searched_for_terraforms_states_and_for_remains() {
     ] {
         put(&format!("/{object}"), TFSTATE);
         use_store(&sandbox, &s3(key));
-        run(&sandbox, "plan").exits(code).says(&[&format!("Terraform has one in the object {object}\n")]);
+        run(&sandbox, "plan")
+            .exits(code)
+            .says(&[&format!("Terraform has one in the object {object}\n")]);
     }
     use_store(&sandbox, &s3("shop/terraform.tfstate"));
     run(&sandbox, APPLY).exits(1);
-    assert!(!request("GET", "?list-type=2", "").1.contains("terraform.tfstate/"), "a refused apply takes no lease");
+    assert!(
+        !request("GET", "?list-type=2", "")
+            .1
+            .contains("terraform.tfstate/"),
+        "a refused apply takes no lease"
+    );
 
     put("/lost/snapshots/000000000020-0123456789abcdef", "sealed");
     use_store(&sandbox, &s3("lost"));
-    run(&sandbox, "plan").exits(1).says(&["has lost its manifest and its log"]);
+    run(&sandbox, "plan")
+        .exits(1)
+        .says(&["has lost its manifest and its log"]);
     put("/headless/log/000000000001", "sealed");
     use_store(&sandbox, &s3("headless"));
-    run(&sandbox, "plan").exits(1).says(&["manifest is missing"]);
+    run(&sandbox, "plan")
+        .exits(1)
+        .says(&["manifest is missing"]);
 
     put("/main", "not a state");
     use_store(&sandbox, &s3("main"));
     without_warning(run(&sandbox, APPLY)).says(&["Note: there is no state at s3://infra/main"]);
     use_store(&sandbox, &s3("mian"));
-    run(&sandbox, "plan").exits(1).says(&["but this root has one at s3://infra/main"]);
+    run(&sandbox, "plan")
+        .exits(1)
+        .says(&["but this root has one at s3://infra/main"]);
     remove(&sandbox, ".pravo/known-states.json");
-    run(&sandbox, "plan").exits(0).says(&["this checkout has read a remote state before"]);
+    run(&sandbox, "plan")
+        .exits(0)
+        .says(&["this checkout has read a remote state before"]);
 }
 
 #[test]
 fn terraforms_table_and_another_database_are_warnings() {
-    let Some(postgres) = Postgres::start() else { return };
-    postgres.sql("create schema terraform_remote_state; create table terraform_remote_state.states (id bigint, name text, data text)");
-    postgres.sql("create database other");
-    let (sandbox, port) = (checkout(r#"postgres: name: "shop""#), postgres.port.to_string());
-    let on = |database, line| {
-        run_with(&sandbox, line, &[("PGHOST", "127.0.0.1"), ("PGPORT", &port), ("PGUSER", "pravo"), ("PGPASSWORD", "test"), ("PGDATABASE", database)])
+    let Some(postgres) = Postgres::start() else {
+        return;
     };
-    on("postgres", APPLY).exits(0).says(&["Terraform has one in the table terraform_remote_state.states"]);
+    postgres.sql(
+        "create schema terraform_remote_state; create table terraform_remote_state.states (id \
+         bigint, name text, data text)",
+    );
+    postgres.sql("create database other");
+    let (sandbox, port) = (
+        checkout(r#"postgres: name: "shop""#),
+        postgres.port.to_string(),
+    );
+    let on = |database, line| {
+        run_with(
+            &sandbox,
+            line,
+            &[
+                ("PGHOST", "127.0.0.1"),
+                ("PGPORT", &port),
+                ("PGUSER", "pravo"),
+                ("PGPASSWORD", "test"),
+                ("PGDATABASE", database),
+            ],
+        )
+    };
+    on("postgres", APPLY)
+        .exits(0)
+        .says(&["Terraform has one in the table terraform_remote_state.states"]);
     without_warning(on("postgres", "plan"));
-    on("other", "plan").exits(0).says(&["but this root has one at postgres:shop at 127.0.0.1"]);
+    on("other", "plan")
+        .exits(0)
+        .says(&["but this root has one at postgres:shop at 127.0.0.1"]);
 }
 
 #[test]
@@ -221,17 +350,35 @@ fn the_stage_of_a_second_root_is_never_chosen_by_default() {
     let sandbox = checkout(STAGES);
     sandbox.write("data/main.cue", ROOT);
     run(&sandbox, "apply --auto-approve -t stage=prod").exits(0);
-    let mv = |more: &str| run_with(&sandbox, &format!("state mv pet pet --to-root data {more}"), &[("PRAVO_TAG_STAGE", "prod")]);
+    let mv = |more: &str| {
+        run_with(
+            &sandbox,
+            &format!("state mv pet pet --to-root data {more}"),
+            &[("PRAVO_TAG_STAGE", "prod")],
+        )
+    };
     for (settings, tag) in [
-        ("@if(live)\npackage demo\n$settings: state: redb: path: \"prod.state\"".to_owned(), "live"),
-        ("package demo\nif stage == \"test\" {$settings: state: redb: path: \"test.state\"}".to_owned(), "stage"),
+        (
+            "@if(live)\npackage demo\n$settings: state: redb: path: \"prod.state\"".to_owned(),
+            "live",
+        ),
+        (
+            "package demo\nif stage == \"test\" {$settings: state: redb: path: \"test.state\"}"
+                .to_owned(),
+            "stage",
+        ),
         (format!("package demo\n$settings: state: {STAGES}"), "stage"),
     ] {
         sandbox.write("data/state.cue", settings);
         let before = sandbox.files();
-        mv("--to-tag words=1").exits(1).says(&[&format!("the state of the root data depends on the tag {tag}, which --to-tag does not give")]);
+        mv("--to-tag words=1").exits(1).says(&[&format!(
+            "the state of the root data depends on the tag {tag}, which --to-tag does not give"
+        )]);
         assert_eq!(sandbox.files(), before);
     }
     mv("--to-tag stage=prod").exits(0);
-    assert_eq!(run(&sandbox, "-C data state list -t stage=prod").stdout, "pet\n");
+    assert_eq!(
+        run(&sandbox, "-C data state list -t stage=prod").stdout,
+        "pet\n"
+    );
 }

@@ -24,7 +24,11 @@ fn declare(root: &Sandbox, declarations: &str) {
 }
 
 fn with(root: &Sandbox, variables: &[(&str, &str)], line: &str) -> Ran {
-    root.command(line).envs(variables.iter().copied()).output().unwrap().into()
+    root.command(line)
+        .envs(variables.iter().copied())
+        .output()
+        .unwrap()
+        .into()
 }
 
 fn copy(from: &Sandbox, name: &str, to: &Sandbox, new_name: &str) {
@@ -48,10 +52,17 @@ fn another_state_in_the_same_place_is_refused() {
     }
     dev.pravo("plan --out saved").exits(0);
     copy(&dev, "saved", &prod, "saved");
-    refuses(&prod, &[], "apply saved", &["the plan was made from a different state than the one that is at pravo.state now"]);
+    refuses(
+        &prod,
+        &[],
+        "apply saved",
+        &["the plan was made from a different state than the one that is at pravo.state now"],
+    );
 
     std::fs::remove_file(prod.path().join("pravo.state")).unwrap();
-    prod.pravo("apply saved").exits(1).says(&["but there is no state at pravo.state"]);
+    prod.pravo("apply saved")
+        .exits(1)
+        .says(&["but there is no state at pravo.state"]);
     assert!(!prod.path().join("pravo.state").exists());
 
     // Another checkout that is given the state may apply it.
@@ -64,7 +75,12 @@ fn a_first_plan_needs_the_state_to_be_still_empty() {
     let root = root("a: #Pet, b: #Pet");
     root.pravo("plan --target a --out saved").exits(0);
     root.pravo("apply --auto-approve --target b").exits(0);
-    refuses(&root, &[], "apply saved", &["there was no state when it was made"]);
+    refuses(
+        &root,
+        &[],
+        "apply saved",
+        &["there was no state when it was made"],
+    );
 }
 
 #[test]
@@ -93,40 +109,78 @@ fn a_state_that_went_back_in_time_makes_a_plan_stale() {
     root.pravo("apply --auto-approve --target b").exits(0);
     root.pravo("plan --target c --out saved").exits(0);
     copy(&root, "earlier", &root, "pravo.state");
-    refuses(&root, &[], "apply saved", &["replaced by an earlier version"]);
+    refuses(
+        &root,
+        &[],
+        "apply saved",
+        &["replaced by an earlier version"],
+    );
 }
 
 fn tracing(declarations: &str) -> Sandbox {
-    let head = "package demo\nimport \"pravo.dev/providers/test/trace\"\n$trace: trace.#Provider & {$source: \"file:./trace.wasm\"}";
-    let root = Sandbox::with(&format!("{head}\n#Object: $trace.#Resource.trace_object\n{declarations}\n"));
-    root.write("trace.wasm", std::fs::read(guest::component("trace")).unwrap());
+    let head = "package demo\nimport \"pravo.dev/providers/test/trace\"\n$trace: trace.#Provider \
+                & {$source: \"file:./trace.wasm\"}";
+    let root = Sandbox::with(&format!(
+        "{head}\n#Object: $trace.#Resource.trace_object\n{declarations}\n"
+    ));
+    root.write(
+        "trace.wasm",
+        std::fs::read(guest::component("trace")).unwrap(),
+    );
     root.pravo("init --approve").exits(0);
     root
 }
 
 #[test]
 fn a_failed_apply_uses_the_plan_up() {
-    let root = tracing(r#"good: #Object & {name: "good"}, bad: #Object & {name: "bad", behavior: "error"}"#);
+    let root = tracing(
+        r#"good: #Object & {name: "good"}, bad: #Object & {name: "bad", behavior: "error"}"#,
+    );
     root.pravo("apply --auto-approve --target good").exits(0);
     root.pravo("plan --out saved").exits(0);
-    root.pravo("apply saved").exits(1).says(&["Failed on request"]);
+    root.pravo("apply saved")
+        .exits(1)
+        .says(&["Failed on request"]);
     refuses(&root, &[], "apply saved", &[APPLIED]);
 }
 
 #[test]
 fn other_tags_are_refused_from_every_source() {
-    let root = root(r#"stage: *"none" | string @tag(stage,short=dev|prod), note: *"" | string @tag(note), a: #Pet & {prefix: stage}"#);
+    let root = root(
+        r#"stage: *"none" | string @tag(stage,short=dev|prod), note: *"" | string @tag(note), a: #Pet & {prefix: stage}"#,
+    );
     root.write("prod.tags", "stage=prod\n");
     root.pravo("plan -t stage=dev --out saved").exits(0);
-    let stale = ["the plan is stale: the tag stage has another value", "It affects a."];
+    let stale = [
+        "the plan is stale: the tag stage has another value",
+        "It affects a.",
+    ];
     refuses(&root, &[], "apply saved -t stage=prod", &stale);
     refuses(&root, &[], "apply saved --tag-file prod.tags", &stale);
     refuses(&root, &[("PRAVO_TAG_STAGE", "prod")], "apply saved", &stale);
-    refuses(&root, &[("PRAVO_TAG_NOTE", "x")], "apply saved", &["the tag note has another value", "It supplies no credentials."]);
+    refuses(
+        &root,
+        &[("PRAVO_TAG_NOTE", "x")],
+        "apply saved",
+        &[
+            "the tag note has another value",
+            "It supplies no credentials.",
+        ],
+    );
 
     root.pravo("plan -t dev --out short").exits(0);
-    refuses(&root, &[("PRAVO_TAG_STAGE", "prod")], "apply short", &["the tag dev has another value"]);
-    with(&root, &[("PRAVO_TAG_STAGE", "prod"), ("PRAVO_TAG_UNUSED", "x")], "apply saved -t stage=dev").exits(0);
+    refuses(
+        &root,
+        &[("PRAVO_TAG_STAGE", "prod")],
+        "apply short",
+        &["the tag dev has another value"],
+    );
+    with(
+        &root,
+        &[("PRAVO_TAG_STAGE", "prod"), ("PRAVO_TAG_UNUSED", "x")],
+        "apply saved -t stage=dev",
+    )
+    .exits(0);
 }
 
 #[test]
@@ -141,48 +195,102 @@ fn a_plan_names_its_state_and_only_the_tags_that_are_no_secrets() {
         $settings: state: redb: path: "\(stage).state"
         a: #Object & {name: stage, secret: used}"#,
     );
-    let tags = "-t stage=prod -t marked=hunter1 -t pin=hunter2 -t used=hunter3 -t dbPassword=hunter4";
+    let tags =
+        "-t stage=prod -t marked=hunter1 -t pin=hunter2 -t used=hunter3 -t dbPassword=hunter4";
     root.pravo(&format!("{APPLY} {tags}")).exits(0);
     let heading = "State: prod.state\nTags: stage=prod\n";
-    assert!(root.pravo(&format!("plan {tags}")).exits(0).says(&[heading]).stdout.starts_with("No changes."));
-    let text = root.pravo(&format!("plan --out saved --destroy {tags}")).exits(0).stdout;
+    assert!(
+        root.pravo(&format!("plan {tags}"))
+            .exits(0)
+            .says(&[heading])
+            .stdout
+            .starts_with("No changes.")
+    );
+    let text = root
+        .pravo(&format!("plan --out saved --destroy {tags}"))
+        .exits(0)
+        .stdout;
     assert!(text.starts_with(heading), "{text}");
     let markdown = root.pravo("show saved --markdown").exits(0).stdout;
-    assert!(markdown.contains("\nState: `prod.state`. Tags: `stage=prod`\n") && !markdown.contains("hunter"), "{markdown}");
-    let document: serde_json::Value = serde_json::from_str(&root.pravo("show saved --json").exits(0).stdout).unwrap();
-    assert_eq!((&document["state"], &document["tags"]), (&json!("prod.state"), &json!(["stage=prod"])));
+    assert!(
+        markdown.contains("\nState: `prod.state`. Tags: `stage=prod`\n")
+            && !markdown.contains("hunter"),
+        "{markdown}"
+    );
+    let document: serde_json::Value =
+        serde_json::from_str(&root.pravo("show saved --json").exits(0).stdout).unwrap();
+    assert_eq!(
+        (&document["state"], &document["tags"]),
+        (&json!("prod.state"), &json!(["stage=prod"]))
+    );
 }
 
 #[test]
 fn a_database_is_told_from_its_copy_and_may_be_reached_by_another_role() {
-    let Some(server) = Postgres::start() else { return };
-    for statement in ["create database dev", "create database prod", "create role reader login password 'test' in role pg_read_all_data"] {
+    let Some(server) = Postgres::start() else {
+        return;
+    };
+    for statement in [
+        "create database dev",
+        "create database prod",
+        "create role reader login password 'test' in role pg_read_all_data",
+    ] {
         server.sql(statement);
     }
-    let settings = "url: string @tag(url) @sensitive()\n$settings: state: postgres: {\"url\": url, name: \"shop\"}\na: #Pet";
+    let settings = "url: string @tag(url) @sensitive()\n$settings: state: postgres: {\"url\": \
+                    url, name: \"shop\"}\na: #Pet";
     let root = Sandbox::with(&format!("{HEAD}{settings}\n"));
-    let url = |user: &str, database: &str| format!("postgres://{user}:test@127.0.0.1:{}/{database}", server.port);
+    let url = |user: &str, database: &str| {
+        format!(
+            "postgres://{user}:test@127.0.0.1:{}/{database}",
+            server.port
+        )
+    };
     let (reader, writer, anywhere) = (url("reader", "dev"), url("pravo", "dev"), url("pravo", ""));
-    let in_database = |database, line| with(&root, &[("PRAVO_TAG_URL", anywhere.trim_end_matches('/')), ("PGDATABASE", database)], line);
+    let in_database = |database, line| {
+        with(
+            &root,
+            &[
+                ("PRAVO_TAG_URL", anywhere.trim_end_matches('/')),
+                ("PGDATABASE", database),
+            ],
+            line,
+        )
+    };
     in_database("dev", "init").exits(0);
 
     in_database("dev", "plan --out saved").exits(0);
-    in_database("prod", "apply saved").exits(1).says(&["the plan was made from the state postgres:shop"]);
+    in_database("prod", "apply saved")
+        .exits(1)
+        .says(&["the plan was made from the state postgres:shop"]);
     in_database("dev", "apply saved").exits(0);
 
     declare(&root, &format!("{settings}, b: #Pet"));
     server.sql("create database copy template dev");
     in_database("dev", "plan --out saved").exits(0);
-    in_database("copy", "apply saved").exits(1).says(&["it is a copy"]);
+    in_database("copy", "apply saved")
+        .exits(1)
+        .says(&["it is a copy"]);
 
     with(&root, &[("PRAVO_TAG_URL", &reader)], "plan --out saved").exits(0);
-    with(&root, &[("PRAVO_TAG_URL", &url("pravo", "copy"))], "apply saved").exits(1).says(&["It affects the location of $settings.state."]);
+    with(
+        &root,
+        &[("PRAVO_TAG_URL", &url("pravo", "copy"))],
+        "apply saved",
+    )
+    .exits(1)
+    .says(&["It affects the location of $settings.state."]);
     with(&root, &[("PRAVO_TAG_URL", &writer)], "apply saved").exits(0);
 
     // The attribute is unknown under both values.
-    declare(&root, &format!("{settings}, b: #Pet, c: #Pet, d: #Pet & {{prefix: \"\\(c.id)\\(url)\"}}"));
+    declare(
+        &root,
+        &format!("{settings}, b: #Pet, c: #Pet, d: #Pet & {{prefix: \"\\(c.id)\\(url)\"}}"),
+    );
     with(&root, &[("PRAVO_TAG_URL", &reader)], "plan --out saved").exits(0);
-    with(&root, &[("PRAVO_TAG_URL", &writer)], "apply saved").exits(1).says(&["It affects d."]);
+    with(&root, &[("PRAVO_TAG_URL", &writer)], "apply saved")
+        .exits(1)
+        .says(&["It affects d."]);
 }
 
 #[test]
@@ -190,15 +298,28 @@ fn a_provider_may_log_in_with_another_token_but_not_to_another_server() {
     let declarations = r#"_token: string @tag(token) @sensitive()
         $vault: vault.#Provider & {token: _token, skip_child_token: true}
         rule: $vault.#Resource.vault_policy & {name: "rule", policy: "path \"x\" {capabilities = [\"read\"]}"}"#;
-    let (Some(vault), Some(mut root)) = (Vault::start(), Root::initialised(&["hashicorp/vault"], declarations)) else { return };
-    vault.write("auth/token/create", &json!({"id": "only-plans", "policies": ["default"]}));
-    root.set("VAULT_ADDR", &vault.url()).pravo("plan -t token=only-plans --out saved").exits(0);
+    let (Some(vault), Some(mut root)) = (
+        Vault::start(),
+        Root::initialised(&["hashicorp/vault"], declarations),
+    ) else {
+        return;
+    };
+    vault.write(
+        "auth/token/create",
+        &json!({"id": "only-plans", "policies": ["default"]}),
+    );
+    root.set("VAULT_ADDR", &vault.url())
+        .pravo("plan -t token=only-plans --out saved")
+        .exits(0);
 
     root.set("VAULT_ADDR", &format!("{}/other", vault.url()))
         .pravo("apply saved")
         .exits(1)
         .says(&["$vault points to a different location than it did when the plan was created"]);
-    root.set("VAULT_ADDR", &vault.url()).set("PRAVO_TAG_TOKEN", "root").pravo("apply saved").exits(0);
+    root.set("VAULT_ADDR", &vault.url())
+        .set("PRAVO_TAG_TOKEN", "root")
+        .pravo("apply saved")
+        .exits(0);
     assert_eq!(vault.read("sys/policies/acl/rule")["name"], "rule");
     root.assert_settled();
 }
@@ -206,11 +327,21 @@ fn a_provider_may_log_in_with_another_token_but_not_to_another_server() {
 #[test]
 fn a_plan_of_format_2_is_applied_once() {
     let root = Sandbox::with(include_str!("../../fixtures/publishing/main.cue"));
-    root.write("pravo.lock", include_str!("../../fixtures/publishing/pravo.lock"));
-    root.write("saved.plan", include_bytes!("../../fixtures/publishing/format-2.plan"));
+    root.write(
+        "pravo.lock",
+        include_str!("../../fixtures/publishing/pravo.lock"),
+    );
+    root.write(
+        "saved.plan",
+        include_bytes!("../../fixtures/publishing/format-2.plan"),
+    );
     let markdown = root.pravo("show saved.plan --markdown").exits(0).stdout;
-    assert!(markdown.contains("Tags: `stage=prod`") && markdown.contains("- publish `$publish.stage`"), "{markdown}");
+    assert!(
+        markdown.contains("Tags: `stage=prod`") && markdown.contains("- publish `$publish.stage`"),
+        "{markdown}"
+    );
     root.pravo("apply saved.plan").exits(0);
-    root.pravo("plan -t stage=prod --detailed-exitcode").exits(0);
+    root.pravo("plan -t stage=prod --detailed-exitcode")
+        .exits(0);
     refuses(&root, &[], "apply saved.plan", &[APPLIED]);
 }

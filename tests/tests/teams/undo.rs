@@ -10,10 +10,13 @@ import "pravo.dev/providers/hashicorp/random"
 $local: local.#Provider
 $random: random.#Provider
 "#;
-const ADOPTED: &str = r#"adopted: $random.#Resource.random_uuid & {$import: "aabbccdd-eeff-0011-2233-445566778899"}"#;
+const ADOPTED: &str =
+    r#"adopted: $random.#Resource.random_uuid & {$import: "aabbccdd-eeff-0011-2233-445566778899"}"#;
 
 fn file(name: &str) -> String {
-    format!("{name}: $local.#Resource.local_file & {{filename: \"{name}.txt\", content: \"{name}\"}}")
+    format!(
+        "{name}: $local.#Resource.local_file & {{filename: \"{name}.txt\", content: \"{name}\"}}"
+    )
 }
 
 fn apply(sandbox: &Sandbox, declarations: &[&str]) {
@@ -26,7 +29,11 @@ fn ledger(transaction: u64) -> String {
 }
 
 fn actions(ran: &Ran) -> Vec<&str> {
-    ran.stdout.lines().filter_map(|line| line.strip_prefix("  # ")).filter(|line| !line.starts_with('(')).collect()
+    ran.stdout
+        .lines()
+        .filter_map(|line| line.strip_prefix("  # "))
+        .filter(|line| !line.starts_with('('))
+        .collect()
 }
 
 /// Transaction 2 destroys `lost`, forgets `kept`, creates `new` and imports `adopted`.
@@ -42,34 +49,57 @@ fn each_address_of_a_mixed_transaction_is_undone_in_its_own_way_even_after_a_mov
     let sandbox = mixed();
     sandbox.pravo("state mv adopted first").exits(0);
     sandbox.pravo("state mv new adopted").exits(0);
-    let undone = sandbox.pravo("undo 2 --auto-approve").exits(0).says(&["kept cannot be fully undone: its record was dropped"]);
+    let undone = sandbox
+        .pravo("undo 2 --auto-approve")
+        .exits(0)
+        .says(&["kept cannot be fully undone: its record was dropped"]);
     let expected = [
         "adopted (local_file) will be destroyed",
         "first (random_uuid) will no longer be managed by pravo, but will not be destroyed",
         "lost (local_file) will be created",
     ];
     assert_eq!(actions(&undone), expected);
-    assert_eq!(["lost", "kept", "new"].map(|name| sandbox.read(&format!("{name}.txt")).is_some()), [true, true, false]);
+    assert_eq!(
+        ["lost", "kept", "new"].map(|name| sandbox.read(&format!("{name}.txt")).is_some()),
+        [true, true, false]
+    );
 }
 
 #[test]
 fn a_ledger_is_pruned_with_its_transaction() {
     let sandbox = mixed();
     sandbox.pravo("state prune --before 2").exits(0);
-    let view = RedbStore::new(sandbox.path().join("pravo.state")).unwrap().view().unwrap();
-    assert_eq!([1, 2].map(|transaction| view.annotation(&ledger(transaction)).unwrap().is_some()), [false, true]);
-    assert_eq!(actions(&sandbox.pravo("undo 2 --dry-run").exits(0)).len(), 3);
+    let view = RedbStore::new(sandbox.path().join("pravo.state"))
+        .unwrap()
+        .view()
+        .unwrap();
+    assert_eq!(
+        [1, 2].map(|transaction| view.annotation(&ledger(transaction)).unwrap().is_some()),
+        [false, true]
+    );
+    assert_eq!(
+        actions(&sandbox.pravo("undo 2 --dry-run").exits(0)).len(),
+        3
+    );
 }
 
 #[tokio::test]
 async fn a_mixed_transaction_of_an_earlier_version_is_not_guessed_at() {
     let sandbox = mixed();
-    let writer = RedbStore::new(sandbox.path().join("pravo.state")).unwrap().write("drop the ledgers").unwrap();
-    writer.commit_annotated(Vec::new(), vec![(ledger(1), None), (ledger(2), None)]).await.unwrap();
+    let writer = RedbStore::new(sandbox.path().join("pravo.state"))
+        .unwrap()
+        .write("drop the ledgers")
+        .unwrap();
+    writer
+        .commit_annotated(Vec::new(), vec![(ledger(1), None), (ledger(2), None)])
+        .await
+        .unwrap();
     writer.finish(TransactionRecord::default()).await.unwrap();
     let undone = sandbox.pravo("undo 2 --auto-approve").exits(0).says(&[
-        "new cannot be fully undone: the history does not say whether its object was created or imported",
-        "lost cannot be fully undone: the history does not say whether its object was destroyed or forgotten",
+        "new cannot be fully undone: the history does not say whether its object was created or \
+         imported",
+        "lost cannot be fully undone: the history does not say whether its object was destroyed \
+         or forgotten",
     ]);
     assert_eq!(undone.stdout, "There is nothing that can be undone.\n");
 }
@@ -82,11 +112,13 @@ fn what_drift_found_gone_comes_back_and_what_left_for_another_root_does_not() {
     sandbox.pravo("drift --accept").exits(2);
     sandbox.pravo("state rm removed").exits(0);
     sandbox.write("data/main.cue", HEAD);
-    sandbox.pravo("state mv given given --to-root data").exits(0);
-    let undone = sandbox
-        .pravo("undo 2 --dry-run")
-        .exits(0)
-        .says(&["removed cannot be fully undone: its record was dropped", "given cannot be fully undone: its record has moved between roots"]);
+    sandbox
+        .pravo("state mv given given --to-root data")
+        .exits(0);
+    let undone = sandbox.pravo("undo 2 --dry-run").exits(0).says(&[
+        "removed cannot be fully undone: its record was dropped",
+        "given cannot be fully undone: its record has moved between roots",
+    ]);
     assert_eq!(actions(&undone), ["gone (local_file) will be created"]);
 }
 
@@ -95,9 +127,15 @@ fn a_record_that_moved_to_a_used_address_is_not_taken_for_a_new_one() {
     let sandbox = Sandbox::initialised(HEAD);
     apply(&sandbox, &[&file("old"), &file("db")]);
     apply(&sandbox, &[&file("db")]);
-    apply(&sandbox, &[&file("db").replace("content: \"db\"", "content: \"changed\"")]);
+    apply(
+        &sandbox,
+        &[&file("db").replace("content: \"db\"", "content: \"changed\"")],
+    );
     sandbox.pravo("state mv db old").exits(0);
-    let undone = sandbox.pravo("undo 3 --auto-approve").exits(0).says(&["old cannot be fully undone"]);
+    let undone = sandbox
+        .pravo("undo 3 --auto-approve")
+        .exits(0)
+        .says(&["old cannot be fully undone"]);
     assert!(sandbox.read("db.txt").is_some(), "{}", undone.stdout);
 }
 
@@ -107,6 +145,9 @@ fn an_object_that_took_the_address_of_a_forgotten_one_is_said_to_stay() {
     apply(&sandbox, &[&file("a")]);
     sandbox.pravo("state rm a").exits(0);
     apply(&sandbox, &[&file("a").replace("a.txt", "new.txt")]);
-    sandbox.pravo("undo 2 --auto-approve").exits(0).says(&["the object that was created at its address stays"]);
+    sandbox
+        .pravo("undo 2 --auto-approve")
+        .exits(0)
+        .says(&["the object that was created at its address stays"]);
     assert!(sandbox.read("new.txt").is_some());
 }

@@ -7,17 +7,31 @@ use super::simple::{Project, data};
 #[test]
 fn json_overrides_and_other_encodings_make_one_module() {
     let json = r#"{"resource": {"terraform_data": {"b": {"count": 2, "input": "${terraform_data.a.input}-${count.index}"}}}}"#;
-    let main = format!("\u{feff}{}output \"all\" {{ value = terraform_data.b[*].output }}\n", data("a", "input = \"old\"")).replace('\n', "\r\n");
-    let project = Project::applied(&[("main.tf", &main), ("more.tf.json", json), ("a_override.tf", &data("a", "input = \"new\""))]);
+    let main = format!(
+        "\u{feff}{}output \"all\" {{ value = terraform_data.b[*].output }}\n",
+        data("a", "input = \"old\"")
+    )
+    .replace('\n', "\r\n");
+    let project = Project::applied(&[
+        ("main.tf", &main),
+        ("more.tf.json", json),
+        ("a_override.tf", &data("a", "input = \"new\"")),
+    ]);
     assert_eq!(project.output("all"), json!(["new-0", "new-1"]));
 }
 
 #[test]
 fn what_a_function_has_read_makes_a_saved_plan_stale() {
     let input = r#"input = [templatefile("t.tftpl", {x = 1}), fileset(".", "**/*.txt"), fileexists("flag")]"#;
-    let project = Project::applied(&[("main.tf", &data("a", input)), ("t.tftpl", "${x}"), ("in/a.txt", "")]);
+    let project = Project::applied(&[
+        ("main.tf", &data("a", input)),
+        ("t.tftpl", "${x}"),
+        ("in/a.txt", ""),
+    ]);
     for (name, contents) in [("t.tftpl", "${x + 1}"), ("in/b.txt", ""), ("flag", "")] {
-        project.pravo("plan --replace terraform_data.a --out saved").exits(0);
+        project
+            .pravo("plan --replace terraform_data.a --out saved")
+            .exits(0);
         project.write(name, contents);
         project.pravo("apply saved").exits(1).says(&["stale"]);
     }
@@ -34,12 +48,28 @@ fn functions_read_only_the_repository_and_what_is_granted() {
     std::fs::write(&secret, "granted").unwrap();
     let project = Project::applied(&[("main.tf", &data("a", "")), (".git/config", "token")]);
     std::os::unix::fs::symlink(&secret, project.path().join("link")).unwrap();
-    let read = |path: &str| project.write("main.tf", format!("output \"text\" {{ value = try(file({path:?}), \"\") }}"));
-    for (path, why) in [(secret.to_str().unwrap(), "outside"), ("link", "outside"), (".git/config", "Git"), ("pravo.state", "state")] {
+    let read = |path: &str| {
+        project.write(
+            "main.tf",
+            format!("output \"text\" {{ value = try(file({path:?}), \"\") }}"),
+        )
+    };
+    for (path, why) in [
+        (secret.to_str().unwrap(), "outside"),
+        ("link", "outside"),
+        (".git/config", "Git"),
+        ("pravo.state", "state"),
+    ] {
         read(path);
-        project.pravo("plan").exits(1).says(&["this path cannot be used", why]);
+        project
+            .pravo("plan")
+            .exits(1)
+            .says(&["this path cannot be used", why]);
     }
     read("link");
-    project.write("main.cue", format!("package main\n$terraform: $read: [{secret:?}]"));
+    project.write(
+        "main.cue",
+        format!("package main\n$terraform: $read: [{secret:?}]"),
+    );
     assert_eq!(project.output("text"), "granted");
 }

@@ -18,7 +18,9 @@ impl Deref for Project {
 impl Project {
     pub fn new(files: &[(&str, &str)]) -> Self {
         let project = Self(Sandbox::new());
-        files.iter().for_each(|(name, text)| project.write(name, text));
+        files
+            .iter()
+            .for_each(|(name, text)| project.write(name, text));
         project
     }
 
@@ -34,15 +36,35 @@ impl Project {
         self.pravo("apply --auto-approve").exits(0);
     }
 
-    /// The changes of a plan with these options, as `ACTION ADDRESS` or `ACTION ADDRESS from PREVIOUS`.
+    /// The changes of a plan with these options, as `ACTION ADDRESS` or
+    /// `ACTION ADDRESS from PREVIOUS`.
     #[track_caller]
     pub fn changes(&self, options: &str) -> Vec<String> {
-        let plan: Value = serde_json::from_str(&self.pravo(format!("plan --json {options}").trim()).exits(0).stdout).unwrap();
+        let plan: Value = serde_json::from_str(
+            &self
+                .pravo(format!("plan --json {options}").trim())
+                .exits(0)
+                .stdout,
+        )
+        .unwrap();
         let line = |change: &Value| {
-            let from = change["previous_address"].as_str().map(|previous| format!(" from {previous}")).unwrap_or_default();
-            format!("{} {}{from}", change["action"].as_str().unwrap(), change["address"].as_str().unwrap()).replace("terraform_data.", "")
+            let from = change["previous_address"]
+                .as_str()
+                .map(|previous| format!(" from {previous}"))
+                .unwrap_or_default();
+            format!(
+                "{} {}{from}",
+                change["action"].as_str().unwrap(),
+                change["address"].as_str().unwrap()
+            )
+            .replace("terraform_data.", "")
         };
-        plan["changes"].as_array().unwrap().iter().map(line).collect()
+        plan["changes"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(line)
+            .collect()
     }
 
     #[track_caller]

@@ -1,4 +1,5 @@
-//! The projects in `docs/examples`, and those in `tests/projects/mocks`, whose tests check the mocks themselves.
+//! The projects in `docs/examples`, and those in `tests/projects/mocks`, whose tests check the
+//! mocks themselves.
 
 use std::path::Path;
 
@@ -13,61 +14,99 @@ impl Project {
         let project = Self(Sandbox::new());
         project.copy(&repository().join(directory), Path::new(""));
         project.pravo("fmt --check ./...").exits(0);
-        project.pravo(&format!("init --approve {init_options}")).exits(0);
+        project
+            .pravo(&format!("init --approve {init_options}"))
+            .exits(0);
         project
     }
 
     fn copy(&self, source: &Path, within: &Path) {
-        for entry in std::fs::read_dir(source.join(within)).unwrap().map(Result::unwrap) {
+        for entry in std::fs::read_dir(source.join(within))
+            .unwrap()
+            .map(Result::unwrap)
+        {
             let path = within.join(entry.file_name());
             if entry.path().is_dir() {
                 self.copy(source, &path);
             } else {
-                self.0.write(path.to_str().unwrap(), std::fs::read(entry.path()).unwrap());
+                self.0
+                    .write(path.to_str().unwrap(), std::fs::read(entry.path()).unwrap());
             }
         }
     }
 
     fn pravo(&self, line: &str) -> Ran {
-        self.0.command(line).env("KUBECONFIG", self.0.path().join("no-kubeconfig")).output().unwrap().into()
+        self.0
+            .command(line)
+            .env("KUBECONFIG", self.0.path().join("no-kubeconfig"))
+            .output()
+            .unwrap()
+            .into()
     }
 
     #[track_caller]
     fn passes(&self, tests: usize) {
         let report = self.pravo("test").exits(0).stdout;
-        assert!(report.contains(&format!("Tests: {tests} passed, 0 failed, 0 skipped.")), "{report}");
+        assert!(
+            report.contains(&format!("Tests: {tests} passed, 0 failed, 0 skipped.")),
+            "{report}"
+        );
     }
 
     /// Edits a file, after which exactly one test must fail.
     #[track_caller]
     fn breaks(&self, file: &str, old: &str, new: &str, test: &str) {
-        self.0.write(file, self.0.read(file).unwrap().replace(old, new));
+        self.0
+            .write(file, self.0.read(file).unwrap().replace(old, new));
         let report = self.pravo("test").exits(1).stdout;
         let failed = Vec::from_iter(report.lines().filter(|line| line.starts_with("FAIL")));
-        assert!(matches!(failed[..], [only] if only.ends_with(test)), "{report}");
+        assert!(
+            matches!(failed[..], [only] if only.ends_with(test)),
+            "{report}"
+        );
     }
 }
 
 #[test]
 fn the_aws_service_passes_its_tests_until_it_is_broken() {
-    let Some(mirror) = provider_directory() else { return };
-    let project = Project::new("docs/examples/aws-service", &format!("--provider-dir {}", mirror.display()));
+    let Some(mirror) = provider_directory() else {
+        return;
+    };
+    let project = Project::new(
+        "docs/examples/aws-service",
+        &format!("--provider-dir {}", mirror.display()),
+    );
     project.passes(5);
-    project.breaks("service.cue", r#""\(results.store.arn)/*""#, r#""*""#, "the worker may write only to its own bucket");
+    project.breaks(
+        "service.cue",
+        r#""\(results.store.arn)/*""#,
+        r#""*""#,
+        "the worker may write only to its own bucket",
+    );
 }
 
 #[test]
 fn the_kubernetes_application_passes_its_tests_until_it_is_broken() {
     let project = Project::new("docs/examples/kubernetes-app", "");
     project.passes(4);
-    project.breaks("main.cue", "Sum256(_page)", "Sum256(_image)", "a new page restarts the pods");
+    project.breaks(
+        "main.cue",
+        "Sum256(_page)",
+        "Sum256(_image)",
+        "a new page restarts the pods",
+    );
 }
 
 #[test]
 fn the_shared_module_passes_its_tests_until_it_is_broken() {
     let project = Project::new("docs/examples/shared-module", "");
     project.passes(5);
-    project.breaks("certificate/certificate.cue", " & <=398", "", "a long life is refused");
+    project.breaks(
+        "certificate/certificate.cue",
+        " & <=398",
+        "",
+        "a long life is refused",
+    );
 }
 
 #[test]

@@ -11,8 +11,14 @@ use pravo_tests::support::sandbox::Ran;
 fn root(providers: &[&str], declarations: &str) -> Root {
     let root = Root::with_mirrors(&[]);
     let packages = Vec::from_iter(providers.iter().map(|name| format!("hashicorp/{name}")));
-    let instances: String = providers.iter().map(|name| format!("${name}: {name}.#Provider\n")).collect();
-    root.declare(&Vec::from_iter(packages.iter().map(String::as_str)), &format!("{instances}{declarations}"));
+    let instances: String = providers
+        .iter()
+        .map(|name| format!("${name}: {name}.#Provider\n"))
+        .collect();
+    root.declare(
+        &Vec::from_iter(packages.iter().map(String::as_str)),
+        &format!("{instances}{declarations}"),
+    );
     root.pravo("init --approve").exits(0);
     root
 }
@@ -26,7 +32,12 @@ impl Prints for Ran {
     #[track_caller]
     fn prints(self, texts: &[&str]) -> Self {
         for text in texts {
-            assert!(self.stdout.contains(text), "no {text:?} in stdout:\n{}\nstderr:\n{}", self.stdout, self.stderr);
+            assert!(
+                self.stdout.contains(text),
+                "no {text:?} in stdout:\n{}\nstderr:\n{}",
+                self.stdout,
+                self.stderr
+            );
         }
         self
     }

@@ -13,13 +13,22 @@ const NOTE: &str = r#"note: $local.#Resource.local_file & {filename: "note.txt",
 
 fn assert_clean(root: &Root) {
     assert_eq!(root.read("note.txt"), None);
-    assert_eq!(root.path().join(".pravo/tests").read_dir().unwrap().count(), 0);
+    assert_eq!(
+        root.path().join(".pravo/tests").read_dir().unwrap().count(),
+        0
+    );
 }
 
 #[test]
 fn everything_is_destroyed_after_a_failure_whatever_protects_it() {
-    let root = root(&["local"], &format!("{NOTE}\n$settings: policies: [\"keep.cue\"]"));
-    root.write("keep.cue", "package keep\nimport \"pravo.dev/policy\"\nplan: policy.#Plan & {summary: destroy: 0}");
+    let root = root(
+        &["local"],
+        &format!("{NOTE}\n$settings: policies: [\"keep.cue\"]"),
+    );
+    root.write(
+        "keep.cue",
+        "package keep\nimport \"pravo.dev/policy\"\nplan: policy.#Plan & {summary: destroy: 0}",
+    );
     root.write(
         "a_test.cue",
         r#"tests: [_]: providers: "real"
@@ -30,23 +39,38 @@ fn everything_is_destroyed_after_a_failure_whatever_protects_it() {
             expect: actions: note: "forget"
         }]"#,
     );
-    root.pravo("test --real").exits(1).prints(&["FAIL a_test.cue: fails", "ok   a_test.cue: forgets"]);
+    root.pravo("test --real")
+        .exits(1)
+        .prints(&["FAIL a_test.cue: fails", "ok   a_test.cue: forgets"]);
     assert_clean(&root);
 }
 
 #[test]
 fn existing_objects_are_never_taken_over() {
-    let root = root(&["local", "random"], &format!("{NOTE}\nnumber: $random.#Resource.random_integer & {{min: 1, max: 9, $import: \"5,1,9\"}}"));
+    let root = root(
+        &["local", "random"],
+        &format!(
+            "{NOTE}\nnumber: $random.#Resource.random_integer & {{min: 1, max: 9, $import: \
+             \"5,1,9\"}}"
+        ),
+    );
     root.write("note.txt", "precious");
     root.write("a_test.cue", r#"tests: a: {providers: "real", steps: [{command: "apply", error: contains: "take over"}]}"#);
-    root.pravo("test --real").exits(1).prints(&["has not created: it already exists", "has not created: it is imported"]);
+    root.pravo("test --real").exits(1).prints(&[
+        "has not created: it already exists",
+        "has not created: it is imported",
+    ]);
     assert_eq!(root.read("note.txt").as_deref(), Some("precious"));
 }
 
 #[test]
 fn names_that_may_collide_need_a_promise() {
-    let stages = "stage: *\"prod\" | string @tag(stage)\n$settings: state: redb: path: \"\\(stage).state\"";
-    let root = root(&["local", "random"], &format!("{stages}\npet: $random.#Resource.random_pet"));
+    let stages =
+        "stage: *\"prod\" | string @tag(stage)\n$settings: state: redb: path: \"\\(stage).state\"";
+    let root = root(
+        &["local", "random"],
+        &format!("{stages}\npet: $random.#Resource.random_pet"),
+    );
     root.pravo("apply --auto-approve").exits(0);
     root.write(
         "a_test.cue",
@@ -56,8 +80,14 @@ fn names_that_may_collide_need_a_promise() {
         tests: own: tags: stage: "test"
         tests: unknown: {tags: stage: "test", files: "b.cue": "package demo\nnote: $local.#Resource.local_file & {filename: pet.id, content: \"a\"}"}"#,
     );
-    let refusals = ["the same stage is deployed, with the state prod.state", "the name of its file is not known"];
-    root.pravo("test --real").exits(1).prints(&refusals).prints(&["ok   a_test.cue: promised", "ok   a_test.cue: own"]);
+    let refusals = [
+        "the same stage is deployed, with the state prod.state",
+        "the name of its file is not known",
+    ];
+    root.pravo("test --real")
+        .exits(1)
+        .prints(&refusals)
+        .prints(&["ok   a_test.cue: promised", "ok   a_test.cue: own"]);
     root.pravo("destroy --auto-approve").exits(0);
     root.pravo("test --real --run deployed").exits(0);
 }
@@ -67,12 +97,29 @@ fn started() -> (Root, Child) {
     let waits = r#"for i in [0, 1, 2, 3, 4, 5] for j in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9] {
         waits: "\(i)\(j)": $time.#Resource.time_sleep & {create_duration: "1s", $depends_on: [note]}
     }"#;
-    let root = root(&["local", "time"], &format!("{NOTE}\n$settings: parallelism: 1\n{waits}"));
-    root.write("a_test.cue", r#"tests: a: {providers: "real", steps: [{command: "apply"}]}"#);
-    let mut child = root.command("test --real").stdout(Stdio::piped()).spawn().unwrap();
+    let root = root(
+        &["local", "time"],
+        &format!("{NOTE}\n$settings: parallelism: 1\n{waits}"),
+    );
+    root.write(
+        "a_test.cue",
+        r#"tests: a: {providers: "real", steps: [{command: "apply"}]}"#,
+    );
+    let mut child = root
+        .command("test --real")
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
     let is_waiting = || {
-        let runs = root.path().join(".pravo/tests").read_dir().into_iter().flatten().flatten();
-        runs.filter_map(|run| std::fs::read_to_string(run.path().join("state.calls")).ok()).any(|calls| calls.contains("wait"))
+        let runs = root
+            .path()
+            .join(".pravo/tests")
+            .read_dir()
+            .into_iter()
+            .flatten()
+            .flatten();
+        runs.filter_map(|run| std::fs::read_to_string(run.path().join("state.calls")).ok())
+            .any(|calls| calls.contains("wait"))
     };
     while root.read("note.txt").is_none() || cfg!(target_os = "linux") && !is_waiting() {
         assert_eq!(child.try_wait().unwrap(), None);
@@ -84,24 +131,40 @@ fn started() -> (Root, Child) {
 #[test]
 fn everything_is_destroyed_after_an_interrupt() {
     let (root, child) = started();
-    assert!(Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap().success());
+    assert!(
+        Command::new("kill")
+            .args(["-INT", &child.id().to_string()])
+            .status()
+            .unwrap()
+            .success()
+    );
     let output = child.wait_with_output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.code() == Some(1) && text.contains("it was interrupted"), "{text}");
+    assert!(
+        output.status.code() == Some(1) && text.contains("it was interrupted"),
+        "{text}"
+    );
     assert_clean(&root);
 }
 
 #[test]
 fn a_kill_is_cleaned_up_without_the_test_or_its_specification() {
     let (root, mut child) = started();
-    root.pravo("test --clean-up").exits(0).prints(&["There is nothing to clean up."]);
+    root.pravo("test --clean-up")
+        .exits(0)
+        .prints(&["There is nothing to clean up."]);
     child.kill().unwrap();
     child.wait().unwrap();
-    root.pravo("test").says(&["Warning: an earlier test may have left real objects: a_test.cue: a"]);
-    root.pravo("test --real").exits(1).says(&["Error: an earlier test may have left real objects"]);
+    root.pravo("test")
+        .says(&["Warning: an earlier test may have left real objects: a_test.cue: a"]);
+    root.pravo("test --real")
+        .exits(1)
+        .says(&["Error: an earlier test may have left real objects"]);
     std::fs::remove_file(root.path().join("a_test.cue")).unwrap();
     root.write("main.cue", "broken {");
-    root.pravo("test --clean-up").exits(0).prints(&["Cleaned up a_test.cue: a"]);
+    root.pravo("test --clean-up")
+        .exits(0)
+        .prints(&["Cleaned up a_test.cue: a"]);
     assert_clean(&root);
 }
 
@@ -118,23 +181,38 @@ fn a_recording_is_replayed_without_its_server() {
         ),
     );
     root.write("a_test.cue", r#"tests: a: {providers: "recorded", steps: [{command: "plan", expect: values: page: response_body: "hello"}]}"#);
-    root.pravo("test").exits(1).prints(&["there is no recording"]);
+    root.pravo("test")
+        .exits(1)
+        .prints(&["there is no recording"]);
     let server = std::thread::spawn(move || {
         let (mut stream, _) = listener.accept().unwrap();
-        BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).for_each(drop);
-        stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello").unwrap();
+        BufReader::new(&stream)
+            .lines()
+            .map_while(Result::ok)
+            .take_while(|line| !line.is_empty())
+            .for_each(drop);
+        stream
+            .write_all(
+                b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello",
+            )
+            .unwrap();
     });
-    root.pravo("test --record").exits(0).says(&["the recordings in recordings/ can contain secrets"]);
+    root.pravo("test --record")
+        .exits(0)
+        .says(&["the recordings in recordings/ can contain secrets"]);
     server.join().unwrap();
     root.pravo("test").exits(0);
     root.edit("*\"a\"", "*\"b\"");
-    root.pravo("test").exits(1).prints(&["the recording has no request"]);
+    root.pravo("test")
+        .exits(1)
+        .prints(&["the recording has no request"]);
 }
 
 #[test]
 fn nothing_is_created_after_a_failed_clean_up() {
     let root = root(&["local"], NOTE);
-    // The second step puts a directory in the place of the note, which can then be neither read nor deleted.
+    // The second step puts a directory in the place of the note, which can then be neither read nor
+    // deleted.
     root.write(
         "a_test.cue",
         r#"tests: [_]: providers: "real"
@@ -144,5 +222,8 @@ fn nothing_is_created_after_a_failed_clean_up() {
         }]
         tests: second: steps: [{command: "apply"}]"#,
     );
-    root.pravo("test --real").exits(1).prints(&["the clean-up failed", "skip a_test.cue: second (an earlier clean-up has failed)"]);
+    root.pravo("test --real").exits(1).prints(&[
+        "the clean-up failed",
+        "skip a_test.cue: second (an earlier clean-up has failed)",
+    ]);
 }

@@ -14,7 +14,10 @@ pub(crate) struct File {
 
 impl File {
     pub(crate) fn new(path: impl Into<String>, text: impl Into<String>) -> Self {
-        Self { path: path.into(), contents: Cow::Owned(text.into().into_bytes()) }
+        Self {
+            path: path.into(),
+            contents: Cow::Owned(text.into().into_bytes()),
+        }
     }
 
     pub(crate) fn text(&self) -> Cow<'_, str> {
@@ -23,7 +26,10 @@ impl File {
 
     /// The same file in a subdirectory.
     pub(crate) fn moved_into(self, directory: &str) -> Self {
-        Self { path: format!("{directory}/{}", self.path), ..self }
+        Self {
+            path: format!("{directory}/{}", self.path),
+            ..self
+        }
     }
 }
 
@@ -31,11 +37,20 @@ impl File {
 pub(crate) fn below(directory: &str) -> impl Iterator<Item = File> {
     FILES.iter().filter_map(move |(path, contents)| {
         let path = path.strip_prefix(directory)?.strip_prefix('/')?;
-        Some(File { path: path.to_owned(), contents: Cow::Borrowed(contents) })
+        Some(File {
+            path: path.to_owned(),
+            contents: Cow::Borrowed(contents),
+        })
     })
 }
 
 /// One file, with its path in the repository.
 pub(crate) fn file(path: &str) -> Option<File> {
-    FILES.iter().find(|(found, _)| *found == path).map(|(_, contents)| File { path: path.to_owned(), contents: Cow::Borrowed(contents) })
+    FILES
+        .iter()
+        .find(|(found, _)| *found == path)
+        .map(|(_, contents)| File {
+            path: path.to_owned(),
+            contents: Cow::Borrowed(contents),
+        })
 }

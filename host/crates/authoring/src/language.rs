@@ -1,4 +1,5 @@
-//! The languages that providers are written in. To add one, implement [`Toolchain`] in a new module and add a variant to [`Language`].
+//! The languages that providers are written in. To add one, implement [`Toolchain`] in a new module
+//! and add a variant to [`Language`].
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -25,7 +26,8 @@ pub(crate) trait Toolchain {
     /// The files of a new project. They belong to its author from then on.
     fn template(&self, package: &Package) -> Vec<File>;
 
-    /// The files of the SDK, relative to the project's copy of it. There are none if projects need no copy.
+    /// The files of the SDK, relative to the project's copy of it. There are none if projects need
+    /// no copy.
     fn sdk(&self) -> Result<Vec<File>, Diagnostic>;
 
     /// Runs the project's own tests.
@@ -79,6 +81,10 @@ impl FromStr for Language {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
-        Self::ALL.iter().copied().find(|language| language.name().eq_ignore_ascii_case(name)).ok_or_else(|| format!("there is no SDK for {name}"))
+        Self::ALL
+            .iter()
+            .copied()
+            .find(|language| language.name().eq_ignore_ascii_case(name))
+            .ok_or_else(|| format!("there is no SDK for {name}"))
     }
 }

@@ -1,7 +1,9 @@
-//! Creates, builds and tests provider projects. It is the library behind `pravo provider new`, `build`, `test` and `update-sdk`.
+//! Creates, builds and tests provider projects. It is the library behind `pravo provider new`,
+//! `build`, `test` and `update-sdk`.
 //!
-//! The SDKs are on no package registry, so this crate embeds them and copies one into each project. Building runs the language's own tools,
-//! outside any sandbox: the project is the author's own code.
+//! The SDKs are on no package registry, so this crate embeds them and copies one into each project.
+//! Building runs the language's own tools, outside any sandbox: the project is the author's own
+//! code.
 //!
 //! | Question | Module |
 //! |---|---|

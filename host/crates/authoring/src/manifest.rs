@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use wasm_encoder::{Component, CustomSection, RawSection};
 use wasmparser::{Chunk, Parser, Payload};
 
-/// A manifest as its author writes it. Unlike the host, this refuses a field that it does not know, which is probably a typing error.
+/// A manifest as its author writes it. Unlike the host, this refuses a field that it does not know,
+/// which is probably a typing error.
 #[derive(Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Declaration {
@@ -19,7 +20,8 @@ pub(crate) struct Declaration {
     pub(crate) needs: Needs,
 }
 
-/// Returns the component with a manifest that is given as JSON. It replaces one that was attached before.
+/// Returns the component with a manifest that is given as JSON. It replaces one that was attached
+/// before.
 ///
 /// # Errors
 /// If the bytes are not a component or the manifest is invalid.
@@ -32,15 +34,19 @@ impl Declaration {
     pub(crate) fn attach_to(&self, component: &[u8]) -> Result<Vec<u8>, Diagnostic> {
         let mut attached = without_manifest(component).map_err(|error| unsuitable(&error))?;
         let json = serde_json::to_vec(self).map_err(|error| invalid(&error))?;
-        attached.section(&CustomSection { name: SECTION.into(), data: json.into() });
+        attached.section(&CustomSection {
+            name: SECTION.into(),
+            data: json.into(),
+        });
         let bytes = attached.finish();
         match Manifest::read_within(&bytes, usize::MAX) {
             Ok(_) => Ok(bytes),
             Err(ManifestError::Unreadable(reason)) => Err(invalid(&reason)),
-            Err(ManifestError::Twice) => {
-                Err(Diagnostic::error("provider.manifest", "the component already has a manifest inside one of its modules")
-                    .with_help("change the manifest in the provider's source code, and build it again"))
-            }
+            Err(ManifestError::Twice) => Err(Diagnostic::error(
+                "provider.manifest",
+                "the component already has a manifest inside one of its modules",
+            )
+            .with_help("change the manifest in the provider's source code, and build it again")),
             Err(error @ ManifestError::World { .. }) => Err(invalid(&error)),
             Err(error) => Err(unsuitable(&error)),
         }
@@ -50,20 +56,33 @@ impl Declaration {
 /// Copies the outermost sections, except a manifest.
 fn without_manifest(component: &[u8]) -> Result<Component, ManifestError> {
     if !Parser::is_component(component) {
-        return Err(if Parser::is_core_wasm(component) { ManifestError::Module } else { ManifestError::Foreign });
+        return Err(if Parser::is_core_wasm(component) {
+            ManifestError::Module
+        } else {
+            ManifestError::Foreign
+        });
     }
     let (mut copy, mut parser, mut offset) = (Component::new(), Parser::new(0), 0);
     loop {
-        let cut_off = || ManifestError::Broken { offset, reason: "unexpected end".to_owned() };
+        let cut_off = || ManifestError::Broken {
+            offset,
+            reason: "unexpected end".to_owned(),
+        };
         let parsed = parser.parse(component.get(offset..).ok_or_else(cut_off)?, true);
-        let parsed = parsed.map_err(|error| ManifestError::Broken { offset: error.offset(), reason: error.message().to_owned() })?;
-        let Chunk::Parsed { payload, consumed } = parsed else { return Err(cut_off()) };
+        let parsed = parsed.map_err(|error| ManifestError::Broken {
+            offset: error.offset(),
+            reason: error.message().to_owned(),
+        })?;
+        let Chunk::Parsed { payload, consumed } = parsed else {
+            return Err(cut_off());
+        };
         match (&payload, payload.as_section()) {
             (Payload::End(_), _) => return Ok(copy),
             (_, None) => offset += consumed,
             (_, Some((id, range))) => {
                 let data = component.get(range.clone()).ok_or_else(cut_off)?;
-                if !matches!(&payload, Payload::CustomSection(section) if section.name() == SECTION) {
+                if !matches!(&payload, Payload::CustomSection(section) if section.name() == SECTION)
+                {
                     copy.section(&RawSection { id, data });
                 }
                 offset = range.end;
@@ -78,7 +97,11 @@ fn invalid(reason: &dyn std::fmt::Display) -> Diagnostic {
 }
 
 fn unsuitable(error: &ManifestError) -> Diagnostic {
-    Diagnostic::error("provider.component", format!("cannot attach a manifest to this file: {error}")).with_help(error.help())
+    Diagnostic::error(
+        "provider.component",
+        format!("cannot attach a manifest to this file: {error}"),
+    )
+    .with_help(error.help())
 }
 
 #[cfg(test)]
@@ -88,19 +111,27 @@ mod tests {
     use super::*;
 
     fn manifest(version: &str) -> String {
-        format!(r#"{{"world": "0.2", "name": "acme/dns", "version": "{version}", "needs": {{"random": true}}}}"#)
+        format!(
+            r#"{{"world": "0.2", "name": "acme/dns", "version": "{version}", "needs": {{"random": true}}}}"#
+        )
     }
 
     /// A component with one module, which has a custom section.
     fn component(section: &str, data: &str) -> Vec<u8> {
         let (mut component, mut module) = (Component::new(), Module::new());
-        module.section(&CustomSection { name: section.into(), data: data.as_bytes().into() });
+        module.section(&CustomSection {
+            name: section.into(),
+            data: data.as_bytes().into(),
+        });
         component.section(&ModuleSection(&module));
         component.finish()
     }
 
     fn refusal(component: &[u8], json: &str) -> String {
-        attach_manifest(component, json).unwrap_err().summary.clone()
+        attach_manifest(component, json)
+            .unwrap_err()
+            .summary
+            .clone()
     }
 
     #[test]
@@ -111,7 +142,10 @@ mod tests {
         assert!(second.starts_with(&plain));
         assert_eq!(second, attach_manifest(&plain, &manifest("2.0.0")).unwrap());
         let read = Manifest::read_within(&second, usize::MAX).unwrap();
-        assert_eq!((read.package.short(), read.version.major, read.needs.random), ("acme/dns".to_owned(), 2, true));
+        assert_eq!(
+            (read.package.short(), read.version.major, read.needs.random),
+            ("acme/dns".to_owned(), 2, true)
+        );
     }
 
     #[test]
@@ -125,7 +159,10 @@ mod tests {
             ("acme/dns", "dns", "dns"),
         ] {
             let summary = refusal(&plain, &valid.replace(from, to));
-            assert!(summary.starts_with("the manifest is invalid") && summary.contains(reason), "{summary}");
+            assert!(
+                summary.starts_with("the manifest is invalid") && summary.contains(reason),
+                "{summary}"
+            );
         }
     }
 
@@ -134,9 +171,15 @@ mod tests {
         let (plain, valid) = (component("other", "data"), manifest("1.0.0"));
         assert!(refusal(b"#!/bin/sh", &valid).contains("not WebAssembly"));
         assert!(refusal(&Module::new().finish(), &valid).contains("core module"));
-        assert!(refusal(&component(SECTION, &manifest("0.1.0")), &valid).contains("inside one of its modules"));
+        assert!(
+            refusal(&component(SECTION, &manifest("0.1.0")), &valid)
+                .contains("inside one of its modules")
+        );
         for end in Component::HEADER.len() + 1..plain.len() {
-            assert!(refusal(&plain[..end], &valid).contains("invalid at byte"), "cut at {end}");
+            assert!(
+                refusal(&plain[..end], &valid).contains("invalid at byte"),
+                "cut at {end}"
+            );
         }
     }
 }

@@ -27,21 +27,49 @@ impl Project {
     ///
     /// # Errors
     /// If the directory exists or cannot be written.
-    pub fn create(directory: &Path, package: &Package, language: Language) -> Result<(), Diagnostic> {
+    pub fn create(
+        directory: &Path,
+        package: &Package,
+        language: Language,
+    ) -> Result<(), Diagnostic> {
         let toolchain = language.toolchain();
-        create_directory(directory, &[toolchain.template(package), sdk_copy::files(toolchain.sdk()?)].concat())
+        create_directory(
+            directory,
+            &[
+                toolchain.template(package),
+                sdk_copy::files(toolchain.sdk()?),
+            ]
+            .concat(),
+        )
     }
 
     /// Creates a Rust provider that uses the SDK in a checkout of pravo instead of a copy.
     ///
     /// # Errors
     /// If `sdk` is not the Rust SDK, or the directory exists or cannot be written.
-    pub fn create_with_sdk(directory: &Path, package: &Package, sdk: &Path) -> Result<(), Diagnostic> {
-        let found = sdk.canonicalize().ok().filter(|sdk| sdk.join("Cargo.toml").is_file()).ok_or_else(|| {
-            Diagnostic::error("provider.sdk", format!("there is no SDK in {}", sdk.display()))
-                .with_help("--sdk takes the directory `sdk` of pravo's source code; without it, the project gets a copy of the SDK")
-        })?;
-        create_directory(directory, &crate::rust::template(package, &found.to_string_lossy()))
+    pub fn create_with_sdk(
+        directory: &Path,
+        package: &Package,
+        sdk: &Path,
+    ) -> Result<(), Diagnostic> {
+        let found = sdk
+            .canonicalize()
+            .ok()
+            .filter(|sdk| sdk.join("Cargo.toml").is_file())
+            .ok_or_else(|| {
+                Diagnostic::error(
+                    "provider.sdk",
+                    format!("there is no SDK in {}", sdk.display()),
+                )
+                .with_help(
+                    "--sdk takes the directory `sdk` of pravo's source code; without it, the \
+                     project gets a copy of the SDK",
+                )
+            })?;
+        create_directory(
+            directory,
+            &crate::rust::template(package, &found.to_string_lossy()),
+        )
     }
 
     /// Opens a project. Its tools are run in `environment`.
@@ -49,18 +77,35 @@ impl Project {
     /// # Errors
     /// If the directory is not a project in a supported language.
     pub fn open(directory: &Path, environment: &Environment) -> Result<Self, Diagnostic> {
-        let directory = directory.canonicalize().map_err(|error| file_error("open", directory, &error))?;
+        let directory = directory
+            .canonicalize()
+            .map_err(|error| file_error("open", directory, &error))?;
         let project_file = |language: &Language| language.toolchain().project_file();
-        let here = Language::ALL.iter().find(|language| language.toolchain().is_project(&directory)).map(|&language| (language, &*directory));
+        let here = Language::ALL
+            .iter()
+            .find(|language| language.toolchain().is_project(&directory))
+            .map(|&language| (language, &*directory));
         // Like cargo, pravo can be run in any directory of a crate.
-        let above = || directory.ancestors().find(|above| Language::Rust.toolchain().is_project(above)).map(|above| (Language::Rust, above));
+        let above = || {
+            directory
+                .ancestors()
+                .find(|above| Language::Rust.toolchain().is_project(above))
+                .map(|above| (Language::Rust, above))
+        };
         match here.or_else(above) {
-            Some((language, found)) => Ok(Self { directory: found.to_owned(), environment: environment.clone(), language }),
+            Some((language, found)) => Ok(Self {
+                directory: found.to_owned(),
+                environment: environment.clone(),
+                language,
+            }),
             None => {
                 let files: Vec<&str> = Language::ALL.iter().map(project_file).collect();
-                Err(Diagnostic::error("provider.project", format!("{} is not a provider's project", directory.display()))
-                    .with_detail(format!("It has none of these files: {}.", files.join(", ")))
-                    .with_help("name the project's directory, or create one with pravo provider new"))
+                Err(Diagnostic::error(
+                    "provider.project",
+                    format!("{} is not a provider's project", directory.display()),
+                )
+                .with_detail(format!("It has none of these files: {}.", files.join(", ")))
+                .with_help("name the project's directory, or create one with pravo provider new"))
             }
         }
     }
@@ -89,10 +134,21 @@ impl Project {
         sdk_copy::update(&self.directory, self.language.toolchain().sdk()?, force)
     }
 
-    /// Attaches the manifest to a component that a toolchain has built, writes it into the project, and returns its path.
-    pub(crate) fn write_component(&self, manifest: &Declaration, component: &[u8]) -> Result<PathBuf, Diagnostic> {
-        let (path, bytes) = (self.directory.join("build/provider.wasm"), manifest.attach_to(component)?);
-        let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| pravo_files::replace(&path, &bytes));
+    /// Attaches the manifest to a component that a toolchain has built, writes it into the project,
+    /// and returns its path.
+    pub(crate) fn write_component(
+        &self,
+        manifest: &Declaration,
+        component: &[u8],
+    ) -> Result<PathBuf, Diagnostic> {
+        let (path, bytes) = (
+            self.directory.join("build/provider.wasm"),
+            manifest.attach_to(component)?,
+        );
+        let written = path
+            .parent()
+            .map_or(Ok(()), fs::create_dir_all)
+            .and_then(|()| pravo_files::replace(&path, &bytes));
         written.map_err(|error| file_error("write", &path, &error))?;
         Ok(path)
     }
@@ -117,12 +173,21 @@ pub(crate) struct Tool {
 impl Tool {
     /// Runs a command of this tool, and returns its standard output if that is piped.
     pub(crate) fn run(&self, command: &mut Command) -> Result<Vec<u8>, Diagnostic> {
-        let Self { name, if_missing, if_failed } = *self;
-        let failure = |summary: String, help: &str| Diagnostic::error(format!("provider.{name}"), summary).with_help(help);
+        let Self {
+            name,
+            if_missing,
+            if_failed,
+        } = *self;
+        let failure = |summary: String, help: &str| {
+            Diagnostic::error(format!("provider.{name}"), summary).with_help(help)
+        };
         match command.spawn().and_then(Child::wait_with_output) {
             Ok(output) if output.status.success() => Ok(output.stdout),
             Ok(_) => Err(failure(format!("{name} failed"), if_failed)),
-            Err(error) => Err(failure(format!("cannot run {name}: {}", reason(&error)), if_missing)),
+            Err(error) => Err(failure(
+                format!("cannot run {name}: {}", reason(&error)),
+                if_missing,
+            )),
         }
     }
 }
@@ -133,15 +198,24 @@ pub(crate) fn create_directory(directory: &Path, files: &[File]) -> Result<(), D
     write_files(directory, files).inspect_err(|_| drop(fs::remove_dir_all(directory)))
 }
 
-pub(crate) fn write_files<'f>(directory: &Path, files: impl IntoIterator<Item = &'f File>) -> Result<(), Diagnostic> {
+pub(crate) fn write_files<'f>(
+    directory: &Path,
+    files: impl IntoIterator<Item = &'f File>,
+) -> Result<(), Diagnostic> {
     for file in files {
         let path = directory.join(&file.path);
-        let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(&path, &file.contents));
+        let written = path
+            .parent()
+            .map_or(Ok(()), fs::create_dir_all)
+            .and_then(|()| fs::write(&path, &file.contents));
         written.map_err(|error| file_error("write", &path, &error))?;
     }
     Ok(())
 }
 
 pub(crate) fn file_error(action: &str, path: &Path, error: &io::Error) -> Diagnostic {
-    Diagnostic::error("file", format!("cannot {action} {}: {}", path.display(), reason(error)))
+    Diagnostic::error(
+        "file",
+        format!("cannot {action} {}: {}", path.display(), reason(error)),
+    )
 }

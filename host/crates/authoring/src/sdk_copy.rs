@@ -1,7 +1,8 @@
 //! A project's copy of the SDK.
 //!
-//! The copy lists its files with their hashes in `SHA256SUMS`, in the format of `sha256sum`. An update uses that list to tell pravo's files
-//! from the author's edits. It never touches a file that is in neither the old copy nor the new one.
+//! The copy lists its files with their hashes in `SHA256SUMS`, in the format of `sha256sum`. An
+//! update uses that list to tell pravo's files from the author's edits. It never touches a file
+//! that is in neither the old copy nor the new one.
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path};
@@ -21,14 +22,16 @@ const CHECKSUMS: &str = "SHA256SUMS";
 /// The size limit for a file of the copy.
 const MAX_FILE: u64 = 16 << 20;
 
-const README: &str = "This is a copy of pravo's provider SDK. Commit it with the project, and do not edit it.
+const README: &str =
+    "This is a copy of pravo's provider SDK. Commit it with the project, and do not edit it.
 `pravo provider update-sdk` replaces it with the SDK of the installed pravo.
 ";
 
 /// What an update did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SdkUpdate {
-    /// Projects in this language have no copy, because every build uses the SDK of the installed pravo.
+    /// Projects in this language have no copy, because every build uses the SDK of the installed
+    /// pravo.
     NotNeeded,
     /// The copy was up to date.
     Unchanged,
@@ -45,7 +48,11 @@ pub(crate) fn files(sdk: Vec<File>) -> Vec<File> {
     }
     let files = completed(sdk);
     let checksums = checksums(&files);
-    files.into_iter().chain([checksums]).map(|file| file.moved_into(DIRECTORY)).collect()
+    files
+        .into_iter()
+        .chain([checksums])
+        .map(|file| file.moved_into(DIRECTORY))
+        .collect()
 }
 
 pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkUpdate, Diagnostic> {
@@ -54,29 +61,60 @@ pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkU
     }
     let directory = project.join(DIRECTORY);
     if directory.is_symlink() {
-        return Err(Diagnostic::error("provider.sdk", format!("{} is a symbolic link, not a copy of the SDK", directory.display()))
-            .with_help("update what it points to, or remove the link and run this command again"));
+        return Err(Diagnostic::error(
+            "provider.sdk",
+            format!(
+                "{} is a symbolic link, not a copy of the SDK",
+                directory.display()
+            ),
+        )
+        .with_help("update what it points to, or remove the link and run this command again"));
     }
     let is_new = !directory.exists();
     let (recorded, files) = (recorded(&directory)?, completed(sdk));
-    let wanted: BTreeMap<&str, String> = files.iter().map(|file| (file.path.as_str(), hash(&file.contents))).collect();
+    let wanted: BTreeMap<&str, String> = files
+        .iter()
+        .map(|file| (file.path.as_str(), hash(&file.contents)))
+        .collect();
     let mut present = BTreeMap::new();
-    for path in wanted.keys().copied().chain(recorded.keys().map(String::as_str)) {
+    for path in wanted
+        .keys()
+        .copied()
+        .chain(recorded.keys().map(String::as_str))
+    {
         present.extend(read(&directory.join(path))?.map(|contents| (path, hash(&contents))));
     }
-    let is_edited = |(path, hash): &(&&str, &String)| recorded.get(**path) != Some(hash) && wanted.get(*path) != Some(hash);
-    let edited: Vec<String> = present.iter().filter(is_edited).map(|(path, _)| format!("{DIRECTORY}/{path}")).collect();
+    let is_edited = |(path, hash): &(&&str, &String)| {
+        recorded.get(**path) != Some(hash) && wanted.get(*path) != Some(hash)
+    };
+    let edited: Vec<String> = present
+        .iter()
+        .filter(is_edited)
+        .map(|(path, _)| format!("{DIRECTORY}/{path}"))
+        .collect();
     if !edited.is_empty() && !force {
-        return Err(Diagnostic::error("provider.sdk", "the project's copy of the SDK has been edited")
-            .with_detail(edited.join("\n"))
-            .with_help("nothing was changed; --force discards these edits"));
+        return Err(Diagnostic::error(
+            "provider.sdk",
+            "the project's copy of the SDK has been edited",
+        )
+        .with_detail(edited.join("\n"))
+        .with_help("nothing was changed; --force discards these edits"));
     }
 
-    let outdated: Vec<&File> = files.iter().filter(|file| present.get(file.path.as_str()) != wanted.get(file.path.as_str())).collect();
-    let obsolete: Vec<_> = present.keys().filter(|path| !wanted.contains_key(*path)).map(|path| directory.join(path)).collect();
+    let outdated: Vec<&File> = files
+        .iter()
+        .filter(|file| present.get(file.path.as_str()) != wanted.get(file.path.as_str()))
+        .collect();
+    let obsolete: Vec<_> = present
+        .keys()
+        .filter(|path| !wanted.contains_key(*path))
+        .map(|path| directory.join(path))
+        .collect();
     let changes = outdated.len() + obsolete.len();
     write_files(&directory, outdated)?;
-    obsolete.iter().try_for_each(|path| fs::remove_file(path).map_err(|error| file_error("remove", path, &error)))?;
+    obsolete.iter().try_for_each(|path| {
+        fs::remove_file(path).map_err(|error| file_error("remove", path, &error))
+    })?;
     // The list is written last, so that an interrupted update can be repeated.
     write_files(&directory, [&checksums(&files)])?;
     Ok(match changes {
@@ -95,28 +133,58 @@ fn completed(mut files: Vec<File>) -> Vec<File> {
 }
 
 fn checksums(files: &[File]) -> File {
-    File::new(CHECKSUMS, files.iter().map(|file| format!("{}  {}\n", hash(&file.contents), file.path)).collect::<String>())
+    File::new(
+        CHECKSUMS,
+        files
+            .iter()
+            .map(|file| format!("{}  {}\n", hash(&file.contents), file.path))
+            .collect::<String>(),
+    )
 }
 
 /// Line endings do not count, because Git may convert them.
 fn hash(contents: &[u8]) -> String {
-    ContentHash::of(String::from_utf8_lossy(contents).replace("\r\n", "\n").as_bytes()).hex()
+    ContentHash::of(
+        String::from_utf8_lossy(contents)
+            .replace("\r\n", "\n")
+            .as_bytes(),
+    )
+    .hex()
 }
 
 /// The hash that each file had when pravo wrote it.
 fn recorded(directory: &Path) -> Result<BTreeMap<String, String>, Diagnostic> {
     let path = directory.join(CHECKSUMS);
-    let text = pravo_files::decode_text(read(&path)?.unwrap_or_default()).map_err(|error| file_error("read", &path, &error))?;
+    let text = pravo_files::decode_text(read(&path)?.unwrap_or_default())
+        .map_err(|error| file_error("read", &path, &error))?;
     let entry = |(line, number): (&str, usize)| match line.split_once("  ") {
-        Some((hash, file)) if stays_inside(directory, Path::new(file)) => Ok((file.to_owned(), hash.to_owned())),
-        _ => Err(Diagnostic::error("provider.sdk", format!("line {number} of {} does not name a file of the copy", path.display()))
-            .with_help(format!("restore the file, or delete {DIRECTORY} and run this command again"))),
+        Some((hash, file)) if stays_inside(directory, Path::new(file)) => {
+            Ok((file.to_owned(), hash.to_owned()))
+        }
+        _ => Err(Diagnostic::error(
+            "provider.sdk",
+            format!(
+                "line {number} of {} does not name a file of the copy",
+                path.display()
+            ),
+        )
+        .with_help(format!(
+            "restore the file, or delete {DIRECTORY} and run this command again"
+        ))),
     };
-    text.lines().zip(1..).filter(|(line, _)| !line.trim().is_empty()).map(entry).collect()
+    text.lines()
+        .zip(1..)
+        .filter(|(line, _)| !line.trim().is_empty())
+        .map(entry)
+        .collect()
 }
 
 fn stays_inside(directory: &Path, file: &Path) -> bool {
-    file.components().all(|step| matches!(step, Component::Normal(_))) && !file.ancestors().any(|path| directory.join(path).is_symlink())
+    file.components()
+        .all(|step| matches!(step, Component::Normal(_)))
+        && !file
+            .ancestors()
+            .any(|path| directory.join(path).is_symlink())
 }
 
 fn read(path: &Path) -> Result<Option<Vec<u8>>, Diagnostic> {
@@ -132,17 +200,32 @@ mod tests {
     use super::*;
 
     fn sdk(files: &[(&str, &str)]) -> Vec<File> {
-        files.iter().map(|(path, text)| File::new(*path, *text)).collect()
+        files
+            .iter()
+            .map(|(path, text)| File::new(*path, *text))
+            .collect()
     }
 
     fn project() -> tempfile::TempDir {
         let project = tempfile::tempdir().unwrap();
-        write_files(project.path(), &files(sdk(&[("src/kept", "a\n"), ("src/changed", "b\n"), ("src/removed", "c\n")]))).unwrap();
+        write_files(
+            project.path(),
+            &files(sdk(&[
+                ("src/kept", "a\n"),
+                ("src/changed", "b\n"),
+                ("src/removed", "c\n"),
+            ])),
+        )
+        .unwrap();
         project
     }
 
     fn newer() -> Vec<File> {
-        sdk(&[("src/kept", "a\n"), ("src/changed", "B\n"), ("src/added", "d\n")])
+        sdk(&[
+            ("src/kept", "a\n"),
+            ("src/changed", "B\n"),
+            ("src/added", "d\n"),
+        ])
     }
 
     #[test]
@@ -151,10 +234,24 @@ mod tests {
         let source = project.path().join("pravo-sdk/src");
         fs::write(source.join("own"), "mine").unwrap();
         fs::write(source.join("kept"), "a\r\n").unwrap();
-        assert_eq!(update(project.path(), newer(), false), Ok(SdkUpdate::Updated(3)));
+        assert_eq!(
+            update(project.path(), newer(), false),
+            Ok(SdkUpdate::Updated(3))
+        );
         let text = |name| fs::read_to_string(source.join(name)).ok();
-        assert_eq!(["changed", "added", "own", "removed"].map(text), [Some("B\n".into()), Some("d\n".into()), Some("mine".into()), None]);
-        assert_eq!(update(project.path(), newer(), false), Ok(SdkUpdate::Unchanged));
+        assert_eq!(
+            ["changed", "added", "own", "removed"].map(text),
+            [
+                Some("B\n".into()),
+                Some("d\n".into()),
+                Some("mine".into()),
+                None
+            ]
+        );
+        assert_eq!(
+            update(project.path(), newer(), false),
+            Ok(SdkUpdate::Unchanged)
+        );
     }
 
     #[test]
@@ -164,7 +261,10 @@ mod tests {
             let path = project.path().join("pravo-sdk/src").join(name);
             fs::write(&path, "edited").unwrap();
             let refusal = update(project.path(), newer(), false).unwrap_err();
-            assert!(format!("{refusal:?}").contains(&format!("pravo-sdk/src/{name}")), "{refusal:?}");
+            assert!(
+                format!("{refusal:?}").contains(&format!("pravo-sdk/src/{name}")),
+                "{refusal:?}"
+            );
             assert_eq!(fs::read_to_string(&path).unwrap(), "edited");
             update(project.path(), newer(), true).unwrap();
             assert_ne!(fs::read_to_string(&path).ok().as_deref(), Some("edited"));
@@ -176,9 +276,22 @@ mod tests {
         let project = project();
         fs::write(project.path().join("precious"), "x").unwrap();
         std::os::unix::fs::symlink(project.path(), project.path().join("pravo-sdk/link")).unwrap();
-        for path in ["../precious", "link/precious", &project.path().join("precious").display().to_string()] {
-            fs::write(project.path().join("pravo-sdk/SHA256SUMS"), format!("{}  {path}\n", hash(b"x"))).unwrap();
-            assert!(update(project.path(), newer(), true).unwrap_err().summary.contains("line 1"));
+        for path in [
+            "../precious",
+            "link/precious",
+            &project.path().join("precious").display().to_string(),
+        ] {
+            fs::write(
+                project.path().join("pravo-sdk/SHA256SUMS"),
+                format!("{}  {path}\n", hash(b"x")),
+            )
+            .unwrap();
+            assert!(
+                update(project.path(), newer(), true)
+                    .unwrap_err()
+                    .summary
+                    .contains("line 1")
+            );
             assert!(project.path().join("precious").exists());
         }
     }

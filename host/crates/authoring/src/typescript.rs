@@ -1,4 +1,5 @@
-//! Providers in TypeScript. npm installs the tools that the SDK pins, and the SDK's `tools/build.mjs` runs them.
+//! Providers in TypeScript. npm installs the tools that the SDK pins, and the SDK's
+//! `tools/build.mjs` runs them.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -25,8 +26,16 @@ const RELEASES: [&str; 2] = ["v0_1", "v0_2"];
 const SNAPSHOT: &str = "build/snapshot.wasm";
 
 const INSTALL_NODE: &str = "install Node.js 20 or later, with npm, from https://nodejs.org";
-const NPM: Tool = Tool { name: "npm", if_missing: INSTALL_NODE, if_failed: "see the output above" };
-const NODE: Tool = Tool { name: "node", if_missing: INSTALL_NODE, if_failed: "see the output above" };
+const NPM: Tool = Tool {
+    name: "npm",
+    if_missing: INSTALL_NODE,
+    if_failed: "see the output above",
+};
+const NODE: Tool = Tool {
+    name: "node",
+    if_missing: INSTALL_NODE,
+    if_failed: "see the output above",
+};
 
 pub(crate) struct TypeScript;
 
@@ -38,15 +47,29 @@ impl Toolchain for TypeScript {
     fn template(&self, package: &Package) -> Vec<File> {
         let name = package.name();
         let renamed = |file: File| {
-            let text = file.text().replace("\"greeting\"", &format!("\"{name}\"")).replace("example/greeting", &package.short());
-            File::new(&file.path, text.replace("greeting_card", &format!("{}_card", name.replace('-', "_"))))
+            let text = file
+                .text()
+                .replace("\"greeting\"", &format!("\"{name}\""))
+                .replace("example/greeting", &package.short());
+            File::new(
+                &file.path,
+                text.replace("greeting_card", &format!("{}_card", name.replace('-', "_"))),
+            )
         };
-        embedded::below("sdk/typescript/template").map(renamed).chain([File::new(".gitignore", "node_modules/\n/build\n")]).collect()
+        embedded::below("sdk/typescript/template")
+            .map(renamed)
+            .chain([File::new(".gitignore", "node_modules/\n/build\n")])
+            .collect()
     }
 
     fn sdk(&self) -> Result<Vec<File>, Diagnostic> {
-        let interfaces = RELEASES.into_iter().flat_map(wit::dependency).map(|file| file.moved_into("wit"));
-        Ok(embedded::below("sdk/typescript/package").chain(interfaces).collect())
+        let interfaces = RELEASES
+            .into_iter()
+            .flat_map(wit::dependency)
+            .map(|file| file.moved_into("wit"));
+        Ok(embedded::below("sdk/typescript/package")
+            .chain(interfaces)
+            .collect())
     }
 
     fn test(&self, project: &Project) -> Result<(), Diagnostic> {
@@ -56,9 +79,17 @@ impl Toolchain for TypeScript {
 
     fn build(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
         let declaration = prepare(project)?;
-        NODE.run(project.command("node").arg(build_script()).args([&declaration.version, SNAPSHOT]))?;
+        NODE.run(
+            project
+                .command("node")
+                .arg(build_script())
+                .args([&declaration.version, SNAPSHOT]),
+        )?;
         let snapshot = project.directory.join(SNAPSHOT);
-        project.write_component(&declaration, &fs::read(&snapshot).map_err(|error| file_error("read", &snapshot, &error))?)
+        project.write_component(
+            &declaration,
+            &fs::read(&snapshot).map_err(|error| file_error("read", &snapshot, &error))?,
+        )
     }
 }
 
@@ -70,11 +101,23 @@ fn build_script() -> PathBuf {
 fn prepare(project: &Project) -> Result<Declaration, Diagnostic> {
     let declaration = declaration(&project.directory.join(PROJECT_FILE))?;
     if !project.directory.join(build_script()).is_file() {
-        return Err(Diagnostic::error("provider.sdk", format!("the project has no copy of the SDK in {}", sdk_copy::DIRECTORY))
-            .with_help("run pravo provider update-sdk"));
+        return Err(Diagnostic::error(
+            "provider.sdk",
+            format!(
+                "the project has no copy of the SDK in {}",
+                sdk_copy::DIRECTORY
+            ),
+        )
+        .with_help("run pravo provider update-sdk"));
     }
     // The tools come as prebuilt packages, so no package has to run code while it is installed.
-    NPM.run(project.command("npm").args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]))?;
+    NPM.run(project.command("npm").args([
+        "install",
+        "--ignore-scripts",
+        "--no-audit",
+        "--no-fund",
+        "--loglevel=error",
+    ]))?;
     Ok(declaration)
 }
 
@@ -91,12 +134,18 @@ fn declaration(path: &Path) -> Result<Declaration, Diagnostic> {
         #[serde(default)]
         needs: Needs,
     }
-    let text = pravo_files::read_text(path, MAX_PROJECT_FILE).map_err(|error| file_error("read", path, &error))?;
+    let text = pravo_files::read_text(path, MAX_PROJECT_FILE)
+        .map_err(|error| file_error("read", path, &error))?;
     let PackageJson { version, pravo: Settings { name, needs } } = serde_json::from_str(&text).map_err(|error| {
         Diagnostic::error("provider.manifest", format!("{} does not describe a provider: {error}", path.display()))
             .with_help(r#"it needs a "version", and an entry such as "pravo": {"name": "acme/dns", "needs": {"net": ["api.acme.example"]}}"#)
     })?;
-    Ok(Declaration { world: WORLD.to_owned(), name, version, needs })
+    Ok(Declaration {
+        world: WORLD.to_owned(),
+        name,
+        version,
+        needs,
+    })
 }
 
 #[cfg(test)]
@@ -108,8 +157,17 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let files = TypeScript.template(&Package::from_short("acme/dns-zone").unwrap());
         crate::project::write_files(directory.path(), &files).unwrap();
-        assert_eq!(declaration(&directory.path().join(PROJECT_FILE)).unwrap().name, "acme/dns-zone");
-        let sources: Vec<_> = files.iter().filter(|file| file.text().contains("dns_zone_card")).map(|file| file.path.as_str()).collect();
+        assert_eq!(
+            declaration(&directory.path().join(PROJECT_FILE))
+                .unwrap()
+                .name,
+            "acme/dns-zone"
+        );
+        let sources: Vec<_> = files
+            .iter()
+            .filter(|file| file.text().contains("dns_zone_card"))
+            .map(|file| file.path.as_str())
+            .collect();
         assert_eq!(sources, ["src/provider.ts", "test/provider.test.ts"]);
     }
 }

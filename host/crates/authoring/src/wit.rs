@@ -10,41 +10,69 @@ use crate::project::create_directory;
 
 const WORLDS: &str = "wit/provider";
 
-/// Writes a world with its dependencies to a new directory, and returns the version that a manifest has to name for it. The default is
-/// the newest world.
+/// Writes a world with its dependencies to a new directory, and returns the version that a manifest
+/// has to name for it. The default is the newest world.
 ///
 /// # Errors
 /// If there is no such world, or the directory exists or cannot be written.
 pub fn write_wit(directory: &Path, world: Option<&str>) -> Result<String, Diagnostic> {
     let releases = releases();
-    let Some(release) = releases.iter().rfind(|release| world.is_none_or(|world| world == version(release))) else {
+    let Some(release) = releases
+        .iter()
+        .rfind(|release| world.is_none_or(|world| world == version(release)))
+    else {
         let known: BTreeSet<String> = releases.iter().map(|release| version(release)).collect();
-        return Err(Diagnostic::error("provider.world", format!("there is no world {}", world.unwrap_or_default()))
-            .with_help(format!("this pravo has the worlds {}", known.into_iter().collect::<Vec<_>>().join(", "))));
+        return Err(Diagnostic::error(
+            "provider.world",
+            format!("there is no world {}", world.unwrap_or_default()),
+        )
+        .with_help(format!(
+            "this pravo has the worlds {}",
+            known.into_iter().collect::<Vec<_>>().join(", ")
+        )));
     };
     let own = package(release);
-    let earlier = releases.iter().take_while(|other| *other != release).flat_map(|other| dependency(other));
-    create_directory(directory, &own.into_iter().chain(earlier).collect::<Vec<_>>())?;
+    let earlier = releases
+        .iter()
+        .take_while(|other| *other != release)
+        .flat_map(|other| dependency(other));
+    create_directory(
+        directory,
+        &own.into_iter().chain(earlier).collect::<Vec<_>>(),
+    )?;
     Ok(version(release))
 }
 
-/// The files of one release of the package `pravo:provider`, such as `v0_2`, as a dependency of another WIT package.
+/// The files of one release of the package `pravo:provider`, such as `v0_2`, as a dependency of
+/// another WIT package.
 pub(crate) fn dependency(release: &str) -> Vec<File> {
-    package(release).into_iter().map(|file| file.moved_into(&format!("deps/{release}"))).collect()
+    package(release)
+        .into_iter()
+        .map(|file| file.moved_into(&format!("deps/{release}")))
+        .collect()
 }
 
 pub(crate) fn package(release: &str) -> Vec<File> {
-    embedded::below(&format!("{WORLDS}/{release}")).filter(|file| !file.path.contains('/')).collect()
+    embedded::below(&format!("{WORLDS}/{release}"))
+        .filter(|file| !file.path.contains('/'))
+        .collect()
 }
 
 /// The directories of the releases, oldest first.
 fn releases() -> BTreeSet<String> {
-    embedded::below(WORLDS).filter_map(|file| Some(file.path.split_once('/')?.0.to_owned())).collect()
+    embedded::below(WORLDS)
+        .filter_map(|file| Some(file.path.split_once('/')?.0.to_owned()))
+        .collect()
 }
 
 /// `0.2` for `v0_2_1`.
 fn version(release: &str) -> String {
-    release.trim_start_matches('v').split('_').take(2).collect::<Vec<_>>().join(".")
+    release
+        .trim_start_matches('v')
+        .split('_')
+        .take(2)
+        .collect::<Vec<_>>()
+        .join(".")
 }
 
 #[cfg(test)]
@@ -59,9 +87,23 @@ mod tests {
             assert_eq!(write_wit(&path, Some(world)).unwrap(), world);
             let mut resolve = wit_parser::Resolve::default();
             let (package, _) = resolve.push_path(&path).unwrap();
-            assert!(resolve.packages[package].name.to_string().starts_with(&format!("pravo:provider@{world}.")));
-            assert!(resolve.packages[package].worlds.contains_key("provider-world"));
+            assert!(
+                resolve.packages[package]
+                    .name
+                    .to_string()
+                    .starts_with(&format!("pravo:provider@{world}."))
+            );
+            assert!(
+                resolve.packages[package]
+                    .worlds
+                    .contains_key("provider-world")
+            );
         }
-        assert_eq!(write_wit(&directory.path().join("other"), Some("0")).unwrap_err().summary, "there is no world 0");
+        assert_eq!(
+            write_wit(&directory.path().join("other"), Some("0"))
+                .unwrap_err()
+                .summary,
+            "there is no world 0"
+        );
     }
 }

@@ -1,8 +1,9 @@
 //! Builds the bundled providers as components.
 //!
-//! A nested cargo, with its own target directory and environment, builds `providers-wasm/*` for `wasm32-wasip2`.
-//! `PRAVO_COMPONENTS=DIR` embeds the prebuilt `DIR/random.wasm` and the others instead. `PRAVO_WASM_CARGO=PROGRAM` runs that program
-//! instead of cargo, if the target needs another toolchain.
+//! A nested cargo, with its own target directory and environment, builds `providers-wasm/*` for
+//! `wasm32-wasip2`. `PRAVO_COMPONENTS=DIR` embeds the prebuilt `DIR/random.wasm` and the others
+//! instead. `PRAVO_WASM_CARGO=PROGRAM` runs that program instead of cargo, if the target needs
+//! another toolchain.
 
 use std::env;
 use std::error::Error;
@@ -13,10 +14,24 @@ use std::process::Command;
 use crate::remap;
 
 /// The crate of `NAMESPACE/NAME` is `provider-NAME`.
-const PROVIDERS: &[&str] =
-    &["hashicorp/http", "hashicorp/local", "hashicorp/null", "hashicorp/random", "hashicorp/time", "hashicorp/tls", "pravo/kubernetes"];
+const PROVIDERS: &[&str] = &[
+    "hashicorp/http",
+    "hashicorp/local",
+    "hashicorp/null",
+    "hashicorp/random",
+    "hashicorp/time",
+    "hashicorp/tls",
+    "pravo/kubernetes",
+];
 /// A change in these paths runs the nested cargo again, which then decides what to rebuild.
-const SOURCES: [&str; 6] = ["providers-wasm", "sdk", "host/crates/model", "wit", "Cargo.toml", "Cargo.lock"];
+const SOURCES: [&str; 6] = [
+    "providers-wasm",
+    "sdk",
+    "host/crates/model",
+    "wit",
+    "Cargo.toml",
+    "Cargo.lock",
+];
 
 const MISSING: &str = "the bundled providers cannot be built: this Rust toolchain has no target wasm32-wasip2.
 Add it with `rustup target add wasm32-wasip2`; if rustup cannot download, run `make`, which uses Debian's toolchain,
@@ -43,9 +58,15 @@ pub fn all(out: &Path) -> Result<Vec<Component>, Box<dyn Error>> {
     for name in PROVIDERS {
         let file = short_name(name);
         let named = directory.join(format!("{file}.wasm"));
-        let path = if named.exists() { named } else { directory.join(format!("provider_{file}.wasm")) };
-        let bytes = fs::read(&path).map_err(|error| format!("cannot read the component {}: {error}", path.display()))?;
-        // A file that this script has just built would look newer than the script's run, and make the next build run it again.
+        let path = if named.exists() {
+            named
+        } else {
+            directory.join(format!("provider_{file}.wasm"))
+        };
+        let bytes = fs::read(&path)
+            .map_err(|error| format!("cannot read the component {}: {error}", path.display()))?;
+        // A file that this script has just built would look newer than the script's run, and make
+        // the next build run it again.
         if prebuilt.is_some() {
             println!("cargo::rerun-if-changed={}", path.display());
         }
@@ -61,13 +82,26 @@ pub fn short_name(provider: &str) -> &str {
 
 /// Builds all providers and returns the directory that contains them.
 fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
-    let manifest = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").ok_or("CARGO_MANIFEST_DIR is not set")?);
-    let workspace = manifest.ancestors().nth(3).ok_or("the workspace is not where it should be")?.to_owned();
+    let manifest =
+        PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").ok_or("CARGO_MANIFEST_DIR is not set")?);
+    let workspace = manifest
+        .ancestors()
+        .nth(3)
+        .ok_or("the workspace is not where it should be")?
+        .to_owned();
     for source in SOURCES {
-        println!("cargo::rerun-if-changed={}", workspace.join(source).display());
+        println!(
+            "cargo::rerun-if-changed={}",
+            workspace.join(source).display()
+        );
     }
-    // OUT_DIR is <target>/<profile>/build/<crate>/out: all profiles share one build of the components.
-    let target = out.ancestors().nth(4).ok_or("OUT_DIR is not where it should be")?.join("components");
+    // OUT_DIR is <target>/<profile>/build/<crate>/out: all profiles share one build of the
+    // components.
+    let target = out
+        .ancestors()
+        .nth(4)
+        .ok_or("OUT_DIR is not where it should be")?
+        .join("components");
     let own = env::var_os("PRAVO_WASM_CARGO");
     if own.is_none() && !has_target() {
         return Err(MISSING.into());
@@ -78,15 +112,29 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
             command.env_remove(name);
         }
     }
-    command.current_dir(&workspace).args(["build", "--locked", "--profile", "component", "--target", "wasm32-wasip2", "--target-dir"]).arg(&target);
+    command
+        .current_dir(&workspace)
+        .args([
+            "build",
+            "--locked",
+            "--profile",
+            "component",
+            "--target",
+            "wasm32-wasip2",
+            "--target-dir",
+        ])
+        .arg(&target);
     command.args(remap::arguments(&workspace, &target));
     for provider in PROVIDERS {
         command.args(["--package", &format!("provider-{}", short_name(provider))]);
     }
-    let status = command.status().map_err(|error| format!("cannot run {}: {error}", command.get_program().display()))?;
+    let status = command
+        .status()
+        .map_err(|error| format!("cannot run {}: {error}", command.get_program().display()))?;
     if !status.success() {
         return Err(format!(
-            "the bundled providers cannot be built: {} failed with {status}; see its messages above",
+            "the bundled providers cannot be built: {} failed with {status}; see its messages \
+             above",
             command.get_program().display()
         )
         .into());
@@ -96,13 +144,39 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
 
 /// Whether a variable configures the outer build, rather than the machine.
 fn belongs_to_outer_build(name: &str) -> bool {
-    let machine_wide = ["CARGO_HOME", "CARGO_NET_", "CARGO_HTTP_", "CARGO_REGISTRY_", "CARGO_REGISTRIES_", "CARGO_SOURCE_", "CARGO_TERM_"];
-    let prefixes = ["RUSTC", "RUSTFLAGS", "CARGO", "TARGET", "HOST", "PROFILE", "OPT_LEVEL", "DEBUG", "OUT_DIR", "NUM_JOBS", "MAKEFLAGS"];
-    prefixes.iter().any(|prefix| name.starts_with(prefix)) && !machine_wide.iter().any(|prefix| name.starts_with(prefix))
+    let machine_wide = [
+        "CARGO_HOME",
+        "CARGO_NET_",
+        "CARGO_HTTP_",
+        "CARGO_REGISTRY_",
+        "CARGO_REGISTRIES_",
+        "CARGO_SOURCE_",
+        "CARGO_TERM_",
+    ];
+    let prefixes = [
+        "RUSTC",
+        "RUSTFLAGS",
+        "CARGO",
+        "TARGET",
+        "HOST",
+        "PROFILE",
+        "OPT_LEVEL",
+        "DEBUG",
+        "OUT_DIR",
+        "NUM_JOBS",
+        "MAKEFLAGS",
+    ];
+    prefixes.iter().any(|prefix| name.starts_with(prefix))
+        && !machine_wide.iter().any(|prefix| name.starts_with(prefix))
 }
 
 /// Whether the compiler has the target's standard library.
 fn has_target() -> bool {
-    let output = Command::new("rustc").args(["--print", "target-libdir", "--target", "wasm32-wasip2"]).output();
-    output.is_ok_and(|output| output.status.success() && Path::new(String::from_utf8_lossy(&output.stdout).trim()).is_dir())
+    let output = Command::new("rustc")
+        .args(["--print", "target-libdir", "--target", "wasm32-wasip2"])
+        .output();
+    output.is_ok_and(|output| {
+        output.status.success()
+            && Path::new(String::from_utf8_lossy(&output.stdout).trim()).is_dir()
+    })
 }

@@ -35,14 +35,23 @@ fn run() -> Result<(), Box<dyn Error>> {
         let outline = embed(&file.with_extension("outline"), &outline::of(&bytes)?)?;
         let native_code = match &engine {
             Some(engine) => {
-                let code = engine.precompile_component(&bytes).map_err(|error| format!("cannot compile the component {name}: {error:#}"))?;
-                format!("Some({})", embed(&file.with_extension("cwasm.zz"), &compress(&code)?)?)
+                let code = engine
+                    .precompile_component(&bytes)
+                    .map_err(|error| format!("cannot compile the component {name}: {error:#}"))?;
+                format!(
+                    "Some({})",
+                    embed(&file.with_extension("cwasm.zz"), &compress(&code)?)?
+                )
             }
             None => "None".to_owned(),
         };
         let sha256 = Sha256::digest(&bytes);
-        let contents = format!("outline: {outline}, component: {component}, native_code: {native_code}");
-        writeln!(list, "    Provider {{ name: {name:?}, sha256: \"{sha256:x}\", {contents} }},")?;
+        let contents =
+            format!("outline: {outline}, component: {component}, native_code: {native_code}");
+        writeln!(
+            list,
+            "    Provider {{ name: {name:?}, sha256: \"{sha256:x}\", {contents} }},"
+        )?;
     }
     Ok(fs::write(out.join("providers.rs"), list + "]")?)
 }

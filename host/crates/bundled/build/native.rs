@@ -7,11 +7,17 @@ use std::env;
 
 use wasmtime::Engine;
 
-/// An engine whose code runs on every processor of `target`, or `None` if that is another architecture. Cranelift is built only with the
-/// backend for this machine, so such a binary compiles its providers when it first uses them.
+/// An engine whose code runs on every processor of `target`, or `None` if that is another
+/// architecture. Cranelift is built only with the backend for this machine, so such a binary
+/// compiles its providers when it first uses them.
 pub fn engine(target: &str) -> Result<Option<Engine>, String> {
-    if !env::var("CARGO_CFG_TARGET_ARCH").is_ok_and(|architecture| architecture == env::consts::ARCH) {
-        println!("cargo::warning=the bundled providers are not compiled ahead of time for {target}, so their first start will take a second or two");
+    if !env::var("CARGO_CFG_TARGET_ARCH")
+        .is_ok_and(|architecture| architecture == env::consts::ARCH)
+    {
+        println!(
+            "cargo::warning=the bundled providers are not compiled ahead of time for {target}, so \
+             their first start will take a second or two"
+        );
         return Ok(None);
     }
     let mut config = compiler::config(compiler::FULL_RESERVATION);
@@ -19,5 +25,7 @@ pub fn engine(target: &str) -> Result<Option<Engine>, String> {
     config.generate_address_map(false).native_unwind_info(false);
     // Naming the target keeps wasmtime from using the optional instructions of this machine.
     let engine = config.target(target).and_then(|config| Engine::new(config));
-    engine.map(Some).map_err(|error| format!("cannot compile components for {target}: {error:#}"))
+    engine
+        .map(Some)
+        .map_err(|error| format!("cannot compile components for {target}: {error:#}"))
 }

@@ -5,7 +5,8 @@ use wasmparser::{BinaryReaderError, Parser, Payload};
 
 const MANIFEST: &str = "pravo:manifest";
 
-/// A component with only the manifests of this one, from any depth, and its own imports. It can be parsed, but it is not valid.
+/// A component with only the manifests of this one, from any depth, and its own imports. It can be
+/// parsed, but it is not valid.
 pub fn of(component: &[u8]) -> Result<Vec<u8>, BinaryReaderError> {
     let (mut outline, mut depth) = (Component::new(), 0);
     for payload in Parser::new(0).parse_all(component) {
@@ -21,7 +22,10 @@ pub fn of(component: &[u8]) -> Result<Vec<u8>, BinaryReaderError> {
             _ => false,
         };
         if let Some((id, range)) = payload.as_section().filter(|_| is_kept) {
-            outline.section(&RawSection { id, data: &component[range] });
+            outline.section(&RawSection {
+                id,
+                data: &component[range],
+            });
         }
     }
     Ok(outline.finish())

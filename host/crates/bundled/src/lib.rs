@@ -1,7 +1,8 @@
 //! The providers that are built into pravo.
 //!
-//! The build script compiles `providers-wasm/*` to components, and those to native code, so that the first run on a machine does not have
-//! to. `pravo-registry` offers the components, and `pravo-wasm` loads the native code.
+//! The build script compiles `providers-wasm/*` to components, and those to native code, so that
+//! the first run on a machine does not have to. `pravo-registry` offers the components, and
+//! `pravo-wasm` loads the native code.
 //!
 //! | Question | File |
 //! |---|---|
@@ -45,15 +46,21 @@ impl Provider {
         unpack(self.component)
     }
 
-    /// Unpacks the output of wasmtime's `Engine::precompile_component`. A binary that was built on another architecture has none.
+    /// Unpacks the output of wasmtime's `Engine::precompile_component`. A binary that was built on
+    /// another architecture has none.
     pub fn native_code(&self) -> Option<Vec<u8>> {
         self.native_code.map(unpack)
     }
 }
 
-#[expect(clippy::expect_used, reason = "the build script has compressed these bytes")]
+#[expect(
+    clippy::expect_used,
+    reason = "the build script has compressed these bytes"
+)]
 fn unpack(compressed: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
-    ZlibDecoder::new(compressed).read_to_end(&mut bytes).expect("pravo's binary is damaged");
+    ZlibDecoder::new(compressed)
+        .read_to_end(&mut bytes)
+        .expect("pravo's binary is damaged");
     bytes
 }

@@ -1,9 +1,10 @@
 //! The interface between builtin functions and the evaluator.
 //!
-//! A function receives evaluated arguments with defaults resolved, and returns a value or a [`Failure`]. Arguments are
-//! recursively concrete unless their [`Parameter`] allows otherwise. If they are not, the evaluator skips the call: the
-//! result is incomplete or, for an unknown argument, an unknown of the result kind. A [`Function::validator`] can also be
-//! unified with a value, which becomes its first argument: `"abc" & strings.MinRunes(2)`.
+//! A function receives evaluated arguments with defaults resolved, and returns a value or a
+//! [`Failure`]. Arguments are recursively concrete unless their [`Parameter`] allows otherwise. If
+//! they are not, the evaluator skips the call: the result is incomplete or, for an unknown
+//! argument, an unknown of the result kind. A [`Function::validator`] can also be unified with a
+//! value, which becomes its first argument: `"abc" & strings.MinRunes(2)`.
 
 use crate::{Kinds, Node, Value};
 
@@ -52,7 +53,8 @@ pub struct Openness {
 
 /// The evaluator's services to builtin functions.
 pub trait Host {
-    /// Unifies `value` with a constraint ([`Value::Handle`]) and checks the result against `demand`.
+    /// Unifies `value` with a constraint ([`Value::Handle`]) and checks the result against
+    /// `demand`.
     fn accepts(&mut self, constraint: Node, value: &Value, demand: Demand) -> Result<(), Failure>;
     /// How the list or struct at index `argument` can still grow.
     fn openness(&mut self, argument: usize) -> Openness;
@@ -67,7 +69,8 @@ pub trait Host {
 
     /// The number of bytes that this call may still allocate.
     fn budget(&self) -> usize;
-    /// Charges superlinear work as the equivalent of scanning `bytes` bytes. Fails at the step limit.
+    /// Charges superlinear work as the equivalent of scanning `bytes` bytes. Fails at the step
+    /// limit.
     fn work(&mut self, bytes: usize) -> Result<(), Failure>;
 }
 
@@ -87,22 +90,40 @@ pub struct Parameter {
 impl Parameter {
     /// A concrete argument.
     pub const fn new(kinds: Kinds) -> Self {
-        Self { kinds, constraint: false, optional: false, loose: false }
+        Self {
+            kinds,
+            constraint: false,
+            optional: false,
+            loose: false,
+        }
     }
 
     /// A constraint.
     pub const fn constraint() -> Self {
-        Self { kinds: Kinds::TOP, constraint: true, optional: false, loose: false }
+        Self {
+            kinds: Kinds::TOP,
+            constraint: true,
+            optional: false,
+            loose: false,
+        }
     }
 
     /// A list or struct whose elements or fields need not be concrete.
     pub const fn loose(kinds: Kinds) -> Self {
-        Self { kinds, constraint: false, optional: false, loose: true }
+        Self {
+            kinds,
+            constraint: false,
+            optional: false,
+            loose: true,
+        }
     }
 
     /// Makes the parameter optional.
     pub const fn optional(self) -> Self {
-        Self { optional: true, ..self }
+        Self {
+            optional: true,
+            ..self
+        }
     }
 }
 

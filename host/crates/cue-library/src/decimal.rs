@@ -14,7 +14,10 @@ pub fn round(decimal: &BigDecimal) -> BigDecimal {
     if decimal.digits() <= PRECISION {
         return decimal.clone();
     }
-    let rounded = decimal.with_precision_round(std::num::NonZeroU64::new(PRECISION).unwrap_or(std::num::NonZeroU64::MIN), RoundingMode::HalfUp);
+    let rounded = decimal.with_precision_round(
+        std::num::NonZeroU64::new(PRECISION).unwrap_or(std::num::NonZeroU64::MIN),
+        RoundingMode::HalfUp,
+    );
     if rounded.digits() <= PRECISION {
         return rounded;
     }
@@ -26,13 +29,20 @@ pub fn round(decimal: &BigDecimal) -> BigDecimal {
 /// The exponent of the first digit: 1 for `12.3`.
 fn adjusted(decimal: &BigDecimal) -> i64 {
     let (_, scale) = decimal.as_bigint_and_exponent();
-    i64::try_from(decimal.digits()).unwrap_or(i64::MAX).saturating_sub(1).saturating_sub(scale)
+    i64::try_from(decimal.digits())
+        .unwrap_or(i64::MAX)
+        .saturating_sub(1)
+        .saturating_sub(scale)
 }
 
 /// The approximate bit length of the integer part.
 pub fn integer_bits(decimal: &BigDecimal) -> u64 {
     // A digit takes less than 3.33 bits.
-    u64::try_from(adjusted(decimal)).unwrap_or(0).saturating_add(1).saturating_mul(10) / 3
+    u64::try_from(adjusted(decimal))
+        .unwrap_or(0)
+        .saturating_add(1)
+        .saturating_mul(10)
+        / 3
 }
 
 /// The approximate base-10 exponent of `a / b`.
@@ -46,7 +56,10 @@ pub fn quotient_size(a: &BigDecimal, b: &BigDecimal) -> usize {
         return 0;
     }
     let digits = quotient_digits(a, b).saturating_sub(1);
-    u32::try_from(digits.max(0)).ok().and_then(|digits| 10_usize.checked_pow(digits)).unwrap_or(usize::MAX)
+    u32::try_from(digits.max(0))
+        .ok()
+        .and_then(|digits| 10_usize.checked_pow(digits))
+        .unwrap_or(usize::MAX)
 }
 
 /// Compares signs and exponents first, to avoid rescaling numbers of very different magnitude.
@@ -71,12 +84,16 @@ pub(super) fn compare_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<Orderin
     Some(a.cmp(b))
 }
 
-/// Adds two decimals. A negligible operand is dropped, to avoid rescaling across a huge exponent gap.
+/// Adds two decimals. A negligible operand is dropped, to avoid rescaling across a huge exponent
+/// gap.
 pub(super) fn add_decimals(a: BigDecimal, b: BigDecimal) -> BigDecimal {
     if a.is_zero() || b.is_zero() {
         let (zero, other) = if a.is_zero() { (a, b) } else { (b, a) };
         let scale = other.fractional_digit_count();
-        return other.with_scale(zero.fractional_digit_count().clamp(scale, scale.saturating_add_unsigned(PRECISION)));
+        return other.with_scale(
+            zero.fractional_digit_count()
+                .clamp(scale, scale.saturating_add_unsigned(PRECISION)),
+        );
     }
     if quotient_digits(&a, &b).abs() <= 200 {
         return a + b;
@@ -92,7 +109,10 @@ pub(super) fn multiply_decimals(a: BigDecimal, b: BigDecimal) -> BigDecimal {
 
 pub(super) fn divide_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<BigDecimal> {
     if a.is_zero() {
-        let scale = a.as_bigint_and_exponent().1.saturating_sub(b.as_bigint_and_exponent().1);
+        let scale = a
+            .as_bigint_and_exponent()
+            .1
+            .saturating_sub(b.as_bigint_and_exponent().1);
         return Some(BigDecimal::new(BigInt::zero(), i64::from(scale > 0)));
     }
     let (ia, sa) = a.as_bigint_and_exponent();
@@ -108,14 +128,21 @@ pub(super) fn divide_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<BigDecim
     let result = if exact {
         BigDecimal::new(quotient, scale)
     } else {
-        let sign = if (scaled.is_negative()) != (ib.is_negative()) { -1 } else { 1 };
-        BigDecimal::new(quotient * BigInt::from(10) + BigInt::from(sign), scale.checked_add(1)?)
+        let sign = if (scaled.is_negative()) != (ib.is_negative()) {
+            -1
+        } else {
+            1
+        };
+        BigDecimal::new(
+            quotient * BigInt::from(10) + BigInt::from(sign),
+            scale.checked_add(1)?,
+        )
     };
     Some(reduce(&round(&result)))
 }
 
-/// Strips trailing zeros, but keeps one for an integral value if the precision leaves room for a decimal place: `6 / 2` is
-/// `3.0`, `3e8 / 8` is `3.750e+7`, `3e40 / 8` is `3.75e+39`.
+/// Strips trailing zeros, but keeps one for an integral value if the precision leaves room for a
+/// decimal place: `6 / 2` is `3.0`, `3e8 / 8` is `3.750e+7`, `3e40 / 8` is `3.75e+39`.
 fn reduce(decimal: &BigDecimal) -> BigDecimal {
     let (mut digits, mut scale) = decimal.as_bigint_and_exponent();
     let ten = BigInt::from(10);
@@ -123,8 +150,13 @@ fn reduce(decimal: &BigDecimal) -> BigDecimal {
         digits /= &ten;
         scale -= 1;
     }
-    let has_room = adjusted(decimal).saturating_add(2) <= i64::try_from(PRECISION).unwrap_or(i64::MAX);
-    if scale <= 0 && has_room { BigDecimal::new(digits * ten, scale + 1) } else { BigDecimal::new(digits, scale) }
+    let has_room =
+        adjusted(decimal).saturating_add(2) <= i64::try_from(PRECISION).unwrap_or(i64::MAX);
+    if scale <= 0 && has_room {
+        BigDecimal::new(digits * ten, scale + 1)
+    } else {
+        BigDecimal::new(digits, scale)
+    }
 }
 
 /// A decimal as CUE prints it: `3.0`, `0.001`, `1e-7`, `1.5e+400`.
@@ -148,8 +180,16 @@ pub(super) fn decimal_text(decimal: &BigDecimal) -> String {
         }
     } else {
         let (whole, part) = text.split_at(1);
-        let point = if part.is_empty() { String::new() } else { format!(".{part}") };
-        format!("{whole}{point}e{}{}", if first < 0 { '-' } else { '+' }, first.abs())
+        let point = if part.is_empty() {
+            String::new()
+        } else {
+            format!(".{part}")
+        };
+        format!(
+            "{whole}{point}e{}{}",
+            if first < 0 { '-' } else { '+' },
+            first.abs()
+        )
     };
     if negative { format!("-{body}") } else { body }
 }

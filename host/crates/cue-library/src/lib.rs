@@ -1,6 +1,7 @@
 //! The evaluator-independent parts of CUE: values, numbers, data formats and the standard packages.
 //!
-//! Functions take and return [`Value`]s. The few that need an evaluator, such as `list.Sort`, ask a [`builtin::Host`].
+//! Functions take and return [`Value`]s. The few that need an evaluator, such as `list.Sort`, ask a
+//! [`builtin::Host`].
 
 pub mod builtin;
 pub mod data;

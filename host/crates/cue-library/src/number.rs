@@ -1,7 +1,7 @@
 //! Numbers: arbitrary-precision integers, and decimals with 34 significant digits.
 //!
-//! Kept true here: an integer in the range of `i64` is always stored as one, so each integer has a single representation;
-//! arithmetic never uses binary floating point.
+//! Kept true here: an integer in the range of `i64` is always stored as one, so each integer has a
+//! single representation; arithmetic never uses binary floating point.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -10,7 +10,9 @@ use bigdecimal::BigDecimal;
 use num_bigint::BigInt;
 use num_traits::{Signed, ToPrimitive, Zero};
 
-use crate::decimal::{add_decimals, compare_decimals, decimal_text, divide_decimals, multiply_decimals, round};
+use crate::decimal::{
+    add_decimals, compare_decimals, decimal_text, divide_decimals, multiply_decimals, round,
+};
 
 /// How many bits an integer may have: some 300,000 digits.
 pub const INTEGER_BITS: u64 = 1 << 20;
@@ -41,7 +43,9 @@ impl From<i64> for Number {
 
 impl From<BigInt> for Number {
     fn from(value: BigInt) -> Self {
-        value.to_i64().map_or_else(|| Self::Big(Arc::new(value)), Self::Int)
+        value
+            .to_i64()
+            .map_or_else(|| Self::Big(Arc::new(value)), Self::Int)
     }
 }
 
@@ -75,8 +79,8 @@ impl Number {
         }
     }
 
-    /// The estimated cost in bytes, beyond the enum itself. It is quadratic in the length of a big integer, to account for
-    /// the work of converting it to text.
+    /// The estimated cost in bytes, beyond the enum itself. It is quadratic in the length of a big
+    /// integer, to account for the work of converting it to text.
     pub fn size(&self) -> usize {
         match self {
             Self::Big(value) => {
@@ -129,8 +133,16 @@ impl Number {
             (Self::Int(a), Self::Int(b)) => Some(a.cmp(b)),
             (Self::NaN, _) | (_, Self::NaN) => None,
             (Self::Infinity(a), Self::Infinity(b)) => Some(b.cmp(a)),
-            (Self::Infinity(negative), _) => Some(if *negative { Ordering::Less } else { Ordering::Greater }),
-            (_, Self::Infinity(negative)) => Some(if *negative { Ordering::Greater } else { Ordering::Less }),
+            (Self::Infinity(negative), _) => Some(if *negative {
+                Ordering::Less
+            } else {
+                Ordering::Greater
+            }),
+            (_, Self::Infinity(negative)) => Some(if *negative {
+                Ordering::Greater
+            } else {
+                Ordering::Less
+            }),
             (a, b) => compare_decimals(&a.to_decimal()?, &b.to_decimal()?),
         }
     }
@@ -138,7 +150,9 @@ impl Number {
     /// `-x`
     pub fn negate(&self) -> Self {
         match self {
-            Self::Int(value) => value.checked_neg().map_or_else(|| Self::from(-BigInt::from(*value)), Self::Int),
+            Self::Int(value) => value
+                .checked_neg()
+                .map_or_else(|| Self::from(-BigInt::from(*value)), Self::Int),
             Self::Big(value) => Self::from(-(**value).clone()),
             Self::Decimal(value) => Self::from(-(**value).clone()),
             Self::NaN => Self::NaN,
@@ -174,7 +188,12 @@ impl Number {
 
     /// `x - y`
     pub fn subtract(&self, other: &Self) -> Self {
-        self.combine(other, i64::checked_sub, |a, b| a - b, |a, b| add_decimals(a, -b))
+        self.combine(
+            other,
+            i64::checked_sub,
+            |a, b| a - b,
+            |a, b| add_decimals(a, -b),
+        )
     }
 
     /// `x * y`
@@ -230,22 +249,27 @@ impl PartialEq for Number {
 }
 
 impl Number {
-    /// Formats the number for JSON and YAML, without the `.0` that `Display` adds to mark a float: `6.339e3` is `6339`, but
-    /// `6339.0` keeps its digits.
+    /// Formats the number for JSON and YAML, without the `.0` that `Display` adds to mark a float:
+    /// `6.339e3` is `6339`, but `6339.0` keeps its digits.
     pub fn data_text(&self) -> String {
         let text = self.to_string();
         match self {
-            Self::Decimal(value) if value.as_bigint_and_exponent().1 == 0 => text.trim_end_matches(".0").to_owned(),
+            Self::Decimal(value) if value.as_bigint_and_exponent().1 == 0 => {
+                text.trim_end_matches(".0").to_owned()
+            }
             _ => text,
         }
     }
 }
 
 impl Number {
-    /// Formats the number for string interpolation: no `.0` is added to mark a float, and exponents use `E`.
+    /// Formats the number for string interpolation: no `.0` is added to mark a float, and exponents
+    /// use `E`.
     pub fn in_text(&self) -> String {
         match self {
-            Self::Decimal(value) if value.as_bigint_and_exponent().1 == 0 => value.as_bigint_and_exponent().0.to_string(),
+            Self::Decimal(value) if value.as_bigint_and_exponent().1 == 0 => {
+                value.as_bigint_and_exponent().0.to_string()
+            }
             Self::Decimal(value) => decimal_text(value).replace('e', "E"),
             other => other.to_string(),
         }
@@ -259,7 +283,9 @@ impl std::fmt::Display for Number {
             Self::Big(value) => write!(f, "{value}"),
             Self::Decimal(value) => f.write_str(&decimal_text(value)),
             Self::NaN => f.write_str("NaN"),
-            Self::Infinity(negative) => f.write_str(if *negative { "-Infinity" } else { "Infinity" }),
+            Self::Infinity(negative) => {
+                f.write_str(if *negative { "-Infinity" } else { "Infinity" })
+            }
         }
     }
 }

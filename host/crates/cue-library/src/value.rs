@@ -1,4 +1,5 @@
-//! Value trees exchanged with the evaluator: external inputs, builtin arguments and results, and exports.
+//! Value trees exchanged with the evaluator: external inputs, builtin arguments and results, and
+//! exports.
 //!
 //! Deliberately absent: references, constraints with an environment, anything that needs a session.
 
@@ -30,7 +31,8 @@ pub enum Value {
         /// Whether it depends on something that is not known before the apply.
         unknown: bool,
     },
-    /// A constraint or non-concrete value held by the evaluator; builtins query it through [`crate::builtin::Host`].
+    /// A constraint or non-concrete value held by the evaluator; builtins query it through
+    /// [`crate::builtin::Host`].
     Handle(Node),
 }
 
@@ -74,7 +76,10 @@ impl Value {
             Self::String(text) => text.len(),
             Self::Bytes(bytes) => bytes.len(),
             Self::List(elements) => elements.iter().map(Self::size).sum(),
-            Self::Struct(fields) => fields.iter().map(|(name, value)| size_of::<Arc<str>>() + name.len() + value.size()).sum(),
+            Self::Struct(fields) => fields
+                .iter()
+                .map(|(name, value)| size_of::<Arc<str>>() + name.len() + value.size())
+                .sum(),
         };
         size_of::<Self>() + inside
     }
@@ -100,7 +105,10 @@ impl Value {
     /// The field of a struct.
     pub fn field(&self, name: &str) -> Option<&Value> {
         match self {
-            Self::Struct(fields) => fields.iter().find(|(label, _)| &**label == name).map(|(_, value)| value),
+            Self::Struct(fields) => fields
+                .iter()
+                .find(|(label, _)| &**label == name)
+                .map(|(_, value)| value),
             _ => None,
         }
     }

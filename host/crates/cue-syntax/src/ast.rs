@@ -1,9 +1,10 @@
 //! The syntax tree of a CUE file.
 //!
-//! Kept true here: every node has a [`Span`]; every comment is attached to exactly one node; the shorthand `a: b: 1` is a
-//! field whose value is a [`Struct`] without braces; the parser bounds nesting ([`super::MAXIMUM_DEPTH`]) and operator
-//! chains ([`super::MAXIMUM_CHAIN`]), and so bounds recursion over a parsed tree. Deliberately absent: name resolution and
-//! values; literals keep their source text ([`super::literal`] decodes them).
+//! Kept true here: every node has a [`Span`]; every comment is attached to exactly one node; the
+//! shorthand `a: b: 1` is a field whose value is a [`Struct`] without braces; the parser bounds
+//! nesting ([`super::MAXIMUM_DEPTH`]) and operator chains ([`super::MAXIMUM_CHAIN`]), and so bounds
+//! recursion over a parsed tree. Deliberately absent: name resolution and values; literals keep
+//! their source text ([`super::literal`] decodes them).
 
 mod comments;
 mod expressions;
@@ -20,7 +21,8 @@ use super::experiments::Experiments;
 pub struct File {
     /// The whole text.
     pub span: Span,
-    /// Everything in it, in order: attributes, the package clause, imports, then the declarations of its struct.
+    /// Everything in it, in order: attributes, the package clause, imports, then the declarations
+    /// of its struct.
     pub declarations: Vec<Declaration>,
     /// The experiments enabled by the language version or by `@experiment(…)`.
     pub experiments: Experiments,
@@ -31,10 +33,12 @@ pub struct File {
 impl File {
     /// The package clause's name.
     pub fn package(&self) -> Option<&Identifier> {
-        self.declarations.iter().find_map(|declaration| match declaration {
-            Declaration::Package(package) => Some(&package.name),
-            _ => None,
-        })
+        self.declarations
+            .iter()
+            .find_map(|declaration| match declaration {
+                Declaration::Package(package) => Some(&package.name),
+                _ => None,
+            })
     }
 
     /// Every imported package.
@@ -50,15 +54,22 @@ impl File {
 
     /// The attributes before the package clause, such as `@if(prod)`.
     pub fn leading_attributes(&self) -> impl Iterator<Item = &Attribute> {
-        self.declarations.iter().map_while(|declaration| match declaration {
-            Declaration::Attribute(attribute) => Some(&**attribute),
-            _ => None,
-        })
+        self.declarations
+            .iter()
+            .map_while(|declaration| match declaration {
+                Declaration::Attribute(attribute) => Some(&**attribute),
+                _ => None,
+            })
     }
 
     /// The declarations of the file's struct: neither package clause nor imports.
     pub fn body(&self) -> impl Iterator<Item = &Declaration> {
-        self.declarations.iter().filter(|declaration| !matches!(declaration, Declaration::Package(_) | Declaration::Import(_)))
+        self.declarations.iter().filter(|declaration| {
+            !matches!(
+                declaration,
+                Declaration::Package(_) | Declaration::Import(_)
+            )
+        })
     }
 }
 
@@ -166,7 +177,10 @@ impl Attribute {
     }
 
     fn split(&self) -> Option<(&str, &str)> {
-        self.text.strip_prefix('@')?.strip_suffix(')')?.split_once('(')
+        self.text
+            .strip_prefix('@')?
+            .strip_suffix(')')?
+            .split_once('(')
     }
 }
 

@@ -15,11 +15,19 @@ pub struct LanguageVersion {
 
 impl LanguageVersion {
     /// The newest supported version.
-    pub const CURRENT: Self = Self { major: 0, minor: 17, patch: 1 };
+    pub const CURRENT: Self = Self {
+        major: 0,
+        minor: 17,
+        patch: 1,
+    };
 
     /// The version `major.minor.patch`.
     pub const fn new(major: u32, minor: u32, patch: u32) -> Self {
-        Self { major, minor, patch }
+        Self {
+            major,
+            minor,
+            patch,
+        }
     }
 
     /// Parses a version such as `v0.17.1`, ignoring a suffix such as `-alpha.1`.
@@ -27,7 +35,11 @@ impl LanguageVersion {
         let text = text.strip_prefix('v')?;
         let text = text.split(['-', '+']).next()?;
         let mut numbers = text.split('.').map(|number| number.parse::<u32>().ok());
-        let version = Self { major: numbers.next()??, minor: numbers.next()??, patch: numbers.next()?? };
+        let version = Self {
+            major: numbers.next()??,
+            minor: numbers.next()??,
+            patch: numbers.next()??,
+        };
         numbers.next().is_none().then_some(version)
     }
 }
@@ -47,7 +59,8 @@ impl std::fmt::Display for LanguageVersion {
 /// The experiments enabled for a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Experiments {
-    /// `structcmp`: `==` on all values, structs and lists included; part of the language since 0.15.
+    /// `structcmp`: `==` on all values, structs and lists included; part of the language since
+    /// 0.15.
     pub struct_comparison: bool,
     /// `explicitopen`: `x...` opens a closed value, embedding a closed value closes.
     pub explicit_open: bool,
@@ -80,23 +93,46 @@ pub enum ExperimentError {
 impl Experiments {
     /// The experiments that `version` enables by default.
     pub fn of(version: LanguageVersion) -> Self {
-        Self { struct_comparison: version >= LanguageVersion::new(0, 15, 0), ..Self::default() }
+        Self {
+            struct_comparison: version >= LanguageVersion::new(0, 15, 0),
+            ..Self::default()
+        }
     }
 
     /// Enables the experiments listed in the body of an `@experiment(…)` attribute.
     pub fn enable(&mut self, body: &str, version: LanguageVersion) -> Result<(), ExperimentError> {
-        for name in body.split(',').map(str::trim).filter(|name| !name.is_empty()) {
+        for name in body
+            .split(',')
+            .map(str::trim)
+            .filter(|name| !name.is_empty())
+        {
             let (preview, flag): (_, Option<&mut bool>) = match name {
                 "testing" | "accepted_" => (LanguageVersion::new(0, 13, 0), None),
-                "structcmp" => (LanguageVersion::new(0, 14, 0), Some(&mut self.struct_comparison)),
-                "explicitopen" => (LanguageVersion::new(0, 15, 0), Some(&mut self.explicit_open)),
-                "aliasv2" => (LanguageVersion::new(0, 15, 0), Some(&mut self.postfix_alias)),
+                "structcmp" => (
+                    LanguageVersion::new(0, 14, 0),
+                    Some(&mut self.struct_comparison),
+                ),
+                "explicitopen" => (
+                    LanguageVersion::new(0, 15, 0),
+                    Some(&mut self.explicit_open),
+                ),
+                "aliasv2" => (
+                    LanguageVersion::new(0, 15, 0),
+                    Some(&mut self.postfix_alias),
+                ),
                 "try" => (LanguageVersion::new(0, 16, 0), Some(&mut self.try_)),
-                "shortcircuit" => (LanguageVersion::new(0, 17, 0), Some(&mut self.short_circuit)),
+                "shortcircuit" => (
+                    LanguageVersion::new(0, 17, 0),
+                    Some(&mut self.short_circuit),
+                ),
                 _ => return Err(ExperimentError::Unknown(name.to_owned())),
             };
             if version < preview {
-                return Err(ExperimentError::TooNew { name: name.to_owned(), needed: preview, have: version });
+                return Err(ExperimentError::TooNew {
+                    name: name.to_owned(),
+                    needed: preview,
+                    have: version,
+                });
             }
             if let Some(flag) = flag {
                 *flag = true;

@@ -39,15 +39,27 @@ fn declarations(all: &mut [Declaration], around: Around, visit: VisitField<'_>) 
 
 fn visit_field(field: &mut Field, around: Around, visit: VisitField<'_>) {
     let label = field.label.without_alias();
-    let is_plain = field.constraint.is_none() && matches!(label, Label::Identifier(_) | Label::Literal(_));
-    let around = within(around, if is_plain { Around::Structs } else { Around::Constraint });
+    let is_plain =
+        field.constraint.is_none() && matches!(label, Label::Identifier(_) | Label::Literal(_));
+    let around = within(
+        around,
+        if is_plain {
+            Around::Structs
+        } else {
+            Around::Constraint
+        },
+    );
     expression(&mut field.value, around, visit);
     visit(field, around);
 }
 
 /// Combines two contexts: the outer one wins unless it is [`Around::Structs`].
 fn within(around: Around, inner: Around) -> Around {
-    if around == Around::Structs { inner } else { around }
+    if around == Around::Structs {
+        inner
+    } else {
+        around
+    }
 }
 
 fn comprehension(node: &mut Comprehension, around: Around, visit: VisitField<'_>) {
@@ -65,14 +77,20 @@ fn expression(node: &mut Expression, around: Around, visit: VisitField<'_>) {
 fn children(node: &mut Expression, around: Around, visit: VisitField<'_>) {
     match node {
         Expression::Struct(node) => declarations(&mut node.declarations, around, visit),
-        Expression::List(node) => node.elements.iter_mut().for_each(|element| expression(element, within(around, Around::List), visit)),
+        Expression::List(node) => node
+            .elements
+            .iter_mut()
+            .for_each(|element| expression(element, within(around, Around::List), visit)),
         Expression::Comprehension(node) => comprehension(node, around, visit),
         Expression::Alias(node) => expression(&mut node.value, around, visit),
         Expression::Parenthesised(node) => expression(&mut node.inner, around, visit),
         Expression::Selector(node) => expression(&mut node.operand, around, visit),
         Expression::Index(node) => expression(&mut node.operand, around, visit),
         Expression::Slice(node) => expression(&mut node.operand, around, visit),
-        Expression::Call(node) => node.arguments.iter_mut().for_each(|argument| expression(argument, around, visit)),
+        Expression::Call(node) => node
+            .arguments
+            .iter_mut()
+            .for_each(|argument| expression(argument, around, visit)),
         Expression::Unary(node) => expression(&mut node.operand, around, visit),
         Expression::Postfix(node) => expression(&mut node.operand, around, visit),
         Expression::Binary(node) => {

@@ -1,7 +1,8 @@
 //! CUE syntax: lexer, parser, literals, syntax tree and formatter.
 //!
-//! The parser never panics, never recurses deeper than [`MAXIMUM_DEPTH`], and reports several errors per file in one run. Input
-//! that it skips becomes a `Bad` node in the tree. This crate does not resolve names or evaluate anything.
+//! The parser never panics, never recurses deeper than [`MAXIMUM_DEPTH`], and reports several
+//! errors per file in one run. Input that it skips becomes a `Bad` node in the tree. This crate
+//! does not resolve names or evaluate anything.
 
 pub mod ast;
 pub mod experiments;
@@ -19,7 +20,9 @@ mod walk;
 pub use experiments::{ExperimentError, Experiments, LanguageVersion};
 pub use fields::{Around, VisitField};
 pub use format::{Format, format_expression, format_file, format_made};
-pub use parser::{Options, Parsed, ParsedExpression, parse_expression, parse_file, read_expression};
+pub use parser::{
+    Options, Parsed, ParsedExpression, parse_expression, parse_file, read_expression,
+};
 
 /// The maximum nesting depth of expressions and structs.
 pub const MAXIMUM_DEPTH: usize = 500;

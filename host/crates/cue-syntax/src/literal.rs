@@ -1,7 +1,8 @@
 //! Decodes literals and quotes values.
 //!
-//! Kept true here: a literal that the parser accepted decodes, except for [`LiteralError::Fraction`]; quoting and decoding
-//! round-trip. Numbers keep their scale: `1.50` is 150 with two decimal places.
+//! Kept true here: a literal that the parser accepted decodes, except for
+//! [`LiteralError::Fraction`]; quoting and decoding round-trip. Numbers keep their scale: `1.50` is
+//! 150 with two decimal places.
 
 mod error;
 mod quote;
@@ -50,7 +51,13 @@ pub fn string(literal: &str) -> Result<Text, LiteralError> {
     }
     let (quotes, start) = Quotes::parse(literal, literal)?;
     let value = quotes.decode(literal.get(start..).unwrap_or(""))?;
-    if quotes.is_bytes() { Ok(Text::Bytes(value)) } else { String::from_utf8(value).map(Text::String).map_err(|_| LiteralError::Syntax) }
+    if quotes.is_bytes() {
+        Ok(Text::Bytes(value))
+    } else {
+        String::from_utf8(value)
+            .map(Text::String)
+            .map_err(|_| LiteralError::Syntax)
+    }
 }
 
 /// Fast path: the contents of a single-line string without escapes.
@@ -68,7 +75,8 @@ pub fn plain_string(literal: &str) -> Option<String> {
     }
 }
 
-/// The field name that a literal denotes. Bytes are decoded as lossy UTF-8; anything undecodable is returned unchanged.
+/// The field name that a literal denotes. Bytes are decoded as lossy UTF-8; anything undecodable is
+/// returned unchanged.
 pub fn label(literal: &str) -> String {
     match string(literal) {
         Ok(Text::String(text)) => text,
@@ -93,7 +101,9 @@ pub fn interpolation(node: &Interpolation) -> Result<Pieces, LiteralError> {
         return Ok(Pieces::Bytes(values));
     }
     let strings: Result<Vec<_>, _> = values.into_iter().map(String::from_utf8).collect();
-    strings.map(Pieces::Strings).map_err(|_| LiteralError::Syntax)
+    strings
+        .map(Pieces::Strings)
+        .map_err(|_| LiteralError::Syntax)
 }
 
 /// The whitespace that the lines of a multi-line literal share; `None` for other literals.
@@ -116,13 +126,15 @@ pub fn number(literal: &str) -> Result<Number, LiteralError> {
         [b'+', ..] => (false, literal.get(1..).unwrap_or("")),
         _ => (false, literal),
     };
-    let well_placed = |text: &str| !text.starts_with('_') && !text.ends_with('_') && !text.contains("__");
+    let well_placed =
+        |text: &str| !text.starts_with('_') && !text.ends_with('_') && !text.contains("__");
     for (prefix, radix) in [("0x", 16), ("0X", 16), ("0o", 8), ("0b", 2)] {
         if let Some(digits) = digits.strip_prefix(prefix) {
             if digits.ends_with('_') || digits.contains("__") || digits.starts_with(['+', '-']) {
                 return Err(invalid());
             }
-            let value = BigInt::parse_bytes(digits.replace('_', "").as_bytes(), radix).ok_or_else(invalid)?;
+            let value = BigInt::parse_bytes(digits.replace('_', "").as_bytes(), radix)
+                .ok_or_else(invalid)?;
             return Ok(Number::Integer(if negative { -value } else { value }));
         }
     }
@@ -136,12 +148,19 @@ pub fn number(literal: &str) -> Result<Number, LiteralError> {
         Some((whole, fraction)) => (whole, Some(fraction)),
         None => (mantissa, None),
     };
-    let digits_only = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'_');
+    let digits_only = |text: &str| {
+        text.bytes()
+            .all(|byte| byte.is_ascii_digit() || byte == b'_')
+    };
     let fraction_digits = fraction.unwrap_or("");
     let unsigned = exponent.map_or("0", |text| text.strip_prefix(['+', '-']).unwrap_or(text));
     let parts = [whole, fraction_digits, unsigned];
     let empty = whole.is_empty() && fraction_digits.is_empty() || unsigned.is_empty();
-    if empty || !parts.iter().all(|text| digits_only(text) && well_placed(text)) {
+    if empty
+        || !parts
+            .iter()
+            .all(|text| digits_only(text) && well_placed(text))
+    {
         return Err(invalid());
     }
     let is_integer = fraction.is_none() && exponent.is_none();
@@ -159,19 +178,27 @@ pub fn number(literal: &str) -> Result<Number, LiteralError> {
         return Ok(Number::Integer(coefficient));
     }
     let exponent: i64 = match exponent {
-        Some(text) => text.replace('_', "").parse().map_err(|_| LiteralError::Exponent(literal.to_owned()))?,
+        Some(text) => text
+            .replace('_', "")
+            .parse()
+            .map_err(|_| LiteralError::Exponent(literal.to_owned()))?,
         None => 0,
     };
     // Beyond the exponent range of CUE decimals.
     if exponent.unsigned_abs() > 1_000_000_000 {
         return Err(LiteralError::Exponent(literal.to_owned()));
     }
-    Ok(Number::Float(BigDecimal::new(coefficient, decimals as i64 - exponent)))
+    Ok(Number::Float(BigDecimal::new(
+        coefficient,
+        decimals as i64 - exponent,
+    )))
 }
 
 /// Fast path: a plain decimal integer of up to 18 digits.
 fn small(literal: &str) -> Option<u64> {
-    let plain = matches!(literal.as_bytes(), [b'0'] | [b'1'..=b'9', ..]) && literal.len() < 19 && literal.bytes().all(|byte| byte.is_ascii_digit());
+    let plain = matches!(literal.as_bytes(), [b'0'] | [b'1'..=b'9', ..])
+        && literal.len() < 19
+        && literal.bytes().all(|byte| byte.is_ascii_digit());
     if plain { literal.parse().ok() } else { None }
 }
 
@@ -189,7 +216,12 @@ fn split_multiplier(digits: &str) -> (&str, Option<u64>) {
     (digits, None)
 }
 
-fn multiplied(coefficient: BigInt, decimals: usize, multiplier: u64, literal: &str) -> Result<Number, LiteralError> {
+fn multiplied(
+    coefficient: BigInt,
+    decimals: usize,
+    multiplier: u64,
+    literal: &str,
+) -> Result<Number, LiteralError> {
     let product = coefficient * multiplier;
     let divisor = num_traits::pow(BigInt::from(10), decimals);
     let (quotient, rest) = num_integer::Integer::div_rem(&product, &divisor);
@@ -218,18 +250,29 @@ mod tests {
             (r#""a\tb\"\\\/""#, r#""a\tb\"\\/""#),
             (r#""\u00e9\U0001F600""#, "\"é😀\""),
             (r#""\ud83d\ude00""#, "\"😀\""),
-            (r#""\ud83d""#, "error: a \\u escape is half of a surrogate pair"),
+            (
+                r#""\ud83d""#,
+                "error: a \\u escape is half of a surrogate pair",
+            ),
             (r#"'\xff\000a'"#, "[255, 0, 97]"),
             (r##"#"a"b\n\#n"#"##, r#""a\"b\\n\n""#),
             (r##"#"""#"##, r#""\"""#),
-            ("\"\"\"\n\t\ta\n\t\t b\n\n\t\tc\n\t\t\"\"\"", r#""a\n b\n\nc""#),
+            (
+                "\"\"\"\n\t\ta\n\t\t b\n\n\t\tc\n\t\t\"\"\"",
+                r#""a\n b\n\nc""#,
+            ),
             ("\"\"\"\n\t\"\"\"", r#""""#),
             ("'''\n  x\n  '''", "[120]"),
             (
                 "\"\"\"\n\t\ta\n\tb\n\t\t\"\"\"",
-                "error: a line of this multi-line string does not start with the white space that precedes the closing quotation marks",
+                "error: a line of this multi-line string does not start with the white space that \
+                 precedes the closing quotation marks",
             ),
-            ("\"\"\"\na\"\"\"", "error: the closing quotation marks of a multi-line string must be on a line of their own"),
+            (
+                "\"\"\"\na\"\"\"",
+                "error: the closing quotation marks of a multi-line string must be on a line of \
+                 their own",
+            ),
         ] {
             assert_eq!(text(literal), expected, "{literal}");
         }
@@ -253,8 +296,14 @@ mod tests {
             ("1e3", "1e3"),
             ("1E-3", "1e-3"),
             ("-7", "-7"),
-            ("123456789012345678901234567890", "123456789012345678901234567890"),
-            ("1e99999999999999999999", "error: the exponent of 1e99999999999999999999 is too large"),
+            (
+                "123456789012345678901234567890",
+                "123456789012345678901234567890",
+            ),
+            (
+                "1e99999999999999999999",
+                "error: the exponent of 1e99999999999999999999 is too large",
+            ),
         ] {
             let shown = match number(literal) {
                 Ok(Number::Integer(value)) => value.to_string(),

@@ -89,12 +89,29 @@ impl TokenKind {
 
     /// Whether it is a keyword.
     pub fn is_keyword(self) -> bool {
-        matches!(self, T::If | T::Else | T::For | T::In | T::Let | T::Try | T::Fallback | T::Otherwise | T::Func | T::True | T::False | T::Null)
+        matches!(
+            self,
+            T::If
+                | T::Else
+                | T::For
+                | T::In
+                | T::Let
+                | T::Try
+                | T::Fallback
+                | T::Otherwise
+                | T::Func
+                | T::True
+                | T::False
+                | T::Null
+        )
     }
 
     /// Whether error messages show the token's text as well as its kind.
     pub fn has_text(self) -> bool {
-        matches!(self, T::Identifier | T::Integer | T::Float | T::String | T::Interpolation) || self.is_keyword()
+        matches!(
+            self,
+            T::Identifier | T::Integer | T::Float | T::String | T::Interpolation
+        ) || self.is_keyword()
     }
 
     /// The name used in error messages.
@@ -180,7 +197,8 @@ impl TokenKind {
         })
     }
 
-    /// The corresponding unary operator. The caller must check that `structcmp` is enabled for `==`.
+    /// The corresponding unary operator. The caller must check that `structcmp` is enabled for
+    /// `==`.
     pub fn unary(self) -> Option<UnaryOperator> {
         Some(match self {
             T::Plus => UnaryOperator::Plus,
@@ -213,7 +231,8 @@ pub struct Token<'a> {
     pub space: Space,
     /// Whether an explicit comma precedes the token.
     pub after_comma: bool,
-    /// The source text, with carriage returns removed from strings and comments. `"\n"` for an inserted comma.
+    /// The source text, with carriage returns removed from strings and comments. `"\n"` for an
+    /// inserted comma.
     pub text: Cow<'a, str>,
 }
 

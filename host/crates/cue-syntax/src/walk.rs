@@ -17,7 +17,9 @@ impl Declaration {
                 for spec in &mut node.specs {
                     visit(&mut spec.comments);
                     visit(&mut spec.path.comments);
-                    spec.name.iter_mut().for_each(|name| visit(&mut name.comments));
+                    spec.name
+                        .iter_mut()
+                        .for_each(|name| visit(&mut name.comments));
                 }
             }
             Self::Attribute(node) => visit(&mut node.comments),
@@ -41,11 +43,16 @@ impl Field {
         self.label.visit_comments(visit);
         if let Some(alias) = &mut self.alias {
             visit(&mut alias.comments);
-            alias.label.iter_mut().for_each(|label| visit(&mut label.comments));
+            alias
+                .label
+                .iter_mut()
+                .for_each(|label| visit(&mut label.comments));
             visit(&mut alias.field.comments);
         }
         self.value.visit_comments(visit);
-        self.attributes.iter_mut().for_each(|attribute| visit(&mut attribute.comments));
+        self.attributes
+            .iter_mut()
+            .for_each(|attribute| visit(&mut attribute.comments));
     }
 }
 
@@ -80,36 +87,48 @@ impl Let {
 impl Ellipsis {
     fn visit_comments(&mut self, visit: Visit<'_>) {
         visit(&mut self.comments);
-        self.value.iter_mut().for_each(|value| value.visit_comments(visit));
+        self.value
+            .iter_mut()
+            .for_each(|value| value.visit_comments(visit));
     }
 }
 
 impl Interpolation {
     fn visit_comments(&mut self, visit: Visit<'_>) {
         visit(&mut self.comments);
-        self.pieces.iter_mut().for_each(|piece| visit(&mut piece.comments));
-        self.expressions.iter_mut().for_each(|expression| expression.visit_comments(visit));
+        self.pieces
+            .iter_mut()
+            .for_each(|piece| visit(&mut piece.comments));
+        self.expressions
+            .iter_mut()
+            .for_each(|expression| expression.visit_comments(visit));
     }
 }
 
 impl List {
     fn visit_comments(&mut self, visit: Visit<'_>) {
         visit(&mut self.comments);
-        self.elements.iter_mut().for_each(|element| element.visit_comments(visit));
+        self.elements
+            .iter_mut()
+            .for_each(|element| element.visit_comments(visit));
     }
 }
 
 impl Struct {
     fn visit_comments(&mut self, visit: Visit<'_>) {
         visit(&mut self.comments);
-        self.declarations.iter_mut().for_each(|declaration| declaration.visit_comments(visit));
+        self.declarations
+            .iter_mut()
+            .for_each(|declaration| declaration.visit_comments(visit));
     }
 }
 
 impl Comprehension {
     fn visit_comments(&mut self, visit: Visit<'_>) {
         visit(&mut self.comments);
-        self.clauses.iter_mut().for_each(|clause| clause.visit_comments(visit));
+        self.clauses
+            .iter_mut()
+            .for_each(|clause| clause.visit_comments(visit));
         self.value.visit_comments(visit);
         if let Some(fallback) = &mut self.fallback {
             visit(&mut fallback.comments);
@@ -188,13 +207,19 @@ impl Expression {
             }
             Self::Slice(node) => {
                 visit(&mut node.comments);
-                node.low.iter_mut().for_each(|low| low.visit_comments(visit));
-                node.high.iter_mut().for_each(|high| high.visit_comments(visit));
+                node.low
+                    .iter_mut()
+                    .for_each(|low| low.visit_comments(visit));
+                node.high
+                    .iter_mut()
+                    .for_each(|high| high.visit_comments(visit));
                 return Some(&mut node.operand);
             }
             Self::Call(node) => {
                 visit(&mut node.comments);
-                node.arguments.iter_mut().for_each(|argument| argument.visit_comments(visit));
+                node.arguments
+                    .iter_mut()
+                    .for_each(|argument| argument.visit_comments(visit));
                 return Some(&mut node.function);
             }
             Self::Unary(node) => {

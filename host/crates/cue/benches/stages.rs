@@ -14,13 +14,23 @@ fn stages(criterion: &mut Criterion) {
         let mut session = shapes::evaluated(&program);
         let root = session.root();
         let mut group = criterion.benchmark_group(*name);
-        group.sample_size(10).throughput(Throughput::Bytes(text.len() as u64));
+        group
+            .sample_size(10)
+            .throughput(Throughput::Bytes(text.len() as u64));
         group.bench_function("parse", |bencher| bencher.iter(|| shapes::parsed(&text)));
         group.bench_function("lower", |bencher| {
-            bencher.iter_batched_ref(|| sources.clone(), |sources| shapes::lowered(sources, &file), BatchSize::PerIteration);
+            bencher.iter_batched_ref(
+                || sources.clone(),
+                |sources| shapes::lowered(sources, &file),
+                BatchSize::PerIteration,
+            );
         });
-        group.bench_function("evaluate", |bencher| bencher.iter_with_large_drop(|| shapes::evaluated(&program)));
-        group.bench_function("export", |bencher| bencher.iter_with_large_drop(|| json::pretty_node(&mut session, root)));
+        group.bench_function("evaluate", |bencher| {
+            bencher.iter_with_large_drop(|| shapes::evaluated(&program))
+        });
+        group.bench_function("export", |bencher| {
+            bencher.iter_with_large_drop(|| json::pretty_node(&mut session, root))
+        });
         group.finish();
     }
 }

@@ -1,9 +1,11 @@
-//! Evaluates CUE files as one package and prints the value, as `pravo eval` does, but for packages that are not standard ones.
+//! Evaluates CUE files as one package and prints the value, as `pravo eval` does, but for packages
+//! that are not standard ones.
 //!
 //! usage: evaluate [--out cue|json|yaml|def|fmt|none] [--counts] FILE…
 //!
-//! `--counts` tells on standard error what each stage took, and what the evaluator did. With `none`, everything is checked and
-//! nothing is printed; with `fmt`, the files are laid out and not evaluated.
+//! `--counts` tells on standard error what each stage took, and what the evaluator did. With
+//! `none`, everything is checked and nothing is printed; with `fmt`, the files are laid out and not
+//! evaluated.
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -24,7 +26,12 @@ struct Standard;
 impl Loader for Standard {
     fn package(&mut self, path: &str, _: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>> {
         let found = pravo_cue::packages::package(path).map(LoadedPackage::Standard);
-        found.ok_or_else(|| Box::new(Diagnostic::error("cue.import", format!("package \"{path}\" is not available here"))))
+        found.ok_or_else(|| {
+            Box::new(Diagnostic::error(
+                "cue.import",
+                format!("package \"{path}\" is not available here"),
+            ))
+        })
     }
 }
 
@@ -38,15 +45,28 @@ impl Stages {
     fn end(&mut self, name: &str) {
         if self.told {
             let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-            let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).map_or("unknown", str::trim);
-            eprintln!("{name:10} {:9.1} ms   peak {peak}", self.start.elapsed().as_secs_f64() * 1e3);
+            let peak = status
+                .lines()
+                .find_map(|line| line.strip_prefix("VmHWM:"))
+                .map_or("unknown", str::trim);
+            eprintln!(
+                "{name:10} {:9.1} ms   peak {peak}",
+                self.start.elapsed().as_secs_f64() * 1e3
+            );
             self.start = Instant::now();
         }
     }
 }
 
 fn main() -> ExitCode {
-    let (mut form, mut paths, mut stages) = ("cue".to_owned(), Vec::new(), Stages { told: false, start: Instant::now() });
+    let (mut form, mut paths, mut stages) = (
+        "cue".to_owned(),
+        Vec::new(),
+        Stages {
+            told: false,
+            start: Instant::now(),
+        },
+    );
     let mut arguments = std::env::args().skip(1);
     while let Some(argument) = arguments.next() {
         match argument.as_str() {
@@ -63,21 +83,37 @@ fn main() -> ExitCode {
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(diagnostics) => {
-            eprint!("{}", pravo_diag::render_all(&diagnostics, &sources, Style::default()));
+            eprint!(
+                "{}",
+                pravo_diag::render_all(&diagnostics, &sources, Style::default())
+            );
             ExitCode::FAILURE
         }
     }
 }
 
 /// Parses files; where they are only laid out, that is printed and nothing is left to do.
-fn read(paths: &[String], form: &str, sources: &mut SourceMap, stages: &mut Stages) -> Result<Option<Vec<File>>, Vec<Diagnostic>> {
+fn read(
+    paths: &[String],
+    form: &str,
+    sources: &mut SourceMap,
+    stages: &mut Stages,
+) -> Result<Option<Vec<File>>, Vec<Diagnostic>> {
     let (mut files, mut diagnostics) = (Vec::new(), Vec::new());
     for path in paths {
-        let text = std::fs::read_to_string(path).map_err(|error| vec![Diagnostic::error("file", format!("{path}: {error}"))])?;
+        let text = std::fs::read_to_string(path)
+            .map_err(|error| vec![Diagnostic::error("file", format!("{path}: {error}"))])?;
         let id = sources.add(path, text);
         let parsed = parse_file(sources, id, &Options::default());
         if form == "fmt" && parsed.diagnostics.is_empty() {
-            print!("{}", format_file(&parsed.file, sources.get(id).map_or("", |source| source.text()), Format::default()));
+            print!(
+                "{}",
+                format_file(
+                    &parsed.file,
+                    sources.get(id).map_or("", |source| source.text()),
+                    Format::default()
+                )
+            );
         }
         diagnostics.extend(parsed.diagnostics);
         files.push(parsed.file);
@@ -89,7 +125,12 @@ fn read(paths: &[String], form: &str, sources: &mut SourceMap, stages: &mut Stag
     Ok((form != "fmt").then_some(files))
 }
 
-fn evaluate(files: Vec<File>, form: &str, sources: &mut SourceMap, stages: &mut Stages) -> Result<(), Vec<Diagnostic>> {
+fn evaluate(
+    files: Vec<File>,
+    form: &str,
+    sources: &mut SourceMap,
+    stages: &mut Stages,
+) -> Result<(), Vec<Diagnostic>> {
     let program = build("", &files, &mut Standard, sources);
     // JSON needs no more than values: the syntax trees make room for them.
     let files = if form == "json" { Vec::new() } else { files };
@@ -106,8 +147,14 @@ fn evaluate(files: Vec<File>, form: &str, sources: &mut SourceMap, stages: &mut 
         eprintln!("{:?}", session.stats());
     }
     ended.map_err(exceeded)?;
-    let wrong = session.errors(root).into_iter().filter(|(_, code)| code.is_final());
-    let wrong: Vec<Diagnostic> = wrong.take(values::MAXIMUM_FOUND).filter_map(|(node, _)| session.error(node)).collect();
+    let wrong = session
+        .errors(root)
+        .into_iter()
+        .filter(|(_, code)| code.is_final());
+    let wrong: Vec<Diagnostic> = wrong
+        .take(values::MAXIMUM_FOUND)
+        .filter_map(|(node, _)| session.error(node))
+        .collect();
     if !wrong.is_empty() {
         return Err(wrong);
     }
@@ -119,7 +166,12 @@ fn evaluate(files: Vec<File>, form: &str, sources: &mut SourceMap, stages: &mut 
 }
 
 /// The value of the package in a form.
-fn written(session: &mut Session, files: &[File], form: &str, sources: &SourceMap) -> Result<String, Vec<Diagnostic>> {
+fn written(
+    session: &mut Session,
+    files: &[File],
+    form: &str,
+    sources: &SourceMap,
+) -> Result<String, Vec<Diagnostic>> {
     let root = session.root();
     if form == "json"
         && let Some(text) = json::pretty_node(session, root).map_err(exceeded)?
@@ -134,9 +186,23 @@ fn written(session: &mut Session, files: &[File], form: &str, sources: &SourceMa
             _ => cue::evaluated(&tree, cue::Options::default(), files),
         });
     }
-    let open = |found: values::Unfinished| Diagnostic::error("cue.incomplete", format!("{}: {}", found.path, found.message));
-    let value = values::concrete(&tree).map_err(|_| values::unfinished(&tree).into_iter().map(open).collect::<Vec<_>>())?;
-    let text = if form == "json" { json::pretty(&value) } else { yaml::document(&value) };
+    let open = |found: values::Unfinished| {
+        Diagnostic::error(
+            "cue.incomplete",
+            format!("{}: {}", found.path, found.message),
+        )
+    };
+    let value = values::concrete(&tree).map_err(|_| {
+        values::unfinished(&tree)
+            .into_iter()
+            .map(open)
+            .collect::<Vec<_>>()
+    })?;
+    let text = if form == "json" {
+        json::pretty(&value)
+    } else {
+        yaml::document(&value)
+    };
     text.map_err(|_| vec![Diagnostic::error("cue.export", "a value has no form here")])
 }
 

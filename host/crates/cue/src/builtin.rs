@@ -1,4 +1,5 @@
-//! Functions as the evaluator calls them: those of [`pravo_cue_library::builtin`], with a [`Host`] that also offers the [`Session`].
+//! Functions as the evaluator calls them: those of [`pravo_cue_library::builtin`], with a [`Host`]
+//! that also offers the [`Session`].
 
 use pravo_cue_library::builtin as library;
 pub use pravo_cue_library::builtin::{Demand, Failure, Openness, Parameter};

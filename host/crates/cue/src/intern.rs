@@ -111,7 +111,8 @@ impl Label {
 pub struct Interner {
     texts: Vec<Arc<str>>,
     bytes: usize,
-    /// A hash table with linear probing, at most half full. Unlike a map, it is copied and enlarged without touching the strings.
+    /// A hash table with linear probing, at most half full. Unlike a map, it is copied and enlarged
+    /// without touching the strings.
     slots: Vec<Slot>,
     hasher: foldhash::fast::RandomState,
 }
@@ -135,7 +136,10 @@ impl Interner {
         self.texts.push(Arc::from(text));
         if 2 * self.texts.len() > self.slots.len() {
             let larger = vec![Slot::default(); (4 * self.texts.len()).next_power_of_two()];
-            std::mem::replace(&mut self.slots, larger).into_iter().filter(|slot| slot.entry != 0).for_each(|slot| self.place(slot));
+            std::mem::replace(&mut self.slots, larger)
+                .into_iter()
+                .filter(|slot| slot.entry != 0)
+                .for_each(|slot| self.place(slot));
         }
         let entry = self.texts.len() as u32;
         self.place(Slot { hash, entry });
@@ -153,8 +157,13 @@ impl Interner {
 
     fn probe(&self, hash: u32, text: &str) -> Option<Text> {
         let mask = self.slots.len().checked_sub(1)?;
-        let taken = (hash as usize..).map(|at| self.slots[at & mask]).take_while(|slot| slot.entry != 0);
-        taken.filter(|slot| slot.hash == hash).map(|slot| Text(slot.entry - 1)).find(|id| **self.get(*id) == *text)
+        let taken = (hash as usize..)
+            .map(|at| self.slots[at & mask])
+            .take_while(|slot| slot.entry != 0);
+        taken
+            .filter(|slot| slot.hash == hash)
+            .map(|slot| Text(slot.entry - 1))
+            .find(|id| **self.get(*id) == *text)
     }
 
     /// Fills the first free slot for a hash.
@@ -197,7 +206,11 @@ impl Interner {
     /// The name of a label, without the package of a hidden one, and that package.
     pub fn name(&self, label: Label) -> (&str, &str) {
         let text: &str = self.get(label.text());
-        if label.is_hidden() { text.split_once('\0').unwrap_or((text, "")) } else { (text, "") }
+        if label.is_hidden() {
+            text.split_once('\0').unwrap_or((text, ""))
+        } else {
+            (text, "")
+        }
     }
 
     /// The number of interned strings.
@@ -218,7 +231,10 @@ impl Interner {
 
 /// Whether a string can be used as a field name without quotes.
 pub fn is_identifier(text: &str) -> bool {
-    let rest = text.strip_prefix("_#").or_else(|| text.strip_prefix('#')).unwrap_or(text);
+    let rest = text
+        .strip_prefix("_#")
+        .or_else(|| text.strip_prefix('#'))
+        .unwrap_or(text);
     let mut chars = rest.chars();
     let good = |c: char| c == '_' || c == '$' || c.is_alphabetic();
     chars.next().is_some_and(good) && chars.all(|c| good(c) || c.is_numeric()) && text != "_"

@@ -1,7 +1,8 @@
 //! The CUE language: parser, formatter, evaluator, standard packages, data files and export.
 //!
-//! Nothing here reads files, writes files or prints. Sources come from a [`pravo_diag::SourceMap`], packages come from a
-//! [`program::Loader`], and errors are reported as [`pravo_diag::Diagnostic`]s.
+//! Nothing here reads files, writes files or prints. Sources come from a [`pravo_diag::SourceMap`],
+//! packages come from a [`program::Loader`], and errors are reported as
+//! [`pravo_diag::Diagnostic`]s.
 //!
 //! | step | from | to | by |
 //! |---|---|---|---|
@@ -12,15 +13,16 @@
 //! | look up | session, label | [`Node`] | [`session::Session::field`], [`session::Session::shape`] |
 //! | export | node | [`export::tree::Tree`], then JSON, YAML, CUE | [`export::tree_of`] and the modules of [`export`] |
 //!
-//! A program is immutable and can be shared. A session is one evaluation of it, and [`session::Limits`] bound the cost of that
-//! evaluation for any program.
+//! A program is immutable and can be shared. A session is one evaluation of it, and
+//! [`session::Limits`] bound the cost of that evaluation for any program.
 //!
 //! # Where to look
 //!
-//! There are three stages: the syntax tree ([`syntax`]), the program (`compile`, [`program`]) and the [`session`]. The evaluator
-//! is a stack of layers, each of which uses only those before it: `graph` holds the data; `limits`, `order`, `hosting` and
-//! `schedule` each have private state; `rules` and `report` evaluate nothing; `eval` is the recursive core; `inspect` reads
-//! results; `session` is the public interface. `tests/layers.rs` enforces this.
+//! There are three stages: the syntax tree ([`syntax`]), the program (`compile`, [`program`]) and
+//! the [`session`]. The evaluator is a stack of layers, each of which uses only those before it:
+//! `graph` holds the data; `limits`, `order`, `hosting` and `schedule` each have private state;
+//! `rules` and `report` evaluate nothing; `eval` is the recursive core; `inspect` reads results;
+//! `session` is the public interface. `tests/layers.rs` enforces this.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -108,8 +110,9 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-// The modules are layers; each uses only those before it, which tests/layers.rs checks:
-// program, graph, limits, order, hosting, schedule, rules, report, eval, inspect, session, packages, compile, export, compat.
+// The modules are layers; each uses only those before it, which tests/layers.rs checks: program,
+// graph, limits, order, hosting, schedule, rules, report, eval, inspect, session, packages,
+// compile, export, compat.
 pub mod builtin;
 mod compat;
 mod compile;

@@ -1,7 +1,8 @@
 //! The limits of an evaluation, and the budget that enforces them.
 //!
-//! Time is counted in steps; scanning a long string or a large value counts in proportion to its size. Memory is measured every few
-//! steps by the size of the tables. Exports draw on the same budget ([`Budget::hold`]), so encoders need no limits of their own.
+//! Time is counted in steps; scanning a long string or a large value counts in proportion to its
+//! size. Memory is measured every few steps by the size of the tables. Exports draw on the same
+//! budget ([`Budget::hold`]), so encoders need no limits of their own.
 
 use pravo_cue_library::INTEGER_BITS;
 use pravo_diag::Span;
@@ -19,7 +20,8 @@ const BYTES_PER_STEP: usize = 64;
 /// How many bytes may be made without a look at the memory.
 const UNCHECKED_BYTES: usize = 1 << 16;
 
-/// How deep a value may be that is exported: fewer levels than a program may have while it is evaluated.
+/// How deep a value may be that is exported: fewer levels than a program may have while it is
+/// evaluated.
 const EXPORTED_LEVELS: u32 = 1_000;
 
 /// Visiting this many list entries costs one step.
@@ -45,7 +47,13 @@ pub struct Limits {
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { steps: 25_000_000, nodes: 8_000_000, branches: 250_000, bytes: 1 << 30, depth: 5_000 }
+        Self {
+            steps: 25_000_000,
+            nodes: 8_000_000,
+            branches: 250_000,
+            bytes: 1 << 30,
+            depth: 5_000,
+        }
     }
 }
 
@@ -102,14 +110,19 @@ pub(crate) struct Budget {
 
 impl Budget {
     pub(crate) fn new(limits: Limits) -> Self {
-        Self { limits, ..Self::default() }
+        Self {
+            limits,
+            ..Self::default()
+        }
     }
 
     /// Counts a step of the work on a node. Returns whether the limits have to be checked now.
     #[inline]
     pub(crate) fn count_step(&mut self, graph: &Graph, at: Node) -> bool {
         self.stats.steps += 1;
-        self.stats.steps >= self.next_check || graph.node_count() > self.limits.nodes as usize || graph.node(at).level > self.limits.depth
+        self.stats.steps >= self.next_check
+            || graph.node_count() > self.limits.nodes as usize
+            || graph.node(at).level > self.limits.depth
     }
 
     /// Charges for the list entries that were visited, and checks all limits.
@@ -122,7 +135,13 @@ impl Budget {
             return Err(self.exceed(graph, "nodes", u64::from(self.limits.nodes), at, expr));
         }
         if self.stats.branches > self.limits.branches {
-            return Err(self.exceed(graph, "branches of disjunctions", self.limits.branches, at, expr));
+            return Err(self.exceed(
+                graph,
+                "branches of disjunctions",
+                self.limits.branches,
+                at,
+                expr,
+            ));
         }
         if graph.node(at).level > self.limits.depth {
             return Err(self.exceed(graph, "levels", u64::from(self.limits.depth), at, expr));
@@ -130,36 +149,63 @@ impl Budget {
         if self.memory(graph) > self.limits.bytes {
             return Err(self.exceed(graph, "bytes", self.limits.bytes as u64, at, expr));
         }
-        self.next_check = (self.stats.steps + STEPS_PER_CHECK).min(self.limits.steps.saturating_add(1));
+        self.next_check =
+            (self.stats.steps + STEPS_PER_CHECK).min(self.limits.steps.saturating_add(1));
         Ok(())
     }
 
     /// Charges for copying, comparing or searching a scalar.
     pub(crate) fn charge_scalar(&mut self, graph: &Graph, scalar: Scalar) {
         let size = graph.scalars.size(scalar);
-        self.charge(if matches!(scalar, Scalar::Number(_)) { size } else { size / 16 });
+        self.charge(if matches!(scalar, Scalar::Number(_)) {
+            size
+        } else {
+            size / 16
+        });
     }
 
     /// Checks that a value of this size may be allocated, including a temporary copy.
-    pub(crate) fn reserve(&mut self, graph: &Graph, bytes: usize, at: Node, expr: ExprId) -> Run<()> {
+    pub(crate) fn reserve(
+        &mut self,
+        graph: &Graph,
+        bytes: usize,
+        at: Node,
+        expr: ExprId,
+    ) -> Run<()> {
         self.check_size(graph, bytes, at, expr)?;
-        if bytes > UNCHECKED_BYTES && self.memory(graph).saturating_add(bytes.saturating_mul(2)) > self.limits.bytes {
+        if bytes > UNCHECKED_BYTES
+            && self.memory(graph).saturating_add(bytes.saturating_mul(2)) > self.limits.bytes
+        {
             return Err(self.exceed(graph, "bytes", self.limits.bytes as u64, at, expr));
         }
         Ok(())
     }
 
-    /// Sets the memory that a running export holds, and checks the limits. The export passes 0 when it ends.
-    pub(crate) fn hold(&mut self, graph: &Graph, bytes: usize, at: Node) -> Result<(), LimitExceeded> {
+    /// Sets the memory that a running export holds, and checks the limits. The export passes 0 when
+    /// it ends.
+    pub(crate) fn hold(
+        &mut self,
+        graph: &Graph,
+        bytes: usize,
+        at: Node,
+    ) -> Result<(), LimitExceeded> {
         self.charge(bytes.saturating_sub(self.outside));
         self.outside = bytes;
-        if self.count_step(graph, at) { self.check(graph, at, ExprId::NONE).map_err(|_| self.limit_error(graph)) } else { Ok(()) }
+        if self.count_step(graph, at) {
+            self.check(graph, at, ExprId::NONE)
+                .map_err(|_| self.limit_error(graph))
+        } else {
+            Ok(())
+        }
     }
 
-    /// The length of the longest text that an export can pay for. A growing text holds up to twice its length.
+    /// The length of the longest text that an export can pay for. A growing text holds up to twice
+    /// its length.
     pub(crate) fn room(&self, graph: &Graph) -> usize {
-        let steps = usize::try_from(self.limits.steps.saturating_sub(self.stats.steps)).unwrap_or(usize::MAX);
-        (self.limits.bytes.saturating_sub(self.memory(graph)) / 2).min(steps.saturating_mul(BYTES_PER_STEP))
+        let steps = usize::try_from(self.limits.steps.saturating_sub(self.stats.steps))
+            .unwrap_or(usize::MAX);
+        (self.limits.bytes.saturating_sub(self.memory(graph)) / 2)
+            .min(steps.saturating_mul(BYTES_PER_STEP))
     }
 
     /// Checks the memory limit now.
@@ -172,7 +218,13 @@ impl Budget {
     }
 
     /// Refuses texts and bytes that are too large to work with.
-    pub(crate) fn check_size(&mut self, graph: &Graph, bytes: usize, at: Node, expr: ExprId) -> Run<()> {
+    pub(crate) fn check_size(
+        &mut self,
+        graph: &Graph,
+        bytes: usize,
+        at: Node,
+        expr: ExprId,
+    ) -> Run<()> {
         if bytes > VALUE_BYTES {
             return Err(self.exceed(graph, "bytes of one value", VALUE_BYTES as u64, at, expr));
         }
@@ -180,7 +232,13 @@ impl Budget {
     }
 
     /// Refuses integers that are too large to work with.
-    pub(crate) fn check_bits(&mut self, graph: &Graph, bits: u64, at: Node, expr: ExprId) -> Run<()> {
+    pub(crate) fn check_bits(
+        &mut self,
+        graph: &Graph,
+        bits: u64,
+        at: Node,
+        expr: ExprId,
+    ) -> Run<()> {
         if bits > INTEGER_BITS {
             return Err(self.exceed(graph, "bits of an integer", INTEGER_BITS, at, expr));
         }
@@ -192,17 +250,32 @@ impl Budget {
         if self.is_out_of_steps() {
             return self.exceed(graph, "steps", self.limits.steps, at, expr);
         }
-        self.exceed(graph, "bytes of one value", self.available(graph) as u64, at, expr)
+        self.exceed(
+            graph,
+            "bytes of one value",
+            self.available(graph) as u64,
+            at,
+            expr,
+        )
     }
 
     /// The bytes that the values of a call may still take.
     pub(crate) fn available(&self, graph: &Graph) -> usize {
         let nodes = (self.limits.nodes as usize).saturating_sub(graph.node_count());
-        self.limits.bytes.saturating_sub(self.memory(graph)).min(VALUE_BYTES).min(nodes.saturating_mul(size_of::<NodeData>()))
+        self.limits
+            .bytes
+            .saturating_sub(self.memory(graph))
+            .min(VALUE_BYTES)
+            .min(nodes.saturating_mul(size_of::<NodeData>()))
     }
 
     /// Checks the nesting depth of an exported value.
-    pub(crate) fn too_deep(&mut self, graph: &Graph, node: Node, depth: usize) -> Option<LimitExceeded> {
+    pub(crate) fn too_deep(
+        &mut self,
+        graph: &Graph,
+        node: Node,
+        depth: usize,
+    ) -> Option<LimitExceeded> {
         let limit = self.limits.depth.min(EXPORTED_LEVELS);
         if depth <= limit as usize {
             return None;
@@ -211,12 +284,29 @@ impl Budget {
         Some(self.limit_error(graph))
     }
 
-    pub(crate) fn exceed(&mut self, graph: &Graph, what: &'static str, limit: u64, at: Node, expr: ExprId) -> Stop {
+    pub(crate) fn exceed(
+        &mut self,
+        graph: &Graph,
+        what: &'static str,
+        limit: u64,
+        at: Node,
+        expr: ExprId,
+    ) -> Stop {
         if self.exceeded.is_none() {
             let path = shortened(paths::path(graph, at));
             let is_written = expr != ExprId::NONE && expr.is_expression();
-            let span = if is_written { Some(graph.code().span(expr)) } else { spans::of_node(graph, at) };
-            self.exceeded = Some(LimitExceeded { what, limit, path, span, stats: self.stats(graph) });
+            let span = if is_written {
+                Some(graph.code().span(expr))
+            } else {
+                spans::of_node(graph, at)
+            };
+            self.exceeded = Some(LimitExceeded {
+                what,
+                limit,
+                path,
+                span,
+                stats: self.stats(graph),
+            });
         }
         Stop::Limit
     }
@@ -236,12 +326,22 @@ impl Budget {
     fn memory(&self, graph: &Graph) -> usize {
         // A conjunct also leaves entries in the lists of its node.
         const CONJUNCT: usize = 3 * size_of::<Conjunct>();
-        [graph.memory(), self.stats.conjuncts as usize * CONJUNCT, self.tables, self.outside].into_iter().fold(0, usize::saturating_add)
+        [
+            graph.memory(),
+            self.stats.conjuncts as usize * CONJUNCT,
+            self.tables,
+            self.outside,
+        ]
+        .into_iter()
+        .fold(0, usize::saturating_add)
     }
 
     /// Charges for scanning bytes. The next step checks the limit.
     pub(crate) fn charge(&mut self, bytes: usize) {
-        self.stats.steps = self.stats.steps.saturating_add((bytes / BYTES_PER_STEP) as u64);
+        self.stats.steps = self
+            .stats
+            .steps
+            .saturating_add((bytes / BYTES_PER_STEP) as u64);
     }
 
     /// Whether the steps are used up.
@@ -251,8 +351,15 @@ impl Budget {
 
     /// What was done so far.
     pub(crate) fn stats(&self, graph: &Graph) -> Stats {
-        let steps = self.stats.steps.saturating_add((graph.visits() / ENTRIES_PER_STEP) as u64);
-        Stats { nodes: graph.node_count() as u64, steps, ..self.stats }
+        let steps = self
+            .stats
+            .steps
+            .saturating_add((graph.visits() / ENTRIES_PER_STEP) as u64);
+        Stats {
+            nodes: graph.node_count() as u64,
+            steps,
+            ..self.stats
+        }
     }
 
     pub(crate) fn count_conjunct(&mut self) {

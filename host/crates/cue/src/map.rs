@@ -1,7 +1,7 @@
 //! Hash tables for small keys: numbers of nodes, expressions and texts.
 //!
-//! The hash is quick and seeded at random, so that nobody can choose keys that collide. No output may
-//! depend on the order in which a table is read.
+//! The hash is quick and seeded at random, so that nobody can choose keys that collide. No output
+//! may depend on the order in which a table is read.
 
 /// A table.
 pub type Map<K, V> = std::collections::HashMap<K, V, foldhash::fast::RandomState>;

@@ -2,7 +2,8 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// How many names are compared for the errors of one file or session. Without a limit, every error would be compared with every name.
+/// How many names are compared for the errors of one file or session. Without a limit, every error
+/// would be compared with every name.
 const COMPARISONS: usize = 100_000;
 
 /// Counts the names that were compared.
@@ -32,12 +33,18 @@ pub(crate) fn nearest<'n>(name: &str, names: impl Iterator<Item = &'n str>) -> O
     const LONGEST: usize = 200;
     let length = name.chars().count();
     let limit = 1 + length / 4;
-    let is_start = |candidate: &str| length >= 3 && candidate.starts_with(name) || candidate.chars().count() >= 3 && name.starts_with(candidate);
+    let is_start = |candidate: &str| {
+        length >= 3 && candidate.starts_with(name)
+            || candidate.chars().count() >= 3 && name.starts_with(candidate)
+    };
     names
         .filter(|candidate| *candidate != name && length.max(candidate.len()) <= LONGEST)
         .map(|candidate| (strsim::osa_distance(name, candidate), candidate))
         // Of names of one or two letters nothing is left where one differs.
-        .filter(|(distance, candidate)| (*distance <= limit && distance * 2 < length.max(candidate.chars().count())) || is_start(candidate))
+        .filter(|(distance, candidate)| {
+            (*distance <= limit && distance * 2 < length.max(candidate.chars().count()))
+                || is_start(candidate)
+        })
         .min()
         .map(|(_, candidate)| candidate.to_owned())
 }
@@ -49,8 +56,18 @@ mod tests {
     #[test]
     fn a_slip_is_near() {
         let names = ["port", "host", "replicas", "x"];
-        for (name, expected) in [("prot", Some("port")), ("replica", Some("replicas")), ("hots", Some("host")), ("y", None), ("name", None)] {
-            assert_eq!(nearest(name, names.into_iter()).as_deref(), expected, "{name}");
+        for (name, expected) in [
+            ("prot", Some("port")),
+            ("replica", Some("replicas")),
+            ("hots", Some("host")),
+            ("y", None),
+            ("name", None),
+        ] {
+            assert_eq!(
+                nearest(name, names.into_iter()).as_deref(),
+                expected,
+                "{name}"
+            );
         }
     }
 }

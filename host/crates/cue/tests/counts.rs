@@ -1,11 +1,13 @@
-//! What the evaluator does for each shape, as counts: work that grows faster than the configuration shows without a clock.
+//! What the evaluator does for each shape, as counts: work that grows faster than the configuration
+//! shows without a clock.
 
 mod shapes;
 
 use pravo_cue::export::json;
 use pravo_cue::session::Stats;
 
-/// Steps and nodes for each shape at its own size. They may fall; where they rise by a twentieth, something got more expensive.
+/// Steps and nodes for each shape at its own size. They may fall; where they rise by a twentieth,
+/// something got more expensive.
 const RECORDED: &[(&str, u64, u64)] = &[
     ("definitions", 13_503, 2_118),
     ("comprehension", 41_402, 5_509),
@@ -22,7 +24,12 @@ fn counts(text: &str) -> Stats {
     let mut session = shapes::evaluated(&shapes::lowered(&mut sources, &file));
     let root = session.root();
     let evaluated = session.stats();
-    assert!(json::pretty_node(&mut session, root).expect("within the limits").is_some(), "all is concrete");
+    assert!(
+        json::pretty_node(&mut session, root)
+            .expect("within the limits")
+            .is_some(),
+        "all is concrete"
+    );
     evaluated
 }
 
@@ -36,15 +43,30 @@ fn ten_times_the_size_is_ten_times_the_work() {
             ("conjuncts", once.conjuncts, tenfold.conjuncts),
             ("branches", once.branches, tenfold.branches),
         ] {
-            assert!(tenfold <= 10 * once + once / 2, "{name}: {once} {what} for {size}, {tenfold} for ten times as many");
+            assert!(
+                tenfold <= 10 * once + once / 2,
+                "{name}: {once} {what} for {size}, {tenfold} for ten times as many"
+            );
         }
     }
 }
 
 #[test]
 fn a_struct_that_is_declared_field_by_field_takes_linear_work() {
-    let steps = |size: usize| counts(&(0..size).map(|index| format!("all: f{index}: 1\n")).collect::<String>()).steps;
-    assert!(steps(5_000) <= 11 * steps(500), "{} steps for 500 fields, {} for 5,000", steps(500), steps(5_000));
+    let steps = |size: usize| {
+        counts(
+            &(0..size)
+                .map(|index| format!("all: f{index}: 1\n"))
+                .collect::<String>(),
+        )
+        .steps
+    };
+    assert!(
+        steps(5_000) <= 11 * steps(500),
+        "{} steps for 500 fields, {} for 5,000",
+        steps(500),
+        steps(5_000)
+    );
 }
 
 #[test]
@@ -58,14 +80,22 @@ fn waiting_comprehensions_of_one_struct_take_linear_work() {
     for declaration in declarations {
         let steps = |size: usize| counts(&(0..size).map(declaration).collect::<String>()).steps;
         let (once, tenfold) = (steps(300), steps(3_000));
-        assert!(tenfold <= 11 * once, "{once} steps for 300 of {:?}, {tenfold} for 3,000", declaration(0));
+        assert!(
+            tenfold <= 11 * once,
+            "{once} steps for 300 of {:?}, {tenfold} for 3,000",
+            declaration(0)
+        );
     }
 }
 
 #[test]
 fn a_branch_with_a_conflict_is_not_forked_again() {
     for failing in ["{a: 1 & 2}", "{a: b: one & 2}", "{a: [1] & []}"] {
-        let branches = counts(&format!("one: 1\n{}", format!("x: {failing} | {{}}\n").repeat(20))).branches;
+        let branches = counts(&format!(
+            "one: 1\n{}",
+            format!("x: {failing} | {{}}\n").repeat(20)
+        ))
+        .branches;
         assert!(branches <= 60, "{branches} branches for {failing}");
     }
 }
@@ -80,7 +110,10 @@ fn no_shape_takes_more_than_it_did() {
         })
         .collect();
     let within = |found: u64, recorded: u64| found <= recorded + recorded / 20;
-    let is_recorded =
-        |(name, steps, nodes): &(&str, u64, u64)| RECORDED.iter().any(|one| one.0 == *name && within(*steps, one.1) && within(*nodes, one.2));
+    let is_recorded = |(name, steps, nodes): &(&str, u64, u64)| {
+        RECORDED
+            .iter()
+            .any(|one| one.0 == *name && within(*steps, one.1) && within(*nodes, one.2))
+    };
     assert!(found.iter().all(is_recorded), "{found:#?}");
 }

@@ -27,7 +27,8 @@ fn wide(length: usize, value: &str) -> String {
 #[test]
 fn it_is_the_same_as_that_of_the_value() {
     let shapes = shapes::SHAPES.iter().map(|(_, size, text)| text(3 * size));
-    let around_a_batch = [255, 256, 257, 287, 288, 289].map(|length| wide(length, r#"[i, "<\u2028€\n\(i)", {}, []]"#));
+    let around_a_batch = [255, 256, 257, 287, 288, 289]
+        .map(|length| wide(length, r#"[i, "<\u2028€\n\(i)", {}, []]"#));
     let deep = format!("{}1", "a: ".repeat(40));
     for text in shapes.chain(around_a_batch).chain([deep]) {
         let mut session = evaluated(&text, Limits::default());
@@ -40,12 +41,28 @@ fn it_is_the_same_as_that_of_the_value() {
 #[test]
 fn a_part_that_is_not_concrete_is_found_at_either_end() {
     for open in [0, 500, 999] {
-        assert_eq!(written(&wide(1_000, &format!("[if i == {open} {{int}}]")), Limits::default()), Ok(None));
+        assert_eq!(
+            written(
+                &wide(1_000, &format!("[if i == {open} {{int}}]")),
+                Limits::default()
+            ),
+            Ok(None)
+        );
     }
 }
 
 #[test]
 fn a_wide_value_cannot_exceed_the_memory_limit() {
     let text = wide(1_000, "_long") + &format!("_long: \"{}\"", "x".repeat(50_000));
-    assert_eq!(written(&text, Limits { bytes: 16 << 20, ..Limits::default() }).map_err(|exceeded| exceeded.what), Err("bytes"));
+    assert_eq!(
+        written(
+            &text,
+            Limits {
+                bytes: 16 << 20,
+                ..Limits::default()
+            }
+        )
+        .map_err(|exceeded| exceeded.what),
+        Err("bytes")
+    );
 }

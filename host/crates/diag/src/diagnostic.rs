@@ -58,13 +58,19 @@ impl Diagnostic {
 
     /// A warning with a code and a summary.
     pub fn warning(code: impl Into<String>, summary: impl Into<String>) -> Self {
-        Self { severity: Severity::Warning, ..Self::error(code, summary) }
+        Self {
+            severity: Severity::Warning,
+            ..Self::error(code, summary)
+        }
     }
 
     /// Adds a source location. The first one added is the primary one.
     #[must_use]
     pub fn at(mut self, span: Span, message: impl Into<String>) -> Self {
-        self.labels.push(Label { span, message: message.into() });
+        self.labels.push(Label {
+            span,
+            message: message.into(),
+        });
         self
     }
 

@@ -1,7 +1,8 @@
 //! Spans, sources and diagnostics as data, and their rendering.
 //!
-//! A diagnostic stays structured data until it is displayed, and nothing in this crate prints. Error codes are for users and
-//! tools; each crate has its own enums for control flow. This crate knows nothing about CUE or providers.
+//! A diagnostic stays structured data until it is displayed, and nothing in this crate prints.
+//! Error codes are for users and tools; each crate has its own enums for control flow. This crate
+//! knows nothing about CUE or providers.
 
 mod diagnostic;
 mod nearest;

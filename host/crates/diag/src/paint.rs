@@ -1,4 +1,5 @@
-//! Terminal colours. Callers decide once whether to use them; a plain [`Paint`] writes the same text without colours.
+//! Terminal colours. Callers decide once whether to use them; a plain [`Paint`] writes the same
+//! text without colours.
 
 use std::borrow::Cow;
 
@@ -47,12 +48,20 @@ impl Paint {
 
     /// The text in a colour.
     pub fn paint(self, color: Color, text: &str) -> Cow<'_, str> {
-        if self.color && !text.is_empty() { Cow::Owned(format!("{}{text}\u{1b}[0m", color.code())) } else { Cow::Borrowed(text) }
+        if self.color && !text.is_empty() {
+            Cow::Owned(format!("{}{text}\u{1b}[0m", color.code()))
+        } else {
+            Cow::Borrowed(text)
+        }
     }
 
     /// The text in a colour, and bold.
     pub fn strong(self, color: Color, text: &str) -> String {
-        let weight = if self.color && !text.is_empty() { Color::Bold.code() } else { "" };
+        let weight = if self.color && !text.is_empty() {
+            Color::Bold.code()
+        } else {
+            ""
+        };
         format!("{weight}{}", self.paint(color, text))
     }
 }

@@ -1,7 +1,8 @@
 //! Renders diagnostics as text and JSON.
 //!
-//! The text form is `Error: summary`, then `--> file:line:column`, the source line and a caret for each location, and then the
-//! detail and the advice. Control characters are escaped, so that untrusted text cannot move the cursor.
+//! The text form is `Error: summary`, then `--> file:line:column`, the source line and a caret for
+//! each location, and then the detail and the advice. Control characters are escaped, so that
+//! untrusted text cannot move the cursor.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -30,19 +31,41 @@ pub fn render(diagnostic: &Diagnostic, sources: &SourceMap, style: Style) -> Str
         Severity::Error => ("Error", Color::Red),
         Severity::Warning => ("Warning", Color::Yellow),
     };
-    let mut out = format!("{} {}\n", style.strong(color, &format!("{word}:")), style.paint(Color::Bold, &clean(&diagnostic.summary)));
-    let shown_in_summary = diagnostic.path.is_empty() || names(&diagnostic.summary, &diagnostic.path);
+    let mut out = format!(
+        "{} {}\n",
+        style.strong(color, &format!("{word}:")),
+        style.paint(Color::Bold, &clean(&diagnostic.summary))
+    );
+    let shown_in_summary =
+        diagnostic.path.is_empty() || names(&diagnostic.summary, &diagnostic.path);
     if !shown_in_summary {
-        let _ = writeln!(out, "  {} {}", style.strong(Color::Cyan, "at"), clean(&diagnostic.path));
+        let _ = writeln!(
+            out,
+            "  {} {}",
+            style.strong(Color::Cyan, "at"),
+            clean(&diagnostic.path)
+        );
     }
     for label in &diagnostic.labels {
         render_label(&mut out, label, sources, style, color);
     }
     for line in clean(&diagnostic.detail).lines() {
-        let _ = writeln!(out, "{}", if line.is_empty() { String::new() } else { format!("  {line}") });
+        let _ = writeln!(
+            out,
+            "{}",
+            if line.is_empty() {
+                String::new()
+            } else {
+                format!("  {line}")
+            }
+        );
     }
     for (i, line) in clean(&diagnostic.help).lines().enumerate() {
-        let head = if i == 0 { style.strong(Color::Cyan, "  help:") } else { "       ".to_owned() };
+        let head = if i == 0 {
+            style.strong(Color::Cyan, "  help:")
+        } else {
+            "       ".to_owned()
+        };
         let _ = writeln!(out, "{head} {line}");
     }
     out
@@ -51,25 +74,37 @@ pub fn render(diagnostic: &Diagnostic, sources: &SourceMap, style: Style) -> Str
 /// Whether `text` contains `path` as a whole word.
 fn names(text: &str, path: &str) -> bool {
     let is_part = |c: char| c.is_alphanumeric() || c == '_';
-    text.match_indices(path).any(|(at, _)| !text[..at].ends_with(is_part) && !text[at + path.len()..].starts_with(is_part))
+    text.match_indices(path).any(|(at, _)| {
+        !text[..at].ends_with(is_part) && !text[at + path.len()..].starts_with(is_part)
+    })
 }
 
 /// How many characters of a line are shown.
 const WIDEST: usize = 240;
 
-/// Shortens a long line to the part around a location. Returns that part, and its prefix up to the location.
+/// Shortens a long line to the part around a location. Returns that part, and its prefix up to the
+/// location.
 fn around<'l>(line: &'l str, before: &'l str) -> (Cow<'l, str>, Cow<'l, str>) {
     if line.len() <= WIDEST || line.chars().count() <= WIDEST {
         return (line.into(), before.into());
     }
     let skipped = before.chars().count().saturating_sub(WIDEST / 3);
-    let start = line.char_indices().nth(skipped).map_or(line.len(), |(at, _)| at);
+    let start = line
+        .char_indices()
+        .nth(skipped)
+        .map_or(line.len(), |(at, _)| at);
     let rest = line.get(start..).unwrap_or("");
-    let end = rest.char_indices().nth(WIDEST).map_or(rest.len(), |(at, _)| at);
+    let end = rest
+        .char_indices()
+        .nth(WIDEST)
+        .map_or(rest.len(), |(at, _)| at);
     let front = if start > 0 { "…" } else { "" };
     let behind = if end < rest.len() { "…" } else { "" };
     let shown = format!("{front}{}{behind}", rest.get(..end).unwrap_or(""));
-    (shown.into(), format!("{front}{}", before.get(start..).unwrap_or("")).into())
+    (
+        shown.into(),
+        format!("{front}{}", before.get(start..).unwrap_or("")).into(),
+    )
 }
 
 fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Style, color: Color) {
@@ -80,23 +115,47 @@ fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Sty
     let number = position.line.to_string();
     let gutter = " ".repeat(number.len());
     let arrow = style.strong(Color::Cyan, "-->");
-    let _ = writeln!(out, "{gutter} {arrow} {}:{}:{}", source.path().display(), position.line, position.column);
+    let _ = writeln!(
+        out,
+        "{gutter} {arrow} {}:{}:{}",
+        source.path().display(),
+        position.line,
+        position.column
+    );
     let bar = style.strong(Color::Cyan, "|");
     let before = line.get(..position.column as usize - 1).unwrap_or(line);
-    let length = (label.span.end.saturating_sub(label.span.start) as usize).min(line.len().saturating_sub(before.len()));
-    let covered = line.get(before.len()..before.len() + length).map_or(length, |text| text.chars().count());
+    let length = (label.span.end.saturating_sub(label.span.start) as usize)
+        .min(line.len().saturating_sub(before.len()));
+    let covered = line
+        .get(before.len()..before.len() + length)
+        .map_or(length, |text| text.chars().count());
     let (shown, before) = around(line, before);
-    let _ = writeln!(out, "{} {bar} {}", style.strong(Color::Cyan, &number), clean(&shown));
-    let pad: String = clean(&before).chars().map(|c| if c == '\t' { '\t' } else { ' ' }).collect();
+    let _ = writeln!(
+        out,
+        "{} {bar} {}",
+        style.strong(Color::Cyan, &number),
+        clean(&shown)
+    );
+    let pad: String = clean(&before)
+        .chars()
+        .map(|c| if c == '\t' { '\t' } else { ' ' })
+        .collect();
     let covered = covered.min(shown.chars().count().saturating_sub(before.chars().count()));
     let carets = style.strong(color, &"^".repeat(covered.max(1)));
-    let message = if label.message.is_empty() { String::new() } else { format!(" {}", clean(&label.message)) };
+    let message = if label.message.is_empty() {
+        String::new()
+    } else {
+        format!(" {}", clean(&label.message))
+    };
     let _ = writeln!(out, "{gutter} {bar} {pad}{carets}{message}");
 }
 
 /// Renders several diagnostics as text, with a blank line before each.
 pub fn render_all(diagnostics: &[Diagnostic], sources: &SourceMap, style: Style) -> String {
-    diagnostics.iter().map(|diagnostic| format!("\n{}", render(diagnostic, sources, style))).collect()
+    diagnostics
+        .iter()
+        .map(|diagnostic| format!("\n{}", render(diagnostic, sources, style)))
+        .collect()
 }
 
 #[derive(serde::Serialize)]
@@ -121,12 +180,21 @@ struct JsonDiagnostic<'a> {
     help: &'a str,
 }
 
-/// Converts a diagnostic to a serialisable JSON object, with its locations resolved to files, lines and columns.
-pub fn to_json<'a>(diagnostic: &'a Diagnostic, sources: &SourceMap) -> impl serde::Serialize + use<'a> {
+/// Converts a diagnostic to a serialisable JSON object, with its locations resolved to files, lines
+/// and columns.
+pub fn to_json<'a>(
+    diagnostic: &'a Diagnostic,
+    sources: &SourceMap,
+) -> impl serde::Serialize + use<'a> {
     let places = diagnostic.labels.iter().filter_map(|label| {
         let (source, position) = sources.locate(label.span)?;
         let file = source.path().display().to_string();
-        Some(JsonLocation { file, line: position.line, column: position.column, message: &label.message })
+        Some(JsonLocation {
+            file,
+            line: position.line,
+            column: position.column,
+            message: &label.message,
+        })
     });
     JsonDiagnostic {
         severity: diagnostic.severity,
@@ -154,25 +222,48 @@ mod tests {
             .with_help("make them equal");
         assert_eq!(
             render(&diagnostic, &sources, Style::default()),
-            "Error: conflicting values \"x\" and 2\n  at b\n  --> main.cue:2:5\n2 | \tb: \"x\" & 2\n  | \t   ^^^ this\n  help: make them equal\n"
+            "Error: conflicting values \"x\" and 2\n  at b\n  --> main.cue:2:5\n2 | \tb: \"x\" & \
+             2\n  | \t   ^^^ this\n  help: make them equal\n"
         );
     }
 
     #[test]
     fn of_a_long_line_the_part_around_the_place_is_shown() {
         let mut sources = SourceMap::new();
-        let file = sources.add("long.json", format!("[{}, \"here\", {}]", "1, ".repeat(5_000), "2, ".repeat(5_000)));
-        let text = render(&Diagnostic::error("x", "wrong").at(Span::new(file, 15_003, 15_009), ""), &sources, Style::default());
+        let file = sources.add(
+            "long.json",
+            format!(
+                "[{}, \"here\", {}]",
+                "1, ".repeat(5_000),
+                "2, ".repeat(5_000)
+            ),
+        );
+        let text = render(
+            &Diagnostic::error("x", "wrong").at(Span::new(file, 15_003, 15_009), ""),
+            &sources,
+            Style::default(),
+        );
         let lines: Vec<&str> = text.lines().collect();
         assert_eq!(lines[1], "  --> long.json:1:15004");
-        assert!(lines[2].chars().count() < 260 && lines[2].starts_with("1 | …") && lines[2].ends_with('…'), "{text}");
+        assert!(
+            lines[2].chars().count() < 260
+                && lines[2].starts_with("1 | …")
+                && lines[2].ends_with('…'),
+            "{text}"
+        );
         let caret = lines[3].find('^').unwrap();
-        assert_eq!(lines[2].chars().skip(caret).take(6).collect::<String>(), "\"here\"");
+        assert_eq!(
+            lines[2].chars().skip(caret).take(6).collect::<String>(),
+            "\"here\""
+        );
     }
 
     #[test]
     fn control_characters_cannot_move_the_cursor() {
         let diagnostic = Diagnostic::error("x", "a\u{1b}[2Jb\r");
-        assert_eq!(render(&diagnostic, &SourceMap::new(), Style::default()), "Error: a\\u{1b}[2Jb\\r\n");
+        assert_eq!(
+            render(&diagnostic, &SourceMap::new(), Style::default()),
+            "Error: a\\u{1b}[2Jb\\r\n"
+        );
     }
 }

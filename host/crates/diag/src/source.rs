@@ -31,7 +31,11 @@ impl Span {
         if self.file != other.file {
             return self;
         }
-        Span { file: self.file, start: self.start.min(other.start), end: self.end.max(other.end) }
+        Span {
+            file: self.file,
+            start: self.start.min(other.start),
+            end: self.end.max(other.end),
+        }
     }
 }
 
@@ -55,8 +59,17 @@ pub struct Source {
 impl Source {
     fn new(path: PathBuf, text: Arc<str>) -> Self {
         let mut line_starts = vec![0];
-        line_starts.extend(text.bytes().enumerate().filter(|(_, b)| *b == b'\n').map(|(i, _)| i as u32 + 1));
-        Self { path, text, line_starts }
+        line_starts.extend(
+            text.bytes()
+                .enumerate()
+                .filter(|(_, b)| *b == b'\n')
+                .map(|(i, _)| i as u32 + 1),
+        );
+        Self {
+            path,
+            text,
+            line_starts,
+        }
     }
 
     /// The path that messages show.
@@ -72,14 +85,23 @@ impl Source {
     /// The line and column of a byte offset. An offset past the end is clamped.
     pub fn position(&self, offset: u32) -> Position {
         let offset = offset.min(self.text.len() as u32);
-        let line = self.line_starts.partition_point(|start| *start <= offset).max(1);
+        let line = self
+            .line_starts
+            .partition_point(|start| *start <= offset)
+            .max(1);
         let start = self.line_starts.get(line - 1).copied().unwrap_or(0);
-        Position { line: line as u32, column: offset - start + 1 }
+        Position {
+            line: line as u32,
+            column: offset - start + 1,
+        }
     }
 
     /// The text of a line (counted from 1), without its line break. Empty if there is no such line.
     pub fn line(&self, line: u32) -> &str {
-        let Some(start) = (line as usize).checked_sub(1).and_then(|i| self.line_starts.get(i)) else {
+        let Some(start) = (line as usize)
+            .checked_sub(1)
+            .and_then(|i| self.line_starts.get(i))
+        else {
             return "";
         };
         let rest = self.text.get(*start as usize..).unwrap_or("");
@@ -103,7 +125,8 @@ impl SourceMap {
 
     /// Adds a source, with the path to display for it. The ID is valid for this map and its clones.
     pub fn add(&mut self, path: impl Into<PathBuf>, text: impl Into<Arc<str>>) -> FileId {
-        self.sources.push(Arc::new(Source::new(path.into(), text.into())));
+        self.sources
+            .push(Arc::new(Source::new(path.into(), text.into())));
         FileId(self.sources.len() as u32 - 1)
     }
 
@@ -123,7 +146,8 @@ impl SourceMap {
         self.secrets.push(secret.into());
     }
 
-    /// Records that there is a secret whose value is not known yet, so any input may turn out to be part of it.
+    /// Records that there is a secret whose value is not known yet, so any input may turn out to be
+    /// part of it.
     pub fn note_unknown_secret(&mut self) {
         self.has_unknown_secret = true;
     }
@@ -138,14 +162,27 @@ impl SourceMap {
         self.secrets.iter().map(|secret| &**secret)
     }
 
-    /// Replaces each byte of a secret with an asterisk, so that columns do not shift. Very short secrets are only masked in
-    /// quotes.
+    /// Replaces each byte of a secret with an asterisk, so that columns do not shift. Very short
+    /// secrets are only masked in quotes.
     pub(crate) fn masked(&self, line: &str) -> String {
         let mut masked = line.to_owned();
-        for secret in self.secrets().flat_map(str::lines).filter(|secret| !secret.is_empty()) {
-            for spelling in [secret, &secret.escape_debug().to_string().replace("\\'", "'")] {
-                for place in line.match_indices(spelling).map(|(start, _)| start..start + spelling.len()) {
-                    if secret.len() >= 4 || line[..place.start].ends_with(['"', '\'']) && line[place.end..].starts_with(['"', '\'']) {
+        for secret in self
+            .secrets()
+            .flat_map(str::lines)
+            .filter(|secret| !secret.is_empty())
+        {
+            for spelling in [
+                secret,
+                &secret.escape_debug().to_string().replace("\\'", "'"),
+            ] {
+                for place in line
+                    .match_indices(spelling)
+                    .map(|(start, _)| start..start + spelling.len())
+                {
+                    if secret.len() >= 4
+                        || line[..place.start].ends_with(['"', '\''])
+                            && line[place.end..].starts_with(['"', '\''])
+                    {
                         masked.replace_range(place, &"*".repeat(spelling.len()));
                     }
                 }
@@ -156,7 +193,10 @@ impl SourceMap {
 
     /// Every source with its id, in the order in which they were added.
     pub fn iter(&self) -> impl Iterator<Item = (FileId, &Source)> {
-        self.sources.iter().enumerate().map(|(i, source)| (FileId(i as u32), &**source))
+        self.sources
+            .iter()
+            .enumerate()
+            .map(|(i, source)| (FileId(i as u32), &**source))
     }
 }
 
@@ -167,8 +207,13 @@ mod tests {
     #[test]
     fn secrets_are_masked_in_place() {
         let mut map = SourceMap::new();
-        ["a", "pä\"s's", "first\nsecond", ""].into_iter().for_each(|secret| map.conceal(secret));
-        assert_eq!(map.masked(r#"a: "a", b: "pä\"s's", c: "first\nsecond""#), r#"a: "*", b: "********", c: "*****\n******""#);
+        ["a", "pä\"s's", "first\nsecond", ""]
+            .into_iter()
+            .for_each(|secret| map.conceal(secret));
+        assert_eq!(
+            map.masked(r#"a: "a", b: "pä\"s's", c: "first\nsecond""#),
+            r#"a: "*", b: "********", c: "*****\n******""#
+        );
     }
 
     #[test]

@@ -1,10 +1,11 @@
 //! The engine: plan and apply.
 //!
-//! A plan writes nothing. An apply makes each step durable before any step that depends on it starts. A resource that is not reached is
-//! not sent to a provider unless a step of the apply names it, and a provider is not started unless one of its resources is reached or due.
+//! A plan writes nothing. An apply makes each step durable before any step that depends on it
+//! starts. A resource that is not reached is not sent to a provider unless a step of the apply
+//! names it, and a provider is not started unless one of its resources is reached or due.
 //!
-//! The engine works only through the traits of `pravo_model`. It knows nothing about CUE, WebAssembly or redb, prints nothing and opens
-//! no files.
+//! The engine works only through the traits of `pravo_model`. It knows nothing about CUE,
+//! WebAssembly or redb, prints nothing and opens no files.
 //!
 //! # Where to look
 //!
@@ -26,7 +27,10 @@
 //! | What exists only to keep the released API working? | `compat` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
-#![allow(clippy::result_large_err, reason = "a diagnostic is built once, where a run ends")]
+#![allow(
+    clippy::result_large_err,
+    reason = "a diagnostic is built once, where a run ends"
+)]
 
 mod apply;
 mod bodies;
@@ -49,8 +53,9 @@ use pravo_model::contract::{compatible, proposed, replacing, shape, validity};
 
 pub use apply::Applied;
 pub use compat::{
-    Adoption, ApplyRequest, Conversations, DriftRequest, EvaluateRequest, Foreign, PlanRequest, QueryRequest, Validated, adopt, apply, bodies, drift,
-    evaluate, instances, output, plan, query, validate,
+    Adoption, ApplyRequest, Conversations, DriftRequest, EvaluateRequest, Foreign, PlanRequest,
+    QueryRequest, Validated, adopt, apply, bodies, drift, evaluate, instances, output, plan, query,
+    validate,
 };
 pub use front_end::survey::Known;
 pub use inspect::drift::DriftReport;
@@ -72,7 +77,9 @@ pub use self::{
     inspect::objects::{KnownObject, KnownObjects},
     inspect::outline::{Difference, Outline},
     inspect::validate::Validation,
-    plan::{PUBLISH, PUBLISHED, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
+    plan::{
+        PUBLISH, PUBLISHED, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange,
+    },
     providers::consent::Consent,
     providers::current::{current_address, for_address},
     providers::instances::stored::EXPOSED as EXPOSED_ANNOTATION,

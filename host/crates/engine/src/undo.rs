@@ -1,7 +1,9 @@
-//! Rolls back to an earlier state. Its records become a specification, which is planned and applied like any other.
+//! Rolls back to an earlier state. Its records become a specification, which is planned and applied
+//! like any other.
 //!
-//! Only addresses that have changed since then get a body. An object is destroyed only if the history shows that it was created, and created
-//! only if the history shows that it is gone. Undoing an import drops the record, after restoring the object if its type allows that.
+//! Only addresses that have changed since then get a body. An object is destroyed only if the
+//! history shows that it was created, and created only if the history shows that it is gone.
+//! Undoing an import drops the record, after restoring the object if its type allows that.
 
 mod body;
 mod events;
@@ -65,17 +67,36 @@ impl FrontEnd for Undo {
 }
 
 fn irreversible(address: &Address, why: &str) -> Diagnostic {
-    Diagnostic::warning("undo.irreversible", format!("{address} cannot be fully undone: {why}"))
+    Diagnostic::warning(
+        "undo.irreversible",
+        format!("{address} cannot be fully undone: {why}"),
+    )
 }
 
 /// A warning if a change does not fully restore the earlier object.
 fn shortfall(change: &ResourceChange, wanted: &Entries) -> Option<Diagnostic> {
     let is_new = change.action == Action::Create || change.action.is_replace();
-    let is_lost = |planned: &Value, wanted: &Value| planned != wanted && (is_new || planned.is_wholly_known());
-    let lost: Vec<&str> = wanted.iter().filter(|(name, value)| is_lost(change.after.attribute(name), value)).map(|(name, _)| name.as_str()).collect();
-    let detail = if lost.is_empty() { String::new() } else { format!("These attributes may differ from their earlier values: {}.", lost.join(", ")) };
-    let why =
-        if is_new { "it is created as a new object, without the data of the old one" } else { "some of the changed attributes cannot be configured" };
+    let is_lost = |planned: &Value, wanted: &Value| {
+        planned != wanted && (is_new || planned.is_wholly_known())
+    };
+    let lost: Vec<&str> = wanted
+        .iter()
+        .filter(|(name, value)| is_lost(change.after.attribute(name), value))
+        .map(|(name, _)| name.as_str())
+        .collect();
+    let detail = if lost.is_empty() {
+        String::new()
+    } else {
+        format!(
+            "These attributes may differ from their earlier values: {}.",
+            lost.join(", ")
+        )
+    };
+    let why = if is_new {
+        "it is created as a new object, without the data of the old one"
+    } else {
+        "some of the changed attributes cannot be configured"
+    };
     (is_new || !lost.is_empty()).then(|| irreversible(&change.address, why).with_detail(detail))
 }
 
@@ -84,19 +105,27 @@ fn living(record: Option<Record>) -> Option<Record> {
     record.filter(|record| record.head.kind == Kind::Resource && record.object.is_some())
 }
 
-/// Whether two records have the same object, ignoring their locations, which an undo does not restore.
+/// Whether two records have the same object, ignoring their locations, which an undo does not
+/// restore.
 fn is_same_object(mut old: Record, mut new: Record) -> bool {
-    [&mut old, &mut new].into_iter().for_each(crate::records::location::forget);
+    [&mut old, &mut new]
+        .into_iter()
+        .for_each(crate::records::location::forget);
     old.object == new.object
 }
 
 impl Engine<'_> {
-    /// Prepares a rollback to the state before transaction `first`. Providers are configured from the current specification. Plan and
-    /// apply with the result as the front end, and call [`Undo::close`] at the end.
+    /// Prepares a rollback to the state before transaction `first`. Providers are configured from
+    /// the current specification. Plan and apply with the result as the front end, and call
+    /// [`Undo::close`] at the end.
     ///
     /// # Errors
     /// If the specification or the history cannot be read.
-    pub async fn prepare_undo(&self, state: &dyn StateView, first: TransactionId) -> Result<Undo, Failure> {
+    pub async fn prepare_undo(
+        &self,
+        state: &dyn StateView,
+        first: TransactionId,
+    ) -> Result<Undo, Failure> {
         let services = Services::new(&self.providers, &(Arc::new(Silent) as _));
         let configuring = Configuring::new(self.front_end, state, &services);
         let mut specification = configuring.start()?;
@@ -110,8 +139,10 @@ impl Engine<'_> {
             warnings: Vec::new(),
             services: Arc::clone(&services),
         };
-        let read =
-            undo.survey(configuring, &mut specification).await.and_then(|()| undo.read_history(state, TransactionId(first.0.saturating_sub(1))));
+        let read = undo
+            .survey(configuring, &mut specification)
+            .await
+            .and_then(|()| undo.read_history(state, TransactionId(first.0.saturating_sub(1))));
         if read.is_err() {
             undo.close().await;
         }
@@ -120,15 +151,22 @@ impl Engine<'_> {
 }
 
 impl Undo {
-    async fn survey(&mut self, configuring: Configuring<'_>, specification: &mut Box<dyn Conversation>) -> Result<(), Failure> {
+    async fn survey(
+        &mut self,
+        configuring: Configuring<'_>,
+        specification: &mut Box<dyn Conversation>,
+    ) -> Result<(), Failure> {
         let providers = self.services.pool.providers();
-        let collect = |(instances, protection, written): &mut (Vec<_>, Protection, HashMap<_, _>), found| {
-            protection.add(providers, &found);
-            match found {
-                Found::Instance(instance) => instances.extend(instance.config.is_wholly_known().then_some(instance)),
-                Found::Body(body) => _ = written.insert(body.address, body.config),
-            }
-        };
+        let collect =
+            |(instances, protection, written): &mut (Vec<_>, Protection, HashMap<_, _>), found| {
+                protection.add(providers, &found);
+                match found {
+                    Found::Instance(instance) => {
+                        instances.extend(instance.config.is_wholly_known().then_some(instance))
+                    }
+                    Found::Body(body) => _ = written.insert(body.address, body.config),
+                }
+            };
         let configured = configuring.run(specification, collect).await?;
         (self.replay.instances, self.protection, self.written) = configured.found;
         self.replay.rules = configured.rules;
@@ -137,37 +175,78 @@ impl Undo {
     }
 
     fn read_history(&mut self, state: &dyn StateView, then: TransactionId) -> Result<(), Failure> {
-        let (events, affected) = (events::since(state, then)?, side_effects::since(state, then)?);
+        let (events, affected) = (
+            events::since(state, then)?,
+            side_effects::since(state, then)?,
+        );
         let (mut imports, mut unrestored) = (Imports::since(state, then)?, Vec::new());
-        self.departures.keep = state.heads()?.into_iter().map(|(address, _)| address).collect();
-        for address in state.history(then, NOW)?.into_iter().map(|entry| entry.address).collect::<BTreeSet<_>>() {
-            let (old, new) = (living(state.record_at(&address, then)?), state.record(&address)?);
-            if new.as_ref().is_some_and(|new| new.object.is_none() && !new.deposed.is_empty()) {
+        self.departures.keep = state
+            .heads()?
+            .into_iter()
+            .map(|(address, _)| address)
+            .collect();
+        for address in state
+            .history(then, NOW)?
+            .into_iter()
+            .map(|entry| entry.address)
+            .collect::<BTreeSet<_>>()
+        {
+            let (old, new) = (
+                living(state.record_at(&address, then)?),
+                state.record(&address)?,
+            );
+            if new
+                .as_ref()
+                .is_some_and(|new| new.object.is_none() && !new.deposed.is_empty())
+            {
                 // A plan would destroy the deposed object, which may be the one that is wanted.
-                self.warnings.push(irreversible(&address, "its replacement is unfinished").with_help("pravo apply finishes it"));
+                self.warnings.push(
+                    irreversible(&address, "its replacement is unfinished")
+                        .with_help("pravo apply finishes it"),
+                );
                 continue;
             }
             let new = living(new);
             let is_side_effect = affected.contains(&address) && !events.contains_key(&address);
-            if old.clone().zip(new.clone()).is_some_and(|(old, new)| is_side_effect || is_same_object(old, new)) {
+            if old
+                .clone()
+                .zip(new.clone())
+                .is_some_and(|(old, new)| is_side_effect || is_same_object(old, new))
+            {
                 continue;
             }
             let events = events.get(&address).map_or(&[][..], Vec::as_slice);
-            let imported = imports.take(state, &address)?.filter(|imported| is_restorable(&self.services.pool, imported));
-            let is_lost_import = old.is_none() && new.is_none() && events == [Event::Imported, Event::Destroyed];
-            if is_lost_import && imported.as_ref().and_then(|imported| self.undo_import(imported, None)).is_some() {
+            let imported = imports
+                .take(state, &address)?
+                .filter(|imported| is_restorable(&self.services.pool, imported));
+            let is_lost_import =
+                old.is_none() && new.is_none() && events == [Event::Imported, Event::Destroyed];
+            if is_lost_import
+                && imported
+                    .as_ref()
+                    .and_then(|imported| self.undo_import(imported, None))
+                    .is_some()
+            {
                 continue;
             }
             let (remedy, warning) = remedy::choose(&address, old.is_some(), events, new.is_some());
             self.warnings.extend(warning);
-            let is_preexisting = new.as_ref().is_some_and(|new| self.protection.add_record(&self.services.pool, new));
+            let is_preexisting = new
+                .as_ref()
+                .is_some_and(|new| self.protection.add_record(&self.services.pool, new));
             match (remedy, old) {
                 (Remedy::Destroy, _) if !is_preexisting => {}
                 (Remedy::Destroy | Remedy::Forget, _) => {
                     let imported = imported.filter(|_| remedy == Remedy::Forget);
-                    if imported.and_then(|imported| self.undo_import(&imported, new.as_ref())).is_none() {
+                    if imported
+                        .and_then(|imported| self.undo_import(&imported, new.as_ref()))
+                        .is_none()
+                    {
                         self.departures.forget.push((address.clone(), None));
-                        unrestored.extend(new.filter(|new| is_restorable(&self.services.pool, new)).map(|new| new.address));
+                        unrestored.extend(
+                            new.filter(|new| is_restorable(&self.services.pool, new))
+                                .map(|new| new.address),
+                        );
                     }
                 }
                 (Remedy::Restore, Some(old)) => match self.earlier_body(&old, new.as_ref()) {
@@ -184,34 +263,68 @@ impl Undo {
         if !unrestored.is_empty() {
             let warning = Diagnostic::warning(
                 "undo.irreversible",
-                format!("the import of {} is undone, but the objects stay as they are now", some_of(&unrestored)),
+                format!(
+                    "the import of {} is undone, but the objects stay as they are now",
+                    some_of(&unrestored)
+                ),
             );
-            let warning = warning.with_detail("The history does not have them as they were imported, or not in a form that can be restored.");
-            self.warnings.push(warning.with_help("to revert what pravo has changed in them, apply their earlier configuration instead"));
+            let warning = warning.with_detail(
+                "The history does not have them as they were imported, or not in a form that can \
+                 be restored.",
+            );
+            self.warnings.push(warning.with_help(
+                "to revert what pravo has changed in them, apply their earlier configuration \
+                 instead",
+            ));
         }
         for intent in state.abandoned()? {
             if intent.transaction <= then {
                 self.departures.keep.insert(intent.address);
             } else if self.departures.keep.contains(&intent.address) {
-                self.warnings
-                    .push(irreversible(&intent.address, "a run was interrupted while changing it").with_help("run pravo apply to recover from that"));
+                self.warnings.push(
+                    irreversible(&intent.address, "a run was interrupted while changing it")
+                        .with_help("run pravo apply to recover from that"),
+                );
             }
         }
-        let forgotten = self.departures.forget.iter().map(|(address, _)| address).chain(self.forgets_last.iter().map(|change| &change.address));
+        let forgotten = self
+            .departures
+            .forget
+            .iter()
+            .map(|(address, _)| address)
+            .chain(self.forgets_last.iter().map(|change| &change.address));
         let forgotten: BTreeSet<&Address> = forgotten.collect();
-        for (before, address) in state.moves(then, NOW)?.into_iter().filter(|(_, address)| !forgotten.contains(address)) {
-            self.warnings.push(irreversible(&address, &format!("it was moved from {before}, and keeps its new address")));
+        for (before, address) in state
+            .moves(then, NOW)?
+            .into_iter()
+            .filter(|(_, address)| !forgotten.contains(address))
+        {
+            self.warnings.push(irreversible(
+                &address,
+                &format!("it was moved from {before}, and keeps its new address"),
+            ));
         }
         Ok(())
     }
 
-    /// The body and the object that an earlier record is restored with, or the reason why it cannot be restored.
-    fn earlier_body(&self, earlier: &Record, current: Option<&Record>) -> Result<(Body, Value), String> {
-        let (mut body, mut object) = body::of_record(&self.services.pool, &self.replay.instances, earlier)?;
-        if let Some((written, current)) = self.written.get(&earlier.address).zip(current.filter(|current| current.type_name == earlier.type_name)) {
+    /// The body and the object that an earlier record is restored with, or the reason why it cannot
+    /// be restored.
+    fn earlier_body(
+        &self,
+        earlier: &Record,
+        current: Option<&Record>,
+    ) -> Result<(Body, Value), String> {
+        let (mut body, mut object) =
+            body::of_record(&self.services.pool, &self.replay.instances, earlier)?;
+        if let Some((written, current)) = self
+            .written
+            .get(&earlier.address)
+            .zip(current.filter(|current| current.type_name == earlier.type_name))
+        {
             unset::leave_out(&self.services.pool, &mut body, &object, written, current);
         }
-        self.protection.keep_settings(&self.services.pool, current, &mut body, &mut object);
+        self.protection
+            .keep_settings(&self.services.pool, current, &mut body, &mut object);
         Ok((body, object))
     }
 
@@ -220,32 +333,62 @@ impl Undo {
         self.replay.bodies.push(body);
     }
 
-    /// Completes its plan with the imports that are undone last, and with warnings about everything that cannot be restored.
+    /// Completes its plan with the imports that are undone last, and with warnings about everything
+    /// that cannot be restored.
     ///
     /// # Errors
     /// If the plan destroys something that the specification protects.
     pub fn review(&self, plan: &mut Plan) -> Result<(), Failure> {
         let document = &mut plan.document;
-        document.changes.iter().try_for_each(|change| self.protection.check(change)).map_err(Failure::of)?;
-        let unplanned = |address| (address, irreversible(address, "the changed attributes cannot be configured"));
+        document
+            .changes
+            .iter()
+            .try_for_each(|change| self.protection.check(change))
+            .map_err(Failure::of)?;
+        let unplanned = |address| {
+            (
+                address,
+                irreversible(address, "the changed attributes cannot be configured"),
+            )
+        };
         let mut short: BTreeMap<&Address, Diagnostic> = self.wanted.keys().map(unplanned).collect();
-        for change in document.changes.iter().filter(|change| change.deposed.is_none()) {
-            let Some(wanted) = self.wanted.get(&change.address).and_then(Value::as_map) else { continue };
+        for change in document
+            .changes
+            .iter()
+            .filter(|change| change.deposed.is_none())
+        {
+            let Some(wanted) = self.wanted.get(&change.address).and_then(Value::as_map) else {
+                continue;
+            };
             short.remove(&change.address);
             short.extend(shortfall(change, wanted).map(|warning| (&change.address, warning)));
         }
         document.warnings.extend(short.values().cloned());
         for body in &self.replay.bodies {
-            if let Some(other) = body.depends_on.iter().find(|other| short.contains_key(other)) {
-                document
-                    .warnings
-                    .push(irreversible(&body.address, &format!("it gets the earlier values of {other}, such as an id that no longer exists")));
+            if let Some(other) = body
+                .depends_on
+                .iter()
+                .find(|other| short.contains_key(other))
+            {
+                document.warnings.push(irreversible(
+                    &body.address,
+                    &format!(
+                        "it gets the earlier values of {other}, such as an id that no longer \
+                         exists"
+                    ),
+                ));
             }
         }
         document.warnings.extend(self.warnings.iter().cloned());
         document.changes.extend(self.forgets_last.iter().cloned());
-        document.changes.sort_by(|one, other| one.address.cmp(&other.address));
-        plan.content.forgets_last = self.forgets_last.iter().map(|change| change.address.clone()).collect();
+        document
+            .changes
+            .sort_by(|one, other| one.address.cmp(&other.address));
+        plan.content.forgets_last = self
+            .forgets_last
+            .iter()
+            .map(|change| change.address.clone())
+            .collect();
         Ok(())
     }
 

@@ -9,8 +9,9 @@ use std::sync::Arc;
 
 /// The environment variables, home directory and working directory that a run uses.
 ///
-/// The CLI takes a snapshot with [`Environment::of_process`] and passes it down. The libraries read no variables themselves, so one
-/// process can open several roots, each with its own credentials. The default is empty. Clones are cheap.
+/// The CLI takes a snapshot with [`Environment::of_process`] and passes it down. The libraries read
+/// no variables themselves, so one process can open several roots, each with its own credentials.
+/// The default is empty. Clones are cheap.
 #[derive(Clone, Default)]
 pub struct Environment {
     variables: Arc<BTreeMap<OsString, OsString>>,
@@ -55,12 +56,16 @@ impl Environment {
 
     /// The value of a variable as a path, unless it is empty. A relative path stays relative.
     pub fn path(&self, name: &str) -> Option<&Path> {
-        self.get(name).filter(|value| !value.is_empty()).map(Path::new)
+        self.get(name)
+            .filter(|value| !value.is_empty())
+            .map(Path::new)
     }
 
     /// All variables, sorted by name.
     pub fn variables(&self) -> impl Iterator<Item = (&OsStr, &OsStr)> {
-        self.variables.iter().map(|(name, value)| (name.as_os_str(), value.as_os_str()))
+        self.variables
+            .iter()
+            .map(|(name, value)| (name.as_os_str(), value.as_os_str()))
     }
 
     /// The user's home directory.
@@ -75,8 +80,12 @@ impl Environment {
 
     /// Expands a leading `~/`, `$HOME/` or `${HOME}/` in a path that no shell has expanded.
     pub fn expand_home(&self, path: &str) -> PathBuf {
-        let below_home = ["~/", "$HOME/", "${HOME}/"].iter().find_map(|prefix| path.strip_prefix(prefix));
-        below_home.and_then(|rest| Some(self.home()?.join(rest))).unwrap_or_else(|| path.into())
+        let below_home = ["~/", "$HOME/", "${HOME}/"]
+            .iter()
+            .find_map(|prefix| path.strip_prefix(prefix));
+        below_home
+            .and_then(|rest| Some(self.home()?.join(rest)))
+            .unwrap_or_else(|| path.into())
     }
 
     /// A command that runs with exactly these variables.
@@ -89,15 +98,23 @@ impl Environment {
 
 impl<Name: Into<OsString>, Value: Into<OsString>> FromIterator<(Name, Value)> for Environment {
     fn from_iter<I: IntoIterator<Item = (Name, Value)>>(variables: I) -> Self {
-        let variables = variables.into_iter().map(|(name, value)| (name.into(), value.into())).collect();
-        Self { variables: Arc::new(variables), ..Self::default() }
+        let variables = variables
+            .into_iter()
+            .map(|(name, value)| (name.into(), value.into()))
+            .collect();
+        Self {
+            variables: Arc::new(variables),
+            ..Self::default()
+        }
     }
 }
 
 /// Shows only the names of the variables, because their values may be secrets.
 impl fmt::Debug for Environment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Environment").field("variables", &self.variables.keys()).finish_non_exhaustive()
+        f.debug_struct("Environment")
+            .field("variables", &self.variables.keys())
+            .finish_non_exhaustive()
     }
 }
 
@@ -109,28 +126,43 @@ mod tests {
     fn an_empty_variable_is_set_but_has_no_text() {
         let environment = Environment::from_iter([("EMPTY", "")]);
         assert_eq!(environment.get("EMPTY"), Some(OsStr::new("")));
-        assert_eq!((environment.text("EMPTY"), environment.path("EMPTY")), (None, None));
+        assert_eq!(
+            (environment.text("EMPTY"), environment.path("EMPTY")),
+            (None, None)
+        );
     }
 
     #[test]
     fn the_home_directory_is_expanded_only_if_there_is_one() {
         let environment = Environment::from_iter([("HOME", "/home/operator")]);
         for path in ["~/key", "$HOME/key", "${HOME}/key"] {
-            assert_eq!(environment.expand_home(path), Path::new("/home/operator/key"));
+            assert_eq!(
+                environment.expand_home(path),
+                Path::new("/home/operator/key")
+            );
             assert_eq!(Environment::default().expand_home(path), Path::new(path));
         }
-        assert_eq!(environment.expand_home("~other/key"), Path::new("~other/key"));
+        assert_eq!(
+            environment.expand_home("~other/key"),
+            Path::new("~other/key")
+        );
     }
 
     #[test]
     fn a_command_inherits_nothing_from_the_process() {
-        let output = Environment::from_iter([("ONLY", "this")]).command("/usr/bin/env").output().unwrap();
+        let output = Environment::from_iter([("ONLY", "this")])
+            .command("/usr/bin/env")
+            .output()
+            .unwrap();
         assert_eq!(output.stdout, b"ONLY=this\n");
     }
 
     #[test]
     fn debug_output_has_no_values() {
         let shown = format!("{:?}", Environment::from_iter([("TOKEN", "hunter2")]));
-        assert!(shown.contains("TOKEN") && !shown.contains("hunter2"), "{shown}");
+        assert!(
+            shown.contains("TOKEN") && !shown.contains("hunter2"),
+            "{shown}"
+        );
     }
 }

@@ -1,7 +1,8 @@
 //! How pravo reads and writes its user's files, and the [`Environment`] in which it finds them.
 //!
-//! Reads are bounded, and accept every Unicode encoding that editors and shells write. Writes are atomic: a full disk or a kill leaves
-//! either the old contents or the new ones. Providers do not use this crate; their file access goes through the sandbox.
+//! Reads are bounded, and accept every Unicode encoding that editors and shells write. Writes are
+//! atomic: a full disk or a kill leaves either the old contents or the new ones. Providers do not
+//! use this crate; their file access goes through the sandbox.
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 

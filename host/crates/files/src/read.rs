@@ -12,10 +12,13 @@ pub fn extension(path: &Path) -> Option<String> {
 /// Reads a stream to its end.
 ///
 /// # Errors
-/// Fails if the stream does, and with [`ErrorKind::FileTooLarge`] if it has more than `limit` bytes.
+/// Fails if the stream does, and with [`ErrorKind::FileTooLarge`] if it has more than `limit`
+/// bytes.
 pub fn read_stream(stream: impl Read, limit: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    stream.take(limit.saturating_add(1)).read_to_end(&mut bytes)?;
+    stream
+        .take(limit.saturating_add(1))
+        .read_to_end(&mut bytes)?;
     check_size(bytes.len() as u64, limit)?;
     Ok(bytes)
 }
@@ -23,7 +26,8 @@ pub fn read_stream(stream: impl Read, limit: u64) -> io::Result<Vec<u8>> {
 /// Reads a file.
 ///
 /// # Errors
-/// Fails on I/O errors, and with [`ErrorKind::FileTooLarge`] if the file has more than `limit` bytes.
+/// Fails on I/O errors, and with [`ErrorKind::FileTooLarge`] if the file has more than `limit`
+/// bytes.
 pub fn read_bytes(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
     let file = File::open(path)?;
     check_size(file.metadata()?.len(), limit)?;
@@ -43,14 +47,21 @@ fn check_size(size: u64, limit: u64) -> io::Result<()> {
     if size <= limit {
         return Ok(());
     }
-    let limit = if limit.is_multiple_of(MIB) { format!("{} MiB", limit / MIB) } else { format!("{limit} bytes") };
-    Err(io::Error::new(ErrorKind::FileTooLarge, format!("the file is larger than {limit}")))
+    let limit = if limit.is_multiple_of(MIB) {
+        format!("{} MiB", limit / MIB)
+    } else {
+        format!("{limit} bytes")
+    };
+    Err(io::Error::new(
+        ErrorKind::FileTooLarge,
+        format!("the file is larger than {limit}"),
+    ))
 }
 
 /// Decodes UTF-8, UTF-16 or UTF-32, and drops the byte order mark. Line endings are preserved.
 ///
-/// Without a byte order mark, the encoding is inferred from the zero bytes in leading ASCII characters, as in RFC 4627, section
-/// 3.
+/// Without a byte order mark, the encoding is inferred from the zero bytes in leading ASCII
+/// characters, as in RFC 4627, section 3.
 ///
 /// # Errors
 /// [`ErrorKind::InvalidData`], with the line and column of the first bad byte in its message.
@@ -60,7 +71,16 @@ pub fn decode_text(bytes: Vec<u8>) -> io::Result<String> {
         [0, 0, 0xfe, 0xff, ..] | [0, 0, 0, 1..0x80, ..] => utf32(&bytes, u32::from_be_bytes),
         [0xff, 0xfe, ..] | [1..0x80, 0, 1..0x80, 0, ..] => utf16(&bytes, u16::from_le_bytes),
         [0xfe, 0xff, ..] | [0, 1..0x80, 0, 1..0x80, ..] => utf16(&bytes, u16::from_be_bytes),
-        _ => String::from_utf8(bytes).map_err(|error| invalid("UTF-8", error.as_bytes().utf8_chunks().next().map_or("", |chunk| chunk.valid()))),
+        _ => String::from_utf8(bytes).map_err(|error| {
+            invalid(
+                "UTF-8",
+                error
+                    .as_bytes()
+                    .utf8_chunks()
+                    .next()
+                    .map_or("", |chunk| chunk.valid()),
+            )
+        }),
     }?;
     if text.starts_with('\u{feff}') {
         text.remove(0);
@@ -70,27 +90,49 @@ pub fn decode_text(bytes: Vec<u8>) -> io::Result<String> {
 
 fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<String> {
     let (units, rest) = bytes.as_chunks();
-    collect("UTF-16", char::decode_utf16(units.iter().copied().map(unit)).map(Result::ok), rest)
+    collect(
+        "UTF-16",
+        char::decode_utf16(units.iter().copied().map(unit)).map(Result::ok),
+        rest,
+    )
 }
 
 fn utf32(bytes: &[u8], unit: fn([u8; 4]) -> u32) -> io::Result<String> {
     let (units, rest) = bytes.as_chunks();
-    collect("UTF-32", units.iter().copied().map(unit).map(char::from_u32), rest)
+    collect(
+        "UTF-32",
+        units.iter().copied().map(unit).map(char::from_u32),
+        rest,
+    )
 }
 
 /// Joins decoded characters; `rest` is what follows the last whole code unit.
-fn collect(encoding: &str, characters: impl Iterator<Item = Option<char>>, rest: &[u8]) -> io::Result<String> {
+fn collect(
+    encoding: &str,
+    characters: impl Iterator<Item = Option<char>>,
+    rest: &[u8],
+) -> io::Result<String> {
     let mut text = String::new();
     for character in characters {
         text.push(character.ok_or_else(|| invalid(encoding, &text))?);
     }
-    if rest.is_empty() { Ok(text) } else { Err(invalid(encoding, &text)) }
+    if rest.is_empty() {
+        Ok(text)
+    } else {
+        Err(invalid(encoding, &text))
+    }
 }
 
 fn invalid(encoding: &str, before: &str) -> io::Error {
     let lines = || before.trim_start_matches('\u{feff}').rsplit('\n');
-    let (line, column) = (lines().count(), lines().next().map_or(0, |last| last.chars().count()) + 1);
-    io::Error::new(ErrorKind::InvalidData, format!("it is not {encoding} text (line {line}, column {column}): save it as UTF-8"))
+    let (line, column) = (
+        lines().count(),
+        lines().next().map_or(0, |last| last.chars().count()) + 1,
+    );
+    io::Error::new(
+        ErrorKind::InvalidData,
+        format!("it is not {encoding} text (line {line}, column {column}): save it as UTF-8"),
+    )
 }
 
 #[cfg(test)]
@@ -105,8 +147,16 @@ mod tests {
                 marked.bytes().collect(),
                 marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
                 marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
-                marked.chars().map(u32::from).flat_map(u32::to_le_bytes).collect(),
-                marked.chars().map(u32::from).flat_map(u32::to_be_bytes).collect(),
+                marked
+                    .chars()
+                    .map(u32::from)
+                    .flat_map(u32::to_le_bytes)
+                    .collect(),
+                marked
+                    .chars()
+                    .map(u32::from)
+                    .flat_map(u32::to_be_bytes)
+                    .collect(),
             ];
             for bytes in encodings {
                 assert_eq!(decode_text(bytes).unwrap(), text);
@@ -117,14 +167,26 @@ mod tests {
     #[test]
     fn bad_bytes_are_located() {
         let message = |bytes: &[u8]| decode_text(bytes.to_vec()).unwrap_err().to_string();
-        assert_eq!(message(b"a\nb: \xfc"), "it is not UTF-8 text (line 2, column 4): save it as UTF-8");
-        assert_eq!(message(b"\xff\xfea\0b"), "it is not UTF-16 text (line 1, column 2): save it as UTF-8");
-        assert_eq!(message(b"\xff\xfe\0\xd8a\0"), "it is not UTF-16 text (line 1, column 1): save it as UTF-8");
+        assert_eq!(
+            message(b"a\nb: \xfc"),
+            "it is not UTF-8 text (line 2, column 4): save it as UTF-8"
+        );
+        assert_eq!(
+            message(b"\xff\xfea\0b"),
+            "it is not UTF-16 text (line 1, column 2): save it as UTF-8"
+        );
+        assert_eq!(
+            message(b"\xff\xfe\0\xd8a\0"),
+            "it is not UTF-16 text (line 1, column 1): save it as UTF-8"
+        );
     }
 
     #[test]
     fn an_endless_stream_is_refused() {
-        assert_eq!(read_stream(io::repeat(1), 10).unwrap_err().to_string(), "the file is larger than 10 bytes");
+        assert_eq!(
+            read_stream(io::repeat(1), 10).unwrap_err().to_string(),
+            "the file is larger than 10 bytes"
+        );
         assert_eq!(read_stream(&[1_u8; 10][..], 10).unwrap().len(), 10);
     }
 }

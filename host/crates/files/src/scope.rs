@@ -5,8 +5,9 @@ use std::path::{Component, Path, PathBuf};
 
 /// The files that may be read. The default is all files.
 ///
-/// Paths are checked after resolving symbolic links. A restricted scope never includes Git's own files, where a pipeline's
-/// checkout step leaves its token. That excludes everything at or below a directory or file named `.git`, in any letter case.
+/// Paths are checked after resolving symbolic links. A restricted scope never includes Git's own
+/// files, where a pipeline's checkout step leaves its token. That excludes everything at or below a
+/// directory or file named `.git`, in any letter case.
 #[derive(Clone, Debug, Default)]
 #[doc(hidden)]
 pub struct Scope(Option<Bounds>);
@@ -25,7 +26,12 @@ impl Scope {
     /// The files of a checkout.
     pub fn checkout(top: &Path) -> Self {
         let reader = "the plan of a pull request";
-        Self(Some(Bounds { checkout: real_path(top).unwrap_or_else(|| top.to_owned()), further: Vec::new(), git_directories: Vec::new(), reader }))
+        Self(Some(Bounds {
+            checkout: real_path(top).unwrap_or_else(|| top.to_owned()),
+            further: Vec::new(),
+            git_directories: Vec::new(),
+            reader,
+        }))
     }
 
     /// Says who is refused, if it is not the plan of a pull request.
@@ -54,7 +60,9 @@ impl Scope {
     pub fn without_git_directory(mut self, path: &Path) -> Self {
         if let Some(bounds) = &mut self.0 {
             // A worktree may be inside its repository's directory.
-            bounds.git_directories.extend(real_path(path).filter(|path| !bounds.checkout.starts_with(path)));
+            bounds
+                .git_directories
+                .extend(real_path(path).filter(|path| !bounds.checkout.starts_with(path)));
         }
         self
     }
@@ -65,13 +73,30 @@ impl Scope {
     /// [`ErrorKind::PermissionDenied`], with the reason as its message.
     pub fn check(&self, path: &Path) -> io::Result<()> {
         let Some(bounds) = &self.0 else { return Ok(()) };
-        let refuse = |why: &str| Err(io::Error::new(ErrorKind::PermissionDenied, format!("{why}, and {} cannot read it", bounds.reader)));
-        let Some(path) = real_path(path) else { return refuse("its path has .. after a directory that does not exist") };
+        let refuse = |why: &str| {
+            Err(io::Error::new(
+                ErrorKind::PermissionDenied,
+                format!("{why}, and {} cannot read it", bounds.reader),
+            ))
+        };
+        let Some(path) = real_path(path) else {
+            return refuse("its path has .. after a directory that does not exist");
+        };
         let inside = path.strip_prefix(&bounds.checkout).ok();
-        if inside.unwrap_or(&path).iter().any(is_git_name) || bounds.git_directories.iter().any(|directory| path.starts_with(directory)) {
+        if inside.unwrap_or(&path).iter().any(is_git_name)
+            || bounds
+                .git_directories
+                .iter()
+                .any(|directory| path.starts_with(directory))
+        {
             return refuse("it belongs to Git");
         }
-        if inside.is_none() && !bounds.further.iter().any(|directory| path.starts_with(directory)) {
+        if inside.is_none()
+            && !bounds
+                .further
+                .iter()
+                .any(|directory| path.starts_with(directory))
+        {
             return refuse("it is outside the checkout");
         }
         Ok(())
@@ -95,7 +120,8 @@ impl Scope {
     }
 }
 
-/// Whether a name is that of Git's directory, or of the file that replaces it in a worktree or submodule.
+/// Whether a name is that of Git's directory, or of the file that replaces it in a worktree or
+/// submodule.
 fn is_git_name(name: &std::ffi::OsStr) -> bool {
     name.eq_ignore_ascii_case(".git")
 }
@@ -103,8 +129,12 @@ fn is_git_name(name: &std::ffi::OsStr) -> bool {
 /// Resolves the links in a path. Its last components need not exist, unless one of them is `..`.
 fn real_path(path: &Path) -> Option<PathBuf> {
     let path = std::path::absolute(path).ok()?;
-    let (existing, rest) = path.ancestors().find_map(|above| Some((above.canonicalize().ok()?, path.strip_prefix(above).ok()?)))?;
-    rest.components().all(|step| step != Component::ParentDir).then(|| existing.iter().chain(rest).collect())
+    let (existing, rest) = path
+        .ancestors()
+        .find_map(|above| Some((above.canonicalize().ok()?, path.strip_prefix(above).ok()?)))?;
+    rest.components()
+        .all(|step| step != Component::ParentDir)
+        .then(|| existing.iter().chain(rest).collect())
 }
 
 #[cfg(test)]
@@ -118,18 +148,58 @@ mod tests {
         for directory in ["top/.git", "top/a/b", "top/.bare", "shared/.git", "other"] {
             std::fs::create_dir_all(at(directory)).unwrap();
         }
-        for (link, target) in [("top/git", ".git"), ("top/out", "../other"), ("top/a/b/up", "../.."), ("other/in", "../top/a")] {
+        for (link, target) in [
+            ("top/git", ".git"),
+            ("top/out", "../other"),
+            ("top/a/b/up", "../.."),
+            ("other/in", "../top/a"),
+        ] {
             std::os::unix::fs::symlink(target, at(link)).unwrap();
         }
-        let scope = Scope::checkout(&at("top")).with(&at("shared")).without_git_directory(&at("top/.bare"));
-        for path in ["top", "top/new/file", "top/.gitignore", "top/a/../a/b", "other/in/b", "shared/file"] {
+        let scope = Scope::checkout(&at("top"))
+            .with(&at("shared"))
+            .without_git_directory(&at("top/.bare"));
+        for path in [
+            "top",
+            "top/new/file",
+            "top/.gitignore",
+            "top/a/../a/b",
+            "other/in/b",
+            "shared/file",
+        ] {
             assert!(scope.check(&at(path)).is_ok(), "{path}");
         }
-        for path in ["top/.git", "top/.GIT/config", "top/a/.git", "top/git/config", "top/.bare/config", "shared/.git/config"] {
-            assert!(scope.clone().with_all_but_git().check(&at(path)).unwrap_err().to_string().starts_with("it belongs to Git"), "{path}");
+        for path in [
+            "top/.git",
+            "top/.GIT/config",
+            "top/a/.git",
+            "top/git/config",
+            "top/.bare/config",
+            "shared/.git/config",
+        ] {
+            assert!(
+                scope
+                    .clone()
+                    .with_all_but_git()
+                    .check(&at(path))
+                    .unwrap_err()
+                    .to_string()
+                    .starts_with("it belongs to Git"),
+                "{path}"
+            );
         }
-        for path in ["other", "topmost", "top/out/file", "top/a/b/up/../other", "top/new/../../other"] {
-            assert_eq!(scope.check(&at(path)).unwrap_err().kind(), ErrorKind::PermissionDenied, "{path}");
+        for path in [
+            "other",
+            "topmost",
+            "top/out/file",
+            "top/a/b/up/../other",
+            "top/new/../../other",
+        ] {
+            assert_eq!(
+                scope.check(&at(path)).unwrap_err().kind(),
+                ErrorKind::PermissionDenied,
+                "{path}"
+            );
         }
         assert!(Scope::default().check(&at("top/.git")).is_ok());
     }

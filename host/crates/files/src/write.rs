@@ -16,21 +16,25 @@ const ORDINARY: u32 = 0o666;
 /// The mode of a file that only its owner may read.
 const PRIVATE: u32 = 0o600;
 
-/// Resolves a symbolic link, even if its target does not exist yet. Any other path is returned unchanged.
+/// Resolves a symbolic link, even if its target does not exist yet. Any other path is returned
+/// unchanged.
 ///
 /// # Errors
 /// Fails if the links form a loop.
 pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
     let mut path = path.to_owned();
     for _ in 0..MAX_LINKS {
-        let Ok(target) = fs::read_link(&path) else { return Ok(path) };
+        let Ok(target) = fs::read_link(&path) else {
+            return Ok(path);
+        };
         path.pop();
         path.push(target);
     }
     Err(io::Error::other("Too many levels of symbolic links"))
 }
 
-/// Writes a file atomically and durably. Links are followed. An existing file keeps its mode and, if the system allows it, its owner.
+/// Writes a file atomically and durably. Links are followed. An existing file keeps its mode and,
+/// if the system allows it, its owner.
 ///
 /// # Errors
 /// Fails on I/O errors, including if the file is read-only. The file is then unchanged.
@@ -80,11 +84,21 @@ fn replace_with(path: &Path, contents: &[u8], mode: Option<u32>) -> io::Result<(
         Err(error) => return Err(error),
     };
     let target = follow_links(path)?;
-    let temporary = write_beside(&target, contents, if existing.is_some() { PRIVATE } else { mode.unwrap_or(ORDINARY) })?;
+    let temporary = write_beside(
+        &target,
+        contents,
+        if existing.is_some() {
+            PRIVATE
+        } else {
+            mode.unwrap_or(ORDINARY)
+        },
+    )?;
     let file = temporary.as_file();
     if let (Some(existing), None) = (existing, mode) {
-        // Only root can change a file's owner, and only a member of a group can assign a file to it.
-        let _ = fchown(file, Some(existing.uid()), Some(existing.gid())).or_else(|_| fchown(file, None, Some(existing.gid())));
+        // Only root can change a file's owner, and only a member of a group can assign a file to
+        // it.
+        let _ = fchown(file, Some(existing.uid()), Some(existing.gid()))
+            .or_else(|_| fchown(file, None, Some(existing.gid())));
         file.set_permissions(Permissions::from_mode(existing.mode()))?;
     }
     file.sync_all()?;
@@ -95,19 +109,31 @@ fn replace_with(path: &Path, contents: &[u8], mode: Option<u32>) -> io::Result<(
 
 /// The temporary file removes itself when it is dropped. Errors do not mention its name.
 fn write_beside(target: &Path, contents: &[u8], mode: u32) -> io::Result<NamedTempFile> {
-    let create = |path: &Path| OpenOptions::new().write(true).create_new(true).mode(mode).open(path);
-    let temporary = tempfile::Builder::new().prefix(".pravo-").suffix(".tmp").make_in(directory_of(target), create)?;
+    let create = |path: &Path| {
+        OpenOptions::new()
+            .write(true)
+            .create_new(true)
+            .mode(mode)
+            .open(path)
+    };
+    let temporary = tempfile::Builder::new()
+        .prefix(".pravo-")
+        .suffix(".tmp")
+        .make_in(directory_of(target), create)?;
     temporary.as_file().write_all(contents)?;
     Ok(temporary)
 }
 
-/// Makes a rename durable. Some file systems cannot sync a directory, but the file is in place regardless.
+/// Makes a rename durable. Some file systems cannot sync a directory, but the file is in place
+/// regardless.
 fn sync_directory(target: &Path) {
     let _ = File::open(directory_of(target)).and_then(|directory| directory.sync_all());
 }
 
 fn directory_of(path: &Path) -> &Path {
-    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+    path.parent()
+        .filter(|parent| !parent.as_os_str().is_empty())
+        .unwrap_or(Path::new("."))
 }
 
 #[cfg(test)]
@@ -120,7 +146,12 @@ mod tests {
     fn links_are_followed_and_modes_kept() {
         let directory = tempfile::tempdir().unwrap();
         let (link, file) = (directory.path().join("link"), directory.path().join("file"));
-        let found = || (fs::read_to_string(&file).unwrap(), fs::metadata(&file).unwrap().mode() & 0o777);
+        let found = || {
+            (
+                fs::read_to_string(&file).unwrap(),
+                fs::metadata(&file).unwrap().mode() & 0o777,
+            )
+        };
         symlink("file", &link).unwrap();
         replace(&link, b"one").unwrap();
         fs::set_permissions(&file, Permissions::from_mode(0o764)).unwrap();
@@ -134,11 +165,17 @@ mod tests {
     #[test]
     fn a_failure_leaves_nothing_behind() {
         let directory = tempfile::tempdir().unwrap();
-        let (circle, file) = (directory.path().join("circle"), directory.path().join("file"));
+        let (circle, file) = (
+            directory.path().join("circle"),
+            directory.path().join("file"),
+        );
         symlink("circle", &circle).unwrap();
         assert!(replace(&circle, b"x").is_err() && follow_links(&circle).is_err());
         create_new(&file, b"one").unwrap();
-        assert_eq!(create_new(&file, b"two").unwrap_err().kind(), ErrorKind::AlreadyExists);
+        assert_eq!(
+            create_new(&file, b"two").unwrap_err().kind(),
+            ErrorKind::AlreadyExists
+        );
         assert_eq!(fs::read(&file).unwrap(), b"one");
         assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 2);
     }

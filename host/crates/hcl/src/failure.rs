@@ -17,16 +17,26 @@ pub(crate) struct Failure {
 
 impl Failure {
     pub(crate) fn new(message: impl Into<String>) -> Self {
-        Self { message: message.into(), argument: None, cause: None }
+        Self {
+            message: message.into(),
+            argument: None,
+            cause: None,
+        }
     }
 
     pub(crate) fn in_argument(self, index: usize) -> Self {
-        Self { argument: Some(index), ..self }
+        Self {
+            argument: Some(index),
+            ..self
+        }
     }
 
     /// Says which part of a value the failure is about.
     pub(crate) fn within(self, part: impl std::fmt::Display) -> Self {
-        Self { message: format!("{part}: {}", self.message), ..self }
+        Self {
+            message: format!("{part}: {}", self.message),
+            ..self
+        }
     }
 }
 
@@ -38,5 +48,8 @@ pub(crate) fn fail<T>(message: impl Into<String>) -> Result<T> {
 pub(crate) fn quoted(text: &str) -> String {
     const LONGEST: usize = 120;
     let start: String = text.chars().take(LONGEST).collect();
-    format!("{start:?}{}", if start.len() < text.len() { "…" } else { "" })
+    format!(
+        "{start:?}{}",
+        if start.len() < text.len() { "…" } else { "" }
+    )
 }

@@ -13,8 +13,9 @@ pub enum FileError {
     Missing,
     /// Any other error of the system.
     Failed(String),
-    /// The module may not use the path, or the file is too large. `try` does not catch this, because Terraform would have read the file.
-    /// The reason is always shown, so it must not quote the path, which may be secret.
+    /// The module may not use the path, or the file is too large. `try` does not catch this,
+    /// because Terraform would have read the file. The reason is always shown, so it must not quote
+    /// the path, which may be secret.
     Refused(String),
 }
 
@@ -26,9 +27,10 @@ pub enum FileKind {
     Other,
 }
 
-/// The world outside the evaluator. Paths have `/` as their separator, no `.` or `~`, and `..` only at the start. Relative paths start at
-/// the working directory. They come from foreign code, so the host decides which of them may be used. By default, a host keeps no
-/// sources, and has neither a clock nor randomness.
+/// The world outside the evaluator. Paths have `/` as their separator, no `.` or `~`, and `..` only
+/// at the start. Relative paths start at the working directory. They come from foreign code, so the
+/// host decides which of them may be used. By default, a host keeps no sources, and has neither a
+/// clock nor randomness.
 pub trait Host {
     /// The contents of a file. One with more than `limit` bytes is refused.
     fn read(&self, path: &str, limit: usize) -> Result<Vec<u8>, FileError>;
@@ -38,7 +40,8 @@ pub trait Host {
     /// The names in a directory.
     fn list(&self, path: &str) -> Result<Vec<(String, FileKind)>, FileError>;
 
-    /// Is told what `fileset` has found. Unlike the listings, that does not change when an unrelated file appears.
+    /// Is told what `fileset` has found. Unlike the listings, that does not change when an
+    /// unrelated file appears.
     fn note_matches(&self, _directory: &str, _pattern: &str, _matches: &[Value]) {}
 
     /// The absolute path of the working directory.
@@ -46,7 +49,8 @@ pub trait Host {
 
     fn home_directory(&self) -> Result<String, FileError>;
 
-    /// Makes a template file known, so that diagnostics can quote it. The same file may be added again.
+    /// Makes a template file known, so that diagnostics can quote it. The same file may be added
+    /// again.
     fn add_source(&self, _path: &str, _text: Arc<str>) -> FileId {
         FileId(0)
     }
@@ -61,7 +65,8 @@ pub trait Host {
         None
     }
 
-    /// Bytes that cannot be guessed. They are `None` during a plan, which makes `uuid` and `bcrypt` unknown.
+    /// Bytes that cannot be guessed. They are `None` during a plan, which makes `uuid` and `bcrypt`
+    /// unknown.
     fn random(&self) -> Option<[u8; 16]> {
         None
     }

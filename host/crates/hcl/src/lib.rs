@@ -1,8 +1,10 @@
 //! Terraform's language: syntax, values, expressions and functions.
 //!
-//! This crate is internal to pravo, and has no stable API. It knows nothing about resources or modules, and does no input or output: names
-//! come from an [`eval::Scope`], and files, time and randomness from a [`host::Host`]. Its input is not trusted, so [`limits`] bounds the
-//! depth, size and work of everything. It behaves like Terraform 1.11, except as listed in `tests/conformance/differences.txt`.
+//! This crate is internal to pravo, and has no stable API. It knows nothing about resources or
+//! modules, and does no input or output: names come from an [`eval::Scope`], and files, time and
+//! randomness from a [`host::Host`]. Its input is not trusted, so [`limits`] bounds the depth, size
+//! and work of everything. It behaves like Terraform 1.11, except as listed in
+//! `tests/conformance/differences.txt`.
 //!
 //! | Question | Module |
 //! |---|---|

@@ -1,7 +1,8 @@
 //! Bounds on what foreign code can make the parser and the evaluator do.
 //!
-//! Work and size are counted in *units*: one for each expression, each element of a value, and each 16 bytes of a string. A part that a
-//! value shares counts as often as it occurs, so whatever walks over a value does work in proportion to its size.
+//! Work and size are counted in *units*: one for each expression, each element of a value, and each
+//! 16 bytes of a string. A part that a value shares counts as often as it occurs, so whatever walks
+//! over a value does work in proportion to its size.
 
 use std::cell::{Cell, RefCell};
 
@@ -12,7 +13,8 @@ use crate::value::Value;
 
 /// The size of a source file, in bytes.
 pub const SOURCE_BYTES: usize = 32 << 20;
-/// A file that is only hashed may be larger than a string, because modules hash the archives that they upload.
+/// A file that is only hashed may be larger than a string, because modules hash the archives that
+/// they upload.
 pub const HASHED_BYTES: usize = 512 << 20;
 /// How deep blocks and expressions may be nested.
 pub const SYNTAX_DEPTH: usize = 200;
@@ -32,7 +34,10 @@ pub struct Limits {
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { work: 20_000_000, size: 2_000_000 }
+        Self {
+            work: 20_000_000,
+            size: 2_000_000,
+        }
     }
 }
 
@@ -47,7 +52,11 @@ pub(crate) struct Budget {
 
 impl Budget {
     pub(crate) fn new(limits: Limits) -> Self {
-        Self { limits, spent: Cell::new(0), stop: RefCell::new(None) }
+        Self {
+            limits,
+            spent: Cell::new(0),
+            stop: RefCell::new(None),
+        }
     }
 
     pub(crate) fn spent(&self) -> usize {
@@ -57,7 +66,10 @@ impl Budget {
     pub(crate) fn spend(&self, units: usize) -> Result<()> {
         self.spent.set(self.spent.get().saturating_add(units));
         if self.spent.get() > self.limits.work {
-            return self.exceed(format!("the evaluation takes more than {} steps", self.limits.work));
+            return self.exceed(format!(
+                "the evaluation takes more than {} steps",
+                self.limits.work
+            ));
         }
         Ok(())
     }
@@ -80,7 +92,11 @@ impl Budget {
     /// Checks the size of a value before it is built.
     pub(crate) fn fit(&self, units: usize) -> Result<()> {
         if units > self.limits.size {
-            return self.exceed(format!("a value is larger than {} elements or {} bytes", self.limits.size, self.text_bytes()));
+            return self.exceed(format!(
+                "a value is larger than {} elements or {} bytes",
+                self.limits.size,
+                self.text_bytes()
+            ));
         }
         Ok(())
     }
@@ -91,7 +107,9 @@ impl Budget {
 
     pub(crate) fn fit_depth(&self, depth: usize) -> Result<()> {
         if depth > VALUE_DEPTH {
-            return self.exceed(format!("a value is nested deeper than {VALUE_DEPTH} levels"));
+            return self.exceed(format!(
+                "a value is nested deeper than {VALUE_DEPTH} levels"
+            ));
         }
         Ok(())
     }
@@ -106,7 +124,9 @@ impl Budget {
     }
 
     pub(crate) fn stop<T>(&self, code: &'static str, message: String) -> Result<T> {
-        self.stop.borrow_mut().get_or_insert_with(|| Diagnostic::error(code, &message));
+        self.stop
+            .borrow_mut()
+            .get_or_insert_with(|| Diagnostic::error(code, &message));
         fail(message)
     }
 
@@ -115,7 +135,11 @@ impl Budget {
     }
 
     pub(crate) fn explain_stop(&self, span: Span) -> Diagnostic {
-        self.stop.borrow().clone().unwrap_or_else(|| Diagnostic::error("hcl.limit", "the evaluation was stopped")).at(span, "")
+        self.stop
+            .borrow()
+            .clone()
+            .unwrap_or_else(|| Diagnostic::error("hcl.limit", "the evaluation was stopped"))
+            .at(span, "")
     }
 
     pub(crate) fn resume(&self) {

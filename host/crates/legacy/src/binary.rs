@@ -27,7 +27,8 @@ pub struct Binary {
 }
 
 impl Binary {
-    /// The executable of a package such as `hashicorp/aws`, which will run in the directory `root`. No process is started yet.
+    /// The executable of a package such as `hashicorp/aws`, which will run in the directory `root`.
+    /// No process is started yet.
     #[doc(hidden)]
     pub fn new_in(
         name: impl Into<String>,
@@ -46,49 +47,82 @@ impl Binary {
             environment: environment.clone(),
             gateway: None,
         };
-        Self { sessions: Arc::new(Sessions::new(program)) }
+        Self {
+            sessions: Arc::new(Sessions::new(program)),
+        }
     }
 
-    /// Returns the same executable with read access to the approved input files. It shares no processes with this one.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_inputs(&self, inputs: BTreeSet<GrantPath>) -> Self {
-        Self { sessions: Arc::new(Sessions::new(Program { inputs, ..Program::clone(&self.sessions.program) })) }
-    }
-
-    /// Returns the same executable with every process behind the gateway, also the one that is asked for the schema. It shares no
+    /// Returns the same executable with read access to the approved input files. It shares no
     /// processes with this one.
     #[doc(hidden)]
     #[must_use]
-    pub fn behind_gateway(&self, options: GatewayOptions) -> Self {
-        Self { sessions: Arc::new(Sessions::new(Program { gateway: Some(options), ..Program::clone(&self.sessions.program) })) }
+    pub fn with_inputs(&self, inputs: BTreeSet<GrantPath>) -> Self {
+        Self {
+            sessions: Arc::new(Sessions::new(Program {
+                inputs,
+                ..Program::clone(&self.sessions.program)
+            })),
+        }
     }
 
-    /// What an instance with this configuration needs to have approved behind the gateway. No process is started.
+    /// Returns the same executable with every process behind the gateway, also the one that is
+    /// asked for the schema. It shares no processes with this one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn behind_gateway(&self, options: GatewayOptions) -> Self {
+        Self {
+            sessions: Arc::new(Sessions::new(Program {
+                gateway: Some(options),
+                ..Program::clone(&self.sessions.program)
+            })),
+        }
+    }
+
+    /// What an instance with this configuration needs to have approved behind the gateway. No
+    /// process is started.
     ///
     /// # Errors
     /// If the configuration cannot work behind the gateway.
     #[doc(hidden)]
-    pub fn gateway_needs(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> Result<Needs, String> {
+    pub fn gateway_needs(
+        &self,
+        schema: &ProviderSchema,
+        allow: &Allow,
+        config: &Value,
+    ) -> Result<Needs, String> {
         gateway::needs(&self.sessions.program, allow, &schema.provider, config)
     }
 
-    /// The command that pravo would run to log in on behalf of an instance, if [`Binary::gateway_needs`] only has its hash.
+    /// The command that pravo would run to log in on behalf of an instance, if
+    /// [`Binary::gateway_needs`] only has its hash.
     #[doc(hidden)]
-    pub fn login_command(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> Option<Vec<String>> {
+    pub fn login_command(
+        &self,
+        schema: &ProviderSchema,
+        allow: &Allow,
+        config: &Value,
+    ) -> Option<Vec<String>> {
         gateway::command_line(&self.sessions.program, allow, &schema.provider, config)
     }
 
-    /// The files that pravo reads or runs to log in on behalf of an instance behind the gateway. Nothing is started.
+    /// The files that pravo reads or runs to log in on behalf of an instance behind the gateway.
+    /// Nothing is started.
     #[doc(hidden)]
-    pub fn login_files(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> CredentialFiles {
+    pub fn login_files(
+        &self,
+        schema: &ProviderSchema,
+        allow: &Allow,
+        config: &Value,
+    ) -> CredentialFiles {
         gateway::login_files(&self.sessions.program, allow, &schema.provider, config)
     }
 
-    /// Whether pravo may read the variables and files that an instance names. For unreviewed code, they have to be approved.
+    /// Whether pravo may read the variables and files that an instance names. For unreviewed code,
+    /// they have to be approved.
     #[doc(hidden)]
     pub fn may_inspect(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> bool {
-        gateway::unreviewed::check_settings(&self.sessions.program, allow, &schema.provider, config).is_ok()
+        gateway::unreviewed::check_settings(&self.sessions.program, allow, &schema.provider, config)
+            .is_ok()
     }
 
     /// Starts a process, asks it for its schema and ends it.
@@ -96,26 +130,55 @@ impl Binary {
     /// # Errors
     /// If the file is not a provider that can run on this machine, or its schema is invalid.
     pub async fn schema(&self, allow: &Allow) -> Result<ProviderSchema, ProviderFailure> {
-        self.fetch_schema(allow).await.map_err(|error| error.of(&self.sessions.program.name))
+        self.fetch_schema(allow)
+            .await
+            .map_err(|error| error.of(&self.sessions.program.name))
     }
 
-    /// Creates an unconfigured provider. `schema` is the result of [`Binary::schema`], and `allow` must have been approved. The first call
-    /// starts a process.
+    /// Creates an unconfigured provider. `schema` is the result of [`Binary::schema`], and `allow`
+    /// must have been approved. The first call starts a process.
     pub fn provider(&self, schema: Arc<ProviderSchema>, allow: Allow) -> Arc<dyn Provider> {
-        Arc::new(BinaryProvider::new(Arc::clone(&self.sessions), schema, allow))
+        Arc::new(BinaryProvider::new(
+            Arc::clone(&self.sessions),
+            schema,
+            allow,
+        ))
     }
 
     async fn fetch_schema(&self, allow: &Allow) -> Result<ProviderSchema> {
         let program = &self.sessions.program;
-        let plugin = Plugin::start(program, &Policy::new(program, allow, &Block::default(), &Value::Null)?).await?;
-        let ask = async { Ok((plugin.call(rpc::SCHEMA, ()).await?, plugin.call_optional(rpc::IDENTITY_SCHEMAS, ()).await?.unwrap_or_default())) };
+        let plugin = Plugin::start(
+            program,
+            &Policy::new(program, allow, &Block::default(), &Value::Null)?,
+        )
+        .await?;
+        let ask = async {
+            Ok((
+                plugin.call(rpc::SCHEMA, ()).await?,
+                plugin
+                    .call_optional(rpc::IDENTITY_SCHEMAS, ())
+                    .await?
+                    .unwrap_or_default(),
+            ))
+        };
         let answered = while_starting(program, ask).await;
         plugin.shutdown().await;
         let (types, identities) = answered.map_err(|reason| program.cannot_start(&reason))??;
         reply::require_success(&types.diagnostics, "did not return its schema")?;
-        reply::require_success(&identities.diagnostics, "did not return its identity schemas")?;
+        reply::require_success(
+            &identities.diagnostics,
+            "did not return its identity schemas",
+        )?;
         let schema = schema::convert(plugin.protocol, types, identities.schemas);
-        let schema = schema.map_err(|problem| Error::invalid(format!("{} has an invalid schema: {problem}", program.version)))?;
-        Ok(ProviderSchema { version: program.version.clone(), ..schema })
+        let schema = schema.map_err(|problem| {
+            Error::invalid(format!(
+                "{} has an invalid schema: {problem}",
+                program.version
+            ))
+        })?;
+        Ok(ProviderSchema {
+            version: program.version.clone(),
+            ..schema
+        })
     }
 }

@@ -1,4 +1,5 @@
-//! Finds the credentials in a provider's configuration. Many providers do not mark them, so names and values are considered too.
+//! Finds the credentials in a provider's configuration. Many providers do not mark them, so names
+//! and values are considered too.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +23,8 @@ pub fn credentials(config: &Block) -> Vec<Path> {
     in_block(config, None)
 }
 
-/// The paths of the credentials in one configuration: also in long lists, in URLs with a password, and in a command's arguments.
+/// The paths of the credentials in one configuration: also in long lists, in URLs with a password,
+/// and in a command's arguments.
 pub fn credentials_in(schema: &Block, config: &Value) -> Vec<Path> {
     let mut paths = in_block(schema, Some(config));
     paths.retain(|path| config.get(path).is_some_and(|value| !value.is_zero()));
@@ -30,21 +32,33 @@ pub fn credentials_in(schema: &Block, config: &Value) -> Vec<Path> {
     paths
 }
 
-/// Whether the name or the value of a setting without a schema, such as a tag, suggests a credential.
+/// Whether the name or the value of a setting without a schema, such as a tag, suggests a
+/// credential.
 pub fn looks_like_credential(name: &str, value: &str) -> bool {
     let mut words = String::new();
     for (previous, next) in std::iter::once('_').chain(name.chars()).zip(name.chars()) {
-        words.extend((previous.is_lowercase() && next.is_uppercase()).then_some('_').into_iter().chain(next.to_lowercase()));
+        words.extend(
+            (previous.is_lowercase() && next.is_uppercase())
+                .then_some('_')
+                .into_iter()
+                .chain(next.to_lowercase()),
+        );
     }
-    let mut settings = value.split([' ', ';']).filter_map(|setting| setting.split_once('='));
-    is_secret_name(&words) || has_password(value) || settings.any(|(name, _)| is_secret_name(&name.to_lowercase()))
+    let mut settings = value
+        .split([' ', ';'])
+        .filter_map(|setting| setting.split_once('='));
+    is_secret_name(&words)
+        || has_password(value)
+        || settings.any(|(name, _)| is_secret_name(&name.to_lowercase()))
 }
 
 fn in_block(block: &Block, value: Option<&Value>) -> Vec<Path> {
     let mut paths = in_attributes(&block.attributes, value);
     for (name, nested) in &block.blocks {
         let member = value.map(|value| value.attribute(name));
-        paths.extend(in_nested(name, nested.nesting, member, &|element| in_block(&nested.block, element)));
+        paths.extend(in_nested(name, nested.nesting, member, &|element| {
+            in_block(&nested.block, element)
+        }));
     }
     paths
 }
@@ -54,9 +68,16 @@ fn in_attributes(attributes: &BTreeMap<Name, Attribute>, value: Option<&Value>) 
     for (name, attribute) in attributes {
         match &attribute.kind {
             _ if attribute.sensitive => paths.push(Path::attribute(name.clone())),
-            AttributeKind::Type(kind) => paths.extend(is_credential(name, kind).then(|| Path::attribute(name.clone()))),
+            AttributeKind::Type(kind) => {
+                paths.extend(is_credential(name, kind).then(|| Path::attribute(name.clone())))
+            }
             AttributeKind::Nested(nesting, inner) => {
-                paths.extend(in_nested(name, *nesting, value.map(|value| value.attribute(name)), &|element| in_attributes(inner, element)));
+                paths.extend(in_nested(
+                    name,
+                    *nesting,
+                    value.map(|value| value.attribute(name)),
+                    &|element| in_attributes(inner, element),
+                ));
             }
         }
     }
@@ -64,17 +85,29 @@ fn in_attributes(attributes: &BTreeMap<Name, Attribute>, value: Option<&Value>) 
 }
 
 /// `within` returns the paths below one element.
-fn in_nested(name: &Name, nesting: Nesting, value: Option<&Value>, within: &dyn Fn(Option<&Value>) -> Vec<Path>) -> Vec<Path> {
+fn in_nested(
+    name: &Name,
+    nesting: Nesting,
+    value: Option<&Value>,
+    within: &dyn Fn(Option<&Value>) -> Vec<Path>,
+) -> Vec<Path> {
     let whole = Path::attribute(name.clone());
-    let below = |above: Path, element| within(element).into_iter().map(move |path| Path([above.steps(), path.steps()].concat()));
+    let below = |above: Path, element| {
+        within(element)
+            .into_iter()
+            .map(move |path| Path([above.steps(), path.steps()].concat()))
+    };
     match (nesting, value) {
         _ if is_among(last_word(name), CARRIERS) => vec![whole],
         (Nesting::Single | Nesting::Group, _) => below(whole, value).collect(),
-        (Nesting::List | Nesting::Set, Some(Value::List(elements))) => {
-            (0..).zip(elements).flat_map(|(index, element)| below(whole.then(PathStep::Index(index)), Some(element))).collect()
-        }
+        (Nesting::List | Nesting::Set, Some(Value::List(elements))) => (0..)
+            .zip(elements)
+            .flat_map(|(index, element)| below(whole.then(PathStep::Index(index)), Some(element)))
+            .collect(),
         _ if within(None).is_empty() => Vec::new(),
-        (Nesting::List | Nesting::Set, None) => (0..LISTED).flat_map(|index| below(whole.then(PathStep::Index(index)), None)).collect(),
+        (Nesting::List | Nesting::Set, None) => (0..LISTED)
+            .flat_map(|index| below(whole.then(PathStep::Index(index)), None))
+            .collect(),
         _ => vec![whole],
     }
 }
@@ -86,40 +119,65 @@ fn last_word(name: &str) -> &str {
 fn is_credential(name: &str, kind: &Type) -> bool {
     match kind {
         // A bare `key` is just as often the name of a tag.
-        Type::String => name != "key" && (is_secret_name(name) || is_connection_string(name) || name == "config_file_content"),
+        Type::String => {
+            name != "key"
+                && (is_secret_name(name)
+                    || is_connection_string(name)
+                    || name == "config_file_content")
+        }
         Type::Bool | Type::Number => false,
         _ => is_among(last_word(name), CARRIERS) || is_secret_name(name),
     }
 }
 
 fn is_secret_name(name: &str) -> bool {
-    let word = name.rsplit(['_', '-']).find(|word| !is_among(word, FORMS)).unwrap_or(name);
+    let word = name
+        .rsplit(['_', '-'])
+        .find(|word| !is_among(word, FORMS))
+        .unwrap_or(name);
     // A certificate authority is public.
     (is_among(word, SECRET) || is_among(word, MORE_SECRETS)) && !has_word(name, "ca")
 }
 
 /// Adds the paths of the strings and lists whose values look like credentials.
 fn add_embedded(path: &Path, value: &Value, found: &mut Vec<Path>) {
-    let is_secret_flag = |word: &str| word.starts_with("--") && is_secret_name(word.split('=').next().unwrap_or(word));
+    let is_secret_flag = |word: &str| {
+        word.starts_with("--") && is_secret_name(word.split('=').next().unwrap_or(word))
+    };
     match value {
         _ if found.contains(path) => {}
         Value::String(text) if has_password(text) => found.push(path.clone()),
-        Value::List(elements) if elements.iter().filter_map(Value::as_str).any(|word| is_secret_flag(word) || has_password(word)) => {
+        Value::List(elements)
+            if elements
+                .iter()
+                .filter_map(Value::as_str)
+                .any(|word| is_secret_flag(word) || has_password(word)) =>
+        {
             found.push(path.clone());
         }
-        Value::List(elements) => (0..).zip(elements).for_each(|(index, element)| add_embedded(&path.then(PathStep::Index(index)), element, found)),
-        Value::Map(entries) => entries.iter().for_each(|(name, entry)| add_embedded(&path.then(PathStep::Attribute(name.clone())), entry, found)),
+        Value::List(elements) => (0..).zip(elements).for_each(|(index, element)| {
+            add_embedded(&path.then(PathStep::Index(index)), element, found)
+        }),
+        Value::Map(entries) => entries.iter().for_each(|(name, entry)| {
+            add_embedded(&path.then(PathStep::Attribute(name.clone())), entry, found)
+        }),
         _ => {}
     }
 }
 
 /// Whether a URL has a password, a token in the place of its user, or a parameter such as `token=`.
 fn has_password(text: &str) -> bool {
-    let Some((scheme, rest)) = text.split_once("://") else { return false };
+    let Some((scheme, rest)) = text.split_once("://") else {
+        return false;
+    };
     let user = rest.split_once('@').map(|(user, _)| user);
-    let mut parameters = rest.split(['?', '&', ';']).skip(1).filter_map(|parameter| parameter.split_once('='));
+    let mut parameters = rest
+        .split(['?', '&', ';'])
+        .skip(1)
+        .filter_map(|parameter| parameter.split_once('='));
     user.is_some_and(|user| user.contains(':') || scheme.starts_with("http") && !user.contains('/'))
-        || parameters.any(|(name, _)| is_secret_name(name) || is_among(last_word(name), "sig signature"))
+        || parameters
+            .any(|(name, _)| is_secret_name(name) || is_among(last_word(name), "sig signature"))
 }
 
 #[cfg(test)]
@@ -130,37 +188,74 @@ mod tests {
 
     fn schema() -> Block {
         let of = |kind| Attribute::new(AttributeKind::Type(kind));
-        let texts = |names: &str| -> BTreeMap<Name, Attribute> { names.split(' ').map(|name| (name.into(), of(Type::String))).collect() };
-        let nested = |nesting, attributes| Attribute::new(AttributeKind::Nested(nesting, attributes));
+        let texts = |names: &str| -> BTreeMap<Name, Attribute> {
+            names
+                .split(' ')
+                .map(|name| (name.into(), of(Type::String)))
+                .collect()
+        };
+        let nested =
+            |nesting, attributes| Attribute::new(AttributeKind::Nested(nesting, attributes));
         let mut exec = texts("command");
-        exec.extend([("env".into(), of(Type::Map(Type::String.into()))), ("args".into(), of(Type::List(Type::String.into())))]);
+        exec.extend([
+            ("env".into(), of(Type::Map(Type::String.into()))),
+            ("args".into(), of(Type::List(Type::String.into()))),
+        ]);
         let mut cluster = texts("host token client_key cluster_ca_certificate");
         cluster.insert("exec".into(), nested(Nesting::Single, exec));
-        let mut attributes = texts("address proxy_url secret_id key_pem key_file token_name key dsn");
+        let mut attributes =
+            texts("address proxy_url secret_id key_pem key_file token_name key dsn");
         attributes.extend([
             ("kubernetes".into(), nested(Nesting::Single, cluster)),
-            ("registries".into(), nested(Nesting::List, texts("url password"))),
+            (
+                "registries".into(),
+                nested(Nesting::List, texts("url password")),
+            ),
             ("headers".into(), nested(Nesting::List, texts("name value"))),
-            ("marked".into(), Attribute { sensitive: true, ..of(Type::Number) }),
+            (
+                "marked".into(),
+                Attribute {
+                    sensitive: true,
+                    ..of(Type::Number)
+                },
+            ),
             ("use_token".into(), of(Type::Bool)),
         ]);
-        Block { attributes, ..Block::default() }
+        Block {
+            attributes,
+            ..Block::default()
+        }
     }
 
     fn shown(paths: &[Path]) -> String {
-        paths.iter().map(Path::to_string).collect::<Vec<_>>().join(" ")
+        paths
+            .iter()
+            .map(Path::to_string)
+            .collect::<Vec<_>>()
+            .join(" ")
     }
 
     #[test]
     fn a_schema_tells_credentials_at_any_depth() {
-        let registries: Vec<String> = (0..LISTED).map(|index| format!("registries[{index}].password")).collect();
-        let expected = "dsn headers key_pem kubernetes.client_key kubernetes.exec.env kubernetes.token marked";
-        assert_eq!(shown(&credentials(&schema())), format!("{expected} {} secret_id", registries.join(" ")));
+        let registries: Vec<String> = (0..LISTED)
+            .map(|index| format!("registries[{index}].password"))
+            .collect();
+        let expected =
+            "dsn headers key_pem kubernetes.client_key kubernetes.exec.env kubernetes.token marked";
+        assert_eq!(
+            shown(&credentials(&schema())),
+            format!("{expected} {} secret_id", registries.join(" "))
+        );
     }
 
     #[test]
     fn a_configuration_also_tells_those_in_urls_and_arguments() {
-        let found = |config| shown(&credentials_in(&schema(), &pravo_model::json::decode(&config, &schema().value_type()).unwrap()));
+        let found = |config| {
+            shown(&credentials_in(
+                &schema(),
+                &pravo_model::json::decode(&config, &schema().value_type()).unwrap(),
+            ))
+        };
         let mut registries = vec![json!({"url": "oci://example.com"}); 20];
         registries.push(json!({"url": "oci://me:pw@example.com", "password": "pw"}));
         let exec = json!({"args": ["get-token", "--client-secret", "s"]});
@@ -171,6 +266,11 @@ mod tests {
             "registries[20].password address kubernetes.exec.args proxy_url registries[20].url"
         );
         let exec = json!({"args": ["get-token", "--cluster-name", "a"], "env": {}});
-        assert_eq!(found(json!({"address": "ssh://me@host", "headers": [], "kubernetes": {"exec": exec, "cluster_ca_certificate": "pem"}})), "");
+        assert_eq!(
+            found(
+                json!({"address": "ssh://me@host", "headers": [], "kubernetes": {"exec": exec, "cluster_ca_certificate": "pem"}})
+            ),
+            ""
+        );
     }
 }

@@ -1,8 +1,8 @@
 //! The types of the values that a provider computes for dynamic attributes.
 //!
-//! A `Value` does not distinguish a list from a tuple, or a map from an object, but a provider expects to get its values back with their
-//! original types. The types are therefore taken from its responses and stored with its private bytes. Only top-level attributes of
-//! resources are covered.
+//! A `Value` does not distinguish a list from a tuple, or a map from an object, but a provider
+//! expects to get its values back with their original types. The types are therefore taken from its
+//! responses and stored with its private bytes. Only top-level attributes of resources are covered.
 
 use std::collections::BTreeMap;
 
@@ -27,12 +27,18 @@ fn is_computed_dynamic(attribute: &Attribute) -> bool {
 
 /// The types in a response. It must have been decoded before, which limits its depth.
 pub(crate) fn types_in(answer: &DynamicValue, block: &Block) -> Option<Types> {
-    block.attributes.values().find(|attribute| is_computed_dynamic(attribute))?;
+    block
+        .attributes
+        .values()
+        .find(|attribute| is_computed_dynamic(attribute))?;
     let mut rest = answer.msgpack.as_slice();
     let mut types = Types::new();
     for _ in 0..read::read_map_len(&mut rest).ok()? {
         let name: Name = rmp_serde::from_read(&mut rest).ok()?;
-        if let Some(mut pair) = rest.strip_prefix(&[PAIR]).filter(|_| block.attributes.get(&name).is_some_and(is_computed_dynamic)) {
+        if let Some(mut pair) = rest
+            .strip_prefix(&[PAIR])
+            .filter(|_| block.attributes.get(&name).is_some_and(is_computed_dynamic))
+        {
             let length = usize::try_from(read::read_bin_len(&mut pair).ok()?).ok()?;
             types.insert(name, json::decode_type_bytes(pair.get(..length)?).ok()?);
         }
@@ -44,10 +50,20 @@ pub(crate) fn types_in(answer: &DynamicValue, block: &Block) -> Option<Types> {
 /// Encodes an object, with these types for the attributes whose values have them.
 pub(crate) fn encode(object: &Value, kind: &Type, types: &Types) -> Result<Option<DynamicValue>> {
     let typed = match (object, kind) {
-        (Value::Map(_), Type::Object(attributes)) if !types.is_empty() => encode_attributes(object, attributes, types),
+        (Value::Map(_), Type::Object(attributes)) if !types.is_empty() => {
+            encode_attributes(object, attributes, types)
+        }
         _ => None,
     };
-    typed.map_or_else(|| wire::encode(object, kind), |msgpack| Ok(Some(DynamicValue { msgpack, json: Vec::new() })))
+    typed.map_or_else(
+        || wire::encode(object, kind),
+        |msgpack| {
+            Ok(Some(DynamicValue {
+                msgpack,
+                json: Vec::new(),
+            }))
+        },
+    )
 }
 
 fn encode_attributes(object: &Value, attributes: &Types, types: &Types) -> Option<Vec<u8>> {
@@ -56,11 +72,18 @@ fn encode_attributes(object: &Value, attributes: &Types, types: &Types) -> Optio
     for (name, declared) in attributes {
         let value = object.attribute(name);
         let plain = wire::encode(value, declared).ok()??.msgpack;
-        let typed = types.get(name).filter(|_| *declared == Type::Dynamic).and_then(|kind| encode_pair(value, kind));
+        let typed = types
+            .get(name)
+            .filter(|_| *declared == Type::Dynamic)
+            .and_then(|kind| encode_pair(value, kind));
         // A type that belongs to another value could add attributes or merge elements.
         let meaning = |encoded: &[u8]| msgpack::decode(encoded, declared, Limits::default());
         write::write_str(&mut bytes, name).ok()?;
-        bytes.extend(typed.filter(|typed| meaning(typed) == meaning(&plain)).unwrap_or(plain));
+        bytes.extend(
+            typed
+                .filter(|typed| meaning(typed) == meaning(&plain))
+                .unwrap_or(plain),
+        );
     }
     Some(bytes)
 }
@@ -78,17 +101,34 @@ mod tests {
 
     #[test]
     fn a_type_is_kept_while_the_value_has_it() {
-        let attribute = Attribute { computed: true, ..Attribute::new(AttributeKind::Type(Type::Dynamic)) };
-        let block = Block { attributes: [("a".into(), attribute.clone()), ("b".into(), attribute)].into(), ..Block::default() };
+        let attribute = Attribute {
+            computed: true,
+            ..Attribute::new(AttributeKind::Type(Type::Dynamic))
+        };
+        let block = Block {
+            attributes: [("a".into(), attribute.clone()), ("b".into(), attribute)].into(),
+            ..Block::default()
+        };
         let value = Value::object([("key", "text".into())]);
         let object = Value::object([("a", Value::Unknown), ("b", value.clone())]);
         let sent_as = |kind: &Type| {
-            let encoded = encode(&object, &block.value_type(), &[("b".into(), kind.clone())].into()).unwrap().unwrap();
+            let encoded = encode(
+                &object,
+                &block.value_type(),
+                &[("b".into(), kind.clone())].into(),
+            )
+            .unwrap()
+            .unwrap();
             types_in(&encoded, &block).unwrap()["b"].clone()
         };
         let map = Type::Map(Box::new(Type::String));
         assert_eq!(sent_as(&map), map);
         assert_eq!(sent_as(&Type::Bool), Type::implied(&value));
-        assert_eq!(sent_as(&Type::Object([("key".into(), Type::String), ("more".into(), Type::String)].into())), Type::implied(&value));
+        assert_eq!(
+            sent_as(&Type::Object(
+                [("key".into(), Type::String), ("more".into(), Type::String)].into()
+            )),
+            Type::implied(&value)
+        );
     }
 }

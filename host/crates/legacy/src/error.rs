@@ -19,7 +19,11 @@ pub(crate) struct Error {
 
 impl Error {
     pub(crate) fn new(kind: FailureKind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into(), detail: String::new() }
+        Self {
+            kind,
+            message: message.into(),
+            detail: String::new(),
+        }
     }
 
     /// The request was not sent, so nothing has changed.
@@ -36,11 +40,21 @@ impl Error {
     }
 
     pub(crate) fn with_detail(self, detail: impl Into<String>) -> Self {
-        Self { detail: detail.into(), ..self }
+        Self {
+            detail: detail.into(),
+            ..self
+        }
     }
 
     pub(crate) fn of(self, provider: &str) -> ProviderFailure {
-        let message = one_line(&format!("provider {provider} {}", self.message), MAX_SUMMARY);
-        ProviderFailure { kind: self.kind, message, detail: printable(self.detail.trim(), MAX_DETAIL) }
+        let message = one_line(
+            &format!("provider {provider} {}", self.message),
+            MAX_SUMMARY,
+        );
+        ProviderFailure {
+            kind: self.kind,
+            message,
+            detail: printable(self.detail.trim(), MAX_DETAIL),
+        }
     }
 }

@@ -1,12 +1,14 @@
 //! Runs Terraform's binary providers behind the `Provider` trait.
 //!
-//! A [`Binary`] creates providers. Providers with the same grants and configuration share a `Session`. It starts a confined `Plugin`
-//! process on the first call, restarts it after a crash, and stops it when it is idle. All of this needs a tokio runtime.
+//! A [`Binary`] creates providers. Providers with the same grants and configuration share a
+//! `Session`. It starts a confined `Plugin` process on the first call, restarts it after a crash,
+//! and stops it when it is idle. All of this needs a tokio runtime.
 //!
-//! A process is configured at most once and never outlives pravo. Everything that it sends is limited in size and escaped.
+//! A process is configured at most once and never outlives pravo. Everything that it sends is
+//! limited in size and escaped.
 //!
-//! Where binaries come from is the job of `pravo-registry`. `pravo-engine` checks plans and results for all kinds of provider, and
-//! `pravo-net` reads kubeconfigs and AWS profiles.
+//! Where binaries come from is the job of `pravo-registry`. `pravo-engine` checks plans and results
+//! for all kinds of provider, and `pravo-net` reads kubeconfigs and AWS profiles.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -76,5 +78,7 @@ pub mod proto {
 
 /// Locks a mutex whose data stays consistent even if a holder panics.
 fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+    mutex
+        .lock()
+        .unwrap_or_else(std::sync::PoisonError::into_inner)
 }

@@ -26,6 +26,10 @@ pub(crate) struct Program {
 
 impl Program {
     pub(crate) fn cannot_start(&self, reason: &str) -> Error {
-        Error::unavailable(format!("{} cannot be started: {}: {reason}", self.version, self.executable.display()))
+        Error::unavailable(format!(
+            "{} cannot be started: {}: {reason}",
+            self.version,
+            self.executable.display()
+        ))
     }
 }

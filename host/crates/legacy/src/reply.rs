@@ -19,17 +19,33 @@ pub(crate) fn is_error(diagnostic: &Diagnostic) -> bool {
 
 pub(crate) fn new<T>(value: Option<T>, mut diagnostics: Vec<Diagnostic>) -> Reply<T> {
     diagnostics.sort_by_key(|diagnostic| !is_error(diagnostic));
-    Reply { value, diagnostics: diagnostics.into_iter().take(MAX_DIAGNOSTICS).map(convert).collect() }
+    Reply {
+        value,
+        diagnostics: diagnostics
+            .into_iter()
+            .take(MAX_DIAGNOSTICS)
+            .map(convert)
+            .collect(),
+    }
 }
 
 /// The reply to a call that has no result.
 pub(crate) fn done(diagnostics: Vec<Diagnostic>) -> Reply<()> {
-    new((!diagnostics.iter().any(is_error)).then_some(()), diagnostics)
+    new(
+        (!diagnostics.iter().any(is_error)).then_some(()),
+        diagnostics,
+    )
 }
 
 /// Makes a call unless one of pravo's own findings is an error, and adds the findings to its reply.
-pub(crate) async fn unless_refused<T>(findings: Vec<ProviderDiagnostic>, call: impl Future<Output = Result<Reply<T>>>) -> Result<Reply<T>> {
-    let mut reply = Reply { value: None, diagnostics: findings };
+pub(crate) async fn unless_refused<T>(
+    findings: Vec<ProviderDiagnostic>,
+    call: impl Future<Output = Result<Reply<T>>>,
+) -> Result<Reply<T>> {
+    let mut reply = Reply {
+        value: None,
+        diagnostics: findings,
+    };
     if !reply.has_errors() {
         let answered = call.await?;
         reply.value = answered.value;
@@ -39,11 +55,17 @@ pub(crate) async fn unless_refused<T>(findings: Vec<ProviderDiagnostic>, call: i
 }
 
 /// The reply to a call whose result counts only if it has neither failed nor been deferred.
-pub(crate) fn decoded<T>(diagnostics: Vec<Diagnostic>, deferred: Option<Deferred>, decode: impl FnOnce() -> Result<T>) -> Result<Reply<T>> {
+pub(crate) fn decoded<T>(
+    diagnostics: Vec<Diagnostic>,
+    deferred: Option<Deferred>,
+    decode: impl FnOnce() -> Result<T>,
+) -> Result<Reply<T>> {
     let mut reply = new(None, diagnostics);
     match deferred {
         _ if reply.has_errors() => {}
-        Some(deferred) => reply.diagnostics.extend(Reply::<T>::deferred(explain(deferred.reason())).diagnostics),
+        Some(deferred) => reply
+            .diagnostics
+            .extend(Reply::<T>::deferred(explain(deferred.reason())).diagnostics),
         None => reply.value = Some(decode()?),
     }
     Ok(reply)
@@ -52,29 +74,45 @@ pub(crate) fn decoded<T>(diagnostics: Vec<Diagnostic>, deferred: Option<Deferred
 /// Turns the errors of a call that pravo makes on its own into a failure.
 pub(crate) fn require_success(diagnostics: &[Diagnostic], message: &str) -> Result<()> {
     match diagnostics.iter().find(|diagnostic| is_error(diagnostic)) {
-        Some(error) => Err(Error::unavailable(format!("{message}: {}", error.summary)).with_detail(&error.detail)),
+        Some(error) => {
+            Err(Error::unavailable(format!("{message}: {}", error.summary))
+                .with_detail(&error.detail))
+        }
         None => Ok(()),
     }
 }
 
 pub(crate) fn path(path: AttributePath) -> Path {
-    let steps = path.steps.into_iter().take(pravo_model::codec::MAX_DEPTH).map_while(|step| match step.selector? {
-        Selector::AttributeName(name) => Some(PathStep::Attribute(name.into())),
-        Selector::ElementKeyString(key) => Some(PathStep::Key(key.into())),
-        Selector::ElementKeyInt(index) => index.try_into().ok().map(PathStep::Index),
-    });
+    let steps = path
+        .steps
+        .into_iter()
+        .take(pravo_model::codec::MAX_DEPTH)
+        .map_while(|step| match step.selector? {
+            Selector::AttributeName(name) => Some(PathStep::Attribute(name.into())),
+            Selector::ElementKeyString(key) => Some(PathStep::Key(key.into())),
+            Selector::ElementKeyInt(index) => index.try_into().ok().map(PathStep::Index),
+        });
     Path(steps.collect())
 }
 
 fn convert(diagnostic: Diagnostic) -> ProviderDiagnostic {
     // The old SDK puts whole errors of several lines into the summary.
-    let (summary, more) = diagnostic.summary.trim().split_once('\n').unwrap_or((diagnostic.summary.trim(), ""));
+    let (summary, more) = diagnostic
+        .summary
+        .trim()
+        .split_once('\n')
+        .unwrap_or((diagnostic.summary.trim(), ""));
     let summary = one_line(summary, MAX_SUMMARY);
     let mut detail = printable(format!("{more}\n{}", diagnostic.detail).trim(), MAX_DETAIL);
     if let Some(hint) = crate::confine::hint(&summary).or_else(|| crate::confine::hint(&detail)) {
         detail = format!("{detail}\n{hint}").trim_start().to_owned();
     }
-    ProviderDiagnostic { error: is_error(&diagnostic), summary, detail, path: diagnostic.attribute.map(path).unwrap_or_default() }
+    ProviderDiagnostic {
+        error: is_error(&diagnostic),
+        summary,
+        detail,
+        path: diagnostic.attribute.map(path).unwrap_or_default(),
+    }
 }
 
 fn explain(reason: Reason) -> &'static str {

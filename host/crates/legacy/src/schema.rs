@@ -12,7 +12,8 @@ use crate::error::MAX_DETAIL;
 use crate::proto;
 use crate::rpc::Protocol;
 
-/// The block of the provider's configuration that holds what Terraform modules set in `provider_meta`.
+/// The block of the provider's configuration that holds what Terraform modules set in
+/// `provider_meta`.
 pub(crate) const PROVIDER_META: &str = "provider_meta";
 
 const MAX_NAME: usize = 256;
@@ -34,16 +35,33 @@ pub(crate) fn convert(
     }
     let mut provider = reader.schema(response.provider.unwrap_or_default())?.block;
     make_optional(&mut provider);
-    let meta = response.provider_meta.and_then(|schema| schema.block).map(|block| reader.block(block)).transpose()?;
+    let meta = response
+        .provider_meta
+        .and_then(|schema| schema.block)
+        .map(|block| reader.block(block))
+        .transpose()?;
     let features = TerraformFeatures {
         schema_optional: capabilities.get_provider_schema_optional,
         moves: capabilities.move_resource_state,
         generates_config: capabilities.generate_resource_config,
         provider_meta: meta.as_ref().map(Block::value_type),
-        variadic: response.functions.iter().filter(|(_, function)| function.variadic_parameter.is_some()).map(|(name, _)| name.clone()).collect(),
+        variadic: response
+            .functions
+            .iter()
+            .filter(|(_, function)| function.variadic_parameter.is_some())
+            .map(|(name, _)| name.clone())
+            .collect(),
     };
     if let Some(block) = meta.filter(|block| has_attributes(&block.value_type())) {
-        provider.blocks.insert(PROVIDER_META.into(), NestedBlock { nesting: Nesting::Single, block, min_items: 0, max_items: 0 });
+        provider.blocks.insert(
+            PROVIDER_META.into(),
+            NestedBlock {
+                nesting: Nesting::Single,
+                block,
+                min_items: 0,
+                max_items: 0,
+            },
+        );
     }
     Ok(ProviderSchema {
         format: SCHEMA_FORMAT,
@@ -53,7 +71,9 @@ pub(crate) fn convert(
         ephemerals: named(response.ephemerals, |schema| reader.schema(schema))?,
         functions: named(response.functions, function)?,
         lists: named(response.lists, |schema| reader.schema(schema))?,
-        actions: named(response.actions, |action| reader.schema(action.schema.unwrap_or_default()))?,
+        actions: named(response.actions, |action| {
+            reader.schema(action.schema.unwrap_or_default())
+        })?,
         terraform: Some(features),
         ..ProviderSchema::default()
     })
@@ -63,23 +83,39 @@ pub(crate) fn has_attributes(kind: &Type) -> bool {
     matches!(kind, Type::Object(attributes) if !attributes.is_empty())
 }
 
-/// Whether a configuration attribute is required can depend on the environment of the process, so that check is left to the provider.
+/// Whether a configuration attribute is required can depend on the environment of the process, so
+/// that check is left to the provider.
 fn make_optional(block: &mut Block) {
     for attribute in block.attributes.values_mut() {
         attribute.optional |= std::mem::take(&mut attribute.required);
     }
-    block.blocks.values_mut().for_each(|nested| make_optional(&mut nested.block));
+    block
+        .blocks
+        .values_mut()
+        .for_each(|nested| make_optional(&mut nested.block));
 }
 
 /// Converts named items. The names are checked, and errors are prefixed with them.
-fn named<K: Ord + AsRef<str> + Clone, A, B>(entries: impl IntoIterator<Item = (K, A)>, convert: impl Fn(A) -> Result<B>) -> Result<BTreeMap<K, B>> {
+fn named<K: Ord + AsRef<str> + Clone, A, B>(
+    entries: impl IntoIterator<Item = (K, A)>,
+    convert: impl Fn(A) -> Result<B>,
+) -> Result<BTreeMap<K, B>> {
     let mut converted = BTreeMap::new();
     for (key, entry) in entries {
         let name = key.as_ref();
         if name.is_empty() || name.starts_with('$') || one_line(name, MAX_NAME) != name {
-            return Err(format!("\"{}\" is not a valid name", one_line(name, MAX_NAME)));
+            return Err(format!(
+                "\"{}\" is not a valid name",
+                one_line(name, MAX_NAME)
+            ));
         }
-        if converted.insert(key.clone(), convert(entry).map_err(|problem| format!("{name}: {problem}"))?).is_some() {
+        if converted
+            .insert(
+                key.clone(),
+                convert(entry).map_err(|problem| format!("{name}: {problem}"))?,
+            )
+            .is_some()
+        {
             return Err(format!("{name} is declared twice"));
         }
     }
@@ -97,19 +133,41 @@ impl Reader {
         if self.depth >= MAX_DEPTH / 2 {
             return Err(format!("it is nested more than {} deep", self.depth));
         }
-        Ok(Self { depth: self.depth + 1, ..self })
+        Ok(Self {
+            depth: self.depth + 1,
+            ..self
+        })
     }
 
     fn schema(self, schema: proto::Schema) -> Result<ResourceSchema> {
-        Ok(ResourceSchema { version: count(schema.version)?, block: self.block(schema.block.unwrap_or_default())?, ..ResourceSchema::default() })
+        Ok(ResourceSchema {
+            version: count(schema.version)?,
+            block: self.block(schema.block.unwrap_or_default())?,
+            ..ResourceSchema::default()
+        })
     }
 
     fn block(self, block: proto::Block) -> Result<Block> {
         let attributes = self.attributes(&block.attributes)?;
-        let blocks = named(block.block_types.into_iter().map(|nested| (Name::new(&nested.type_name), nested)), |nested| {
-            let (nesting, min_items, max_items) = (nesting(nested.nesting())?, count(nested.min_items)?, count(nested.max_items)?);
-            Ok(NestedBlock { nesting, block: self.deeper()?.block(nested.block.unwrap_or_default())?, min_items, max_items })
-        })?;
+        let blocks = named(
+            block
+                .block_types
+                .into_iter()
+                .map(|nested| (Name::new(&nested.type_name), nested)),
+            |nested| {
+                let (nesting, min_items, max_items) = (
+                    nesting(nested.nesting())?,
+                    count(nested.min_items)?,
+                    count(nested.max_items)?,
+                );
+                Ok(NestedBlock {
+                    nesting,
+                    block: self.deeper()?.block(nested.block.unwrap_or_default())?,
+                    min_items,
+                    max_items,
+                })
+            },
+        )?;
         if let Some(name) = blocks.keys().find(|name| attributes.contains_key(*name)) {
             return Err(format!("{name} is both an attribute and a block"));
         }
@@ -122,20 +180,35 @@ impl Reader {
     }
 
     fn attributes(self, encoded: &[Vec<u8>]) -> Result<BTreeMap<Name, Attribute>> {
-        let decoded = encoded.iter().map(|bytes| decode::<proto::Attribute>(bytes).map(|shared| (Name::new(&shared.name), (shared, bytes))));
-        named(decoded.collect::<Result<Vec<_>>>()?, |(shared, bytes)| self.attribute(&shared, bytes))
+        let decoded = encoded.iter().map(|bytes| {
+            decode::<proto::Attribute>(bytes)
+                .map(|shared| (Name::new(&shared.name), (shared, bytes)))
+        });
+        named(decoded.collect::<Result<Vec<_>>>()?, |(shared, bytes)| {
+            self.attribute(&shared, bytes)
+        })
     }
 
     fn attribute(self, shared: &proto::Attribute, bytes: &[u8]) -> Result<Attribute> {
         let rest = match self.protocol {
             Protocol::V6 => decode(bytes)?,
             Protocol::V5 => {
-                let proto::Attribute5 { write_only, deprecation_message } = decode(bytes)?;
-                proto::Attribute6 { nested_type: None, write_only, deprecation_message }
+                let proto::Attribute5 {
+                    write_only,
+                    deprecation_message,
+                } = decode(bytes)?;
+                proto::Attribute6 {
+                    nested_type: None,
+                    write_only,
+                    deprecation_message,
+                }
             }
         };
         let kind = match rest.nested_type {
-            Some(nested) => AttributeKind::Nested(nesting(nested.nesting())?, self.deeper()?.attributes(&nested.attributes)?),
+            Some(nested) => AttributeKind::Nested(
+                nesting(nested.nesting())?,
+                self.deeper()?.attributes(&nested.attributes)?,
+            ),
             None => AttributeKind::Type(value_type(&shared.r#type)?),
         };
         Ok(Attribute {
@@ -152,18 +225,43 @@ impl Reader {
 }
 
 fn identity(schema: proto::IdentitySchema) -> Result<IdentitySchema> {
-    let attributes = named(schema.attributes.iter().map(|attribute| (Name::new(&attribute.name), attribute)), |attribute| {
-        let (required, kind) = (attribute.required_for_import, AttributeKind::Type(value_type(&attribute.r#type)?));
-        Ok(Attribute { required, optional: !required, description: prose(&attribute.description), ..Attribute::new(kind) })
-    })?;
-    Ok(IdentitySchema { version: count(schema.version)?, block: Block { attributes, ..Block::default() } })
+    let attributes = named(
+        schema
+            .attributes
+            .iter()
+            .map(|attribute| (Name::new(&attribute.name), attribute)),
+        |attribute| {
+            let (required, kind) = (
+                attribute.required_for_import,
+                AttributeKind::Type(value_type(&attribute.r#type)?),
+            );
+            Ok(Attribute {
+                required,
+                optional: !required,
+                description: prose(&attribute.description),
+                ..Attribute::new(kind)
+            })
+        },
+    )?;
+    Ok(IdentitySchema {
+        version: count(schema.version)?,
+        block: Block {
+            attributes,
+            ..Block::default()
+        },
+    })
 }
 
 fn function(function: proto::Function) -> Result<FunctionSchema> {
     let mut parameters: Vec<Parameter> = Vec::new();
-    for parameter in function.parameters.iter().chain(&function.variadic_parameter) {
+    for parameter in function
+        .parameters
+        .iter()
+        .chain(&function.variadic_parameter)
+    {
         // Terraform passes arguments by position, so names may be missing or repeated.
-        let name = Some(one_line(&parameter.name, MAX_NAME)).filter(|name| !name.is_empty() && parameters.iter().all(|other| other.name != *name));
+        let name = Some(one_line(&parameter.name, MAX_NAME))
+            .filter(|name| !name.is_empty() && parameters.iter().all(|other| other.name != *name));
         parameters.push(Parameter {
             name: name.unwrap_or_else(|| format!("argument{}", parameters.len() + 1)),
             kind: value_type(&parameter.r#type)?,
@@ -172,13 +270,28 @@ fn function(function: proto::Function) -> Result<FunctionSchema> {
         });
     }
     if let Some(rest) = parameters.pop_if(|_| function.variadic_parameter.is_some()) {
-        parameters.push(Parameter { kind: Type::List(Box::new(rest.kind)), allow_null: true, ..rest });
+        parameters.push(Parameter {
+            kind: Type::List(Box::new(rest.kind)),
+            allow_null: true,
+            ..rest
+        });
     }
-    let mut description = if function.description.is_empty() { function.summary } else { function.description };
+    let mut description = if function.description.is_empty() {
+        function.summary
+    } else {
+        function.description
+    };
     if !function.deprecation_message.is_empty() {
-        description = format!("{description}\n\nDeprecated: {}", function.deprecation_message);
+        description = format!(
+            "{description}\n\nDeprecated: {}",
+            function.deprecation_message
+        );
     }
-    Ok(FunctionSchema { parameters, result: value_type(&function.result.unwrap_or_default().r#type)?, description: prose(&description) })
+    Ok(FunctionSchema {
+        parameters,
+        result: value_type(&function.result.unwrap_or_default().r#type)?,
+        description: prose(&description),
+    })
 }
 
 fn nesting(nesting: proto::Nesting) -> Result<Nesting> {
@@ -201,7 +314,9 @@ fn value_type(bytes: &[u8]) -> Result<Type> {
 }
 
 fn count(number: i64) -> Result<u64> {
-    number.try_into().map_err(|_| format!("{number} is not a valid version or count"))
+    number
+        .try_into()
+        .map_err(|_| format!("{number} is not a valid version or count"))
 }
 
 fn prose(text: &str) -> String {

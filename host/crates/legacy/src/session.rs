@@ -26,24 +26,45 @@ const IDLE: Duration = Duration::from_secs(30);
 /// How often a process that was replaced is checked for calls that still run.
 const RETIREMENT: Duration = Duration::from_millis(100);
 
-/// The release of Terraform whose protocol pravo speaks. Providers refuse versions that are too old.
+/// The release of Terraform whose protocol pravo speaks. Providers refuse versions that are too
+/// old.
 const TERRAFORM_VERSION: &str = "1.14.0";
 
 /// The sessions of one executable.
 pub(crate) struct Sessions {
     pub(crate) program: Arc<Program>,
-    /// The sessions by grants and configuration. The configuration of the unconfigured session is null.
+    /// The sessions by grants and configuration. The configuration of the unconfigured session is
+    /// null.
     open: Mutex<HashMap<(Allow, Value), Arc<Session>>>,
 }
 
 impl Sessions {
     pub(crate) fn new(program: Program) -> Self {
-        Self { program: Arc::new(program), open: Mutex::default() }
+        Self {
+            program: Arc::new(program),
+            open: Mutex::default(),
+        }
     }
 
-    pub(crate) fn get(&self, schema: &Arc<ProviderSchema>, allow: &Allow, config: &Value) -> Arc<Session> {
-        let new = || Arc::new(Session::new(Arc::clone(&self.program), Arc::clone(schema), allow.clone(), config.clone()));
-        Arc::clone(lock(&self.open).entry((allow.clone(), config.clone())).or_insert_with(new))
+    pub(crate) fn get(
+        &self,
+        schema: &Arc<ProviderSchema>,
+        allow: &Allow,
+        config: &Value,
+    ) -> Arc<Session> {
+        let new = || {
+            Arc::new(Session::new(
+                Arc::clone(&self.program),
+                Arc::clone(schema),
+                allow.clone(),
+                config.clone(),
+            ))
+        };
+        Arc::clone(
+            lock(&self.open)
+                .entry((allow.clone(), config.clone()))
+                .or_insert_with(new),
+        )
     }
 }
 
@@ -87,9 +108,19 @@ pub(crate) struct Running {
 }
 
 impl Session {
-    pub(crate) fn new(program: Arc<Program>, schema: Arc<ProviderSchema>, allow: Allow, config: Value) -> Self {
+    pub(crate) fn new(
+        program: Arc<Program>,
+        schema: Arc<ProviderSchema>,
+        allow: Allow,
+        config: Value,
+    ) -> Self {
         let (slot, alive) = (tokio::sync::Mutex::default(), watch::Sender::new(()));
-        let inputs = Inputs::new(&program.name, &program.root, Arc::clone(&schema), &program.environment);
+        let inputs = Inputs::new(
+            &program.name,
+            &program.root,
+            Arc::clone(&schema),
+            &program.environment,
+        );
         Self {
             program,
             schema,
@@ -109,7 +140,11 @@ impl Session {
     pub(crate) async fn validate_config(self: &Arc<Self>) -> Result<Reply<()>> {
         let running = self.started().await?;
         let validate = async { Ok(reply::done(self.validate_once(&running).await?.clone())) };
-        reply::unless_refused(self.check(&running, Owner::Provider, &self.config), validate).await
+        reply::unless_refused(
+            self.check(&running, Owner::Provider, &self.config),
+            validate,
+        )
+        .await
     }
 
     pub(crate) async fn configure(self: &Arc<Self>) -> Result<Reply<()>> {
@@ -117,20 +152,36 @@ impl Session {
         let mut refusals = self.check(&running, Owner::Provider, &self.config);
         // Validation has already reported the warnings.
         refusals.retain(|diagnostic| diagnostic.error);
-        reply::unless_refused(refusals, async { Ok(reply::done(self.configure_once(&running).await?)) }).await
+        reply::unless_refused(refusals, async {
+            Ok(reply::done(self.configure_once(&running).await?))
+        })
+        .await
     }
 
-    /// Diagnostics for the files and variables that a configuration needs and the confinement would withhold.
-    pub(crate) fn check(&self, running: &Running, owner: Owner<'_>, config: &Value) -> Vec<ProviderDiagnostic> {
+    /// Diagnostics for the files and variables that a configuration needs and the confinement would
+    /// withhold.
+    pub(crate) fn check(
+        &self,
+        running: &Running,
+        owner: Owner<'_>,
+        config: &Value,
+    ) -> Vec<ProviderDiagnostic> {
         if running.plugin.is_reattached() {
             return Vec::new();
         }
         if let (Owner::Body(kind, type_name), Some(_)) = (owner, &running.policy.gateway)
             && let Some(reason) = gateway::unsupported(&self.program, kind, type_name)
         {
-            return Reply::<()>::error(format!("{type_name} cannot work behind the gateway: {reason}")).diagnostics;
+            return Reply::<()>::error(format!(
+                "{type_name} cannot work behind the gateway: {reason}"
+            ))
+            .diagnostics;
         }
-        let config = if matches!(owner, Owner::Provider) { self.config_of(running) } else { config };
+        let config = if matches!(owner, Owner::Provider) {
+            self.config_of(running)
+        } else {
+            config
+        };
         let mut diagnostics = inputs::check(&self.inputs, owner, config, &running.policy);
         if matches!(owner, Owner::Provider) {
             diagnostics.extend(inputs::check_variables(&running.policy));
@@ -138,7 +189,8 @@ impl Session {
         diagnostics
     }
 
-    /// Notes the configuration or the record that a call is about to give to a process behind the gateway.
+    /// Notes the configuration or the record that a call is about to give to a process behind the
+    /// gateway.
     pub(crate) fn give(&self, running: &Running, value: &Value) {
         if let Some(setup) = &running.policy.gateway {
             self.disclosure.give(value, setup.gateway.gate());
@@ -152,15 +204,25 @@ impl Session {
         }
     }
 
-    /// Adds a warning to the first reply after a process has turned out to have been given a credential.
+    /// Adds a warning to the first reply after a process has turned out to have been given a
+    /// credential.
     pub(crate) fn warned<T>(&self, running: &Running, mut reply: Reply<T>) -> Reply<T> {
-        reply.diagnostics.extend(running.policy.gateway.as_ref().and_then(|setup| self.disclosure.warning(&self.program.name, setup.gateway.gate())));
+        reply
+            .diagnostics
+            .extend(running.policy.gateway.as_ref().and_then(|setup| {
+                self.disclosure
+                    .warning(&self.program.name, setup.gateway.gate())
+            }));
         reply
     }
 
-    /// Fails if the result of a provider behind the gateway contains a placeholder or a masked credential.
+    /// Fails if the result of a provider behind the gateway contains a placeholder or a masked
+    /// credential.
     pub(crate) fn check_result(&self, result: &Value) -> Result<()> {
-        self.is_behind_gateway().then(|| placeholder::error_in(result)).flatten().map_or(Ok(()), Err)
+        self.is_behind_gateway()
+            .then(|| placeholder::error_in(result))
+            .flatten()
+            .map_or(Ok(()), Err)
     }
 
     pub(crate) fn is_behind_gateway(&self) -> bool {
@@ -171,24 +233,37 @@ impl Session {
         &self.program.name
     }
 
-    /// Returns a configured process. A new one is started if the last one has crashed, was stopped, was refused by the gateway, or is
-    /// older than one of its granted files.
+    /// Returns a configured process. A new one is started if the last one has crashed, was stopped,
+    /// was refused by the gateway, or is older than one of its granted files.
     pub(crate) async fn lease(self: &Arc<Self>) -> Result<ProcessHandle> {
         let prepare = async {
             let running = self.started().await?;
             if !self.config.is_null() {
-                reply::require_success(&self.configure_once(&running).await?, "refused its configuration after a restart")?;
+                reply::require_success(
+                    &self.configure_once(&running).await?,
+                    "refused its configuration after a restart",
+                )?;
             }
             Ok(running)
         };
         // However this fails, the caller's request has not been sent.
-        prepare.await.map_err(|error| Error { kind: FailureKind::Unavailable, ..error })
+        prepare.await.map_err(|error| Error {
+            kind: FailureKind::Unavailable,
+            ..error
+        })
     }
 
     pub(crate) async fn stop(&self) {
         // Only a starting process holds the slot for long, and in that case no call is running.
-        let Ok(slot) = tokio::time::timeout(Duration::from_secs(1), self.slot.lock()).await else { return };
-        let all: Vec<ProcessHandle> = slot.retired.iter().filter_map(Weak::upgrade).chain(slot.running.clone()).collect();
+        let Ok(slot) = tokio::time::timeout(Duration::from_secs(1), self.slot.lock()).await else {
+            return;
+        };
+        let all: Vec<ProcessHandle> = slot
+            .retired
+            .iter()
+            .filter_map(Weak::upgrade)
+            .chain(slot.running.clone())
+            .collect();
         drop(slot);
         futures::future::join_all(all.iter().map(|running| running.plugin.stop())).await;
     }
@@ -203,7 +278,9 @@ impl Session {
 
     /// The `provider_meta` of a request, which is required if the provider has a schema for it.
     pub(crate) fn meta(&self) -> Result<Option<proto::DynamicValue>> {
-        self.meta_type().map_or(Ok(None), |kind| wire::encode(self.config.attribute(PROVIDER_META), kind))
+        self.meta_type().map_or(Ok(None), |kind| {
+            wire::encode(self.config.attribute(PROVIDER_META), kind)
+        })
     }
 
     fn meta_type(&self) -> Option<&Type> {
@@ -212,11 +289,18 @@ impl Session {
 
     /// The configuration as a process gets it.
     fn config_of<'a>(&'a self, running: &'a Running) -> &'a Value {
-        running.policy.gateway.as_ref().map_or(&self.config, |setup| &setup.redacted.config)
+        running
+            .policy
+            .gateway
+            .as_ref()
+            .map_or(&self.config, |setup| &setup.redacted.config)
     }
 
     fn encoded_config(&self, running: &Running) -> Result<Option<proto::DynamicValue>> {
-        let (mut block, mut config) = (self.schema.provider.clone(), self.config_of(running).clone());
+        let (mut block, mut config) = (
+            self.schema.provider.clone(),
+            self.config_of(running).clone(),
+        );
         if let Value::Map(entries) = &mut config
             && self.meta_type().is_some_and(has_attributes)
         {
@@ -228,23 +312,42 @@ impl Session {
 
     async fn validate_once<'a>(&self, running: &'a Running) -> Result<&'a Vec<proto::Diagnostic>> {
         let validate = || async {
-            let request = proto::ValidateProviderRequest { config: self.encoded_config(running)? };
-            Ok(running.plugin.call(rpc::VALIDATE_PROVIDER, request).await?.diagnostics)
+            let request = proto::ValidateProviderRequest {
+                config: self.encoded_config(running)?,
+            };
+            Ok(running
+                .plugin
+                .call(rpc::VALIDATE_PROVIDER, request)
+                .await?
+                .diagnostics)
         };
         running.validated.get_or_try_init(validate).await
     }
 
     async fn configure_once(&self, running: &Running) -> Result<Vec<proto::Diagnostic>> {
         let configure = || async {
-            if let Some(obstacle) = running.policy.gateway.as_ref().and_then(|setup| setup.obstacle.clone()) {
+            if let Some(obstacle) = running
+                .policy
+                .gateway
+                .as_ref()
+                .and_then(|setup| setup.obstacle.clone())
+            {
                 return Err(obstacle);
             }
             // Providers may rely on this order, also after a restart.
             self.validate_once(running).await?;
             self.give(running, self.config_of(running));
             let config = self.encoded_config(running)?;
-            let request = proto::ConfigureRequest { terraform_version: TERRAFORM_VERSION.to_owned(), config, client_capabilities: rpc::CAPABILITIES };
-            Ok(running.plugin.call(rpc::CONFIGURE, request).await?.diagnostics)
+            let request = proto::ConfigureRequest {
+                terraform_version: TERRAFORM_VERSION.to_owned(),
+                config,
+                client_capabilities: rpc::CAPABILITIES,
+            };
+            Ok(running
+                .plugin
+                .call(rpc::CONFIGURE, request)
+                .await?
+                .diagnostics)
         };
         running.configured.get_or_init(configure).await.clone()
     }
@@ -252,27 +355,60 @@ impl Session {
     async fn started(self: &Arc<Self>) -> Result<ProcessHandle> {
         let mut slot = self.slot.lock().await;
         slot.was_used = true;
-        if let Some(running) = slot.running.as_ref().filter(|running| !running.plugin.has_ended()) {
+        if let Some(running) = slot
+            .running
+            .as_ref()
+            .filter(|running| !running.plugin.has_ended())
+        {
             let was_refused = running.plugin.refusal().is_some();
             if running.plugin.is_reattached() || !(was_refused || running.policy.is_outdated()) {
                 return Ok(Arc::clone(running));
             }
-            tracing::debug!(provider = self.program.name, was_refused, "replacing a provider's process");
+            tracing::debug!(
+                provider = self.program.name,
+                was_refused,
+                "replacing a provider's process"
+            );
             let outdated = Arc::downgrade(running);
-            tokio::spawn(stop_when_released(outdated.clone(), Arc::clone(&running.plugin)));
+            tokio::spawn(stop_when_released(
+                outdated.clone(),
+                Arc::clone(&running.plugin),
+            ));
             slot.retired.push(outdated);
             slot.running = None;
         }
-        let policy = Policy::new(&self.program, &self.allow, &self.schema.provider, &self.config)?;
+        let policy = Policy::new(
+            &self.program,
+            &self.allow,
+            &self.schema.provider,
+            &self.config,
+        )?;
         if let Some(setup) = &policy.gateway {
             lock(&self.observed).push(setup.gateway.observed());
         }
         let plugin = Plugin::start(&self.program, &policy).await?;
-        if !self.schema.terraform.as_ref().is_some_and(|features| features.schema_optional) {
-            while_starting(&self.program, plugin.call(rpc::SCHEMA_UNREAD, ())).await.map_err(|reason| self.program.cannot_start(&reason))??;
+        if !self
+            .schema
+            .terraform
+            .as_ref()
+            .is_some_and(|features| features.schema_optional)
+        {
+            while_starting(&self.program, plugin.call(rpc::SCHEMA_UNREAD, ()))
+                .await
+                .map_err(|reason| self.program.cannot_start(&reason))??;
         }
-        let running = slot.running.insert(Arc::new(Running { plugin, policy, configured: OnceCell::new(), validated: OnceCell::new() }));
-        tokio::spawn(stop_when_idle(Arc::downgrade(self), self.alive.subscribe(), Arc::downgrade(running), Arc::clone(&running.plugin)));
+        let running = slot.running.insert(Arc::new(Running {
+            plugin,
+            policy,
+            configured: OnceCell::new(),
+            validated: OnceCell::new(),
+        }));
+        tokio::spawn(stop_when_idle(
+            Arc::downgrade(self),
+            self.alive.subscribe(),
+            Arc::downgrade(running),
+            Arc::clone(&running.plugin),
+        ));
         Ok(Arc::clone(running))
     }
 }
@@ -284,13 +420,21 @@ async fn stop_when_released(watched: Weak<Running>, plugin: Arc<Plugin>) {
     plugin.shutdown().await;
 }
 
-/// Stops a process once it is idle or its session is dropped. This task holds the plugin, so that it ends gracefully in either case.
-async fn stop_when_idle(session: Weak<Session>, mut alive: watch::Receiver<()>, watched: Weak<Running>, plugin: Arc<Plugin>) {
+/// Stops a process once it is idle or its session is dropped. This task holds the plugin, so that
+/// it ends gracefully in either case.
+async fn stop_when_idle(
+    session: Weak<Session>,
+    mut alive: watch::Receiver<()>,
+    watched: Weak<Running>,
+    plugin: Arc<Plugin>,
+) {
     loop {
         if tokio::time::timeout(IDLE, alive.changed()).await.is_ok() {
             return stop_when_released(watched, plugin).await;
         }
-        let Some(session) = session.upgrade() else { break };
+        let Some(session) = session.upgrade() else {
+            break;
+        };
         let mut slot = session.slot.lock().await;
         if slot.running.as_ref().map(Arc::as_ptr) != Some(watched.as_ptr()) {
             return;

@@ -1,12 +1,15 @@
-//! Classifies settings by the words in their names, because providers do not declare what their settings mean.
+//! Classifies settings by the words in their names, because providers do not declare what their
+//! settings mean.
 
-pub(crate) const SECRET: &str = "apikey certificate credentials jwt key passphrase password secret token";
+pub(crate) const SECRET: &str =
+    "apikey certificate credentials jwt key passphrase password secret token";
 /// Words in the names of settings that change from one login to the next.
 const TRANSIENT: &str = "identity metadata msi oidc session";
 
 /// Whether a word is in a list that is separated by spaces, ignoring case.
 pub(crate) fn is_among(word: &str, list: &str) -> bool {
-    list.split_whitespace().any(|known| known.eq_ignore_ascii_case(word))
+    list.split_whitespace()
+        .any(|known| known.eq_ignore_ascii_case(word))
 }
 
 /// Whether a name such as `api_url` or `assume_role.role_arn` contains one of the words in a list.
@@ -20,5 +23,7 @@ pub(crate) fn is_secret_or_transient(name: &str) -> bool {
 
 /// A connection string names a server and also contains its password.
 pub(crate) fn is_connection_string(name: &str) -> bool {
-    ["dsn", "connection_string", "conn_str"].iter().any(|end| name.ends_with(end))
+    ["dsn", "connection_string", "conn_str"]
+        .iter()
+        .any(|end| name.ends_with(end))
 }

@@ -25,9 +25,13 @@ pub(crate) enum Job {
 }
 
 /// Starts the thread, which calls `report` once for each job and ends when the sender is dropped.
-pub(crate) fn start(report: impl Fn(PackageId, Checked) + Send + 'static) -> io::Result<Sender<(PackageId, Job)>> {
+pub(crate) fn start(
+    report: impl Fn(PackageId, Checked) + Send + 'static,
+) -> io::Result<Sender<(PackageId, Job)>> {
     let (sender, jobs) = channel::<(PackageId, Job)>();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_time()
+        .build()?;
     spawn("checks", move || {
         for (id, job) in jobs {
             let checked = catch_unwind(AssertUnwindSafe(|| runtime.block_on(job.run())));
@@ -38,8 +42,14 @@ pub(crate) fn start(report: impl Fn(PackageId, Checked) + Send + 'static) -> io:
 }
 
 fn panicked() -> Checked {
-    let error = Diagnostic::error("lsp.internal", "the check of this package failed unexpectedly");
-    Error::of(error.with_help("this is a bug in pravo; please report it with the language server's log")).into()
+    let error = Diagnostic::error(
+        "lsp.internal",
+        "the check of this package failed unexpectedly",
+    );
+    Error::of(
+        error.with_help("this is a bug in pravo; please report it with the language server's log"),
+    )
+    .into()
 }
 
 impl Job {
@@ -49,7 +59,11 @@ impl Job {
             Self::Parse(path, text) => {
                 let mut sources = SourceMap::new();
                 let file = sources.add(path, text);
-                Checked { diagnostics: parse_file(&sources, file, &Options::default()).diagnostics, sources, values: None }
+                Checked {
+                    diagnostics: parse_file(&sources, file, &Options::default()).diagnostics,
+                    sources,
+                    values: None,
+                }
             }
             Self::Fail(error) => error.into(),
         }
@@ -59,43 +73,75 @@ impl Job {
 impl Workspace {
     /// Takes the next package that has changed since its last check began.
     pub(crate) fn next_job(&mut self) -> Option<(PackageId, Job)> {
-        let (id, package) = self.packages.iter_mut().find(|(_, package)| package.needs_check)?;
+        let (id, package) = self
+            .packages
+            .iter_mut()
+            .find(|(_, package)| package.needs_check)?;
         package.needs_check = false;
         package.edited_elsewhere.clear();
         let id = id.clone();
         let job = match (&id, self.preview(&id)) {
-            (PackageId::File(path), _) => Job::Parse(path.clone(), self.documents.content(path).unwrap_or_default()),
+            (PackageId::File(path), _) => Job::Parse(
+                path.clone(),
+                self.documents.content(path).unwrap_or_default(),
+            ),
             (_, Ok(preview)) => Job::Evaluate(Box::new(preview?)),
             (_, Err(error)) => Job::Fail(error),
         };
         Some((id, job))
     }
 
-    /// Keeps the result of a check, and returns the files that it covers. Its diagnostics are dropped if the package has changed since.
+    /// Keeps the result of a check, and returns the files that it covers. Its diagnostics are
+    /// dropped if the package has changed since.
     pub(crate) fn finish(&mut self, id: &PackageId, checked: Checked) -> Vec<PathBuf> {
-        let open = self.documents.open.iter().filter(|(path, document)| PackageId::of(path, document.text.content()) == *id);
+        let open = self
+            .documents
+            .open
+            .iter()
+            .filter(|(path, document)| PackageId::of(path, document.text.content()) == *id);
         let open = Vec::from_iter(open.map(|(path, _)| path.clone()));
-        let (Some(package), Some(fallback)) = (self.packages.get_mut(id), open.first()) else { return Vec::new() };
-        let base = if let PackageId::Directory(directory, _) = id { directory.clone() } else { PathBuf::new() };
+        let (Some(package), Some(fallback)) = (self.packages.get_mut(id), open.first()) else {
+            return Vec::new();
+        };
+        let base = if let PackageId::Directory(directory, _) = id {
+            directory.clone()
+        } else {
+            PathBuf::new()
+        };
         // A check that fails may stop before it has read all imports.
         if checked.values.is_some() || package.directories.len() > MOST_DIRECTORIES {
             package.directories.clear();
         }
         for (_, source) in checked.sources.iter() {
-            package.directories.extend(absolute(&base, source.path()).parent().map(PathBuf::from));
-            let import_path = source.path().to_str().and_then(|path| path.strip_suffix(".cue")).unwrap_or_default();
-            if import_path.starts_with("pravo.dev/modules/") || import_path == "pravo.dev/terraform" {
-                package.generated.insert(import_path.to_owned(), source.text().clone());
+            package
+                .directories
+                .extend(absolute(&base, source.path()).parent().map(PathBuf::from));
+            let import_path = source
+                .path()
+                .to_str()
+                .and_then(|path| path.strip_suffix(".cue"))
+                .unwrap_or_default();
+            if import_path.starts_with("pravo.dev/modules/") || import_path == "pravo.dev/terraform"
+            {
+                package
+                    .generated
+                    .insert(import_path.to_owned(), source.text().clone());
             }
         }
         // An import that this check was the first to follow may have been edited while it ran.
-        package.needs_check |= std::mem::take(&mut package.edited_elsewhere).iter().any(|edited| package.directories.contains(edited));
+        package.needs_check |= std::mem::take(&mut package.edited_elsewhere)
+            .iter()
+            .any(|edited| package.directories.contains(edited));
         if !package.needs_check {
             package.findings = findings(&checked, &base, fallback, &self.documents);
         }
         if let Some(values) = checked.values {
             package.values = values;
         }
-        if package.needs_check { Vec::new() } else { open }
+        if package.needs_check {
+            Vec::new()
+        } else {
+            open
+        }
     }
 }

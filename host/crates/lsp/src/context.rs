@@ -25,7 +25,8 @@ pub(crate) struct View<'w> {
     pub(crate) documents: &'w Documents,
     /// Its snapshot is up to date.
     pub(crate) package: &'w Package,
-    /// Has the package's loader, with the open documents as its overlay. A file that is in no package has none.
+    /// Has the package's loader, with the open documents as its overlay. A file that is in no
+    /// package has none.
     pub(crate) preview: Option<Preview>,
 }
 
@@ -37,7 +38,13 @@ impl Workspace {
         let id = PackageId::of(&path, text.content());
         self.refresh(&id);
         let preview = self.preview(&id).ok().flatten();
-        Some(View { path, text, documents: &self.documents, package: self.packages.get(&id)?, preview })
+        Some(View {
+            path,
+            text,
+            documents: &self.documents,
+            package: self.packages.get(&id)?,
+            preview,
+        })
     }
 }
 
@@ -51,19 +58,43 @@ impl View<'_> {
         let convert = |run: &[Location]| {
             let path = &run.first()?.path;
             let (uri, text) = (self.documents.uri(path)?, self.documents.text(path)?);
-            Some(Vec::from_iter(run.iter().map(|location| lsp::Location { uri: uri.clone(), range: text.range(location.range.clone()) })))
+            Some(Vec::from_iter(run.iter().map(|location| lsp::Location {
+                uri: uri.clone(),
+                range: text.range(location.range.clone()),
+            })))
         };
-        locations.chunk_by(|one, other| one.path == other.path).filter_map(convert).flatten().collect()
+        locations
+            .chunk_by(|one, other| one.path == other.path)
+            .filter_map(convert)
+            .flatten()
+            .collect()
     }
 
     fn read_import(&self, import_path: &str) -> Option<Snapshot> {
         let preview = self.preview.as_ref()?;
         let mut reader = preview.reader().ok()?;
-        // A package with syntax errors is not returned, and then the position of the import does not matter.
-        let package = reader.import(import_path, pravo_diag::Span::new(pravo_diag::FileId(0), 0, 0)).ok()?;
-        let sources = package.files.iter().filter_map(|file| reader.sources().get(file.span.file));
-        let path = |shown: &Path| Some(absolute(preview.loader.directory(), shown)).filter(|path| self.documents.exists(path));
-        Some(Snapshot::new(sources.map(|source| (path(source.path()).unwrap_or_else(|| source.path().to_owned()), source.text().clone()))))
+        // A package with syntax errors is not returned, and then the position of the import does
+        // not matter.
+        let package = reader
+            .import(
+                import_path,
+                pravo_diag::Span::new(pravo_diag::FileId(0), 0, 0),
+            )
+            .ok()?;
+        let sources = package
+            .files
+            .iter()
+            .filter_map(|file| reader.sources().get(file.span.file));
+        let path = |shown: &Path| {
+            Some(absolute(preview.loader.directory(), shown))
+                .filter(|path| self.documents.exists(path))
+        };
+        Some(Snapshot::new(sources.map(|source| {
+            (
+                path(source.path()).unwrap_or_else(|| source.path().to_owned()),
+                source.text().clone(),
+            )
+        })))
     }
 
     /// The packages of the module, and the modules that it depends on.
@@ -71,35 +102,82 @@ impl View<'_> {
         let preview = self.preview.as_ref()?;
         let reader = preview.reader().ok()?;
         let module = reader.module()?.clone();
-        let has_files = |directory: &PathBuf| directory.read_dir().into_iter().flatten().flatten().any(|entry| is_package_file(&entry.path()));
-        let directories = directories_of(&module.directory).into_iter().filter(|other| other != preview.loader.directory() && has_files(other));
-        let mut paths = Vec::from_iter(directories.filter_map(|directory| module.import_path(&directory)));
-        paths.extend(reader.module_file().iter().flat_map(|file| file.dependencies.keys()).map(|id| id.path.clone()));
+        let has_files = |directory: &PathBuf| {
+            directory
+                .read_dir()
+                .into_iter()
+                .flatten()
+                .flatten()
+                .any(|entry| is_package_file(&entry.path()))
+        };
+        let directories = directories_of(&module.directory)
+            .into_iter()
+            .filter(|other| other != preview.loader.directory() && has_files(other));
+        let mut paths =
+            Vec::from_iter(directories.filter_map(|directory| module.import_path(&directory)));
+        paths.extend(
+            reader
+                .module_file()
+                .iter()
+                .flat_map(|file| file.dependencies.keys())
+                .map(|id| id.path.clone()),
+        );
         Some(paths)
     }
 }
 
 impl Context for View<'_> {
     fn schema(&self, import_path: &str) -> Option<Arc<ProviderSchema>> {
-        self.preview.as_ref()?.installation.schemas()?.schema(import_path).ok()
+        self.preview
+            .as_ref()?
+            .installation
+            .schemas()?
+            .schema(import_path)
+            .ok()
     }
 
     fn import_paths(&self) -> Vec<String> {
-        let providers = self.preview.iter().filter_map(|preview| preview.installation.schemas()).flat_map(|schemas| schemas.packages());
-        let built_in = [META, POLICY, SETTINGS, TEST].into_iter().chain(NATIVE.iter().map(|package| package.path));
-        providers.chain(built_in).map(str::to_owned).chain(self.module_paths().unwrap_or_default()).collect()
+        let providers = self
+            .preview
+            .iter()
+            .filter_map(|preview| preview.installation.schemas())
+            .flat_map(|schemas| schemas.packages());
+        let built_in = [META, POLICY, SETTINGS, TEST]
+            .into_iter()
+            .chain(NATIVE.iter().map(|package| package.path));
+        providers
+            .chain(built_in)
+            .map(str::to_owned)
+            .chain(self.module_paths().unwrap_or_default())
+            .collect()
     }
 
     fn package(&self, import_path: &str) -> Option<Snapshot> {
         let unqualified = import_path.split(':').next().unwrap_or(import_path);
-        if let Some(text) = builtin(unqualified).map(Arc::from).or_else(|| self.package.generated.get(unqualified).cloned()) {
-            return Some(Snapshot::new([(PathBuf::from(format!("{unqualified}.cue")), text)]));
+        if let Some(text) = builtin(unqualified)
+            .map(Arc::from)
+            .or_else(|| self.package.generated.get(unqualified).cloned())
+        {
+            return Some(Snapshot::new([(
+                PathBuf::from(format!("{unqualified}.cue")),
+                text,
+            )]));
         }
-        self.package.imports.borrow_mut().entry(import_path.to_owned()).or_insert_with(|| self.read_import(import_path)).clone()
+        self.package
+            .imports
+            .borrow_mut()
+            .entry(import_path.to_owned())
+            .or_insert_with(|| self.read_import(import_path))
+            .clone()
     }
 
     fn fields(&self, path: &[Segment]) -> Vec<EvaluatedField> {
-        self.package.values.fields(path).into_iter().map(|(name, kind)| EvaluatedField { name, kind }).collect()
+        self.package
+            .values
+            .fields(path)
+            .into_iter()
+            .map(|(name, kind)| EvaluatedField { name, kind })
+            .collect()
     }
 
     fn value(&self, path: &[Segment]) -> Option<String> {

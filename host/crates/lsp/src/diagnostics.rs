@@ -5,7 +5,9 @@ use std::ops::Range;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
-use gen_lsp_types::{self as lsp, DiagnosticRelatedInformation, DiagnosticSeverity, PublishDiagnosticsParams, Uri};
+use gen_lsp_types::{
+    self as lsp, DiagnosticRelatedInformation, DiagnosticSeverity, PublishDiagnosticsParams, Uri,
+};
 use pravo_diag::{Diagnostic, FileId, Label};
 use pravo_workspace::preview::Checked;
 
@@ -31,49 +33,113 @@ pub(crate) fn absolute(directory: &Path, shown: &Path) -> PathBuf {
     if directory.as_os_str().is_empty() {
         return shown.to_owned();
     }
-    shown.components().fold(directory.to_owned(), |mut path, component| {
-        match component {
-            Component::ParentDir => _ = path.pop(),
-            component => path.push(component),
-        }
-        path
-    })
+    shown
+        .components()
+        .fold(directory.to_owned(), |mut path, component| {
+            match component {
+                Component::ParentDir => _ = path.pop(),
+                component => path.push(component),
+            }
+            path
+        })
 }
 
-/// Places the diagnostics of a check. One that points to no file is shown in the first line of `fallback`.
-pub(crate) fn findings(checked: &Checked, directory: &Path, fallback: &Path, documents: &Documents) -> Vec<Finding> {
+/// Places the diagnostics of a check. One that points to no file is shown in the first line of
+/// `fallback`.
+pub(crate) fn findings(
+    checked: &Checked,
+    directory: &Path,
+    fallback: &Path,
+    documents: &Documents,
+) -> Vec<Finding> {
     let diagnostics = checked.diagnostics.iter().take(MOST);
     let file = |id: FileId| {
         let source = checked.sources.get(id)?;
-        let path = Some(absolute(directory, source.path())).filter(|path| documents.exists(path))?;
-        let text = documents.open.get(&path).map_or_else(|| Text::new(source.text(), documents.encoding), |document| document.text.clone());
+        let path =
+            Some(absolute(directory, source.path())).filter(|path| documents.exists(path))?;
+        let text = documents.open.get(&path).map_or_else(
+            || Text::new(source.text(), documents.encoding),
+            |document| document.text.clone(),
+        );
         Some((id, (path, text)))
     };
-    let ids: BTreeSet<FileId> = diagnostics.clone().flat_map(|diagnostic| &diagnostic.labels).map(|label| label.span.file).collect();
+    let ids: BTreeSet<FileId> = diagnostics
+        .clone()
+        .flat_map(|diagnostic| &diagnostic.labels)
+        .map(|label| label.span.file)
+        .collect();
     let files: BTreeMap<FileId, (PathBuf, Text)> = ids.into_iter().filter_map(file).collect();
-    let Some(fallback) = documents.text(fallback).map(|text| (fallback.to_owned(), text)) else { return Vec::new() };
+    let Some(fallback) = documents
+        .text(fallback)
+        .map(|text| (fallback.to_owned(), text))
+    else {
+        return Vec::new();
+    };
     let first_line = 0..fallback.1.content().lines().next().map_or(0, str::len);
     let bytes = |label: &Label| label.span.start as usize..label.span.end as usize;
     let finding = |diagnostic: &Diagnostic| {
-        let mut places = diagnostic.labels.iter().filter_map(|label| Some((files.get(&label.span.file)?, label)));
-        let ((file, text), range) = places.next().map_or((&fallback, first_line.clone()), |(file, label)| (file, bytes(label)));
+        let mut places = diagnostic
+            .labels
+            .iter()
+            .filter_map(|label| Some((files.get(&label.span.file)?, label)));
+        let ((file, text), range) = places
+            .next()
+            .map_or((&fallback, first_line.clone()), |(file, label)| {
+                (file, bytes(label))
+            });
         let related = places.filter_map(|((file, text), label)| {
-            let location = lsp::Location { uri: documents.uri(file)?, range: text.range(bytes(label)) };
-            let message = if label.message.is_empty() { "also involved" } else { &label.message };
-            Some(DiagnosticRelatedInformation { location, message: message.to_owned() })
+            let location = lsp::Location {
+                uri: documents.uri(file)?,
+                range: text.range(bytes(label)),
+            };
+            let message = if label.message.is_empty() {
+                "also involved"
+            } else {
+                &label.message
+            };
+            Some(DiagnosticRelatedInformation {
+                location,
+                message: message.to_owned(),
+            })
         });
         let converted = convert(diagnostic, text.range(range.clone()), related.collect());
-        Finding { file: file.clone(), content: text.content().clone(), range, original: diagnostic.clone(), converted }
+        Finding {
+            file: file.clone(),
+            content: text.content().clone(),
+            range,
+            original: diagnostic.clone(),
+            converted,
+        }
     };
     diagnostics.map(finding).collect()
 }
 
-fn convert(diagnostic: &Diagnostic, range: lsp::Range, related: Vec<DiagnosticRelatedInformation>) -> lsp::Diagnostic {
-    let help = if diagnostic.help.is_empty() { String::new() } else { format!("help: {}", diagnostic.help) };
-    let parts = Vec::from_iter([diagnostic.summary.as_str(), diagnostic.detail.trim_end(), &help].into_iter().filter(|part| !part.is_empty()));
+fn convert(
+    diagnostic: &Diagnostic,
+    range: lsp::Range,
+    related: Vec<DiagnosticRelatedInformation>,
+) -> lsp::Diagnostic {
+    let help = if diagnostic.help.is_empty() {
+        String::new()
+    } else {
+        format!("help: {}", diagnostic.help)
+    };
+    let parts = Vec::from_iter(
+        [
+            diagnostic.summary.as_str(),
+            diagnostic.detail.trim_end(),
+            &help,
+        ]
+        .into_iter()
+        .filter(|part| !part.is_empty()),
+    );
     lsp::Diagnostic {
         range,
-        severity: Some(if diagnostic.is_error() { DiagnosticSeverity::Error } else { DiagnosticSeverity::Warning }),
+        severity: Some(if diagnostic.is_error() {
+            DiagnosticSeverity::Error
+        } else {
+            DiagnosticSeverity::Warning
+        }),
         code: Some(diagnostic.code.clone().into()),
         source: Some("pravo".to_owned()),
         message: parts.join("\n").into(),
@@ -87,15 +153,39 @@ fn convert(diagnostic: &Diagnostic, range: lsp::Range, related: Vec<DiagnosticRe
 pub(crate) struct Published(BTreeMap<PathBuf, (Uri, Vec<lsp::Diagnostic>)>);
 
 impl Published {
-    /// Returns the notifications for the files whose diagnostics have changed, and for the `checked` ones in any case.
-    pub(crate) fn update(&mut self, workspace: &Workspace, checked: &[PathBuf]) -> Vec<PublishDiagnosticsParams> {
+    /// Returns the notifications for the files whose diagnostics have changed, and for the
+    /// `checked` ones in any case.
+    pub(crate) fn update(
+        &mut self,
+        workspace: &Workspace,
+        checked: &[PathBuf],
+    ) -> Vec<PublishDiagnosticsParams> {
         let documents = &workspace.documents;
-        let mut current: BTreeMap<PathBuf, Vec<lsp::Diagnostic>> = self.0.keys().chain(checked).map(|file| (file.clone(), Vec::new())).collect();
+        let mut current: BTreeMap<PathBuf, Vec<lsp::Diagnostic>> = self
+            .0
+            .keys()
+            .chain(checked)
+            .map(|file| (file.clone(), Vec::new()))
+            .collect();
         let mut outdated = BTreeSet::new();
-        for Finding { file, content, converted, .. } in workspace.packages.values().flat_map(|package| &package.findings) {
+        for Finding {
+            file,
+            content,
+            converted,
+            ..
+        } in workspace
+            .packages
+            .values()
+            .flat_map(|package| &package.findings)
+        {
             let diagnostics = current.entry(file.clone()).or_default();
-            if documents.open.get(file).is_some_and(|document| document.text.content() != content) {
-                // The check of another package is still to come. Until then, the editor moves what it has along with the text.
+            if documents
+                .open
+                .get(file)
+                .is_some_and(|document| document.text.content() != content)
+            {
+                // The check of another package is still to come. Until then, the editor moves what
+                // it has along with the text.
                 outdated.insert(file);
             } else if !diagnostics.contains(converted) {
                 diagnostics.push(converted.clone());
@@ -103,14 +193,32 @@ impl Published {
         }
         let mut notifications = Vec::new();
         for (file, diagnostics) in current {
-            let is_same = self.0.get(&file).is_some_and(|(_, sent)| *sent == diagnostics);
-            let Some(uri) = documents.uri(&file).filter(|_| checked.contains(&file) || !is_same && !outdated.contains(&file)) else { continue };
+            let is_same = self
+                .0
+                .get(&file)
+                .is_some_and(|(_, sent)| *sent == diagnostics);
+            let Some(uri) = documents
+                .uri(&file)
+                .filter(|_| checked.contains(&file) || !is_same && !outdated.contains(&file))
+            else {
+                continue;
+            };
             if let Some((former, _)) = self.0.remove(&file).filter(|(former, _)| *former != uri) {
-                notifications.push(PublishDiagnosticsParams { uri: former, version: None, diagnostics: Vec::new() });
+                notifications.push(PublishDiagnosticsParams {
+                    uri: former,
+                    version: None,
+                    diagnostics: Vec::new(),
+                });
             }
             let version = documents.open.get(&file).map(|document| document.version);
-            self.0.extend((!diagnostics.is_empty()).then(|| (file, (uri.clone(), diagnostics.clone()))));
-            notifications.push(PublishDiagnosticsParams { uri, version, diagnostics });
+            self.0.extend(
+                (!diagnostics.is_empty()).then(|| (file, (uri.clone(), diagnostics.clone()))),
+            );
+            notifications.push(PublishDiagnosticsParams {
+                uri,
+                version,
+                diagnostics,
+            });
         }
         notifications
     }

@@ -24,32 +24,51 @@ pub(crate) struct Documents {
     pub(crate) open: BTreeMap<PathBuf, Document>,
 }
 
-/// The path of a URI, with the links in its directory resolved. A document that is not a file gets a relative path.
+/// The path of a URI, with the links in its directory resolved. A document that is not a file gets
+/// a relative path.
 pub(crate) fn path_of(uri: &Uri) -> PathBuf {
-    let file = Url::parse(&uri.0).ok().filter(|url| url.scheme() == "file").and_then(|url| url.to_file_path().ok());
-    let Some(file) = file else { return PathBuf::from(&uri.0) };
+    let file = Url::parse(&uri.0)
+        .ok()
+        .filter(|url| url.scheme() == "file")
+        .and_then(|url| url.to_file_path().ok());
+    let Some(file) = file else {
+        return PathBuf::from(&uri.0);
+    };
     let resolved = || Some(file.parent()?.canonicalize().ok()?.join(file.file_name()?));
     resolved().unwrap_or(file)
 }
 
 impl Documents {
-    /// Like [`path_of`], but an open document keeps its path even if its directory has been moved or created since.
+    /// Like [`path_of`], but an open document keeps its path even if its directory has been moved
+    /// or created since.
     pub(crate) fn path(&self, uri: &Uri) -> PathBuf {
-        self.open.iter().find(|(_, document)| document.uri == *uri).map_or_else(|| path_of(uri), |(path, _)| path.clone())
+        self.open
+            .iter()
+            .find(|(_, document)| document.uri == *uri)
+            .map_or_else(|| path_of(uri), |(path, _)| path.clone())
     }
 
     /// The text in the editor, or else on disk.
     pub(crate) fn text(&self, path: &Path) -> Option<Text> {
-        self.open.get(path).map(|document| document.text.clone()).or_else(|| Some(Text::new(&read(path)?, self.encoding)))
+        self.open
+            .get(path)
+            .map(|document| document.text.clone())
+            .or_else(|| Some(Text::new(&read(path)?, self.encoding)))
     }
 
     /// Like [`Documents::text`], for callers that need no positions.
     pub(crate) fn content(&self, path: &Path) -> Option<Arc<str>> {
-        self.open.get(path).map(|document| document.text.content().clone()).or_else(|| read(path).map(Arc::from))
+        self.open
+            .get(path)
+            .map(|document| document.text.content().clone())
+            .or_else(|| read(path).map(Arc::from))
     }
 
     pub(crate) fn uri(&self, path: &Path) -> Option<Uri> {
-        self.open.get(path).map(|document| document.uri.clone()).or_else(|| Some(Uri(Url::from_file_path(path).ok()?.into())))
+        self.open
+            .get(path)
+            .map(|document| document.uri.clone())
+            .or_else(|| Some(Uri(Url::from_file_path(path).ok()?.into())))
     }
 
     pub(crate) fn exists(&self, path: &Path) -> bool {
@@ -57,11 +76,16 @@ impl Documents {
     }
 
     pub(crate) fn overlay(&self) -> Overlay {
-        self.open.iter().filter(|(path, _)| path.is_absolute()).map(|(path, document)| (path.clone(), document.text.content().clone())).collect()
+        self.open
+            .iter()
+            .filter(|(path, _)| path.is_absolute())
+            .map(|(path, document)| (path.clone(), document.text.content().clone()))
+            .collect()
     }
 }
 
 /// Opening anything but a regular file could block.
 fn read(path: &Path) -> Option<String> {
-    (path.is_absolute() && path.is_file()).then(|| pravo_files::read_text(path, MAXIMUM_BYTES).ok())?
+    (path.is_absolute() && path.is_file())
+        .then(|| pravo_files::read_text(path, MAXIMUM_BYTES).ok())?
 }

@@ -1,4 +1,5 @@
-//! Quick fixes. They follow from a diagnostic's code, path and place, and from the source; never from its wording.
+//! Quick fixes. They follow from a diagnostic's code, path and place, and from the source; never
+//! from its wording.
 
 use std::ops::Range;
 
@@ -11,7 +12,13 @@ use crate::context::View;
 use crate::diagnostics::Finding;
 
 /// The codes of errors that a misspelt name causes.
-const MISSPELT: [&str; 5] = ["cue.eval", "cue.incomplete", "cue.reference", "specification.input", "specification.settings"];
+const MISSPELT: [&str; 5] = [
+    "cue.eval",
+    "cue.incomplete",
+    "cue.reference",
+    "specification.input",
+    "specification.settings",
+];
 
 /// The most names in one reference that are examined.
 const MOST_NAMES: usize = 16;
@@ -42,17 +49,28 @@ pub(crate) fn fixes(view: &View<'_>, finding: &Finding) -> Vec<Fix> {
 /// The identifier that starts at an offset, and the text after it.
 fn name_at(text: &str, offset: usize) -> (&str, &str) {
     let rest = text.get(offset..).unwrap_or_default();
-    rest.split_at(rest.find(|character| !is_in_word(character)).unwrap_or(rest.len()))
+    rest.split_at(
+        rest.find(|character| !is_in_word(character))
+            .unwrap_or(rest.len()),
+    )
 }
 
-/// `name: #Type {`. Without a label or a definition before the brace, it is more likely a block in the style of HCL.
+/// `name: #Type {`. Without a label or a definition before the brace, it is more likely a block in
+/// the style of HCL.
 fn missing_ampersand(text: &str, brace: usize) -> Option<Fix> {
-    let (before, _) = text.split_at_checked(brace).filter(|(_, after)| after.starts_with('{'))?;
+    let (before, _) = text
+        .split_at_checked(brace)
+        .filter(|(_, after)| after.starts_with('{'))?;
     let mut operand = before.trim_end_matches([' ', '\t']);
     let end = operand.len();
     operand = operand.trim_end_matches(|character| is_in_word(character) || character == '.');
-    let is_reference = operand.len() < end && (operand.trim_end().ends_with([':', '&']) || before.get(operand.len()..)?.contains('#'));
-    is_reference.then(|| Fix { title: "Insert &".to_owned(), range: end..brace, text: " & ".to_owned() })
+    let is_reference = operand.len() < end
+        && (operand.trim_end().ends_with([':', '&']) || before.get(operand.len()..)?.contains('#'));
+    is_reference.then(|| Fix {
+        title: "Insert &".to_owned(),
+        range: end..brace,
+        text: " & ".to_owned(),
+    })
 }
 
 /// `strings.Join(…)` without the import.
@@ -62,36 +80,71 @@ fn missing_import(view: &View<'_>, offset: usize) -> Vec<Fix> {
         return Vec::new();
     }
     let file = parse_text(view.text.content().clone()).file;
-    let paths = pravo_cue::packages::paths().map(str::to_owned).chain(view.import_paths());
+    let paths = pravo_cue::packages::paths()
+        .map(str::to_owned)
+        .chain(view.import_paths());
     let fix = |path: String| {
         let (at, text) = import_edit(&file, view.text.content(), &path);
-        Fix { title: format!("Import {path:?}"), range: at..at, text: text.replace('\n', view.text.line_break()) }
+        Fix {
+            title: format!("Import {path:?}"),
+            range: at..at,
+            text: text.replace('\n', view.text.line_break()),
+        }
     };
-    paths.filter(|path| package_name(path.split('@').next().unwrap_or(path)) == name).map(fix).collect()
+    paths
+        .filter(|path| package_name(path.split('@').next().unwrap_or(path)) == name)
+        .map(fix)
+        .collect()
 }
 
 /// Where to insert what, to add an import to those that a file has.
 fn import_edit(file: &File, text: &str, path: &str) -> (usize, String) {
-    let end_of_line =
-        |offset: u32| text.get(offset as usize..).and_then(|rest| rest.find(['\r', '\n'])).map_or(text.len(), |end| offset as usize + end);
+    let end_of_line = |offset: u32| {
+        text.get(offset as usize..)
+            .and_then(|rest| rest.find(['\r', '\n']))
+            .map_or(text.len(), |end| offset as usize + end)
+    };
     let is_preamble = |declaration: &&Declaration| {
-        matches!(declaration, Declaration::Attribute(_) | Declaration::Comments(_) | Declaration::Package(_) | Declaration::Import(_))
+        matches!(
+            declaration,
+            Declaration::Attribute(_)
+                | Declaration::Comments(_)
+                | Declaration::Package(_)
+                | Declaration::Import(_)
+        )
     };
     let preamble = file.declarations.iter().take_while(is_preamble);
-    match preamble.filter(|declaration| matches!(declaration, Declaration::Package(_) | Declaration::Import(_))).last() {
-        Some(Declaration::Import(import)) => match import.specs.last().map(|spec| end_of_line(spec.span.end)) {
-            Some(end) if end < import.span.end as usize => (end, format!("\n\t{path:?}")),
-            _ => (end_of_line(import.span.end), format!("\nimport {path:?}")),
-        },
-        Some(Declaration::Package(package)) => (end_of_line(package.span.end), format!("\n\nimport {path:?}")),
+    match preamble
+        .filter(|declaration| {
+            matches!(
+                declaration,
+                Declaration::Package(_) | Declaration::Import(_)
+            )
+        })
+        .last()
+    {
+        Some(Declaration::Import(import)) => {
+            match import.specs.last().map(|spec| end_of_line(spec.span.end)) {
+                Some(end) if end < import.span.end as usize => (end, format!("\n\t{path:?}")),
+                _ => (end_of_line(import.span.end), format!("\nimport {path:?}")),
+            }
+        }
+        Some(Declaration::Package(package)) => (
+            end_of_line(package.span.end),
+            format!("\n\nimport {path:?}"),
+        ),
         _ => match file.leading_attributes().last() {
-            Some(attribute) => (end_of_line(attribute.span.end), format!("\n\nimport {path:?}")),
+            Some(attribute) => (
+                end_of_line(attribute.span.end),
+                format!("\n\nimport {path:?}"),
+            ),
             None => (0, format!("import {path:?}\n\n")),
         },
     }
 }
 
-/// The first name in a label or a chain of selectors that could not be completed there, if something similar could.
+/// The first name in a label or a chain of selectors that could not be completed there, if
+/// something similar could.
 fn misspelt_name(view: &View<'_>, finding: &Finding) -> Option<Fix> {
     let mut start = finding.range.start;
     for _ in 0..MOST_NAMES {
@@ -101,10 +154,22 @@ fn misspelt_name(view: &View<'_>, finding: &Finding) -> Option<Fix> {
             return None;
         }
         let range = start..start + name.len();
-        let offered = view.snapshot().completions(view, &view.path, range.end).items;
-        let mut known = offered.iter().map(|item| item.label.as_str()).filter(|label| label.chars().all(is_in_word));
-        if let Some(meant) = nearest(name, known.clone()).filter(|_| known.all(|label| label != name)) {
-            return Some(Fix { title: format!("Change to {meant}"), range, text: meant.to_owned() });
+        let offered = view
+            .snapshot()
+            .completions(view, &view.path, range.end)
+            .items;
+        let mut known = offered
+            .iter()
+            .map(|item| item.label.as_str())
+            .filter(|label| label.chars().all(is_in_word));
+        if let Some(meant) =
+            nearest(name, known.clone()).filter(|_| known.all(|label| label != name))
+        {
+            return Some(Fix {
+                title: format!("Change to {meant}"),
+                range,
+                text: meant.to_owned(),
+            });
         }
         start = rest.starts_with('.').then_some(range.end + 1)?;
     }
@@ -117,20 +182,36 @@ mod tests {
 
     #[test]
     fn an_ampersand_follows_only_a_reference() {
-        let fixed = |text: &str| missing_ampersand(text, text.rfind('{').unwrap()).map(|fix| fix.range);
+        let fixed =
+            |text: &str| missing_ampersand(text, text.rfind('{').unwrap()).map(|fix| fix.range);
         assert_eq!(fixed("a: $p.#Resource.x  {"), Some(17..19));
         assert_eq!(fixed("a: [#X{"), Some(6..6));
-        assert_eq!([fixed("a: {\n\tlifecycle {"), fixed("resource \"x\" {")], [None, None]);
+        assert_eq!(
+            [fixed("a: {\n\tlifecycle {"), fixed("resource \"x\" {")],
+            [None, None]
+        );
     }
 
     #[test]
     fn an_import_joins_the_others() {
         for (before, after) in [
             ("a: 1\n", "import \"x\"\n\na: 1\n"),
-            ("package p // note\n\na: 1\n", "package p // note\n\nimport \"x\"\n\na: 1\n"),
-            ("package p\nimport \"y\"\n", "package p\nimport \"y\"\nimport \"x\"\n"),
-            ("package p\nimport (\"y\")\n", "package p\nimport (\"y\")\nimport \"x\"\n"),
-            ("package p\nimport (\n\t\"y\" // note\n)\n", "package p\nimport (\n\t\"y\" // note\n\t\"x\"\n)\n"),
+            (
+                "package p // note\n\na: 1\n",
+                "package p // note\n\nimport \"x\"\n\na: 1\n",
+            ),
+            (
+                "package p\nimport \"y\"\n",
+                "package p\nimport \"y\"\nimport \"x\"\n",
+            ),
+            (
+                "package p\nimport (\"y\")\n",
+                "package p\nimport (\"y\")\nimport \"x\"\n",
+            ),
+            (
+                "package p\nimport (\n\t\"y\" // note\n)\n",
+                "package p\nimport (\n\t\"y\" // note\n\t\"x\"\n)\n",
+            ),
         ] {
             let (at, text) = import_edit(&parse_text(before.into()).file, before, "x");
             assert_eq!(format!("{}{text}{}", &before[..at], &before[at..]), after);

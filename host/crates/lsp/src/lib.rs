@@ -1,7 +1,8 @@
 //! The language server for specifications.
 //!
-//! One thread handles all messages in order, and answers requests from the syntax of the open documents. Another evaluates packages
-//! through `pravo_workspace::preview`, which starts no provider, opens no state and writes no file.
+//! One thread handles all messages in order, and answers requests from the syntax of the open
+//! documents. Another evaluates packages through `pravo_workspace::preview`, which starts no
+//! provider, opens no state and writes no file.
 //!
 //! | Question | Module |
 //! |---|---|

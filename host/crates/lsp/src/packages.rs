@@ -22,25 +22,44 @@ use crate::settings::Settings;
 pub(crate) enum PackageId {
     /// The files of a directory that have this package clause, or none.
     Directory(PathBuf, String),
-    /// A file that no root includes, such as a test or `cue.mod/module.cue`. Only its syntax is checked.
+    /// A file that no root includes, such as a test or `cue.mod/module.cue`. Only its syntax is
+    /// checked.
     File(PathBuf),
 }
 
 impl PackageId {
     pub(crate) fn of(path: &Path, text: &str) -> Self {
-        let is_in_package = path.is_absolute() && has_package_file_name(path) && !path.iter().any(|part| part == "cue.mod");
-        match path.parent().filter(|directory| is_in_package && directory.is_dir()) {
-            Some(directory) => Self::Directory(directory.to_owned(), package_clause(text).to_owned()),
+        let is_in_package = path.is_absolute()
+            && has_package_file_name(path)
+            && !path.iter().any(|part| part == "cue.mod");
+        match path
+            .parent()
+            .filter(|directory| is_in_package && directory.is_dir())
+        {
+            Some(directory) => {
+                Self::Directory(directory.to_owned(), package_clause(text).to_owned())
+            }
             None => Self::File(path.to_owned()),
         }
     }
 }
 
-/// The name in a file's package clause. This runs after every keystroke, so it does not parse the file.
+/// The name in a file's package clause. This runs after every keystroke, so it does not parse the
+/// file.
 fn package_clause(text: &str) -> &str {
-    let first = text.lines().map(str::trim).find(|line| !line.is_empty() && !line.starts_with("//") && !line.starts_with('@'));
-    let rest = first.and_then(|line| line.strip_prefix("package")).filter(|rest| rest.starts_with([' ', '\t']));
-    rest.and_then(|rest| rest.trim_start().split(|c: char| !c.is_alphanumeric() && c != '_').next()).unwrap_or_default()
+    let first = text
+        .lines()
+        .map(str::trim)
+        .find(|line| !line.is_empty() && !line.starts_with("//") && !line.starts_with('@'));
+    let rest = first
+        .and_then(|line| line.strip_prefix("package"))
+        .filter(|rest| rest.starts_with([' ', '\t']));
+    rest.and_then(|rest| {
+        rest.trim_start()
+            .split(|c: char| !c.is_alphanumeric() && c != '_')
+            .next()
+    })
+    .unwrap_or_default()
 }
 
 #[derive(Default)]
@@ -77,24 +96,46 @@ pub(crate) struct Workspace {
 impl Workspace {
     pub(crate) fn new(options: Options) -> Self {
         let (documents, packages, settings, folders, installations) = Default::default();
-        Self { documents, packages, settings, folders, options, installations }
+        Self {
+            documents,
+            packages,
+            settings,
+            folders,
+            options,
+            installations,
+        }
     }
 
     /// Notes that a document was opened, edited or closed.
     pub(crate) fn document_changed(&mut self, path: &Path) {
-        let open: BTreeSet<_> = self.documents.open.iter().map(|(path, document)| PackageId::of(path, document.text.content())).collect();
+        let open: BTreeSet<_> = self
+            .documents
+            .open
+            .iter()
+            .map(|(path, document)| PackageId::of(path, document.text.content()))
+            .collect();
         self.packages.retain(|id, _| open.contains(id));
         for id in open {
-            self.packages.entry(id).or_insert_with(|| Package { needs_check: true, ..Package::default() });
+            self.packages.entry(id).or_insert_with(|| Package {
+                needs_check: true,
+                ..Package::default()
+            });
         }
-        self.installations.retain(|root| self.packages.values().any(|package| package.root.as_deref() == Some(root)));
+        self.installations.retain(|root| {
+            self.packages
+                .values()
+                .any(|package| package.root.as_deref() == Some(root))
+        });
         let changed = path.parent().unwrap_or(path);
         for (id, package) in &mut self.packages {
             match id {
                 PackageId::File(file) => package.needs_check |= file == path,
-                PackageId::Directory(directory, _) if directory == changed => package.needs_check = true,
+                PackageId::Directory(directory, _) if directory == changed => {
+                    package.needs_check = true
+                }
                 PackageId::Directory(directory, _) => {
-                    package.needs_check |= directory.starts_with(changed) || package.directories.contains(changed);
+                    package.needs_check |=
+                        directory.starts_with(changed) || package.directories.contains(changed);
                     package.edited_elsewhere.insert(changed.to_owned());
                     package.imports.get_mut().clear();
                 }
@@ -120,44 +161,101 @@ impl Workspace {
 
     /// The files of a package, including those in the directories above it.
     fn files(&self, id: &PackageId) -> Vec<(PathBuf, Arc<str>)> {
-        let with_content = |path: PathBuf| self.documents.content(&path).map(|content| (path, content));
+        let with_content =
+            |path: PathBuf| self.documents.content(&path).map(|content| (path, content));
         let (directory, name) = match id {
             PackageId::Directory(directory, name) => (directory, name),
             PackageId::File(path) => return with_content(path.clone()).into_iter().collect(),
         };
-        let top = roots::module_of(directory).filter(|_| !name.is_empty()).unwrap_or(directory);
-        let directories = Vec::from_iter(directory.ancestors().take_while(|above| above.starts_with(top)));
-        let on_disk = directories.iter().flat_map(|directory| directory.read_dir()).flatten().flatten().map(|entry| entry.path());
-        let open = self.documents.open.keys().filter(|path| path.parent().is_some_and(|parent| directories.contains(&parent))).cloned();
-        let paths: BTreeSet<PathBuf> = on_disk.chain(open).filter(|path| has_package_file_name(path)).collect();
-        paths.into_iter().filter_map(with_content).filter(|(_, content)| package_clause(content) == name).collect()
+        let top = roots::module_of(directory)
+            .filter(|_| !name.is_empty())
+            .unwrap_or(directory);
+        let directories = Vec::from_iter(
+            directory
+                .ancestors()
+                .take_while(|above| above.starts_with(top)),
+        );
+        let on_disk = directories
+            .iter()
+            .flat_map(|directory| directory.read_dir())
+            .flatten()
+            .flatten()
+            .map(|entry| entry.path());
+        let open = self
+            .documents
+            .open
+            .keys()
+            .filter(|path| {
+                path.parent()
+                    .is_some_and(|parent| directories.contains(&parent))
+            })
+            .cloned();
+        let paths: BTreeSet<PathBuf> = on_disk
+            .chain(open)
+            .filter(|path| has_package_file_name(path))
+            .collect();
+        paths
+            .into_iter()
+            .filter_map(with_content)
+            .filter(|(_, content)| package_clause(content) == name)
+            .collect()
     }
 
     /// Prepares a check of a package in its present state. A single file has none.
     pub(crate) fn preview(&mut self, id: &PackageId) -> Result<Option<Preview>, Error> {
-        let PackageId::Directory(directory, name) = id else { return Ok(None) };
-        let known = self.packages.get(id).and_then(|package| package.root.clone()).filter(|root| root != directory);
-        let root = known.filter(|_| !self.is_root(id, directory)).unwrap_or_else(|| self.find_root(id, directory));
+        let PackageId::Directory(directory, name) = id else {
+            return Ok(None);
+        };
+        let known = self
+            .packages
+            .get(id)
+            .and_then(|package| package.root.clone())
+            .filter(|root| root != directory);
+        let root = known
+            .filter(|_| !self.is_root(id, directory))
+            .unwrap_or_else(|| self.find_root(id, directory));
         let mut parameters = self.options.parameters.clone();
         parameters.tags = self.settings.tags_over(&parameters.tags);
-        let loader = Loader::new(directory, Trust::Reviewed, self.options.environment.clone())?.with_parameters(parameters);
+        let loader = Loader::new(directory, Trust::Reviewed, self.options.environment.clone())?
+            .with_parameters(parameters);
         let installation = self.installations.get(loader.for_directory(&root));
         if let Some(package) = self.packages.get_mut(id) {
             package.root = Some(root);
         }
-        let repository = directory.ancestors().find(|above| above.join(".git").exists()).map(Path::to_owned);
+        let repository = directory
+            .ancestors()
+            .find(|above| above.join(".git").exists())
+            .map(Path::to_owned);
         let readable = self.folders.iter().cloned().chain(repository).collect();
-        Ok(Some(Preview { loader: loader.with_overlay(self.documents.overlay()), package: name.clone(), installation, readable }))
+        Ok(Some(Preview {
+            loader: loader.with_overlay(self.documents.overlay()),
+            package: name.clone(),
+            installation,
+            readable,
+        }))
     }
 
-    /// Before `pravo init`, a root is recognised by a top-level field such as `$aws` or `$settings`.
+    /// Before `pravo init`, a root is recognised by a top-level field such as `$aws` or
+    /// `$settings`.
     fn is_root(&self, id: &PackageId, directory: &Path) -> bool {
-        is_initialised(directory) || self.files(id).iter().any(|(_, content)| content.contains("\n$"))
+        is_initialised(directory)
+            || self
+                .files(id)
+                .iter()
+                .any(|(_, content)| content.contains("\n$"))
     }
 
     fn find_root(&self, id: &PackageId, directory: &Path) -> PathBuf {
-        let importers = self.packages.values().filter(|package| package.directories.contains(directory)).filter_map(|package| package.root.clone());
-        let shared = if self.is_root(id, directory) { None } else { roots::root_for(directory, importers) };
+        let importers = self
+            .packages
+            .values()
+            .filter(|package| package.directories.contains(directory))
+            .filter_map(|package| package.root.clone());
+        let shared = if self.is_root(id, directory) {
+            None
+        } else {
+            roots::root_for(directory, importers)
+        };
         shared.unwrap_or_else(|| directory.to_owned())
     }
 }
@@ -168,7 +266,10 @@ mod tests {
 
     #[test]
     fn the_package_clause_is_found_without_parsing() {
-        assert_eq!(package_clause("// Docs.\r\n@if(prod)\r\n\r\npackage web_2 // note\r\na: {"), "web_2");
+        assert_eq!(
+            package_clause("// Docs.\r\n@if(prod)\r\n\r\npackage web_2 // note\r\na: {"),
+            "web_2"
+        );
         for text in ["", "package: 1", "packages x", "a: 1\npackage x"] {
             assert_eq!(package_clause(text), "", "{text}");
         }

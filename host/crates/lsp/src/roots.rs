@@ -25,8 +25,18 @@ impl Installations {
     /// Loads an installation again if `pravo init` has run, which not every editor reports.
     pub(crate) fn get(&mut self, loader: Loader) -> Arc<Installation> {
         let directory = loader.directory().to_owned();
-        let stamp = INSTALLED.map(|name| directory.join(name).metadata().and_then(|metadata| metadata.modified()).ok());
-        if let Some((_, installation)) = self.0.get(&directory).filter(|(loaded, _)| *loaded == stamp) {
+        let stamp = INSTALLED.map(|name| {
+            directory
+                .join(name)
+                .metadata()
+                .and_then(|metadata| metadata.modified())
+                .ok()
+        });
+        if let Some((_, installation)) = self
+            .0
+            .get(&directory)
+            .filter(|(loaded, _)| *loaded == stamp)
+        {
             return installation.clone();
         }
         let installation = Arc::new(Installation::load(loader));
@@ -41,17 +51,29 @@ impl Installations {
 
 /// The directory of the CUE module that contains a directory.
 pub(crate) fn module_of(directory: &Path) -> Option<&Path> {
-    directory.ancestors().find(|above| above.join(MODULE_FILE).is_file())
+    directory
+        .ancestors()
+        .find(|above| above.join(MODULE_FILE).is_file())
 }
 
 /// The directories of a module that may hold packages, nearest to its top first.
 pub(crate) fn directories_of(module: &Path) -> Vec<PathBuf> {
     let mut found = vec![module.to_owned()];
     for index in 0..MOST_DIRECTORIES {
-        let Some(directory) = found.get(index) else { break };
-        let entries = directory.read_dir().into_iter().flatten().flatten().filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
-        let is_skipped = |name: &str| name.starts_with(['.', '_']) || matches!(name, "cue.mod" | "node_modules");
-        let below = entries.filter(|entry| !is_skipped(&entry.file_name().to_string_lossy())).map(|entry| entry.path());
+        let Some(directory) = found.get(index) else {
+            break;
+        };
+        let entries = directory
+            .read_dir()
+            .into_iter()
+            .flatten()
+            .flatten()
+            .filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
+        let is_skipped =
+            |name: &str| name.starts_with(['.', '_']) || matches!(name, "cue.mod" | "node_modules");
+        let below = entries
+            .filter(|entry| !is_skipped(&entry.file_name().to_string_lossy()))
+            .map(|entry| entry.path());
         let mut below = Vec::from_iter(below.filter(|path| !path.join("cue.mod").exists()));
         below.sort();
         found.append(&mut below);
@@ -60,9 +82,20 @@ pub(crate) fn directories_of(module: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// A root in the module of a shared package: preferably one that is known to import it, then one above it, then any.
-pub(crate) fn root_for(directory: &Path, importers: impl IntoIterator<Item = PathBuf>) -> Option<PathBuf> {
+/// A root in the module of a shared package: preferably one that is known to import it, then one
+/// above it, then any.
+pub(crate) fn root_for(
+    directory: &Path,
+    importers: impl IntoIterator<Item = PathBuf>,
+) -> Option<PathBuf> {
     let module = module_of(directory);
-    let above = directory.ancestors().take_while(|above| module.is_some_and(|module| above.starts_with(module))).map(Path::to_owned);
-    importers.into_iter().chain(above).chain(module.into_iter().flat_map(directories_of)).find(|root| is_initialised(root))
+    let above = directory
+        .ancestors()
+        .take_while(|above| module.is_some_and(|module| above.starts_with(module)))
+        .map(Path::to_owned);
+    importers
+        .into_iter()
+        .chain(above)
+        .chain(module.into_iter().flat_map(directories_of))
+        .find(|root| is_initialised(root))
 }

@@ -77,7 +77,11 @@ struct Server<W> {
 }
 
 /// Serves one editor until it says `exit` or closes the input.
-pub fn serve(options: Options, input: impl Read + Send + 'static, output: impl Write + Send + 'static) -> io::Result<Ending> {
+pub fn serve(
+    options: Options,
+    input: impl Read + Send + 'static,
+    output: impl Write + Send + 'static,
+) -> io::Result<Ending> {
     let (sender, events) = sync_channel(READ_AHEAD);
     let results = sender.clone();
     spawn("input", move || {
@@ -92,21 +96,40 @@ pub fn serve(options: Options, input: impl Read + Send + 'static, output: impl W
     })?;
     let jobs = checks::start(move |id, checked| _ = results.send(Event::Checked(id, checked)))?;
     let run = move || Server::new(options, output, events, jobs).run();
-    spawn("requests", run)?.join().unwrap_or_else(|panic| resume_unwind(panic))
+    spawn("requests", run)?
+        .join()
+        .unwrap_or_else(|panic| resume_unwind(panic))
 }
 
-pub(crate) fn spawn<T: Send + 'static>(name: &str, work: impl FnOnce() -> T + Send + 'static) -> io::Result<JoinHandle<T>> {
-    thread::Builder::new().name(name.to_owned()).stack_size(STACK_BYTES).spawn(work)
+pub(crate) fn spawn<T: Send + 'static>(
+    name: &str,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> io::Result<JoinHandle<T>> {
+    thread::Builder::new()
+        .name(name.to_owned())
+        .stack_size(STACK_BYTES)
+        .spawn(work)
 }
 
-/// Turns a panic into an error. The panic hook has already written its message to stderr, which editors keep as a log.
+/// Turns a panic into an error. The panic hook has already written its message to stderr, which
+/// editors keep as a log.
 fn guarded<T>(work: impl FnOnce() -> Answer<T>) -> Answer<T> {
-    let bug = |_| Err(error(ErrorCode::InternalError, "pravo failed unexpectedly; please report this bug with the language server's log"));
+    let bug = |_| {
+        Err(error(
+            ErrorCode::InternalError,
+            "pravo failed unexpectedly; please report this bug with the language server's log",
+        ))
+    };
     catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(bug)
 }
 
 impl<W: Write> Server<W> {
-    fn new(options: Options, output: W, events: Receiver<Event>, jobs: Sender<(PackageId, Job)>) -> Self {
+    fn new(
+        options: Options,
+        output: W,
+        events: Receiver<Event>,
+        jobs: Sender<(PackageId, Job)>,
+    ) -> Self {
         Self {
             output,
             phase: Phase::Starting,
@@ -123,12 +146,18 @@ impl<W: Write> Server<W> {
 
     fn run(mut self) -> io::Result<Ending> {
         while self.step()?.is_continue() {}
-        Ok(if self.phase == Phase::ShutDown { Ending::AfterShutdown } else { Ending::WithoutShutdown })
+        Ok(if self.phase == Phase::ShutDown {
+            Ending::AfterShutdown
+        } else {
+            Ending::WithoutShutdown
+        })
     }
 
     fn step(&mut self) -> io::Result<ControlFlow<()>> {
         self.start_check();
-        let Some(event) = self.next_event() else { return Ok(ControlFlow::Continue(())) };
+        let Some(event) = self.next_event() else {
+            return Ok(ControlFlow::Continue(()));
+        };
         match event {
             Event::Checked(id, checked) => {
                 self.is_checking = false;
@@ -137,12 +166,19 @@ impl<W: Write> Server<W> {
             }
             Event::Input(read) => match read? {
                 None => return Ok(ControlFlow::Break(())),
-                Some(Message::Notification(notification)) if notification.method == "exit" => return Ok(ControlFlow::Break(())),
-                Some(Message::Notification(notification)) if self.phase == Phase::Running => self.notice(notification)?,
+                Some(Message::Notification(notification)) if notification.method == "exit" => {
+                    return Ok(ControlFlow::Break(()));
+                }
+                Some(Message::Notification(notification)) if self.phase == Phase::Running => {
+                    self.notice(notification)?
+                }
                 Some(Message::Request(request)) => {
                     let id = request.id.clone();
                     let response_result = guarded(|| self.answer(request));
-                    self.send(Response { id, response_result })?;
+                    self.send(Response {
+                        id,
+                        response_result,
+                    })?;
                 }
                 Some(Message::Notification(_) | Message::Response(_)) => {}
             },
@@ -153,14 +189,23 @@ impl<W: Write> Server<W> {
     /// Returns `None` if a pause ends first.
     fn next_event(&mut self) -> Option<Event> {
         if self.queue.is_empty() {
-            let wait = self.next_check.filter(|_| !self.is_checking).map_or(Duration::MAX, |due| due.saturating_duration_since(Instant::now()));
+            let wait = self
+                .next_check
+                .filter(|_| !self.is_checking)
+                .map_or(Duration::MAX, |due| {
+                    due.saturating_duration_since(Instant::now())
+                });
             self.queue.push_back(match self.events.recv_timeout(wait) {
                 Ok(event) => event,
                 Err(RecvTimeoutError::Timeout) => return None,
                 Err(RecvTimeoutError::Disconnected) => Event::Input(Ok(None)),
             });
         }
-        self.queue.extend(self.events.try_iter().take(READ_AHEAD.saturating_sub(self.queue.len())));
+        self.queue.extend(
+            self.events
+                .try_iter()
+                .take(READ_AHEAD.saturating_sub(self.queue.len())),
+        );
         self.queue.pop_front()
     }
 
@@ -181,43 +226,88 @@ impl<W: Write> Server<W> {
     fn answer(&mut self, request: Request) -> Answer<Value> {
         match (self.phase, request.method.as_str()) {
             (Phase::Starting, "initialize") => self.initialize(&request.params),
-            (Phase::Starting, _) => Err(error(ErrorCode::ServerNotInitialized, "the first request must be initialize")),
-            (Phase::ShutDown, _) => Err(error(ErrorCode::InvalidRequest, "the server has been shut down")),
-            (Phase::Running, "initialize") => Err(error(ErrorCode::InvalidRequest, "the server is already initialized")),
+            (Phase::Starting, _) => Err(error(
+                ErrorCode::ServerNotInitialized,
+                "the first request must be initialize",
+            )),
+            (Phase::ShutDown, _) => Err(error(
+                ErrorCode::InvalidRequest,
+                "the server has been shut down",
+            )),
+            (Phase::Running, "initialize") => Err(error(
+                ErrorCode::InvalidRequest,
+                "the server is already initialized",
+            )),
             (Phase::Running, "shutdown") => {
                 (self.phase, self.next_check) = (Phase::ShutDown, None);
                 Ok(Value::Null)
             }
-            _ if self.is_cancelled(&request.id) => Err(error(ErrorCode::RequestCanceled, "the request was cancelled")),
+            _ if self.is_cancelled(&request.id) => Err(error(
+                ErrorCode::RequestCanceled,
+                "the request was cancelled",
+            )),
             _ => requests::answer(&mut self.workspace, request),
         }
     }
 
     fn is_cancelled(&self, id: &RequestId) -> bool {
         self.queue.iter().any(|event| {
-            let Event::Input(Ok(Some(Message::Notification(Notification { method, params })))) = event else { return false };
-            method == "$/cancelRequest" && params.get("id").is_some_and(|other| RequestId::deserialize(other).is_ok_and(|other| other == *id))
+            let Event::Input(Ok(Some(Message::Notification(Notification { method, params })))) =
+                event
+            else {
+                return false;
+            };
+            method == "$/cancelRequest"
+                && params.get("id").is_some_and(|other| {
+                    RequestId::deserialize(other).is_ok_and(|other| other == *id)
+                })
         })
     }
 
-    /// Reads only the fields that it needs, so that an editor's mistake in another one does no harm.
+    /// Reads only the fields that it needs, so that an editor's mistake in another one does no
+    /// harm.
     fn initialize(&mut self, params: &Value) -> Answer<Value> {
-        let list = |pointer| params.pointer(pointer).and_then(Value::as_array).into_iter().flatten();
+        let list = |pointer| {
+            params
+                .pointer(pointer)
+                .and_then(Value::as_array)
+                .into_iter()
+                .flatten()
+        };
         if list("/capabilities/general/positionEncodings").any(|encoding| encoding == "utf-8") {
             self.workspace.documents.encoding = Encoding::Utf8;
         }
-        let folders = list("/workspaceFolders").filter_map(|folder| folder.get("uri")).chain(params.get("rootUri")).filter_map(Value::as_str);
-        self.workspace.folders = folders.map(|uri| path_of(&Uri::from(uri))).filter(|folder| folder.is_absolute()).collect();
-        self.can_watch_files = params.pointer("/capabilities/workspace/didChangeWatchedFiles/dynamicRegistration") == Some(&Value::Bool(true));
+        let folders = list("/workspaceFolders")
+            .filter_map(|folder| folder.get("uri"))
+            .chain(params.get("rootUri"))
+            .filter_map(Value::as_str);
+        self.workspace.folders = folders
+            .map(|uri| path_of(&Uri::from(uri)))
+            .filter(|folder| folder.is_absolute())
+            .collect();
+        self.can_watch_files = params
+            .pointer("/capabilities/workspace/didChangeWatchedFiles/dynamicRegistration")
+            == Some(&Value::Bool(true));
         self.configure(params.get("initializationOptions").unwrap_or(&Value::Null))?;
         self.phase = Phase::Running;
         let info = json!({"name": "pravo", "version": env!("CARGO_PKG_VERSION")});
-        Ok(json!({"capabilities": requests::capabilities(self.workspace.documents.encoding), "serverInfo": info}))
+        Ok(
+            json!({"capabilities": requests::capabilities(self.workspace.documents.encoding), "serverInfo": info}),
+        )
     }
 
     fn publish(&mut self, checked: &[PathBuf]) -> io::Result<()> {
-        let updates = if self.phase == Phase::Running { self.published.update(&self.workspace, checked) } else { Vec::new() };
-        updates.into_iter().try_for_each(|params| self.send(Notification::new("textDocument/publishDiagnostics".to_owned(), params)))
+        let updates = if self.phase == Phase::Running {
+            self.published.update(&self.workspace, checked)
+        } else {
+            Vec::new()
+        };
+        updates.into_iter().try_for_each(|params| {
+            self.send(Notification::new(
+                "textDocument/publishDiagnostics".to_owned(),
+                params,
+            ))
+        })
     }
 
     fn send(&mut self, message: impl Into<Message>) -> io::Result<()> {
@@ -238,29 +328,53 @@ mod tests {
         Event::Input(Ok(Some(Message::deserialize(message).unwrap())))
     }
 
-    /// Runs a session whose events have all arrived already, and returns what the server sends after initializing.
+    /// Runs a session whose events have all arrived already, and returns what the server sends
+    /// after initializing.
     fn session(events: impl IntoIterator<Item = Event>) -> Vec<Value> {
         let ((sender, receiver), mut output) = (channel(), Vec::new());
-        [input(json!({"id": 0, "method": "initialize"}))].into_iter().chain(events).for_each(|event| sender.send(event).unwrap());
+        [input(json!({"id": 0, "method": "initialize"}))]
+            .into_iter()
+            .chain(events)
+            .for_each(|event| sender.send(event).unwrap());
         drop(sender);
-        let options = Options { environment: Environment::default(), parameters: Parameters::default() };
-        Server::new(options, &mut output, receiver, channel().0).run().unwrap();
+        let options = Options {
+            environment: Environment::default(),
+            parameters: Parameters::default(),
+        };
+        Server::new(options, &mut output, receiver, channel().0)
+            .run()
+            .unwrap();
         let mut output = output.as_slice();
-        std::iter::from_fn(|| transport::read(&mut output).unwrap()).skip(1).map(|message| json!(message)).collect()
+        std::iter::from_fn(|| transport::read(&mut output).unwrap())
+            .skip(1)
+            .map(|message| json!(message))
+            .collect()
     }
 
     #[test]
     fn a_request_that_is_cancelled_while_it_waits_is_not_handled() {
-        let search = |id| input(json!({"id": id, "method": "workspace/symbol", "params": {"query": ""}}));
-        let sent = session([search(1), search(2), input(json!({"method": "$/cancelRequest", "params": {"id": 1}}))]);
-        assert_eq!((&sent[0]["error"]["code"], &sent[1]["result"]), (&json!(ErrorCode::RequestCanceled as i32), &json!([])));
+        let search =
+            |id| input(json!({"id": id, "method": "workspace/symbol", "params": {"query": ""}}));
+        let sent = session([
+            search(1),
+            search(2),
+            input(json!({"method": "$/cancelRequest", "params": {"id": 1}})),
+        ]);
+        assert_eq!(
+            (&sent[0]["error"]["code"], &sent[1]["result"]),
+            (&json!(ErrorCode::RequestCanceled as i32), &json!([]))
+        );
     }
 
     #[test]
     fn diagnostics_from_before_a_change_are_dropped() {
         let document = json!({"uri": "untitled:a", "languageId": "cue", "version": 1, "text": ""});
-        let open = input(json!({"method": "textDocument/didOpen", "params": {"textDocument": document}}));
-        let earlier = Event::Checked(PackageId::File("untitled:a".into()), Error::of(Diagnostic::error("cue.syntax", "old")).into());
+        let open =
+            input(json!({"method": "textDocument/didOpen", "params": {"textDocument": document}}));
+        let earlier = Event::Checked(
+            PackageId::File("untitled:a".into()),
+            Error::of(Diagnostic::error("cue.syntax", "old")).into(),
+        );
         let sent = session([open, earlier]);
         assert!(sent.is_empty(), "{sent:?}");
     }

@@ -36,11 +36,28 @@ pub(crate) struct Text {
 
 impl Text {
     pub(crate) fn new(text: &str, encoding: Encoding) -> Self {
-        let (content, bom_width) = text.strip_prefix(BOM).map_or((text, 0), |rest| (rest, encoding.width(BOM)));
+        let (content, bom_width) = text
+            .strip_prefix(BOM)
+            .map_or((text, 0), |rest| (rest, encoding.width(BOM)));
         let bytes = content.as_bytes();
-        let ends_line = |(index, byte): &(usize, &u8)| **byte == b'\n' || **byte == b'\r' && bytes.get(index + 1) != Some(&b'\n');
-        let line_starts = std::iter::once(0).chain(bytes.iter().enumerate().filter(ends_line).map(|(index, _)| index + 1)).collect();
-        Self { content: content.into(), line_starts, encoding, bom_width }
+        let ends_line = |(index, byte): &(usize, &u8)| {
+            **byte == b'\n' || **byte == b'\r' && bytes.get(index + 1) != Some(&b'\n')
+        };
+        let line_starts = std::iter::once(0)
+            .chain(
+                bytes
+                    .iter()
+                    .enumerate()
+                    .filter(ends_line)
+                    .map(|(index, _)| index + 1),
+            )
+            .collect();
+        Self {
+            content: content.into(),
+            line_starts,
+            encoding,
+            bom_width,
+        }
     }
 
     pub(crate) fn content(&self) -> &Arc<str> {
@@ -49,23 +66,52 @@ impl Text {
 
     /// A position beyond its line or the text stands for the end of that.
     pub(crate) fn offset(&self, position: Position) -> usize {
-        let Some(&start) = self.line_starts.get(position.line as usize) else { return self.content.len() };
-        let mut left = (position.character as usize).saturating_sub(self.indent(position.line as usize));
-        let line = self.content.get(start..).unwrap_or_default().chars().take_while(|character| !matches!(character, '\n' | '\r'));
-        let before = line.take_while(|character| left.checked_sub(self.encoding.width(*character)).map(|rest| left = rest).is_some());
+        let Some(&start) = self.line_starts.get(position.line as usize) else {
+            return self.content.len();
+        };
+        let mut left =
+            (position.character as usize).saturating_sub(self.indent(position.line as usize));
+        let line = self
+            .content
+            .get(start..)
+            .unwrap_or_default()
+            .chars()
+            .take_while(|character| !matches!(character, '\n' | '\r'));
+        let before = line.take_while(|character| {
+            left.checked_sub(self.encoding.width(*character))
+                .map(|rest| left = rest)
+                .is_some()
+        });
         start + before.map(char::len_utf8).sum::<usize>()
     }
 
     pub(crate) fn position(&self, offset: usize) -> Position {
         let offset = self.content.floor_char_boundary(offset);
-        let line = self.line_starts.partition_point(|start| *start <= offset).saturating_sub(1);
-        let before = self.line_starts.get(line).and_then(|start| self.content.get(*start..offset)).unwrap_or_default();
-        let column = self.indent(line) + before.chars().map(|character| self.encoding.width(character)).sum::<usize>();
-        Position { line: line as u32, character: column as u32 }
+        let line = self
+            .line_starts
+            .partition_point(|start| *start <= offset)
+            .saturating_sub(1);
+        let before = self
+            .line_starts
+            .get(line)
+            .and_then(|start| self.content.get(*start..offset))
+            .unwrap_or_default();
+        let column = self.indent(line)
+            + before
+                .chars()
+                .map(|character| self.encoding.width(character))
+                .sum::<usize>();
+        Position {
+            line: line as u32,
+            character: column as u32,
+        }
     }
 
     pub(crate) fn range(&self, range: Range<usize>) -> lsp::Range {
-        lsp::Range { start: self.position(range.start), end: self.position(range.end.max(range.start)) }
+        lsp::Range {
+            start: self.position(range.start),
+            end: self.position(range.end.max(range.start)),
+        }
     }
 
     /// Returns the text after an edit.
@@ -81,7 +127,16 @@ impl Text {
 
     /// The line break that new lines should have.
     pub(crate) fn line_break(&self) -> &'static str {
-        if self.content.split_inclusive('\n').next().is_some_and(|line| line.ends_with("\r\n")) { "\r\n" } else { "\n" }
+        if self
+            .content
+            .split_inclusive('\n')
+            .next()
+            .is_some_and(|line| line.ends_with("\r\n"))
+        {
+            "\r\n"
+        } else {
+            "\n"
+        }
     }
 
     fn indent(&self, line: usize) -> usize {
@@ -102,7 +157,10 @@ mod tests {
         for (encoding, first, second) in [(Encoding::Utf16, 2, 3), (Encoding::Utf8, 4, 6)] {
             let text = Text::new("\u{feff}ab\r\né😀x\ry", encoding);
             for (offset, position) in [(1, at(0, first)), (10, at(1, second)), (12, at(2, 0))] {
-                assert_eq!((text.position(offset), text.offset(position)), (position, offset));
+                assert_eq!(
+                    (text.position(offset), text.offset(position)),
+                    (position, offset)
+                );
             }
         }
     }
@@ -110,15 +168,35 @@ mod tests {
     #[test]
     fn positions_that_do_not_exist_are_clamped() {
         let text = Text::new("a\r\n😀", Encoding::Utf16);
-        assert_eq!([at(0, 9), at(1, 1), at(7, 0)].map(|position| text.offset(position)), [1, 3, 7]);
-        assert_eq!([5, 99].map(|offset| text.position(offset)), [at(1, 0), at(1, 2)]);
+        assert_eq!(
+            [at(0, 9), at(1, 1), at(7, 0)].map(|position| text.offset(position)),
+            [1, 3, 7]
+        );
+        assert_eq!(
+            [5, 99].map(|offset| text.position(offset)),
+            [at(1, 0), at(1, 2)]
+        );
     }
 
     #[test]
     fn an_edit_keeps_the_byte_order_mark_unless_it_covers_it() {
         let text = Text::new("\u{feff}ab", Encoding::Utf16);
-        let edit = |start, end| text.edited(lsp::Range { start: at(0, start), end: at(0, end) }, "x");
-        assert_eq!((&**edit(1, 2).content(), edit(1, 2).position(0)), ("xb", at(0, 1)));
-        assert_eq!((&**edit(0, 2).content(), edit(0, 2).position(0)), ("xb", at(0, 0)));
+        let edit = |start, end| {
+            text.edited(
+                lsp::Range {
+                    start: at(0, start),
+                    end: at(0, end),
+                },
+                "x",
+            )
+        };
+        assert_eq!(
+            (&**edit(1, 2).content(), edit(1, 2).position(0)),
+            ("xb", at(0, 1))
+        );
+        assert_eq!(
+            (&**edit(0, 2).content(), edit(0, 2).position(0)),
+            ("xb", at(0, 0))
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Reads messages. `lsp-server` would allocate whatever length a header announces, and give up at the first body that is not valid.
+//! Reads messages. `lsp-server` would allocate whatever length a header announces, and give up at
+//! the first body that is not valid.
 
 use std::io::{self, BufRead, ErrorKind, Read as _};
 
@@ -15,7 +16,10 @@ pub(crate) fn read(input: &mut impl BufRead) -> io::Result<Option<Message>> {
 
         match serde_json::from_str(&String::from_utf8_lossy(&body)) {
             Ok(message) => return Ok(Some(message)),
-            Err(error) => tracing::warn!("skipped a message that is not valid at column {}", error.column()),
+            Err(error) => tracing::warn!(
+                "skipped a message that is not valid at column {}",
+                error.column()
+            ),
         }
     }
     Ok(None)
@@ -27,17 +31,28 @@ fn content_length(input: &mut impl BufRead) -> io::Result<Option<u64>> {
     loop {
         let mut line = String::new();
         if header.read_line(&mut line)? == 0 {
-            return if header.limit() == 0 { Err(invalid(format!("a header is longer than {MAXIMUM_HEADER} bytes"))) } else { Ok(None) };
+            return if header.limit() == 0 {
+                Err(invalid(format!(
+                    "a header is longer than {MAXIMUM_HEADER} bytes"
+                )))
+            } else {
+                Ok(None)
+            };
         }
         match line.trim_end().split_once(':') {
-            Some((name, value)) if name.eq_ignore_ascii_case("Content-Length") => length = value.trim().parse::<u64>().ok(),
+            Some((name, value)) if name.eq_ignore_ascii_case("Content-Length") => {
+                length = value.trim().parse::<u64>().ok()
+            }
             None if line.trim_end().is_empty() => break,
             _ => {}
         }
     }
     match length {
         Some(length) if length <= MAXIMUM_BODY => Ok(Some(length)),
-        Some(_) => Err(invalid(format!("a message is larger than {} MiB", MAXIMUM_BODY >> 20))),
+        Some(_) => Err(invalid(format!(
+            "a message is larger than {} MiB",
+            MAXIMUM_BODY >> 20
+        ))),
         None => Err(invalid("a message has no valid Content-Length".to_owned())),
     }
 }
@@ -48,17 +63,29 @@ mod tests {
 
     #[test]
     fn an_invalid_body_is_skipped() {
-        let input = "Content-Length: 2\r\n\r\n{]content-length: 17\r\nContent-Type: x\r\n\r\n{\"method\":\"exit\"}";
+        let input = "Content-Length: 2\r\n\r\n{]content-length: 17\r\nContent-Type: \
+                     x\r\n\r\n{\"method\":\"exit\"}";
         let mut input = input.as_bytes();
-        assert!(matches!(read(&mut input), Ok(Some(Message::Notification(exit))) if exit.method == "exit"));
+        assert!(
+            matches!(read(&mut input), Ok(Some(Message::Notification(exit))) if exit.method == "exit")
+        );
         assert!(matches!(read(&mut input), Ok(None)));
     }
 
     #[test]
     fn sizes_are_bounded() {
         let error = |input: &str| read(&mut input.as_bytes()).unwrap_err().to_string();
-        assert_eq!(error("Content-Length: 99999999999\r\n\r\n"), "a message is larger than 128 MiB");
-        assert_eq!(error(&"x".repeat(5000)), "a header is longer than 4096 bytes");
-        assert_eq!(error("Content-Length: -1\r\n\r\n"), "a message has no valid Content-Length");
+        assert_eq!(
+            error("Content-Length: 99999999999\r\n\r\n"),
+            "a message is larger than 128 MiB"
+        );
+        assert_eq!(
+            error(&"x".repeat(5000)),
+            "a header is longer than 4096 bytes"
+        );
+        assert_eq!(
+            error("Content-Length: -1\r\n\r\n"),
+            "a message has no valid Content-Length"
+        );
     }
 }

@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::label::{is_identifier, write_label};
 
-/// One step of an [`Address`]. Indexes sort first, as numbers. Labels sort as strings, including their quotes.
+/// One step of an [`Address`]. Indexes sort first, as numbers. Labels sort as strings, including
+/// their quotes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Segment {
     /// An element of a list, from 0.
@@ -44,15 +45,20 @@ impl Ord for Segment {
     }
 }
 
-/// The CUE path of a resource, a data source, an ephemeral, a group or a provider instance: `pet`, `web."a-b"`, `servers[0]`, `note._pet`.
+/// The CUE path of a resource, a data source, an ephemeral, a group or a provider instance: `pet`,
+/// `web."a-b"`, `servers[0]`, `note._pet`.
 ///
-/// The string form is canonical, so equal addresses have equal strings. Addresses sort by segment, and list indexes sort as numbers.
+/// The string form is canonical, so equal addresses have equal strings. Addresses sort by segment,
+/// and list indexes sort as numbers.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Address(Arc<str>);
 
 /// A string that is not an address.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is not an address: {reason}; an address is a CUE path such as web.server, web.\"a-b\" or servers[0]")]
+#[error(
+    "{text:?} is not an address: {reason}; an address is a CUE path such as web.server, \
+     web.\"a-b\" or servers[0]"
+)]
 pub struct AddressError {
     /// The string, truncated.
     pub text: String,
@@ -92,15 +98,26 @@ impl Address {
     pub fn from_segments(segments: &[Segment]) -> Result<Self, AddressError> {
         let text = Segments(None, segments).to_string();
         if segments.is_empty() || segments.len() > MAX_SEGMENTS {
-            let reason = if segments.is_empty() { "it is empty" } else { "it has too many segments" };
-            return Err(AddressError { text: text.chars().take(80).collect(), reason });
+            let reason = if segments.is_empty() {
+                "it is empty"
+            } else {
+                "it has too many segments"
+            };
+            return Err(AddressError {
+                text: text.chars().take(80).collect(),
+                reason,
+            });
         }
         Ok(Self(text.into()))
     }
 
     /// The address of a direct child.
     pub fn below(&self, segment: &Segment) -> Self {
-        Self(Segments(Some(self), std::slice::from_ref(segment)).to_string().into())
+        Self(
+            Segments(Some(self), std::slice::from_ref(segment))
+                .to_string()
+                .into(),
+        )
     }
 
     /// The canonical string.
@@ -126,17 +143,25 @@ impl Address {
         if !from.contains(self) {
             return None;
         }
-        Some(Self(format!("{}{}", to.0, self.0.get(from.0.len()..)?).into()))
+        Some(Self(
+            format!("{}{}", to.0, self.0.get(from.0.len()..)?).into(),
+        ))
     }
 }
 
-/// Whether a string consists only of ASCII identifiers and indexes, and so is already canonical. Most are, and need no parsing.
+/// Whether a string consists only of ASCII identifiers and indexes, and so is already canonical.
+/// Most are, and need no parsing.
 fn is_plain(mut rest: &[u8]) -> bool {
     let mut segments = 0;
     loop {
-        let length = rest.iter().take_while(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'$')).count();
+        let length = rest
+            .iter()
+            .take_while(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'$'))
+            .count();
         match rest.split_at_checked(length) {
-            Some(([first, ..], tail)) if first.is_ascii_alphabetic() || *first == b'$' => rest = tail,
+            Some(([first, ..], tail)) if first.is_ascii_alphabetic() || *first == b'$' => {
+                rest = tail
+            }
             _ => return false,
         }
         segments += 1;
@@ -183,14 +208,17 @@ fn written_segments(mut rest: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// A key for a written segment that sorts like [`Segment::key`]. Only a label with an escape sequence is copied.
+/// A key for a written segment that sorts like [`Segment::key`]. Only a label with an escape
+/// sequence is copied.
 fn written_key(segment: &str) -> (u8, usize, Cow<'_, str>, Option<&str>) {
     if segment.starts_with('[') {
         // Indexes have no leading zeros, so a longer one is larger.
         return (0, segment.len(), segment.into(), None);
     }
     match (segment.strip_prefix('"'), segment.split_once('(')) {
-        (Some(quoted), _) if quoted.contains('\\') => (1, 0, unquote(quoted).unwrap_or_default().0.into(), None),
+        (Some(quoted), _) if quoted.contains('\\') => {
+            (1, 0, unquote(quoted).unwrap_or_default().0.into(), None)
+        }
         (Some(quoted), _) => (1, 0, quoted.trim_end_matches('"').into(), None),
         (None, Some((name, package))) => (2, 0, name.into(), Some(package.trim_end_matches(')'))),
         (None, None) => (2, 0, segment.into(), None),
@@ -206,15 +234,23 @@ fn parse(text: &str) -> Result<Vec<Segment>, &'static str> {
         }
         if let Some(after) = rest.strip_prefix('[') {
             let (digits, after) = after.split_once(']').ok_or("a bracket is not closed")?;
-            if !digits.bytes().all(|b| b.is_ascii_digit()) || (digits.len() > 1 && digits.starts_with('0')) {
+            if !digits.bytes().all(|b| b.is_ascii_digit())
+                || (digits.len() > 1 && digits.starts_with('0'))
+            {
                 return Err("an index must be a non-negative integer");
             }
-            segments.push(Segment::Index(digits.parse().map_err(|_| "an index must be a non-negative integer")?));
+            segments.push(Segment::Index(
+                digits
+                    .parse()
+                    .map_err(|_| "an index must be a non-negative integer")?,
+            ));
             rest = after;
             continue;
         }
         if !segments.is_empty() {
-            rest = rest.strip_prefix('.').ok_or("segments are separated by dots")?;
+            rest = rest
+                .strip_prefix('.')
+                .ok_or("segments are separated by dots")?;
         }
         let (segment, after) = parse_label(rest)?;
         segments.push(segment);
@@ -230,15 +266,26 @@ fn parse_label(rest: &str) -> Result<(Segment, &str), &'static str> {
     }
     let end = rest.find(['.', '[', '(']).unwrap_or(rest.len());
     let (name, after) = rest.split_at(end);
-    if name.starts_with('_') && is_identifier(name.trim_start_matches('_')) || name.len() > 1 && name.bytes().all(|b| b == b'_') {
+    if name.starts_with('_') && is_identifier(name.trim_start_matches('_'))
+        || name.len() > 1 && name.bytes().all(|b| b == b'_')
+    {
         if let Some(package) = after.strip_prefix('(') {
-            let (package, after) = package.split_once(')').ok_or("a parenthesis is not closed")?;
-            return Ok((Segment::Hidden(name.to_owned(), Some(package.to_owned())), after));
+            let (package, after) = package
+                .split_once(')')
+                .ok_or("a parenthesis is not closed")?;
+            return Ok((
+                Segment::Hidden(name.to_owned(), Some(package.to_owned())),
+                after,
+            ));
         }
         return Ok((Segment::Hidden(name.to_owned(), None), after));
     }
     if name.starts_with('_') || is_identifier(name) {
-        let segment = if name.starts_with('_') { Segment::Hidden(name.to_owned(), None) } else { Segment::Field(name.to_owned()) };
+        let segment = if name.starts_with('_') {
+            Segment::Hidden(name.to_owned(), None)
+        } else {
+            Segment::Field(name.to_owned())
+        };
         return Ok((segment, after));
     }
     Err("a label that is not an identifier must be in double quotes")
@@ -257,7 +304,9 @@ fn unquote(quoted: &str) -> Result<(String, &str), &'static str> {
                 Some('r') => name.push('\r'),
                 Some('u') => {
                     let digits: String = chars.by_ref().take(4).map(|(_, c)| c).collect();
-                    let code = u32::from_str_radix(&digits, 16).ok().and_then(char::from_u32);
+                    let code = u32::from_str_radix(&digits, 16)
+                        .ok()
+                        .and_then(char::from_u32);
                     name.push(code.ok_or("\\u takes four hexadecimal digits")?);
                 }
                 _ => return Err("a quoted label has an unknown escape sequence"),
@@ -275,7 +324,10 @@ impl FromStr for Address {
         if is_plain(text.as_bytes()) {
             return Ok(Self(text.into()));
         }
-        let error = |reason| AddressError { text: text.chars().take(80).collect(), reason };
+        let error = |reason| AddressError {
+            text: text.chars().take(80).collect(),
+            reason,
+        };
         let segments = parse(text).map_err(error)?;
         Self::from_segments(&segments)
     }
@@ -301,8 +353,13 @@ impl PartialOrd for Address {
 
 impl Ord for Address {
     fn cmp(&self, other: &Self) -> Ordering {
-        let difference = written_segments(&self.0).zip(written_segments(&other.0)).find(|(one, other)| one != other);
-        difference.map_or_else(|| self.0.len().cmp(&other.0.len()), |(one, other)| written_key(one).cmp(&written_key(other)))
+        let difference = written_segments(&self.0)
+            .zip(written_segments(&other.0))
+            .find(|(one, other)| one != other);
+        difference.map_or_else(
+            || self.0.len().cmp(&other.0.len()),
+            |(one, other)| written_key(one).cmp(&written_key(other)),
+        )
     }
 }
 
@@ -325,18 +382,34 @@ mod tests {
 
     #[test]
     fn texts_are_canonical() {
-        for text in ["pet", "web.server", "web.\"a-b\"", "servers[0]", "note._pet", "a[0][1].b", "x._y(example.com/p)", "$random", "\"_a\".b", "_a"] {
+        for text in [
+            "pet",
+            "web.server",
+            "web.\"a-b\"",
+            "servers[0]",
+            "note._pet",
+            "a[0][1].b",
+            "x._y(example.com/p)",
+            "$random",
+            "\"_a\".b",
+            "_a",
+        ] {
             assert_eq!(text.parse::<Address>().unwrap().to_string(), text);
         }
         assert_eq!("\"a\".b".parse::<Address>().unwrap().to_string(), "a.b");
-        for text in ["", ".", "a.", "a..b", "a-b", "[x]", "a[01]", "a[", "\"a", "a\"b\"", "1a"] {
+        for text in [
+            "", ".", "a.", "a..b", "a-b", "[x]", "a[01]", "a[", "\"a", "a\"b\"", "1a",
+        ] {
             assert!(text.parse::<Address>().is_err(), "{text:?}");
         }
     }
 
     #[test]
     fn plain_texts_are_what_the_segments_say() {
-        let pieces = ["a", "b2", "$r", "_h", "9", ".", "..", "[", "]", "[0]", "[10]", "[01]", "[]", "\"q\"", "é", "-"];
+        let pieces = [
+            "a", "b2", "$r", "_h", "9", ".", "..", "[", "]", "[0]", "[10]", "[01]", "[]", "\"q\"",
+            "é", "-",
+        ];
         for one in pieces {
             for two in pieces {
                 for three in pieces {
@@ -344,41 +417,113 @@ mod tests {
                     if is_plain(text.as_bytes()) {
                         let segments = parse(&text).unwrap();
                         assert_eq!(Segments(None, &segments).to_string(), text);
-                        let address = segments.iter().fold(None, |above: Option<Address>, segment| match above {
-                            Some(above) => Some(above.below(segment)),
-                            None => Address::from_segments(std::slice::from_ref(segment)).ok(),
-                        });
+                        let address = segments.iter().fold(
+                            None,
+                            |above: Option<Address>, segment| match above {
+                                Some(above) => Some(above.below(segment)),
+                                None => Address::from_segments(std::slice::from_ref(segment)).ok(),
+                            },
+                        );
                         assert_eq!(address.unwrap().as_str(), text);
                     }
                 }
             }
         }
-        assert!(is_plain(b"web.servers[10].x") && !is_plain("a.".repeat(300).trim_end_matches('.').as_bytes()));
+        assert!(
+            is_plain(b"web.servers[10].x")
+                && !is_plain("a.".repeat(300).trim_end_matches('.').as_bytes())
+        );
     }
 
     #[test]
     fn indexes_sort_as_numbers_and_labels_as_texts() {
-        let mut addresses: Vec<Address> =
-            ["s[10]", "s[9]", "s", "s.a", "a.b", "_h", "s._h", "s.\"x-y\""].iter().map(|s| s.parse().unwrap()).collect();
+        let mut addresses: Vec<Address> = [
+            "s[10]",
+            "s[9]",
+            "s",
+            "s.a",
+            "a.b",
+            "_h",
+            "s._h",
+            "s.\"x-y\"",
+        ]
+        .iter()
+        .map(|s| s.parse().unwrap())
+        .collect();
         addresses.sort();
         let texts: Vec<_> = addresses.iter().map(Address::as_str).collect();
-        assert_eq!(texts, ["_h", "a.b", "s", "s[9]", "s[10]", "s.\"x-y\"", "s._h", "s.a"]);
+        assert_eq!(
+            texts,
+            [
+                "_h",
+                "a.b",
+                "s",
+                "s[9]",
+                "s[10]",
+                "s.\"x-y\"",
+                "s._h",
+                "s.a"
+            ]
+        );
     }
 
     #[test]
     fn texts_are_compared_like_segments() {
-        let pieces = ["a", "ab", "B", "$r", "_h", "_", "a9", "é", "[0]", "[9]", "[10]", "[12]", "[100]", "\"q.x\"", "\"q\"", "_x(e.f/p)"];
-        let pieces =
-            [&pieces[..], &["_x", "_x(e.f/p2)", r#""""#, r#""q-""#, r#""q-!""#, r#""q\"[""#, r#""q\\""#, r#""q\n""#, r#""q\u0001""#]].concat();
-        let joined = |one: &str, two: &str| if two.starts_with('[') { format!("{one}{two}") } else { format!("{one}.{two}") };
-        let mut texts: Vec<String> = pieces.iter().flat_map(|one| pieces.iter().map(|two| joined(one, two))).collect();
+        let pieces = [
+            "a",
+            "ab",
+            "B",
+            "$r",
+            "_h",
+            "_",
+            "a9",
+            "é",
+            "[0]",
+            "[9]",
+            "[10]",
+            "[12]",
+            "[100]",
+            "\"q.x\"",
+            "\"q\"",
+            "_x(e.f/p)",
+        ];
+        let pieces = [
+            &pieces[..],
+            &[
+                "_x",
+                "_x(e.f/p2)",
+                r#""""#,
+                r#""q-""#,
+                r#""q-!""#,
+                r#""q\"[""#,
+                r#""q\\""#,
+                r#""q\n""#,
+                r#""q\u0001""#,
+            ],
+        ]
+        .concat();
+        let joined = |one: &str, two: &str| {
+            if two.starts_with('[') {
+                format!("{one}{two}")
+            } else {
+                format!("{one}.{two}")
+            }
+        };
+        let mut texts: Vec<String> = pieces
+            .iter()
+            .flat_map(|one| pieces.iter().map(|two| joined(one, two)))
+            .collect();
         texts.extend(pieces.iter().map(ToString::to_string));
         texts.extend(pieces.iter().map(|piece| joined("a[10].b", piece)));
         let addresses: Vec<Address> = texts.iter().filter_map(|text| text.parse().ok()).collect();
         assert!(addresses.len() > 150);
         for one in &addresses {
             for other in &addresses {
-                assert_eq!(one.cmp(other), one.segments().cmp(&other.segments()), "{one} and {other}");
+                assert_eq!(
+                    one.cmp(other),
+                    one.segments().cmp(&other.segments()),
+                    "{one} and {other}"
+                );
             }
         }
     }
@@ -386,7 +531,10 @@ mod tests {
     #[test]
     fn rebase_moves_what_lies_below() {
         let a = |text: &str| text.parse::<Address>().unwrap();
-        assert_eq!(a("old.a[0]").rebase(&a("old"), &a("new.x")), Some(a("new.x.a[0]")));
+        assert_eq!(
+            a("old.a[0]").rebase(&a("old"), &a("new.x")),
+            Some(a("new.x.a[0]"))
+        );
         assert_eq!(a("older.a").rebase(&a("old"), &a("new")), None);
     }
 }

@@ -1,16 +1,20 @@
-//! Capabilities: what a component needs, what the operator approved, and what one provider instance is allowed to do.
+//! Capabilities: what a component needs, what the operator approved, and what one provider instance
+//! is allowed to do.
 //!
-//! A component declares its *needs* in its manifest. *Grants* have been approved and are stored in the lock file. An [`Allow`] is the
-//! `$allow` field of an instance. [`Allow::effective`] alone determines what an instance may actually do.
+//! A component declares its *needs* in its manifest. *Grants* have been approved and are stored in
+//! the lock file. An [`Allow`] is the `$allow` field of an instance. [`Allow::effective`] alone
+//! determines what an instance may actually do.
 //!
-//! Nothing is granted by default. Paths, hosts and their order are normalised on construction, so equal sets have equal strings. The rules
-//! for requests are pure functions, which the host enforces and the SDK's test harness shares. Symlinks are left to the host, since they can
-//! only be checked against an open directory.
+//! Nothing is granted by default. Paths, hosts and their order are normalised on construction, so
+//! equal sets have equal strings. The rules for requests are pure functions, which the host
+//! enforces and the SDK's test harness shares. Symlinks are left to the host, since they can only
+//! be checked against an open directory.
 //!
-//! The only wildcard for hosts is `*.example.com`. It is sound because DNS delegates by suffix: the owner of a domain controls every name
-//! below it, so the approval still names a single party. It matches whole labels, never an IP address or a top-level domain, and the address
-//! of each name is checked separately. An owner may let anybody have a name, as object stores do, so only a component's manifest can
-//! introduce a wildcard, and the operator sees it.
+//! The only wildcard for hosts is `*.example.com`. It is sound because DNS delegates by suffix: the
+//! owner of a domain controls every name below it, so the approval still names a single party. It
+//! matches whole labels, never an IP address or a top-level domain, and the address of each name is
+//! checked separately. An owner may let anybody have a name, as object stores do, so only a
+//! component's manifest can introduce a wildcard, and the operator sees it.
 
 use std::fmt;
 
@@ -83,14 +87,23 @@ impl Capability {
     /// What to write on a provider instance to request this capability.
     pub fn allow_text(&self) -> String {
         match self {
-            Capability::Fs(grant) => format!("$allow: fs: [{{path: {:?}, access: \"{}\"}}]", grant.path.as_str(), grant.access),
-            Capability::Net(host) => format!("$allow: net: [{}]", serde_json::to_string(host).unwrap_or_default()),
+            Capability::Fs(grant) => format!(
+                "$allow: fs: [{{path: {:?}, access: \"{}\"}}]",
+                grant.path.as_str(),
+                grant.access
+            ),
+            Capability::Net(host) => format!(
+                "$allow: net: [{}]",
+                serde_json::to_string(host).unwrap_or_default()
+            ),
             Capability::Env(name) => format!("$allow: env: [\"{name}\"]"),
             Capability::Clock => "$allow: clock: true".to_owned(),
             Capability::Random => "$allow: random: true".to_owned(),
             Capability::Read(rule) => format!("$allow: reads: [{:?}]", rule.to_string()),
             Capability::Proxy(host) => format!("$allow: proxies: [\"{host}\"]"),
-            Capability::Kubeconfig | Capability::Cluster(_) => "kubeconfig: \"…\", context: \"…\"".to_owned(),
+            Capability::Kubeconfig | Capability::Cluster(_) => {
+                "kubeconfig: \"…\", context: \"…\"".to_owned()
+            }
         }
     }
 }
@@ -104,18 +117,27 @@ impl fmt::Display for Capability {
             Capability::Env(name) => write!(f, "env {name}"),
             Capability::Clock => f.write_str("clock"),
             Capability::Random => f.write_str("random"),
-            Capability::Read(rule) if rule.aws_action().is_some_and(aws_actions::Action::issues_credentials) => {
+            Capability::Read(rule)
+                if rule
+                    .aws_action()
+                    .is_some_and(aws_actions::Action::issues_credentials) =>
+            {
                 write!(f, "read by {rule} (hands out credentials)")
             }
             Capability::Read(rule) => write!(f, "read by {rule}"),
-            Capability::Proxy(host) => write!(f, "proxy {host} (addresses behind it are not checked)"),
+            Capability::Proxy(host) => {
+                write!(f, "proxy {host} (addresses behind it are not checked)")
+            }
             Capability::Kubeconfig => f.write_str("kubeconfig"),
             Capability::Cluster(cluster) => cluster.fmt(f),
         }
     }
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+#[expect(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "serde passes a reference"
+)]
 fn is_false(value: &bool) -> bool {
     !*value
 }

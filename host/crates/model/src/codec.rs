@@ -20,7 +20,11 @@ pub struct Limits {
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { bytes: 16 << 20, depth: MAX_DEPTH, count: 2_000_000 }
+        Self {
+            bytes: 16 << 20,
+            depth: MAX_DEPTH,
+            count: 2_000_000,
+        }
     }
 }
 
@@ -38,12 +42,19 @@ pub struct CodecError {
 }
 
 fn place(path: &Path) -> String {
-    if path.steps().is_empty() { String::new() } else { format!("{path}: ") }
+    if path.steps().is_empty() {
+        String::new()
+    } else {
+        format!("{path}: ")
+    }
 }
 
 impl CodecError {
     pub(crate) fn new(problem: impl Into<String>) -> Self {
-        Self { path: Path::root(), problem: problem.into() }
+        Self {
+            path: Path::root(),
+            problem: problem.into(),
+        }
     }
 
     /// Prepends a step to the path.
@@ -53,7 +64,8 @@ impl CodecError {
     }
 }
 
-/// A string in Unicode normalisation form C, which Terraform's protocol uses. The codecs themselves do not normalise.
+/// A string in Unicode normalisation form C, which Terraform's protocol uses. The codecs themselves
+/// do not normalise.
 pub fn normalized(text: &str) -> Cow<'_, str> {
     if text.is_ascii() {
         return Cow::Borrowed(text);
@@ -64,7 +76,8 @@ pub fn normalized(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Visits the attributes of an object type in order, each with its value, or with null if it has none.
+/// Visits the attributes of an object type in order, each with its value, or with null if it has
+/// none.
 ///
 /// # Errors
 /// If `each` fails, or the object has an entry that is not an attribute of the type.
@@ -76,11 +89,16 @@ pub(crate) fn attributes<'a>(
     // Both are sorted the same way.
     let mut set = entries.iter().peekable();
     for (name, kind) in kinds {
-        let value = set.next_if(|(set, _)| *set == name).map_or(&Value::Null, |(_, value)| value);
+        let value = set
+            .next_if(|(set, _)| *set == name)
+            .map_or(&Value::Null, |(_, value)| value);
         each(name, value, kind).map_err(|error| error.below(PathStep::Attribute(name.clone())))?;
     }
     match set.next() {
-        Some((name, _)) => Err(CodecError::new(format!("{} is not an attribute of the type", excerpt(name)))),
+        Some((name, _)) => Err(CodecError::new(format!(
+            "{} is not an attribute of the type",
+            excerpt(name)
+        ))),
         None => Ok(()),
     }
 }

@@ -1,4 +1,5 @@
-//! The contract between pravo and a provider: what a provider is asked to plan, and what it may return.
+//! The contract between pravo and a provider: what a provider is asked to plan, and what it may
+//! return.
 //!
 //! The engine enforces it, and the SDK's test harness applies the same rules.
 

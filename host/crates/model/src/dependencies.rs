@@ -1,9 +1,11 @@
 //! Sets of addresses that share their common parts, used for dependencies.
 //!
-//! A small set is a sorted list. A larger one is a [`Junction`], which splits the addresses by the bits of their hashes into two halves that
-//! are again such sets. The same addresses always produce the same junctions, so two sets share the junctions for what they have in common.
-//! If 5,000 resources read the names of 5,000 others, they all depend on one junction, which depends on the others. The graph, the steps of a
-//! plan and the state then have 10,000 edges instead of 25 million.
+//! A small set is a sorted list. A larger one is a [`Junction`], which splits the addresses by the
+//! bits of their hashes into two halves that are again such sets. The same addresses always produce
+//! the same junctions, so two sets share the junctions for what they have in common. If 5,000
+//! resources read the names of 5,000 others, they all depend on one junction, which depends on the
+//! others. The graph, the steps of a plan and the state then have 10,000 edges instead of 25
+//! million.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -81,7 +83,10 @@ fn short(hasher: &blake3::Hasher) -> [u8; 16] {
 /// The hash that determines an address's position in the tree.
 fn place(address: &Address) -> u64 {
     let mut hash = [0; 8];
-    blake3::Hasher::new().update(address.as_str().as_bytes()).finalize_xof().fill(&mut hash);
+    blake3::Hasher::new()
+        .update(address.as_str().as_bytes())
+        .finalize_xof()
+        .fill(&mut hash);
     u64::from_be_bytes(hash)
 }
 
@@ -91,12 +96,17 @@ fn side(place: u64, depth: u32) -> usize {
 }
 
 fn is_in(addresses: &[Address], address: &Address) -> bool {
-    addresses.binary_search_by(|other| other.as_str().cmp(address.as_str())).is_ok()
+    addresses
+        .binary_search_by(|other| other.as_str().cmp(address.as_str()))
+        .is_ok()
 }
 
 /// Splits sorted addresses into two halves.
 fn parted(addresses: &[Address], depth: u32) -> [Vec<Address>; 2] {
-    let (right, left) = addresses.iter().cloned().partition(|address| side(place(address), depth) == 1);
+    let (right, left) = addresses
+        .iter()
+        .cloned()
+        .partition(|address| side(place(address), depth) == 1);
     [left, right]
 }
 
@@ -106,14 +116,24 @@ impl Dependencies {
         if addresses.len() <= FEW || depth >= BITS {
             return Self(Set::Few(addresses.into()));
         }
-        Self::of_placed(addresses.into_iter().map(|address| (place(&address), address)).collect(), depth)
+        Self::of_placed(
+            addresses
+                .into_iter()
+                .map(|address| (place(&address), address))
+                .collect(),
+            depth,
+        )
     }
 
     fn of_placed(addresses: Vec<(u64, Address)>, depth: u32) -> Self {
         if addresses.len() <= FEW || depth >= BITS {
-            return Self(Set::Few(addresses.into_iter().map(|(_, address)| address).collect()));
+            return Self(Set::Few(
+                addresses.into_iter().map(|(_, address)| address).collect(),
+            ));
         }
-        let (right, left) = addresses.into_iter().partition(|(place, _)| side(*place, depth) == 1);
+        let (right, left) = addresses
+            .into_iter()
+            .partition(|(place, _)| side(*place, depth) == 1);
         Self::joined([left, right].map(|half| Self::of_placed(half, depth + 1)))
     }
 
@@ -127,11 +147,21 @@ impl Dependencies {
                 Parts::Junction(_) => large.push(set),
             }
         }
-        // A union costs as much as its operands differ, so adding similar sets to a growing one would take quadratic time.
+        // A union costs as much as its operands differ, so adding similar sets to a growing one
+        // would take quadratic time.
         while large.len() > 1 {
-            large = large.chunks(2).map(|pair| pair.iter().fold(Self::default(), |union, set| union.union(set))).collect();
+            large = large
+                .chunks(2)
+                .map(|pair| {
+                    pair.iter()
+                        .fold(Self::default(), |union, set| union.union(set))
+                })
+                .collect();
         }
-        large.pop().unwrap_or_default().union(&addresses.into_iter().collect())
+        large
+            .pop()
+            .unwrap_or_default()
+            .union(&addresses.into_iter().collect())
     }
 
     /// Joins two halves.
@@ -149,14 +179,22 @@ impl Dependencies {
             match &half.0 {
                 Set::Many(junction) => _ = hasher.update(&[1]).update(&junction.id.0),
                 Set::Few(addresses) => {
-                    hasher.update(&[0]).update(&(addresses.len() as u64).to_le_bytes());
+                    hasher
+                        .update(&[0])
+                        .update(&(addresses.len() as u64).to_le_bytes());
                     for address in addresses.iter() {
-                        hasher.update(&(address.as_str().len() as u64).to_le_bytes()).update(address.as_str().as_bytes());
+                        hasher
+                            .update(&(address.as_str().len() as u64).to_le_bytes())
+                            .update(address.as_str().as_bytes());
                     }
                 }
             }
         }
-        Self(Set::Many(Arc::new(Junction { id: JunctionId(short(&hasher)), length, halves })))
+        Self(Set::Many(Arc::new(Junction {
+            id: JunctionId(short(&hasher)),
+            length,
+            halves,
+        })))
     }
 
     fn halves(&self, depth: u32) -> [Self; 2] {
@@ -217,7 +255,11 @@ impl Dependencies {
             return other.clone();
         }
         if let (Set::Few(one), Set::Few(two)) = (&self.0, &other.0) {
-            let mut addresses: Vec<Address> = one.iter().chain(two.iter().filter(|address| !is_in(one, address))).cloned().collect();
+            let mut addresses: Vec<Address> = one
+                .iter()
+                .chain(two.iter().filter(|address| !is_in(one, address)))
+                .cloned()
+                .collect();
             if addresses.len() == one.len() {
                 return self.clone();
             }
@@ -225,21 +267,38 @@ impl Dependencies {
             return Self::of(addresses, depth);
         }
         let ([left, right], [other_left, other_right]) = (self.halves(depth), other.halves(depth));
-        let halves = [left.union_at(&other_left, depth + 1), right.union_at(&other_right, depth + 1)];
+        let halves = [
+            left.union_at(&other_left, depth + 1),
+            right.union_at(&other_right, depth + 1),
+        ];
         // If one side adds nothing, reuse the other so that it stays shared.
         let is = |set: &Self| matches!(&set.0, Set::Many(junction) if junction.halves == halves);
-        [self, other].into_iter().find(|set| is(set)).cloned().unwrap_or_else(|| Self::joined(halves))
+        [self, other]
+            .into_iter()
+            .find(|set| is(set))
+            .cloned()
+            .unwrap_or_else(|| Self::joined(halves))
     }
 
     /// The set without one address.
     #[must_use]
     pub fn without(&self, address: &Address) -> Self {
-        if self.contains(address) { self.without_at(address, place(address), 0) } else { self.clone() }
+        if self.contains(address) {
+            self.without_at(address, place(address), 0)
+        } else {
+            self.clone()
+        }
     }
 
     fn without_at(&self, address: &Address, place: u64, depth: u32) -> Self {
         match &self.0 {
-            Set::Few(addresses) => Self(Set::Few(addresses.iter().filter(|other| *other != address).cloned().collect())),
+            Set::Few(addresses) => Self(Set::Few(
+                addresses
+                    .iter()
+                    .filter(|other| *other != address)
+                    .cloned()
+                    .collect(),
+            )),
             Set::Many(junction) => {
                 let mut halves = junction.halves.clone();
                 if let Some(half) = halves.get_mut(side(place, depth)) {
@@ -253,7 +312,12 @@ impl Dependencies {
     /// The set with one address replaced by another.
     #[must_use]
     pub fn renamed(&self, from: &Address, to: &Address) -> Self {
-        if self.contains(from) { self.without(from).union(&[to.clone()].into_iter().collect()) } else { self.clone() }
+        if self.contains(from) {
+            self.without(from)
+                .union(&[to.clone()].into_iter().collect())
+        } else {
+            self.clone()
+        }
     }
 
     /// The addresses that are not in another set. Shared parts are skipped without being visited.
@@ -283,7 +347,8 @@ impl Dependencies {
         self.unseen(&mut HashSet::new()).into_iter()
     }
 
-    /// The addresses, except those in junctions that are already in `seen`. A traversal of all sets in a graph thus visits each edge once.
+    /// The addresses, except those in junctions that are already in `seen`. A traversal of all sets
+    /// in a graph thus visits each edge once.
     pub fn unseen(&self, seen: &mut HashSet<JunctionId>) -> Vec<&Address> {
         let mut found = Vec::new();
         let mut open = vec![self];
@@ -363,7 +428,9 @@ impl Serialize for Dependencies {
 
 impl<'de> Deserialize<'de> for Dependencies {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Ok(Vec::<Address>::deserialize(deserializer)?.into_iter().collect())
+        Ok(Vec::<Address>::deserialize(deserializer)?
+            .into_iter()
+            .collect())
     }
 }
 
@@ -394,7 +461,8 @@ mod tests {
             let plain = |indexes: &BTreeSet<u32>| indexes.iter().copied().map(address).collect::<BTreeSet<Address>>();
             prop_assert_eq!((a.len(), a.contains(&address(index))), (one.len(), one.contains(&index)));
             prop_assert_eq!(a.iter().cloned().collect::<BTreeSet<_>>(), plain(&one));
-            // Sets with the same addresses are identical, down to their junctions, however they were built.
+            // Sets with the same addresses are identical, down to their junctions, however they
+            // were built.
             prop_assert_eq!(a.union(&b), set(&one.union(&other).copied().collect()));
             let mut rest = one.clone();
             rest.remove(&index);
@@ -423,7 +491,9 @@ mod tests {
     #[test]
     fn a_junction_is_no_address() {
         let all: Dependencies = (0..20).map(address).collect();
-        let Parts::Junction(junction) = all.parts() else { panic!("20 are many") };
+        let Parts::Junction(junction) = all.parts() else {
+            panic!("20 are many")
+        };
         assert!(junction.id().to_string().parse::<Address>().is_err());
     }
 }

@@ -1,8 +1,11 @@
-//! The interface between the engine and a front end, which evaluates a specification in some language.
+//! The interface between the engine and a front end, which evaluates a specification in some
+//! language.
 //!
-//! The engine starts a [`Conversation`] for one [`Purpose`]. It calls [`Conversation::advance`] until the front end cannot go on without
-//! an answer, answers each question once, and calls it again. Results arrive as [`Event`]s in small batches, so memory use depends on
-//! the work in progress and not on the size of the specification. A plan is one conversation, and its apply is another.
+//! The engine starts a [`Conversation`] for one [`Purpose`]. It calls [`Conversation::advance`]
+//! until the front end cannot go on without an answer, answers each question once, and calls it
+//! again. Results arrive as [`Event`]s in small batches, so memory use depends on the work in
+//! progress and not on the size of the specification. A plan is one conversation, and its apply is
+//! another.
 //!
 //! | Trait | Job | Needed |
 //! |---|---|---|
@@ -19,35 +22,47 @@ use pravo_diag::{Diagnostic, SourceMap, Span};
 
 use crate::pattern::AddressPattern;
 use crate::settings::EngineSettings;
-use crate::specification::{Answer, Body, Demand, Group, Input, Instance, Move, Output, Question, QuestionId};
+use crate::specification::{
+    Answer, Body, Demand, Group, Input, Instance, Move, Output, Question, QuestionId,
+};
 use crate::{Address, Dependencies, Path};
 
-/// What a conversation is for. It is fixed when the conversation starts. The default is a plan of the whole specification.
+/// What a conversation is for. It is fixed when the conversation starts. The default is a plan of
+/// the whole specification.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Purpose {
     /// How much of the specification has to be known.
     pub demand: Demand,
-    /// Whether no object will be created or updated from the bodies. If so, a body may read a value that `ignore_changes` keeps from
-    /// reaching its object. An output never may.
+    /// Whether no object will be created or updated from the bodies. If so, a body may read a value
+    /// that `ignore_changes` keeps from reaching its object. An output never may.
     pub inspects_only: bool,
-    /// The paths that will be read with [`Outputs::output`], so that the front end asks for what they need. `None` means all plain fields.
+    /// The paths that will be read with [`Outputs::output`], so that the front end asks for what
+    /// they need. `None` means all plain fields.
     pub outputs: Vec<Option<String>>,
     /// When the plan was started. Its apply is given the same time.
     pub planned_at: Option<SystemTime>,
-    /// Whether the bodies are applied, so that the present time and random numbers may be used. They are unknown otherwise.
+    /// Whether the bodies are applied, so that the present time and random numbers may be used.
+    /// They are unknown otherwise.
     pub is_apply: bool,
 }
 
 impl Purpose {
     /// For planning or applying the bodies.
     pub fn provision(demand: Demand) -> Self {
-        Self { demand, ..Self::default() }
+        Self {
+            demand,
+            ..Self::default()
+        }
     }
 
     /// For looking at the bodies, or for deleting their objects.
     pub fn inspect(demand: Demand) -> Self {
-        Self { demand, inspects_only: true, ..Self::default() }
+        Self {
+            demand,
+            inspects_only: true,
+            ..Self::default()
+        }
     }
 
     /// Adds a path that will be read with [`Outputs::output`].
@@ -66,15 +81,18 @@ pub enum Event {
     Instance(Box<Instance>),
     /// A resource, data source or ephemeral.
     Body(Box<Body>),
-    /// An action, whose type is among the `actions` of the schema. It has no record, so its [`Body::kind`] is that of an ephemeral.
+    /// An action, whose type is among the `actions` of the schema. It has no record, so its
+    /// [`Body::kind`] is that of an ephemeral.
     Action(Box<Body>),
-    /// An entry of `replace_triggered_by`. It comes no later than the batch that has the body of its resource.
+    /// An entry of `replace_triggered_by`. It comes no later than the batch that has the body of
+    /// its resource.
     ReplaceTrigger(ReplaceTrigger),
     /// A group that has a `$from`.
     Group(Group),
     /// More about a body. It comes directly before that.
     Relations(Box<Relations>),
-    /// What holds for many addresses, whether or not they have a body. It comes before those bodies.
+    /// What holds for many addresses, whether or not they have a body. It comes before those
+    /// bodies.
     Rule(Box<BlockRule>),
     /// A warning from the evaluation, such as a failed `check`.
     Warning(Box<Diagnostic>),
@@ -87,18 +105,22 @@ pub enum Event {
 pub struct Relations {
     /// The address of the body.
     pub resource: Address,
-    /// What a data source comes after, although a planned change there does not defer the read. An address that is
-    /// also in [`Body::references`] or [`Body::depends_on`] does defer it.
+    /// What a data source comes after, although a planned change there does not defer the read. An
+    /// address that is also in [`Body::references`] or [`Body::depends_on`] does defer it.
     pub after: Dependencies,
-    /// Where its record may be, the most recent address first. It is not a mistake if there is a record at none of them.
+    /// Where its record may be, the most recent address first. It is not a mistake if there is a
+    /// record at none of them.
     pub previous: Vec<Move>,
-    /// Whether a data source that cannot be read causes only a warning. Questions about it are then answered with [`Answer::Failed`].
+    /// Whether a data source that cannot be read causes only a warning. Questions about it are then
+    /// answered with [`Answer::Failed`].
     pub may_fail: bool,
-    /// Whether the body comes from one of Terraform's blocks, whose address names its type and which `moved` blocks move.
+    /// Whether the body comes from one of Terraform's blocks, whose address names its type and
+    /// which `moved` blocks move.
     pub is_block: bool,
 }
 
-/// Applies to every object at an address that matches, including those that are no longer in the specification.
+/// Applies to every object at an address that matches, including those that are no longer in the
+/// specification.
 #[derive(Clone, Debug, PartialEq)]
 pub struct BlockRule {
     /// The addresses.
@@ -107,7 +129,8 @@ pub struct BlockRule {
     pub effect: Effect,
 }
 
-/// What a [`BlockRule`] does. An error lacks the address, which the engine puts in front of its summary.
+/// What a [`BlockRule`] does. An error lacks the address, which the engine puts in front of its
+/// summary.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
     /// A record without a body is forgotten, and its object is kept.
@@ -124,16 +147,22 @@ pub enum Effect {
 pub struct ReplaceTrigger {
     /// The resource that is replaced.
     pub resource: Address,
-    /// The resource whose update or replacement triggers that. It is also in the [`Body::depends_on`] of `resource`.
+    /// The resource whose update or replacement triggers that. It is also in the
+    /// [`Body::depends_on`] of `resource`.
     pub source: Address,
-    /// The attribute of the source that has to change, as a path into the provider's value. The root path means any change.
+    /// The attribute of the source that has to change, as a path into the provider's value. The
+    /// root path means any change.
     pub attribute: Path,
 }
 
 impl ReplaceTrigger {
     /// A change of `attribute` in `source` replaces `resource`.
     pub fn new(resource: Address, source: Address, attribute: Path) -> Self {
-        Self { resource, source, attribute }
+        Self {
+            resource,
+            source,
+            attribute,
+        }
     }
 }
 
@@ -167,7 +196,8 @@ pub trait Conversation: Send {
     /// Evaluates until a batch is full or an answer is needed.
     ///
     /// # Errors
-    /// If the specification is invalid, which includes a cycle through resources (`cycle: a -> b -> a`).
+    /// If the specification is invalid, which includes a cycle through resources
+    /// (`cycle: a -> b -> a`).
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>>;
 
     /// Answers a question. Each question is answered once.
@@ -178,8 +208,8 @@ pub trait Conversation: Send {
         &NoSource
     }
 
-    /// Identifies what was loaded. The default is for a specification that loads nothing: any other must override it, or saved plans
-    /// will not become stale when its files change.
+    /// Identifies what was loaded. The default is for a specification that loads nothing: any other
+    /// must override it, or saved plans will not become stale when its files change.
     fn inputs(&self) -> &dyn Inputs {
         &NoSource
     }
@@ -192,20 +222,23 @@ pub trait Conversation: Send {
 
 /// Connects addresses and paths with the source code of a specification.
 pub trait Locator {
-    /// The position of the value at a path, or else of the closest enclosing value within the same resource or provider instance.
+    /// The position of the value at a path, or else of the closest enclosing value within the same
+    /// resource or provider instance.
     fn locate(&self, path: &str) -> Option<Span>;
 
-    /// The incomplete bodies, each with the owners of the answers that it waits for. If the conversation is stuck, they form the cycle.
+    /// The incomplete bodies, each with the owners of the answers that it waits for. If the
+    /// conversation is stuck, they form the cycle.
     fn waits(&self) -> Vec<(Address, Dependencies)>;
 
-    /// A path into a provider's value as the specification spells it, if the two can differ. For example, a block that occurs at most
-    /// once is a list for the provider and a struct in CUE.
+    /// A path into a provider's value as the specification spells it, if the two can differ. For
+    /// example, a block that occurs at most once is a list for the provider and a struct in CUE.
     fn written_path(&self, _path: &str) -> Option<String> {
         None
     }
 
-    /// The addresses that an alias refers to. This also works for a path below an alias, and for a struct or list that holds only
-    /// aliases. It is empty for any other address, and complete only once everything is evaluated.
+    /// The addresses that an alias refers to. This also works for a path below an alias, and for a
+    /// struct or list that holds only aliases. It is empty for any other address, and complete only
+    /// once everything is evaluated.
     fn originals(&self, _address: &Address) -> Vec<Address> {
         Vec::new()
     }
@@ -215,7 +248,8 @@ pub trait Locator {
         Vec::new()
     }
 
-    /// Errors about incomplete values that might be resources. A plan reports them, but [`Demand::Nothing`] skips them.
+    /// Errors about incomplete values that might be resources. A plan reports them, but
+    /// [`Demand::Nothing`] skips them.
     fn incomplete_resources(&self) -> Vec<Diagnostic> {
         Vec::new()
     }
@@ -226,8 +260,8 @@ pub trait Inputs {
     /// All files and tags, with their hashes. A saved plan is stale if they differ.
     fn hashes(&self) -> Vec<Input>;
 
-    /// The same, to be compared with those of a plan before anything is evaluated. So it includes the present hashes of the files that
-    /// the plan's evaluation went on to read.
+    /// The same, to be compared with those of a plan before anything is evaluated. So it includes
+    /// the present hashes of the files that the plan's evaluation went on to read.
     fn hashes_for(&self, _planned: &[Input]) -> Vec<Input> {
         self.hashes()
     }
@@ -235,14 +269,15 @@ pub trait Inputs {
 
 /// Reads the plain fields of a specification once it is evaluated.
 pub trait Outputs {
-    /// The value at a path that is among the [`Purpose::outputs`]. `None` selects the whole specification, without definitions, hidden
-    /// fields and provider instances.
+    /// The value at a path that is among the [`Purpose::outputs`]. `None` selects the whole
+    /// specification, without definitions, hidden fields and provider instances.
     ///
     /// # Errors
     /// If the path does not exist or its value is an error.
     fn output(&mut self, path: Option<&str>) -> Result<Output, Vec<Diagnostic>>;
 
-    /// Errors about plain fields that are neither concrete nor waiting for an apply. The [`Purpose::outputs`] must include all fields.
+    /// Errors about plain fields that are neither concrete nor waiting for an apply. The
+    /// [`Purpose::outputs`] must include all fields.
     fn not_concrete(&self) -> Vec<Diagnostic>;
 }
 

@@ -1,5 +1,5 @@
-//! An object as it was when it was imported. The history keeps only the last version that a transaction wrote, so it loses the object if the
-//! same apply goes on to update it.
+//! An object as it was when it was imported. The history keeps only the last version that a
+//! transaction wrote, so it loses the object if the same apply goes on to update it.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,19 +20,24 @@ pub struct ImportedObject {
 }
 
 impl ImportedObject {
-    /// The store drops an annotation whose name ends with a transaction's number when it prunes that transaction.
+    /// The store drops an annotation whose name ends with a transaction's number when it prunes
+    /// that transaction.
     pub fn annotation_name(address: &Address, transaction: TransactionId) -> String {
         format!("{PREFIX}{address} in transaction {transaction}")
     }
 
     /// `None` if the annotation is not in this format.
     pub fn from_annotation(name: &str, bytes: &[u8]) -> Option<Self> {
-        name.strip_prefix(PREFIX).and_then(|_| serde_json::from_slice(bytes).ok())
+        name.strip_prefix(PREFIX)
+            .and_then(|_| serde_json::from_slice(bytes).ok())
     }
 
     /// The annotation is removed if the object's attributes are not text.
     pub fn to_annotation(&self) -> Annotation {
-        (Self::annotation_name(&self.address, self.transaction), serde_json::to_vec(self).ok())
+        (
+            Self::annotation_name(&self.address, self.transaction),
+            serde_json::to_vec(self).ok(),
+        )
     }
 }
 
@@ -44,9 +49,24 @@ mod tests {
     fn format_1_is_read_and_written() {
         let name = r#"imported object 1 at app."a-b" in transaction 7"#;
         let stored = br#"{"address":"app.\"a-b\"","transaction":7,"object":{"attributes":"{\"id\":\"x\"}","schema_version":2}}"#;
-        let object = Object { attributes: br#"{"id":"x"}"#.to_vec(), schema_version: 2, private: Vec::new(), sensitive: Vec::new() };
-        let imported = ImportedObject { address: r#"app."a-b""#.parse().unwrap(), transaction: TransactionId(7), object };
-        assert_eq!(imported.to_annotation(), (name.to_owned(), Some(stored.to_vec())));
-        assert_eq!(ImportedObject::from_annotation(name, stored), Some(imported));
+        let object = Object {
+            attributes: br#"{"id":"x"}"#.to_vec(),
+            schema_version: 2,
+            private: Vec::new(),
+            sensitive: Vec::new(),
+        };
+        let imported = ImportedObject {
+            address: r#"app."a-b""#.parse().unwrap(),
+            transaction: TransactionId(7),
+            object,
+        };
+        assert_eq!(
+            imported.to_annotation(),
+            (name.to_owned(), Some(stored.to_vec()))
+        );
+        assert_eq!(
+            ImportedObject::from_annotation(name, stored),
+            Some(imported)
+        );
     }
 }

@@ -1,7 +1,8 @@
 //! Values as JSON, in the form that Terraform's plugin protocol uses. Records are stored this way.
 //!
-//! Numbers are exact at any size: they go from JSON to [`Number`] and back without passing through a float. Strings are kept byte for byte,
-//! and sets are in canonical order. An unknown has no JSON form, and is an error. Types have their own JSON form: see [`encode_type`].
+//! Numbers are exact at any size: they go from JSON to [`Number`] and back without passing through
+//! a float. Strings are kept byte for byte, and sets are in canonical order. An unknown has no JSON
+//! form, and is an error. Types have their own JSON form: see [`encode_type`].
 
 mod types;
 
@@ -15,7 +16,8 @@ use crate::{Name, Number, PathStep, Type, Value};
 pub(crate) use types::Spelled;
 pub use types::{decode_type, decode_type_bytes, encode_type};
 
-/// Encodes a value as JSON. Null attributes are left out, which keeps wide but mostly unset objects small.
+/// Encodes a value as JSON. Null attributes are left out, which keeps wide but mostly unset objects
+/// small.
 ///
 /// # Errors
 /// If something is unknown, does not match the type or is nested too deeply.
@@ -25,8 +27,9 @@ pub fn encode_bytes(value: &Value, kind: &Type) -> Result<Vec<u8>, CodecError> {
     Ok(text)
 }
 
-/// Decodes JSON as a value of a type. It is as lenient as the protocol requires: numbers and booleans convert to and from strings, and a
-/// missing attribute is null. An attribute that the type does not have is an error.
+/// Decodes JSON as a value of a type. It is as lenient as the protocol requires: numbers and
+/// booleans convert to and from strings, and a missing attribute is null. An attribute that the
+/// type does not have is an error.
 ///
 /// # Errors
 /// If the JSON is not a value of the type.
@@ -43,13 +46,16 @@ pub fn decode_bytes(text: &[u8], kind: &Type) -> Result<Value, CodecError> {
     decode(&json, kind)
 }
 
-/// Parses JSON whose keys users choose. `serde_json::from_slice` would mistake a key such as `$serde_json::private::Number` for one of its
-/// internal markers.
+/// Parses JSON whose keys users choose. `serde_json::from_slice` would mistake a key such as
+/// `$serde_json::private::Number` for one of its internal markers.
 ///
 /// # Errors
 /// If the bytes are not JSON, or are nested too deeply.
 pub fn parse(text: &[u8]) -> serde_json::Result<Json> {
-    parse_at(std::str::from_utf8(text).map_err(serde::de::Error::custom)?, 0)
+    parse_at(
+        std::str::from_utf8(text).map_err(serde::de::Error::custom)?,
+        0,
+    )
 }
 
 fn parse_at(text: &str, depth: usize) -> serde_json::Result<Json> {
@@ -57,13 +63,22 @@ fn parse_at(text: &str, depth: usize) -> serde_json::Result<Json> {
         return Err(serde::de::Error::custom("nested too deeply"));
     }
     // Every marker starts with `$s`, and either character may be escaped.
-    let may_hold_marker = (text.contains('$') || text.contains('\\')) && ["\"$s", "\"$\\", "\"\\u0024"].iter().any(|start| text.contains(start));
+    let may_hold_marker = (text.contains('$') || text.contains('\\'))
+        && ["\"$s", "\"$\\", "\"\\u0024"]
+            .iter()
+            .any(|start| text.contains(start));
     match text.trim_start().chars().next().filter(|_| may_hold_marker) {
         Some('{') => {
             let entries: BTreeMap<String, &RawValue> = serde_json::from_str(text)?;
-            entries.into_iter().map(|(key, raw)| Ok((key, parse_at(raw.get(), depth + 1)?))).collect()
+            entries
+                .into_iter()
+                .map(|(key, raw)| Ok((key, parse_at(raw.get(), depth + 1)?)))
+                .collect()
         }
-        Some('[') => serde_json::from_str::<Vec<&RawValue>>(text)?.into_iter().map(|raw| parse_at(raw.get(), depth + 1)).collect(),
+        Some('[') => serde_json::from_str::<Vec<&RawValue>>(text)?
+            .into_iter()
+            .map(|raw| parse_at(raw.get(), depth + 1))
+            .collect(),
         _ => serde_json::from_str(text),
     }
 }
@@ -81,30 +96,35 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
             put_json(out, &Spelled(&implied))?;
             out.push(b'}');
         }
-        (Value::Bool(truth), Type::Bool) => out.extend(if *truth { &b"true"[..] } else { b"false" }),
+        (Value::Bool(truth), Type::Bool) => {
+            out.extend(if *truth { &b"true"[..] } else { b"false" })
+        }
         // All digits, no exponent.
         (Value::Number(number), Type::Number) => out.extend(number.to_string().into_bytes()),
         (Value::String(text), Type::String) => put_json(out, text)?,
         (Value::List(elements), Type::List(element) | Type::Set(element)) => {
             put_elements(out, elements.iter().map(|value| (value, &**element)), depth)?;
         }
-        (Value::List(elements), Type::Tuple(kinds)) if elements.len() == kinds.len() => put_elements(out, elements.iter().zip(kinds), depth)?,
+        (Value::List(elements), Type::Tuple(kinds)) if elements.len() == kinds.len() => {
+            put_elements(out, elements.iter().zip(kinds), depth)?
+        }
         (Value::Map(entries), Type::Map(element)) => {
             out.push(b'{');
             for (key, value) in entries {
-                put_entry(out, key, value, element, depth).map_err(|error| error.below(PathStep::Key(key.clone())))?;
+                put_entry(out, key, value, element, depth)
+                    .map_err(|error| error.below(PathStep::Key(key.clone())))?;
             }
             out.push(b'}');
         }
         (Value::Map(entries), Type::Object(kinds)) => {
             out.push(b'{');
-            crate::codec::attributes(
-                entries,
-                kinds,
-                |name, value, kind| {
-                    if value.is_null() { Ok(()) } else { put_entry(out, name, value, kind, depth) }
-                },
-            )?;
+            crate::codec::attributes(entries, kinds, |name, value, kind| {
+                if value.is_null() {
+                    Ok(())
+                } else {
+                    put_entry(out, name, value, kind, depth)
+                }
+            })?;
             out.push(b'}');
         }
         _ => return Err(CodecError::new(format!("not a {kind}"))),
@@ -116,7 +136,11 @@ fn put_json(out: &mut Vec<u8>, value: &(impl serde::Serialize + ?Sized)) -> Resu
     serde_json::to_writer(out, value).map_err(|error| CodecError::new(error.to_string()))
 }
 
-fn put_elements<'a>(out: &mut Vec<u8>, elements: impl Iterator<Item = (&'a Value, &'a Type)>, depth: usize) -> Result<(), CodecError> {
+fn put_elements<'a>(
+    out: &mut Vec<u8>,
+    elements: impl Iterator<Item = (&'a Value, &'a Type)>,
+    depth: usize,
+) -> Result<(), CodecError> {
     out.push(b'[');
     for ((value, kind), index) in elements.zip(0..) {
         if index > 0 {
@@ -128,7 +152,13 @@ fn put_elements<'a>(out: &mut Vec<u8>, elements: impl Iterator<Item = (&'a Value
     Ok(())
 }
 
-fn put_entry(out: &mut Vec<u8>, name: &Name, value: &Value, kind: &Type, depth: usize) -> Result<(), CodecError> {
+fn put_entry(
+    out: &mut Vec<u8>,
+    name: &Name,
+    value: &Value,
+    kind: &Type,
+    depth: usize,
+) -> Result<(), CodecError> {
     if out.last() != Some(&b'{') {
         out.push(b',');
     }
@@ -143,47 +173,80 @@ fn decode_at(json: &Json, kind: &Type, depth: usize) -> Result<Value, CodecError
         (Json::Null, _) => Ok(Value::Null),
         (json, Type::Dynamic) => decode_dynamic(json, depth),
         (Json::Bool(truth), Type::Bool) => Ok(Value::Bool(*truth)),
-        (Json::String(text), Type::Bool) if text == "true" || text == "false" => Ok(Value::Bool(text == "true")),
+        (Json::String(text), Type::Bool) if text == "true" || text == "false" => {
+            Ok(Value::Bool(text == "true"))
+        }
         (Json::Number(number), Type::Number) => parse_number(&number.to_string()),
         (Json::String(text), Type::Number) => parse_number(text),
         (Json::String(text), Type::String) => Ok(Value::String(text.clone())),
         (Json::Number(number), Type::String) => {
             let number = number.to_string();
-            Ok(Value::String(number.parse::<Number>().map_or(number, |number| number.to_string())))
+            Ok(Value::String(
+                number
+                    .parse::<Number>()
+                    .map_or(number, |number| number.to_string()),
+            ))
         }
         (Json::Bool(truth), Type::String) => Ok(Value::String(truth.to_string())),
-        (Json::Array(elements), Type::List(element)) => Ok(Value::List(decode_elements(elements, |_| element, depth)?)),
-        (Json::Array(elements), Type::Set(element)) => Ok(Value::set(decode_elements(elements, |_| element, depth)?)),
+        (Json::Array(elements), Type::List(element)) => {
+            Ok(Value::List(decode_elements(elements, |_| element, depth)?))
+        }
+        (Json::Array(elements), Type::Set(element)) => {
+            Ok(Value::set(decode_elements(elements, |_| element, depth)?))
+        }
         (Json::Array(elements), Type::Tuple(kinds)) if elements.len() == kinds.len() => {
-            Ok(Value::List(decode_elements(elements, |index| kinds.get(index).unwrap_or(&Type::Dynamic), depth)?))
+            Ok(Value::List(decode_elements(
+                elements,
+                |index| kinds.get(index).unwrap_or(&Type::Dynamic),
+                depth,
+            )?))
         }
         (Json::Object(entries), Type::Map(element)) => {
             let entries = entries.iter().map(|(key, json)| {
-                let value = decode_at(json, element, depth + 1).map_err(|error| error.below(PathStep::Key(key.into())))?;
+                let value = decode_at(json, element, depth + 1)
+                    .map_err(|error| error.below(PathStep::Key(key.into())))?;
                 Ok((key.into(), value))
             });
             Ok(Value::Map(entries.collect::<Result<_, _>>()?))
         }
         (Json::Object(entries), Type::Object(kinds)) => decode_object(entries, kinds, depth),
-        _ => Err(CodecError::new(format!("expected {kind}, found {}", describe(json)))),
+        _ => Err(CodecError::new(format!(
+            "expected {kind}, found {}",
+            describe(json)
+        ))),
     }
 }
 
-fn decode_elements<'a>(elements: &[Json], kind: impl Fn(usize) -> &'a Type, depth: usize) -> Result<Vec<Value>, CodecError> {
-    let elements = elements
-        .iter()
-        .enumerate()
-        .map(|(index, json)| decode_at(json, kind(index), depth + 1).map_err(|error| error.below(PathStep::Index(index as u64))));
+fn decode_elements<'a>(
+    elements: &[Json],
+    kind: impl Fn(usize) -> &'a Type,
+    depth: usize,
+) -> Result<Vec<Value>, CodecError> {
+    let elements = elements.iter().enumerate().map(|(index, json)| {
+        decode_at(json, kind(index), depth + 1)
+            .map_err(|error| error.below(PathStep::Index(index as u64)))
+    });
     elements.collect()
 }
 
-fn decode_object(entries: &Map<String, Json>, kinds: &BTreeMap<Name, Type>, depth: usize) -> Result<Value, CodecError> {
-    if let Some(name) = entries.keys().find(|name| !kinds.contains_key(name.as_str())) {
-        return Err(CodecError::new(format!("{} is not an attribute of the type", excerpt(name))));
+fn decode_object(
+    entries: &Map<String, Json>,
+    kinds: &BTreeMap<Name, Type>,
+    depth: usize,
+) -> Result<Value, CodecError> {
+    if let Some(name) = entries
+        .keys()
+        .find(|name| !kinds.contains_key(name.as_str()))
+    {
+        return Err(CodecError::new(format!(
+            "{} is not an attribute of the type",
+            excerpt(name)
+        )));
     }
     let attributes = kinds.iter().map(|(name, kind)| {
         let value = match entries.get(name.as_str()) {
-            Some(json) => decode_at(json, kind, depth + 1).map_err(|error| error.below(PathStep::Attribute(name.clone())))?,
+            Some(json) => decode_at(json, kind, depth + 1)
+                .map_err(|error| error.below(PathStep::Attribute(name.clone())))?,
             None => Value::Null,
         };
         Ok((name.clone(), value))
@@ -192,15 +255,22 @@ fn decode_object(entries: &Map<String, Json>, kinds: &BTreeMap<Name, Type>, dept
 }
 
 fn decode_dynamic(json: &Json, depth: usize) -> Result<Value, CodecError> {
-    let wrapped = json.as_object().and_then(|object| Some((object.get("value")?, object.get("type")?)));
+    let wrapped = json
+        .as_object()
+        .and_then(|object| Some((object.get("value")?, object.get("type")?)));
     let Some((value, kind)) = wrapped else {
-        return Err(CodecError::new(format!("expected an object with value and type, found {}", describe(json))));
+        return Err(CodecError::new(format!(
+            "expected an object with value and type, found {}",
+            describe(json)
+        )));
     };
     decode_at(value, &decode_type(kind)?, depth + 1)
 }
 
 fn parse_number(text: &str) -> Result<Value, CodecError> {
-    let number = text.parse::<Number>().map_err(|error| CodecError::new(error.to_string()))?;
+    let number = text
+        .parse::<Number>()
+        .map_err(|error| CodecError::new(error.to_string()))?;
     Ok(Value::Number(number))
 }
 
@@ -217,7 +287,9 @@ fn describe(json: &Json) -> &'static str {
 
 fn check_depth(depth: usize) -> Result<(), CodecError> {
     if depth > MAX_DEPTH {
-        return Err(CodecError::new(format!("nested more than {MAX_DEPTH} deep")));
+        return Err(CodecError::new(format!(
+            "nested more than {MAX_DEPTH} deep"
+        )));
     }
     Ok(())
 }
@@ -227,29 +299,62 @@ mod tests {
     use super::*;
 
     fn object(attributes: &[(&str, Type)]) -> Type {
-        Type::Object(attributes.iter().map(|(name, kind)| ((*name).into(), kind.clone())).collect())
+        Type::Object(
+            attributes
+                .iter()
+                .map(|(name, kind)| ((*name).into(), kind.clone()))
+                .collect(),
+        )
     }
 
     #[test]
     fn numbers_keep_every_digit() {
-        for text in ["9223372036854775807", "9223372036854775808", "0.1", "-12345678901234567890.123456789", "100"] {
+        for text in [
+            "9223372036854775807",
+            "9223372036854775808",
+            "0.1",
+            "-12345678901234567890.123456789",
+            "100",
+        ] {
             let value = decode_bytes(text.as_bytes(), &Type::Number).unwrap();
-            assert_eq!(encode_bytes(&value, &Type::Number).unwrap(), text.as_bytes());
+            assert_eq!(
+                encode_bytes(&value, &Type::Number).unwrap(),
+                text.as_bytes()
+            );
         }
-        assert_eq!(encode_bytes(&decode_bytes(b"1e3", &Type::Number).unwrap(), &Type::Number).unwrap(), b"1000");
+        assert_eq!(
+            encode_bytes(&decode_bytes(b"1e3", &Type::Number).unwrap(), &Type::Number).unwrap(),
+            b"1000"
+        );
     }
 
     #[test]
     fn reading_is_lenient_where_the_protocol_is() {
         for (json, kind, expected) in [
-            ("\"1.50\"", Type::Number, Value::Number("1.5".parse().unwrap())),
+            (
+                "\"1.50\"",
+                Type::Number,
+                Value::Number("1.5".parse().unwrap()),
+            ),
             ("1.50", Type::String, "1.5".into()),
             ("true", Type::String, "true".into()),
             ("\"false\"", Type::Bool, Value::Bool(false)),
-            ("{\"a\":1}", object(&[("a", Type::Number), ("b", Type::Bool)]), Value::object([("a", Value::integer(1)), ("b", Value::Null)])),
-            ("[2,1,2]", Type::Set(Box::new(Type::Number)), Value::List(vec![Value::integer(1), Value::integer(2)])),
+            (
+                "{\"a\":1}",
+                object(&[("a", Type::Number), ("b", Type::Bool)]),
+                Value::object([("a", Value::integer(1)), ("b", Value::Null)]),
+            ),
+            (
+                "[2,1,2]",
+                Type::Set(Box::new(Type::Number)),
+                Value::List(vec![Value::integer(1), Value::integer(2)]),
+            ),
             ("\"e\\u0301\"", Type::String, "e\u{301}".into()),
-            ("{\"value\":[1],\"type\":[\"list\",\"number\"]}", Type::Dynamic, Value::List(vec![Value::integer(1)])),
+            (
+                "{\"value\":[1],\"type\":[\"list\",\"number\"]}",
+                Type::Dynamic,
+                Value::List(vec![Value::integer(1)]),
+            ),
         ] {
             assert_eq!(decode_bytes(json.as_bytes(), &kind), Ok(expected), "{json}");
         }
@@ -260,8 +365,16 @@ mod tests {
         let kind = object(&[("a", Type::List(Box::new(Type::Number)))]);
         let error = decode_bytes(b"{\"a\":[1,true]}", &kind).unwrap_err();
         assert_eq!(error.to_string(), "a[1]: expected number, found a boolean");
-        assert_eq!(decode_bytes(b"{\"b\":1}", &kind).unwrap_err().to_string(), "\"b\" is not an attribute of the type");
-        assert_eq!(encode_bytes(&Value::object([("a", Value::Unknown)]), &kind).unwrap_err().to_string(), "a: an unknown value cannot be stored");
+        assert_eq!(
+            decode_bytes(b"{\"b\":1}", &kind).unwrap_err().to_string(),
+            "\"b\" is not an attribute of the type"
+        );
+        assert_eq!(
+            encode_bytes(&Value::object([("a", Value::Unknown)]), &kind)
+                .unwrap_err()
+                .to_string(),
+            "a: an unknown value cannot be stored"
+        );
         assert!(decode_bytes(b"\"yes\"", &Type::Bool).is_err());
         assert!(decode_bytes(b"[", &Type::Bool).is_err());
     }
@@ -275,36 +388,78 @@ mod tests {
             "[\"tuple\",[\"string\",\"dynamic\"]]",
             "[\"object\",{\"a\":\"number\",\"b\":[\"list\",\"string\"]}]",
         ] {
-            assert_eq!(encode_type(&decode_type_bytes(text.as_bytes()).unwrap()).to_string(), text);
+            assert_eq!(
+                encode_type(&decode_type_bytes(text.as_bytes()).unwrap()).to_string(),
+                text
+            );
         }
         let optional = decode_type_bytes(b"[\"object\",{\"a\":\"number\"},[\"a\"]]").unwrap();
         assert_eq!(optional, object(&[("a", Type::Number)]));
-        for text in ["\"text\"", "[\"list\"]", "[\"tuple\",{}]", "1", "[\"capsule\",\"x\"]"] {
+        for text in [
+            "\"text\"",
+            "[\"list\"]",
+            "[\"tuple\",{}]",
+            "1",
+            "[\"capsule\",\"x\"]",
+        ] {
             assert!(decode_type_bytes(text.as_bytes()).is_err(), "{text}");
         }
     }
 
     #[test]
     fn types_are_refused_alike_from_text_and_from_a_tree() {
-        let lists = |depth| format!(r#"{}"bool"{}"#, r#"["list","#.repeat(depth), "]".repeat(depth));
+        let lists = |depth| {
+            format!(
+                r#"{}"bool"{}"#,
+                r#"["list","#.repeat(depth),
+                "]".repeat(depth)
+            )
+        };
         assert!(decode_type_bytes(lists(MAX_DEPTH).as_bytes()).is_ok());
-        for text in
-            ["[]", r#"["object"]"#, r#"["object",1]"#, r#"["object",{},1]"#, r#"["object",{},[],[]]"#, r#"["set","bool",[]]"#, &lists(MAX_DEPTH + 1)]
-        {
-            assert!(decode_type_bytes(text.as_bytes()).unwrap_err().problem.contains("is not a type"), "{text}");
-            assert!(decode_type(&parse(text.as_bytes()).unwrap()).is_err(), "{text}");
+        for text in [
+            "[]",
+            r#"["object"]"#,
+            r#"["object",1]"#,
+            r#"["object",{},1]"#,
+            r#"["object",{},[],[]]"#,
+            r#"["set","bool",[]]"#,
+            &lists(MAX_DEPTH + 1),
+        ] {
+            assert!(
+                decode_type_bytes(text.as_bytes())
+                    .unwrap_err()
+                    .problem
+                    .contains("is not a type"),
+                "{text}"
+            );
+            assert!(
+                decode_type(&parse(text.as_bytes()).unwrap()).is_err(),
+                "{text}"
+            );
         }
-        assert!(decode_type_bytes(lists(100_000).as_bytes()).is_err() && decode_type_bytes(br#""bool" 1"#).is_err());
+        assert!(
+            decode_type_bytes(lists(100_000).as_bytes()).is_err()
+                && decode_type_bytes(br#""bool" 1"#).is_err()
+        );
     }
 
     #[test]
     fn no_key_is_special() {
-        for key in ["$serde_json::private::Number", "$serde_json::private::RawValue"] {
+        for key in [
+            "$serde_json::private::Number",
+            "$serde_json::private::RawValue",
+        ] {
             let value = Value::List(vec![Value::object([(key, Value::string("1"))])]);
-            for kind in [Type::Dynamic, Type::List(Box::new(Type::Map(Box::new(Type::String))))] {
+            for kind in [
+                Type::Dynamic,
+                Type::List(Box::new(Type::Map(Box::new(Type::String)))),
+            ] {
                 let text = String::from_utf8(encode_bytes(&value, &kind).unwrap()).unwrap();
                 assert_eq!(decode_bytes(text.as_bytes(), &kind).unwrap(), value);
-                assert_eq!(decode_bytes(text.replace('$', "\\u0024").as_bytes(), &kind).unwrap(), value);
+                assert_eq!(
+                    decode_bytes(text.replace('$', "\\u0024").as_bytes(), &kind).unwrap(),
+                    value
+                );
             }
         }
     }

@@ -5,7 +5,9 @@ use std::fmt;
 pub(crate) fn is_identifier(text: &str) -> bool {
     let mut chars = text.chars();
     let body = |c: char| c == '_' || c == '$' || c.is_alphanumeric();
-    matches!(chars.next(), Some(c) if body(c) && !c.is_numeric()) && chars.all(body) && !text.starts_with('_')
+    matches!(chars.next(), Some(c) if body(c) && !c.is_numeric())
+        && chars.all(body)
+        && !text.starts_with('_')
 }
 
 /// Writes a label as in a CUE path: bare if it is an identifier, and quoted otherwise.

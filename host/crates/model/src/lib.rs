@@ -1,10 +1,11 @@
 //! The types and traits that pravo's crates share: values, schemas, addresses, plans and records.
 //!
-//! Everything here is plain data or an object-safe trait. Data from outside is decoded with limits on its size, depth and number of
-//! elements. The crate does no I/O and does not depend on CUE, wasmtime, gRPC or redb.
+//! Everything here is plain data or an object-safe trait. Data from outside is decoded with limits
+//! on its size, depth and number of elements. The crate does no I/O and does not depend on CUE,
+//! wasmtime, gRPC or redb.
 //!
-//! The provider SDK uses it too, so it builds for `wasm32-wasip2`. Whatever only the host needs is behind the feature `host`, so that
-//! changing it does not rebuild the bundled providers.
+//! The provider SDK uses it too, so it builds for `wasm32-wasip2`. Whatever only the host needs is
+//! behind the feature `host`, so that changing it does not rebuild the bundled providers.
 //!
 //! # Where to look
 //!

@@ -1,7 +1,8 @@
 //! Limits on the resources that a provider may use, and the error for exceeding one.
 //!
-//! Every limit is defined in [`Limit`]'s table, with a name, a default and an environment variable that changes it. So no limit is parsed
-//! without being enforced, or enforced without a way to raise it.
+//! Every limit is defined in [`Limit`]'s table, with a name, a default and an environment variable
+//! that changes it. So no limit is parsed without being enforced, or enforced without a way to
+//! raise it.
 
 use std::fmt;
 use std::time::Duration;
@@ -17,7 +18,8 @@ pub enum Limit {
     CpuTime,
     /// The elapsed time of a call, including time blocked in host calls.
     WallClock,
-    /// Bytes in a single transfer between host and provider: a result, the arguments of one host call, a file that is read, or a response.
+    /// Bytes in a single transfer between host and provider: a result, the arguments of one host
+    /// call, a file that is read, or a response.
     Transfer,
     /// Live handles of one instance.
     Handles,
@@ -33,7 +35,8 @@ pub enum Limit {
     Component,
     /// Concurrent instances of one provider. Further calls wait.
     Instances,
-    /// The time for one attempt at a request, until the end of its response. It also applies to a command that prints a credential.
+    /// The time for one attempt at a request, until the end of its response. It also applies to a
+    /// command that prints a credential.
     RequestTime,
     /// Requests in flight to one host; further ones wait.
     Requests,
@@ -76,7 +79,10 @@ impl Limit {
 
     /// The environment variable that sets it.
     pub fn variable(self) -> String {
-        format!("PRAVO_LIMIT_{}", self.name().to_ascii_uppercase().replace('-', "_"))
+        format!(
+            "PRAVO_LIMIT_{}",
+            self.name().to_ascii_uppercase().replace('-', "_")
+        )
     }
 
     /// Its name, unit, default (in milliseconds for durations) and maximum.
@@ -143,7 +149,8 @@ impl Limits {
         Duration::from_millis(self.get(limit))
     }
 
-    /// Changes one limit, given in milliseconds if it is a duration. A value above the maximum is clamped.
+    /// Changes one limit, given in milliseconds if it is a duration. A value above the maximum is
+    /// clamped.
     #[must_use]
     pub fn with(mut self, limit: Limit, value: u64) -> Self {
         if let Some(place) = self.0.get_mut(limit as usize) {
@@ -152,36 +159,60 @@ impl Limits {
         self
     }
 
-    /// The limits for an apply whose type requests a timeout of `seconds`. The CPU time grows by the same factor over its default.
+    /// The limits for an apply whose type requests a timeout of `seconds`. The CPU time grows by
+    /// the same factor over its default.
     #[must_use]
     pub fn for_apply(self, seconds: Option<u64>) -> Self {
         let (.., usual, most) = Limit::WallClock.row();
         let asked = seconds.unwrap_or(0).saturating_mul(1_000).min(most);
-        let (wall_clock, cpu_time) = (self.get(Limit::WallClock).max(asked), self.get(Limit::CpuTime) * asked.max(usual) / usual);
-        self.with(Limit::WallClock, wall_clock).with(Limit::CpuTime, cpu_time)
+        let (wall_clock, cpu_time) = (
+            self.get(Limit::WallClock).max(asked),
+            self.get(Limit::CpuTime) * asked.max(usual) / usual,
+        );
+        self.with(Limit::WallClock, wall_clock)
+            .with(Limit::CpuTime, cpu_time)
     }
 
-    /// The maximum size of a data source's result, which often holds the file or response that it read in several encodings.
+    /// The maximum size of a data source's result, which often holds the file or response that it
+    /// read in several encodings.
     pub fn data_result(&self) -> usize {
         self.size(Limit::Transfer).saturating_mul(4)
     }
 
-    /// The defaults, overridden by the `PRAVO_LIMIT_<NAME>` variables. Sizes take an optional `KiB`, `MiB` or `GiB`, and durations an
-    /// optional `ms`, `s` (the default) or `m`.
+    /// The defaults, overridden by the `PRAVO_LIMIT_<NAME>` variables. Sizes take an optional
+    /// `KiB`, `MiB` or `GiB`, and durations an optional `ms`, `s` (the default) or `m`.
     ///
     /// # Errors
     /// If a variable has an invalid value or is not the name of a limit.
-    pub fn from_environment(variables: impl IntoIterator<Item = (String, String)>) -> Result<Self, LimitError> {
+    pub fn from_environment(
+        variables: impl IntoIterator<Item = (String, String)>,
+    ) -> Result<Self, LimitError> {
         let mut limits = Self::default();
         for (variable, text) in variables {
             if !variable.starts_with("PRAVO_LIMIT_") {
                 continue;
             }
-            let Some(limit) = Limit::ALL.into_iter().find(|limit| limit.variable() == variable) else {
+            let Some(limit) = Limit::ALL
+                .into_iter()
+                .find(|limit| limit.variable() == variable)
+            else {
                 let known: Vec<_> = Limit::ALL.iter().map(|limit| limit.name()).collect();
-                return Err(LimitError { variable, name: "?", text, reason: format!("there is no such limit; the limits are {}", known.join(", ")) });
+                return Err(LimitError {
+                    variable,
+                    name: "?",
+                    text,
+                    reason: format!(
+                        "there is no such limit; the limits are {}",
+                        known.join(", ")
+                    ),
+                });
             };
-            let value = parse(limit, &text).map_err(|reason| LimitError { variable, name: limit.name(), text, reason })?;
+            let value = parse(limit, &text).map_err(|reason| LimitError {
+                variable,
+                name: limit.name(),
+                text,
+                reason,
+            })?;
             limits = limits.with(limit, value);
         }
         Ok(limits)
@@ -189,14 +220,22 @@ impl Limits {
 
     /// The error for a provider that exceeds a limit.
     pub fn exceeded(&self, limit: Limit) -> Exceeded {
-        Exceeded { limit, value: self.get(limit) }
+        Exceeded {
+            limit,
+            value: self.get(limit),
+        }
     }
 }
 
 fn parse(limit: Limit, text: &str) -> Result<u64, String> {
     let (_, unit, _, most) = limit.row();
     let units: &[(&str, u64)] = match unit {
-        Unit::Bytes => &[("KiB", 1 << 10), ("MiB", 1 << 20), ("GiB", 1 << 30), ("", 1)],
+        Unit::Bytes => &[
+            ("KiB", 1 << 10),
+            ("MiB", 1 << 20),
+            ("GiB", 1 << 30),
+            ("", 1),
+        ],
         Unit::Seconds => &[("ms", 1), ("s", 1_000), ("m", 60_000), ("", 1_000)],
         Unit::Count => &[("", 1)],
     };
@@ -222,12 +261,22 @@ fn parse(limit: Limit, text: &str) -> Result<u64, String> {
 /// Writes a value so that [`parse`] reads it.
 fn show(unit: Unit, value: u64) -> String {
     let units: &[(u64, &str)] = match unit {
-        Unit::Bytes => &[(1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB"), (1, "")],
+        Unit::Bytes => &[
+            (1 << 30, "GiB"),
+            (1 << 20, "MiB"),
+            (1 << 10, "KiB"),
+            (1, ""),
+        ],
         Unit::Seconds => &[(60_000, "m"), (1_000, "s"), (1, "ms")],
         Unit::Count => &[(1, "")],
     };
-    let fitting = units.iter().find(|(factor, _)| value >= *factor && value.is_multiple_of(*factor));
-    fitting.map_or_else(|| value.to_string(), |(factor, suffix)| format!("{}{suffix}", value / factor))
+    let fitting = units
+        .iter()
+        .find(|(factor, _)| value >= *factor && value.is_multiple_of(*factor));
+    fitting.map_or_else(
+        || value.to_string(),
+        |(factor, suffix)| format!("{}{suffix}", value / factor),
+    )
 }
 
 /// A limit that was exceeded.
@@ -243,10 +292,27 @@ impl fmt::Display for Exceeded {
     /// `it exceeded its memory limit of 256MiB; raise it with PRAVO_LIMIT_MEMORY=512MiB`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (name, unit, _, most) = self.limit.row();
-        let bytes = if unit == Unit::Bytes && show(unit, self.value).bytes().all(|byte| byte.is_ascii_digit()) { " bytes" } else { "" };
-        write!(f, "it exceeded its {name} limit of {}{bytes}", show(unit, self.value))?;
+        let bytes = if unit == Unit::Bytes
+            && show(unit, self.value)
+                .bytes()
+                .all(|byte| byte.is_ascii_digit())
+        {
+            " bytes"
+        } else {
+            ""
+        };
+        write!(
+            f,
+            "it exceeded its {name} limit of {}{bytes}",
+            show(unit, self.value)
+        )?;
         if self.value < most {
-            write!(f, "; raise it with {}={}", self.limit.variable(), show(unit, self.value.saturating_mul(2).min(most)))?;
+            write!(
+                f,
+                "; raise it with {}={}",
+                self.limit.variable(),
+                show(unit, self.value.saturating_mul(2).min(most))
+            )?;
         }
         Ok(())
     }
@@ -257,7 +323,10 @@ mod tests {
     use super::*;
 
     fn read(name: &str, text: &str) -> Result<Limits, LimitError> {
-        Limits::from_environment([("HOME".to_owned(), "/".to_owned()), (name.to_owned(), text.to_owned())])
+        Limits::from_environment([
+            ("HOME".to_owned(), "/".to_owned()),
+            (name.to_owned(), text.to_owned()),
+        ])
     }
 
     #[test]
@@ -266,7 +335,13 @@ mod tests {
             assert_eq!(limit as usize, place);
             let changed = read(&limit.variable(), "7").unwrap();
             for other in Limit::ALL {
-                assert_eq!(changed.get(other) != Limits::default().get(other), other == limit, "{} {}", limit.name(), other.name());
+                assert_eq!(
+                    changed.get(other) != Limits::default().get(other),
+                    other == limit,
+                    "{} {}",
+                    limit.name(),
+                    other.name()
+                );
             }
         }
     }
@@ -299,26 +374,52 @@ mod tests {
 
     #[test]
     fn a_type_stretches_both_times_and_shortens_none() {
-        let times = |seconds| [Limit::WallClock, Limit::CpuTime].map(|limit| Limits::default().for_apply(seconds).time(limit).as_secs());
-        assert_eq!([None, Some(1), Some(3_600), Some(u64::MAX)].map(times), [[120, 30], [120, 30], [3_600, 900], [86_400, 21_600]]);
+        let times = |seconds| {
+            [Limit::WallClock, Limit::CpuTime]
+                .map(|limit| Limits::default().for_apply(seconds).time(limit).as_secs())
+        };
+        assert_eq!(
+            [None, Some(1), Some(3_600), Some(u64::MAX)].map(times),
+            [[120, 30], [120, 30], [3_600, 900], [86_400, 21_600]]
+        );
     }
 
     #[test]
     fn the_documentation_has_every_limit() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/concepts/sandbox.md")).unwrap();
+        let page = std::fs::read_to_string(concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../../docs/concepts/sandbox.md"
+        ))
+        .unwrap();
         for limit in Limit::ALL {
             let (name, unit, default, _) = limit.row();
-            let row = format!("| {name} | `{}` | `{}` |", limit.variable(), show(unit, default));
-            assert!(page.contains(&row), "missing in docs/concepts/sandbox.md: {row}");
+            let row = format!(
+                "| {name} | `{}` | `{}` |",
+                limit.variable(),
+                show(unit, default)
+            );
+            assert!(
+                page.contains(&row),
+                "missing in docs/concepts/sandbox.md: {row}"
+            );
         }
     }
 
     #[test]
     fn an_exceeded_limit_says_how_to_raise_it() {
         let limits = Limits::default();
-        assert_eq!(limits.exceeded(Limit::Memory).to_string(), "it exceeded its memory limit of 256MiB; raise it with PRAVO_LIMIT_MEMORY=512MiB");
-        assert_eq!(limits.exceeded(Limit::CpuTime).to_string(), "it exceeded its cpu-time limit of 30s; raise it with PRAVO_LIMIT_CPU_TIME=1m");
+        assert_eq!(
+            limits.exceeded(Limit::Memory).to_string(),
+            "it exceeded its memory limit of 256MiB; raise it with PRAVO_LIMIT_MEMORY=512MiB"
+        );
+        assert_eq!(
+            limits.exceeded(Limit::CpuTime).to_string(),
+            "it exceeded its cpu-time limit of 30s; raise it with PRAVO_LIMIT_CPU_TIME=1m"
+        );
         let most = limits.with(Limit::Memory, u64::MAX);
-        assert_eq!(most.exceeded(Limit::Memory).to_string(), "it exceeded its memory limit of 4GiB");
+        assert_eq!(
+            most.exceeded(Limit::Memory).to_string(),
+            "it exceeded its memory limit of 4GiB"
+        );
     }
 }

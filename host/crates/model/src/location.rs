@@ -1,4 +1,5 @@
-//! Where the objects of a provider instance live: the server, region or cluster, and the account there.
+//! Where the objects of a provider instance live: the server, region or cluster, and the account
+//! there.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,23 +7,25 @@ use serde::{Deserialize, Serialize};
 
 use crate::capability::Host;
 
-/// The location that a provider's configuration and environment select. It never holds a credential.
+/// The location that a provider's configuration and environment select. It never holds a
+/// credential.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Location {
-    /// What selects the service, such as `region` or `server`. A setting has the same name whether the configuration, a variable or a
-    /// file supplies it.
+    /// What selects the service, such as `region` or `server`. A setting has the same name whether
+    /// the configuration, a variable or a file supplies it.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub address: BTreeMap<String, String>,
-    /// What selects the credentials, such as `profile`. Two logins may lead to the same account, so these count only if the account is not known.
+    /// What selects the credentials, such as `profile`. Two logins may lead to the same account, so
+    /// these count only if the account is not known.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub login: BTreeMap<String, String>,
     /// The account or cluster as the service names it. Only a running provider knows it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub account: Option<String>,
-    /// Only a component that uses the network has these. They count if both locations have them, so that a state can switch between a
-    /// Terraform provider's binary and its component.
+    /// Only a component that uses the network has these. They count if both locations have them, so
+    /// that a state can switch between a Terraform provider's binary and its component.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub servers: Option<Servers>,
@@ -33,7 +36,8 @@ pub struct Location {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Servers {
-    /// The settings that name a granted host or its port, unless the address has them or they have their default.
+    /// The settings that name a granted host or its port, unless the address has them or they have
+    /// their default.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub settings: BTreeMap<String, String>,
     /// The granted hosts, without their terms. Those from sensitive settings are left out.

@@ -1,8 +1,10 @@
-//! Values as MessagePack, in the form that Terraform's plugin protocol uses. Both components and binary providers exchange values this way.
+//! Values as MessagePack, in the form that Terraform's plugin protocol uses. Both components and
+//! binary providers exchange values this way.
 //!
-//! Every value is encoded according to its [`Type`], exactly as Terraform writes it. Decoding never trusts a length: allocations are limited
-//! by the size of the input, and depth and count are limited too. Duplicate keys, trailing bytes and other extension types are errors.
-//! Refinements of unknowns are read and dropped, and never written.
+//! Every value is encoded according to its [`Type`], exactly as Terraform writes it. Decoding never
+//! trusts a length: allocations are limited by the size of the input, and depth and count are
+//! limited too. Duplicate keys, trailing bytes and other extension types are errors. Refinements of
+//! unknowns are read and dropped, and never written.
 
 mod decode;
 mod encode;

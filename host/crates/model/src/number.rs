@@ -8,8 +8,8 @@ use std::str::FromStr;
 use bigdecimal::BigDecimal;
 use num_traits::ToPrimitive;
 
-/// An exact number of any size and precision, like Terraform's `number`. Spelling does not matter (`1.0` equals `1`), and equality, ordering
-/// and hashing agree.
+/// An exact number of any size and precision, like Terraform's `number`. Spelling does not matter
+/// (`1.0` equals `1`), and equality, ordering and hashing agree.
 #[derive(Clone, Debug, Eq)]
 pub struct Number(Form);
 
@@ -45,22 +45,30 @@ impl Number {
         Self(Form::Decimal(decimal))
     }
 
-    /// Like [`Number::from_decimal`], but returns `None` if the number has a digit more than 10,000 places from the decimal point.
+    /// Like [`Number::from_decimal`], but returns `None` if the number has a digit more than 10,000
+    /// places from the decimal point.
     pub fn bounded(decimal: BigDecimal) -> Option<Self> {
         let (digits, scale) = decimal.as_bigint_and_scale();
-        // Counting many digits is slow, so this uses the fact that a digit takes fewer than four bits.
+        // Counting many digits is slow, so this uses the fact that a digit takes fewer than four
+        // bits.
         let is_short = digits.bits() <= 8 * MAX_EXPONENT && scale.unsigned_abs() <= MAX_EXPONENT;
-        (is_short && decimal.digits().saturating_add_signed(-scale) <= MAX_EXPONENT + 1).then(|| Self::from_decimal(decimal))
+        (is_short && decimal.digits().saturating_add_signed(-scale) <= MAX_EXPONENT + 1)
+            .then(|| Self::from_decimal(decimal))
     }
 
-    /// The same number, padded with zeros to `places` decimal places, such as `1.0` for 1. For output only.
+    /// The same number, padded with zeros to `places` decimal places, such as `1.0` for 1. For
+    /// output only.
     #[must_use]
     pub fn with_decimal_places(&self, places: u16) -> Self {
         Self(Form::Padded(Box::new(self.unpadded().clone()), places))
     }
 
     fn unpadded(&self) -> &Self {
-        if let Form::Padded(number, _) = &self.0 { number } else { self }
+        if let Form::Padded(number, _) = &self.0 {
+            number
+        } else {
+            self
+        }
     }
 
     /// From a finite binary float, exactly; `None` for NaN and the infinities.
@@ -138,7 +146,11 @@ impl fmt::Display for Number {
             Form::Decimal(decimal) => f.write_str(&decimal.to_plain_string()),
             Form::Padded(number, places) => {
                 let decimal = number.to_decimal();
-                f.write_str(&decimal.with_scale(decimal.fractional_digit_count().max((*places).into())).to_plain_string())
+                f.write_str(
+                    &decimal
+                        .with_scale(decimal.fractional_digit_count().max((*places).into()))
+                        .to_plain_string(),
+                )
             }
         }
     }
@@ -181,7 +193,13 @@ mod tests {
 
     #[test]
     fn equal_numbers_have_one_form() {
-        for (a, b) in [("1", "1.0"), ("100", "1e2"), ("0.10", "0.1"), ("-0", "0"), ("9223372036854775808", "9223372036854775808.0")] {
+        for (a, b) in [
+            ("1", "1.0"),
+            ("100", "1e2"),
+            ("0.10", "0.1"),
+            ("-0", "0"),
+            ("9223372036854775808", "9223372036854775808.0"),
+        ] {
             assert_eq!(a.parse::<Number>(), b.parse::<Number>(), "{a} {b}");
         }
         assert_eq!("1e3".parse::<Number>().unwrap().to_string(), "1000");

@@ -23,8 +23,16 @@ impl AddressPattern {
         let mut consumed = vec![0];
         for step in &self.0 {
             consumed = match step {
-                PatternStep::Exact(segment) => consumed.into_iter().filter(|at| segments.get(*at) == Some(segment)).map(|at| at + 1).collect(),
-                PatternStep::OptionalKey => consumed.into_iter().flat_map(|at| [at, at + 1]).filter(|at| *at <= segments.len()).collect(),
+                PatternStep::Exact(segment) => consumed
+                    .into_iter()
+                    .filter(|at| segments.get(*at) == Some(segment))
+                    .map(|at| at + 1)
+                    .collect(),
+                PatternStep::OptionalKey => consumed
+                    .into_iter()
+                    .flat_map(|at| [at, at + 1])
+                    .filter(|at| *at <= segments.len())
+                    .collect(),
             };
             consumed.dedup();
         }

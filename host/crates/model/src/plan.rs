@@ -89,7 +89,8 @@ pub struct ResourceChange {
     pub deposed: Option<String>,
     /// The attributes before the change. Null if there is no object.
     pub before: Value,
-    /// The attributes after the change. Null if there is no object, and unknown if they are known only after the apply.
+    /// The attributes after the change. Null if there is no object, and unknown if they are known
+    /// only after the apply.
     pub after: Value,
     /// Attributes that force the replacement.
     pub replace_paths: Vec<Path>,
@@ -171,7 +172,8 @@ impl GraphCounts {
 }
 
 impl std::fmt::Display for GraphCounts {
-    /// `planned P of N[, U unchanged and skipped][, R refreshed][, W within refresh age][, K not read].`
+    /// `planned P of N[, U unchanged and skipped][, R refreshed][, W within refresh age][, K not
+    /// read].`
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "planned {} of {}", self.planned, self.total)?;
         let parts = [
@@ -220,7 +222,8 @@ pub struct PlanDocument {
 }
 
 impl PlanDocument {
-    /// Whether anything is changed, moved, imported or invoked. If so, `--detailed-exitcode` exits with 2.
+    /// Whether anything is changed, moved, imported or invoked. If so, `--detailed-exitcode` exits
+    /// with 2.
     pub fn has_changes(&self) -> bool {
         !self.changes.is_empty() || !self.invocations.is_empty()
     }
@@ -232,10 +235,28 @@ mod tests {
 
     #[test]
     fn the_graph_line_leaves_zeros_out() {
-        let counts = GraphCounts { planned: 2, total: 2, refreshed: 1, within_age: 1, not_read: 0 };
-        assert_eq!(counts.to_string(), "planned 2 of 2, 1 refreshed, 1 within refresh age.");
-        let counts = GraphCounts { planned: 0, total: 2, refreshed: 0, within_age: 0, not_read: 2 };
-        assert_eq!(counts.to_string(), "planned 0 of 2, 2 unchanged and skipped, 2 not read.");
+        let counts = GraphCounts {
+            planned: 2,
+            total: 2,
+            refreshed: 1,
+            within_age: 1,
+            not_read: 0,
+        };
+        assert_eq!(
+            counts.to_string(),
+            "planned 2 of 2, 1 refreshed, 1 within refresh age."
+        );
+        let counts = GraphCounts {
+            planned: 0,
+            total: 2,
+            refreshed: 0,
+            within_age: 0,
+            not_read: 2,
+        };
+        assert_eq!(
+            counts.to_string(),
+            "planned 0 of 2, 2 unchanged and skipped, 2 not read."
+        );
         assert_eq!(GraphCounts::default().to_string(), "planned 0 of 0.");
     }
 }

@@ -1,4 +1,5 @@
-//! Matches addresses against many groups at once, in a time that does not depend on how many groups there are.
+//! Matches addresses against many groups at once, in a time that does not depend on how many groups
+//! there are.
 
 use std::collections::{HashMap, HashSet};
 
@@ -18,10 +19,14 @@ impl Prefixes {
     }
 
     /// Assigns each item to the prefixes that contain its address.
-    pub fn group<'a, T: Clone>(&self, items: impl IntoIterator<Item = (&'a Address, T)>) -> Grouped<'_, T> {
+    pub fn group<'a, T: Clone>(
+        &self,
+        items: impl IntoIterator<Item = (&'a Address, T)>,
+    ) -> Grouped<'_, T> {
         let mut groups = HashMap::<_, Vec<T>>::new();
         for (address, item) in items.into_iter().take_while(|_| !self.0.is_empty()) {
-            self.around(address).for_each(|prefix| groups.entry(prefix).or_default().push(item.clone()));
+            self.around(address)
+                .for_each(|prefix| groups.entry(prefix).or_default().push(item.clone()));
         }
         Grouped(groups)
     }
@@ -33,14 +38,23 @@ impl Prefixes {
 
     fn around(&self, address: &Address) -> impl Iterator<Item = &str> {
         let text = address.as_str();
-        let ancestors = text.match_indices(['.', '[']).filter_map(|(end, _)| text.get(..end));
-        ancestors.chain([text]).filter_map(|prefix| self.0.get(prefix).map(AsRef::as_ref))
+        let ancestors = text
+            .match_indices(['.', '['])
+            .filter_map(|(end, _)| text.get(..end));
+        ancestors
+            .chain([text])
+            .filter_map(|prefix| self.0.get(prefix).map(AsRef::as_ref))
     }
 }
 
 impl<'a> FromIterator<&'a Address> for Prefixes {
     fn from_iter<I: IntoIterator<Item = &'a Address>>(addresses: I) -> Self {
-        Self(addresses.into_iter().map(|address| address.as_str().into()).collect())
+        Self(
+            addresses
+                .into_iter()
+                .map(|address| address.as_str().into())
+                .collect(),
+        )
     }
 }
 
@@ -62,14 +76,35 @@ mod tests {
 
     #[test]
     fn prefixes_agree_with_contains() {
-        let all = ["a", "ab", "a.b", "a.bc", "a.b.c", "a[1]", "a[10]", "a[1].b", r#""a.b""#, r#""a.b".c"#, r#"a."b[1]""#, "a._b", "a._b(x.y/z)"];
+        let all = [
+            "a",
+            "ab",
+            "a.b",
+            "a.bc",
+            "a.b.c",
+            "a[1]",
+            "a[10]",
+            "a[1].b",
+            r#""a.b""#,
+            r#""a.b".c"#,
+            r#"a."b[1]""#,
+            "a._b",
+            "a._b(x.y/z)",
+        ];
         let all = all.map(|text| text.parse::<Address>().unwrap());
         let prefixes = Prefixes::from_iter(&all);
         let grouped = prefixes.group(all.iter().map(|address| (address, address)));
         for prefix in &all {
             let contained = Vec::from_iter(all.iter().filter(|address| prefix.contains(address)));
             assert_eq!(grouped.of(prefix), contained, "{prefix}");
-            assert_eq!(Vec::from_iter(all.iter().filter(|address| Prefixes::from_iter([prefix]).cover(address))), contained, "{prefix}");
+            assert_eq!(
+                Vec::from_iter(
+                    all.iter()
+                        .filter(|address| Prefixes::from_iter([prefix]).cover(address))
+                ),
+                contained,
+                "{prefix}"
+            );
         }
     }
 }

@@ -1,7 +1,9 @@
-//! The provider interface. One trait covers WebAssembly components, Terraform's binary providers and in-memory fakes.
+//! The provider interface. One trait covers WebAssembly components, Terraform's binary providers
+//! and in-memory fakes.
 //!
-//! The vocabulary is Terraform's: *prior* is the record, *config* is the body, *proposed* is the two merged, *planned* is what the provider
-//! predicts, and *new* is the result. Objects are complete: every attribute of the schema is present, and is null if it is not set. An absent
+//! The vocabulary is Terraform's: *prior* is the record, *config* is the body, *proposed* is the
+//! two merged, *planned* is what the provider predicts, and *new* is the result. Objects are
+//! complete: every attribute of the schema is present, and is null if it is not set. An absent
 //! object is [`Value::Null`].
 
 #[cfg(feature = "host")]
@@ -16,7 +18,8 @@ use serde::{Deserialize, Serialize};
 pub use self::host::Traffic;
 #[cfg(feature = "host")]
 pub use self::host::{
-    Called, FailureKind, ListRequest, ListedObject, MoveRequest, Progress, Provider, ProviderBinding, ProviderFailure, Providers, Subject,
+    Called, FailureKind, ListRequest, ListedObject, MoveRequest, Progress, Provider,
+    ProviderBinding, ProviderFailure, Providers, Subject,
 };
 #[cfg(feature = "host")]
 pub use self::private::{Private, StoredIdentity};
@@ -47,24 +50,47 @@ pub struct Reply<T> {
 impl<T> Reply<T> {
     /// A result without diagnostics.
     pub fn of(value: T) -> Self {
-        Self { value: Some(value), diagnostics: Vec::new() }
+        Self {
+            value: Some(value),
+            diagnostics: Vec::new(),
+        }
     }
 
     /// An error about the whole object, without a result.
     pub fn error(summary: impl Into<String>) -> Self {
-        let diagnostic = ProviderDiagnostic { error: true, summary: summary.into(), detail: String::new(), path: Path::root() };
-        Self { value: None, diagnostics: vec![diagnostic] }
+        let diagnostic = ProviderDiagnostic {
+            error: true,
+            summary: summary.into(),
+            detail: String::new(),
+            path: Path::root(),
+        };
+        Self {
+            value: None,
+            diagnostics: vec![diagnostic],
+        }
     }
 
-    /// A reply that asks for other changes to be applied first. It has no result and no error, and its last warning gives the reason.
+    /// A reply that asks for other changes to be applied first. It has no result and no error, and
+    /// its last warning gives the reason.
     pub fn deferred(reason: impl Into<String>) -> Self {
-        let diagnostic = ProviderDiagnostic { error: false, summary: reason.into(), detail: String::new(), path: Path::root() };
-        Self { value: None, diagnostics: vec![diagnostic] }
+        let diagnostic = ProviderDiagnostic {
+            error: false,
+            summary: reason.into(),
+            detail: String::new(),
+            path: Path::root(),
+        };
+        Self {
+            value: None,
+            diagnostics: vec![diagnostic],
+        }
     }
 
     /// The reason, if the reply is deferred. This is meaningful only for a provider that may defer.
     pub fn deferral(&self) -> Option<&str> {
-        self.diagnostics.last().filter(|_| self.value.is_none() && !self.has_errors()).map(|warning| warning.summary.as_str())
+        self.diagnostics
+            .last()
+            .filter(|_| self.value.is_none() && !self.has_errors())
+            .map(|warning| warning.summary.as_str())
     }
 
     /// Whether one of the diagnostics is an error.
@@ -93,7 +119,8 @@ pub struct CurrentObject {
     pub private: Vec<u8>,
 }
 
-/// A request to plan one resource. `proposed` and `config` are null for a deletion, `prior` for a creation.
+/// A request to plan one resource. `proposed` and `config` are null for a deletion, `prior` for a
+/// creation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PlanRequest {
     /// The record, as read.

@@ -17,7 +17,10 @@ pub enum RefreshAge {
 
 /// A string that is not a refresh age.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not a refresh age: use \"always\", \"never\" or a number with a unit (ms, s, m, h, d), such as \"15m\"")]
+#[error(
+    "{0:?} is not a refresh age: use \"always\", \"never\" or a number with a unit (ms, s, m, h, \
+     d), such as \"15m\""
+)]
 pub struct RefreshAgeError(pub String);
 
 impl FromStr for RefreshAge {
@@ -41,7 +44,9 @@ impl FromStr for RefreshAge {
             "d" => 86_400_000,
             _ => return Err(error()),
         };
-        Ok(Self::After(Duration::from_millis(number.checked_mul(factor).ok_or_else(error)?)))
+        Ok(Self::After(Duration::from_millis(
+            number.checked_mul(factor).ok_or_else(error)?,
+        )))
     }
 }
 
@@ -52,10 +57,15 @@ impl fmt::Display for RefreshAge {
             Self::Never => f.write_str("never"),
             Self::After(age) => {
                 let milliseconds = age.as_millis();
-                let (factor, unit) = [(86_400_000, "d"), (3_600_000, "h"), (60_000, "m"), (1_000, "s")]
-                    .into_iter()
-                    .find(|(factor, _)| milliseconds > 0 && milliseconds % factor == 0)
-                    .unwrap_or((1, "ms"));
+                let (factor, unit) = [
+                    (86_400_000, "d"),
+                    (3_600_000, "h"),
+                    (60_000, "m"),
+                    (1_000, "s"),
+                ]
+                .into_iter()
+                .find(|(factor, _)| milliseconds > 0 && milliseconds % factor == 0)
+                .unwrap_or((1, "ms"));
                 write!(f, "{}{unit}", milliseconds / factor)
             }
         }
@@ -72,7 +82,16 @@ mod tests {
             assert_eq!(text.parse::<RefreshAge>().unwrap().to_string(), text);
         }
         assert_eq!("3600s".parse::<RefreshAge>().unwrap().to_string(), "1h");
-        for text in ["", "15", "m", "1w", "-1s", "1.5h", "99999999999999999999s", "Always"] {
+        for text in [
+            "",
+            "15",
+            "m",
+            "1w",
+            "-1s",
+            "1.5h",
+            "99999999999999999999s",
+            "Always",
+        ] {
             assert!(text.parse::<RefreshAge>().is_err(), "{text:?}");
         }
     }

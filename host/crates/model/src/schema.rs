@@ -1,7 +1,8 @@
 //! Provider schemas: the inputs and outputs of resources, data sources, ephemerals and functions.
 //!
-//! The serialised form is versioned by [`ProviderSchema::format`], so that it can grow without a new WIT version. Caches store fields by
-//! position: a new field must go last, have a default and always be written.
+//! The serialised form is versioned by [`ProviderSchema::format`], so that it can grow without a
+//! new WIT version. Caches store fields by position: a new field must go last, have a default and
+//! always be written.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -69,9 +70,14 @@ pub struct ProviderSchema {
     /// Set if the provider is a Terraform binary.
     #[serde(default)]
     pub terraform: Option<TerraformFeatures>,
-    /// Resources, data sources and ephemerals in addition to those in the maps. [`Self::get`] and [`Self::type_names`] see both.
-    /// It also holds [`Self::features`], since this struct cannot gain a field.
-    #[serde(default, rename = "features", skip_serializing_if = "LazyTypes::has_no_features")]
+    /// Resources, data sources and ephemerals in addition to those in the maps. [`Self::get`] and
+    /// [`Self::type_names`] see both. It also holds [`Self::features`], since this struct cannot
+    /// gain a field.
+    #[serde(
+        default,
+        rename = "features",
+        skip_serializing_if = "LazyTypes::has_no_features"
+    )]
     pub lazy: LazyTypes,
 }
 
@@ -85,7 +91,8 @@ pub struct TerraformFeatures {
     pub moves: bool,
     /// Whether it derives a configuration from an object.
     pub generates_config: bool,
-    /// The type of `provider_meta`. If it has attributes, the provider's configuration takes them in a block of that name.
+    /// The type of `provider_meta`. If it has attributes, the provider's configuration takes them
+    /// in a block of that name.
     pub provider_meta: Option<Type>,
     /// Functions whose last parameter is a list of the remaining arguments.
     pub variadic: BTreeSet<String>,
@@ -112,7 +119,8 @@ pub struct ResourceSchema {
     /// Whether `read` and `plan` take more than one object in a call.
     #[serde(default)]
     pub bulk: bool,
-    /// The attributes that identify the real object, if the provider declares any. All of them are attributes of the block.
+    /// The attributes that identify the real object, if the provider declares any. All of them are
+    /// attributes of the block.
     #[serde(default)]
     pub identity: Vec<String>,
     /// Whether the provider is asked before a deletion.
@@ -130,37 +138,48 @@ pub struct ResourceSchema {
     /// Sensitive parts of dynamic attributes.
     #[serde(default)]
     pub sensitive_rules: Vec<SensitiveRule>,
-    /// Computed attributes that the service changes on its own. A change to them is not drift, and their planned value is only a forecast.
+    /// Computed attributes that the service changes on its own. A change to them is not drift, and
+    /// their planned value is only a forecast.
     #[serde(default)]
     pub volatile: Vec<Name>,
     /// Whether objects change as time passes, so that every plan reads them.
     #[serde(default)]
     pub expires: bool,
-    /// Whether a read finds the object of an interrupted create by its configured attributes, while its identity is still null.
+    /// Whether a read finds the object of an interrupted create by its configured attributes, while
+    /// its identity is still null.
     #[serde(default)]
     pub findable: bool,
     /// Whether it is an error if two resources of one provider instance have the same identity.
     #[serde(default)]
     pub exclusive: bool,
-    /// A computed attribute in which a plan may give the identity of another object of this type that has to change first.
-    /// If the plan changes that object, the warnings at this attribute are dropped; otherwise they are errors. The path of such a warning
-    /// may continue with the path that the error is about.
+    /// A computed attribute in which a plan may give the identity of another object of this type
+    /// that has to change first. If the plan changes that object, the warnings at this attribute
+    /// are dropped; otherwise they are errors. The path of such a warning may continue with the
+    /// path that the error is about.
     #[serde(default)]
     pub prerequisite: Option<Name>,
-    /// A computed attribute with a pattern for the identities of the objects of this type that the service deletes along with this one.
-    /// The pattern is their first segments, separated by `/`; `*` is any segment. It also names this object as a `prerequisite`.
-    /// When a deletion is planned, a warning at this attribute with an identity as its key is dropped if the plan deletes that object too.
+    /// A computed attribute with a pattern for the identities of the objects of this type that the
+    /// service deletes along with this one. The pattern is their first segments, separated by `/`;
+    /// `*` is any segment. It also names this object as a `prerequisite`. When a deletion is
+    /// planned, a warning at this attribute with an identity as its key is dropped if the plan
+    /// deletes that object too.
     #[serde(default)]
     pub contains: Option<Name>,
-    /// The attributes of the identity that are file paths, so that `./a` and `a` identify the same object. See [`Self::is_path`].
+    /// The attributes of the identity that are file paths, so that `./a` and `a` identify the same
+    /// object. See [`Self::is_path`].
     #[serde(default)]
     pub paths: Option<Vec<String>>,
 }
 
 impl ResourceSchema {
-    /// Whether an attribute of the identity is a file path. For components that predate [`Self::paths`], `filename` is.
+    /// Whether an attribute of the identity is a file path. For components that predate
+    /// [`Self::paths`], `filename` is.
     pub fn is_path(&self, attribute: &str) -> bool {
-        self.paths.as_ref().map_or(attribute == "filename", |paths| paths.iter().any(|path| path == attribute))
+        self.paths
+            .as_ref()
+            .map_or(attribute == "filename", |paths| {
+                paths.iter().any(|path| path == attribute)
+            })
     }
 }
 
@@ -297,7 +316,12 @@ impl Attribute {
         match &self.kind {
             AttributeKind::Type(kind) => kind.clone(),
             AttributeKind::Nested(nesting, attributes) => {
-                let object = Type::Object(attributes.iter().map(|(name, attribute)| (name.clone(), attribute.value_type())).collect());
+                let object = Type::Object(
+                    attributes
+                        .iter()
+                        .map(|(name, attribute)| (name.clone(), attribute.value_type()))
+                        .collect(),
+                );
                 nested_type(*nesting, object)
             }
         }
@@ -314,21 +338,35 @@ fn nested_type(nesting: Nesting, object: Type) -> Type {
 }
 
 impl Block {
-    /// The object type of its values, with every attribute and nested block. As in Terraform's plugin protocol, a list or map of nested
-    /// blocks is dynamic if it contains a dynamic attribute.
+    /// The object type of its values, with every attribute and nested block. As in Terraform's
+    /// plugin protocol, a list or map of nested blocks is dynamic if it contains a dynamic
+    /// attribute.
     pub fn value_type(&self) -> Type {
-        let attributes = self.attributes.iter().map(|(name, attribute)| (name.clone(), attribute.value_type()));
+        let attributes = self
+            .attributes
+            .iter()
+            .map(|(name, attribute)| (name.clone(), attribute.value_type()));
         let blocks = self.blocks.iter().map(|(name, nested)| {
-            let dynamic = matches!(nested.nesting, Nesting::List | Nesting::Map) && nested.block.has_dynamic();
-            let object = if dynamic { Type::Dynamic } else { nested_type(nested.nesting, nested.block.value_type()) };
+            let dynamic = matches!(nested.nesting, Nesting::List | Nesting::Map)
+                && nested.block.has_dynamic();
+            let object = if dynamic {
+                Type::Dynamic
+            } else {
+                nested_type(nested.nesting, nested.block.value_type())
+            };
             (name.clone(), object)
         });
         Type::Object(attributes.chain(blocks).collect())
     }
 
     fn has_dynamic(&self) -> bool {
-        self.attributes.values().any(|attribute| mentions_dynamic(&attribute.value_type()))
-            || self.blocks.values().any(|nested| nested.block.has_dynamic())
+        self.attributes
+            .values()
+            .any(|attribute| mentions_dynamic(&attribute.value_type()))
+            || self
+                .blocks
+                .values()
+                .any(|nested| nested.block.has_dynamic())
     }
 }
 
@@ -362,16 +400,22 @@ impl ProviderSchema {
         }
     }
 
-    /// Whether a data source is declared to depend only on its arguments and on the provider's version and configuration.
+    /// Whether a data source is declared to depend only on its arguments and on the provider's
+    /// version and configuration.
     #[doc(hidden)]
     pub fn is_pure(&self, data_source: &str) -> bool {
-        self.features(&data_source_key(data_source)).is_some_and(|features| features.pure)
+        self.features(&data_source_key(data_source))
+            .is_some_and(|features| features.pure)
     }
 
     /// Declares that a data source is pure.
     #[doc(hidden)]
     pub fn set_pure(&mut self, data_source: &str) {
-        self.lazy.features.entry(data_source_key(data_source)).or_default().pure = true;
+        self.lazy
+            .features
+            .entry(data_source_key(data_source))
+            .or_default()
+            .pure = true;
     }
 
     /// Whether the provider is a Terraform binary.
@@ -381,12 +425,19 @@ impl ProviderSchema {
 
     /// The schema of a type of a kind.
     pub fn get(&self, kind: Kind, type_name: &str) -> Option<&ResourceSchema> {
-        self.decoded(kind).get(type_name).or_else(|| self.lazy.source.as_ref()?.get(kind, type_name))
+        self.decoded(kind)
+            .get(type_name)
+            .or_else(|| self.lazy.source.as_ref()?.get(kind, type_name))
     }
 
     /// The names of all types of a kind, sorted. Decodes none of them.
     pub fn type_names(&self, kind: Kind) -> Vec<&str> {
-        let mut names = self.lazy.source.as_ref().map(|source| source.names(kind)).unwrap_or_default();
+        let mut names = self
+            .lazy
+            .source
+            .as_ref()
+            .map(|source| source.names(kind))
+            .unwrap_or_default();
         names.extend(self.decoded(kind).keys().map(String::as_str));
         names.sort_unstable();
         names

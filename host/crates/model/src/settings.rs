@@ -45,7 +45,10 @@ pub struct EngineSettings {
 
 impl Default for EngineSettings {
     fn default() -> Self {
-        Self { refresh: RefreshAge::Always, parallelism: 10 }
+        Self {
+            refresh: RefreshAge::Always,
+            parallelism: 10,
+        }
     }
 }
 
@@ -68,7 +71,13 @@ pub struct StateSettings {
 
 impl From<Location> for StateSettings {
     fn from(location: Location) -> Self {
-        Self { location, schema: None, lease: Duration::from_secs(30), timeout: Duration::from_secs(30), keys: Vec::new() }
+        Self {
+            location,
+            schema: None,
+            lease: Duration::from_secs(30),
+            timeout: Duration::from_secs(30),
+            keys: Vec::new(),
+        }
     }
 }
 

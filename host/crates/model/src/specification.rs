@@ -1,4 +1,5 @@
-//! The parts of a specification as the engine sees them: provider instances, bodies, meta fields, questions and answers.
+//! The parts of a specification as the engine sees them: provider instances, bodies, meta fields,
+//! questions and answers.
 
 use std::sync::Arc;
 
@@ -82,7 +83,12 @@ pub enum Trigger {
 
 impl Trigger {
     /// Every trigger.
-    pub const ALL: [Self; 4] = [Self::BeforeCreate, Self::AfterCreate, Self::BeforeUpdate, Self::AfterUpdate];
+    pub const ALL: [Self; 4] = [
+        Self::BeforeCreate,
+        Self::AfterCreate,
+        Self::BeforeUpdate,
+        Self::AfterUpdate,
+    ];
 
     /// Its field in `$lifecycle`.
     pub fn name(self) -> &'static str {
@@ -114,7 +120,8 @@ pub struct Instance {
     pub ephemeral: Vec<Path>,
     /// Paths in `config` with sensitive values.
     pub sensitive: Vec<Path>,
-    /// Resources, data sources and ephemerals that the configuration reads. Every resource of the instance depends on them.
+    /// Resources, data sources and ephemerals that the configuration reads. Every resource of the
+    /// instance depends on them.
     pub dependencies: Dependencies,
     /// Its position in the source.
     pub span: Span,
@@ -131,7 +138,8 @@ pub struct Body {
     pub type_name: Arc<str>,
     /// The provider instance, which an earlier event has announced.
     pub instance: InstanceId,
-    /// The attributes that the specification sets, converted to the types of the schema. Unset ones are absent. It may contain unknowns.
+    /// The attributes that the specification sets, converted to the types of the schema. Unset ones
+    /// are absent. It may contain unknowns.
     pub config: Value,
     /// Paths in `config` with sensitive values (in addition to those that the schema marks).
     pub sensitive: Vec<Path>,
@@ -143,7 +151,8 @@ pub struct Body {
     pub references: Dependencies,
     /// The addresses in `$depends_on`, with groups expanded, excluding itself.
     pub depends_on: Dependencies,
-    /// Whether it reads something that was answered with [`Answer::Failed`]. If so, it must not be applied.
+    /// Whether it reads something that was answered with [`Answer::Failed`]. If so, it must not be
+    /// applied.
     pub reads_failed: bool,
     /// Its position in the source.
     pub span: Span,
@@ -222,8 +231,8 @@ pub enum Answer {
         /// Whether it must not be stored, once it is known.
         ephemeral: bool,
     },
-    /// It cannot be determined. The engine reports why. The front end treats it as unknown, and sets [`Body::reads_failed`] in bodies that
-    /// read it.
+    /// It cannot be determined. The engine reports why. The front end treats it as unknown, and
+    /// sets [`Body::reads_failed`] in bodies that read it.
     Failed,
 }
 
@@ -233,7 +242,8 @@ pub enum Demand {
     /// For a full plan: the set of resources and their meta fields must be known.
     #[default]
     All,
-    /// For a partial plan: like [`Demand::All`], but the set of resources outside that part need not be known.
+    /// For a partial plan: like [`Demand::All`], but the set of resources outside that part need
+    /// not be known.
     Part {
         /// The addresses to plan. Empty means all.
         targets: Vec<Address>,

@@ -1,7 +1,8 @@
 //! What the state holds, and the traits of a state store.
 //!
-//! An apply goes from intent to provider call to result to dependents, and the store makes each stage durable in turn. Once
-//! [`StateWriter::commit`] has returned, the changes survive a kill at any moment.
+//! An apply goes from intent to provider call to result to dependents, and the store makes each
+//! stage durable in turn. Once [`StateWriter::commit`] has returned, the changes survive a kill at
+//! any moment.
 
 use std::time::SystemTime;
 
@@ -36,7 +37,9 @@ pub struct Timestamp(pub u64);
 impl Timestamp {
     /// The current time.
     pub fn now() -> Self {
-        let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        let since = SystemTime::now()
+            .duration_since(SystemTime::UNIX_EPOCH)
+            .unwrap_or_default();
         Self(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
     }
 }
@@ -57,7 +60,8 @@ pub enum Status {
 /// The part of a record that a plan without changes needs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Head {
-    /// The fingerprint of the last body that was applied. `None` if the provider has to compare the two.
+    /// The fingerprint of the last body that was applied. `None` if the provider has to compare the
+    /// two.
     pub fingerprint: Option<Fingerprint>,
     /// When it was last read or written.
     pub read_at: Timestamp,
@@ -95,7 +99,9 @@ mod serde_bytes_text {
         serializer.serialize_str(std::str::from_utf8(bytes).map_err(serde::ser::Error::custom)?)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Vec<u8>, D::Error> {
         Ok(String::deserialize(deserializer)?.into_bytes())
     }
 }
@@ -138,11 +144,14 @@ impl Record {
     /// The current object and the deposed ones.
     #[doc(hidden)]
     pub fn objects(&self) -> impl Iterator<Item = &Object> {
-        self.object.iter().chain(self.deposed.iter().map(|deposed| &deposed.object))
+        self.object
+            .iter()
+            .chain(self.deposed.iter().map(|deposed| &deposed.object))
     }
 }
 
-/// The last configuration of a provider instance, so that it can be removed from the specification together with its resources.
+/// The last configuration of a provider instance, so that it can be removed from the specification
+/// together with its resources.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InstanceRecord {
     /// Which provider it is.
@@ -179,7 +188,8 @@ pub struct Intent {
     /// The key of the deposed object that it applies to.
     #[serde(default)]
     pub deposed: Option<String>,
-    /// For a create, the future record with its type, binding and dependencies. Its object holds the planned identity, if the plan knows it.
+    /// For a create, the future record with its type, binding and dependencies. Its object holds
+    /// the planned identity, if the plan knows it.
     pub record: Option<Box<Record>>,
     /// The transaction.
     pub transaction: TransactionId,
@@ -199,12 +209,14 @@ pub enum Change {
         /// New address.
         to: Address,
     },
-    /// Replaces the head of a record, but keeps its object and `has_deposed`. This does not count as a change to the resource, and does not
-    /// appear in the history. It does nothing if there is no record.
+    /// Replaces the head of a record, but keeps its object and `has_deposed`. This does not count
+    /// as a change to the resource, and does not appear in the history. It does nothing if there is
+    /// no record.
     Head(Address, Box<Head>),
     /// Opens an intent.
     Open(Box<Intent>),
-    /// Closes the intent of an address: that of the deposed object with the given key, or else that of the current object.
+    /// Closes the intent of an address: that of the deposed object with the given key, or else that
+    /// of the current object.
     Close(Address, Option<String>),
     /// Writes the configuration of a provider instance.
     PutInstance(Address, Box<InstanceRecord>),
@@ -290,7 +302,8 @@ pub enum StateErrorKind {
     Damaged,
     /// A newer pravo wrote it.
     Newer,
-    /// An operating system error, such as a full disk, a read-only file system or a missing directory.
+    /// An operating system error, such as a full disk, a read-only file system or a missing
+    /// directory.
     System,
 }
 
@@ -301,7 +314,10 @@ pub trait StateView: Send + Sync {
 
     /// A public id for this state. It is stable once anything has been written.
     fn project_id(&self) -> String {
-        format!("{:.16}", blake3::Hash::from(blake3::derive_key("pravo lineage", &self.key())).to_hex())
+        format!(
+            "{:.16}",
+            blake3::Hash::from(blake3::derive_key("pravo lineage", &self.key())).to_hex()
+        )
     }
     /// Whether what is written to this state is encrypted.
     #[doc(hidden)]
@@ -310,7 +326,8 @@ pub trait StateView: Send + Sync {
     }
     /// The last transaction, if any.
     fn last_transaction(&self) -> Result<Option<TransactionRecord>, StateError>;
-    /// The heads of all records, with the addresses sorted as strings. The cost does not depend on the size of the records.
+    /// The heads of all records, with the addresses sorted as strings. The cost does not depend on
+    /// the size of the records.
     fn heads(&self) -> Result<Vec<(Address, Head)>, StateError>;
     /// One record.
     fn record(&self, address: &Address) -> Result<Option<Record>, StateError>;
@@ -318,8 +335,10 @@ pub trait StateView: Send + Sync {
     fn record_of(&self, address: &Address, head: &Head) -> Result<Option<Record>, StateError>;
     /// All records.
     fn records(&self) -> Result<Vec<Record>, StateError>;
-    /// The records that have a stored edge to one of these addresses, each with all its dependencies, sorted as strings.
-    fn dependents(&self, addresses: &[Address]) -> Result<Vec<(Address, Dependencies)>, StateError>;
+    /// The records that have a stored edge to one of these addresses, each with all its
+    /// dependencies, sorted as strings.
+    fn dependents(&self, addresses: &[Address])
+    -> Result<Vec<(Address, Dependencies)>, StateError>;
     /// Open intents.
     fn intents(&self) -> Result<Vec<Intent>, StateError>;
     /// The open intents of interrupted runs, but not those of a run that is still in progress.
@@ -329,12 +348,24 @@ pub trait StateView: Send + Sync {
     /// All transactions, oldest first.
     fn transactions(&self) -> Result<Vec<TransactionRecord>, StateError>;
     /// What transactions after `after` up to and including `until` wrote, in order.
-    fn history(&self, after: TransactionId, until: TransactionId) -> Result<Vec<HistoryEntry>, StateError>;
-    /// The records that moved in transactions after `after`, up to and including `until`. Each pair has the earlier address and the address
-    /// that its history is under now, sorted by the latter.
-    fn moves(&self, after: TransactionId, until: TransactionId) -> Result<Vec<(Address, Address)>, StateError>;
+    fn history(
+        &self,
+        after: TransactionId,
+        until: TransactionId,
+    ) -> Result<Vec<HistoryEntry>, StateError>;
+    /// The records that moved in transactions after `after`, up to and including `until`. Each pair
+    /// has the earlier address and the address that its history is under now, sorted by the latter.
+    fn moves(
+        &self,
+        after: TransactionId,
+        until: TransactionId,
+    ) -> Result<Vec<(Address, Address)>, StateError>;
     /// One record as it was after a transaction.
-    fn record_at(&self, address: &Address, transaction: TransactionId) -> Result<Option<Record>, StateError>;
+    fn record_at(
+        &self,
+        address: &Address,
+        transaction: TransactionId,
+    ) -> Result<Option<Record>, StateError>;
     /// Who ran a transaction, or `None` if that was not recorded.
     fn origin(&self, _transaction: TransactionId) -> Result<Option<Origin>, StateError> {
         Ok(None)
@@ -353,11 +384,20 @@ pub trait StateWriter: Send + Sync {
     /// Makes changes durable, and returns once they are. Concurrent calls share a commit.
     async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError>;
     /// Makes changes and annotations durable together.
-    async fn commit_annotated(&self, _changes: Vec<Change>, _annotations: Vec<Annotation>) -> Result<(), StateError> {
-        Err(StateError { kind: StateErrorKind::System, message: "this store does not support annotations".to_owned(), help: String::new() })
+    async fn commit_annotated(
+        &self,
+        _changes: Vec<Change>,
+        _annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
+        Err(StateError {
+            kind: StateErrorKind::System,
+            message: "this store does not support annotations".to_owned(),
+            help: String::new(),
+        })
     }
-    /// Notes that a provider is about to be called for an open intent. The note outlives this process. An intent without a note had no
-    /// effect, so the next run does not see it. A store that keeps no notes treats every intent as called.
+    /// Notes that a provider is about to be called for an open intent. The note outlives this
+    /// process. An intent without a note had no effect, so the next run does not see it. A store
+    /// that keeps no notes treats every intent as called.
     fn calling(&self, _address: &Address) -> Result<(), StateError> {
         Ok(())
     }
@@ -371,7 +411,8 @@ pub trait StateWriter: Send + Sync {
 pub trait StateStore: Send + Sync {
     /// Opens a view. If there is no file yet, the view is empty and no file is created.
     fn view(&self) -> Result<Box<dyn StateView>, StateError>;
-    /// Takes the lock, so that nobody else writes until it is dropped. This does not create a file or begin a transaction.
+    /// Takes the lock, so that nobody else writes until it is dropped. This does not create a file
+    /// or begin a transaction.
     fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError>;
     /// Takes the lock and begins a transaction. Creates the file (mode 0600) if there is none.
     fn write(&self, command: &str) -> Result<Box<dyn StateWriter>, StateError> {

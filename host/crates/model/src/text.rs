@@ -1,4 +1,5 @@
-//! Makes untrusted text safe to show: limited in length, and without control characters that a terminal would interpret.
+//! Makes untrusted text safe to show: limited in length, and without control characters that a
+//! terminal would interpret.
 
 use std::fmt::Write;
 
@@ -10,7 +11,8 @@ pub fn printable(text: &str, limit: usize) -> String {
     escape(text, limit, |c| c == '\n' || c == '\t')
 }
 
-/// Like [`printable`], but keeps the end of text that is too long. The caller must have limited the length of the input.
+/// Like [`printable`], but keeps the end of text that is too long. The caller must have limited the
+/// length of the input.
 pub fn printable_end(text: &str, limit: usize) -> String {
     let shown = printable(text, usize::MAX);
     let mut start = shown.len().saturating_sub(limit);
@@ -47,7 +49,8 @@ pub fn turns_direction(c: char) -> bool {
     matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Whether a character changes the text direction or starts a new line, which can make one string look like another.
+/// Whether a character changes the text direction or starts a new line, which can make one string
+/// look like another.
 fn is_direction(c: char) -> bool {
     turns_direction(c) || matches!(c, '\u{2028}' | '\u{2029}')
 }
@@ -58,7 +61,10 @@ mod tests {
 
     #[test]
     fn nothing_that_a_terminal_obeys_remains() {
-        assert_eq!(printable("a\x1b[31mred\r\nb\tc\u{9b}x\u{202e}", 100), "a\\u{1b}[31mred\\r\nb\tc\\u{9b}x\\u{202e}");
+        assert_eq!(
+            printable("a\x1b[31mred\r\nb\tc\u{9b}x\u{202e}", 100),
+            "a\\u{1b}[31mred\\r\nb\tc\\u{9b}x\\u{202e}"
+        );
         assert_eq!(one_line("a\nb\n", 100), "a\\nb");
         assert_eq!(one_line("ünïcode", 100), "ünïcode");
     }

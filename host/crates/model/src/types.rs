@@ -32,7 +32,8 @@ pub enum Type {
 }
 
 impl Type {
-    /// The type of a value without a schema. Maps are objects, lists are tuples, and null and unknown are [`Type::Dynamic`].
+    /// The type of a value without a schema. Maps are objects, lists are tuples, and null and
+    /// unknown are [`Type::Dynamic`].
     pub fn implied(value: &Value) -> Type {
         match value {
             Value::Null | Value::Unknown => Type::Dynamic,
@@ -40,7 +41,12 @@ impl Type {
             Value::Number(_) => Type::Number,
             Value::String(_) => Type::String,
             Value::List(elements) => Type::Tuple(elements.iter().map(Type::implied).collect()),
-            Value::Map(entries) => Type::Object(entries.iter().map(|(key, value)| (key.clone(), Type::implied(value))).collect()),
+            Value::Map(entries) => Type::Object(
+                entries
+                    .iter()
+                    .map(|(key, value)| (key.clone(), Type::implied(value)))
+                    .collect(),
+            ),
         }
     }
 }

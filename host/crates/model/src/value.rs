@@ -4,17 +4,19 @@ use std::cmp::Ordering;
 
 use crate::{Number, Path, PathStep};
 
-/// The name of an attribute or the key of a map. All objects of a type have the same names, so short ones are inlined and long ones shared.
+/// The name of an attribute or the key of a map. All objects of a type have the same names, so
+/// short ones are inlined and long ones shared.
 pub type Name = smol_str::SmolStr;
 
-/// The entries of a map or an object, sorted by name. This is a flat list, because wide objects are built, copied and iterated far more often
-/// than they are searched.
+/// The entries of a map or an object, sorted by name. This is a flat list, because wide objects are
+/// built, copied and iterated far more often than they are searched.
 pub type Entries = litemap::LiteMap<Name, Value>;
 
-/// The value of an attribute, or an object of attributes. Its [`crate::Type`] comes from the schema and is not part of the value.
+/// The value of an attribute, or an object of attributes. Its [`crate::Type`] comes from the schema
+/// and is not part of the value.
 ///
-/// Values are serialised only by the codecs ([`crate::msgpack`], [`crate::json`]) and never by a derive, since most formats cannot represent
-/// an unknown.
+/// Values are serialised only by the codecs ([`crate::msgpack`], [`crate::json`]) and never by a
+/// derive, since most formats cannot represent an unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Value {
     /// Not set.
@@ -47,7 +49,12 @@ impl Value {
 
     /// An object from attributes.
     pub fn object<K: Into<Name>>(attributes: impl IntoIterator<Item = (K, Value)>) -> Self {
-        Self::Map(attributes.into_iter().map(|(name, value)| (name.into(), value)).collect())
+        Self::Map(
+            attributes
+                .into_iter()
+                .map(|(name, value)| (name.into(), value))
+                .collect(),
+        )
     }
 
     /// Whether it is null.
@@ -118,29 +125,47 @@ impl Value {
     /// An attribute of an object. It is null if it is not set or `self` is not an object.
     pub fn attribute(&self, name: &str) -> &Value {
         const NULL: &Value = &Value::Null;
-        self.as_map().and_then(|entries| entries.get(name)).unwrap_or(NULL)
+        self.as_map()
+            .and_then(|entries| entries.get(name))
+            .unwrap_or(NULL)
     }
 
-    /// Its attributes, for a caller that visits all attributes of a type in order. They are null if `self` is not an object.
+    /// Its attributes, for a caller that visits all attributes of a type in order. They are null if
+    /// `self` is not an object.
     pub fn members(&self) -> Members<'_> {
         let rest = self.as_map().map_or(&[][..], |entries| entries.as_slice());
-        Members { rest, absent: &Value::Null }
+        Members {
+            rest,
+            absent: &Value::Null,
+        }
     }
 
     /// Like [`Value::members`], but every attribute of an unknown is unknown.
     pub fn parts(&self) -> Members<'_> {
-        let absent = if self.is_unknown() { &Value::Unknown } else { &Value::Null };
-        Members { absent, ..self.members() }
+        let absent = if self.is_unknown() {
+            &Value::Unknown
+        } else {
+            &Value::Null
+        };
+        Members {
+            absent,
+            ..self.members()
+        }
     }
 
-    /// The value at a path, or `None` if the path does not exist. Everything inside an unknown is unknown.
+    /// The value at a path, or `None` if the path does not exist. Everything inside an unknown is
+    /// unknown.
     pub fn get(&self, path: &Path) -> Option<&Value> {
         let mut value = self;
         for step in path.steps() {
             value = match (value, step) {
                 (Value::Unknown, _) => return Some(value),
-                (Value::Map(entries), PathStep::Attribute(key) | PathStep::Key(key)) => entries.get(key)?,
-                (Value::List(elements), PathStep::Index(index)) => elements.get(usize::try_from(*index).ok()?)?,
+                (Value::Map(entries), PathStep::Attribute(key) | PathStep::Key(key)) => {
+                    entries.get(key)?
+                }
+                (Value::List(elements), PathStep::Index(index)) => {
+                    elements.get(usize::try_from(*index).ok()?)?
+                }
                 _ => return None,
             };
         }
@@ -155,7 +180,8 @@ impl Value {
     }
 }
 
-/// Looks up the attributes of an object in name order. Each takes a step or two instead of a search.
+/// Looks up the attributes of an object in name order. Each takes a step or two instead of a
+/// search.
 #[derive(Clone, Debug)]
 pub struct Members<'v> {
     rest: &'v [(Name, Value)],
@@ -163,7 +189,8 @@ pub struct Members<'v> {
 }
 
 impl<'v> Members<'v> {
-    /// The attribute with this name, or null if it is not set. The name must sort after all names that were looked up before.
+    /// The attribute with this name, or null if it is not set. The name must sort after all names
+    /// that were looked up before.
     pub fn next(&mut self, name: &str) -> &'v Value {
         while let [(own, value), rest @ ..] = self.rest {
             match own.as_str().cmp(name) {
@@ -210,8 +237,12 @@ mod tests {
     #[test]
     fn members_come_in_order() {
         let object = Value::object([("a", 1.into()), ("c", 3.into()), ("d", 4.into())]);
-        let asked = |mut members: Members<'_>| ["a", "b", "d", "e"].map(|name| members.next(name).clone());
-        assert_eq!(asked(object.members()), [1.into(), Value::Null, 4.into(), Value::Null]);
+        let asked =
+            |mut members: Members<'_>| ["a", "b", "d", "e"].map(|name| members.next(name).clone());
+        assert_eq!(
+            asked(object.members()),
+            [1.into(), Value::Null, 4.into(), Value::Null]
+        );
         assert_eq!(asked(Value::Unknown.members()), [const { Value::Null }; 4]);
         assert_eq!(asked(Value::Unknown.parts()), [const { Value::Unknown }; 4]);
     }

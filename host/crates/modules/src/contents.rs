@@ -24,17 +24,30 @@ pub(crate) struct Contents {
 }
 
 impl Contents {
-    pub(crate) fn read(directory: &Path, source: Source, environment: &Environment) -> Result<Self, Diagnostic> {
-        let git = Git { directory, environment };
+    pub(crate) fn read(
+        directory: &Path,
+        source: Source,
+        environment: &Environment,
+    ) -> Result<Self, Diagnostic> {
+        let git = Git {
+            directory,
+            environment,
+        };
         let (names, annotations) = match source {
             Source::Directory => (files_below(directory)?, BTreeMap::new()),
             Source::Git => (git.committed_files(".")?, git.annotations()?),
         };
-        let mut paths: BTreeMap<PathBuf, PathBuf> = names.into_iter().map(|name| (name.clone(), directory.join(name))).collect();
+        let mut paths: BTreeMap<PathBuf, PathBuf> = names
+            .into_iter()
+            .map(|name| (name.clone(), directory.join(name)))
+            .collect();
         paths.retain(|name, path| is_regular(path) && !is_left_out(directory, name));
         if source == Source::Git && !paths.contains_key(Path::new(LICENSE)) {
             paths.extend(
-                git.committed_files(":/LICENSE")?.iter().map(|name| (LICENSE.into(), directory.join(name))).filter(|(_, path)| is_regular(path)),
+                git.committed_files(":/LICENSE")?
+                    .iter()
+                    .map(|name| (LICENSE.into(), directory.join(name)))
+                    .filter(|(_, path)| is_regular(path)),
             );
         }
         let files = read_all(paths)?;
@@ -46,10 +59,14 @@ impl Contents {
 fn read_all(paths: BTreeMap<PathBuf, PathBuf>) -> Result<BTreeMap<String, Vec<u8>>, Diagnostic> {
     let (mut files, mut size) = (BTreeMap::new(), 0);
     for (name, path) in paths {
-        let bytes = pravo_files::read_bytes(&path, MAX_BYTES).map_err(|error| file_error("read", &path, &error))?;
+        let bytes = pravo_files::read_bytes(&path, MAX_BYTES)
+            .map_err(|error| file_error("read", &path, &error))?;
         size += bytes.len() as u64;
         if size > MAX_BYTES {
-            return Err(Diagnostic::error("module.limit", format!("the module is larger than {} MiB", MAX_BYTES >> 20)));
+            return Err(Diagnostic::error(
+                "module.limit",
+                format!("the module is larger than {} MiB", MAX_BYTES >> 20),
+            ));
         }
         files.insert(name.to_string_lossy().into_owned(), bytes);
     }
@@ -63,9 +80,13 @@ fn is_regular(path: &Path) -> bool {
 /// Whether a file or directory belongs to a tool, to a state or to another module.
 fn is_left_out(top: &Path, name: &Path) -> bool {
     let is_private = |part: &str| PRIVATE.contains(&part) || part.starts_with(STATE_PREFIX);
-    let is_module = |directory: &Path| !directory.as_os_str().is_empty() && top.join(directory).join("cue.mod").exists();
+    let is_module = |directory: &Path| {
+        !directory.as_os_str().is_empty() && top.join(directory).join("cue.mod").exists()
+    };
     name.iter().any(|part| is_private(&part.to_string_lossy()))
-        || [LOCAL_MODULE_FILE, "cue.mod/vendor", ".hg_archival.txt"].iter().any(|path| name.starts_with(path))
+        || [LOCAL_MODULE_FILE, "cue.mod/vendor", ".hg_archival.txt"]
+            .iter()
+            .any(|path| name.starts_with(path))
         || name.ancestors().any(is_module)
 }
 
@@ -92,36 +113,77 @@ struct Git<'a> {
 }
 
 impl Git<'_> {
-    /// The files that match a pathspec, relative to the module. Fails if any of them has changes that are not committed.
+    /// The files that match a pathspec, relative to the module. Fails if any of them has changes
+    /// that are not committed.
     fn committed_files(&self, pathspec: &str) -> Result<Vec<PathBuf>, Diagnostic> {
         let changes = self.run(&["status", "--porcelain", "--", pathspec])?;
         if !changes.is_empty() {
             let detail = changes.lines().take(10).collect::<Vec<_>>().join("\n");
-            let error = Diagnostic::error("module.publish", "the module has changes that are not committed").with_detail(detail);
+            let error = Diagnostic::error(
+                "module.publish",
+                "the module has changes that are not committed",
+            )
+            .with_detail(detail);
             return Err(error.with_help("commit them, or list them in .gitignore"));
         }
-        Ok(self.run(&["ls-files", "-z", "--", pathspec])?.split_terminator('\0').map(PathBuf::from).collect())
+        Ok(self
+            .run(&["ls-files", "-z", "--", pathspec])?
+            .split_terminator('\0')
+            .map(PathBuf::from)
+            .collect())
     }
 
     fn annotations(&self) -> Result<BTreeMap<String, String>, Diagnostic> {
-        let line = self.run(&["-c", "log.showsignature=false", "log", "-1", "--format=%H %ct"])?;
-        let parsed = line.trim().split_once(' ').and_then(|(commit, seconds)| Some((commit, DateTime::from_timestamp(seconds.parse().ok()?, 0)?)));
+        let line = self.run(&[
+            "-c",
+            "log.showsignature=false",
+            "log",
+            "-1",
+            "--format=%H %ct",
+        ])?;
+        let parsed = line.trim().split_once(' ').and_then(|(commit, seconds)| {
+            Some((commit, DateTime::from_timestamp(seconds.parse().ok()?, 0)?))
+        });
         let (commit, time) = parsed.ok_or_else(|| Self::failed("it shows no commit"))?;
-        let fields = [("type", "git".to_owned()), ("commit", commit.to_owned()), ("commit-time", time.to_rfc3339_opts(SecondsFormat::Secs, true))];
-        Ok(fields.into_iter().map(|(name, value)| (format!("org.cuelang.vcs-{name}"), value)).collect())
+        let fields = [
+            ("type", "git".to_owned()),
+            ("commit", commit.to_owned()),
+            (
+                "commit-time",
+                time.to_rfc3339_opts(SecondsFormat::Secs, true),
+            ),
+        ];
+        Ok(fields
+            .into_iter()
+            .map(|(name, value)| (format!("org.cuelang.vcs-{name}"), value))
+            .collect())
     }
 
     fn run(&self, arguments: &[&str]) -> Result<String, Diagnostic> {
-        let output = self.environment.command("git").args(arguments).current_dir(self.directory).stdin(Stdio::null()).output();
+        let output = self
+            .environment
+            .command("git")
+            .args(arguments)
+            .current_dir(self.directory)
+            .stdin(Stdio::null())
+            .output();
         let output = output.map_err(|error| Self::failed(&reason(&error)))?;
         if !output.status.success() {
-            return Err(Self::failed(&one_line(&String::from_utf8_lossy(&output.stderr), 500)));
+            return Err(Self::failed(&one_line(
+                &String::from_utf8_lossy(&output.stderr),
+                500,
+            )));
         }
         String::from_utf8(output.stdout).map_err(|_| Self::failed("a file name is not Unicode"))
     }
 
     fn failed(problem: &str) -> Diagnostic {
-        let help = "commit the module to a Git repository, or set source: kind: \"self\" to publish its directory";
-        Diagnostic::error("module.publish", format!("cannot get the module's files from git: {problem}")).with_help(help)
+        let help = "commit the module to a Git repository, or set source: kind: \"self\" to \
+                    publish its directory";
+        Diagnostic::error(
+            "module.publish",
+            format!("cannot get the module's files from git: {problem}"),
+        )
+        .with_help(help)
     }
 }

@@ -1,4 +1,5 @@
-//! Creates `cue.mod/module.cue`, and replaces its `deps`. The rest of the file keeps its fields and comments.
+//! Creates `cue.mod/module.cue`, and replaces its `deps`. The rest of the file keeps its fields and
+//! comments.
 
 use std::fs;
 use std::path::Path;
@@ -36,37 +37,66 @@ impl std::str::FromStr for Source {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        [Self::Directory, Self::Git].into_iter().find(|source| source.kind() == text).ok_or_else(|| format!("{text:?} is neither self nor git"))
+        [Self::Directory, Self::Git]
+            .into_iter()
+            .find(|source| source.kind() == text)
+            .ok_or_else(|| format!("{text:?} is neither self nor git"))
     }
 }
 
 /// Makes a directory a module. The default language version is the newest.
-pub fn create(directory: &Path, id: &ModuleId, language: Option<&str>, source: Option<Source>) -> Result<(), Diagnostic> {
+pub fn create(
+    directory: &Path,
+    id: &ModuleId,
+    language: Option<&str>,
+    source: Option<Source>,
+) -> Result<(), Diagnostic> {
     let (oldest, newest) = (OLDEST_LANGUAGE, LanguageVersion::CURRENT);
-    let language = language.map_or(Some(newest), LanguageVersion::parse).filter(|version| (oldest..=newest).contains(version));
-    let language = language.ok_or_else(|| Diagnostic::error("cue.module", format!("the language version must be between {oldest} and {newest}")))?;
-    let source = source.map(|source| format!("source: kind: \"{}\"\n", source.kind())).unwrap_or_default();
+    let language = language
+        .map_or(Some(newest), LanguageVersion::parse)
+        .filter(|version| (oldest..=newest).contains(version));
+    let language = language.ok_or_else(|| {
+        Diagnostic::error(
+            "cue.module",
+            format!("the language version must be between {oldest} and {newest}"),
+        )
+    })?;
+    let source = source
+        .map(|source| format!("source: kind: \"{}\"\n", source.kind()))
+        .unwrap_or_default();
     let text = format!("module: \"{id}\"\nlanguage: version: \"{language}\"\n{source}");
     let path = directory.join(MODULE_FILE);
-    let created = fs::create_dir_all(directory.join("cue.mod")).and_then(|()| pravo_files::create_new(&path, text.as_bytes()));
+    let created = fs::create_dir_all(directory.join("cue.mod"))
+        .and_then(|()| pravo_files::create_new(&path, text.as_bytes()));
     created.map_err(|error| file_error("create", &path, &error))
 }
 
 /// Rewrites the module file in a module's directory.
 pub fn write_dependencies(directory: &Path, dependencies: &Dependencies) -> Result<(), Diagnostic> {
     let path = directory.join(MODULE_FILE);
-    let text = pravo_files::read_text(&path, MAX_SPECIAL_FILE).map_err(|error| file_error("read", &path, &error))?;
+    let text = pravo_files::read_text(&path, MAX_SPECIAL_FILE)
+        .map_err(|error| file_error("read", &path, &error))?;
     let text = with_dependencies(&text, dependencies).ok_or_else(|| {
         let summary = format!("cannot rewrite deps in {}", path.display());
-        Diagnostic::error("cue.module", summary).with_help("write deps as a plain field at the top level of the file")
+        Diagnostic::error("cue.module", summary)
+            .with_help("write deps as a plain field at the top level of the file")
     })?;
     pravo_files::replace(&path, text.as_bytes()).map_err(|error| file_error("write", &path, &error))
 }
 
 /// Returns `None` unless the result reads back as these dependencies.
 fn with_dependencies(text: &str, dependencies: &Dependencies) -> Option<String> {
-    let (mut edited, mut rest, mut field) = (String::new(), 0, Some(deps_field(dependencies)).filter(|_| !dependencies.is_empty()));
-    for (_, span) in ModuleFile::of(&parse(text)?).ok()?.fields.into_iter().filter(|(name, _)| name == "deps") {
+    let (mut edited, mut rest, mut field) = (
+        String::new(),
+        0,
+        Some(deps_field(dependencies)).filter(|_| !dependencies.is_empty()),
+    );
+    for (_, span) in ModuleFile::of(&parse(text)?)
+        .ok()?
+        .fields
+        .into_iter()
+        .filter(|(name, _)| name == "deps")
+    {
         edited.push_str(text.get(rest..span.start as usize)?);
         rest = span.end as usize;
         match field.take() {
@@ -91,10 +121,22 @@ fn without_separator(text: &str) -> &str {
 /// The field as `cue mod tidy` writes it.
 fn deps_field(dependencies: &Dependencies) -> String {
     let entries = dependencies.iter().map(|(id, dependency)| {
-        let version = dependency.version.as_ref().map(|version| format!("v: \"v{version}\"\n"));
+        let version = dependency
+            .version
+            .as_ref()
+            .map(|version| format!("v: \"v{version}\"\n"));
         let default = dependency.is_default.then(|| "default: true\n".to_owned());
-        let replacement = dependency.replacement.as_ref().map(|text| format!("replaceWith: {}\n", serde_json::Value::from(text.as_str())));
-        format!("\"{id}\": {{\n{}}}\n", [version, default, replacement].into_iter().flatten().collect::<String>())
+        let replacement = dependency
+            .replacement
+            .as_ref()
+            .map(|text| format!("replaceWith: {}\n", serde_json::Value::from(text.as_str())));
+        format!(
+            "\"{id}\": {{\n{}}}\n",
+            [version, default, replacement]
+                .into_iter()
+                .flatten()
+                .collect::<String>()
+        )
     });
     format!("deps: {{\n{}}}", entries.collect::<String>())
 }
@@ -110,26 +152,48 @@ fn parse(text: &str) -> Option<File> {
 mod tests {
     use super::*;
 
-    const DEPS: &str = "deps: {\n\t\"b.test@v1\": {\n\t\tv:       \"v1.2.0\"\n\t\tdefault: true\n\t}\n}\n";
+    const DEPS: &str =
+        "deps: {\n\t\"b.test@v1\": {\n\t\tv:       \"v1.2.0\"\n\t\tdefault: true\n\t}\n}\n";
 
     fn rewritten(text: &str, deps: &str) -> String {
-        with_dependencies(text, &ModuleFile::of(&parse(deps).unwrap()).unwrap().dependencies).unwrap()
+        with_dependencies(
+            text,
+            &ModuleFile::of(&parse(deps).unwrap()).unwrap().dependencies,
+        )
+        .unwrap()
     }
 
     #[test]
     fn everything_but_deps_is_kept() {
-        let text = "// Ours.\nmodule: \"a.test\"\ndeps: \"c.test\": v: \"v0.1.0\"\ndeps: \"d.test\": v: \"v0.1.0\"\ncustom: \"x.test\": n: 1\n";
-        assert_eq!(rewritten(text, DEPS), format!("// Ours.\nmodule: \"a.test\"\n{DEPS}custom: \"x.test\": n: 1\n"));
-        assert_eq!(rewritten(text, ""), "// Ours.\nmodule: \"a.test\"\ncustom: \"x.test\": n: 1\n");
-        assert_eq!(rewritten("module: \"a.test\" // Ours.", DEPS), format!("module: \"a.test\" // Ours.\n{DEPS}"));
+        let text = "// Ours.\nmodule: \"a.test\"\ndeps: \"c.test\": v: \"v0.1.0\"\ndeps: \
+                    \"d.test\": v: \"v0.1.0\"\ncustom: \"x.test\": n: 1\n";
+        assert_eq!(
+            rewritten(text, DEPS),
+            format!("// Ours.\nmodule: \"a.test\"\n{DEPS}custom: \"x.test\": n: 1\n")
+        );
+        assert_eq!(
+            rewritten(text, ""),
+            "// Ours.\nmodule: \"a.test\"\ncustom: \"x.test\": n: 1\n"
+        );
+        assert_eq!(
+            rewritten("module: \"a.test\" // Ours.", DEPS),
+            format!("module: \"a.test\" // Ours.\n{DEPS}")
+        );
     }
 
     #[test]
     fn commas_braces_and_carriage_returns_do_not_matter() {
-        for text in ["deps: {}, module: \"a.test\"", "{\r\n\tdeps: {},\r\n\tmodule: \"a.test\"\r\n}\r\n"] {
+        for text in [
+            "deps: {}, module: \"a.test\"",
+            "{\r\n\tdeps: {},\r\n\tmodule: \"a.test\"\r\n}\r\n",
+        ] {
             for deps in [DEPS, ""] {
                 let result = rewritten(text, deps);
-                assert!(result.contains("module: \"a.test\"") && result.contains("deps") != deps.is_empty(), "{result}");
+                assert!(
+                    result.contains("module: \"a.test\"")
+                        && result.contains("deps") != deps.is_empty(),
+                    "{result}"
+                );
             }
         }
     }

@@ -1,4 +1,5 @@
-//! Gets modules from the cache or their registries. Downloads stay in memory until [`Fetcher::store`], so a run that fails installs nothing.
+//! Gets modules from the cache or their registries. Downloads stay in memory until
+//! [`Fetcher::store`], so a run that fails installs nothing.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -30,46 +31,79 @@ pub struct Fetcher {
 
 impl Fetcher {
     pub fn new(root: &Path, registries: Registries) -> Self {
-        Self { root: root.to_owned(), registries: Mutex::new(registries), checks_tags: false, archives: Mutex::default(), opened: Mutex::default() }
+        Self {
+            root: root.to_owned(),
+            registries: Mutex::new(registries),
+            checks_tags: false,
+            archives: Mutex::default(),
+            opened: Mutex::default(),
+        }
     }
 
     /// Asks the registries even about the modules that are cached, so that a moved tag is noticed.
     #[must_use]
     pub fn checking_tags(self, checks_tags: bool) -> Self {
-        Self { checks_tags, ..self }
+        Self {
+            checks_tags,
+            ..self
+        }
     }
 
     /// The modules that have been opened.
     pub fn pins(&self) -> Pins {
-        lock(&self.opened).iter().map(|(release, archive)| (release.clone(), archive.digest)).collect()
+        lock(&self.opened)
+            .iter()
+            .map(|(release, archive)| (release.clone(), archive.digest))
+            .collect()
     }
 
     /// Fetches the modules of another lock file, without adding them to the [pins](Self::pins).
     pub fn prefetch(&self, pins: &Pins) -> Result<(), Diagnostic> {
-        pins.iter().try_for_each(|(release, digest)| self.get(release, Some(*digest)).map(drop))
+        pins.iter()
+            .try_for_each(|(release, digest)| self.get(release, Some(*digest)).map(drop))
     }
 
     /// Writes everything that was downloaded to the root's cache.
     pub fn store(&self) -> Result<(), pravo_registry::Error> {
         let archives = lock(&self.archives);
-        let mut missing = archives.values().filter(|archive| cached(&self.root, archive.digest).is_none());
-        missing.try_for_each(|archive| Cache::new(&self.root).store(&cache_path(&self.root, archive.digest), &[&archive.bytes]))
+        let mut missing = archives
+            .values()
+            .filter(|archive| cached(&self.root, archive.digest).is_none());
+        missing.try_for_each(|archive| {
+            Cache::new(&self.root).store(&cache_path(&self.root, archive.digest), &[&archive.bytes])
+        })
     }
 
     pub(crate) fn registries(&self) -> MutexGuard<'_, Registries> {
         lock(&self.registries)
     }
 
-    /// The newest version of a module that is accepted. A prerelease is chosen only if there is nothing else.
-    pub(crate) fn newest(&self, path: &str, accepts: impl Fn(&Version) -> bool) -> Result<Option<Release>, Diagnostic> {
-        let newest = self.registries().versions(path)?.into_iter().filter(accepts).max_by_key(|version| (version.pre.is_empty(), version.clone()));
-        Ok(newest.map(|version| Release { path: path.to_owned(), version }))
+    /// The newest version of a module that is accepted. A prerelease is chosen only if there is
+    /// nothing else.
+    pub(crate) fn newest(
+        &self,
+        path: &str,
+        accepts: impl Fn(&Version) -> bool,
+    ) -> Result<Option<Release>, Diagnostic> {
+        let newest = self
+            .registries()
+            .versions(path)?
+            .into_iter()
+            .filter(accepts)
+            .max_by_key(|version| (version.pre.is_empty(), version.clone()));
+        Ok(newest.map(|version| Release {
+            path: path.to_owned(),
+            version,
+        }))
     }
 
     fn get(&self, release: &Release, pin: Option<ContentHash>) -> Result<Arc<Archive>, Diagnostic> {
-        let known = pin
-            .filter(|_| !self.checks_tags)
-            .and_then(|pin| lock(&self.archives).get(&pin).cloned().or_else(|| cached(&self.root, pin).map(Arc::new)));
+        let known = pin.filter(|_| !self.checks_tags).and_then(|pin| {
+            lock(&self.archives)
+                .get(&pin)
+                .cloned()
+                .or_else(|| cached(&self.root, pin).map(Arc::new))
+        });
         let archive = known.map_or_else(|| self.download(release, pin).map(Arc::new), Ok)?;
         lock(&self.archives).insert(archive.digest, Arc::clone(&archive));
         Ok(archive)
@@ -79,8 +113,18 @@ impl Fetcher {
         let registries = self.registries();
         let tag = registries.tag(release)?;
         let layers = tag.layers()?.ok_or_else(|| {
-            let help = format!("check CUE_REGISTRY and the version; pravo mod get {} selects the newest", release.id());
-            Diagnostic::error("module.unknown", format!("cannot find the module {release}: there is no {}", tag.reference())).with_help(help)
+            let help = format!(
+                "check CUE_REGISTRY and the version; pravo mod get {} selects the newest",
+                release.id()
+            );
+            Diagnostic::error(
+                "module.unknown",
+                format!(
+                    "cannot find the module {release}: there is no {}",
+                    tag.reference()
+                ),
+            )
+            .with_help(help)
         })?;
         if let Some(pin) = pin.filter(|pin| *pin != layers.archive.digest) {
             return Err(moved(release, &tag, &layers, pin));
@@ -91,11 +135,22 @@ impl Fetcher {
 
     fn check_room(&self, next: &Layers) -> Result<(), Diagnostic> {
         let archives = lock(&self.archives);
-        let bytes: u64 = archives.values().map(|archive| archive.bytes.len() as u64).sum();
-        if archives.len() < MAX_MODULES && bytes + next.archive.size.min(crate::archive::MAX_BYTES) <= MAX_BYTES {
+        let bytes: u64 = archives
+            .values()
+            .map(|archive| archive.bytes.len() as u64)
+            .sum();
+        if archives.len() < MAX_MODULES
+            && bytes + next.archive.size.min(crate::archive::MAX_BYTES) <= MAX_BYTES
+        {
             return Ok(());
         }
-        Err(Diagnostic::error("module.limit", format!("the dependencies are more than {MAX_MODULES} modules or {} GiB", MAX_BYTES >> 30)))
+        Err(Diagnostic::error(
+            "module.limit",
+            format!(
+                "the dependencies are more than {MAX_MODULES} modules or {} GiB",
+                MAX_BYTES >> 30
+            ),
+        ))
     }
 }
 
@@ -104,7 +159,9 @@ impl ModuleStore for Fetcher {
         if let Some(archive) = lock(&self.opened).get(release) {
             return Ok(archive.clone());
         }
-        let pin = Installed::of(&self.root).pin(release)?.map(|(digest, _)| digest);
+        let pin = Installed::of(&self.root)
+            .pin(release)?
+            .map(|(digest, _)| digest);
         let archive = self.get(release, pin)?;
         lock(&self.opened).insert(release.clone(), Arc::clone(&archive));
         Ok(archive)
@@ -113,12 +170,24 @@ impl ModuleStore for Fetcher {
 
 impl fmt::Debug for Fetcher {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Fetcher").field("root", &self.root).finish_non_exhaustive()
+        f.debug_struct("Fetcher")
+            .field("root", &self.root)
+            .finish_non_exhaustive()
     }
 }
 
 fn moved(release: &Release, tag: &Tag<'_>, layers: &Layers, pin: ContentHash) -> Diagnostic {
-    let detail = format!("{} has the archive {}\npravo.lock has {pin}", tag.reference(), layers.archive.digest);
-    let help = "a published version should never change, so ask its publisher why. To accept the new contents, remove the module from pravo.lock";
-    Diagnostic::error("module.tampered", format!("the module {release} has changed since it was locked")).with_detail(detail).with_help(help)
+    let detail = format!(
+        "{} has the archive {}\npravo.lock has {pin}",
+        tag.reference(),
+        layers.archive.digest
+    );
+    let help = "a published version should never change, so ask its publisher why. To accept the \
+                new contents, remove the module from pravo.lock";
+    Diagnostic::error(
+        "module.tampered",
+        format!("the module {release} has changed since it was locked"),
+    )
+    .with_detail(detail)
+    .with_help(help)
 }

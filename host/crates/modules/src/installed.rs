@@ -1,4 +1,5 @@
-//! The modules that `pravo init` has installed. Each archive is checked against `pravo.lock` whenever it is opened.
+//! The modules that `pravo init` has installed. Each archive is checked against `pravo.lock`
+//! whenever it is opened.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -19,9 +20,14 @@ pub struct Installed {
 }
 
 impl Installed {
-    /// The modules of a directory. If it has no lock file, the nearest one above it in its CUE module counts.
+    /// The modules of a directory. If it has no lock file, the nearest one above it in its CUE
+    /// module counts.
     pub fn of(directory: &Path) -> Self {
-        Self { pinned_by: Vec::new(), cached_by: Vec::new() }.or_of(directory)
+        Self {
+            pinned_by: Vec::new(),
+            cached_by: Vec::new(),
+        }
+        .or_of(directory)
     }
 
     /// Adds the modules of another directory, for the versions that are not pinned yet.
@@ -31,7 +37,8 @@ impl Installed {
         self
     }
 
-    /// Also looks for the pinned archives in the cache of another root, without trusting its lock file.
+    /// Also looks for the pinned archives in the cache of another root, without trusting its lock
+    /// file.
     #[must_use]
     pub fn with_cache_of(mut self, root: &Path) -> Self {
         self.cached_by.push(root.to_owned());
@@ -39,9 +46,17 @@ impl Installed {
     }
 
     /// The pinned digest of a release, and the root that pins it.
-    pub(crate) fn pin(&self, release: &Release) -> Result<Option<(ContentHash, &Path)>, Diagnostic> {
-        for root in self.pinned_by.iter().filter_map(|directory| locked_root(directory)) {
-            let lock = LockFile::read(root).map_err(|error| Diagnostic::error("provider.registry", error.to_string()))?;
+    pub(crate) fn pin(
+        &self,
+        release: &Release,
+    ) -> Result<Option<(ContentHash, &Path)>, Diagnostic> {
+        for root in self
+            .pinned_by
+            .iter()
+            .filter_map(|directory| locked_root(directory))
+        {
+            let lock = LockFile::read(root)
+                .map_err(|error| Diagnostic::error("provider.registry", error.to_string()))?;
             if let Some(digest) = Pins::of(&lock.unwrap_or_default()).digest(release) {
                 return Ok(Some((digest, root)));
             }
@@ -52,30 +67,57 @@ impl Installed {
 
 impl ModuleStore for Installed {
     fn open(&self, release: &Release) -> Result<Arc<dyn ModuleArchive>, Diagnostic> {
-        let needs_init = |problem: &str| Diagnostic::error("init.needed", format!("the module {release} {problem}")).with_help("run pravo init");
-        let (digest, root) = self.pin(release)?.ok_or_else(|| needs_init("is not in pravo.lock"))?;
-        let roots = || [root].into_iter().chain(self.cached_by.iter().map(PathBuf::as_path));
+        let needs_init = |problem: &str| {
+            Diagnostic::error("init.needed", format!("the module {release} {problem}"))
+                .with_help("run pravo init")
+        };
+        let (digest, root) = self
+            .pin(release)?
+            .ok_or_else(|| needs_init("is not in pravo.lock"))?;
+        let roots = || {
+            [root]
+                .into_iter()
+                .chain(self.cached_by.iter().map(PathBuf::as_path))
+        };
         if let Some(archive) = roots().find_map(|root| cached(root, digest)) {
             return Ok(Arc::new(archive));
         }
-        let Some(path) = roots().map(|root| cache_path(root, digest)).find(|path| path.exists()) else { return Err(needs_init("is not installed")) };
+        let Some(path) = roots()
+            .map(|root| cache_path(root, digest))
+            .find(|path| path.exists())
+        else {
+            return Err(needs_init("is not installed"));
+        };
         let summary = format!("the cached copy of the module {release} does not match pravo.lock");
-        let detail = format!("{} is unreadable, damaged or was tampered with.", path.display());
-        Err(Diagnostic::error("module.tampered", summary).with_detail(detail).with_help("run pravo init to fetch it again"))
+        let detail = format!(
+            "{} is unreadable, damaged or was tampered with.",
+            path.display()
+        );
+        Err(Diagnostic::error("module.tampered", summary)
+            .with_detail(detail)
+            .with_help("run pravo init to fetch it again"))
     }
 }
 
 fn locked_root(directory: &Path) -> Option<&Path> {
     let has_lock = |directory: &&Path| directory.join(lock::FILE).exists();
-    directory.ancestors().find(|above| has_lock(above) || above.join(MODULE_FILE).is_file()).filter(has_lock)
+    directory
+        .ancestors()
+        .find(|above| has_lock(above) || above.join(MODULE_FILE).is_file())
+        .filter(has_lock)
 }
 
 pub(crate) fn cache_path(root: &Path, digest: ContentHash) -> PathBuf {
-    Cache::new(root).directory().join("modules").join(format!("{}.zip", digest.hex()))
+    Cache::new(root)
+        .directory()
+        .join("modules")
+        .join(format!("{}.zip", digest.hex()))
 }
 
 /// The archive with a digest, if the cache of a root has an intact copy.
 pub(crate) fn cached(root: &Path, digest: ContentHash) -> Option<Archive> {
     let bytes = pravo_files::read_bytes(&cache_path(root, digest), archive::MAX_BYTES).ok()?;
-    Archive::open(bytes).ok().filter(|archive| archive.digest == digest)
+    Archive::open(bytes)
+        .ok()
+        .filter(|archive| archive.digest == digest)
 }

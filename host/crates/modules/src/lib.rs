@@ -1,12 +1,13 @@
-//! Fetches, pins, tidies and publishes the CUE modules that are kept in OCI registries, in the layout of the `cue` command. It also
-//! fetches and pins [Terraform's modules](terraform).
+//! Fetches, pins, tidies and publishes the CUE modules that are kept in OCI registries, in the
+//! layout of the `cue` command. It also fetches and pins [Terraform's modules](terraform).
 //!
 //! ```text
 //! pravo init:      Fetcher → install → Fetcher::store, and the pins go into pravo.lock
 //! other commands:  Installed, which never uses the network
 //! ```
 //!
-//! Both are stores for the reader in `pravo-specification`, which selects versions and resolves imports. This crate is internal to pravo.
+//! Both are stores for the reader in `pravo-specification`, which selects versions and resolves
+//! imports. This crate is internal to pravo.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -75,7 +76,10 @@ impl From<Vec<Diagnostic>> for Errors {
 }
 
 fn file_error(verb: &str, path: &Path, error: &io::Error) -> Diagnostic {
-    Diagnostic::error("file", format!("cannot {verb} {}: {}", path.display(), reason(error)))
+    Diagnostic::error(
+        "file",
+        format!("cannot {verb} {}: {}", path.display(), reason(error)),
+    )
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

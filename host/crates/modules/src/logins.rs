@@ -1,4 +1,5 @@
-//! The tokens that `cue login` keeps in `logins.json`. For a registry that has none, the OCI client uses Docker's logins.
+//! The tokens that `cue login` keeps in `logins.json`. For a registry that has none, the OCI client
+//! uses Docker's logins.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -39,16 +40,37 @@ pub fn logins_file(environment: &Environment) -> Option<PathBuf> {
     let of_user = if cfg!(target_os = "macos") {
         in_home("Library/Application Support")
     } else {
-        environment.path("XDG_CONFIG_HOME").map(Path::to_owned).or_else(|| in_home(".config"))
+        environment
+            .path("XDG_CONFIG_HOME")
+            .map(Path::to_owned)
+            .or_else(|| in_home(".config"))
     };
-    Some(environment.path("CUE_CONFIG_DIR").map(Path::to_owned).or_else(|| Some(of_user?.join("cue")))?.join("logins.json"))
+    Some(
+        environment
+            .path("CUE_CONFIG_DIR")
+            .map(Path::to_owned)
+            .or_else(|| Some(of_user?.join("cue")))?
+            .join("logins.json"),
+    )
 }
 
-/// The token for a registry. One that has expired is renewed and saved, as `cue` does, because a refresh token may work only once.
-pub(crate) fn token(host: &str, scheme: Scheme, environment: &Environment) -> Result<Option<String>, Diagnostic> {
-    let Some(path) = logins_file(environment).map(|path| environment.working_directory().join(path)) else { return Ok(None) };
+/// The token for a registry. One that has expired is renewed and saved, as `cue` does, because a
+/// refresh token may work only once.
+pub(crate) fn token(
+    host: &str,
+    scheme: Scheme,
+    environment: &Environment,
+) -> Result<Option<String>, Diagnostic> {
+    let Some(path) =
+        logins_file(environment).map(|path| environment.working_directory().join(path))
+    else {
+        return Ok(None);
+    };
     let failed = |problem: String| {
-        let summary = format!("cannot use the login for {host} in {}: {problem}", path.display());
+        let summary = format!(
+            "cannot use the login for {host} in {}: {problem}",
+            path.display()
+        );
         Diagnostic::error("module.login", summary).with_help(format!("run cue login {host}"))
     };
     let text = match pravo_files::read_text(&path, MAX_BYTES) {
@@ -56,38 +78,71 @@ pub(crate) fn token(host: &str, scheme: Scheme, environment: &Environment) -> Re
         read => read.map_err(|error| failed(reason(&error)))?,
     };
     // serde's messages may quote a token.
-    let mut document: Value = serde_json::from_str(&text).map_err(|error| failed(format!("line {} is not valid JSON", error.line())))?;
-    let Some(entry) = document.get_mut("registries").and_then(|registries| registries.get_mut(host)) else { return Ok(None) };
-    let login = Login::deserialize(&*entry).map_err(|_| failed("its entry is malformed".to_owned()))?;
+    let mut document: Value = serde_json::from_str(&text)
+        .map_err(|error| failed(format!("line {} is not valid JSON", error.line())))?;
+    let Some(entry) = document
+        .get_mut("registries")
+        .and_then(|registries| registries.get_mut(host))
+    else {
+        return Ok(None);
+    };
+    let login =
+        Login::deserialize(&*entry).map_err(|_| failed("its entry is malformed".to_owned()))?;
     if !login.has_expired() {
         return Ok(Some(login.access_token));
     }
-    let login = login.renew(host, scheme, environment).map_err(|problem| failed(format!("it has expired, and {problem}")))?;
+    let login = login
+        .renew(host, scheme, environment)
+        .map_err(|problem| failed(format!("it has expired, and {problem}")))?;
     *entry = serde_json::json!(login);
-    pravo_files::replace_private(&path, format!("{document:#}\n").as_bytes()).map_err(|error| failed(reason(&error)))?;
+    pravo_files::replace_private(&path, format!("{document:#}\n").as_bytes())
+        .map_err(|error| failed(reason(&error)))?;
     Ok(Some(login.access_token))
 }
 
 impl Login {
     fn has_expired(&self) -> bool {
-        let expiry = self.expiry.as_deref().and_then(|text| DateTime::parse_from_rfc3339(text).ok());
+        let expiry = self
+            .expiry
+            .as_deref()
+            .and_then(|text| DateTime::parse_from_rfc3339(text).ok());
         // Go writes "never" as a time in the year 1.
         expiry.is_some_and(|expiry| expiry.year() > 1 && expiry < Utc::now() + MARGIN)
     }
 
     fn renew(self, host: &str, scheme: Scheme, environment: &Environment) -> Result<Self, String> {
         let token = self.refresh_token.ok_or("has no refresh token")?;
-        let scheme = if scheme == Scheme::Http { "http" } else { "https" };
-        let url = Url::parse(&format!("{scheme}://{host}/login/oauth/token")).map_err(|error| error.to_string())?;
-        let form =
-            form_urlencoded::Serializer::new(String::new()).extend_pairs([("grant_type", "refresh_token"), ("refresh_token", &token)]).finish();
-        let request = Request::new(Method::POST, url, MAX_BYTES).with_body("application/x-www-form-urlencoded", form.into_bytes());
-        let reply =
-            Client::new(TIMEOUT, 0, environment).exchange(&request, || Ok(Vec::new())).map_err(|error| format!("renewing it failed: {error}"))?;
-        let body = reply.body.map_err(|_| format!("the registry answered {} when asked to renew it", reply.status))?;
-        let new: Self = serde_json::from_slice(&body).map_err(|_| "the registry's answer has no new token")?;
-        let expiry = new.expires_in.map(|seconds| (Utc::now() + TimeDelta::seconds(seconds.into())).to_rfc3339());
-        Ok(Self { expiry, refresh_token: new.refresh_token.or(Some(token)), ..new })
+        let scheme = if scheme == Scheme::Http {
+            "http"
+        } else {
+            "https"
+        };
+        let url = Url::parse(&format!("{scheme}://{host}/login/oauth/token"))
+            .map_err(|error| error.to_string())?;
+        let form = form_urlencoded::Serializer::new(String::new())
+            .extend_pairs([("grant_type", "refresh_token"), ("refresh_token", &token)])
+            .finish();
+        let request = Request::new(Method::POST, url, MAX_BYTES)
+            .with_body("application/x-www-form-urlencoded", form.into_bytes());
+        let reply = Client::new(TIMEOUT, 0, environment)
+            .exchange(&request, || Ok(Vec::new()))
+            .map_err(|error| format!("renewing it failed: {error}"))?;
+        let body = reply.body.map_err(|_| {
+            format!(
+                "the registry answered {} when asked to renew it",
+                reply.status
+            )
+        })?;
+        let new: Self =
+            serde_json::from_slice(&body).map_err(|_| "the registry's answer has no new token")?;
+        let expiry = new
+            .expires_in
+            .map(|seconds| (Utc::now() + TimeDelta::seconds(seconds.into())).to_rfc3339());
+        Ok(Self {
+            expiry,
+            refresh_token: new.refresh_token.or(Some(token)),
+            ..new
+        })
     }
 }
 
@@ -116,9 +171,20 @@ mod tests {
         }});
         let (_directory, environment) = with_logins(&logins.to_string());
         let token = |host| token(host, Scheme::Https, &environment).map_err(|error| error.summary);
-        assert_eq!((token("a.test"), token("a.test:5000")), (Ok(Some("one".to_owned())), Ok(None)));
-        assert!(token("b.test").unwrap_err().ends_with("logins.json: it has expired, and has no refresh token"));
-        assert!(token("c.test").unwrap_err().ends_with("logins.json: its entry is malformed"));
+        assert_eq!(
+            (token("a.test"), token("a.test:5000")),
+            (Ok(Some("one".to_owned())), Ok(None))
+        );
+        assert!(
+            token("b.test")
+                .unwrap_err()
+                .ends_with("logins.json: it has expired, and has no refresh token")
+        );
+        assert!(
+            token("c.test")
+                .unwrap_err()
+                .ends_with("logins.json: its entry is malformed")
+        );
     }
 
     #[test]
@@ -128,18 +194,46 @@ mod tests {
         let server = std::thread::spawn(move || {
             let (mut stream, mut request) = (listener.accept().unwrap().0, String::new());
             while !request.ends_with("grant_type=refresh_token&refresh_token=first") {
-                assert_eq!((&stream).take(1).read_to_string(&mut request).unwrap(), 1, "{request}");
+                assert_eq!(
+                    (&stream).take(1).read_to_string(&mut request).unwrap(),
+                    1,
+                    "{request}"
+                );
             }
-            let body = json!({"access_token": "new", "refresh_token": "second", "expires_in": 3600}).to_string();
-            write!(stream, "HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
+            let body =
+                json!({"access_token": "new", "refresh_token": "second", "expires_in": 3600})
+                    .to_string();
+            write!(
+                stream,
+                "HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{body}",
+                body.len()
+            )
+            .unwrap();
             request
         });
         let expired = json!({"access_token": "old", "refresh_token": "first", "expiry": "2020-01-01T00:00:00Z"});
-        let (directory, environment) = with_logins(&json!({"registries": {&host: expired, "other.test": {"access_token": "kept"}}}).to_string());
-        assert_eq!(token(&host, Scheme::Http, &environment).unwrap().unwrap(), "new");
-        assert!(server.join().unwrap().starts_with("POST /login/oauth/token "));
-        assert_eq!(token(&host, Scheme::Http, &environment).unwrap().unwrap(), "new");
+        let (directory, environment) = with_logins(
+            &json!({"registries": {&host: expired, "other.test": {"access_token": "kept"}}})
+                .to_string(),
+        );
+        assert_eq!(
+            token(&host, Scheme::Http, &environment).unwrap().unwrap(),
+            "new"
+        );
+        assert!(
+            server
+                .join()
+                .unwrap()
+                .starts_with("POST /login/oauth/token ")
+        );
+        assert_eq!(
+            token(&host, Scheme::Http, &environment).unwrap().unwrap(),
+            "new"
+        );
         let saved = std::fs::read_to_string(directory.path().join("logins.json")).unwrap();
-        assert!(saved.contains("\"second\"") && saved.contains("\"kept\""), "{saved}");
+        assert!(
+            saved.contains("\"second\"") && saved.contains("\"kept\""),
+            "{saved}"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Modules in OCI registries. Each version is a tag, whose manifest has two layers: the archive, and a copy of `module.cue`.
+//! Modules in OCI registries. Each version is a tag, whose manifest has two layers: the archive,
+//! and a copy of `module.cue`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -49,14 +50,26 @@ pub(crate) struct Layers {
 
 impl Registries {
     pub fn new(client: Client, environment: &Environment, refusal: Box<Refusal>) -> Self {
-        Self { client, environment: environment.clone(), configuration: Configuration::read(environment), refusal }
+        Self {
+            client,
+            environment: environment.clone(),
+            configuration: Configuration::read(environment),
+            refusal,
+        }
     }
 
     /// The repository of a module and the prefix of its tags, or `None` if its registry is `none`.
     fn open(&self, path: &str) -> Result<Option<(Repository<'_>, String)>, Diagnostic> {
         (self.refusal)(path).map_or(Ok(()), Err)?;
         let configuration = self.configuration.as_ref().map_err(Clone::clone)?;
-        let Some(Location { repository: name, scheme, tag_prefix }) = configuration.locate(path)? else { return Ok(None) };
+        let Some(Location {
+            repository: name,
+            scheme,
+            tag_prefix,
+        }) = configuration.locate(path)?
+        else {
+            return Ok(None);
+        };
         let mut repository = self.client.repository(&name).with_scheme(scheme);
         if let Some(token) = logins::token(name.host(), scheme, &self.environment)? {
             repository = repository.with_token(token);
@@ -66,33 +79,70 @@ impl Registries {
 
     /// Whether two modules are in registries on the same host.
     pub(crate) fn share_host(&self, one: &str, other: &str) -> bool {
-        let host = |path| Some(self.configuration.as_ref().ok()?.locate(path).ok()??.repository.host().to_owned());
+        let host = |path| {
+            Some(
+                self.configuration
+                    .as_ref()
+                    .ok()?
+                    .locate(path)
+                    .ok()??
+                    .repository
+                    .host()
+                    .to_owned(),
+            )
+        };
         host(one) == host(other)
     }
 
-    /// All versions of a module. Some registries call a repository that does not exist forbidden, or reject its name.
+    /// All versions of a module. Some registries call a repository that does not exist forbidden,
+    /// or reject its name.
     pub(crate) fn versions(&self, path: &str) -> Result<Vec<Version>, Diagnostic> {
-        let Some((repository, prefix)) = self.open(path)? else { return Ok(Vec::new()) };
-        let tags = match repository.tags() {
-            Err(oci::Error::Unauthorized { status: StatusCode::FORBIDDEN, .. }) => Vec::new(),
-            Err(oci::Error::Status { status: StatusCode::BAD_REQUEST, detail, .. }) if !detail.is_empty() => Vec::new(),
-            tags => tags.map_err(|error| failed(&format!("list the versions of {path}"), &error))?,
+        let Some((repository, prefix)) = self.open(path)? else {
+            return Ok(Vec::new());
         };
-        Ok(tags.iter().filter_map(|tag| Release::parse_version(tag.strip_prefix(&prefix)?).ok()).collect())
+        let tags = match repository.tags() {
+            Err(oci::Error::Unauthorized {
+                status: StatusCode::FORBIDDEN,
+                ..
+            }) => Vec::new(),
+            Err(oci::Error::Status {
+                status: StatusCode::BAD_REQUEST,
+                detail,
+                ..
+            }) if !detail.is_empty() => Vec::new(),
+            tags => {
+                tags.map_err(|error| failed(&format!("list the versions of {path}"), &error))?
+            }
+        };
+        Ok(tags
+            .iter()
+            .filter_map(|tag| Release::parse_version(tag.strip_prefix(&prefix)?).ok())
+            .collect())
     }
 
     pub(crate) fn tag(&self, release: &Release) -> Result<Tag<'_>, Diagnostic> {
         let (repository, prefix) = self.open(&release.path)?.ok_or_else(|| {
-            let summary = format!("there is no registry for {release}: CUE_REGISTRY maps it to none");
-            Diagnostic::error("module.unknown", summary).with_help("name its registry in CUE_REGISTRY")
+            let summary =
+                format!("there is no registry for {release}: CUE_REGISTRY maps it to none");
+            Diagnostic::error("module.unknown", summary)
+                .with_help("name its registry in CUE_REGISTRY")
         })?;
-        Ok(Tag { repository, name: format!("{prefix}v{}", release.version), release: release.clone(), verb: "fetch" })
+        Ok(Tag {
+            repository,
+            name: format!("{prefix}v{}", release.version),
+            release: release.clone(),
+            verb: "fetch",
+        })
     }
 }
 
 impl Tag<'_> {
     pub(crate) fn for_push(self) -> Self {
-        Self { repository: self.repository.for_push(), verb: "publish", ..self }
+        Self {
+            repository: self.repository.for_push(),
+            verb: "publish",
+            ..self
+        }
     }
 
     pub(crate) fn reference(&self) -> String {
@@ -101,36 +151,78 @@ impl Tag<'_> {
 
     /// The layers that the tag points to, or `None` if it does not exist.
     pub(crate) fn layers(&self) -> Result<Option<Layers>, Diagnostic> {
-        let Some(fetched) = self.repository.manifest(&self.name).map_err(|error| self.failed(&error))? else { return Ok(None) };
-        let is_module_file = |layer: &Descriptor| layer.media_type == MODULE_FILE_TYPE || layer.artifact_type.as_deref() == Some(MODULE_FILE_TYPE);
-        match (fetched.manifest.config_type(), fetched.manifest.layers.as_slice()) {
-            (CONFIG_TYPE, [archive, file]) if is_module_file(file) => Ok(Some(Layers { archive: archive.clone(), module_file: file.clone() })),
-            (CONFIG_TYPE, _) => Err(self.invalid("its layers are not an archive and a module file")),
-            (other, _) => Err(self.invalid(&format!("its configuration has the type {:?}", one_line(other, 100)))),
+        let Some(fetched) = self
+            .repository
+            .manifest(&self.name)
+            .map_err(|error| self.failed(&error))?
+        else {
+            return Ok(None);
+        };
+        let is_module_file = |layer: &Descriptor| {
+            layer.media_type == MODULE_FILE_TYPE
+                || layer.artifact_type.as_deref() == Some(MODULE_FILE_TYPE)
+        };
+        match (
+            fetched.manifest.config_type(),
+            fetched.manifest.layers.as_slice(),
+        ) {
+            (CONFIG_TYPE, [archive, file]) if is_module_file(file) => Ok(Some(Layers {
+                archive: archive.clone(),
+                module_file: file.clone(),
+            })),
+            (CONFIG_TYPE, _) => {
+                Err(self.invalid("its layers are not an archive and a module file"))
+            }
+            (other, _) => Err(self.invalid(&format!(
+                "its configuration has the type {:?}",
+                one_line(other, 100)
+            ))),
         }
     }
 
     pub(crate) fn download(&self, layers: &Layers) -> Result<Archive, Diagnostic> {
-        let bytes = self.repository.blob(&layers.archive, archive::MAX_BYTES).map_err(|error| self.failed(&error))?;
+        let bytes = self
+            .repository
+            .blob(&layers.archive, archive::MAX_BYTES)
+            .map_err(|error| self.failed(&error))?;
         let archive = Archive::open(bytes).and_then(|archive| archive.test().map(|()| archive));
-        let archive = archive.map_err(|problem| self.invalid(&format!("its archive is refused: {problem}")))?;
+        let archive = archive
+            .map_err(|problem| self.invalid(&format!("its archive is refused: {problem}")))?;
         // cue selects versions by the copy and pravo by the original, so they must not differ.
         if ContentHash::of(&self.module_file(&archive)?) != layers.module_file.digest {
-            return Err(self.invalid(&format!("the {MODULE_FILE} in its archive differs from the one in its manifest")));
+            return Err(self.invalid(&format!(
+                "the {MODULE_FILE} in its archive differs from the one in its manifest"
+            )));
         }
         Ok(archive)
     }
 
-    pub(crate) fn upload(&self, archive: &Archive, annotations: BTreeMap<String, String>) -> Result<(), Diagnostic> {
-        let push = |media_type, bytes: &[u8]| self.repository.push_blob(media_type, bytes).map_err(|error| self.failed(&error));
-        let layers = vec![push(ARCHIVE_TYPE, &archive.bytes)?, push(MODULE_FILE_TYPE, &self.module_file(archive)?)?];
+    pub(crate) fn upload(
+        &self,
+        archive: &Archive,
+        annotations: BTreeMap<String, String>,
+    ) -> Result<(), Diagnostic> {
+        let push = |media_type, bytes: &[u8]| {
+            self.repository
+                .push_blob(media_type, bytes)
+                .map_err(|error| self.failed(&error))
+        };
+        let layers = vec![
+            push(ARCHIVE_TYPE, &archive.bytes)?,
+            push(MODULE_FILE_TYPE, &self.module_file(archive)?)?,
+        ];
         let mut manifest = Manifest::image(push(CONFIG_TYPE, b"{}")?, layers);
         manifest.annotations = annotations;
-        self.repository.push_manifest(&self.name, &manifest).map(drop).map_err(|error| self.failed(&error))
+        self.repository
+            .push_manifest(&self.name, &manifest)
+            .map(drop)
+            .map_err(|error| self.failed(&error))
     }
 
     fn module_file(&self, archive: &Archive) -> Result<Vec<u8>, Diagnostic> {
-        archive.read(Path::new(MODULE_FILE), archive::MAX_SPECIAL_FILE).map_err(|error| self.invalid(&error.to_string()))
+        archive
+            .read(Path::new(MODULE_FILE), archive::MAX_SPECIAL_FILE)
+            .map_err(|error| self.invalid(&error.to_string()))
     }
 
     fn failed(&self, error: &oci::Error) -> Diagnostic {
@@ -139,20 +231,33 @@ impl Tag<'_> {
 
     fn invalid(&self, problem: &str) -> Diagnostic {
         let summary = format!("{} is not a valid CUE module: {problem}", self.reference());
-        Diagnostic::error("module.invalid", summary).with_help("it was not used; choose another version, or report this to its publisher")
+        Diagnostic::error("module.invalid", summary)
+            .with_help("it was not used; choose another version, or report this to its publisher")
     }
 }
 
 fn failed(action: &str, error: &oci::Error) -> Diagnostic {
     let (code, help) = match error {
         oci::Error::Corrupt { .. } => ("module.tampered", error.help()),
-        oci::Error::NotTls { .. } => ("module.registry", "if you trust the network, add +insecure to that registry in CUE_REGISTRY".to_owned()),
-        oci::Error::Status { status: StatusCode::BAD_REQUEST, url, .. } if url.starts_with("http:") => {
-            ("module.registry", "if the registry uses TLS, add +secure to it in CUE_REGISTRY".to_owned())
-        }
-        oci::Error::Unauthorized { host, .. } => {
-            ("module.login", format!("check the module's path and your permissions, or log in with cue login {host} or docker login {host}"))
-        }
+        oci::Error::NotTls { .. } => (
+            "module.registry",
+            "if you trust the network, add +insecure to that registry in CUE_REGISTRY".to_owned(),
+        ),
+        oci::Error::Status {
+            status: StatusCode::BAD_REQUEST,
+            url,
+            ..
+        } if url.starts_with("http:") => (
+            "module.registry",
+            "if the registry uses TLS, add +secure to it in CUE_REGISTRY".to_owned(),
+        ),
+        oci::Error::Unauthorized { host, .. } => (
+            "module.login",
+            format!(
+                "check the module's path and your permissions, or log in with cue login {host} or \
+                 docker login {host}"
+            ),
+        ),
         _ => ("module.registry", error.help()),
     };
     Diagnostic::error(code, format!("cannot {action}: {error}")).with_help(help)

@@ -1,11 +1,16 @@
-//! Makes `deps` list exactly the modules that have the imported packages, at versions that satisfy each other.
+//! Makes `deps` list exactly the modules that have the imported packages, at versions that satisfy
+//! each other.
 
 use pravo_diag::{Diagnostic, Span};
-use pravo_specification::load::{Dependencies, Dependency, ImportPath, ModuleId, Reader, Release, Survey, default_major, release_of};
+use pravo_specification::load::{
+    Dependencies, Dependency, ImportPath, ModuleId, Reader, Release, Survey, default_major,
+    release_of,
+};
 
 use crate::{Errors, Fetcher};
 
-/// The tidy dependencies of the reader's module. A version is never lowered, and is raised only if another module requires that.
+/// The tidy dependencies of the reader's module. A version is never lowered, and is raised only if
+/// another module requires that.
 pub fn tidy(reader: &mut Reader, fetcher: &Fetcher) -> Result<Dependencies, Errors> {
     let mut dependencies = reader.module_file()?.dependencies.clone();
     loop {
@@ -17,28 +22,60 @@ pub fn tidy(reader: &mut Reader, fetcher: &Fetcher) -> Result<Dependencies, Erro
         // A missing package may turn up once the modules that were just listed or raised are read.
         if dependencies == before {
             for (import, at) in &survey.missing {
-                add_module_of(reader, fetcher, &mut dependencies, ImportPath::new(import), *at, &mut denied)?;
+                add_module_of(
+                    reader,
+                    fetcher,
+                    &mut dependencies,
+                    ImportPath::new(import),
+                    *at,
+                    &mut denied,
+                )?;
             }
         }
         if dependencies == before {
-            let errors: Vec<_> = survey.missing.iter().map(|(import, at)| not_found(import, *at)).chain(denied).collect();
-            return if errors.is_empty() { Ok(without_unused(dependencies, &survey, &reader.dependencies()?)) } else { Err(errors.into()) };
+            let errors: Vec<_> = survey
+                .missing
+                .iter()
+                .map(|(import, at)| not_found(import, *at))
+                .chain(denied)
+                .collect();
+            return if errors.is_empty() {
+                Ok(without_unused(
+                    dependencies,
+                    &survey,
+                    &reader.dependencies()?,
+                ))
+            } else {
+                Err(errors.into())
+            };
         }
     }
 }
 
 /// Lists the modules that are used but so far only required by others.
 fn list_used(dependencies: &mut Dependencies, survey: &Survey, with_local: &Dependencies) {
-    let is_replaced = |id| with_local.get(id).is_some_and(|dependency| dependency.replacement.is_some());
+    let is_replaced = |id| {
+        with_local
+            .get(id)
+            .is_some_and(|dependency| dependency.replacement.is_some())
+    };
     for (id, release) in &survey.used {
-        if !is_replaced(id) && dependencies.get(id).is_none_or(|dependency| dependency.version.is_none()) {
+        if !is_replaced(id)
+            && dependencies
+                .get(id)
+                .is_none_or(|dependency| dependency.version.is_none())
+        {
             select(dependencies, release);
         }
     }
 }
 
 /// Raises the listed dependencies to the versions that these releases require.
-pub(crate) fn raise(reader: &mut Reader, dependencies: &mut Dependencies, releases: &[Release]) -> Result<(), Errors> {
+pub(crate) fn raise(
+    reader: &mut Reader,
+    dependencies: &mut Dependencies,
+    releases: &[Release],
+) -> Result<(), Errors> {
     for release in releases {
         for required in reader.requirements_of(release)? {
             if let Some(dependency) = dependencies.get_mut(&required.id()) {
@@ -49,10 +86,20 @@ pub(crate) fn raise(reader: &mut Reader, dependencies: &mut Dependencies, releas
     Ok(())
 }
 
-/// Sets the version of a dependency. If it is a second major version, the first becomes the default, so that imports keep their meaning.
-pub(crate) fn select<'d>(dependencies: &'d mut Dependencies, release: &Release) -> &'d mut Dependency {
-    let default = default_major(dependencies, &release.path).filter(|major| *major != release.version.major);
-    if let Some(first) = default.and_then(|major| dependencies.get_mut(&ModuleId { path: release.path.clone(), major })) {
+/// Sets the version of a dependency. If it is a second major version, the first becomes the
+/// default, so that imports keep their meaning.
+pub(crate) fn select<'d>(
+    dependencies: &'d mut Dependencies,
+    release: &Release,
+) -> &'d mut Dependency {
+    let default =
+        default_major(dependencies, &release.path).filter(|major| *major != release.version.major);
+    if let Some(first) = default.and_then(|major| {
+        dependencies.get_mut(&ModuleId {
+            path: release.path.clone(),
+            major,
+        })
+    }) {
         first.is_default = true;
     }
     let dependency = dependencies.entry(release.id()).or_default();
@@ -60,10 +107,11 @@ pub(crate) fn select<'d>(dependencies: &'d mut Dependencies, release: &Release) 
     dependency
 }
 
-/// Adds the newest version of the module that has a package, if there is one. It may be at any prefix of the import path, but only at one
-/// of them in a registry.
+/// Adds the newest version of the module that has a package, if there is one. It may be at any
+/// prefix of the import path, but only at one of them in a registry.
 ///
-/// A login that is limited to some repositories may be refused for the other prefixes, so such an error only goes into `denied`.
+/// A login that is limited to some repositories may be refused for the other prefixes, so such an
+/// error only goes into `denied`.
 fn add_module_of(
     reader: &mut Reader,
     fetcher: &Fetcher,
@@ -74,14 +122,24 @@ fn add_module_of(
 ) -> Result<(), Errors> {
     let main = reader.module_file()?.id().ok();
     let mut found: Option<Release> = None;
-    for (path, directory) in import.module_paths().filter(|(path, _)| ModuleId::check_path(path).is_ok()) {
-        let is_named = |id: &ModuleId| id.path == path && (import.version.is_none() || import.major() == Some(id.major));
-        // Once the package is found, other registries are not asked, so that they do not learn the names of private modules.
-        let is_elsewhere = found.as_ref().is_some_and(|found| !fetcher.registries().share_host(&found.path, path));
+    for (path, directory) in import
+        .module_paths()
+        .filter(|(path, _)| ModuleId::check_path(path).is_ok())
+    {
+        let is_named = |id: &ModuleId| {
+            id.path == path && (import.version.is_none() || import.major() == Some(id.major))
+        };
+        // Once the package is found, other registries are not asked, so that they do not learn the
+        // names of private modules.
+        let is_elsewhere = found
+            .as_ref()
+            .is_some_and(|found| !fetcher.registries().share_host(&found.path, path));
         if is_elsewhere || dependencies.keys().chain(&main).any(is_named) {
             continue;
         }
-        let newest = match fetcher.newest(path, |version| import.version.is_none() || import.major() == Some(version.major)) {
+        let newest = match fetcher.newest(path, |version| {
+            import.version.is_none() || import.major() == Some(version.major)
+        }) {
             Err(error) if error.code == "module.login" => {
                 denied.get_or_insert(error);
                 continue;
@@ -104,19 +162,47 @@ fn add_module_of(
 }
 
 fn ambiguous(import: ImportPath<'_>, at: Span, one: &Release, other: &Release) -> Diagnostic {
-    let summary = format!("the import of {:?} is ambiguous: both {one} and {other} have that package", import.path);
-    let help = format!("choose one with pravo mod get {} or pravo mod get {}", one.id(), other.id());
-    Diagnostic::error("cue.import", summary).at(at, "imported here").with_help(help)
+    let summary = format!(
+        "the import of {:?} is ambiguous: both {one} and {other} have that package",
+        import.path
+    );
+    let help = format!(
+        "choose one with pravo mod get {} or pravo mod get {}",
+        one.id(),
+        other.id()
+    );
+    Diagnostic::error("cue.import", summary)
+        .at(at, "imported here")
+        .with_help(help)
 }
 
-fn without_unused(mut dependencies: Dependencies, survey: &Survey, with_local: &Dependencies) -> Dependencies {
-    let replaced = || with_local.iter().filter(|(_, dependency)| dependency.replacement.is_some()).map(|(id, _)| id);
-    let targets: Vec<ModuleId> = replaced().filter_map(|id| Some(release_of(with_local, id).ok()??.id())).collect();
-    dependencies.retain(|id, _| survey.used.contains_key(id) || replaced().chain(&targets).any(|kept| kept == id));
+fn without_unused(
+    mut dependencies: Dependencies,
+    survey: &Survey,
+    with_local: &Dependencies,
+) -> Dependencies {
+    let replaced = || {
+        with_local
+            .iter()
+            .filter(|(_, dependency)| dependency.replacement.is_some())
+            .map(|(id, _)| id)
+    };
+    let targets: Vec<ModuleId> = replaced()
+        .filter_map(|id| Some(release_of(with_local, id).ok()??.id()))
+        .collect();
+    dependencies.retain(|id, _| {
+        survey.used.contains_key(id) || replaced().chain(&targets).any(|kept| kept == id)
+    });
     dependencies
 }
 
 fn not_found(import: &str, at: Span) -> Diagnostic {
-    let help = "check the import path and CUE_REGISTRY. If deps lists an older version of its module, upgrade that with pravo mod get";
-    Diagnostic::error("module.unknown", format!("cannot find a module that has the package {import:?}")).at(at, "imported here").with_help(help)
+    let help = "check the import path and CUE_REGISTRY. If deps lists an older version of its \
+                module, upgrade that with pravo mod get";
+    Diagnostic::error(
+        "module.unknown",
+        format!("cannot find a module that has the package {import:?}"),
+    )
+    .at(at, "imported here")
+    .with_help(help)
 }

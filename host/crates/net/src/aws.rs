@@ -1,9 +1,13 @@
-//! Logins to AWS. A [`Config`] leads to an [`AwsSource`], from which an [`AwsLogin`] fetches [`Keys`].
+//! Logins to AWS. A [`Config`] leads to an [`AwsSource`], from which an [`AwsLogin`] fetches
+//! [`Keys`].
 //!
-//! AWS's own tools disagree about the shared config and credentials files, so there are two sets of rules on top of one syntax:
+//! AWS's own tools disagree about the shared config and credentials files, so there are two sets of
+//! rules on top of one syntax:
 //!
-//! - [`Files`] follows the AWS CLI, or the SDK for Go where that selects another identity. Use it to log in. It rejects a file that is malformed or ambiguous.
-//! - [`go_sdk`] follows the SDK for Go. Use it to predict what a Terraform provider will do. It never fails.
+//! - [`Files`] follows the AWS CLI, or the SDK for Go where that selects another identity. Use it
+//!   to log in. It rejects a file that is malformed or ambiguous.
+//! - [`go_sdk`] follows the SDK for Go. Use it to predict what a Terraform provider will do. It
+//!   never fails.
 
 mod access;
 mod config;

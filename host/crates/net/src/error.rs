@@ -10,7 +10,8 @@ use rustls::CertificateError;
 use rustls::pki_types::ServerName;
 use serde::{Deserialize, Serialize};
 
-/// What kind of failure it was, and so whether the server may have acted. Recordings store these names.
+/// What kind of failure it was, and so whether the server may have acted. Recordings store these
+/// names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -54,14 +55,18 @@ pub struct Error {
 
 impl ErrorCode {
     pub(crate) fn because(self, reason: impl Into<String>) -> Error {
-        Error { code: self, message: reason.into() }
+        Error {
+            code: self,
+            message: reason.into(),
+        }
     }
 }
 
 impl Error {
     /// Prefixes the message with a description of the request.
     pub(crate) fn about(self, request: &str) -> Self {
-        self.code.because(one_line(&format!("{request}: {}", self.message), 4_000))
+        self.code
+            .because(one_line(&format!("{request}: {}", self.message), 4_000))
     }
 
     /// A failure while connecting.
@@ -76,12 +81,17 @@ impl Error {
     /// A failure before the response headers arrived.
     pub(crate) fn sending(error: legacy::Error) -> Self {
         if is_unprocessed(&error) {
-            return ErrorCode::Connect.because("the server keeps refusing the request; it may be overloaded or shutting down");
+            return ErrorCode::Connect.because(
+                "the server keeps refusing the request; it may be overloaded or shutting down",
+            );
         }
         if error.is_connect() || cause(&error).is_some_and(refuses_client) {
             return Self::connecting(error);
         }
-        ErrorCode::Lost.because(format!("the connection ended without a usable response: {}", root_cause(&error)))
+        ErrorCode::Lost.because(format!(
+            "the connection ended without a usable response: {}",
+            root_cause(&error)
+        ))
     }
 
     /// A failure on an open TCP connection.
@@ -94,7 +104,10 @@ impl Error {
 
     /// A failure while reading the response body.
     pub(crate) fn receiving(error: io::Error) -> Self {
-        ErrorCode::Incomplete.because(format!("the response is cut off or damaged: {}", root_cause(&error)))
+        ErrorCode::Incomplete.because(format!(
+            "the response is cut off or damaged: {}",
+            root_cause(&error)
+        ))
     }
 }
 
@@ -106,15 +119,25 @@ impl From<Denial> for Error {
 
 impl From<io::Error> for Error {
     fn from(error: io::Error) -> Self {
-        ErrorCode::File.because(format!("cannot use the body's file: {}", pravo_diag::reason(&error)))
+        ErrorCode::File.because(format!(
+            "cannot use the body's file: {}",
+            pravo_diag::reason(&error)
+        ))
     }
 }
 
 /// An error and its causes, including those that `io::Error::source` skips.
-fn causes<'e>(error: &'e (dyn StdError + 'static)) -> impl Iterator<Item = &'e (dyn StdError + 'static)> {
-    std::iter::successors(Some(error), |&error| match error.downcast_ref::<io::Error>().and_then(io::Error::get_ref) {
-        Some(inner) => Some(inner),
-        None => error.source(),
+fn causes<'e>(
+    error: &'e (dyn StdError + 'static),
+) -> impl Iterator<Item = &'e (dyn StdError + 'static)> {
+    std::iter::successors(Some(error), |&error| {
+        match error
+            .downcast_ref::<io::Error>()
+            .and_then(io::Error::get_ref)
+        {
+            Some(inner) => Some(inner),
+            None => error.source(),
+        }
     })
 }
 
@@ -125,27 +148,43 @@ fn cause<'e, E: StdError + 'static>(error: &'e (dyn StdError + 'static)) -> Opti
 fn root_cause(error: &(dyn StdError + 'static)) -> String {
     let root = causes(error).last().unwrap_or(error);
     match root.downcast_ref::<io::Error>() {
-        Some(error) if error.kind() == io::ErrorKind::UnexpectedEof => "the server closed the connection".to_owned(),
+        Some(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
+            "the server closed the connection".to_owned()
+        }
         other => other.map_or_else(|| root.to_string(), pravo_diag::reason),
     }
 }
 
 /// Whether an HTTP/2 server guarantees that it has not acted on a request (RFC 9113, section 8.7).
 pub(crate) fn is_unprocessed(error: &(dyn StdError + 'static)) -> bool {
-    cause::<h2::Error>(error).filter(|error| error.is_remote()).is_some_and(|error| match error.reason() {
-        Some(h2::Reason::NO_ERROR) => error.is_go_away(),
-        Some(h2::Reason::REFUSED_STREAM) => error.is_reset(),
-        _ => false,
-    })
+    cause::<h2::Error>(error)
+        .filter(|error| error.is_remote())
+        .is_some_and(|error| match error.reason() {
+            Some(h2::Reason::NO_ERROR) => error.is_go_away(),
+            Some(h2::Reason::REFUSED_STREAM) => error.is_reset(),
+            _ => false,
+        })
 }
 
-/// In TLS 1.3, a server rejects a client certificate only after the client considers itself connected. Other late alerts may mean that the
-/// request has already been received.
+/// In TLS 1.3, a server rejects a client certificate only after the client considers itself
+/// connected. Other late alerts may mean that the request has already been received.
 fn refuses_client(error: &rustls::Error) -> bool {
     use rustls::AlertDescription::*;
-    let rustls::Error::AlertReceived(alert) = error else { return false };
-    matches!(alert, CertificateRequired | CertificateExpired | CertificateRevoked | CertificateUnknown | BadCertificate | UnsupportedCertificate)
-        || matches!(alert, UnknownCA | AccessDenied | DecryptError | HandshakeFailure)
+    let rustls::Error::AlertReceived(alert) = error else {
+        return false;
+    };
+    matches!(
+        alert,
+        CertificateRequired
+            | CertificateExpired
+            | CertificateRevoked
+            | CertificateUnknown
+            | BadCertificate
+            | UnsupportedCertificate
+    ) || matches!(
+        alert,
+        UnknownCA | AccessDenied | DecryptError | HandshakeFailure
+    )
 }
 
 /// The advice for a server whose certificate has an unknown issuer.
@@ -153,21 +192,42 @@ pub(crate) const CHECK_AUTHORITY: &str = "check the authority of the grant or th
 
 fn explain_tls(error: &rustls::Error) -> String {
     match error {
-        rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
+        rustls::Error::InvalidCertificate(
+            CertificateError::UnknownIssuer | CertificateError::BadSignature,
+        ) => {
             format!("certificate signed by unknown authority; {CHECK_AUTHORITY}")
         }
-        rustls::Error::InvalidCertificate(CertificateError::ExpiredContext { .. } | CertificateError::NotValidYetContext { .. }) => {
-            "the server's certificate has expired or is not yet valid".to_owned()
+        rustls::Error::InvalidCertificate(
+            CertificateError::ExpiredContext { .. } | CertificateError::NotValidYetContext { .. },
+        ) => "the server's certificate has expired or is not yet valid".to_owned(),
+        rustls::Error::InvalidCertificate(
+            reason @ CertificateError::NotValidForNameContext {
+                expected: ServerName::IpAddress(_),
+                ..
+            },
+        ) => {
+            format!(
+                "the server's certificate is not valid, it doesn't contain any IP SANs for this \
+                 address: {reason}"
+            )
         }
-        rustls::Error::InvalidCertificate(reason @ CertificateError::NotValidForNameContext { expected: ServerName::IpAddress(_), .. }) => {
-            format!("the server's certificate is not valid, it doesn't contain any IP SANs for this address: {reason}")
+        rustls::Error::AlertReceived(rustls::AlertDescription::CertificateRequired) => {
+            "the server reports: client certificate required".to_owned()
         }
-        rustls::Error::AlertReceived(rustls::AlertDescription::CertificateRequired) => "the server reports: client certificate required".to_owned(),
-        rustls::Error::InvalidCertificate(reason) => format!("the server's certificate is not valid: {reason}"),
-        rustls::Error::AlertReceived(rustls::AlertDescription::HandshakeFailure | rustls::AlertDescription::ProtocolVersion) => {
-            format!("the TLS handshake failed: {error}; the server may want a client certificate, or lack TLS 1.2 with a modern cipher")
+        rustls::Error::InvalidCertificate(reason) => {
+            format!("the server's certificate is not valid: {reason}")
         }
-        rustls::Error::InvalidMessage(_) => "the server does not speak TLS on this port: its answer does not look like a TLS handshake".to_owned(),
+        rustls::Error::AlertReceived(
+            rustls::AlertDescription::HandshakeFailure | rustls::AlertDescription::ProtocolVersion,
+        ) => {
+            format!(
+                "the TLS handshake failed: {error}; the server may want a client certificate, or \
+                 lack TLS 1.2 with a modern cipher"
+            )
+        }
+        rustls::Error::InvalidMessage(_) => "the server does not speak TLS on this port: its \
+                                             answer does not look like a TLS handshake"
+            .to_owned(),
         other => format!("the TLS handshake failed: {other}"),
     }
 }

@@ -1,13 +1,15 @@
 //! Outbound HTTP, its policy, and credentials.
 //!
-//! This crate is internal to pravo, and has no stable API. It takes variables and the home directory from an
-//! [`Environment`](pravo_files::Environment), and knows nothing about WebAssembly, states or registries.
+//! This crate is internal to pravo, and has no stable API. It takes variables and the home
+//! directory from an [`Environment`](pravo_files::Environment), and knows nothing about
+//! WebAssembly, states or registries.
 //!
-//! The exception is the AWS SDK, which reads the variables of a container's login, and `HOME` for single sign-on, from the process.
-//! `login/process.rs` refuses those logins if the two environments differ.
+//! The exception is the AWS SDK, which reads the variables of a container's login, and `HOME` for
+//! single sign-on, from the process. `login/process.rs` refuses those logins if the two
+//! environments differ.
 //!
-//! There are two clients. `egress` sends requests on behalf of code that is not trusted, and enforces its grants. `download` fetches
-//! packages on behalf of the operator.
+//! There are two clients. `egress` sends requests on behalf of code that is not trusted, and
+//! enforces its grants. `download` fetches packages on behalf of the operator.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -58,7 +60,8 @@ pub mod system;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-const DEFAULT_USER_AGENT: http::HeaderValue = http::HeaderValue::from_static(concat!("pravo/", env!("CARGO_PKG_VERSION")));
+const DEFAULT_USER_AGENT: http::HeaderValue =
+    http::HeaderValue::from_static(concat!("pravo/", env!("CARGO_PKG_VERSION")));
 
 /// Locks a mutex whose value stays consistent even if a thread panics while holding it.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

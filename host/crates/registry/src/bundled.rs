@@ -29,7 +29,8 @@ impl Bundled {
 
 /// All embedded components. The first call unpacks them.
 pub fn all() -> &'static [Bundled] {
-    static ALL: LazyLock<Vec<Bundled>> = LazyLock::new(|| names().filter_map(unpack).copied().collect());
+    static ALL: LazyLock<Vec<Bundled>> =
+        LazyLock::new(|| names().filter_map(unpack).copied().collect());
     &ALL
 }
 
@@ -39,9 +40,17 @@ pub fn get(package: &Package) -> Option<&'static Bundled> {
 }
 
 fn unpack(name: &str) -> Option<&'static Bundled> {
-    static UNPACKED: LazyLock<Vec<OnceLock<Bundled>>> = LazyLock::new(|| vec![OnceLock::new(); PROVIDERS.len()]);
-    let (provider, unpacked) = PROVIDERS.iter().zip(&*UNPACKED).find(|(provider, _)| provider.name == name)?;
-    Some(unpacked.get_or_init(|| Bundled { name: provider.name, bytes: provider.component().leak(), hash: hash_of(provider) }))
+    static UNPACKED: LazyLock<Vec<OnceLock<Bundled>>> =
+        LazyLock::new(|| vec![OnceLock::new(); PROVIDERS.len()]);
+    let (provider, unpacked) = PROVIDERS
+        .iter()
+        .zip(&*UNPACKED)
+        .find(|(provider, _)| provider.name == name)?;
+    Some(unpacked.get_or_init(|| Bundled {
+        name: provider.name,
+        bytes: provider.component().leak(),
+        hash: hash_of(provider),
+    }))
 }
 
 /// The names of all embedded components.
@@ -56,7 +65,9 @@ pub(crate) fn hash(package: &Package) -> Option<ContentHash> {
 
 /// The manifest of a package's embedded component.
 pub(crate) fn manifest(package: &Package) -> Result<Option<Manifest>, Error> {
-    find(package).map(|provider| Manifest::of_package(provider.outline, package, NAME)).transpose()
+    find(package)
+        .map(|provider| Manifest::of_package(provider.outline, package, NAME))
+        .transpose()
 }
 
 fn find(package: &Package) -> Option<&'static Provider> {
@@ -65,5 +76,7 @@ fn find(package: &Package) -> Option<&'static Provider> {
 }
 
 fn hash_of(provider: &Provider) -> ContentHash {
-    format!("sha256:{}", provider.sha256).parse().unwrap_or_else(|_| ContentHash::of(&provider.component()))
+    format!("sha256:{}", provider.sha256)
+        .parse()
+        .unwrap_or_else(|_| ContentHash::of(&provider.component()))
 }

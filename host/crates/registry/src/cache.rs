@@ -1,7 +1,8 @@
-//! `.pravo/`: components, their schemas and their signatures by content hash. It is safe to delete, and `pravo init` fills it again.
+//! `.pravo/`: components, their schemas and their signatures by content hash. It is safe to delete,
+//! and `pravo init` fills it again.
 //!
-//! Every entry is checked against the hash in its name or its header when it is read, so a damaged entry is never used. Compiled code is
-//! cached separately, by the WebAssembly host.
+//! Every entry is checked against the hash in its name or its header when it is read, so a damaged
+//! entry is never used. Compiled code is cached separately, by the WebAssembly host.
 
 use std::path::{Path, PathBuf};
 
@@ -29,7 +30,9 @@ pub struct Cache {
 impl Cache {
     /// The cache of a root. Nothing is created yet.
     pub fn new(root: &Path) -> Self {
-        Self { directory: root.join(DIRECTORY) }
+        Self {
+            directory: root.join(DIRECTORY),
+        }
     }
 
     /// The directory, `.pravo`.
@@ -39,22 +42,29 @@ impl Cache {
 
     /// The path of the component with this hash.
     pub fn component_path(&self, hash: ContentHash) -> PathBuf {
-        self.directory.join("components").join(format!("{}.wasm", hash.hex()))
+        self.directory
+            .join("components")
+            .join(format!("{}.wasm", hash.hex()))
     }
 
     /// The path of the schema of the component with this hash.
     pub fn schema_path(&self, hash: ContentHash) -> PathBuf {
-        self.directory.join("schemas").join(format!("{}.msgpack", hash.hex()))
+        self.directory
+            .join("schemas")
+            .join(format!("{}.msgpack", hash.hex()))
     }
 
     /// The path of the signature of the OCI manifest with this digest.
     pub(crate) fn signature_path(&self, manifest: ContentHash) -> PathBuf {
-        self.directory.join("signatures").join(format!("{}.msgpack", manifest.hex()))
+        self.directory
+            .join("signatures")
+            .join(format!("{}.msgpack", manifest.hex()))
     }
 
     /// Whether a path is that of a component in the cache of any root.
     pub(crate) fn is_component_path(path: &Path) -> bool {
-        path.parent().is_some_and(|parent| parent.ends_with(Path::new(DIRECTORY).join("components")))
+        path.parent()
+            .is_some_and(|parent| parent.ends_with(Path::new(DIRECTORY).join("components")))
     }
 
     /// Stores a component, unless an intact copy exists.
@@ -62,15 +72,23 @@ impl Cache {
     /// # Errors
     /// If the file cannot be written.
     pub fn store_component(&self, hash: ContentHash, bytes: &[u8]) -> Result<(), Error> {
-        if self.component_within(hash, bytes.len()).is_some_and(|found| found.is_ok()) {
+        if self
+            .component_within(hash, bytes.len())
+            .is_some_and(|found| found.is_ok())
+        {
             return Ok(());
         }
         self.store(&self.component_path(hash), &[bytes])
     }
 
-    /// Reads a component of at most `limit` bytes. Returns `None` if it is missing, and the actual hash if it was modified.
+    /// Reads a component of at most `limit` bytes. Returns `None` if it is missing, and the actual
+    /// hash if it was modified.
     #[doc(hidden)]
-    pub fn component_within(&self, hash: ContentHash, limit: usize) -> Option<Result<Vec<u8>, ContentHash>> {
+    pub fn component_within(
+        &self,
+        hash: ContentHash,
+        limit: usize,
+    ) -> Option<Result<Vec<u8>, ContentHash>> {
         let bytes = files::read(&self.component_path(hash), limit).ok()?;
         let found = ContentHash::of(&bytes);
         Some(if found == hash { Ok(bytes) } else { Err(found) })
@@ -89,7 +107,8 @@ impl Cache {
         self.store(&path, &[&Sha256::digest(&bytes), &bytes])
     }
 
-    /// The schema of the component with this hash, or `None` if it is missing, damaged or in another format.
+    /// The schema of the component with this hash, or `None` if it is missing, damaged or in
+    /// another format.
     pub fn schema(&self, hash: ContentHash) -> Option<ProviderSchema> {
         let bytes = files::read(&self.schema_path(hash), MAX_SCHEMA).ok()?;
         let (head, body) = bytes.split_at_checked(32)?;

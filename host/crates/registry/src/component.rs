@@ -6,7 +6,8 @@ use std::sync::Arc;
 use crate::bundled::Bundled;
 use crate::{ContentHash, Error, Manifest, ManifestError, Package, files};
 
-/// The name of a component's file in a provider directory: `DIR/<namespace>/<name>/<version>/provider.wasm`.
+/// The name of a component's file in a provider directory:
+/// `DIR/<namespace>/<name>/<version>/provider.wasm`.
 pub const MIRRORED: &str = "provider.wasm";
 
 /// The bytes of a component.
@@ -37,7 +38,11 @@ impl Component {
 
     /// Reads a file of at most `limit` bytes.
     pub(crate) fn read(package: &Package, path: &Path, limit: usize) -> Result<Self, Error> {
-        let bytes = files::read(path, limit).map_err(|error| Error::Component { package: package.clone(), path: path.to_owned(), error })?;
+        let bytes = files::read(path, limit).map_err(|error| Error::Component {
+            package: package.clone(),
+            path: path.to_owned(),
+            error,
+        })?;
         ManifestError::check_size(&bytes, limit).map_err(|error| Error::Manifest {
             package: package.clone(),
             from: path.display().to_string(),
@@ -46,7 +51,8 @@ impl Component {
         Ok(Component::Read(bytes.into()))
     }
 
-    /// Reads the manifest, and checks that it is that of `package`. `from` names the component in messages.
+    /// Reads the manifest, and checks that it is that of `package`. `from` names the component in
+    /// messages.
     pub(crate) fn manifest(&self, package: &Package, from: &str) -> Result<Manifest, Error> {
         Manifest::of_package(self.bytes(), package, from)
     }
@@ -54,11 +60,24 @@ impl Component {
 
 impl Manifest {
     /// Like [`Component::manifest`], for the bytes of a component.
-    pub(crate) fn of_package(component: &[u8], package: &Package, from: &str) -> Result<Self, Error> {
-        let manifest = Self::extract(component).map_err(|error| Error::Manifest { package: package.clone(), from: from.to_owned(), error })?;
+    pub(crate) fn of_package(
+        component: &[u8],
+        package: &Package,
+        from: &str,
+    ) -> Result<Self, Error> {
+        let manifest = Self::extract(component).map_err(|error| Error::Manifest {
+            package: package.clone(),
+            from: from.to_owned(),
+            error,
+        })?;
         if manifest.package != *package {
             let found = format!("provider {}", manifest.package.short());
-            return Err(Error::Mismatch { package: package.clone(), from: from.to_owned(), found, expected: package.short() });
+            return Err(Error::Mismatch {
+                package: package.clone(),
+                from: from.to_owned(),
+                found,
+                expected: package.short(),
+            });
         }
         Ok(manifest)
     }

@@ -1,7 +1,8 @@
 //! Version constraints, `$version`: Terraform's syntax, plus `^`.
 //!
-//! `1.2.3` matches exactly that version. `~> 1.2` allows the last written part to increase, and `~> 1` means `~> 1.0`. Terms are separated
-//! by commas, and all of them must match. A pre-release matches only if it is named exactly.
+//! `1.2.3` matches exactly that version. `~> 1.2` allows the last written part to increase, and
+//! `~> 1` means `~> 1.0`. Terms are separated by commas, and all of them must match. A pre-release
+//! matches only if it is named exactly.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -56,17 +57,20 @@ impl Constraint {
         Self::all_allow(std::slice::from_ref(self), version)
     }
 
-    /// Whether a version satisfies all constraints. A pre-release needs to be named by only one of them.
+    /// Whether a version satisfies all constraints. A pre-release needs to be named by only one of
+    /// them.
     pub(crate) fn all_allow(constraints: &[Self], version: &Version) -> bool {
         let terms = || constraints.iter().flat_map(|constraint| &constraint.terms);
-        terms().all(|term| term.allows(version)) && (version.pre.is_empty() || terms().any(|term| term.operator == Operator::Equal))
+        terms().all(|term| term.allows(version))
+            && (version.pre.is_empty() || terms().any(|term| term.operator == Operator::Equal))
     }
 }
 
 impl Term {
     fn allows(&self, version: &Version) -> bool {
         let order = version.cmp_precedence(&self.version);
-        let is_same = order == Ordering::Equal && (self.version.build.is_empty() || self.version.build == version.build);
+        let is_same = order == Ordering::Equal
+            && (self.version.build.is_empty() || self.version.build == version.build);
         match self.operator {
             Operator::Equal => is_same,
             Operator::NotEqual => !is_same,
@@ -75,7 +79,11 @@ impl Term {
             Operator::Less => order == Ordering::Less,
             Operator::LessOrEqual => order != Ordering::Greater,
             Operator::Pessimistic | Operator::Caret => {
-                order != Ordering::Less && self.below.as_ref().is_none_or(|below| version.cmp_precedence(below) == Ordering::Less)
+                order != Ordering::Less
+                    && self
+                        .below
+                        .as_ref()
+                        .is_none_or(|below| version.cmp_precedence(below) == Ordering::Less)
             }
         }
     }
@@ -85,21 +93,44 @@ impl Term {
 pub(crate) fn partial(text: &str) -> Option<(Version, usize)> {
     let text = text.strip_prefix('v').unwrap_or(text);
     let (numbers, rest) = text.split_at(text.find(['-', '+']).unwrap_or(text.len()));
-    let parts: Vec<u64> =
-        numbers.split('.').map(|part| part.parse().ok().filter(|_| part.bytes().all(|b| b.is_ascii_digit()))).collect::<Option<_>>()?;
-    let &[major, ref lower @ ..] = parts.as_slice() else { return None };
+    let parts: Vec<u64> = numbers
+        .split('.')
+        .map(|part| {
+            part.parse()
+                .ok()
+                .filter(|_| part.bytes().all(|b| b.is_ascii_digit()))
+        })
+        .collect::<Option<_>>()?;
+    let &[major, ref lower @ ..] = parts.as_slice() else {
+        return None;
+    };
     let (minor, patch) = match lower {
         [] => (0, 0),
         [minor] => (*minor, 0),
         [minor, patch] => (*minor, *patch),
         _ => return None,
     };
-    let (pre, build) = match rest.strip_prefix('-').map(|rest| rest.split_once('+').unwrap_or((rest, ""))) {
+    let (pre, build) = match rest
+        .strip_prefix('-')
+        .map(|rest| rest.split_once('+').unwrap_or((rest, "")))
+    {
         Some(("", _)) => return None,
         Some((pre, build)) => (Prerelease::new(pre).ok()?, BuildMetadata::new(build).ok()?),
-        None => (Prerelease::EMPTY, BuildMetadata::new(rest.strip_prefix('+').unwrap_or("")).ok()?),
+        None => (
+            Prerelease::EMPTY,
+            BuildMetadata::new(rest.strip_prefix('+').unwrap_or("")).ok()?,
+        ),
     };
-    Some((Version { major, minor, patch, pre, build }, parts.len()))
+    Some((
+        Version {
+            major,
+            minor,
+            patch,
+            pre,
+            build,
+        },
+        parts.len(),
+    ))
 }
 
 fn below(operator: Operator, version: &Version, parts: usize) -> Option<Version> {
@@ -107,8 +138,12 @@ fn below(operator: Operator, version: &Version, parts: usize) -> Option<Version>
     match (operator, parts) {
         (Operator::Pessimistic, 1 | 2) => next(version.major.checked_add(1)?, 0, 0),
         (Operator::Pessimistic, 3) => next(version.major, version.minor.checked_add(1)?, 0),
-        (Operator::Caret, _) if version.major > 0 || parts == 1 => next(version.major.checked_add(1)?, 0, 0),
-        (Operator::Caret, _) if version.minor > 0 || parts == 2 => next(0, version.minor.checked_add(1)?, 0),
+        (Operator::Caret, _) if version.major > 0 || parts == 1 => {
+            next(version.major.checked_add(1)?, 0, 0)
+        }
+        (Operator::Caret, _) if version.minor > 0 || parts == 2 => {
+            next(0, version.minor.checked_add(1)?, 0)
+        }
         (Operator::Caret, _) => next(0, 0, version.patch.checked_add(1)?),
         _ => None,
     }
@@ -118,19 +153,34 @@ impl FromStr for Constraint {
     type Err = NameError;
 
     fn from_str(text: &str) -> Result<Self, NameError> {
-        let error = || NameError::new("version constraint", text, "use a form such as \"1.2.3\", \"~> 1.2\", \"^1.2\" or \">= 1.0, < 2.0\"");
+        let error = || {
+            NameError::new(
+                "version constraint",
+                text,
+                "use a form such as \"1.2.3\", \"~> 1.2\", \"^1.2\" or \">= 1.0, < 2.0\"",
+            )
+        };
         if text.trim().is_empty() || text.len() > 1000 {
             return Err(error());
         }
         let terms = text.trim_end().split_terminator(',').map(|term| {
             let term = term.trim();
-            let (operator, rest) =
-                OPERATORS.iter().find_map(|(sign, operator)| Some((*operator, term.strip_prefix(sign)?))).unwrap_or((Operator::Equal, term));
+            let (operator, rest) = OPERATORS
+                .iter()
+                .find_map(|(sign, operator)| Some((*operator, term.strip_prefix(sign)?)))
+                .unwrap_or((Operator::Equal, term));
             let (version, parts) = partial(rest.trim()).ok_or_else(error)?;
             let below = below(operator, &version, parts);
-            Ok(Term { operator, version, below })
+            Ok(Term {
+                operator,
+                version,
+                below,
+            })
         });
-        Ok(Self { text: text.to_owned(), terms: terms.collect::<Result<_, _>>()? })
+        Ok(Self {
+            text: text.to_owned(),
+            terms: terms.collect::<Result<_, _>>()?,
+        })
     }
 }
 
@@ -148,21 +198,35 @@ mod tests {
     fn check(constraint: &str, yes: &[&str], no: &[&str]) {
         let parsed: Constraint = constraint.parse().unwrap();
         for version in yes {
-            assert!(parsed.allows(&version.parse().unwrap()), "{constraint} allows {version}");
+            assert!(
+                parsed.allows(&version.parse().unwrap()),
+                "{constraint} allows {version}"
+            );
         }
         for version in no {
-            assert!(!parsed.allows(&version.parse().unwrap()), "{constraint} does not allow {version}");
+            assert!(
+                !parsed.allows(&version.parse().unwrap()),
+                "{constraint} does not allow {version}"
+            );
         }
     }
 
     #[test]
     fn constraints_mean_what_terraform_says() {
-        check("1.2.3", &["1.2.3", "1.2.3+build"], &["1.2.4", "1.2.2", "1.2.3-rc1"]);
+        check(
+            "1.2.3",
+            &["1.2.3", "1.2.3+build"],
+            &["1.2.4", "1.2.2", "1.2.3-rc1"],
+        );
         check("1.2", &["1.2.0"], &["1.2.1"]);
         check("~> 1.2", &["1.2.0", "1.9.0"], &["1.1.9", "2.0.0"]);
         check("~>1.2.3", &["1.2.3", "1.2.9"], &["1.3.0", "1.2.2"]);
         check("~> 1", &["1.0.0", "1.9.0"], &["0.9.0", "2.0.0"]);
-        check(">= 1.0, < 2.0, != 1.5.0", &["1.0.0", "1.5.1"], &["1.5.0", "2.0.0", "1.6.0-rc1"]);
+        check(
+            ">= 1.0, < 2.0, != 1.5.0",
+            &["1.0.0", "1.5.1"],
+            &["1.5.0", "2.0.0", "1.6.0-rc1"],
+        );
         check("> 1, <= 1.4", &["1.0.1", "1.4.0"], &["1.0.0", "1.4.1"]);
         check("= 1.2.3-rc1", &["1.2.3-rc1"], &["1.2.3"]);
         check("^1.2", &["1.2.0", "1.9.9"], &["2.0.0", "1.1.0"]);
@@ -173,8 +237,16 @@ mod tests {
         check("~> 0", &["0.0.1", "0.9.0"], &["1.0.0"]);
         check("~> 0.0.1", &["0.0.9"], &["0.1.0"]);
         check(" >= 3, < 4, ", &["3.0.0", "3.9.9"], &["4.0.0"]);
-        check("1.2.3+local.1", &["1.2.3+local.1"], &["1.2.3+local.2", "1.2.3"]);
-        check("!= 1.2.3+local.1", &["1.2.3+local.2", "1.2.3"], &["1.2.3+local.1"]);
+        check(
+            "1.2.3+local.1",
+            &["1.2.3+local.1"],
+            &["1.2.3+local.2", "1.2.3"],
+        );
+        check(
+            "!= 1.2.3+local.1",
+            &["1.2.3+local.2", "1.2.3"],
+            &["1.2.3+local.1"],
+        );
         check(">= 1.2.3+local.2", &["1.2.3+local.1", "1.2.3"], &["1.2.2"]);
     }
 
@@ -186,14 +258,33 @@ mod tests {
         check(">= 1.0, 2.0.0-rc1", &["2.0.0-rc1"], &["2.0.0", "2.0.0-rc2"]);
         check(">= 2.0, 2.0.0-rc1", &[], &["2.0.0-rc1"]);
         let of_two_instances = [">= 1.0", "2.0.0-rc1"].map(|text| text.parse().unwrap());
-        assert!(Constraint::all_allow(&of_two_instances, &"2.0.0-rc1".parse().unwrap()));
+        assert!(Constraint::all_allow(
+            &of_two_instances,
+            &"2.0.0-rc1".parse().unwrap()
+        ));
     }
 
     #[test]
     fn invalid_constraints_are_refused() {
-        for text in ["", ",", "1.2.3.4", "latest", "1.x", ">=", "=> 1", "1.-2", "+1", "18446744073709551616", "1.0.0-"] {
+        for text in [
+            "",
+            ",",
+            "1.2.3.4",
+            "latest",
+            "1.x",
+            ">=",
+            "=> 1",
+            "1.-2",
+            "+1",
+            "18446744073709551616",
+            "1.0.0-",
+        ] {
             assert!(text.parse::<Constraint>().is_err(), "{text:?}");
         }
-        check("^18446744073709551615", &["18446744073709551615.1.0"], &["1.0.0"]);
+        check(
+            "^18446744073709551615",
+            &["18446744073709551615.1.0"],
+            &["1.0.0"],
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! The errors of this crate. Each one names the provider or the file, and most have a help text that says what to do.
+//! The errors of this crate. Each one names the provider or the file, and most have a help text
+//! that says what to do.
 
 use std::fmt::Display;
 use std::path::PathBuf;
@@ -177,7 +178,10 @@ pub enum Error {
         expected: String,
     },
     /// A component does not have the hash that the lock file pins.
-    #[error("provider {package}: the component from {from} is not the one that pravo.lock pins: its hash is {found}, pravo.lock says {locked}")]
+    #[error(
+        "provider {package}: the component from {from} is not the one that pravo.lock pins: its \
+         hash is {found}, pravo.lock says {locked}"
+    )]
     Tampered {
         /// The package.
         package: Package,
@@ -233,7 +237,10 @@ pub enum Error {
         error: Box<SignatureError>,
     },
     /// A component is locked as coming from a provider directory, but none is set.
-    #[error("provider {package}: pravo.lock pins version {version} from a provider directory, but no provider directory is set")]
+    #[error(
+        "provider {package}: pravo.lock pins version {version} from a provider directory, but no \
+         provider directory is set"
+    )]
     #[doc(hidden)]
     NoDirectory {
         /// The package.
@@ -277,17 +284,29 @@ pub enum Error {
 }
 
 fn searched(bundled: &[String], directories: &[PathBuf]) -> String {
-    let directories: Vec<String> = directories.iter().map(|path| path.display().to_string()).collect();
-    let directories =
-        if directories.is_empty() { "no provider directory is set".to_owned() } else { format!("it is not in {}", directories.join(", ")) };
-    format!(": this pravo bundles {}, and {directories}", bundled.join(", "))
+    let directories: Vec<String> = directories
+        .iter()
+        .map(|path| path.display().to_string())
+        .collect();
+    let directories = if directories.is_empty() {
+        "no provider directory is set".to_owned()
+    } else {
+        format!("it is not in {}", directories.join(", "))
+    };
+    format!(
+        ": this pravo bundles {}, and {directories}",
+        bundled.join(", ")
+    )
 }
 
 impl Error {
     /// The import path of the package that the error is about, if any.
     pub fn package(&self) -> Option<String> {
         match self {
-            Error::System { .. } | Error::Configuration { .. } | Error::Lock { .. } | Error::NewerLock { .. } => None,
+            Error::System { .. }
+            | Error::Configuration { .. }
+            | Error::Lock { .. }
+            | Error::NewerLock { .. } => None,
             Error::Name { package, .. } | Error::Allow { package, .. } => Some(package.clone()),
             Error::Sources { package, .. }
             | Error::Unknown { package, .. }
@@ -315,78 +334,142 @@ impl Error {
         match self {
             Error::Name { about, .. } | Error::Inherited { about, .. } => *about,
             Error::Version { .. } | Error::NeedsUpgrade { .. } => About::Version,
-            Error::Component { .. } | Error::Manifest { .. } | Error::Mismatch { .. } | Error::Sources { .. } => About::Source,
+            Error::Component { .. }
+            | Error::Manifest { .. }
+            | Error::Mismatch { .. }
+            | Error::Sources { .. } => About::Source,
             Error::Oci { .. } | Error::Signature { .. } => About::Source,
             Error::Allow { .. } => About::Allow,
             _ => About::Package,
         }
     }
 
-    /// What the user can do about it, which may be empty. The environment determines which configuration file is named.
+    /// What the user can do about it, which may be empty. The environment determines which
+    /// configuration file is named.
     #[doc(hidden)]
     pub fn help_in(&self, environment: &Environment) -> String {
         match self {
             Error::System { .. } | Error::Configuration { .. } => String::new(),
-            Error::Lock { .. } => "Restore it from version control, or delete it and run pravo init.".to_owned(),
+            Error::Lock { .. } => {
+                "Restore it from version control, or delete it and run pravo init.".to_owned()
+            }
             Error::NewerLock { .. } => "Upgrade pravo.".to_owned(),
-            Error::Name { .. } | Error::Allow { .. } | Error::NotInitialised { .. } | Error::NeedsUpgrade { .. } => String::new(),
-            Error::Sources { .. } => "A provider package can have only one source. Use the same $source in all its instances.".to_owned(),
-            Error::Unknown { .. } => format!("Check the import path, or say where the provider comes from: {SUPPORTED}."),
+            Error::Name { .. }
+            | Error::Allow { .. }
+            | Error::NotInitialised { .. }
+            | Error::NeedsUpgrade { .. } => String::new(),
+            Error::Sources { .. } => "A provider package can have only one source. Use the same \
+                                      $source in all its instances."
+                .to_owned(),
+            Error::Unknown { .. } => {
+                format!("Check the import path, or say where the provider comes from: {SUPPORTED}.")
+            }
             Error::NotFound { .. } => {
                 let bundled: Vec<&str> = crate::bundled::names().collect();
-                format!("Check the import path and $source, or name a mirror with --provider-dir. This pravo bundles {}.", bundled.join(", "))
+                format!(
+                    "Check the import path and $source, or name a mirror with --provider-dir. \
+                     This pravo bundles {}.",
+                    bundled.join(", ")
+                )
             }
             Error::Binary { error, .. } => error.help_in(environment),
             Error::Oci { error, .. } => error.help(),
             Error::Signature { error, .. } => error.help().to_owned(),
-            Error::NoDirectory { .. } => "Name the directory with --provider-dir, or in provider_dirs in pravo's config.toml.".to_owned(),
+            Error::NoDirectory { .. } => "Name the directory with --provider-dir, or in \
+                                          provider_dirs in pravo's config.toml."
+                .to_owned(),
             Error::Inherited { package, about, .. } => {
-                let keep = if *about == About::Version { "" } else { "To keep it, run terraform init or name a mirror with --provider-dir. " };
-                format!("{keep}pravo init --upgrade {} selects another version, which may change the plan.", package.short())
+                let keep = if *about == About::Version {
+                    ""
+                } else {
+                    "To keep it, run terraform init or name a mirror with --provider-dir. "
+                };
+                format!(
+                    "{keep}pravo init --upgrade {} selects another version, which may change the \
+                     plan.",
+                    package.short()
+                )
             }
             Error::NotRequired { required, .. } if required.is_empty() => String::new(),
-            Error::NotRequired { required, .. } => format!("Its providers are {}.", listed(required.iter().map(Package::short))),
-            Error::Version { .. } => {
-                "Change $version, or make a matching version available. If pravo.lock pins another version, run pravo init --upgrade.".to_owned()
-            }
+            Error::NotRequired { required, .. } => format!(
+                "Its providers are {}.",
+                listed(required.iter().map(Package::short))
+            ),
+            Error::Version { .. } => "Change $version, or make a matching version available. If \
+                                      pravo.lock pins another version, run pravo init --upgrade."
+                .to_owned(),
             Error::Manifest { error, .. } => error.help().to_owned(),
-            Error::Component { .. } => "Check $source, or build the component. Paths are relative to the root.".to_owned(),
+            Error::Component { .. } => {
+                "Check $source, or build the component. Paths are relative to the root.".to_owned()
+            }
             Error::Mismatch { from, .. } if from.starts_with(RepositoryName::SCHEME) => {
-                "Check the import path and the repository's name. If both are right, report this to the publisher.".to_owned()
+                "Check the import path and the repository's name. If both are right, report this \
+                 to the publisher."
+                    .to_owned()
             }
             Error::Mismatch { .. } => "Check $source and the provider directory.".to_owned(),
             Error::Tampered { from, .. } if Cache::is_component_path(from.as_ref()) => {
                 "The copy in .pravo is damaged. Run pravo init to replace it.".to_owned()
             }
-            Error::Tampered { .. } => {
-                "The component was modified or rebuilt. If that is intended, run pravo init --upgrade to pin the new one.".to_owned()
-            }
-            Error::Published { .. } => "A published version cannot be changed. Publish this component under another version.".to_owned(),
+            Error::Tampered { .. } => "The component was modified or rebuilt. If that is \
+                                       intended, run pravo init --upgrade to pin the new one."
+                .to_owned(),
+            Error::Published { .. } => "A published version cannot be changed. Publish this \
+                                        component under another version."
+                .to_owned(),
             Error::NotApproved { .. } => "Run pravo init to review and approve them.".to_owned(),
         }
     }
 
-    pub(crate) fn system(doing: &'static str, path: impl Into<PathBuf>) -> impl FnOnce(std::io::Error) -> Self {
+    pub(crate) fn system(
+        doing: &'static str,
+        path: impl Into<PathBuf>,
+    ) -> impl FnOnce(std::io::Error) -> Self {
         let path = path.into();
-        move |source| Error::System { doing, path, source }
+        move |source| Error::System {
+            doing,
+            path,
+            source,
+        }
     }
 
     pub(crate) fn not_initialised(package: &Package, reason: impl Into<String>) -> Self {
-        Error::NotInitialised { package: package.clone(), reason: reason.into() }
+        Error::NotInitialised {
+            package: package.clone(),
+            reason: reason.into(),
+        }
     }
 
     pub(crate) fn unknown(package: &Package, directories: &[PathBuf]) -> Self {
         let bundled = crate::bundled::names().map(str::to_owned).collect();
-        Error::Unknown { package: package.clone(), bundled, directories: directories.to_vec() }
+        Error::Unknown {
+            package: package.clone(),
+            bundled,
+            directories: directories.to_vec(),
+        }
     }
 
     /// Fails unless `unapproved` is empty.
-    pub(crate) fn require_approval(package: &Package, unapproved: Capabilities) -> Result<(), Self> {
-        if unapproved.is_empty() { Ok(()) } else { Err(Error::NotApproved { package: package.clone(), beyond: Box::new(unapproved) }) }
+    pub(crate) fn require_approval(
+        package: &Package,
+        unapproved: Capabilities,
+    ) -> Result<(), Self> {
+        if unapproved.is_empty() {
+            Ok(())
+        } else {
+            Err(Error::NotApproved {
+                package: package.clone(),
+                beyond: Box::new(unapproved),
+            })
+        }
     }
 }
 
 /// Joins items with commas.
 pub(crate) fn listed(items: impl IntoIterator<Item = impl Display>) -> String {
-    items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(", ")
+    items
+        .into_iter()
+        .map(|item| item.to_string())
+        .collect::<Vec<_>>()
+        .join(", ")
 }

@@ -6,11 +6,15 @@ use std::path::Path;
 
 use crate::error::Error;
 
-/// Reads at most `limit + 1` bytes of a file, so that the caller can detect and refuse a longer one.
+/// Reads at most `limit + 1` bytes of a file, so that the caller can detect and refuse a longer
+/// one.
 pub(crate) fn read(path: &Path, limit: usize) -> std::io::Result<Vec<u8>> {
     let file = fs::File::open(path)?;
     if !file.metadata()?.is_file() {
-        return Err(std::io::Error::new(std::io::ErrorKind::InvalidInput, "it is not a regular file"));
+        return Err(std::io::Error::new(
+            std::io::ErrorKind::InvalidInput,
+            "it is not a regular file",
+        ));
     }
     let mut bytes = Vec::new();
     file.take(limit as u64 + 1).read_to_end(&mut bytes)?;

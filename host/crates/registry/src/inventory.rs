@@ -1,7 +1,8 @@
 //! Loading the providers that `pravo init` installed, which every other command does.
 //!
-//! Loading compares the lock file with the requirements and the user's settings for signatures, and reads no provider code. Components are
-//! read and hashed on other threads in the meantime, and a binary is verified only when it is about to run.
+//! Loading compares the lock file with the requirements and the user's settings for signatures, and
+//! reads no provider code. Components are read and hashed on other threads in the meantime, and a
+//! binary is verified only when it is about to run.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -16,7 +17,10 @@ use crate::binary::store::Store;
 use crate::manifest::MAX_COMPONENT;
 use crate::requirement::{Wanted, wanted};
 use crate::signature::Policy;
-use crate::{Cache, Component, ContentHash, Entry, Error, LockFile, LockedComponent, Origin, Package, Requirement, UserSettings, bundled};
+use crate::{
+    Cache, Component, ContentHash, Entry, Error, LockFile, LockedComponent, Origin, Package,
+    Requirement, UserSettings, bundled,
+};
 
 /// The two kinds of provider.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,7 +33,10 @@ pub enum Kind {
 
 /// A provider's code.
 #[derive(Clone, Debug)]
-#[expect(clippy::large_enum_variant, reason = "there is only one for each provider")]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "there is only one for each provider"
+)]
 pub enum Artifact<C = PinnedComponent> {
     /// A WebAssembly component.
     Component(C),
@@ -40,12 +47,20 @@ pub enum Artifact<C = PinnedComponent> {
 impl<C> Artifact<C> {
     /// The component, if it is one.
     pub fn as_component(&self) -> Option<&C> {
-        if let Self::Component(component) = self { Some(component) } else { None }
+        if let Self::Component(component) = self {
+            Some(component)
+        } else {
+            None
+        }
     }
 
     /// The binary, if it is one.
     pub fn as_binary(&self) -> Option<&Binary> {
-        if let Self::Binary(binary) = self { Some(binary) } else { None }
+        if let Self::Binary(binary) = self {
+            Some(binary)
+        } else {
+            None
+        }
     }
 }
 
@@ -57,11 +72,13 @@ pub struct LoadedProvider {
     pub package: Package,
     /// Its kind, which is known even if it cannot be loaded.
     pub kind: Kind,
-    /// Its code. This can be an error only if the provider is no longer required, and then matters only if the state has records of it.
+    /// Its code. This can be an error only if the provider is no longer required, and then matters
+    /// only if the state has records of it.
     pub artifact: Result<Artifact, Error>,
 }
 
-/// The providers that are installed for one root, in its lock file, its cache and the user's shared cache.
+/// The providers that are installed for one root, in its lock file, its cache and the user's shared
+/// cache.
 #[derive(Clone, Debug)]
 pub struct Inventory {
     pub(crate) root: PathBuf,
@@ -74,19 +91,32 @@ pub struct Inventory {
 impl Inventory {
     /// The inventory of a root. Nothing is read yet.
     pub fn new(root: &Path, environment: &Environment) -> Self {
-        Self { root: root.to_owned(), environment: environment.clone(), component_limit: MAX_COMPONENT, reviewed: None }
+        Self {
+            root: root.to_owned(),
+            environment: environment.clone(),
+            component_limit: MAX_COMPONENT,
+            reviewed: None,
+        }
     }
 
-    /// Raises the maximum size of a component above [`MAX_COMPONENT`]. A lower limit is left to the host that compiles the component.
+    /// Raises the maximum size of a component above [`MAX_COMPONENT`]. A lower limit is left to the
+    /// host that compiles the component.
     #[must_use]
     pub fn with_component_limit(self, bytes: usize) -> Self {
-        Self { component_limit: bytes.max(MAX_COMPONENT), ..self }
+        Self {
+            component_limit: bytes.max(MAX_COMPONENT),
+            ..self
+        }
     }
 
-    /// For a pull request, sets the lock file of the target branch. The root's cache is no evidence for an entry that differs from it.
+    /// For a pull request, sets the lock file of the target branch. The root's cache is no evidence
+    /// for an entry that differs from it.
     #[must_use]
     pub fn with_reviewed_lock(self, lock: Option<LockFile>) -> Self {
-        Self { reviewed: lock.map(Arc::new), ..self }
+        Self {
+            reviewed: lock.map(Arc::new),
+            ..self
+        }
     }
 
     pub(crate) fn is_pull_request(&self) -> bool {
@@ -96,13 +126,20 @@ impl Inventory {
     /// Whether a pull request has chosen a component, or changed who is said to have signed it.
     pub(crate) fn is_unreviewed(&self, locked: &LockedComponent) -> bool {
         let is_same = |reviewed: &LockedComponent| {
-            (&reviewed.source, reviewed.hash, reviewed.manifest, &reviewed.signer) == (&locked.source, locked.hash, locked.manifest, &locked.signer)
+            (
+                &reviewed.source,
+                reviewed.hash,
+                reviewed.manifest,
+                &reviewed.signer,
+            ) == (&locked.source, locked.hash, locked.manifest, &locked.signer)
         };
-        self.reviewed.as_ref().is_some_and(|lock| !lock.component(&locked.package).is_some_and(is_same))
+        self.reviewed
+            .as_ref()
+            .is_some_and(|lock| !lock.component(&locked.package).is_some_and(is_same))
     }
 
-    /// Checks an entry against the user's settings for signatures, without the network. If they demand a signature, or a pull request claims
-    /// one, the signature in the cache is verified.
+    /// Checks an entry against the user's settings for signatures, without the network. If they
+    /// demand a signature, or a pull request claims one, the signature in the cache is verified.
     ///
     /// # Errors
     /// If the settings are invalid, or the component must not run.
@@ -113,7 +150,11 @@ impl Inventory {
         let settings = UserSettings::read_in(&self.environment)?.signatures;
         let policy = Policy::new(&locked.package, &settings, locked.signer.as_ref())?;
         policy.check_entry(locked)?;
-        if policy.is_enforced() || self.is_unreviewed(locked) { policy.judge_cached(locked, &self.cache()).map(drop) } else { Ok(()) }
+        if policy.is_enforced() || self.is_unreviewed(locked) {
+            policy.judge_cached(locked, &self.cache()).map(drop)
+        } else {
+            Ok(())
+        }
     }
 
     /// The maximum size of a component in bytes.
@@ -126,7 +167,8 @@ impl Inventory {
         Cache::new(&self.root)
     }
 
-    /// The cache of binaries. It also remembers their hashes, so whoever can write to it can pass off other code as a pinned package.
+    /// The cache of binaries. It also remembers their hashes, so whoever can write to it can pass
+    /// off other code as a pinned package.
     pub fn binary_cache(&self) -> PathBuf {
         Store::new(self, None).directory().to_owned()
     }
@@ -150,10 +192,16 @@ impl Inventory {
     /// Those of [`Inventory::load`].
     pub fn binary(&self, package: &Package) -> Result<Option<Binary>, Error> {
         let (wanted, lock) = (Wanted::any(package), LockFile::read(&self.root)?);
-        (self.kind(&wanted, lock.as_ref()) == Kind::Binary).then(|| Binary::load(self, &wanted, lock.as_ref())).transpose()
+        (self.kind(&wanted, lock.as_ref()) == Kind::Binary)
+            .then(|| Binary::load(self, &wanted, lock.as_ref()))
+            .transpose()
     }
 
-    pub(crate) fn load_where(&self, requirements: &[Requirement], is_included: impl Fn(Kind) -> bool) -> Result<Vec<LoadedProvider>, Error> {
+    pub(crate) fn load_where(
+        &self,
+        requirements: &[Requirement],
+        is_included: impl Fn(Kind) -> bool,
+    ) -> Result<Vec<LoadedProvider>, Error> {
         let wanted = wanted(requirements)?;
         let lock = match LockFile::read(&self.root) {
             Err(_) if wanted.is_empty() => None,
@@ -164,27 +212,46 @@ impl Inventory {
             Kind::Component => PinnedComponent::load(self, wanted, lock).map(Artifact::Component),
             Kind::Binary => Binary::load(self, wanted, lock).map(Artifact::Binary),
         };
-        let mut required: Vec<_> = wanted.iter().map(|wanted| (self.kind(wanted, lock), wanted)).filter(|(kind, _)| is_included(*kind)).collect();
+        let mut required: Vec<_> = wanted
+            .iter()
+            .map(|wanted| (self.kind(wanted, lock), wanted))
+            .filter(|(kind, _)| is_included(*kind))
+            .collect();
         // Binaries come first, so that no component is hashed in vain if one of them fails.
         required.sort_by_key(|(kind, _)| *kind == Kind::Component);
         let mut providers = Vec::new();
         for (kind, wanted) in required {
-            providers.push(LoadedProvider { package: wanted.package.clone(), kind, artifact: Ok(load(kind, wanted)?) });
+            providers.push(LoadedProvider {
+                package: wanted.package.clone(),
+                kind,
+                artifact: Ok(load(kind, wanted)?),
+            });
         }
         for entry in lock.iter().flat_map(|lock| lock.entries()) {
             let (package, kind) = (entry.package(), entry.kind());
             if is_included(kind) && wanted.iter().all(|wanted| wanted.package != *package) {
-                providers.push(LoadedProvider { package: package.clone(), kind, artifact: load(kind, &Wanted::any(package)) });
+                providers.push(LoadedProvider {
+                    package: package.clone(),
+                    kind,
+                    artifact: load(kind, &Wanted::any(package)),
+                });
             }
         }
         Ok(providers)
     }
 
-    /// `$source` decides the kind, and otherwise the lock file. A development override is not locked, but has a receipt.
+    /// `$source` decides the kind, and otherwise the lock file. A development override is not
+    /// locked, but has a receipt.
     fn kind(&self, wanted: &Wanted, lock: Option<&LockFile>) -> Kind {
         let has_receipt = || Receipt::exists(&self.root, &wanted.package);
         let installed = || lock?.entry(&wanted.package).map(Entry::kind);
-        wanted.kind().or_else(installed).unwrap_or_else(|| if has_receipt() { Kind::Binary } else { Kind::Component })
+        wanted.kind().or_else(installed).unwrap_or_else(|| {
+            if has_receipt() {
+                Kind::Binary
+            } else {
+                Kind::Component
+            }
+        })
     }
 }
 
@@ -200,24 +267,47 @@ pub struct PinnedComponent {
 }
 
 impl PinnedComponent {
-    fn load(inventory: &Inventory, wanted: &Wanted, lock: Option<&LockFile>) -> Result<Self, Error> {
+    fn load(
+        inventory: &Inventory,
+        wanted: &Wanted,
+        lock: Option<&LockFile>,
+    ) -> Result<Self, Error> {
         let needs_init = |reason: &str| Error::not_initialised(&wanted.package, reason);
         let lock = lock.ok_or_else(|| needs_init("there is no pravo.lock yet"))?;
-        let locked = lock.component(&wanted.package).ok_or_else(|| needs_init("it is not in pravo.lock"))?;
-        if let Some(origin) = wanted.origin.as_ref().filter(|origin| **origin != locked.source) {
+        let locked = lock
+            .component(&wanted.package)
+            .ok_or_else(|| needs_init("it is not in pravo.lock"))?;
+        if let Some(origin) = wanted
+            .origin
+            .as_ref()
+            .filter(|origin| **origin != locked.source)
+        {
             return Err(wanted.source_changed(origin, &locked.source));
         }
         wanted.check_version(&locked.version)?;
-        Error::require_approval(&wanted.package, locked.needs.union(&wanted.of_component()).beyond(&locked.approved))?;
+        Error::require_approval(
+            &wanted.package,
+            locked
+                .needs
+                .union(&wanted.of_component())
+                .beyond(&locked.approved),
+        )?;
         inventory.check_signature(locked)?;
         let verify: Verify = if locked.source == Origin::Bundled {
             check_bundled(locked)?;
             let package = locked.package.clone();
-            Box::new(move || bundled::get(&package).map(Component::Bundled).ok_or_else(|| not_bundled(&package)))
+            Box::new(move || {
+                bundled::get(&package)
+                    .map(Component::Bundled)
+                    .ok_or_else(|| not_bundled(&package))
+            })
         } else {
             let cache = inventory.cache();
             if !cache.has_schema(locked.hash) {
-                return Err(needs_init(&format!("its schema is not in {}", cache.directory().display())));
+                return Err(needs_init(&format!(
+                    "its schema is not in {}",
+                    cache.directory().display()
+                )));
             }
             let (locked, inventory) = (locked.clone(), inventory.clone());
             Box::new(move || read_component(&locked, &inventory))
@@ -226,9 +316,14 @@ impl PinnedComponent {
         if locked.source != Origin::Bundled {
             let in_background = Arc::clone(&component);
             // If no thread can be started, the first caller of `component` does the work.
-            let _ = std::thread::Builder::new().spawn(move || LazyLock::force(&in_background).is_ok());
+            let _ =
+                std::thread::Builder::new().spawn(move || LazyLock::force(&in_background).is_ok());
         }
-        Ok(Self { locked: locked.clone(), pin: lock.pin(locked), component })
+        Ok(Self {
+            locked: locked.clone(),
+            pin: lock.pin(locked),
+            component,
+        })
     }
 
     /// What identifies its code in fingerprints. See [`LockFile::pin`].
@@ -241,7 +336,11 @@ impl PinnedComponent {
     /// # Errors
     /// If it cannot be read, or does not match the lock file.
     pub fn verify(&self) -> Result<(), &Error> {
-        if self.locked.source == Origin::Bundled { Ok(()) } else { self.component().map(drop) }
+        if self.locked.source == Origin::Bundled {
+            Ok(())
+        } else {
+            self.component().map(drop)
+        }
     }
 
     /// Waits until the component is verified, and returns it.
@@ -255,7 +354,9 @@ impl PinnedComponent {
 
 impl fmt::Debug for PinnedComponent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("PinnedComponent").field(&self.locked).finish()
+        f.debug_tuple("PinnedComponent")
+            .field(&self.locked)
+            .finish()
     }
 }
 
@@ -265,29 +366,54 @@ fn not_bundled(package: &Package) -> Error {
 
 /// Checks that this build of pravo bundles a component with the locked version and needs.
 fn check_bundled(locked: &LockedComponent) -> Result<(), Error> {
-    let LockedComponent { package, version, needs, .. } = locked;
+    let LockedComponent {
+        package,
+        version,
+        needs,
+        ..
+    } = locked;
     let manifest = bundled::manifest(package)?.ok_or_else(|| not_bundled(package))?;
     if manifest.version != *version {
-        return Err(Error::not_initialised(package, format!("pravo.lock has version {version}, this pravo bundles {}", manifest.version)));
+        return Err(Error::not_initialised(
+            package,
+            format!(
+                "pravo.lock has version {version}, this pravo bundles {}",
+                manifest.version
+            ),
+        ));
     }
     if manifest.needs != *needs {
-        return Err(Error::not_initialised(package, "the component that this pravo bundles needs different capabilities than pravo.lock records"));
+        return Err(Error::not_initialised(
+            package,
+            "the component that this pravo bundles needs different capabilities than pravo.lock \
+             records",
+        ));
     }
     Ok(())
 }
 
-/// Reads and verifies a component. A component file is read from its own path, so that a change is noticed. All others come from the cache.
+/// Reads and verifies a component. A component file is read from its own path, so that a change is
+/// noticed. All others come from the cache.
 fn read_component(locked: &LockedComponent, inventory: &Inventory) -> Result<Component, Error> {
     let (package, cache) = (&locked.package, inventory.cache());
     let file = locked.source.file(&inventory.root);
-    let path = file.clone().unwrap_or_else(|| cache.component_path(locked.hash));
+    let path = file
+        .clone()
+        .unwrap_or_else(|| cache.component_path(locked.hash));
     let component = match Component::read(package, &path, inventory.component_limit) {
         Err(Error::Component { .. }) if file.is_none() => {
-            return Err(Error::not_initialised(package, format!("its component is not in {}", cache.directory().display())));
+            return Err(Error::not_initialised(
+                package,
+                format!("its component is not in {}", cache.directory().display()),
+            ));
         }
         read => read?,
     };
-    let from = if let Origin::File(written) = &locked.source { written.clone() } else { path.display().to_string() };
+    let from = if let Origin::File(written) = &locked.source {
+        written.clone()
+    } else {
+        path.display().to_string()
+    };
     let found = component.hash();
     if found != locked.hash {
         return Err(locked.tampered(from, found));

@@ -5,10 +5,12 @@
 //! other commands:  Inventory::load
 //! ```
 //!
-//! Both return one list of providers, each with a component or a binary as its artifact. Only the resolver uses the network.
+//! Both return one list of providers, each with a component or a binary as its artifact. Only the
+//! resolver uses the network.
 //!
-//! No provider code is handed out unless it is bundled, matches `pravo.lock`, or is a development override in the user's own configuration.
-//! No capability is granted unless it was approved. This crate runs no provider and asks no question: the caller obtains schemas and approvals.
+//! No provider code is handed out unless it is bundled, matches `pravo.lock`, or is a development
+//! override in the user's own configuration. No capability is granted unless it was approved. This
+//! crate runs no provider and asks no question: the caller obtains schemas and approvals.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -32,8 +34,8 @@
 //! | Why is a large schema fast to open? | `binary::schema_file` |
 //! | What keeps code that was written for an earlier release compiling? | `compat` |
 //!
-//! A bundled provider is pinned by its version and its needs, not by its bytes. If a change to one should cause resources to be planned again,
-//! it needs a new version.
+//! A bundled provider is pinned by its version and its needs, not by its bytes. If a change to one
+//! should cause resources to be planned again, it needs a new version.
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 

@@ -1,7 +1,9 @@
-//! `pravo.lock`: the component or binary that each provider package resolves to, and what it may do. It belongs in version control.
+//! `pravo.lock`: the component or binary that each provider package resolves to, and what it may
+//! do. It belongs in version control.
 //!
-//! The output is deterministic: it is sorted, and has no timestamps or machine-specific paths. Errors have a line and a column. Because the
-//! file grants capabilities, it is refused if it has anything that this pravo does not understand.
+//! The output is deterministic: it is sorted, and has no timestamps or machine-specific paths.
+//! Errors have a line and a column. Because the file grants capabilities, it is refused if it has
+//! anything that this pravo does not understand.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -20,7 +22,8 @@ use crate::{ContentHash, Error, Kind, Origin, Package, Requirement, Signer, file
 
 /// The name of the file in the root.
 pub const FILE: &str = "pravo.lock";
-/// The newest format, which adds Terraform's modules. A file has the oldest format that can express it.
+/// The newest format, which adds Terraform's modules. A file has the oldest format that can express
+/// it.
 const FORMAT: u64 = 5;
 /// The format that adds the gateway.
 const GATEWAY_FORMAT: u64 = 4;
@@ -32,7 +35,8 @@ const BINARIES_FORMAT: u64 = 2;
 const COMPONENTS_FORMAT: u64 = 1;
 /// The size limit of the file.
 const MAX_BYTES: u64 = 4 << 20;
-const HEAD: &str = "# Written by pravo init: the providers of this specification, and what they may do. Keep it in version control.\n";
+const HEAD: &str = "# Written by pravo init: the providers of this specification, and what they \
+                    may do. Keep it in version control.\n";
 
 /// A component's entry.
 #[doc(hidden)]
@@ -46,9 +50,11 @@ pub struct LockedComponent {
     pub source: Origin,
     /// Its version.
     pub version: Version,
-    /// The hash of its bytes. For a bundled provider those depend on the build of pravo, so the file has its [pin](LockFile::pin) instead.
+    /// The hash of its bytes. For a bundled provider those depend on the build of pravo, so the
+    /// file has its [pin](LockFile::pin) instead.
     pub hash: ContentHash,
-    /// The digest of its OCI manifest, if it comes from a registry. This is what a signature covers.
+    /// The digest of its OCI manifest, if it comes from a registry. This is what a signature
+    /// covers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub manifest: Option<ContentHash>,
     /// Who has signed it.
@@ -70,7 +76,12 @@ impl LockedComponent {
 
     /// The error for a component with a different hash.
     pub(crate) fn tampered(&self, from: String, found: ContentHash) -> Error {
-        Error::Tampered { package: self.package.clone(), from, found: Box::new(found), locked: self.hash }
+        Error::Tampered {
+            package: self.package.clone(),
+            from,
+            found: Box::new(found),
+            locked: self.hash,
+        }
     }
 
     /// The pin of a bundled provider, which is the same for every build of pravo.
@@ -93,7 +104,10 @@ pub struct LockedModule {
 /// The entry of one provider package.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(clippy::large_enum_variant, reason = "there is only one for each provider")]
+#[allow(
+    clippy::large_enum_variant,
+    reason = "there is only one for each provider"
+)]
 pub enum Entry {
     /// A `[[provider]]` table.
     Component(LockedComponent),
@@ -104,19 +118,22 @@ pub enum Entry {
 impl Entry {
     /// The package.
     pub fn package(&self) -> &Package {
-        let (Self::Component(LockedComponent { package, .. }) | Self::Binary(LockedBinary { package, .. })) = self;
+        let (Self::Component(LockedComponent { package, .. })
+        | Self::Binary(LockedBinary { package, .. })) = self;
         package
     }
 
     /// The locked version.
     pub fn version(&self) -> &Version {
-        let (Self::Component(LockedComponent { version, .. }) | Self::Binary(LockedBinary { version, .. })) = self;
+        let (Self::Component(LockedComponent { version, .. })
+        | Self::Binary(LockedBinary { version, .. })) = self;
         version
     }
 
     /// What was approved.
     pub fn approved(&self) -> &Grants {
-        let (Self::Component(LockedComponent { approved, .. }) | Self::Binary(LockedBinary { approved, .. })) = self;
+        let (Self::Component(LockedComponent { approved, .. })
+        | Self::Binary(LockedBinary { approved, .. })) = self;
         approved
     }
 
@@ -143,11 +160,19 @@ impl Entry {
     }
 
     fn as_component(&self) -> Option<&LockedComponent> {
-        if let Self::Component(locked) = self { Some(locked) } else { None }
+        if let Self::Component(locked) = self {
+            Some(locked)
+        } else {
+            None
+        }
     }
 
     pub(crate) fn as_binary(&self) -> Option<&LockedBinary> {
-        if let Self::Binary(locked) = self { Some(locked) } else { None }
+        if let Self::Binary(locked) = self {
+            Some(locked)
+        } else {
+            None
+        }
     }
 }
 
@@ -156,7 +181,8 @@ impl Entry {
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct LockFile {
     entries: BTreeMap<Package, Entry>,
-    /// Earlier releases pinned a bundled provider by the bytes of their build. Fingerprints and saved plans depend on those pins, so they stay.
+    /// Earlier releases pinned a bundled provider by the bytes of their build. Fingerprints and
+    /// saved plans depend on those pins, so they stay.
     earlier_pins: BTreeMap<Package, ContentHash>,
     modules: BTreeMap<String, LockedModule>,
     trees: Vec<LockedTree>,
@@ -172,7 +198,11 @@ struct Document {
     binaries: Vec<LockedBinary>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     modules: BTreeMap<String, LockedModule>,
-    #[serde(default, rename = "terraform_module", skip_serializing_if = "Vec::is_empty")]
+    #[serde(
+        default,
+        rename = "terraform_module",
+        skip_serializing_if = "Vec::is_empty"
+    )]
     trees: Vec<LockedTree>,
 }
 
@@ -184,7 +214,11 @@ struct Format {
 /// Adds entries, which replace those of the same packages.
 impl Extend<Entry> for LockFile {
     fn extend<I: IntoIterator<Item = Entry>>(&mut self, entries: I) {
-        self.entries.extend(entries.into_iter().map(|entry| (entry.package().clone(), entry)));
+        self.entries.extend(
+            entries
+                .into_iter()
+                .map(|entry| (entry.package().clone(), entry)),
+        );
     }
 }
 
@@ -196,16 +230,24 @@ impl LockFile {
         lock
     }
 
-    /// Takes over the pins of an earlier lock file for its modules, and for the bundled providers whose versions are unchanged.
+    /// Takes over the pins of an earlier lock file for its modules, and for the bundled providers
+    /// whose versions are unchanged.
     #[must_use]
     pub(crate) fn with_pins_of(mut self, earlier: &Self) -> Self {
         let is_kept = |package: &Package| {
             let both = self.component(package).zip(earlier.component(package));
-            both.is_some_and(|(now, before)| now.bundled_hash().is_some() && now.version == before.version)
+            both.is_some_and(|(now, before)| {
+                now.bundled_hash().is_some() && now.version == before.version
+            })
         };
-        self.earlier_pins =
-            earlier.earlier_pins.iter().filter(|(package, _)| is_kept(package)).map(|(package, pin)| (package.clone(), *pin)).collect();
-        self.with_modules(earlier.modules.clone()).with_terraform_modules(earlier.trees.clone())
+        self.earlier_pins = earlier
+            .earlier_pins
+            .iter()
+            .filter(|(package, _)| is_kept(package))
+            .map(|(package, pin)| (package.clone(), *pin))
+            .collect();
+        self.with_modules(earlier.modules.clone())
+            .with_terraform_modules(earlier.trees.clone())
     }
 
     /// The CUE modules, by their paths with the major version, such as `example.com/lib@v0`.
@@ -231,12 +273,16 @@ impl LockFile {
         Self { trees, ..self }
     }
 
-    /// What identifies a component's code in the file and in fingerprints: the hash of its bytes or, if it is bundled, of its version.
+    /// What identifies a component's code in the file and in fingerprints: the hash of its bytes
+    /// or, if it is bundled, of its version.
     pub fn pin(&self, entry: &LockedComponent) -> ContentHash {
         if entry.bundled_hash().is_none() {
             return entry.hash;
         }
-        self.earlier_pins.get(&entry.package).copied().unwrap_or_else(|| entry.version_pin())
+        self.earlier_pins
+            .get(&entry.package)
+            .copied()
+            .unwrap_or_else(|| entry.version_pin())
     }
 
     /// All entries, sorted by package.
@@ -274,17 +320,36 @@ impl LockFile {
         self.entry(package)?.as_binary()
     }
 
-    /// The grants for which pravo holds the credentials: those of each component, and of each binary behind the gateway.
+    /// The grants for which pravo holds the credentials: those of each component, and of each
+    /// binary behind the gateway.
     pub fn grants(&self) -> impl Iterator<Item = Grants> {
-        let behind_gateway = self.binaries().filter_map(|entry| entry.gateway.as_ref()).map(LockedGateway::grants);
-        self.components().map(|entry| entry.approved.clone()).chain(behind_gateway)
+        let behind_gateway = self
+            .binaries()
+            .filter_map(|entry| entry.gateway.as_ref())
+            .map(LockedGateway::grants);
+        self.components()
+            .map(|entry| entry.approved.clone())
+            .chain(behind_gateway)
     }
 
-    /// Makes a requirement keep the kind that it is locked as, so that an upgrade does not replace a binary with a component of the same
-    /// name. The `$source` that it gets has no host, so the locked host stays and patterns for names without a host still apply.
+    /// Makes a requirement keep the kind that it is locked as, so that an upgrade does not replace
+    /// a binary with a component of the same name. The `$source` that it gets has no host, so the
+    /// locked host stays and patterns for names without a host still apply.
     pub fn with_locked_kind(&self, mut requirement: Requirement) -> Requirement {
-        let address = requirement.package.parse().ok().and_then(|package| self.binary(&package)).map(|locked| &locked.source);
-        requirement.sources.extend(address.map(|address| format!("{}{}/{}", ProviderAddress::SCHEME, address.namespace, address.name)));
+        let address = requirement
+            .package
+            .parse()
+            .ok()
+            .and_then(|package| self.binary(&package))
+            .map(|locked| &locked.source);
+        requirement.sources.extend(address.map(|address| {
+            format!(
+                "{}{}/{}",
+                ProviderAddress::SCHEME,
+                address.namespace,
+                address.name
+            )
+        }));
         requirement
     }
 
@@ -294,11 +359,18 @@ impl LockFile {
     /// If it cannot be read, is invalid, or was written by a newer pravo.
     pub fn read(root: &Path) -> Result<Option<Self>, Error> {
         let path = root.join(FILE);
-        let broken = |(line, column), reason| Error::Lock { path: path.clone(), line, column, reason };
+        let broken = |(line, column), reason| Error::Lock {
+            path: path.clone(),
+            line,
+            column,
+            reason,
+        };
         let bytes = match pravo_files::read_bytes(&path, MAX_BYTES) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-            Err(error) if error.kind() == ErrorKind::FileTooLarge => return Err(broken((1, 1), error.to_string())),
+            Err(error) if error.kind() == ErrorKind::FileTooLarge => {
+                return Err(broken((1, 1), error.to_string()));
+            }
             Err(error) => return Err(Error::system("read", &path)(error)),
         };
         let text = pravo_files::decode_text(bytes.clone()).map_err(|_| {
@@ -315,38 +387,84 @@ impl LockFile {
     pub fn parse(text: &str, path: &Path) -> Result<Self, Error> {
         let broken = |error: toml::de::Error| {
             let (line, column) = position(text, error.span().map_or(0, |span| span.start));
-            Error::Lock { path: path.to_owned(), line, column, reason: error.message().to_owned() }
+            Error::Lock {
+                path: path.to_owned(),
+                line,
+                column,
+                reason: error.message().to_owned(),
+            }
         };
         let Format { format } = toml::from_str(text).map_err(broken)?;
         if format > FORMAT {
-            return Err(Error::NewerLock { path: path.to_owned(), format, known: FORMAT });
+            return Err(Error::NewerLock {
+                path: path.to_owned(),
+                format,
+                known: FORMAT,
+            });
         }
         let document: Document = toml::from_str(text).map_err(broken)?;
-        let mut packages: Vec<&Package> = document.components.iter().map(|entry| &entry.package).collect();
+        let mut packages: Vec<&Package> = document
+            .components
+            .iter()
+            .map(|entry| &entry.package)
+            .collect();
         packages.extend(document.binaries.iter().map(|entry| &entry.package));
         packages.sort();
         if let Some([twice, _]) = packages.array_windows().find(|[one, other]| one == other) {
             let at = text.rfind(&format!("{twice}\"")).unwrap_or(0);
             let (line, column) = position(text, at);
-            return Err(Error::Lock { path: path.to_owned(), line, column, reason: format!("{twice} is listed twice") });
+            return Err(Error::Lock {
+                path: path.to_owned(),
+                line,
+                column,
+                reason: format!("{twice} is listed twice"),
+            });
         }
-        let mut lock = Self::new(document.components.into_iter().map(Entry::Component).chain(document.binaries.into_iter().map(Entry::Binary)));
+        let mut lock = Self::new(
+            document
+                .components
+                .into_iter()
+                .map(Entry::Component)
+                .chain(document.binaries.into_iter().map(Entry::Binary)),
+        );
         for entry in lock.entries.values_mut() {
-            let Entry::Component(entry) = entry else { continue };
-            let Some(hash) = entry.bundled_hash() else { continue };
+            let Entry::Component(entry) = entry else {
+                continue;
+            };
+            let Some(hash) = entry.bundled_hash() else {
+                continue;
+            };
             let pin = std::mem::replace(&mut entry.hash, hash);
             if pin != entry.version_pin() {
                 lock.earlier_pins.insert(entry.package.clone(), pin);
             }
         }
-        Ok(lock.with_modules(document.modules).with_terraform_modules(document.trees))
+        Ok(lock
+            .with_modules(document.modules)
+            .with_terraform_modules(document.trees))
     }
 
     /// The contents of the file.
     pub fn text(&self) -> String {
-        let components = self.components().map(|entry| LockedComponent { hash: self.pin(entry), ..entry.clone() }).collect();
-        let (binaries, modules, trees) = (self.binaries().cloned().collect(), self.modules.clone(), self.trees.clone());
-        let document = Document { format: self.format(), components, binaries, modules, trees };
+        let components = self
+            .components()
+            .map(|entry| LockedComponent {
+                hash: self.pin(entry),
+                ..entry.clone()
+            })
+            .collect();
+        let (binaries, modules, trees) = (
+            self.binaries().cloned().collect(),
+            self.modules.clone(),
+            self.trees.clone(),
+        );
+        let document = Document {
+            format: self.format(),
+            components,
+            binaries,
+            modules,
+            trees,
+        };
         // Serialising plain data cannot fail.
         format!("{HEAD}{}", toml::to_string(&document).unwrap_or_default())
     }
@@ -356,7 +474,11 @@ impl LockFile {
             FORMAT
         } else if self.binaries().any(|entry| entry.gateway.is_some()) {
             GATEWAY_FORMAT
-        } else if !self.modules.is_empty() || self.components().any(|entry| entry.source.repository().is_some()) {
+        } else if !self.modules.is_empty()
+            || self
+                .components()
+                .any(|entry| entry.source.repository().is_some())
+        {
             REGISTRIES_FORMAT
         } else if self.binaries().next().is_some() {
             BINARIES_FORMAT

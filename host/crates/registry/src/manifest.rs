@@ -1,7 +1,8 @@
 //! The manifest of a component: what it is and what it needs, read before anything is compiled.
 //!
-//! It is stored in the custom section `pravo:manifest`, at the top level or in one of the component's modules.
-//! Code is skipped, not parsed. The size, the nesting depth and the number of sections are limited.
+//! It is stored in the custom section `pravo:manifest`, at the top level or in one of the
+//! component's modules. Code is skipped, not parsed. The size, the nesting depth and the number of
+//! sections are limited.
 
 use pravo_model::capability::Needs;
 use semver::Version;
@@ -61,7 +62,8 @@ pub enum ManifestError {
     },
     /// It has no manifest.
     #[error(
-        "it has no manifest (custom section {SECTION}), so it is a component but not a pravo provider; build it with pravo's SDK, or add one with pravo provider attach-manifest"
+        "it has no manifest (custom section {SECTION}), so it is a component but not a pravo \
+         provider; build it with pravo's SDK, or add one with pravo provider attach-manifest"
     )]
     Missing,
     /// It has several manifests that differ.
@@ -82,15 +84,28 @@ impl ManifestError {
     /// What the user can do about it, which may be empty.
     pub fn help(&self) -> &'static str {
         match self {
-            ManifestError::World { .. } => "Use a version of the provider that was built for this pravo, or a pravo that runs that world.",
-            ManifestError::Foreign | ManifestError::Broken { .. } => "Fetch or build the component again.",
-            ManifestError::TooLarge { .. } => "The default limit is 64MiB. Set PRAVO_LIMIT_COMPONENT to raise it.",
+            ManifestError::World { .. } => {
+                "Use a version of the provider that was built for this pravo, or a pravo that runs \
+                 that world."
+            }
+            ManifestError::Foreign | ManifestError::Broken { .. } => {
+                "Fetch or build the component again."
+            }
+            ManifestError::TooLarge { .. } => {
+                "The default limit is 64MiB. Set PRAVO_LIMIT_COMPONENT to raise it."
+            }
             _ => "",
         }
     }
 
     pub(crate) fn check_size(component: &[u8], limit: usize) -> Result<(), Self> {
-        if component.len() > limit { Err(ManifestError::TooLarge { size: component.len() as u64 }) } else { Ok(()) }
+        if component.len() > limit {
+            Err(ManifestError::TooLarge {
+                size: component.len() as u64,
+            })
+        } else {
+            Ok(())
+        }
     }
 }
 
@@ -128,25 +143,42 @@ impl Manifest {
     }
 
     fn parse(json: &[u8]) -> Result<Self, ManifestError> {
-        let unreadable = |error: &dyn std::fmt::Display| ManifestError::Unreadable(error.to_string());
+        let unreadable =
+            |error: &dyn std::fmt::Display| ManifestError::Unreadable(error.to_string());
         if json.len() > MAX_MANIFEST {
-            return Err(ManifestError::Unreadable(format!("it has {} bytes; the limit is {MAX_MANIFEST}", json.len())));
+            return Err(ManifestError::Unreadable(format!(
+                "it has {} bytes; the limit is {MAX_MANIFEST}",
+                json.len()
+            )));
         }
         // The world is checked first, because it determines which other fields to expect.
         let World { world } = serde_json::from_slice(json).map_err(|error| unreadable(&error))?;
         if !WORLDS.contains(&world.as_str()) {
-            return Err(ManifestError::World { found: world.chars().take(40).collect() });
+            return Err(ManifestError::World {
+                found: world.chars().take(40).collect(),
+            });
         }
         let body: Body = serde_json::from_slice(json).map_err(|error| unreadable(&error))?;
         let package = Package::from_short(&body.name).map_err(|error| unreadable(&error))?;
-        Ok(Self { world, package, version: body.version, needs: body.needs })
+        Ok(Self {
+            world,
+            package,
+            version: body.version,
+            needs: body.needs,
+        })
     }
 }
 
 /// Finds the section, wherever it is nested.
 fn section(component: &[u8]) -> Result<&[u8], ManifestError> {
-    let broken = |error: wasmparser::BinaryReaderError| ManifestError::Broken { offset: error.offset(), reason: error.message().to_owned() };
-    let limit = |offset: usize, reason: &str| ManifestError::Broken { offset, reason: reason.to_owned() };
+    let broken = |error: wasmparser::BinaryReaderError| ManifestError::Broken {
+        offset: error.offset(),
+        reason: error.message().to_owned(),
+    };
+    let limit = |offset: usize, reason: &str| ManifestError::Broken {
+        offset,
+        reason: reason.to_owned(),
+    };
     let mut found: Option<&[u8]> = None;
     let mut outer: Vec<Parser> = Vec::new();
     let mut parser = Parser::new(0);
@@ -157,23 +189,31 @@ fn section(component: &[u8]) -> Result<&[u8], ManifestError> {
             wasmparser::Chunk::Parsed { payload, consumed } => (payload, consumed),
             wasmparser::Chunk::NeedMoreData(_) => return Err(limit(offset, "unexpected end")),
         };
-        rest = rest.get(consumed..).ok_or_else(|| limit(offset, "unexpected end"))?;
+        rest = rest
+            .get(consumed..)
+            .ok_or_else(|| limit(offset, "unexpected end"))?;
         match payload {
             Payload::CustomSection(section) if section.name() == SECTION => match found {
                 Some(other) if other != section.data() => return Err(ManifestError::Twice),
                 _ => found = Some(section.data()),
             },
             Payload::CodeSectionStart { size, .. } => {
-                rest = rest.get(usize::try_from(size).unwrap_or(usize::MAX)..).ok_or_else(|| limit(offset, "unexpected end"))?;
+                rest = rest
+                    .get(usize::try_from(size).unwrap_or(usize::MAX)..)
+                    .ok_or_else(|| limit(offset, "unexpected end"))?;
                 parser.skip_section();
             }
-            Payload::ModuleSection { parser: inner, .. } | Payload::ComponentSection { parser: inner, .. } => {
+            Payload::ModuleSection { parser: inner, .. }
+            | Payload::ComponentSection { parser: inner, .. } => {
                 if outer.len() >= MAX_DEPTH {
                     return Err(limit(offset, "modules are nested too deeply"));
                 }
                 outer.push(std::mem::replace(&mut parser, inner));
             }
-            Payload::Version { encoding: Encoding::Module, .. } if outer.is_empty() => return Err(ManifestError::Module),
+            Payload::Version {
+                encoding: Encoding::Module,
+                ..
+            } if outer.is_empty() => return Err(ManifestError::Module),
             Payload::End(_) => match outer.pop() {
                 Some(next) => parser = next,
                 None if rest.is_empty() => return found.ok_or(ManifestError::Missing),
@@ -182,7 +222,10 @@ fn section(component: &[u8]) -> Result<&[u8], ManifestError> {
             _ => {}
         }
     }
-    Err(limit(component.len() - rest.len(), "it has too many sections"))
+    Err(limit(
+        component.len() - rest.len(),
+        "it has too many sections",
+    ))
 }
 
 #[cfg(test)]
@@ -208,7 +251,10 @@ pub(crate) mod tests {
     }
 
     pub fn custom(name: &str, body: &str) -> Vec<u8> {
-        section(0, &[&number(name.len()), name.as_bytes(), body.as_bytes()].concat())
+        section(
+            0,
+            &[&number(name.len()), name.as_bytes(), body.as_bytes()].concat(),
+        )
     }
 
     pub fn component(sections: &[Vec<u8>]) -> Vec<u8> {
@@ -217,8 +263,20 @@ pub(crate) mod tests {
 
     fn check(bytes: &[u8], expected: Result<&str, &str>) {
         match (Manifest::extract(bytes), expected) {
-            (Ok(manifest), Ok(short)) => assert_eq!(format!("{} {} {}", manifest.package.short(), manifest.version, manifest.needs), short),
-            (Err(error), Err(part)) => assert!(error.to_string().contains(part), "{part:?} in {:?}", error.to_string()),
+            (Ok(manifest), Ok(short)) => assert_eq!(
+                format!(
+                    "{} {} {}",
+                    manifest.package.short(),
+                    manifest.version,
+                    manifest.needs
+                ),
+                short
+            ),
+            (Err(error), Err(part)) => assert!(
+                error.to_string().contains(part),
+                "{part:?} in {:?}",
+                error.to_string()
+            ),
             (found, expected) => panic!("{found:?} instead of {expected:?}"),
         }
     }
@@ -226,12 +284,31 @@ pub(crate) mod tests {
     #[test]
     fn manifests_are_found_at_the_top_and_within_modules() {
         let good = Ok("acme/thing 1.2.3 random");
-        check(&component(&[custom("other", "x"), custom(SECTION, GOOD)]), good);
+        check(
+            &component(&[custom("other", "x"), custom(SECTION, GOOD)]),
+            good,
+        );
         // A module with a code section (one empty function body) in front of the manifest.
-        let module = [MODULE, &section(1, &[1, 0x60, 0, 0]), &section(3, &[1, 0]), &section(10, &[1, 2, 0, 0x0b]), &custom(SECTION, GOOD)].concat();
-        check(&component(&[section(1, &module), custom("name", "x")]), good);
-        check(&component(&[section(4, &component(&[section(1, &module)]))]), good);
-        check(&component(&[custom(SECTION, GOOD), custom(SECTION, GOOD)]), good);
+        let module = [
+            MODULE,
+            &section(1, &[1, 0x60, 0, 0]),
+            &section(3, &[1, 0]),
+            &section(10, &[1, 2, 0, 0x0b]),
+            &custom(SECTION, GOOD),
+        ]
+        .concat();
+        check(
+            &component(&[section(1, &module), custom("name", "x")]),
+            good,
+        );
+        check(
+            &component(&[section(4, &component(&[section(1, &module)]))]),
+            good,
+        );
+        check(
+            &component(&[custom(SECTION, GOOD), custom(SECTION, GOOD)]),
+            good,
+        );
     }
 
     #[test]
@@ -240,27 +317,55 @@ pub(crate) mod tests {
         check(b"#!/bin/sh\nexit 1\n", Err("it is not WebAssembly"));
         check(b"\x7fELF\x02\x01\x01\0", Err("it is not WebAssembly"));
         check(MODULE, Err("it is a core module, not a component"));
-        check(&component(&[]), Err("it has no manifest (custom section pravo:manifest)"));
-        check(&component(&[custom(SECTION, GOOD), custom(SECTION, "{}")]), Err("two manifests that differ"));
-        check(&component(&[custom(SECTION, "nonsense")]), Err("cannot be read: expected"));
-        check(&component(&[custom(SECTION, &"x".repeat(70_000))]), Err("the limit is 65536"));
+        check(
+            &component(&[]),
+            Err("it has no manifest (custom section pravo:manifest)"),
+        );
+        check(
+            &component(&[custom(SECTION, GOOD), custom(SECTION, "{}")]),
+            Err("two manifests that differ"),
+        );
+        check(
+            &component(&[custom(SECTION, "nonsense")]),
+            Err("cannot be read: expected"),
+        );
+        check(
+            &component(&[custom(SECTION, &"x".repeat(70_000))]),
+            Err("the limit is 65536"),
+        );
         for (from, to, part) in [
-            ("0.1", "0.9", "it was built for version 0.9 of the provider world; this pravo runs 0.1"),
+            (
+                "0.1",
+                "0.9",
+                "it was built for version 0.9 of the provider world; this pravo runs 0.1",
+            ),
             ("1.2.3", "1.2", "cannot be read"),
             ("acme/thing", "../x", "cannot be read"),
             ("random", "shell", "unknown field"),
         ] {
-            check(&component(&[custom(SECTION, &GOOD.replace(from, to))]), Err(part));
+            check(
+                &component(&[custom(SECTION, &GOOD.replace(from, to))]),
+                Err(part),
+            );
         }
         // The world is checked first, because the manifest of a later world may have other fields.
-        check(&component(&[custom(SECTION, r#"{"world":"7","name":3}"#)]), Err("version 7 of the provider world"));
+        check(
+            &component(&[custom(SECTION, r#"{"world":"7","name":3}"#)]),
+            Err("version 7 of the provider world"),
+        );
     }
 
     #[test]
     fn truncated_and_corrupt_bytes_are_refused() {
-        let whole = component(&[custom("other", "x"), section(1, &[MODULE, &custom(SECTION, GOOD)].concat())]);
+        let whole = component(&[
+            custom("other", "x"),
+            section(1, &[MODULE, &custom(SECTION, GOOD)].concat()),
+        ]);
         for length in 8..whole.len() - 1 {
-            assert!(Manifest::extract(&whole[..length]).is_err(), "{length} bytes");
+            assert!(
+                Manifest::extract(&whole[..length]).is_err(),
+                "{length} bytes"
+            );
         }
         let mut nested = component(&[]);
         for _ in 0..40 {

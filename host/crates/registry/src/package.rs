@@ -35,7 +35,9 @@ pub(crate) use text_form;
 /// Whether a string is a valid namespace or name.
 pub(crate) fn is_label(text: &str) -> bool {
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
-    text.len() <= 100 && text.starts_with(is_plain) && text.chars().all(|c| is_plain(c) || c == '-' || c == '_')
+    text.len() <= 100
+        && text.starts_with(is_plain)
+        && text.chars().all(|c| is_plain(c) || c == '-' || c == '_')
 }
 
 /// A string with invalid syntax.
@@ -49,11 +51,16 @@ pub struct NameError {
 
 impl NameError {
     pub(crate) fn new(what: &'static str, text: &str, reason: impl Into<String>) -> Self {
-        Self { what, text: text.chars().take(120).collect(), reason: reason.into() }
+        Self {
+            what,
+            text: text.chars().take(120).collect(),
+            reason: reason.into(),
+        }
     }
 }
 
-/// A provider package, `pravo.dev/providers/<namespace>/<name>`. For a private registry, the host comes before the namespace.
+/// A provider package, `pravo.dev/providers/<namespace>/<name>`. For a private registry, the host
+/// comes before the namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Package {
@@ -80,26 +87,36 @@ impl Package {
 
     /// The name that manifests and messages use, such as `hashicorp/random`.
     pub fn short(&self) -> String {
-        self.host().into_iter().chain([self.namespace(), self.name()]).collect::<Vec<_>>().join("/")
+        self.host()
+            .into_iter()
+            .chain([self.namespace(), self.name()])
+            .collect::<Vec<_>>()
+            .join("/")
     }
 
-    /// Parses `hashicorp/random` or `example.com/acme/thing`. Every part is safe to use as a directory name.
+    /// Parses `hashicorp/random` or `example.com/acme/thing`. Every part is safe to use as a
+    /// directory name.
     ///
     /// # Errors
     /// If it does not have that form.
     pub fn from_short(text: &str) -> Result<Self, NameError> {
         let (host, rest) = match text.split_once('/') {
-            Some((host, rest)) if host.contains('.') && is_host(host) => (Some(host.to_owned()), rest),
+            Some((host, rest)) if host.contains('.') && is_host(host) => {
+                (Some(host.to_owned()), rest)
+            }
             _ => (None, text),
         };
         match rest.split_once('/') {
-            Some((namespace, name)) if is_label(namespace) && is_label(name) => {
-                Ok(Self { host, namespace: namespace.to_owned(), name: name.to_owned() })
-            }
+            Some((namespace, name)) if is_label(namespace) && is_label(name) => Ok(Self {
+                host,
+                namespace: namespace.to_owned(),
+                name: name.to_owned(),
+            }),
             _ => Err(NameError::new(
                 "provider name",
                 text,
-                "write <namespace>/<name> in lower-case letters, digits, - and _, such as hashicorp/random",
+                "write <namespace>/<name> in lower-case letters, digits, - and _, such as \
+                 hashicorp/random",
             )),
         }
     }
@@ -110,7 +127,13 @@ impl FromStr for Package {
 
     fn from_str(text: &str) -> Result<Self, NameError> {
         let short = text.strip_prefix(PREFIX);
-        let short = short.ok_or_else(|| NameError::new("provider package", text, format!("write {PREFIX}<namespace>/<name>")))?;
+        let short = short.ok_or_else(|| {
+            NameError::new(
+                "provider package",
+                text,
+                format!("write {PREFIX}<namespace>/<name>"),
+            )
+        })?;
         Self::from_short(short)
     }
 }
@@ -144,11 +167,13 @@ impl ContentHash {
     /// Only the digits, which are safe to use as a file name.
     pub fn hex(&self) -> String {
         use fmt::Write as _;
-        self.0.iter().fold(String::with_capacity(64), |mut text, byte| {
-            // Writing to a string cannot fail.
-            let _ = write!(text, "{byte:02x}");
-            text
-        })
+        self.0
+            .iter()
+            .fold(String::with_capacity(64), |mut text, byte| {
+                // Writing to a string cannot fail.
+                let _ = write!(text, "{byte:02x}");
+                text
+            })
     }
 }
 
@@ -156,12 +181,26 @@ impl FromStr for ContentHash {
     type Err = NameError;
 
     fn from_str(text: &str) -> Result<Self, NameError> {
-        let error = || NameError::new("content hash", text, "write sha256: and 64 lower-case hexadecimal digits");
-        let digits = text.strip_prefix("sha256:").filter(|digits| digits.len() == 64).ok_or_else(error)?;
+        let error = || {
+            NameError::new(
+                "content hash",
+                text,
+                "write sha256: and 64 lower-case hexadecimal digits",
+            )
+        };
+        let digits = text
+            .strip_prefix("sha256:")
+            .filter(|digits| digits.len() == 64)
+            .ok_or_else(error)?;
         let mut hash = [0; 32];
         for (byte, pair) in hash.iter_mut().zip(digits.as_bytes().chunks(2)) {
-            let fits = pair.iter().all(|b| b.is_ascii_digit() || (b'a'..=b'f').contains(b));
-            let pair = std::str::from_utf8(pair).ok().filter(|_| fits).ok_or_else(error)?;
+            let fits = pair
+                .iter()
+                .all(|b| b.is_ascii_digit() || (b'a'..=b'f').contains(b));
+            let pair = std::str::from_utf8(pair)
+                .ok()
+                .filter(|_| fits)
+                .ok_or_else(error)?;
             *byte = u8::from_str_radix(pair, 16).map_err(|_| error())?;
         }
         Ok(Self(hash))
@@ -189,7 +228,10 @@ mod tests {
     #[test]
     fn packages_are_import_paths() {
         let package: Package = "pravo.dev/providers/hashicorp/random".parse().unwrap();
-        assert_eq!((package.short().as_str(), package.to_string().as_str()), ("hashicorp/random", "pravo.dev/providers/hashicorp/random"));
+        assert_eq!(
+            (package.short().as_str(), package.to_string().as_str()),
+            ("hashicorp/random", "pravo.dev/providers/hashicorp/random")
+        );
         for text in [
             "",
             "hashicorp/random",
@@ -206,9 +248,18 @@ mod tests {
     #[test]
     fn hashes_have_one_form() {
         let hash = ContentHash::of(b"abc");
-        assert_eq!(hash.to_string(), "sha256:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+        assert_eq!(
+            hash.to_string(),
+            "sha256:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
+        );
         assert_eq!(hash.to_string().parse(), Ok(hash));
-        for text in ["", "sha256:", "md5:00", &hash.to_string().to_uppercase(), &hash.to_string().replace("ba", "é")] {
+        for text in [
+            "",
+            "sha256:",
+            "md5:00",
+            &hash.to_string().to_uppercase(),
+            &hash.to_string().replace("ba", "é"),
+        ] {
             assert!(text.parse::<ContentHash>().is_err(), "{text:?}");
         }
     }

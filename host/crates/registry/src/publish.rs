@@ -25,11 +25,19 @@ const TITLE: &str = "org.opencontainers.image.title";
 /// If this version is already published with different contents, or the file cannot be written.
 pub fn publish(bytes: &[u8], manifest: &Manifest, directory: &Path) -> Result<PathBuf, Error> {
     let package = &manifest.package;
-    let place = directory.join(package.short()).join(manifest.version.to_string());
+    let place = directory
+        .join(package.short())
+        .join(manifest.version.to_string());
     let path = place.join(MIRRORED);
     match files::read(&path, bytes.len()) {
         Ok(published) if published == bytes => return Ok(path),
-        Ok(_) => return Err(Error::Published { package: package.clone(), version: manifest.version.clone(), path }),
+        Ok(_) => {
+            return Err(Error::Published {
+                package: package.clone(),
+                version: manifest.version.clone(),
+                path,
+            });
+        }
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
         Err(error) => return Err(Error::system("read", path)(error)),
     }
@@ -48,52 +56,95 @@ pub struct Publication {
     pub digest: ContentHash,
 }
 
-/// Pushes a component under the tag of its version, unless it is there already. The same component always gets the same digest.
+/// Pushes a component under the tag of its version, unless it is there already. The same component
+/// always gets the same digest.
 ///
 /// # Errors
 /// If this version is already published with different contents, or the registry fails.
-pub fn publish_to_registry(bytes: &[u8], manifest: &Manifest, client: &oci::Client, name: &RepositoryName) -> Result<Publication, Error> {
+pub fn publish_to_registry(
+    bytes: &[u8],
+    manifest: &Manifest,
+    client: &oci::Client,
+    name: &RepositoryName,
+) -> Result<Publication, Error> {
     let package = &manifest.package;
     let config = config(bytes).map_err(|error| {
-        let error = ManifestError::Broken { offset: error.offset(), reason: error.message().to_owned() };
-        Error::Manifest { package: package.clone(), from: "the component".to_owned(), error }
+        let error = ManifestError::Broken {
+            offset: error.offset(),
+            reason: error.message().to_owned(),
+        };
+        Error::Manifest {
+            package: package.clone(),
+            from: "the component".to_owned(),
+            error,
+        }
     })?;
-    push(bytes, &config, manifest, &client.repository(name).for_push()).map_err(|error| error.of(package))
+    push(
+        bytes,
+        &config,
+        manifest,
+        &client.repository(name).for_push(),
+    )
+    .map_err(|error| error.of(package))
 }
 
-fn push(bytes: &[u8], config: &str, manifest: &Manifest, repository: &Repository<'_>) -> Result<Publication, OciError> {
+fn push(
+    bytes: &[u8],
+    config: &str,
+    manifest: &Manifest,
+    repository: &Repository<'_>,
+) -> Result<Publication, OciError> {
     if let Some(release) = Release::find(repository, &manifest.version)? {
-        let is_same = release.component().is_ok_and(|layer| layer.digest == ContentHash::of(bytes));
+        let is_same = release
+            .component()
+            .is_ok_and(|layer| layer.digest == ContentHash::of(bytes));
         return if is_same {
-            Ok(Publication { reference: release.from, digest: release.fetched.digest })
+            Ok(Publication {
+                reference: release.from,
+                digest: release.fetched.digest,
+            })
         } else {
             Err(OciError::Published { from: release.from })
         };
     }
     let mut layer = repository.push_blob(LAYER, bytes)?;
     // `oras pull` skips a layer without a title.
-    layer.annotations.insert(TITLE.to_owned(), MIRRORED.to_owned());
-    let mut image = oci::Manifest::image(repository.push_blob(CONFIG, config.as_bytes())?, vec![layer]);
-    image.annotations.insert(TITLE.to_owned(), manifest.package.short());
-    image.annotations.insert("org.opencontainers.image.version".to_owned(), manifest.version.to_string());
+    layer
+        .annotations
+        .insert(TITLE.to_owned(), MIRRORED.to_owned());
+    let mut image = oci::Manifest::image(
+        repository.push_blob(CONFIG, config.as_bytes())?,
+        vec![layer],
+    );
+    image
+        .annotations
+        .insert(TITLE.to_owned(), manifest.package.short());
+    image.annotations.insert(
+        "org.opencontainers.image.version".to_owned(),
+        manifest.version.to_string(),
+    );
     let tag = tag_of(&manifest.version);
     let digest = repository.push_manifest(&tag, &image)?;
-    Ok(Publication { reference: format!("{}{}:{tag}", RepositoryName::SCHEME, repository.name()), digest })
+    Ok(Publication {
+        reference: format!("{}{}:{tag}", RepositoryName::SCHEME, repository.name()),
+        digest,
+    })
 }
 
-/// The configuration that the layout prescribes. It needs a time, which is fixed so that the digest is reproducible.
+/// The configuration that the layout prescribes. It needs a time, which is fixed so that the digest
+/// is reproducible.
 fn config(component: &[u8]) -> Result<String, BinaryReaderError> {
     let (mut imports, mut exports, mut depth) = (Vec::new(), Vec::new(), 0);
     for payload in Parser::new(0).parse_all(component) {
         match payload? {
             Payload::Version { .. } => depth += 1,
             Payload::End(_) => depth -= 1,
-            Payload::ComponentImportSection(section) if depth == 1 => {
-                section.into_iter().try_for_each(|one| one.map(|one| imports.push(one.name.name)))?
-            }
-            Payload::ComponentExportSection(section) if depth == 1 => {
-                section.into_iter().try_for_each(|one| one.map(|one| exports.push(one.name.name)))?
-            }
+            Payload::ComponentImportSection(section) if depth == 1 => section
+                .into_iter()
+                .try_for_each(|one| one.map(|one| imports.push(one.name.name)))?,
+            Payload::ComponentExportSection(section) if depth == 1 => section
+                .into_iter()
+                .try_for_each(|one| one.map(|one| exports.push(one.name.name)))?,
             _ => {}
         }
     }

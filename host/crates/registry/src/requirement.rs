@@ -33,7 +33,8 @@ pub(crate) struct Wanted {
     /// A `$source` that names a binary.
     pub address: Option<SourceAddress>,
     constraints: Vec<Constraint>,
-    /// What `$allow` asks for without the gateway, or `None` if no instance is known to run without it.
+    /// What `$allow` asks for without the gateway, or `None` if no instance is known to run without
+    /// it.
     pub allowed: Option<Capabilities>,
     /// What `$allow` asks for behind the gateway, or `None` if no instance asks for the gateway.
     pub behind_gateway: Option<Capabilities>,
@@ -42,39 +43,96 @@ pub(crate) struct Wanted {
 impl Wanted {
     /// Accepts a package however it is locked.
     pub fn any(package: &Package) -> Self {
-        Self { package: package.clone(), origin: None, address: None, constraints: Vec::new(), allowed: None, behind_gateway: None }
+        Self {
+            package: package.clone(),
+            origin: None,
+            address: None,
+            constraints: Vec::new(),
+            allowed: None,
+            behind_gateway: None,
+        }
     }
 
     fn read(requirement: &Requirement) -> Result<Self, Error> {
-        let name = |about| move |error| Error::Name { package: requirement.package.clone(), about, error };
+        let name = |about| {
+            move |error| Error::Name {
+                package: requirement.package.clone(),
+                about,
+                error,
+            }
+        };
         let package: Package = requirement.package.parse().map_err(name(About::Package))?;
         let mut sources = requirement.sources.iter();
         let source = sources.next();
         if let (Some(one), Some(other)) = (source, sources.find(|other| Some(*other) != source)) {
-            return Err(Error::Sources { package, one: one.clone(), other: other.clone() });
+            return Err(Error::Sources {
+                package,
+                one: one.clone(),
+                other: other.clone(),
+            });
         }
-        let address = source.and_then(|text| text.strip_prefix(ProviderAddress::SCHEME)).map(str::parse).transpose().map_err(name(About::Source))?;
-        let origin = source.filter(|_| address.is_none()).map(|text| text.parse()).transpose().map_err(name(About::Source))?;
-        let constraints = requirement.versions.iter().map(|text| text.parse()).collect::<Result<_, _>>().map_err(name(About::Version))?;
+        let address = source
+            .and_then(|text| text.strip_prefix(ProviderAddress::SCHEME))
+            .map(str::parse)
+            .transpose()
+            .map_err(name(About::Source))?;
+        let origin = source
+            .filter(|_| address.is_none())
+            .map(|text| text.parse())
+            .transpose()
+            .map_err(name(About::Source))?;
+        let constraints = requirement
+            .versions
+            .iter()
+            .map(|text| text.parse())
+            .collect::<Result<_, _>>()
+            .map_err(name(About::Version))?;
         let (mut allowed, mut behind_gateway) = (None, None);
-        // An empty `$allow` may stand for a constraint in a module, and not for an instance. Only the evaluation can tell.
+        // An empty `$allow` may stand for a constraint in a module, and not for an instance. Only
+        // the evaluation can tell.
         for text in requirement.allows.iter().filter(|text| !text.is_empty()) {
-            let allow = InstanceAllow::parse(text).map_err(|error| Error::Allow { package: requirement.package.clone(), error })?;
-            let asked: &mut Option<Capabilities> = if allow.gateway { &mut behind_gateway } else { &mut allowed };
-            *asked = Some(asked.take().unwrap_or_default().union(&allow.capabilities.asked()));
+            let allow = InstanceAllow::parse(text).map_err(|error| Error::Allow {
+                package: requirement.package.clone(),
+                error,
+            })?;
+            let asked: &mut Option<Capabilities> = if allow.gateway {
+                &mut behind_gateway
+            } else {
+                &mut allowed
+            };
+            *asked = Some(
+                asked
+                    .take()
+                    .unwrap_or_default()
+                    .union(&allow.capabilities.asked()),
+            );
         }
         let allowed = allowed.or_else(|| behind_gateway.is_none().then(Capabilities::default));
-        Ok(Self { package, origin, address, constraints, allowed, behind_gateway })
+        Ok(Self {
+            package,
+            origin,
+            address,
+            constraints,
+            allowed,
+            behind_gateway,
+        })
     }
 
     /// What `$allow` asks of a component, for which `gateway` makes no difference.
     pub fn of_component(&self) -> Capabilities {
-        self.allowed.iter().chain(&self.behind_gateway).flat_map(Capabilities::iter).collect()
+        self.allowed
+            .iter()
+            .chain(&self.behind_gateway)
+            .flat_map(Capabilities::iter)
+            .collect()
     }
 
     /// The kind that `$source` implies.
     pub fn kind(&self) -> Option<Kind> {
-        self.origin.as_ref().map(|_| Kind::Component).or(self.address.as_ref().map(|_| Kind::Binary))
+        self.origin
+            .as_ref()
+            .map(|_| Kind::Component)
+            .or(self.address.as_ref().map(|_| Kind::Binary))
     }
 
     pub fn fits(&self, version: &Version) -> bool {
@@ -86,27 +144,45 @@ impl Wanted {
     }
 
     pub fn constraints(&self) -> String {
-        self.constraints.iter().map(|constraint| format!("{constraint:?}", constraint = constraint.to_string())).collect::<Vec<_>>().join(" and ")
+        self.constraints
+            .iter()
+            .map(|constraint| format!("{constraint:?}", constraint = constraint.to_string()))
+            .collect::<Vec<_>>()
+            .join(" and ")
     }
 
     pub fn check_version(&self, locked: &Version) -> Result<(), Error> {
         if self.fits(locked) {
             return Ok(());
         }
-        Err(Error::NeedsUpgrade { package: self.package.clone(), locked: locked.clone(), constraints: self.constraints().into() })
+        Err(Error::NeedsUpgrade {
+            package: self.package.clone(),
+            locked: locked.clone(),
+            constraints: self.constraints().into(),
+        })
     }
 
     pub fn source_changed(&self, source: impl Display, locked: impl Display) -> Error {
-        Error::not_initialised(&self.package, format!("$source is {source}, pravo.lock says {locked}"))
+        Error::not_initialised(
+            &self.package,
+            format!("$source is {source}, pravo.lock says {locked}"),
+        )
     }
 
     pub fn no_version(&self, from: &str, found: &str) -> Error {
-        Error::Version { package: self.package.clone(), constraints: self.constraints().into(), from: from.into(), found: found.into() }
+        Error::Version {
+            package: self.package.clone(),
+            constraints: self.constraints().into(),
+            from: from.into(),
+            found: found.into(),
+        }
     }
 }
 
 /// Parses the requirements, merges those of the same package, and sorts them by package.
-pub(crate) fn wanted<'r>(requirements: impl IntoIterator<Item = &'r Requirement>) -> Result<Vec<Wanted>, Error> {
+pub(crate) fn wanted<'r>(
+    requirements: impl IntoIterator<Item = &'r Requirement>,
+) -> Result<Vec<Wanted>, Error> {
     let mut joined: BTreeMap<&str, Requirement> = BTreeMap::new();
     for requirement in requirements {
         let all = joined.entry(&requirement.package).or_default();

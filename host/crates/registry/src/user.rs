@@ -1,4 +1,5 @@
-//! The user's configuration: settings that belong to a machine and its user, not to a specification.
+//! The user's configuration: settings that belong to a machine and its user, not to a
+//! specification.
 
 use std::ffi::OsString;
 use std::io;
@@ -28,13 +29,25 @@ pub struct UserConfiguration {
 }
 
 impl UserConfiguration {
-    /// The directory of the file: `$PRAVO_CONFIG_DIR`, `$XDG_CONFIG_HOME/pravo` or `$HOME/.config/pravo`, in that order. Returns `None` if
-    /// none of these variables is set.
+    /// The directory of the file: `$PRAVO_CONFIG_DIR`, `$XDG_CONFIG_HOME/pravo` or
+    /// `$HOME/.config/pravo`, in that order. Returns `None` if none of these variables is set.
     pub fn directory(variable: impl Fn(&str) -> Option<OsString>) -> Option<PathBuf> {
-        let path = |name: &str| variable(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+        let path = |name: &str| {
+            variable(name)
+                .filter(|value| !value.is_empty())
+                .map(PathBuf::from)
+        };
         path("PRAVO_CONFIG_DIR")
-            .or_else(|| path("XDG_CONFIG_HOME").filter(|path| path.is_absolute()).map(|path| path.join("pravo")))
-            .or_else(|| path("HOME").filter(|path| path.is_absolute()).map(|path| path.join(".config/pravo")))
+            .or_else(|| {
+                path("XDG_CONFIG_HOME")
+                    .filter(|path| path.is_absolute())
+                    .map(|path| path.join("pravo"))
+            })
+            .or_else(|| {
+                path("HOME")
+                    .filter(|path| path.is_absolute())
+                    .map(|path| path.join(".config/pravo"))
+            })
     }
 
     /// Reads the file in a directory. If there is no file, nothing is set.
@@ -42,11 +55,21 @@ impl UserConfiguration {
     /// # Errors
     /// If it cannot be read or is invalid.
     pub fn read(directory: &Path) -> Result<Self, Error> {
-        UserSettings::read(directory).map(|UserSettings { provider_dirs, default_registry, .. }| Self { provider_dirs, default_registry })
+        UserSettings::read(directory).map(
+            |UserSettings {
+                 provider_dirs,
+                 default_registry,
+                 ..
+             }| Self {
+                provider_dirs,
+                default_registry,
+            },
+        )
     }
 }
 
-/// The whole file, of which [`UserConfiguration`] has the settings of the first release. Relative paths are resolved against its directory.
+/// The whole file, of which [`UserConfiguration`] has the settings of the first release. Relative
+/// paths are resolved against its directory.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
@@ -72,17 +95,23 @@ impl UserSettings {
             .map(|directory| environment.working_directory().join(directory))
     }
 
-    /// Reads the file in the [directory](UserConfiguration::directory) that the environment selects, and the variable that overrides it.
+    /// Reads the file in the [directory](UserConfiguration::directory) that the environment
+    /// selects, and the variable that overrides it.
     ///
     /// # Errors
     /// If the file cannot be read, or either is invalid.
     pub fn read_in(environment: &Environment) -> Result<Self, Error> {
-        let mut settings = Self::directory_in(environment).map_or_else(|| Ok(Self::default()), |directory| Self::read(&directory))?;
+        let mut settings = Self::directory_in(environment)
+            .map_or_else(|| Ok(Self::default()), |directory| Self::read(&directory))?;
         settings.signatures.required = match environment.text(REQUIRE_SIGNATURES) {
             None => settings.signatures.required,
             Some("true" | "1") => true,
             Some("false" | "0") => false,
-            Some(_) => return Err(Error::system("use", REQUIRE_SIGNATURES)(io::Error::other("it must be true or false"))),
+            Some(_) => {
+                return Err(Error::system("use", REQUIRE_SIGNATURES)(io::Error::other(
+                    "it must be true or false",
+                )));
+            }
         };
         Ok(settings)
     }
@@ -96,9 +125,17 @@ impl UserSettings {
         };
         let mut found: Self = toml::from_str(&text).map_err(|error| {
             let (line, column) = position(&text, error.span().map_or(0, |span| span.start));
-            Error::Configuration { path, line, column, reason: error.message().to_owned() }
+            Error::Configuration {
+                path,
+                line,
+                column,
+                reason: error.message().to_owned(),
+            }
         })?;
-        found.provider_dirs.iter_mut().for_each(|path| *path = directory.join(&*path));
+        found
+            .provider_dirs
+            .iter_mut()
+            .for_each(|path| *path = directory.join(&*path));
         found.signatures.resolve_paths(directory);
         Ok(found)
     }
@@ -111,24 +148,51 @@ mod tests {
     #[test]
     fn the_directory_is_the_first_that_is_named() {
         let of = |set: &[(&str, &str)]| {
-            UserConfiguration::directory(|name| set.iter().find(|(known, _)| *known == name).map(|(_, value)| value.into())).unwrap_or_default()
+            UserConfiguration::directory(|name| {
+                set.iter()
+                    .find(|(known, _)| *known == name)
+                    .map(|(_, value)| value.into())
+            })
+            .unwrap_or_default()
         };
-        assert_eq!(of(&[("HOME", "/h"), ("XDG_CONFIG_HOME", "/x"), ("PRAVO_CONFIG_DIR", "c")]), Path::new("c"));
-        assert_eq!(of(&[("HOME", "/h"), ("XDG_CONFIG_HOME", "/x")]), Path::new("/x/pravo"));
-        assert_eq!(of(&[("HOME", "/h"), ("XDG_CONFIG_HOME", "x")]), Path::new("/h/.config/pravo"));
+        assert_eq!(
+            of(&[
+                ("HOME", "/h"),
+                ("XDG_CONFIG_HOME", "/x"),
+                ("PRAVO_CONFIG_DIR", "c")
+            ]),
+            Path::new("c")
+        );
+        assert_eq!(
+            of(&[("HOME", "/h"), ("XDG_CONFIG_HOME", "/x")]),
+            Path::new("/x/pravo")
+        );
+        assert_eq!(
+            of(&[("HOME", "/h"), ("XDG_CONFIG_HOME", "x")]),
+            Path::new("/h/.config/pravo")
+        );
         assert_eq!(of(&[]), Path::new(""));
     }
 
     #[test]
     fn a_file_is_read_and_mistakes_have_a_position() {
         let directory = tempfile::tempdir().unwrap();
-        assert_eq!(UserConfiguration::read(directory.path()).unwrap(), UserConfiguration::default());
+        assert_eq!(
+            UserConfiguration::read(directory.path()).unwrap(),
+            UserConfiguration::default()
+        );
         let read = |text: &str| {
             std::fs::write(directory.path().join(FILE), text).unwrap();
             UserConfiguration::read(directory.path()).map(|found| found.provider_dirs)
         };
-        assert_eq!(read("provider_dirs = [\"/srv\", \"own\"]").unwrap(), [PathBuf::from("/srv"), directory.path().join("own")]);
+        assert_eq!(
+            read("provider_dirs = [\"/srv\", \"own\"]").unwrap(),
+            [PathBuf::from("/srv"), directory.path().join("own")]
+        );
         let error = read("\nproviders = []").unwrap_err().to_string();
-        assert!(error.contains("config.toml:2:1: ") && error.contains("provider_dirs"), "{error}");
+        assert!(
+            error.contains("config.toml:2:1: ") && error.contains("provider_dirs"),
+            "{error}"
+        );
     }
 }

@@ -4,13 +4,16 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use pravo_model::schema::{ProviderSchema, ResourceSchema, SCHEMA_FORMAT};
-use pravo_registry::{Cache, ContentHash, Error, Lock, Options, Pinned, Requirement, Resolved, load, resolve, store};
+use pravo_registry::{
+    Cache, ContentHash, Error, Lock, Options, Pinned, Requirement, Resolved, load, resolve, store,
+};
 
 const THING: &str = "pravo.dev/providers/acme/thing";
 
 /// A component that is nothing but its manifest.
 fn component(name: &str, version: &str, needs: &str) -> Vec<u8> {
-    let manifest = format!(r#"{{"world":"0.1","name":"{name}","version":"{version}","needs":{needs}}}"#);
+    let manifest =
+        format!(r#"{{"world":"0.1","name":"{name}","version":"{version}","needs":{needs}}}"#);
     let body = [&[14u8][..], b"pravo:manifest", manifest.as_bytes()].concat();
     let length = [body.len() as u8 & 0x7f | 0x80, (body.len() >> 7) as u8];
     [b"\0asm\x0d\0\x01\0", &[0][..], &length, &body].concat()
@@ -24,7 +27,10 @@ struct Root {
 impl Root {
     fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
-        let options = Options { root: directory.path().to_owned(), ..Options::default() };
+        let options = Options {
+            root: directory.path().to_owned(),
+            ..Options::default()
+        };
         Self { directory, options }
     }
 
@@ -40,13 +46,21 @@ impl Root {
     }
 
     fn mirror(&mut self, version: &str, needs: &str) {
-        self.write(&format!("mirror/acme/thing/{version}/provider.wasm"), &component("acme/thing", version, needs));
+        self.write(
+            &format!("mirror/acme/thing/{version}/provider.wasm"),
+            &component("acme/thing", version, needs),
+        );
         self.options.provider_dirs = vec![self.path().join("mirror")];
     }
 
     fn resolve(&self, requirement: &Requirement) -> Result<Resolved, Error> {
         let lock = Lock::read(self.path())?;
-        resolve(std::slice::from_ref(requirement), lock.as_ref(), &self.options).map(|mut all| all.remove(0))
+        resolve(
+            std::slice::from_ref(requirement),
+            lock.as_ref(),
+            &self.options,
+        )
+        .map(|mut all| all.remove(0))
     }
 
     /// All of `pravo init`, with everything approved.
@@ -73,43 +87,87 @@ impl Root {
 }
 
 fn schema() -> ProviderSchema {
-    let resources = [("thing".to_owned(), ResourceSchema { version: 3, ..ResourceSchema::default() })].into();
-    ProviderSchema { format: SCHEMA_FORMAT, version: "1.0.0".into(), resources, ..ProviderSchema::default() }
+    let resources = [(
+        "thing".to_owned(),
+        ResourceSchema {
+            version: 3,
+            ..ResourceSchema::default()
+        },
+    )]
+    .into();
+    ProviderSchema {
+        format: SCHEMA_FORMAT,
+        version: "1.0.0".into(),
+        resources,
+        ..ProviderSchema::default()
+    }
 }
 
 fn thing() -> Requirement {
-    Requirement { package: THING.into(), ..Requirement::default() }
+    Requirement {
+        package: THING.into(),
+        ..Requirement::default()
+    }
 }
 
 fn from_file() -> Requirement {
-    Requirement { sources: vec!["file:./thing.wasm".into()], ..thing() }
+    Requirement {
+        sources: vec!["file:./thing.wasm".into()],
+        ..thing()
+    }
 }
 
 #[track_caller]
 fn fails<T>(result: Result<T, Error>, part: &str) -> String {
     let error = result.map(drop).unwrap_err();
-    assert!(error.to_string().contains(part), "{part:?} in {:?}", error.to_string());
+    assert!(
+        error.to_string().contains(part),
+        "{part:?} in {:?}",
+        error.to_string()
+    );
     error.help()
 }
 
 #[test]
 fn a_file_is_pinned_and_loaded() {
     let root = Root::new();
-    root.write("thing.wasm", &component("acme/thing", "1.2.3", r#"{"env":["TOKEN"]}"#));
-    fails(root.load(&from_file()), "there is no pravo.lock yet; run pravo init");
+    root.write(
+        "thing.wasm",
+        &component("acme/thing", "1.2.3", r#"{"env":["TOKEN"]}"#),
+    );
+    fails(
+        root.load(&from_file()),
+        "there is no pravo.lock yet; run pravo init",
+    );
     let resolved = root.resolve(&from_file()).unwrap();
     assert_eq!(
-        (resolved.locked.version.to_string().as_str(), resolved.unapproved().to_string().as_str(), resolved.is_new()),
+        (
+            resolved.locked.version.to_string().as_str(),
+            resolved.unapproved().to_string().as_str(),
+            resolved.is_new()
+        ),
         ("1.2.3", "env TOKEN", true)
     );
-    fails(store(&[resolved], root.path()), "asks for capabilities that were not approved: env TOKEN");
+    fails(
+        store(&[resolved], root.path()),
+        "asks for capabilities that were not approved: env TOKEN",
+    );
     assert!(!root.path().join("pravo.lock").exists());
     root.init(&from_file()).unwrap();
     let loaded = root.load(&from_file()).unwrap();
     assert_eq!(loaded.locked.approved.to_string(), "env TOKEN");
-    assert_eq!(loaded.component().unwrap().bytes(), fs::read(root.path().join("thing.wasm")).unwrap());
-    assert!(!root.resolve(&from_file()).unwrap().is_new(), "a second init changes nothing");
-    assert_eq!(Cache::new(root.path()).schema(loaded.locked.hash), Some(schema()));
+    assert_eq!(
+        loaded.component().unwrap().bytes(),
+        fs::read(root.path().join("thing.wasm")).unwrap()
+    );
+    assert!(
+        !root.resolve(&from_file()).unwrap().is_new(),
+        "a second init changes nothing"
+    );
+    assert_eq!(
+        Cache::new(root.path()).schema(loaded.locked.hash),
+        Some(schema())
+    );
 }
 
 #[test]
@@ -119,13 +177,25 @@ fn a_tampered_component_is_refused_with_both_hashes() {
     let locked = root.init(&from_file()).unwrap().locked.hash;
     let mut broken = fs::read(&path).unwrap();
     *broken.last_mut().unwrap() = 0;
-    for bytes in [broken, component("acme/thing", "1.2.3", r#"{"clock":true}"#)] {
+    for bytes in [
+        broken,
+        component("acme/thing", "1.2.3", r#"{"clock":true}"#),
+    ] {
         fs::write(&path, &bytes).unwrap();
-        let hashes = format!("its hash is {}, pravo.lock says {locked}", ContentHash::of(&bytes));
+        let hashes = format!(
+            "its hash is {}, pravo.lock says {locked}",
+            ContentHash::of(&bytes)
+        );
         root.refuses(&from_file(), &hashes);
         assert!(fails(root.resolve(&from_file()), &hashes).contains("pravo init --upgrade"));
     }
-    let upgraded = Root { directory: root.directory, options: Options { upgrade: true, ..root.options } };
+    let upgraded = Root {
+        directory: root.directory,
+        options: Options {
+            upgrade: true,
+            ..root.options
+        },
+    };
     upgraded.init(&from_file()).unwrap();
     upgraded.load(&from_file()).unwrap().component().unwrap();
 }
@@ -138,7 +208,11 @@ fn a_cache_that_was_tampered_with_is_refused_and_a_missing_one_asks_for_init() {
     let cache = Cache::new(root.path());
     fs::remove_dir_all(root.path().join("mirror")).unwrap();
     root.load(&thing()).unwrap().component().unwrap();
-    fs::write(cache.component_path(hash), component("acme/thing", "1.0.0", r#"{"clock":true}"#)).unwrap();
+    fs::write(
+        cache.component_path(hash),
+        component("acme/thing", "1.0.0", r#"{"clock":true}"#),
+    )
+    .unwrap();
     root.refuses(&thing(), "is not the one that pravo.lock pins");
     fs::remove_file(cache.component_path(hash)).unwrap();
     root.refuses(&thing(), "its component is not in ");
@@ -162,9 +236,20 @@ fn broken_schemas_are_a_miss() {
     }
     fs::write(cache.schema_path(hash), &whole[..20]).unwrap();
     assert_eq!(cache.schema(hash), None);
-    cache.store_schema(hash, &ProviderSchema { format: SCHEMA_FORMAT + 1, ..schema() }).unwrap();
+    cache
+        .store_schema(
+            hash,
+            &ProviderSchema {
+                format: SCHEMA_FORMAT + 1,
+                ..schema()
+            },
+        )
+        .unwrap();
     assert_eq!(cache.schema(hash), None);
-    assert_eq!(fs::read_to_string(cache.directory().join(".gitignore")).unwrap(), "*\n");
+    assert_eq!(
+        fs::read_to_string(cache.directory().join(".gitignore")).unwrap(),
+        "*\n"
+    );
 }
 
 #[test]
@@ -176,14 +261,25 @@ fn a_directory_gives_the_newest_version_that_all_constraints_allow() {
     root.write("mirror/acme/thing/nonsense/provider.wasm", b"x");
     let version = |versions: &[&str]| {
         let versions = versions.iter().map(|text| (*text).to_owned()).collect();
-        root.resolve(&Requirement { versions, ..thing() }).map(|resolved| resolved.locked.version.to_string())
+        root.resolve(&Requirement {
+            versions,
+            ..thing()
+        })
+        .map(|resolved| resolved.locked.version.to_string())
     };
     assert_eq!(version(&["~> 1.0"]).unwrap(), "1.10.0");
     assert_eq!(version(&["~> 1.0", "< 1.10"]).unwrap(), "1.4.0");
     assert_eq!(version(&[">= 0"]).unwrap(), "2.0.0");
     assert_eq!(version(&["3.0.0-rc1"]).unwrap(), "3.0.0-rc1");
-    fails(version(&["~> 1.0", ">= 2"]), "satisfies \"~> 1.0\" and \">= 2\"; the provider directory has 1.0.0, 1.4.0, 1.10.0, 2.0.0, 3.0.0-rc1");
-    fails(version(&["newest"]), "\"newest\" is not a valid version constraint");
+    fails(
+        version(&["~> 1.0", ">= 2"]),
+        "satisfies \"~> 1.0\" and \">= 2\"; the provider directory has 1.0.0, 1.4.0, 1.10.0, \
+         2.0.0, 3.0.0-rc1",
+    );
+    fails(
+        version(&["newest"]),
+        "\"newest\" is not a valid version constraint",
+    );
 }
 
 #[test]
@@ -192,13 +288,32 @@ fn the_lock_file_holds_a_version_until_an_upgrade_which_asks_only_for_more() {
     root.mirror("1.0.0", r#"{"net":["api.acme.com"]}"#);
     root.init(&thing()).unwrap();
     root.mirror("1.1.0", r#"{"net":["api.acme.com","log.acme.com"]}"#);
-    assert_eq!(root.resolve(&thing()).unwrap().locked.version.to_string(), "1.0.0");
-    let constrained = Requirement { versions: vec![">= 1.1".into()], ..thing() };
-    fails(root.load(&constrained), "pravo.lock has version 1.0.0, the specification asks for \">= 1.1\"");
-    fails(root.resolve(&constrained), "pravo.lock has version 1.0.0, the specification asks for \">= 1.1\"; run pravo init --upgrade acme/thing");
+    assert_eq!(
+        root.resolve(&thing()).unwrap().locked.version.to_string(),
+        "1.0.0"
+    );
+    let constrained = Requirement {
+        versions: vec![">= 1.1".into()],
+        ..thing()
+    };
+    fails(
+        root.load(&constrained),
+        "pravo.lock has version 1.0.0, the specification asks for \">= 1.1\"",
+    );
+    fails(
+        root.resolve(&constrained),
+        "pravo.lock has version 1.0.0, the specification asks for \">= 1.1\"; run pravo init \
+         --upgrade acme/thing",
+    );
     root.options.upgrade = true;
     let upgraded = root.resolve(&constrained).unwrap();
-    assert_eq!((upgraded.locked.version.to_string().as_str(), upgraded.unapproved().to_string().as_str()), ("1.1.0", "net log.acme.com"));
+    assert_eq!(
+        (
+            upgraded.locked.version.to_string().as_str(),
+            upgraded.unapproved().to_string().as_str()
+        ),
+        ("1.1.0", "net log.acme.com")
+    );
     assert_eq!(upgraded.before.unwrap().version.to_string(), "1.0.0");
 }
 
@@ -207,24 +322,51 @@ fn approvals_carry_over_between_local_sources() {
     let mut root = Root::new();
     root.mirror("1.0.0", r#"{"clock":true}"#);
     root.init(&thing()).unwrap();
-    root.write("thing.wasm", &component("acme/thing", "1.1.0", r#"{"clock":true}"#));
+    root.write(
+        "thing.wasm",
+        &component("acme/thing", "1.1.0", r#"{"clock":true}"#),
+    );
     assert!(root.resolve(&from_file()).unwrap().unapproved().is_empty());
 }
 
 #[test]
 fn what_allow_asks_beyond_the_approval_is_asked_for() {
     let root = Root::new();
-    root.write("thing.wasm", &component("acme/thing", "1.2.3", r#"{"fs":[{"path":".","access":"write"}]}"#));
+    root.write(
+        "thing.wasm",
+        &component(
+            "acme/thing",
+            "1.2.3",
+            r#"{"fs":[{"path":".","access":"write"}]}"#,
+        ),
+    );
     root.init(&from_file()).unwrap();
-    let narrower = Requirement { allows: vec![r#"{"fs":[{"path":"logs","access":"read"}]}"#.into()], ..from_file() };
+    let narrower = Requirement {
+        allows: vec![r#"{"fs":[{"path":"logs","access":"read"}]}"#.into()],
+        ..from_file()
+    };
     assert!(root.resolve(&narrower).unwrap().unapproved().is_empty());
     root.load(&narrower).unwrap();
-    let wider = Requirement { allows: vec![r#"{"fs":[{"path":"/etc/app","access":"write"}]}"#.into()], ..from_file() };
-    assert!(fails(root.load(&wider), "were not approved: fs write on /etc/app").contains("pravo init"));
-    assert_eq!(root.resolve(&wider).unwrap().unapproved().to_string(), "fs write on /etc/app");
+    let wider = Requirement {
+        allows: vec![r#"{"fs":[{"path":"/etc/app","access":"write"}]}"#.into()],
+        ..from_file()
+    };
+    assert!(
+        fails(root.load(&wider), "were not approved: fs write on /etc/app").contains("pravo init")
+    );
+    assert_eq!(
+        root.resolve(&wider).unwrap().unapproved().to_string(),
+        "fs write on /etc/app"
+    );
     root.init(&wider).unwrap();
     root.load(&wider).unwrap();
-    fails(root.load(&Requirement { allows: vec!["{\"shell\":true}".into()], ..from_file() }), "is not a valid $allow: unknown field `shell`");
+    fails(
+        root.load(&Requirement {
+            allows: vec!["{\"shell\":true}".into()],
+            ..from_file()
+        }),
+        "is not a valid $allow: unknown field `shell`",
+    );
 }
 
 #[test]
@@ -237,29 +379,65 @@ fn a_provider_directory_that_is_named_must_be_there() {
 #[test]
 fn unclear_sources_are_refused() {
     let root = Root::new();
-    let sources = |sources: &[&str]| root.resolve(&Requirement { sources: sources.iter().map(|text| (*text).to_owned()).collect(), ..thing() });
-    fails(sources(&["file:./a.wasm", "file:./b.wasm"]), "differ in $source: file:./a.wasm and file:./b.wasm");
-    fails(sources(&["oci://ghcr.io/acme/thing:1"]), "it cannot have a tag or a digest");
-    fails(sources(&["oci://127.0.0.1:1/acme/thing"]), "pravo_registry::Source cannot represent it");
+    let sources = |sources: &[&str]| {
+        root.resolve(&Requirement {
+            sources: sources.iter().map(|text| (*text).to_owned()).collect(),
+            ..thing()
+        })
+    };
+    fails(
+        sources(&["file:./a.wasm", "file:./b.wasm"]),
+        "differ in $source: file:./a.wasm and file:./b.wasm",
+    );
+    fails(
+        sources(&["oci://ghcr.io/acme/thing:1"]),
+        "it cannot have a tag or a digest",
+    );
+    fails(
+        sources(&["oci://127.0.0.1:1/acme/thing"]),
+        "pravo_registry::Source cannot represent it",
+    );
     fails(sources(&["file:./missing.wasm"]), "missing.wasm");
-    fails(sources(&["bundled"]), "there is no provider pravo.dev/providers/acme/thing: this pravo bundles hashicorp/http, hashicorp/local");
+    fails(
+        sources(&["bundled"]),
+        "there is no provider pravo.dev/providers/acme/thing: this pravo bundles hashicorp/http, \
+         hashicorp/local",
+    );
     fails(sources(&[]), "no provider directory is set");
-    fails(root.resolve(&Requirement { package: "pravo.dev/providers/thing".into(), ..thing() }), "write <namespace>/<name>");
+    fails(
+        root.resolve(&Requirement {
+            package: "pravo.dev/providers/thing".into(),
+            ..thing()
+        }),
+        "write <namespace>/<name>",
+    );
     root.write("thing.wasm", &component("acme/other", "1.0.0", "{}"));
-    fails(sources(&["file:./thing.wasm"]), "./thing.wasm contains provider acme/other instead of acme/thing");
+    fails(
+        sources(&["file:./thing.wasm"]),
+        "./thing.wasm contains provider acme/other instead of acme/thing",
+    );
 }
 
 #[test]
 fn a_lock_file_does_not_depend_on_the_order_and_comes_back() {
     let mut root = Root::new();
-    root.mirror("1.0.0", r#"{"fs":[{"path":".","access":"write"}],"random":true}"#);
+    root.mirror(
+        "1.0.0",
+        r#"{"fs":[{"path":".","access":"write"}],"random":true}"#,
+    );
     let one = root.init(&thing()).unwrap().locked;
     let mut other = one.clone();
     other.package = "pravo.dev/providers/acme/another".parse().unwrap();
     let lock = Lock::new([one.clone(), other.clone()]);
     assert_eq!(lock.text(), Lock::new([other, one]).text());
-    assert_eq!(Lock::parse(&lock.text(), Path::new("pravo.lock")).unwrap(), lock);
-    assert!(!lock.text().contains(&root.path().display().to_string()), "no paths of this machine");
+    assert_eq!(
+        Lock::parse(&lock.text(), Path::new("pravo.lock")).unwrap(),
+        lock
+    );
+    assert!(
+        !lock.text().contains(&root.path().display().to_string()),
+        "no paths of this machine"
+    );
     assert!(lock.write(root.path()).unwrap() && !lock.write(root.path()).unwrap());
 }
 
@@ -269,20 +447,37 @@ fn what_is_published_is_found_and_stays() {
     let mirror = root.path().join("mirror");
     let publish = |version: &str, needs: &str| {
         let bytes = component("acme/thing", version, needs);
-        pravo_registry::publish(&bytes, &pravo_registry::Manifest::read(&bytes).unwrap(), &mirror)
+        pravo_registry::publish(
+            &bytes,
+            &pravo_registry::Manifest::read(&bytes).unwrap(),
+            &mirror,
+        )
     };
-    assert_eq!(publish("1.2.0", "{}").unwrap(), mirror.join("acme/thing/1.2.0/provider.wasm"));
+    assert_eq!(
+        publish("1.2.0", "{}").unwrap(),
+        mirror.join("acme/thing/1.2.0/provider.wasm")
+    );
     publish("1.3.0", "{}").unwrap();
     publish("1.3.0", "{}").unwrap();
-    assert!(fails(publish("1.3.0", r#"{"random":true}"#), "acme/thing 1.3.0 is already published").contains("another version"));
+    assert!(
+        fails(
+            publish("1.3.0", r#"{"random":true}"#),
+            "acme/thing 1.3.0 is already published"
+        )
+        .contains("another version")
+    );
     root.options.provider_dirs = vec![mirror.clone()];
-    assert_eq!(root.init(&thing()).unwrap().locked.version.to_string(), "1.3.0");
+    assert_eq!(
+        root.init(&thing()).unwrap().locked.version.to_string(),
+        "1.3.0"
+    );
 }
 
 #[test]
 fn a_broken_lock_file_names_the_place() {
     let root = Root::new();
-    let good = "format = 1\n\n[[provider]]\npackage = \"pravo.dev/providers/a/b\"\nsource = \"bundled\"\nversion = \"1.0.0\"\nhash = \"sha256:"
+    let good = "format = 1\n\n[[provider]]\npackage = \"pravo.dev/providers/a/b\"\nsource = \
+                \"bundled\"\nversion = \"1.0.0\"\nhash = \"sha256:"
         .to_owned()
         + &"0".repeat(64)
         + "\"\n";
@@ -294,16 +489,31 @@ fn a_broken_lock_file_names_the_place() {
         help
     };
     assert!(check("format = 1\n[[provider]\n", "pravo.lock:2:").contains("version control"));
-    check(&good.replace("bundled", "ftp://x"), "pravo.lock:5:10: the lock file is invalid: \"ftp://x\" is not a valid source");
+    check(
+        &good.replace("bundled", "ftp://x"),
+        "pravo.lock:5:10: the lock file is invalid: \"ftp://x\" is not a valid source",
+    );
     check(&good.replace("1.0.0", "one"), "pravo.lock:6:11: ");
     check(&good.replace("sha256:0", "sha256:x"), "pravo.lock:7:8: ");
     check(&good.replace("source", "sauce"), "unknown field `sauce`");
-    check(&(good.clone() + "[provider.approved]\nshell = true\n"), "unknown field `shell`");
-    check(&(good.clone() + &good["format = 1\n".len()..]), "is listed twice");
+    check(
+        &(good.clone() + "[provider.approved]\nshell = true\n"),
+        "unknown field `shell`",
+    );
+    check(
+        &(good.clone() + &good["format = 1\n".len()..]),
+        "is listed twice",
+    );
     check("", "missing field `format`");
-    check(&good.replace("format = 1", "format = 6"), "was written by a newer pravo (format 6, this pravo supports up to 5)");
+    check(
+        &good.replace("format = 1", "format = 6"),
+        "was written by a newer pravo (format 6, this pravo supports up to 5)",
+    );
     root.write("pravo.lock", b"format = 1\n# \xff\n");
-    fails(root.load(&thing()), "pravo.lock:2:3: the lock file is invalid: it is not UTF-8");
+    fails(
+        root.load(&thing()),
+        "pravo.lock:2:3: the lock file is invalid: it is not UTF-8",
+    );
 }
 
 #[test]
@@ -312,7 +522,13 @@ fn no_requirement_needs_no_lock_file() {
     assert!(load(&[], &root.options).unwrap().required.is_empty());
     let none: Vec<Resolved> = resolve(&[], None, &root.options).unwrap();
     store(&none, root.path()).unwrap();
-    assert!(Lock::read(root.path()).unwrap().unwrap().providers().is_empty());
+    assert!(
+        Lock::read(root.path())
+            .unwrap()
+            .unwrap()
+            .providers()
+            .is_empty()
+    );
 }
 
 #[test]
@@ -320,7 +536,15 @@ fn bundled_hashes_are_those_of_the_bytes() {
     let all = pravo_registry::bundled::all();
     assert_eq!(
         all.iter().map(|bundled| bundled.name).collect::<Vec<_>>(),
-        ["hashicorp/http", "hashicorp/local", "hashicorp/null", "hashicorp/random", "hashicorp/time", "hashicorp/tls", "pravo/kubernetes"]
+        [
+            "hashicorp/http",
+            "hashicorp/local",
+            "hashicorp/null",
+            "hashicorp/random",
+            "hashicorp/time",
+            "hashicorp/tls",
+            "pravo/kubernetes"
+        ]
     );
     for bundled in all {
         assert_eq!(bundled.hash(), ContentHash::of(bundled.bytes));
@@ -329,26 +553,67 @@ fn bundled_hashes_are_those_of_the_bytes() {
 
 #[test]
 fn bundled_components_name_no_directory_of_the_machine_that_built_them() {
-    let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(3).unwrap();
-    let own = [workspace.join("sdk"), workspace.join("host"), workspace.join("providers-wasm")].map(|path| path.display().to_string());
+    let workspace = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .ancestors()
+        .nth(3)
+        .unwrap();
+    let own = [
+        workspace.join("sdk"),
+        workspace.join("host"),
+        workspace.join("providers-wasm"),
+    ]
+    .map(|path| path.display().to_string());
     // A checkout in `/pravo` has the name that all others are given.
-    let own = own.iter().map(String::as_str).filter(|path| !path.starts_with("/pravo/"));
-    let parts: Vec<&str> = own.chain(["/registry/src/", "/.cargo/", "/.rustup/", "/components/wasm32-wasip2/"]).collect();
+    let own = own
+        .iter()
+        .map(String::as_str)
+        .filter(|path| !path.starts_with("/pravo/"));
+    let parts: Vec<&str> = own
+        .chain([
+            "/registry/src/",
+            "/.cargo/",
+            "/.rustup/",
+            "/components/wasm32-wasip2/",
+        ])
+        .collect();
     for bundled in pravo_registry::bundled::all() {
         let text = String::from_utf8_lossy(bundled.bytes);
-        assert_eq!(parts.iter().find(|part| text.contains(**part)), None, "{}", bundled.name);
+        assert_eq!(
+            parts.iter().find(|part| text.contains(**part)),
+            None,
+            "{}",
+            bundled.name
+        );
     }
 }
 
 #[test]
 fn bundled_providers_are_approved_by_being_bundled() {
     let root = Root::new();
-    for (name, needs) in [("random", "clock, random"), ("local", "fs write on the root directory")] {
-        let requirement = Requirement { package: format!("pravo.dev/providers/hashicorp/{name}"), ..Requirement::default() };
+    for (name, needs) in [
+        ("random", "clock, random"),
+        ("local", "fs write on the root directory"),
+    ] {
+        let requirement = Requirement {
+            package: format!("pravo.dev/providers/hashicorp/{name}"),
+            ..Requirement::default()
+        };
         let resolved = root.resolve(&requirement).unwrap();
-        assert_eq!((resolved.locked.source.to_string().as_str(), resolved.locked.needs.to_string().as_str()), ("bundled", needs));
+        assert_eq!(
+            (
+                resolved.locked.source.to_string().as_str(),
+                resolved.locked.needs.to_string().as_str()
+            ),
+            ("bundled", needs)
+        );
         assert!(resolved.unapproved().is_empty());
-        let wider = Requirement { allows: vec![r#"{"net":["acme.com"]}"#.into()], ..requirement };
-        assert_eq!(root.resolve(&wider).unwrap().unapproved().to_string(), "net acme.com");
+        let wider = Requirement {
+            allows: vec![r#"{"net":["acme.com"]}"#.into()],
+            ..requirement
+        };
+        assert_eq!(
+            root.resolve(&wider).unwrap().unapproved().to_string(),
+            "net acme.com"
+        );
     }
 }

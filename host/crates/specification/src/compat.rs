@@ -8,8 +8,9 @@ use crate::conversation::CueConversation;
 use crate::{Rejected, Root, Schemas};
 
 impl Root {
-    /// Evaluates the settings. They cannot depend on a provider, but their sibling fields can (`if pet.id == "x" {…}` at the top
-    /// level). If no schemas are available yet, empty ones work for most specifications.
+    /// Evaluates the settings. They cannot depend on a provider, but their sibling fields can
+    /// (`if pet.id == "x" {…}` at the top level). If no schemas are available yet, empty ones work
+    /// for most specifications.
     ///
     /// # Errors
     /// Fails if the settings cannot be evaluated.
@@ -22,7 +23,8 @@ impl Root {
     /// # Errors
     /// Fails if the settings cannot be evaluated.
     pub fn all_settings(&self, schemas: Schemas<'_>) -> Result<(Settings, RootSettings), Rejected> {
-        self.root_settings(schemas).map(|settings| (Settings::from(&settings), settings))
+        self.root_settings(schemas)
+            .map(|settings| (Settings::from(&settings), settings))
     }
 
     /// Starts an evaluation of the root. It must use the schemas that the settings were read with.
@@ -33,18 +35,29 @@ impl Root {
         self.new_conversation(schemas, None).map(as_specification)
     }
 
-    /// Starts an evaluation whose output without a path is the value of an expression. The expression can refer to the root's fields
-    /// and the standard packages.
+    /// Starts an evaluation whose output without a path is the value of an expression. The
+    /// expression can refer to the root's fields and the standard packages.
     ///
     /// # Errors
     /// As for [`Root::start`], and if the expression is malformed.
-    pub fn ask(&self, schemas: Schemas<'_>, expression: &str) -> Result<Box<dyn Specification>, Rejected> {
-        self.new_conversation(schemas, Some(expression)).map(as_specification)
+    pub fn ask(
+        &self,
+        schemas: Schemas<'_>,
+        expression: &str,
+    ) -> Result<Box<dyn Specification>, Rejected> {
+        self.new_conversation(schemas, Some(expression))
+            .map(as_specification)
     }
 }
 
-fn as_specification((conversation, settings): (CueConversation, RootSettings)) -> Box<dyn Specification> {
-    Box::new(AsSpecification::with_outputs(conversation, Settings::from(&settings), CueConversation::set_purpose))
+fn as_specification(
+    (conversation, settings): (CueConversation, RootSettings),
+) -> Box<dyn Specification> {
+    Box::new(AsSpecification::with_outputs(
+        conversation,
+        Settings::from(&settings),
+        CueConversation::set_purpose,
+    ))
 }
 
 #[cfg(test)]
@@ -69,7 +82,8 @@ pet: $random.#Resource.random_pet & {length: 2}
         Root::load(directory.path(), &Options::default()).unwrap()
     }
 
-    /// Gives the same answer to every question. Returns the addresses of the bodies, or `None` if the evaluation fails.
+    /// Gives the same answer to every question. Returns the addresses of the bodies, or `None` if
+    /// the evaluation fails.
     fn drive(specification: &mut dyn Specification, answer: &Answer) -> Option<Vec<String>> {
         let mut addresses = Vec::new();
         loop {
@@ -91,7 +105,10 @@ pet: $random.#Resource.random_pet & {length: 2}
     fn the_settings_include_the_state_and_the_version() {
         let root = root("");
         let settings = root.settings(&schemas).unwrap();
-        assert_eq!((settings.parallelism, settings.state.as_str()), (4, "x.state"));
+        assert_eq!(
+            (settings.parallelism, settings.state.as_str()),
+            (4, "x.state")
+        );
         assert_eq!(settings.pravo.as_ref().unwrap().constraint, ">=0.1");
         assert_eq!(root.all_settings(&schemas).unwrap().0, settings);
         assert_eq!(*root.start(&schemas).unwrap().settings(), settings);
@@ -102,14 +119,32 @@ pet: $random.#Resource.random_pet & {length: 2}
         let mut specification = root("").ask(&schemas, r#"pet.id + "!""#).unwrap();
         assert!(specification.want_output(Some("a..b")).is_err());
         specification.want_output(None).unwrap();
-        assert_eq!(drive(&mut *specification, &Answer::Known { value: "fido".into(), sensitive: false, ephemeral: false }).unwrap(), ["pet"]);
-        assert_eq!(specification.output(None).unwrap().value, Value::from("fido!"));
+        assert_eq!(
+            drive(
+                &mut *specification,
+                &Answer::Known {
+                    value: "fido".into(),
+                    sensitive: false,
+                    ephemeral: false
+                }
+            )
+            .unwrap(),
+            ["pet"]
+        );
+        assert_eq!(
+            specification.output(None).unwrap().value,
+            Value::from("fido!")
+        );
     }
 
     #[test]
     fn the_demand_can_be_set_after_the_start() {
-        let root = root(r#"more: {if pet.id == "a" {other: $random.#Resource.random_pet & {length: 1}}}"#);
-        let unknown = Answer::Unknown { sensitive: false, ephemeral: false };
+        let root =
+            root(r#"more: {if pet.id == "a" {other: $random.#Resource.random_pet & {length: 1}}}"#);
+        let unknown = Answer::Unknown {
+            sensitive: false,
+            ephemeral: false,
+        };
         assert_eq!(drive(&mut *root.start(&schemas).unwrap(), &unknown), None);
         let mut specification = root.start(&schemas).unwrap();
         specification.demand(Demand::Nothing);

@@ -6,7 +6,8 @@ use pravo_cue::{Label, LabelKind, Number as CueNumber, Value as CueValue};
 use pravo_diag::Diagnostic;
 use pravo_model::{Number, Path, PathStep, Value};
 
-/// Converts a CUE number. Returns `None` for infinities, NaN, and numbers that are too long to write out.
+/// Converts a CUE number. Returns `None` for infinities, NaN, and numbers that are too long to
+/// write out.
 pub(crate) fn number_from_cue(number: &CueNumber) -> Option<Number> {
     match number {
         CueNumber::Int(integer) => Some(Number::from(*integer)),
@@ -14,7 +15,8 @@ pub(crate) fn number_from_cue(number: &CueNumber) -> Option<Number> {
     }
 }
 
-/// Returns an error if the value at a path contains a number that providers and the state cannot represent.
+/// Returns an error if the value at a path contains a number that providers and the state cannot
+/// represent.
 pub(crate) fn number_out_of_range(path: String, value: &CueValue) -> Option<Diagnostic> {
     fn fits(value: &CueValue) -> bool {
         match value {
@@ -25,8 +27,14 @@ pub(crate) fn number_out_of_range(path: String, value: &CueValue) -> Option<Diag
         }
     }
     (!fits(value)).then(|| {
-        Diagnostic::error("specification.number", format!("{path}: number out of range")).with_path(path).with_help(
-            "numbers are sent and stored with all their digits: use a finite number with an exponent between -10000 and 10000, or a string",
+        Diagnostic::error(
+            "specification.number",
+            format!("{path}: number out of range"),
+        )
+        .with_path(path)
+        .with_help(
+            "numbers are sent and stored with all their digits: use a finite number with an \
+             exponent between -10000 and 10000, or a string",
         )
     })
 }
@@ -53,16 +61,25 @@ pub(crate) fn number_to_cue(number: &Number) -> CueNumber {
 pub(crate) fn to_cue(value: Value) -> CueValue {
     match value {
         Value::Null => CueValue::Null,
-        Value::Unknown => CueValue::Partial { kinds: pravo_cue::Kinds::TOP, unknown: true },
+        Value::Unknown => CueValue::Partial {
+            kinds: pravo_cue::Kinds::TOP,
+            unknown: true,
+        },
         Value::Bool(truth) => CueValue::Bool(truth),
         Value::Number(number) => CueValue::Number(number_to_cue(&number)),
         Value::String(text) => CueValue::string(text),
         Value::List(elements) => CueValue::List(elements.into_iter().map(to_cue).collect()),
-        Value::Map(entries) => CueValue::Struct(entries.into_iter().map(|(key, value)| (key.into(), to_cue(value))).collect()),
+        Value::Map(entries) => CueValue::Struct(
+            entries
+                .into_iter()
+                .map(|(key, value)| (key.into(), to_cue(value)))
+                .collect(),
+        ),
     }
 }
 
-/// Every name becomes an attribute, because attributes and map keys can only be distinguished with a schema.
+/// Every name becomes an attribute, because attributes and map keys can only be distinguished with
+/// a schema.
 pub(crate) fn path_from_cue(session: &Session, labels: &[Label]) -> Path {
     let step = |label: &Label| match label.kind() {
         LabelKind::Index => PathStep::Index(label.id().into()),
@@ -77,10 +94,26 @@ mod tests {
 
     #[test]
     fn numbers_go_both_ways_exactly() {
-        for text in ["0", "-7", "9223372036854775807", "123456789012345678901234567890", "1e30", "0.1", "-2.50"] {
+        for text in [
+            "0",
+            "-7",
+            "9223372036854775807",
+            "123456789012345678901234567890",
+            "1e30",
+            "0.1",
+            "-2.50",
+        ] {
             let number: Number = text.parse().unwrap();
-            assert_eq!(number_from_cue(&number_to_cue(&number)), Some(number.clone()), "{text}");
-            assert_eq!(number_to_cue(&number).is_integer(), number.is_integer(), "{text}");
+            assert_eq!(
+                number_from_cue(&number_to_cue(&number)),
+                Some(number.clone()),
+                "{text}"
+            );
+            assert_eq!(
+                number_to_cue(&number).is_integer(),
+                number.is_integer(),
+                "{text}"
+            );
         }
         assert_eq!(number_from_cue(&CueNumber::NaN), None);
     }

@@ -4,12 +4,16 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use pravo_diag::{Diagnostic, Span};
 
-/// Finds a cycle in a graph and returns its nodes in order, starting with the smallest. Takes linear time, plus one search from
-/// each node that remains after pruning (see [`core()`]).
+/// Finds a cycle in a graph and returns its nodes in order, starting with the smallest. Takes
+/// linear time, plus one search from each node that remains after pruning (see [`core()`]).
 pub(crate) fn find<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> Option<Vec<&N>> {
     let core = core(edges);
     let mut cycle = core.iter().find_map(|&node| around(node, edges, &core))?;
-    let smallest = cycle.iter().enumerate().min_by_key(|(_, node)| **node).map_or(0, |(at, _)| at);
+    let smallest = cycle
+        .iter()
+        .enumerate()
+        .min_by_key(|(_, node)| **node)
+        .map_or(0, |(at, _)| at);
     cycle.rotate_left(smallest);
     Some(cycle)
 }
@@ -22,14 +26,23 @@ fn text<N: std::fmt::Display>(cycle: &[N]) -> String {
 }
 
 /// The error for a cycle, with a label for each node on it.
-pub(crate) fn diagnostic<N: std::fmt::Display>(cycle: &[N], span: impl Fn(&N) -> Option<Span>) -> Diagnostic {
-    let diagnostic = Diagnostic::error("specification.cycle", format!("cycle: {}", text(cycle))).with_help(
-        "each resource needs a value from the next before it can be planned: break the cycle by writing one of those values in the specification",
-    );
-    cycle.iter().filter_map(span).fold(diagnostic, |diagnostic, span| diagnostic.at(span, ""))
+pub(crate) fn diagnostic<N: std::fmt::Display>(
+    cycle: &[N],
+    span: impl Fn(&N) -> Option<Span>,
+) -> Diagnostic {
+    let diagnostic = Diagnostic::error("specification.cycle", format!("cycle: {}", text(cycle)))
+        .with_help(
+            "each resource needs a value from the next before it can be planned: break the cycle \
+             by writing one of those values in the specification",
+        );
+    cycle
+        .iter()
+        .filter_map(span)
+        .fold(diagnostic, |diagnostic, span| diagnostic.at(span, ""))
 }
 
-/// Repeatedly removes nodes without outgoing edges. What remains are the cycles and the nodes that lead to them.
+/// Repeatedly removes nodes without outgoing edges. What remains are the cycles and the nodes that
+/// lead to them.
 fn core<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> BTreeSet<&N> {
     let mut before: BTreeMap<&N, Vec<&N>> = BTreeMap::new();
     let mut open: BTreeMap<&N, usize> = BTreeMap::new();
@@ -39,7 +52,11 @@ fn core<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> BTreeSet<&N> {
             before.entry(n).or_default().push(node);
         }
     }
-    let mut ends: Vec<&N> = open.iter().filter(|(_, count)| **count == 0).map(|(node, _)| *node).collect();
+    let mut ends: Vec<&N> = open
+        .iter()
+        .filter(|(_, count)| **count == 0)
+        .map(|(node, _)| *node)
+        .collect();
     while let Some(end) = ends.pop() {
         open.remove(end);
         for node in before.get(end).into_iter().flatten() {
@@ -55,14 +72,27 @@ fn core<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> BTreeSet<&N> {
 }
 
 /// The shortest path from a node back to itself.
-fn around<'g, N: Ord>(start: &'g N, edges: &'g BTreeMap<N, BTreeSet<N>>, core: &BTreeSet<&'g N>) -> Option<Vec<&'g N>> {
+fn around<'g, N: Ord>(
+    start: &'g N,
+    edges: &'g BTreeMap<N, BTreeSet<N>>,
+    core: &BTreeSet<&'g N>,
+) -> Option<Vec<&'g N>> {
     let mut from: BTreeMap<&N, &N> = BTreeMap::new();
     let mut queue = VecDeque::from([start]);
     while let Some(node) = queue.pop_front() {
-        for next in edges.get(node).into_iter().flatten().filter(|next| core.contains(next)) {
+        for next in edges
+            .get(node)
+            .into_iter()
+            .flatten()
+            .filter(|next| core.contains(next))
+        {
             if next == start {
                 let mut cycle = vec![node];
-                while let Some(previous) = cycle.last().filter(|last| **last != start).and_then(|last| from.get(last)) {
+                while let Some(previous) = cycle
+                    .last()
+                    .filter(|last| **last != start)
+                    .and_then(|last| from.get(last))
+                {
                     cycle.push(previous);
                 }
                 cycle.reverse();
@@ -91,9 +121,15 @@ mod tests {
 
     #[test]
     fn a_cycle_starts_with_its_smallest_node() {
-        assert_eq!(cycle(&[("c", "a"), ("a", "b"), ("b", "c")]).as_deref(), Some("a -> b -> c -> a"));
+        assert_eq!(
+            cycle(&[("c", "a"), ("a", "b"), ("b", "c")]).as_deref(),
+            Some("a -> b -> c -> a")
+        );
         assert_eq!(cycle(&[("a", "a")]).as_deref(), Some("a -> a"));
-        assert_eq!(cycle(&[("a", "z"), ("z", "y"), ("y", "z"), ("y", "x")]).as_deref(), Some("y -> z -> y"));
+        assert_eq!(
+            cycle(&[("a", "z"), ("z", "y"), ("y", "z"), ("y", "x")]).as_deref(),
+            Some("y -> z -> y")
+        );
         assert_eq!(cycle(&[("a", "b"), ("b", "c"), ("a", "c")]), None);
         assert_eq!(cycle(&[]), None);
     }

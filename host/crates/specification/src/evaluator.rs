@@ -1,4 +1,5 @@
-//! A CUE session that knows the root package: nodes have addresses, and positions prefer the user's files to generated ones.
+//! A CUE session that knows the root package: nodes have addresses, and positions prefer the user's
+//! files to generated ones.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +22,11 @@ use crate::package::BUNDLE;
 const GENERATED: &str = "pravo.dev/";
 
 /// The position of something that is in no file.
-pub(crate) const NO_SPAN: Span = Span { file: FileId(u32::MAX), start: 0, end: 0 };
+pub(crate) const NO_SPAN: Span = Span {
+    file: FileId(u32::MAX),
+    start: 0,
+    end: 0,
+};
 
 pub(crate) struct RootEvaluator {
     pub(crate) session: Session,
@@ -35,14 +40,28 @@ pub(crate) struct RootEvaluator {
 struct Packages(BTreeMap<String, Package>);
 
 impl program::Loader for Packages {
-    fn package(&mut self, path: &str, _: &mut SourceMap) -> Result<program::LoadedPackage, Box<Diagnostic>> {
+    fn package(
+        &mut self,
+        path: &str,
+        _: &mut SourceMap,
+    ) -> Result<program::LoadedPackage, Box<Diagnostic>> {
         if let Some(package) = self.0.get(path) {
-            let canonical = path.split_once(':').map_or(path, |(path, _)| path).to_owned();
-            return Ok(program::LoadedPackage::Files { path: canonical, name: package.name.clone(), files: Arc::clone(&package.files) });
+            let canonical = path
+                .split_once(':')
+                .map_or(path, |(path, _)| path)
+                .to_owned();
+            return Ok(program::LoadedPackage::Files {
+                path: canonical,
+                name: package.name.clone(),
+                files: Arc::clone(&package.files),
+            });
         }
         match crate::package::native(path) {
             Some(standard) => Ok(program::LoadedPackage::Standard(standard)),
-            None => Err(Box::new(Diagnostic::error("cue.import", format!("there is no standard package {path:?}")))),
+            None => Err(Box::new(Diagnostic::error(
+                "cue.import",
+                format!("there is no standard package {path:?}"),
+            ))),
         }
     }
 
@@ -60,31 +79,66 @@ impl RootEvaluator {
         sources: &mut SourceMap,
         limits: &Limits,
     ) -> Result<Self, Vec<Diagnostic>> {
-        let generated = imported.iter().filter(|package| package.import_path.starts_with(GENERATED));
-        let generated = generated.flat_map(|package| package.files.iter()).map(|file| file.span.file).collect();
-        let bundles = imported.iter().find(|package| package.import_path == BUNDLE).and_then(|package| Some(package.files.first()?.span.file));
-        let mut packages = Packages(imported.into_iter().map(|package| (package.import_path.clone(), package)).collect());
+        let generated = imported
+            .iter()
+            .filter(|package| package.import_path.starts_with(GENERATED));
+        let generated = generated
+            .flat_map(|package| package.files.iter())
+            .map(|file| file.span.file)
+            .collect();
+        let bundles = imported
+            .iter()
+            .find(|package| package.import_path == BUNDLE)
+            .and_then(|package| Some(package.files.first()?.span.file));
+        let mut packages = Packages(
+            imported
+                .into_iter()
+                .map(|package| (package.import_path.clone(), package))
+                .collect(),
+        );
         let expressions = expression.as_slice();
-        let main = program::Main { path: &root.import_path, files: &root.files, expressions, ..program::Main::default() };
+        let main = program::Main {
+            path: &root.import_path,
+            files: &root.files,
+            expressions,
+            ..program::Main::default()
+        };
         let program = program::build_main(&main, &mut packages, sources);
         if program.diagnostics.iter().any(Diagnostic::is_error) {
             return Err(program.diagnostics);
         }
-        Ok(Self { session: Session::new(Arc::new(program), *limits), root_path: root.import_path.clone(), generated, bundles })
+        Ok(Self {
+            session: Session::new(Arc::new(program), *limits),
+            root_path: root.import_path.clone(),
+            generated,
+            bundles,
+        })
     }
 
-    /// Evaluates the given nodes and all previously requested ones as far as the answers allow. Fails only if a limit is
-    /// exceeded.
-    pub(crate) fn evaluate(&mut self, nodes: impl IntoIterator<Item = Node>, want: Want) -> Result<(), Vec<Diagnostic>> {
-        nodes.into_iter().for_each(|node| self.session.want(node, want));
+    /// Evaluates the given nodes and all previously requested ones as far as the answers allow.
+    /// Fails only if a limit is exceeded.
+    pub(crate) fn evaluate(
+        &mut self,
+        nodes: impl IntoIterator<Item = Node>,
+        want: Want,
+    ) -> Result<(), Vec<Diagnostic>> {
+        nodes
+            .into_iter()
+            .for_each(|node| self.session.want(node, want));
         self.run()
     }
 
     /// [`RootEvaluator::evaluate`] without further nodes.
     pub(crate) fn run(&mut self) -> Result<(), Vec<Diagnostic>> {
         self.session.run().map(drop).map_err(|limit| {
-            let help = "raise the limit with --eval-steps or --eval-memory, or make the specification smaller";
-            vec![Diagnostic::error("cue.limit", limit.to_string()).with_path(limit.path.clone()).with_help(help).at_known(limit.span)]
+            let help = "raise the limit with --eval-steps or --eval-memory, or make the \
+                        specification smaller";
+            vec![
+                Diagnostic::error("cue.limit", limit.to_string())
+                    .with_path(limit.path.clone())
+                    .with_help(help)
+                    .at_known(limit.span),
+            ]
         })
     }
 
@@ -95,7 +149,8 @@ impl RootEvaluator {
             LabelKind::Regular => Some(Segment::Field(self.session.label_name(label))),
             LabelKind::Index => Some(Segment::Index(u64::from(label.id()))),
             LabelKind::Hidden => {
-                let foreign = Some(self.session.label_package(label)).filter(|package| *package != self.root_path);
+                let foreign = Some(self.session.label_package(label))
+                    .filter(|package| *package != self.root_path);
                 Some(Segment::Hidden(self.session.label_name(label), foreign))
             }
             LabelKind::Definition | LabelKind::HiddenDefinition | LabelKind::Anonymous => None,
@@ -104,7 +159,12 @@ impl RootEvaluator {
 
     pub(crate) fn address(&self, node: Node) -> Option<Address> {
         let path: Vec<Node> = nodes::ancestors(&self.session, node).collect();
-        let segments: Option<Vec<Segment>> = path.iter().rev().skip(1).map(|node| self.segment(*node)).collect();
+        let segments: Option<Vec<Segment>> = path
+            .iter()
+            .rev()
+            .skip(1)
+            .map(|node| self.segment(*node))
+            .collect();
         Address::from_segments(&segments?).ok()
     }
 
@@ -115,7 +175,13 @@ impl RootEvaluator {
 
     /// The regular fields of a struct.
     pub(crate) fn fields(&self, node: Node) -> impl Iterator<Item = (String, Node)> {
-        self.children(node).filter_map(|(segment, child)| if let Segment::Field(name) = segment { Some((name, child)) } else { None })
+        self.children(node).filter_map(|(segment, child)| {
+            if let Segment::Field(name) = segment {
+                Some((name, child))
+            } else {
+                None
+            }
+        })
     }
 
     pub(crate) fn child(&self, node: Node, segment: &Segment) -> Option<Node> {
@@ -123,42 +189,73 @@ impl RootEvaluator {
             Segment::Field(name) => nodes::field(&self.session, node, name),
             Segment::Index(index) => {
                 // A label has room for fewer bits than an address.
-                let element = nodes::member(&self.session, node, Label::index(usize::try_from(*index).ok()?))?;
+                let element = nodes::member(
+                    &self.session,
+                    node,
+                    Label::index(usize::try_from(*index).ok()?),
+                )?;
                 Some(element).filter(|element| self.segment(*element).as_ref() == Some(segment))
             }
-            Segment::Hidden(..) => self.children(node).find(|(other, _)| other == segment).map(|(_, child)| child),
+            Segment::Hidden(..) => self
+                .children(node)
+                .find(|(other, _)| other == segment)
+                .map(|(_, child)| child),
         }
     }
 
     /// The position of a node's label, or that of the nearest ancestor that the user wrote.
     pub(crate) fn span(&self, node: Node) -> Option<Span> {
-        let label = |node| self.session.span(node).filter(|span| self.is_written(*span));
-        let written = |node| self.bundled(node).or_else(|| label(node)).or_else(|| self.written_conjunct(node));
-        nodes::ancestors(&self.session, node).find_map(written).or_else(|| self.session.span(node))
+        let label = |node| {
+            self.session
+                .span(node)
+                .filter(|span| self.is_written(*span))
+        };
+        let written = |node| {
+            self.bundled(node)
+                .or_else(|| label(node))
+                .or_else(|| self.written_conjunct(node))
+        };
+        nodes::ancestors(&self.session, node)
+            .find_map(written)
+            .or_else(|| self.session.span(node))
     }
 
     /// The position of a node's value.
     pub(crate) fn value_span(&self, node: Node) -> Option<Span> {
-        self.bundled(node).or_else(|| self.written_conjunct(node)).or_else(|| self.span(node))
+        self.bundled(node)
+            .or_else(|| self.written_conjunct(node))
+            .or_else(|| self.span(node))
     }
 
     /// The position in the YAML or the patch, if a bundle has passed the value on.
     fn bundled(&self, node: Node) -> Option<Span> {
-        self.bundle_positions()?.of(node).into_iter().find(|span| self.is_written(*span))
+        self.bundle_positions()?
+            .of(node)
+            .into_iter()
+            .find(|span| self.is_written(*span))
     }
 
     pub(crate) fn bundle_positions(&self) -> Option<Positions<'_>> {
-        Some(Positions { session: &self.session, package: self.bundles? })
+        Some(Positions {
+            session: &self.session,
+            package: self.bundles?,
+        })
     }
 
     /// The nodes along a path from the root, as far as they exist.
     pub(crate) fn nodes_along(&self, path: &[Segment]) -> Vec<Node> {
         let mut segments = path.iter();
-        std::iter::successors(Some(self.session.root()), |node| self.child(*node, segments.next()?)).collect()
+        std::iter::successors(Some(self.session.root()), |node| {
+            self.child(*node, segments.next()?)
+        })
+        .collect()
     }
 
     pub(crate) fn written_conjunct(&self, node: Node) -> Option<Span> {
-        self.session.spans(node).into_iter().find(|span| self.is_written(*span))
+        self.session
+            .spans(node)
+            .into_iter()
+            .find(|span| self.is_written(*span))
     }
 
     pub(crate) fn is_written(&self, span: Span) -> bool {
@@ -167,43 +264,74 @@ impl RootEvaluator {
 
     /// The errors at and below a node.
     pub(crate) fn errors(&self, node: Node) -> Vec<Diagnostic> {
-        let mut errors = self.session.error(node).map(|error| vec![error]).unwrap_or_else(|| match self.session.configured(node) {
-            Outcome::Bottom(errors) => errors,
-            _ => self.number_out_of_range(node).into_iter().collect(),
-        });
+        let mut errors = self
+            .session
+            .error(node)
+            .map(|error| vec![error])
+            .unwrap_or_else(|| match self.session.configured(node) {
+                Outcome::Bottom(errors) => errors,
+                _ => self.number_out_of_range(node).into_iter().collect(),
+            });
         // A conflict between two of the user's values is clearer without the schema's.
-        for error in errors.iter_mut().filter(|error| error.labels.iter().filter(|label| self.is_written(label.span)).count() > 1) {
+        for error in errors.iter_mut().filter(|error| {
+            error
+                .labels
+                .iter()
+                .filter(|label| self.is_written(label.span))
+                .count()
+                > 1
+        }) {
             error.labels.retain(|label| self.is_written(label.span));
         }
         errors
     }
 
-    /// The error for a number at or below a node that is valid in CUE, but too large for providers and the state.
+    /// The error for a number at or below a node that is valid in CUE, but too large for providers
+    /// and the state.
     pub(crate) fn number_out_of_range(&self, node: Node) -> Option<Diagnostic> {
-        Some(number_out_of_range(self.session.path(node), &self.session.tree(node).ok()?)?.at_known(self.span(node)))
+        Some(
+            number_out_of_range(self.session.path(node), &self.session.tree(node).ok()?)?
+                .at_known(self.span(node)),
+        )
     }
 
     /// What a question asks for, as in `pet.id`.
     pub(crate) fn describe_question(&self, question: QuestionId) -> String {
         match self.session.question(question) {
             Some(Question::Attribute { owner, path, .. }) => {
-                let owner = self.address(owner).map_or_else(|| self.session.path(owner), |address| address.to_string());
+                let owner = self
+                    .address(owner)
+                    .map_or_else(|| self.session.path(owner), |address| address.to_string());
                 qualified(owner, &path_from_cue(&self.session, &path))
             }
-            Some(Question::Call { template, .. }) => format!("{}.result", self.session.path(template)),
+            Some(Question::Call { template, .. }) => {
+                format!("{}.result", self.session.path(template))
+            }
             None => String::new(),
         }
     }
 
     /// The cause of an unknown value, as in `pet.id, which is known only after the apply`.
     pub(crate) fn describe_unknown(&self, questions: &[QuestionId]) -> String {
-        let mut names: Vec<String> = questions.iter().map(|question| self.describe_question(*question)).collect();
+        let mut names: Vec<String> = questions
+            .iter()
+            .map(|question| self.describe_question(*question))
+            .collect();
         names.sort();
         names.dedup();
-        let kind = |question: &QuestionId| HostKind::of(&self.session, nodes::question_owner(&self.session, *question)?);
+        let kind = |question: &QuestionId| {
+            HostKind::of(
+                &self.session,
+                nodes::question_owner(&self.session, *question)?,
+            )
+        };
         match names.join(", ") {
             _ if questions.is_empty() => "a value, which is known only after the apply".to_owned(),
-            names if questions.iter().all(|question| kind(question) == Some(HostKind::Body(Kind::Ephemeral))) => {
+            names
+                if questions
+                    .iter()
+                    .all(|question| kind(question) == Some(HostKind::Body(Kind::Ephemeral))) =>
+            {
                 format!("{names}, which is ephemeral and can differ in every run")
             }
             names => format!("{names}, which is known only after the apply"),

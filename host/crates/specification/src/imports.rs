@@ -39,11 +39,18 @@ impl Imports {
                 Err(more) => errors.extend(more),
             }
         }
-        if errors.is_empty() { Ok(imports) } else { Err(errors) }
+        if errors.is_empty() {
+            Ok(imports)
+        } else {
+            Err(errors)
+        }
     }
 
     /// The packages that were read, and the built-in ones that are imported.
-    pub(crate) fn with_builtins(self, sources: &mut SourceMap) -> Result<Vec<Package>, Vec<Diagnostic>> {
+    pub(crate) fn with_builtins(
+        self,
+        sources: &mut SourceMap,
+    ) -> Result<Vec<Package>, Vec<Diagnostic>> {
         let mut packages: Vec<Package> = self.packages.into_values().collect();
         for path in self.paths.keys() {
             if let Some(text) = builtin(without_qualifier(path)) {
@@ -59,29 +66,44 @@ pub(crate) fn without_qualifier(path: &str) -> &str {
     path.split_once(':').map_or(path, |(path, _)| path)
 }
 
-/// Loads a policy's imports, except for provider packages. The result always includes `pravo.dev/policy`.
-pub(crate) fn policy_imports(reader: &mut Reader, package: &Package) -> Result<Vec<Package>, Vec<Diagnostic>> {
+/// Loads a policy's imports, except for provider packages. The result always includes
+/// `pravo.dev/policy`.
+pub(crate) fn policy_imports(
+    reader: &mut Reader,
+    package: &Package,
+) -> Result<Vec<Package>, Vec<Diagnostic>> {
     let mut imports = Imports::read(reader, package)?;
     imports.paths.entry(POLICY.to_owned()).or_insert(NO_SPAN);
     imports.with_builtins(reader.sources_mut())
 }
 
-pub(crate) fn parse_generated(sources: &mut SourceMap, path: &str, text: String) -> Result<Package, Vec<Diagnostic>> {
+pub(crate) fn parse_generated(
+    sources: &mut SourceMap,
+    path: &str,
+    text: String,
+) -> Result<Package, Vec<Diagnostic>> {
     let id = sources.add(format!("{}.cue", without_qualifier(path)), text);
     let Parsed { file, diagnostics } = parse_file(sources, id, &ParseOptions::default());
     if diagnostics.iter().any(Diagnostic::is_error) {
         return Err(diagnostics);
     }
-    Ok(Package { import_path: path.to_owned(), name: package_name(without_qualifier(path)), files: vec![file].into() })
+    Ok(Package {
+        import_path: path.to_owned(),
+        name: package_name(without_qualifier(path)),
+        files: vec![file].into(),
+    })
 }
 
 /// Every import path of the files, with its position.
 pub(crate) fn imports_of(files: &[File]) -> Vec<(String, Span)> {
     let specs = files.iter().flat_map(File::imports);
-    specs.filter_map(|spec| Some((literals::decode(&spec.path.text)?, spec.path.span))).collect()
+    specs
+        .filter_map(|spec| Some((literals::decode(&spec.path.text)?, spec.path.span)))
+        .collect()
 }
 
-/// Whether the evaluator, pravo, a provider or a Terraform module supplies a package, so that it has no files.
+/// Whether the evaluator, pravo, a provider or a Terraform module supplies a package, so that it
+/// has no files.
 pub(crate) fn is_built_in(path: &str) -> bool {
     is_standard(path)
         || native(path).is_some()
@@ -90,8 +112,8 @@ pub(crate) fn is_built_in(path: &str) -> bool {
         || builtin(without_qualifier(path)).is_some()
 }
 
-/// Whether a package is built into the evaluator. Module paths have a dot in their first segment, and `tool` packages come from the
-/// reader.
+/// Whether a package is built into the evaluator. Module paths have a dot in their first segment,
+/// and `tool` packages come from the reader.
 fn is_standard(path: &str) -> bool {
     !path.split('/').next().unwrap_or(path).contains('.') && !path.starts_with("tool/")
 }

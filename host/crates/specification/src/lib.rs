@@ -1,7 +1,9 @@
-//! Interprets CUE as a pravo specification: settings, provider instances, resources, meta fields and dependencies.
+//! Interprets CUE as a pravo specification: settings, provider instances, resources, meta fields
+//! and dependencies.
 //!
-//! A [`Root`] parses the files ([`load`]) and adds the providers' generated packages ([`package`]). A `conversation` evaluates them and
-//! walks the resulting `nodes`. It copies each resource out as a `tree`, which `meta` and `schema` turn into a body for the engine.
+//! A [`Root`] parses the files ([`load`]) and adds the providers' generated packages ([`package`]).
+//! A `conversation` evaluates them and walks the resulting `nodes`. It copies each resource out as
+//! a `tree`, which `meta` and `schema` turn into a body for the engine.
 //!
 //! # Where to look
 //!

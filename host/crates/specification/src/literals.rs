@@ -11,8 +11,11 @@ pub(crate) fn span(expression: &Expression) -> Span {
 }
 
 fn not_literal(expression: &Expression, what: &str) -> Diagnostic {
-    let help = "it determines which provider package is imported, so write it without references, interpolation or operators";
-    Diagnostic::error("specification.literal", format!("{what} must be a literal")).at(span(expression), "").with_help(help)
+    let help = "it determines which provider package is imported, so write it without references, \
+                interpolation or operators";
+    Diagnostic::error("specification.literal", format!("{what} must be a literal"))
+        .at(span(expression), "")
+        .with_help(help)
 }
 
 /// Decodes a string literal.
@@ -34,11 +37,16 @@ pub(crate) fn name(label: &Label) -> Option<String> {
 
 /// The named fields among declarations, also those in embedded braces.
 pub(crate) fn fields(declarations: &[Declaration]) -> Vec<(String, &Expression)> {
-    let found = declarations.iter().flat_map(|declaration| match declaration {
-        Declaration::Field(field) => name(&field.label).map(|name| (name, &field.value)).into_iter().collect(),
-        Declaration::Embedding(embedding) => members(&embedding.value),
-        _ => Vec::new(),
-    });
+    let found = declarations
+        .iter()
+        .flat_map(|declaration| match declaration {
+            Declaration::Field(field) => name(&field.label)
+                .map(|name| (name, &field.value))
+                .into_iter()
+                .collect(),
+            Declaration::Embedding(embedding) => members(&embedding.value),
+            _ => Vec::new(),
+        });
     found.collect()
 }
 
@@ -52,9 +60,22 @@ pub(crate) fn members(expression: &Expression) -> Vec<(String, &Expression)> {
 
 /// Every value that is written at a path.
 pub(crate) fn lookup<'a>(declarations: &'a [Declaration], path: &[&str]) -> Vec<&'a Expression> {
-    let Some((last, above)) = path.split_last() else { return Vec::new() };
-    let candidates = if above.is_empty() { fields(declarations) } else { lookup(declarations, above).into_iter().flat_map(members).collect() };
-    candidates.into_iter().filter(|(name, _)| name == last).map(|(_, value)| value).collect()
+    let Some((last, above)) = path.split_last() else {
+        return Vec::new();
+    };
+    let candidates = if above.is_empty() {
+        fields(declarations)
+    } else {
+        lookup(declarations, above)
+            .into_iter()
+            .flat_map(members)
+            .collect()
+    };
+    candidates
+        .into_iter()
+        .filter(|(name, _)| name == last)
+        .map(|(_, value)| value)
+        .collect()
 }
 
 /// Reads a string literal.
@@ -63,18 +84,32 @@ pub(crate) fn lookup<'a>(declarations: &'a [Declaration], path: &[&str]) -> Vec<
 /// Fails if the expression is anything else.
 pub(crate) fn text(expression: &Expression) -> Result<String, Diagnostic> {
     match expression {
-        Expression::Literal(text) if text.kind == LiteralKind::String => {
-            decode(&text.text).ok_or_else(|| not_literal(expression, "$version and $source are strings, not bytes; each"))
-        }
+        Expression::Literal(text) if text.kind == LiteralKind::String => decode(&text.text)
+            .ok_or_else(|| {
+                not_literal(
+                    expression,
+                    "$version and $source are strings, not bytes; each",
+                )
+            }),
         Expression::Parenthesised(inner) => text(&inner.inner),
-        _ => Err(not_literal(expression, "$version and $source are strings; each")),
+        _ => Err(not_literal(
+            expression,
+            "$version and $source are strings; each",
+        )),
     }
 }
 
 /// Reads a `$read`.
 pub(crate) fn paths(expression: &Expression) -> Result<Vec<String>, Diagnostic> {
-    let paths = if let Expression::List(list) = expression { list.elements.iter().map(|path| text(path).ok()).collect() } else { None };
-    paths.ok_or_else(|| not_literal(expression, "$read is a list of paths; it").with_help("write it without references, interpolation or operators"))
+    let paths = if let Expression::List(list) = expression {
+        list.elements.iter().map(|path| text(path).ok()).collect()
+    } else {
+        None
+    };
+    paths.ok_or_else(|| {
+        not_literal(expression, "$read is a list of paths; it")
+            .with_help("write it without references, interpolation or operators")
+    })
 }
 
 /// Reads an `$allow`.
@@ -84,8 +119,12 @@ pub(crate) fn paths(expression: &Expression) -> Result<Vec<String>, Diagnostic> 
 pub(crate) fn allow(expression: &Expression) -> Result<InstanceAllow, Diagnostic> {
     let json = json(expression)?;
     InstanceAllow::parse(&json.to_string()).map_err(|error| {
-        let help = "$allow accepts fs: [{path: \"…\", access: \"read\" or \"write\"}], net: [\"host\"], reads: [\"POST /path\"], proxies: [\"host:port\"], env: [\"NAME\"], clock: true, random: true, gateway: true";
-        Diagnostic::error("specification.allow", error.to_string()).at(span(expression), "").with_help(help)
+        let help = "$allow accepts fs: [{path: \"…\", access: \"read\" or \"write\"}], net: \
+                    [\"host\"], reads: [\"POST /path\"], proxies: [\"host:port\"], env: \
+                    [\"NAME\"], clock: true, random: true, gateway: true";
+        Diagnostic::error("specification.allow", error.to_string())
+            .at(span(expression), "")
+            .with_help(help)
     })
 }
 
@@ -99,11 +138,18 @@ fn json(expression: &Expression) -> Result<serde_json::Value, Diagnostic> {
             LiteralKind::True => Ok(Value::Bool(true)),
             LiteralKind::False => Ok(Value::Bool(false)),
             LiteralKind::String => text(expression).map(Value::String),
-            LiteralKind::Integer | LiteralKind::Float => {
-                literal.text.parse::<u32>().map(Value::from).map_err(|_| not_literal(expression, "$allow accepts only plain integers; it"))
-            }
+            LiteralKind::Integer | LiteralKind::Float => literal
+                .text
+                .parse::<u32>()
+                .map(Value::from)
+                .map_err(|_| not_literal(expression, "$allow accepts only plain integers; it")),
         },
-        Expression::List(list) => list.elements.iter().map(json).collect::<Result<_, _>>().map(Value::Array),
+        Expression::List(list) => list
+            .elements
+            .iter()
+            .map(json)
+            .collect::<Result<_, _>>()
+            .map(Value::Array),
         Expression::Struct(inner) => {
             let mut fields = serde_json::Map::new();
             for declaration in &inner.declarations {
@@ -116,7 +162,9 @@ fn json(expression: &Expression) -> Result<serde_json::Value, Diagnostic> {
                 let value = json(&field.value)?;
                 if fields.insert(name.clone(), value).is_some() {
                     let summary = format!("$allow lists {name} twice");
-                    return Err(Diagnostic::error("specification.allow", summary).at(field.span, "").with_help("write each capability once"));
+                    return Err(Diagnostic::error("specification.allow", summary)
+                        .at(field.span, "")
+                        .with_help("write each capability once"));
                 }
             }
             Ok(Value::Object(fields))

@@ -15,7 +15,8 @@ use crate::tree::{Data, Field, Tree};
 /// The most addresses in a `$from`. Every resource of a group gets a copy of each.
 const MAXIMUM_MOVES: usize = 100;
 
-/// Reads the meta fields of the struct at `address`. An invalid field adds to `errors` and counts as unset.
+/// Reads the meta fields of the struct at `address`. An invalid field adds to `errors` and counts
+/// as unset.
 pub(crate) struct MetaReader<'a> {
     pub(crate) evaluator: &'a RootEvaluator,
     pub(crate) address: &'a Address,
@@ -33,11 +34,23 @@ impl MetaReader<'_> {
             }
             match (name.as_str(), &tree.data, &schema.identity_schema) {
                 ("$from", ..) => moves = self.moves(&path, tree),
-                ("$import", Data::Struct(_), Some(identity)) => meta.import_identity = self.identity(&path, tree, &identity.block),
+                ("$import", Data::Struct(_), Some(identity)) => {
+                    meta.import_identity = self.identity(&path, tree, &identity.block)
+                }
                 ("$import", ..) => meta.import = self.string(&path, tree),
-                ("$lifecycle", Data::Struct(fields), _) => self.lifecycle(&path, fields, &schema.block, &mut meta),
-                ("$lifecycle", ..) => self.error(&path, tree.node, format!("$lifecycle must be a struct, not a {}", tree.kind())),
-                _ => self.error(&path, tree.node, format!("{name} is not a valid meta field here")),
+                ("$lifecycle", Data::Struct(fields), _) => {
+                    self.lifecycle(&path, fields, &schema.block, &mut meta)
+                }
+                ("$lifecycle", ..) => self.error(
+                    &path,
+                    tree.node,
+                    format!("$lifecycle must be a struct, not a {}", tree.kind()),
+                ),
+                _ => self.error(
+                    &path,
+                    tree.node,
+                    format!("{name} is not a valid meta field here"),
+                ),
             }
         }
         (meta, moves)
@@ -46,14 +59,26 @@ impl MetaReader<'_> {
     /// Reads `$from`, the only meta field of a group.
     pub(crate) fn group(&mut self, from: &Tree) -> Vec<Move> {
         let path = Path::attribute("$from");
-        let moves = if self.check_known(&path, from) { self.moves(&path, from) } else { Vec::new() };
-        moves.into_iter().map(|moved| Move { group: true, ..moved }).collect()
+        let moves = if self.check_known(&path, from) {
+            self.moves(&path, from)
+        } else {
+            Vec::new()
+        };
+        moves
+            .into_iter()
+            .map(|moved| Move {
+                group: true,
+                ..moved
+            })
+            .collect()
     }
 
     /// Reads the `$lifecycle` of a Terraform module.
     pub(crate) fn data_refresh(&mut self, lifecycle: &Tree) -> Option<RefreshAge> {
         let path = Path::attribute("$lifecycle");
-        let fields = self.check_known(&path, lifecycle).then(|| lifecycle.clone().into_fields())?;
+        let fields = self
+            .check_known(&path, lifecycle)
+            .then(|| lifecycle.clone().into_fields())?;
         let (name, age) = fields.into_iter().find(|(name, _)| name == DATA_REFRESH)?;
         self.refresh(&path.then(PathStep::Attribute(name)), &age)
     }
@@ -63,52 +88,102 @@ impl MetaReader<'_> {
     }
 
     fn error_with_help(&mut self, path: &Path, node: Node, summary: String, help: String) {
-        let error = Diagnostic::error("specification.meta", format!("{}: {summary}", self.address)).with_help(help);
-        self.errors.push(error.with_path(qualified(self.address, path)).at_known(self.evaluator.value_span(node)));
+        let error = Diagnostic::error("specification.meta", format!("{}: {summary}", self.address))
+            .with_help(help);
+        self.errors.push(
+            error
+                .with_path(qualified(self.address, path))
+                .at_known(self.evaluator.value_span(node)),
+        );
     }
 
     fn check_known(&mut self, path: &Path, tree: &Tree) -> bool {
-        let Some((below, node)) = tree.find(Tree::is_unknown) else { return true };
-        let (path, session) = (Path([path.steps(), below.steps()].concat()), &self.evaluator.session);
+        let Some((below, node)) = tree.find(Tree::is_unknown) else {
+            return true;
+        };
+        let (path, session) = (
+            Path([path.steps(), below.steps()].concat()),
+            &self.evaluator.session,
+        );
         let trace = session.trace(node);
-        let cause = self.evaluator.describe_unknown(&[session.questions(trace.asks), session.questions(trace.guards)].concat());
-        self.error(&path, node, format!("{path} must be known when planning, but it depends on {cause}"));
+        let cause = self.evaluator.describe_unknown(
+            &[
+                session.questions(trace.asks),
+                session.questions(trace.guards),
+            ]
+            .concat(),
+        );
+        self.error(
+            &path,
+            node,
+            format!("{path} must be known when planning, but it depends on {cause}"),
+        );
         false
     }
 
     /// Reports a value of the wrong kind. Null means unset.
     fn mistyped<T: Default>(&mut self, path: &Path, tree: &Tree, expected: &str) -> T {
         if !tree.is_null() {
-            self.error(path, tree.node, format!("{path} must be {expected}, not a {}", tree.kind()));
+            self.error(
+                path,
+                tree.node,
+                format!("{path} must be {expected}, not a {}", tree.kind()),
+            );
         }
         T::default()
     }
 
     fn string(&mut self, path: &Path, tree: &Tree) -> Option<String> {
-        if let Data::String(text) = &tree.data { Some(text.clone()) } else { self.mistyped(path, tree, "a string") }
+        if let Data::String(text) = &tree.data {
+            Some(text.clone())
+        } else {
+            self.mistyped(path, tree, "a string")
+        }
     }
 
     fn bool(&mut self, path: &Path, tree: &Tree) -> bool {
-        if let Data::Bool(value) = tree.data { value } else { self.mistyped(path, tree, "true or false") }
+        if let Data::Bool(value) = tree.data {
+            value
+        } else {
+            self.mistyped(path, tree, "true or false")
+        }
     }
 
     fn moves(&mut self, path: &Path, tree: &Tree) -> Vec<Move> {
         match &tree.data {
             Data::String(_) => Vec::from_iter(self.moved(path, tree)),
             Data::List(addresses) if addresses.len() > MAXIMUM_MOVES => {
-                let help = "remove the addresses whose moves have been applied everywhere".to_owned();
-                self.error_with_help(path, tree.node, format!("$from has more than {MAXIMUM_MOVES} addresses"), help);
+                let help =
+                    "remove the addresses whose moves have been applied everywhere".to_owned();
+                self.error_with_help(
+                    path,
+                    tree.node,
+                    format!("$from has more than {MAXIMUM_MOVES} addresses"),
+                    help,
+                );
                 Vec::new()
             }
-            Data::List(addresses) => addresses.iter().filter_map(|address| self.moved(path, address)).collect(),
+            Data::List(addresses) => addresses
+                .iter()
+                .filter_map(|address| self.moved(path, address))
+                .collect(),
             _ => self.mistyped(path, tree, "a string or a list of strings"),
         }
     }
 
     fn moved(&mut self, path: &Path, tree: &Tree) -> Option<Move> {
         let problem = match self.string(path, tree)?.parse::<Address>() {
-            Ok(from) if from == *self.address => "$from is the same as the current address; set it to the previous address".to_owned(),
-            Ok(from) => return Some(Move { from, group: false, instance: None, span: self.evaluator.value_span(tree.node).unwrap_or(NO_SPAN) }),
+            Ok(from) if from == *self.address => "$from is the same as the current address; set \
+                                                  it to the previous address"
+                .to_owned(),
+            Ok(from) => {
+                return Some(Move {
+                    from,
+                    group: false,
+                    instance: None,
+                    span: self.evaluator.value_span(tree.node).unwrap_or(NO_SPAN),
+                });
+            }
             Err(error) => format!("$from: {error}"),
         };
         self.error(path, tree.node, problem);
@@ -116,22 +191,32 @@ impl MetaReader<'_> {
     }
 
     fn identity(&mut self, path: &Path, tree: &Tree, block: &Block) -> Option<Value> {
-        let (path, node, problem) = match typing::config(block, tree.clone().into_fields()) {
-            Ok(identity) => match block.attributes.iter().find(|(name, attribute)| attribute.required && identity.attribute(name).is_null()) {
-                Some((name, _)) => (path.clone(), tree.node, format!("needs {name}")),
-                None => return Some(identity),
-            },
-            Err(mismatches) => {
-                let first = mismatches.first()?;
-                (Path([path.steps(), first.path.steps()].concat()), first.node, format!("expects {}, found {}", first.expected, first.found))
-            }
-        };
+        let (path, node, problem) =
+            match typing::config(block, tree.clone().into_fields()) {
+                Ok(identity) => match block.attributes.iter().find(|(name, attribute)| {
+                    attribute.required && identity.attribute(name).is_null()
+                }) {
+                    Some((name, _)) => (path.clone(), tree.node, format!("needs {name}")),
+                    None => return Some(identity),
+                },
+                Err(mismatches) => {
+                    let first = mismatches.first()?;
+                    (
+                        Path([path.steps(), first.path.steps()].concat()),
+                        first.node,
+                        format!("expects {}, found {}", first.expected, first.found),
+                    )
+                }
+            };
         let names: Vec<&str> = block.attributes.keys().map(|name| name.as_str()).collect();
         self.error_with_help(
             &path,
             node,
             format!("$import: the identity {problem}"),
-            format!("the identity attributes of this type are {}", names.join(", ")),
+            format!(
+                "the identity attributes of this type are {}",
+                names.join(", ")
+            ),
         );
         None
     }
@@ -145,28 +230,68 @@ impl MetaReader<'_> {
                 "ignore_changes" => meta.ignore_changes = self.ignore_changes(&path, tree, block),
                 "refresh" => meta.refresh = self.refresh(&path, tree),
                 name => {
-                    let help = suggestion(name, ["create_before_destroy", "prevent_destroy", "ignore_changes", "refresh"]);
-                    self.error_with_help(&path, tree.node, format!("$lifecycle has no field {name:?}"), help);
+                    let help = suggestion(
+                        name,
+                        [
+                            "create_before_destroy",
+                            "prevent_destroy",
+                            "ignore_changes",
+                            "refresh",
+                        ],
+                    );
+                    self.error_with_help(
+                        &path,
+                        tree.node,
+                        format!("$lifecycle has no field {name:?}"),
+                        help,
+                    );
                 }
             }
         }
     }
 
     fn refresh(&mut self, path: &Path, tree: &Tree) -> Option<RefreshAge> {
-        self.string(path, tree)?.parse().map_err(|error| self.error(path, tree.node, format!("{path}: {error}"))).ok()
+        self.string(path, tree)?
+            .parse()
+            .map_err(|error| self.error(path, tree.node, format!("{path}: {error}")))
+            .ok()
     }
 
     fn ignore_changes(&mut self, path: &Path, tree: &Tree, block: &Block) -> IgnoreChanges {
-        let Data::List(elements) = &tree.data else { return self.mistyped(path, tree, "a list of attribute names") };
-        let members = || block.attributes.keys().chain(block.blocks.keys()).map(|name| name.as_str());
+        let Data::List(elements) = &tree.data else {
+            return self.mistyped(path, tree, "a list of attribute names");
+        };
+        let members = || {
+            block
+                .attributes
+                .keys()
+                .chain(block.blocks.keys())
+                .map(|name| name.as_str())
+        };
         let mut names = Vec::new();
         for (index, element) in (0..).zip(elements) {
             let at = path.then(PathStep::Index(index));
-            let Some(name) = self.string(&at, element) else { continue };
+            let Some(name) = self.string(&at, element) else {
+                continue;
+            };
             if name == "*" && elements.len() > 1 {
-                self.error(&at, element.node, format!("{path}: \"*\" matches every attribute, so it must be the only element"));
-            } else if name != "*" && members().all(|member| member != name) && !is_path(block, &name) {
-                self.error_with_help(&at, element.node, format!("{path}: there is no attribute {name:?}"), suggestion(&name, members()));
+                self.error(
+                    &at,
+                    element.node,
+                    format!(
+                        "{path}: \"*\" matches every attribute, so it must be the only element"
+                    ),
+                );
+            } else if name != "*"
+                && members().all(|member| member != name)
+                && !is_path(block, &name)
+            {
+                self.error_with_help(
+                    &at,
+                    element.node,
+                    format!("{path}: there is no attribute {name:?}"),
+                    suggestion(&name, members()),
+                );
             }
             names.push(name);
         }
@@ -180,18 +305,22 @@ impl MetaReader<'_> {
     }
 }
 
-/// Whether a string is a valid CUE path into a type. Set elements cannot be addressed, and selecting a field of a list selects it
-/// in each element.
+/// Whether a string is a valid CUE path into a type. Set elements cannot be addressed, and
+/// selecting a field of a list selects it in each element.
 fn is_path(block: &Block, text: &str) -> bool {
     fn leads_into(kind: &Type, path: &[Segment]) -> bool {
         match (kind, path) {
             (_, []) | (Type::Dynamic, _) => true,
-            (Type::Object(kinds), [Segment::Field(name), rest @ ..]) => kinds.get(name.as_str()).is_some_and(|kind| leads_into(kind, rest)),
-            (Type::Map(kind), [Segment::Field(_), rest @ ..]) | (Type::List(kind), [Segment::Index(_), rest @ ..] | rest) => leads_into(kind, rest),
+            (Type::Object(kinds), [Segment::Field(name), rest @ ..]) => kinds
+                .get(name.as_str())
+                .is_some_and(|kind| leads_into(kind, rest)),
+            (Type::Map(kind), [Segment::Field(_), rest @ ..])
+            | (Type::List(kind), [Segment::Index(_), rest @ ..] | rest) => leads_into(kind, rest),
             _ => false,
         }
     }
-    text.parse::<Address>().is_ok_and(|path| leads_into(&block.value_type(), &path.segments()))
+    text.parse::<Address>()
+        .is_ok_and(|path| leads_into(&block.value_type(), &path.segments()))
 }
 
 #[cfg(test)]
@@ -201,50 +330,131 @@ mod tests {
 
     fn read(text: &str) -> Result<Meta, Vec<String>> {
         let (evaluator, tree) = fixtures::tree(text);
-        let (schema, mut errors) = (ResourceSchema { block: fixtures::block(&["content string ?"]), ..Default::default() }, Vec::new());
-        let (meta, moves) =
-            MetaReader { evaluator: &evaluator, address: &"note".parse().unwrap(), errors: &mut errors }.body(&schema, &tree.into_fields());
+        let (schema, mut errors) = (
+            ResourceSchema {
+                block: fixtures::block(&["content string ?"]),
+                ..Default::default()
+            },
+            Vec::new(),
+        );
+        let (meta, moves) = MetaReader {
+            evaluator: &evaluator,
+            address: &"note".parse().unwrap(),
+            errors: &mut errors,
+        }
+        .body(&schema, &tree.into_fields());
         if errors.is_empty() {
-            Ok(Meta { from: moves.last().cloned(), ..meta })
+            Ok(Meta {
+                from: moves.last().cloned(),
+                ..meta
+            })
         } else {
-            Err(errors.iter().map(|error| format!("{}; {}", error.summary, error.help)).collect())
+            Err(errors
+                .iter()
+                .map(|error| format!("{}; {}", error.summary, error.help))
+                .collect())
         }
     }
 
     #[test]
     fn meta_fields_are_read() {
-        assert!(read("$lifecycle: create_before_destroy: true").unwrap().create_before_destroy);
-        assert!(read("$lifecycle: prevent_destroy: true").unwrap().prevent_destroy);
-        assert_eq!(read(r#"$lifecycle: refresh: "15m""#).unwrap().refresh, Some("15m".parse().unwrap()));
-        assert_eq!(read(r#"$lifecycle: ignore_changes: ["*"]"#).unwrap().ignore_changes, IgnoreChanges::All);
-        let names = read(r#"$lifecycle: ignore_changes: ["content", "content"]"#).unwrap().ignore_changes;
+        assert!(
+            read("$lifecycle: create_before_destroy: true")
+                .unwrap()
+                .create_before_destroy
+        );
+        assert!(
+            read("$lifecycle: prevent_destroy: true")
+                .unwrap()
+                .prevent_destroy
+        );
+        assert_eq!(
+            read(r#"$lifecycle: refresh: "15m""#).unwrap().refresh,
+            Some("15m".parse().unwrap())
+        );
+        assert_eq!(
+            read(r#"$lifecycle: ignore_changes: ["*"]"#)
+                .unwrap()
+                .ignore_changes,
+            IgnoreChanges::All
+        );
+        let names = read(r#"$lifecycle: ignore_changes: ["content", "content"]"#)
+            .unwrap()
+            .ignore_changes;
         assert_eq!(names, IgnoreChanges::Names(vec!["content".into()]));
-        assert_eq!(read(r#"$from: "old.note""#).unwrap().from.unwrap().from.as_str(), "old.note");
+        assert_eq!(
+            read(r#"$from: "old.note""#)
+                .unwrap()
+                .from
+                .unwrap()
+                .from
+                .as_str(),
+            "old.note"
+        );
         let (evaluator, from) = fixtures::tree(r#""old""#);
-        assert!(MetaReader { evaluator: &evaluator, address: &"new".parse().unwrap(), errors: &mut Vec::new() }.group(&from)[0].group);
+        assert!(
+            MetaReader {
+                evaluator: &evaluator,
+                address: &"new".parse().unwrap(),
+                errors: &mut Vec::new()
+            }
+            .group(&from)[0]
+                .group
+        );
     }
 
     #[test]
     fn what_is_wrong_is_named() {
         let cases = [
-            (r#"$lifecycle: refresh: "15 minutes""#, r#"note: $lifecycle.refresh: "15 minutes" is not a refresh age"#),
-            ("$lifecycle: refresh: pet.id", "note: $lifecycle.refresh must be known when planning, but it depends on pet.id, which"),
-            ("$lifecycle: ignore_changes: [null, pet.id, pet.id]", "note: $lifecycle.ignore_changes[1] must be known"),
+            (
+                r#"$lifecycle: refresh: "15 minutes""#,
+                r#"note: $lifecycle.refresh: "15 minutes" is not a refresh age"#,
+            ),
+            (
+                "$lifecycle: refresh: pet.id",
+                "note: $lifecycle.refresh must be known when planning, but it depends on pet.id, \
+                 which",
+            ),
+            (
+                "$lifecycle: ignore_changes: [null, pet.id, pet.id]",
+                "note: $lifecycle.ignore_changes[1] must be known",
+            ),
             (
                 r#"$lifecycle: ignore_changes: ["conten"]"#,
                 r#"note: $lifecycle.ignore_changes: there is no attribute "conten"; did you mean "content"?"#,
             ),
-            (r#"$lifecycle: ignore_changes: ["*", "content"]"#, r#"note: $lifecycle.ignore_changes: "*" matches every attribute"#),
-            ("$lifecycle: ignore_change: []", r#"note: $lifecycle has no field "ignore_change"; did you mean "ignore_changes"?"#),
-            (r#"$lifecycle: prevent_destroy: "yes""#, "note: $lifecycle.prevent_destroy must be true or false, not a string"),
+            (
+                r#"$lifecycle: ignore_changes: ["*", "content"]"#,
+                r#"note: $lifecycle.ignore_changes: "*" matches every attribute"#,
+            ),
+            (
+                "$lifecycle: ignore_change: []",
+                r#"note: $lifecycle has no field "ignore_change"; did you mean "ignore_changes"?"#,
+            ),
+            (
+                r#"$lifecycle: prevent_destroy: "yes""#,
+                "note: $lifecycle.prevent_destroy must be true or false, not a string",
+            ),
             (r#"$from: "a-b""#, r#"note: $from: "a-b" is not an address"#),
-            (r#"$from: ["old", "note"]"#, "note: $from is the same as the current address"),
-            ("$from: 1", "note: $from must be a string or a list of strings"),
-            (r#"$from: "note""#, "note: $from is the same as the current address"),
+            (
+                r#"$from: ["old", "note"]"#,
+                "note: $from is the same as the current address",
+            ),
+            (
+                "$from: 1",
+                "note: $from must be a string or a list of strings",
+            ),
+            (
+                r#"$from: "note""#,
+                "note: $from is the same as the current address",
+            ),
         ];
         for (text, expected) in cases {
             let errors = read(text).unwrap_err();
-            assert!(errors.len() == 1 && errors[0].starts_with(expected), "{errors:?}");
+            assert!(
+                errors.len() == 1 && errors[0].starts_with(expected),
+                "{errors:?}"
+            );
         }
     }
 }

@@ -1,11 +1,13 @@
-//! Queries on the nodes of a CUE session: relatives, progress, and the references that a value came through.
+//! Queries on the nodes of a CUE session: relatives, progress, and the references that a value came
+//! through.
 
 use pravo_cue::program::Presence;
 use pravo_cue::session::{Choice, Origin, Outcome, Question, Session, Shape};
 use pravo_cue::{Label, LabelKind, Node, QuestionId, Set};
 use pravo_model::specification::Kind;
 
-/// The argument of the `@host` attribute, which generated packages put on structs whose unset fields pravo supplies.
+/// The argument of the `@host` attribute, which generated packages put on structs whose unset
+/// fields pravo supplies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HostKind {
     Provider,
@@ -13,7 +15,8 @@ pub(crate) enum HostKind {
     Function,
     /// A Terraform module, or the project.
     Module,
-    /// In a policy, a value that is known only after the apply. In a destroy, a value that another root no longer publishes.
+    /// In a policy, a value that is known only after the apply. In a destroy, a value that another
+    /// root no longer publishes.
     Unknown,
 }
 
@@ -45,7 +48,9 @@ impl Readiness {
             (Some(Outcome::Waiting(questions)), _) => Self::Waiting(questions),
             (Some(Outcome::Bottom(_)), _) => Self::Failed { is_final: true },
             (_, Shape::Waiting) => Self::Waiting(session.waits_for(owner)),
-            (_, Shape::Bottom) => Self::Failed { is_final: is_final_error(session, owner) },
+            (_, Shape::Bottom) => Self::Failed {
+                is_final: is_final_error(session, owner),
+            },
             _ => Self::Ready,
         }
     }
@@ -53,7 +58,8 @@ impl Readiness {
 
 /// Whether a node is an error, and not merely incomplete.
 pub(crate) fn is_final_error(session: &Session, node: Node) -> bool {
-    session.shape(node) == Shape::Bottom && session.error_code(node).is_none_or(|code| code.is_final())
+    session.shape(node) == Shape::Bottom
+        && session.error_code(node).is_none_or(|code| code.is_final())
 }
 
 /// The struct whose attribute a question asks for.
@@ -75,7 +81,10 @@ pub(crate) fn is_within(session: &Session, node: Node, ancestor: Node) -> bool {
 
 /// The labels that lead from an ancestor down to a node.
 pub(crate) fn relative_path(session: &Session, ancestor: Node, node: Node) -> Vec<Label> {
-    let mut labels: Vec<Label> = ancestors(session, node).take_while(|node| *node != ancestor).map(|node| session.label(node)).collect();
+    let mut labels: Vec<Label> = ancestors(session, node)
+        .take_while(|node| *node != ancestor)
+        .map(|node| session.label(node))
+        .collect();
     labels.reverse();
     labels
 }
@@ -88,7 +97,8 @@ pub(crate) fn resolve_default(session: &Session, node: Node) -> Node {
     }
 }
 
-/// Whether a node, or anything in it, has a comprehension or a computed label that depends on an unknown value.
+/// Whether a node, or anything in it, has a comprehension or a computed label that depends on an
+/// unknown value.
 pub(crate) fn has_unknown_members(session: &Session, node: Node) -> bool {
     let (mut open, mut seen) = (vec![node], Set::default());
     while let Some(node) = open.pop() {
@@ -101,12 +111,21 @@ pub(crate) fn has_unknown_members(session: &Session, node: Node) -> bool {
 }
 
 /// The elements or fields that exist so far, definitions included.
-pub(crate) fn members(session: &Session, node: Node) -> impl DoubleEndedIterator<Item = Node> + use<> {
-    session.arcs(resolve_default(session, node)).into_iter().filter(|arc| arc.presence == Presence::Member).map(|arc| arc.node)
+pub(crate) fn members(
+    session: &Session,
+    node: Node,
+) -> impl DoubleEndedIterator<Item = Node> + use<> {
+    session
+        .arcs(resolve_default(session, node))
+        .into_iter()
+        .filter(|arc| arc.presence == Presence::Member)
+        .map(|arc| arc.node)
 }
 
 pub(crate) fn member(session: &Session, node: Node, label: Label) -> Option<Node> {
-    session.field(resolve_default(session, node), label).filter(|_| label.kind() != LabelKind::Anonymous)
+    session
+        .field(resolve_default(session, node), label)
+        .filter(|_| label.kind() != LabelKind::Anonymous)
 }
 
 /// A regular field.
@@ -123,8 +142,16 @@ pub(crate) fn origins(session: &Session, node: Node) -> Vec<Origin> {
         if !session.is_binding(next.target) || session.is_template(next.target) {
             found.push(next);
         } else if seen.insert(next.target) {
-            let inner = session.origins(next.target).into_iter().chain(inherited_origins(session, next.target)).rev();
-            stack.extend(inner.map(|inner| Origin { target: inner.target, bare: inner.bare && next.bare, at: next.at }));
+            let inner = session
+                .origins(next.target)
+                .into_iter()
+                .chain(inherited_origins(session, next.target))
+                .rev();
+            stack.extend(inner.map(|inner| Origin {
+                target: inner.target,
+                bare: inner.bare && next.bare,
+                at: next.at,
+            }));
         }
     }
     found
@@ -132,17 +159,31 @@ pub(crate) fn origins(session: &Session, node: Node) -> Vec<Origin> {
 
 /// The [`origins`] that are not templates.
 pub(crate) fn walked_origins(session: &Session, node: Node) -> impl Iterator<Item = Origin> {
-    origins(session, node).into_iter().filter(|origin| !session.is_template(origin.target))
+    origins(session, node)
+        .into_iter()
+        .filter(|origin| !session.is_template(origin.target))
 }
 
-/// The origins that a field of a `let` or an operand has through its ancestors: `(web & {…}).page` comes from `web.page`.
+/// The origins that a field of a `let` or an operand has through its ancestors: `(web & {…}).page`
+/// comes from `web.page`.
 fn inherited_origins(session: &Session, node: Node) -> Vec<Origin> {
     let mut found = Vec::new();
-    for ancestor in ancestors(session, node).skip(1).take_while(|ancestor| session.is_binding(*ancestor)) {
+    for ancestor in ancestors(session, node)
+        .skip(1)
+        .take_while(|ancestor| session.is_binding(*ancestor))
+    {
         let path = relative_path(session, ancestor, node);
         for origin in session.origins(ancestor) {
-            let child = |node, label: &Label| session.unordered_arcs(node).find(|arc| arc.label == *label).map(|arc| arc.node);
-            let target = path.iter().try_fold(origin.target, child).filter(|target| !session.is_binding(*target) && !session.is_template(*target));
+            let child = |node, label: &Label| {
+                session
+                    .unordered_arcs(node)
+                    .find(|arc| arc.label == *label)
+                    .map(|arc| arc.node)
+            };
+            let target = path
+                .iter()
+                .try_fold(origin.target, child)
+                .filter(|target| !session.is_binding(*target) && !session.is_template(*target));
             found.extend(target.map(|target| Origin { target, ..origin }));
         }
     }
@@ -163,7 +204,9 @@ impl Relation {
         let mut origins = walked_origins(session, node).filter(|origin| origin.target != node);
         match origins.next() {
             None => Self::Original,
-            Some(first) if first.bare && origins.all(|origin| origin.bare) => Self::Alias(first.target),
+            Some(first) if first.bare && origins.all(|origin| origin.bare) => {
+                Self::Alias(first.target)
+            }
             Some(first) => Self::Copy(first),
         }
     }

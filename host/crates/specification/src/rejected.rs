@@ -13,6 +13,9 @@ pub struct Rejected {
 
 impl From<Diagnostic> for Rejected {
     fn from(diagnostic: Diagnostic) -> Self {
-        Self { diagnostics: vec![diagnostic], sources: SourceMap::new() }
+        Self {
+            diagnostics: vec![diagnostic],
+            sources: SourceMap::new(),
+        }
     }
 }

@@ -1,13 +1,15 @@
 //! Which provider packages a root needs, read from the syntax before anything is evaluated.
 //!
-//! `$version`, `$source` and `$allow` determine which package is imported, so they cannot depend on its content. They must be
-//! literals in a struct that is unified with `PACKAGE.#Provider`, either in the same expression or under the same path. This
-//! module does not resolve versions or approve capabilities (the registry does), and does not check whether an instance ends up
-//! existing.
+//! `$version`, `$source` and `$allow` determine which package is imported, so they cannot depend on
+//! its content. They must be literals in a struct that is unified with `PACKAGE.#Provider`, either
+//! in the same expression or under the same path. This module does not resolve versions or approve
+//! capabilities (the registry does), and does not check whether an instance ends up existing.
 
 use std::collections::BTreeMap;
 
-use pravo_cue::syntax::ast::{BinaryOperator, Comprehension, Declaration, Expression, Field, File, Label, SelectorName};
+use pravo_cue::syntax::ast::{
+    BinaryOperator, Comprehension, Declaration, Expression, Field, File, Label, SelectorName,
+};
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::capability::{Allow, InstanceAllow};
 
@@ -45,13 +47,16 @@ pub struct ProviderRequirement {
 pub(crate) struct Requirements {
     /// Sorted by package.
     pub(crate) packages: Vec<ProviderRequirement>,
-    /// What the instances of each package ask for, with `gateway`, which [`ProviderRequirement`] has no place for.
+    /// What the instances of each package ask for, with `gateway`, which [`ProviderRequirement`]
+    /// has no place for.
     allows: BTreeMap<String, Vec<InstanceAllow>>,
 }
 
 impl Requirements {
     pub(crate) fn of(&self, package: &str) -> Option<&ProviderRequirement> {
-        self.packages.iter().find(|requirement| requirement.package == package)
+        self.packages
+            .iter()
+            .find(|requirement| requirement.package == package)
     }
 
     pub(crate) fn allows(&self, package: &str) -> &[InstanceAllow] {
@@ -59,47 +64,102 @@ impl Requirements {
     }
 
     /// The requirement for a package, which is added if it is new.
-    #[expect(clippy::indexing_slicing, reason = "the entry was found or inserted at that index")]
+    #[expect(
+        clippy::indexing_slicing,
+        reason = "the entry was found or inserted at that index"
+    )]
     pub(crate) fn entry(&mut self, package: &str) -> &mut ProviderRequirement {
-        let index = self.packages.binary_search_by(|requirement| requirement.package.as_str().cmp(package)).unwrap_or_else(|index| {
-            self.packages.insert(index, ProviderRequirement { package: package.to_owned(), ..ProviderRequirement::default() });
-            index
-        });
+        let index = self
+            .packages
+            .binary_search_by(|requirement| requirement.package.as_str().cmp(package))
+            .unwrap_or_else(|index| {
+                self.packages.insert(
+                    index,
+                    ProviderRequirement {
+                        package: package.to_owned(),
+                        ..ProviderRequirement::default()
+                    },
+                );
+                index
+            });
         &mut self.packages[index]
     }
 
     /// Adds an instance to which all of these `$allow` fields apply.
     pub(crate) fn add_instance(&mut self, package: &str, allows: &[Written<InstanceAllow>]) {
-        self.add_conditional_instance(package, allows.iter().map(|allow| (allow.clone(), true)).collect());
+        self.add_conditional_instance(
+            package,
+            allows.iter().map(|allow| (allow.clone(), true)).collect(),
+        );
     }
 
-    fn add_conditional_instance(&mut self, package: &str, allows: Vec<(Written<InstanceAllow>, bool)>) {
-        self.entry(package).allows.extend(allows.iter().map(|(allow, _)| Written { value: allow.value.capabilities.clone(), span: allow.span }));
-        let written: Vec<_> = allows.into_iter().map(|(allow, always_applies)| (allow.value, always_applies)).collect();
-        self.allows.entry(package.to_owned()).or_default().extend(of_instance(&written));
+    fn add_conditional_instance(
+        &mut self,
+        package: &str,
+        allows: Vec<(Written<InstanceAllow>, bool)>,
+    ) {
+        self.entry(package)
+            .allows
+            .extend(allows.iter().map(|(allow, _)| Written {
+                value: allow.value.capabilities.clone(),
+                span: allow.span,
+            }));
+        let written: Vec<_> = allows
+            .into_iter()
+            .map(|(allow, always_applies)| (allow.value, always_applies))
+            .collect();
+        self.allows
+            .entry(package.to_owned())
+            .or_default()
+            .extend(of_instance(&written));
     }
 
     /// Fails if a package has different values for `$source`.
     pub(crate) fn check_sources(&self) -> Result<(), Vec<Diagnostic>> {
         let conflict = |requirement: &ProviderRequirement| {
-            let [one, other] = requirement.sources.windows(2).find(|pair| matches!(pair, [a, b] if a.value != b.value))? else { return None };
-            let summary = format!("the instances of {} differ in $source: {:?} and {:?}", requirement.package, one.value, other.value);
-            let help = "a provider package can only have one source: give all its instances the same $source";
-            Some(Diagnostic::error("specification.source", summary).at(other.span, "").at(one.span, "the other").with_help(help))
+            let [one, other] = requirement
+                .sources
+                .windows(2)
+                .find(|pair| matches!(pair, [a, b] if a.value != b.value))?
+            else {
+                return None;
+            };
+            let summary = format!(
+                "the instances of {} differ in $source: {:?} and {:?}",
+                requirement.package, one.value, other.value
+            );
+            let help = "a provider package can only have one source: give all its instances the \
+                        same $source";
+            Some(
+                Diagnostic::error("specification.source", summary)
+                    .at(other.span, "")
+                    .at(one.span, "the other")
+                    .with_help(help),
+            )
         };
         let errors: Vec<Diagnostic> = self.packages.iter().filter_map(conflict).collect();
-        if errors.is_empty() { Ok(()) } else { Err(errors) }
+        if errors.is_empty() {
+            Ok(())
+        } else {
+            Err(errors)
+        }
     }
 }
 
 /// The requirements of the files of CUE packages.
 ///
 /// # Errors
-/// Fails if a field is not a literal, an `$allow` is invalid, or instances of one package have different values for `$source`.
-pub(crate) fn requirements<'a>(packages: impl IntoIterator<Item = &'a [File]>) -> Result<Requirements, Vec<Diagnostic>> {
+/// Fails if a field is not a literal, an `$allow` is invalid, or instances of one package have
+/// different values for `$source`.
+pub(crate) fn requirements<'a>(
+    packages: impl IntoIterator<Item = &'a [File]>,
+) -> Result<Requirements, Vec<Diagnostic>> {
     let (mut found, mut errors) = (Requirements::default(), Vec::new());
     for files in packages {
-        for (package, span) in files.iter().flat_map(|file| imports_below(file, PROVIDERS).into_values()) {
+        for (package, span) in files
+            .iter()
+            .flat_map(|file| imports_below(file, PROVIDERS).into_values())
+        {
             found.entry(&package).imports.push(span);
         }
         for declared in uses(files, PROVIDERS, "#Provider").into_values() {
@@ -107,16 +167,34 @@ pub(crate) fn requirements<'a>(packages: impl IntoIterator<Item = &'a [File]>) -
         }
     }
     errors.extend(found.check_sources().err().into_iter().flatten());
-    if errors.is_empty() { Ok(found) } else { Err(errors) }
+    if errors.is_empty() {
+        Ok(found)
+    } else {
+        Err(errors)
+    }
 }
 
-/// Finds each `PACKAGE.DEFINITION` for the packages whose import path starts with `prefix`, by the path of its field.
-pub(crate) fn uses<'a>(files: &'a [File], prefix: &str, definition: &str) -> BTreeMap<Vec<String>, Declared<'a>> {
-    let imports: Vec<_> = files.iter().map(|file| imports_below(file, prefix)).collect();
+/// Finds each `PACKAGE.DEFINITION` for the packages whose import path starts with `prefix`, by the
+/// path of its field.
+pub(crate) fn uses<'a>(
+    files: &'a [File],
+    prefix: &str,
+    definition: &str,
+) -> BTreeMap<Vec<String>, Declared<'a>> {
+    let imports: Vec<_> = files
+        .iter()
+        .map(|file| imports_below(file, prefix))
+        .collect();
     let mut by_path = BTreeMap::new();
     if imports.iter().any(|imports| !imports.is_empty()) {
         for (file, imports) in files.iter().zip(&imports) {
-            Scanner { imports, definition, by_path: &mut by_path, conditions: Vec::new() }.declarations(file.body(), &mut Vec::new());
+            Scanner {
+                imports,
+                definition,
+                by_path: &mut by_path,
+                conditions: Vec::new(),
+            }
+            .declarations(file.body(), &mut Vec::new());
         }
     }
     by_path
@@ -126,19 +204,30 @@ pub(crate) fn uses<'a>(files: &'a [File], prefix: &str, definition: &str) -> BTr
 fn imports_below(file: &File, prefix: &str) -> BTreeMap<String, (String, Span)> {
     let mut imports = BTreeMap::new();
     for spec in file.imports() {
-        let Some(path) = literals::decode(&spec.path.text) else { continue };
-        let (package, qualifier) = path.split_once(':').map_or((path.as_str(), None), |(package, name)| (package, Some(name)));
+        let Some(path) = literals::decode(&spec.path.text) else {
+            continue;
+        };
+        let (package, qualifier) = path
+            .split_once(':')
+            .map_or((path.as_str(), None), |(package, name)| {
+                (package, Some(name))
+            });
         if !package.starts_with(prefix) {
             continue;
         }
-        let default = || qualifier.map_or_else(|| crate::package::package_name(package), str::to_owned);
-        let name = spec.name.as_ref().map_or_else(default, |name| name.name.clone());
+        let default =
+            || qualifier.map_or_else(|| crate::package::package_name(package), str::to_owned);
+        let name = spec
+            .name
+            .as_ref()
+            .map_or_else(default, |name| name.name.clone());
         imports.insert(name, (package.to_owned(), spec.path.span));
     }
     imports
 }
 
-/// The bodies of comprehensions and the alternatives of disjunctions around a declaration, from the outside in.
+/// The bodies of comprehensions and the alternatives of disjunctions around a declaration, from the
+/// outside in.
 type Conditions = Vec<Span>;
 
 /// What is written under one path.
@@ -164,7 +253,11 @@ struct Scanner<'a, 'i> {
 }
 
 impl<'a> Scanner<'a, '_> {
-    fn declarations(&mut self, declarations: impl IntoIterator<Item = &'a Declaration>, path: &mut Vec<String>) {
+    fn declarations(
+        &mut self,
+        declarations: impl IntoIterator<Item = &'a Declaration>,
+        path: &mut Vec<String>,
+    ) {
         for declaration in declarations {
             match declaration {
                 Declaration::Field(field) => self.field(field, path),
@@ -174,16 +267,22 @@ impl<'a> Scanner<'a, '_> {
                     path.pop();
                 }
                 Declaration::Embedding(embedding) => self.expression(&embedding.value, path),
-                Declaration::Comprehension(comprehension) => self.comprehension(comprehension, path),
+                Declaration::Comprehension(comprehension) => {
+                    self.comprehension(comprehension, path)
+                }
                 _ => {}
             }
         }
     }
 
     fn comprehension(&mut self, comprehension: &'a Comprehension, path: &mut Vec<String>) {
-        self.conditionally(comprehension.value.span(), |scanner| scanner.expression(&comprehension.value, path));
+        self.conditionally(comprehension.value.span(), |scanner| {
+            scanner.expression(&comprehension.value, path)
+        });
         if let Some(fallback) = &comprehension.fallback {
-            self.conditionally(fallback.body.span, |scanner| scanner.declarations(&fallback.body.declarations, path));
+            self.conditionally(fallback.body.span, |scanner| {
+                scanner.declarations(&fallback.body.declarations, path)
+            });
         }
     }
 
@@ -196,7 +295,11 @@ impl<'a> Scanner<'a, '_> {
     fn field(&mut self, field: &'a Field, path: &mut Vec<String>) {
         let label = label_text(&field.label);
         if matches!(label.as_str(), "$version" | "$source" | "$allow") {
-            self.by_path.entry(path.clone()).or_default().fields.push((field, self.conditions.clone()));
+            self.by_path
+                .entry(path.clone())
+                .or_default()
+                .fields
+                .push((field, self.conditions.clone()));
             return;
         }
         path.push(label);
@@ -204,7 +307,8 @@ impl<'a> Scanner<'a, '_> {
         path.pop();
     }
 
-    /// Recursion is bounded: the parser bounds the depth of a tree, and chains of operators are walked in a loop.
+    /// Recursion is bounded: the parser bounds the depth of a tree, and chains of operators are
+    /// walked in a loop.
     fn expression(&mut self, expression: &'a Expression, path: &mut Vec<String>) {
         match expression {
             Expression::Parenthesised(inner) => self.expression(&inner.inner, path),
@@ -230,12 +334,21 @@ impl<'a> Scanner<'a, '_> {
                 }
             }
             Expression::Selector(selector) => {
-                if let (Expression::Identifier(package), SelectorName::Identifier(name)) = (&selector.operand, &selector.name)
+                if let (Expression::Identifier(package), SelectorName::Identifier(name)) =
+                    (&selector.operand, &selector.name)
                     && name.name == self.definition
                     && let Some((package, _)) = self.imports.get(&package.name)
                 {
-                    let used = Use { package: package.clone(), span: selector.span, conditions: self.conditions.clone() };
-                    self.by_path.entry(path.clone()).or_default().uses.push(used);
+                    let used = Use {
+                        package: package.clone(),
+                        span: selector.span,
+                        conditions: self.conditions.clone(),
+                    };
+                    self.by_path
+                        .entry(path.clone())
+                        .or_default()
+                        .uses
+                        .push(used);
                 }
             }
             _ => {}
@@ -243,7 +356,8 @@ impl<'a> Scanner<'a, '_> {
     }
 }
 
-/// A label as a key: equal for equal fields, different for patterns and computed labels at different places.
+/// A label as a key: equal for equal fields, different for patterns and computed labels at
+/// different places.
 fn label_text(label: &Label) -> String {
     match label {
         Label::Identifier(_) | Label::Literal(_) => literals::name(label).unwrap_or_default(),
@@ -256,14 +370,26 @@ fn label_text(label: &Label) -> String {
 
 impl Declared<'_> {
     fn collect(self, found: &mut Requirements, errors: &mut Vec<Diagnostic>) {
-        for Use { package, conditions, .. } in &self.uses {
+        for Use {
+            package,
+            conditions,
+            ..
+        } in &self.uses
+        {
             let (requirement, mut allows) = (found.entry(package), Vec::new());
             for (field, own_conditions) in &self.fields {
                 let span = literals::span(&field.value);
                 let result = match label_text(&field.label).as_str() {
-                    "$version" => literals::text(&field.value).map(|value| requirement.versions.push(Written { value, span })),
-                    "$source" => literals::text(&field.value).map(|value| requirement.sources.push(Written { value, span })),
-                    _ => allow(&field.value).map(|value| allows.push((Written { value, span }, conditions.starts_with(own_conditions)))),
+                    "$version" => literals::text(&field.value)
+                        .map(|value| requirement.versions.push(Written { value, span })),
+                    "$source" => literals::text(&field.value)
+                        .map(|value| requirement.sources.push(Written { value, span })),
+                    _ => allow(&field.value).map(|value| {
+                        allows.push((
+                            Written { value, span },
+                            conditions.starts_with(own_conditions),
+                        ))
+                    }),
                 };
                 errors.extend(result.err());
             }
@@ -272,25 +398,40 @@ impl Declared<'_> {
     }
 }
 
-/// What one instance may ask for, given each of its `$allow` fields and whether that always applies. `gateway` in one of them holds for
-/// all. An instance that may run without the gateway also yields an empty `$allow`.
+/// What one instance may ask for, given each of its `$allow` fields and whether that always
+/// applies. `gateway` in one of them holds for all. An instance that may run without the gateway
+/// also yields an empty `$allow`.
 fn of_instance(written: &[(InstanceAllow, bool)]) -> Vec<InstanceAllow> {
     let all = || written.iter().map(|(allow, _)| allow);
     let mut allows = Vec::new();
     if all().any(|allow| allow.gateway) {
-        allows.extend(all().map(|allow| InstanceAllow { gateway: true, ..allow.clone() }));
+        allows.extend(all().map(|allow| InstanceAllow {
+            gateway: true,
+            ..allow.clone()
+        }));
     }
-    if !written.iter().any(|(allow, always_applies)| allow.gateway && *always_applies) {
-        allows.extend(all().filter(|allow| !allow.gateway).cloned().chain([InstanceAllow::default()]));
+    if !written
+        .iter()
+        .any(|(allow, always_applies)| allow.gateway && *always_applies)
+    {
+        allows.extend(
+            all()
+                .filter(|allow| !allow.gateway)
+                .cloned()
+                .chain([InstanceAllow::default()]),
+        );
     }
     allows
 }
 
-/// Reads an `$allow`. Refuses one that grants a host twice, with credentials that cannot both be sent.
+/// Reads an `$allow`. Refuses one that grants a host twice, with credentials that cannot both be
+/// sent.
 pub(crate) fn allow(expression: &Expression) -> Result<InstanceAllow, Diagnostic> {
     let (allow, span) = (literals::allow(expression)?, literals::span(expression));
     let checked = allow.capabilities.asked().check_repeated_hosts();
-    checked.map(|()| allow).map_err(|error| Diagnostic::error("specification.allow", error.to_string()).at(span, ""))
+    checked
+        .map(|()| allow)
+        .map_err(|error| Diagnostic::error("specification.allow", error.to_string()).at(span, ""))
 }
 
 #[cfg(test)]
@@ -308,31 +449,55 @@ mod tests {
         let id = sources.add("main.cue", text);
         let parsed = parse_file(&sources, id, &Options::default());
         assert!(parsed.diagnostics.is_empty(), "{:?}", parsed.diagnostics);
-        requirements([std::slice::from_ref(&parsed.file)]).map_err(|errors| errors.into_iter().map(|error| error.summary).collect())
+        requirements([std::slice::from_ref(&parsed.file)])
+            .map_err(|errors| errors.into_iter().map(|error| error.summary).collect())
     }
 
     #[test]
     fn the_files_of_a_package_speak_of_the_same_instance() {
         let mut sources = SourceMap::new();
-        let files = ["$p: $version: \"1.0\"", "import \"pravo.dev/providers/a/b\"\n$p: b.#Provider"].map(|text| {
+        let files = [
+            "$p: $version: \"1.0\"",
+            "import \"pravo.dev/providers/a/b\"\n$p: b.#Provider",
+        ]
+        .map(|text| {
             let id = sources.add("file.cue", text);
             parse_file(&sources, id, &Options::default()).file
         });
-        assert_eq!(requirements([&files[..]]).unwrap().packages[0].versions[0].value, "1.0");
-        assert_eq!(requirements(files.chunks(1)).unwrap().packages[0].versions, []);
+        assert_eq!(
+            requirements([&files[..]]).unwrap().packages[0].versions[0].value,
+            "1.0"
+        );
+        assert_eq!(
+            requirements(files.chunks(1)).unwrap().packages[0].versions,
+            []
+        );
     }
 
-    const IMPORTS: &str =
-        "package demo\nimport (\n\trnd \"pravo.dev/providers/hashicorp/random\"\n\t\"pravo.dev/providers/hashicorp/local\"\n\t\"strings\"\n)\n";
+    const IMPORTS: &str = "package demo\nimport (\n\trnd \
+                           \"pravo.dev/providers/hashicorp/random\"\n\t\"pravo.dev/providers/\
+                           hashicorp/local\"\n\t\"strings\"\n)\n";
 
     #[test]
     fn fields_of_instances_are_found_wherever_they_unify() {
-        let text = "$a: rnd.#Provider & {$version: \">=3\"}\n$a: $source: \"bundled\"\n#Site: {$l: {local.#Provider, $allow: fs: [{path: \"/etc\", access: \"read\"}]}}\nfor r in [\"x\"] {\"p-\\(r)\": rnd.#Provider & {$version: \"<4\"}}";
+        let text = "$a: rnd.#Provider & {$version: \">=3\"}\n$a: $source: \"bundled\"\n#Site: \
+                    {$l: {local.#Provider, $allow: fs: [{path: \"/etc\", access: \
+                    \"read\"}]}}\nfor r in [\"x\"] {\"p-\\(r)\": rnd.#Provider & {$version: \
+                    \"<4\"}}";
         let found = read(&format!("{IMPORTS}{text}")).unwrap();
-        let [local, random] = found.as_slice() else { panic!("{found:?}") };
+        let [local, random] = found.as_slice() else {
+            panic!("{found:?}")
+        };
         assert_eq!(local.package, "pravo.dev/providers/hashicorp/local");
-        assert_eq!(local.allows[0].value.canonical(), r#"{"fs":[{"path":"/etc","access":"read"}]}"#);
-        let mut versions: Vec<&str> = random.versions.iter().map(|version| version.value.as_str()).collect();
+        assert_eq!(
+            local.allows[0].value.canonical(),
+            r#"{"fs":[{"path":"/etc","access":"read"}]}"#
+        );
+        let mut versions: Vec<&str> = random
+            .versions
+            .iter()
+            .map(|version| version.value.as_str())
+            .collect();
         versions.sort_unstable();
         assert_eq!(versions, ["<4", ">=3"]);
         assert_eq!(random.sources[0].value, "bundled");
@@ -340,17 +505,41 @@ mod tests {
 
     #[test]
     fn the_gateway_holds_for_every_allow_of_an_instance_unless_it_is_conditional() {
-        let (bare, plain, gateway, both) = ("", r#"{"env":["A"]}"#, r#"{"gateway":true}"#, r#"{"env":["A"],"gateway":true}"#);
+        let (bare, plain, gateway, both) = (
+            "",
+            r#"{"env":["A"]}"#,
+            r#"{"gateway":true}"#,
+            r#"{"env":["A"],"gateway":true}"#,
+        );
         for (text, expected) in [
             ("$a: rnd.#Provider", &[bare][..]),
-            ("$a: rnd.#Provider & {$allow: gateway: true}\n$a: $allow: env: [\"A\"]", &[gateway, both]),
-            ("if x {$a: rnd.#Provider & {$allow: gateway: true}}", &[gateway]),
-            ("$a: rnd.#Provider & {$allow: env: [\"A\"], if x {$allow: gateway: true}}", &[both, gateway, plain, bare]),
-            ("$a: rnd.#Provider & ({$allow: gateway: true} | {})", &[gateway, bare]),
-            ("$a: rnd.#Provider & {$allow: gateway: true}\n$b: rnd.#Provider", &[gateway, bare]),
+            (
+                "$a: rnd.#Provider & {$allow: gateway: true}\n$a: $allow: env: [\"A\"]",
+                &[gateway, both],
+            ),
+            (
+                "if x {$a: rnd.#Provider & {$allow: gateway: true}}",
+                &[gateway],
+            ),
+            (
+                "$a: rnd.#Provider & {$allow: env: [\"A\"], if x {$allow: gateway: true}}",
+                &[both, gateway, plain, bare],
+            ),
+            (
+                "$a: rnd.#Provider & ({$allow: gateway: true} | {})",
+                &[gateway, bare],
+            ),
+            (
+                "$a: rnd.#Provider & {$allow: gateway: true}\n$b: rnd.#Provider",
+                &[gateway, bare],
+            ),
         ] {
             let found = read_all(&format!("{IMPORTS}{text}")).unwrap();
-            let allows: Vec<_> = found.allows("pravo.dev/providers/hashicorp/random").iter().map(InstanceAllow::canonical).collect();
+            let allows: Vec<_> = found
+                .allows("pravo.dev/providers/hashicorp/random")
+                .iter()
+                .map(InstanceAllow::canonical)
+                .collect();
             assert_eq!(allows, expected, "{text}");
         }
     }
@@ -358,18 +547,39 @@ mod tests {
     #[test]
     fn what_is_no_literal_is_refused() {
         let cases = [
-            ("$a: rnd.#Provider & {$version: v}", "$version and $source are strings; each must be a literal"),
-            ("$a: rnd.#Provider & {$source: \"a\\(b)\"}", "$version and $source are strings; each must be a literal"),
-            ("$a: rnd.#Provider & {$allow: net: [x]}", "$allow must be a literal"),
             (
-                "$a: rnd.#Provider & {$source: \"bundled\"}\n$b: rnd.#Provider & {$source: \"file:./a.wasm\"}",
-                "the instances of pravo.dev/providers/hashicorp/random differ in $source: \"bundled\" and \"file:./a.wasm\"",
+                "$a: rnd.#Provider & {$version: v}",
+                "$version and $source are strings; each must be a literal",
+            ),
+            (
+                "$a: rnd.#Provider & {$source: \"a\\(b)\"}",
+                "$version and $source are strings; each must be a literal",
+            ),
+            (
+                "$a: rnd.#Provider & {$allow: net: [x]}",
+                "$allow must be a literal",
+            ),
+            (
+                "$a: rnd.#Provider & {$source: \"bundled\"}\n$b: rnd.#Provider & {$source: \
+                 \"file:./a.wasm\"}",
+                "the instances of pravo.dev/providers/hashicorp/random differ in $source: \
+                 \"bundled\" and \"file:./a.wasm\"",
             ),
         ];
         for (text, expected) in cases {
-            assert_eq!(read(&format!("{IMPORTS}{text}")).unwrap_err(), [expected], "{text}");
+            assert_eq!(
+                read(&format!("{IMPORTS}{text}")).unwrap_err(),
+                [expected],
+                "{text}"
+            );
         }
-        assert!(read(&format!("{IMPORTS}$a: rnd.#Provider & {{$allow: shell: true}}")).unwrap_err()[0].contains("shell"));
+        assert!(
+            read(&format!(
+                "{IMPORTS}$a: rnd.#Provider & {{$allow: shell: true}}"
+            ))
+            .unwrap_err()[0]
+                .contains("shell")
+        );
     }
 
     #[test]

@@ -1,8 +1,9 @@
-//! Builds syntax that stands for embedded files. Every node gets the position of what it was made from.
+//! Builds syntax that stands for embedded files. Every node gets the position of what it was made
+//! from.
 
 use pravo_cue::syntax::ast::{
-    Binary, BinaryOperator, Declaration, Expression, Field, File, Identifier, Import, ImportSpec, Label, Literal, LiteralKind, Place, Selector,
-    SelectorName, Space, Struct,
+    Binary, BinaryOperator, Declaration, Expression, Field, File, Identifier, Import, ImportSpec,
+    Label, Literal, LiteralKind, Place, Selector, SelectorName, Space, Struct,
 };
 use pravo_cue::syntax::literal::Form;
 use pravo_diag::Span;
@@ -28,10 +29,22 @@ pub(crate) fn field(name: &str, value: Expression, span: Span) -> Declaration {
 }
 
 /// `{"name": value, …}`
-pub(crate) fn structure(members: impl IntoIterator<Item = (String, Expression)>, span: Span) -> Expression {
-    let declarations = members.into_iter().map(|(name, value)| field(&name, value, span)).collect();
+pub(crate) fn structure(
+    members: impl IntoIterator<Item = (String, Expression)>,
+    span: Span,
+) -> Expression {
+    let declarations = members
+        .into_iter()
+        .map(|(name, value)| field(&name, value, span))
+        .collect();
     let (open, close) = (Some(Place::default()), Some(Place::default()));
-    Expression::Struct(Box::new(Struct { span, open, declarations, close, comments: Default::default() }))
+    Expression::Struct(Box::new(Struct {
+        span,
+        open,
+        declarations,
+        close,
+        comments: Default::default(),
+    }))
 }
 
 /// `name`
@@ -43,13 +56,26 @@ pub(crate) fn reference(name: &str, span: Span) -> Expression {
 pub(crate) fn select(operand: Expression, name: &str) -> Expression {
     let span = operand.span();
     let name = SelectorName::Identifier(identifier(name, span));
-    Expression::Selector(Box::new(Selector { span, operand, period: Place::default(), name, comments: Default::default() }))
+    Expression::Selector(Box::new(Selector {
+        span,
+        operand,
+        period: Place::default(),
+        name,
+        comments: Default::default(),
+    }))
 }
 
 /// `left & right`
 pub(crate) fn unification(left: Expression, right: Expression) -> Expression {
     let (span, operator) = (right.span(), BinaryOperator::Unification);
-    Expression::Binary(Box::new(Binary { span, left, place: Place::default(), operator, right, comments: Default::default() }))
+    Expression::Binary(Box::new(Binary {
+        span,
+        left,
+        place: Place::default(),
+        operator,
+        right,
+        comments: Default::default(),
+    }))
 }
 
 /// Unifies the value of a field with another.
@@ -60,21 +86,49 @@ pub(crate) fn unify(field: &mut Field, value: Expression) {
 
 /// Adds an import after the package clause of a file.
 pub(crate) fn add_import(file: &mut File, name: &str, path: &str, span: Span) {
-    let is_preamble = |declaration: &&Declaration| matches!(declaration, Declaration::Attribute(_) | Declaration::Package(_));
+    let is_preamble = |declaration: &&Declaration| {
+        matches!(
+            declaration,
+            Declaration::Attribute(_) | Declaration::Package(_)
+        )
+    };
     let index = file.declarations.iter().take_while(is_preamble).count();
     file.declarations.insert(index, import(name, path, span));
 }
 
 /// `import name "path"`
 fn import(name: &str, path: &str, span: Span) -> Declaration {
-    let spec = ImportSpec { span, name: Some(identifier(name, span)), path: literal(path, span), comments: Default::default() };
-    Declaration::Import(Box::new(Import { span, space: Space::Unset, open: None, specs: vec![spec], close: None, comments: Default::default() }))
+    let spec = ImportSpec {
+        span,
+        name: Some(identifier(name, span)),
+        path: literal(path, span),
+        comments: Default::default(),
+    };
+    Declaration::Import(Box::new(Import {
+        span,
+        space: Space::Unset,
+        open: None,
+        specs: vec![spec],
+        close: None,
+        comments: Default::default(),
+    }))
 }
 
 fn literal(text: &str, span: Span) -> Literal {
-    Literal { span, space: Space::Unset, kind: LiteralKind::String, text: Form::STRING.quote(text), comments: Default::default() }
+    Literal {
+        span,
+        space: Space::Unset,
+        kind: LiteralKind::String,
+        text: Form::STRING.quote(text),
+        comments: Default::default(),
+    }
 }
 
 fn identifier(name: &str, span: Span) -> Identifier {
-    Identifier { span, space: Space::Unset, name: name.to_owned(), comments: Default::default() }
+    Identifier {
+        span,
+        space: Space::Unset,
+        name: name.to_owned(),
+        comments: Default::default(),
+    }
 }

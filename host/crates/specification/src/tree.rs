@@ -1,6 +1,8 @@
-//! A value copied out of a session: the intermediate form between CUE's nodes and the model's values.
+//! A value copied out of a session: the intermediate form between CUE's nodes and the model's
+//! values.
 //!
-//! Each subtree keeps its node, which gives errors their position and values their marks and dependencies.
+//! Each subtree keeps its node, which gives errors their position and values their marks and
+//! dependencies.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use pravo_cue::program::Presence;
@@ -49,8 +51,8 @@ pub(crate) enum Defect {
 }
 
 impl Tree {
-    /// The values that the specification sets in a hosted struct. Excludes answers, fields that only the schema declares, and reference
-    /// lists.
+    /// The values that the specification sets in a hosted struct. Excludes answers, fields that
+    /// only the schema declares, and reference lists.
     pub(crate) fn configured(session: &Session, owner: Node) -> Self {
         configured(session, owner, 0)
     }
@@ -61,10 +63,26 @@ impl Tree {
         let data = match session.shape(node) {
             Shape::Struct { open_ended: true } => Data::UnknownMembers,
             Shape::Struct { open_ended: false } => {
-                let fields = session.arcs(node).into_iter().filter(|arc| is_regular(arc, Presence::Member));
-                Data::Struct(fields.map(|arc| (session.label_name(arc.label).into(), Self::answered(session, arc.node))).collect())
+                let fields = session
+                    .arcs(node)
+                    .into_iter()
+                    .filter(|arc| is_regular(arc, Presence::Member));
+                Data::Struct(
+                    fields
+                        .map(|arc| {
+                            (
+                                session.label_name(arc.label).into(),
+                                Self::answered(session, arc.node),
+                            )
+                        })
+                        .collect(),
+                )
             }
-            Shape::List { .. } => Data::List(elements(session, node).map(|element| Self::answered(session, element)).collect()),
+            Shape::List { .. } => Data::List(
+                elements(session, node)
+                    .map(|element| Self::answered(session, element))
+                    .collect(),
+            ),
             Shape::Bottom if nodes::is_final_error(session, node) => Data::Invalid(Defect::Error),
             Shape::Bottom => Data::Invalid(Defect::Incomplete(session.kinds(node))),
             Shape::Pending(_) | Shape::Waiting => Data::Unknown,
@@ -78,19 +96,43 @@ impl Tree {
         let data = match value {
             CueValue::Null => Data::Null,
             CueValue::Bool(truth) => Data::Bool(truth),
-            CueValue::Number(number) => number_from_cue(&number).map_or(Data::Invalid(Defect::Error), Data::Number),
+            CueValue::Number(number) => {
+                number_from_cue(&number).map_or(Data::Invalid(Defect::Error), Data::Number)
+            }
             CueValue::String(text) => Data::String(text.to_string()),
             CueValue::Bytes(bytes) => Data::Bytes(bytes),
             CueValue::List(values) => {
                 let mut nodes = elements(session, node);
-                Data::List(values.into_iter().map(|value| Self::exported(session, nodes.next().unwrap_or(node), value)).collect())
+                Data::List(
+                    values
+                        .into_iter()
+                        .map(|value| Self::exported(session, nodes.next().unwrap_or(node), value))
+                        .collect(),
+                )
             }
             CueValue::Struct(fields) => {
-                let field = |name: &str, value| (name.into(), Self::exported(session, session.member(node, name).unwrap_or(node), value));
-                Data::Struct(fields.into_iter().map(|(name, value)| field(&name, value)).chain(missing_fields(session, node)).collect())
+                let field = |name: &str, value| {
+                    (
+                        name.into(),
+                        Self::exported(session, session.member(node, name).unwrap_or(node), value),
+                    )
+                };
+                Data::Struct(
+                    fields
+                        .into_iter()
+                        .map(|(name, value)| field(&name, value))
+                        .chain(missing_fields(session, node))
+                        .collect(),
+                )
             }
-            CueValue::Partial { unknown: true, kinds } => unknown(session, node, kinds),
-            CueValue::Partial { unknown: false, kinds } => Data::Invalid(Defect::Incomplete(kinds)),
+            CueValue::Partial {
+                unknown: true,
+                kinds,
+            } => unknown(session, node, kinds),
+            CueValue::Partial {
+                unknown: false,
+                kinds,
+            } => Data::Invalid(Defect::Incomplete(kinds)),
             CueValue::Handle(_) => Data::Invalid(Defect::Error),
         };
         Self { node, data }
@@ -111,7 +153,11 @@ impl Tree {
     }
 
     pub(crate) fn as_str(&self) -> Option<&str> {
-        if let Data::String(text) = &self.data { Some(text) } else { None }
+        if let Data::String(text) = &self.data {
+            Some(text)
+        } else {
+            None
+        }
     }
 
     pub(crate) fn is_null(&self) -> bool {
@@ -125,7 +171,11 @@ impl Tree {
     /// The marks of a struct leave out those of its guards, which the guarded fields carry.
     pub(crate) fn marks(&self, session: &Session) -> Marks {
         let trace = session.trace(self.node);
-        if matches!(self.data, Data::Struct(_)) { trace.marks } else { trace.marks.with(trace.guard_marks) }
+        if matches!(self.data, Data::Struct(_)) {
+            trace.marks
+        } else {
+            trace.marks.with(trace.guard_marks)
+        }
     }
 
     /// Calls `visit` on each subtree, parents first. `path` is that of `self`.
@@ -156,7 +206,10 @@ impl Tree {
             Data::List(elements) => (&[], elements),
             _ => (&[], &[]),
         };
-        fields.iter().map(|(name, field)| (PathStep::Attribute(name.clone()), field)).chain((0..).map(PathStep::Index).zip(elements))
+        fields
+            .iter()
+            .map(|(name, field)| (PathStep::Attribute(name.clone()), field))
+            .chain((0..).map(PathStep::Index).zip(elements))
     }
 
     pub(crate) fn children_mut(&mut self) -> impl Iterator<Item = (PathStep, &mut Tree)> {
@@ -165,12 +218,19 @@ impl Tree {
             Data::List(elements) => (&mut [], elements),
             _ => (&mut [], &mut []),
         };
-        fields.iter_mut().map(|(name, field)| (PathStep::Attribute(name.clone()), field)).chain((0..).map(PathStep::Index).zip(elements))
+        fields
+            .iter_mut()
+            .map(|(name, field)| (PathStep::Attribute(name.clone()), field))
+            .chain((0..).map(PathStep::Index).zip(elements))
     }
 
     /// The fields of a struct; none for other values.
     pub(crate) fn into_fields(self) -> Vec<Field> {
-        if let Data::Struct(fields) = self.data { fields } else { Vec::new() }
+        if let Data::Struct(fields) = self.data {
+            fields
+        } else {
+            Vec::new()
+        }
     }
 
     /// Converts it without a schema. Bytes become Base64 text, as in CUE's JSON.
@@ -181,8 +241,15 @@ impl Tree {
             Data::Number(number) => Value::Number(number),
             Data::String(text) => Value::String(text),
             Data::Bytes(bytes) => Value::String(BASE64_STANDARD.encode(bytes)),
-            Data::List(elements) => Value::List(elements.into_iter().map(Self::into_value).collect()),
-            Data::Struct(fields) => Value::Map(fields.into_iter().map(|(name, field)| (name, field.into_value())).collect()),
+            Data::List(elements) => {
+                Value::List(elements.into_iter().map(Self::into_value).collect())
+            }
+            Data::Struct(fields) => Value::Map(
+                fields
+                    .into_iter()
+                    .map(|(name, field)| (name, field.into_value()))
+                    .collect(),
+            ),
             Data::Unknown | Data::UnknownMembers => Value::Unknown,
         }
     }
@@ -194,13 +261,18 @@ pub(crate) fn configured_fields(session: &Session, owner: Node) -> Vec<Field> {
 }
 
 fn fields(session: &Session, node: Node, depth: u32) -> Vec<Field> {
-    let arcs = session.unordered_arcs(node).filter(|arc| is_regular(arc, Presence::Member) && !session.is_reference_list(arc.node));
-    let fields = arcs.filter_map(|arc| child(session, arc.node, depth).map(|tree| (session.label_name(arc.label).into(), tree)));
+    let arcs = session
+        .unordered_arcs(node)
+        .filter(|arc| is_regular(arc, Presence::Member) && !session.is_reference_list(arc.node));
+    let fields = arcs.filter_map(|arc| {
+        child(session, arc.node, depth).map(|tree| (session.label_name(arc.label).into(), tree))
+    });
     fields.chain(missing_fields(session, node)).collect()
 }
 
 fn child(session: &Session, node: Node, depth: u32) -> Option<Tree> {
-    (depth < MAXIMUM_DEPTH && !session.is_only_declared(node)).then(|| configured(session, node, depth + 1))
+    (depth < MAXIMUM_DEPTH && !session.is_only_declared(node))
+        .then(|| configured(session, node, depth + 1))
 }
 
 fn configured(session: &Session, node: Node, depth: u32) -> Tree {
@@ -208,10 +280,16 @@ fn configured(session: &Session, node: Node, depth: u32) -> Tree {
         Shape::Struct { open_ended: true } => Data::UnknownMembers,
         Shape::Struct { open_ended: false } => Data::Struct(fields(session, node, depth)),
         Shape::List { .. } => {
-            let element = |node| child(session, node, depth).unwrap_or_else(|| Tree { node, data: unknown(session, node, Kinds::TOP) });
+            let element = |node| {
+                child(session, node, depth).unwrap_or_else(|| Tree {
+                    node,
+                    data: unknown(session, node, Kinds::TOP),
+                })
+            };
             Data::List(elements(session, node).map(element).collect())
         }
-        _ => leaf(session, node).unwrap_or_else(|| Data::Invalid(Defect::Incomplete(session.kinds(node)))),
+        _ => leaf(session, node)
+            .unwrap_or_else(|| Data::Invalid(Defect::Incomplete(session.kinds(node)))),
     };
     Tree { node, data }
 }
@@ -226,19 +304,40 @@ fn leaf(session: &Session, node: Node) -> Option<Data> {
 }
 
 fn unknown(session: &Session, node: Node, kinds: Kinds) -> Data {
-    let is_composite = matches!(session.shape(node), Shape::Struct { .. } | Shape::List { .. }) || kinds == Kinds::STRUCT || kinds == Kinds::LIST;
-    if is_composite { Data::UnknownMembers } else { Data::Unknown }
+    let is_composite = matches!(
+        session.shape(node),
+        Shape::Struct { .. } | Shape::List { .. }
+    ) || kinds == Kinds::STRUCT
+        || kinds == Kinds::LIST;
+    if is_composite {
+        Data::UnknownMembers
+    } else {
+        Data::Unknown
+    }
 }
 
 fn elements(session: &Session, list: Node) -> impl Iterator<Item = Node> {
-    let mut arcs: Vec<FieldArc> = session.unordered_arcs(list).filter(|arc| arc.class == FieldClass::Element).collect();
+    let mut arcs: Vec<FieldArc> = session
+        .unordered_arcs(list)
+        .filter(|arc| arc.class == FieldClass::Element)
+        .collect();
     arcs.sort_by_key(|arc| arc.label.id());
     arcs.into_iter().map(|arc| arc.node)
 }
 
 pub(crate) fn missing_fields(session: &Session, node: Node) -> impl Iterator<Item = Field> {
-    let required = session.unordered_arcs(node).filter(|arc| is_regular(arc, Presence::Required));
-    required.map(|arc| (session.label_name(arc.label).into(), Tree { node: arc.node, data: Data::Invalid(Defect::Missing) }))
+    let required = session
+        .unordered_arcs(node)
+        .filter(|arc| is_regular(arc, Presence::Required));
+    required.map(|arc| {
+        (
+            session.label_name(arc.label).into(),
+            Tree {
+                node: arc.node,
+                data: Data::Invalid(Defect::Missing),
+            },
+        )
+    })
 }
 
 fn is_regular(arc: &FieldArc, presence: Presence) -> bool {

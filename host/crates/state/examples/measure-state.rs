@@ -1,4 +1,5 @@
-//! Measures the store: 5,000 creations with ten in flight, then what a plan without changes reads of 100,000 records.
+//! Measures the store: 5,000 creations with ten in flight, then what a plan without changes reads
+//! of 100,000 records.
 //!
 //! `cargo run --release -p pravo-state --example measure-state [CREATIONS] [RECORDS]`
 
@@ -9,7 +10,8 @@ use std::time::Instant;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::Kind;
 use pravo_model::state::{
-    Change, Fingerprint, Head, Intent, IntentAction, Object, Record, StateStore, StateWriter, Status, Timestamp, TransactionId, TransactionRecord,
+    Change, Fingerprint, Head, Intent, IntentAction, Object, Record, StateStore, StateWriter,
+    Status, Timestamp, TransactionId, TransactionRecord,
 };
 use pravo_model::{Address, Dependencies};
 use pravo_state::RedbStore;
@@ -27,16 +29,31 @@ fn record(i: u64) -> Result<Record> {
         status: Status::Ready,
         kind: Kind::Resource,
         has_deposed: false,
-        dependencies: if i.is_multiple_of(10) { Dependencies::default() } else { [address(i - 1)?].into_iter().collect() },
+        dependencies: if i.is_multiple_of(10) {
+            Dependencies::default()
+        } else {
+            [address(i - 1)?].into_iter().collect()
+        },
     };
-    let attributes = format!(r#"{{"id":"pet-{i}","keepers":{{"before":"pet-{}"}},"length":2,"prefix":null,"separator":"-"}}"#, i.saturating_sub(1));
+    let attributes = format!(
+        r#"{{"id":"pet-{i}","keepers":{{"before":"pet-{}"}},"length":2,"prefix":null,"separator":"-"}}"#,
+        i.saturating_sub(1)
+    );
     Ok(Record {
         address: address(i)?,
         type_name: "random_pet".to_owned(),
         head,
-        binding: ProviderBinding { package: "pravo.dev/providers/hashicorp/random".to_owned(), allow: String::new() },
+        binding: ProviderBinding {
+            package: "pravo.dev/providers/hashicorp/random".to_owned(),
+            allow: String::new(),
+        },
         instance: "$random".parse()?,
-        object: Some(Object { attributes: attributes.into_bytes(), schema_version: 0, private: vec![], sensitive: vec![] }),
+        object: Some(Object {
+            attributes: attributes.into_bytes(),
+            schema_version: 0,
+            private: vec![],
+            sensitive: vec![],
+        }),
         deposed: vec![],
         create_before_destroy: false,
         transaction: TransactionId(0),
@@ -56,7 +73,9 @@ async fn create(writer: &dyn StateWriter, i: u64) -> Result<()> {
     writer.commit(vec![Change::Open(Box::new(intent))]).await?;
     // A provider would be called here.
     tokio::task::yield_now().await;
-    writer.commit(vec![Change::Put(record), Change::Close(address, None)]).await?;
+    writer
+        .commit(vec![Change::Put(record), Change::Close(address, None)])
+        .await?;
     Ok(())
 }
 
@@ -73,7 +92,9 @@ async fn creations(store: &RedbStore, count: u64) -> Result<()> {
                     if i >= count {
                         return Ok::<(), String>(());
                     }
-                    create(&*writer, i).await.map_err(|error| error.to_string())?;
+                    create(&*writer, i)
+                        .await
+                        .map_err(|error| error.to_string())?;
                 }
             })
         })
@@ -81,25 +102,45 @@ async fn creations(store: &RedbStore, count: u64) -> Result<()> {
     for task in tasks {
         task.await??;
     }
-    println!("{count} creations, {IN_FLIGHT} in flight, every step durable: {:.2?}, {} commits", begun.elapsed(), writer.commits());
+    println!(
+        "{count} creations, {IN_FLIGHT} in flight, every step durable: {:.2?}, {} commits",
+        begun.elapsed(),
+        writer.commits()
+    );
     writer.finish(TransactionRecord::default()).await?;
     Ok(())
 }
 
 fn resident() -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.trim().strip_suffix(" kB")?.trim().parse().ok()).unwrap_or(0)
+    status
+        .lines()
+        .find_map(|line| {
+            line.strip_prefix("VmRSS:")?
+                .trim()
+                .strip_suffix(" kB")?
+                .trim()
+                .parse()
+                .ok()
+        })
+        .unwrap_or(0)
 }
 
 async fn reading(store: &RedbStore, count: u64) -> Result<()> {
     let writer = store.write("measure")?;
     let begun = Instant::now();
     for first in (0..count).step_by(10_000) {
-        let changes: Result<Vec<Change>> = (first..count.min(first + 10_000)).map(|i| Ok(Change::Put(Box::new(record(i)?)))).collect();
+        let changes: Result<Vec<Change>> = (first..count.min(first + 10_000))
+            .map(|i| Ok(Change::Put(Box::new(record(i)?))))
+            .collect();
         writer.commit(changes?).await?;
     }
     writer.finish(TransactionRecord::default()).await?;
-    println!("{count} records written in {:.2?}; the file has {} MB", begun.elapsed(), std::fs::metadata(store.path())?.len() >> 20);
+    println!(
+        "{count} records written in {:.2?}; the file has {} MB",
+        begun.elapsed(),
+        std::fs::metadata(store.path())?.len() >> 20
+    );
     Ok(())
 }
 
@@ -109,7 +150,12 @@ fn heads(store: &RedbStore) -> Result<()> {
     let view = store.view()?;
     println!("view opened in {:.2?}", begun.elapsed());
     let heads = view.heads()?;
-    println!("{} heads read in {:.2?}; memory grew by {} kB", heads.len(), begun.elapsed(), resident().saturating_sub(before));
+    println!(
+        "{} heads read in {:.2?}; memory grew by {} kB",
+        heads.len(),
+        begun.elapsed(),
+        resident().saturating_sub(before)
+    );
     let begun = Instant::now();
     if let Some((address, _)) = heads.get(heads.len() / 2) {
         view.record(address)?;
@@ -127,10 +173,16 @@ fn main() -> Result<()> {
     }
     let directory = tempfile::tempdir_in(".")?;
     let runtime = tokio::runtime::Runtime::new()?;
-    runtime.block_on(creations(&RedbStore::new(directory.path().join("creations.state"))?, count))?;
+    runtime.block_on(creations(
+        &RedbStore::new(directory.path().join("creations.state"))?,
+        count,
+    ))?;
     let path = directory.path().join("records.state");
     runtime.block_on(reading(&RedbStore::new(&path)?, records))?;
     // Read in a fresh process, as a plan does.
-    std::process::Command::new(std::env::current_exe()?).args(["0", "0"]).arg(&path).status()?;
+    std::process::Command::new(std::env::current_exe()?)
+        .args(["0", "0"])
+        .arg(&path)
+        .status()?;
     Ok(())
 }

@@ -1,10 +1,12 @@
 //! Tracks which open intents have led to a provider call.
 //!
-//! Intents are made durable in batches before their calls, so after a power failure any of them may have been called. If only the process
-//! was killed, more is known: each call is noted in a file next to the state. That file is not synced to disk, so it can be trusted only
-//! until the machine restarts.
+//! Intents are made durable in batches before their calls, so after a power failure any of them may
+//! have been called. If only the process was killed, more is known: each call is noted in a file
+//! next to the state. That file is not synced to disk, so it can be trusted only until the machine
+//! restarts.
 //!
-//! If in doubt, an intent counts as called. A run's notes apply only to its own transaction, and only until the next reboot.
+//! If in doubt, an intent counts as called. A run's notes apply only to its own transaction, and
+//! only until the next reboot.
 
 use std::collections::HashSet;
 use std::fs::{self, File};
@@ -38,7 +40,8 @@ pub(crate) struct Calls {
 }
 
 impl Calls {
-    /// Starts the notes of a transaction, replacing those of the previous run. The caller must hold the lock.
+    /// Starts the notes of a transaction, replacing those of the previous run. The caller must hold
+    /// the lock.
     pub(crate) fn begin(state: &Path, transaction: u64) -> io::Result<Self> {
         let path = path(state);
         sidecar::check_own(&path, BEGINNING)?;
@@ -46,18 +49,26 @@ impl Calls {
             Some(boot) => Some(create(&path, &Head { transaction, boot })?),
             None => None,
         };
-        Ok(Self { path, file: Mutex::new(file) })
+        Ok(Self {
+            path,
+            file: Mutex::new(file),
+        })
     }
 
     /// Keeps no notes, for a state that does not outlive the process.
     pub(crate) fn none() -> Self {
-        Self { path: PathBuf::new(), file: Mutex::new(None) }
+        Self {
+            path: PathBuf::new(),
+            file: Mutex::new(None),
+        }
     }
 
     /// Notes a call that is about to be made. If that fails, the file is removed.
     pub(crate) fn note(&self, address: &Address) -> io::Result<()> {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(open) = &mut *file else { return Ok(()) };
+        let Some(open) = &mut *file else {
+            return Ok(());
+        };
         let noted = line(address).and_then(|line| open.write_all(&line));
         if noted.is_err() {
             *file = None;
@@ -85,7 +96,8 @@ fn path(state: &Path) -> PathBuf {
 
 fn create(path: &Path, head: &Head) -> io::Result<File> {
     let mut file = sidecar::private().truncate(true).open(path)?;
-    // The lock signals that the notes may still grow. On a file system without locks, `of_ended_run` cannot get one either.
+    // The lock signals that the notes may still grow. On a file system without locks,
+    // `of_ended_run` cannot get one either.
     let _ = file.try_lock();
     file.write_all(&line(head)?)?;
     Ok(file)
@@ -114,13 +126,26 @@ impl CallNotes {
     /// Reads the notes next to a state. Returns `None` if there are none that can be trusted.
     pub(crate) fn read(state: &Path) -> Option<Self> {
         let text = fs::read_to_string(path(state)).ok()?;
-        let (head, calls) = text.strip_suffix('\n')?.split_once('\n').unwrap_or((text.trim_end(), ""));
-        let head: Head = serde_json::from_str(head).ok().filter(|head: &Head| Some(&head.boot) == boot().as_ref())?;
-        let called = calls.lines().map(serde_json::from_str).collect::<Result<_, _>>().ok()?;
-        Some(Self { transaction: head.transaction, called })
+        let (head, calls) = text
+            .strip_suffix('\n')?
+            .split_once('\n')
+            .unwrap_or((text.trim_end(), ""));
+        let head: Head = serde_json::from_str(head)
+            .ok()
+            .filter(|head: &Head| Some(&head.boot) == boot().as_ref())?;
+        let called = calls
+            .lines()
+            .map(serde_json::from_str)
+            .collect::<Result<_, _>>()
+            .ok()?;
+        Some(Self {
+            transaction: head.transaction,
+            called,
+        })
     }
 
-    /// Like [`CallNotes::read`], but returns `None` if their run is still alive, because it may not have noticed yet that it lost its lease.
+    /// Like [`CallNotes::read`], but returns `None` if their run is still alive, because it may not
+    /// have noticed yet that it lost its lease.
     pub(crate) fn of_ended_run(state: &Path) -> Option<Self> {
         File::open(path(state)).ok()?.try_lock_shared().ok()?;
         Self::read(state)

@@ -1,5 +1,6 @@
-//! Applies changes to the tables. The cost depends on the change and its neighbours in the graph, never on the number of records. A move
-//! also scans the open intents and provider instances, which are few.
+//! Applies changes to the tables. The cost depends on the change and its neighbours in the graph,
+//! never on the number of records. A move also scans the open intents and provider instances, which
+//! are few.
 
 use std::collections::HashMap;
 
@@ -14,7 +15,11 @@ use crate::tables::{Tables, dependents};
 
 impl Tables<'_> {
     /// Applies changes of a transaction, one after the other.
-    pub(crate) fn apply(&mut self, changes: Vec<Change>, transaction: TransactionId) -> Result<(), Failure> {
+    pub(crate) fn apply(
+        &mut self,
+        changes: Vec<Change>,
+        transaction: TransactionId,
+    ) -> Result<(), Failure> {
         let mut moved = Vec::new();
         for change in changes {
             if !matches!(change, Change::Move { .. }) {
@@ -25,18 +30,34 @@ impl Tables<'_> {
         self.follow(&moved)
     }
 
-    /// Applies one change. For a move, returns the addresses so that the caller can update the dependents.
-    fn apply_one(&mut self, change: Change, transaction: TransactionId) -> Result<Option<(Address, Address)>, Failure> {
+    /// Applies one change. For a move, returns the addresses so that the caller can update the
+    /// dependents.
+    fn apply_one(
+        &mut self,
+        change: Change,
+        transaction: TransactionId,
+    ) -> Result<Option<(Address, Address)>, Failure> {
         match change {
             Change::Put(record) => self.put(*record, transaction)?,
             Change::Remove(address) => self.remove(&address, transaction)?,
-            Change::Move { from, to } => return Ok(self.relocate(&from, &to, transaction)?.then_some((from, to))),
+            Change::Move { from, to } => {
+                return Ok(self
+                    .relocate(&from, &to, transaction)?
+                    .then_some((from, to)));
+            }
             Change::Head(address, head) => self.head(&address, *head)?,
             Change::Open(intent) => self.open_intent(*intent, transaction)?,
-            Change::Close(address, deposed) => _ = self.intents.remove((address.as_str(), deposed.as_deref().unwrap_or_default()))?,
+            Change::Close(address, deposed) => {
+                _ = self
+                    .intents
+                    .remove((address.as_str(), deposed.as_deref().unwrap_or_default()))?
+            }
             Change::PutInstance(address, instance) => {
                 self.keep(&instance.dependencies)?;
-                self.instances.insert(address.as_str(), encode::instance_bytes(&instance).as_slice())?;
+                self.instances.insert(
+                    address.as_str(),
+                    encode::instance_bytes(&instance).as_slice(),
+                )?;
             }
             Change::RemoveInstance(address) => _ = self.instances.remove(address.as_str())?,
         }
@@ -44,33 +65,69 @@ impl Tables<'_> {
     }
 
     fn stored_head(&self, address: &Address) -> Result<Option<Head>, Failure> {
-        let Some(bytes) = self.heads.get(address.as_str())? else { return Ok(None) };
-        encode::head(address.as_str(), bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)))
-            .map(Some)
-            .map_err(Failure::broken("the head", address.as_str()))
+        let Some(bytes) = self.heads.get(address.as_str())? else {
+            return Ok(None);
+        };
+        encode::head(
+            address.as_str(),
+            bytes.value(),
+            &DecodeContext::new(&|id| self.resolve_junction(id)),
+        )
+        .map(Some)
+        .map_err(Failure::broken("the head", address.as_str()))
     }
 
     /// The addresses of all records.
     pub(crate) fn addresses(&self) -> Result<Vec<Address>, Failure> {
         let address = |text: &str| encode::address(text).map_err(Failure::broken("the head", text));
-        self.heads.iter()?.map(|row| address(row?.0.value())).collect()
+        self.heads
+            .iter()?
+            .map(|row| address(row?.0.value()))
+            .collect()
     }
 
     pub(crate) fn record(&self, address: &Address) -> Result<Option<Record>, Failure> {
-        let Some((head, body)) = self.stored_head(address)?.zip(self.records.get(address.as_str())?) else { return Ok(None) };
-        encode::body(address.clone(), head, body.value()).map(Some).map_err(Failure::broken("the record", address.as_str()))
+        let Some((head, body)) = self
+            .stored_head(address)?
+            .zip(self.records.get(address.as_str())?)
+        else {
+            return Ok(None);
+        };
+        encode::body(address.clone(), head, body.value())
+            .map(Some)
+            .map_err(Failure::broken("the record", address.as_str()))
     }
 
-    fn write_head(&mut self, address: &Address, old: Option<&Head>, new: &Head) -> Result<(), Failure> {
-        self.link(address, old.map_or(&Dependencies::default(), |head| &head.dependencies), &new.dependencies)?;
-        self.heads.insert(address.as_str(), encode::head_bytes(address, new).as_slice())?;
+    fn write_head(
+        &mut self,
+        address: &Address,
+        old: Option<&Head>,
+        new: &Head,
+    ) -> Result<(), Failure> {
+        self.link(
+            address,
+            old.map_or(&Dependencies::default(), |head| &head.dependencies),
+            &new.dependencies,
+        )?;
+        self.heads.insert(
+            address.as_str(),
+            encode::head_bytes(address, new).as_slice(),
+        )?;
         Ok(())
     }
 
-    /// The newest history entry of an address shares its body with the current record. This copies the body into the entry before the
-    /// record changes.
-    fn settle_history(&mut self, address: &Address, transaction: TransactionId) -> Result<(), Failure> {
-        let last = self.history.range((address.as_str(), 0)..=(address.as_str(), u64::MAX))?.next_back().transpose()?;
+    /// The newest history entry of an address shares its body with the current record. This copies
+    /// the body into the entry before the record changes.
+    fn settle_history(
+        &mut self,
+        address: &Address,
+        transaction: TransactionId,
+    ) -> Result<(), Failure> {
+        let last = self
+            .history
+            .range((address.as_str(), 0)..=(address.as_str(), u64::MAX))?
+            .next_back()
+            .transpose()?;
         let Some((at, whole)) = last.and_then(|(key, entry)| {
             let at = key.value().1;
             let body = self.records.get(address.as_str()).ok()??;
@@ -80,13 +137,22 @@ impl Tables<'_> {
         };
         // Only the last write within a transaction is kept.
         if at != transaction.0 {
-            self.history.insert((address.as_str(), at), whole.as_slice())?;
+            self.history
+                .insert((address.as_str(), at), whole.as_slice())?;
         }
         Ok(())
     }
 
-    fn note(&mut self, address: &Address, transaction: TransactionId, record: Option<&Record>) -> Result<(), Failure> {
-        self.history.insert((address.as_str(), transaction.0), encode::entry_bytes(record).as_slice())?;
+    fn note(
+        &mut self,
+        address: &Address,
+        transaction: TransactionId,
+        record: Option<&Record>,
+    ) -> Result<(), Failure> {
+        self.history.insert(
+            (address.as_str(), transaction.0),
+            encode::entry_bytes(record).as_slice(),
+        )?;
         self.written.insert((transaction.0, address.as_str()), ())?;
         Ok(())
     }
@@ -97,12 +163,17 @@ impl Tables<'_> {
         let old = self.stored_head(&record.address)?;
         self.settle_history(&record.address, transaction)?;
         self.write_head(&record.address, old.as_ref(), &record.head)?;
-        self.records.insert(record.address.as_str(), encode::body_bytes(&record).as_slice())?;
+        self.records.insert(
+            record.address.as_str(),
+            encode::body_bytes(&record).as_slice(),
+        )?;
         self.note(&record.address, transaction, Some(&record))
     }
 
     fn remove(&mut self, address: &Address, transaction: TransactionId) -> Result<(), Failure> {
-        let Some(head) = self.stored_head(address)? else { return Ok(()) };
+        let Some(head) = self.stored_head(address)? else {
+            return Ok(());
+        };
         self.settle_history(address, transaction)?;
         self.forget(address, &head)?;
         self.note(address, transaction, None)
@@ -116,23 +187,49 @@ impl Tables<'_> {
     }
 
     fn head(&mut self, address: &Address, mut head: Head) -> Result<(), Failure> {
-        let Some(old) = self.stored_head(address)? else { return Ok(()) };
+        let Some(old) = self.stored_head(address)? else {
+            return Ok(());
+        };
         head.has_deposed = old.has_deposed;
         self.write_head(address, Some(&old), &head)
     }
 
-    fn open_intent(&mut self, mut intent: Intent, transaction: TransactionId) -> Result<(), Failure> {
+    fn open_intent(
+        &mut self,
+        mut intent: Intent,
+        transaction: TransactionId,
+    ) -> Result<(), Failure> {
         intent.transaction = transaction;
-        self.keep(&intent.record.as_ref().map(|record| record.head.dependencies.clone()).unwrap_or_default())?;
+        self.keep(
+            &intent
+                .record
+                .as_ref()
+                .map(|record| record.head.dependencies.clone())
+                .unwrap_or_default(),
+        )?;
         let key = intent.deposed.clone().unwrap_or_default();
-        self.intents.insert((intent.address.as_str(), key.as_str()), encode::intent_bytes(&intent).as_slice())?;
+        self.intents.insert(
+            (intent.address.as_str(), key.as_str()),
+            encode::intent_bytes(&intent).as_slice(),
+        )?;
         Ok(())
     }
 
     /// Moves a record, and returns whether it existed. `follow` updates its dependents.
-    fn relocate(&mut self, from: &Address, to: &Address, transaction: TransactionId) -> Result<bool, Failure> {
-        let Some(head) = self.stored_head(from)?.filter(|_| from != to) else { return Ok(false) };
-        let body = self.records.get(from.as_str())?.map(|bytes| bytes.value().to_vec()).unwrap_or_default();
+    fn relocate(
+        &mut self,
+        from: &Address,
+        to: &Address,
+        transaction: TransactionId,
+    ) -> Result<bool, Failure> {
+        let Some(head) = self.stored_head(from)?.filter(|_| from != to) else {
+            return Ok(false);
+        };
+        let body = self
+            .records
+            .get(from.as_str())?
+            .map(|bytes| bytes.value().to_vec())
+            .unwrap_or_default();
         let entries = self.history_of(from)?;
         self.forget(from, &head)?;
         if let Some(replaced) = self.stored_head(to)? {
@@ -148,8 +245,8 @@ impl Tables<'_> {
         Ok(true)
     }
 
-    /// Updates everything that depends on the moved records. Records often move together and share dependents, so each dependent is written
-    /// only once.
+    /// Updates everything that depends on the moved records. Records often move together and share
+    /// dependents, so each dependent is written only once.
     fn follow(&mut self, moves: &[(Address, Address)]) -> Result<(), Failure> {
         if moves.is_empty() {
             return Ok(());
@@ -157,47 +254,87 @@ impl Tables<'_> {
         let mut renamed = Renamed::new(moves);
         let moved: Vec<&str> = moves.iter().map(|(from, _)| from.as_str()).collect();
         for dependent in dependents(&self.dependents, &moved)? {
-            let dependent = encode::address(&dependent).map_err(Failure::broken("an edge", dependent.as_str()))?;
-            let Some(old) = self.stored_head(&dependent)? else { continue };
-            let head = Head { dependencies: renamed.all(&old.dependencies), ..old.clone() };
+            let dependent = encode::address(&dependent)
+                .map_err(Failure::broken("an edge", dependent.as_str()))?;
+            let Some(old) = self.stored_head(&dependent)? else {
+                continue;
+            };
+            let head = Head {
+                dependencies: renamed.all(&old.dependencies),
+                ..old.clone()
+            };
             self.write_head(&dependent, Some(&old), &head)?;
         }
         self.relocate_instances(&mut renamed)
     }
 
-    pub(crate) fn history_of(&self, address: &Address) -> Result<Vec<(u64, Option<Record>)>, Failure> {
+    pub(crate) fn history_of(
+        &self,
+        address: &Address,
+    ) -> Result<Vec<(u64, Option<Record>)>, Failure> {
         let mut entries = Vec::new();
-        for entry in self.history.range((address.as_str(), 0)..=(address.as_str(), u64::MAX))? {
+        for entry in self
+            .history
+            .range((address.as_str(), 0)..=(address.as_str(), u64::MAX))?
+        {
             let (key, bytes) = entry?;
             let body = || Some(self.records.get(address.as_str()).ok()??.value().to_vec());
-            let entry = encode::entry(address.clone(), bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)));
+            let entry = encode::entry(
+                address.clone(),
+                bytes.value(),
+                &DecodeContext::new(&|id| self.resolve_junction(id)),
+            );
             let record = entry.and_then(|entry| entry.record(address.clone(), body));
-            entries.push((key.value().1, record.map_err(Failure::broken("the history", address.as_str()))?));
+            entries.push((
+                key.value().1,
+                record.map_err(Failure::broken("the history", address.as_str()))?,
+            ));
         }
         Ok(entries)
     }
 
-    fn relocate_history(&mut self, from: &Address, to: &Address, entries: Vec<(u64, Option<Record>)>) -> Result<(), Failure> {
+    fn relocate_history(
+        &mut self,
+        from: &Address,
+        to: &Address,
+        entries: Vec<(u64, Option<Record>)>,
+    ) -> Result<(), Failure> {
         for (transaction, record) in entries {
             self.history.remove((from.as_str(), transaction))?;
             self.written.remove((transaction, from.as_str()))?;
-            let moved = record.map(|record| Record { address: to.clone(), ..record });
-            self.history.insert((to.as_str(), transaction), encode::moved_entry_bytes(moved.as_ref()).as_slice())?;
+            let moved = record.map(|record| Record {
+                address: to.clone(),
+                ..record
+            });
+            self.history.insert(
+                (to.as_str(), transaction),
+                encode::moved_entry_bytes(moved.as_ref()).as_slice(),
+            )?;
             self.written.insert((transaction, to.as_str()), ())?;
         }
         Ok(())
     }
 
-    /// Records the address that a record had before a transaction. Its earlier moves go with it, like its history.
-    fn note_move(&mut self, from: &Address, to: &Address, transaction: TransactionId) -> Result<(), Failure> {
+    /// Records the address that a record had before a transaction. Its earlier moves go with it,
+    /// like its history.
+    fn note_move(
+        &mut self,
+        from: &Address,
+        to: &Address,
+        transaction: TransactionId,
+    ) -> Result<(), Failure> {
         let mut moves = vec![(transaction.0, from.to_string())];
-        for entry in self.moves.range((from.as_str(), 0)..=(from.as_str(), u64::MAX))? {
+        for entry in self
+            .moves
+            .range((from.as_str(), 0)..=(from.as_str(), u64::MAX))?
+        {
             let (key, before) = entry?;
             moves.push((key.value().1, before.value().to_owned()));
         }
         for (transaction, before) in moves {
             self.moves.remove((from.as_str(), transaction))?;
-            self.moves.insert((to.as_str(), transaction), before.as_str())?;
+            self.moves
+                .insert((to.as_str(), transaction), before.as_str())?;
         }
         Ok(())
     }
@@ -208,9 +345,14 @@ impl Tables<'_> {
         for entry in self.intents.iter()? {
             let (key, bytes) = entry?;
             let (address, deposed) = key.value();
-            let address = encode::address(address).map_err(Failure::broken("an intent", address))?;
-            let intent = encode::intent(address.clone(), bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)))
-                .map_err(Failure::broken("the intent", address.as_str()))?;
+            let address =
+                encode::address(address).map_err(Failure::broken("an intent", address))?;
+            let intent = encode::intent(
+                address.clone(),
+                bytes.value(),
+                &DecodeContext::new(&|id| self.resolve_junction(id)),
+            )
+            .map_err(Failure::broken("the intent", address.as_str()))?;
             intents.push((deposed.to_owned(), intent));
         }
         Ok(intents)
@@ -218,8 +360,13 @@ impl Tables<'_> {
 
     /// Removes the open intents for which `keep` returns `false`.
     pub(crate) fn retain_intents(&mut self, keep: impl Fn(&Intent) -> bool) -> Result<(), Failure> {
-        for (deposed, intent) in self.open_intents()?.into_iter().filter(|(_, intent)| !keep(intent)) {
-            self.intents.remove((intent.address.as_str(), deposed.as_str()))?;
+        for (deposed, intent) in self
+            .open_intents()?
+            .into_iter()
+            .filter(|(_, intent)| !keep(intent))
+        {
+            self.intents
+                .remove((intent.address.as_str(), deposed.as_str()))?;
         }
         Ok(())
     }
@@ -240,9 +387,18 @@ impl Tables<'_> {
                 }
             }
             if new != old {
-                self.keep(&new.record.as_ref().map(|record| record.head.dependencies.clone()).unwrap_or_default())?;
-                self.intents.remove((old.address.as_str(), deposed.as_str()))?;
-                self.intents.insert((new.address.as_str(), deposed.as_str()), encode::intent_bytes(&new).as_slice())?;
+                self.keep(
+                    &new.record
+                        .as_ref()
+                        .map(|record| record.head.dependencies.clone())
+                        .unwrap_or_default(),
+                )?;
+                self.intents
+                    .remove((old.address.as_str(), deposed.as_str()))?;
+                self.intents.insert(
+                    (new.address.as_str(), deposed.as_str()),
+                    encode::intent_bytes(&new).as_slice(),
+                )?;
             }
         }
         Ok(())
@@ -252,16 +408,29 @@ impl Tables<'_> {
         let mut changed: Vec<(String, InstanceRecord)> = Vec::new();
         for entry in self.instances.iter()? {
             let (key, bytes) = entry?;
-            let instance = encode::instance(bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)));
-            let instance = instance.map_err(Failure::broken("the provider instance", key.value()))?;
+            let instance = encode::instance(
+                bytes.value(),
+                &DecodeContext::new(&|id| self.resolve_junction(id)),
+            );
+            let instance =
+                instance.map_err(Failure::broken("the provider instance", key.value()))?;
             let dependencies = renamed.all(&instance.dependencies);
             if dependencies != instance.dependencies {
-                changed.push((key.value().to_owned(), InstanceRecord { dependencies, ..instance }));
+                changed.push((
+                    key.value().to_owned(),
+                    InstanceRecord {
+                        dependencies,
+                        ..instance
+                    },
+                ));
             }
         }
         for (address, instance) in changed {
             self.keep(&instance.dependencies)?;
-            self.instances.insert(address.as_str(), encode::instance_bytes(&instance).as_slice())?;
+            self.instances.insert(
+                address.as_str(),
+                encode::instance_bytes(&instance).as_slice(),
+            )?;
         }
         Ok(())
     }
@@ -281,8 +450,16 @@ struct Renamed<'m> {
 impl<'m> Renamed<'m> {
     fn new(moves: &'m [(Address, Address)]) -> Self {
         let mut from: HashMap<&Address, Vec<usize>> = HashMap::new();
-        moves.iter().enumerate().for_each(|(index, (old, _))| from.entry(old).or_default().push(index));
-        Self { moves, from, known: HashMap::new(), base: Default::default() }
+        moves
+            .iter()
+            .enumerate()
+            .for_each(|(index, (old, _))| from.entry(old).or_default().push(index));
+        Self {
+            moves,
+            from,
+            known: HashMap::new(),
+            base: Default::default(),
+        }
     }
 
     fn all(&mut self, dependencies: &Dependencies) -> Dependencies {
@@ -307,18 +484,32 @@ impl<'m> Renamed<'m> {
         if before.len() != after.len() || before.len().abs_diff(dependencies.len()) > FEW {
             return None;
         }
-        let (added, removed) = (dependencies.difference(before), before.difference(dependencies));
-        (removed.len() <= FEW).then(|| removed.iter().fold(after.clone(), |all, old| all.without(self.one(old))).union(&self.each(&added)))
+        let (added, removed) = (
+            dependencies.difference(before),
+            before.difference(dependencies),
+        );
+        (removed.len() <= FEW).then(|| {
+            removed
+                .iter()
+                .fold(after.clone(), |all, old| all.without(self.one(old)))
+                .union(&self.each(&added))
+        })
     }
 
     fn each<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) -> Dependencies {
-        addresses.into_iter().map(|address| self.one(address).clone()).collect()
+        addresses
+            .into_iter()
+            .map(|address| self.one(address).clone())
+            .collect()
     }
 
     /// The address of a record after all moves.
     fn one<'a>(&'a self, address: &'a Address) -> &'a Address {
         let (mut at, mut after) = (address, 0);
-        while let Some(index) = self.from.get(at).and_then(|indexes| indexes.iter().find(|index| **index >= after))
+        while let Some(index) = self
+            .from
+            .get(at)
+            .and_then(|indexes| indexes.iter().find(|index| **index >= after))
             && let Some((_, to)) = self.moves.get(*index)
         {
             (at, after) = (to, index + 1);
@@ -333,15 +524,30 @@ mod tests {
 
     #[test]
     fn similar_sets_are_renamed_like_their_addresses() {
-        let address = |name: &str, index: usize| format!("{name}{index}").parse::<Address>().unwrap();
-        let set = |indexes: std::ops::Range<usize>| Dependencies::from_iter(indexes.map(|index| address("a", index)));
-        let to_new = Vec::from_iter((0..45).map(|index| (address("a", index), address("b", index))));
+        let address =
+            |name: &str, index: usize| format!("{name}{index}").parse::<Address>().unwrap();
+        let set = |indexes: std::ops::Range<usize>| {
+            Dependencies::from_iter(indexes.map(|index| address("a", index)))
+        };
+        let to_new =
+            Vec::from_iter((0..45).map(|index| (address("a", index), address("b", index))));
         let onto_another = vec![(address("a", 0), address("a", 10))];
-        let swap = [(0, 99), (41, 0), (99, 41)].map(|(from, to)| (address("a", from), address("a", to))).to_vec();
+        let swap = [(0, 99), (41, 0), (99, 41)]
+            .map(|(from, to)| (address("a", from), address("a", to)))
+            .to_vec();
         for moves in [to_new, onto_another, swap] {
             let mut renamed = Renamed::new(&moves);
-            for before in [set(0..40), set(1..40), set(2..43), set(0..50), set(30..70), set(0..40)] {
-                let expected = moves.iter().fold(before.clone(), |all, (from, to)| all.renamed(from, to));
+            for before in [
+                set(0..40),
+                set(1..40),
+                set(2..43),
+                set(0..50),
+                set(30..70),
+                set(0..40),
+            ] {
+                let expected = moves
+                    .iter()
+                    .fold(before.clone(), |all, (from, to)| all.renamed(from, to));
                 assert_eq!(renamed.all(&before), expected);
             }
         }

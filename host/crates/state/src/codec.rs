@@ -1,6 +1,7 @@
 //! The primitives of the binary encoding.
 //!
-//! For any input, decoding terminates, allocates at most a small multiple of the input's size, and never panics.
+//! For any input, decoding terminates, allocates at most a small multiple of the input's size, and
+//! never panics.
 
 /// The reason why bytes could not be decoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -80,11 +81,18 @@ impl<'a> Decoder<'a> {
 
     /// Fails unless all bytes have been read.
     pub(crate) fn finish(self) -> Result<(), Broken> {
-        if self.0.is_empty() { Ok(()) } else { Err(Broken("there are extra bytes after the value")) }
+        if self.0.is_empty() {
+            Ok(())
+        } else {
+            Err(Broken("there are extra bytes after the value"))
+        }
     }
 
     pub(crate) fn byte(&mut self) -> Result<u8, Broken> {
-        let (byte, rest) = self.0.split_first().ok_or(Broken("the value is truncated"))?;
+        let (byte, rest) = self
+            .0
+            .split_first()
+            .ok_or(Broken("the value is truncated"))?;
         self.0 = rest;
         Ok(*byte)
     }
@@ -114,13 +122,18 @@ impl<'a> Decoder<'a> {
     }
 
     pub(crate) fn raw(&mut self, length: usize) -> Result<&'a [u8], Broken> {
-        let (bytes, rest) = self.0.split_at_checked(length).ok_or(Broken("the value is truncated"))?;
+        let (bytes, rest) = self
+            .0
+            .split_at_checked(length)
+            .ok_or(Broken("the value is truncated"))?;
         self.0 = rest;
         Ok(bytes)
     }
 
     pub(crate) fn array<const N: usize>(&mut self) -> Result<[u8; N], Broken> {
-        self.raw(N)?.try_into().map_err(|_| Broken("the value is truncated"))
+        self.raw(N)?
+            .try_into()
+            .map_err(|_| Broken("the value is truncated"))
     }
 
     pub(crate) fn bytes(&mut self) -> Result<&'a [u8], Broken> {
@@ -132,12 +145,23 @@ impl<'a> Decoder<'a> {
         std::str::from_utf8(self.bytes()?).map_err(|_| Broken("a string is not valid UTF-8"))
     }
 
-    pub(crate) fn option<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T, Broken>) -> Result<Option<T>, Broken> {
-        if self.flag()? { read(self).map(Some) } else { Ok(None) }
+    pub(crate) fn option<T>(
+        &mut self,
+        read: impl FnOnce(&mut Self) -> Result<T, Broken>,
+    ) -> Result<Option<T>, Broken> {
+        if self.flag()? {
+            read(self).map(Some)
+        } else {
+            Ok(None)
+        }
     }
 
-    /// Every element takes at least one byte, so a list cannot have more elements than there are bytes left.
-    pub(crate) fn list<T>(&mut self, mut read: impl FnMut(&mut Self) -> Result<T, Broken>) -> Result<Vec<T>, Broken> {
+    /// Every element takes at least one byte, so a list cannot have more elements than there are
+    /// bytes left.
+    pub(crate) fn list<T>(
+        &mut self,
+        mut read: impl FnMut(&mut Self) -> Result<T, Broken>,
+    ) -> Result<Vec<T>, Broken> {
         let count = self.number()?;
         if count > self.0.len() as u64 {
             return Err(Broken("a list is truncated"));
@@ -152,7 +176,16 @@ mod tests {
 
     #[test]
     fn numbers_round_trip() {
-        for number in [0, 1, 127, 128, 300, u64::from(u32::MAX), u64::MAX - 1, u64::MAX] {
+        for number in [
+            0,
+            1,
+            127,
+            128,
+            300,
+            u64::from(u32::MAX),
+            u64::MAX - 1,
+            u64::MAX,
+        ] {
             let mut encoder = Encoder::default();
             encoder.number(number);
             let bytes = encoder.finish();
@@ -169,6 +202,10 @@ mod tests {
         assert!(Decoder::new(&[5, b'a']).text().is_err());
         assert!(Decoder::new(&[1, 0xff]).text().is_err());
         assert!(Decoder::new(&[2]).flag().is_err());
-        assert!(Decoder::new(&[0xff, 0xff, 0xff, 0xff, 0x0f, 0]).list(Decoder::byte).is_err());
+        assert!(
+            Decoder::new(&[0xff, 0xff, 0xff, 0xff, 0x0f, 0])
+                .list(Decoder::byte)
+                .is_err()
+        );
     }
 }

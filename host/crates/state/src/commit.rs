@@ -1,4 +1,5 @@
-//! A commit: everything that becomes durable together. A file applies it to its tables; a log stores it as an entry.
+//! A commit: everything that becomes durable together. A file applies it to its tables; a log
+//! stores it as an entry.
 
 use pravo_model::state::{Annotation, Change, Origin, TransactionId, TransactionRecord};
 use redb::WriteTransaction;
@@ -14,7 +15,8 @@ pub(crate) const FROZEN: &str = "frozen";
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Commit {
-    /// Replaces all tables before the changes are applied. It is either a new state with its fingerprint key, or a state that moved here.
+    /// Replaces all tables before the changes are applied. It is either a new state with its
+    /// fingerprint key, or a state that moved here.
     pub(crate) image: Option<Image>,
     /// 0 outside of a transaction.
     pub(crate) transaction: u64,
@@ -25,7 +27,11 @@ pub(crate) struct Commit {
 }
 
 impl Commit {
-    pub(crate) fn apply(self, to: &WriteTransaction, junctions: &mut Junctions) -> Result<(), Failure> {
+    pub(crate) fn apply(
+        self,
+        to: &WriteTransaction,
+        junctions: &mut Junctions,
+    ) -> Result<(), Failure> {
         if let Some(image) = &self.image {
             image.restore(to)?;
             *junctions = Junctions::default();
@@ -41,8 +47,12 @@ impl Commit {
             };
         }
         if let Some((record, origin)) = &self.record {
-            to.open_table(TRANSACTIONS)?.insert(self.transaction, encode::transaction_bytes(record).as_slice())?;
-            to.open_table(ORIGINS)?.insert(self.transaction, encode::origin_bytes(origin).as_slice())?;
+            to.open_table(TRANSACTIONS)?.insert(
+                self.transaction,
+                encode::transaction_bytes(record).as_slice(),
+            )?;
+            to.open_table(ORIGINS)?
+                .insert(self.transaction, encode::origin_bytes(origin).as_slice())?;
         }
         Ok(())
     }

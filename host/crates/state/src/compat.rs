@@ -10,11 +10,16 @@ use pravo_model::state::StateError;
 use crate::{Operator, RedbStore, State};
 
 impl State {
-    /// Prepares access to a state, using this process's environment. No request is sent yet. Paths in the settings are relative to `root`.
+    /// Prepares access to a state, using this process's environment. No request is sent yet. Paths
+    /// in the settings are relative to `root`.
     ///
     /// # Errors
     /// Fails if the system has no source of randomness, or symbolic links form a loop.
-    pub fn new(settings: &StateSettings, root: &Path, operator: Arc<dyn Operator>) -> Result<Self, StateError> {
+    pub fn new(
+        settings: &StateSettings,
+        root: &Path,
+        operator: Arc<dyn Operator>,
+    ) -> Result<Self, StateError> {
         Self::new_in(settings, root, operator, &Environment::of_process())
     }
 }
@@ -44,8 +49,14 @@ mod tests {
         let mut settings = StateSettings::default();
         settings.location = Location::File("the.state".to_owned());
         let state = State::new(&settings, root.path(), Arc::new(Silent)).unwrap();
-        let _lock = RedbStore::new(root.path().join("the.state")).unwrap().lock("apply").unwrap();
+        let _lock = RedbStore::new(root.path().join("the.state"))
+            .unwrap()
+            .lock("apply")
+            .unwrap();
         let expected = Holder::new("apply", &Environment::of_process()).unwrap();
-        assert_eq!(state.lock_status().unwrap().unwrap().holder.origin.user, expected.origin.user);
+        assert_eq!(
+            state.lock_status().unwrap().unwrap().holder.origin.user,
+            expected.origin.user
+        );
     }
 }

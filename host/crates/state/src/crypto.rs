@@ -1,5 +1,6 @@
-//! Encryption. Data is sealed with XChaCha20-Poly1305 under a random data key. A [`Keyring`] holds one encrypted copy of that key for each
-//! of the user's [`Keys`]. Unencrypted data has a BLAKE3 checksum instead of an authentication tag.
+//! Encryption. Data is sealed with XChaCha20-Poly1305 under a random data key. A [`Keyring`] holds
+//! one encrypted copy of that key for each of the user's [`Keys`]. Unencrypted data has a BLAKE3
+//! checksum instead of an authentication tag.
 
 mod keyring;
 mod keys;
@@ -17,7 +18,11 @@ use crate::error::state_error;
 type Key = Zeroizing<[u8; 32]>;
 
 fn failed(error: impl std::fmt::Display) -> StateError {
-    state_error(StateErrorKind::System, format!("a cryptographic operation failed: {error}"), "")
+    state_error(
+        StateErrorKind::System,
+        format!("a cryptographic operation failed: {error}"),
+        "",
+    )
 }
 
 pub(crate) fn random<const N: usize>() -> Result<[u8; N], StateError> {
@@ -31,7 +36,8 @@ pub(crate) fn random_id() -> Result<String, StateError> {
     Ok(format!("{:016x}", u64::from_le_bytes(random()?)))
 }
 
-/// How bytes are protected. The context identifies the object, so one object cannot be substituted for another.
+/// How bytes are protected. The context identifies the object, so one object cannot be substituted
+/// for another.
 #[derive(Clone)]
 pub(crate) enum Seal {
     Checksum,
@@ -44,18 +50,37 @@ impl Seal {
     }
 
     pub(crate) fn seal(&self, context: &str, plain: &[u8]) -> Result<Vec<u8>, StateError> {
-        let Self::Encryption(key) = self else { return Ok([checksum(context, plain).as_bytes(), plain].concat()) };
+        let Self::Encryption(key) = self else {
+            return Ok([checksum(context, plain).as_bytes(), plain].concat());
+        };
         let nonce: [u8; 24] = random()?;
-        let sealed = XChaCha20Poly1305::new((&**key).into()).encrypt(&nonce.into(), Payload { msg: plain, aad: context.as_bytes() });
+        let sealed = XChaCha20Poly1305::new((&**key).into()).encrypt(
+            &nonce.into(),
+            Payload {
+                msg: plain,
+                aad: context.as_bytes(),
+            },
+        );
         Ok([&nonce[..], &sealed.map_err(failed)?].concat())
     }
 
     fn open(&self, context: &str, sealed: &[u8]) -> Option<Vec<u8>> {
         match self {
-            Self::Checksum => sealed.split_first_chunk().filter(|(sum, plain)| checksum(context, plain) == **sum).map(|(_, plain)| plain.to_vec()),
+            Self::Checksum => sealed
+                .split_first_chunk()
+                .filter(|(sum, plain)| checksum(context, plain) == **sum)
+                .map(|(_, plain)| plain.to_vec()),
             Self::Encryption(key) => {
                 let (nonce, msg) = sealed.split_first_chunk::<24>()?;
-                XChaCha20Poly1305::new((&**key).into()).decrypt(nonce.into(), Payload { msg, aad: context.as_bytes() }).ok()
+                XChaCha20Poly1305::new((&**key).into())
+                    .decrypt(
+                        nonce.into(),
+                        Payload {
+                            msg,
+                            aad: context.as_bytes(),
+                        },
+                    )
+                    .ok()
             }
         }
     }
@@ -74,7 +99,10 @@ pub(crate) struct Seals {
 
 impl From<Seal> for Seals {
     fn from(current: Seal) -> Self {
-        Self { current, earlier: Vec::new() }
+        Self {
+            current,
+            earlier: Vec::new(),
+        }
     }
 }
 
@@ -102,7 +130,10 @@ mod tests {
             for at in 0..sealed.len() {
                 let mut changed = sealed.clone();
                 changed[at] ^= 1;
-                assert_eq!((seal.open("one", &changed), seal.open("one", &sealed[..at])), (None, None));
+                assert_eq!(
+                    (seal.open("one", &changed), seal.open("one", &sealed[..at])),
+                    (None, None)
+                );
             }
         }
     }

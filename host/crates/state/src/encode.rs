@@ -1,7 +1,8 @@
 //! The values of the tables as bytes (format 1).
 //!
-//! Heads are stored separately from records and are compact, because a plan without changes reads nothing else. A dependency is encoded as
-//! the length of the prefix that it shares with the record's own address, followed by the rest. A junction is encoded as its ID.
+//! Heads are stored separately from records and are compact, because a plan without changes reads
+//! nothing else. A dependency is encoded as the length of the prefix that it shares with the
+//! record's own address, followed by the rest. A junction is encoded as its ID.
 
 mod commit;
 mod entry;
@@ -12,7 +13,8 @@ use pravo_model::dependencies::Parts;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::Kind;
 use pravo_model::state::{
-    Deposed, Fingerprint, Head, InstanceRecord, Intent, IntentAction, Object, Record, Status, Timestamp, TransactionId, TransactionRecord,
+    Deposed, Fingerprint, Head, InstanceRecord, Intent, IntentAction, Object, Record, Status,
+    Timestamp, TransactionId, TransactionRecord,
 };
 use pravo_model::{Address, Dependencies, JunctionId, Path, PathStep};
 
@@ -32,7 +34,10 @@ pub(crate) struct DecodeContext<'a> {
 
 impl<'a> DecodeContext<'a> {
     pub(crate) fn new(resolve_junction: &'a dyn Fn(JunctionId) -> Option<Dependencies>) -> Self {
-        Self { addresses: HashMap::new(), resolve_junction }
+        Self {
+            addresses: HashMap::new(),
+            resolve_junction,
+        }
     }
 }
 
@@ -42,7 +47,8 @@ pub(crate) fn json_bytes(value: &impl serde::Serialize) -> Vec<u8> {
 }
 
 pub(crate) fn address(text: &str) -> Result<Address, Broken> {
-    text.parse().map_err(|_| Broken("an address cannot be read"))
+    text.parse()
+        .map_err(|_| Broken("an address cannot be read"))
 }
 
 fn read_address(decoder: &mut Decoder<'_>) -> Result<Address, Broken> {
@@ -55,9 +61,16 @@ fn write_junction(encoder: &mut Encoder, dependencies: &Dependencies) {
     }
 }
 
-fn read_junction(decoder: &mut Decoder<'_>, context: &DecodeContext<'_>) -> Result<Dependencies, Broken> {
-    let id = decoder.raw(16)?.try_into().map_err(|_| Broken("a shared dependency list is truncated"))?;
-    (context.resolve_junction)(JunctionId(id)).ok_or(Broken("a shared dependency list cannot be read"))
+fn read_junction(
+    decoder: &mut Decoder<'_>,
+    context: &DecodeContext<'_>,
+) -> Result<Dependencies, Broken> {
+    let id = decoder
+        .raw(16)?
+        .try_into()
+        .map_err(|_| Broken("a shared dependency list is truncated"))?;
+    (context.resolve_junction)(JunctionId(id))
+        .ok_or(Broken("a shared dependency list cannot be read"))
 }
 
 /// The addresses that are listed directly. A junction has none.
@@ -69,8 +82,15 @@ pub(crate) fn few(dependencies: &Dependencies) -> &[Address] {
 }
 
 fn shared_length(one: &str, other: &str) -> usize {
-    let shared = one.bytes().zip(other.bytes()).take_while(|(a, b)| a == b).count();
-    (0..=shared).rev().find(|at| other.is_char_boundary(*at)).unwrap_or(0)
+    let shared = one
+        .bytes()
+        .zip(other.bytes())
+        .take_while(|(a, b)| a == b)
+        .count();
+    (0..=shared)
+        .rev()
+        .find(|at| other.is_char_boundary(*at))
+        .unwrap_or(0)
 }
 
 const HAS_FINGERPRINT: u8 = 1;
@@ -86,12 +106,20 @@ fn write_addresses(encoder: &mut Encoder, owner: &str, addresses: &[Address]) {
     });
 }
 
-fn read_addresses(decoder: &mut Decoder<'_>, owner: &str, context: &DecodeContext<'_>) -> Result<Dependencies, Broken> {
+fn read_addresses(
+    decoder: &mut Decoder<'_>,
+    owner: &str,
+    context: &DecodeContext<'_>,
+) -> Result<Dependencies, Broken> {
     let mut text = String::new();
     let addresses = decoder.list(|decoder| {
         let shared = usize::try_from(decoder.number()?).unwrap_or(usize::MAX);
         text.clear();
-        text.push_str(owner.get(..shared).ok_or(Broken("a dependency cannot be read"))?);
+        text.push_str(
+            owner
+                .get(..shared)
+                .ok_or(Broken("a dependency cannot be read"))?,
+        );
         text.push_str(decoder.text()?);
         match context.addresses.get(text.as_str()) {
             Some(dependency) => Ok(dependency.clone()),
@@ -120,7 +148,10 @@ pub(crate) fn halves_bytes(halves: &[Dependencies; 2]) -> Vec<u8> {
 }
 
 /// Decodes the halves of a junction.
-pub(crate) fn halves(bytes: &[u8], context: &DecodeContext<'_>) -> Result<[Dependencies; 2], Broken> {
+pub(crate) fn halves(
+    bytes: &[u8],
+    context: &DecodeContext<'_>,
+) -> Result<[Dependencies; 2], Broken> {
     let mut decoder = Decoder::new(bytes);
     let mut half = || {
         if decoder.flag()? {
@@ -144,8 +175,16 @@ fn write_head(encoder: &mut Encoder, owner: &str, head: &Head) {
         Kind::Data => 1,
         Kind::Ephemeral => 2,
     };
-    let flags = if head.fingerprint.is_some() { HAS_FINGERPRINT } else { 0 } | if head.has_deposed { HAS_DEPOSED } else { 0 };
-    let junction = if matches!(head.dependencies.parts(), Parts::Junction(_)) { HAS_JUNCTION } else { 0 };
+    let flags = if head.fingerprint.is_some() {
+        HAS_FINGERPRINT
+    } else {
+        0
+    } | if head.has_deposed { HAS_DEPOSED } else { 0 };
+    let junction = if matches!(head.dependencies.parts(), Parts::Junction(_)) {
+        HAS_JUNCTION
+    } else {
+        0
+    };
     encoder.byte(flags | status << 2 | kind << 4 | junction);
     if let Some(Fingerprint(bytes)) = head.fingerprint {
         encoder.raw(&bytes);
@@ -157,7 +196,11 @@ fn write_head(encoder: &mut Encoder, owner: &str, head: &Head) {
     }
 }
 
-fn read_head(decoder: &mut Decoder<'_>, owner: &str, context: &DecodeContext<'_>) -> Result<Head, Broken> {
+fn read_head(
+    decoder: &mut Decoder<'_>,
+    owner: &str,
+    context: &DecodeContext<'_>,
+) -> Result<Head, Broken> {
     let flags = decoder.byte()?;
     let status = match flags >> 2 & 3 {
         0 => Status::Ready,
@@ -173,14 +216,26 @@ fn read_head(decoder: &mut Decoder<'_>, owner: &str, context: &DecodeContext<'_>
     };
     let fingerprint = match flags & HAS_FINGERPRINT {
         0 => None,
-        _ => Some(Fingerprint(decoder.raw(16)?.try_into().map_err(|_| Broken("a fingerprint is truncated"))?)),
+        _ => Some(Fingerprint(
+            decoder
+                .raw(16)?
+                .try_into()
+                .map_err(|_| Broken("a fingerprint is truncated"))?,
+        )),
     };
     let read_at = Timestamp(decoder.number()?);
     let dependencies = match flags & HAS_JUNCTION {
         0 => read_addresses(decoder, owner, context)?,
         _ => read_junction(decoder, context)?,
     };
-    Ok(Head { fingerprint, read_at, status, kind, has_deposed: flags & HAS_DEPOSED != 0, dependencies })
+    Ok(Head {
+        fingerprint,
+        read_at,
+        status,
+        kind,
+        has_deposed: flags & HAS_DEPOSED != 0,
+        dependencies,
+    })
 }
 
 pub(crate) fn head_bytes(owner: &Address, head: &Head) -> Vec<u8> {
@@ -251,7 +306,10 @@ fn write_binding(encoder: &mut Encoder, binding: &ProviderBinding) {
 }
 
 fn read_binding(decoder: &mut Decoder<'_>) -> Result<ProviderBinding, Broken> {
-    Ok(ProviderBinding { package: decoder.text()?.to_owned(), allow: decoder.text()?.to_owned() })
+    Ok(ProviderBinding {
+        package: decoder.text()?.to_owned(),
+        allow: decoder.text()?.to_owned(),
+    })
 }
 
 fn write_body(encoder: &mut Encoder, record: &Record) {
@@ -275,7 +333,12 @@ fn read_body(decoder: &mut Decoder<'_>, address: Address, head: Head) -> Result<
         binding: read_binding(decoder)?,
         instance: read_address(decoder)?,
         object: decoder.option(read_object)?,
-        deposed: decoder.list(|decoder| Ok(Deposed { key: decoder.text()?.to_owned(), object: read_object(decoder)? }))?,
+        deposed: decoder.list(|decoder| {
+            Ok(Deposed {
+                key: decoder.text()?.to_owned(),
+                object: read_object(decoder)?,
+            })
+        })?,
         create_before_destroy: decoder.flag()?,
         transaction: TransactionId(decoder.number()?),
     })
@@ -300,7 +363,11 @@ fn write_record(encoder: &mut Encoder, record: &Record) {
     write_body(encoder, record);
 }
 
-fn read_record(decoder: &mut Decoder<'_>, address: Address, context: &DecodeContext<'_>) -> Result<Record, Broken> {
+fn read_record(
+    decoder: &mut Decoder<'_>,
+    address: Address,
+    context: &DecodeContext<'_>,
+) -> Result<Record, Broken> {
     let head = read_head(decoder, address.as_str(), context)?;
     read_body(decoder, address, head)
 }
@@ -322,7 +389,11 @@ pub(crate) fn intent_bytes(intent: &Intent) -> Vec<u8> {
     encoder.finish()
 }
 
-pub(crate) fn intent(address: Address, bytes: &[u8], context: &DecodeContext<'_>) -> Result<Intent, Broken> {
+pub(crate) fn intent(
+    address: Address,
+    bytes: &[u8],
+    context: &DecodeContext<'_>,
+) -> Result<Intent, Broken> {
     let mut decoder = Decoder::new(bytes);
     let action = match decoder.byte()? {
         0 => IntentAction::Create,
@@ -336,7 +407,13 @@ pub(crate) fn intent(address: Address, bytes: &[u8], context: &DecodeContext<'_>
         let address = read_address(decoder)?;
         read_record(decoder, address, context).map(Box::new)
     })?;
-    let intent = Intent { address, action, deposed, record, transaction: TransactionId(decoder.number()?) };
+    let intent = Intent {
+        address,
+        action,
+        deposed,
+        record,
+        transaction: TransactionId(decoder.number()?),
+    };
     decoder.finish().map(|()| intent)
 }
 
@@ -345,12 +422,17 @@ pub(crate) fn instance_bytes(instance: &InstanceRecord) -> Vec<u8> {
     write_binding(&mut encoder, &instance.binding);
     encoder.text(&instance.config);
     encoder.list(&instance.sensitive, write_path);
-    encoder.list(few(&instance.dependencies), |encoder, dependency| encoder.text(dependency.as_str()));
+    encoder.list(few(&instance.dependencies), |encoder, dependency| {
+        encoder.text(dependency.as_str())
+    });
     write_junction(&mut encoder, &instance.dependencies);
     encoder.finish()
 }
 
-pub(crate) fn instance(bytes: &[u8], context: &DecodeContext<'_>) -> Result<InstanceRecord, Broken> {
+pub(crate) fn instance(
+    bytes: &[u8],
+    context: &DecodeContext<'_>,
+) -> Result<InstanceRecord, Broken> {
     let mut decoder = Decoder::new(bytes);
     let mut instance = InstanceRecord {
         binding: read_binding(&mut decoder)?,
@@ -369,7 +451,13 @@ pub(crate) fn transaction_bytes(record: &TransactionRecord) -> Vec<u8> {
     encoder.text(&record.command);
     encoder.number(record.begun);
     encoder.option(record.ended, Encoder::number);
-    for count in [record.added, record.changed, record.destroyed, record.imported, record.failed] {
+    for count in [
+        record.added,
+        record.changed,
+        record.destroyed,
+        record.imported,
+        record.failed,
+    ] {
         encoder.number(count);
     }
     encoder.finish()
@@ -406,11 +494,16 @@ mod tests {
             status: Status::Ready,
             kind: Kind::Resource,
             has_deposed: false,
-            dependencies: ["chains.chain_00001.step_3".parse().unwrap()].into_iter().collect(),
+            dependencies: ["chains.chain_00001.step_3".parse().unwrap()]
+                .into_iter()
+                .collect(),
         };
         let bytes = head_bytes(&owner, &head);
         assert!(bytes.len() <= 28, "{} bytes", bytes.len());
-        assert_eq!(super::head(owner.as_str(), &bytes, &DecodeContext::new(&|_| None)), Ok(head));
+        assert_eq!(
+            super::head(owner.as_str(), &bytes, &DecodeContext::new(&|_| None)),
+            Ok(head)
+        );
     }
 
     #[test]

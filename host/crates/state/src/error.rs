@@ -13,10 +13,17 @@ pub(crate) enum Failure {
     #[error(transparent)]
     Redb(#[from] redb::Error),
     #[error("{table} of {key}: {broken}")]
-    Broken { table: &'static str, key: String, broken: Broken },
+    Broken {
+        table: &'static str,
+        key: String,
+        broken: Broken,
+    },
     #[error("{0}")]
     Foreign(&'static str),
-    #[error("it has format {format}, and this pravo supports formats up to {known} (written by pravo {by})")]
+    #[error(
+        "it has format {format}, and this pravo supports formats up to {known} (written by pravo \
+         {by})"
+    )]
     Newer { format: u32, known: u32, by: String },
     #[error("its history starts after transaction {0}")]
     BeforeHistory(u64),
@@ -38,36 +45,63 @@ macro_rules! from_redb {
     })* };
 }
 
-from_redb!(DatabaseError, TransactionError, TableError, StorageError, CommitError);
+from_redb!(
+    DatabaseError,
+    TransactionError,
+    TableError,
+    StorageError,
+    CommitError
+);
 
 impl Failure {
-    pub(crate) fn broken(table: &'static str, key: impl Into<String>) -> impl FnOnce(Broken) -> Self {
-        move |broken| Failure::Broken { table, key: key.into().chars().take(200).collect(), broken }
+    pub(crate) fn broken(
+        table: &'static str,
+        key: impl Into<String>,
+    ) -> impl FnOnce(Broken) -> Self {
+        move |broken| Failure::Broken {
+            table,
+            key: key.into().chars().take(200).collect(),
+            broken,
+        }
     }
 
     /// Converts this to the error that users see.
     pub(crate) fn about(self, path: &Path) -> StateError {
         let shown = path.display();
         match self {
-            Failure::Redb(redb::Error::Io(error)) if error.kind() == io::ErrorKind::InvalidData => damaged(path, &error.to_string()),
-            Failure::Redb(redb::Error::Io(error)) if error.kind() == io::ErrorKind::UnexpectedEof => damaged(path, "it is truncated"),
+            Failure::Redb(redb::Error::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
+                damaged(path, &error.to_string())
+            }
+            Failure::Redb(redb::Error::Io(error))
+                if error.kind() == io::ErrorKind::UnexpectedEof =>
+            {
+                damaged(path, "it is truncated")
+            }
             Failure::Redb(redb::Error::Io(error)) => system("use", path, &error),
             Failure::Redb(redb::Error::PreviousIo) => StateError {
                 kind: StateErrorKind::System,
-                message: format!("the state {shown} can no longer be written because of an earlier file system error"),
+                message: format!(
+                    "the state {shown} can no longer be written because of an earlier file system \
+                     error"
+                ),
                 help: String::new(),
             },
-            Failure::Redb(redb::Error::DatabaseAlreadyOpen | redb::Error::LockProtocolMismatch) => StateError {
-                kind: StateErrorKind::Locked,
-                message: format!("the state {shown} is in use by another program"),
-                help: "Close that program. It is not pravo, which would have identified itself in the lock file next to the state.".to_owned(),
-            },
+            Failure::Redb(redb::Error::DatabaseAlreadyOpen | redb::Error::LockProtocolMismatch) => {
+                StateError {
+                    kind: StateErrorKind::Locked,
+                    message: format!("the state {shown} is in use by another program"),
+                    help: "Close that program. It is not pravo, which would have identified \
+                           itself in the lock file next to the state."
+                        .to_owned(),
+                }
+            }
             Failure::Redb(redb::Error::Unsupported) => no_locks(path),
             Failure::Encrypted => no_keys(&format!("the state {shown}")),
             Failure::BeforeHistory(_) | Failure::LostVersion(_) => state_error(
                 StateErrorKind::System,
                 format!("the state {shown} does not go back that far: {self}"),
-                "Earlier history was pruned, or the store has lost it. Choose a later transaction, or use a backup.",
+                "Earlier history was pruned, or the store has lost it. Choose a later \
+                 transaction, or use a backup.",
             ),
             Failure::Newer { .. } => StateError {
                 kind: StateErrorKind::Newer,
@@ -85,12 +119,20 @@ impl Failure {
 }
 
 pub(crate) fn state_error(kind: StateErrorKind, message: String, help: &str) -> StateError {
-    StateError { kind, message, help: help.to_owned() }
+    StateError {
+        kind,
+        message,
+        help: help.to_owned(),
+    }
 }
 
-/// Makes an untrusted string safe to put in a message, by truncating it and removing control characters.
+/// Makes an untrusted string safe to put in a message, by truncating it and removing control
+/// characters.
 pub(crate) fn printable(text: &str) -> String {
-    text.chars().take(500).map(|c| if c.is_control() { ' ' } else { c }).collect()
+    text.chars()
+        .take(500)
+        .map(|c| if c.is_control() { ' ' } else { c })
+        .collect()
 }
 
 pub(crate) fn no_keys(what: &str) -> StateError {
@@ -102,20 +144,34 @@ pub(crate) fn no_keys(what: &str) -> StateError {
 }
 
 pub(crate) fn not_encrypted(state: impl std::fmt::Display) -> StateError {
-    let message = format!("the state {state} is not encrypted, but its settings list encryption keys");
-    state_error(StateErrorKind::System, message, "Run pravo state rekey to encrypt it. If it was encrypted before, find out who replaced it.")
+    let message =
+        format!("the state {state} is not encrypted, but its settings list encryption keys");
+    state_error(
+        StateErrorKind::System,
+        message,
+        "Run pravo state rekey to encrypt it. If it was encrypted before, find out who replaced \
+         it.",
+    )
 }
 
 pub(crate) fn no_locks(path: &Path) -> StateError {
-    let message = format!("cannot lock the state {}: its file system does not support locks", path.display());
-    state_error(StateErrorKind::System, message, "The state is unharmed. Keep it on a local disk or in a remote store ($settings.state).")
+    let message = format!(
+        "cannot lock the state {}: its file system does not support locks",
+        path.display()
+    );
+    state_error(
+        StateErrorKind::System,
+        message,
+        "The state is unharmed. Keep it on a local disk or in a remote store ($settings.state).",
+    )
 }
 
 fn damaged(path: &Path, reason: &str) -> StateError {
     StateError {
         kind: StateErrorKind::Damaged,
         message: format!("the state {} is damaged: {reason}", path.display()),
-        help: "Restore the file from a backup, and make sure that no other program writes to it.".to_owned(),
+        help: "Restore the file from a backup, and make sure that no other program writes to it."
+            .to_owned(),
     }
 }
 
@@ -127,13 +183,20 @@ pub(crate) fn system(doing: &str, path: &Path, error: &io::Error) -> StateError 
     let shown = path.display();
     let help = match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded | io::ErrorKind::FileTooLarge => {
-            "The disk is full. Free some space and run the command again. Everything that was committed earlier is in the state."
+            "The disk is full. Free some space and run the command again. Everything that was \
+             committed earlier is in the state."
         }
         io::ErrorKind::ReadOnlyFilesystem | io::ErrorKind::PermissionDenied => {
             "pravo needs write access to the directory, for the state and the lock file next to it."
         }
-        io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => "The directory of the state must exist.",
+        io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => {
+            "The directory of the state must exist."
+        }
         _ => "",
     };
-    StateError { kind: StateErrorKind::System, message: format!("cannot {doing} the state {shown}: {error}"), help: help.to_owned() }
+    StateError {
+        kind: StateErrorKind::System,
+        message: format!("cannot {doing} the state {shown}: {error}"),
+        help: help.to_owned(),
+    }
 }

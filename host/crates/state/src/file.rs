@@ -33,15 +33,39 @@ impl StateLock for Held {
 fn begin(database: Database, mut lock: Lock, path: PathBuf) -> Result<Writer, StateError> {
     let last = catch_panics(|| {
         if let Some(noted) = CallNotes::read(&path) {
-            transact(&database, |to| Tables::open(to, &Junctions::default())?.retain_intents(|intent| noted.may_be_called(intent)))?;
+            transact(&database, |to| {
+                Tables::open(to, &Junctions::default())?
+                    .retain_intents(|intent| noted.may_be_called(intent))
+            })?;
         }
-        Ok(database.begin_read()?.open_table(TRANSACTIONS)?.last()?.map_or(0, |(id, _)| id.value()))
+        Ok(database
+            .begin_read()?
+            .open_table(TRANSACTIONS)?
+            .last()?
+            .map_or(0, |(id, _)| id.value()))
     });
-    let transaction = last.map_err(|failure| failure.about(&path))?.saturating_add(1);
-    lock.begin(transaction).map_err(|error| system("lock", &path, &error))?;
+    let transaction = last
+        .map_err(|failure| failure.about(&path))?
+        .saturating_add(1);
+    lock.begin(transaction)
+        .map_err(|error| system("lock", &path, &error))?;
     let calls = Calls::begin(&path, transaction).map_err(|error| system("write", &path, &error))?;
-    let start = Start { transaction, holder: lock.holder.clone(), calls, lease: None, name: path.clone() };
-    Writer::start(Box::new(File { database: Some(database), junctions: Junctions::default(), path, _lock: lock }), start)
+    let start = Start {
+        transaction,
+        holder: lock.holder.clone(),
+        calls,
+        lease: None,
+        name: path.clone(),
+    };
+    Writer::start(
+        Box::new(File {
+            database: Some(database),
+            junctions: Junctions::default(),
+            path,
+            _lock: lock,
+        }),
+        start,
+    )
 }
 
 struct File {
@@ -54,15 +78,22 @@ struct File {
 
 impl Sink for File {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError> {
-        let Some(database) = &self.database else { return Ok(()) };
-        catch_panics(|| transact(database, |to| commit.apply(to, &mut self.junctions))).map_err(|failure| failure.about(&self.path))
+        let Some(database) = &self.database else {
+            return Ok(());
+        };
+        catch_panics(|| transact(database, |to| commit.apply(to, &mut self.junctions)))
+            .map_err(|failure| failure.about(&self.path))
     }
 }
 
 impl Drop for File {
     fn drop(&mut self) {
-        // Everything that was acknowledged is already durable. If the file is not closed cleanly, it is repaired the next time it is opened.
-        let _ = self.database.take().map(|database| catch_panics(|| Ok(database.close()?)));
+        // Everything that was acknowledged is already durable. If the file is not closed cleanly,
+        // it is repaired the next time it is opened.
+        let _ = self
+            .database
+            .take()
+            .map(|database| catch_panics(|| Ok(database.close()?)));
     }
 }
 
@@ -70,7 +101,9 @@ impl Drop for File {
 mod tests {
     use std::io;
 
-    use pravo_model::state::{Change, Head, InstanceRecord, StateErrorKind, Status, Timestamp, TransactionRecord};
+    use pravo_model::state::{
+        Change, Head, InstanceRecord, StateErrorKind, Status, Timestamp, TransactionRecord,
+    };
     use redb::StorageBackend;
     use redb::backends::InMemoryBackend;
 
@@ -91,7 +124,11 @@ mod tests {
         }
 
         fn set_len(&self, len: u64) -> io::Result<()> {
-            if len > self.1 { Err(io::ErrorKind::StorageFull.into()) } else { self.0.set_len(len) }
+            if len > self.1 {
+                Err(io::ErrorKind::StorageFull.into())
+            } else {
+                self.0.set_len(len)
+            }
         }
 
         fn sync_data(&self) -> io::Result<()> {
@@ -105,7 +142,10 @@ mod tests {
 
     fn instance(i: u32) -> Change {
         let record = InstanceRecord {
-            binding: pravo_model::provider::ProviderBinding { package: "p".repeat(2_000), allow: String::new() },
+            binding: pravo_model::provider::ProviderBinding {
+                package: "p".repeat(2_000),
+                allow: String::new(),
+            },
             config: "{}".to_owned(),
             sensitive: vec![],
             dependencies: Default::default(),
@@ -115,21 +155,47 @@ mod tests {
 
     #[test]
     fn a_full_disk_is_reported_and_nothing_is_written_after_it() {
-        let database = Database::builder().create_with_backend(Small(InMemoryBackend::new(), 300_000)).unwrap();
+        let database = Database::builder()
+            .create_with_backend(Small(InMemoryBackend::new(), 300_000))
+            .unwrap();
         transact(&database, |to| initialise(to, [0; 32])).unwrap();
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("the.state");
-        let writer = begin(database, Lock::take(&path, "test", &Default::default()).unwrap(), path.clone()).unwrap();
-        let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-        let errors: Vec<StateError> = (0..1000).filter_map(|i| runtime.block_on(writer.commit(vec![instance(i)])).err()).collect();
-        assert!(errors.len() > 500 && writer.commits() > 10, "{} errors, {} commits", errors.len(), writer.commits());
+        let writer = begin(
+            database,
+            Lock::take(&path, "test", &Default::default()).unwrap(),
+            path.clone(),
+        )
+        .unwrap();
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .build()
+            .unwrap();
+        let errors: Vec<StateError> = (0..1000)
+            .filter_map(|i| runtime.block_on(writer.commit(vec![instance(i)])).err())
+            .collect();
+        assert!(
+            errors.len() > 500 && writer.commits() > 10,
+            "{} errors, {} commits",
+            errors.len(),
+            writer.commits()
+        );
         for error in &errors {
             assert_eq!(error.kind, StateErrorKind::System);
-            assert!(error.message.starts_with(&format!("cannot use the state {}: ", path.display())), "{}", error.message);
+            assert!(
+                error
+                    .message
+                    .starts_with(&format!("cannot use the state {}: ", path.display())),
+                "{}",
+                error.message
+            );
             assert!(error.help.starts_with("The disk is full"), "{}", error.help);
         }
         assert_eq!(writer.commits() + errors.len() as u64, 1000);
-        assert!(runtime.block_on(writer.finish(TransactionRecord::default())).is_err());
+        assert!(
+            runtime
+                .block_on(writer.finish(TransactionRecord::default()))
+                .is_err()
+        );
     }
 
     #[test]
@@ -142,14 +208,19 @@ mod tests {
             let error = crate::error::Failure::Redb(error).about("the.state".as_ref());
             assert_eq!(
                 (error.kind, &*error.message),
-                (StateErrorKind::System, "cannot lock the state the.state: its file system does not support locks")
+                (
+                    StateErrorKind::System,
+                    "cannot lock the state the.state: its file system does not support locks"
+                )
             );
         }
     }
 
     #[test]
     fn a_head_without_a_record_is_ignored() {
-        let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
+        let database = Database::builder()
+            .create_with_backend(InMemoryBackend::new())
+            .unwrap();
         transact(&database, |to| initialise(to, [0; 32])).unwrap();
         let head = Head {
             fingerprint: None,
@@ -159,9 +230,20 @@ mod tests {
             has_deposed: false,
             dependencies: Default::default(),
         };
-        let commit = Commit { transaction: 1, changes: vec![Change::Head("a".parse().unwrap(), Box::new(head))], ..Commit::default() };
+        let commit = Commit {
+            transaction: 1,
+            changes: vec![Change::Head("a".parse().unwrap(), Box::new(head))],
+            ..Commit::default()
+        };
         transact(&database, |to| commit.apply(to, &mut Junctions::default())).unwrap();
         let transaction = database.begin_read().unwrap();
-        assert!(transaction.open_table(crate::tables::HEADS).unwrap().first().unwrap().is_none());
+        assert!(
+            transaction
+                .open_table(crate::tables::HEADS)
+                .unwrap()
+                .first()
+                .unwrap()
+                .is_none()
+        );
     }
 }

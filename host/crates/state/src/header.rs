@@ -1,6 +1,8 @@
-//! Checks the file's header before the database is opened, to detect files from other programs and truncated files.
+//! Checks the file's header before the database is opened, to detect files from other programs and
+//! truncated files.
 //!
-//! redb itself checks the length only if it opens a file for writing, or if the file was not closed cleanly.
+//! redb itself checks the length only if it opens a file for writing, or if the file was not closed
+//! cleanly.
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
@@ -13,14 +15,16 @@ use crate::error::{Failure, system};
 
 /// The first bytes of every redb file.
 const MAGIC: [u8; 9] = *b"redb\x1a\x0a\xa9\x0d\x0a";
-/// The part of the header that describes the layout: the magic number, a flags byte, padding, and five 32-bit numbers.
+/// The part of the header that describes the layout: the magic number, a flags byte, padding, and
+/// five 32-bit numbers.
 const LENGTH: usize = 32;
 /// The flag that says that the file is open for writing, or was not closed.
 const UNCLEAN: u8 = 2;
 /// How many times the length is checked, because a writer may be changing it.
 const TRIES: u32 = 4;
 
-/// Returns whether the file exists. Fails if it is not a database, or is shorter than its header says.
+/// Returns whether the file exists. Fails if it is not a database, or is shorter than its header
+/// says.
 pub(crate) fn is_there(path: &Path) -> Result<bool, StateError> {
     let system = |error: io::Error| system("read", path, &error);
     // Check the type first, because opening a pipe blocks until it has a writer.
@@ -37,12 +41,16 @@ pub(crate) fn is_there(path: &Path) -> Result<bool, StateError> {
         let header = match read(&mut file) {
             Ok(header) => header,
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
-                return Err(Failure::Foreign("it is empty, or truncated within its header").about(path));
+                return Err(
+                    Failure::Foreign("it is empty, or truncated within its header").about(path),
+                );
             }
             Err(error) => return Err(system(error)),
         };
         if !header.starts_with(&MAGIC) {
-            return Err(Failure::Foreign("it does not have the header of a redb database").about(path));
+            return Err(
+                Failure::Foreign("it does not have the header of a redb database").about(path),
+            );
         }
         let length = file.metadata().map_err(system)?.len().max(before);
         match expected(&header).filter(|expected| length < *expected) {
@@ -61,14 +69,32 @@ fn read(file: &mut File) -> io::Result<[u8; LENGTH]> {
     Ok(header)
 }
 
-/// The expected length of a cleanly closed file. Returns `None` if the file is open, or if the numbers are invalid, which redb reports itself.
+/// The expected length of a cleanly closed file. Returns `None` if the file is open, or if the
+/// numbers are invalid, which redb reports itself.
 fn expected(header: &[u8; LENGTH]) -> Option<u64> {
-    let number = |at: usize| Some(u64::from(u32::from_le_bytes(header.get(at..at + 4)?.try_into().ok()?)));
+    let number = |at: usize| {
+        Some(u64::from(u32::from_le_bytes(
+            header.get(at..at + 4)?.try_into().ok()?,
+        )))
+    };
     if header.get(MAGIC.len())? & UNCLEAN != 0 {
         return None;
     }
-    let [page, header_pages, max_pages, full, trailing] = [number(12)?, number(16)?, number(20)?, number(24)?, number(28)?];
+    let [page, header_pages, max_pages, full, trailing] = [
+        number(12)?,
+        number(16)?,
+        number(20)?,
+        number(24)?,
+        number(28)?,
+    ];
     let full_pages = full.checked_mul(header_pages.checked_add(max_pages)?)?;
-    let trailing_pages = if trailing > 0 { header_pages + trailing } else { 0 };
-    full_pages.checked_add(trailing_pages)?.checked_add(1)?.checked_mul(page)
+    let trailing_pages = if trailing > 0 {
+        header_pages + trailing
+    } else {
+        0
+    };
+    full_pages
+        .checked_add(trailing_pages)?
+        .checked_add(1)?
+        .checked_mul(page)
 }

@@ -1,8 +1,10 @@
-//! Rewrites the history in the tables: drops old transactions, purges a secret, and rebuilds the history after a log has lost entries.
+//! Rewrites the history in the tables: drops old transactions, purges a secret, and rebuilds the
+//! history after a log has lost entries.
 //!
-//! An incomplete history has a *start*, which is the transaction after which it is available. For each address, the version that was
-//! current at the start is kept. Such tables use format 3, which older releases reject, because they would conclude from a missing version
-//! that the object did not exist.
+//! An incomplete history has a *start*, which is the transaction after which it is available. For
+//! each address, the version that was current at the start is kept. Such tables use format 3, which
+//! older releases reject, because they would conclude from a missing version that the object did
+//! not exist.
 
 mod purge;
 mod salvage;
@@ -24,22 +26,41 @@ use crate::tables::{ANNOTATIONS, META, ORIGINS, TRANSACTIONS, Tables, meta};
 use crate::upgrade::{Header, PRUNED_FORMAT, write_header};
 
 /// Returns the transaction after which the history is available, or 0 if it is complete.
-pub(crate) fn start(table: &impl ReadableTable<&'static str, &'static [u8]>) -> Result<u64, Failure> {
-    let Some(bytes) = table.get(meta::HISTORY_START)? else { return Ok(0) };
-    let bytes = bytes.value().try_into().map_err(|_| Broken("it is not a number"));
-    bytes.map(u64::from_le_bytes).map_err(Failure::broken("the start", "the history"))
+pub(crate) fn start(
+    table: &impl ReadableTable<&'static str, &'static [u8]>,
+) -> Result<u64, Failure> {
+    let Some(bytes) = table.get(meta::HISTORY_START)? else {
+        return Ok(0);
+    };
+    let bytes = bytes
+        .value()
+        .try_into()
+        .map_err(|_| Broken("it is not a number"));
+    bytes
+        .map(u64::from_le_bytes)
+        .map_err(Failure::broken("the start", "the history"))
 }
 
 fn set_start(tables: &WriteTransaction, start: u64) -> Result<(), Failure> {
     let key = Header::read(&tables.open_table(META)?, PRUNED_FORMAT)?.key;
-    write_header(tables, &Header { format: PRUNED_FORMAT, key })?;
-    tables.open_table(META)?.insert(meta::HISTORY_START, start.to_le_bytes().as_slice())?;
+    write_header(
+        tables,
+        &Header {
+            format: PRUNED_FORMAT,
+            key,
+        },
+    )?;
+    tables
+        .open_table(META)?
+        .insert(meta::HISTORY_START, start.to_le_bytes().as_slice())?;
     Ok(())
 }
 
-/// Drops the transactions up to and including `until`, and the versions of records that they replaced. Returns the new start.
+/// Drops the transactions up to and including `until`, and the versions of records that they
+/// replaced. Returns the new start.
 ///
-/// An annotation whose name ends with a space and a transaction number belongs to that transaction, and is dropped with it.
+/// An annotation whose name ends with a space and a transaction number belongs to that transaction,
+/// and is dropped with it.
 pub(crate) fn drop_until(to: &WriteTransaction, until: u64) -> Result<u64, Failure> {
     let start = start(&to.open_table(META)?)?.max(until);
     set_start(to, start)?;
@@ -56,14 +77,28 @@ pub(crate) fn drop_until(to: &WriteTransaction, until: u64) -> Result<u64, Failu
             }
         }
     }
-    tables.history.retain(|(address, transaction), _| transaction > start || needed.contains(&(address.to_owned(), transaction)))?;
-    tables.written.retain(|(transaction, _), ()| transaction > start)?;
-    tables.moves.retain(|(_, transaction), _| transaction > start)?;
+    tables.history.retain(|(address, transaction), _| {
+        transaction > start || needed.contains(&(address.to_owned(), transaction))
+    })?;
+    tables
+        .written
+        .retain(|(transaction, _), ()| transaction > start)?;
+    tables
+        .moves
+        .retain(|(_, transaction), _| transaction > start)?;
     // The origin of an open intent is needed to find out whether its run is still alive.
-    let open: BTreeSet<TransactionId> = tables.open_intents()?.into_iter().map(|(_, intent)| intent.transaction).collect();
-    to.open_table(ORIGINS)?.retain(|transaction, _| transaction > until || open.contains(&TransactionId(transaction)))?;
-    to.open_table(TRANSACTIONS)?.retain(|transaction, _| transaction > until)?;
+    let open: BTreeSet<TransactionId> = tables
+        .open_intents()?
+        .into_iter()
+        .map(|(_, intent)| intent.transaction)
+        .collect();
+    to.open_table(ORIGINS)?.retain(|transaction, _| {
+        transaction > until || open.contains(&TransactionId(transaction))
+    })?;
+    to.open_table(TRANSACTIONS)?
+        .retain(|transaction, _| transaction > until)?;
     let transaction_of = |name: &str| name.rsplit_once(' ')?.1.parse::<u64>().ok();
-    to.open_table(ANNOTATIONS)?.retain(|name, _| transaction_of(name).is_none_or(|transaction| transaction > until))?;
+    to.open_table(ANNOTATIONS)?
+        .retain(|name, _| transaction_of(name).is_none_or(|transaction| transaction > until))?;
     Ok(start)
 }

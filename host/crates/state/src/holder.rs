@@ -36,26 +36,58 @@ impl Holder {
     /// Describes a new run in this process.
     pub(crate) fn new(command: &str, environment: &Environment) -> Result<Self, StateError> {
         let variable = |name: &str| environment.text(name).map(str::to_owned);
-        let user = ["GITHUB_ACTOR", "GITLAB_USER_LOGIN", "USER", "LOGNAME"].into_iter().find_map(variable);
+        let user = ["GITHUB_ACTOR", "GITLAB_USER_LOGIN", "USER", "LOGNAME"]
+            .into_iter()
+            .find_map(variable);
         let mut origin = Origin::default();
         origin.run = random_id()?;
-        origin.user = printable(&user.unwrap_or_else(|| format!("uid {}", rustix::process::getuid().as_raw())));
+        origin.user = printable(
+            &user.unwrap_or_else(|| format!("uid {}", rustix::process::getuid().as_raw())),
+        );
         origin.host = printable(&rustix::system::uname().nodename().to_string_lossy());
-        origin.job = variable("CI_JOB_URL").or_else(|| github_job(environment)).as_deref().map(printable);
-        let time = humantime::format_rfc3339_seconds(SystemTime::now().max(SystemTime::UNIX_EPOCH)).to_string();
-        Ok(Self { origin, process: std::process::id(), command: printable(command), time, transaction: 0 })
+        origin.job = variable("CI_JOB_URL")
+            .or_else(|| github_job(environment))
+            .as_deref()
+            .map(printable);
+        let time = humantime::format_rfc3339_seconds(SystemTime::now().max(SystemTime::UNIX_EPOCH))
+            .to_string();
+        Ok(Self {
+            origin,
+            process: std::process::id(),
+            command: printable(command),
+            time,
+            transaction: 0,
+        })
     }
 }
 
 fn github_job(environment: &Environment) -> Option<String> {
     let variable = |name| environment.text(name);
-    Some(format!("{}/{}/actions/runs/{}", variable("GITHUB_SERVER_URL")?, variable("GITHUB_REPOSITORY")?, variable("GITHUB_RUN_ID")?))
+    Some(format!(
+        "{}/{}/actions/runs/{}",
+        variable("GITHUB_SERVER_URL")?,
+        variable("GITHUB_REPOSITORY")?,
+        variable("GITHUB_RUN_ID")?
+    ))
 }
 
 impl fmt::Display for Holder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { origin: Origin { user, host, job, .. }, process, command, time, .. } = self;
-        let job = job.as_ref().map(|job| format!(" ({job})")).unwrap_or_default();
-        f.write_str(&printable(&format!("\"{command}\", process {process} of {user} on {host}{job}, since {time}")))
+        let Self {
+            origin: Origin {
+                user, host, job, ..
+            },
+            process,
+            command,
+            time,
+            ..
+        } = self;
+        let job = job
+            .as_ref()
+            .map(|job| format!(" ({job})"))
+            .unwrap_or_default();
+        f.write_str(&printable(&format!(
+            "\"{command}\", process {process} of {user} on {host}{job}, since {time}"
+        )))
     }
 }

@@ -1,7 +1,10 @@
-//! The rows of all tables, in an encoding that does not depend on redb. It is used for the snapshots of a log, and to move a state to
-//! another store.
+//! The rows of all tables, in an encoding that does not depend on redb. It is used for the
+//! snapshots of a log, and to move a state to another store.
 
-use redb::{Key, ReadTransaction, ReadableDatabase as _, ReadableTable as _, TableDefinition, TableHandle as _, Value, WriteTransaction};
+use redb::{
+    Key, ReadTransaction, ReadableDatabase as _, ReadableTable as _, TableDefinition,
+    TableHandle as _, Value, WriteTransaction,
+};
 
 use crate::codec::{Broken, Decoder, Encoder};
 use crate::error::Failure;
@@ -36,7 +39,10 @@ pub(crate) struct Image(pub(crate) Vec<u8>);
 impl Image {
     pub(crate) fn of(transaction: &ReadTransaction, extent: Extent) -> Result<Self, Failure> {
         let mut encoder = Encoder::default();
-        for table in CURRENT.iter().chain(PAST.iter().filter(|_| extent == Extent::WithHistory)) {
+        for table in CURRENT
+            .iter()
+            .chain(PAST.iter().filter(|_| extent == Extent::WithHistory))
+        {
             encoder.bytes(&table.dump(transaction)?);
         }
         Ok(Self(encoder.finish()))
@@ -55,7 +61,13 @@ impl Image {
     fn restore_from(&self, first: usize, transaction: &WriteTransaction) -> Result<(), Failure> {
         let mut decoder = Decoder::new(&self.0);
         for (index, table) in CURRENT.iter().chain(&PAST).enumerate() {
-            let rows = if decoder.is_at_end() { &[] } else { decoder.bytes().map_err(Failure::broken("a table", "a snapshot"))? };
+            let rows = if decoder.is_at_end() {
+                &[]
+            } else {
+                decoder
+                    .bytes()
+                    .map_err(Failure::broken("a table", "a snapshot"))?
+            };
             if index >= first {
                 table.restore(transaction, rows)?;
             }
@@ -64,14 +76,20 @@ impl Image {
     }
 
     /// Edits the tables, and returns the new image and the result of `edit`.
-    pub(crate) fn edited<T>(self, edit: impl FnOnce(&WriteTransaction) -> Result<T, Failure>) -> Result<(Self, T), Failure> {
+    pub(crate) fn edited<T>(
+        self,
+        edit: impl FnOnce(&WriteTransaction) -> Result<T, Failure>,
+    ) -> Result<(Self, T), Failure> {
         catch_panics(|| {
             let database = open::in_memory([0; 32])?;
             let transaction = database.begin_write()?;
             self.restore(&transaction)?;
             let result = edit(&transaction)?;
             transaction.commit()?;
-            Ok((Self::of(&database.begin_read()?, Extent::WithHistory)?, result))
+            Ok((
+                Self::of(&database.begin_read()?, Extent::WithHistory)?,
+                result,
+            ))
         })
     }
 }
@@ -99,7 +117,8 @@ impl<K: Key + Column, V: Column> Rows for TableDefinition<'_, K, V> {
         transaction.delete_table(*self)?;
         let (mut table, mut decoder) = (transaction.open_table(*self)?, Decoder::new(rows));
         while !decoder.is_at_end() {
-            let (key, value) = <(K, V)>::read(&mut decoder).map_err(Failure::broken("a row", self.name()))?;
+            let (key, value) =
+                <(K, V)>::read(&mut decoder).map_err(Failure::broken("a row", self.name()))?;
             table.insert(key, value)?;
         }
         Ok(())

@@ -1,7 +1,8 @@
 //! Junctions. A set of dependencies that many records share is stored only once.
 //!
-//! While any record depends on a junction, the junction is a vertex in `DEPENDENTS` just like a record: it has edges from its members and
-//! to its dependents. The contents of a junction are never deleted, because the history refers to them.
+//! While any record depends on a junction, the junction is a vertex in `DEPENDENTS` just like a
+//! record: it has edges from its members and to its dependents. The contents of a junction are
+//! never deleted, because the history refers to them.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -23,19 +24,35 @@ pub(crate) struct Junctions(Mutex<HashMap<JunctionId, Dependencies>>);
 
 impl Junctions {
     fn known(&self, id: JunctionId) -> Option<Dependencies> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&id).cloned()
+        self.0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(&id)
+            .cloned()
     }
 
     fn note(&self, id: JunctionId, dependencies: &Dependencies) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(id, dependencies.clone());
+        self.0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(id, dependencies.clone());
     }
 
     /// Returns the dependencies in a junction, or `None` if they cannot be read.
-    pub(crate) fn find(&self, table: &impl ReadableTable<[u8; 16], &'static [u8]>, id: JunctionId) -> Option<Dependencies> {
+    pub(crate) fn find(
+        &self,
+        table: &impl ReadableTable<[u8; 16], &'static [u8]>,
+        id: JunctionId,
+    ) -> Option<Dependencies> {
         self.find_at(table, id, 0)
     }
 
-    fn find_at(&self, table: &impl ReadableTable<[u8; 16], &'static [u8]>, id: JunctionId, depth: u32) -> Option<Dependencies> {
+    fn find_at(
+        &self,
+        table: &impl ReadableTable<[u8; 16], &'static [u8]>,
+        id: JunctionId,
+        depth: u32,
+    ) -> Option<Dependencies> {
         if let Some(known) = self.known(id) {
             return Some(known);
         }
@@ -43,7 +60,13 @@ impl Junctions {
             return None;
         }
         let bytes = table.get(id.0).ok()??;
-        let found = Dependencies::joined(encode::halves(bytes.value(), &DecodeContext::new(&|id| self.find_at(table, id, depth + 1))).ok()?);
+        let found = Dependencies::joined(
+            encode::halves(
+                bytes.value(),
+                &DecodeContext::new(&|id| self.find_at(table, id, depth + 1)),
+            )
+            .ok()?,
+        );
         if !matches!(found.parts(), Parts::Junction(junction) if junction.id() == id) {
             return None;
         }
@@ -65,20 +88,33 @@ impl Tables<'_> {
 
     /// Stores the junctions that these dependencies refer to.
     pub(crate) fn keep(&mut self, dependencies: &Dependencies) -> Result<(), Failure> {
-        let Parts::Junction(junction) = dependencies.parts() else { return Ok(()) };
+        let Parts::Junction(junction) = dependencies.parts() else {
+            return Ok(());
+        };
         if self.known.known(junction.id()).is_some() {
             return Ok(());
         }
         if self.junctions.get(junction.id().0)?.is_none() {
-            junction.halves().iter().try_for_each(|half| self.keep(half))?;
-            self.junctions.insert(junction.id().0, encode::halves_bytes(junction.halves()).as_slice())?;
+            junction
+                .halves()
+                .iter()
+                .try_for_each(|half| self.keep(half))?;
+            self.junctions.insert(
+                junction.id().0,
+                encode::halves_bytes(junction.halves()).as_slice(),
+            )?;
         }
         self.known.note(junction.id(), dependencies);
         Ok(())
     }
 
     /// Writes the edges of a record whose dependencies changed.
-    pub(crate) fn link(&mut self, dependent: &Address, before: &Dependencies, now: &Dependencies) -> Result<(), Failure> {
+    pub(crate) fn link(
+        &mut self,
+        dependent: &Address,
+        before: &Dependencies,
+        now: &Dependencies,
+    ) -> Result<(), Failure> {
         if before == now {
             return Ok(());
         }
@@ -87,7 +123,8 @@ impl Tables<'_> {
         match (before.parts(), now.parts()) {
             (Parts::Addresses(before), Parts::Addresses(now)) => {
                 for gone in before.iter().filter(|dependency| !now.contains(dependency)) {
-                    self.dependents.remove((gone.as_str(), dependent.as_str()))?;
+                    self.dependents
+                        .remove((gone.as_str(), dependent.as_str()))?;
                 }
                 Ok(())
             }
@@ -107,14 +144,21 @@ impl Tables<'_> {
                 let is_used = is_first(&self.dependents, &text)?;
                 self.dependents.insert((text.as_str(), dependent), ())?;
                 if !is_used {
-                    junction.halves().iter().try_for_each(|half| self.add(half, &text))?;
+                    junction
+                        .halves()
+                        .iter()
+                        .try_for_each(|half| self.add(half, &text))?;
                 }
             }
         }
         Ok(())
     }
 
-    fn remove_edges(&mut self, dependencies: &Dependencies, dependent: &str) -> Result<(), Failure> {
+    fn remove_edges(
+        &mut self,
+        dependencies: &Dependencies,
+        dependent: &str,
+    ) -> Result<(), Failure> {
         match dependencies.parts() {
             Parts::Addresses(addresses) => {
                 for address in addresses {
@@ -125,7 +169,10 @@ impl Tables<'_> {
                 let text = junction.id().to_string();
                 self.dependents.remove((text.as_str(), dependent))?;
                 if !is_first(&self.dependents, &text)? {
-                    junction.halves().iter().try_for_each(|half| self.remove_edges(half, &text))?;
+                    junction
+                        .halves()
+                        .iter()
+                        .try_for_each(|half| self.remove_edges(half, &text))?;
                 }
             }
         }

@@ -1,14 +1,17 @@
 //! The transactional state store, for one writer and any number of readers.
 //!
-//! A state is a set of tables. They are either stored in a redb file, or built in memory from a log of commits. A log is used if the
-//! state is remote, encrypted, or both. This crate does not interpret records, which is the engine's job, and no other crate uses redb.
+//! A state is a set of tables. They are either stored in a redb file, or built in memory from a log
+//! of commits. A log is used if the state is remote, encrypted, or both. This crate does not
+//! interpret records, which is the engine's job, and no other crate uses redb.
 //!
 //! # Guarantees
 //!
-//! - Once [`StateWriter::commit`](pravo_model::state::StateWriter::commit) succeeds, its changes survive a kill at any moment.
+//! - Once [`StateWriter::commit`](pravo_model::state::StateWriter::commit) succeeds, its changes
+//!   survive a kill at any moment.
 //! - The changes of one call are stored completely or not at all.
 //! - A reader, in this process or another, sees exactly one commit and does not block the writer.
-//! - Stored bytes are untrusted. Whatever they are, the result is a value or a [`StateError`], never a panic.
+//! - Stored bytes are untrusted. Whatever they are, the result is a value or a [`StateError`],
+//!   never a panic.
 //!
 //! # Where to look
 //!
@@ -35,11 +38,13 @@
 //!
 //! # The environment
 //!
-//! Variables, the home directory and the working directory come from the [`Environment`] that a state is opened with. Programs that this
-//! crate starts get exactly those variables. [`State::new`] and [`RedbStore::new`] use a snapshot of the process's environment.
+//! Variables, the home directory and the working directory come from the [`Environment`] that a
+//! state is opened with. Programs that this crate starts get exactly those variables.
+//! [`State::new`] and [`RedbStore::new`] use a snapshot of the process's environment.
 //!
-//! Some libraries read the process's environment and cannot be given another one. If that could change the identity or the server, the
-//! login is refused unless both environments agree (`pravo_net::login::process`):
+//! Some libraries read the process's environment and cannot be given another one. If that could
+//! change the identity or the server, the login is refused unless both environments agree
+//! (`pravo_net::login::process`):
 //!
 //! | Login | Library | What must agree |
 //! |---|---|---|
@@ -52,10 +57,13 @@
 //!
 //! The following do not affect the identity, and are not checked:
 //!
-//! - `google-cloud-auth` has its own HTTP client for the logins in `remote::google::library`. That client uses the process's proxy
-//!   variables, `SSL_CERT_FILE` and `SSL_CERT_DIR`, and follows redirects by reqwest's rules.
-//! - If the `Environment` sets neither `SSL_CERT_FILE` nor `SSL_CERT_DIR`, `rustls-native-certs` still uses the process's values.
-//! - The AWS SDK reads `SMITHY_CLIENT_SDK_CUSTOM_PARTITION`, and variables such as `AWS_EXECUTION_ENV` for its user agent and tracing headers.
+//! - `google-cloud-auth` has its own HTTP client for the logins in `remote::google::library`. That
+//!   client uses the process's proxy variables, `SSL_CERT_FILE` and `SSL_CERT_DIR`, and follows
+//!   redirects by reqwest's rules.
+//! - If the `Environment` sets neither `SSL_CERT_FILE` nor `SSL_CERT_DIR`, `rustls-native-certs`
+//!   still uses the process's values.
+//! - The AWS SDK reads `SMITHY_CLIENT_SDK_CUSTOM_PARTITION`, and variables such as
+//!   `AWS_EXECUTION_ENV` for its user agent and tracing headers.
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
@@ -116,9 +124,11 @@ pub fn empty() -> Result<Box<dyn StateView>, StateError> {
 #[derive(Debug)]
 pub struct RedbStore {
     path: PathBuf,
-    /// The path with symbolic links resolved. The lock file is next to it, so all links to one state share one lock.
+    /// The path with symbolic links resolved. The lock file is next to it, so all links to one
+    /// state share one lock.
     target: PathBuf,
-    /// The fingerprint key that the file gets if this store creates it. A view of the empty state returns the same key.
+    /// The fingerprint key that the file gets if this store creates it. A view of the empty state
+    /// returns the same key.
     new_key: [u8; 32],
     /// Identifies the holder of the lock.
     environment: Environment,
@@ -132,8 +142,14 @@ impl RedbStore {
     #[doc(hidden)]
     pub fn new_in(path: impl Into<PathBuf>, environment: &Environment) -> Result<Self, StateError> {
         let path = path.into();
-        let target = pravo_files::follow_links(&path).map_err(|error| error::system("find", &path, &error))?;
-        Ok(Self { path, target, new_key: crypto::random()?, environment: environment.clone() })
+        let target = pravo_files::follow_links(&path)
+            .map_err(|error| error::system("find", &path, &error))?;
+        Ok(Self {
+            path,
+            target,
+            new_key: crypto::random()?,
+            environment: environment.clone(),
+        })
     }
 
     /// The path of the state file.
@@ -149,6 +165,10 @@ impl StateStore for RedbStore {
 
     fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
         let lock = lock::Lock::take(&self.target, command, &self.environment)?;
-        Ok(Box::new(file::Held { lock, path: self.target.clone(), new_key: self.new_key }))
+        Ok(Box::new(file::Held {
+            lock,
+            path: self.target.clone(),
+            new_key: self.new_key,
+        }))
     }
 }

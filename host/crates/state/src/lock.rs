@@ -1,7 +1,8 @@
 //! The lock file next to a state file. It allows one writer at a time, and says who that is.
 //!
-//! The lock itself is the kernel's `flock`, so it is released however its holder exits. The file's contents only identify the holder. A
-//! writer that finds the file locked waits briefly, because a reader may be holding it while it copies a state that needs repair.
+//! The lock itself is the kernel's `flock`, so it is released however its holder exits. The file's
+//! contents only identify the holder. A writer that finds the file locked waits briefly, because a
+//! reader may be holding it while it copies a state that needs repair.
 
 use std::fs::{File, TryLockError};
 use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
@@ -37,26 +38,49 @@ pub(crate) fn path(state: &Path) -> PathBuf {
 
 impl Lock {
     /// Takes the lock of a state, and repairs the file if its last writer was killed.
-    pub(crate) fn take(state: &Path, command: &str, environment: &Environment) -> Result<Self, StateError> {
+    pub(crate) fn take(
+        state: &Path,
+        command: &str,
+        environment: &Environment,
+    ) -> Result<Self, StateError> {
         let path = path(state);
         let begun = Instant::now();
         loop {
-            let mut file = sidecar::private().read(true).truncate(false).open(&path).map_err(|error| system("lock", state, &error))?;
+            let mut file = sidecar::private()
+                .read(true)
+                .truncate(false)
+                .open(&path)
+                .map_err(|error| system("lock", state, &error))?;
             match file.try_lock() {
-                // The previous holder removed the file in the meantime, so try again with a new file.
+                // The previous holder removed the file in the meantime, so try again with a new
+                // file.
                 Ok(()) if !is_at(&file, &path) => {}
                 Ok(()) => {
-                    sidecar::check_own(&path, "{\"").map_err(|error| system("lock", state, &error))?;
-                    // Construct the lock first, so that the file is removed if writing the holder fails.
-                    let mut held = Self { file, path, holder: Holder::new(command, environment)? };
-                    write_holder(&mut held.file, &held.holder).map_err(|error| system("lock", state, &error))?;
+                    sidecar::check_own(&path, "{\"")
+                        .map_err(|error| system("lock", state, &error))?;
+                    // Construct the lock first, so that the file is removed if writing the holder
+                    // fails.
+                    let mut held = Self {
+                        file,
+                        path,
+                        holder: Holder::new(command, environment)?,
+                    };
+                    write_holder(&mut held.file, &held.holder)
+                        .map_err(|error| system("lock", state, &error))?;
                     return crate::open::repair(state).map(|()| held);
                 }
-                Err(TryLockError::WouldBlock) if begun.elapsed() < WAIT_FOR_WRITER || begun.elapsed() < WAIT_FOR_READERS && is_read(&path) => {
+                Err(TryLockError::WouldBlock)
+                    if begun.elapsed() < WAIT_FOR_WRITER
+                        || begun.elapsed() < WAIT_FOR_READERS && is_read(&path) =>
+                {
                     std::thread::sleep(Duration::from_millis(20));
                 }
                 Err(TryLockError::WouldBlock) => return Err(refused(state, &mut file)),
-                Err(TryLockError::Error(error)) if error.kind() == std::io::ErrorKind::Unsupported => return Err(no_locks(state)),
+                Err(TryLockError::Error(error))
+                    if error.kind() == std::io::ErrorKind::Unsupported =>
+                {
+                    return Err(no_locks(state));
+                }
                 Err(TryLockError::Error(error)) => return Err(system("lock", state, &error)),
             }
         }
@@ -71,7 +95,8 @@ impl Lock {
 
 impl Drop for Lock {
     fn drop(&mut self) {
-        // Remove the file while it is still locked, so that no process removes a file that another one holds. A leftover file is harmless.
+        // Remove the file while it is still locked, so that no process removes a file that another
+        // one holds. A leftover file is harmless.
         let _ = std::fs::remove_file(&self.path);
         let _ = self.file.unlock();
     }
@@ -84,8 +109,11 @@ fn is_read(path: &Path) -> bool {
 
 /// Briefly blocks writers, without recording a holder. Returns `None` if a writer is active.
 pub(crate) fn pause_writers(state: &Path) -> Option<Option<File>> {
-    // If the lock file is missing or cannot be opened, writers are not blocked. The copy is verified anyway.
-    let Ok(file) = File::open(path(state)) else { return Some(None) };
+    // If the lock file is missing or cannot be opened, writers are not blocked. The copy is
+    // verified anyway.
+    let Ok(file) = File::open(path(state)) else {
+        return Some(None);
+    };
     match file.try_lock_shared() {
         Ok(()) => Some(Some(file)),
         Err(TryLockError::WouldBlock) => None,
@@ -102,7 +130,8 @@ fn is_at(file: &File, path: &Path) -> bool {
     }
 }
 
-/// Overwrites the file in a single write before truncating it, so a concurrent reader always finds a holder at the start.
+/// Overwrites the file in a single write before truncating it, so a concurrent reader always finds
+/// a holder at the start.
 fn write_holder(file: &mut File, holder: &Holder) -> std::io::Result<()> {
     let text = serde_json::to_string(holder).map_err(std::io::Error::other)?;
     file.seek(SeekFrom::Start(0))?;
@@ -113,14 +142,20 @@ fn write_holder(file: &mut File, holder: &Holder) -> std::io::Result<()> {
 fn read_holder(file: &mut File) -> Option<Holder> {
     let mut text = String::new();
     file.take(MAX_BYTES).read_to_string(&mut text).ok()?;
-    serde_json::Deserializer::from_str(&text).into_iter().next()?.ok()
+    serde_json::Deserializer::from_str(&text)
+        .into_iter()
+        .next()?
+        .ok()
 }
 
-/// Returns the transaction that is being written, 0 if the writer has not started one, or `None` if there is no writer.
+/// Returns the transaction that is being written, 0 if the writer has not started one, or `None` if
+/// there is no writer.
 pub(crate) fn writing(state: &Path) -> Option<u64> {
     let mut file = File::open(path(state)).ok()?;
     match file.try_lock_shared() {
-        Err(TryLockError::WouldBlock) => Some(read_holder(&mut file).map_or(0, |holder| holder.transaction)),
+        Err(TryLockError::WouldBlock) => {
+            Some(read_holder(&mut file).map_or(0, |holder| holder.transaction))
+        }
         _ => None,
     }
 }
@@ -137,7 +172,11 @@ fn refused(state: &Path, file: &mut File) -> StateError {
         // The state is locked even if the holder cannot be read.
         None => format!("the state {shown} is locked by another run of pravo"),
     };
-    let help =
-        "Wait for it to finish (--wait 5m), or stop it, which releases the lock. Commands that only read (plan, show, state list) need no lock.";
-    StateError { kind: StateErrorKind::Locked, message, help: help.to_owned() }
+    let help = "Wait for it to finish (--wait 5m), or stop it, which releases the lock. Commands \
+                that only read (plan, show, state list) need no lock.";
+    StateError {
+        kind: StateErrorKind::Locked,
+        message,
+        help: help.to_owned(),
+    }
 }

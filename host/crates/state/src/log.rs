@@ -1,4 +1,5 @@
-//! A state that is stored as a log of commits in an object store (log format 1, or format 2 once it has been pruned or restored).
+//! A state that is stored as a log of commits in an object store (log format 1, or format 2 once it
+//! has been pruned or restored).
 //!
 //! | object | |
 //! |---|---|
@@ -7,11 +8,13 @@
 //! | `snapshots/N-ID` | the tables after entry N, without history; or a segment, which repeats the entries up to N |
 //! | `lease` | JSON: who holds the lock |
 //!
-//! Safety depends on the entry numbers. A run claims the log by writing an entry, and stops permanently if it finds another run's entry at
-//! its next number. In case someone has deleted objects, it also checks the manifest before it acknowledges an entry. The lease only keeps
-//! runs from getting in each other's way.
+//! Safety depends on the entry numbers. A run claims the log by writing an entry, and stops
+//! permanently if it finds another run's entry at its next number. In case someone has deleted
+//! objects, it also checks the manifest before it acknowledges an entry. The lease only keeps runs
+//! from getting in each other's way.
 //!
-//! The tables are built in memory. The local cache holds objects exactly as the store does, so it has the same encryption and needs no lock.
+//! The tables are built in memory. The local cache holds objects exactly as the store does, so it
+//! has the same encryption and needs no lock.
 
 mod cache;
 mod checkpoint;
@@ -76,7 +79,8 @@ pub(crate) struct Log {
     client: Client,
     pub(crate) locking: Locking,
     context: Context,
-    /// Whether an unencrypted log may be opened although keys are configured. This is allowed only in order to encrypt it.
+    /// Whether an unencrypted log may be opened although keys are configured. This is allowed only
+    /// in order to encrypt it.
     accepts_plain: bool,
     /// The fingerprint key that the state gets if this process creates it.
     new_key: [u8; 32],
@@ -89,23 +93,46 @@ pub(crate) struct Log {
 struct Cached {
     /// The log up to the last entry that was read or written.
     replica: Option<Replica>,
-    /// The run of this process that has claimed the log. While there is one, the replica is up to date.
+    /// The run of this process that has claimed the log. While there is one, the replica is up to
+    /// date.
     claimed_by: Option<String>,
 }
 
 impl Log {
-    pub(crate) fn remote(client: Client, term: Duration, context: Context) -> Result<Arc<Self>, StateError> {
+    pub(crate) fn remote(
+        client: Client,
+        term: Duration,
+        context: Context,
+    ) -> Result<Arc<Self>, StateError> {
         let locking = Locking::Lease(Arc::new(Leases::new(client.clone(), term)));
         Self::new(client, locking, context, false)
     }
 
     pub(crate) fn in_file(path: &Path, context: Context) -> Result<Arc<Self>, StateError> {
         let file = Arc::new(FileObjects::new(path));
-        Self::new(Client::new(file.clone(), &path.to_string_lossy(), Duration::MAX), Locking::File(file), context, false)
+        Self::new(
+            Client::new(file.clone(), &path.to_string_lossy(), Duration::MAX),
+            Locking::File(file),
+            context,
+            false,
+        )
     }
 
-    fn new(client: Client, locking: Locking, context: Context, accepts_plain: bool) -> Result<Arc<Self>, StateError> {
-        Ok(Arc::new(Self { client, locking, context, accepts_plain, new_key: random()?, known: Mutex::default(), warned: Mutex::default() }))
+    fn new(
+        client: Client,
+        locking: Locking,
+        context: Context,
+        accepts_plain: bool,
+    ) -> Result<Arc<Self>, StateError> {
+        Ok(Arc::new(Self {
+            client,
+            locking,
+            context,
+            accepts_plain,
+            new_key: random()?,
+            known: Mutex::default(),
+            warned: Mutex::default(),
+        }))
     }
 
     /// Returns a view of the current state.
@@ -113,22 +140,42 @@ impl Log {
         let mut known = locked(&self.known);
         let replica = self.current(&mut known)?;
         let is_encrypted = matches!(replica.seals.current, Seal::Encryption(_));
-        replica.view(self, Source::Log { log: self.clone(), tip: replica.tip, is_encrypted, past: Default::default() })
+        replica.view(
+            self,
+            Source::Log {
+                log: self.clone(),
+                tip: replica.tip,
+                is_encrypted,
+                past: Default::default(),
+            },
+        )
     }
 
     /// The ID of the log when it was last read, if the log exists in the store.
     pub(crate) fn id(&self) -> Option<String> {
-        locked(&self.known).replica.as_ref().filter(|replica| replica.manifest.version.is_some()).map(|replica| replica.manifest.id.clone())
+        locked(&self.known)
+            .replica
+            .as_ref()
+            .filter(|replica| replica.manifest.version.is_some())
+            .map(|replica| replica.manifest.id.clone())
     }
 
     /// Whether a prune was unfinished when the log was last read.
     pub(crate) fn is_pruning(&self) -> bool {
-        locked(&self.known).replica.as_ref().is_some_and(|replica| replica.manifest.is_pruning)
+        locked(&self.known)
+            .replica
+            .as_ref()
+            .is_some_and(|replica| replica.manifest.is_pruning)
     }
 
     /// The move or restore that the manifest was marked for when the log was last read.
     pub(crate) fn awaited(&self) -> Option<Arrival> {
-        locked(&self.known).replica.as_ref()?.manifest.awaited.clone()
+        locked(&self.known)
+            .replica
+            .as_ref()?
+            .manifest
+            .awaited
+            .clone()
     }
 
     /// Whether a manifest exists and the configured keys cannot open it.
@@ -148,27 +195,47 @@ impl Log {
         self.with_retry(|| Replica::load(self, earlier.take()))
     }
 
-    fn with_retry<T>(&self, mut read: impl FnMut() -> Result<T, StateError>) -> Result<T, StateError> {
+    fn with_retry<T>(
+        &self,
+        mut read: impl FnMut() -> Result<T, StateError>,
+    ) -> Result<T, StateError> {
         if let Locking::File(file) = &self.locking {
             file.reopen();
         }
         match read() {
-            // The store may have been restored since the cache was filled, or a writer may have changed the keys or pruned in the meantime.
+            // The store may have been restored since the cache was filled, or a writer may have
+            // changed the keys or pruned in the meantime.
             Err(error) if error.kind == StateErrorKind::Damaged => read(),
             read => read,
         }
     }
 
-    /// Filters a view's open intents down to those whose run has ended and whose provider may have been called.
-    pub(crate) fn abandoned(self: &Arc<Self>, view: &View, mut intents: Vec<Intent>) -> Result<Vec<Intent>, StateError> {
+    /// Filters a view's open intents down to those whose run has ended and whose provider may have
+    /// been called.
+    pub(crate) fn abandoned(
+        self: &Arc<Self>,
+        view: &View,
+        mut intents: Vec<Intent>,
+    ) -> Result<Vec<Intent>, StateError> {
         let claimed_by = locked(&self.known).claimed_by.clone();
         let alive = match (claimed_by, &self.locking) {
             (Some(run), _) => Some(run),
-            (None, Locking::Lease(leases)) => leases.status()?.filter(|status| !status.lapsed).map(|status| status.holder.origin.run),
-            (None, Locking::File(file)) => crate::lock::holder(&file.path).map(|holder| holder.origin.run),
+            (None, Locking::Lease(leases)) => leases
+                .status()?
+                .filter(|status| !status.lapsed)
+                .map(|status| status.holder.origin.run),
+            (None, Locking::File(file)) => {
+                crate::lock::holder(&file.path).map(|holder| holder.origin.run)
+            }
         };
-        for transaction in intents.iter().map(|intent| intent.transaction).collect::<BTreeSet<_>>() {
-            let Some(origin) = view.origin(transaction)? else { continue };
+        for transaction in intents
+            .iter()
+            .map(|intent| intent.transaction)
+            .collect::<BTreeSet<_>>()
+        {
+            let Some(origin) = view.origin(transaction)? else {
+                continue;
+            };
             if alive.as_ref() == Some(&origin.run) {
                 intents.retain(|intent| intent.transaction != transaction);
             } else if let Some(noted) = CallNotes::of_ended_run(&self.notes(&origin.run)) {
@@ -201,8 +268,13 @@ impl Log {
     }
 
     fn damaged(&self, reason: impl std::fmt::Display) -> StateError {
-        let help = "Restore that object from an earlier version of it, or the whole state from a backup.";
-        crate::error::state_error(StateErrorKind::Damaged, format!("the state {} is damaged: {reason}", self.client.state), help)
+        let help =
+            "Restore that object from an earlier version of it, or the whole state from a backup.";
+        crate::error::state_error(
+            StateErrorKind::Damaged,
+            format!("the state {} is damaged: {reason}", self.client.state),
+            help,
+        )
     }
 }
 

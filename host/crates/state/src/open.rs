@@ -1,7 +1,8 @@
 //! Opens a state file for the writer or for concurrent readers, and creates it.
 //!
-//! A reader never modifies the file, not even the repair flag that a killed writer leaves. It uses a repaired copy in memory until the next
-//! writer repairs the file. A new file appears under its final name only once it is complete.
+//! A reader never modifies the file, not even the repair flag that a killed writer leaves. It uses
+//! a repaired copy in memory until the next writer repairs the file. A new file appears under its
+//! final name only once it is complete.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -11,7 +12,8 @@ use std::time::{Duration, Instant};
 use pravo_model::state::StateError;
 use redb::backends::{FileBackend, InMemoryBackend};
 use redb::{
-    Builder, ConcurrencyMode, Database, DatabaseError, ReadOnlyDatabase, ReadableDatabase as _, StorageBackend, TableError, WriteTransaction,
+    Builder, ConcurrencyMode, Database, DatabaseError, ReadOnlyDatabase, ReadableDatabase as _,
+    StorageBackend, TableError, WriteTransaction,
 };
 
 use crate::error::{Failure, system};
@@ -25,7 +27,8 @@ use crate::upgrade::{FORMAT, Header, PRUNED_FORMAT, STEPS, upgrade, write_header
 
 /// The size of a writer's page cache.
 const WRITER_CACHE_BYTES: usize = 64 << 20;
-/// The size of a reader's page cache. Readers scan the tables in order, so they rarely need a page twice.
+/// The size of a reader's page cache. Readers scan the tables in order, so they rarely need a page
+/// twice.
 const READER_CACHE_BYTES: usize = 8 << 20;
 /// How long a reader waits for a writer to repair the file.
 const WAIT_FOR_WRITER: Duration = Duration::from_secs(5);
@@ -49,19 +52,28 @@ impl Readable {
 
 fn builder(cache_bytes: usize) -> Builder {
     let mut builder = Database::builder();
-    builder.set_cache_size(cache_bytes).set_concurrency_mode(ConcurrencyMode::SingleWriter);
+    builder
+        .set_cache_size(cache_bytes)
+        .set_concurrency_mode(ConcurrencyMode::SingleWriter);
     builder
 }
 
 /// Opens a state for reading. Returns `None` if the file does not exist.
 pub(crate) fn read(path: &Path) -> Result<Option<Readable>, StateError> {
-    read_any(path)?.map(|opened| catch_panics(|| check_readable(opened, path)).map_err(|failure| failure.about(path))).transpose()
+    read_any(path)?
+        .map(|opened| {
+            catch_panics(|| check_readable(opened, path)).map_err(|failure| failure.about(path))
+        })
+        .transpose()
 }
 
 /// Whether the file exists and is not encrypted.
 pub(crate) fn is_plain(path: &Path) -> Result<bool, StateError> {
-    let Some(opened) = read_any(path)? else { return Ok(false) };
-    catch_panics(|| Ok(optional(opened.begin()?.open_table(OBJECTS))?.is_none())).map_err(|failure| failure.about(path))
+    let Some(opened) = read_any(path)? else {
+        return Ok(false);
+    };
+    catch_panics(|| Ok(optional(opened.begin()?.open_table(OBJECTS))?.is_none()))
+        .map_err(|failure| failure.about(path))
 }
 
 /// Opens a redb file for reading, whatever its tables are.
@@ -75,7 +87,9 @@ pub(crate) fn read_any(path: &Path) -> Result<Option<Readable>, StateError> {
             Ok(database) => break Readable::File(database),
             // Its writer was killed, or an upgrade or repair is in progress.
             Err(Failure::Redb(redb::Error::RepairAborted)) => match lock::pause_writers(path) {
-                Some(_paused) => break catch_panics(|| copy(path)).map_err(|failure| failure.about(path))?,
+                Some(_paused) => {
+                    break catch_panics(|| copy(path)).map_err(|failure| failure.about(path))?;
+                }
                 None if Instant::now() < until => std::thread::sleep(Duration::from_millis(20)),
                 None => return Err(Failure::Redb(redb::Error::DatabaseAlreadyOpen).about(path)),
             },
@@ -122,13 +136,15 @@ fn copy(path: &Path) -> Result<Readable, Failure> {
     builder.set_concurrency_mode(ConcurrencyMode::ExclusiveWriter);
     match builder.create_with_backend(memory) {
         Ok(database) => Ok(Readable::Memory(Arc::new(database))),
-        Err(DatabaseError::Storage(redb::StorageError::Corrupted(reason))) => Err(redb::Error::Corrupted(reason).into()),
+        Err(DatabaseError::Storage(redb::StorageError::Corrupted(reason))) => {
+            Err(redb::Error::Corrupted(reason).into())
+        }
         Err(error) => Err(error.into()),
     }
 }
 
-/// Repairs a state whose writer was killed. The caller must hold the lock, which readers need in order to take a copy. An intact file is
-/// not modified.
+/// Repairs a state whose writer was killed. The caller must hold the lock, which readers need in
+/// order to take a copy. An intact file is not modified.
 pub(crate) fn repair(path: &Path) -> Result<(), StateError> {
     if !is_there(path)? {
         return Ok(());
@@ -136,7 +152,8 @@ pub(crate) fn repair(path: &Path) -> Result<(), StateError> {
     match catch_panics(|| Ok(builder(READER_CACHE_BYTES).open_read_only(path)?)) {
         Ok(_) => Ok(()),
         Err(Failure::Redb(redb::Error::RepairAborted)) => {
-            catch_panics(|| Ok(builder(WRITER_CACHE_BYTES).open(path)?.close()?)).map_err(|failure| failure.about(path))
+            catch_panics(|| Ok(builder(WRITER_CACHE_BYTES).open(path)?.close()?))
+                .map_err(|failure| failure.about(path))
         }
         Err(failure) => Err(failure.about(path)),
     }
@@ -145,15 +162,21 @@ pub(crate) fn repair(path: &Path) -> Result<(), StateError> {
 /// Opens a state for writing, or creates it with the given key. The caller must hold the lock.
 pub(crate) fn write(path: &Path, new_key: [u8; 32]) -> Result<Database, StateError> {
     let database = write_any(path, |transaction| initialise(transaction, new_key))?;
-    catch_panics(move || prepare(&database).map(|()| database)).map_err(|failure| failure.about(path))
+    catch_panics(move || prepare(&database).map(|()| database))
+        .map_err(|failure| failure.about(path))
 }
 
-/// Opens a redb file for writing. If it does not exist, it is created and filled first. The caller must hold the lock.
-pub(crate) fn write_any(path: &Path, fill: impl FnOnce(&WriteTransaction) -> Result<(), Failure>) -> Result<Database, StateError> {
+/// Opens a redb file for writing. If it does not exist, it is created and filled first. The caller
+/// must hold the lock.
+pub(crate) fn write_any(
+    path: &Path,
+    fill: impl FnOnce(&WriteTransaction) -> Result<(), Failure>,
+) -> Result<Database, StateError> {
     if !is_there(path)? {
         create(path, fill)?;
     }
-    catch_panics(|| Ok(builder(WRITER_CACHE_BYTES).open(path)?)).map_err(|failure| failure.about(path))
+    catch_panics(|| Ok(builder(WRITER_CACHE_BYTES).open(path)?))
+        .map_err(|failure| failure.about(path))
 }
 
 /// Checks that the file is a pravo state, and upgrades it if it has an older format.
@@ -171,7 +194,10 @@ pub(crate) fn prepare(database: &Database) -> Result<(), Failure> {
     Ok(())
 }
 
-pub(crate) fn transact(database: &Database, write: impl FnOnce(&WriteTransaction) -> Result<(), Failure>) -> Result<(), Failure> {
+pub(crate) fn transact(
+    database: &Database,
+    write: impl FnOnce(&WriteTransaction) -> Result<(), Failure>,
+) -> Result<(), Failure> {
     let transaction = database.begin_write()?;
     write(&transaction)?;
     Ok(transaction.commit()?)
@@ -179,7 +205,13 @@ pub(crate) fn transact(database: &Database, write: impl FnOnce(&WriteTransaction
 
 /// Creates the tables of an empty state.
 pub(crate) fn initialise(transaction: &WriteTransaction, key: [u8; 32]) -> Result<(), Failure> {
-    write_header(transaction, &Header { format: FORMAT, key })?;
+    write_header(
+        transaction,
+        &Header {
+            format: FORMAT,
+            key,
+        },
+    )?;
     Tables::open(transaction, &Junctions::default())?;
     transaction.open_table(TRANSACTIONS)?;
     Ok(())
@@ -187,17 +219,27 @@ pub(crate) fn initialise(transaction: &WriteTransaction, key: [u8; 32]) -> Resul
 
 /// An empty state in memory.
 pub(crate) fn in_memory(key: [u8; 32]) -> Result<Database, Failure> {
-    let database = Database::builder().set_cache_size(READER_CACHE_BYTES).create_with_backend(InMemoryBackend::new())?;
+    let database = Database::builder()
+        .set_cache_size(READER_CACHE_BYTES)
+        .create_with_backend(InMemoryBackend::new())?;
     transact(&database, |transaction| initialise(transaction, key))?;
     Ok(database)
 }
 
 /// Creates a redb file, replacing any existing file at that path.
-pub(crate) fn create(path: &Path, fill: impl FnOnce(&WriteTransaction) -> Result<(), Failure>) -> Result<(), StateError> {
+pub(crate) fn create(
+    path: &Path,
+    fill: impl FnOnce(&WriteTransaction) -> Result<(), Failure>,
+) -> Result<(), StateError> {
     replace_with(path, |new| {
         let made = catch_panics(|| {
-            let file = sidecar::private().read(true).truncate(true).open(new).map_err(redb::Error::Io)?;
-            let database = builder(WRITER_CACHE_BYTES).create_with_backend(FileBackend::new(file)?)?;
+            let file = sidecar::private()
+                .read(true)
+                .truncate(true)
+                .open(new)
+                .map_err(redb::Error::Io)?;
+            let database =
+                builder(WRITER_CACHE_BYTES).create_with_backend(FileBackend::new(file)?)?;
             transact(&database, fill)?;
             Ok(database.close()?)
         });
@@ -209,11 +251,24 @@ pub(crate) fn create(path: &Path, fill: impl FnOnce(&WriteTransaction) -> Result
 }
 
 /// Has `make` write a temporary file next to the state, and renames it once it is complete.
-pub(crate) fn replace_with(path: &Path, make: impl FnOnce(&Path) -> Result<(), StateError>) -> Result<(), StateError> {
-    let (new, failed) = (sidecar::path(path, ".pravo-new"), |error| system("create", path, &error));
-    // An interrupted run may have left one behind. Unlike `.new`, this is not a suffix that a user would choose.
+pub(crate) fn replace_with(
+    path: &Path,
+    make: impl FnOnce(&Path) -> Result<(), StateError>,
+) -> Result<(), StateError> {
+    let (new, failed) = (sidecar::path(path, ".pravo-new"), |error| {
+        system("create", path, &error)
+    });
+    // An interrupted run may have left one behind. Unlike `.new`, this is not a suffix that a user
+    // would choose.
     let _ = fs::remove_file(&new);
-    make(&new).and_then(|()| fs::rename(&new, path).map_err(failed)).inspect_err(|_| _ = fs::remove_file(&new))?;
-    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    File::open(directory).and_then(|directory| directory.sync_all()).map_err(failed)
+    make(&new)
+        .and_then(|()| fs::rename(&new, path).map_err(failed))
+        .inspect_err(|_| _ = fs::remove_file(&new))?;
+    let directory = path
+        .parent()
+        .filter(|parent| !parent.as_os_str().is_empty())
+        .unwrap_or(Path::new("."));
+    File::open(directory)
+        .and_then(|directory| directory.sync_all())
+        .map_err(failed)
 }

@@ -50,6 +50,7 @@ pub enum Notice {
     },
     /// Results that an earlier run had saved have now been recorded.
     Recovered(Vec<Address>),
-    /// Saved results cannot be recorded, because another run has written these addresses in the meantime.
+    /// Saved results cannot be recorded, because another run has written these addresses in the
+    /// meantime.
     Overtaken(Vec<Address>),
 }

@@ -25,15 +25,22 @@ pub(crate) fn packed(bytes: Vec<u8>) -> Vec<u8> {
 }
 
 pub(crate) fn unpacked(bytes: &[u8]) -> Result<Cow<'_, [u8]>, Broken> {
-    let Some((0, packed)) = bytes.split_first() else { return Ok(Cow::Borrowed(bytes)) };
+    let Some((0, packed)) = bytes.split_first() else {
+        return Ok(Cow::Borrowed(bytes));
+    };
     let mut decoder = Decoder::new(packed);
     let length = decoder.number()?;
     let packed = decoder.rest();
     if length > (MOST * packed.len() as u64).min(u32::MAX.into()) {
         return Err(Broken("a compressed body has an impossible length"));
     }
-    let body = decompress(packed, usize::try_from(length).unwrap_or(usize::MAX)).map_err(|_| Broken("a compressed body cannot be decompressed"))?;
-    if body.len() as u64 == length { Ok(Cow::Owned(body)) } else { Err(Broken("a compressed body is truncated")) }
+    let body = decompress(packed, usize::try_from(length).unwrap_or(usize::MAX))
+        .map_err(|_| Broken("a compressed body cannot be decompressed"))?;
+    if body.len() as u64 == length {
+        Ok(Cow::Owned(body))
+    } else {
+        Err(Broken("a compressed body is truncated"))
+    }
 }
 
 #[cfg(test)]

@@ -26,7 +26,15 @@ pub(crate) fn catch_panics<T>(run: impl FnOnce() -> Result<T, Failure>) -> Resul
     let result = panic::catch_unwind(AssertUnwindSafe(run));
     IS_CATCHING.set(outer);
     result.unwrap_or_else(|panic| {
-        let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned()).or_else(|| panic.downcast_ref::<String>().cloned());
-        Err(Failure::Panic(text.unwrap_or_else(|| "no message".to_owned()).chars().take(300).collect()))
+        let text = panic
+            .downcast_ref::<&str>()
+            .map(|text| (*text).to_owned())
+            .or_else(|| panic.downcast_ref::<String>().cloned());
+        Err(Failure::Panic(
+            text.unwrap_or_else(|| "no message".to_owned())
+                .chars()
+                .take(300)
+                .collect(),
+        ))
     })
 }

@@ -37,7 +37,8 @@ const MAX_OBJECT: usize = 512 << 20;
 
 /// A remote store, set up from settings and an environment. No request has been sent to it yet.
 pub(crate) struct Store {
-    /// The server or account, without credentials, unless it is the default one. Plans store this string, so it must stay stable.
+    /// The server or account, without credentials, unless it is the default one. Plans store this
+    /// string, so it must stay stable.
     pub(crate) server: Option<String>,
     /// The store, or why it cannot be used.
     pub(crate) objects: Result<Arc<dyn Objects>, String>,
@@ -45,22 +46,31 @@ pub(crate) struct Store {
 
 impl Store {
     fn unusable(reason: String) -> Self {
-        Self { server: None, objects: Err(reason) }
+        Self {
+            server: None,
+            objects: Err(reason),
+        }
     }
 }
 
-/// An object store. Each call is a single attempt, which [`Client`] retries. Once `put` succeeds, the write is durable and visible to every
-/// later call.
+/// An object store. Each call is a single attempt, which [`Client`] retries. Once `put` succeeds,
+/// the write is durable and visible to every later call.
 #[async_trait]
 pub(crate) trait Objects: Send + Sync {
     async fn get(&self, name: &str) -> Result<Option<Object>, Fault>;
-    /// Writes an object if its current version is `expected`, or if it does not exist and `expected` is `None`. Returns `None` if that
-    /// condition fails.
-    async fn put(&self, name: &str, bytes: &[u8], expected: Option<&Version>) -> Result<Option<Version>, Fault>;
+    /// Writes an object if its current version is `expected`, or if it does not exist and
+    /// `expected` is `None`. Returns `None` if that condition fails.
+    async fn put(
+        &self,
+        name: &str,
+        bytes: &[u8],
+        expected: Option<&Version>,
+    ) -> Result<Option<Version>, Fault>;
     /// Lists the full names in a folder that sort after `after`, in any order.
     async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, Fault>;
     async fn delete(&self, name: &str) -> Result<(), Fault>;
-    /// Finds the Terraform states that are stored at or near this state's location, as far as the credentials allow.
+    /// Finds the Terraform states that are stored at or near this state's location, as far as the
+    /// credentials allow.
     async fn terraform_states(&self) -> Vec<crate::Trace> {
         Vec::new()
     }
@@ -91,7 +101,11 @@ pub(crate) enum Fault {
     Checksum(String),
     /// A failure with its own help text. A transient one can be retried.
     #[error("{reason}")]
-    Explained { reason: String, help: String, is_transient: bool },
+    Explained {
+        reason: String,
+        help: String,
+        is_transient: bool,
+    },
     /// A failure that already has its final message.
     #[error(transparent)]
     Described(#[from] pravo_model::state::StateError),
@@ -99,15 +113,27 @@ pub(crate) enum Fault {
 
 impl Fault {
     fn explained(reason: impl Into<String>, help: impl Into<String>) -> Self {
-        Self::Explained { reason: reason.into(), help: help.into(), is_transient: false }
+        Self::Explained {
+            reason: reason.into(),
+            help: help.into(),
+            is_transient: false,
+        }
     }
 
     fn is_transient(&self) -> bool {
-        matches!(self, Self::Unavailable(_) | Self::Explained { is_transient: true, .. })
+        matches!(
+            self,
+            Self::Unavailable(_)
+                | Self::Explained {
+                    is_transient: true,
+                    ..
+                }
+        )
     }
 }
 
-/// A store that could not be set up. Only commands that access it fail, so `validate` needs no credentials.
+/// A store that could not be set up. Only commands that access it fail, so `validate` needs no
+/// credentials.
 pub(crate) struct Unusable(pub(crate) Fault);
 
 #[async_trait]
@@ -135,5 +161,8 @@ fn too_large(name: &str) -> Fault {
 
 /// A version that consists only of an ETag.
 pub(crate) fn tagged(tag: String) -> Version {
-    Version { e_tag: Some(tag), version: None }
+    Version {
+        e_tag: Some(tag),
+        version: None,
+    }
 }

@@ -63,33 +63,69 @@ impl fmt::Display for State {
 }
 
 impl State {
-    /// Prepares access to a state. No request is sent yet. Paths in the settings are relative to `root`.
+    /// Prepares access to a state. No request is sent yet. Paths in the settings are relative to
+    /// `root`.
     ///
-    /// Logins, keys and the lock holder's identity come from `environment`. Login programs run in its working directory, so for
-    /// unreviewed code that directory must be outside the checkout.
+    /// Logins, keys and the lock holder's identity come from `environment`. Login programs run in
+    /// its working directory, so for unreviewed code that directory must be outside the checkout.
     ///
     /// # Errors
     /// Fails if the system has no source of randomness, or symbolic links form a loop.
     #[doc(hidden)]
-    pub fn new_in(settings: &StateSettings, root: &Path, operator: Arc<dyn Operator>, environment: &Environment) -> Result<Self, StateError> {
+    pub fn new_in(
+        settings: &StateSettings,
+        root: &Path,
+        operator: Arc<dyn Operator>,
+        environment: &Environment,
+    ) -> Result<Self, StateError> {
         let keys = Arc::new(Keys::new(&settings.keys, root, environment));
-        let context = Context { root: root.to_owned(), environment: environment.clone(), keys, operator };
+        let context = Context {
+            root: root.to_owned(),
+            environment: environment.clone(),
+            keys,
+            operator,
+        };
         let Store { server, objects } = match &settings.location {
-            Location::File(path) => return Self::in_file(RedbStore::new_in(root.join(path), environment)?, context),
+            Location::File(path) => {
+                return Self::in_file(RedbStore::new_in(root.join(path), environment)?, context);
+            }
             Location::S3(bucket) => remote::s3(bucket, environment),
             Location::Gcs(bucket) => remote::gcs(bucket, environment),
             Location::Azure(bucket) => remote::azure(bucket, environment),
-            Location::Postgres { url, name } => remote::postgres(url.as_deref(), settings.schema.as_deref(), name, environment),
+            Location::Postgres { url, name } => remote::postgres(
+                url.as_deref(),
+                settings.schema.as_deref(),
+                name,
+                environment,
+            ),
         };
         let name = Self::name_of(&settings.location);
-        let objects = objects.unwrap_or_else(|why| Arc::new(Unusable(Fault::Described(refused(format!("cannot open the state {name}: {why}"), "")))));
-        Ok(Self { server, ..Self::remote(Client::new(objects, &name, settings.timeout), settings.lease, context)? })
+        let objects = objects.unwrap_or_else(|why| {
+            Arc::new(Unusable(Fault::Described(refused(
+                format!("cannot open the state {name}: {why}"),
+                "",
+            ))))
+        });
+        Ok(Self {
+            server,
+            ..Self::remote(
+                Client::new(objects, &name, settings.timeout),
+                settings.lease,
+                context,
+            )?
+        })
     }
 
     /// How a state is called. This opens nothing and reads no login.
     #[doc(hidden)]
     pub fn name_of(location: &Location) -> String {
-        let url = |scheme: &str, bucket: &Bucket| format!("{scheme}://{}/{}", bucket.name, bucket.key.trim_matches('/'));
+        let url = |scheme: &str, bucket: &Bucket| {
+            format!(
+                "{scheme}://{}/{}",
+                bucket.name,
+                bucket.key.trim_matches('/')
+            )
+        };
         match location {
             Location::File(path) => path.clone(),
             Location::S3(bucket) => url("s3", bucket),
@@ -99,29 +135,65 @@ impl State {
         }
     }
 
-    /// Gives access to a state in memory. It supports views and transactions, but no operations on the state as a whole.
+    /// Gives access to a state in memory. It supports views and transactions, but no operations on
+    /// the state as a whole.
     #[doc(hidden)]
-    pub fn in_memory(store: MemoryStore, operator: Arc<dyn Operator>, environment: &Environment) -> Self {
+    pub fn in_memory(
+        store: MemoryStore,
+        operator: Arc<dyn Operator>,
+        environment: &Environment,
+    ) -> Self {
         let root = Path::new(memory::NAME);
-        let context =
-            Context { root: root.to_owned(), environment: environment.clone(), keys: Arc::new(Keys::new(&[], root, environment)), operator };
-        Self { name: memory::NAME.to_owned(), server: None, backend: Backend::Memory(store), context }
+        let context = Context {
+            root: root.to_owned(),
+            environment: environment.clone(),
+            keys: Arc::new(Keys::new(&[], root, environment)),
+            operator,
+        };
+        Self {
+            name: memory::NAME.to_owned(),
+            server: None,
+            backend: Backend::Memory(store),
+            context,
+        }
     }
 
-    pub(crate) fn remote(client: Client, lease: Duration, context: Context) -> Result<Self, StateError> {
-        Ok(Self { name: client.state.to_string(), server: None, backend: Backend::Log(Log::remote(client, lease, context.clone())?), context })
+    pub(crate) fn remote(
+        client: Client,
+        lease: Duration,
+        context: Context,
+    ) -> Result<Self, StateError> {
+        Ok(Self {
+            name: client.state.to_string(),
+            server: None,
+            backend: Backend::Log(Log::remote(client, lease, context.clone())?),
+            context,
+        })
     }
 
     fn in_file(file: RedbStore, context: Context) -> Result<Self, StateError> {
         let name = file.target.display().to_string();
-        let backend = if context.keys.is_empty() { Backend::Tables(file) } else { Backend::Log(Log::in_file(&file.target, context.clone())?) };
-        Ok(Self { name, server: None, backend, context })
+        let backend = if context.keys.is_empty() {
+            Backend::Tables(file)
+        } else {
+            Backend::Log(Log::in_file(&file.target, context.clone())?)
+        };
+        Ok(Self {
+            name,
+            server: None,
+            backend,
+            context,
+        })
     }
 
-    /// The state's full location: its absolute path, or its name together with the server or account. It contains no credentials.
+    /// The state's full location: its absolute path, or its name together with the server or
+    /// account. It contains no credentials.
     #[doc(hidden)]
     pub fn place(&self) -> String {
-        self.server.as_ref().map_or_else(|| self.name.clone(), |server| format!("{} at {server}", self.name))
+        self.server.as_ref().map_or_else(
+            || self.name.clone(),
+            |server| format!("{} at {server}", self.name),
+        )
     }
 
     /// The state's encryption keys. They also encrypt saved plans.
@@ -135,7 +207,10 @@ impl State {
     /// Fails if the store cannot be read.
     pub fn lock_status(&self) -> Result<Option<LockStatus>, StateError> {
         match self.storage() {
-            Storage::File(path) => Ok(lock::holder(path).map(|holder| LockStatus { holder, lapsed: false })),
+            Storage::File(path) => Ok(lock::holder(path).map(|holder| LockStatus {
+                holder,
+                lapsed: false,
+            })),
             Storage::Remote(_, leases) => leases.status(),
         }
     }
@@ -143,7 +218,8 @@ impl State {
     /// Revokes the lease on a remote state, and returns who held it.
     ///
     /// # Errors
-    /// Fails if the store rejects the write, or if a local state is locked. Only a running process can hold the lock of a file.
+    /// Fails if the store rejects the write, or if a local state is locked. Only a running process
+    /// can hold the lock of a file.
     pub fn break_lock(&self) -> Result<Option<Holder>, StateError> {
         let alive = |holder| {
             refused(
@@ -168,8 +244,8 @@ impl State {
         }
     }
 
-    /// Turns off warnings. Use this for another root's state: this root may list only one of that state's keys, and the other root's own
-    /// runs report its problems.
+    /// Turns off warnings. Use this for another root's state: this root may list only one of that
+    /// state's keys, and the other root's own runs report its problems.
     #[must_use]
     #[doc(hidden)]
     pub fn without_warnings(self) -> Self {
@@ -181,12 +257,23 @@ impl State {
 
     /// The ID of the state's log, once the log has been read.
     fn log_id(&self) -> Option<String> {
-        if let Backend::Log(log) = &self.backend { log.id() } else { None }
+        if let Backend::Log(log) = &self.backend {
+            log.id()
+        } else {
+            None
+        }
     }
 
     fn last_transaction(&self, view: &View) -> Result<u64, StateError> {
-        let none = || refused(format!("there is no state at {self}"), "Check $settings.state and the tags that it uses.");
-        view.last_transaction()?.map(|last| last.id).ok_or_else(none)
+        let none = || {
+            refused(
+                format!("there is no state at {self}"),
+                "Check $settings.state and the tags that it uses.",
+            )
+        };
+        view.last_transaction()?
+            .map(|last| last.id)
+            .ok_or_else(none)
     }
 
     /// Returns a view, unless the state is frozen.
@@ -221,10 +308,15 @@ impl State {
     }
 
     /// Retries taking a lock for as long as the operator wants to wait.
-    fn retry_while_locked<T>(&self, take: impl Fn() -> Result<T, StateError>) -> Result<T, StateError> {
+    fn retry_while_locked<T>(
+        &self,
+        take: impl Fn() -> Result<T, StateError>,
+    ) -> Result<T, StateError> {
         loop {
             match take() {
-                Err(refusal) if refusal.kind == StateErrorKind::Locked && self.context.operator.wait(&refusal) => {}
+                Err(refusal)
+                    if refusal.kind == StateErrorKind::Locked
+                        && self.context.operator.wait(&refusal) => {}
                 taken => return taken,
             }
         }

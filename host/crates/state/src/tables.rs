@@ -1,7 +1,8 @@
 //! The tables of the state file.
 //!
-//! A plan without changes reads only `HEADS`. Edges are stored in both directions: a record's head lists its dependencies, and `DEPENDENTS`
-//! has the reverse edges. The history is indexed by address and by transaction.
+//! A plan without changes reads only `HEADS`. Edges are stored in both directions: a record's head
+//! lists its dependencies, and `DEPENDENTS` has the reverse edges. The history is indexed by
+//! address and by transaction.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -9,18 +10,22 @@ use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
 
 use crate::junctions::{Junctions, is_junction};
 
-/// Name → bytes: `magic`, `format`, `key`, `written by`. This is the only table that no future format may change.
+/// Name → bytes: `magic`, `format`, `key`, `written by`. This is the only table that no future
+/// format may change.
 pub(crate) const META: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("meta");
 /// Address → what a plan without changes needs.
 pub(crate) const HEADS: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("heads");
 /// Address → the rest of the record.
 pub(crate) const RECORDS: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("records");
 /// (Dependency, dependent); each may be a junction.
-pub(crate) const DEPENDENTS: TableDefinition<'_, (&str, &str), ()> = TableDefinition::new("dependents");
+pub(crate) const DEPENDENTS: TableDefinition<'_, (&str, &str), ()> =
+    TableDefinition::new("dependents");
 /// Junction ID → its two halves.
-pub(crate) const JUNCTIONS: TableDefinition<'_, [u8; 16], &[u8]> = TableDefinition::new("junctions");
+pub(crate) const JUNCTIONS: TableDefinition<'_, [u8; 16], &[u8]> =
+    TableDefinition::new("junctions");
 /// ID → transaction.
-pub(crate) const TRANSACTIONS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("transactions");
+pub(crate) const TRANSACTIONS: TableDefinition<'_, u64, &[u8]> =
+    TableDefinition::new("transactions");
 /// (Address, transaction) → the record after that transaction, or a removal marker.
 pub(crate) const HISTORY: TableDefinition<'_, (&str, u64), &[u8]> = TableDefinition::new("history");
 /// (Transaction, address): an index of `HISTORY` by transaction.
@@ -28,18 +33,22 @@ pub(crate) const WRITTEN: TableDefinition<'_, (u64, &str), ()> = TableDefinition
 /// (Address, transaction) → the address that the record had before it.
 pub(crate) const MOVES: TableDefinition<'_, (&str, u64), &str> = TableDefinition::new("moves");
 /// (Address, key of the deposed object or nothing) → open intent.
-pub(crate) const INTENTS: TableDefinition<'_, (&str, &str), &[u8]> = TableDefinition::new("intents");
+pub(crate) const INTENTS: TableDefinition<'_, (&str, &str), &[u8]> =
+    TableDefinition::new("intents");
 /// Address of a provider instance → its last configuration.
 pub(crate) const INSTANCES: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("instances");
 /// Transaction → who ran it, as JSON.
 pub(crate) const ORIGINS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("origins");
 /// Name → a value about the state as a whole.
-pub(crate) const ANNOTATIONS: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("annotations");
+pub(crate) const ANNOTATIONS: TableDefinition<'_, &str, &[u8]> =
+    TableDefinition::new("annotations");
 /// Name → an object of a log. An encrypted file has this and `META`, and no other table.
 pub(crate) const OBJECTS: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("objects");
 
 /// For a table that does not exist until it is first written.
-pub(crate) fn optional<T>(table: Result<T, redb::TableError>) -> Result<Option<T>, redb::TableError> {
+pub(crate) fn optional<T>(
+    table: Result<T, redb::TableError>,
+) -> Result<Option<T>, redb::TableError> {
     match table {
         Err(redb::TableError::TableDoesNotExist(_)) => Ok(None),
         table => table.map(Some),
@@ -72,7 +81,10 @@ pub(crate) struct Tables<'t> {
 }
 
 impl<'t> Tables<'t> {
-    pub(crate) fn open(transaction: &'t WriteTransaction, known: &'t Junctions) -> Result<Self, redb::TableError> {
+    pub(crate) fn open(
+        transaction: &'t WriteTransaction,
+        known: &'t Junctions,
+    ) -> Result<Self, redb::TableError> {
         Ok(Self {
             heads: transaction.open_table(HEADS)?,
             records: transaction.open_table(RECORDS)?,
@@ -89,13 +101,19 @@ impl<'t> Tables<'t> {
 }
 
 /// Whether a table of pairs has a key whose first element is `first`.
-pub(crate) fn is_first(table: &impl ReadableTable<(&'static str, &'static str), ()>, first: &str) -> Result<bool, redb::StorageError> {
+pub(crate) fn is_first(
+    table: &impl ReadableTable<(&'static str, &'static str), ()>,
+    first: &str,
+) -> Result<bool, redb::StorageError> {
     let next = table.range((first, "")..)?.next().transpose()?;
     Ok(next.is_some_and(|(key, _)| key.value().0 == first))
 }
 
 /// The second elements of the keys whose first element is `first`.
-fn seconds(table: &impl ReadableTable<(&'static str, &'static str), ()>, first: &str) -> Result<Vec<String>, redb::StorageError> {
+fn seconds(
+    table: &impl ReadableTable<(&'static str, &'static str), ()>,
+    first: &str,
+) -> Result<Vec<String>, redb::StorageError> {
     let mut found = Vec::new();
     for entry in table.range((first, "")..)? {
         let (key, _) = entry?;
@@ -114,7 +132,10 @@ pub(crate) fn dependents(
     addresses: &[&str],
 ) -> Result<BTreeSet<String>, redb::StorageError> {
     let (mut found, mut gone_through) = (BTreeSet::new(), HashSet::new());
-    let mut open: Vec<String> = addresses.iter().map(|address| (*address).to_owned()).collect();
+    let mut open: Vec<String> = addresses
+        .iter()
+        .map(|address| (*address).to_owned())
+        .collect();
     while let Some(next) = open.pop() {
         for dependent in seconds(table, &next)? {
             if !is_junction(&dependent) {

@@ -1,7 +1,8 @@
 //! Format versions of the state file.
 //!
-//! A file in a newer format is rejected. A file in an older format is upgraded step by step within one transaction, so an interruption
-//! never leaves it between formats. Every released format has a fixture that a test opens.
+//! A file in a newer format is rejected. A file in an older format is upgraded step by step within
+//! one transaction, so an interruption never leaves it between formats. Every released format has a
+//! fixture that a test opens.
 
 use redb::WriteTransaction;
 
@@ -10,8 +11,8 @@ use crate::tables::{META, OBJECTS, meta};
 
 /// The format that this pravo writes.
 pub(crate) const FORMAT: u32 = 1;
-/// The format of a state with incomplete history, and the newest format that this pravo reads. No other state uses it. Format 2 is an
-/// encrypted file.
+/// The format of a state with incomplete history, and the newest format that this pravo reads. No
+/// other state uses it. Format 2 is an encrypted file.
 pub(crate) const PRUNED_FORMAT: u32 = 3;
 
 /// Upgrades the tables from format `to - 1` to format `to`.
@@ -31,22 +32,36 @@ pub(crate) struct Header {
 }
 
 impl Header {
-    /// Reads the header from an open `META` table. Rejects files from other programs and newer formats.
-    pub(crate) fn read(table: &impl redb::ReadableTable<&'static str, &'static [u8]>, newest: u32) -> Result<Self, Failure> {
-        let get = |name: &str| Ok::<_, Failure>(table.get(name)?.map(|bytes| bytes.value().to_vec()));
+    /// Reads the header from an open `META` table. Rejects files from other programs and newer
+    /// formats.
+    pub(crate) fn read(
+        table: &impl redb::ReadableTable<&'static str, &'static [u8]>,
+        newest: u32,
+    ) -> Result<Self, Failure> {
+        let get =
+            |name: &str| Ok::<_, Failure>(table.get(name)?.map(|bytes| bytes.value().to_vec()));
         if get(meta::MAGIC)?.as_deref() != Some(meta::MAGIC_VALUE) {
             return Err(Failure::Foreign("it is another program's redb database"));
         }
         if get(meta::ENCRYPTED)?.is_some() {
             return Err(Failure::Encrypted);
         }
-        let format = get(meta::FORMAT)?.and_then(|bytes| Some(u32::from_le_bytes(bytes.try_into().ok()?)));
+        let format =
+            get(meta::FORMAT)?.and_then(|bytes| Some(u32::from_le_bytes(bytes.try_into().ok()?)));
         let format = format.ok_or(Failure::Foreign("it has no format version"))?;
         if format > newest {
-            let by = get(meta::WRITTEN_BY)?.and_then(|bytes| String::from_utf8(bytes).ok()).unwrap_or_else(|| "of an unknown version".to_owned());
-            return Err(Failure::Newer { format, known: newest, by: by.chars().take(40).collect() });
+            let by = get(meta::WRITTEN_BY)?
+                .and_then(|bytes| String::from_utf8(bytes).ok())
+                .unwrap_or_else(|| "of an unknown version".to_owned());
+            return Err(Failure::Newer {
+                format,
+                known: newest,
+                by: by.chars().take(40).collect(),
+            });
         }
-        let key = get(meta::KEY)?.and_then(|bytes| bytes.try_into().ok()).ok_or(Failure::Foreign("it has no key"))?;
+        let key = get(meta::KEY)?
+            .and_then(|bytes| bytes.try_into().ok())
+            .ok_or(Failure::Foreign("it has no key"))?;
         Ok(Self { format, key })
     }
 }
@@ -61,16 +76,30 @@ pub(crate) fn write_header(transaction: &WriteTransaction, header: &Header) -> R
     Ok(())
 }
 
-/// Marks a file as containing an encrypted log. Its format number makes pravo 0.1 reject it as newer. The fingerprint key is stored in the log.
+/// Marks a file as containing an encrypted log. Its format number makes pravo 0.1 reject it as
+/// newer. The fingerprint key is stored in the log.
 pub(crate) fn write_encrypted_header(transaction: &WriteTransaction) -> Result<(), Failure> {
-    write_header(transaction, &Header { format: 2, key: [0; 32] })?;
-    transaction.open_table(META)?.insert(meta::ENCRYPTED, [].as_slice())?;
+    write_header(
+        transaction,
+        &Header {
+            format: 2,
+            key: [0; 32],
+        },
+    )?;
+    transaction
+        .open_table(META)?
+        .insert(meta::ENCRYPTED, [].as_slice())?;
     transaction.open_table(OBJECTS)?;
     Ok(())
 }
 
-/// Runs the steps that a file needs, in a transaction that the caller commits. Returns whether the file was upgraded.
-pub(crate) fn upgrade(transaction: &WriteTransaction, steps: &[Step], newest: u32) -> Result<bool, Failure> {
+/// Runs the steps that a file needs, in a transaction that the caller commits. Returns whether the
+/// file was upgraded.
+pub(crate) fn upgrade(
+    transaction: &WriteTransaction,
+    steps: &[Step],
+    newest: u32,
+) -> Result<bool, Failure> {
     let mut header = {
         let table = transaction.open_table(META)?;
         Header::read(&table, newest)?
@@ -107,15 +136,33 @@ mod tests {
     }
 
     const THREE: &[Step] = &[
-        Step { to: 2, run: |transaction| note(transaction, 2) },
-        Step { to: 3, run: |transaction| note(transaction, 3) },
-        Step { to: 4, run: |transaction| note(transaction, 4) },
+        Step {
+            to: 2,
+            run: |transaction| note(transaction, 2),
+        },
+        Step {
+            to: 3,
+            run: |transaction| note(transaction, 3),
+        },
+        Step {
+            to: 4,
+            run: |transaction| note(transaction, 4),
+        },
     ];
 
     fn old(format: u32) -> Database {
-        let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
+        let database = Database::builder()
+            .create_with_backend(InMemoryBackend::new())
+            .unwrap();
         let transaction = database.begin_write().unwrap();
-        write_header(&transaction, &Header { format, key: [7; 32] }).unwrap();
+        write_header(
+            &transaction,
+            &Header {
+                format,
+                key: [7; 32],
+            },
+        )
+        .unwrap();
         transaction.commit().unwrap();
         database
     }
@@ -127,8 +174,19 @@ mod tests {
             let transaction = database.begin_write().unwrap();
             assert_eq!(upgrade(&transaction, THREE, 4).unwrap(), steps.is_some());
             transaction.commit().unwrap();
-            assert_eq!(header_of(&database, 4).unwrap(), Header { format: 4, key: [7; 32] });
-            let taken = database.begin_read().unwrap().open_table(RESULT).ok().map(|table| table.get("steps").unwrap().unwrap().value());
+            assert_eq!(
+                header_of(&database, 4).unwrap(),
+                Header {
+                    format: 4,
+                    key: [7; 32]
+                }
+            );
+            let taken = database
+                .begin_read()
+                .unwrap()
+                .open_table(RESULT)
+                .ok()
+                .map(|table| table.get("steps").unwrap().unwrap().value());
             assert_eq!(taken, steps);
         }
     }
@@ -146,7 +204,10 @@ mod tests {
     #[test]
     fn a_newer_file_is_refused_with_who_wrote_it() {
         let error = header_of(&old(9), FORMAT).unwrap_err();
-        assert!(matches!(&error, Failure::Newer { format: 9, known: FORMAT, by } if by == env!("CARGO_PKG_VERSION")), "{error}");
+        assert!(
+            matches!(&error, Failure::Newer { format: 9, known: FORMAT, by } if by == env!("CARGO_PKG_VERSION")),
+            "{error}"
+        );
     }
 
     #[test]

@@ -4,7 +4,10 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use pravo_model::state::{Head, HistoryEntry, InstanceRecord, Intent, Origin, Record, StateError, StateView, TransactionId, TransactionRecord};
+use pravo_model::state::{
+    Head, HistoryEntry, InstanceRecord, Intent, Origin, Record, StateError, StateView,
+    TransactionId, TransactionRecord,
+};
 use pravo_model::{Address, Dependencies, JunctionId};
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable as _, ReadableTableMetadata as _};
 
@@ -19,8 +22,8 @@ use crate::log::{Log, Tip};
 use crate::open::{self, Readable};
 use crate::panics::catch_panics;
 use crate::tables::{
-    ANNOTATIONS, DEPENDENTS, HEADS, HISTORY, INSTANCES, INTENTS, JUNCTIONS, META, MOVES, ORIGINS, RECORDS, TRANSACTIONS, WRITTEN, dependents,
-    optional,
+    ANNOTATIONS, DEPENDENTS, HEADS, HISTORY, INSTANCES, INTENTS, JUNCTIONS, META, MOVES, ORIGINS,
+    RECORDS, TRANSACTIONS, WRITTEN, dependents, optional,
 };
 use crate::upgrade::{Header, PRUNED_FORMAT};
 
@@ -76,7 +79,11 @@ pub(crate) fn of_image(image: &Image, path: &Path) -> Result<View, StateError> {
         let database = open::in_memory([0; 32])?;
         open::transact(&database, |to| image.restore(to)).map(|()| database)
     });
-    View::new(Readable::Memory(Arc::new(database.map_err(|failure| failure.about(path))?)), path, Source::Whole)
+    View::new(
+        Readable::Memory(Arc::new(database.map_err(|failure| failure.about(path))?)),
+        path,
+        Source::Whole,
+    )
 }
 
 impl View {
@@ -84,9 +91,22 @@ impl View {
         let view = catch_panics(|| {
             let transaction = opened.begin()?;
             let key = Header::read(&transaction.open_table(META)?, PRUNED_FORMAT)?.key;
-            let (heads, records) = (transaction.open_table(HEADS)?, transaction.open_table(RECORDS)?);
+            let (heads, records) = (
+                transaction.open_table(HEADS)?,
+                transaction.open_table(RECORDS)?,
+            );
             let junctions = optional(transaction.open_table(JUNCTIONS))?;
-            Ok(Self { transaction, heads, records, junctions, known: Junctions::default(), _opened: opened, key, path: path.to_owned(), source })
+            Ok(Self {
+                transaction,
+                heads,
+                records,
+                junctions,
+                known: Junctions::default(),
+                _opened: opened,
+                key,
+                path: path.to_owned(),
+                source,
+            })
         });
         view.map_err(|failure| failure.about(path))
     }
@@ -96,18 +116,25 @@ impl View {
         self.with_history(|view| Image::of(&view.transaction, Extent::WithHistory))
     }
 
-    fn with_history<T>(&self, read: impl FnOnce(&Self) -> Result<T, Failure>) -> Result<T, StateError> {
+    fn with_history<T>(
+        &self,
+        read: impl FnOnce(&Self) -> Result<T, Failure>,
+    ) -> Result<T, StateError> {
         let view = match &self.source {
             Source::Log { log, tip, past, .. } => {
-                let current = || self.catch_panics(|| Image::of(&self.transaction, Extent::Current));
-                past.get_or_init(|| log.past(*tip, current).map(Box::new)).as_deref().map_err(StateError::clone)?
+                let current =
+                    || self.catch_panics(|| Image::of(&self.transaction, Extent::Current));
+                past.get_or_init(|| log.past(*tip, current).map(Box::new))
+                    .as_deref()
+                    .map_err(StateError::clone)?
             }
             Source::File | Source::Whole | Source::Memory => self,
         };
         self.catch_panics(|| read(view))
     }
 
-    /// Whether the transactions after `after` up to `until` are in the history. It is an error if only some of them are.
+    /// Whether the transactions after `after` up to `until` are in the history. It is an error if
+    /// only some of them are.
     fn knows(&self, after: u64, until: u64) -> Result<bool, Failure> {
         match history::start(&self.transaction.open_table(META)?)? {
             start if after >= start => Ok(true),
@@ -126,43 +153,65 @@ impl View {
 
     fn read_heads(&self) -> Result<Vec<(Address, Head)>, Failure> {
         let table = &self.heads;
-        let mut addresses = Vec::with_capacity(usize::try_from(table.len()?).unwrap_or(0).min(1 << 20));
+        let mut addresses =
+            Vec::with_capacity(usize::try_from(table.len()?).unwrap_or(0).min(1 << 20));
         for entry in table.iter()? {
             addresses.push(address("the head", entry?.0.value())?);
         }
         let resolve_junction = |id| self.resolve_junction(id);
         let mut known = DecodeContext::new(&resolve_junction);
-        known.addresses = addresses.iter().map(|address| (address.as_str(), address.clone())).collect();
+        known.addresses = addresses
+            .iter()
+            .map(|address| (address.as_str(), address.clone()))
+            .collect();
         let mut heads = Vec::with_capacity(addresses.len());
         // The pages are cached by now, so a second scan is cheaper than copying.
         for (entry, address) in table.iter()?.zip(&addresses) {
-            let head = encode::head(address.as_str(), entry?.1.value(), &known).map_err(Failure::broken("the head", address.as_str()))?;
+            let head = encode::head(address.as_str(), entry?.1.value(), &known)
+                .map_err(Failure::broken("the head", address.as_str()))?;
             heads.push((address.clone(), head));
         }
         Ok(heads)
     }
 
     fn read_head(&self, address: &Address) -> Result<Option<Head>, Failure> {
-        let Some(bytes) = self.heads.get(address.as_str())? else { return Ok(None) };
-        let head = encode::head(address.as_str(), bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)));
-        head.map(Some).map_err(Failure::broken("the head", address.as_str()))
+        let Some(bytes) = self.heads.get(address.as_str())? else {
+            return Ok(None);
+        };
+        let head = encode::head(
+            address.as_str(),
+            bytes.value(),
+            &DecodeContext::new(&|id| self.resolve_junction(id)),
+        );
+        head.map(Some)
+            .map_err(Failure::broken("the head", address.as_str()))
     }
 
     fn read_record(&self, address: &Address) -> Result<Option<Record>, Failure> {
-        self.read_head(address)?.map(|head| self.read_rest(address, head)).transpose()
+        self.read_head(address)?
+            .map(|head| self.read_rest(address, head))
+            .transpose()
     }
 
     fn read_rest(&self, address: &Address, head: Head) -> Result<Record, Failure> {
         let broken = || Failure::broken("the record", address.as_str());
         let body = self.records.get(address.as_str())?;
-        let body = body.ok_or(crate::codec::Broken("it has a head and no body")).map_err(broken())?;
+        let body = body
+            .ok_or(crate::codec::Broken("it has a head and no body"))
+            .map_err(broken())?;
         encode::body(address.clone(), head, body.value()).map_err(broken())
     }
 
     fn read_entry(&self, address: &Address, bytes: &[u8]) -> Result<Option<Record>, Failure> {
         let body = || Some(self.records.get(address.as_str()).ok()??.value().to_vec());
-        let entry = encode::entry(address.clone(), bytes, &DecodeContext::new(&|id| self.resolve_junction(id)));
-        entry.and_then(|entry| entry.record(address.clone(), body)).map_err(Failure::broken("the history", address.as_str()))
+        let entry = encode::entry(
+            address.clone(),
+            bytes,
+            &DecodeContext::new(&|id| self.resolve_junction(id)),
+        );
+        entry
+            .and_then(|entry| entry.record(address.clone(), body))
+            .map_err(Failure::broken("the history", address.as_str()))
     }
 
     fn read_records(&self) -> Result<Vec<Record>, Failure> {
@@ -172,14 +221,19 @@ impl View {
             let (key, bytes) = entry?;
             let address = address("the record", key.value())?;
             let broken = || Failure::broken("the record", key.value());
-            let head = heads.remove(&address).ok_or(crate::codec::Broken("it has a body and no head")).map_err(broken())?;
+            let head = heads
+                .remove(&address)
+                .ok_or(crate::codec::Broken("it has a body and no head"))
+                .map_err(broken())?;
             records.push(encode::body(address, head, bytes.value()).map_err(broken())?);
         }
         Ok(records)
     }
 
     fn read_history(&self, after: u64, until: u64) -> Result<Vec<HistoryEntry>, Failure> {
-        let Some(first) = after.checked_add(1).filter(|first| *first <= until) else { return Ok(Vec::new()) };
+        let Some(first) = after.checked_add(1).filter(|first| *first <= until) else {
+            return Ok(Vec::new());
+        };
         if !self.knows(after, until)? {
             return Ok(Vec::new());
         }
@@ -195,9 +249,15 @@ impl View {
                 break;
             }
             let address = address("the history", text)?;
-            let Some(bytes) = history.get((text, transaction))? else { continue };
+            let Some(bytes) = history.get((text, transaction))? else {
+                continue;
+            };
             let record = self.read_entry(&address, bytes.value())?;
-            entries.push(HistoryEntry { transaction: TransactionId(transaction), address, record });
+            entries.push(HistoryEntry {
+                transaction: TransactionId(transaction),
+                address,
+                record,
+            });
         }
         Ok(entries)
     }
@@ -206,14 +266,19 @@ impl View {
         if !self.knows(after, until)? {
             return Ok(Vec::new());
         }
-        let Some(moves) = optional(self.transaction.open_table(MOVES))? else { return Ok(Vec::new()) };
+        let Some(moves) = optional(self.transaction.open_table(MOVES))? else {
+            return Ok(Vec::new());
+        };
         let mut found: Vec<(Address, Address)> = Vec::new();
         for entry in moves.iter()? {
             let (key, before) = entry?;
             let (text, transaction) = key.value();
             let is_first = found.last().is_none_or(|(_, last)| last.as_str() != text);
             if transaction > after && transaction <= until && is_first {
-                found.push((address("the move", before.value())?, address("the move", text)?));
+                found.push((
+                    address("the move", before.value())?,
+                    address("the move", text)?,
+                ));
             }
         }
         // A record that was moved back to its old address has not moved.
@@ -232,15 +297,24 @@ impl StateView for View {
     }
 
     fn is_encrypted(&self) -> bool {
-        matches!(&self.source, Source::Log { is_encrypted: true, .. })
+        matches!(
+            &self.source,
+            Source::Log {
+                is_encrypted: true,
+                ..
+            }
+        )
     }
 
     fn last_transaction(&self) -> Result<Option<TransactionRecord>, StateError> {
         self.catch_panics(|| {
             let table = self.transaction.open_table(TRANSACTIONS)?;
             let last = table.last()?;
-            last.map(|(id, bytes)| encode::transaction(id.value(), bytes.value()).map_err(Failure::broken("the transaction", id.value().to_string())))
-                .transpose()
+            last.map(|(id, bytes)| {
+                encode::transaction(id.value(), bytes.value())
+                    .map_err(Failure::broken("the transaction", id.value().to_string()))
+            })
+            .transpose()
         })
     }
 
@@ -260,7 +334,10 @@ impl StateView for View {
         self.catch_panics(|| self.read_records())
     }
 
-    fn dependents(&self, addresses: &[Address]) -> Result<Vec<(Address, Dependencies)>, StateError> {
+    fn dependents(
+        &self,
+        addresses: &[Address],
+    ) -> Result<Vec<(Address, Dependencies)>, StateError> {
         self.catch_panics(|| {
             let addresses: Vec<&str> = addresses.iter().map(Address::as_str).collect();
             let mut found = Vec::new();
@@ -281,8 +358,12 @@ impl StateView for View {
                 let (key, bytes) = entry?;
                 let (text, _) = key.value();
                 intents.push(
-                    encode::intent(address("the intent", text)?, bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)))
-                        .map_err(Failure::broken("the intent", text))?,
+                    encode::intent(
+                        address("the intent", text)?,
+                        bytes.value(),
+                        &DecodeContext::new(&|id| self.resolve_junction(id)),
+                    )
+                    .map_err(Failure::broken("the intent", text))?,
                 );
             }
             Ok(intents)
@@ -316,8 +397,11 @@ impl StateView for View {
             let mut instances = Vec::new();
             for entry in self.transaction.open_table(INSTANCES)?.iter()? {
                 let (key, bytes) = entry?;
-                let instance = encode::instance(bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)))
-                    .map_err(Failure::broken("the provider instance", key.value()))?;
+                let instance = encode::instance(
+                    bytes.value(),
+                    &DecodeContext::new(&|id| self.resolve_junction(id)),
+                )
+                .map_err(Failure::broken("the provider instance", key.value()))?;
                 instances.push((address("the provider instance", key.value())?, instance));
             }
             Ok(instances)
@@ -329,29 +413,49 @@ impl StateView for View {
             let mut transactions = Vec::new();
             for entry in self.transaction.open_table(TRANSACTIONS)?.iter()? {
                 let (id, bytes) = entry?;
-                transactions
-                    .push(encode::transaction(id.value(), bytes.value()).map_err(Failure::broken("the transaction", id.value().to_string()))?);
+                transactions.push(
+                    encode::transaction(id.value(), bytes.value())
+                        .map_err(Failure::broken("the transaction", id.value().to_string()))?,
+                );
             }
             Ok(transactions)
         })
     }
 
-    fn history(&self, after: TransactionId, until: TransactionId) -> Result<Vec<HistoryEntry>, StateError> {
+    fn history(
+        &self,
+        after: TransactionId,
+        until: TransactionId,
+    ) -> Result<Vec<HistoryEntry>, StateError> {
         self.with_history(|view| view.read_history(after.0, until.0))
     }
 
-    fn moves(&self, after: TransactionId, until: TransactionId) -> Result<Vec<(Address, Address)>, StateError> {
+    fn moves(
+        &self,
+        after: TransactionId,
+        until: TransactionId,
+    ) -> Result<Vec<(Address, Address)>, StateError> {
         self.with_history(|view| view.read_moves(after.0, until.0))
     }
 
-    fn record_at(&self, address: &Address, transaction: TransactionId) -> Result<Option<Record>, StateError> {
+    fn record_at(
+        &self,
+        address: &Address,
+        transaction: TransactionId,
+    ) -> Result<Option<Record>, StateError> {
         self.with_history(|view| {
             view.knows(transaction.0, u64::MAX)?;
             let history = view.transaction.open_table(HISTORY)?;
-            let last = history.range((address.as_str(), 0)..=(address.as_str(), transaction.0))?.next_back();
-            let Some((_, bytes)) = last.transpose()? else { return Ok(None) };
+            let last = history
+                .range((address.as_str(), 0)..=(address.as_str(), transaction.0))?
+                .next_back();
+            let Some((_, bytes)) = last.transpose()? else {
+                return Ok(None);
+            };
             match view.read_entry(address, bytes.value())? {
-                Some(record) if history::is_lost(&record) => Err(Failure::LostVersion(address.to_string())),
+                Some(record) if history::is_lost(&record) => {
+                    Err(Failure::LostVersion(address.to_string()))
+                }
                 record => Ok(record),
             }
         })
@@ -359,15 +463,23 @@ impl StateView for View {
 
     fn origin(&self, transaction: TransactionId) -> Result<Option<Origin>, StateError> {
         self.catch_panics(|| {
-            let Some(table) = optional(self.transaction.open_table(ORIGINS))? else { return Ok(None) };
-            let origin = table.get(transaction.0)?.map(|bytes| encode::origin(bytes.value()));
-            origin.transpose().map_err(Failure::broken("the transaction", transaction.to_string()))
+            let Some(table) = optional(self.transaction.open_table(ORIGINS))? else {
+                return Ok(None);
+            };
+            let origin = table
+                .get(transaction.0)?
+                .map(|bytes| encode::origin(bytes.value()));
+            origin
+                .transpose()
+                .map_err(Failure::broken("the transaction", transaction.to_string()))
         })
     }
 
     fn annotation(&self, name: &str) -> Result<Option<Vec<u8>>, StateError> {
         self.catch_panics(|| {
-            let Some(table) = optional(self.transaction.open_table(ANNOTATIONS))? else { return Ok(None) };
+            let Some(table) = optional(self.transaction.open_table(ANNOTATIONS))? else {
+                return Ok(None);
+            };
             Ok(table.get(name)?.map(|bytes| bytes.value().to_vec()))
         })
     }

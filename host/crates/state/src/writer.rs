@@ -1,7 +1,8 @@
 //! The writer thread, which commits all pending changes together (group commit).
 //!
-//! An acknowledged commit is durable. The changes of one call become durable together, and calls are applied in order. All calls that
-//! arrive during a commit share the next one. After a commit fails, nothing more is written, and every later call gets the same error.
+//! An acknowledged commit is durable. The changes of one call become durable together, and calls
+//! are applied in order. All calls that arrive during a commit share the next one. After a commit
+//! fails, nothing more is written, and every later call gets the same error.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,7 +12,10 @@ use std::thread::JoinHandle;
 
 use async_trait::async_trait;
 use pravo_model::Address;
-use pravo_model::state::{Annotation, Change, Origin, StateError, StateErrorKind, StateWriter, Timestamp, TransactionId, TransactionRecord};
+use pravo_model::state::{
+    Annotation, Change, Origin, StateError, StateErrorKind, StateWriter, Timestamp, TransactionId,
+    TransactionRecord,
+};
 use tokio::sync::oneshot;
 
 use crate::calls::Calls;
@@ -66,13 +70,47 @@ pub(crate) struct Writer {
 
 impl Writer {
     pub(crate) fn start(sink: Box<dyn Sink>, start: Start) -> Result<Self, StateError> {
-        let Start { transaction, holder, calls, lease, name: path } = start;
-        let begun = TransactionRecord { id: transaction, command: holder.command, begun: Timestamp::now().0, ..TransactionRecord::default() };
-        let (calls, commits, (sender, receiver)) = (Arc::new(calls), Arc::new(AtomicU64::new(0)), mpsc::channel());
-        let thread = Thread { sink, begun, origin: holder.origin, commits: commits.clone(), calls: calls.clone(), failed: None };
-        let spawned = std::thread::Builder::new().name("pravo-state".to_owned()).spawn(move || thread.run(&receiver));
-        let thread = Mutex::new(Some(spawned.map_err(|error| crate::error::system("write", &path, &error))?));
-        Ok(Self { transaction: TransactionId(transaction), calls, lease, commits, path, sender: Some(sender), thread })
+        let Start {
+            transaction,
+            holder,
+            calls,
+            lease,
+            name: path,
+        } = start;
+        let begun = TransactionRecord {
+            id: transaction,
+            command: holder.command,
+            begun: Timestamp::now().0,
+            ..TransactionRecord::default()
+        };
+        let (calls, commits, (sender, receiver)) = (
+            Arc::new(calls),
+            Arc::new(AtomicU64::new(0)),
+            mpsc::channel(),
+        );
+        let thread = Thread {
+            sink,
+            begun,
+            origin: holder.origin,
+            commits: commits.clone(),
+            calls: calls.clone(),
+            failed: None,
+        };
+        let spawned = std::thread::Builder::new()
+            .name("pravo-state".to_owned())
+            .spawn(move || thread.run(&receiver));
+        let thread = Mutex::new(Some(
+            spawned.map_err(|error| crate::error::system("write", &path, &error))?,
+        ));
+        Ok(Self {
+            transaction: TransactionId(transaction),
+            calls,
+            lease,
+            commits,
+            path,
+            sender: Some(sender),
+            thread,
+        })
     }
 
     fn check_lease(&self) -> Result<(), StateError> {
@@ -82,7 +120,10 @@ impl Writer {
     async fn send(&self, message: impl FnOnce(Reply) -> Message) -> Result<(), StateError> {
         let ended = || StateError {
             kind: StateErrorKind::System,
-            message: format!("the transaction on the state {} has already ended", self.path.display()),
+            message: format!(
+                "the transaction on the state {} has already ended",
+                self.path.display()
+            ),
             help: String::new(),
         };
         let (reply, answer) = oneshot::channel();
@@ -95,8 +136,13 @@ impl Writer {
 impl Drop for Writer {
     fn drop(&mut self) {
         self.sender = None;
-        let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
-        // The lock has been released when this returns. If the thread panicked, there is nothing left to clean up.
+        let thread = self
+            .thread
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .take();
+        // The lock has been released when this returns. If the thread panicked, there is nothing
+        // left to clean up.
         let _ = thread.map(JoinHandle::join);
     }
 }
@@ -108,20 +154,34 @@ impl StateWriter for Writer {
     }
 
     async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
-        // Without a lease, no new intent is opened. Results are still sent to the log, which decides whether to accept them.
-        if changes.iter().any(|change| matches!(change, Change::Open(_))) && !changes.iter().any(|change| matches!(change, Change::Close(..))) {
+        // Without a lease, no new intent is opened. Results are still sent to the log, which
+        // decides whether to accept them.
+        if changes
+            .iter()
+            .any(|change| matches!(change, Change::Open(_)))
+            && !changes
+                .iter()
+                .any(|change| matches!(change, Change::Close(..)))
+        {
             self.check_lease()?;
         }
         self.commit_annotated(changes, Vec::new()).await
     }
 
-    async fn commit_annotated(&self, changes: Vec<Change>, annotations: Vec<Annotation>) -> Result<(), StateError> {
-        self.send(|reply| Message::Commit(changes, annotations, reply)).await
+    async fn commit_annotated(
+        &self,
+        changes: Vec<Change>,
+        annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
+        self.send(|reply| Message::Commit(changes, annotations, reply))
+            .await
     }
 
     fn calling(&self, address: &Address) -> Result<(), StateError> {
         self.check_lease()?;
-        self.calls.note(address).map_err(|error| crate::error::system("write", &self.path, &error))
+        self.calls
+            .note(address)
+            .map_err(|error| crate::error::system("write", &self.path, &error))
     }
 
     fn commits(&self) -> u64 {
@@ -145,8 +205,11 @@ struct Thread {
 
 impl Thread {
     fn run(mut self, receiver: &Receiver<Message>) {
-        let finished = self.serve(receiver).map(|(outcome, reply)| (self.finish(outcome), reply));
-        // After a failed commit, keep the notes, because there may be intents that could not be withdrawn.
+        let finished = self
+            .serve(receiver)
+            .map(|(outcome, reply)| (self.finish(outcome), reply));
+        // After a failed commit, keep the notes, because there may be intents that could not be
+        // withdrawn.
         if self.failed.is_none() {
             self.calls.end();
         }
@@ -162,8 +225,14 @@ impl Thread {
         let mut finish = None;
         while finish.is_none() {
             let is_first = self.commits.load(Ordering::Relaxed) == 0;
-            let (mut commit, mut replies) = (self.commit_of(is_first.then(|| self.begun.clone())), Vec::new());
-            for message in std::iter::once(receiver.recv().ok()?).chain(receiver.try_iter()).take(MAX_BATCH) {
+            let (mut commit, mut replies) = (
+                self.commit_of(is_first.then(|| self.begun.clone())),
+                Vec::new(),
+            );
+            for message in std::iter::once(receiver.recv().ok()?)
+                .chain(receiver.try_iter())
+                .take(MAX_BATCH)
+            {
                 match message {
                     Message::Commit(changes, annotations, reply) => {
                         commit.changes.extend(changes);
@@ -179,17 +248,27 @@ impl Thread {
             if !replies.is_empty() {
                 let result = self.write(commit, |sink, commit| sink.commit(commit));
                 // A caller that has stopped waiting does not need the result.
-                replies.into_iter().for_each(|reply| _ = reply.send(result.clone()));
+                replies
+                    .into_iter()
+                    .for_each(|reply| _ = reply.send(result.clone()));
             }
         }
         finish
     }
 
     fn commit_of(&self, record: Option<TransactionRecord>) -> Commit {
-        Commit { transaction: self.begun.id, record: record.map(|record| (record, self.origin.clone())), ..Commit::default() }
+        Commit {
+            transaction: self.begun.id,
+            record: record.map(|record| (record, self.origin.clone())),
+            ..Commit::default()
+        }
     }
 
-    fn write(&mut self, commit: Commit, write: fn(&mut dyn Sink, Commit) -> Result<(), StateError>) -> Result<(), StateError> {
+    fn write(
+        &mut self,
+        commit: Commit,
+        write: fn(&mut dyn Sink, Commit) -> Result<(), StateError>,
+    ) -> Result<(), StateError> {
         if let Some(failed) = &self.failed {
             self.sink.rescue(commit);
             return Err(failed.clone());
@@ -201,7 +280,15 @@ impl Thread {
 
     fn finish(&mut self, outcome: TransactionRecord) -> Result<(), StateError> {
         let ended = outcome.ended.or_else(|| Some(Timestamp::now().0));
-        let record = TransactionRecord { id: self.begun.id, command: self.begun.command.clone(), begun: self.begun.begun, ended, ..outcome };
-        self.write(self.commit_of(Some(record)), |sink, commit| sink.finish(commit))
+        let record = TransactionRecord {
+            id: self.begun.id,
+            command: self.begun.command.clone(),
+            begun: self.begun.begun,
+            ended,
+            ..outcome
+        };
+        self.write(self.commit_of(Some(record)), |sink, commit| {
+            sink.finish(commit)
+        })
     }
 }

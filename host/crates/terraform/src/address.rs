@@ -35,7 +35,8 @@ pub struct InstancePath {
     pub key: Option<Key>,
 }
 
-/// What an option such as `-target` can name: a module, or a resource in one. Without its last key, it means all instances.
+/// What an option such as `-target` can name: a module, or a resource in one. Without its last key,
+/// it means all instances.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Target {
     Module(ModulePath),
@@ -73,8 +74,16 @@ impl ResourceName {
 impl ModulePath {
     /// The start of the addresses in this instance, if the module is mounted at `mount`.
     pub fn segments(&self, mount: Option<&Address>) -> Vec<Segment> {
-        let calls = self.0.iter().flat_map(|(name, key)| [Some(field(name)), key.as_ref().map(Key::segment)]).flatten();
-        mount.into_iter().flat_map(Address::segments).chain(calls).collect()
+        let calls = self
+            .0
+            .iter()
+            .flat_map(|(name, key)| [Some(field(name)), key.as_ref().map(Key::segment)])
+            .flatten();
+        mount
+            .into_iter()
+            .flat_map(Address::segments)
+            .chain(calls)
+            .collect()
     }
 }
 
@@ -82,7 +91,11 @@ impl InstancePath {
     /// The address in pravo: `web.eu.aws_subnet.a[0]`, after that of the mount.
     pub fn address(&self, mount: Option<&Address>) -> Result<Address, AddressError> {
         let mut segments = self.module.segments(mount);
-        segments.extend(self.resource.segments().chain(self.key.as_ref().map(Key::segment)));
+        segments.extend(
+            self.resource
+                .segments()
+                .chain(self.key.as_ref().map(Key::segment)),
+        );
         Address::from_segments(&segments)
     }
 }
@@ -141,7 +154,13 @@ impl fmt::Display for ModulePath {
 
 impl fmt::Display for InstancePath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}{}", self.module, if self.module.0.is_empty() { "" } else { "." }, self.resource)?;
+        write!(
+            f,
+            "{}{}{}",
+            self.module,
+            if self.module.0.is_empty() { "" } else { "." },
+            self.resource
+        )?;
         self.key.iter().try_for_each(|key| key.fmt(f))
     }
 }

@@ -1,4 +1,5 @@
-//! The types of the values in attributes of dynamic type. The model does not tell lists from sets and tuples, or maps from objects.
+//! The types of the values in attributes of dynamic type. The model does not tell lists from sets
+//! and tuples, or maps from objects.
 
 use std::collections::BTreeMap;
 
@@ -13,13 +14,29 @@ pub type DynamicTypes = BTreeMap<Name, Type>;
 pub fn fits(value: &model::Value, ty: &Type) -> bool {
     use model::Value::{Bool, List, Map, Null, Number, String, Unknown};
     match (value, ty) {
-        (Null | Unknown, _) | (_, Type::Dynamic) | (Bool(_), Type::Bool) | (Number(_), Type::Number) | (String(_), Type::String) => true,
+        (Null | Unknown, _)
+        | (_, Type::Dynamic)
+        | (Bool(_), Type::Bool)
+        | (Number(_), Type::Number)
+        | (String(_), Type::String) => true,
         (List(elements), Type::List(ty)) => elements.iter().all(|element| fits(element, ty)),
-        (List(elements), Type::Set(ty)) => elements.iter().all(|element| fits(element, ty)) && model::Value::set(elements.clone()) == *value,
-        (List(elements), Type::Tuple(types)) => elements.len() == types.len() && elements.iter().zip(types.iter()).all(|(one, ty)| fits(one, ty)),
+        (List(elements), Type::Set(ty)) => {
+            elements.iter().all(|element| fits(element, ty))
+                && model::Value::set(elements.clone()) == *value
+        }
+        (List(elements), Type::Tuple(types)) => {
+            elements.len() == types.len()
+                && elements
+                    .iter()
+                    .zip(types.iter())
+                    .all(|(one, ty)| fits(one, ty))
+        }
         (Map(entries), Type::Map(ty)) => entries.values().all(|entry| fits(entry, ty)),
         (Map(entries), Type::Object(types)) => {
-            entries.len() == types.len() && entries.iter().all(|(name, entry)| types.get(name.as_str()).is_some_and(|ty| fits(entry, ty)))
+            entries.len() == types.len()
+                && entries
+                    .iter()
+                    .all(|(name, entry)| types.get(name.as_str()).is_some_and(|ty| fits(entry, ty)))
         }
         _ => false,
     }
@@ -27,19 +44,33 @@ pub fn fits(value: &model::Value, ty: &Type) -> bool {
 
 /// Adds the types of the computed attributes that are copies of an argument.
 pub(crate) fn with_copies(mut types: DynamicTypes, type_name: &str) -> DynamicTypes {
-    let input = types.get("input").filter(|_| type_name == "terraform_data").cloned();
+    let input = types
+        .get("input")
+        .filter(|_| type_name == "terraform_data")
+        .cloned();
     types.extend(input.map(|ty| ("output".into(), ty)));
     types
 }
 
 /// An object type whose dynamic attributes have the given types, as far as they fit the value.
 pub(crate) fn refined(object: &Type, value: &model::Value, types: &DynamicTypes) -> Type {
-    let Type::Object(attributes) = object else { return object.clone() };
+    let Type::Object(attributes) = object else {
+        return object.clone();
+    };
     if types.is_empty() {
         return object.clone();
     }
-    let exact = |name: &Name, ty: &Type| types.get(name).filter(|exact| *ty == Type::Dynamic && fits(value.attribute(name), exact)).cloned();
-    Type::object(attributes.iter().map(|(name, ty)| (name.clone(), exact(name, ty).unwrap_or_else(|| ty.clone()))))
+    let exact = |name: &Name, ty: &Type| {
+        types
+            .get(name)
+            .filter(|exact| *ty == Type::Dynamic && fits(value.attribute(name), exact))
+            .cloned()
+    };
+    Type::object(
+        attributes
+            .iter()
+            .map(|(name, ty)| (name.clone(), exact(name, ty).unwrap_or_else(|| ty.clone()))),
+    )
 }
 
 pub fn model_type(ty: &Type) -> model::Type {
@@ -52,7 +83,12 @@ pub fn model_type(ty: &Type) -> model::Type {
         Type::Set(element) => model::Type::Set(model_type(element).into()),
         Type::Map(element) => model::Type::Map(model_type(element).into()),
         Type::Tuple(elements) => model::Type::Tuple(elements.iter().map(model_type).collect()),
-        Type::Object(attributes) => model::Type::Object(attributes.iter().map(|(name, ty)| (model::Name::new(name), model_type(ty))).collect()),
+        Type::Object(attributes) => model::Type::Object(
+            attributes
+                .iter()
+                .map(|(name, ty)| (model::Name::new(name), model_type(ty)))
+                .collect(),
+        ),
     }
 }
 
@@ -62,11 +98,21 @@ mod tests {
 
     #[test]
     fn a_type_fits_only_if_nothing_would_be_lost() {
-        let strings = |texts: &[&str]| model::Value::List(texts.iter().map(|text| (*text).into()).collect());
-        let (set, object) = (Type::set(Type::String), Type::object([("a".into(), Type::Number)]));
+        let strings =
+            |texts: &[&str]| model::Value::List(texts.iter().map(|text| (*text).into()).collect());
+        let (set, object) = (
+            Type::set(Type::String),
+            Type::object([("a".into(), Type::Number)]),
+        );
         assert!(fits(&strings(&["a", "b"]), &set) && fits(&model::Value::Null, &set));
-        assert!(!fits(&strings(&["a", "a"]), &set) && !fits(&strings(&["a"]), &Type::list(Type::Number)));
+        assert!(
+            !fits(&strings(&["a", "a"]), &set)
+                && !fits(&strings(&["a"]), &Type::list(Type::Number))
+        );
         assert!(fits(&model::Value::object([("a", 1.into())]), &object));
-        assert!(!fits(&model::Value::object([("a", 1.into()), ("b", 2.into())]), &object));
+        assert!(!fits(
+            &model::Value::object([("a", 1.into()), ("b", 2.into())]),
+            &object
+        ));
     }
 }

@@ -1,4 +1,5 @@
-//! What an evaluation of a project knows and its bodies do not say. Importing and exporting a state needs it.
+//! What an evaluation of a project knows and its bodies do not say. Importing and exporting a state
+//! needs it.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};

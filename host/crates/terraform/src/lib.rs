@@ -1,7 +1,8 @@
 //! Terraform's modules: their blocks, and their evaluation to the bodies that the engine plans.
 //!
-//! This crate is internal to pravo, and has no stable API. It knows neither CUE nor the engine, and downloads nothing. A [`tree::Tree`] is
-//! a module with all that it calls. A [`mount::Mount`] evaluates one at an address, and a Terraform project is the mount without an address.
+//! This crate is internal to pravo, and has no stable API. It knows neither CUE nor the engine, and
+//! downloads nothing. A [`tree::Tree`] is a module with all that it calls. A [`mount::Mount`]
+//! evaluates one at an address, and a Terraform project is the mount without an address.
 //!
 //! | Question | Module |
 //! |---|---|

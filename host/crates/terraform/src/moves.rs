@@ -1,7 +1,9 @@
-//! The addresses that a record may have had before, according to `moved` blocks and to changes of `count`.
+//! The addresses that a record may have had before, according to `moved` blocks and to changes of
+//! `count`.
 //!
-//! Terraform applies the blocks to every record in its state. Here they are followed backwards from an address in the configuration, so
-//! the state need not be read. The blocks are in a trie of their targets, so a lookup costs the same however many there are.
+//! Terraform applies the blocks to every record in its state. Here they are followed backwards from
+//! an address in the configuration, so the state need not be read. The blocks are in a trie of
+//! their targets, so a lookup costs the same however many there are.
 
 use std::collections::{BTreeMap, HashSet, VecDeque};
 
@@ -14,7 +16,8 @@ use crate::address::{InstancePath, Key};
 use crate::config::{Endpoint, Moved, Part};
 use crate::tree::Tree;
 
-/// How many earlier addresses one address may have. Blocks that apply independently of each other multiply them.
+/// How many earlier addresses one address may have. Blocks that apply independently of each other
+/// multiply them.
 const MAXIMUM_EARLIER: usize = 1_000;
 
 /// Which instances of a module call or a resource are meant.
@@ -30,7 +33,13 @@ pub(crate) type Selection = Vec<(Part, Instances)>;
 
 /// Selects a path in all instances of the module that the calls lead to.
 pub(crate) fn select_all(calls: &[Name], path: impl IntoIterator<Item = Part>) -> Selection {
-    calls.iter().cloned().map(Part::Call).chain(path).map(|part| (part, Instances::All)).collect()
+    calls
+        .iter()
+        .cloned()
+        .map(Part::Call)
+        .chain(path)
+        .map(|part| (part, Instances::All))
+        .collect()
 }
 
 /// A `moved` block at one place in the tree.
@@ -47,8 +56,15 @@ struct Statement {
 impl Statement {
     /// Where a selection that overlaps the target was before.
     fn undo(&self, selection: &Selection) -> Selection {
-        let mut earlier: Selection = selection.iter().take(self.depth).chain(&self.from).cloned().collect();
-        if let (Some((_, instances @ Instances::All)), Some((_, kept))) = (earlier.last_mut(), selection.get(self.length - 1)) {
+        let mut earlier: Selection = selection
+            .iter()
+            .take(self.depth)
+            .chain(&self.from)
+            .cloned()
+            .collect();
+        if let (Some((_, instances @ Instances::All)), Some((_, kept))) =
+            (earlier.last_mut(), selection.get(self.length - 1))
+        {
             instances.clone_from(kept);
         }
         earlier.extend(selection.iter().skip(self.length).cloned());
@@ -58,7 +74,10 @@ impl Statement {
 
 /// If neither address ends with a key, the block moves all instances, and each keeps its key.
 pub(crate) fn selection(moved: &Moved, endpoint: &Endpoint) -> Selection {
-    let mut steps: Selection = endpoint.iter().map(|(part, key)| (part.clone(), Instances::One(key.clone()))).collect();
+    let mut steps: Selection = endpoint
+        .iter()
+        .map(|(part, key)| (part.clone(), Instances::One(key.clone())))
+        .collect();
     if let Some((_, last)) = steps.last_mut().filter(|_| moved.moves_all_instances()) {
         *last = Instances::All;
     }
@@ -74,7 +93,13 @@ struct Trie {
 
 impl Trie {
     fn at(&mut self, address: Selection) -> &mut Vec<usize> {
-        let end = address.into_iter().fold(self, |node, (part, instances)| node.children.entry(part).or_default().entry(instances).or_default());
+        let end = address.into_iter().fold(self, |node, (part, instances)| {
+            node.children
+                .entry(part)
+                .or_default()
+                .entry(instances)
+                .or_default()
+        });
         &mut end.statements
     }
 
@@ -82,12 +107,23 @@ impl Trie {
     fn overlapping(&self, selection: &[(Part, Instances)], found: &mut Vec<usize>) {
         found.extend(&self.statements);
         let Some(((part, instances), rest)) = selection.split_first() else {
-            return self.children.values().flat_map(BTreeMap::values).for_each(|child| child.overlapping(&[], found));
+            return self
+                .children
+                .values()
+                .flat_map(BTreeMap::values)
+                .for_each(|child| child.overlapping(&[], found));
         };
-        let Some(children) = self.children.get(part) else { return };
+        let Some(children) = self.children.get(part) else {
+            return;
+        };
         match instances {
-            Instances::All => children.values().for_each(|child| child.overlapping(rest, found)),
-            one => [&Instances::All, one].into_iter().filter_map(|key| children.get(key)).for_each(|child| child.overlapping(rest, found)),
+            Instances::All => children
+                .values()
+                .for_each(|child| child.overlapping(rest, found)),
+            one => [&Instances::All, one]
+                .into_iter()
+                .filter_map(|key| children.get(key))
+                .for_each(|child| child.overlapping(rest, found)),
         }
     }
 }
@@ -105,13 +141,20 @@ impl Moves {
     pub(crate) fn new(tree: &Tree) -> Self {
         let mut moves = Self::default();
         for (calls, tree) in tree.all() {
-            tree.module.moves.iter().for_each(|moved| moves.add(&calls, moved));
+            tree.module
+                .moves
+                .iter()
+                .for_each(|moved| moves.add(&calls, moved));
         }
         moves
     }
 
     fn add(&mut self, calls: &[Name], moved: &Moved) {
-        let (index, from, to) = (self.statements.len(), selection(moved, &moved.from), selection(moved, &moved.to));
+        let (index, from, to) = (
+            self.statements.len(),
+            selection(moved, &moved.from),
+            selection(moved, &moved.to),
+        );
         let in_module = |relative: &Selection| [select_all(calls, []), relative.clone()].concat();
         for mut address in [in_module(&from), in_module(&to)] {
             if let Some((Part::Resource(_), instances)) = address.last_mut() {
@@ -120,7 +163,12 @@ impl Moves {
             }
         }
         self.by_target.at(in_module(&to)).push(index);
-        self.statements.push(Statement { span: moved.span, depth: calls.len(), from, length: calls.len() + to.len() });
+        self.statements.push(Statement {
+            span: moved.span,
+            depth: calls.len(),
+            from,
+            length: calls.len() + to.len(),
+        });
     }
 
     fn mentions(&self, resource: &Selection) -> bool {
@@ -129,24 +177,43 @@ impl Moves {
         !found.is_empty()
     }
 
-    /// Where the objects of a selection may have been before, the most recent first, each with the block that has moved it from there.
-    pub(crate) fn earlier(&self, selection: &Selection) -> Result<Vec<(Selection, Span)>, Diagnostic> {
+    /// Where the objects of a selection may have been before, the most recent first, each with the
+    /// block that has moved it from there.
+    pub(crate) fn earlier(
+        &self,
+        selection: &Selection,
+    ) -> Result<Vec<(Selection, Span)>, Diagnostic> {
         let (mut earlier, mut seen) = (Vec::new(), HashSet::from([selection.clone()]));
-        // A record passes each statement at most once, so each selection carries those that have led to it.
+        // A record passes each statement at most once, so each selection carries those that have
+        // led to it.
         let mut pending = VecDeque::from([(selection.clone(), Vec::new())]);
         while let Some((later, used)) = pending.pop_front() {
             let mut found = Vec::new();
             self.by_target.overlapping(&later, &mut found);
-            for (index, statement) in found.into_iter().filter_map(|index| Some((index, self.statements.get(index)?))) {
+            for (index, statement) in found
+                .into_iter()
+                .filter_map(|index| Some((index, self.statements.get(index)?)))
+            {
                 // A move within a selected module stays within the selection.
-                let before = Some(statement).filter(|_| statement.depth < later.len() && !used.contains(&index)).map(|it| it.undo(&later));
-                let Some(before) = before.filter(|before| seen.insert(before.clone())) else { continue };
-                if used.len() >= MAXIMUM_EARLIER || earlier.len() >= MAXIMUM_EARLIER + self.statements.len() {
+                let before = Some(statement)
+                    .filter(|_| statement.depth < later.len() && !used.contains(&index))
+                    .map(|it| it.undo(&later));
+                let Some(before) = before.filter(|before| seen.insert(before.clone())) else {
+                    continue;
+                };
+                if used.len() >= MAXIMUM_EARLIER
+                    || earlier.len() >= MAXIMUM_EARLIER + self.statements.len()
+                {
                     let error = Diagnostic::error(
                         "terraform.limit",
-                        format!("the `moved` blocks give an object more than {MAXIMUM_EARLIER} earlier addresses"),
+                        format!(
+                            "the `moved` blocks give an object more than {MAXIMUM_EARLIER} \
+                             earlier addresses"
+                        ),
                     );
-                    return Err(error.at(statement.span, "").with_help("remove those that have been applied everywhere"));
+                    return Err(error
+                        .at(statement.span, "")
+                        .with_help("remove those that have been applied everywhere"));
                 }
                 earlier.push((before.clone(), statement.span));
                 pending.push_back((before, [&used[..], &[index]].concat()));
@@ -156,19 +223,41 @@ impl Moves {
     }
 
     /// The earlier addresses of an instance, the most recent first. `at` is its block.
-    pub(crate) fn previous(&self, instance: &InstancePath, mount: Option<&Address>, at: Span) -> Result<Vec<Move>, Diagnostic> {
-        let calls = instance.module.0.iter().map(|(name, key)| (Part::Call(name.clone()), Instances::One(key.clone())));
-        let with_key = |key| Vec::from_iter(calls.clone().chain([(Part::Resource(instance.resource.clone()), Instances::One(key))]));
+    pub(crate) fn previous(
+        &self,
+        instance: &InstancePath,
+        mount: Option<&Address>,
+        at: Span,
+    ) -> Result<Vec<Move>, Diagnostic> {
+        let calls = instance
+            .module
+            .0
+            .iter()
+            .map(|(name, key)| (Part::Call(name.clone()), Instances::One(key.clone())));
+        let with_key = |key| {
+            Vec::from_iter(calls.clone().chain([(
+                Part::Resource(instance.resource.clone()),
+                Instances::One(key),
+            )]))
+        };
         let current = with_key(instance.key.clone());
         let mut earlier = self.earlier(&current)?;
-        // Adding or removing `count` keeps the first object, unless a `moved` block says what happens to the resource.
+        // Adding or removing `count` keeps the first object, unless a `moved` block says what
+        // happens to the resource.
         match &instance.key {
             _ if self.mentions(&current) => {}
             None => earlier.push((with_key(Some(Key::Index(0))), at)),
             Some(Key::Index(0)) => earlier.push((with_key(None), at)),
             Some(_) => {}
         }
-        let moved = |(selection, span): (Selection, Span)| Some(Move { from: address(&selection, mount)?, group: false, instance: None, span });
+        let moved = |(selection, span): (Selection, Span)| {
+            Some(Move {
+                from: address(&selection, mount)?,
+                group: false,
+                instance: None,
+                span,
+            })
+        };
         Ok(earlier.into_iter().filter_map(moved).collect())
     }
 }

@@ -12,11 +12,21 @@ pub(crate) fn clean(path: &Path) -> PathBuf {
             _ => parts.push(part),
         }
     }
-    if parts.is_empty() { PathBuf::from(".") } else { parts.iter().collect() }
+    if parts.is_empty() {
+        PathBuf::from(".")
+    } else {
+        parts.iter().collect()
+    }
 }
 
 /// The path from one directory to another. Both are absolute and clean.
 pub(crate) fn relative(from: &Path, to: &Path) -> PathBuf {
     let mut bases = from.ancestors().enumerate();
-    bases.find_map(|(up, base)| Some(clean(&Path::new(&"../".repeat(up)).join(to.strip_prefix(base).ok()?)))).unwrap_or_else(|| to.to_owned())
+    bases
+        .find_map(|(up, base)| {
+            Some(clean(
+                &Path::new(&"../".repeat(up)).join(to.strip_prefix(base).ok()?),
+            ))
+        })
+        .unwrap_or_else(|| to.to_owned())
 }

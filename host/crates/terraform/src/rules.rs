@@ -1,4 +1,5 @@
-//! What holds for all objects of a block, even those that have no instance any more: `removed`, `prevent_destroy` and provisioners.
+//! What holds for all objects of a block, even those that have no instance any more: `removed`,
+//! `prevent_destroy` and provisioners.
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::Address;
@@ -10,31 +11,69 @@ use crate::mount::Setup;
 use crate::moves::{Instances, Moves, Selection, select_all, selection};
 use crate::tree::Tree;
 
-/// The rules of a whole tree. They also cover the addresses that `moved` blocks and the mount's own move lead away from.
+/// The rules of a whole tree. They also cover the addresses that `moved` blocks and the mount's own
+/// move lead away from.
 pub(crate) fn rules(setup: &Setup, moves: &Moves) -> Result<Vec<BlockRule>, Diagnostic> {
     let (top, mount, mut rules) = (&setup.tree, setup.address.as_ref(), Vec::new());
-    let mounts = Vec::from_iter([mount].into_iter().chain(setup.from.iter().map(|moved| Some(&moved.from))));
+    let mounts = Vec::from_iter(
+        [mount]
+            .into_iter()
+            .chain(setup.from.iter().map(|moved| Some(&moved.from))),
+    );
     let mut add = |selection: Selection, effects: Vec<Effect>| {
         let earlier = moves.earlier(&selection)?;
         for effect in effects {
-            let selections = [&selection].into_iter().chain(earlier.iter().map(|(selection, _)| selection));
-            let patterns = selections.flat_map(|selection| mounts.iter().map(move |mount| pattern(top, selection, *mount)));
+            let selections = [&selection]
+                .into_iter()
+                .chain(earlier.iter().map(|(selection, _)| selection));
+            let patterns = selections.flat_map(|selection| {
+                mounts
+                    .iter()
+                    .map(move |mount| pattern(top, selection, *mount))
+            });
             // Nothing is created at an earlier address, and another block may have it by now.
-            let wanted = if matches!(effect, Effect::RefuseCreate(_)) { 1 } else { usize::MAX };
-            rules.extend(patterns.take(wanted).map(|block| BlockRule { block, effect: effect.clone() }));
+            let wanted = if matches!(effect, Effect::RefuseCreate(_)) {
+                1
+            } else {
+                usize::MAX
+            };
+            rules.extend(patterns.take(wanted).map(|block| BlockRule {
+                block,
+                effect: effect.clone(),
+            }));
         }
         Ok::<_, Diagnostic>(())
     };
     for (calls, tree) in top.all() {
-        let resources = tree.module.resources.iter().map(|(name, resource)| (vec![Part::Resource(name.clone())], of_resource(resource)));
-        let removals = tree.module.removals.iter().map(|removed| (removed.from.iter().map(|(part, _)| part.clone()).collect(), of_removed(removed)));
-        for (path, effects) in resources.chain(removals).filter(|(_, effects)| !effects.is_empty()) {
+        let resources =
+            tree.module.resources.iter().map(|(name, resource)| {
+                (vec![Part::Resource(name.clone())], of_resource(resource))
+            });
+        let removals = tree.module.removals.iter().map(|removed| {
+            (
+                removed.from.iter().map(|(part, _)| part.clone()).collect(),
+                of_removed(removed),
+            )
+        });
+        for (path, effects) in resources
+            .chain(removals)
+            .filter(|(_, effects)| !effects.is_empty())
+        {
             add(select_all(&calls, path), effects)?;
         }
     }
     for (_, moved) in leaving(top).filter(|(target, _)| setup.moved_to_cue.contains(target)) {
-        let error = Diagnostic::error("terraform.move", "would be destroyed, because a `moved` block cannot lead to CUE").at(moved.span, "");
-        add(selection(moved, &moved.from), vec![Effect::RefuseDestroy(error.with_help("replace the block with $from in CUE"))])?;
+        let error = Diagnostic::error(
+            "terraform.move",
+            "would be destroyed, because a `moved` block cannot lead to CUE",
+        )
+        .at(moved.span, "");
+        add(
+            selection(moved, &moved.from),
+            vec![Effect::RefuseDestroy(
+                error.with_help("replace the block with $from in CUE"),
+            )],
+        )?;
     }
     Ok(rules)
 }
@@ -45,51 +84,109 @@ pub fn foreign_targets(project: &Tree) -> impl Iterator<Item = Address> {
 }
 
 fn leaving(project: &Tree) -> impl Iterator<Item = (Address, &Moved)> {
-    let undeclared = project.module.moves.iter().filter(|moved| !project.declares(moved.to.iter().take(1).map(|(part, _)| part)));
-    undeclared.filter_map(|moved| Some((Address::from_segments(&moved.to.first()?.0.segments()).ok()?, moved)))
+    let undeclared = project
+        .module
+        .moves
+        .iter()
+        .filter(|moved| !project.declares(moved.to.iter().take(1).map(|(part, _)| part)));
+    undeclared.filter_map(|moved| {
+        Some((
+            Address::from_segments(&moved.to.first()?.0.segments()).ok()?,
+            moved,
+        ))
+    })
 }
 
 fn of_resource(resource: &Resource) -> Vec<Effect> {
-    let protection = resource.lifecycle.prevent_destroy.then(|| protection(resource.span));
-    protection.into_iter().chain(resource.provisioners.iter().map(refusal)).collect()
+    let protection = resource
+        .lifecycle
+        .prevent_destroy
+        .then(|| protection(resource.span));
+    protection
+        .into_iter()
+        .chain(resource.provisioners.iter().map(refusal))
+        .collect()
 }
 
 fn of_removed(removed: &Removed) -> Vec<Effect> {
-    if removed.destroys { removed.provisioners.iter().map(refusal).collect() } else { vec![Effect::Forget(removed.span)] }
+    if removed.destroys {
+        removed.provisioners.iter().map(refusal).collect()
+    } else {
+        vec![Effect::Forget(removed.span)]
+    }
 }
 
 fn protection(span: Span) -> Effect {
-    let error = Diagnostic::error("plan.prevent_destroy", "would be destroyed, but its block has `prevent_destroy`").at(span, "");
-    Effect::RefuseDestroy(error.with_help("remove `prevent_destroy` to allow that, or leave the object out of the plan with --exclude"))
+    let error = Diagnostic::error(
+        "plan.prevent_destroy",
+        "would be destroyed, but its block has `prevent_destroy`",
+    )
+    .at(span, "");
+    Effect::RefuseDestroy(error.with_help(
+        "remove `prevent_destroy` to allow that, or leave the object out of the plan with \
+         --exclude",
+    ))
 }
 
-fn refusal(Provisioner { name, span, is_for_destroy }: &Provisioner) -> Effect {
+fn refusal(
+    Provisioner {
+        name,
+        span,
+        is_for_destroy,
+    }: &Provisioner,
+) -> Effect {
     let error = |verb: &str, help: &str| {
-        let summary = format!("cannot be {verb}, because pravo does not run its provisioner `{name}`");
-        Diagnostic::error("terraform.provisioner", summary).at(*span, "").with_help(help)
+        let summary =
+            format!("cannot be {verb}, because pravo does not run its provisioner `{name}`");
+        Diagnostic::error("terraform.provisioner", summary)
+            .at(*span, "")
+            .with_help(help)
     };
     if *is_for_destroy {
-        Effect::RefuseDestroy(error("destroyed", "do what the provisioner does yourself, and remove its block"))
+        Effect::RefuseDestroy(error(
+            "destroyed",
+            "do what the provisioner does yourself, and remove its block",
+        ))
     } else {
-        Effect::RefuseCreate(error("created", "remove the provisioner, and do its work with user data, a provider or a step of your pipeline"))
+        Effect::RefuseCreate(error(
+            "created",
+            "remove the provisioner, and do its work with user data, a provider or a step of your \
+             pipeline",
+        ))
     }
 }
 
 fn pattern(top: &Tree, selection: &Selection, mount: Option<&Address>) -> AddressPattern {
-    let mut steps: Vec<PatternStep> = mount.into_iter().flat_map(Address::segments).map(PatternStep::Exact).collect();
+    let mut steps: Vec<PatternStep> = mount
+        .into_iter()
+        .flat_map(Address::segments)
+        .map(PatternStep::Exact)
+        .collect();
     let (mut caller, mut rest) = (Some(top), &selection[..]);
     while let [(part, instances), below @ ..] = rest {
         steps.extend(part.segments().into_iter().map(PatternStep::Exact));
-        let called =
-            caller.and_then(|caller| if let Part::Call(name) = part { caller.module.calls.get(name).zip(caller.children.get(name)) } else { None });
-        // In an address, the name of a nested module looks like a key. A call without keys gets none if that could be confused.
+        let called = caller.and_then(|caller| {
+            if let Part::Call(name) = part {
+                caller.module.calls.get(name).zip(caller.children.get(name))
+            } else {
+                None
+            }
+        });
+        // In an address, the name of a nested module looks like a key. A call without keys gets
+        // none if that could be confused.
         let is_ambiguous = called.is_some_and(|(call, tree)| {
-            matches!(call.repetition, Repetition::Single) && tree.children.values().any(|nested| nested.declares(below.iter().map(|(part, _)| part)))
+            matches!(call.repetition, Repetition::Single)
+                && tree
+                    .children
+                    .values()
+                    .any(|nested| nested.declares(below.iter().map(|(part, _)| part)))
         });
         match instances {
             Instances::All if below.is_empty() || is_ambiguous => {}
             Instances::All => steps.push(PatternStep::OptionalKey),
-            Instances::One(key) => steps.extend(key.iter().map(|key| PatternStep::Exact(key.segment()))),
+            Instances::One(key) => {
+                steps.extend(key.iter().map(|key| PatternStep::Exact(key.segment())))
+            }
         }
         (caller, rest) = (called.map(|(_, tree)| &**tree), below);
     }

@@ -1,4 +1,5 @@
-//! Converts between HCL's values, which carry their type and marks, and those of the model, which have them on the side.
+//! Converts between HCL's values, which carry their type and marks, and those of the model, which
+//! have them on the side.
 
 use pravo_hcl::number::Number;
 use pravo_hcl::types::Type;
@@ -20,7 +21,10 @@ impl MarkedPaths {
 
     /// The marks that occur anywhere.
     pub(crate) fn all(&self) -> Marks {
-        Marks { sensitive: !self.sensitive.is_empty(), ephemeral: !self.ephemeral.is_empty() }
+        Marks {
+            sensitive: !self.sensitive.is_empty(),
+            ephemeral: !self.ephemeral.is_empty(),
+        }
     }
 
     pub(crate) fn sorted(mut self) -> Self {
@@ -46,12 +50,21 @@ pub fn hcl_type(ty: &model::Type) -> Type {
         model::Type::Set(element) => Type::set(hcl_type(element)),
         model::Type::Map(element) => Type::map(hcl_type(element)),
         model::Type::Tuple(elements) => Type::Tuple(elements.iter().map(hcl_type).collect()),
-        model::Type::Object(attributes) => Type::object(attributes.iter().map(|(name, ty)| (name.as_str().into(), hcl_type(ty)))),
+        model::Type::Object(attributes) => Type::object(
+            attributes
+                .iter()
+                .map(|(name, ty)| (name.as_str().into(), hcl_type(ty))),
+        ),
     }
 }
 
-/// Converts a value to the model's form. `path` is where it is, and `marked` receives the paths of its marks.
-pub fn to_model(value: &Value, path: &mut Path, marked: &mut MarkedPaths) -> Result<model::Value, NumberOutOfRange> {
+/// Converts a value to the model's form. `path` is where it is, and `marked` receives the paths of
+/// its marks.
+pub fn to_model(
+    value: &Value,
+    path: &mut Path,
+    marked: &mut MarkedPaths,
+) -> Result<model::Value, NumberOutOfRange> {
     marked.add(path, value.marks());
     let mut part = |step: PathStep, part: &Value| {
         path.0.push(step);
@@ -69,21 +82,44 @@ pub fn to_model(value: &Value, path: &mut Path, marked: &mut MarkedPaths) -> Res
         }),
         Data::String(text) => model::Value::string(&**text),
         Data::Sequence(elements) => {
-            let elements = (0..).zip(elements.iter()).map(|(index, element)| part(PathStep::Index(index), element)).collect::<Result<_, _>>()?;
-            if matches!(value.ty(), Type::Set(_)) { model::Value::set(elements) } else { model::Value::List(elements) }
+            let elements = (0..)
+                .zip(elements.iter())
+                .map(|(index, element)| part(PathStep::Index(index), element))
+                .collect::<Result<_, _>>()?;
+            if matches!(value.ty(), Type::Set(_)) {
+                model::Value::set(elements)
+            } else {
+                model::Value::List(elements)
+            }
         }
         Data::Mapping(entries) => {
-            let step = if matches!(value.ty(), Type::Map(_)) { PathStep::Key } else { PathStep::Attribute };
-            let entries = entries.iter().map(|(name, entry)| Ok((model::Name::new(name), part(step(model::Name::new(name)), entry)?)));
+            let step = if matches!(value.ty(), Type::Map(_)) {
+                PathStep::Key
+            } else {
+                PathStep::Attribute
+            };
+            let entries = entries.iter().map(|(name, entry)| {
+                Ok((
+                    model::Name::new(name),
+                    part(step(model::Name::new(name)), entry)?,
+                ))
+            });
             model::Value::Map(entries.collect::<Result<_, _>>()?)
         }
     })
 }
 
-/// Converts a value of the model. Where the type is dynamic, lists become tuples and maps become objects.
+/// Converts a value of the model. Where the type is dynamic, lists become tuples and maps become
+/// objects.
 pub fn from_model(value: &model::Value, ty: &Type, marked: &MarkedPaths) -> Value {
-    let sensitive = marked.sensitive.iter().map(|path| (path.steps(), Marks::SENSITIVE));
-    let ephemeral = marked.ephemeral.iter().map(|path| (path.steps(), Marks::EPHEMERAL));
+    let sensitive = marked
+        .sensitive
+        .iter()
+        .map(|path| (path.steps(), Marks::SENSITIVE));
+    let ephemeral = marked
+        .ephemeral
+        .iter()
+        .map(|path| (path.steps(), Marks::EPHEMERAL));
     convert(value, ty, &Vec::from_iter(sensitive.chain(ephemeral)))
 }
 
@@ -92,15 +128,22 @@ type Mark<'a> = (&'a [PathStep], Marks);
 
 fn convert(value: &model::Value, ty: &Type, marks: &[Mark<'_>]) -> Value {
     // A value without addressable parts takes the marks that are meant for them.
-    let has_parts = matches!(value, model::Value::List(_) | model::Value::Map(_)) && !matches!(ty, Type::Set(_));
-    let own: Marks = marks.iter().filter(|(path, _)| path.is_empty() || !has_parts).map(|(_, marks)| *marks).collect();
+    let has_parts = matches!(value, model::Value::List(_) | model::Value::Map(_))
+        && !matches!(ty, Type::Set(_));
+    let own: Marks = marks
+        .iter()
+        .filter(|(path, _)| path.is_empty() || !has_parts)
+        .map(|(_, marks)| *marks)
+        .collect();
     let converted = match value {
         model::Value::Null => Value::null(ty.clone()),
         model::Value::Unknown => Value::unknown(ty.clone()),
         model::Value::Bool(truth) => (*truth).into(),
-        model::Value::Number(number) => {
-            number.as_i64().map(Number::from).or_else(|| Number::parse(&number.to_string())).map_or_else(|| Value::unknown(Type::Number), Value::from)
-        }
+        model::Value::Number(number) => number
+            .as_i64()
+            .map(Number::from)
+            .or_else(|| Number::parse(&number.to_string()))
+            .map_or_else(|| Value::unknown(Type::Number), Value::from),
         model::Value::String(text) => Value::string(text),
         model::Value::List(elements) => sequence(elements, ty, if has_parts { marks } else { &[] }),
         model::Value::Map(entries) => mapping(entries, ty, marks),
@@ -109,7 +152,14 @@ fn convert(value: &model::Value, ty: &Type, marks: &[Mark<'_>]) -> Value {
 }
 
 fn below<'a>(marks: &[Mark<'a>], is_step: impl Fn(&PathStep) -> bool) -> Vec<Mark<'a>> {
-    marks.iter().filter_map(|(path, marks)| path.split_first().filter(|(step, _)| is_step(step)).map(|(_, rest)| (rest, *marks))).collect()
+    marks
+        .iter()
+        .filter_map(|(path, marks)| {
+            path.split_first()
+                .filter(|(step, _)| is_step(step))
+                .map(|(_, rest)| (rest, *marks))
+        })
+        .collect()
 }
 
 fn sequence(elements: &[model::Value], ty: &Type, marks: &[Mark<'_>]) -> Value {
@@ -118,7 +168,11 @@ fn sequence(elements: &[model::Value], ty: &Type, marks: &[Mark<'_>]) -> Value {
         other => other.element(),
     };
     let element = |(index, element): (usize, _)| {
-        convert(element, type_at(index).unwrap_or(&Type::Dynamic), &below(marks, |step| *step == PathStep::Index(index as u64)))
+        convert(
+            element,
+            type_at(index).unwrap_or(&Type::Dynamic),
+            &below(marks, |step| *step == PathStep::Index(index as u64)),
+        )
     };
     let elements: Vec<Value> = elements.iter().enumerate().map(element).collect();
     match (ty, common_type(ty, elements.iter())) {
@@ -130,25 +184,46 @@ fn sequence(elements: &[model::Value], ty: &Type, marks: &[Mark<'_>]) -> Value {
 
 fn mapping(entries: &model::Entries, ty: &Type, marks: &[Mark<'_>]) -> Value {
     let entry = |name: &str, value, ty| {
-        convert(value, ty, &below(marks, |step| matches!(step, PathStep::Attribute(key) | PathStep::Key(key) if key == name)))
+        convert(
+            value,
+            ty,
+            &below(
+                marks,
+                |step| matches!(step, PathStep::Attribute(key) | PathStep::Key(key) if key == name),
+            ),
+        )
     };
     if let Type::Object(types) = ty {
         let attribute = |name: &str| entries.get(name).unwrap_or(&model::Value::Null);
-        return Value::object(types.iter().map(|(name, ty)| (name.clone(), entry(name, attribute(name), ty))).collect());
+        return Value::object(
+            types
+                .iter()
+                .map(|(name, ty)| (name.clone(), entry(name, attribute(name), ty)))
+                .collect(),
+        );
     }
     let element = ty.element().unwrap_or(&Type::Dynamic);
-    let entries: pravo_hcl::value::Entries = entries.iter().map(|(name, value)| (normalized(name), entry(name, value, element))).collect();
+    let entries: pravo_hcl::value::Entries = entries
+        .iter()
+        .map(|(name, value)| (normalized(name), entry(name, value, element)))
+        .collect();
     match common_type(ty, entries.values()) {
         Some(element) => Value::map(element, entries),
         None => Value::object(entries),
     }
 }
 
-/// The element type of a collection. If the schema leaves it open, there is one only if the elements agree.
-fn common_type<'a>(collection: &Type, mut elements: impl Iterator<Item = &'a Value>) -> Option<Type> {
+/// The element type of a collection. If the schema leaves it open, there is one only if the
+/// elements agree.
+fn common_type<'a>(
+    collection: &Type,
+    mut elements: impl Iterator<Item = &'a Value>,
+) -> Option<Type> {
     let declared = collection.element()?;
     match elements.next().filter(|_| declared.has_dynamic()) {
-        Some(first) => elements.all(|other| other.ty() == first.ty()).then(|| first.ty().clone()),
+        Some(first) => elements
+            .all(|other| other.ty() == first.ty())
+            .then(|| first.ty().clone()),
         None => Some(declared.clone()),
     }
 }

@@ -1,7 +1,9 @@
-//! The values of a project's variables, from files and from texts on the command line or in the environment.
+//! The values of a project's variables, from files and from texts on the command line or in the
+//! environment.
 //!
-//! The caller reads the sources and orders them. As in Terraform, the last one that sets a variable wins, and only its value is evaluated.
-//! The source map gets copies in which secrets are masked, so that no diagnostic can quote one.
+//! The caller reads the sources and orders them. As in Terraform, the last one that sets a variable
+//! wins, and only its value is evaluated. The source map gets copies in which secrets are masked,
+//! so that no diagnostic can quote one.
 
 mod literal;
 mod masking;
@@ -27,9 +29,18 @@ const MOST_LISTED: usize = 10;
 /// Something that sets variables. It may hold secrets, so it has no `Debug`.
 pub enum Source {
     /// A `.tfvars` file.
-    File { path: String, text: Arc<str>, is_json: bool },
-    /// One value, which is a string or an expression depending on the variable's type. `origin` names it in messages: `-var region`.
-    Text { origin: String, name: String, text: String },
+    File {
+        path: String,
+        text: Arc<str>,
+        is_json: bool,
+    },
+    /// One value, which is a string or an expression depending on the variable's type. `origin`
+    /// names it in messages: `-var region`.
+    Text {
+        origin: String,
+        name: String,
+        text: String,
+    },
 }
 
 /// The value that a variable is set to, before it is converted to its type.
@@ -54,9 +65,12 @@ impl Variable {
         self.sensitive || self.ephemeral
     }
 
-    /// Whether a text is its value as it stands. With `any`, or with a type that has parts, the text is an expression.
+    /// Whether a text is its value as it stands. With `any`, or with a type that has parts, the
+    /// text is an expression.
     fn takes_text(&self) -> bool {
-        self.constraint.as_ref().is_none_or(|constraint| constraint.ty().is_primitive())
+        self.constraint
+            .as_ref()
+            .is_none_or(|constraint| constraint.ty().is_primitive())
     }
 }
 
@@ -68,87 +82,191 @@ enum Written<'a> {
 
 impl Variables {
     /// `given` starts with the source of the lowest precedence.
-    pub fn read(module: &Module, given: &[Source], sources: &mut SourceMap) -> Result<Self, Vec<Diagnostic>> {
+    pub fn read(
+        module: &Module,
+        given: &[Source],
+        sources: &mut SourceMap,
+    ) -> Result<Self, Vec<Diagnostic>> {
         let (mut variables, mut errors, mut last) = (Self::default(), Vec::new(), BTreeMap::new());
         for (index, source) in given.iter().enumerate() {
             match source {
                 Source::Text { origin, name, text } => match module.variables.get(name.as_str()) {
-                    Some(variable) => _ = last.insert(&variable.name, (variable, index, Written::Text { origin, text })),
+                    Some(variable) => {
+                        _ = last.insert(
+                            &variable.name,
+                            (variable, index, Written::Text { origin, text }),
+                        )
+                    }
                     None => errors.push(undeclared(module, origin, name)),
                 },
-                Source::File { path, text, is_json } => {
-                    let attributes = parse_file(module, path, text, *is_json, sources).map_err(|error| vec![error])?;
+                Source::File {
+                    path,
+                    text,
+                    is_json,
+                } => {
+                    let attributes = parse_file(module, path, text, *is_json, sources)
+                        .map_err(|error| vec![error])?;
                     variables.warnings.extend(unused(module, path, &attributes));
                     for Attribute { name, value } in attributes {
                         let variable = module.variables.get(&name.text);
-                        last.extend(variable.map(|variable| (&variable.name, (variable, index, Written::Expression(value)))));
+                        last.extend(variable.map(|variable| {
+                            (
+                                &variable.name,
+                                (variable, index, Written::Expression(value)),
+                            )
+                        }));
                     }
                 }
             }
         }
         for (variable, source, written) in last.into_values() {
             match evaluate(variable, written, sources) {
-                Ok((value, span)) => variables.add(variable, Setting { value, span, source }),
+                Ok((value, span)) => variables.add(
+                    variable,
+                    Setting {
+                        value,
+                        span,
+                        source,
+                    },
+                ),
                 Err(error) => errors.push(error),
             }
         }
         masking::conceal_defaults(module, sources);
-        if errors.is_empty() { Ok(variables) } else { Err(errors) }
+        if errors.is_empty() {
+            Ok(variables)
+        } else {
+            Err(errors)
+        }
     }
 
     fn add(&mut self, variable: &Variable, setting: Setting) {
         if !variable.ephemeral {
-            let hash = blake3::hash(literal(&setting.value).as_bytes()).to_hex().to_string();
-            self.inputs.push(Input { name: format!("var.{}", variable.name), hash });
+            let hash = blake3::hash(literal(&setting.value).as_bytes())
+                .to_hex()
+                .to_string();
+            self.inputs.push(Input {
+                name: format!("var.{}", variable.name),
+                hash,
+            });
         }
         self.values.insert(variable.name.clone(), setting);
     }
 }
 
-fn parse_file(module: &Module, path: &str, text: &str, is_json: bool, sources: &mut SourceMap) -> Result<Vec<Attribute>, Diagnostic> {
+fn parse_file(
+    module: &Module,
+    path: &str,
+    text: &str,
+    is_json: bool,
+    sources: &mut SourceMap,
+) -> Result<Vec<Attribute>, Diagnostic> {
     let file = sources.clone().add(path, "");
-    let parsed = if is_json { syntax::parse_json(file, text) } else { syntax::parse(file, text) }.and_then(|body| body.attributes());
+    let parsed = if is_json {
+        syntax::parse_json(file, text)
+    } else {
+        syntax::parse(file, text)
+    }
+    .and_then(|body| body.attributes());
     sources.add(path, masking::file(module, text, parsed.as_deref().ok()));
     parsed
 }
 
-fn evaluate(variable: &Variable, written: Written<'_>, sources: &mut SourceMap) -> Result<(Value, Span), Diagnostic> {
+fn evaluate(
+    variable: &Variable,
+    written: Written<'_>,
+    sources: &mut SourceMap,
+) -> Result<(Value, Span), Diagnostic> {
     let (value, span, help) = match written {
-        Written::Expression(expression) => {
-            (constant(&expression), expression.span, "a file of variables has only constants; a string is in double quotes")
-        }
+        Written::Expression(expression) => (
+            constant(&expression),
+            expression.span,
+            "a file of variables has only constants; a string is in double quotes",
+        ),
         Written::Text { origin, text } => {
-            let shown = if variable.is_secret() { "(sensitive value)" } else { text };
-            let span = Span::new(sources.add(origin, shown), 0, u32::try_from(shown.len()).unwrap_or(u32::MAX));
-            let parse = || syntax::parse_expression(span.file, text).and_then(|expression| constant(&expression));
+            let shown = if variable.is_secret() {
+                "(sensitive value)"
+            } else {
+                text
+            };
+            let span = Span::new(
+                sources.add(origin, shown),
+                0,
+                u32::try_from(shown.len()).unwrap_or(u32::MAX),
+            );
+            let parse = || {
+                syntax::parse_expression(span.file, text)
+                    .and_then(|expression| constant(&expression))
+            };
             let help = r#"the variable's type makes this an HCL constant, such as ["a", "b"], {a = 1} or "text"; protect its quotes from the shell"#;
-            (if variable.takes_text() { Ok(Value::string(text)) } else { parse() }, span, help)
+            (
+                if variable.takes_text() {
+                    Ok(Value::string(text))
+                } else {
+                    parse()
+                },
+                span,
+                help,
+            )
         }
     };
     value.map(|value| (value, span)).map_err(|error| {
         if variable.is_secret() {
-            return Diagnostic::error(CODE, format!("the value of var.{} is not a valid constant", variable.name)).at(span, "").with_help(help);
+            return Diagnostic::error(
+                CODE,
+                format!("the value of var.{} is not a valid constant", variable.name),
+            )
+            .at(span, "")
+            .with_help(help);
         }
-        Diagnostic { summary: format!("var.{}: {}", variable.name, error.summary), ..error }.with_help(help)
+        Diagnostic {
+            summary: format!("var.{}: {}", variable.name, error.summary),
+            ..error
+        }
+        .with_help(help)
     })
 }
 
 /// Suggests the declared variable that was probably meant.
 fn suggestion(module: &Module, name: &str) -> Option<String> {
-    nearest(name, module.variables.keys().map(|name| &**name)).map(|near| format!("did you mean `{near}`?"))
+    nearest(name, module.variables.keys().map(|name| &**name))
+        .map(|near| format!("did you mean `{near}`?"))
 }
 
 fn undeclared(module: &Module, origin: &str, name: &str) -> Diagnostic {
-    let help = suggestion(module, name).unwrap_or_else(|| "add a variable block, or remove the option".to_owned());
-    Diagnostic::error(CODE, format!("{origin}: the project declares no variable `{name}`")).with_help(help)
+    let help = suggestion(module, name)
+        .unwrap_or_else(|| "add a variable block, or remove the option".to_owned());
+    Diagnostic::error(
+        CODE,
+        format!("{origin}: the project declares no variable `{name}`"),
+    )
+    .with_help(help)
 }
 
-/// One warning for the names in a file that are not declared. It is not an error, because projects may share a file.
+/// One warning for the names in a file that are not declared. It is not an error, because projects
+/// may share a file.
 fn unused(module: &Module, path: &str, attributes: &[Attribute]) -> Option<Diagnostic> {
-    let unused: Vec<_> = attributes.iter().map(|attribute| &attribute.name).filter(|name| !module.variables.contains_key(&name.text)).collect();
+    let unused: Vec<_> = attributes
+        .iter()
+        .map(|attribute| &attribute.name)
+        .filter(|name| !module.variables.contains_key(&name.text))
+        .collect();
     let (first, listed) = (unused.first()?, || unused.iter().take(MOST_LISTED));
     let names = Vec::from_iter(listed().map(|name| format!("`{}`", name.text))).join(", ");
-    let more = if unused.len() > MOST_LISTED { format!(" and {} more", unused.len() - MOST_LISTED) } else { String::new() };
-    let help = listed().find_map(|name| suggestion(module, &name.text)).unwrap_or_else(|| "add a variable block, or remove the value".to_owned());
-    Some(Diagnostic::warning(CODE, format!("{path} sets {names}{more}, which the project does not declare")).at(first.span, "").with_help(help))
+    let more = if unused.len() > MOST_LISTED {
+        format!(" and {} more", unused.len() - MOST_LISTED)
+    } else {
+        String::new()
+    };
+    let help = listed()
+        .find_map(|name| suggestion(module, &name.text))
+        .unwrap_or_else(|| "add a variable block, or remove the value".to_owned());
+    Some(
+        Diagnostic::warning(
+            CODE,
+            format!("{path} sets {names}{more}, which the project does not declare"),
+        )
+        .at(first.span, "")
+        .with_help(help),
+    )
 }

@@ -1,7 +1,8 @@
 //! Destroys the real objects of a test.
 //!
-//! The specification only supplies the providers' configurations. If that of the last step no longer works, the earlier ones are tried, and
-//! finally none, which leaves the configurations in the state. The engine refuses any that points to another location.
+//! The specification only supplies the providers' configurations. If that of the last step no
+//! longer works, the earlier ones are tried, and finally none, which leaves the configurations in
+//! the state. The engine refuses any that points to another location.
 
 use std::collections::HashSet;
 
@@ -21,40 +22,78 @@ use crate::report::Failure;
 use crate::session::{Installation, Session};
 
 impl Leftover {
-    /// Destroys its objects. With `retry_all`, interrupted creates are assumed to have left nothing.
+    /// Destroys its objects. With `retry_all`, interrupted creates are assumed to have left
+    /// nothing.
     pub async fn clean_up(&self, root: &Loader, retry_all: bool) -> Result<(), Failure> {
         let durable = &self.0;
         let (directory, unmocked, project) = {
             let manifest = durable.manifest();
             (
-                root.directory().join(&manifest.installation).components().collect::<std::path::PathBuf>(),
+                root.directory()
+                    .join(&manifest.installation)
+                    .components()
+                    .collect::<std::path::PathBuf>(),
                 manifest.unmocked.clone(),
                 manifest.project.clone(),
             )
         };
-        let session = Session::new(root, Installation::load(root, &directory)?, unmocked, ScratchState::Directory(durable.directory.clone()));
+        let session = Session::new(
+            root,
+            Installation::load(root, &directory)?,
+            unmocked,
+            ScratchState::Directory(durable.directory.clone()),
+        );
         run(&Session { project, ..session }, durable, retry_all).await
     }
 }
 
 /// Removes the test's directory if nothing is left.
-pub(crate) async fn run(session: &Session, durable: &Durable, retry_all: bool) -> Result<(), Failure> {
+pub(crate) async fn run(
+    session: &Session,
+    durable: &Durable,
+    retry_all: bool,
+) -> Result<(), Failure> {
     let failure = |errors: Vec<Error>| {
-        let directory = durable.directory.strip_prefix(session.root.directory()).unwrap_or(&durable.directory).display();
-        Failure::new(format!("the clean-up failed; the state stays in {directory} until pravo test --clean-up succeeds")).with_errors(errors)
+        let directory = durable
+            .directory
+            .strip_prefix(session.root.directory())
+            .unwrap_or(&durable.directory)
+            .display();
+        Failure::new(format!(
+            "the clean-up failed; the state stays in {directory} until pravo test --clean-up \
+             succeeds"
+        ))
+        .with_errors(errors)
     };
-    destroy_all(session, durable, retry_all).await.and_then(|()| durable.remove().map_err(|error| vec![error])).map_err(failure)
+    destroy_all(session, durable, retry_all)
+        .await
+        .and_then(|()| durable.remove().map_err(|error| vec![error]))
+        .map_err(failure)
 }
 
-async fn destroy_all(session: &Session, durable: &Durable, retry_all: bool) -> Result<(), Vec<Error>> {
-    let state = session.state.open(&session.root).map_err(|error| vec![error])?;
-    make_deletable(session, durable, &state).await.map_err(|error| vec![error])?;
+async fn destroy_all(
+    session: &Session,
+    durable: &Durable,
+    retry_all: bool,
+) -> Result<(), Vec<Error>> {
+    let state = session
+        .state
+        .open(&session.root)
+        .map_err(|error| vec![error])?;
+    make_deletable(session, durable, &state)
+        .await
+        .map_err(|error| vec![error])?;
     let empty = Inputs {
         directory: Some(durable.directory.clone()),
         files: [("empty.cue".into(), "package pravo_clean_up".into())].into(),
         ..Inputs::default()
     };
-    let mut attempts = durable.manifest().applied.clone().into_iter().chain([empty]);
+    let mut attempts = durable
+        .manifest()
+        .applied
+        .clone()
+        .into_iter()
+        .chain([empty]);
     let mut first_error = None;
     loop {
         let left = remaining(&state).map_err(|error| vec![error])?;
@@ -62,7 +101,13 @@ async fn destroy_all(session: &Session, durable: &Durable, retry_all: bool) -> R
             return Ok(());
         }
         let Some(inputs) = attempts.next() else {
-            return Err(first_error.into_iter().chain([Error::message("test.clean_up", format!("not destroyed: {}", some_of(left, 20)))]).collect());
+            return Err(first_error
+                .into_iter()
+                .chain([Error::message(
+                    "test.clean_up",
+                    format!("not destroyed: {}", some_of(left, 20)),
+                )])
+                .collect());
         };
         first_error = first_error.or(destroy(session, &inputs, retry_all).await.err());
     }
@@ -70,45 +115,100 @@ async fn destroy_all(session: &Session, durable: &Durable, retry_all: bool) -> R
 
 async fn destroy(session: &Session, inputs: &Inputs, retry_all: bool) -> Result<(), Error> {
     // The interrupt that has ended the test must not stop this too.
-    let workspace = session.loader(inputs, Access::Real, true)?.with_interrupt(Interrupt::new()).open_for_destroy()?;
+    let workspace = session
+        .loader(inputs, Access::Real, true)?
+        .with_interrupt(Interrupt::new())
+        .open_for_destroy()?;
     let mut options = PlanOptions::default();
     options.retry_all = retry_all;
     let pending = workspace.lock()?.plan(&options).await?;
-    if let Some(kept) = pending.plan().document().changes.iter().find(|change| change.action_name() == "forget") {
-        return Err(Error::message("test.clean_up", format!("the provider of {} would keep its object", kept.address)));
+    if let Some(kept) = pending
+        .plan()
+        .document()
+        .changes
+        .iter()
+        .find(|change| change.action_name() == "forget")
+    {
+        return Err(Error::message(
+            "test.clean_up",
+            format!("the provider of {} would keep its object", kept.address),
+        ));
     }
-    let blocked = Error::new(pending.plan().blocked().iter().cloned().map(with_own_advice).collect(), pending.plan().sources().clone());
+    let blocked = Error::new(
+        pending
+            .plan()
+            .blocked()
+            .iter()
+            .cloned()
+            .map(with_own_advice)
+            .collect(),
+        pending.plan().sources().clone(),
+    );
     let applied = pending.apply(&AutoApprove).await.and_then(require_complete);
-    if blocked.diagnostics.is_empty() { applied.map(drop) } else { Err(blocked) }
+    if blocked.diagnostics.is_empty() {
+        applied.map(drop)
+    } else {
+        Err(blocked)
+    }
 }
 
 fn with_own_advice(error: Diagnostic) -> Diagnostic {
-    if error.code == "state.uncertain" { error.with_help("delete it if it exists, then run pravo test --clean-up --retry-all") } else { error }
+    if error.code == "state.uncertain" {
+        error.with_help("delete it if it exists, then run pravo test --clean-up --retry-all")
+    } else {
+        error
+    }
 }
 
 fn remaining(state: &State) -> Result<std::collections::BTreeSet<Address>, Error> {
     let view = state.view()?;
-    let recorded = view.heads()?.into_iter().filter(|(_, head)| head.kind == Kind::Resource).map(|(address, _)| address);
-    Ok(recorded.chain(view.abandoned()?.into_iter().map(|intent| intent.address)).collect())
+    let recorded = view
+        .heads()?
+        .into_iter()
+        .filter(|(_, head)| head.kind == Kind::Resource)
+        .map(|(address, _)| address);
+    Ok(recorded
+        .chain(view.abandoned()?.into_iter().map(|intent| intent.address))
+        .collect())
 }
 
-/// Puts the released records back, and turns off the attributes with which a deletion would leave an object in place.
+/// Puts the released records back, and turns off the attributes with which a deletion would leave
+/// an object in place.
 async fn make_deletable(session: &Session, durable: &Durable, state: &State) -> Result<(), Error> {
     let view = state.view()?;
     durable.after_apply(&*view)?;
     let (records, instances) = (view.records()?, view.instances()?);
-    let mut taken: HashSet<Address> =
-        records.iter().map(|record| record.address.clone()).chain(view.intents()?.into_iter().map(|one| one.address)).collect();
+    let mut taken: HashSet<Address> = records
+        .iter()
+        .map(|record| record.address.clone())
+        .chain(view.intents()?.into_iter().map(|one| one.address))
+        .collect();
     drop(view);
-    let mut changes: Vec<Change> =
-        records.iter().filter_map(|record| not_kept(session, record)).map(|record| Change::Put(Box::new(record))).collect();
-    for Released { mut record, instance } in durable.manifest().released.clone() {
+    let mut changes: Vec<Change> = records
+        .iter()
+        .filter_map(|record| not_kept(session, record))
+        .map(|record| Change::Put(Box::new(record)))
+        .collect();
+    for Released {
+        mut record,
+        instance,
+    } in durable.manifest().released.clone()
+    {
         while !taken.insert(record.address.clone()) {
             record.address = record.address.below(&Segment::Field("released".to_owned()));
         }
-        let missing = instance.filter(|_| instances.iter().all(|(address, _)| *address != record.instance));
-        changes.extend(missing.map(|instance| Change::PutInstance(record.instance.clone(), Box::new(instance))));
-        changes.push(Change::Put(Box::new(not_kept(session, &record).unwrap_or(record))));
+        let missing = instance.filter(|_| {
+            instances
+                .iter()
+                .all(|(address, _)| *address != record.instance)
+        });
+        changes.extend(
+            missing
+                .map(|instance| Change::PutInstance(record.instance.clone(), Box::new(instance))),
+        );
+        changes.push(Change::Put(Box::new(
+            not_kept(session, &record).unwrap_or(record),
+        )));
     }
     if !changes.is_empty() {
         let writer = state.write("test")?;
@@ -120,10 +220,26 @@ async fn make_deletable(session: &Session, durable: &Durable, state: &State) -> 
 
 /// The record with `keep` or `skip_destroy` set to false, if its type has one of them.
 fn not_kept(session: &Session, record: &Record) -> Option<Record> {
-    let schema = session.installation.schemas.schema(&record.binding.package).ok();
-    let may_keep = schema.is_some_and(|schema| schema.features(&record.type_name).is_some_and(|features| features.may_keep));
-    let (name, mut changed) = (if may_keep { "keep" } else { "skip_destroy" }, record.clone());
-    for object in changed.object.iter_mut().chain(changed.deposed.iter_mut().map(|deposed| &mut deposed.object)) {
+    let schema = session
+        .installation
+        .schemas
+        .schema(&record.binding.package)
+        .ok();
+    let may_keep = schema.is_some_and(|schema| {
+        schema
+            .features(&record.type_name)
+            .is_some_and(|features| features.may_keep)
+    });
+    let (name, mut changed) = (
+        if may_keep { "keep" } else { "skip_destroy" },
+        record.clone(),
+    );
+    for object in changed.object.iter_mut().chain(
+        changed
+            .deposed
+            .iter_mut()
+            .map(|deposed| &mut deposed.object),
+    ) {
         let mut attributes: Json = serde_json::from_slice(&object.attributes).ok()?;
         *attributes.get_mut(name)? = false.into();
         object.attributes = attributes.to_string().into_bytes();

@@ -72,19 +72,33 @@ pub(crate) struct Inputs {
 impl Test {
     pub(crate) fn of(file: &TestFile, written: &WrittenTest) -> Result<Self, Error> {
         let invalid = |span: Option<Span>| {
-            move |summary: String| Error::new(vec![Diagnostic::error("test.file", summary).at_known(span)], file.sources().clone())
+            move |summary: String| {
+                Error::new(
+                    vec![Diagnostic::error("test.file", summary).at_known(span)],
+                    file.sources().clone(),
+                )
+            }
         };
-        let mut test: Self = decode(&written.fields).and_then(Self::checked).map_err(invalid(written.span))?;
+        let mut test: Self = decode(&written.fields)
+            .and_then(Self::checked)
+            .map_err(invalid(written.span))?;
         let shared: Inputs = decode(&written.fields).map_err(invalid(written.span))?;
         for step in &written.steps {
-            test.steps.push(Step::of(&step.fields, &shared).map_err(invalid(step.span))?);
+            test.steps
+                .push(Step::of(&step.fields, &shared).map_err(invalid(step.span))?);
         }
         Ok(test)
     }
 
     fn checked(self) -> Result<Self, String> {
-        match (self.providers == ProviderKind::Mock, self.real.is_empty(), self.mocked.is_empty()) {
-            (true, _, false) => Err("mocked is only for tests with recorded or real providers".to_owned()),
+        match (
+            self.providers == ProviderKind::Mock,
+            self.real.is_empty(),
+            self.mocked.is_empty(),
+        ) {
+            (true, _, false) => {
+                Err("mocked is only for tests with recorded or real providers".to_owned())
+            }
             (false, false, _) => Err("real is only for tests with mocks".to_owned()),
             _ => Ok(self),
         }
@@ -93,17 +107,35 @@ impl Test {
 
 impl Step {
     fn of(fields: &Value, shared: &Inputs) -> Result<Self, String> {
-        let step = Self { inputs: shared.clone().overridden(decode(fields)?), ..decode(fields)? };
-        step.error.iter().chain(step.warnings.iter().flatten()).try_for_each(Expected::check)?;
-        match step.inputs.files.keys().find(|name| !is_package_file_name(name)) {
-            Some(name) => Err(format!("files: {name:?} would not be read; use a name such as \"fixture.cue\", without a directory")),
+        let step = Self {
+            inputs: shared.clone().overridden(decode(fields)?),
+            ..decode(fields)?
+        };
+        step.error
+            .iter()
+            .chain(step.warnings.iter().flatten())
+            .try_for_each(Expected::check)?;
+        match step
+            .inputs
+            .files
+            .keys()
+            .find(|name| !is_package_file_name(name))
+        {
+            Some(name) => Err(format!(
+                "files: {name:?} would not be read; use a name such as \"fixture.cue\", without a \
+                 directory"
+            )),
             None => Ok(step),
         }
     }
 
     pub(crate) fn label(&self, index: usize) -> String {
         let command = format!("{:?}", self.command).to_lowercase();
-        format!("step {} ({})", index + 1, self.name.as_ref().unwrap_or(&command))
+        format!(
+            "step {} ({})",
+            index + 1,
+            self.name.as_ref().unwrap_or(&command)
+        )
     }
 }
 
@@ -117,13 +149,18 @@ impl Inputs {
         if !own.mock.is_null() {
             merge(&mut self.mock, own.mock);
         }
-        Self { directory: own.directory.or(self.directory), ..self }
+        Self {
+            directory: own.directory.or(self.directory),
+            ..self
+        }
     }
 }
 
 fn merge(base: &mut Json, own: Json) {
     match (base, own) {
-        (Json::Object(base), Json::Object(own)) => own.into_iter().for_each(|(name, value)| merge(base.entry(name).or_insert(Json::Null), value)),
+        (Json::Object(base), Json::Object(own)) => own
+            .into_iter()
+            .for_each(|(name, value)| merge(base.entry(name).or_insert(Json::Null), value)),
         (base, own) => *base = own,
     }
 }
@@ -134,5 +171,7 @@ fn decode<T: DeserializeOwned>(fields: &Value) -> Result<T, String> {
 
 fn is_package_file_name(name: &str) -> bool {
     let path = Path::new(name);
-    path.file_name().is_some_and(|own| own == name) && name.ends_with(".cue") && has_package_file_name(path)
+    path.file_name().is_some_and(|own| own == name)
+        && name.ends_with(".cue")
+        && has_package_file_name(path)
 }

@@ -1,4 +1,5 @@
-//! The directory of a test that creates real objects. It holds the state, and everything else that a clean-up needs after a kill.
+//! The directory of a test that creates real objects. It holds the state, and everything else that
+//! a clean-up needs after a kill.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, Permissions};
@@ -28,7 +29,8 @@ pub(crate) struct Manifest {
     pub(crate) installation: PathBuf,
     pub(crate) unmocked: BTreeSet<String>,
     pub(crate) project: Option<String>,
-    /// The inputs of the steps that have begun to apply, without repetitions and with the latest first.
+    /// The inputs of the steps that have begun to apply, without repetitions and with the latest
+    /// first.
     pub(crate) applied: Vec<Inputs>,
     /// The records that were dropped while their objects were left in place.
     pub(crate) released: Vec<Released>,
@@ -55,13 +57,25 @@ impl Durable {
         let parent = root.directory().join(DIRECTORY);
         let create = || {
             fs::create_dir_all(&parent)?;
-            let directory = tempfile::Builder::new().prefix("run-").permissions(Permissions::from_mode(0o700)).tempdir_in(&parent)?.keep();
+            let directory = tempfile::Builder::new()
+                .prefix("run-")
+                .permissions(Permissions::from_mode(0o700))
+                .tempdir_in(&parent)?
+                .keep();
             let lock = File::open(&directory)?;
             lock.lock()?;
             io::Result::Ok((directory, lock))
         };
-        let (directory, lock) = create().map_err(|error| Error::file("create a directory in", &parent, &error))?;
-        let durable = Self { directory, manifest: Mutex::new(Manifest { format: FORMAT, ..manifest }), _lock: lock };
+        let (directory, lock) =
+            create().map_err(|error| Error::file("create a directory in", &parent, &error))?;
+        let durable = Self {
+            directory,
+            manifest: Mutex::new(Manifest {
+                format: FORMAT,
+                ..manifest
+            }),
+            _lock: lock,
+        };
         durable.update(|_| {}).map(|()| durable)
     }
 
@@ -73,10 +87,23 @@ impl Durable {
                 Err(fs::TryLockError::WouldBlock) => return Ok(None),
                 other => other?,
             }
-            let manifest = Manifest::decode(&pravo_files::read_bytes(&directory.join(MANIFEST), MAX_MANIFEST_BYTES)?)?;
-            io::Result::Ok(Some(Self { directory: directory.clone(), manifest: Mutex::new(manifest), _lock: lock }))
+            let manifest = Manifest::decode(&pravo_files::read_bytes(
+                &directory.join(MANIFEST),
+                MAX_MANIFEST_BYTES,
+            )?)?;
+            io::Result::Ok(Some(Self {
+                directory: directory.clone(),
+                manifest: Mutex::new(manifest),
+                _lock: lock,
+            }))
         };
-        read().or_else(|error| if is_absent(&error) { Ok(None) } else { Err(error) })
+        read().or_else(|error| {
+            if is_absent(&error) {
+                Ok(None)
+            } else {
+                Err(error)
+            }
+        })
     }
 
     pub(crate) fn manifest(&self) -> MutexGuard<'_, Manifest> {
@@ -86,17 +113,40 @@ impl Durable {
     pub(crate) fn update(&self, change: impl FnOnce(&mut Manifest)) -> Result<(), Error> {
         let (mut manifest, path) = (self.manifest(), self.directory.join(MANIFEST));
         change(&mut manifest);
-        let written = serde_json::to_vec(&*manifest).map_err(io::Error::from).and_then(|bytes| pravo_files::replace_private(&path, &bytes));
+        let written = serde_json::to_vec(&*manifest)
+            .map_err(io::Error::from)
+            .and_then(|bytes| pravo_files::replace_private(&path, &bytes));
         written.map_err(|error| Error::file("write", &path, &error))
     }
 
-    /// Stores what is needed to undo a plan: the inputs of its step, and the records that it drops without deleting their objects.
-    pub(crate) fn before_apply(&self, inputs: Option<&Inputs>, workspace: &Workspace, plan: &CheckedPlan) -> Result<(), Error> {
+    /// Stores what is needed to undo a plan: the inputs of its step, and the records that it drops
+    /// without deleting their objects.
+    pub(crate) fn before_apply(
+        &self,
+        inputs: Option<&Inputs>,
+        workspace: &Workspace,
+        plan: &CheckedPlan,
+    ) -> Result<(), Error> {
         let (view, document, mut released) = (workspace.view()?, plan.document(), Vec::new());
-        let is_kept = |change: &ResourceChange| document.warnings.iter().any(|one| one.code == "plan.kept" && one.path == change.address.as_str());
-        for change in document.changes.iter().filter(|change| change.action == Action::Forget || is_kept(change)) {
-            if let Some(record) = view.record(change.previous.as_ref().unwrap_or(&change.address))? {
-                let instance = view.instances()?.into_iter().find(|(address, _)| *address == record.instance).map(|(_, instance)| instance);
+        let is_kept = |change: &ResourceChange| {
+            document
+                .warnings
+                .iter()
+                .any(|one| one.code == "plan.kept" && one.path == change.address.as_str())
+        };
+        for change in document
+            .changes
+            .iter()
+            .filter(|change| change.action == Action::Forget || is_kept(change))
+        {
+            if let Some(record) =
+                view.record(change.previous.as_ref().unwrap_or(&change.address))?
+            {
+                let instance = view
+                    .instances()?
+                    .into_iter()
+                    .find(|(address, _)| *address == record.instance)
+                    .map(|(_, instance)| instance);
                 released.push(Released { record, instance });
             }
         }
@@ -112,38 +162,80 @@ impl Durable {
     /// Drops the released records that the state still has, because the apply did not get to them.
     pub(crate) fn after_apply(&self, state: &dyn StateView) -> Result<(), Error> {
         let records = state.records()?;
-        let is_recorded = |one: &Record| records.iter().any(|other| other.type_name == one.type_name && other.object == one.object);
-        self.update(|manifest| manifest.released.retain(|released| !is_recorded(&released.record)))
+        let is_recorded = |one: &Record| {
+            records
+                .iter()
+                .any(|other| other.type_name == one.type_name && other.object == one.object)
+        };
+        self.update(|manifest| {
+            manifest
+                .released
+                .retain(|released| !is_recorded(&released.record))
+        })
     }
 
     pub(crate) fn remove(&self) -> Result<(), Error> {
-        fs::remove_dir_all(&self.directory).map_err(|error| Error::file("remove", &self.directory, &error))
+        fs::remove_dir_all(&self.directory)
+            .map_err(|error| Error::file("remove", &self.directory, &error))
     }
 }
 
 impl Manifest {
-    pub(crate) fn new(file: &str, test: &str, installation: &Path, unmocked: BTreeSet<String>, project: Option<String>) -> Self {
-        Self { file: file.to_owned(), test: test.to_owned(), installation: installation.to_owned(), unmocked, project, ..Self::default() }
+    pub(crate) fn new(
+        file: &str,
+        test: &str,
+        installation: &Path,
+        unmocked: BTreeSet<String>,
+        project: Option<String>,
+    ) -> Self {
+        Self {
+            file: file.to_owned(),
+            test: test.to_owned(),
+            installation: installation.to_owned(),
+            unmocked,
+            project,
+            ..Self::default()
+        }
     }
 
     /// Errors do not quote the file, because tags and records may be secret.
     fn decode(bytes: &[u8]) -> io::Result<Self> {
-        let manifest = serde_json::from_slice::<Self>(bytes).ok().filter(|manifest| manifest.format == FORMAT);
-        manifest.ok_or_else(|| io::Error::other(format!("its {MANIFEST} is damaged, or comes from a newer version of pravo")))
+        let manifest = serde_json::from_slice::<Self>(bytes)
+            .ok()
+            .filter(|manifest| manifest.format == FORMAT);
+        manifest.ok_or_else(|| {
+            io::Error::other(format!(
+                "its {MANIFEST} is damaged, or comes from a newer version of pravo"
+            ))
+        })
     }
 }
 
 impl Leftover {
-    /// Finds and locks the leftovers of a root. A pull request has none, because it could have committed them.
+    /// Finds and locks the leftovers of a root. A pull request has none, because it could have
+    /// committed them.
     pub fn all(root: &Loader) -> Result<Vec<Self>, Error> {
         let parent = root.directory().join(DIRECTORY);
         let entries = match parent.read_dir() {
             Err(error) if is_absent(&error) => return Ok(Vec::new()),
             _ if !root.is_reviewed() => return Ok(Vec::new()),
-            entries => entries.and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect::<io::Result<BTreeSet<_>>>()),
+            entries => entries.and_then(|entries| {
+                entries
+                    .map(|entry| Ok(entry?.path()))
+                    .collect::<io::Result<BTreeSet<_>>>()
+            }),
         };
-        let open = |directory: PathBuf| Durable::open(directory.clone()).map_err(|error| Error::file("read", &directory, &error)).transpose();
-        entries.map_err(|error| Error::file("read", &parent, &error))?.into_iter().filter_map(open).map(|durable| durable.map(Self)).collect()
+        let open = |directory: PathBuf| {
+            Durable::open(directory.clone())
+                .map_err(|error| Error::file("read", &directory, &error))
+                .transpose()
+        };
+        entries
+            .map_err(|error| Error::file("read", &parent, &error))?
+            .into_iter()
+            .filter_map(open)
+            .map(|durable| durable.map(Self))
+            .collect()
     }
 
     /// Its file and its name.
@@ -154,7 +246,10 @@ impl Leftover {
 }
 
 fn is_absent(error: &io::Error) -> bool {
-    matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory)
+    matches!(
+        error.kind(),
+        io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
+    )
 }
 
 #[cfg(test)]
@@ -163,8 +258,14 @@ mod tests {
 
     #[test]
     fn format_1_is_read() {
-        let manifest = Manifest::decode(include_bytes!("../../../../tests/fixtures/format-1.test-manifest")).unwrap();
-        assert_eq!((manifest.file.as_str(), manifest.applied.len()), ("a_test.cue", 3));
+        let manifest = Manifest::decode(include_bytes!(
+            "../../../../tests/fixtures/format-1.test-manifest"
+        ))
+        .unwrap();
+        assert_eq!(
+            (manifest.file.as_str(), manifest.applied.len()),
+            ("a_test.cue", 3)
+        );
         assert_eq!(manifest.released[0].record.type_name, "local_file");
         assert!(Manifest::decode(br#"{"format": 2}"#).is_err());
     }

@@ -18,36 +18,78 @@ pub(crate) struct Expected {
 impl Expected {
     /// Refuses one that every diagnostic would match.
     pub(crate) fn check(&self) -> Result<(), String> {
-        self.matches.as_deref().map(Regex::new).transpose().map_err(|error| format!("matches is not a regular expression: {error}"))?;
+        self.matches
+            .as_deref()
+            .map(Regex::new)
+            .transpose()
+            .map_err(|error| format!("matches is not a regular expression: {error}"))?;
         if self.fields().all(|(_, text)| text.is_empty()) {
-            return Err("an expected error or warning needs code, path, contains or matches".to_owned());
+            return Err(
+                "an expected error or warning needs code, path, contains or matches".to_owned(),
+            );
         }
         Ok(())
     }
 
     pub(crate) fn is_among(&self, found: &[Error]) -> bool {
-        found.iter().flat_map(|found| &found.diagnostics).any(|diagnostic| self.matches(diagnostic))
+        found
+            .iter()
+            .flat_map(|found| &found.diagnostics)
+            .any(|diagnostic| self.matches(diagnostic))
     }
 
     pub(crate) fn matches(&self, diagnostic: &Diagnostic) -> bool {
         let parts = [&diagnostic.summary, &diagnostic.detail, &diagnostic.help];
-        let message = Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty()).map(String::as_str)).join("\n");
-        let is_above = |path: &str| diagnostic.path.strip_prefix(path).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']));
-        self.code.as_ref().is_none_or(|code| *code == diagnostic.code)
+        let message = Vec::from_iter(
+            parts
+                .into_iter()
+                .filter(|part| !part.is_empty())
+                .map(String::as_str),
+        )
+        .join("\n");
+        let is_above = |path: &str| {
+            diagnostic
+                .path
+                .strip_prefix(path)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+        };
+        self.code
+            .as_ref()
+            .is_none_or(|code| *code == diagnostic.code)
             && self.path.as_deref().is_none_or(is_above)
-            && self.contains.as_ref().is_none_or(|text| message.contains(text))
-            && self.matches.as_ref().is_none_or(|pattern| Regex::new(pattern).is_ok_and(|pattern| pattern.is_match(&message)))
+            && self
+                .contains
+                .as_ref()
+                .is_none_or(|text| message.contains(text))
+            && self.matches.as_ref().is_none_or(|pattern| {
+                Regex::new(pattern).is_ok_and(|pattern| pattern.is_match(&message))
+            })
     }
 
     fn fields(&self) -> impl Iterator<Item = (&'static str, &String)> {
-        let fields = [("code", &self.code), ("path", &self.path), ("contains", &self.contains), ("matches", &self.matches)];
-        fields.into_iter().filter_map(|(name, text)| Some((name, text.as_ref()?)))
+        let fields = [
+            ("code", &self.code),
+            ("path", &self.path),
+            ("contains", &self.contains),
+            ("matches", &self.matches),
+        ];
+        fields
+            .into_iter()
+            .filter_map(|(name, text)| Some((name, text.as_ref()?)))
     }
 }
 
 impl fmt::Display for Expected {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{{{}}}", Vec::from_iter(self.fields().map(|(name, text)| format!("{name}: {text:?}"))).join(", "))
+        write!(
+            f,
+            "{{{}}}",
+            Vec::from_iter(
+                self.fields()
+                    .map(|(name, text)| format!("{name}: {text:?}"))
+            )
+            .join(", ")
+        )
     }
 }
 
@@ -57,10 +99,23 @@ mod tests {
 
     #[test]
     fn all_fields_must_match_one_diagnostic() {
-        let found = [Error::of(Diagnostic::error("a", "too short").with_path("pet.length")), Error::message("b", "other")];
-        let matches = |json: &str| serde_json::from_str::<Expected>(json).unwrap().is_among(&found);
-        assert!(matches(r#"{"code": "a", "path": "pet", "contains": "short", "matches": "^too .*t$"}"#));
-        for other in [r#"{"code": "b", "contains": "short"}"#, r#"{"path": "pe"}"#, r#"{"matches": "^short"}"#] {
+        let found = [
+            Error::of(Diagnostic::error("a", "too short").with_path("pet.length")),
+            Error::message("b", "other"),
+        ];
+        let matches = |json: &str| {
+            serde_json::from_str::<Expected>(json)
+                .unwrap()
+                .is_among(&found)
+        };
+        assert!(matches(
+            r#"{"code": "a", "path": "pet", "contains": "short", "matches": "^too .*t$"}"#
+        ));
+        for other in [
+            r#"{"code": "b", "contains": "short"}"#,
+            r#"{"path": "pe"}"#,
+            r#"{"matches": "^short"}"#,
+        ] {
             assert!(!matches(other), "{other}");
         }
         assert!(Expected::default().check().is_err());

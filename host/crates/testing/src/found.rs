@@ -16,16 +16,25 @@ pub(crate) struct Doubts {
     /// Each with an explanation.
     pub(crate) changes: BTreeMap<Address, String>,
     pub(crate) dependents: BTreeMap<Address, String>,
-    /// Such changes that earlier steps have applied. Their objects may have been replaced since those steps' results.
+    /// Such changes that earlier steps have applied. Their objects may have been replaced since
+    /// those steps' results.
     pub(crate) earlier: BTreeMap<Address, String>,
 }
 
 /// The result of a step that has no plan.
 pub(crate) fn nothing() -> StepResult {
-    StepResult { found: Output { value: Value::Map(Default::default()), sensitive: Vec::new() }, undecided: Vec::new(), attributes: Vec::new() }
+    StepResult {
+        found: Output {
+            value: Value::Map(Default::default()),
+            sensitive: Vec::new(),
+        },
+        undecided: Vec::new(),
+        attributes: Vec::new(),
+    }
 }
 
-/// Evaluates only the values that the file mentions. If `is_applied`, the objects come from the state, and otherwise from the plan.
+/// Evaluates only the values that the file mentions. If `is_applied`, the objects come from the
+/// state, and otherwise from the plan.
 pub(crate) async fn collect(
     file: &TestFile,
     workspace: &Workspace,
@@ -33,28 +42,58 @@ pub(crate) async fn collect(
     is_applied: bool,
     doubts: &Doubts,
 ) -> Result<StepResult, Error> {
-    let mut objects = workspace.objects(&*workspace.view()?, Some(plan.inner()).filter(|_| !is_applied))?;
+    let mut objects = workspace.objects(
+        &*workspace.view()?,
+        Some(plan.inner()).filter(|_| !is_applied),
+    )?;
     let mut undecided = doubts.of_plan(plan);
-    // This happens before the evaluation, so that whatever refers to these attributes is unknown too.
+    // This happens before the evaluation, so that whatever refers to these attributes is unknown
+    // too.
     for (address, reason) in doubts.earlier.iter().chain(&doubts.changes) {
-        let Some(object) = objects.get_mut(address) else { continue };
+        let Some(object) = objects.get_mut(address) else {
+            continue;
+        };
         for name in computed(workspace, object) {
             let step = PathStep::Attribute(name);
             make_unknown(&mut object.value, std::slice::from_ref(&step));
-            undecided.extend(places_of(address).map(|place| (place.then(step.clone()), reason.clone())));
+            undecided
+                .extend(places_of(address).map(|place| (place.then(step.clone()), reason.clone())));
         }
     }
     let (document, mut sensitive) = (plan.document(), Vec::new());
     let resources = resources(document, &objects);
     let mut fields = vec![
-        ("actions", Value::object(resources.iter().map(|(address, resource)| (address.as_str(), resource.value.attribute("action").clone())))),
+        (
+            "actions",
+            Value::object(resources.iter().map(|(address, resource)| {
+                (address.as_str(), resource.value.attribute("action").clone())
+            })),
+        ),
         ("summary", summary(document)),
         ("no_changes", is_settled(plan).into()),
-        ("invocations", Value::List(document.invocations.iter().map(|invocation| invocation.address.as_str().into()).collect())),
+        (
+            "invocations",
+            Value::List(
+                document
+                    .invocations
+                    .iter()
+                    .map(|invocation| invocation.address.as_str().into())
+                    .collect(),
+            ),
+        ),
     ];
     if file.mentions("resources") {
-        sensitive.extend(resources.iter().flat_map(|(address, resource)| marks_below(&["resources", address], &resource.sensitive)));
-        fields.push(("resources", Value::object(resources.into_iter().map(|(address, resource)| (address, resource.value)))));
+        sensitive.extend(resources.iter().flat_map(|(address, resource)| {
+            marks_below(&["resources", address], &resource.sensitive)
+        }));
+        fields.push((
+            "resources",
+            Value::object(
+                resources
+                    .into_iter()
+                    .map(|(address, resource)| (address, resource.value)),
+            ),
+        ));
     }
     let publishes = workspace.loaded().settings().publishes && !plan.inner().is_destroy();
     for (name, path) in [("values", None), ("published", Some(PUBLISH))] {
@@ -64,21 +103,44 @@ pub(crate) async fn collect(
             fields.push((name, output.value));
         }
     }
-    let mut result = StepResult { found: Output { value: Value::object(fields), sensitive }, undecided, attributes: attributes(&objects) };
-    result.undecided.iter().for_each(|(path, _)| make_unknown(&mut result.found.value, path.steps()));
+    let mut result = StepResult {
+        found: Output {
+            value: Value::object(fields),
+            sensitive,
+        },
+        undecided,
+        attributes: attributes(&objects),
+    };
+    result
+        .undecided
+        .iter()
+        .for_each(|(path, _)| make_unknown(&mut result.found.value, path.steps()));
     Ok(result)
 }
 
 fn attributes(objects: &KnownObjects) -> Vec<(Path, Vec<Name>)> {
-    let named = objects.iter().filter_map(|(address, object)| Some((address, Vec::from_iter(object.value.as_map()?.keys().cloned()))));
-    named.flat_map(|(address, names)| places_of(address).map(|place| (place, names.clone()))).collect()
+    let named = objects.iter().filter_map(|(address, object)| {
+        Some((
+            address,
+            Vec::from_iter(object.value.as_map()?.keys().cloned()),
+        ))
+    });
+    named
+        .flat_map(|(address, names)| places_of(address).map(|place| (place, names.clone())))
+        .collect()
 }
 
 /// The attributes that the provider chooses anew if an object is replaced.
 fn computed(workspace: &Workspace, object: &KnownObject) -> Vec<Name> {
     let schema = workspace.providers().schema(&object.provider).ok();
-    let attributes = schema.iter().filter_map(|schema| schema.get(Kind::Resource, &object.type_name)).flat_map(|schema| &schema.block.attributes);
-    attributes.filter(|(name, attribute)| attribute.computed && (!attribute.optional || *name == "id")).map(|(name, _)| name.clone()).collect()
+    let attributes = schema
+        .iter()
+        .filter_map(|schema| schema.get(Kind::Resource, &object.type_name))
+        .flat_map(|schema| &schema.block.attributes);
+    attributes
+        .filter(|(name, attribute)| attribute.computed && (!attribute.optional || *name == "id"))
+        .map(|(name, _)| name.clone())
+        .collect()
 }
 
 /// Whether a plan has no changes, and has not left anything out either.
@@ -87,44 +149,101 @@ pub(crate) fn is_settled(plan: &CheckedPlan) -> bool {
 }
 
 fn resources(plan: &PlanDocument, objects: &KnownObjects) -> BTreeMap<String, Output> {
-    let mut resources: BTreeMap<String, Output> = objects.iter().map(|(address, object)| (address.to_string(), unchanged(object))).collect();
+    let mut resources: BTreeMap<String, Output> = objects
+        .iter()
+        .map(|(address, object)| (address.to_string(), unchanged(object)))
+        .collect();
     for change in &plan.changes {
         match &change.deposed {
-            Some(key) => resources.insert(format!("{} (deposed {key})", change.address), changed(change, None)),
-            None => resources.insert(change.address.to_string(), changed(change, objects.get(&change.address))),
+            Some(key) => resources.insert(
+                format!("{} (deposed {key})", change.address),
+                changed(change, None),
+            ),
+            None => resources.insert(
+                change.address.to_string(),
+                changed(change, objects.get(&change.address)),
+            ),
         };
     }
     // Their actions are decided in a later round.
     for resource in plan.held_back.iter().map(Address::to_string) {
-        resources.insert(resource, Output { value: Value::object([("action", Value::Unknown)]), sensitive: Vec::new() });
+        resources.insert(
+            resource,
+            Output {
+                value: Value::object([("action", Value::Unknown)]),
+                sensitive: Vec::new(),
+            },
+        );
     }
     resources
 }
 
-fn unchanged(KnownObject { type_name, provider, value, sensitive, .. }: &KnownObject) -> Output {
-    entry(["no-op", type_name, provider], [value, value], &[], sensitive)
+fn unchanged(
+    KnownObject {
+        type_name,
+        provider,
+        value,
+        sensitive,
+        ..
+    }: &KnownObject,
+) -> Output {
+    entry(
+        ["no-op", type_name, provider],
+        [value, value],
+        &[],
+        sensitive,
+    )
 }
 
 fn changed(change: &ResourceChange, object: Option<&KnownObject>) -> Output {
     let after = object.map_or(&Value::Null, |object| &object.value);
-    let sensitive = [&change.sensitive[..], object.map_or(&[], |object| &object.sensitive)].concat();
-    entry([change.action_name(), &change.type_name, &change.provider], [&change.before, after], &change.replace_paths, &sensitive)
+    let sensitive = [
+        &change.sensitive[..],
+        object.map_or(&[], |object| &object.sensitive),
+    ]
+    .concat();
+    entry(
+        [change.action_name(), &change.type_name, &change.provider],
+        [&change.before, after],
+        &change.replace_paths,
+        &sensitive,
+    )
 }
 
-fn entry([action, type_name, provider]: [&str; 3], [before, after]: [&Value; 2], replaces: &[Path], sensitive: &[Path]) -> Output {
+fn entry(
+    [action, type_name, provider]: [&str; 3],
+    [before, after]: [&Value; 2],
+    replaces: &[Path],
+    sensitive: &[Path],
+) -> Output {
     let value = Value::object([
         ("action", action.into()),
         ("type", type_name.into()),
         ("provider", provider.into()),
         ("before", before.clone()),
         ("after", after.clone()),
-        ("replaces", Value::List(replaces.iter().map(|path| path.to_string().into()).collect())),
+        (
+            "replaces",
+            Value::List(
+                replaces
+                    .iter()
+                    .map(|path| path.to_string().into())
+                    .collect(),
+            ),
+        ),
     ]);
-    Output { value, sensitive: ["before", "after"].map(|side| marks_below(&[side], sensitive)).concat() }
+    Output {
+        value,
+        sensitive: ["before", "after"]
+            .map(|side| marks_below(&[side], sensitive))
+            .concat(),
+    }
 }
 
 fn summary(plan: &PlanDocument) -> Value {
-    let count = |counts: fn(&ResourceChange) -> bool| plan.changes.iter().filter(|change| counts(change)).count() as u64;
+    let count = |counts: fn(&ResourceChange) -> bool| {
+        plan.changes.iter().filter(|change| counts(change)).count() as u64
+    };
     let numbers = [
         ("add", plan.summary.add),
         ("change", plan.summary.change),
@@ -134,7 +253,12 @@ fn summary(plan: &PlanDocument) -> Value {
         ("move", count(|change| change.previous.is_some())),
         ("forget", count(|change| change.action_name() == "forget")),
     ];
-    Value::object(numbers.map(|(name, number)| (name, Value::integer(i64::try_from(number).unwrap_or(i64::MAX)))))
+    Value::object(numbers.map(|(name, number)| {
+        (
+            name,
+            Value::integer(i64::try_from(number).unwrap_or(i64::MAX)),
+        )
+    }))
 }
 
 impl Doubts {
@@ -143,11 +267,18 @@ impl Doubts {
         let mut paths = Vec::new();
         for (address, reason) in self.changes.iter().chain(&self.dependents) {
             let address = address.as_str();
-            let places = [path(&["actions", address]), path(&["resources", address, "action"]), path(&["resources", address, "replaces"])];
+            let places = [
+                path(&["actions", address]),
+                path(&["resources", address, "action"]),
+                path(&["resources", address, "replaces"]),
+            ];
             paths.extend(places.map(|place| (place, reason.clone())));
         }
         if let Some(reason) = self.changes.values().next() {
-            paths.extend(["add", "change", "destroy", "replace"].map(|name| (path(&["summary", name]), reason.clone())));
+            paths.extend(
+                ["add", "change", "destroy", "replace"]
+                    .map(|name| (path(&["summary", name]), reason.clone())),
+            );
             paths.extend(is_settled(plan).then(|| (path(&["no_changes"]), reason.clone())));
         }
         paths
@@ -155,7 +286,12 @@ impl Doubts {
 }
 
 fn path(names: &[&str]) -> Path {
-    Path(names.iter().map(|name| PathStep::Attribute((*name).into())).collect())
+    Path(
+        names
+            .iter()
+            .map(|name| PathStep::Attribute((*name).into()))
+            .collect(),
+    )
 }
 
 /// Where a result has the attributes of a resource.
@@ -164,15 +300,30 @@ fn places_of(address: &Address) -> [Path; 2] {
         Segment::Field(name) | Segment::Hidden(name, _) => PathStep::Attribute(name.into()),
         Segment::Index(index) => PathStep::Index(index),
     };
-    [Path([path(&["values"]).0, address.segments().into_iter().map(step).collect()].concat()), path(&["resources", address.as_str(), "after"])]
+    [
+        Path(
+            [
+                path(&["values"]).0,
+                address.segments().into_iter().map(step).collect(),
+            ]
+            .concat(),
+        ),
+        path(&["resources", address.as_str(), "after"]),
+    ]
 }
 
 fn make_unknown(value: &mut Value, path: &[PathStep]) {
-    let Some((first, rest)) = path.split_first() else { return *value = Value::Unknown };
+    let Some((first, rest)) = path.split_first() else {
+        return *value = Value::Unknown;
+    };
     let member = match (value, first) {
         (Value::Map(entries), PathStep::Attribute(name)) => entries.get_mut(name),
-        (Value::List(elements), PathStep::Index(index)) => usize::try_from(*index).ok().and_then(|index| elements.get_mut(index)),
+        (Value::List(elements), PathStep::Index(index)) => usize::try_from(*index)
+            .ok()
+            .and_then(|index| elements.get_mut(index)),
         _ => None,
     };
-    member.into_iter().for_each(|member| make_unknown(member, rest));
+    member
+        .into_iter()
+        .for_each(|member| make_unknown(member, rest));
 }

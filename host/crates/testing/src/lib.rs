@@ -1,6 +1,7 @@
 //! Runs the tests of specifications, against mock, recorded or real providers.
 //!
-//! `pravo-specification` reads a test file and compares expectations. `pravo-workspace` keeps a test away from the real state.
+//! `pravo-specification` reads a test file and compares expectations. `pravo-workspace` keeps a
+//! test away from the real state.
 //!
 //! | Question | Module |
 //! |---|---|

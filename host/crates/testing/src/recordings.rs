@@ -25,9 +25,17 @@ pub(crate) struct Recordings {
 
 impl Recordings {
     pub(crate) fn new(file: &Path, test: &str, is_recording: bool) -> Result<Self, Error> {
-        let directory = file.with_file_name(DIRECTORY).join(file.file_stem().unwrap_or_default()).join(directory_name(test));
-        let sent = tempfile::tempdir().map_err(|error| Error::file("create a temporary directory for", &directory, &error))?;
-        Ok(Self { directory, sent, is_recording })
+        let directory = file
+            .with_file_name(DIRECTORY)
+            .join(file.file_stem().unwrap_or_default())
+            .join(directory_name(test));
+        let sent = tempfile::tempdir()
+            .map_err(|error| Error::file("create a temporary directory for", &directory, &error))?;
+        Ok(Self {
+            directory,
+            sent,
+            is_recording,
+        })
     }
 
     pub(crate) fn access(&self, step: usize) -> Result<Access, Error> {
@@ -36,8 +44,13 @@ impl Recordings {
             return Ok(Access::Record(sent));
         }
         if !recording.exists() {
-            let error = Diagnostic::error("test.recording", format!("there is no recording {}", recording.display()));
-            return Err(Error::of(error.with_help("pravo test --record makes it, with the real services")));
+            let error = Diagnostic::error(
+                "test.recording",
+                format!("there is no recording {}", recording.display()),
+            );
+            return Err(Error::of(
+                error.with_help("pravo test --record makes it, with the real services"),
+            ));
         }
         Ok(Access::Replay { recording, sent })
     }
@@ -45,12 +58,24 @@ impl Recordings {
     /// Fails if a replay has omitted a recorded write.
     pub(crate) fn check(&self, step: usize) -> Result<(), Failure> {
         let [recording, sent] = self.files(step);
-        let missing = if self.is_recording || !sent.exists() { Vec::new() } else { missing_writes(&recording, &sent)? };
+        let missing = if self.is_recording || !sent.exists() {
+            Vec::new()
+        } else {
+            missing_writes(&recording, &sent)?
+        };
         if missing.is_empty() {
             return Ok(());
         }
-        let error = Diagnostic::error("test.recording", "these requests were recorded, but not sent").with_detail(missing.join("\n"));
-        Err(Failure::new("it differs from its recording").with_errors([Error::of(error.with_help("if that is intended, run pravo test --record"))]))
+        let error = Diagnostic::error(
+            "test.recording",
+            "these requests were recorded, but not sent",
+        )
+        .with_detail(missing.join("\n"));
+        Err(
+            Failure::new("it differs from its recording").with_errors([Error::of(
+                error.with_help("if that is intended, run pravo test --record"),
+            )]),
+        )
     }
 
     /// Replaces the recordings with those of this run.
@@ -59,25 +84,44 @@ impl Recordings {
             fs::create_dir_all(&self.directory)?;
             for [recording, sent] in (0..steps).map(|step| self.files(step)) {
                 // A step that fails as expected may have loaded no provider.
-                let bytes = if sent.exists() { pravo_files::read_bytes(&sent, MAX_BYTES)? } else { Vec::new() };
+                let bytes = if sent.exists() {
+                    pravo_files::read_bytes(&sent, MAX_BYTES)?
+                } else {
+                    Vec::new()
+                };
                 pravo_files::replace(&recording, &bytes)?;
             }
-            let mut surplus = (steps..).map(|step| self.files(step)).take_while(|[recording, _]| recording.exists());
+            let mut surplus = (steps..)
+                .map(|step| self.files(step))
+                .take_while(|[recording, _]| recording.exists());
             surplus.try_for_each(|[recording, _]| fs::remove_file(recording))
         };
-        save().map_err(|error: io::Error| Error::file("write the recordings in", &self.directory, &error))
+        save().map_err(|error: io::Error| {
+            Error::file("write the recordings in", &self.directory, &error)
+        })
     }
 
     fn files(&self, step: usize) -> [PathBuf; 2] {
-        [&self.directory, self.sent.path()].map(|directory| directory.join(format!("{}.jsonl", step + 1)))
+        [&self.directory, self.sent.path()]
+            .map(|directory| directory.join(format!("{}.jsonl", step + 1)))
     }
 }
 
 /// Different names never share a directory, even on a file system that ignores case.
 fn directory_name(test: &str) -> String {
-    let plain = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '-' };
+    let plain = |c: char| {
+        if c.is_ascii_alphanumeric() {
+            c.to_ascii_lowercase()
+        } else {
+            '-'
+        }
+    };
     let name: String = test.chars().take(LONGEST_NAME).map(plain).collect();
-    if !name.is_empty() && name.replace('-', " ") == test { name } else { format!("{name}.{:.8}", blake3::hash(test.as_bytes()).to_hex()) }
+    if !name.is_empty() && name.replace('-', " ") == test {
+        name
+    } else {
+        format!("{name}.{:.8}", blake3::hash(test.as_bytes()).to_hex())
+    }
 }
 
 #[cfg(test)]
@@ -87,8 +131,23 @@ mod tests {
     #[test]
     fn names_become_distinct_directories() {
         assert_eq!(directory_name("a bucket"), "a-bucket");
-        let names = ["a bucket", "a-bucket", "A bucket", "../a", "", &"x".repeat(300)].map(directory_name);
-        assert_eq!(std::collections::BTreeSet::from_iter(&names).len(), names.len());
-        assert!(names.iter().all(|name| !name.contains('/') && name.len() < 80));
+        let names = [
+            "a bucket",
+            "a-bucket",
+            "A bucket",
+            "../a",
+            "",
+            &"x".repeat(300),
+        ]
+        .map(directory_name);
+        assert_eq!(
+            std::collections::BTreeSet::from_iter(&names).len(),
+            names.len()
+        );
+        assert!(
+            names
+                .iter()
+                .all(|name| !name.contains('/') && name.len() < 80)
+        );
     }
 }

@@ -67,11 +67,17 @@ pub struct Failure {
 
 impl Failure {
     pub(crate) fn new(summary: impl Into<String>) -> Self {
-        Self { summary: summary.into(), ..Self::default() }
+        Self {
+            summary: summary.into(),
+            ..Self::default()
+        }
     }
 
     pub(crate) fn with_errors(self, errors: impl IntoIterator<Item = Error>) -> Self {
-        Self { errors: errors.into_iter().collect(), ..self }
+        Self {
+            errors: errors.into_iter().collect(),
+            ..self
+        }
     }
 }
 
@@ -83,5 +89,10 @@ impl From<Error> for Failure {
 
 pub(crate) fn locate(sources: &SourceMap, span: Option<Span>) -> Option<String> {
     let (source, position) = sources.locate(span?)?;
-    Some(format!("{}:{}:{}", source.path().display(), position.line, position.column))
+    Some(format!(
+        "{}:{}:{}",
+        source.path().display(),
+        position.line,
+        position.column
+    ))
 }

@@ -33,61 +33,132 @@ pub(crate) struct TestRun<'a> {
 
 impl TestRun<'_> {
     pub(crate) async fn run(&self, installation: Result<Installation, Error>) -> TestReport {
-        let (begun, mut report) = (Instant::now(), TestReport::new(self.path, &self.written.name, Outcome::Passed));
+        let (begun, mut report) = (
+            Instant::now(),
+            TestReport::new(self.path, &self.written.name, Outcome::Passed),
+        );
         if let Err(error) = async { self.run_with(installation?, &mut report).await }.await {
-            report.fail(Failure { location: locate(self.file.sources(), self.written.span), ..error.into() });
+            report.fail(Failure {
+                location: locate(self.file.sources(), self.written.span),
+                ..error.into()
+            });
         }
-        TestReport { elapsed: begun.elapsed(), ..report }
+        TestReport {
+            elapsed: begun.elapsed(),
+            ..report
+        }
     }
 
-    async fn run_with(&self, installation: Installation, report: &mut TestReport) -> Result<(), Error> {
-        let (unmocked, name, root) = (installation.unmocked(self.test)?, &self.written.name, self.root.directory());
+    async fn run_with(
+        &self,
+        installation: Installation,
+        report: &mut TestReport,
+    ) -> Result<(), Error> {
+        let (unmocked, name, root) = (
+            installation.unmocked(self.test)?,
+            &self.written.name,
+            self.root.directory(),
+        );
         let is_recorded = self.test.providers == ProviderKind::Recorded;
-        let recordings = is_recorded.then(|| Recordings::new(&root.join(self.path), name, self.options.record)).transpose()?;
+        let recordings = is_recorded
+            .then(|| Recordings::new(&root.join(self.path), name, self.options.record))
+            .transpose()?;
         // Providers may send the project ID, so a replay needs the one that was recorded.
-        let project = is_recorded.then(|| format!("{:.16}", blake3::hash(format!("{}\n{name}", self.path).as_bytes()).to_hex()));
+        let project = is_recorded.then(|| {
+            format!(
+                "{:.16}",
+                blake3::hash(format!("{}\n{name}", self.path).as_bytes()).to_hex()
+            )
+        });
         let directory = installation.loader.directory();
-        let manifest = || Manifest::new(self.path, name, directory.strip_prefix(root).unwrap_or(directory), unmocked.clone(), project.clone());
-        let durable = self.options.creates_objects(self.test).then(|| Durable::create(self.root, manifest())).transpose()?;
+        let manifest = || {
+            Manifest::new(
+                self.path,
+                name,
+                directory.strip_prefix(root).unwrap_or(directory),
+                unmocked.clone(),
+                project.clone(),
+            )
+        };
+        let durable = self
+            .options
+            .creates_objects(self.test)
+            .then(|| Durable::create(self.root, manifest()))
+            .transpose()?;
         let state = match &durable {
             Some(durable) => ScratchState::Directory(durable.directory.clone()),
             None => ScratchState::Memory(MemoryStore::new()?),
         };
-        let session = Session { project, ..Session::new(self.root, installation, unmocked, state) };
-        self.steps(&session, durable.as_ref(), recordings.as_ref(), report).await;
+        let session = Session {
+            project,
+            ..Session::new(self.root, installation, unmocked, state)
+        };
+        self.steps(&session, durable.as_ref(), recordings.as_ref(), report)
+            .await;
         if let Some(durable) = &durable
             && let Err(failure) = clean_up::run(&session, durable, false).await
         {
             self.has_leftovers.store(true, Ordering::Relaxed);
             report.fail(failure);
         }
-        if let Some(recordings) = recordings.filter(|_| self.options.record && report.outcome == Outcome::Passed) {
+        if let Some(recordings) =
+            recordings.filter(|_| self.options.record && report.outcome == Outcome::Passed)
+        {
             recordings.save(self.test.steps.len())?;
             report.recorded_in = Some(Path::new(self.path).with_file_name(recordings::DIRECTORY));
         }
         Ok(())
     }
 
-    async fn steps(&self, session: &Session, durable: Option<&Durable>, recordings: Option<&Recordings>, report: &mut TestReport) {
+    async fn steps(
+        &self,
+        session: &Session,
+        durable: Option<&Durable>,
+        recordings: Option<&Recordings>,
+        report: &mut TestReport,
+    ) {
         let (mut results, mut uncertain) = (Vec::new(), BTreeMap::new());
-        for (index, (step, written)) in self.test.steps.iter().zip(&self.written.steps).enumerate() {
+        for (index, (step, written)) in self.test.steps.iter().zip(&self.written.steps).enumerate()
+        {
             let (file, test, has_unique_names) = (self.file, self.written, self.test.unique_names);
-            let run = StepRun { file, test, step, earlier: &results, uncertain: &uncertain, has_unique_names, session, durable };
+            let run = StepRun {
+                file,
+                test,
+                step,
+                earlier: &results,
+                uncertain: &uncertain,
+                has_unique_names,
+                session,
+                durable,
+            };
             let mut attempt = Attempt::default();
             let result = self.step(&run, recordings, &mut attempt).await;
             uncertain.extend(attempt.take_uncertain());
-            report.plans.extend(attempt.plan.filter(|_| self.options.keeps_plans).map(|plan| (step.label(index), plan)));
+            report.plans.extend(
+                attempt
+                    .plan
+                    .filter(|_| self.options.keeps_plans)
+                    .map(|plan| (step.label(index), plan)),
+            );
             match result {
                 Ok(result) => results.push(result),
                 Err(failure) => {
                     let summary = format!("{}: {}", step.label(index), failure.summary);
-                    return report.fail(Failure { summary, location: locate(self.file.sources(), written.span), ..failure });
+                    return report.fail(Failure {
+                        summary,
+                        location: locate(self.file.sources(), written.span),
+                        ..failure
+                    });
                 }
             }
         }
         if let unused @ [_, ..] = &*session.mocks.unused_overrides() {
-            let failure = Failure::new("an override has no effect").with_errors(unused.iter().cloned().map(Error::of));
-            report.fail(Failure { location: locate(self.file.sources(), self.written.span), ..failure });
+            let failure = Failure::new("an override has no effect")
+                .with_errors(unused.iter().cloned().map(Error::of));
+            report.fail(Failure {
+                location: locate(self.file.sources(), self.written.span),
+                ..failure
+            });
         }
     }
 
@@ -97,7 +168,13 @@ impl TestRun<'_> {
         recordings: Option<&Recordings>,
         attempt: &mut Attempt,
     ) -> Result<pravo_specification::test::StepResult, Failure> {
-        let check_interrupt = || if self.options.interrupt.level() > 0 { Err(Failure::new("it was interrupted")) } else { Ok(()) };
+        let check_interrupt = || {
+            if self.options.interrupt.level() > 0 {
+                Err(Failure::new("it was interrupted"))
+            } else {
+                Ok(())
+            }
+        };
         check_interrupt()?;
         let access = match recordings {
             Some(recordings) => recordings.access(run.earlier.len())?,
@@ -106,6 +183,10 @@ impl TestRun<'_> {
         };
         let result = run.run(access, attempt).await;
         check_interrupt()?;
-        result.and_then(|result| recordings.map_or(Ok(()), |recordings| recordings.check(run.earlier.len())).map(|()| result))
+        result.and_then(|result| {
+            recordings
+                .map_or(Ok(()), |recordings| recordings.check(run.earlier.len()))
+                .map(|()| result)
+        })
     }
 }

@@ -30,27 +30,59 @@ impl Installation {
     /// The test's directory if that has a lock file, and the root otherwise.
     pub(crate) fn directory_of(root: &Loader, test: &Test) -> Result<PathBuf, Error> {
         let own = resolve(root, test.directory.as_deref())?;
-        Ok(if own.join(LOCK_FILE).exists() { own } else { root.directory().to_owned() })
+        Ok(if own.join(LOCK_FILE).exists() {
+            own
+        } else {
+            root.directory().to_owned()
+        })
     }
 
     pub(crate) fn load(root: &Loader, directory: &Path) -> Result<Self, Error> {
         root.check_lock_file()?;
         let loader = root.for_directory(directory);
-        Ok(Self { schemas: Arc::new(CachedSchemas::load(&loader)?), loader })
+        Ok(Self {
+            schemas: Arc::new(CachedSchemas::load(&loader)?),
+            loader,
+        })
     }
 
     /// The import paths of the providers that a test runs.
     pub(crate) fn unmocked(&self, test: &Test) -> Result<BTreeSet<String>, Error> {
         let locked: BTreeSet<String> = self.schemas.packages().map(str::to_owned).collect();
         let find = |name: &String| {
-            locked.get(name).or_else(|| locked.get(&format!("{PROVIDERS}{name}"))).cloned().ok_or_else(|| {
-                let names = some_of(locked.iter().map(|package| package.trim_start_matches(PROVIDERS)), 20);
-                let help = if locked.is_empty() { "run pravo init".to_owned() } else { format!("it has {names}") };
-                Error::of(Diagnostic::error("test.provider", format!("{name} is not in {LOCK_FILE}")).with_help(help))
-            })
+            locked
+                .get(name)
+                .or_else(|| locked.get(&format!("{PROVIDERS}{name}")))
+                .cloned()
+                .ok_or_else(|| {
+                    let names = some_of(
+                        locked
+                            .iter()
+                            .map(|package| package.trim_start_matches(PROVIDERS)),
+                        20,
+                    );
+                    let help = if locked.is_empty() {
+                        "run pravo init".to_owned()
+                    } else {
+                        format!("it has {names}")
+                    };
+                    Error::of(
+                        Diagnostic::error("test.provider", format!("{name} is not in {LOCK_FILE}"))
+                            .with_help(help),
+                    )
+                })
         };
-        let named = test.real.iter().chain(&test.mocked).map(find).collect::<Result<_, _>>()?;
-        Ok(if test.providers == ProviderKind::Mock { named } else { &locked - &named })
+        let named = test
+            .real
+            .iter()
+            .chain(&test.mocked)
+            .map(find)
+            .collect::<Result<_, _>>()?;
+        Ok(if test.providers == ProviderKind::Mock {
+            named
+        } else {
+            &locked - &named
+        })
     }
 }
 
@@ -64,37 +96,74 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    pub(crate) fn new(root: &Loader, installation: Installation, unmocked: BTreeSet<String>, state: ScratchState) -> Self {
-        Self { root: root.clone(), mocks: Arc::new(Mocks::new(installation.schemas.clone())), installation, unmocked, state, project: None }
+    pub(crate) fn new(
+        root: &Loader,
+        installation: Installation,
+        unmocked: BTreeSet<String>,
+        state: ScratchState,
+    ) -> Self {
+        Self {
+            root: root.clone(),
+            mocks: Arc::new(Mocks::new(installation.schemas.clone())),
+            installation,
+            unmocked,
+            state,
+            project: None,
+        }
     }
 
     /// Prepares the mocks, and returns the loader for one step or for the clean-up.
-    pub(crate) fn loader(&self, inputs: &Inputs, access: Access, is_clean_up: bool) -> Result<Loader, Error> {
+    pub(crate) fn loader(
+        &self,
+        inputs: &Inputs,
+        access: Access,
+        is_clean_up: bool,
+    ) -> Result<Loader, Error> {
         let source = resolve(&self.root, inputs.directory.as_deref())?;
-        self.mocks.set(Settings::decode(&from_json(&inputs.mock)).map_err(Error::of)?).map_err(Error::of)?;
-        let overlay = inputs.files.iter().map(|(name, text)| (source.join(name), text.as_str())).collect();
+        self.mocks
+            .set(Settings::decode(&from_json(&inputs.mock)).map_err(Error::of)?)
+            .map_err(Error::of)?;
+        let overlay = inputs
+            .files
+            .iter()
+            .map(|(name, text)| (source.join(name), text.as_str()))
+            .collect();
         let scratch = Scratch {
             state: self.state.clone(),
             source,
-            roots: inputs.roots.iter().map(|(name, values)| (name.clone(), from_json(values))).collect(),
+            roots: inputs
+                .roots
+                .iter()
+                .map(|(name, values)| (name.clone(), from_json(values)))
+                .collect(),
             mocks: self.mocks.clone(),
             unmocked: self.unmocked.clone(),
             access,
             project: self.project.clone(),
             is_clean_up,
         };
-        Ok(self.installation.loader.clone().with_parameters(self.parameters(inputs)).with_overlay(overlay).with_scratch(scratch))
+        Ok(self
+            .installation
+            .loader
+            .clone()
+            .with_parameters(self.parameters(inputs))
+            .with_overlay(overlay)
+            .with_scratch(scratch))
     }
 
-    /// Refuses inputs that would have no effect, or would cause an error that a step might mistake for the one it expects.
-    /// Call it after [`Self::loader`].
+    /// Refuses inputs that would have no effect, or would cause an error that a step might mistake
+    /// for the one it expects. Call it after [`Self::loader`].
     pub(crate) fn check_inputs(&self, inputs: &Inputs) -> Result<(), Error> {
         self.mocks.check_mocked(&self.unmocked).map_err(Error::of)?;
         let source = resolve(&self.root, inputs.directory.as_deref())?;
         for policy in &inputs.policies {
             let path = self.root.directory().join(policy);
             if !inputs.files.keys().any(|name| source.join(name) == path) {
-                let found = self.root.scope().check(&path).and_then(|()| path.metadata());
+                let found = self
+                    .root
+                    .scope()
+                    .check(&path)
+                    .and_then(|()| path.metadata());
                 found.map_err(|error| Error::file("find the policy", policy, &error))?;
             }
         }
@@ -103,22 +172,60 @@ impl Session {
 
     /// A file without a package clause is left out if another file has one.
     fn check_package_clauses(&self, inputs: &Inputs, source: &Path) -> Result<(), Error> {
-        let Some((name, _)) = inputs.files.iter().find(|(_, text)| clause(text).is_none()) else { return Ok(()) };
-        let entries = source.read_dir().map_err(|error| Error::file("read", source, &error))?.flatten();
-        let kept = entries.filter(|entry| !inputs.files.contains_key(&*entry.file_name().to_string_lossy())).map(|entry| entry.path());
-        let on_disk = kept.filter(|path| self.root.scope().check(path).is_ok() && is_package_file(path)).filter_map(|path| package_name(&path));
-        let Some(package) = inputs.files.values().filter_map(|text| clause(text)).chain(on_disk).min() else { return Ok(()) };
-        let error = Diagnostic::error("test.file", format!("files: {name:?} would be ignored, because it has no package clause"));
-        Err(Error::of(error.with_help(format!("start it with: package {package}"))))
+        let Some((name, _)) = inputs.files.iter().find(|(_, text)| clause(text).is_none()) else {
+            return Ok(());
+        };
+        let entries = source
+            .read_dir()
+            .map_err(|error| Error::file("read", source, &error))?
+            .flatten();
+        let kept = entries
+            .filter(|entry| {
+                !inputs
+                    .files
+                    .contains_key(&*entry.file_name().to_string_lossy())
+            })
+            .map(|entry| entry.path());
+        let on_disk = kept
+            .filter(|path| self.root.scope().check(path).is_ok() && is_package_file(path))
+            .filter_map(|path| package_name(&path));
+        let Some(package) = inputs
+            .files
+            .values()
+            .filter_map(|text| clause(text))
+            .chain(on_disk)
+            .min()
+        else {
+            return Ok(());
+        };
+        let error = Diagnostic::error(
+            "test.file",
+            format!("files: {name:?} would be ignored, because it has no package clause"),
+        );
+        Err(Error::of(
+            error.with_help(format!("start it with: package {package}")),
+        ))
     }
 
     fn parameters(&self, inputs: &Inputs) -> Parameters {
         let mut parameters = self.root.parameters().clone();
-        let tag = |(name, value): (&String, &Json)| format!("{name}={}", value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+        let tag = |(name, value): (&String, &Json)| {
+            format!(
+                "{name}={}",
+                value
+                    .as_str()
+                    .map_or_else(|| value.to_string(), str::to_owned)
+            )
+        };
         parameters.tags.extend(inputs.tags.iter().map(tag));
         if !inputs.variables.is_empty() {
             let text = format!("{:#}", Json::Object(inputs.variables.clone()));
-            parameters.variables.push(VariableOption::File(VariableFile::with_text("variables.json".into(), text)));
+            parameters
+                .variables
+                .push(VariableOption::File(VariableFile::with_text(
+                    "variables.json".into(),
+                    text,
+                )));
         }
         parameters
     }
@@ -126,14 +233,23 @@ impl Session {
 
 /// A directory that a test names. For a pull request, it must be in the checkout.
 fn resolve(root: &Loader, directory: Option<&Path>) -> Result<PathBuf, Error> {
-    let Some(directory) = directory else { return Ok(root.directory().to_owned()) };
+    let Some(directory) = directory else {
+        return Ok(root.directory().to_owned());
+    };
     let path = root.directory().join(directory);
-    root.scope().check(&path).and_then(|()| path.canonicalize()).map_err(|error| Error::file("find the directory", directory, &error))
+    root.scope()
+        .check(&path)
+        .and_then(|()| path.canonicalize())
+        .map_err(|error| Error::file("find the directory", directory, &error))
 }
 
 /// The name in the package clause of a CUE file. `package _` is the same as none.
 fn clause(text: &str) -> Option<String> {
     let mut sources = SourceMap::new();
     let id = sources.add(Path::new("file.cue"), text.to_owned());
-    syntax::parse_file(&sources, id, &syntax::Options::default()).file.package().map(|package| package.name.clone()).filter(|name| name != "_")
+    syntax::parse_file(&sources, id, &syntax::Options::default())
+        .file
+        .package()
+        .map(|package| package.name.clone())
+        .filter(|name| name != "_")
 }

@@ -76,63 +76,126 @@ impl Suite {
     /// Reads the test files. One that has errors counts as a failed test.
     pub fn load(root: &Loader, options: Options) -> Result<Self, Error> {
         let pattern = Regex::new(options.pattern.as_deref().unwrap_or_default());
-        let pattern = pattern.map_err(|error| Error::message("test.filter", format!("--run is not a regular expression: {error}")))?;
+        let pattern = pattern.map_err(|error| {
+            Error::message(
+                "test.filter",
+                format!("--run is not a regular expression: {error}"),
+            )
+        })?;
         let mut entries = Vec::new();
         for path in selected_files(root, &options.files)? {
             let tests = match read(root, &path, &pattern) {
                 Ok(tests) => tests.into_iter().map(Ok).collect(),
                 Err(error) => vec![Err(error)],
             };
-            entries.extend(tests.into_iter().map(|test| Entry { path: path.display().to_string(), test }));
+            entries.extend(tests.into_iter().map(|test| Entry {
+                path: path.display().to_string(),
+                test,
+            }));
         }
         if entries.is_empty() {
-            return Err(Error::message("test.filter", format!("no test has a name that matches {:?}", pattern.as_str())));
+            return Err(Error::message(
+                "test.filter",
+                format!("no test has a name that matches {:?}", pattern.as_str()),
+            ));
         }
-        Ok(Self { root: root.clone(), options, entries, installations: Mutex::default(), has_leftovers: AtomicBool::new(false) })
+        Ok(Self {
+            root: root.clone(),
+            options,
+            entries,
+            installations: Mutex::default(),
+            has_leftovers: AtomicBool::new(false),
+        })
     }
 
-    /// A warning for each test file that is too far below `tests` to be run. A directory with a specification is a root with its own tests.
+    /// A warning for each test file that is too far below `tests` to be run. A directory with a
+    /// specification is a root with its own tests.
     pub fn misplaced_files(&self) -> Vec<Diagnostic> {
         let (root, mut misplaced) = (self.root.directory(), BTreeSet::new());
-        let entries = |directory: &Path| Vec::from_iter(root.join(directory).read_dir().into_iter().flatten().flatten());
+        let entries = |directory: &Path| {
+            Vec::from_iter(
+                root.join(directory)
+                    .read_dir()
+                    .into_iter()
+                    .flatten()
+                    .flatten(),
+            )
+        };
         let mut open = vec![PathBuf::from(DIRECTORY)];
         while let Some(directory) = open.pop() {
             let (entries, is_top) = (entries(&directory), directory == Path::new(DIRECTORY));
-            let is_source = |path: PathBuf| has_package_file_name(&path) || path.extension().is_some_and(|extension| extension == "tf");
+            let is_source = |path: PathBuf| {
+                has_package_file_name(&path)
+                    || path.extension().is_some_and(|extension| extension == "tf")
+            };
             if !is_top && entries.iter().any(|entry| is_source(entry.path())) {
                 continue;
             }
             for entry in entries {
                 let name = entry.file_name();
-                if entry.file_type().is_ok_and(|kind| kind.is_dir()) && !name.to_string_lossy().starts_with(['.', '_']) {
+                if entry.file_type().is_ok_and(|kind| kind.is_dir())
+                    && !name.to_string_lossy().starts_with(['.', '_'])
+                {
                     open.push(directory.join(name));
                 } else if !is_top && is_test(&name.to_string_lossy()) {
                     misplaced.insert(directory.join(name));
                 }
             }
         }
-        let warning = |path: PathBuf| Diagnostic::warning("test.misplaced", format!("{} is not run", path.display()));
-        misplaced.into_iter().map(|path| warning(path).with_help(format!("move it to {DIRECTORY}/"))).collect()
+        let warning = |path: PathBuf| {
+            Diagnostic::warning("test.misplaced", format!("{} is not run", path.display()))
+        };
+        misplaced
+            .into_iter()
+            .map(|path| warning(path).with_help(format!("move it to {DIRECTORY}/")))
+            .collect()
     }
 
-    /// Runs the tests, and reports them in order, with those that create real objects last. This blocks, and needs Tokio's multi-threaded runtime.
+    /// Runs the tests, and reports them in order, with those that create real objects last. This
+    /// blocks, and needs Tokio's multi-threaded runtime.
     pub fn run(&self, mut report: impl FnMut(TestReport)) {
-        let creates_objects = |entry: &&Entry| entry.test.as_ref().is_ok_and(|selected| self.options.creates_objects(&selected.test));
-        let (real, others): (Vec<&Entry>, Vec<&Entry>) = self.entries.iter().partition(creates_objects);
+        let creates_objects = |entry: &&Entry| {
+            entry
+                .test
+                .as_ref()
+                .is_ok_and(|selected| self.options.creates_objects(&selected.test))
+        };
+        let (real, others): (Vec<&Entry>, Vec<&Entry>) =
+            self.entries.iter().partition(creates_objects);
         let threads = self.options.parallelism;
-        self.run_all(&others, threads.or_else(|| thread::available_parallelism().ok()), &mut report);
+        self.run_all(
+            &others,
+            threads.or_else(|| thread::available_parallelism().ok()),
+            &mut report,
+        );
         self.run_all(&real, threads, &mut report);
     }
 
-    fn run_all(&self, entries: &[&Entry], threads: Option<NonZeroUsize>, report: &mut impl FnMut(TestReport)) {
-        let (next, runtime, (sender, receiver)) = (&AtomicUsize::new(0), &Handle::current(), mpsc::channel());
+    fn run_all(
+        &self,
+        entries: &[&Entry],
+        threads: Option<NonZeroUsize>,
+        report: &mut impl FnMut(TestReport),
+    ) {
+        let (next, runtime, (sender, receiver)) =
+            (&AtomicUsize::new(0), &Handle::current(), mpsc::channel());
         let work = move |sender: mpsc::Sender<_>| {
-            let claimed = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).map_while(|index| Some((index, entries.get(index)?)));
-            claimed.for_each(|(index, entry)| _ = sender.send((index, runtime.block_on(self.run_one(entry)))));
+            let claimed = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed))
+                .map_while(|index| Some((index, entries.get(index)?)));
+            claimed.for_each(|(index, entry)| {
+                _ = sender.send((index, runtime.block_on(self.run_one(entry))))
+            });
         };
         thread::scope(|scope| {
-            let spawn = |sender| thread::Builder::new().stack_size(STACK).spawn_scoped(scope, move || work(sender)).ok();
-            let started = (0..threads.map_or(1, NonZeroUsize::get).min(entries.len())).filter_map(|_| spawn(sender.clone())).count();
+            let spawn = |sender| {
+                thread::Builder::new()
+                    .stack_size(STACK)
+                    .spawn_scoped(scope, move || work(sender))
+                    .ok()
+            };
+            let started = (0..threads.map_or(1, NonZeroUsize::get).min(entries.len()))
+                .filter_map(|_| spawn(sender.clone()))
+                .count();
             if started == 0 {
                 work(sender)
             } else {
@@ -150,7 +213,9 @@ impl Suite {
     }
 
     async fn run_one(&self, Entry { path, test }: &Entry) -> TestReport {
-        let found = test.as_ref().map(|Selected { file, index, test }| (file, file.tests.get(*index), test));
+        let found = test
+            .as_ref()
+            .map(|Selected { file, index, test }| (file, file.tests.get(*index), test));
         let Ok((file, Some(written), test)) = found else {
             let mut report = TestReport::new(path, "", Outcome::Failed);
             report.fail(Failure::new("the file has errors").with_errors(found.err().cloned()));
@@ -159,8 +224,19 @@ impl Suite {
         match self.reason_to_skip(test) {
             Some(reason) => TestReport::new(path, &written.name, Outcome::Skipped(reason)),
             None => {
-                let (root, options, has_leftovers) = (&self.root, &self.options, &self.has_leftovers);
-                TestRun { root, options, path, file, written, test, has_leftovers }.run(self.installation(test)).await
+                let (root, options, has_leftovers) =
+                    (&self.root, &self.options, &self.has_leftovers);
+                TestRun {
+                    root,
+                    options,
+                    path,
+                    file,
+                    written,
+                    test,
+                    has_leftovers,
+                }
+                .run(self.installation(test))
+                .await
             }
         }
     }
@@ -168,17 +244,30 @@ impl Suite {
     fn reason_to_skip(&self, test: &Test) -> Option<&'static str> {
         match test.providers {
             _ if self.options.interrupt.level() > 0 => Some("interrupted"),
-            kind if !self.root.is_reviewed() && (kind != ProviderKind::Mock || !test.real.is_empty()) => Some("a pull request may run only mocks"),
+            kind if !self.root.is_reviewed()
+                && (kind != ProviderKind::Mock || !test.real.is_empty()) =>
+            {
+                Some("a pull request may run only mocks")
+            }
             ProviderKind::Real if !self.options.real => Some("needs --real"),
-            _ if self.options.creates_objects(test) && self.has_leftovers.load(Ordering::Relaxed) => Some("an earlier clean-up has failed"),
+            _ if self.options.creates_objects(test)
+                && self.has_leftovers.load(Ordering::Relaxed) =>
+            {
+                Some("an earlier clean-up has failed")
+            }
             _ => None,
         }
     }
 
     fn installation(&self, test: &Test) -> Result<Installation, Error> {
-        let mut installations = self.installations.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut installations = self
+            .installations
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
         let entry = installations.entry(Installation::directory_of(&self.root, test)?);
-        entry.or_insert_with_key(|directory| Installation::load(&self.root, directory)).clone()
+        entry
+            .or_insert_with_key(|directory| Installation::load(&self.root, directory))
+            .clone()
     }
 }
 
@@ -189,31 +278,77 @@ fn is_test(name: &str) -> bool {
 /// The test files relative to the root, sorted. If any are named, only those.
 fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>, Error> {
     let mut all = BTreeSet::new();
-    for directory in ["", DIRECTORY].map(Path::new).into_iter().filter(|directory| root.directory().join(directory).is_dir()) {
+    for directory in ["", DIRECTORY]
+        .map(Path::new)
+        .into_iter()
+        .filter(|directory| root.directory().join(directory).is_dir())
+    {
         let names = root
             .directory()
             .join(directory)
             .read_dir()
-            .and_then(|entries| entries.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>());
-        let names = names.map_err(|error| Error::file("read", &root.directory().join(directory), &error))?;
-        all.extend(names.into_iter().filter(|name| is_test(&name.to_string_lossy())).map(|name| directory.join(name)));
+            .and_then(|entries| {
+                entries
+                    .map(|entry| Ok(entry?.file_name()))
+                    .collect::<io::Result<Vec<_>>>()
+            });
+        let names = names
+            .map_err(|error| Error::file("read", &root.directory().join(directory), &error))?;
+        all.extend(
+            names
+                .into_iter()
+                .filter(|name| is_test(&name.to_string_lossy()))
+                .map(|name| directory.join(name)),
+        );
     }
-    let help = format!("tests are in files named *{SUFFIX}, in the root's directory or in {DIRECTORY}/");
-    let missing = |summary: String| Error::of(Diagnostic::error("test.filter", summary).with_help(&help));
+    let help =
+        format!("tests are in files named *{SUFFIX}, in the root's directory or in {DIRECTORY}/");
+    let missing =
+        |summary: String| Error::of(Diagnostic::error("test.filter", summary).with_help(&help));
     if all.is_empty() {
-        return Err(missing(format!("there are no tests in {}", root.directory().display())));
+        return Err(missing(format!(
+            "there are no tests in {}",
+            root.directory().display()
+        )));
     }
     let real = |path: &Path| root.directory().join(path).canonicalize().ok();
     let find = |name: &PathBuf| {
-        let found = real(name).and_then(|wanted| all.iter().find(|path| real(path).as_ref() == Some(&wanted)));
-        found.cloned().ok_or_else(|| missing(format!("{} is not a test file of this root", name.display())))
+        let found = real(name)
+            .and_then(|wanted| all.iter().find(|path| real(path).as_ref() == Some(&wanted)));
+        found.cloned().ok_or_else(|| {
+            missing(format!(
+                "{} is not a test file of this root",
+                name.display()
+            ))
+        })
     };
-    if named.is_empty() { Ok(all.clone()) } else { named.iter().map(find).collect() }
+    if named.is_empty() {
+        Ok(all.clone())
+    } else {
+        named.iter().map(find).collect()
+    }
 }
 
 fn read(root: &Loader, path: &Path, pattern: &Regex) -> Result<Vec<Selected>, Error> {
-    let reader = Reader::within(root.directory(), Tags::default(), root.scope())?.with_store(root.modules());
-    let file = Arc::new(TestFile::load(reader, &root.directory().join(path), root.parameters().options().limits)?);
-    let matching = file.tests.iter().enumerate().filter(|(_, written)| pattern.is_match(&written.name));
-    matching.map(|(index, written)| Ok(Selected { file: file.clone(), index, test: Test::of(&file, written)? })).collect()
+    let reader =
+        Reader::within(root.directory(), Tags::default(), root.scope())?.with_store(root.modules());
+    let file = Arc::new(TestFile::load(
+        reader,
+        &root.directory().join(path),
+        root.parameters().options().limits,
+    )?);
+    let matching = file
+        .tests
+        .iter()
+        .enumerate()
+        .filter(|(_, written)| pattern.is_match(&written.name));
+    matching
+        .map(|(index, written)| {
+            Ok(Selected {
+                file: file.clone(),
+                index,
+                test: Test::of(&file, written)?,
+            })
+        })
+        .collect()
 }

@@ -1,4 +1,5 @@
-//! Refuses plans that would put an existing object into a test's state, because the clean-up would destroy it.
+//! Refuses plans that would put an existing object into a test's state, because the clean-up would
+//! destroy it.
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::{Action, ResourceChange};
@@ -9,7 +10,8 @@ use crate::session::Session;
 
 /// Attributes with which Terraform's providers let a create replace an object that exists.
 const OVERWRITING: [&str; 3] = ["allow_overwrite", "overwrite", "overwrite_on_create"];
-/// A part of the names of types whose create adopts an object that comes with the account, or changes one of its defaults.
+/// A part of the names of types whose create adopts an object that comes with the account, or
+/// changes one of its defaults.
 const ADOPTING: &str = "_default_";
 /// Types whose create changes a part of an object that exists.
 const PATCHING: [&str; 6] = [
@@ -23,32 +25,82 @@ const PATCHING: [&str; 6] = [
 /// Types whose create overwrites a file.
 const FILES: [&str; 2] = ["local_file", "local_sensitive_file"];
 
-pub(crate) fn refuse(session: &Session, workspace: &Workspace, plan: &CheckedPlan, has_unique_names: bool) -> Result<(), Error> {
-    let real = plan.document().changes.iter().filter(|change| session.unmocked.contains(&change.provider));
-    let mut errors: Vec<Diagnostic> =
-        real.clone().filter_map(|change| Some(refusal(&change.address, &takeover(session, workspace, change)?))).collect();
+pub(crate) fn refuse(
+    session: &Session,
+    workspace: &Workspace,
+    plan: &CheckedPlan,
+    has_unique_names: bool,
+) -> Result<(), Error> {
+    let real = plan
+        .document()
+        .changes
+        .iter()
+        .filter(|change| session.unmocked.contains(&change.provider));
+    let mut errors: Vec<Diagnostic> = real
+        .clone()
+        .filter_map(|change| {
+            Some(refusal(
+                &change.address,
+                &takeover(session, workspace, change)?,
+            ))
+        })
+        .collect();
     if !has_unique_names {
-        errors.extend(possible_collision(workspace, real.filter(|change| creates(change)).collect()));
+        errors.extend(possible_collision(
+            workspace,
+            real.filter(|change| creates(change)).collect(),
+        ));
     }
     // These are planned only after the first round has changed something.
     if !plan.held_back().is_empty() {
         pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
             let is_imported = body.meta.import.is_some() || body.meta.import_identity.is_some();
-            errors.extend((is_imported && plan.held_back().contains(&body.address)).then(|| refusal(&body.address, "it is imported")));
+            errors.extend(
+                (is_imported && plan.held_back().contains(&body.address))
+                    .then(|| refusal(&body.address, "it is imported")),
+            );
         })?;
     }
-    if errors.is_empty() { Ok(()) } else { Err(Error::new(errors, plan.sources().clone())) }
+    if errors.is_empty() {
+        Ok(())
+    } else {
+        Err(Error::new(errors, plan.sources().clone()))
+    }
 }
 
-/// Many services answer a create with the existing object of that name, and the provider does not say so.
+/// Many services answer a create with the existing object of that name, and the provider does not
+/// say so.
 fn possible_collision(workspace: &Workspace, created: Vec<&ResourceChange>) -> Option<Diagnostic> {
-    let has_unknown_name = |change: &&&ResourceChange| FILES.contains(&change.type_name.as_str()) && change.after.attribute("filename").is_unknown();
-    let (change, why, advice) = match (workspace.deployed_state(), created.iter().find(has_unknown_name)) {
-        (Some(state), _) => (created.first()?, format!("the same stage is deployed, with the state {state}"), "give the test a stage of its own"),
-        (None, change) => (change?, "the name of its file is not known in the plan".to_owned(), "use a name that is known"),
+    let has_unknown_name = |change: &&&ResourceChange| {
+        FILES.contains(&change.type_name.as_str())
+            && change.after.attribute("filename").is_unknown()
     };
-    let error = Diagnostic::error("test.takeover", format!("{} might take over an object that the test has not created: {why}", change.address));
-    let help = format!("a test destroys everything in its state; {advice}, or set unique_names: true if no existing object can have the same name");
+    let (change, why, advice) = match (
+        workspace.deployed_state(),
+        created.iter().find(has_unknown_name),
+    ) {
+        (Some(state), _) => (
+            created.first()?,
+            format!("the same stage is deployed, with the state {state}"),
+            "give the test a stage of its own",
+        ),
+        (None, change) => (
+            change?,
+            "the name of its file is not known in the plan".to_owned(),
+            "use a name that is known",
+        ),
+    };
+    let error = Diagnostic::error(
+        "test.takeover",
+        format!(
+            "{} might take over an object that the test has not created: {why}",
+            change.address
+        ),
+    );
+    let help = format!(
+        "a test destroys everything in its state; {advice}, or set unique_names: true if no \
+         existing object can have the same name"
+    );
     Some(error.with_path(change.address.as_str()).with_help(help))
 }
 
@@ -57,9 +109,15 @@ fn creates(change: &ResourceChange) -> bool {
 }
 
 fn refusal(address: &Address, why: &str) -> Diagnostic {
-    Diagnostic::error("test.takeover", format!("{address} would take over an object that the test has not created: {why}"))
-        .with_path(address.as_str())
-        .with_help("a test destroys everything in its state; use a tag or a fixture to give it an object of its own, or use mocks")
+    Diagnostic::error(
+        "test.takeover",
+        format!("{address} would take over an object that the test has not created: {why}"),
+    )
+    .with_path(address.as_str())
+    .with_help(
+        "a test destroys everything in its state; use a tag or a fixture to give it an object of \
+         its own, or use mocks",
+    )
 }
 
 fn takeover(session: &Session, workspace: &Workspace, change: &ResourceChange) -> Option<String> {
@@ -71,15 +129,37 @@ fn takeover(session: &Session, workspace: &Workspace, change: &ResourceChange) -
     }
     let may_be_set = |name: &str| matches!(change.after.attribute(name), Value::Bool(true));
     let schema = workspace.providers().schema(&change.provider).ok();
-    let preexisting = schema.as_ref().and_then(|schema| schema.features(&change.type_name)?.preexisting.as_ref());
-    let file = change.after.attribute("filename").as_str().filter(|name| change.before.attribute("filename").as_str() != Some(name));
-    let exists = |name: &str| session.installation.loader.directory().join(name).symlink_metadata().is_ok();
-    if preexisting.is_some_and(|name| may_be_set(name)) || FILES.contains(&change.type_name.as_str()) && file.is_some_and(exists) {
+    let preexisting = schema
+        .as_ref()
+        .and_then(|schema| schema.features(&change.type_name)?.preexisting.as_ref());
+    let file = change
+        .after
+        .attribute("filename")
+        .as_str()
+        .filter(|name| change.before.attribute("filename").as_str() != Some(name));
+    let exists = |name: &str| {
+        session
+            .installation
+            .loader
+            .directory()
+            .join(name)
+            .symlink_metadata()
+            .is_ok()
+    };
+    if preexisting.is_some_and(|name| may_be_set(name))
+        || FILES.contains(&change.type_name.as_str()) && file.is_some_and(exists)
+    {
         Some("it already exists".to_owned())
     } else if needs_existing_object(&change.type_name) {
-        Some(format!("{} adopts or changes one that exists", change.type_name))
+        Some(format!(
+            "{} adopts or changes one that exists",
+            change.type_name
+        ))
     } else {
-        OVERWRITING.into_iter().find(|name| may_be_set(name)).map(|name| format!("{name} is set"))
+        OVERWRITING
+            .into_iter()
+            .find(|name| may_be_set(name))
+            .map(|name| format!("{name} is set"))
     }
 }
 
@@ -93,10 +173,19 @@ mod tests {
 
     #[test]
     fn types_that_adopt_or_patch_are_recognised() {
-        for name in ["aws_default_vpc", "aws_ebs_default_kms_key", "kubernetes_default_service_account_v1", "kubernetes_config_map_v1_data"] {
+        for name in [
+            "aws_default_vpc",
+            "aws_ebs_default_kms_key",
+            "kubernetes_default_service_account_v1",
+            "kubernetes_config_map_v1_data",
+        ] {
             assert!(needs_existing_object(name), "{name}");
         }
-        for name in ["github_branch_default", "kubernetes_config_map_v1", "aws_vpc"] {
+        for name in [
+            "github_branch_default",
+            "kubernetes_config_map_v1",
+            "aws_vpc",
+        ] {
             assert!(!needs_existing_object(name), "{name}");
         }
     }

@@ -14,16 +14,33 @@ type Failure = Box<dyn std::error::Error>;
 
 #[tokio::main]
 async fn main() -> Result<(), Failure> {
-    let path = std::env::args_os().nth(1).map(PathBuf::from).ok_or("which component?")?;
+    let path = std::env::args_os()
+        .nth(1)
+        .map(PathBuf::from)
+        .ok_or("which component?")?;
     let bytes = std::fs::read(&path)?;
-    let hash: String = Sha256::digest(&bytes).iter().map(|byte| format!("{byte:02x}")).collect();
+    let hash: String = Sha256::digest(&bytes)
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect();
     println!("{} bytes", bytes.len());
     let (inspection, time) = timed(|| inspect(&bytes, &Limits::default()));
     let inspection = inspection?;
-    println!("inspect                {time:?}: {} {}, needs {}", inspection.manifest.name, inspection.manifest.version, inspection.manifest.needs);
+    println!(
+        "inspect                {time:?}: {} {}, needs {}",
+        inspection.manifest.name, inspection.manifest.version, inspection.manifest.needs
+    );
     let cache = tempfile::tempdir()?;
-    for what in ["compile and keep      ", "load from the cache   ", "load from the cache   "] {
-        let options = HostOptions { cache_directory: Some(cache.path().to_owned()), limits: Limits::default(), root_directory: PathBuf::from(".") };
+    for what in [
+        "compile and keep      ",
+        "load from the cache   ",
+        "load from the cache   ",
+    ] {
+        let options = HostOptions {
+            cache_directory: Some(cache.path().to_owned()),
+            limits: Limits::default(),
+            root_directory: PathBuf::from("."),
+        };
         let (loaded, time) = timed(|| WasmHost::new(options).load(&bytes, &hash));
         println!("{what} {time:?}");
         let loaded = loaded?;
@@ -31,9 +48,19 @@ async fn main() -> Result<(), Failure> {
         let start = Instant::now();
         let provider = loaded.provider("measured", grants);
         let schema = provider.schema().await?;
-        println!("instantiate, schema    {:?}: {} resource types", start.elapsed(), schema.resources.len());
+        println!(
+            "instantiate, schema    {:?}: {} resource types",
+            start.elapsed(),
+            schema.resources.len()
+        );
         // The configuration in which nothing is set.
-        let config = Value::object(schema.provider.attributes.keys().map(|name| (name.clone(), Value::Null)));
+        let config = Value::object(
+            schema
+                .provider
+                .attributes
+                .keys()
+                .map(|name| (name.clone(), Value::Null)),
+        );
         let mut times = Vec::new();
         for _ in 0..200 {
             let start = Instant::now();
@@ -54,7 +81,10 @@ async fn main() -> Result<(), Failure> {
             fresh.push(start.elapsed());
         }
         fresh.sort_unstable();
-        println!("instantiate and call   {:?} in the median", fresh.get(50).copied().unwrap_or_default());
+        println!(
+            "instantiate and call   {:?} in the median",
+            fresh.get(50).copied().unwrap_or_default()
+        );
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! The generated bindings of the world `pravo:provider@0.2.2`.
 //!
-//! This world includes the earlier ones and only adds imports, so the same bindings and the same enforcement serve all of them.
+//! This world includes the earlier ones and only adds imports, so the same bindings and the same
+//! enforcement serve all of them.
 #![allow(missing_docs, clippy::all, clippy::pedantic)]
 
 wasmtime::component::bindgen!({

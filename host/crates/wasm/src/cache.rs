@@ -1,15 +1,20 @@
 //! Compiled components on disk.
 //!
-//! A compiled component is native code, so anyone who can write to the cache can run code as the user. These rules prevent that:
+//! A compiled component is native code, so anyone who can write to the cache can run code as the
+//! user. These rules prevent that:
 //!
-//! - The cache is in the user's cache directory, never in the project, so that a checkout cannot supply code.
+//! - The cache is in the user's cache directory, never in the project, so that a checkout cannot
+//!   supply code.
 //! - The cache is used only if its directory belongs to the user and nobody else has access to it.
-//! - Each entry has a keyed hash of its name and contents, and the key is in the same private directory. An entry that was copied from
-//!   elsewhere, truncated or modified is a cache miss.
-//! - Entries are replaced by renaming and never written in place, so that a mapped entry cannot change while it is in use.
-//! - An entry's name is a hash of the component and of everything that affects the compatibility of wasmtime's code.
+//! - Each entry has a keyed hash of its name and contents, and the key is in the same private
+//!   directory. An entry that was copied from elsewhere, truncated or modified is a cache miss.
+//! - Entries are replaced by renaming and never written in place, so that a mapped entry cannot
+//!   change while it is in use.
+//! - An entry's name is a hash of the component and of everything that affects the compatibility of
+//!   wasmtime's code.
 //!
-//! There is deliberately no way to load compiled code that this cache did not write, unless it is part of the binary.
+//! There is deliberately no way to load compiled code that this cache did not write, unless it is
+//! part of the binary.
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::hash::{Hash, Hasher};
@@ -24,15 +29,24 @@ use wasmtime::component::Component;
 /// The number of entries that are kept. Beyond it, the least recently used ones are removed.
 const MAX_ENTRIES: usize = 64;
 
-/// pravo's cache directory: `PRAVO_CACHE_DIR`, or else `pravo` in `XDG_CACHE_HOME`, or else `.cache/pravo` in `HOME`. Returns `None` if
-/// none of them is set.
+/// pravo's cache directory: `PRAVO_CACHE_DIR`, or else `pravo` in `XDG_CACHE_HOME`, or else
+/// `.cache/pravo` in `HOME`. Returns `None` if none of them is set.
 #[doc(hidden)]
 pub fn cache_directory_in(environment: &Environment) -> Option<PathBuf> {
     let variable = |name| environment.path(name).map(Path::to_owned);
-    // Relative values of the last two are ignored, because they would put native code wherever the command happens to run.
+    // Relative values of the last two are ignored, because they would put native code wherever the
+    // command happens to run.
     variable("PRAVO_CACHE_DIR")
-        .or_else(|| variable("XDG_CACHE_HOME").filter(|path| path.is_absolute()).map(|path| path.join("pravo")))
-        .or_else(|| variable("HOME").filter(|path| path.is_absolute()).map(|path| path.join(".cache/pravo")))
+        .or_else(|| {
+            variable("XDG_CACHE_HOME")
+                .filter(|path| path.is_absolute())
+                .map(|path| path.join("pravo"))
+        })
+        .or_else(|| {
+            variable("HOME")
+                .filter(|path| path.is_absolute())
+                .map(|path| path.join(".cache/pravo"))
+        })
 }
 
 /// The cache of compiled components.
@@ -92,8 +106,12 @@ impl Cache {
     pub(crate) fn store(&self, name: &str, compiled: &[u8]) -> io::Result<()> {
         let mut hasher = self.hasher(name);
         hasher.update(compiled);
-        // The hash is written first. An entry without its hash would be a miss forever, but a hash without its entry is a miss only once.
-        self.replace(&self.entry(name, "mac"), hasher.finalize().to_hex().as_bytes())?;
+        // The hash is written first. An entry without its hash would be a miss forever, but a hash
+        // without its entry is a miss only once.
+        self.replace(
+            &self.entry(name, "mac"),
+            hasher.finalize().to_hex().as_bytes(),
+        )?;
         self.replace(&self.entry(name, "cwasm"), compiled)?;
         self.evict();
         Ok(())
@@ -115,13 +133,17 @@ impl Cache {
             return Ok(false);
         }
         let mut expected = String::new();
-        File::open(self.entry(name, "mac"))?.take(64).read_to_string(&mut expected)?;
+        File::open(self.entry(name, "mac"))?
+            .take(64)
+            .read_to_string(&mut expected)?;
         let mut hasher = self.hasher(name);
         hasher.update_reader(&file)?;
         // Hashes are compared in constant time.
-        let intact = blake3::Hash::from_hex(&expected).is_ok_and(|expected| expected == hasher.finalize());
+        let intact =
+            blake3::Hash::from_hex(&expected).is_ok_and(|expected| expected == hasher.finalize());
         if intact {
-            // This protects the entry from eviction. If it fails, the only cost is a later recompilation.
+            // This protects the entry from eviction. If it fails, the only cost is a later
+            // recompilation.
             drop(file.set_modified(SystemTime::now()));
         }
         Ok(intact)
@@ -135,9 +157,12 @@ impl Cache {
         Ok(())
     }
 
-    /// Removes the least recently used entries. Failures are ignored, because the next call tries again.
+    /// Removes the least recently used entries. Failures are ignored, because the next call tries
+    /// again.
     fn evict(&self) {
-        let Ok(entries) = fs::read_dir(&self.directory) else { return };
+        let Ok(entries) = fs::read_dir(&self.directory) else {
+            return;
+        };
         let mut found: Vec<(SystemTime, PathBuf)> = entries
             .filter_map(|entry| {
                 let path = entry.ok()?.path();
@@ -156,11 +181,13 @@ impl Cache {
 /// Maps a compiled component.
 #[allow(unsafe_code)]
 fn load_compiled(engine: &Engine, path: &Path) -> wasmtime::Result<Component> {
-    // SAFETY: the file must hold the output of this wasmtime's `Component::serialize`, and must not change while it is mapped. Its keyed
-    // hash has just been compared with the one that a holder of the key wrote along with it. The key, the hash and the entry are in a
-    // directory that belongs to the user and that nobody else can enter, which was checked when the cache was opened. So only the user can
-    // have created them or can change them. This program replaces entries by renaming, and never writes to an existing one. wasmtime itself
-    // checks that the code matches this engine, and rejects other versions and settings.
+    // SAFETY: the file must hold the output of this wasmtime's `Component::serialize`, and must not
+    // change while it is mapped. Its keyed hash has just been compared with the one that a holder
+    // of the key wrote along with it. The key, the hash and the entry are in a directory that
+    // belongs to the user and that nobody else can enter, which was checked when the cache was
+    // opened. So only the user can have created them or can change them. This program replaces
+    // entries by renaming, and never writes to an existing one. wasmtime itself checks that the
+    // code matches this engine, and rejects other versions and settings.
     unsafe { Component::deserialize_file(engine, path) }
 }
 
@@ -173,7 +200,12 @@ impl Hasher for NameHasher {
 
     fn finish(&self) -> u64 {
         // This is never called, because the name is the whole hash.
-        self.0.finalize().as_bytes().iter().take(8).fold(0, |sum, byte| (sum << 8) | u64::from(*byte))
+        self.0
+            .finalize()
+            .as_bytes()
+            .iter()
+            .take(8)
+            .fold(0, |sum, byte| (sum << 8) | u64::from(*byte))
     }
 }
 
@@ -186,16 +218,25 @@ fn private_directory(directory: &Path) -> io::Result<()> {
     builder.create(directory)?;
     let metadata = fs::symlink_metadata(directory)?;
     if !metadata.is_dir() {
-        return Err(io::Error::other(format!("{} is not a directory", directory.display())));
+        return Err(io::Error::other(format!(
+            "{} is not a directory",
+            directory.display()
+        )));
     }
     #[cfg(unix)]
     {
         use std::os::unix::fs::MetadataExt;
         if metadata.uid() != rustix::process::geteuid().as_raw() {
-            return Err(io::Error::other(format!("{} belongs to another user", directory.display())));
+            return Err(io::Error::other(format!(
+                "{} belongs to another user",
+                directory.display()
+            )));
         }
         if metadata.mode() & 0o077 != 0 {
-            return Err(io::Error::other(format!("{} is accessible to other users: chmod 700 it, or remove it", directory.display())));
+            return Err(io::Error::other(format!(
+                "{} is accessible to other users: chmod 700 it, or remove it",
+                directory.display()
+            )));
         }
     }
     Ok(())
@@ -204,7 +245,9 @@ fn private_directory(directory: &Path) -> io::Result<()> {
 #[cfg(unix)]
 fn is_private_file(metadata: &fs::Metadata) -> bool {
     use std::os::unix::fs::MetadataExt;
-    metadata.is_file() && metadata.uid() == rustix::process::geteuid().as_raw() && metadata.mode() & 0o022 == 0
+    metadata.is_file()
+        && metadata.uid() == rustix::process::geteuid().as_raw()
+        && metadata.mode() & 0o022 == 0
 }
 
 #[cfg(not(unix))]
@@ -240,7 +283,10 @@ fn read_key(path: &Path) -> io::Result<Option<[u8; 32]>> {
     };
     let mut key = [0; 32];
     if !is_private_file(&file.metadata()?) || file.read_exact(&mut key).is_err() {
-        return Err(io::Error::other(format!("{} is not a valid key that belongs to this user: remove it", path.display())));
+        return Err(io::Error::other(format!(
+            "{} is not a valid key that belongs to this user: remove it",
+            path.display()
+        )));
     }
     Ok(Some(key))
 }

@@ -1,20 +1,24 @@
 //! Detects a guest that is waiting for a clock that it was not granted.
 //!
-//! Without the grant, the wall clock is frozen at the start of 1970, and the monotonic clock advances only when the guest sleeps. Sleeping
-//! until a monotonic deadline therefore works. Spinning on either clock, or sleeping until the wall clock moves, never ends.
+//! Without the grant, the wall clock is frozen at the start of 1970, and the monotonic clock
+//! advances only when the guest sleeps. Sleeping until a monotonic deadline therefore works.
+//! Spinning on either clock, or sleeping until the wall clock moves, never ends.
 
 use std::time::Duration;
 
 /// The hint for a call that reaches a time limit while it keeps reading the wall clock.
-pub(crate) const HINT: &str = "it keeps reading the clock, which is frozen unless it is granted; allow it with $allow: clock: true";
+pub(crate) const HINT: &str = "it keeps reading the clock, which is frozen unless it is granted; \
+                               allow it with $allow: clock: true";
 
-/// The first reading of the monotonic clock, in nanoseconds. Go's runtime takes zero for a broken clock.
+/// The first reading of the monotonic clock, in nanoseconds. Go's runtime takes zero for a broken
+/// clock.
 pub(crate) const MONOTONIC_START: u64 = 1;
 
 /// More readings than timestamps could explain.
 const MAX_READINGS: u64 = 1_000_000;
 
-/// Measuring a duration takes two readings. More than that, with sleeps in between, suggests a polling loop.
+/// Measuring a duration takes two readings. More than that, with sleeps in between, suggests a
+/// polling loop.
 const HARMLESS_POLLS: u64 = 2;
 
 /// How long such a loop may sleep.
@@ -54,7 +58,10 @@ impl Waiting {
 
     pub(crate) fn sleep(&mut self, time: Duration) {
         // A timer takes at least a millisecond.
-        self.idle.slept = self.idle.slept.saturating_add(time.max(Duration::from_millis(1)));
+        self.idle.slept = self
+            .idle
+            .slept
+            .saturating_add(time.max(Duration::from_millis(1)));
         self.idle.has_just_slept = true;
     }
 
@@ -64,7 +71,8 @@ impl Waiting {
     }
 
     pub(crate) fn is_endless(&self) -> bool {
-        self.idle.readings > MAX_READINGS || (self.idle.polls > HARMLESS_POLLS && self.idle.slept >= MAX_POLLING_SLEEP)
+        self.idle.readings > MAX_READINGS
+            || (self.idle.polls > HARMLESS_POLLS && self.idle.slept >= MAX_POLLING_SLEEP)
     }
 
     pub(crate) fn is_suspected(&self) -> bool {

@@ -1,7 +1,7 @@
 //! Released API that pravo itself no longer uses.
 //!
-//! The functions here read the environment of the process. The types wrap their successors in `pravo_net`, which take an
-//! [`Environment`] instead.
+//! The functions here read the environment of the process. The types wrap their successors in
+//! `pravo_net`, which take an [`Environment`] instead.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -12,14 +12,15 @@ use pravo_net::{credential, egress, kubeconfig};
 
 use crate::{HostOptions, WasmHost, cache_directory_in};
 
-/// pravo's cache directory: `PRAVO_CACHE_DIR`, or else `pravo` in `XDG_CACHE_HOME`, or else `.cache/pravo` in `HOME`. Returns `None` if
-/// none of them is set.
+/// pravo's cache directory: `PRAVO_CACHE_DIR`, or else `pravo` in `XDG_CACHE_HOME`, or else
+/// `.cache/pravo` in `HOME`. Returns `None` if none of them is set.
 pub fn default_cache_directory() -> Option<PathBuf> {
     cache_directory_in(&Environment::of_process())
 }
 
 impl WasmHost {
-    /// Creates a host whose providers get their variables, credentials and proxies from the environment of this process.
+    /// Creates a host whose providers get their variables, credentials and proxies from the
+    /// environment of this process.
     pub fn new(options: HostOptions) -> Self {
         Self::new_in(options, &Environment::of_process())
     }
@@ -30,7 +31,8 @@ impl WasmHost {
     }
 }
 
-/// Records requests and responses, plays them back without a network, or both. Grants are enforced either way.
+/// Records requests and responses, plays them back without a network, or both. Grants are enforced
+/// either way.
 #[derive(Debug)]
 pub struct Cassette(egress::Cassette);
 
@@ -43,7 +45,8 @@ impl Cassette {
         egress::Cassette::record(path).map(Self)
     }
 
-    /// Opens a recording. Identical requests get their responses in the recorded order, and after that the last one is repeated.
+    /// Opens a recording. Identical requests get their responses in the recorded order, and after
+    /// that the last one is repeated.
     ///
     /// # Errors
     /// If the file cannot be read, or is not a recording.
@@ -86,7 +89,12 @@ impl CredentialFiles {
     /// Finds the files of the granted hosts and clusters. No command is run.
     pub fn of(grants: &Grants, root: &Path) -> Self {
         let files = credential::CredentialFiles::of(grants, root, &Environment::of_process());
-        Self { secrets: files.secrets, authorities: files.authorities, scripts: files.scripts, directories: files.directories }
+        Self {
+            secrets: files.secrets,
+            authorities: files.authorities,
+            scripts: files.scripts,
+            directories: files.directories,
+        }
     }
 }
 
@@ -141,7 +149,10 @@ impl KubeconfigError {
             kubeconfig::KubeconfigError::Invalid { path, reason } => Self::Invalid { path, reason },
             kubeconfig::KubeconfigError::NotApproved(found) => Self::NotApproved(found),
             kubeconfig::KubeconfigError::Changed { part, found } => Self::Changed { part, found },
-            other => Self::Invalid { path: String::new(), reason: other.to_string() },
+            other => Self::Invalid {
+                path: String::new(),
+                reason: other.to_string(),
+            },
         }
     }
 }
@@ -156,7 +167,9 @@ impl KubeContext {
     /// # Errors
     /// If there is no kubeconfig, it is malformed, or it does not contain the context.
     pub fn load(selector: &ClusterSelector, root: &Path) -> Result<Self, KubeconfigError> {
-        kubeconfig::KubeContext::load(selector, root, &Environment::of_process()).map(Self).map_err(KubeconfigError::of)
+        kubeconfig::KubeContext::load(selector, root, &Environment::of_process())
+            .map(Self)
+            .map_err(KubeconfigError::of)
     }
 
     /// The part of the context that is approved and pinned.
@@ -174,7 +187,8 @@ impl KubeContext {
         self.0.direct_host()
     }
 
-    /// The exec plugin's variables, command and arguments for display. Values whose names suggest a secret are hidden.
+    /// The exec plugin's variables, command and arguments for display. Values whose names suggest a
+    /// secret are hidden.
     pub fn command_line(&self) -> Option<Vec<String>> {
         self.0.command_line()
     }
@@ -201,25 +215,48 @@ users: [{name: u, user: {exec: {apiVersion: v1, command: ./login}}}]";
     #[test]
     fn a_kubeconfig_is_loaded_and_checked() {
         let root = tempfile::tempdir().unwrap();
-        let selector = ClusterSelector { kubeconfig: Some("config".to_owned()), context: None };
+        let selector = ClusterSelector {
+            kubeconfig: Some("config".to_owned()),
+            context: None,
+        };
         let load = |text: &str| {
             std::fs::write(root.path().join("config"), text).unwrap();
             KubeContext::load(&selector, root.path())
         };
         let missing = KubeContext::load(&selector, root.path()).err().unwrap();
-        assert!(matches!(missing, KubeconfigError::Missing(_)) && missing.to_string().starts_with("there is no kubeconfig at /"));
+        assert!(
+            matches!(missing, KubeconfigError::Missing(_))
+                && missing
+                    .to_string()
+                    .starts_with("there is no kubeconfig at /")
+        );
         assert!(matches!(load(""), Err(KubeconfigError::Invalid { .. })));
 
         let (context, mut grants) = (load(KUBECONFIG).unwrap(), Grants::default());
-        assert_eq!((context.namespace(), context.direct_host().map(Host::name)), (Some("web"), Some("a.example")));
+        assert_eq!(
+            (context.namespace(), context.direct_host().map(Host::name)),
+            (Some("web"), Some("a.example"))
+        );
         assert_eq!(context.command_line().unwrap(), ["./login"]);
-        assert!(matches!(context.check(&grants), Err(KubeconfigError::NotApproved(_))));
+        assert!(matches!(
+            context.check(&grants),
+            Err(KubeconfigError::NotApproved(_))
+        ));
         grants.clusters.insert(context.cluster().clone());
         context.check(&grants).unwrap();
         let files = CredentialFiles::of(&grants, root.path());
-        assert_eq!((files.secrets, files.scripts), (vec![root.path().join("config")], vec![root.path().join("login")]));
+        assert_eq!(
+            (files.secrets, files.scripts),
+            (
+                vec![root.path().join("config")],
+                vec![root.path().join("login")]
+            )
+        );
         let moved = load(&KUBECONFIG.replace("a.example", "b.example")).unwrap();
-        assert!(matches!(moved.check(&grants), Err(KubeconfigError::Changed { part: "server", .. })));
+        assert!(matches!(
+            moved.check(&grants),
+            Err(KubeconfigError::Changed { part: "server", .. })
+        ));
     }
 
     #[test]
@@ -228,16 +265,31 @@ users: [{name: u, user: {exec: {apiVersion: v1, command: ./login}}}]";
         let [recorded, played] = ["recorded", "played"].map(|name| root.path().join(name));
         Cassette::record(&recorded).unwrap();
         std::fs::write(&recorded, r#"{"request": {"method": "PUT", "url": "https://a.example/", "body": ""}, "certificates": []}"#).unwrap();
-        let host = WasmHost::new(HostOptions { cache_directory: None, limits: Limits::default(), root_directory: root.path().to_owned() });
-        host.set_cassette(Cassette::play(&recorded).unwrap().recording_to(&played).unwrap());
+        let host = WasmHost::new(HostOptions {
+            cache_directory: None,
+            limits: Limits::default(),
+            root_directory: root.path().to_owned(),
+        });
+        host.set_cassette(
+            Cassette::play(&recorded)
+                .unwrap()
+                .recording_to(&played)
+                .unwrap(),
+        );
         assert!(host.network().cassette().unwrap().is_playing());
-        assert_eq!(Cassette::missing_writes(&recorded, &played).unwrap(), ["PUT https://a.example/"]);
+        assert_eq!(
+            Cassette::missing_writes(&recorded, &played).unwrap(),
+            ["PUT https://a.example/"]
+        );
     }
 
     #[test]
     fn proxies_and_the_cache_directory_come_from_the_process() {
         let (environment, host) = (Environment::of_process(), "a.example".parse().unwrap());
-        assert_eq!(Proxies::from_environment().before(&host), egress::Proxies::new(&environment).before(&host));
+        assert_eq!(
+            Proxies::from_environment().before(&host),
+            egress::Proxies::new(&environment).before(&host)
+        );
         assert_eq!(default_cache_directory(), cache_directory_in(&environment));
     }
 }

@@ -25,7 +25,8 @@ use crate::schema::SchemaCell;
 /// The options of a [`WasmHost`].
 #[derive(Clone, Debug)]
 pub struct HostOptions {
-    /// The user's cache directory, usually [`crate::default_cache_directory`]. Without one, components are compiled on every run.
+    /// The user's cache directory, usually [`crate::default_cache_directory`]. Without one,
+    /// components are compiled on every run.
     pub cache_directory: Option<PathBuf>,
     /// The resource limits of providers.
     pub limits: Limits,
@@ -33,7 +34,8 @@ pub struct HostOptions {
     pub root_directory: PathBuf,
 }
 
-/// Runs providers. It is cheap to create, because the engine and the cache are opened only when the first component is loaded.
+/// Runs providers. It is cheap to create, because the engine and the cache are opened only when the
+/// first component is loaded.
 pub struct WasmHost {
     options: HostOptions,
     run: Arc<RunContext>,
@@ -44,17 +46,33 @@ pub struct WasmHost {
 
 impl fmt::Debug for WasmHost {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("WasmHost").field("options", &self.options).finish_non_exhaustive()
+        f.debug_struct("WasmHost")
+            .field("options", &self.options)
+            .finish_non_exhaustive()
     }
 }
 
 impl WasmHost {
-    /// Creates a host whose providers get their variables, credentials and proxies from `environment`.
+    /// Creates a host whose providers get their variables, credentials and proxies from
+    /// `environment`.
     #[doc(hidden)]
     pub fn new_in(options: HostOptions, environment: &Environment) -> Self {
-        let protected = Arc::new(Mutex::new(options.cache_directory.iter().cloned().map(Protected::Path).collect()));
+        let protected = Arc::new(Mutex::new(
+            options
+                .cache_directory
+                .iter()
+                .cloned()
+                .map(Protected::Path)
+                .collect(),
+        ));
         let run = Arc::new(RunContext::new(&options.root_directory, environment));
-        Self { options, run, machine: OnceLock::new(), loaded: Mutex::default(), protected }
+        Self {
+            options,
+            run,
+            machine: OnceLock::new(),
+            loaded: Mutex::default(),
+            protected,
+        }
     }
 
     /// The network that all providers of this host share.
@@ -71,7 +89,10 @@ impl WasmHost {
 
     /// Prevents providers that are created from now on from changing these files.
     pub fn protect(&self, more: impl IntoIterator<Item = Protected>) {
-        self.protected.lock().unwrap_or_else(PoisonError::into_inner).extend(more);
+        self.protected
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .extend(more);
     }
 
     /// Sets the project ID that providers can ask for.
@@ -79,28 +100,33 @@ impl WasmHost {
         self.run.set_project(id);
     }
 
-    /// Runs credential commands in this directory instead of the root. Only the first call has an effect.
+    /// Runs credential commands in this directory instead of the root. Only the first call has an
+    /// effect.
     pub fn set_command_directory(&self, directory: PathBuf) {
         self.network().set_command_directory(directory);
     }
 
-    /// Restricts the run to a checkout. No grant gives access to Git's files, and a kubeconfig outside the checkout is read only if it is
-    /// approved. Only the first call has an effect.
+    /// Restricts the run to a checkout. No grant gives access to Git's files, and a kubeconfig
+    /// outside the checkout is read only if it is approved. Only the first call has an effect.
     #[doc(hidden)]
     pub fn set_scope(&self, scope: Scope) {
         self.network().set_scope(scope);
     }
 
-    /// Checks a component and prepares it to run. If it is not in the cache, it is compiled on all processors, which can block for seconds.
-    /// A component that is already loaded is shared.
+    /// Checks a component and prepares it to run. If it is not in the cache, it is compiled on all
+    /// processors, which can block for seconds. A component that is already loaded is shared.
     ///
     /// # Errors
-    /// If its hash is not `sha256` (in hexadecimal), or it is not a component that this host can run.
+    /// If its hash is not `sha256` (in hexadecimal), or it is not a component that this host can
+    /// run.
     pub fn load(&self, bytes: &[u8], sha256: &str) -> Result<LoadedComponent, LoadError> {
         let inspection = inspect(bytes, &self.options.limits)?;
         let found = format!("{:x}", Sha256::digest(bytes));
         if found != sha256.to_ascii_lowercase() {
-            return Err(LoadError::Tampered { expected: sha256.chars().take(64).collect(), found });
+            return Err(LoadError::Tampered {
+                expected: sha256.chars().take(64).collect(),
+                found,
+            });
         }
         self.load_checked(found, inspection, || bytes)
     }
@@ -108,13 +134,23 @@ impl WasmHost {
     /// Like [`Self::load`], for the bundled component with this hash.
     #[doc(hidden)]
     pub fn load_bundled(&self, sha256: &str) -> Result<LoadedComponent, LoadError> {
-        let provider =
-            pravo_bundled::Provider::with_hash(sha256).ok_or_else(|| LoadError::NotComponent(format!("sha256:{sha256} is not bundled")))?;
-        self.load_checked(sha256.to_owned(), inspect(provider.outline, &self.options.limits)?, || provider.component())
+        let provider = pravo_bundled::Provider::with_hash(sha256)
+            .ok_or_else(|| LoadError::NotComponent(format!("sha256:{sha256} is not bundled")))?;
+        self.load_checked(
+            sha256.to_owned(),
+            inspect(provider.outline, &self.options.limits)?,
+            || provider.component(),
+        )
     }
 
-    fn load_checked<B: AsRef<[u8]>>(&self, hash: String, inspection: Inspection, bytes: impl FnOnce() -> B) -> Result<LoadedComponent, LoadError> {
-        // The lock is held during compilation, so that two concurrent loads compile a component only once.
+    fn load_checked<B: AsRef<[u8]>>(
+        &self,
+        hash: String,
+        inspection: Inspection,
+        bytes: impl FnOnce() -> B,
+    ) -> Result<LoadedComponent, LoadError> {
+        // The lock is held during compilation, so that two concurrent loads compile a component
+        // only once.
         let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         let inner = match loaded.get(&hash).and_then(Weak::upgrade) {
             Some(inner) => inner,
@@ -124,21 +160,46 @@ impl WasmHost {
                 inner
             }
         };
-        Ok(LoadedComponent { inner, run: self.run.clone(), options: self.options.clone(), protected: self.protected.clone() })
+        Ok(LoadedComponent {
+            inner,
+            run: self.run.clone(),
+            options: self.options.clone(),
+            protected: self.protected.clone(),
+        })
     }
 
-    fn prepare<B: AsRef<[u8]>>(&self, content_hash: &str, inspection: Inspection, bytes: impl FnOnce() -> B) -> Result<Loaded, LoadError> {
-        let failed = |error: wasmtime::Error| LoadError::Compile(crate::text::one_line(&format!("{error:#}"), 2_000));
+    fn prepare<B: AsRef<[u8]>>(
+        &self,
+        content_hash: &str,
+        inspection: Inspection,
+        bytes: impl FnOnce() -> B,
+    ) -> Result<Loaded, LoadError> {
+        let failed = |error: wasmtime::Error| {
+            LoadError::Compile(crate::text::one_line(&format!("{error:#}"), 2_000))
+        };
         let machine = self
             .machine
-            .get_or_init(|| Machine::new(&self.options.limits, self.options.cache_directory.as_deref()))
+            .get_or_init(|| {
+                Machine::new(
+                    &self.options.limits,
+                    self.options.cache_directory.as_deref(),
+                )
+            })
             .clone()
             .map_err(LoadError::Compile)?;
         let component = machine.component(content_hash, bytes).map_err(failed)?;
         let mut linker = crate::linker::linker(&machine.engine).map_err(failed)?;
         crate::wasi_http::refuse_calls(&mut linker, &component).map_err(failed)?;
-        let world = linker.instantiate_pre(&component).and_then(ProviderWorldPre::new).map_err(failed)?;
-        Ok(Loaded { machine, world, schema: SchemaCell::default(), inspection })
+        let world = linker
+            .instantiate_pre(&component)
+            .and_then(ProviderWorldPre::new)
+            .map_err(failed)?;
+        Ok(Loaded {
+            machine,
+            world,
+            schema: SchemaCell::default(),
+            inspection,
+        })
     }
 }
 
@@ -153,7 +214,9 @@ pub struct LoadedComponent {
 
 impl fmt::Debug for LoadedComponent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("LoadedComponent").field("inspection", &self.inner.inspection).finish_non_exhaustive()
+        f.debug_struct("LoadedComponent")
+            .field("inspection", &self.inner.inspection)
+            .finish_non_exhaustive()
     }
 }
 
@@ -168,24 +231,38 @@ impl LoadedComponent {
         &self.inner.inspection.imports
     }
 
-    /// Creates an unconfigured provider with these grants. `name` is used in messages. Nothing runs until the provider is called.
+    /// Creates an unconfigured provider with these grants. `name` is used in messages. Nothing runs
+    /// until the provider is called.
     pub fn provider(&self, name: &str, grants: &Grants) -> Arc<dyn Provider> {
         self.provider_beside(name, grants, [])
     }
 
-    /// Creates a provider that is only asked to describe itself. It gets nothing but randomness, with which many runtimes seed themselves
-    /// before they run any of the provider's code.
+    /// Creates a provider that is only asked to describe itself. It gets nothing but randomness,
+    /// with which many runtimes seed themselves before they run any of the provider's code.
     #[doc(hidden)]
     pub fn provider_for_schema(&self, name: &str) -> Arc<dyn Provider> {
-        self.provider(name, &Grants { random: true, ..Grants::default() })
+        self.provider(
+            name,
+            &Grants {
+                random: true,
+                ..Grants::default()
+            },
+        )
     }
 
-    /// Like [`Self::provider`], but the provider's file grants also exclude the credentials of `others`, in addition to its own.
-    pub fn provider_beside<'a>(&self, name: &str, grants: &'a Grants, others: impl IntoIterator<Item = &'a Grants>) -> Arc<dyn Provider> {
+    /// Like [`Self::provider`], but the provider's file grants also exclude the credentials of
+    /// `others`, in addition to its own.
+    pub fn provider_beside<'a>(
+        &self,
+        name: &str,
+        grants: &'a Grants,
+        others: impl IntoIterator<Item = &'a Grants>,
+    ) -> Arc<dyn Provider> {
         self.provider_beside_logins(name, grants, others, &[])
     }
 
-    /// Like [`LoadedComponent::provider_beside`], but it cannot use the files that the logins of Terraform providers come from either.
+    /// Like [`LoadedComponent::provider_beside`], but it cannot use the files that the logins of
+    /// Terraform providers come from either.
     #[doc(hidden)]
     pub fn provider_beside_logins<'a>(
         &self,
@@ -194,18 +271,38 @@ impl LoadedComponent {
         others: impl IntoIterator<Item = &'a Grants>,
         logins: &[CredentialFiles],
     ) -> Arc<dyn Provider> {
-        let mut protected = self.protected.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let mut protected = self
+            .protected
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone();
         let root = &self.options.root_directory;
         let mut concealed = Vec::new();
         if !grants.fs.is_empty() {
-            let granted: Vec<_> = others.into_iter().chain([grants]).map(|grants| CredentialFiles::of(grants, root, &self.run.environment)).collect();
+            let granted: Vec<_> = others
+                .into_iter()
+                .chain([grants])
+                .map(|grants| CredentialFiles::of(grants, root, &self.run.environment))
+                .collect();
             for files in granted.iter().chain(logins) {
                 protected.extend(files.all().cloned().map(Protected::Path));
                 concealed.extend(files.secrets.iter().chain(&files.scripts).cloned());
             }
         }
-        let files = Files::new(root, grants).protecting(protected).concealing(concealed).within(self.run.network.scope().with_all_but_git());
-        let shared = Shared::new(name, grants.clone(), self.options.limits.clone(), files, self.run.clone());
-        Arc::new(WasmProvider::new(Pool::new(self.inner.clone(), Arc::new(shared))))
+        let files = Files::new(root, grants)
+            .protecting(protected)
+            .concealing(concealed)
+            .within(self.run.network.scope().with_all_but_git());
+        let shared = Shared::new(
+            name,
+            grants.clone(),
+            self.options.limits.clone(),
+            files,
+            self.run.clone(),
+        );
+        Arc::new(WasmProvider::new(Pool::new(
+            self.inner.clone(),
+            Arc::new(shared),
+        )))
     }
 }

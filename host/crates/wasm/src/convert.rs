@@ -1,6 +1,7 @@
 //! Converts values, paths and diagnostics between the host and a guest.
 //!
-//! Everything that comes from a guest is decoded against its type in the schema, within limits. Messages are made safe to print.
+//! Everything that comes from a guest is decoded against its type in the schema, within limits.
+//! Messages are made safe to print.
 
 use pravo_model::provider::{ProviderDiagnostic, Reply};
 use pravo_model::{Path, PathStep, Type, Value};
@@ -33,24 +34,45 @@ pub(crate) fn encode(value: &Value, kind: &Type) -> Result<Vec<u8>, String> {
 /// If the bytes are not exactly one value of this type.
 pub(crate) fn decode(bytes: &[u8], kind: &Type) -> Result<Value, String> {
     // The size was already checked when the bytes were copied out of the guest.
-    msgpack::decode(bytes, kind, codec::Limits { bytes: bytes.len(), ..codec::Limits::default() }).map_err(|error| error.to_string())
+    msgpack::decode(
+        bytes,
+        kind,
+        codec::Limits {
+            bytes: bytes.len(),
+            ..codec::Limits::default()
+        },
+    )
+    .map_err(|error| error.to_string())
 }
 
 /// Decodes the value of an outcome.
-pub(crate) fn outcome(outcome: types::Outcome, decode: impl FnOnce(&[u8]) -> Result<Value, String>) -> Result<Reply<Value>, String> {
+pub(crate) fn outcome(
+    outcome: types::Outcome,
+    decode: impl FnOnce(&[u8]) -> Result<Value, String>,
+) -> Result<Reply<Value>, String> {
     let value = outcome.value.as_deref().map(decode).transpose()?;
-    Ok(Reply { value, diagnostics: diagnostics(outcome.diagnostics) })
+    Ok(Reply {
+        value,
+        diagnostics: diagnostics(outcome.diagnostics),
+    })
 }
 
 /// Converts diagnostics for display.
 pub(crate) fn diagnostics(diagnostics: Vec<types::Diagnostic>) -> Vec<ProviderDiagnostic> {
     // If there are too many, warnings are dropped before errors.
     let (errors, warnings): (Vec<_>, Vec<_>) = if diagnostics.len() > MAX_DIAGNOSTICS {
-        diagnostics.into_iter().partition(|diagnostic| diagnostic.severity == types::Severity::Error)
+        diagnostics
+            .into_iter()
+            .partition(|diagnostic| diagnostic.severity == types::Severity::Error)
     } else {
         (diagnostics, Vec::new())
     };
-    errors.into_iter().chain(warnings).take(MAX_DIAGNOSTICS).map(diagnostic).collect()
+    errors
+        .into_iter()
+        .chain(warnings)
+        .take(MAX_DIAGNOSTICS)
+        .map(diagnostic)
+        .collect()
 }
 
 fn diagnostic(diagnostic: types::Diagnostic) -> ProviderDiagnostic {

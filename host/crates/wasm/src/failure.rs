@@ -1,7 +1,8 @@
 //! Error messages for failed calls.
 //!
-//! Every message names the provider and what it was doing. An exceeded limit is reported with its value and how to raise it, a denial with
-//! the grant that would allow it, and a crash with the guest's last output.
+//! Every message names the provider and what it was doing. An exceeded limit is reported with its
+//! value and how to raise it, a denial with the grant that would allow it, and a crash with the
+//! guest's last output.
 
 use pravo_model::provider::{FailureKind, ProviderFailure};
 use wasmtime::Trap;
@@ -15,7 +16,8 @@ use crate::text::{one_line, printable, printable_end};
 /// The longest detail, in bytes.
 const MAX_DETAIL: usize = 32 << 10;
 
-/// A provider has rejected its configuration, was never configured, or has called an interface that the host does not implement.
+/// A provider has rejected its configuration, was never configured, or has called an interface that
+/// the host does not implement.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct Refused(pub(crate) String);
@@ -28,29 +30,59 @@ pub(crate) fn failure(operation: &str, error: &wasmtime::Error, guest: &Guest) -
     // The causes include the guest's backtrace, but not the host's.
     let causes: Vec<_> = error.chain().map(|cause| cause.to_string()).collect();
     let trace = printable(causes.join("\n").trim_end(), MAX_DETAIL);
-    let detail = if printed.is_empty() { trace } else { format!("its last output was:\n{printed}\n\n{trace}") };
-    ProviderFailure { kind, message: message(shared, operation, &what), detail }
+    let detail = if printed.is_empty() {
+        trace
+    } else {
+        format!("its last output was:\n{printed}\n\n{trace}")
+    };
+    ProviderFailure {
+        kind,
+        message: message(shared, operation, &what),
+        detail,
+    }
 }
 
 /// A failure that the guest did not cause, or that happened without a guest.
-pub(crate) fn plain(shared: &Shared, operation: &str, kind: FailureKind, what: &str) -> ProviderFailure {
-    ProviderFailure { kind, message: message(shared, operation, what), detail: String::new() }
+pub(crate) fn plain(
+    shared: &Shared,
+    operation: &str,
+    kind: FailureKind,
+    what: &str,
+) -> ProviderFailure {
+    ProviderFailure {
+        kind,
+        message: message(shared, operation, what),
+        detail: String::new(),
+    }
 }
 
 /// A failure for an invalid response.
 pub(crate) fn invalid(shared: &Shared, operation: &str, what: &str) -> ProviderFailure {
-    let what = format!("it returned an invalid response: {}; this is a bug in the provider", one_line(what, 2_000));
+    let what = format!(
+        "it returned an invalid response: {}; this is a bug in the provider",
+        one_line(what, 2_000)
+    );
     plain(shared, operation, FailureKind::Invalid, &what)
 }
 
 /// A failure for a call that exceeded its time limit.
 pub(crate) fn timed_out(guest: &Guest, operation: &str, exceeded: Exceeded) -> ProviderFailure {
-    plain(&guest.shared, operation, FailureKind::TimedOut, &explain(exceeded, guest))
+    plain(
+        &guest.shared,
+        operation,
+        FailureKind::TimedOut,
+        &explain(exceeded, guest),
+    )
 }
 
 fn explain(exceeded: Exceeded, guest: &Guest) -> String {
-    let waited = matches!(exceeded.limit, Limit::WallClock | Limit::CpuTime) && guest.call.waiting.is_suspected();
-    if waited { format!("{}; {exceeded}", crate::clock::HINT) } else { exceeded.to_string() }
+    let waited = matches!(exceeded.limit, Limit::WallClock | Limit::CpuTime)
+        && guest.call.waiting.is_suspected();
+    if waited {
+        format!("{}; {exceeded}", crate::clock::HINT)
+    } else {
+        exceeded.to_string()
+    }
 }
 
 fn message(shared: &Shared, operation: &str, what: &str) -> String {
@@ -58,7 +90,12 @@ fn message(shared: &Shared, operation: &str, what: &str) -> String {
 }
 
 fn classify(error: &wasmtime::Error, guest: &Guest) -> (FailureKind, String) {
-    let limited = |limit: Limit| (FailureKind::Limit, guest.shared.limits.exceeded(limit).to_string());
+    let limited = |limit: Limit| {
+        (
+            FailureKind::Limit,
+            guest.shared.limits.exceeded(limit).to_string(),
+        )
+    };
     if let Some(exceeded) = error.downcast_ref::<Exceeded>() {
         return (FailureKind::Limit, explain(*exceeded, guest));
     }
@@ -71,10 +108,14 @@ fn classify(error: &wasmtime::Error, guest: &Guest) -> (FailureKind, String) {
     if matches!(error.downcast_ref::<Trap>(), Some(Trap::StackOverflow)) {
         return limited(Limit::Stack);
     }
-    if matches!(error.downcast_ref::<ResourceTableError>(), Some(ResourceTableError::Full)) {
+    if matches!(
+        error.downcast_ref::<ResourceTableError>(),
+        Some(ResourceTableError::Full)
+    ) {
         return limited(Limit::Handles);
     }
-    // wasmtime has no error types for these two. Tests trigger both, so a change in wording will be noticed.
+    // wasmtime has no error types for these two. Tests trigger both, so a change in wording will be
+    // noticed.
     let root = error.root_cause().to_string();
     if root.contains("fuel allocated for hostcalls") {
         return limited(Limit::Transfer);
@@ -86,7 +127,16 @@ fn classify(error: &wasmtime::Error, guest: &Guest) -> (FailureKind, String) {
         return limited(Limit::Memory);
     }
     if let Some(I32Exit(status)) = error.downcast_ref::<I32Exit>() {
-        return (FailureKind::Crashed, format!("it exited with status {status}; this is a bug in the provider"));
+        return (
+            FailureKind::Crashed,
+            format!("it exited with status {status}; this is a bug in the provider"),
+        );
     }
-    (FailureKind::Crashed, format!("it crashed ({}); this is a bug in the provider", one_line(&root, 500)))
+    (
+        FailureKind::Crashed,
+        format!(
+            "it crashed ({}); this is a bug in the provider",
+            one_line(&root, 500)
+        ),
+    )
 }

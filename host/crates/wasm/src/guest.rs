@@ -1,8 +1,9 @@
 //! The data of a wasmtime store, which determines what a guest can see.
 //!
-//! WASI is linked because every language's standard library imports it, but it provides almost nothing: no arguments, directories, sockets,
-//! name resolution or input, and only the granted environment variables. The clock is frozen and randomness is denied unless they are
-//! granted. Output goes into a bounded buffer, which is shown if the guest crashes.
+//! WASI is linked because every language's standard library imports it, but it provides almost
+//! nothing: no arguments, directories, sockets, name resolution or input, and only the granted
+//! environment variables. The clock is frozen and randomness is denied unless they are granted.
+//! Output goes into a bounded buffer, which is shown if the guest crashes.
 
 use std::fmt;
 use std::path::Path;
@@ -31,7 +32,8 @@ const MAX_RANDOM: u64 = 1 << 20;
 /// The size of a table element, in bytes.
 const TABLE_ELEMENT: usize = 16;
 
-/// The limit on each of a component's core instances, tables and memories. Languages need only a handful.
+/// The limit on each of a component's core instances, tables and memories. Languages need only a
+/// handful.
 const MAX_CORE_INSTANCES: usize = 200;
 
 /// What all providers of a host share.
@@ -49,11 +51,18 @@ impl fmt::Debug for RunContext {
 
 impl RunContext {
     pub(crate) fn new(root: &Path, environment: &Environment) -> Self {
-        Self { environment: environment.clone(), network: Arc::new(Network::new(root, environment)), project: Mutex::default() }
+        Self {
+            environment: environment.clone(),
+            network: Arc::new(Network::new(root, environment)),
+            project: Mutex::default(),
+        }
     }
 
     pub(crate) fn project(&self) -> Option<String> {
-        self.project.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.project
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone()
     }
 
     pub(crate) fn set_project(&self, id: String) {
@@ -76,11 +85,31 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    pub(crate) fn new(name: &str, grants: Grants, limits: Limits, files: Files, run: Arc<RunContext>) -> Self {
-        let (files, log_rate, interrupt) = (Arc::new(files), LogRate::new(limits.get(Limit::LogRate)), CancellationToken::new());
-        let egress =
-            Egress::new(run.network.clone(), name, grants.clone(), limits.clone()).with_files(files.clone()).with_interrupt(interrupt.clone());
-        Self { name: name.to_owned(), grants, limits, files, log_rate, run, egress, interrupt }
+    pub(crate) fn new(
+        name: &str,
+        grants: Grants,
+        limits: Limits,
+        files: Files,
+        run: Arc<RunContext>,
+    ) -> Self {
+        let (files, log_rate, interrupt) = (
+            Arc::new(files),
+            LogRate::new(limits.get(Limit::LogRate)),
+            CancellationToken::new(),
+        );
+        let egress = Egress::new(run.network.clone(), name, grants.clone(), limits.clone())
+            .with_files(files.clone())
+            .with_interrupt(interrupt.clone());
+        Self {
+            name: name.to_owned(),
+            grants,
+            limits,
+            files,
+            log_rate,
+            run,
+            egress,
+            interrupt,
+        }
     }
 
     /// Tells the guests that the operator has interrupted the run.
@@ -94,7 +123,9 @@ impl Shared {
 
     /// Sleeps. Returns `false` if the run was interrupted.
     pub(crate) async fn sleep(&self, time: Duration) -> bool {
-        tokio::time::timeout(time, self.interrupt.cancelled()).await.is_err()
+        tokio::time::timeout(time, self.interrupt.cancelled())
+            .await
+            .is_err()
     }
 }
 
@@ -102,7 +133,8 @@ impl Shared {
 #[derive(Default)]
 pub(crate) struct Call {
     pub(crate) phase: Phase,
-    /// Whether the guest is a Terraform provider, which does not expect its credentials to be replaced.
+    /// Whether the guest is a Terraform provider, which does not expect its credentials to be
+    /// replaced.
     pub(crate) is_terraform: bool,
     pub(crate) meter: Arc<Meter>,
     pub(crate) progress: Option<Progress>,
@@ -136,7 +168,8 @@ pub(crate) struct Guest {
     pub(crate) call: Call,
     pub(crate) memory: Memory,
     pub(crate) output: Tail,
-    /// How long the guest has slept, in nanoseconds. This is its monotonic clock unless the real one is granted.
+    /// How long the guest has slept, in nanoseconds. This is its monotonic clock unless the real
+    /// one is granted.
     pub(crate) slept: u64,
     wasi: WasiCtx,
     table: ResourceTable,
@@ -147,9 +180,22 @@ impl Guest {
         let output = Tail::default();
         let mut table = ResourceTable::new();
         table.set_max_capacity(shared.limits.size(Limit::Handles));
-        let memory = Memory { limit: shared.limits.size(Limit::Memory), used: 0, last: 0, refused: false };
+        let memory = Memory {
+            limit: shared.limits.size(Limit::Memory),
+            used: 0,
+            last: 0,
+            refused: false,
+        };
         let wasi = wasi(&shared.grants, &output, &shared.run.environment);
-        Self { shared, call: Call::default(), memory, output, slept: 0, wasi, table }
+        Self {
+            shared,
+            call: Call::default(),
+            memory,
+            output,
+            slept: 0,
+            wasi,
+            table,
+        }
     }
 
     /// Counts a sleep that begins now.
@@ -167,22 +213,36 @@ impl Guest {
 
 fn wasi(grants: &Grants, output: &Tail, environment: &Environment) -> WasiCtx {
     let mut builder = WasiCtxBuilder::new();
-    builder.stdout(output.clone()).stderr(output.clone()).max_random_size(MAX_RANDOM);
-    builder.allow_tcp(false).allow_udp(false).allow_ip_name_lookup(false);
+    builder
+        .stdout(output.clone())
+        .stderr(output.clone())
+        .max_random_size(MAX_RANDOM);
+    builder
+        .allow_tcp(false)
+        .allow_udp(false)
+        .allow_ip_name_lookup(false);
     for name in &grants.env {
-        if let Some(value) = environment.get(name.as_str()).and_then(|value| value.to_str()) {
+        if let Some(value) = environment
+            .get(name.as_str())
+            .and_then(|value| value.to_str())
+        {
             builder.env(name.as_str(), value);
         }
     }
     if !grants.random {
-        builder.insecure_random(Deterministic::new(vec![0x5a])).insecure_random_seed(0);
+        builder
+            .insecure_random(Deterministic::new(vec![0x5a]))
+            .insecure_random_seed(0);
     }
     builder.build()
 }
 
 impl WasiView for Guest {
     fn ctx(&mut self) -> WasiCtxView<'_> {
-        WasiCtxView { ctx: &mut self.wasi, table: &mut self.table }
+        WasiCtxView {
+            ctx: &mut self.wasi,
+            table: &mut self.table,
+        }
     }
 }
 
@@ -208,7 +268,8 @@ impl Memory {
         true
     }
 
-    /// Whether so much memory is in use that the next call might run out. A linear memory never shrinks.
+    /// Whether so much memory is in use that the next call might run out. A linear memory never
+    /// shrinks.
     pub(crate) fn is_crowded(&self) -> bool {
         self.refused || self.used > self.limit / 2
     }
@@ -220,8 +281,14 @@ impl Memory {
 }
 
 impl ResourceLimiter for Memory {
-    fn memory_growing(&mut self, current: usize, desired: usize, maximum: Option<usize>) -> wasmtime::Result<bool> {
-        Ok(maximum.is_none_or(|maximum| desired <= maximum) && self.grow(desired.saturating_sub(current)))
+    fn memory_growing(
+        &mut self,
+        current: usize,
+        desired: usize,
+        maximum: Option<usize>,
+    ) -> wasmtime::Result<bool> {
+        Ok(maximum.is_none_or(|maximum| desired <= maximum)
+            && self.grow(desired.saturating_sub(current)))
     }
 
     fn memory_grow_failed(&mut self, _: wasmtime::Error) -> wasmtime::Result<()> {
@@ -229,8 +296,15 @@ impl ResourceLimiter for Memory {
         Ok(())
     }
 
-    fn table_growing(&mut self, current: usize, desired: usize, maximum: Option<usize>) -> wasmtime::Result<bool> {
-        let bytes = desired.saturating_sub(current).saturating_mul(TABLE_ELEMENT);
+    fn table_growing(
+        &mut self,
+        current: usize,
+        desired: usize,
+        maximum: Option<usize>,
+    ) -> wasmtime::Result<bool> {
+        let bytes = desired
+            .saturating_sub(current)
+            .saturating_mul(TABLE_ELEMENT);
         Ok(maximum.is_none_or(|maximum| desired <= maximum) && self.grow(bytes))
     }
 

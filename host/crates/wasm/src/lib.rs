@@ -1,14 +1,15 @@
 //! Runs untrusted providers as WebAssembly components in wasmtime.
 //!
-//! A [`WasmHost`] loads components. A [`LoadedComponent`] creates providers, each with its own grants, configuration and pool of
-//! instances.
+//! A [`WasmHost`] loads components. A [`LoadedComponent`] creates providers, each with its own
+//! grants, configuration and pool of instances.
 //!
-//! A component can compute, and can do nothing else without a grant. Every resource that it uses is limited, and exceeding a limit
-//! fails only one call of one provider. Compiled code comes only from this machine's own compiler or from the binary itself. No other
-//! crate runs wasmtime.
+//! A component can compute, and can do nothing else without a grant. Every resource that it uses is
+//! limited, and exceeding a limit fails only one call of one provider. Compiled code comes only
+//! from this machine's own compiler or from the binary itself. No other crate runs wasmtime.
 //!
-//! Where components come from and what was approved is the job of `pravo-registry`. `pravo-net` checks and sends their HTTP requests,
-//! and `pravo-engine` checks that their answers are consistent.
+//! Where components come from and what was approved is the job of `pravo-registry`. `pravo-net`
+//! checks and sends their HTTP requests, and `pravo-engine` checks that their answers are
+//! consistent.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -57,7 +58,9 @@ mod tests;
 use pravo_model::{limits, text};
 
 pub use cache::cache_directory_in;
-pub use compat::{Cassette, CredentialFiles, KubeContext, KubeconfigError, Proxies, default_cache_directory};
+pub use compat::{
+    Cassette, CredentialFiles, KubeContext, KubeconfigError, Proxies, default_cache_directory,
+};
 pub use component::{HostOptions, LoadedComponent, WasmHost};
 pub use files::Protected;
 pub use limits::{Exceeded, Limit, LimitError, Limits};

@@ -1,4 +1,5 @@
-//! Links a provider's imports. WASI's randomness and clocks are replaced with versions that check the grants.
+//! Links a provider's imports. WASI's randomness and clocks are replaced with versions that check
+//! the grants.
 
 use pravo_model::capability::Capability;
 use wasmtime::Engine;
@@ -45,13 +46,19 @@ impl Guest {
         if self.shared.grants.random {
             return Ok(());
         }
-        Err(wasmtime::Error::new(Denied { what: "asked for randomness", capability: Capability::Random }))
+        Err(wasmtime::Error::new(Denied {
+            what: "asked for randomness",
+            capability: Capability::Random,
+        }))
     }
 
     fn check_reading(&mut self, clock: Clock) -> wasmtime::Result<()> {
         self.call.waiting.read(clock);
         if self.call.waiting.is_endless() {
-            return Err(wasmtime::Error::new(Denied { what: "keeps waiting for the clock", capability: Capability::Clock }));
+            return Err(wasmtime::Error::new(Denied {
+                what: "keeps waiting for the clock",
+                capability: Capability::Clock,
+            }));
         }
         Ok(())
     }
@@ -62,11 +69,21 @@ impl wall_clock::Host for Guest {
         if self.shared.grants.clock {
             return wall_clock::Host::now(&mut self.clocks());
         }
-        self.check_reading(Clock::Wall).map(|()| Datetime { seconds: 0, nanoseconds: 0 })
+        self.check_reading(Clock::Wall).map(|()| Datetime {
+            seconds: 0,
+            nanoseconds: 0,
+        })
     }
 
     fn resolution(&mut self) -> wasmtime::Result<Datetime> {
-        if self.shared.grants.clock { wall_clock::Host::resolution(&mut self.clocks()) } else { Ok(Datetime { seconds: 1, nanoseconds: 0 }) }
+        if self.shared.grants.clock {
+            wall_clock::Host::resolution(&mut self.clocks())
+        } else {
+            Ok(Datetime {
+                seconds: 1,
+                nanoseconds: 0,
+            })
+        }
     }
 }
 
@@ -75,11 +92,16 @@ impl monotonic_clock::Host for Guest {
         if self.shared.grants.clock {
             return monotonic_clock::Host::now(&mut self.clocks());
         }
-        self.check_reading(Clock::Monotonic).map(|()| clock::MONOTONIC_START.saturating_add(self.slept))
+        self.check_reading(Clock::Monotonic)
+            .map(|()| clock::MONOTONIC_START.saturating_add(self.slept))
     }
 
     fn resolution(&mut self) -> wasmtime::Result<u64> {
-        if self.shared.grants.clock { monotonic_clock::Host::resolution(&mut self.clocks()) } else { Ok(1_000_000_000) }
+        if self.shared.grants.clock {
+            monotonic_clock::Host::resolution(&mut self.clocks())
+        } else {
+            Ok(1_000_000_000)
+        }
     }
 
     fn subscribe_instant(&mut self, when: u64) -> wasmtime::Result<Resource<DynPollable>> {

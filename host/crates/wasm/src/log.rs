@@ -1,7 +1,7 @@
 //! The host interface: log lines, progress, and whether to stop.
 //!
-//! Each message is passed on as one line of limited length without control characters. A call that exceeds the log limit fails. Lines that
-//! exceed the rate limit are counted and dropped.
+//! Each message is passed on as one line of limited length without control characters. A call that
+//! exceeds the log limit fails. Lines that exceed the rate limit are counted and dropped.
 
 use std::time::Instant;
 
@@ -41,7 +41,9 @@ impl Guest {
 
 impl Host for Guest {
     fn log(&mut self, level: Level, message: String) -> wasmtime::Result<()> {
-        let Some(message) = self.line(&message)? else { return Ok(()) };
+        let Some(message) = self.line(&message)? else {
+            return Ok(());
+        };
         let provider = &self.shared.name;
         match level {
             Level::Trace => tracing::trace!(target: "provider", %provider, "{message}"),

@@ -12,7 +12,10 @@ pub(crate) struct LogRate {
 
 impl LogRate {
     pub(crate) fn new(limit: u64) -> Self {
-        Self { limit, window: Mutex::new((Instant::now(), 0)) }
+        Self {
+            limit,
+            window: Mutex::new((Instant::now(), 0)),
+        }
     }
 
     /// Whether one more line may pass.

@@ -23,26 +23,50 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    pub(crate) fn new(limits: &Limits, cache_directory: Option<&Path>) -> Result<Arc<Self>, String> {
+    pub(crate) fn new(
+        limits: &Limits,
+        cache_directory: Option<&Path>,
+    ) -> Result<Arc<Self>, String> {
         let engine = engine::new(limits).map_err(|error| format!("{error:#}"))?;
-        let ticker = Ticker::new(engine.clone()).map_err(|error| format!("cannot start a thread: {error}"))?;
+        let ticker = Ticker::new(engine.clone())
+            .map_err(|error| format!("cannot start a thread: {error}"))?;
         let cache = cache_directory.and_then(|directory| {
             Cache::open(directory).inspect_err(|error| tracing::warn!(target: "pravo::wasm", %error, "compiled components are not cached")).ok()
         });
-        Ok(Arc::new(Self { engine, ticker, cache }))
+        Ok(Arc::new(Self {
+            engine,
+            ticker,
+            cache,
+        }))
     }
 
     /// The component with this hash. Its bytes are needed only if it has to be compiled.
-    pub(crate) fn component<B: AsRef<[u8]>>(&self, content_hash: &str, bytes: impl FnOnce() -> B) -> wasmtime::Result<Component> {
-        let compile = || self.bundled(content_hash).map_or_else(|| Component::from_binary(&self.engine, bytes().as_ref()), Ok);
-        let Some(cache) = &self.cache else { return compile() };
+    pub(crate) fn component<B: AsRef<[u8]>>(
+        &self,
+        content_hash: &str,
+        bytes: impl FnOnce() -> B,
+    ) -> wasmtime::Result<Component> {
+        let compile = || {
+            self.bundled(content_hash).map_or_else(
+                || Component::from_binary(&self.engine, bytes().as_ref()),
+                Ok,
+            )
+        };
+        let Some(cache) = &self.cache else {
+            return compile();
+        };
         let name = Cache::name(&self.engine, content_hash);
-        // Mapping an entry is faster than unpacking the code of a bundled component, so that is cached too.
+        // Mapping an entry is faster than unpacking the code of a bundled component, so that is
+        // cached too.
         if let Some(component) = cache.load(&self.engine, &name) {
             return Ok(component);
         }
         let component = compile()?;
-        if let Err(error) = component.serialize().map_err(std::io::Error::other).and_then(|compiled| cache.store(&name, &compiled)) {
+        if let Err(error) = component
+            .serialize()
+            .map_err(std::io::Error::other)
+            .and_then(|compiled| cache.store(&name, &compiled))
+        {
             tracing::warn!(target: "pravo::wasm", %error, "a compiled component is not cached");
         }
         Ok(component)
@@ -52,8 +76,9 @@ impl Machine {
     #[allow(unsafe_code)]
     fn bundled(&self, content_hash: &str) -> Option<Component> {
         let code = pravo_bundled::Provider::with_hash(content_hash)?.native_code()?;
-        // SAFETY: the bytes must be the output of wasmtime's compiler. They are part of this binary, whose build script got them from
-        // `Engine::precompile_component`. wasmtime itself rejects code from another version, or for other settings or processors.
+        // SAFETY: the bytes must be the output of wasmtime's compiler. They are part of this
+        // binary, whose build script got them from `Engine::precompile_component`. wasmtime itself
+        // rejects code from another version, or for other settings or processors.
         let component = unsafe { Component::deserialize(&self.engine, code) };
         component.inspect_err(|error| tracing::debug!(target: "pravo::wasm", %error, "the code of a bundled component is incompatible")).ok()
     }

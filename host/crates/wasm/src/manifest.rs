@@ -1,7 +1,8 @@
 //! Reads a component's manifest and imports from its bytes, before anything is compiled.
 //!
-//! Sizes are checked before they are used. An import grants nothing, so a component may import an interface that its manifest does not let
-//! it use: many toolchains keep all imports of a world. The code itself is validated later, when it is compiled.
+//! Sizes are checked before they are used. An import grants nothing, so a component may import an
+//! interface that its manifest does not let it use: many toolchains keep all imports of a world.
+//! The code itself is validated later, when it is compiled.
 
 use std::collections::BTreeSet;
 
@@ -64,7 +65,10 @@ pub enum LoadError {
     #[error("the component is too large: {0}")]
     TooLarge(Exceeded),
     /// The component differs from the one in the lock file.
-    #[error("the component's content has the hash sha256:{found}, but sha256:{expected} was expected: it was changed since it was locked")]
+    #[error(
+        "the component's content has the hash sha256:{found}, but sha256:{expected} was expected: \
+         it was changed since it was locked"
+    )]
     Tampered {
         /// The expected hash, in hexadecimal.
         expected: String,
@@ -79,7 +83,9 @@ pub enum LoadError {
     Manifest(String),
     /// The component was built for an unsupported version of the world.
     #[error(
-        "the component was built for version {found} of the provider world, this pravo runs versions {FIRST_WORLD} and {WORLD}: use a version of the provider that was built for one of them, or another version of pravo"
+        "the component was built for version {found} of the provider world, this pravo runs \
+         versions {FIRST_WORLD} and {WORLD}: use a version of the provider that was built for one \
+         of them, or another version of pravo"
     )]
     World {
         /// The version that it was built for.
@@ -87,7 +93,10 @@ pub enum LoadError {
     },
     /// The component imports an interface that providers cannot use.
     #[error(
-        "the component imports {0}, which pravo does not offer: a provider may import the interfaces pravo:provider/{{types,host,files}}@0.1, in world 0.2 also pravo:provider/{{http,project,tcp,transport,wait}}@0.2, and what a language's standard library needs (wasi: cli, io, clocks, random, filesystem, sockets and http, version 0.2)"
+        "the component imports {0}, which pravo does not offer: a provider may import the \
+         interfaces pravo:provider/{{types,host,files}}@0.1, in world 0.2 also \
+         pravo:provider/{{http,project,tcp,transport,wait}}@0.2, and what a language's standard \
+         library needs (wasi: cli, io, clocks, random, filesystem, sockets and http, version 0.2)"
     )]
     Import(String),
     /// No longer returned: such an import is accepted, and calls to it are denied.
@@ -115,7 +124,12 @@ pub fn inspect(bytes: &[u8], limits: &Limits) -> Result<Inspection, LoadError> {
     let (sections, imports) = walk(bytes)?;
     let manifest = match sections.as_slice() {
         [section] => decode(section)?,
-        [] => return Err(LoadError::Manifest("is missing: build it with an SDK, or add one with pravo provider attach-manifest".to_owned())),
+        [] => {
+            return Err(LoadError::Manifest(
+                "is missing: build it with an SDK, or add one with pravo provider attach-manifest"
+                    .to_owned(),
+            ));
+        }
         _ => return Err(LoadError::Manifest("appears more than once".to_owned())),
     };
     for import in &imports {
@@ -142,7 +156,9 @@ fn recognise(bytes: &[u8]) -> Result<(), LoadError> {
 
 /// Returns the manifest sections at any depth, and the names of the outermost component's imports.
 fn walk(bytes: &[u8]) -> Result<(Vec<&[u8]>, BTreeSet<String>), LoadError> {
-    let broken = |error: wasmparser::BinaryReaderError| LoadError::NotComponent(format!("it is damaged or cut off: {error}"));
+    let broken = |error: wasmparser::BinaryReaderError| {
+        LoadError::NotComponent(format!("it is damaged or cut off: {error}"))
+    };
     let mut sections = Vec::new();
     let mut imports = BTreeSet::new();
     let mut depth = 0_u32;
@@ -150,12 +166,16 @@ fn walk(bytes: &[u8]) -> Result<(Vec<&[u8]>, BTreeSet<String>), LoadError> {
         match payload.map_err(broken)? {
             Payload::Version { .. } => depth = depth.saturating_add(1),
             Payload::End(_) => depth = depth.saturating_sub(1),
-            Payload::CustomSection(section) if section.name() == SECTION => sections.push(section.data()),
+            Payload::CustomSection(section) if section.name() == SECTION => {
+                sections.push(section.data())
+            }
             Payload::ComponentImportSection(section) if depth == 1 => {
                 for import in section {
                     imports.insert(import.map_err(broken)?.name.name.to_owned());
                     if imports.len() > MAX_IMPORTS {
-                        return Err(LoadError::NotComponent(format!("it has more than {MAX_IMPORTS} imports")));
+                        return Err(LoadError::NotComponent(format!(
+                            "it has more than {MAX_IMPORTS} imports"
+                        )));
                     }
                 }
             }
@@ -167,7 +187,9 @@ fn walk(bytes: &[u8]) -> Result<(Vec<&[u8]>, BTreeSet<String>), LoadError> {
 
 fn decode(section: &[u8]) -> Result<Manifest, LoadError> {
     if section.len() > MAX_MANIFEST {
-        return Err(LoadError::Manifest(format!("is larger than {MAX_MANIFEST} bytes")));
+        return Err(LoadError::Manifest(format!(
+            "is larger than {MAX_MANIFEST} bytes"
+        )));
     }
     // The world is read first, because the manifest of another world may have a different format.
     #[derive(Deserialize)]
@@ -177,34 +199,57 @@ fn decode(section: &[u8]) -> Result<Manifest, LoadError> {
     let broken = |error: serde_json::Error| LoadError::Manifest(format!("cannot be read: {error}"));
     let World { world } = serde_json::from_slice(section).map_err(broken)?;
     if world != WORLD && world != FIRST_WORLD {
-        return Err(LoadError::World { found: world.chars().take(40).map(|c| if c.is_control() { '?' } else { c }).collect() });
+        return Err(LoadError::World {
+            found: world
+                .chars()
+                .take(40)
+                .map(|c| if c.is_control() { '?' } else { c })
+                .collect(),
+        });
     }
     let manifest: Manifest = serde_json::from_slice(section).map_err(broken)?;
-    let is_name =
-        |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-' || byte == b'_');
+    let is_name = |part: &str| {
+        !part.is_empty()
+            && part.bytes().all(|byte| {
+                byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-' || byte == b'_'
+            })
+    };
     match manifest.name.split_once('/') {
-        Some((namespace, name)) if is_name(namespace) && is_name(name) && manifest.name.len() <= 200 => {}
+        Some((namespace, name))
+            if is_name(namespace) && is_name(name) && manifest.name.len() <= 200 => {}
         _ => {
             return Err(LoadError::Manifest(format!(
-                "has the name {:?}; expected \"namespace/name\" in lowercase letters, digits, \"-\" and \"_\"",
+                "has the name {:?}; expected \"namespace/name\" in lowercase letters, digits, \
+                 \"-\" and \"_\"",
                 cut(&manifest.name)
             )));
         }
     }
     if semver::Version::parse(&manifest.version).is_err() {
-        return Err(LoadError::Manifest(format!("has the version {:?}, which is not a semantic version", cut(&manifest.version))));
+        return Err(LoadError::Manifest(format!(
+            "has the version {:?}, which is not a semantic version",
+            cut(&manifest.version)
+        )));
     }
     check_needs(&manifest.needs)?;
     Ok(manifest)
 }
 
-/// A component may suggest the variable that holds a token. Only the operator can name files, commands, proxies and clusters.
+/// A component may suggest the variable that holds a token. Only the operator can name files,
+/// commands, proxies and clusters.
 fn check_needs(needs: &Needs) -> Result<(), LoadError> {
     let mut sources = needs.net.iter().flat_map(|host| host.terms().sources());
-    if needs.proxies.is_empty() && needs.clusters.is_empty() && sources.all(|source| matches!(source, SecretSource::Env(_))) {
+    if needs.proxies.is_empty()
+        && needs.clusters.is_empty()
+        && sources.all(|source| matches!(source, SecretSource::Env(_)))
+    {
         return Ok(());
     }
-    Err(LoadError::Manifest("names a proxy, a cluster, or a file or command for a credential; only the operator can set those".to_owned()))
+    Err(LoadError::Manifest(
+        "names a proxy, a cluster, or a file or command for a credential; only the operator can \
+         set those"
+            .to_owned(),
+    ))
 }
 
 fn cut(text: &str) -> String {
@@ -212,16 +257,39 @@ fn cut(text: &str) -> String {
 }
 
 fn check_import(import: &str, manifest: &Manifest) -> Result<(), LoadError> {
-    let refused = || LoadError::Import(import.chars().take(200).flat_map(char::escape_default).collect());
+    let refused = || {
+        LoadError::Import(
+            import
+                .chars()
+                .take(200)
+                .flat_map(char::escape_default)
+                .collect(),
+        )
+    };
     let (interface, version) = import.split_once('@').ok_or_else(refused)?;
     let (package, name) = interface.split_once('/').ok_or_else(refused)?;
     let version = semver::Version::parse(version).map_err(|_| refused())?;
-    let wasi = matches!(package, "wasi:cli" | "wasi:io" | "wasi:clocks" | "wasi:random" | "wasi:filesystem" | "wasi:sockets" | "wasi:http");
+    let wasi = matches!(
+        package,
+        "wasi:cli"
+            | "wasi:io"
+            | "wasi:clocks"
+            | "wasi:random"
+            | "wasi:filesystem"
+            | "wasi:sockets"
+            | "wasi:http"
+    );
     match (package, name) {
         _ if wasi && version.major == 0 && version.minor == 2 && version.pre.is_empty() => Ok(()),
-        ("pravo:provider", "types" | "host" | "files") if version.major == 0 && version.minor == 1 && version.pre.is_empty() => Ok(()),
+        ("pravo:provider", "types" | "host" | "files")
+            if version.major == 0 && version.minor == 1 && version.pre.is_empty() =>
+        {
+            Ok(())
+        }
         ("pravo:provider", "http" | "project" | "tcp" | "transport" | "wait")
-            if manifest.world == WORLD && (version.major, version.minor) == (0, 2) && version.pre.is_empty() =>
+            if manifest.world == WORLD
+                && (version.major, version.minor) == (0, 2)
+                && version.pre.is_empty() =>
         {
             Ok(())
         }

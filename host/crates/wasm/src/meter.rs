@@ -1,10 +1,12 @@
 //! Measures the processor time that a call has used.
 //!
-//! Epochs measure wall-clock time, so ten calls on two cores would each seem to take five times as long as they do. Instead, the thread's
-//! processor time is read whenever a call's future is polled. Time that other tasks use in between does not count.
+//! Epochs measure wall-clock time, so ten calls on two cores would each seem to take five times as
+//! long as they do. Instead, the thread's processor time is read whenever a call's future is
+//! polled. Time that other tasks use in between does not count.
 //!
-//! The first poll does not count either. Reading that clock takes a system call, and most calls are over after one short poll. A guest
-//! that keeps computing yields at the next tick, so it gains at most that much.
+//! The first poll does not count either. Reading that clock takes a system call, and most calls are
+//! over after one short poll. A guest that keeps computing yields at the next tick, so it gains at
+//! most that much.
 
 use std::any::Any;
 use std::future::Future;
@@ -15,7 +17,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-/// The processor time of one call. It is shared between the poller and the epoch callback, which runs on the same thread during a poll.
+/// The processor time of one call. It is shared between the poller and the epoch callback, which
+/// runs on the same thread during a poll.
 #[derive(Debug, Default)]
 pub(crate) struct Meter {
     /// Nanoseconds of finished polls.
@@ -27,7 +30,11 @@ pub(crate) struct Meter {
 impl Meter {
     /// The time used so far. This must be called from within the call.
     pub(crate) fn used(&self) -> Duration {
-        Duration::from_nanos(self.finished.load(Ordering::Relaxed).saturating_add(self.current_poll()))
+        Duration::from_nanos(
+            self.finished
+                .load(Ordering::Relaxed)
+                .saturating_add(self.current_poll()),
+        )
     }
 
     fn current_poll(&self) -> u64 {
@@ -43,13 +50,16 @@ impl Meter {
 fn thread_time() -> u64 {
     let time = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
     let seconds = u64::try_from(time.tv_sec).unwrap_or_default();
-    seconds.saturating_mul(1_000_000_000).saturating_add(u64::try_from(time.tv_nsec).unwrap_or_default())
+    seconds
+        .saturating_mul(1_000_000_000)
+        .saturating_add(u64::try_from(time.tv_nsec).unwrap_or_default())
 }
 
 /// On systems without per-thread processor time, wall-clock time is used instead.
 #[cfg(not(unix))]
 fn thread_time() -> u64 {
-    static START: std::sync::LazyLock<std::time::Instant> = std::sync::LazyLock::new(std::time::Instant::now);
+    static START: std::sync::LazyLock<std::time::Instant> =
+        std::sync::LazyLock::new(std::time::Instant::now);
     u64::try_from(START.elapsed().as_nanos()).unwrap_or(u64::MAX)
 }
 
@@ -63,7 +73,11 @@ pub(crate) struct Metered<F> {
 impl<F: Future> Metered<F> {
     /// Measures a future.
     pub(crate) fn new(meter: Arc<Meter>, future: F) -> Self {
-        Self { future: Box::pin(future), meter, was_polled: false }
+        Self {
+            future: Box::pin(future),
+            meter,
+            was_polled: false,
+        }
     }
 }
 
@@ -73,11 +87,15 @@ impl<F: Future> Future for Metered<F> {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         if std::mem::replace(&mut self.was_polled, true) {
-            self.meter.began.store(thread_time().max(1), Ordering::Relaxed);
+            self.meter
+                .began
+                .store(thread_time().max(1), Ordering::Relaxed);
         }
         // Whatever a panic leaves behind belongs to the call's store, which is dropped with it.
         let polled = catch_unwind(AssertUnwindSafe(|| self.future.as_mut().poll(context)));
-        self.meter.finished.fetch_add(self.meter.current_poll(), Ordering::Relaxed);
+        self.meter
+            .finished
+            .fetch_add(self.meter.current_poll(), Ordering::Relaxed);
         match polled {
             Ok(poll) => poll.map(Ok),
             Err(panic) => Poll::Ready(Err(panic_text(panic.as_ref()))),
@@ -86,7 +104,10 @@ impl<F: Future> Future for Metered<F> {
 }
 
 fn panic_text(panic: &(dyn Any + Send)) -> String {
-    let text = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));
+    let text = panic
+        .downcast_ref::<&str>()
+        .copied()
+        .or_else(|| panic.downcast_ref::<String>().map(String::as_str));
     text.unwrap_or("unknown panic").to_owned()
 }
 
@@ -124,7 +145,10 @@ mod tests {
         outcome.unwrap();
         let used = Duration::from_nanos(meter.finished.load(Ordering::Relaxed));
         assert!(start.elapsed() >= Duration::from_millis(100));
-        assert!((Duration::from_millis(40)..Duration::from_millis(60)).contains(&used), "{used:?}");
+        assert!(
+            (Duration::from_millis(40)..Duration::from_millis(60)).contains(&used),
+            "{used:?}"
+        );
     }
 
     #[tokio::test]

@@ -1,8 +1,11 @@
-//! The pool of a provider's instances. A component is single-threaded, so concurrent calls need several.
+//! The pool of a provider's instances. A component is single-threaded, so concurrent calls need
+//! several.
 //!
-//! An instance serves one call at a time. Each is configured once, and all have the same configuration. An instance is reused only after a
-//! call that ended normally. After a trap, an exceeded limit, a cancelled call or a new configuration, its store is dropped with everything
-//! that the guest held. The guest's destructors do not run, because all they could do is keep the host waiting.
+//! An instance serves one call at a time. Each is configured once, and all have the same
+//! configuration. An instance is reused only after a call that ended normally. After a trap, an
+//! exceeded limit, a cancelled call or a new configuration, its store is dropped with everything
+//! that the guest held. The guest's destructors do not run, because all they could do is keep the
+//! host waiting.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -39,12 +42,14 @@ pub(crate) struct Ready<'a> {
 impl Ready<'_> {
     /// The configured provider.
     pub(crate) fn configured(&self) -> wasmtime::Result<ResourceAny> {
-        self.configured.ok_or_else(|| wasmtime::Error::new(Refused("it was not configured".to_owned())))
+        self.configured
+            .ok_or_else(|| wasmtime::Error::new(Refused("it was not configured".to_owned())))
     }
 }
 
 /// What a call does with an instance.
-pub(crate) type Run<T> = Box<dyn for<'a> FnOnce(Ready<'a>) -> BoxFuture<'a, wasmtime::Result<T>> + Send>;
+pub(crate) type Run<T> =
+    Box<dyn for<'a> FnOnce(Ready<'a>) -> BoxFuture<'a, wasmtime::Result<T>> + Send>;
 
 /// The additional parameters of an `apply` call.
 pub(crate) struct Applying {
@@ -70,22 +75,48 @@ pub(crate) struct Pool {
 
 impl Pool {
     pub(crate) fn new(loaded: Arc<Loaded>, shared: Arc<Shared>) -> Self {
-        let permits = Semaphore::new(shared.limits.size(Limit::Instances).min(Semaphore::MAX_PERMITS));
-        Self { loaded, shared, idle: Mutex::default(), permits, configuration: Mutex::default() }
+        let permits = Semaphore::new(
+            shared
+                .limits
+                .size(Limit::Instances)
+                .min(Semaphore::MAX_PERMITS),
+        );
+        Self {
+            loaded,
+            shared,
+            idle: Mutex::default(),
+            permits,
+            configuration: Mutex::default(),
+        }
     }
 
     /// Makes a call that needs no configuration.
-    pub(crate) async fn call<T: Send>(&self, operation: &str, run: Run<T>) -> Result<T, ProviderFailure> {
+    pub(crate) async fn call<T: Send>(
+        &self,
+        operation: &str,
+        run: Run<T>,
+    ) -> Result<T, ProviderFailure> {
         self.run(operation, None, None, run).await
     }
 
     /// Makes a call on the configured provider.
-    pub(crate) async fn call_configured<T: Send>(&self, operation: &str, applying: Option<Applying>, run: Run<T>) -> Result<T, ProviderFailure> {
+    pub(crate) async fn call_configured<T: Send>(
+        &self,
+        operation: &str,
+        applying: Option<Applying>,
+        run: Run<T>,
+    ) -> Result<T, ProviderFailure> {
         let configuration = self.configuration().clone();
         let Some(configuration) = configuration else {
-            return Err(failure::plain(&self.shared, operation, FailureKind::Unavailable, "it was not configured"));
+            return Err(failure::plain(
+                &self.shared,
+                operation,
+                FailureKind::Unavailable,
+                "it was not configured",
+            ));
         };
-        self.run(operation, applying, Some(configuration), run).await
+        self.run(operation, applying, Some(configuration), run)
+            .await
     }
 
     pub(crate) fn is_configured(&self) -> bool {
@@ -93,29 +124,50 @@ impl Pool {
     }
 
     /// Configures one instance now. The others are configured when they are needed.
-    pub(crate) async fn configure(&self, config: Vec<u8>) -> Result<ConfigureOutcome, ProviderFailure> {
+    pub(crate) async fn configure(
+        &self,
+        config: Vec<u8>,
+    ) -> Result<ConfigureOutcome, ProviderFailure> {
         let operation = "configure itself";
         let _permit = self.permit(operation).await?;
         let mut instance = self.fresh();
         let bytes = config.clone();
-        let run: Run<ConfigureOutcome> =
-            Box::new(move |ready| Box::pin(async move { ready.world.pravo_provider0_1_0_provider().call_configure(ready.store, &bytes).await }));
-        let outcome = self.drive(operation, None, None, &mut instance, run).await?;
+        let run: Run<ConfigureOutcome> = Box::new(move |ready| {
+            Box::pin(async move {
+                ready
+                    .world
+                    .pravo_provider0_1_0_provider()
+                    .call_configure(ready.store, &bytes)
+                    .await
+            })
+        });
+        let outcome = self
+            .drive(operation, None, None, &mut instance, run)
+            .await?;
         let is_error = outcome.diagnostics.iter().any(is_error);
         if let Some(configured) = outcome.configured
             && !is_error
         {
             let generation = {
                 let mut current = self.configuration();
-                let generation = current.as_ref().map_or(1, |configuration| configuration.generation + 1);
-                *current = Some(Configuration { generation, config: Arc::new(config) });
+                let generation = current
+                    .as_ref()
+                    .map_or(1, |configuration| configuration.generation + 1);
+                *current = Some(Configuration {
+                    generation,
+                    config: Arc::new(config),
+                });
                 generation
             };
             instance.configured = Some((generation, configured));
             self.idle().clear();
             self.keep(instance);
         } else if !is_error {
-            return Err(failure::invalid(&self.shared, operation, "neither a configured provider nor an error"));
+            return Err(failure::invalid(
+                &self.shared,
+                operation,
+                "neither a configured provider nor an error",
+            ));
         }
         Ok(outcome)
     }
@@ -130,7 +182,9 @@ impl Pool {
         let _permit = self.permit(operation).await?;
         let idle = self.idle().pop();
         let mut instance = idle.unwrap_or_else(|| self.fresh());
-        let outcome = self.drive(operation, applying, configuration, &mut instance, run).await?;
+        let outcome = self
+            .drive(operation, applying, configuration, &mut instance, run)
+            .await?;
         self.keep(instance);
         Ok(outcome)
     }
@@ -145,17 +199,29 @@ impl Pool {
         run: Run<T>,
     ) -> Result<T, ProviderFailure> {
         let meter = Arc::new(Meter::default());
-        let (phase, progress, seconds) = applying.map_or((Phase::Plan, None, None), |own| (Phase::Apply, Some(own.progress), own.seconds));
+        let (phase, progress, seconds) = applying.map_or((Phase::Plan, None, None), |own| {
+            (Phase::Apply, Some(own.progress), own.seconds)
+        });
         let limits = self.shared.limits.clone().for_apply(seconds);
         instance.limit_call(&limits);
-        let is_terraform = self.loaded.schema.known().is_some_and(|schema| schema.terraform.is_some());
-        instance.store.data_mut().call = Call { is_terraform, meter: meter.clone(), progress, ..Call::default() };
+        let is_terraform = self
+            .loaded
+            .schema
+            .known()
+            .is_some_and(|schema| schema.terraform.is_some());
+        instance.store.data_mut().call = Call {
+            is_terraform,
+            meter: meter.clone(),
+            progress,
+            ..Call::default()
+        };
         // The deadline is the next tick. The callback then decides whether the time is up.
         instance.store.set_epoch_deadline(1);
         let ticking = self.loaded.machine.ticker.run();
         let call = Metered::new(meter, async {
             let ready = instance.ready(&self.loaded, configuration.as_ref()).await?;
-            // The phase is set only now, because configuring another instance is not part of the apply.
+            // The phase is set only now, because configuring another instance is not part of the
+            // apply.
             ready.store.data_mut().call.phase = phase;
             run(ready).await
         });
@@ -171,10 +237,17 @@ impl Pool {
         match outcome {
             Ok(Ok(Ok(value))) => Ok(value),
             Ok(Ok(Err(error))) => Err(failure::failure(operation, &error, instance.store.data())),
-            Ok(Err(panic)) => {
-                Err(failure::plain(&self.shared, operation, FailureKind::Crashed, &format!("pravo itself panicked while it ran it: {panic}")))
-            }
-            Err(exceeded) => Err(failure::timed_out(instance.store.data(), operation, exceeded)),
+            Ok(Err(panic)) => Err(failure::plain(
+                &self.shared,
+                operation,
+                FailureKind::Crashed,
+                &format!("pravo itself panicked while it ran it: {panic}"),
+            )),
+            Err(exceeded) => Err(failure::timed_out(
+                instance.store.data(),
+                operation,
+                exceeded,
+            )),
         }
     }
 
@@ -184,18 +257,38 @@ impl Pool {
         let mut store = Store::new(&self.loaded.machine.engine, Guest::new(self.shared.clone()));
         store.limiter(|guest| &mut guest.memory);
         store.set_max_component_handles(limits.size(Limit::Handles));
-        Instance { store, world: None, configured: None }
+        Instance {
+            store,
+            world: None,
+            configured: None,
+        }
     }
 
-    async fn permit(&self, operation: &str) -> Result<tokio::sync::SemaphorePermit<'_>, ProviderFailure> {
+    async fn permit(
+        &self,
+        operation: &str,
+    ) -> Result<tokio::sync::SemaphorePermit<'_>, ProviderFailure> {
         // The semaphore is never closed, so this error should not occur.
-        self.permits.acquire().await.map_err(|_| failure::plain(&self.shared, operation, FailureKind::Unavailable, "it was stopped"))
+        self.permits.acquire().await.map_err(|_| {
+            failure::plain(
+                &self.shared,
+                operation,
+                FailureKind::Unavailable,
+                "it was stopped",
+            )
+        })
     }
 
-    /// Keeps an instance for the next call, unless it is low on memory or has an outdated configuration.
+    /// Keeps an instance for the next call, unless it is low on memory or has an outdated
+    /// configuration.
     fn keep(&self, mut instance: Instance) {
-        let generation = self.configuration().as_ref().map(|configuration| configuration.generation);
-        let current = instance.configured.is_none_or(|(own, _)| Some(own) == generation);
+        let generation = self
+            .configuration()
+            .as_ref()
+            .map(|configuration| configuration.generation);
+        let current = instance
+            .configured
+            .is_none_or(|(own, _)| Some(own) == generation);
         if current && !instance.store.data().memory.is_crowded() {
             instance.store.data_mut().call = Call::default();
             self.idle().push(instance);
@@ -208,7 +301,9 @@ impl Pool {
     }
 
     fn configuration(&self) -> MutexGuard<'_, Option<Configuration>> {
-        self.configuration.lock().unwrap_or_else(PoisonError::into_inner)
+        self.configuration
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -218,35 +313,66 @@ impl Instance {
         self.store.set_hostcall_fuel(limits.size(Limit::Transfer));
         let (most, exceeded) = (limits.time(Limit::CpuTime), limits.exceeded(Limit::CpuTime));
         self.store.epoch_deadline_callback(move |context| {
-            if context.data().call.meter.used() > most { Err(wasmtime::Error::new(exceeded)) } else { Ok(UpdateDeadline::Yield(1)) }
+            if context.data().call.meter.used() > most {
+                Err(wasmtime::Error::new(exceeded))
+            } else {
+                Ok(UpdateDeadline::Yield(1))
+            }
         });
     }
 
     /// Instantiates and configures the instance, unless that has already been done.
-    async fn ready(&mut self, loaded: &Loaded, configuration: Option<&Configuration>) -> wasmtime::Result<Ready<'_>> {
+    async fn ready(
+        &mut self,
+        loaded: &Loaded,
+        configuration: Option<&Configuration>,
+    ) -> wasmtime::Result<Ready<'_>> {
         let world = match self.world.take() {
             Some(world) => world,
             None => loaded.world.instantiate_async(&mut self.store).await?,
         };
         let world = self.world.insert(world);
         let Some(configuration) = configuration else {
-            return Ok(Ready { store: &mut self.store, world, configured: None });
+            return Ok(Ready {
+                store: &mut self.store,
+                world,
+                configured: None,
+            });
         };
         let configured = match self.configured {
             Some((generation, configured)) if generation == configuration.generation => configured,
             _ => {
-                let outcome = world.pravo_provider0_1_0_provider().call_configure(&mut self.store, &configuration.config).await?;
-                let error = outcome.diagnostics.iter().find(|diagnostic| is_error(diagnostic)).map(|error| error.summary.clone());
+                let outcome = world
+                    .pravo_provider0_1_0_provider()
+                    .call_configure(&mut self.store, &configuration.config)
+                    .await?;
+                let error = outcome
+                    .diagnostics
+                    .iter()
+                    .find(|diagnostic| is_error(diagnostic))
+                    .map(|error| error.summary.clone());
                 let refused = || {
-                    let reason = error.clone().unwrap_or_else(|| "it returned no configured provider".to_owned());
-                    wasmtime::Error::new(Refused(format!("it accepted its configuration once, but rejected it for another instance: {reason}")))
+                    let reason = error
+                        .clone()
+                        .unwrap_or_else(|| "it returned no configured provider".to_owned());
+                    wasmtime::Error::new(Refused(format!(
+                        "it accepted its configuration once, but rejected it for another \
+                         instance: {reason}"
+                    )))
                 };
-                let configured = outcome.configured.filter(|_| error.is_none()).ok_or_else(refused)?;
+                let configured = outcome
+                    .configured
+                    .filter(|_| error.is_none())
+                    .ok_or_else(refused)?;
                 self.configured = Some((configuration.generation, configured));
                 configured
             }
         };
-        Ok(Ready { store: &mut self.store, world, configured: Some(configured) })
+        Ok(Ready {
+            store: &mut self.store,
+            world,
+            configured: Some(configured),
+        })
     }
 }
 

@@ -1,8 +1,8 @@
 //! Implements the `Provider` trait for a component.
 //!
-//! Each method encodes its request, makes one call, and checks that the response has the right number of results and that every value has
-//! its type from the schema. Whether a plan matches its configuration, or a result its plan, is checked by the engine for all kinds of
-//! provider.
+//! Each method encodes its request, makes one call, and checks that the response has the right
+//! number of results and that every value has its type from the schema. Whether a plan matches its
+//! configuration, or a result its plan, is checked by the engine for all kinds of provider.
 
 use std::sync::Arc;
 
@@ -11,8 +11,8 @@ use pravo_model::capability::ClusterSelector;
 use pravo_model::json;
 use pravo_model::normal::{is_normal, respell, respell_path};
 use pravo_model::provider::{
-    ApplyRequest, Called, CurrentObject, FailureKind, OpenedEphemeral, PlanRequest, PlannedObject, Progress, Provider, ProviderFailure, Reply,
-    StoredObject, Subject, Traffic,
+    ApplyRequest, Called, CurrentObject, FailureKind, OpenedEphemeral, PlanRequest, PlannedObject,
+    Progress, Provider, ProviderFailure, Reply, StoredObject, Subject, Traffic,
 };
 use pravo_model::schema::{Block, ProviderSchema, with_blocks};
 use pravo_model::specification::Kind;
@@ -46,10 +46,19 @@ impl WasmProvider {
     async fn typed(&self) -> Result<Arc<TypedSchema>, ProviderFailure> {
         let operation = "return its schema";
         let ask = async {
-            let run: Run<Vec<u8>> =
-                Box::new(|ready| Box::pin(async move { ready.world.pravo_provider0_1_0_provider().call_schema(ready.store).await }));
+            let run: Run<Vec<u8>> = Box::new(|ready| {
+                Box::pin(async move {
+                    ready
+                        .world
+                        .pravo_provider0_1_0_provider()
+                        .call_schema(ready.store)
+                        .await
+                })
+            });
             let bytes = self.pool.call(operation, run).await?;
-            TypedSchema::decode(&bytes).map(Arc::new).map_err(|what| self.invalid(operation, &what))
+            TypedSchema::decode(&bytes)
+                .map(Arc::new)
+                .map_err(|what| self.invalid(operation, &what))
         };
         self.pool.loaded.schema.get(ask).await
     }
@@ -63,80 +72,203 @@ impl WasmProvider {
         failure::plain(&self.pool.shared, operation, FailureKind::Invalid, what)
     }
 
-    fn object<'a>(&self, operation: &str, typed: &'a TypedSchema, kind: Kind, type_name: &str) -> Result<ObjectType<'a>, ProviderFailure> {
-        let found = typed.object(kind, type_name).zip(typed.schema.get(kind, type_name));
-        let missing = || self.bad_request(operation, &format!("it has no {} {type_name}", kind_word(kind)));
-        found.map(|(kind, schema)| ObjectType { kind, block: &schema.block }).ok_or_else(missing)
+    fn object<'a>(
+        &self,
+        operation: &str,
+        typed: &'a TypedSchema,
+        kind: Kind,
+        type_name: &str,
+    ) -> Result<ObjectType<'a>, ProviderFailure> {
+        let found = typed
+            .object(kind, type_name)
+            .zip(typed.schema.get(kind, type_name));
+        let missing = || {
+            self.bad_request(
+                operation,
+                &format!("it has no {} {type_name}", kind_word(kind)),
+            )
+        };
+        found
+            .map(|(kind, schema)| ObjectType {
+                kind,
+                block: &schema.block,
+            })
+            .ok_or_else(missing)
     }
 
     fn terraform(&self) -> Option<&Terraform> {
         self.pool.loaded.schema.known()?.terraform.as_ref()
     }
 
-    fn encode(&self, operation: &str, value: &Value, kind: &Type) -> Result<Vec<u8>, ProviderFailure> {
-        let encoded = if self.terraform().is_some() { terraform::encode(value, kind) } else { encode(value, kind) };
-        encoded.map_err(|what| self.bad_request(operation, &format!("the request does not match its schema: {what}")))
+    fn encode(
+        &self,
+        operation: &str,
+        value: &Value,
+        kind: &Type,
+    ) -> Result<Vec<u8>, ProviderFailure> {
+        let encoded = if self.terraform().is_some() {
+            terraform::encode(value, kind)
+        } else {
+            encode(value, kind)
+        };
+        encoded.map_err(|what| {
+            self.bad_request(
+                operation,
+                &format!("the request does not match its schema: {what}"),
+            )
+        })
     }
 
-    fn encode_config(&self, operation: &str, config: &Value, of: ObjectType<'_>) -> Result<Vec<u8>, ProviderFailure> {
+    fn encode_config(
+        &self,
+        operation: &str,
+        config: &Value,
+        of: ObjectType<'_>,
+    ) -> Result<Vec<u8>, ProviderFailure> {
         let completed = self.terraform().map(|_| with_blocks(config, of.block));
         self.encode(operation, completed.as_ref().unwrap_or(config), of.kind)
     }
 
-    /// Terraform's SDKs and the SDK of world 0.1 normalize strings to Unicode form C. This restores the original spelling of the strings
-    /// that such a component returns unchanged.
-    fn decode_object(&self, bytes: &[u8], of: ObjectType<'_>, sent: &[&Value]) -> Result<Value, String> {
+    /// Terraform's SDKs and the SDK of world 0.1 normalize strings to Unicode form C. This restores
+    /// the original spelling of the strings that such a component returns unchanged.
+    fn decode_object(
+        &self,
+        bytes: &[u8],
+        of: ObjectType<'_>,
+        sent: &[&Value],
+    ) -> Result<Value, String> {
         if self.terraform().is_some() {
             return terraform::decode(bytes, of.kind, Some(of.block), sent);
         }
         let answer = decode(bytes, of.kind)?;
-        Ok(if self.pool.loaded.is_first_world() && is_normal(&answer) { respell(answer, of.kind, sent) } else { answer })
+        Ok(if self.pool.loaded.is_first_world() && is_normal(&answer) {
+            respell(answer, of.kind, sent)
+        } else {
+            answer
+        })
     }
 
     /// Decodes the result of a data source, an ephemeral or a function.
-    fn decode_result(&self, bytes: &[u8], kind: &Type, block: Option<&Block>, sent: &[&Value]) -> Result<Value, String> {
-        if self.terraform().is_some() { terraform::decode(bytes, kind, block, sent) } else { decode(bytes, kind) }
+    fn decode_result(
+        &self,
+        bytes: &[u8],
+        kind: &Type,
+        block: Option<&Block>,
+        sent: &[&Value],
+    ) -> Result<Value, String> {
+        if self.terraform().is_some() {
+            terraform::decode(bytes, kind, block, sent)
+        } else {
+            decode(bytes, kind)
+        }
     }
 
-    fn current(&self, operation: &str, of: ObjectType<'_>, sent: &[&Value], answer: types::ObjectOutcome) -> Called<CurrentObject> {
-        let current = |object: types::Object| Ok(CurrentObject { value: self.decode_object(&object.value, of, sent)?, private: object.private });
-        let value = answer.object.map(current).transpose().map_err(|what: String| self.invalid(operation, &what))?;
-        Ok(Reply { value, diagnostics: diagnostics(answer.diagnostics) })
+    fn current(
+        &self,
+        operation: &str,
+        of: ObjectType<'_>,
+        sent: &[&Value],
+        answer: types::ObjectOutcome,
+    ) -> Called<CurrentObject> {
+        let current = |object: types::Object| {
+            Ok(CurrentObject {
+                value: self.decode_object(&object.value, of, sent)?,
+                private: object.private,
+            })
+        };
+        let value = answer
+            .object
+            .map(current)
+            .transpose()
+            .map_err(|what: String| self.invalid(operation, &what))?;
+        Ok(Reply {
+            value,
+            diagnostics: diagnostics(answer.diagnostics),
+        })
     }
 
-    fn planned(&self, operation: &str, of: ObjectType<'_>, sent: &[&Value], answer: types::PlanOutcome) -> Called<PlannedObject> {
+    fn planned(
+        &self,
+        operation: &str,
+        of: ObjectType<'_>,
+        sent: &[&Value],
+        answer: types::PlanOutcome,
+    ) -> Called<PlannedObject> {
         let planned = |object: types::PlannedObject| {
             let planned = self.decode_object(&object.planned, of, sent)?;
-            let mut requires_replace: Vec<_> = object.requires_replace.into_iter().map(path).collect();
+            let mut requires_replace: Vec<_> =
+                object.requires_replace.into_iter().map(path).collect();
             if self.terraform().is_some() {
                 let objects = [&[&planned], sent].concat();
-                requires_replace = requires_replace.into_iter().map(|path| respell_path(path, &objects)).collect();
+                requires_replace = requires_replace
+                    .into_iter()
+                    .map(|path| respell_path(path, &objects))
+                    .collect();
             }
-            Ok(PlannedObject { planned, requires_replace, private: object.private })
+            Ok(PlannedObject {
+                planned,
+                requires_replace,
+                private: object.private,
+            })
         };
-        let value = answer.planned.map(planned).transpose().map_err(|what: String| self.invalid(operation, &what))?;
-        Ok(Reply { value, diagnostics: diagnostics(answer.diagnostics) })
+        let value = answer
+            .planned
+            .map(planned)
+            .transpose()
+            .map_err(|what: String| self.invalid(operation, &what))?;
+        Ok(Reply {
+            value,
+            diagnostics: diagnostics(answer.diagnostics),
+        })
     }
 
-    fn opened(&self, operation: &str, of: ObjectType<'_>, sent: &[&Value], answer: types::OpenOutcome) -> Called<OpenedEphemeral> {
+    fn opened(
+        &self,
+        operation: &str,
+        of: ObjectType<'_>,
+        sent: &[&Value],
+        answer: types::OpenOutcome,
+    ) -> Called<OpenedEphemeral> {
         let opened = |opened: types::Opened| {
             let value = self.decode_result(&opened.value, of.kind, None, sent)?;
-            Ok(OpenedEphemeral { value, private: opened.private, renew_after: opened.renew_after })
+            Ok(OpenedEphemeral {
+                value,
+                private: opened.private,
+                renew_after: opened.renew_after,
+            })
         };
-        let value = answer.opened.map(opened).transpose().map_err(|what: String| self.invalid(operation, &what))?;
-        Ok(Reply { value, diagnostics: diagnostics(answer.diagnostics) })
+        let value = answer
+            .opened
+            .map(opened)
+            .transpose()
+            .map_err(|what: String| self.invalid(operation, &what))?;
+        Ok(Reply {
+            value,
+            diagnostics: diagnostics(answer.diagnostics),
+        })
     }
 
-    fn counted<T>(&self, operation: &str, asked: usize, answers: Vec<T>) -> Result<Vec<T>, ProviderFailure> {
+    fn counted<T>(
+        &self,
+        operation: &str,
+        asked: usize,
+        answers: Vec<T>,
+    ) -> Result<Vec<T>, ProviderFailure> {
         if answers.len() == asked {
             return Ok(answers);
         }
-        Err(self.invalid(operation, &format!("{} results for {asked} requests", answers.len())))
+        Err(self.invalid(
+            operation,
+            &format!("{} results for {asked} requests", answers.len()),
+        ))
     }
 }
 
 fn configuration(typed: &TypedSchema) -> ObjectType<'_> {
-    ObjectType { kind: &typed.provider, block: &typed.schema.provider }
+    ObjectType {
+        kind: &typed.provider,
+        block: &typed.schema.provider,
+    }
 }
 
 fn kind_word(kind: Kind) -> &'static str {
@@ -188,14 +320,24 @@ impl Provider for WasmProvider {
             }
             Subject::Body(kind, type_name) => {
                 let operation = format!("check {type_name}");
-                let config = self.encode_config(&operation, config, self.object(&operation, &typed, kind, type_name)?)?;
+                let config = self.encode_config(
+                    &operation,
+                    config,
+                    self.object(&operation, &typed, kind, type_name)?,
+                )?;
                 let type_name = type_name.to_owned();
-                (operation, call!(call_validate, wire_kind(kind), &type_name, &config))
+                (
+                    operation,
+                    call!(call_validate, wire_kind(kind), &type_name, &config),
+                )
             }
         };
         let found = diagnostics(self.pool.call(&operation, run).await?);
         let value = (!found.iter().any(|diagnostic| diagnostic.error)).then_some(());
-        Ok(Reply { value, diagnostics: found })
+        Ok(Reply {
+            value,
+            diagnostics: found,
+        })
     }
 
     async fn configure(&self, config: &Value) -> Called<()> {
@@ -203,23 +345,48 @@ impl Provider for WasmProvider {
         let shared = &self.pool.shared;
         if shared.grants.kubeconfig {
             let selected = shared.egress.select_cluster(ClusterSelector::of(config));
-            selected.map_err(|error| failure::plain(shared, "configure itself", FailureKind::Denied, &error.to_string()))?;
+            selected.map_err(|error| {
+                failure::plain(
+                    shared,
+                    "configure itself",
+                    FailureKind::Denied,
+                    &error.to_string(),
+                )
+            })?;
         }
-        shared.egress.select_hosts(config).map_err(|error| failure::plain(shared, "configure itself", FailureKind::Denied, &error.to_string()))?;
+        shared.egress.select_hosts(config).map_err(|error| {
+            failure::plain(
+                shared,
+                "configure itself",
+                FailureKind::Denied,
+                &error.to_string(),
+            )
+        })?;
         let config = self.encode_config("configure itself", config, configuration(&typed))?;
         let answer = self.pool.configure(config).await?;
         let found = diagnostics(answer.diagnostics);
         let value = (!found.iter().any(|diagnostic| diagnostic.error)).then_some(());
-        Ok(Reply { value, diagnostics: found })
+        Ok(Reply {
+            value,
+            diagnostics: found,
+        })
     }
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
         let operation = format!("upgrade {}", stored.type_name);
         let typed = self.typed().await?;
         let of = self.object(&operation, &typed, Kind::Resource, &stored.type_name)?;
-        let may_be_respelled = typed.terraform.is_some() || self.pool.loaded.is_first_world() && !stored.json.is_ascii();
-        let sent = may_be_respelled.then(|| json::decode_bytes(stored.json.as_ref(), of.kind).ok()).flatten().unwrap_or_default();
-        let stored = types::StoredObject { type_name: stored.type_name.clone(), schema_version: stored.version, json: stored.json.clone() };
+        let may_be_respelled = typed.terraform.is_some()
+            || self.pool.loaded.is_first_world() && !stored.json.is_ascii();
+        let sent = may_be_respelled
+            .then(|| json::decode_bytes(stored.json.as_ref(), of.kind).ok())
+            .flatten()
+            .unwrap_or_default();
+        let stored = types::StoredObject {
+            type_name: stored.type_name.clone(),
+            schema_version: stored.version,
+            json: stored.json.clone(),
+        };
         let run: Run<_> = call!(call_upgrade, &stored);
         // The old SDK passes its API client to the functions that upgrade an object.
         let answer = if typed.terraform.is_some() && self.pool.is_configured() {
@@ -227,27 +394,50 @@ impl Provider for WasmProvider {
         } else {
             self.pool.call(&operation, run).await?
         };
-        outcome(answer, |bytes| self.decode_object(bytes, of, &[&sent])).map_err(|what| self.invalid(&operation, &what))
+        outcome(answer, |bytes| self.decode_object(bytes, of, &[&sent]))
+            .map_err(|what| self.invalid(&operation, &what))
     }
 
-    async fn read(&self, type_name: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
+    async fn read(
+        &self,
+        type_name: &str,
+        objects: &[CurrentObject],
+    ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         let operation = format!("read {type_name}");
         let typed = self.typed().await?;
         let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
-        let encoded =
-            |object: &CurrentObject| Ok(types::Object { value: self.encode(&operation, &object.value, of.kind)?, private: object.private.clone() });
-        let requests: Vec<_> = objects.iter().map(encoded).collect::<Result<_, ProviderFailure>>()?;
+        let encoded = |object: &CurrentObject| {
+            Ok(types::Object {
+                value: self.encode(&operation, &object.value, of.kind)?,
+                private: object.private.clone(),
+            })
+        };
+        let requests: Vec<_> = objects
+            .iter()
+            .map(encoded)
+            .collect::<Result<_, ProviderFailure>>()?;
         let name = type_name.to_owned();
         let run = terraform::noting_failed_request(call_configured!(call_read, &name, &requests));
         let (answers, failed) = self.pool.call_configured(&operation, None, run).await?;
         let failed = failed.filter(|_| typed.terraform.is_some());
         let current = |(answer, object): (_, &CurrentObject)| {
-            Ok(terraform::distrust_absence(self.current(&operation, of, &[&object.value], answer)?, failed.as_ref()))
+            Ok(terraform::distrust_absence(
+                self.current(&operation, of, &[&object.value], answer)?,
+                failed.as_ref(),
+            ))
         };
-        self.counted(&operation, objects.len(), answers)?.into_iter().zip(objects).map(current).collect()
+        self.counted(&operation, objects.len(), answers)?
+            .into_iter()
+            .zip(objects)
+            .map(current)
+            .collect()
     }
 
-    async fn plan(&self, type_name: &str, requests: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
+    async fn plan(
+        &self,
+        type_name: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         let operation = format!("plan {type_name}");
         let typed = self.typed().await?;
         let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
@@ -259,14 +449,35 @@ impl Provider for WasmProvider {
                 private: request.private.clone(),
             })
         };
-        let encoded: Vec<_> = requests.iter().map(encoded).collect::<Result<_, ProviderFailure>>()?;
+        let encoded: Vec<_> = requests
+            .iter()
+            .map(encoded)
+            .collect::<Result<_, ProviderFailure>>()?;
         let name = type_name.to_owned();
-        let answers = self.pool.call_configured(&operation, None, call_configured!(call_plan, &name, &encoded)).await?;
+        let answers = self
+            .pool
+            .call_configured(
+                &operation,
+                None,
+                call_configured!(call_plan, &name, &encoded),
+            )
+            .await?;
         let answers = self.counted(&operation, requests.len(), answers)?;
-        answers.into_iter().zip(requests).map(|(answer, sent)| self.planned(&operation, of, &[&sent.config, &sent.prior], answer)).collect()
+        answers
+            .into_iter()
+            .zip(requests)
+            .map(|(answer, sent)| {
+                self.planned(&operation, of, &[&sent.config, &sent.prior], answer)
+            })
+            .collect()
     }
 
-    async fn apply(&self, type_name: &str, request: &ApplyRequest, progress: Progress) -> Called<CurrentObject> {
+    async fn apply(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        progress: Progress,
+    ) -> Called<CurrentObject> {
         let operation = format!("apply {type_name}");
         let typed = self.typed().await?;
         let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
@@ -278,27 +489,60 @@ impl Provider for WasmProvider {
         };
         let name = type_name.to_owned();
         let schema = typed.schema.get(Kind::Resource, type_name);
-        let applying = Applying { progress, seconds: schema.and_then(|schema| schema.apply_seconds) };
+        let applying = Applying {
+            progress,
+            seconds: schema.and_then(|schema| schema.apply_seconds),
+        };
         let run: Run<_> = Box::new(move |ready| {
             Box::pin(async move {
                 let configured = ready.configured()?;
-                let answer =
-                    ready.world.pravo_provider0_1_0_provider().configured().call_apply(&mut *ready.store, configured, &name, &encoded).await?;
+                let answer = ready
+                    .world
+                    .pravo_provider0_1_0_provider()
+                    .configured()
+                    .call_apply(&mut *ready.store, configured, &name, &encoded)
+                    .await?;
                 Ok((answer, ready.store.data().call.effect))
             })
         });
-        let ((answer, effect), failed) = self.pool.call_configured(&operation, Some(applying), terraform::noting_failed_request(run)).await?;
+        let ((answer, effect), failed) = self
+            .pool
+            .call_configured(
+                &operation,
+                Some(applying),
+                terraform::noting_failed_request(run),
+            )
+            .await?;
         let failed = failed.filter(|_| typed.terraform.is_some());
-        let reply = terraform::distrust_absence(self.current(&operation, of, &[&request.planned], answer)?, failed.as_ref());
+        let reply = terraform::distrust_absence(
+            self.current(&operation, of, &[&request.planned], answer)?,
+            failed.as_ref(),
+        );
         let is_in_doubt = match effect {
             Effect::None => false,
-            Effect::Possible => schema.is_some_and(|schema| typed.doubts_failed_create(schema, &request.planned)),
+            Effect::Possible => {
+                schema.is_some_and(|schema| typed.doubts_failed_create(schema, &request.planned))
+            }
             _ => true,
         };
-        // The guest cannot know that nothing was created. Reporting a failed call keeps the intent, so the next run looks for the object.
-        let may_exist = is_in_doubt && request.prior.is_null() && reply.value.as_ref().is_none_or(|object| object.value.is_null());
-        match reply.diagnostics.iter().find(|diagnostic| may_exist && diagnostic.error) {
-            Some(error) => Err(ProviderFailure { kind: FailureKind::TimedOut, message: error.summary.clone(), detail: error.detail.clone() }),
+        // The guest cannot know that nothing was created. Reporting a failed call keeps the intent,
+        // so the next run looks for the object.
+        let may_exist = is_in_doubt
+            && request.prior.is_null()
+            && reply
+                .value
+                .as_ref()
+                .is_none_or(|object| object.value.is_null());
+        match reply
+            .diagnostics
+            .iter()
+            .find(|diagnostic| may_exist && diagnostic.error)
+        {
+            Some(error) => Err(ProviderFailure {
+                kind: FailureKind::TimedOut,
+                message: error.summary.clone(),
+                detail: error.detail.clone(),
+            }),
             None => Ok(reply),
         }
     }
@@ -308,7 +552,10 @@ impl Provider for WasmProvider {
         let typed = self.typed().await?;
         let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
         let (name, id) = (type_name.to_owned(), id.to_owned());
-        let answer = self.pool.call_configured(&operation, None, call_configured!(call_import, &name, &id)).await?;
+        let answer = self
+            .pool
+            .call_configured(&operation, None, call_configured!(call_import, &name, &id))
+            .await?;
         self.current(&operation, of, &[], answer)
     }
 
@@ -325,7 +572,10 @@ impl Provider for WasmProvider {
             read(ready)
         });
         let answer = self.pool.call_configured(&operation, None, run).await?;
-        outcome(answer, |bytes| self.decode_result(bytes, of.kind, Some(of.block), &[config])).map_err(|what| self.invalid(&operation, &what))
+        outcome(answer, |bytes| {
+            self.decode_result(bytes, of.kind, Some(of.block), &[config])
+        })
+        .map_err(|what| self.invalid(&operation, &what))
     }
 
     async fn open(&self, type_name: &str, config: &Value) -> Called<OpenedEphemeral> {
@@ -334,7 +584,14 @@ impl Provider for WasmProvider {
         let of = self.object(&operation, &typed, Kind::Ephemeral, type_name)?;
         let encoded = self.encode_config(&operation, config, of)?;
         let name = type_name.to_owned();
-        let answer = self.pool.call_configured(&operation, None, call_configured!(call_open, &name, &encoded)).await?;
+        let answer = self
+            .pool
+            .call_configured(
+                &operation,
+                None,
+                call_configured!(call_open, &name, &encoded),
+            )
+            .await?;
         self.opened(&operation, of, &[config], answer)
     }
 
@@ -343,7 +600,14 @@ impl Provider for WasmProvider {
         let typed = self.typed().await?;
         let of = self.object(&operation, &typed, Kind::Ephemeral, type_name)?;
         let (name, private) = (type_name.to_owned(), private.to_vec());
-        let answer = self.pool.call_configured(&operation, None, call_configured!(call_renew, &name, &private)).await?;
+        let answer = self
+            .pool
+            .call_configured(
+                &operation,
+                None,
+                call_configured!(call_renew, &name, &private),
+            )
+            .await?;
         self.opened(&operation, of, &[], answer)
     }
 
@@ -352,9 +616,20 @@ impl Provider for WasmProvider {
         let typed = self.typed().await?;
         self.object(&operation, &typed, Kind::Ephemeral, type_name)?;
         let (name, private) = (type_name.to_owned(), private.to_vec());
-        let found = diagnostics(self.pool.call_configured(&operation, None, call_configured!(call_close, &name, &private)).await?);
+        let found = diagnostics(
+            self.pool
+                .call_configured(
+                    &operation,
+                    None,
+                    call_configured!(call_close, &name, &private),
+                )
+                .await?,
+        );
         let value = (!found.iter().any(|diagnostic| diagnostic.error)).then_some(());
-        Ok(Reply { value, diagnostics: found })
+        Ok(Reply {
+            value,
+            diagnostics: found,
+        })
     }
 
     async fn call_function(&self, name: &str, arguments: &[Value]) -> Called<Value> {
@@ -364,13 +639,29 @@ impl Provider for WasmProvider {
             return Err(self.bad_request(&operation, "it has no such function"));
         };
         if arguments.len() != function.parameters.len() {
-            return Err(self.bad_request(&operation, &format!("{} arguments for {} parameters", arguments.len(), function.parameters.len())));
+            return Err(self.bad_request(
+                &operation,
+                &format!(
+                    "{} arguments for {} parameters",
+                    arguments.len(),
+                    function.parameters.len()
+                ),
+            ));
         }
-        let encoded = arguments.iter().zip(&function.parameters).map(|(argument, parameter)| self.encode(&operation, argument, &parameter.kind));
+        let encoded = arguments
+            .iter()
+            .zip(&function.parameters)
+            .map(|(argument, parameter)| self.encode(&operation, argument, &parameter.kind));
         let encoded: Vec<_> = encoded.collect::<Result<_, _>>()?;
         let name = name.to_owned();
-        let answer = self.pool.call(&operation, call!(call_call_function, &name, &encoded)).await?;
-        outcome(answer, |bytes| self.decode_result(bytes, &function.result, None, &[])).map_err(|what| self.invalid(&operation, &what))
+        let answer = self
+            .pool
+            .call(&operation, call!(call_call_function, &name, &encoded))
+            .await?;
+        outcome(answer, |bytes| {
+            self.decode_result(bytes, &function.result, None, &[])
+        })
+        .map_err(|what| self.invalid(&operation, &what))
     }
 
     async fn stop(&self) {
@@ -382,10 +673,12 @@ impl Provider for WasmProvider {
     }
 
     fn applies_serially(&self) -> bool {
-        self.terraform().is_some_and(|terraform| !terraform.concurrent)
+        self.terraform()
+            .is_some_and(|terraform| !terraform.concurrent)
     }
 
     fn has_legacy_types(&self, type_name: &str) -> bool {
-        self.terraform().is_some_and(|terraform| terraform.legacy_types.contains(type_name))
+        self.terraform()
+            .is_some_and(|terraform| terraform.legacy_types.contains(type_name))
     }
 }

@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use pravo_model::provider::ProviderFailure;
-use pravo_model::schema::{Attribute, AttributeKind, Block, ProviderSchema, ResourceFeatures, ResourceSchema, SCHEMA_FORMAT, TerraformFeatures};
+use pravo_model::schema::{
+    Attribute, AttributeKind, Block, ProviderSchema, ResourceFeatures, ResourceSchema,
+    SCHEMA_FORMAT, TerraformFeatures,
+};
 use pravo_model::specification::Kind;
 use pravo_model::{Name, Type, Value};
 use serde::Deserialize;
@@ -21,7 +24,8 @@ const MAX_ENTRIES: usize = 500_000;
 /// The longest name, in bytes.
 const MAX_NAME: usize = 256;
 
-/// The largest number of stages, patterns and paths that name and order the objects of one type. Every change is compared with all of them.
+/// The largest number of stages, patterns and paths that name and order the objects of one type.
+/// Every change is compared with all of them.
 const MAX_ORDER: usize = 1000;
 
 /// A schema with the types of its blocks.
@@ -60,15 +64,20 @@ impl TypedSchema {
         self.types.get(&(kind, type_name.to_owned()))
     }
 
-    /// Whether a create counts as interrupted if it fails without an object after the service has accepted a write.
+    /// Whether a create counts as interrupted if it fails without an object after the service has
+    /// accepted a write.
     ///
-    /// pravo looks for the object of an interrupted create if it can, and could then adopt someone else's. Otherwise it asks the operator,
-    /// which a provider has to opt in to.
+    /// pravo looks for the object of an interrupted create if it can, and could then adopt someone
+    /// else's. Otherwise it asks the operator, which a provider has to opt in to.
     pub(crate) fn doubts_failed_create(&self, resource: &ResourceSchema, planned: &Value) -> bool {
         if resource.findable {
             return resource.repeatable;
         }
-        let is_identified = !resource.identity.is_empty() && resource.identity.iter().all(|name| planned.attribute(name).is_wholly_known());
+        let is_identified = !resource.identity.is_empty()
+            && resource
+                .identity
+                .iter()
+                .all(|name| planned.attribute(name).is_wholly_known());
         !is_identified && (self.holds_failed_creates || self.terraform.is_some())
     }
 
@@ -85,28 +94,53 @@ impl TypedSchema {
             #[serde(default)]
             holds_failed_creates: bool,
         }
-        let Head { format, terraform, holds_failed_creates } = read(bytes)?;
+        let Head {
+            format,
+            terraform,
+            holds_failed_creates,
+        } = read(bytes)?;
         if format != SCHEMA_FORMAT {
-            return Err(format!("a schema of format {format}, but this pravo reads format {SCHEMA_FORMAT}"));
+            return Err(format!(
+                "a schema of format {format}, but this pravo reads format {SCHEMA_FORMAT}"
+            ));
         }
         // The features of a binary stand for calls that the provider world does not have.
-        let schema = ProviderSchema { terraform: terraform.as_ref().map(|_| TerraformFeatures::default()), ..read(bytes)? };
+        let schema = ProviderSchema {
+            terraform: terraform.as_ref().map(|_| TerraformFeatures::default()),
+            ..read(bytes)?
+        };
         check(&schema)?;
         let mut types = BTreeMap::new();
-        for (kind, schemas) in [(Kind::Resource, &schema.resources), (Kind::Data, &schema.data_sources), (Kind::Ephemeral, &schema.ephemerals)] {
-            types.extend(schemas.iter().map(|(name, resource)| ((kind, name.clone()), resource.block.value_type())));
+        for (kind, schemas) in [
+            (Kind::Resource, &schema.resources),
+            (Kind::Data, &schema.data_sources),
+            (Kind::Ephemeral, &schema.ephemerals),
+        ] {
+            types.extend(
+                schemas
+                    .iter()
+                    .map(|(name, resource)| ((kind, name.clone()), resource.block.value_type())),
+            );
         }
-        Ok(Self { provider: schema.provider.value_type(), terraform, holds_failed_creates, types, schema: Arc::new(schema) })
+        Ok(Self {
+            provider: schema.provider.value_type(),
+            terraform,
+            holds_failed_creates,
+            types,
+            schema: Arc::new(schema),
+        })
     }
 }
 
 fn read<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
     let mut deserializer = rmp_serde::Deserializer::from_read_ref(bytes);
     deserializer.set_max_depth(MAX_DEPTH * 4);
-    T::deserialize(&mut deserializer).map_err(|error| format!("a schema that cannot be decoded: {error}"))
+    T::deserialize(&mut deserializer)
+        .map_err(|error| format!("a schema that cannot be decoded: {error}"))
 }
 
-/// Checks the number of entries and their names, so that code which uses the schema does not have to.
+/// Checks the number of entries and their names, so that code which uses the schema does not have
+/// to.
 fn check(schema: &ProviderSchema) -> Result<(), String> {
     let mut count = 0;
     check_block(&schema.provider, 0, &mut count)?;
@@ -117,7 +151,10 @@ fn check(schema: &ProviderSchema) -> Result<(), String> {
         }
     }
     for (name, resource) in &schema.resources {
-        if let Some(problem) = schema.features(name).and_then(|features| features_problem(features, resource)) {
+        if let Some(problem) = schema
+            .features(name)
+            .and_then(|features| features_problem(features, resource))
+        {
             return Err(format!("a schema in which {name} {problem}"));
         }
     }
@@ -130,35 +167,69 @@ fn check(schema: &ProviderSchema) -> Result<(), String> {
     Ok(())
 }
 
-fn check_resource(type_name: &str, resource: &ResourceSchema, count: &mut usize) -> Result<(), String> {
+fn check_resource(
+    type_name: &str,
+    resource: &ResourceSchema,
+    count: &mut usize,
+) -> Result<(), String> {
     check_block(&resource.block, 0, count)?;
-    let is_computed = |name| resource.block.attributes.get(name).is_some_and(|attribute| attribute.computed && !attribute.optional);
+    let is_computed = |name| {
+        resource
+            .block
+            .attributes
+            .get(name)
+            .is_some_and(|attribute| attribute.computed && !attribute.optional)
+    };
     if !resource.volatile.iter().all(is_computed) {
-        return Err(format!("a schema in which a volatile attribute of {type_name} is not purely computed"));
+        return Err(format!(
+            "a schema in which a volatile attribute of {type_name} is not purely computed"
+        ));
     }
-    match resource.identity.iter().find(|name| !resource.block.attributes.contains_key(name.as_str())) {
-        Some(name) => Err(format!("a schema in which {type_name} is identified by {name:?}, which is not one of its attributes")),
+    match resource
+        .identity
+        .iter()
+        .find(|name| !resource.block.attributes.contains_key(name.as_str()))
+    {
+        Some(name) => Err(format!(
+            "a schema in which {type_name} is identified by {name:?}, which is not one of its \
+             attributes"
+        )),
         None => Ok(()),
     }
 }
 
 fn features_problem(features: &ResourceFeatures, resource: &ResourceSchema) -> Option<String> {
     // The host copies these from the configuration into the record.
-    let is_setting = |name| resource.block.attributes.get(name).is_some_and(|setting| !(setting.computed || setting.write_only || setting.sensitive));
-    let stages = features.apply_order.iter().chain(&features.delete_order).chain([&features.order_by, &features.named_by]);
-    let problem = if features.identifies_objects && (resource.identity.len() != 1 || !resource.exclusive) {
-        "identifies its objects, but is not exclusive or does not have exactly one identity attribute"
-    } else if features.conflicts.as_ref().is_some_and(|name| !resource.volatile.contains(name)) {
-        "lists its conflicts in an attribute that is not volatile"
-    } else if !features.deletion_settings.iter().all(is_setting) {
-        "has a deletion setting that is missing, computed, write-only or sensitive"
-    } else if features.may_keep && !resource.plans_destroy {
-        "may keep objects, but does not plan deletions"
-    } else if stages.map(|entries| entries.len() + 1).sum::<usize>() > MAX_ORDER {
-        return Some(format!("is ordered by more than {MAX_ORDER} patterns"));
-    } else {
-        return None;
-    };
+    let is_setting =
+        |name| {
+            resource.block.attributes.get(name).is_some_and(|setting| {
+                !(setting.computed || setting.write_only || setting.sensitive)
+            })
+        };
+    let stages = features
+        .apply_order
+        .iter()
+        .chain(&features.delete_order)
+        .chain([&features.order_by, &features.named_by]);
+    let problem =
+        if features.identifies_objects && (resource.identity.len() != 1 || !resource.exclusive) {
+            "identifies its objects, but is not exclusive or does not have exactly one identity \
+             attribute"
+        } else if features
+            .conflicts
+            .as_ref()
+            .is_some_and(|name| !resource.volatile.contains(name))
+        {
+            "lists its conflicts in an attribute that is not volatile"
+        } else if !features.deletion_settings.iter().all(is_setting) {
+            "has a deletion setting that is missing, computed, write-only or sensitive"
+        } else if features.may_keep && !resource.plans_destroy {
+            "may keep objects, but does not plan deletions"
+        } else if stages.map(|entries| entries.len() + 1).sum::<usize>() > MAX_ORDER {
+            return Some(format!("is ordered by more than {MAX_ORDER} patterns"));
+        } else {
+            return None;
+        };
     Some(problem.to_owned())
 }
 
@@ -171,11 +242,18 @@ fn check_block(block: &Block, depth: usize, count: &mut usize) -> Result<(), Str
     Ok(())
 }
 
-fn check_attributes(attributes: &BTreeMap<Name, Attribute>, depth: usize, count: &mut usize) -> Result<(), String> {
+fn check_attributes(
+    attributes: &BTreeMap<Name, Attribute>,
+    depth: usize,
+    count: &mut usize,
+) -> Result<(), String> {
     for (name, attribute) in attributes {
         check_name(name, count)?;
         if attribute.required && (attribute.optional || attribute.computed) {
-            return Err(format!("a schema in which the attribute {name:?} is both required and optional or computed"));
+            return Err(format!(
+                "a schema in which the attribute {name:?} is both required and optional or \
+                 computed"
+            ));
         }
         if let AttributeKind::Nested(_, nested) = &attribute.kind {
             check_attributes(nested, deeper(depth)?, count)?;
@@ -185,7 +263,13 @@ fn check_attributes(attributes: &BTreeMap<Name, Attribute>, depth: usize, count:
 }
 
 fn deeper(depth: usize) -> Result<usize, String> {
-    if depth >= MAX_DEPTH { Err(format!("a schema that is nested more than {MAX_DEPTH} deep")) } else { Ok(depth + 1) }
+    if depth >= MAX_DEPTH {
+        Err(format!(
+            "a schema that is nested more than {MAX_DEPTH} deep"
+        ))
+    } else {
+        Ok(depth + 1)
+    }
 }
 
 fn check_name(name: &str, count: &mut usize) -> Result<(), String> {
@@ -213,42 +297,86 @@ mod tests {
     }
 
     fn with_block(block: Block) -> ProviderSchema {
-        let resources = BTreeMap::from([("x_y".to_owned(), ResourceSchema { block, ..ResourceSchema::default() })]);
-        ProviderSchema { format: SCHEMA_FORMAT, version: "1.0.0".into(), resources, ..ProviderSchema::default() }
+        let resources = BTreeMap::from([(
+            "x_y".to_owned(),
+            ResourceSchema {
+                block,
+                ..ResourceSchema::default()
+            },
+        )]);
+        ProviderSchema {
+            format: SCHEMA_FORMAT,
+            version: "1.0.0".into(),
+            resources,
+            ..ProviderSchema::default()
+        }
     }
 
     fn attribute(kind: AttributeKind) -> Attribute {
-        Attribute { optional: true, ..Attribute::new(kind) }
+        Attribute {
+            optional: true,
+            ..Attribute::new(kind)
+        }
     }
 
     #[test]
     fn a_schema_comes_back() {
         let block = Block {
-            attributes: BTreeMap::from([("a".into(), attribute(AttributeKind::Type(Type::List(Box::new(Type::String)))))]),
+            attributes: BTreeMap::from([(
+                "a".into(),
+                attribute(AttributeKind::Type(Type::List(Box::new(Type::String)))),
+            )]),
             ..Block::default()
         };
         let schema = with_block(block);
         let typed = TypedSchema::decode(&encoded(&schema)).unwrap();
         assert_eq!(*typed.schema, schema);
-        assert_eq!(typed.object(Kind::Resource, "x_y").unwrap().to_string(), "object(a: list(string))");
+        assert_eq!(
+            typed.object(Kind::Resource, "x_y").unwrap().to_string(),
+            "object(a: list(string))"
+        );
         assert!(typed.object(Kind::Data, "x_y").is_none());
     }
 
     #[test]
     fn features_come_back_if_they_fit_their_type() {
-        let block = Block { attributes: BTreeMap::from([("a".into(), attribute(AttributeKind::Type(Type::Bool)))]), ..Block::default() };
+        let block = Block {
+            attributes: BTreeMap::from([("a".into(), attribute(AttributeKind::Type(Type::Bool)))]),
+            ..Block::default()
+        };
         let decode = |set: fn(&mut ResourceFeatures)| {
-            let (mut schema, mut features) = (with_block(block.clone()), ResourceFeatures::default());
+            let (mut schema, mut features) =
+                (with_block(block.clone()), ResourceFeatures::default());
             set(&mut features);
             schema.set_features("x_y", features);
             TypedSchema::decode(&encoded(&schema)).map(|typed| assert_eq!(*typed.schema, schema))
         };
         decode(|features| features.deletion_settings = vec!["a".into()]).unwrap();
-        assert!(decode(|features| features.deletion_settings = vec!["b".into()]).unwrap_err().contains("deletion setting"));
-        assert!(decode(|features| features.identifies_objects = true).unwrap_err().contains("exactly one identity"));
-        assert!(decode(|features| features.conflicts = Some("a".into())).unwrap_err().contains("not volatile"));
-        assert!(decode(|features| features.may_keep = true).unwrap_err().contains("does not plan deletions"));
-        assert!(decode(|features| features.apply_order = vec![Vec::new(); MAX_ORDER]).unwrap_err().contains("more than 1000 patterns"));
+        assert!(
+            decode(|features| features.deletion_settings = vec!["b".into()])
+                .unwrap_err()
+                .contains("deletion setting")
+        );
+        assert!(
+            decode(|features| features.identifies_objects = true)
+                .unwrap_err()
+                .contains("exactly one identity")
+        );
+        assert!(
+            decode(|features| features.conflicts = Some("a".into()))
+                .unwrap_err()
+                .contains("not volatile")
+        );
+        assert!(
+            decode(|features| features.may_keep = true)
+                .unwrap_err()
+                .contains("does not plan deletions")
+        );
+        assert!(
+            decode(|features| features.apply_order = vec![Vec::new(); MAX_ORDER])
+                .unwrap_err()
+                .contains("more than 1000 patterns")
+        );
     }
 
     #[test]
@@ -259,11 +387,26 @@ mod tests {
             version: &'static str,
             terraform: serde_json::Value,
         }
-        let declared = Declared { format: 1, version: "1.0.0", terraform: serde_json::json!({"legacy_types": ["x_y"], "moves": true}) };
+        let declared = Declared {
+            format: 1,
+            version: "1.0.0",
+            terraform: serde_json::json!({"legacy_types": ["x_y"], "moves": true}),
+        };
         let typed = TypedSchema::decode(&rmp_serde::to_vec_named(&declared).unwrap()).unwrap();
-        assert_eq!(typed.terraform, Some(Terraform { legacy_types: ["x_y".to_owned()].into(), concurrent: false }));
+        assert_eq!(
+            typed.terraform,
+            Some(Terraform {
+                legacy_types: ["x_y".to_owned()].into(),
+                concurrent: false
+            })
+        );
         assert_eq!(typed.schema.terraform, Some(TerraformFeatures::default()));
-        assert_eq!(TypedSchema::decode(&encoded(&with_block(Block::default()))).unwrap().terraform, None);
+        assert_eq!(
+            TypedSchema::decode(&encoded(&with_block(Block::default())))
+                .unwrap()
+                .terraform,
+            None
+        );
     }
 
     #[test]
@@ -273,7 +416,11 @@ mod tests {
         for end in 0..good.len() {
             assert!(TypedSchema::decode(&good[..end]).is_err(), "cut at {end}");
         }
-        let newer = TypedSchema::decode(&encoded(&ProviderSchema { format: 2, ..schema })).unwrap_err();
+        let newer = TypedSchema::decode(&encoded(&ProviderSchema {
+            format: 2,
+            ..schema
+        }))
+        .unwrap_err();
         assert!(newer.contains("format 2"), "{newer}");
         // A list of a list of a list …, and lengths that are not there.
         assert!(TypedSchema::decode(&[0x91; 100_000]).is_err());
@@ -285,21 +432,46 @@ mod tests {
         let mut block = Block::default();
         for _ in 0..20 {
             block = Block {
-                blocks: BTreeMap::from([("b".into(), NestedBlock { nesting: Nesting::List, block, min_items: 0, max_items: 0 })]),
+                blocks: BTreeMap::from([(
+                    "b".into(),
+                    NestedBlock {
+                        nesting: Nesting::List,
+                        block,
+                        min_items: 0,
+                        max_items: 0,
+                    },
+                )]),
                 ..Block::default()
             };
         }
         assert!(TypedSchema::decode(&encoded(&with_block(block.clone()))).is_ok());
         for _ in 0..60 {
             block = Block {
-                blocks: BTreeMap::from([("b".into(), NestedBlock { nesting: Nesting::List, block, min_items: 0, max_items: 0 })]),
+                blocks: BTreeMap::from([(
+                    "b".into(),
+                    NestedBlock {
+                        nesting: Nesting::List,
+                        block,
+                        min_items: 0,
+                        max_items: 0,
+                    },
+                )]),
                 ..Block::default()
             };
         }
         assert!(TypedSchema::decode(&encoded(&with_block(block))).is_err());
         for name in ["", "a\nb", &"x".repeat(300)] {
-            let block = Block { attributes: BTreeMap::from([(name.into(), attribute(AttributeKind::Type(Type::Bool)))]), ..Block::default() };
-            assert!(TypedSchema::decode(&encoded(&with_block(block))).is_err(), "{name:?}");
+            let block = Block {
+                attributes: BTreeMap::from([(
+                    name.into(),
+                    attribute(AttributeKind::Type(Type::Bool)),
+                )]),
+                ..Block::default()
+            };
+            assert!(
+                TypedSchema::decode(&encoded(&with_block(block))).is_err(),
+                "{name:?}"
+            );
         }
     }
 }

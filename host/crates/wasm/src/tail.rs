@@ -33,7 +33,9 @@ impl Tail {
     }
 
     fn push(&self, printed: &[u8]) {
-        let printed = printed.get(printed.len().saturating_sub(KEPT)..).unwrap_or(printed);
+        let printed = printed
+            .get(printed.len().saturating_sub(KEPT)..)
+            .unwrap_or(printed);
         let mut bytes = self.bytes();
         let excess = (bytes.len() + printed.len()).saturating_sub(KEPT);
         bytes.drain(..excess);
@@ -62,7 +64,11 @@ impl OutputStream for Tail {
 }
 
 impl tokio::io::AsyncWrite for Tail {
-    fn poll_write(self: Pin<&mut Self>, _: &mut Context<'_>, printed: &[u8]) -> Poll<std::io::Result<usize>> {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+        printed: &[u8],
+    ) -> Poll<std::io::Result<usize>> {
         self.push(printed);
         Poll::Ready(Ok(printed.len()))
     }

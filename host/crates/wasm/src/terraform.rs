@@ -1,8 +1,11 @@
-//! Components that are Terraform providers, as `sdk/go` builds them. Their schemas have the field `terraform`.
+//! Components that are Terraform providers, as `sdk/go` builds them. Their schemas have the field
+//! `terraform`.
 //!
-//! Such a component is treated like the provider's binary, so that specifications and states work with both. That relaxes checks which
-//! find bugs in providers, and none that confines them: a provider could always do something else than it planned, and only its grants
-//! limit that. The declaration is part of the schema, so it is pinned with the component and cannot change from call to call.
+//! Such a component is treated like the provider's binary, so that specifications and states work
+//! with both. That relaxes checks which find bugs in providers, and none that confines them: a
+//! provider could always do something else than it planned, and only its grants limit that. The
+//! declaration is part of the schema, so it is pinned with the component and cannot change from
+//! call to call.
 
 use std::collections::BTreeSet;
 
@@ -18,10 +21,11 @@ use crate::pool::{Ready, Run};
 #[derive(Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(crate) struct Terraform {
-    /// The resource types on the old SDK, whose plans may contradict their configurations, and whose results their plans.
+    /// The resource types on the old SDK, whose plans may contradict their configurations, and
+    /// whose results their plans.
     pub(crate) legacy_types: BTreeSet<String>,
-    /// Whether changes may be applied in several instances at once. A provider that was written for one process may rely on locks in its
-    /// memory, which instances do not share.
+    /// Whether changes may be applied in several instances at once. A provider that was written for
+    /// one process may rely on locks in its memory, which instances do not share.
     pub(crate) concurrent: bool,
 }
 
@@ -31,9 +35,21 @@ pub(crate) fn encode(value: &Value, kind: &Type) -> Result<Vec<u8>, String> {
 }
 
 /// Decodes a value, spelled as the `sent` values are. An object gets every nested block of `block`.
-pub(crate) fn decode(bytes: &[u8], kind: &Type, block: Option<&Block>, sent: &[&Value]) -> Result<Value, String> {
-    let limits = codec::Limits { bytes: bytes.len(), ..codec::Limits::default() };
-    let mut value = as_sent(msgpack::decode_lossy(bytes, kind, limits).map_err(|error| error.to_string())?, kind, sent)?;
+pub(crate) fn decode(
+    bytes: &[u8],
+    kind: &Type,
+    block: Option<&Block>,
+    sent: &[&Value],
+) -> Result<Value, String> {
+    let limits = codec::Limits {
+        bytes: bytes.len(),
+        ..codec::Limits::default()
+    };
+    let mut value = as_sent(
+        msgpack::decode_lossy(bytes, kind, limits).map_err(|error| error.to_string())?,
+        kind,
+        sent,
+    )?;
     if let Some(block) = block {
         fill_blocks(&mut value, block);
     }
@@ -41,25 +57,47 @@ pub(crate) fn decode(bytes: &[u8], kind: &Type, block: Option<&Block>, sent: &[&
 }
 
 /// Makes a call also return the request that failed during it, if there is one.
-pub(crate) fn noting_failed_request<T: Send + 'static>(run: Run<T>) -> Run<(T, Option<pravo_net::egress::Error>)> {
-    Box::new(|Ready { store, world, configured }| {
-        Box::pin(async move {
-            // The instance may have been configured for this call.
-            store.data_mut().call.failed_request = None;
-            let answer = run(Ready { store: &mut *store, world, configured }).await?;
-            Ok((answer, store.data_mut().call.failed_request.take()))
-        })
-    })
+pub(crate) fn noting_failed_request<T: Send + 'static>(
+    run: Run<T>,
+) -> Run<(T, Option<pravo_net::egress::Error>)> {
+    Box::new(
+        |Ready {
+             store,
+             world,
+             configured,
+         }| {
+            Box::pin(async move {
+                // The instance may have been configured for this call.
+                store.data_mut().call.failed_request = None;
+                let answer = run(Ready {
+                    store: &mut *store,
+                    world,
+                    configured,
+                })
+                .await?;
+                Ok((answer, store.data_mut().call.failed_request.take()))
+            })
+        },
+    )
 }
 
 /// Rejects the report that an object is gone if it follows a failed request.
 ///
-/// Many providers take any error for "not found". They were not written for a sandbox that refuses requests, and pravo would forget an
-/// object that still exists.
-pub(crate) fn distrust_absence(reply: Reply<CurrentObject>, failed_request: Option<&pravo_net::egress::Error>) -> Reply<CurrentObject> {
-    let is_gone = !reply.has_errors() && reply.value.as_ref().is_none_or(|object| object.value.is_null());
+/// Many providers take any error for "not found". They were not written for a sandbox that refuses
+/// requests, and pravo would forget an object that still exists.
+pub(crate) fn distrust_absence(
+    reply: Reply<CurrentObject>,
+    failed_request: Option<&pravo_net::egress::Error>,
+) -> Reply<CurrentObject> {
+    let is_gone = !reply.has_errors()
+        && reply
+            .value
+            .as_ref()
+            .is_none_or(|object| object.value.is_null());
     match failed_request {
-        Some(error) if is_gone => Reply::error(format!("the provider reports that the object is gone, but its request failed: {error}")),
+        Some(error) if is_gone => Reply::error(format!(
+            "the provider reports that the object is gone, but its request failed: {error}"
+        )),
         _ => reply,
     }
 }

@@ -1,11 +1,13 @@
-//! The timer that interrupts guests. One thread advances the engine's epoch while calls are running, and sleeps otherwise.
+//! The timer that interrupts guests. One thread advances the engine's epoch while calls are
+//! running, and sleeps otherwise.
 
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use wasmtime::Engine;
 
-/// The time between two ticks. A call can overrun its limit by two of them: the first, which is not measured, and the last.
+/// The time between two ticks. A call can overrun its limit by two of them: the first, which is not
+/// measured, and the last.
 const TICK: Duration = Duration::from_millis(10);
 
 struct Inner {
@@ -17,7 +19,8 @@ struct Inner {
 #[derive(Default)]
 struct Running {
     calls: usize,
-    /// Whether the thread is waiting for a call. Waking it takes a system call, and most calls are shorter than a tick.
+    /// Whether the thread is waiting for a call. Waking it takes a system call, and most calls are
+    /// shorter than a tick.
     is_asleep: bool,
 }
 
@@ -37,9 +40,16 @@ pub(crate) struct Ticking(Arc<Inner>);
 impl Ticker {
     /// Starts the thread.
     pub(crate) fn new(engine: Engine) -> std::io::Result<Self> {
-        let inner = Arc::new(Inner { engine, running: Mutex::default(), began: Condvar::new() });
+        let inner = Arc::new(Inner {
+            engine,
+            running: Mutex::default(),
+            began: Condvar::new(),
+        });
         let weak = Arc::downgrade(&inner);
-        std::thread::Builder::new().name("epochs".to_owned()).stack_size(64 << 10).spawn(move || tick(&weak))?;
+        std::thread::Builder::new()
+            .name("epochs".to_owned())
+            .stack_size(64 << 10)
+            .spawn(move || tick(&weak))?;
         Ok(Self(inner))
     }
 

@@ -1,7 +1,8 @@
 //! Applying: lock, plan, apply, publish.
 //!
-//! The lock is held from before the plan until the end, so the state cannot change while the plan is being approved. Nothing is written
-//! until [`PendingApply::apply`], so a plan that is refused or declined does not leave a new state file behind.
+//! The lock is held from before the plan until the end, so the state cannot change while the plan
+//! is being approved. Nothing is written until [`PendingApply::apply`], so a plan that is refused
+//! or declined does not leave a new state file behind.
 
 mod publisher;
 mod publishing;
@@ -25,7 +26,8 @@ use crate::plan::provenance;
 use crate::values::some_of;
 use crate::{CheckedPlan, Error, PlanOptions, Workspace};
 
-/// The operation that the state is locked for. Its name appears in the lock and in the state's history.
+/// The operation that the state is locked for. Its name appears in the lock and in the state's
+/// history.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -56,7 +58,8 @@ pub struct LockedWorkspace<'w> {
     operation: Operation,
 }
 
-/// A plan that can be applied, together with the lock on the state. Dropping it releases the lock and changes nothing.
+/// A plan that can be applied, together with the lock on the state. Dropping it releases the lock
+/// and changes nothing.
 #[must_use = "nothing is changed until `apply` is called"]
 pub struct PendingApply<'w> {
     locked: LockedWorkspace<'w>,
@@ -77,12 +80,18 @@ enum Origin<'w> {
 impl Workspace {
     /// Locks the state, which is the first step of an apply.
     ///
-    /// With [`Loader::with_lock_timeout`](crate::Loader::with_lock_timeout), this blocks until the lock is free. Other Tokio tasks keep running.
+    /// With [`Loader::with_lock_timeout`](crate::Loader::with_lock_timeout), this blocks until the
+    /// lock is free. Other Tokio tasks keep running.
     ///
     /// # Errors
-    /// If the root is a pull request, if the state appears to be missing, or if another run holds the lock.
+    /// If the root is a pull request, if the state appears to be missing, or if another run holds
+    /// the lock.
     pub fn lock(&self) -> Result<LockedWorkspace<'_>, Error> {
-        self.lock_for(if self.is_destroy { Operation::Destroy } else { Operation::Apply })
+        self.lock_for(if self.is_destroy {
+            Operation::Destroy
+        } else {
+            Operation::Apply
+        })
     }
 
     #[doc(hidden)]
@@ -90,23 +99,40 @@ impl Workspace {
         self.loader.allow_apply()?;
         match operation {
             Operation::Undo(_) => self.loaded.verify_providers()?,
-            // Taking the lock writes to the store, so the state is checked first. The plan checks it again under the lock.
-            _ => drop(self.state_check().importing(operation == Operation::Import).check(&*self.view()?)?),
+            // Taking the lock writes to the store, so the state is checked first. The plan checks
+            // it again under the lock.
+            _ => drop(
+                self.state_check()
+                    .importing(operation == Operation::Import)
+                    .check(&*self.view()?)?,
+            ),
         }
         self.take_lock(operation)
     }
 
-    /// Locks the state and checks a saved plan against it. The workspace must come from [`Loader::open_for_plan`](crate::Loader::open_for_plan).
+    /// Locks the state and checks a saved plan against it. The workspace must come from
+    /// [`Loader::open_for_plan`](crate::Loader::open_for_plan).
     #[doc(hidden)]
-    pub fn lock_for_saved_plan(&self, plan: Plan, policies: &[PathBuf]) -> Result<PendingApply<'_>, Error> {
+    pub fn lock_for_saved_plan(
+        &self,
+        plan: Plan,
+        policies: &[PathBuf],
+    ) -> Result<PendingApply<'_>, Error> {
         let locked = self.take_lock(Operation::Apply)?;
         self.loaded.verify_providers()?;
         if let Some(provenance) = plan.provenance() {
             provenance.check_state(&*self.view()?, &provenance::place(self))?;
         }
         self.state_check().report(&*self.view()?)?;
-        let plan = CheckedPlan::new(plan, Policies::load(&self.loader, &self.protect_policies(policies))?);
-        Ok(PendingApply { locked, origin: Origin::Saved(self.front_end_for_apply(&plan)), plan })
+        let plan = CheckedPlan::new(
+            plan,
+            Policies::load(&self.loader, &self.protect_policies(policies))?,
+        );
+        Ok(PendingApply {
+            locked,
+            origin: Origin::Saved(self.front_end_for_apply(&plan)),
+            plan,
+        })
     }
 
     fn take_lock(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
@@ -116,10 +142,15 @@ impl Workspace {
             Operation::Undo(transaction) => self.store.lock(&format!("undo {transaction}")),
             _ => self.store.lock(operation.name()),
         })?;
-        Ok(LockedWorkspace { workspace: self, lock, operation })
+        Ok(LockedWorkspace {
+            workspace: self,
+            lock,
+            operation,
+        })
     }
 
-    /// Starts evaluating on another thread while the plan is shown and approved, unless there will be nothing to do.
+    /// Starts evaluating on another thread while the plan is shown and approved, unless there will
+    /// be nothing to do.
     fn front_end_for_apply(&self, plan: &CheckedPlan) -> Box<dyn FrontEnd> {
         let front_end = self.loaded.front_end();
         // Terraform's code can read the clock, which must not happen before the approval.
@@ -138,7 +169,11 @@ impl<'w> LockedWorkspace<'w> {
     /// The same as [`Workspace::plan`].
     pub async fn plan(self, options: &PlanOptions) -> Result<PendingApply<'w>, Error> {
         let plan = self.workspace.plan(options).await?;
-        Ok(PendingApply { origin: Origin::Planned(self.workspace.front_end_for_apply(&plan)), locked: self, plan })
+        Ok(PendingApply {
+            origin: Origin::Planned(self.workspace.front_end_for_apply(&plan)),
+            locked: self,
+            plan,
+        })
     }
 }
 
@@ -148,21 +183,38 @@ impl PendingApply<'_> {
         &self.plan
     }
 
-    /// Applies the plan, publishes `$publish` and releases the lock. Calling this approves the plan; `reviewer` approves any follow-ups.
+    /// Applies the plan, publishes `$publish` and releases the lock. Calling this approves the
+    /// plan; `reviewer` approves any follow-ups.
     ///
-    /// An apply in which some changes fail still returns `Ok`, because the others are recorded. Pass the result to [`require_complete`].
+    /// An apply in which some changes fail still returns `Ok`, because the others are recorded.
+    /// Pass the result to [`require_complete`].
     ///
-    /// To stop early, raise the loader's [`Interrupt`](crate::Interrupt) and keep awaiting. Dropping the future is like killing pravo: calls
-    /// in progress may still finish, but their results are not recorded.
+    /// To stop early, raise the loader's [`Interrupt`](crate::Interrupt) and keep awaiting.
+    /// Dropping the future is like killing pravo: calls in progress may still finish, but their
+    /// results are not recorded.
     ///
     /// # Errors
     /// If the apply could not start, for example because the plan violates a policy.
     pub async fn apply(self, reviewer: &dyn Reviewer) -> Result<Applied, Error> {
-        let Self { locked: LockedWorkspace { workspace, lock, operation }, plan, origin } = self;
+        let Self {
+            locked:
+                LockedWorkspace {
+                    workspace,
+                    lock,
+                    operation,
+                },
+            plan,
+            origin,
+        } = self;
         if let Some((violation, sources)) = plan.violations().next() {
             return Err(Error::new(vec![violation.clone()], sources.clone()));
         }
-        let review = Review { workspace, reviewer, first: &plan, origin: &origin };
+        let review = Review {
+            workspace,
+            reviewer,
+            first: &plan,
+            origin: &origin,
+        };
         let publisher = Publisher::new(lock.write()?);
         let front_end: &dyn FrontEnd = match &origin {
             Origin::Planned(front_end) | Origin::Saved(front_end) => &**front_end,
@@ -170,9 +222,20 @@ impl PendingApply<'_> {
         };
         let policies = plan.policies.for_engine();
         let engine = workspace.engine(front_end).with_policies(&policies);
-        let run = engine.apply(&plan.plan, &workspace.store, publisher.clone(), operation.name(), &workspace.lock_file_hash);
+        let run = engine.apply(
+            &plan.plan,
+            &workspace.store,
+            publisher.clone(),
+            operation.name(),
+            &workspace.lock_file_hash,
+        );
         let applied = run.run_in_rounds(&review).await;
-        let published = publishing::run(&review, &publisher, applied.as_ref().is_ok_and(Applied::is_complete)).await;
+        let published = publishing::run(
+            &review,
+            &publisher,
+            applied.as_ref().is_ok_and(Applied::is_complete),
+        )
+        .await;
         let concluded = publisher.conclude().await.and(published);
         // Releases the lock.
         drop(publisher);
@@ -184,9 +247,12 @@ impl PendingApply<'_> {
             applied.errors.extend(error.diagnostics);
         }
         crate::plan::advice::add_equivalents(&mut applied.errors, workspace.root());
-        // A failure of the state affects every step in the same way, so each state error is reported only once.
+        // A failure of the state affects every step in the same way, so each state error is
+        // reported only once.
         let mut state_errors = HashSet::new();
-        applied.errors.retain(|error| !error.code.starts_with("state.") || state_errors.insert(error.summary.clone()));
+        applied.errors.retain(|error| {
+            !error.code.starts_with("state.") || state_errors.insert(error.summary.clone())
+        });
         if state_errors.is_empty() {
             workspace.state_check().accept();
         }
@@ -197,7 +263,8 @@ impl PendingApply<'_> {
 /// Turns an apply that did not do everything into an error.
 ///
 /// # Errors
-/// If a change failed, or was skipped because it was held back, a dependency failed or the apply was interrupted.
+/// If a change failed, or was skipped because it was held back, a dependency failed or the apply
+/// was interrupted.
 pub fn require_complete(applied: Applied) -> Result<Applied, Error> {
     /// The maximum number of addresses that the error lists.
     const NAMED: usize = 20;
@@ -208,8 +275,11 @@ pub fn require_complete(applied: Applied) -> Result<Applied, Error> {
     let mut errors = applied.errors;
     if !applied.skipped.is_empty() {
         let summary = format!("the apply skipped {}", some_of(applied.skipped, NAMED));
-        let help =
-            if applied.interrupted { "It was interrupted. Apply again to finish it." } else { "The plan's warnings and any other errors say why." };
+        let help = if applied.interrupted {
+            "It was interrupted. Apply again to finish it."
+        } else {
+            "The plan's warnings and any other errors say why."
+        };
         errors.push(Diagnostic::error("apply.incomplete", summary).with_help(help));
     }
     Err(Error::new(errors, applied.sources))

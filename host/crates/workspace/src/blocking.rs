@@ -2,7 +2,8 @@
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-/// Runs something that may block for a long time. On Tokio's multi-threaded runtime, the other tasks move to another thread meanwhile.
+/// Runs something that may block for a long time. On Tokio's multi-threaded runtime, the other
+/// tasks move to another thread meanwhile.
 pub(crate) fn blocking<T>(work: impl FnOnce() -> T) -> T {
     match Handle::try_current().map(|runtime| runtime.runtime_flavor()) {
         Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(work),

@@ -26,6 +26,9 @@ impl Workspace {
             writer = Some(Arc::from(self.store.write(COMMAND)?));
             view = self.view()?;
         }
-        self.engine(&self.loaded.front_end()).drift(&*view, writer, COMMAND).await.map_err(|failure| self.loaded.with_sources(failure))
+        self.engine(&self.loaded.front_end())
+            .drift(&*view, writer, COMMAND)
+            .await
+            .map_err(|failure| self.loaded.with_sources(failure))
     }
 }

@@ -8,7 +8,8 @@ use pravo_model::provider::ProviderFailure;
 use pravo_model::state::StateError;
 use pravo_specification::Rejected;
 
-/// Why an operation failed. Use the diagnostics' codes to tell errors apart, because the messages may change.
+/// Why an operation failed. Use the diagnostics' codes to tell errors apart, because the messages
+/// may change.
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Error {
@@ -21,7 +22,10 @@ pub struct Error {
 impl Error {
     /// Creates an error from diagnostics and the source files that they refer to.
     pub fn new(diagnostics: Vec<Diagnostic>, sources: SourceMap) -> Self {
-        Self { diagnostics, sources }
+        Self {
+            diagnostics,
+            sources,
+        }
     }
 }
 
@@ -37,18 +41,25 @@ impl Error {
 
     /// Creates an error for a failed file operation. The message starts with "cannot VERB PATH".
     pub fn file(verb: &str, path: &Path, error: &io::Error) -> Self {
-        Self::message("file", format!("cannot {verb} {}: {}", path.display(), reason(error)))
+        Self::message(
+            "file",
+            format!("cannot {verb} {}: {}", path.display(), reason(error)),
+        )
     }
 
-    /// Converts a registry error that does not come from a download. For download errors, whose help text depends on the environment, use
-    /// [`Error::registry_in`].
+    /// Converts a registry error that does not come from a download. For download errors, whose
+    /// help text depends on the environment, use [`Error::registry_in`].
     pub(crate) fn registry(error: &pravo_registry::Error) -> Self {
         Self::registry_in(error, &crate::Environment::default())
     }
 
-    /// Converts any registry error. The environment determines which configuration file the help text mentions.
+    /// Converts any registry error. The environment determines which configuration file the help
+    /// text mentions.
     pub fn registry_in(error: &pravo_registry::Error, environment: &crate::Environment) -> Self {
-        Self::of(Diagnostic::error(registry_code(error), error.to_string()).with_help(error.help_in(environment)))
+        Self::of(
+            Diagnostic::error(registry_code(error), error.to_string())
+                .with_help(error.help_in(environment)),
+        )
     }
 }
 
@@ -58,7 +69,14 @@ fn registry_code(error: &pravo_registry::Error) -> &'static str {
         Error::NotInitialised { .. } | Error::NeedsUpgrade { .. } => "init.needed",
         Error::NotApproved { .. } => "init.not_approved",
         Error::Tampered { .. } => "provider.tampered",
-        Error::Binary { error, .. } if matches!(**error, pravo_registry::binary::BinaryError::Tampered { .. }) => "provider.tampered",
+        Error::Binary { error, .. }
+            if matches!(
+                **error,
+                pravo_registry::binary::BinaryError::Tampered { .. }
+            ) =>
+        {
+            "provider.tampered"
+        }
         Error::Unknown { .. } | Error::NotFound { .. } => "provider.unknown",
         _ => "provider.registry",
     }
@@ -71,7 +89,8 @@ impl fmt::Display for Error {
     }
 }
 
-/// Shows the same text as `Display`. `main` and `unwrap` print this form, and it should not contain whole source files.
+/// Shows the same text as `Display`. `main` and `unwrap` print this form, and it should not contain
+/// whole source files.
 impl fmt::Debug for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)

@@ -1,7 +1,8 @@
 //! Opens a pravo root with its providers and its state, then plans and applies it.
 //!
-//! The `pravo` command is built on this crate, so a program that uses it gets the same safety checks. The crate never prints, prompts or
-//! handles signals, and it takes environment variables and the working directory from the [`Environment`] that it is given.
+//! The `pravo` command is built on this crate, so a program that uses it gets the same safety
+//! checks. The crate never prints, prompts or handles signals, and it takes environment variables
+//! and the working directory from the [`Environment`] that it is given.
 //!
 //! ```no_run
 //! use pravo_workspace::{AutoApprove, Environment, Error, Loader, PlanOptions, Trust, require_complete};
@@ -19,7 +20,8 @@
 //! }
 //! ```
 //!
-//! The asynchronous functions need Tokio's multi-threaded runtime. Only the items that appear in this documentation are stable.
+//! The asynchronous functions need Tokio's multi-threaded runtime. Only the items that appear in
+//! this documentation are stable.
 //!
 //! # Where to look
 //!
@@ -95,7 +97,10 @@ pub mod values;
 #[doc(hidden)]
 pub use self::parameters::variables::{VariableFile, VariableOption};
 #[doc(hidden)]
-pub use self::{apply::Operation, apply::Undo, loader::DEFAULT_STATE, parameters::Parameters, saved::check_plan_destination, tags::TagFile};
+pub use self::{
+    apply::Operation, apply::Undo, loader::DEFAULT_STATE, parameters::Parameters,
+    saved::check_plan_destination, tags::TagFile,
+};
 
 pub use pravo_diag::{Diagnostic, SourceMap};
 pub use pravo_engine::{Applied, Interrupt, Observer, Refresh, RunEvent};
@@ -105,7 +110,9 @@ pub use pravo_model::provider::Providers;
 pub use pravo_model::specification::Output;
 pub use pravo_model::{Address, Value};
 
-pub use self::apply::{AutoApprove, FollowUp, LockedWorkspace, PendingApply, Reviewer, require_complete};
+pub use self::apply::{
+    AutoApprove, FollowUp, LockedWorkspace, PendingApply, Reviewer, require_complete,
+};
 pub use self::error::Error;
 pub use self::loader::Loader;
 pub use self::plan::{CheckedPlan, PlanOptions};

@@ -27,7 +27,8 @@ pub const DEFAULT_STATE: &str = "pravo.state";
 
 type Chdir = dyn Fn(&Path) -> io::Result<()> + Send + Sync;
 
-/// Describes how to open a root: its directory, trust level, environment, tags and providers. Clones are cheap.
+/// Describes how to open a root: its directory, trust level, environment, tags and providers.
+/// Clones are cheap.
 #[derive(Clone)]
 pub struct Loader {
     directory: PathBuf,
@@ -54,19 +55,37 @@ pub struct Loader {
 impl Loader {
     /// Creates a loader for the root in `directory`.
     ///
-    /// Relative paths start at the working directory of `environment`. If it has none, `directory` must be absolute and is used instead.
+    /// Relative paths start at the working directory of `environment`. If it has none, `directory`
+    /// must be absolute and is used instead.
     ///
     /// # Errors
-    /// If the directory does not exist, or if it is a pull request's checkout that is not safe to read. The checkout is inspected only
-    /// here, so create a new loader after it has changed.
-    pub fn new(directory: impl AsRef<Path>, trust: Trust, mut environment: Environment) -> Result<Self, Error> {
-        let named: PathBuf = environment.working_directory().join(directory).components().collect();
+    /// If the directory does not exist, or if it is a pull request's checkout that is not safe to
+    /// read. The checkout is inspected only here, so create a new loader after it has changed.
+    pub fn new(
+        directory: impl AsRef<Path>,
+        trust: Trust,
+        mut environment: Environment,
+    ) -> Result<Self, Error> {
+        let named: PathBuf = environment
+            .working_directory()
+            .join(directory)
+            .components()
+            .collect();
         if named.is_relative() {
-            let error =
-                Diagnostic::error("file", format!("the path of the root {named:?} is relative, and the environment has no working directory"));
-            return Err(Error::of(error.with_help("pass an absolute path, or set one with Environment::with_working_directory")));
+            let error = Diagnostic::error(
+                "file",
+                format!(
+                    "the path of the root {named:?} is relative, and the environment has no \
+                     working directory"
+                ),
+            );
+            return Err(Error::of(error.with_help(
+                "pass an absolute path, or set one with Environment::with_working_directory",
+            )));
         }
-        let directory = named.canonicalize().map_err(|error| Error::file("find the root", &named, &error))?;
+        let directory = named
+            .canonicalize()
+            .map_err(|error| Error::file("find the root", &named, &error))?;
         if environment.working_directory().is_relative() {
             environment = environment.with_working_directory(&directory);
         }
@@ -92,7 +111,8 @@ impl Loader {
         })
     }
 
-    /// Adds a tag, written as for `-t`: `NAME=VALUE`, or `NAME` to select files that are marked `@if(NAME)`.
+    /// Adds a tag, written as for `-t`: `NAME=VALUE`, or `NAME` to select files that are marked
+    /// `@if(NAME)`.
     #[must_use]
     pub fn with_tag(mut self, tag: impl Into<String>) -> Self {
         self.parameters.tags.push(tag.into());
@@ -122,13 +142,18 @@ impl Loader {
 
     /// Uses these providers instead of those in `pravo.lock`, which then need not exist.
     ///
-    /// pravo does not sandbox them: grants and protected files apply only to the providers that it runs itself.
+    /// pravo does not sandbox them: grants and protected files apply only to the providers that it
+    /// runs itself.
     #[must_use]
     pub fn with_providers(self, providers: Arc<dyn Providers>) -> Self {
-        Self { custom_providers: Some(providers), ..self }
+        Self {
+            custom_providers: Some(providers),
+            ..self
+        }
     }
 
-    /// Sets the receiver of warnings and notes that are not part of a result. By default, they are logged with `tracing`.
+    /// Sets the receiver of warnings and notes that are not part of a result. By default, they are
+    /// logged with `tracing`.
     #[must_use]
     pub fn with_reporter(self, reporter: Arc<dyn Reporter>) -> Self {
         Self { reporter, ..self }
@@ -149,18 +174,29 @@ impl Loader {
     /// Waits this long for a locked state instead of failing immediately, like `--wait`.
     #[must_use]
     pub fn with_lock_timeout(self, timeout: Duration) -> Self {
-        Self { lock_timeout: Some(timeout), ..self }
+        Self {
+            lock_timeout: Some(timeout),
+            ..self
+        }
     }
 
-    /// Allows a [pull request](Trust::PullRequest) to use a state in S3, Google Cloud Storage or Azure, which is otherwise refused.
+    /// Allows a [pull request](Trust::PullRequest) to use a state in S3, Google Cloud Storage or
+    /// Azure, which is otherwise refused.
     ///
-    /// Cloud libraries can start login programs in the working directory of the process, where the pull request may have put code. So
-    /// `chdir` is called before such a state is opened, and it must move the process to the given directory, as
-    /// [`std::env::set_current_dir`] does. Those libraries also read the variables of the process, but only the loader's environment is
+    /// Cloud libraries can start login programs in the working directory of the process, where the
+    /// pull request may have put code. So `chdir` is called before such a state is opened, and it
+    /// must move the process to the given directory, as [`std::env::set_current_dir`] does. Those
+    /// libraries also read the variables of the process, but only the loader's environment is
     /// checked, so that must be [`Environment::of_process`].
     #[must_use]
-    pub fn with_chdir(self, chdir: impl Fn(&Path) -> io::Result<()> + Send + Sync + 'static) -> Self {
-        Self { chdir: Some(Arc::new(chdir)), ..self }
+    pub fn with_chdir(
+        self,
+        chdir: impl Fn(&Path) -> io::Result<()> + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            chdir: Some(Arc::new(chdir)),
+            ..self
+        }
     }
 
     /// The absolute path of the root, with symbolic links resolved.
@@ -182,13 +218,18 @@ impl Loader {
         Self { overlay, ..self }
     }
 
-    /// Returns a copy of this loader for another root that the operator has specified. `directory` must be absolute.
+    /// Returns a copy of this loader for another root that the operator has specified. `directory`
+    /// must be absolute.
     #[must_use]
     pub fn for_directory(&self, directory: &Path) -> Self {
         if directory == self.directory {
             return self.clone();
         }
-        Self { directory: directory.to_owned(), guard: self.trust.guard(directory, &self.environment), ..self.clone() }
+        Self {
+            directory: directory.to_owned(),
+            guard: self.trust.guard(directory, &self.environment),
+            ..self.clone()
+        }
     }
 
     pub fn environment(&self) -> &Environment {
@@ -206,8 +247,13 @@ impl Loader {
 
     /// Returns a reader of the root's directory, with the tags from all sources.
     pub fn reader(&self) -> Result<Reader, Error> {
-        let reader = self.parameters.reader(self.source(), self.scope(), &self.environment)?;
-        Ok(reader.with_store(self.modules()).with_downloads(self.downloads()).with_overlay(self.overlay.clone()))
+        let reader = self
+            .parameters
+            .reader(self.source(), self.scope(), &self.environment)?;
+        Ok(reader
+            .with_store(self.modules())
+            .with_downloads(self.downloads())
+            .with_overlay(self.overlay.clone()))
     }
 
     /// Reads and parses the root's files.
@@ -226,11 +272,17 @@ impl Loader {
     }
 
     pub(crate) fn with_environment(self, environment: Environment) -> Self {
-        Self { environment, ..self }
+        Self {
+            environment,
+            ..self
+        }
     }
 
     /// Runs a check if the root is a pull request.
-    pub(crate) fn guarded(&self, check: impl FnOnce(&Guard) -> Result<(), Error>) -> Result<(), Error> {
+    pub(crate) fn guarded(
+        &self,
+        check: impl FnOnce(&Guard) -> Result<(), Error>,
+    ) -> Result<(), Error> {
         self.guard().map_or(Ok(()), check)
     }
 
@@ -250,30 +302,55 @@ impl Loader {
     }
 
     pub(crate) fn state_operator(&self) -> Arc<StateOperator> {
-        Arc::new(StateOperator::new(self.reporter.clone(), self.interrupt.clone(), self.lock_timeout))
+        Arc::new(StateOperator::new(
+            self.reporter.clone(),
+            self.interrupt.clone(),
+            self.lock_timeout,
+        ))
     }
 
-    /// Opens a store. Every state is opened through this function, so that the guard can check all of them.
-    pub(crate) fn store_with(&self, settings: &StateSettings, operator: Arc<StateOperator>) -> Result<State, Error> {
+    /// Opens a store. Every state is opened through this function, so that the guard can check all
+    /// of them.
+    pub(crate) fn store_with(
+        &self,
+        settings: &StateSettings,
+        operator: Arc<StateOperator>,
+    ) -> Result<State, Error> {
         self.refuse_in_test()?;
-        Ok(State::new_in(settings, &self.directory, operator, &self.login_environment(settings)?)?)
+        Ok(State::new_in(
+            settings,
+            &self.directory,
+            operator,
+            &self.login_environment(settings)?,
+        )?)
     }
 
     /// Has the guard check the login to a store, and returns the environment for it.
     pub(crate) fn login_environment(&self, settings: &StateSettings) -> Result<Environment, Error> {
-        match self.guard().map(|guard| guard.admit_state(settings)).transpose()? {
+        match self
+            .guard()
+            .map(|guard| guard.admit_state(settings))
+            .transpose()?
+        {
             Some(Admission::OutsideCheckout) => self.leave_checkout(),
             Some(Admission::InPlace) | None => Ok(self.environment.clone()),
         }
     }
 
-    /// Moves the process out of the checkout, and returns an environment whose programs start there too.
+    /// Moves the process out of the checkout, and returns an environment whose programs start there
+    /// too.
     fn leave_checkout(&self) -> Result<Environment, Error> {
         let Some(chdir) = &self.chdir else {
-            let error = Diagnostic::error("approvals.forbidden", "cannot open a bucket for a pull request: a login could run code from its checkout");
-            return Err(Error::of(error.with_help("let pravo change the working directory of the process with Loader::with_chdir")));
+            let error = Diagnostic::error(
+                "approvals.forbidden",
+                "cannot open a bucket for a pull request: a login could run code from its checkout",
+            );
+            return Err(Error::of(error.with_help(
+                "let pravo change the working directory of the process with Loader::with_chdir",
+            )));
         };
-        chdir(OUTSIDE.as_ref()).map_err(|error| Error::file("work in", OUTSIDE.as_ref(), &error))?;
+        chdir(OUTSIDE.as_ref())
+            .map_err(|error| Error::file("work in", OUTSIDE.as_ref(), &error))?;
         Ok(self.environment.clone().with_working_directory(OUTSIDE))
     }
 }
@@ -281,6 +358,9 @@ impl Loader {
 /// Leaves out the tags, because their values may be secrets.
 impl fmt::Debug for Loader {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Loader").field("directory", &self.directory).field("trust", &self.trust).finish_non_exhaustive()
+        f.debug_struct("Loader")
+            .field("directory", &self.directory)
+            .field("trust", &self.trust)
+            .finish_non_exhaustive()
     }
 }

@@ -14,7 +14,8 @@ use crate::Error;
 use crate::saved::SavedVariables;
 use crate::tags::{self, TagFile, overlay};
 
-/// An upper bound on the memory that one node of an evaluation takes, including the data that belongs to it.
+/// An upper bound on the memory that one node of an evaluation takes, including the data that
+/// belongs to it.
 const BYTES_PER_NODE: u64 = 128;
 
 #[doc(hidden)]
@@ -43,9 +44,14 @@ impl Parameters {
         }
         if let Some(bytes) = self.memory_limit {
             limits.bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
-            limits.nodes = u32::try_from(bytes / BYTES_PER_NODE).unwrap_or(u32::MAX).min(limits.nodes);
+            limits.nodes = u32::try_from(bytes / BYTES_PER_NODE)
+                .unwrap_or(u32::MAX)
+                .min(limits.nodes);
         }
-        Options { tags: Tags::parse(self.tags.iter().map(String::as_str)), limits }
+        Options {
+            tags: Tags::parse(self.tags.iter().map(String::as_str)),
+            limits,
+        }
     }
 
     /// The tags that were given directly or in files.
@@ -58,17 +64,35 @@ impl Parameters {
     }
 
     /// Adds the tags of a saved plan. Tags that are given now take precedence.
-    pub fn with_saved_tags(&self, saved: &[String], environment: &Environment) -> Result<Self, Error> {
-        let tags = overlay(Tags::parse(saved.iter().map(String::as_str)), self.given_tags(environment)?);
-        Ok(Self { tags: tags.arguments(), ..self.clone() })
+    pub fn with_saved_tags(
+        &self,
+        saved: &[String],
+        environment: &Environment,
+    ) -> Result<Self, Error> {
+        let tags = overlay(
+            Tags::parse(saved.iter().map(String::as_str)),
+            self.given_tags(environment)?,
+        );
+        Ok(Self {
+            tags: tags.arguments(),
+            ..self.clone()
+        })
     }
 
     /// Returns a reader of a directory, with the tags from all sources.
-    pub(crate) fn reader(&self, directory: &Path, scope: Scope, environment: &Environment) -> Result<Reader, Error> {
+    pub(crate) fn reader(
+        &self,
+        directory: &Path,
+        scope: Scope,
+        environment: &Environment,
+    ) -> Result<Reader, Error> {
         let mut defaults = tags::from_environment(environment)?;
         if self.inject_variables {
             defaults.variables = tags::system_variables(directory, environment);
         }
-        Ok(Reader::within(directory, self.given_tags(environment)?, scope)?.with_defaults(defaults))
+        Ok(
+            Reader::within(directory, self.given_tags(environment)?, scope)?
+                .with_defaults(defaults),
+        )
     }
 }

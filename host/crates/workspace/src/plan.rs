@@ -18,7 +18,8 @@ use self::policies::Policies;
 use crate::saved::SavedVariables;
 use crate::{Error, Workspace, missing, published};
 
-/// What to plan. The fields correspond to the options of `pravo plan`, and the default plans the whole specification.
+/// What to plan. The fields correspond to the options of `pravo plan`, and the default plans the
+/// whole specification.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct PlanOptions {
@@ -36,13 +37,15 @@ pub struct PlanOptions {
     pub retry_all: bool,
     /// Confirm that the objects at these addresses are in their provider's current location.
     pub relocate: Vec<Address>,
-    /// Import objects that already exist instead of failing to create them, if their provider can tell.
+    /// Import objects that already exist instead of failing to create them, if their provider can
+    /// tell.
     pub adopt: bool,
     /// Take over fields that another manager has set.
     pub force_conflicts: bool,
     /// Run these provider actions and nothing else.
     pub invoke: Vec<Address>,
-    /// Check the plan against these policies in addition to those in `$settings`. Relative paths start at the root.
+    /// Check the plan against these policies in addition to those in `$settings`. Relative paths
+    /// start at the root.
     pub policies: Vec<PathBuf>,
     /// The address and the ID for `pravo import`.
     #[doc(hidden)]
@@ -63,18 +66,20 @@ impl CheckedPlan {
         Self { plan, policies }
     }
 
-    /// The planned changes, the drift and the warnings. Sensitive values are marked, but they are not removed.
+    /// The planned changes, the drift and the warnings. Sensitive values are marked, but they are
+    /// not removed.
     pub fn document(&self) -> &PlanDocument {
         &self.plan.document
     }
 
-    /// Whether an apply would change nothing. The infrastructure matches the specification only if nothing is [held back](Self::held_back) either.
+    /// Whether an apply would change nothing. The infrastructure matches the specification only if
+    /// nothing is [held back](Self::held_back) either.
     pub fn is_empty(&self) -> bool {
         self.plan.is_empty()
     }
 
-    /// The addresses that an apply would have to skip, for example because their provider points to another location. The document's
-    /// warnings say why.
+    /// The addresses that an apply would have to skip, for example because their provider points to
+    /// another location. The document's warnings say why.
     pub fn held_back(&self) -> &[Address] {
         &self.plan.document.held_back
     }
@@ -96,7 +101,12 @@ impl CheckedPlan {
 
     /// The violations, each with the source files of its policy.
     pub fn violations(&self) -> impl Iterator<Item = (&Diagnostic, &SourceMap)> {
-        self.plan.violations.iter().filter_map(|violation| Some((&violation.diagnostic, self.policies.sources(violation.policy)?)))
+        self.plan.violations.iter().filter_map(|violation| {
+            Some((
+                &violation.diagnostic,
+                self.policies.sources(violation.policy)?,
+            ))
+        })
     }
 }
 
@@ -113,25 +123,44 @@ impl CheckedPlan {
 }
 
 impl Workspace {
-    /// Computes a plan without locking or changing the state. To apply a plan, use [`Workspace::lock`] instead.
+    /// Computes a plan without locking or changing the state. To apply a plan, use
+    /// [`Workspace::lock`] instead.
     ///
     /// # Errors
-    /// If the specification, a policy file or a provider reports an error, if the providers do not match the lock file, or if the state
-    /// appears to be missing.
+    /// If the specification, a policy file or a provider reports an error, if the providers do not
+    /// match the lock file, or if the state appears to be missing.
     pub async fn plan(&self, options: &PlanOptions) -> Result<CheckedPlan, Error> {
         let policies = Policies::load(&self.loader, &self.protect_policies(&options.policies))?;
         let view = self.view()?;
-        let state_warnings = self.state_check().importing(options.import.is_some()).check(&*view)?;
+        let state_warnings = self
+            .state_check()
+            .importing(options.import.is_some())
+            .check(&*view)?;
         missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
         let front_end = self.loaded.front_end();
-        let run = self.engine(&front_end).plan(&*view, self.engine_options(options, &*view)?).relocating(&options.relocate);
-        let run = run.with_consent(Consent { adopt: options.adopt, force_conflicts: options.force_conflicts });
+        let run = self
+            .engine(&front_end)
+            .plan(&*view, self.engine_options(options, &*view)?)
+            .relocating(&options.relocate);
+        let run = run.with_consent(Consent {
+            adopt: options.adopt,
+            force_conflicts: options.force_conflicts,
+        });
         let published = published::read(&*view)?;
-        let plan = run.publishing(self.settings().publishes, published.as_ref()).run().await;
+        let plan = run
+            .publishing(self.settings().publishes, published.as_ref())
+            .run()
+            .await;
         // A lock-file mismatch takes precedence over plan errors.
         self.loaded.verify_providers()?;
         let mut plan = plan.map_err(|mut failure| {
-            failure.diagnostics.extend(self.roots.warnings.iter().chain(&self.loaded.variables.warnings).cloned());
+            failure.diagnostics.extend(
+                self.roots
+                    .warnings
+                    .iter()
+                    .chain(&self.loaded.variables.warnings)
+                    .cloned(),
+            );
             advice::add_equivalents(&mut failure.diagnostics, self.root());
             self.loaded.with_sources(failure)
         })?;
@@ -141,31 +170,60 @@ impl Workspace {
         }
         if !self.is_destroy && self.loader.scratch.is_none() {
             roots::check_own_state(self, &plan, published.as_ref())?;
-            plan.document.warnings.extend(roots::defaults_in_use(self, &*view).await?);
+            plan.document
+                .warnings
+                .extend(roots::defaults_in_use(self, &*view).await?);
         }
-        plan.document.warnings.extend(self.roots.warnings.iter().cloned());
-        plan.document.warnings.extend(self.loaded.warnings().into_iter().chain(state_warnings));
-        advice::add_equivalents(plan.document.warnings.iter_mut().chain(&mut plan.blocked), self.root());
+        plan.document
+            .warnings
+            .extend(self.roots.warnings.iter().cloned());
+        plan.document
+            .warnings
+            .extend(self.loaded.warnings().into_iter().chain(state_warnings));
+        advice::add_equivalents(
+            plan.document.warnings.iter_mut().chain(&mut plan.blocked),
+            self.root(),
+        );
         plan.set_provenance(provenance::of(self, &*view, &plan)?);
         Ok(CheckedPlan::new(plan, policies))
     }
 
-    fn engine_options(&self, options: &PlanOptions, state: &dyn StateView) -> Result<pravo_engine::PlanOptions, Error> {
+    fn engine_options(
+        &self,
+        options: &PlanOptions,
+        state: &dyn StateView,
+    ) -> Result<pravo_engine::PlanOptions, Error> {
         let mut departures = Departures::default();
         departures.forget.clone_from(&self.settings().forget);
-        let workspace = self.root().project().map(|_| SavedVariables::workspace_tag(self.root().workspace()));
+        let workspace = self
+            .root()
+            .project()
+            .map(|_| SavedVariables::workspace_tag(self.root().workspace()));
         Ok(pravo_engine::PlanOptions {
-            refresh: options.refresh.unwrap_or(if self.settings().refresh_all { Refresh::All } else { Refresh::Aged }),
+            refresh: options.refresh.unwrap_or(if self.settings().refresh_all {
+                Refresh::All
+            } else {
+                Refresh::Aged
+            }),
             destroy: self.is_destroy,
             departures,
             targets: options.targets.clone(),
             excludes: options.excludes.clone(),
             replace: options.replace.clone(),
-            retry: if options.retry_all { uncertain(state)? } else { options.retry.clone() },
+            retry: if options.retry_all {
+                uncertain(state)?
+            } else {
+                options.retry.clone()
+            },
             invoke: options.invoke.clone(),
             import: options.import.clone(),
             lock: self.lock_file_hash.clone(),
-            tags: [self.root().tags().arguments(), Vec::from_iter(workspace), self.loaded.variables.tags.clone()].concat(),
+            tags: [
+                self.root().tags().arguments(),
+                Vec::from_iter(workspace),
+                self.loaded.variables.tags.clone(),
+            ]
+            .concat(),
             ..pravo_engine::PlanOptions::default()
         })
     }
@@ -173,7 +231,15 @@ impl Workspace {
 
 /// The addresses whose creation was interrupted.
 fn uncertain(state: &dyn StateView) -> Result<Vec<Address>, Error> {
-    let recorded = state.heads()?.into_iter().filter(|(_, head)| head.status == Status::Uncertain).map(|(address, _)| address);
-    let begun = state.abandoned()?.into_iter().filter(|intent| intent.action == IntentAction::Create).map(|intent| intent.address);
+    let recorded = state
+        .heads()?
+        .into_iter()
+        .filter(|(_, head)| head.status == Status::Uncertain)
+        .map(|(address, _)| address);
+    let begun = state
+        .abandoned()?
+        .into_iter()
+        .filter(|intent| intent.action == IntentAction::Create)
+        .map(|intent| intent.address);
     Ok(recorded.chain(begun).collect())
 }

@@ -1,4 +1,5 @@
-//! The files that no component may change, in addition to those that are protected in every root, and those that no module may read.
+//! The files that no component may change, in addition to those that are protected in every root,
+//! and those that no module may read.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -11,11 +12,17 @@ use pravo_wasm::Protected;
 
 use crate::Loader;
 
-/// The packages that the CUE sources were read from, and Terraform's files. The sources' paths are relative to `directory`.
+/// The packages that the CUE sources were read from, and Terraform's files. The sources' paths are
+/// relative to `directory`.
 pub(crate) fn sources(directory: &Path, sources: &SourceMap) -> BTreeSet<Protected> {
-    let files = sources.iter().map(|(_, source)| directory.join(source.path()));
+    let files = sources
+        .iter()
+        .map(|(_, source)| directory.join(source.path()));
     let protect = |path: PathBuf| match Encoding::of(&path) {
-        Some(Encoding::Cue) => path.parent().filter(|_| path.is_file()).map(|package| Protected::Package(package.to_owned())),
+        Some(Encoding::Cue) => path
+            .parent()
+            .filter(|_| path.is_file())
+            .map(|package| Protected::Package(package.to_owned())),
         _ => is_terraform(&path).then_some(Protected::Path(path)),
     };
     files.filter_map(protect).collect()
@@ -23,42 +30,73 @@ pub(crate) fn sources(directory: &Path, sources: &SourceMap) -> BTreeSet<Protect
 
 fn is_terraform(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    [".tf", ".tfvars"].iter().any(|suffix| name.trim_end_matches(".json").ends_with(suffix))
+    [".tf", ".tfvars"]
+        .iter()
+        .any(|suffix| name.trim_end_matches(".json").ends_with(suffix))
 }
 
 /// Keeps Terraform's functions from reading the states and their keys.
 pub(crate) fn hide_from_modules(loader: &Loader, root: &mut Root, settings: &RootSettings) {
     if root.has_terraform() {
-        let paths = states(loader, settings).map(|(Protected::Path(path) | Protected::Package(path))| path);
+        let paths =
+            states(loader, settings).map(|(Protected::Path(path) | Protected::Package(path))| path);
         root.set_paths(loader.environment().home(), paths.collect());
     }
 }
 
 /// Returns the entry that protects a policy, which is either a file or the package in a directory.
 pub(crate) fn policy(path: PathBuf) -> Protected {
-    if path.is_dir() { Protected::Package(path) } else { Protected::Path(path) }
+    if path.is_dir() {
+        Protected::Package(path)
+    } else {
+        Protected::Path(path)
+    }
 }
 
-/// The states of this root and of the roots that it reads, with their keys. In a test, also its own state.
+/// The states of this root and of the roots that it reads, with their keys. In a test, also its own
+/// state.
 pub(crate) fn states(loader: &Loader, settings: &RootSettings) -> impl Iterator<Item = Protected> {
-    let of_test = loader.scratch.as_ref().and_then(|scratch| scratch.directory()).map(|directory| Protected::Path(directory.to_owned()));
-    settings.roots.values().chain([&settings.state]).flat_map(|state| of_settings(loader.source(), state)).chain(of_test)
+    let of_test = loader
+        .scratch
+        .as_ref()
+        .and_then(|scratch| scratch.directory())
+        .map(|directory| Protected::Path(directory.to_owned()));
+    settings
+        .roots
+        .values()
+        .chain([&settings.state])
+        .flat_map(|state| of_settings(loader.source(), state))
+        .chain(of_test)
 }
 
 /// A state file, and the files that the store keeps next to it.
 fn state(path: &Path) -> Vec<Protected> {
     let target = pravo_files::follow_links(path).unwrap_or_else(|_| path.to_owned());
-    let beside = ["lock", "calls", "new", "pravo-new"].map(|extension| target.with_added_extension(extension));
-    beside.into_iter().chain([path.to_owned()]).map(Protected::Path).collect()
+    let beside = ["lock", "calls", "new", "pravo-new"]
+        .map(|extension| target.with_added_extension(extension));
+    beside
+        .into_iter()
+        .chain([path.to_owned()])
+        .map(Protected::Path)
+        .collect()
 }
 
-/// The files that a state's settings name: the state, its keys, and any scripts that print a key, because those run outside the sandbox.
+/// The files that a state's settings name: the state, its keys, and any scripts that print a key,
+/// because those run outside the sandbox.
 fn of_settings(directory: &Path, settings: &StateSettings) -> Vec<Protected> {
     let named = settings.keys.iter().flat_map(|key| match key {
         KeySource::Passphrase(_) => &[],
         KeySource::File(path) => std::slice::from_ref(path),
         KeySource::Command(words) => words,
     });
-    let keys = named.map(|path| directory.join(path)).filter(|path| path.is_file()).map(Protected::Path);
-    keys.chain(if let Location::File(path) = &settings.location { state(&directory.join(path)) } else { Vec::new() }).collect()
+    let keys = named
+        .map(|path| directory.join(path))
+        .filter(|path| path.is_file())
+        .map(Protected::Path);
+    keys.chain(if let Location::File(path) = &settings.location {
+        state(&directory.join(path))
+    } else {
+        Vec::new()
+    })
+    .collect()
 }

@@ -1,4 +1,5 @@
-//! The providers of a root. Components run in the WebAssembly host, and binaries as separate processes. One provider is built in.
+//! The providers of a root. Components run in the WebAssembly host, and binaries as separate
+//! processes. One provider is built in.
 
 mod binary;
 pub(crate) mod builtin;
@@ -34,8 +35,14 @@ pub const REPLAY: &str = "PRAVO_HTTP_REPLAY";
 
 fn limits(loader: &Loader) -> Result<Limits, Error> {
     // The variables of other programs may not be valid Unicode.
-    let variables = loader.environment().variables().map(|(name, value)| (name.to_string_lossy().into_owned(), value.to_string_lossy().into_owned()));
-    Limits::from_environment(variables).map_err(|error| Error::message("provider.limits", error.to_string()))
+    let variables = loader.environment().variables().map(|(name, value)| {
+        (
+            name.to_string_lossy().into_owned(),
+            value.to_string_lossy().into_owned(),
+        )
+    });
+    Limits::from_environment(variables)
+        .map_err(|error| Error::message("provider.limits", error.to_string()))
 }
 
 /// The providers that are installed for a root.
@@ -43,13 +50,19 @@ fn limits(loader: &Loader) -> Result<Limits, Error> {
 /// # Errors
 /// If a limit in the environment is invalid.
 pub fn inventory(loader: &Loader) -> Result<Inventory, Error> {
-    let inventory = Inventory::new(loader.directory(), loader.environment()).with_component_limit(limits(loader)?.size(Limit::Component));
+    let inventory = Inventory::new(loader.directory(), loader.environment())
+        .with_component_limit(limits(loader)?.size(Limit::Component));
     Ok(inventory.with_reviewed_lock(loader.guard().map(Guard::lock_of_target)))
 }
 
 /// Returns those of `packages` that are listed in `TF_REATTACH_PROVIDERS`.
-pub(crate) fn reattached(loader: &Loader, packages: impl Iterator<Item = Package>) -> BTreeSet<Package> {
-    packages.filter(|package| pravo_legacy::is_reattached_in(&package.short(), loader.environment())).collect()
+pub(crate) fn reattached(
+    loader: &Loader,
+    packages: impl Iterator<Item = Package>,
+) -> BTreeSet<Package> {
+    packages
+        .filter(|package| pravo_legacy::is_reattached_in(&package.short(), loader.environment()))
+        .collect()
 }
 
 /// Creates a host for the components of a root.
@@ -59,10 +72,19 @@ pub(crate) fn reattached(loader: &Loader, packages: impl Iterator<Item = Package
 pub fn wasm_host(loader: &Loader) -> Result<WasmHost, Error> {
     let limits = limits(loader)?;
     let guard = loader.guard();
-    // A pull request must not control the cache, because it holds native code and the key that authenticates that code.
-    let cache = pravo_wasm::cache_directory_in(loader.environment()).filter(|directory| guard.is_none_or(|guard| !guard.controls(directory)));
+    // A pull request must not control the cache, because it holds native code and the key that
+    // authenticates that code.
+    let cache = pravo_wasm::cache_directory_in(loader.environment())
+        .filter(|directory| guard.is_none_or(|guard| !guard.controls(directory)));
     let cache_directory = cache.map(|directory| loader.resolve(&directory));
-    let host = WasmHost::new_in(HostOptions { cache_directory, limits, root_directory: loader.directory().to_owned() }, loader.environment());
+    let host = WasmHost::new_in(
+        HostOptions {
+            cache_directory,
+            limits,
+            root_directory: loader.directory().to_owned(),
+        },
+        loader.environment(),
+    );
     if let Some(guard) = guard {
         guard.confine(&host);
     }
@@ -77,28 +99,51 @@ fn cassette(loader: &Loader) -> Result<Option<Cassette>, Error> {
         return scratch.access.cassette();
     }
     let [replay, record] = [REPLAY, RECORD].map(|variable| loader.environment().path(variable));
-    let play = |path| Cassette::play(&loader.resolve(path)).map_err(|error| Error::file("read the recording", path, &error));
+    let play = |path| {
+        Cassette::play(&loader.resolve(path))
+            .map_err(|error| Error::file("read the recording", path, &error))
+    };
     let playing = replay.map(play).transpose()?;
     if playing.is_some() {
-        loader.reporter.note(&format!("Warning: {REPLAY} is set, so components and providers behind the gateway send no HTTP requests. Applying their changes alters the state, but no real object."));
+        loader.reporter.note(&format!(
+            "Warning: {REPLAY} is set, so components and providers behind the gateway send no \
+             HTTP requests. Applying their changes alters the state, but no real object."
+        ));
     }
-    let Some(path) = record.filter(|path| replay != Some(path)) else { return Ok(playing) };
+    let Some(path) = record.filter(|path| replay != Some(path)) else {
+        return Ok(playing);
+    };
     let file = loader.resolve(path);
-    let recording = playing.map_or_else(|| Cassette::record(&file), |playing| playing.recording_to(&file));
-    recording.map(Some).map_err(|error| Error::file("record to", path, &error))
+    let recording = playing.map_or_else(
+        || Cassette::record(&file),
+        |playing| playing.recording_to(&file),
+    );
+    recording
+        .map(Some)
+        .map_err(|error| Error::file("record to", path, &error))
 }
 
-/// The locked packages that the specification no longer imports, but that the state still has records of.
-pub fn required_by_state(state: &dyn StateView, lock: &LockFile, imported: &[Requirement]) -> Result<Vec<Requirement>, StateError> {
-    let not_imported: BTreeSet<String> =
-        lock.packages().map(ToString::to_string).filter(|name| imported.iter().all(|one| one.package != *name)).collect();
+/// The locked packages that the specification no longer imports, but that the state still has
+/// records of.
+pub fn required_by_state(
+    state: &dyn StateView,
+    lock: &LockFile,
+    imported: &[Requirement],
+) -> Result<Vec<Requirement>, StateError> {
+    let not_imported: BTreeSet<String> = lock
+        .packages()
+        .map(ToString::to_string)
+        .filter(|name| imported.iter().all(|one| one.package != *name))
+        .collect();
     let mut required: BTreeMap<String, Requirement> = BTreeMap::new();
     for (_, instance) in state.instances()? {
         let ProviderBinding { package, allow } = instance.binding;
         if not_imported.contains(&package) {
             let requirement = required.entry(package.clone()).or_default();
             requirement.package = package;
-            requirement.allows.extend(Some(allow).filter(|allow| !allow.is_empty()));
+            requirement
+                .allows
+                .extend(Some(allow).filter(|allow| !allow.is_empty()));
         }
     }
     Ok(required.into_values().collect())
@@ -107,42 +152,85 @@ pub fn required_by_state(state: &dyn StateView, lock: &LockFile, imported: &[Req
 /// The requirements of a root, as the registry takes them.
 pub(crate) fn required_by(root: &Root) -> Vec<Requirement> {
     let with_gateway = |requirement: Requirement| Requirement {
-        allows: root.allows(&requirement.package).iter().map(InstanceAllow::canonical).collect(),
+        allows: root
+            .allows(&requirement.package)
+            .iter()
+            .map(InstanceAllow::canonical)
+            .collect(),
         ..requirement
     };
-    requirements(root.requirements()).into_iter().map(with_gateway).collect()
+    requirements(root.requirements())
+        .into_iter()
+        .map(with_gateway)
+        .collect()
 }
 
-/// Converts the specification's requirements to the registry's, which has nothing to do with the built-in provider. They do not say which instances ask for the gateway.
+/// Converts the specification's requirements to the registry's, which has nothing to do with the
+/// built-in provider. They do not say which instances ask for the gateway.
 pub fn requirements(found: &[ProviderRequirement]) -> Vec<Requirement> {
     let requirement = |found: &ProviderRequirement| Requirement {
         package: found.package.clone(),
-        sources: found.sources.iter().map(|source| source.value.clone()).collect(),
-        versions: found.versions.iter().map(|version| version.value.clone()).collect(),
-        allows: found.allows.iter().map(|allow| allow.value.canonical()).collect(),
+        sources: found
+            .sources
+            .iter()
+            .map(|source| source.value.clone())
+            .collect(),
+        versions: found
+            .versions
+            .iter()
+            .map(|version| version.value.clone())
+            .collect(),
+        allows: found
+            .allows
+            .iter()
+            .map(|allow| allow.value.canonical())
+            .collect(),
     };
-    found.iter().filter(|found| found.package != BUILTIN_PROVIDER).map(requirement).collect()
+    found
+        .iter()
+        .filter(|found| found.package != BUILTIN_PROVIDER)
+        .map(requirement)
+        .collect()
 }
 
-/// Converts a registry error, and points it at the meta field that caused it, or else at the import.
-pub fn import_error(error: &pravo_registry::Error, root: &Root, environment: &Environment) -> Error {
+/// Converts a registry error, and points it at the meta field that caused it, or else at the
+/// import.
+pub fn import_error(
+    error: &pravo_registry::Error,
+    root: &Root,
+    environment: &Environment,
+) -> Error {
     let mut failure = Error::registry_in(error, environment);
-    let requirement = error.package().and_then(|package| root.requirements().iter().find(|found| found.package == package));
+    let requirement = error.package().and_then(|package| {
+        root.requirements()
+            .iter()
+            .find(|found| found.package == package)
+    });
     let field = |found: &ProviderRequirement| match error.about() {
         About::Package => None,
         About::Version => found.versions.first().map(|version| version.span),
         About::Source => found.sources.first().map(|source| source.span),
         About::Allow => found.allows.first().map(|allow| allow.span),
     };
-    if let Some(place) = requirement.and_then(|found| field(found).or_else(|| found.imports.first().copied())) {
-        failure.diagnostics = failure.diagnostics.into_iter().map(|diagnostic| diagnostic.at(place, "")).collect();
+    if let Some(place) =
+        requirement.and_then(|found| field(found).or_else(|| found.imports.first().copied()))
+    {
+        failure.diagnostics = failure
+            .diagnostics
+            .into_iter()
+            .map(|diagnostic| diagnostic.at(place, ""))
+            .collect();
         failure.sources = root.sources().clone();
     }
     failure
 }
 
 fn unavailable(message: String) -> ProviderFailure {
-    ProviderFailure { kind: FailureKind::Unavailable, message, detail: String::new() }
+    ProviderFailure {
+        kind: FailureKind::Unavailable,
+        message,
+        detail: String::new(),
+    }
 }
 
 fn parse_allow(name: &str, allow: &str) -> Result<InstanceAllow, ProviderFailure> {
@@ -150,5 +238,8 @@ fn parse_allow(name: &str, allow: &str) -> Result<InstanceAllow, ProviderFailure
 }
 
 fn not_approved(name: &str, beyond: &Grants) -> ProviderFailure {
-    unavailable(format!("provider {name} asks for capabilities that were not approved: {beyond}; run pravo init to approve them"))
+    unavailable(format!(
+        "provider {name} asks for capabilities that were not approved: {beyond}; run pravo init \
+         to approve them"
+    ))
 }

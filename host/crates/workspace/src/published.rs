@@ -9,17 +9,31 @@ use crate::values::{attributes, to_json};
 
 /// Reads the published values from a state.
 pub(crate) fn read(state: &dyn StateView) -> Result<Option<Output>, Error> {
-    state.annotation(PUBLISHED)?.as_deref().map(decode).transpose()
+    state
+        .annotation(PUBLISHED)?
+        .as_deref()
+        .map(decode)
+        .transpose()
 }
 
 pub(crate) fn decode(bytes: &[u8]) -> Result<Output, Error> {
-    let object: Object = serde_json::from_slice(bytes).map_err(|_| Error::message("state.damaged", "the published values cannot be read"))?;
-    Ok(Output { value: attributes(&object), sensitive: object.sensitive })
+    let object: Object = serde_json::from_slice(bytes)
+        .map_err(|_| Error::message("state.damaged", "the published values cannot be read"))?;
+    Ok(Output {
+        value: attributes(&object),
+        sensitive: object.sensitive,
+    })
 }
 
 /// Encodes values for the [`PUBLISHED`] annotation, as an [`Object`] in JSON.
 pub(crate) fn encode(values: &Output) -> Result<Vec<u8>, Error> {
     let attributes = to_json(&values.value).to_string().into_bytes();
-    let object = Object { attributes, schema_version: 0, private: Vec::new(), sensitive: values.sensitive.clone() };
-    serde_json::to_vec(&object).map_err(|error| Error::message("specification.publish", error.to_string()))
+    let object = Object {
+        attributes,
+        schema_version: 0,
+        private: Vec::new(),
+        sensitive: values.sensitive.clone(),
+    };
+    serde_json::to_vec(&object)
+        .map_err(|error| Error::message("specification.publish", error.to_string()))
 }

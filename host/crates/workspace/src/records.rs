@@ -1,4 +1,5 @@
-//! Prepares records for display by adding the sensitive marks from their schemas, which the state does not store.
+//! Prepares records for display by adding the sensitive marks from their schemas, which the state
+//! does not store.
 //!
 //! If a schema is not available, every attribute is hidden.
 
@@ -31,12 +32,21 @@ pub struct Schemas {
 impl Schemas {
     /// Reads the lock file. Schemas are read when they are needed.
     pub fn new(loader: &Loader) -> Self {
-        Self { source: LockFile::read(loader.directory()).ok().flatten().map(|lock| (loader.clone(), lock)), known: RefCell::default() }
+        Self {
+            source: LockFile::read(loader.directory())
+                .ok()
+                .flatten()
+                .map(|lock| (loader.clone(), lock)),
+            known: RefCell::default(),
+        }
     }
 
     fn get(&self, package: &str) -> Option<Arc<ProviderSchema>> {
         let mut known = self.known.borrow_mut();
-        known.entry(package.to_owned()).or_insert_with(|| self.read(package)).clone()
+        known
+            .entry(package.to_owned())
+            .or_insert_with(|| self.read(package))
+            .clone()
     }
 
     fn read(&self, package: &str) -> Option<Arc<ProviderSchema>> {
@@ -46,16 +56,31 @@ impl Schemas {
         let name: Package = package.parse().ok()?;
         let (loader, lock) = self.source.as_ref()?;
         if let Some(locked) = lock.component(&name) {
-            return schema::of_component(locked, &Cache::new(loader.directory()), &wasm_host(loader).ok()?).ok();
+            return schema::of_component(
+                locked,
+                &Cache::new(loader.directory()),
+                &wasm_host(loader).ok()?,
+            )
+            .ok();
         }
-        Inventory::new(loader.directory(), loader.environment()).binary(&name).ok()??.schema().map(Arc::new)
+        Inventory::new(loader.directory(), loader.environment())
+            .binary(&name)
+            .ok()??
+            .schema()
+            .map(Arc::new)
     }
 
-    /// Adds all sensitive marks to a record, and unwraps its dynamically typed attributes. The result must not be stored.
+    /// Adds all sensitive marks to a record, and unwraps its dynamically typed attributes. The
+    /// result must not be stored.
     pub fn mark(&self, mut record: Record) -> Record {
         let schema = self.get(&record.binding.package);
-        let schema = schema.as_ref().and_then(|schema| schema.get(record.head.kind, &record.type_name));
-        let objects = record.object.iter_mut().chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object));
+        let schema = schema
+            .as_ref()
+            .and_then(|schema| schema.get(record.head.kind, &record.type_name));
+        let objects = record
+            .object
+            .iter_mut()
+            .chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object));
         for object in objects {
             let more = match schema {
                 Some(schema) => {
@@ -64,7 +89,11 @@ impl Schemas {
                         object.attributes = stored.to_string().into_bytes();
                     }
                     let value = attributes(object);
-                    [marked(&schema.block, &value), schema.sensitive_by_rule(&value)].concat()
+                    [
+                        marked(&schema.block, &value),
+                        schema.sensitive_by_rule(&value),
+                    ]
+                    .concat()
                 }
                 None => every_attribute(object),
             };
@@ -78,11 +107,17 @@ impl Schemas {
 
 fn every_attribute(object: &Object) -> Vec<Path> {
     let value = attributes(object);
-    let names = value.as_map().into_iter().flat_map(|entries| entries.keys().cloned());
-    names.map(|name| Path(vec![PathStep::Attribute(name)])).collect()
+    let names = value
+        .as_map()
+        .into_iter()
+        .flat_map(|entries| entries.keys().cloned());
+    names
+        .map(|name| Path(vec![PathStep::Attribute(name)]))
+        .collect()
 }
 
-/// Replaces each `{"value": V, "type": T}`, which is how a dynamically typed attribute is stored, with `V`.
+/// Replaces each `{"value": V, "type": T}`, which is how a dynamically typed attribute is stored,
+/// with `V`.
 fn unwrap_dynamic(stored: &mut Json, kind: &Type) {
     match (kind, &mut *stored) {
         (Type::Dynamic, Json::Object(wrapper)) => {
@@ -99,9 +134,16 @@ fn unwrap_dynamic(stored: &mut Json, kind: &Type) {
                 .filter_map(|(name, entry)| Some((entry, kinds.get(name.as_str())?)))
                 .for_each(|(entry, kind)| unwrap_dynamic(entry, kind));
         }
-        (Type::Map(kind), Json::Object(entries)) => entries.values_mut().for_each(|entry| unwrap_dynamic(entry, kind)),
-        (Type::List(kind) | Type::Set(kind), Json::Array(elements)) => elements.iter_mut().for_each(|element| unwrap_dynamic(element, kind)),
-        (Type::Tuple(kinds), Json::Array(elements)) => elements.iter_mut().zip(kinds).for_each(|(element, kind)| unwrap_dynamic(element, kind)),
+        (Type::Map(kind), Json::Object(entries)) => entries
+            .values_mut()
+            .for_each(|entry| unwrap_dynamic(entry, kind)),
+        (Type::List(kind) | Type::Set(kind), Json::Array(elements)) => elements
+            .iter_mut()
+            .for_each(|element| unwrap_dynamic(element, kind)),
+        (Type::Tuple(kinds), Json::Array(elements)) => elements
+            .iter_mut()
+            .zip(kinds)
+            .for_each(|(element, kind)| unwrap_dynamic(element, kind)),
         _ => {}
     }
 }

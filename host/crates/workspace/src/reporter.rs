@@ -13,7 +13,8 @@ use crate::values::some_of;
 /// The maximum number of addresses that a notice lists.
 const NAMED: usize = 20;
 
-/// Receives the messages that are not part of an operation's result, such as a warning that a lapsed lock was taken over.
+/// Receives the messages that are not part of an operation's result, such as a warning that a
+/// lapsed lock was taken over.
 pub trait Reporter: Send + Sync {
     /// Receives diagnostics that the user should see. The list may be empty.
     fn warn(&self, diagnostics: &[Diagnostic], sources: &SourceMap);
@@ -27,7 +28,14 @@ pub(crate) struct LogReporter;
 
 impl Reporter for LogReporter {
     fn warn(&self, diagnostics: &[Diagnostic], _: &SourceMap) {
-        for Diagnostic { code, summary, detail, help, .. } in diagnostics {
+        for Diagnostic {
+            code,
+            summary,
+            detail,
+            help,
+            ..
+        } in diagnostics
+        {
             tracing::warn!(code, detail, help, "{summary}");
         }
     }
@@ -46,17 +54,29 @@ pub(crate) struct StateOperator {
 }
 
 impl StateOperator {
-    pub(crate) fn new(reporter: Arc<dyn Reporter>, interrupt: Interrupt, lock_timeout: Option<Duration>) -> Self {
-        Self { reporter, interrupt, lock_timeout, waits_since: Mutex::default() }
+    pub(crate) fn new(
+        reporter: Arc<dyn Reporter>,
+        interrupt: Interrupt,
+        lock_timeout: Option<Duration>,
+    ) -> Self {
+        Self {
+            reporter,
+            interrupt,
+            lock_timeout,
+            waits_since: Mutex::default(),
+        }
     }
 
-    /// Restarts the timeout, so that the next attempt to lock the state can wait for its full duration.
+    /// Restarts the timeout, so that the next attempt to lock the state can wait for its full
+    /// duration.
     pub(crate) fn restart_lock_timeout(&self) {
         *self.waits_since() = None;
     }
 
     fn waits_since(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.waits_since.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waits_since
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -66,17 +86,31 @@ impl Operator for StateOperator {
     }
 
     fn warn(&self, warning: Warning) {
-        self.reporter.warn(&[Diagnostic::warning(warning.code, warning.message).with_help(warning.help)], &SourceMap::new());
+        self.reporter.warn(
+            &[Diagnostic::warning(warning.code, warning.message).with_help(warning.help)],
+            &SourceMap::new(),
+        );
     }
 
     fn wait(&self, refusal: &StateError) -> bool {
-        let Some(timeout) = self.lock_timeout else { return false };
+        let Some(timeout) = self.lock_timeout else {
+            return false;
+        };
         let since = *self.waits_since().get_or_insert_with(|| {
-            self.reporter.note(&format!("Waiting up to {}: {refusal}", humantime::format_duration(timeout)));
+            self.reporter.note(&format!(
+                "Waiting up to {}: {refusal}",
+                humantime::format_duration(timeout)
+            ));
             Instant::now()
         });
-        let Some(left) = timeout.checked_sub(since.elapsed()) else { return false };
-        std::thread::sleep((since.elapsed() / 4).clamp(Duration::from_millis(100), Duration::from_secs(2)).min(left));
+        let Some(left) = timeout.checked_sub(since.elapsed()) else {
+            return false;
+        };
+        std::thread::sleep(
+            (since.elapsed() / 4)
+                .clamp(Duration::from_millis(100), Duration::from_secs(2))
+                .min(left),
+        );
         self.interrupt.level() == 0
     }
 }
@@ -87,26 +121,55 @@ fn diagnostic(notice: Notice) -> Diagnostic {
             let detail = if open.is_empty() {
                 "That run had no change in progress.".to_owned()
             } else {
-                format!("That run was still {}.", some_of(open.iter().map(intent), NAMED))
+                format!(
+                    "That run was still {}.",
+                    some_of(open.iter().map(intent), NAMED)
+                )
             };
-            Diagnostic::warning("state.taken_over", format!("took over the lapsed lock of {from}")).with_detail(detail)
+            Diagnostic::warning(
+                "state.taken_over",
+                format!("took over the lapsed lock of {from}"),
+            )
+            .with_detail(detail)
         }
         Notice::NotRecorded { addresses, kept } => {
-            let warning = Diagnostic::warning("state.unrecorded", format!("the result for {} could not be recorded", some_of(addresses, NAMED)));
+            let warning = Diagnostic::warning(
+                "state.unrecorded",
+                format!(
+                    "the result for {} could not be recorded",
+                    some_of(addresses, NAMED)
+                ),
+            );
             warning.with_help(match kept {
                 Ok(file) => {
-                    format!("It is saved in {}. The next apply in this directory will record it, or you can run pravo state recover.", file.display())
+                    format!(
+                        "It is saved in {}. The next apply in this directory will record it, or \
+                         you can run pravo state recover.",
+                        file.display()
+                    )
                 }
-                Err(error) => format!("It could not be saved locally either ({error}). The next run will look for the object."),
+                Err(error) => format!(
+                    "It could not be saved locally either ({error}). The next run will look for \
+                     the object."
+                ),
             })
         }
-        Notice::Recovered(addresses) => {
-            Diagnostic::warning("state.recovered", format!("recorded the result that an earlier run kept for {}", some_of(addresses, NAMED)))
-        }
+        Notice::Recovered(addresses) => Diagnostic::warning(
+            "state.recovered",
+            format!(
+                "recorded the result that an earlier run kept for {}",
+                some_of(addresses, NAMED)
+            ),
+        ),
         Notice::Overtaken(addresses) => {
-            let summary = format!("the result kept for {} is not recorded: another run has worked on it since", some_of(addresses, NAMED));
-            Diagnostic::warning("state.overtaken", summary)
-                .with_help("The object may exist without a record. pravo state recover shows it; --discard forgets it.")
+            let summary = format!(
+                "the result kept for {} is not recorded: another run has worked on it since",
+                some_of(addresses, NAMED)
+            );
+            Diagnostic::warning("state.overtaken", summary).with_help(
+                "The object may exist without a record. pravo state recover shows it; --discard \
+                 forgets it.",
+            )
         }
     }
 }

@@ -34,7 +34,8 @@ pub(crate) struct UnlinkedRoot {
 }
 
 impl Loader {
-    /// Loads the root without opening any state, so it works offline. The values of other roots are unknown.
+    /// Loads the root without opening any state, so it works offline. The values of other roots are
+    /// unknown.
     ///
     /// # Errors
     /// If the specification or its settings have errors, or if `pravo init` has to run first.
@@ -54,7 +55,12 @@ impl UnlinkedRoot {
         let root_settings = root.root_settings(&|package| providers.schema(package))?;
         check_version(&root_settings, root.sources())?;
         let root_settings = loader.admit_settings(&root, root_settings)?;
-        Ok(Self { root, providers, root_settings, variables })
+        Ok(Self {
+            root,
+            providers,
+            root_settings,
+            variables,
+        })
     }
 
     /// Like [`UnlinkedRoot::link`], with unknown values for all other roots.
@@ -65,33 +71,74 @@ impl UnlinkedRoot {
 
     /// Fills in `$roots`, and protects the sources, states and keys from components and modules.
     pub(crate) fn link(self, loader: &Loader, roots: &Roots) -> Result<LoadedRoot, Error> {
-        let (Self { mut root, providers, root_settings, variables }, directory) = (self, loader.source());
+        let (
+            Self {
+                mut root,
+                providers,
+                root_settings,
+                variables,
+            },
+            directory,
+        ) = (self, loader.source());
         roots.fill_in(&mut root)?;
         protected::hide_from_modules(loader, &mut root, &root_settings);
         providers.protect(protected::sources(directory, root.sources()));
         providers.protect(protected::states(loader, &root_settings));
         tracing::debug!(root = %directory.display(), files = root.sources().iter().count(), "read the specification");
-        let is_clean_up = loader.scratch.as_ref().is_some_and(|scratch| scratch.is_clean_up);
-        Ok(LoadedRoot { root: Arc::new(root), providers, root_settings, variables, is_clean_up })
+        let is_clean_up = loader
+            .scratch
+            .as_ref()
+            .is_some_and(|scratch| scratch.is_clean_up);
+        Ok(LoadedRoot {
+            root: Arc::new(root),
+            providers,
+            root_settings,
+            variables,
+            is_clean_up,
+        })
     }
 }
 
-fn failure(Rejected { diagnostics, sources, .. }: Rejected) -> pravo_engine::Failure {
+fn failure(
+    Rejected {
+        diagnostics,
+        sources,
+        ..
+    }: Rejected,
+) -> pravo_engine::Failure {
     pravo_engine::Failure::new(diagnostics, sources)
 }
 
 /// Checks `$settings.pravo` against the version that is running.
 fn check_version(settings: &RootSettings, sources: &SourceMap) -> Result<(), Error> {
-    let Some(VersionConstraint { constraint: text, span }) = &settings.pravo else { return Ok(()) };
+    let Some(VersionConstraint {
+        constraint: text,
+        span,
+    }) = &settings.pravo
+    else {
+        return Ok(());
+    };
     let running = env!("CARGO_PKG_VERSION");
     let wrong = |what: String| {
         let diagnostic = Diagnostic::error("settings.pravo", what).with_path("$settings.pravo");
-        let placed = span.map(|span| diagnostic.clone().at(span, "")).unwrap_or(diagnostic);
+        let placed = span
+            .map(|span| diagnostic.clone().at(span, ""))
+            .unwrap_or(diagnostic);
         Error::new(vec![placed], sources.clone())
     };
-    let constraint: pravo_registry::Constraint = text.parse().map_err(|error| wrong(format!("$settings.pravo: {error}")))?;
-    let fits = running.parse().is_ok_and(|version| constraint.allows(&version));
-    if fits { Ok(()) } else { Err(wrong(format!("the specification requires pravo {text}, but this is pravo {running}"))) }
+    let constraint: pravo_registry::Constraint = text
+        .parse()
+        .map_err(|error| wrong(format!("$settings.pravo: {error}")))?;
+    let fits = running
+        .parse()
+        .is_ok_and(|version| constraint.allows(&version));
+    if fits {
+        Ok(())
+    } else {
+        Err(wrong(format!(
+            "the specification requires pravo {text}, but this is pravo {running}"
+        )))
+    }
 }
 
 impl LoadedRoot {
@@ -132,14 +179,43 @@ impl LoadedRoot {
     }
 
     /// Like [`LoadedRoot::validate`], but without the warnings about the root's files.
-    pub async fn validate_resources(&self, must_be_concrete: bool) -> Result<(Vec<Diagnostic>, SourceMap), Error> {
-        let (view, root, providers) = (pravo_state::empty()?, self.root.clone(), self.providers.clone());
-        let front_end = move |purpose: &Purpose| root.converse_to_validate(&|package| providers.schema(package), purpose).map_err(failure);
-        let evaluation = Engine::new(&front_end, self.providers.shared()).evaluation(&*view, Known::Nothing, Wanted::All);
-        let Validation { mut conversation, warnings, .. } = evaluation.validate().await.map_err(|failure| self.with_sources(failure))?;
-        let incomplete = conversation.outputs().filter(|_| must_be_concrete).map(|outputs| outputs.not_concrete()).unwrap_or_default();
+    pub async fn validate_resources(
+        &self,
+        must_be_concrete: bool,
+    ) -> Result<(Vec<Diagnostic>, SourceMap), Error> {
+        let (view, root, providers) = (
+            pravo_state::empty()?,
+            self.root.clone(),
+            self.providers.clone(),
+        );
+        let front_end = move |purpose: &Purpose| {
+            root.converse_to_validate(&|package| providers.schema(package), purpose)
+                .map_err(failure)
+        };
+        let evaluation = Engine::new(&front_end, self.providers.shared()).evaluation(
+            &*view,
+            Known::Nothing,
+            Wanted::All,
+        );
+        let Validation {
+            mut conversation,
+            warnings,
+            ..
+        } = evaluation
+            .validate()
+            .await
+            .map_err(|failure| self.with_sources(failure))?;
+        let incomplete = conversation
+            .outputs()
+            .filter(|_| must_be_concrete)
+            .map(|outputs| outputs.not_concrete())
+            .unwrap_or_default();
         let sources = conversation.sources().clone();
-        if incomplete.is_empty() { Ok((warnings, sources)) } else { Err(Error::new(incomplete, sources)) }
+        if incomplete.is_empty() {
+            Ok((warnings, sources))
+        } else {
+            Err(Error::new(incomplete, sources))
+        }
     }
 
     /// Waits until the providers have been verified against the lock file.
@@ -154,20 +230,41 @@ impl LoadedRoot {
 
     /// Like [`LoadedRoot::front_end`]. If there is an `expression`, the output is its value.
     pub(crate) fn front_end_for(&self, expression: Option<&str>) -> impl FrontEnd + use<> {
-        let (root, providers, expression) = (self.root.clone(), self.providers.clone(), expression.map(str::to_owned));
+        let (root, providers, expression) = (
+            self.root.clone(),
+            self.providers.clone(),
+            expression.map(str::to_owned),
+        );
         let is_clean_up = self.is_clean_up;
         move |purpose: &Purpose| {
-            let conversation = root.converse(&|package| providers.schema(package), purpose, expression.as_deref()).map_err(failure);
-            if is_clean_up { conversation.map(scratch::without_resources) } else { conversation }
+            let conversation = root
+                .converse(
+                    &|package| providers.schema(package),
+                    purpose,
+                    expression.as_deref(),
+                )
+                .map_err(failure);
+            if is_clean_up {
+                conversation.map(scratch::without_resources)
+            } else {
+                conversation
+            }
         }
     }
 
-    /// Like [`LoadedRoot::front_end`], with the inventory of the project in its latest conversation.
+    /// Like [`LoadedRoot::front_end`], with the inventory of the project in its latest
+    /// conversation.
     pub(crate) fn front_end_with_inventory(&self) -> (impl FrontEnd + use<>, SharedInventory) {
-        let (root, providers, inventory) = (self.root.clone(), self.providers.clone(), SharedInventory::default());
+        let (root, providers, inventory) = (
+            self.root.clone(),
+            self.providers.clone(),
+            SharedInventory::default(),
+        );
         let shared = inventory.clone();
-        let front_end =
-            move |purpose: &Purpose| root.converse_with_inventory(&|package| providers.schema(package), purpose, &shared).map_err(failure);
+        let front_end = move |purpose: &Purpose| {
+            root.converse_with_inventory(&|package| providers.schema(package), purpose, &shared)
+                .map_err(failure)
+        };
         (front_end, inventory)
     }
 

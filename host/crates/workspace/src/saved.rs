@@ -16,15 +16,23 @@ use crate::{CheckedPlan, Error, Loader, Workspace};
 const MAX_BYTES: u64 = 2 << 30;
 
 impl Loader {
-    /// Reads a saved plan. An encrypted plan is decrypted with the root's keys, because a plan file must not be able to specify a key command to run.
+    /// Reads a saved plan. An encrypted plan is decrypted with the root's keys, because a plan file
+    /// must not be able to specify a key command to run.
     #[doc(hidden)]
     pub fn read_plan(&self, file: &Path) -> Result<Plan, Error> {
-        let mut bytes = pravo_files::read_bytes(&self.resolve(file), MAX_BYTES).map_err(|error| Error::file("read the plan", file, &error))?;
+        let mut bytes = pravo_files::read_bytes(&self.resolve(file), MAX_BYTES)
+            .map_err(|error| Error::file("read the plan", file, &error))?;
         if Keys::is_encrypted(&bytes) {
-            bytes = self.open_state()?.store().keys().decrypt(bytes, &format!("the plan {}", file.display()))?;
+            bytes = self
+                .open_state()?
+                .store()
+                .keys()
+                .decrypt(bytes, &format!("the plan {}", file.display()))?;
         }
-        let unreadable =
-            |error| Diagnostic::error("plan.file", format!("{}: {error}", file.display())).with_help("create a new one with pravo plan --out");
+        let unreadable = |error| {
+            Diagnostic::error("plan.file", format!("{}: {error}", file.display()))
+                .with_help("create a new one with pravo plan --out")
+        };
         Plan::decode(&bytes).map_err(|error| Error::of(unreadable(error)))
     }
 }
@@ -33,28 +41,56 @@ impl Workspace {
     /// Writes a plan file atomically. It gets mode 0600, because it may hold sensitive values.
     #[doc(hidden)]
     pub fn save_plan(&self, plan: &CheckedPlan, file: &Path) -> Result<(), Error> {
-        let (keys, mut plan) = (self.store.keys(), plan.plan.without_secrets(self.providers(), &*self.view()?).map_err(Error::of)?);
+        let (keys, mut plan) = (
+            self.store.keys(),
+            plan.plan
+                .without_secrets(self.providers(), &*self.view()?)
+                .map_err(Error::of)?,
+        );
         if keys.is_empty() {
             for tag in plan.withhold_tags() {
-                let what = tag.split_once(' ').map_or_else(|| format!("the tag {tag}"), |(_, variable)| format!("var.{variable}"));
-                let note = format!("\nNote: the value of {what} may be part of a secret, so it is not saved; pass it again when you apply.");
+                let what = tag.split_once(' ').map_or_else(
+                    || format!("the tag {tag}"),
+                    |(_, variable)| format!("var.{variable}"),
+                );
+                let note = format!(
+                    "\nNote: the value of {what} may be part of a secret, so it is not saved; \
+                     pass it again when you apply."
+                );
                 self.loader.reporter.note(&note);
             }
         }
-        let bytes = plan.encode().map_err(|error| Error::message("plan.file", error.to_string()))?;
-        pravo_files::replace_private(&self.loader.resolve(file), &keys.encrypt(bytes)?).map_err(|error| Error::file("write the plan", file, &error))
+        let bytes = plan
+            .encode()
+            .map_err(|error| Error::message("plan.file", error.to_string()))?;
+        pravo_files::replace_private(&self.loader.resolve(file), &keys.encrypt(bytes)?)
+            .map_err(|error| Error::file("write the plan", file, &error))
     }
 }
 
-/// Refuses to overwrite anything but a plan, because the state and the specification are usually in the same directory.
+/// Refuses to overwrite anything but a plan, because the state and the specification are usually in
+/// the same directory.
 #[doc(hidden)]
 pub fn check_plan_destination(loader: &Loader, file: &Path) -> Result<(), Error> {
-    let Ok(mut existing) = std::fs::File::open(loader.resolve(file)).map(|file| file.take(64)) else { return Ok(()) };
+    let Ok(mut existing) = std::fs::File::open(loader.resolve(file)).map(|file| file.take(64))
+    else {
+        return Ok(());
+    };
     let mut start = Vec::new();
-    existing.read_to_end(&mut start).map_err(|error| Error::file("read", file, &error))?;
+    existing
+        .read_to_end(&mut start)
+        .map_err(|error| Error::file("read", file, &error))?;
     if start.is_empty() || Plan::is_file(&start) || Keys::is_encrypted(&start) {
         return Ok(());
     }
-    let diagnostic = Diagnostic::error("plan.file", format!("{} already exists and is not a plan, so it will not be overwritten", file.display()));
-    Err(Error::of(diagnostic.with_help("name another file after --out")))
+    let diagnostic = Diagnostic::error(
+        "plan.file",
+        format!(
+            "{} already exists and is not a plan, so it will not be overwritten",
+            file.display()
+        ),
+    );
+    Err(Error::of(
+        diagnostic.with_help("name another file after --out"),
+    ))
 }

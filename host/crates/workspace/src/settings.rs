@@ -11,8 +11,13 @@ use crate::providers::ProviderSet;
 use crate::{DEFAULT_STATE, Error, Loader};
 
 impl Loader {
-    /// Has the guard check the settings as they are written, and then points them to the state of the root's workspace.
-    pub(crate) fn admit_settings(&self, root: &Root, settings: RootSettings) -> Result<RootSettings, Error> {
+    /// Has the guard check the settings as they are written, and then points them to the state of
+    /// the root's workspace.
+    pub(crate) fn admit_settings(
+        &self,
+        root: &Root,
+        settings: RootSettings,
+    ) -> Result<RootSettings, Error> {
         // A test opens none of the states that the settings name.
         if let Some(scratch) = &self.scratch {
             return Ok(scratch.adjust(self, in_workspace(settings, root)));
@@ -22,16 +27,23 @@ impl Loader {
         }
         self.guarded(|guard| {
             let mut parameters = self.parameters.clone();
-            parameters.tags.extend(root.project().map(|_| format!("{}={}", workspaces::TAG, root.workspace())));
+            parameters.tags.extend(
+                root.project()
+                    .map(|_| format!("{}={}", workspaces::TAG, root.workspace())),
+            );
             guard.check_settings(&settings, &parameters)
         })?;
         Ok(in_workspace(settings, root))
     }
 
-    /// Finds the state's settings and the workspace. If the specification has errors, this falls back to the default state file, provided
-    /// that the file exists and the sources do not appear to configure a different state.
+    /// Finds the state's settings and the workspace. If the specification has errors, this falls
+    /// back to the default state file, provided that the file exists and the sources do not appear
+    /// to configure a different state.
     pub(crate) fn state_settings(&self) -> Result<(StateSettings, String), Error> {
-        match self.parse().and_then(|root| Ok((self.written_settings(&root)?, root))) {
+        match self
+            .parse()
+            .and_then(|root| Ok((self.written_settings(&root)?, root)))
+        {
             Ok((settings, root)) => {
                 let state = self.admit_settings(&root, settings)?.state;
                 self.check_former_workspace(&root, &state)?;
@@ -42,17 +54,38 @@ impl Loader {
     }
 
     fn default_state(&self, error: Error) -> Result<(StateSettings, String), Error> {
-        let texts = || error.sources.iter().filter(|(_, source)| !source.path().starts_with("pravo.dev")).map(|(_, source)| source.text());
+        let texts = || {
+            error
+                .sources
+                .iter()
+                .filter(|(_, source)| !source.path().starts_with("pravo.dev"))
+                .map(|(_, source)| source.text())
+        };
         let mention = |word| texts().any(|text| text.contains(word));
-        let has_code = |codes: &[&str]| error.diagnostics.iter().any(|diagnostic| codes.contains(&diagnostic.code.as_str()));
+        let has_code = |codes: &[&str]| {
+            error
+                .diagnostics
+                .iter()
+                .any(|diagnostic| codes.contains(&diagnostic.code.as_str()))
+        };
         let is_project = is_project(self.directory());
-        let selected = if is_project { self.selected_workspace()? } else { None };
+        let selected = if is_project {
+            self.selected_workspace()?
+        } else {
+            None
+        };
         // A `cloud` block may name the workspace.
         let may_name_another = has_code(&["init.needed", "module.tampered", "terraform.workspace"])
             || mention("$settings") && mention("state")
             || is_project && selected.is_none() && mention("workspaces");
-        let workspace = selected.map_or_else(|| workspaces::DEFAULT.to_owned(), |selected| selected.name);
-        if may_name_another || !self.directory().join(file_of(DEFAULT_STATE, &workspace)).exists() {
+        let workspace =
+            selected.map_or_else(|| workspaces::DEFAULT.to_owned(), |selected| selected.name);
+        if may_name_another
+            || !self
+                .directory()
+                .join(file_of(DEFAULT_STATE, &workspace))
+                .exists()
+        {
             return Err(error);
         }
         self.guarded(|guard| guard.check_settings(&RootSettings::default(), &self.parameters))?;

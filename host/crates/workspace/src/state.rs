@@ -7,7 +7,9 @@ mod other_root;
 
 use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
-use pravo_model::state::{Annotation, Change, Record, StateStore as _, StateView, StateWriter, TransactionRecord};
+use pravo_model::state::{
+    Annotation, Change, Record, StateStore as _, StateView, StateWriter, TransactionRecord,
+};
 use pravo_model::{Address, Prefixes};
 use pravo_specification::Root;
 use pravo_state::{KeptFiles, Prune, Pruned, State};
@@ -17,7 +19,8 @@ pub use self::import::Imported;
 use crate::parameters::workspaces;
 use crate::{Error, Loader, Workspace, missing};
 
-/// The state of a root on its own. It can be opened even if the specification has errors or its providers are not installed.
+/// The state of a root on its own. It can be opened even if the specification has errors or its
+/// providers are not installed.
 pub struct RootState {
     loader: Loader,
     settings: StateSettings,
@@ -29,7 +32,12 @@ impl Loader {
     #[doc(hidden)]
     pub fn open_state(&self) -> Result<RootState, Error> {
         let (settings, workspace) = self.state_settings()?;
-        Ok(RootState { store: self.store(&settings)?, settings, workspace, loader: self.clone() })
+        Ok(RootState {
+            store: self.store(&settings)?,
+            settings,
+            workspace,
+            loader: self.clone(),
+        })
     }
 }
 
@@ -48,20 +56,26 @@ impl RootState {
 
     /// Returns the store for an operation that changes it. This fails for a pull request.
     pub fn writable(&self) -> Result<&State, Error> {
-        self.loader.trust().allow_state_changes().map(|()| &self.store)
+        self.loader
+            .trust()
+            .allow_state_changes()
+            .map(|()| &self.store)
     }
 
-    /// Returns a view of the state. Adds a note if the state does not exist, because an empty result would otherwise be misleading.
+    /// Returns a view of the state. Adds a note if the state does not exist, because an empty
+    /// result would otherwise be misleading.
     pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
         let view = self.store.view()?;
         missing::note_absence(&self.loader, &self.settings, &self.store, &*view).map(|()| view)
     }
 
-    /// Records the results that earlier runs saved locally. Returns the files that were found, and the results that cannot be recorded.
+    /// Records the results that earlier runs saved locally. Returns the files that were found, and
+    /// the results that cannot be recorded.
     pub fn recover(&self, discard: bool) -> Result<(KeptFiles, Vec<Record>), Error> {
         let store = self.writable()?;
         let files = store.kept_files()?;
-        self.loader.warn(missing::foreign_results(store, &files).as_slice());
+        self.loader
+            .warn(missing::foreign_results(store, &files).as_slice());
         Ok((files, store.recover(discard)?))
     }
 
@@ -70,8 +84,8 @@ impl RootState {
         Ok(self.writable()?.prune(request)?)
     }
 
-    /// Moves the state to another store, and returns the new state. `destination` has the same form as `$settings.state`. The state keeps its keys
-    /// unless `destination` specifies others.
+    /// Moves the state to another store, and returns the new state. `destination` has the same form
+    /// as `$settings.state`. The state keeps its keys unless `destination` specifies others.
     pub async fn move_to(&self, destination: &str) -> Result<State, Error> {
         let store = self.writable()?;
         let wanted = Root::state_settings(self.loader.directory(), destination).map_err(|mut rejected| {
@@ -82,7 +96,10 @@ impl RootState {
         })?;
         let mut wanted = workspaces::state_of(wanted, &self.workspace);
         if is_same_place(&wanted, &self.settings) {
-            let summary = format!("$settings.state already names {store}: move the state first, and change the settings afterwards");
+            let summary = format!(
+                "$settings.state already names {store}: move the state first, and change the \
+                 settings afterwards"
+            );
             return Err(Error::message("state.store", summary));
         }
         if wanted.keys.is_empty() {
@@ -95,7 +112,8 @@ impl RootState {
 }
 
 impl Workspace {
-    /// Creates an empty state even if there are signs that another one exists. The decision is stored in the state, so it applies to every checkout.
+    /// Creates an empty state even if there are signs that another one exists. The decision is
+    /// stored in the state, so it applies to every checkout.
     #[doc(hidden)]
     pub async fn create_state(&self) -> Result<&State, Error> {
         self.loader.trust().allow_state_changes()?;
@@ -112,7 +130,11 @@ pub(crate) fn is_same_place(one: &StateSettings, other: &StateSettings) -> bool 
 
 /// The sorted addresses of the records at or below `wanted`, or of all records if that is empty.
 pub fn addresses(view: &dyn StateView, wanted: &[Address]) -> Result<Vec<Address>, Error> {
-    let mut all: Vec<Address> = view.heads()?.into_iter().map(|(address, _)| address).collect();
+    let mut all: Vec<Address> = view
+        .heads()?
+        .into_iter()
+        .map(|(address, _)| address)
+        .collect();
     all.sort();
     let prefixes = Prefixes::from_iter(wanted);
     all.retain(|address| wanted.is_empty() || prefixes.cover(address));
@@ -120,17 +142,27 @@ pub fn addresses(view: &dyn StateView, wanted: &[Address]) -> Result<Vec<Address
 }
 
 fn no_record(address: &Address, qualifier: &str) -> Error {
-    let error = Diagnostic::error("state.address", format!("there is no record of {address}{qualifier}"));
+    let error = Diagnostic::error(
+        "state.address",
+        format!("there is no record of {address}{qualifier}"),
+    );
     Error::of(error.with_help("pravo state list shows the addresses"))
 }
 
 /// The history entry of a command that changes no object.
 fn entry(command: &str) -> TransactionRecord {
-    TransactionRecord { command: command.to_owned(), ..TransactionRecord::default() }
+    TransactionRecord {
+        command: command.to_owned(),
+        ..TransactionRecord::default()
+    }
 }
 
 /// Writes changes, and ends the transaction even if that fails.
-async fn commit(writer: &dyn StateWriter, changes: Vec<Change>, entry: TransactionRecord) -> Result<(), Error> {
+async fn commit(
+    writer: &dyn StateWriter,
+    changes: Vec<Change>,
+    entry: TransactionRecord,
+) -> Result<(), Error> {
     commit_annotated(writer, changes, Vec::new(), entry).await
 }
 
@@ -142,6 +174,12 @@ async fn commit_annotated(
 ) -> Result<(), Error> {
     let committed = writer.commit_annotated(changes, annotations).await;
     let failed = u64::from(committed.is_err());
-    writer.finish(TransactionRecord { id: writer.transaction().0, failed, ..entry }).await?;
+    writer
+        .finish(TransactionRecord {
+            id: writer.transaction().0,
+            failed,
+            ..entry
+        })
+        .await?;
     Ok(committed?)
 }

@@ -1,4 +1,5 @@
-//! The sources of tags. From highest to lowest precedence: `-t`, later tag files, earlier tag files, `PRAVO_TAG_NAME` variables, `-T`.
+//! The sources of tags. From highest to lowest precedence: `-t`, later tag files, earlier tag
+//! files, `PRAVO_TAG_NAME` variables, `-T`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -26,7 +27,10 @@ pub struct TagFile {
 
 impl TagFile {
     pub fn new(path: PathBuf) -> Self {
-        Self { path, tags: Arc::default() }
+        Self {
+            path,
+            tags: Arc::default(),
+        }
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -39,56 +43,125 @@ impl TagFile {
 
     /// Errors never quote the file, because it may hold secrets.
     fn read(&self, environment: &Environment) -> Result<Tags, Error> {
-        let text = pravo_files::read_text(&environment.working_directory().join(&self.path), MAXIMUM_BYTES)
-            .map_err(|error| Error::file("read the tags in", &self.path, &error))?;
+        let text = pravo_files::read_text(
+            &environment.working_directory().join(&self.path),
+            MAXIMUM_BYTES,
+        )
+        .map_err(|error| Error::file("read the tags in", &self.path, &error))?;
         let tags = match Encoding::of(&self.path) {
-            Some(Encoding::Data(format @ (Format::Json | Format::Yaml | Format::Toml))) => from_data(format, &text),
+            Some(Encoding::Data(format @ (Format::Json | Format::Yaml | Format::Toml))) => {
+                from_data(format, &text)
+            }
             _ => from_lines(&text),
         };
-        let help = "a file of tags has NAME=VALUE on each line, or is JSON, YAML or TOML with strings, numbers and booleans";
-        tags.map_err(|why| Error::of(Diagnostic::error("cue.tag", format!("{}: {why}", self.path.display())).with_help(help)))
+        let help = "a file of tags has NAME=VALUE on each line, or is JSON, YAML or TOML with \
+                    strings, numbers and booleans";
+        tags.map_err(|why| {
+            Error::of(
+                Diagnostic::error("cue.tag", format!("{}: {why}", self.path.display()))
+                    .with_help(help),
+            )
+        })
     }
 }
 
 fn from_data(format: Format, text: &str) -> Result<Tags, String> {
-    let documents = data::decode(format, text.as_bytes()).map_err(|error| format!("syntax error at line {}, column {}", error.line, error.column))?;
-    let [Value::Struct(fields)] = documents.as_slice() else { return Err("it is not a single mapping of names to values".to_owned()) };
+    let documents = data::decode(format, text.as_bytes()).map_err(|error| {
+        format!(
+            "syntax error at line {}, column {}",
+            error.line, error.column
+        )
+    })?;
+    let [Value::Struct(fields)] = documents.as_slice() else {
+        return Err("it is not a single mapping of names to values".to_owned());
+    };
     let tag = |(name, value): &(Arc<str>, Value)| match value {
         Value::String(text) => Ok((name.to_string(), Some(text.to_string()))),
-        Value::Number(_) if format == Format::Yaml && !is_written_so(text, name, &pravo_cue::export::cue::literal(value)) => {
-            Err(format!("YAML reads the value of {name} as a different number, just as it reads 0644 as 420: put it in quotes"))
+        Value::Number(_)
+            if format == Format::Yaml
+                && !is_written_so(text, name, &pravo_cue::export::cue::literal(value)) =>
+        {
+            Err(format!(
+                "YAML reads the value of {name} as a different number, just as it reads 0644 as \
+                 420: put it in quotes"
+            ))
         }
-        Value::Number(_) | Value::Bool(_) => Ok((name.to_string(), Some(pravo_cue::export::cue::literal(value)))),
-        _ => Err(format!("the value of {name} is not a string, number or boolean")),
+        Value::Number(_) | Value::Bool(_) => Ok((
+            name.to_string(),
+            Some(pravo_cue::export::cue::literal(value)),
+        )),
+        _ => Err(format!(
+            "the value of {name} is not a string, number or boolean"
+        )),
     };
-    Ok(Tags { values: fields.iter().map(tag).collect::<Result<_, _>>()? })
+    Ok(Tags {
+        values: fields.iter().map(tag).collect::<Result<_, _>>()?,
+    })
 }
 
 /// Whether the YAML source contains `name` followed by exactly this value.
 fn is_written_so(yaml: &str, name: &str, value: &str) -> bool {
-    let words = || yaml.split(|c: char| c.is_whitespace() || "{},:\"'".contains(c)).filter(|word| !word.is_empty());
-    words().zip(words().skip(1)).any(|pair| pair == (name, value))
+    let words = || {
+        yaml.split(|c: char| c.is_whitespace() || "{},:\"'".contains(c))
+            .filter(|word| !word.is_empty())
+    };
+    words()
+        .zip(words().skip(1))
+        .any(|pair| pair == (name, value))
 }
 
 fn from_lines(text: &str) -> Result<Tags, String> {
     let mut tags = BTreeMap::new();
     let text = text.replace("\r\n", "\n");
-    for (line, number) in text.split(['\n', '\r']).map(str::trim).zip(1..).filter(|(line, _)| !line.is_empty() && !line.starts_with('#')) {
+    for (line, number) in text
+        .split(['\n', '\r'])
+        .map(str::trim)
+        .zip(1..)
+        .filter(|(line, _)| !line.is_empty() && !line.starts_with('#'))
+    {
         let line = line.strip_prefix("export ").unwrap_or(line);
-        let (name, value) = line.split_once('=').map_or((line, None), |(name, value)| (name.trim(), Some(value)));
-        if name.is_empty() || !name.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '-' | '.' | '$')) {
-            return Err(format!("line {number} does not start with the name of a tag"));
+        let (name, value) = line
+            .split_once('=')
+            .map_or((line, None), |(name, value)| (name.trim(), Some(value)));
+        if name.is_empty()
+            || !name
+                .chars()
+                .all(|c| c.is_alphanumeric() || matches!(c, '_' | '-' | '.' | '$'))
+        {
+            return Err(format!(
+                "line {number} does not start with the name of a tag"
+            ));
         }
-        let value = value.map(|value| unquote(value).ok_or_else(|| format!("line {number} has an open quote or an unknown escape"))).transpose()?;
+        let value = value
+            .map(|value| {
+                unquote(value)
+                    .ok_or_else(|| format!("line {number} has an open quote or an unknown escape"))
+            })
+            .transpose()?;
         tags.insert(name.to_owned(), value);
     }
-    Ok(Tags { values: tags.into_iter().collect() })
+    Ok(Tags {
+        values: tags.into_iter().collect(),
+    })
 }
 
 /// Strips the quotes and any trailing comment from a value.
 fn unquote(value: &str) -> Option<String> {
-    let Some(quote) = value.trim_start().chars().next().filter(|first| matches!(first, '"' | '\'')) else {
-        return Some(value.split(" #").next()?.split("\t#").next()?.trim().to_owned());
+    let Some(quote) = value
+        .trim_start()
+        .chars()
+        .next()
+        .filter(|first| matches!(first, '"' | '\''))
+    else {
+        return Some(
+            value
+                .split(" #")
+                .next()?
+                .split("\t#")
+                .next()?
+                .trim()
+                .to_owned(),
+        );
     };
     let mut escaped = false;
     let (inner, rest) = value.trim_start().strip_prefix(quote)?.split_once(|c| {
@@ -96,14 +169,23 @@ fn unquote(value: &str) -> Option<String> {
         escaped = quote == '"' && c == '\\' && !escaped;
         closes
     })?;
-    let text = if quote == '"' { plain_string(&format!("\"{inner}\"")) } else { Some(inner.to_owned()) };
+    let text = if quote == '"' {
+        plain_string(&format!("\"{inner}\""))
+    } else {
+        Some(inner.to_owned())
+    };
     text.filter(|_| rest.is_empty() || rest.trim_start().starts_with('#'))
 }
 
 /// Merges two sets of tags. If both have a name, `over` wins.
 pub(crate) fn overlay(under: Tags, mut over: Tags) -> Tags {
     let names: BTreeSet<String> = over.values.iter().map(|(name, _)| name.clone()).collect();
-    over.values.extend(under.values.into_iter().filter(|(name, _)| !names.contains(name)));
+    over.values.extend(
+        under
+            .values
+            .into_iter()
+            .filter(|(name, _)| !names.contains(name)),
+    );
     over
 }
 
@@ -111,15 +193,28 @@ pub(crate) fn overlay(under: Tags, mut over: Tags) -> Tags {
 pub(crate) fn from_environment(environment: &Environment) -> Result<TagDefaults, Error> {
     let mut defaults = TagDefaults::default();
     for (variable, value) in environment.variables() {
-        let Some(name) = variable.to_str().and_then(|variable| variable.strip_prefix(PREFIX)) else { continue };
-        let value = value.to_str().ok_or_else(|| Error::message("cue.tag", format!("the value of {PREFIX}{name} is not UTF-8")))?;
+        let Some(name) = variable
+            .to_str()
+            .and_then(|variable| variable.strip_prefix(PREFIX))
+        else {
+            continue;
+        };
+        let value = value.to_str().ok_or_else(|| {
+            Error::message(
+                "cue.tag",
+                format!("the value of {PREFIX}{name} is not UTF-8"),
+            )
+        })?;
         defaults.by_name.insert(name.to_owned(), value.to_owned());
     }
     Ok(defaults)
 }
 
 /// The system variables for `-T`, with the same names and values as in `cue`.
-pub(crate) fn system_variables(directory: &Path, environment: &Environment) -> BTreeMap<String, String> {
+pub(crate) fn system_variables(
+    directory: &Path,
+    environment: &Environment,
+) -> BTreeMap<String, String> {
     let as_in_go = |name: &'static str| match name {
         "macos" => "darwin",
         "x86_64" => "amd64",
@@ -132,17 +227,43 @@ pub(crate) fn system_variables(directory: &Path, environment: &Environment) -> B
         ("os", Some(as_in_go(std::env::consts::OS).to_owned())),
         ("arch", Some(as_in_go(std::env::consts::ARCH).to_owned())),
         ("cwd", Some(directory.display().to_string())),
-        ("now", std::time::UNIX_EPOCH.elapsed().ok().map(|since| humantime::format_rfc3339_seconds(std::time::UNIX_EPOCH + since).to_string())),
-        ("hostname", Some(rustix::system::uname().nodename().to_string_lossy().into_owned())),
+        (
+            "now",
+            std::time::UNIX_EPOCH.elapsed().ok().map(|since| {
+                humantime::format_rfc3339_seconds(std::time::UNIX_EPOCH + since).to_string()
+            }),
+        ),
+        (
+            "hostname",
+            Some(
+                rustix::system::uname()
+                    .nodename()
+                    .to_string_lossy()
+                    .into_owned(),
+            ),
+        ),
         ("username", user_name(environment)),
-        ("rand", getrandom::fill(&mut random).ok().map(|()| u128::from_le_bytes(random).to_string())),
+        (
+            "rand",
+            getrandom::fill(&mut random)
+                .ok()
+                .map(|()| u128::from_le_bytes(random).to_string()),
+        ),
     ];
-    variables.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
+    variables
+        .into_iter()
+        .filter_map(|(name, value)| Some((name.to_owned(), value?)))
+        .collect()
 }
 
 fn user_name(environment: &Environment) -> Option<String> {
     let uid = rustix::process::getuid().as_raw().to_string();
     let users = std::fs::read_to_string("/etc/passwd").unwrap_or_default();
-    let listed = users.lines().find(|line| line.split(':').nth(2) == Some(&uid)).and_then(|line| line.split(':').next());
-    listed.or_else(|| environment.get("USER")?.to_str()).map(str::to_owned)
+    let listed = users
+        .lines()
+        .find(|line| line.split(':').nth(2) == Some(&uid))
+        .and_then(|line| line.split(':').next());
+    listed
+        .or_else(|| environment.get("USER")?.to_str())
+        .map(str::to_owned)
 }

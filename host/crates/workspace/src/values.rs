@@ -15,7 +15,8 @@ pub const UNKNOWN: &str = "(known after apply)";
 /// The maximum nesting depth. Any JSON that is nested more deeply is converted to null.
 const MAX_DEPTH: usize = 256;
 
-/// Converts a value to JSON. An unknown member of a struct is left out, and any other unknown becomes null.
+/// Converts a value to JSON. An unknown member of a struct is left out, and any other unknown
+/// becomes null.
 pub fn to_json(value: &Value) -> Json {
     match value {
         Value::Null | Value::Unknown => Json::Null,
@@ -23,9 +24,13 @@ pub fn to_json(value: &Value) -> Json {
         Value::Number(number) => number.to_string().parse().map_or(Json::Null, Json::Number),
         Value::String(text) => Json::String(text.clone()),
         Value::List(elements) => elements.iter().map(to_json).collect(),
-        Value::Map(entries) => {
-            Json::Object(entries.iter().filter(|(_, value)| !value.is_unknown()).map(|(name, value)| (name.to_string(), to_json(value))).collect())
-        }
+        Value::Map(entries) => Json::Object(
+            entries
+                .iter()
+                .filter(|(_, value)| !value.is_unknown())
+                .map(|(name, value)| (name.to_string(), to_json(value)))
+                .collect(),
+        ),
     }
 }
 
@@ -38,10 +43,23 @@ fn from_json_at(json: &Json, depth: usize) -> Value {
         _ if depth > MAX_DEPTH => Value::Null,
         Json::Null => Value::Null,
         Json::Bool(boolean) => Value::Bool(*boolean),
-        Json::Number(number) => number.to_string().parse().map_or(Value::Null, Value::Number),
+        Json::Number(number) => number
+            .to_string()
+            .parse()
+            .map_or(Value::Null, Value::Number),
         Json::String(text) => Value::String(text.clone()),
-        Json::Array(elements) => Value::List(elements.iter().map(|element| from_json_at(element, depth + 1)).collect()),
-        Json::Object(entries) => Value::Map(entries.iter().map(|(name, value)| (name.into(), from_json_at(value, depth + 1))).collect()),
+        Json::Array(elements) => Value::List(
+            elements
+                .iter()
+                .map(|element| from_json_at(element, depth + 1))
+                .collect(),
+        ),
+        Json::Object(entries) => Value::Map(
+            entries
+                .iter()
+                .map(|(name, value)| (name.into(), from_json_at(value, depth + 1)))
+                .collect(),
+        ),
     }
 }
 
@@ -53,24 +71,42 @@ pub fn attributes(object: &Object) -> Value {
 /// Prefixes paths with field names, for a value that is nested in a struct.
 pub fn marks_below(names: &[&str], marks: &[Path]) -> Vec<Path> {
     let above = || names.iter().map(|name| PathStep::Attribute((*name).into()));
-    marks.iter().map(|mark| Path(above().chain(mark.steps().iter().cloned()).collect())).collect()
+    marks
+        .iter()
+        .map(|mark| Path(above().chain(mark.steps().iter().cloned()).collect()))
+        .collect()
 }
 
-/// Fails if a part of the value at `path` is unknown. The path is empty for the whole specification.
+/// Fails if a part of the value at `path` is unknown. The path is empty for the whole
+/// specification.
 pub fn require_known(value: &Value, path: &str) -> Result<(), Error> {
-    let Some(below) = first_unknown(value, Path::root()) else { return Ok(()) };
+    let Some(below) = first_unknown(value, Path::root()) else {
+        return Ok(());
+    };
     let below = below.to_string();
-    let dot = if path.is_empty() || below.is_empty() || below.starts_with('[') { "" } else { "." };
-    Err(Error::message("output.unknown", format!("{path}{dot}{below} is not known yet {UNKNOWN}: run pravo apply first")))
+    let dot = if path.is_empty() || below.is_empty() || below.starts_with('[') {
+        ""
+    } else {
+        "."
+    };
+    Err(Error::message(
+        "output.unknown",
+        format!("{path}{dot}{below} is not known yet {UNKNOWN}: run pravo apply first"),
+    ))
 }
 
 fn first_unknown(value: &Value, at: Path) -> Option<Path> {
     match value {
         Value::Unknown => Some(at),
-        Value::List(elements) => {
-            elements.iter().enumerate().find_map(|(index, element)| first_unknown(element, at.then(PathStep::Index(u64::try_from(index).ok()?))))
-        }
-        Value::Map(entries) => entries.iter().find_map(|(name, value)| first_unknown(value, at.then(PathStep::Attribute(name.clone())))),
+        Value::List(elements) => elements.iter().enumerate().find_map(|(index, element)| {
+            first_unknown(
+                element,
+                at.then(PathStep::Index(u64::try_from(index).ok()?)),
+            )
+        }),
+        Value::Map(entries) => entries.iter().find_map(|(name, value)| {
+            first_unknown(value, at.then(PathStep::Attribute(name.clone())))
+        }),
         _ => None,
     }
 }
@@ -78,7 +114,12 @@ fn first_unknown(value: &Value, at: Path) -> Option<Path> {
 /// Lists the first few items, as in `a, b and 3 more`.
 pub fn some_of(all: impl IntoIterator<Item: ToString>, most: usize) -> String {
     let mut all = all.into_iter();
-    let named = all.by_ref().take(most).map(|one| one.to_string()).collect::<Vec<_>>().join(", ");
+    let named = all
+        .by_ref()
+        .take(most)
+        .map(|one| one.to_string())
+        .collect::<Vec<_>>()
+        .join(", ");
     match all.count() {
         0 => named,
         more => format!("{named} and {more} more"),
@@ -93,6 +134,9 @@ mod tests {
     fn the_unknown_part_is_named() {
         let value = Value::object([("a", Value::List(vec![Value::from("x"), Value::Unknown]))]);
         let error = require_known(&value, "site").unwrap_err();
-        assert_eq!(error.diagnostics[0].summary, "site.a[1] is not known yet (known after apply): run pravo apply first");
+        assert_eq!(
+            error.diagnostics[0].summary,
+            "site.a[1] is not known yet (known after apply): run pravo apply first"
+        );
     }
 }

@@ -18,8 +18,8 @@ use crate::{Error, LoadedRoot, Loader, missing};
 
 /// A root with its providers and its state, ready to be planned and applied. See [`Loader::open`].
 ///
-/// The specification and the values of other roots are read once, when the workspace is opened. Open it again to pick up changes.
-/// Dropping it stops its providers.
+/// The specification and the values of other roots are read once, when the workspace is opened.
+/// Open it again to pick up changes. Dropping it stops its providers.
 pub struct Workspace {
     pub(crate) loader: Loader,
     pub(crate) loaded: LoadedRoot,
@@ -29,7 +29,8 @@ pub struct Workspace {
     pub(crate) roots: Roots,
     /// The hash of the lock file. A saved plan is stale if it has changed.
     pub(crate) lock_file_hash: String,
-    /// Whether plans destroy everything. It is decided when the root is opened, because only a destroy may use remembered `roots`.
+    /// Whether plans destroy everything. It is decided when the root is opened, because only a
+    /// destroy may use remembered `roots`.
     pub(crate) is_destroy: bool,
 }
 
@@ -37,12 +38,14 @@ impl Loader {
     /// Loads the root, opens its state and reads the values of other roots. No state is changed.
     ///
     /// # Errors
-    /// If the specification has errors, if `pravo init` has to run first, or if another root has published nothing.
+    /// If the specification has errors, if `pravo init` has to run first, or if another root has
+    /// published nothing.
     pub fn open(&self) -> Result<Workspace, Error> {
         self.open_with(false)
     }
 
-    /// Like [`Loader::open`], but the workspace plans to destroy all objects in the state. Other roots may already be gone.
+    /// Like [`Loader::open`], but the workspace plans to destroy all objects in the state. Other
+    /// roots may already be gone.
     ///
     /// # Errors
     /// If the specification has errors, or if `pravo init` has to run first.
@@ -55,33 +58,56 @@ impl Loader {
         let unlinked = UnlinkedRoot::read(self)?;
         let (settings, operator) = (&unlinked.root_settings, self.state_operator());
         let (store, roots) = if let Some(scratch) = &self.scratch {
-            (scratch.state.open_with(self, operator.clone())?, Roots::given(settings, &scratch.roots)?)
+            (
+                scratch.state.open_with(self, operator.clone())?,
+                Roots::given(settings, &scratch.roots)?,
+            )
         } else {
             self.check_former_workspace(&unlinked.root, &settings.state)?;
             let store = self.store_with(&settings.state, operator.clone())?;
-            let roots = if is_destroy { Roots::read_for_destroy(self, settings, &store)? } else { Roots::read(self, settings)? };
+            let roots = if is_destroy {
+                Roots::read_for_destroy(self, settings, &store)?
+            } else {
+                Roots::read(self, settings)?
+            };
             (store, roots)
         };
         let loaded = unlinked.link(self, &roots)?;
-        Ok(Workspace { loader: self.clone(), loaded, store, operator, roots, lock_file_hash: lock_file_hash(self.directory()), is_destroy })
+        Ok(Workspace {
+            loader: self.clone(),
+            loaded,
+            store,
+            operator,
+            roots,
+            lock_file_hash: lock_file_hash(self.directory()),
+            is_destroy,
+        })
     }
 }
 
 fn lock_file_hash(directory: &Path) -> String {
-    std::fs::read(directory.join(pravo_registry::lock::FILE)).map_or_else(|_| String::new(), |bytes| pravo_registry::ContentHash::of(&bytes).hex())
+    std::fs::read(directory.join(pravo_registry::lock::FILE)).map_or_else(
+        |_| String::new(),
+        |bytes| pravo_registry::ContentHash::of(&bytes).hex(),
+    )
 }
 
 impl Workspace {
     /// Evaluates a field, or the whole specification, against the state. This is `pravo output`.
     ///
-    /// Sensitive values are listed in [`Output::sensitive`], but they are not removed. Values that need an apply first are unknown.
+    /// Sensitive values are listed in [`Output::sensitive`], but they are not removed. Values that
+    /// need an apply first are unknown.
     ///
     /// # Errors
     /// If the path does not exist, or if the specification has errors.
     pub async fn output(&self, path: Option<&str>) -> Result<Output, Error> {
         let view = self.view()?;
         missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
-        if self.root().project().is_some() { self.output_of_project(&*view, path).await } else { self.field_in(&*view, path).await }
+        if self.root().project().is_some() {
+            self.output_of_project(&*view, path).await
+        } else {
+            self.field_in(&*view, path).await
+        }
     }
 }
 
@@ -110,7 +136,12 @@ impl Workspace {
 
     /// Evaluates an expression against the state.
     pub async fn evaluate(&self, expression: &str) -> Result<Output, Error> {
-        self.evaluate_in(&*self.view()?, &self.loaded.front_end_for(Some(expression)), None).await
+        self.evaluate_in(
+            &*self.view()?,
+            &self.loaded.front_end_for(Some(expression)),
+            None,
+        )
+        .await
     }
 }
 
@@ -121,7 +152,9 @@ impl Workspace {
 
     /// An engine that reports its progress and can be interrupted.
     pub(crate) fn engine<'a>(&self, front_end: &'a dyn FrontEnd) -> Engine<'a> {
-        self.quiet_engine(front_end).with_observer(self.loader.observer.clone()).with_interrupt(self.loader.interrupt.clone())
+        self.quiet_engine(front_end)
+            .with_observer(self.loader.observer.clone())
+            .with_interrupt(self.loader.interrupt.clone())
     }
 
     /// An engine that reports no progress and ignores interrupts.
@@ -134,12 +167,26 @@ impl Workspace {
         self.field_in(&*self.view()?, Some(path)).await
     }
 
-    pub(crate) async fn field_in(&self, state: &dyn StateView, path: Option<&str>) -> Result<Output, Error> {
-        self.evaluate_in(state, &self.loaded.front_end(), path).await
+    pub(crate) async fn field_in(
+        &self,
+        state: &dyn StateView,
+        path: Option<&str>,
+    ) -> Result<Output, Error> {
+        self.evaluate_in(state, &self.loaded.front_end(), path)
+            .await
     }
 
-    async fn evaluate_in(&self, state: &dyn StateView, front_end: &dyn FrontEnd, path: Option<&str>) -> Result<Output, Error> {
+    async fn evaluate_in(
+        &self,
+        state: &dyn StateView,
+        front_end: &dyn FrontEnd,
+        path: Option<&str>,
+    ) -> Result<Output, Error> {
         let wanted = path.map_or(Wanted::All, |path| Wanted::Path(path.to_owned()));
-        self.quiet_engine(front_end).evaluation(state, Known::Records, wanted).output(path).await.map_err(|failure| self.loaded.with_sources(failure))
+        self.quiet_engine(front_end)
+            .evaluation(state, Known::Records, wanted)
+            .output(path)
+            .await
+            .map_err(|failure| self.loaded.with_sources(failure))
     }
 }

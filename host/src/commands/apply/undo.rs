@@ -43,12 +43,42 @@ pub struct Undo {
 }
 
 pub(crate) async fn run(context: &CommandContext, undo: Undo) -> Outcome {
-    let Undo { transaction, evaluation, policies, force_conflicts, dry_run, auto_approve, json, detail, show_sensitive } = undo;
-    let planning = Planning { evaluation, policies, show_sensitive, ..Planning::default() };
-    let arguments = Arguments { file: None, planning, detail, destroy: false, auto_approve, json, operation: Operation::Undo(transaction) };
+    let Undo {
+        transaction,
+        evaluation,
+        policies,
+        force_conflicts,
+        dry_run,
+        auto_approve,
+        json,
+        detail,
+        show_sensitive,
+    } = undo;
+    let planning = Planning {
+        evaluation,
+        policies,
+        show_sensitive,
+        ..Planning::default()
+    };
+    let arguments = Arguments {
+        file: None,
+        planning,
+        detail,
+        destroy: false,
+        auto_approve,
+        json,
+        operation: Operation::Undo(transaction),
+    };
     let workspace = loader(context, &arguments).open()?;
-    let locked = if dry_run { None } else { Some(workspace.lock_for(arguments.operation)?) };
-    let undo = workspace.prepare_undo(transaction).await?.with_force_conflicts(force_conflicts);
+    let locked = if dry_run {
+        None
+    } else {
+        Some(workspace.lock_for(arguments.operation)?)
+    };
+    let undo = workspace
+        .prepare_undo(transaction)
+        .await?
+        .with_force_conflicts(force_conflicts);
     let outcome = plan_and_apply(context, &arguments, &undo, locked).await;
     undo.close().await;
     outcome
@@ -62,17 +92,28 @@ async fn plan_and_apply(
 ) -> Outcome {
     let plan = undo.plan(&arguments.planning.policies).await?;
     if plan.is_empty() && plan.blocked().is_empty() && !arguments.json {
-        context.terminal.report(&plan.document().warnings, plan.sources());
-        context.terminal.line("There is nothing that can be undone.");
+        context
+            .terminal
+            .report(&plan.document().warnings, plan.sources());
+        context
+            .terminal
+            .line("There is nothing that can be undone.");
         return Ok(Done::Success);
     }
     let Some(locked) = locked else {
         show(context, arguments, &plan);
-        return Ok(if plan.is_refused() { Done::Failed } else { Done::Success });
+        return Ok(if plan.is_refused() {
+            Done::Failed
+        } else {
+            Done::Success
+        });
     };
     let done = carry_out(context, arguments, undo.pending(locked, plan)).await?;
     if done == Done::Success {
-        context.terminal.note("\nNote: the specification is unchanged; revert it too, or the next apply redoes what was undone.");
+        context.terminal.note(
+            "\nNote: the specification is unchanged; revert it too, or the next apply redoes what \
+             was undone.",
+        );
     }
     Ok(done)
 }

@@ -24,8 +24,18 @@ pub(super) struct LineEditor<'w> {
 impl<'w> LineEditor<'w> {
     /// Returns `None` if the terminal does not support editing.
     pub(super) fn new(workspace: &'w Workspace, root: &Path) -> Option<Self> {
-        let config = Config::builder().behavior(Behavior::PreferTerm).completion_type(CompletionType::List).auto_add_history(true);
-        let mut editor = Editor::with_config(config.history_ignore_space(true).max_history_size(HISTORY).ok()?.build()).ok()?;
+        let config = Config::builder()
+            .behavior(Behavior::PreferTerm)
+            .completion_type(CompletionType::List)
+            .auto_add_history(true);
+        let mut editor = Editor::with_config(
+            config
+                .history_ignore_space(true)
+                .max_history_size(HISTORY)
+                .ok()?
+                .build(),
+        )
+        .ok()?;
         editor.set_helper(Some(Names(workspace)));
         let history = root.join(".pravo/console-history");
         // The console also works without a history, for example in a read-only root.
@@ -37,7 +47,11 @@ impl<'w> LineEditor<'w> {
     pub(super) fn read(&mut self) -> Option<String> {
         let entry = self.editor.readline("> ");
         let _ = self.editor.append_history(&self.history);
-        if matches!(entry, Err(ReadlineError::Interrupted)) { Some(String::new()) } else { entry.ok() }
+        if matches!(entry, Err(ReadlineError::Interrupted)) {
+            Some(String::new())
+        } else {
+            entry.ok()
+        }
     }
 }
 
@@ -55,7 +69,12 @@ fn package_name(path: &str) -> &str {
 
 impl Names<'_> {
     fn top(&self) -> Vec<String> {
-        self.0.root().field_names().into_iter().chain(package_paths().map(|path| package_name(path).to_owned())).collect()
+        self.0
+            .root()
+            .field_names()
+            .into_iter()
+            .chain(package_paths().map(|path| package_name(path).to_owned()))
+            .collect()
     }
 
     /// The fields of a value, or the functions of a standard package.
@@ -64,12 +83,20 @@ impl Names<'_> {
             // The names of a sensitive value's fields are part of the secret.
             Ok(found) if found.sensitive.contains(&pravo_model::Path::root()) => Vec::new(),
             Ok(found) => match &found.value {
-                Value::Map(fields) => fields.keys().map(|name| pravo_cue::syntax::literal::quote_label(name).to_string()).collect(),
+                Value::Map(fields) => fields
+                    .keys()
+                    .map(|name| pravo_cue::syntax::literal::quote_label(name).to_string())
+                    .collect(),
                 _ => Vec::new(),
             },
             Err(_) => {
-                let packages = package_paths().filter(|path| package_name(path) == operand).filter_map(native);
-                packages.flat_map(|package| package.functions).map(|function| function.name.to_owned()).collect()
+                let packages = package_paths()
+                    .filter(|path| package_name(path) == operand)
+                    .filter_map(native);
+                packages
+                    .flat_map(|package| package.functions)
+                    .map(|function| function.name.to_owned())
+                    .collect()
             }
         }
     }
@@ -78,9 +105,17 @@ impl Names<'_> {
 impl rustyline::completion::Completer for Names<'_> {
     type Candidate = String;
 
-    fn complete(&self, line: &str, position: usize, _: &rustyline::Context<'_>) -> rustyline::Result<(usize, Vec<String>)> {
+    fn complete(
+        &self,
+        line: &str,
+        position: usize,
+        _: &rustyline::Context<'_>,
+    ) -> rustyline::Result<(usize, Vec<String>)> {
         let reference = reference_before(line.get(..position).unwrap_or_default());
-        let (mut names, begun) = reference.rsplit_once('.').map_or_else(|| (self.top(), reference), |(operand, begun)| (self.below(operand), begun));
+        let (mut names, begun) = reference.rsplit_once('.').map_or_else(
+            || (self.top(), reference),
+            |(operand, begun)| (self.below(operand), begun),
+        );
         names.retain(|name| name.starts_with(begun));
         names.sort();
         Ok((position - begun.len(), names))
@@ -91,7 +126,8 @@ impl rustyline::completion::Completer for Names<'_> {
 fn reference_before(text: &str) -> &str {
     let mut depth = 0_usize;
     let is_outside = |c: char| {
-        let outside = depth == 0 && !c.is_alphanumeric() && !matches!(c, '_' | '$' | '#' | '.' | ']');
+        let outside =
+            depth == 0 && !c.is_alphanumeric() && !matches!(c, '_' | '$' | '#' | '.' | ']');
         depth = (depth + usize::from(c == ']')).saturating_sub(usize::from(c == '['));
         outside
     };
@@ -100,7 +136,11 @@ fn reference_before(text: &str) -> &str {
 
 impl Validator for Names<'_> {
     fn validate(&self, context: &mut ValidationContext<'_>) -> rustyline::Result<ValidationResult> {
-        Ok(if Nesting::is_unfinished(context.input()) { ValidationResult::Incomplete } else { ValidationResult::Valid(None) })
+        Ok(if Nesting::is_unfinished(context.input()) {
+            ValidationResult::Incomplete
+        } else {
+            ValidationResult::Valid(None)
+        })
     }
 }
 

@@ -17,22 +17,32 @@ impl Nesting {
     /// Whether the input continues on another line.
     pub(super) fn is_unfinished(text: &str) -> bool {
         let mut nesting = Self::default();
-        text.split('\n').fold(false, |_, line| nesting.goes_on_after(line))
+        text.split('\n')
+            .fold(false, |_, line| nesting.goes_on_after(line))
     }
 
     fn goes_on_after(&mut self, line: &str) -> bool {
         self.after_operator = false;
         let mut rest = line;
         while !rest.is_empty() {
-            rest = if self.open_quote().is_some() { self.step_in_text(rest) } else { self.step_in_code(rest) };
+            rest = if self.open_quote().is_some() {
+                self.step_in_text(rest)
+            } else {
+                self.step_in_code(rest)
+            };
         }
         // An unclosed single-line string is an error, which the parser reports.
-        let is_broken = self.open_quote().is_some_and(|quote| quote.trim_end_matches('#').len() == 1);
+        let is_broken = self
+            .open_quote()
+            .is_some_and(|quote| quote.trim_end_matches('#').len() == 1);
         !is_broken && (self.after_operator || !self.due.is_empty())
     }
 
     fn open_quote(&self) -> Option<&str> {
-        self.due.last().map(String::as_str).filter(|due| due.starts_with(['"', '\'']))
+        self.due
+            .last()
+            .map(String::as_str)
+            .filter(|due| due.starts_with(['"', '\'']))
     }
 
     fn step_in_text<'t>(&mut self, text: &'t str) -> &'t str {
@@ -41,7 +51,9 @@ impl Nesting {
             self.due.pop();
             return rest;
         }
-        let escaped = text.strip_prefix('\\').and_then(|rest| rest.strip_prefix(quote.trim_start_matches(['"', '\''])));
+        let escaped = text
+            .strip_prefix('\\')
+            .and_then(|rest| rest.strip_prefix(quote.trim_start_matches(['"', '\''])));
         if escaped.is_some_and(|rest| rest.starts_with('(')) {
             self.due.push(")".to_owned());
         }
@@ -55,8 +67,19 @@ impl Nesting {
         }
         self.after_operator = text.starts_with(['&', '|', '+', '-', '*', '/', '=', '<', '>']);
         let (hashes, text) = text.split_at(text.find(|c| c != '#').unwrap_or(text.len()));
-        let pairs = [("\"\"\"", "\"\"\""), ("'''", "'''"), ("\"", "\""), ("'", "'"), ("(", ")"), ("[", "]"), ("{", "}")];
-        if let Some((rest, close)) = pairs.into_iter().find_map(|(open, close)| Some((text.strip_prefix(open)?, close))) {
+        let pairs = [
+            ("\"\"\"", "\"\"\""),
+            ("'''", "'''"),
+            ("\"", "\""),
+            ("'", "'"),
+            ("(", ")"),
+            ("[", "]"),
+            ("{", "}"),
+        ];
+        if let Some((rest, close)) = pairs
+            .into_iter()
+            .find_map(|(open, close)| Some((text.strip_prefix(open)?, close)))
+        {
             self.due.push(format!("{close}{hashes}"));
             return rest;
         }
@@ -89,10 +112,27 @@ mod tests {
 
     #[test]
     fn brackets_count_outside_of_texts_and_comments() {
-        for text in ["[1,", "{a: \"}\"", "1 + // more", "\"\"\"\na \" b", "f(\"\\(g(\")\"))\""] {
+        for text in [
+            "[1,",
+            "{a: \"}\"",
+            "1 + // more",
+            "\"\"\"\na \" b",
+            "f(\"\\(g(\")\"))\"",
+        ] {
             assert!(Nesting::is_unfinished(text), "{text}");
         }
-        for text in ["", "[1,\n2]", "\"(\" // [", "#\"\\(\"#", "[\"open", "1)", "\"\"\"\n{\n\"\"\"", "#A", "\"\\\"{\"", "1 +\n"] {
+        for text in [
+            "",
+            "[1,\n2]",
+            "\"(\" // [",
+            "#\"\\(\"#",
+            "[\"open",
+            "1)",
+            "\"\"\"\n{\n\"\"\"",
+            "#A",
+            "\"\\\"{\"",
+            "1 +\n",
+        ] {
             assert!(!Nesting::is_unfinished(text), "{text}");
         }
     }

@@ -1,4 +1,5 @@
-//! `pravo console` reads expressions one at a time, and evaluates them in the scope of the specification against the state.
+//! `pravo console` reads expressions one at a time, and evaluates them in the scope of the
+//! specification against the state.
 
 mod editor;
 mod input;
@@ -26,7 +27,9 @@ Tab completes names, Up and Ctrl-R find earlier lines, Ctrl-C discards the line,
 
 /// `pravo console`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo console\n  echo 'strings.ToUpper(pet.id)' | pravo console")]
+#[command(
+    after_help = "Examples:\n  pravo console\n  echo 'strings.ToUpper(pet.id)' | pravo console"
+)]
 pub struct Console {
     /// Options of the evaluation.
     #[command(flatten)]
@@ -38,9 +41,14 @@ pub struct Console {
 
 pub(super) async fn run(context: &CommandContext, arguments: &Console) -> Outcome {
     let workspace = context.open(&arguments.evaluation)?;
-    let view = View { paint: context.terminal.out, show_sensitive: arguments.show_sensitive };
+    let view = View {
+        paint: context.terminal.out,
+        show_sensitive: arguments.show_sensitive,
+    };
     let is_typed = std::io::stdin().is_terminal();
-    let mut editor = is_typed.then(|| LineEditor::new(&workspace, context.directory())).flatten();
+    let mut editor = is_typed
+        .then(|| LineEditor::new(&workspace, context.directory()))
+        .flatten();
     if is_typed {
         context.terminal.note("Type an expression, help, or exit.");
     }
@@ -52,24 +60,51 @@ pub(super) async fn run(context: &CommandContext, arguments: &Console) -> Outcom
         };
         match entry.as_deref().map(str::trim) {
             None | Some("exit" | "quit") => break,
-            Some("help") if !workspace.root().field_names().contains("help") => context.terminal.line(HELP),
+            Some("help") if !workspace.root().field_names().contains("help") => {
+                context.terminal.line(HELP)
+            }
             Some(blank) if blank.lines().all(|line| line.starts_with("//")) => {}
             Some(expression) => failed |= !show(context, &workspace, view, expression).await,
         }
     }
     // An interactive user has seen the errors, but a script needs the exit code.
-    Ok(if failed && !is_typed { Done::Failed } else { Done::Success })
+    Ok(if failed && !is_typed {
+        Done::Failed
+    } else {
+        Done::Success
+    })
 }
 
-/// Prints the value of an expression, or the errors from evaluating it. Returns whether the evaluation succeeded.
-async fn show(context: &CommandContext, workspace: &Workspace, view: View, expression: &str) -> bool {
+/// Prints the value of an expression, or the errors from evaluating it. Returns whether the
+/// evaluation succeeded.
+async fn show(
+    context: &CommandContext,
+    workspace: &Workspace,
+    view: View,
+    expression: &str,
+) -> bool {
     let found = workspace.evaluate(expression).await;
     match &found {
-        Ok(found) => context.terminal.print(&value_text(&found.value, &view.hidden(&found.sensitive), view.paint)),
-        Err(failure) => context.terminal.report(&failure.diagnostics.iter().cloned().map(told).collect::<Vec<_>>(), &failure.sources),
+        Ok(found) => context.terminal.print(&value_text(
+            &found.value,
+            &view.hidden(&found.sensitive),
+            view.paint,
+        )),
+        Err(failure) => context.terminal.report(
+            &failure
+                .diagnostics
+                .iter()
+                .cloned()
+                .map(told)
+                .collect::<Vec<_>>(),
+            &failure.sources,
+        ),
     }
     if found.is_err() && workspace.root().project().is_some() {
-        context.terminal.note("\nNote: the console evaluates CUE, not HCL. Of the .tf files it sees only the outputs, as $terraform.NAME.");
+        context.terminal.note(
+            "\nNote: the console evaluates CUE, not HCL. Of the .tf files it sees only the \
+             outputs, as $terraform.NAME.",
+        );
     }
     found.is_ok()
 }

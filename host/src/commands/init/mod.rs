@@ -48,15 +48,30 @@ pub struct Init {
 pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     let (terminal, loader) = (&context.terminal, &context.loader(&arguments.evaluation));
     let mut options = InitOptions::default();
-    (options.upgrade, options.upgraded) = (arguments.upgrade && arguments.providers.is_empty(), arguments.providers.clone());
-    (options.provider_dirs, options.platforms) = (arguments.provider_dirs.clone(), arguments.platforms.clone());
+    (options.upgrade, options.upgraded) = (
+        arguments.upgrade && arguments.providers.is_empty(),
+        arguments.providers.clone(),
+    );
+    (options.provider_dirs, options.platforms) =
+        (arguments.provider_dirs.clone(), arguments.platforms.clone());
     let mut installation = Installation::resolve(loader, &options).await?;
-    let (before, lock) = (installation.previous.clone().unwrap_or_default(), installation.approved.lock());
+    let (before, lock) = (
+        installation.previous.clone().unwrap_or_default(),
+        installation.approved.lock(),
+    );
     if arguments.check && lock != before {
         return Err(report::outdated(installation.previous.as_ref(), &lock));
     }
     terminal.print(&modules::describe(&lock, &before));
-    terminal.print(&report::describe(if arguments.approve { &installation.approved } else { &installation.found }, &before, loader.environment()));
+    terminal.print(&report::describe(
+        if arguments.approve {
+            &installation.approved
+        } else {
+            &installation.found
+        },
+        &before,
+        loader.environment(),
+    ));
     if !arguments.approve && !confirm_needs(context, &installation.found, &before).await {
         terminal.note("Nothing was approved, and pravo.lock was not written.");
         return Ok(Done::Failed);
@@ -68,29 +83,67 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         return Err(report::needs_init(report::OUTDATED, lines));
     }
     let has_new_providers = !arguments.check && installation.write_lock(loader)?;
-    let has_new_inputs = approve_inputs(context, loader, arguments, &mut installation.approved).await?;
-    let has_new_connections = !arguments.check && approve_connections(context, loader, &installation.approved.lock(), arguments.approve).await?;
-    terminal.line(match (!installation.has_imports && lock == LockFile::default(), has_new_providers || has_new_inputs || has_new_connections) {
-        (true, _) => "The specification imports no providers.",
-        (false, true) => "\npravo.lock was written. Keep it in version control.",
-        (false, false) => "\npravo.lock is up to date.",
-    });
+    let has_new_inputs =
+        approve_inputs(context, loader, arguments, &mut installation.approved).await?;
+    let has_new_connections = !arguments.check
+        && approve_connections(
+            context,
+            loader,
+            &installation.approved.lock(),
+            arguments.approve,
+        )
+        .await?;
+    terminal.line(
+        match (
+            !installation.has_imports && lock == LockFile::default(),
+            has_new_providers || has_new_inputs || has_new_connections,
+        ) {
+            (true, _) => "The specification imports no providers.",
+            (false, true) => "\npravo.lock was written. Keep it in version control.",
+            (false, false) => "\npravo.lock is up to date.",
+        },
+    );
     Ok(Done::Success)
 }
 
 /// Asks about the capabilities and signers that are not approved yet.
-async fn confirm_needs(context: &CommandContext, resolution: &Resolution, before: &LockFile) -> bool {
+async fn confirm_needs(
+    context: &CommandContext,
+    resolution: &Resolution,
+    before: &LockFile,
+) -> bool {
     let unapproved = report::unapproved(resolution, before);
     let explanation = format!("{}\n{ONLY_YES}", unapproved.join("\n"));
-    unapproved.is_empty() || context.terminal.confirm("Do you approve what these providers need?", &explanation, &context.interrupt).await
+    unapproved.is_empty()
+        || context
+            .terminal
+            .confirm(
+                "Do you approve what these providers need?",
+                &explanation,
+                &context.interrupt,
+            )
+            .await
 }
 
-/// Asks about the input files that are not granted yet, and adds them to the lock file. Returns whether it has changed.
-async fn approve_inputs(context: &CommandContext, loader: &Loader, arguments: &Init, resolution: &mut Resolution) -> Result<bool, Failure> {
+/// Asks about the input files that are not granted yet, and adds them to the lock file. Returns
+/// whether it has changed.
+async fn approve_inputs(
+    context: &CommandContext,
+    loader: &Loader,
+    arguments: &Init,
+    resolution: &mut Resolution,
+) -> Result<bool, Failure> {
     let proposals = inputs::propose(loader, resolution);
     let is_required = proposals.iter().any(|proposal| proposal.is_required);
-    let lines: Vec<String> =
-        proposals.iter().map(|one| format!("{} needs fs read on {} (named by {})", one.package, one.path, one.named_by)).collect();
+    let lines: Vec<String> = proposals
+        .iter()
+        .map(|one| {
+            format!(
+                "{} needs fs read on {} (named by {})",
+                one.package, one.path, one.named_by
+            )
+        })
+        .collect();
     if arguments.check && is_required {
         return Err(report::needs_init(report::OUTDATED, &lines));
     }
@@ -98,22 +151,54 @@ async fn approve_inputs(context: &CommandContext, loader: &Loader, arguments: &I
         return Ok(false);
     }
     context.terminal.line(&format!("\n{}", lines.join("\n")));
-    if !arguments.approve && !context.terminal.confirm("May these providers read these files?", ONLY_YES, &context.interrupt).await {
-        let refusal = Failure::message("init.not_approved", "the input files were not approved, and pravo.lock does not have them");
+    if !arguments.approve
+        && !context
+            .terminal
+            .confirm(
+                "May these providers read these files?",
+                ONLY_YES,
+                &context.interrupt,
+            )
+            .await
+    {
+        let refusal = Failure::message(
+            "init.not_approved",
+            "the input files were not approved, and pravo.lock does not have them",
+        );
         return if is_required { Err(refusal) } else { Ok(false) };
     }
     Ok(inputs::grant(loader, resolution, &proposals)?)
 }
 
-/// Asks about the clusters and proxies that are not approved yet, and adds them to the lock file. Returns whether it has changed.
-pub(crate) async fn approve_connections(context: &CommandContext, loader: &Loader, lock: &LockFile, without_asking: bool) -> Result<bool, Failure> {
-    let Some(connections) = Connections::propose(loader, lock).await? else { return Ok(false) };
-    context.terminal.line(&format!("\n{}", connections.lines().join("\n")));
+/// Asks about the clusters and proxies that are not approved yet, and adds them to the lock file.
+/// Returns whether it has changed.
+pub(crate) async fn approve_connections(
+    context: &CommandContext,
+    loader: &Loader,
+    lock: &LockFile,
+    without_asking: bool,
+) -> Result<bool, Failure> {
+    let Some(connections) = Connections::propose(loader, lock).await? else {
+        return Ok(false);
+    };
+    context
+        .terminal
+        .line(&format!("\n{}", connections.lines().join("\n")));
     if !without_asking
         && connections.need_approval()
-        && !context.terminal.confirm("Do you approve these connections?", ONLY_YES, &context.interrupt).await
+        && !context
+            .terminal
+            .confirm(
+                "Do you approve these connections?",
+                ONLY_YES,
+                &context.interrupt,
+            )
+            .await
     {
-        return Err(Failure::message("init.not_approved", "the connections were not approved, and pravo.lock does not have them"));
+        return Err(Failure::message(
+            "init.not_approved",
+            "the connections were not approved, and pravo.lock does not have them",
+        ));
     }
     Ok(connections.grant(loader)?)
 }

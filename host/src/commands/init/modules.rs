@@ -12,41 +12,107 @@ const MAX_NAMES: usize = 200;
 /// Describes each module, and the version that it had before.
 pub(super) fn describe(lock: &LockFile, before: &LockFile) -> String {
     let of_cue = |(name, LockedModule { version, digest }): (&String, &LockedModule)| {
-        let was = before.modules().get(name).filter(|was| was.version != *version).map(|was| format!("  was {}\n", was.version));
-        format!("{} {version} (module {:.12})\n{}", name.split('@').next().unwrap_or(name), digest.hex(), was.unwrap_or_default())
+        let was = before
+            .modules()
+            .get(name)
+            .filter(|was| was.version != *version)
+            .map(|was| format!("  was {}\n", was.version));
+        format!(
+            "{} {version} (module {:.12})\n{}",
+            name.split('@').next().unwrap_or(name),
+            digest.hex(),
+            was.unwrap_or_default()
+        )
     };
     let previous = by_call(before);
     let of_terraform = |pin: &LockedTree| {
-        let replaced = pin.calls.iter().filter_map(|call| previous.get(call.as_str())).filter(|was| was.hash != pin.hash || !was.is_release_of(pin));
+        let replaced = pin
+            .calls
+            .iter()
+            .filter_map(|call| previous.get(call.as_str()))
+            .filter(|was| was.hash != pin.hash || !was.is_release_of(pin));
         let line = |was: &&LockedTree| {
-            let remark = if was.is_release_of(pin) { ", whose files have changed since" } else { "" };
+            let remark = if was.is_release_of(pin) {
+                ", whose files have changed since"
+            } else {
+                ""
+            };
             format!("  was {}{remark}\n", release(was))
         };
-        let calls = one_line(&Vec::from_iter(pin.calls.iter().map(String::as_str)).join(", "), MAX_NAMES);
-        format!("{}\n  called as {calls}\n{}", release(pin), String::from_iter(replaced.map(line).collect::<BTreeSet<_>>()))
+        let calls = one_line(
+            &Vec::from_iter(pin.calls.iter().map(String::as_str)).join(", "),
+            MAX_NAMES,
+        );
+        format!(
+            "{}\n  called as {calls}\n{}",
+            release(pin),
+            String::from_iter(replaced.map(line).collect::<BTreeSet<_>>())
+        )
     };
-    lock.modules().iter().map(of_cue).chain(lock.terraform_modules().iter().map(of_terraform)).collect()
+    lock.modules()
+        .iter()
+        .map(of_cue)
+        .chain(lock.terraform_modules().iter().map(of_terraform))
+        .collect()
 }
 
 /// A line for each module whose entry would change.
 pub(super) fn changes(before: &LockFile, wanted: &LockFile) -> Vec<String> {
-    let of_cue = |lock: &LockFile| lock.modules().iter().map(|(name, locked)| (name.clone(), locked.clone())).collect();
-    let of_terraform = |lock| by_call(lock).into_iter().map(|(call, pin)| (format!("the module {}", one_line(call, MAX_NAMES)), pin)).collect();
-    let mut lines = differences(&of_cue(before), &of_cue(wanted), LockedModule::eq, |locked| locked.version.clone());
-    lines.extend(differences(&of_terraform(before), &of_terraform(wanted), |was: &&LockedTree, is| was.is_same(is), |pin| release(pin)));
+    let of_cue = |lock: &LockFile| {
+        lock.modules()
+            .iter()
+            .map(|(name, locked)| (name.clone(), locked.clone()))
+            .collect()
+    };
+    let of_terraform = |lock| {
+        by_call(lock)
+            .into_iter()
+            .map(|(call, pin)| (format!("the module {}", one_line(call, MAX_NAMES)), pin))
+            .collect()
+    };
+    let mut lines = differences(
+        &of_cue(before),
+        &of_cue(wanted),
+        LockedModule::eq,
+        |locked| locked.version.clone(),
+    );
+    lines.extend(differences(
+        &of_terraform(before),
+        &of_terraform(wanted),
+        |was: &&LockedTree, is| was.is_same(is),
+        |pin| release(pin),
+    ));
     lines
 }
 
-fn differences<T>(before: &BTreeMap<String, T>, wanted: &BTreeMap<String, T>, is_same: fn(&T, &T) -> bool, show: fn(&T) -> String) -> Vec<String> {
-    let changed = wanted.iter().filter_map(|(name, is)| match before.get(name) {
-        None => Some(format!("{name} is not locked")),
-        Some(was) => (!is_same(was, is)).then(|| format!("{name} is {}, but locked as {}", show(is), show(was))),
-    });
-    changed.chain(before.keys().filter(|name| !wanted.contains_key(*name)).map(|name| format!("{name} is no longer used"))).collect()
+fn differences<T>(
+    before: &BTreeMap<String, T>,
+    wanted: &BTreeMap<String, T>,
+    is_same: fn(&T, &T) -> bool,
+    show: fn(&T) -> String,
+) -> Vec<String> {
+    let changed = wanted
+        .iter()
+        .filter_map(|(name, is)| match before.get(name) {
+            None => Some(format!("{name} is not locked")),
+            Some(was) => (!is_same(was, is))
+                .then(|| format!("{name} is {}, but locked as {}", show(is), show(was))),
+        });
+    changed
+        .chain(
+            before
+                .keys()
+                .filter(|name| !wanted.contains_key(*name))
+                .map(|name| format!("{name} is no longer used")),
+        )
+        .collect()
 }
 
 fn by_call(lock: &LockFile) -> BTreeMap<&str, &LockedTree> {
-    lock.terraform_modules().iter().flat_map(|pin| pin.calls.iter().map(move |call| (call.as_str(), pin))).collect()
+    lock.terraform_modules()
+        .iter()
+        .flat_map(|pin| pin.calls.iter().map(move |call| (call.as_str(), pin)))
+        .collect()
 }
 
 fn release(pin: &LockedTree) -> String {

@@ -17,27 +17,75 @@ pub(super) const OUTDATED: &str = "pravo.lock is out of date";
 type Need = (String, bool);
 
 /// Describes each provider: its version, where it came from, and what it needs.
-pub(super) fn describe(resolution: &Resolution, before: &LockFile, environment: &Environment) -> String {
-    let is_confined =
-        resolution.providers.iter().any(|provider| provider.needs_defaults) || resolution.binaries().any(|binary| !binary.locked.requires_gateway());
-    let has_gateway = resolution.providers.iter().any(|provider| provider.behind_gateway.is_some());
+pub(super) fn describe(
+    resolution: &Resolution,
+    before: &LockFile,
+    environment: &Environment,
+) -> String {
+    let is_confined = resolution
+        .providers
+        .iter()
+        .any(|provider| provider.needs_defaults)
+        || resolution
+            .binaries()
+            .any(|binary| !binary.locked.requires_gateway());
+    let has_gateway = resolution
+        .providers
+        .iter()
+        .any(|provider| provider.behind_gateway.is_some());
     let confinement = is_confined.then(|| pravo_legacy::confinement_in(environment));
-    let isolation = has_gateway.then(|| pravo_legacy::gateway_isolation(environment).map_or_else(|reason| reason, |isolation| isolation.to_string()));
-    let system = confinement.into_iter().chain(isolation).map(|line| format!("\n{line}\n"));
-    resolution.providers.iter().map(|provider| paragraph(provider, before)).chain(system).collect()
+    let isolation = has_gateway.then(|| {
+        pravo_legacy::gateway_isolation(environment)
+            .map_or_else(|reason| reason, |isolation| isolation.to_string())
+    });
+    let system = confinement
+        .into_iter()
+        .chain(isolation)
+        .map(|line| format!("\n{line}\n"));
+    resolution
+        .providers
+        .iter()
+        .map(|provider| paragraph(provider, before))
+        .chain(system)
+        .collect()
 }
 
 fn paragraph(provider: &ResolvedProvider, before: &LockFile) -> String {
     let heading = match &provider.artifact {
-        Artifact::Component(VerifiedComponent { locked, .. }) => format!("{} ({})", locked.version, locked.source),
-        Artifact::Binary(binary) if binary.is_override() => format!("({}{})", ProviderAddress::SCHEME, binary.locked.source),
-        Artifact::Binary(Binary { locked, .. }) => format!("{} ({}{})", locked.version, ProviderAddress::SCHEME, locked.source),
+        Artifact::Component(VerifiedComponent { locked, .. }) => {
+            format!("{} ({})", locked.version, locked.source)
+        }
+        Artifact::Binary(binary) if binary.is_override() => {
+            format!("({}{})", ProviderAddress::SCHEME, binary.locked.source)
+        }
+        Artifact::Binary(Binary { locked, .. }) => format!(
+            "{} ({}{})",
+            locked.version,
+            ProviderAddress::SCHEME,
+            locked.source
+        ),
     };
     let mut lines = vec![format!("{} {heading}", provider.package().short())];
-    lines.extend(before.entry(provider.package()).zip(provider.entry()).and_then(|(before, now)| replaced(before, &now)));
+    lines.extend(
+        before
+            .entry(provider.package())
+            .zip(provider.entry())
+            .and_then(|(before, now)| replaced(before, &now)),
+    );
     lines.extend_from_slice(&provider.notes);
-    let needs = needs(provider, before).into_iter().map(|(need, is_approved)| (format!("needs {need}"), is_approved));
-    let line = |(text, is_approved): Need| format!("{text} ({})", if is_approved { "approved" } else { "not approved yet" });
+    let needs = needs(provider, before)
+        .into_iter()
+        .map(|(need, is_approved)| (format!("needs {need}"), is_approved));
+    let line = |(text, is_approved): Need| {
+        format!(
+            "{text} ({})",
+            if is_approved {
+                "approved"
+            } else {
+                "not approved yet"
+            }
+        )
+    };
     lines.extend(signer(provider, before).into_iter().chain(needs).map(line));
     lines.join("\n  ") + "\n"
 }
@@ -53,16 +101,33 @@ fn replaced(before: &Entry, now: &Entry) -> Option<String> {
 
 fn code_and_source(entry: &Entry) -> (String, String) {
     match entry {
-        Entry::Component(locked) => (format!("{} {:.12}", locked.version, locked.hash.hex()), locked.source.to_string()),
-        Entry::Binary(locked) => (locked.version.to_string(), format!("{}{}", ProviderAddress::SCHEME, locked.source)),
+        Entry::Component(locked) => (
+            format!("{} {:.12}", locked.version, locked.hash.hex()),
+            locked.source.to_string(),
+        ),
+        Entry::Binary(locked) => (
+            locked.version.to_string(),
+            format!("{}{}", ProviderAddress::SCHEME, locked.source),
+        ),
     }
 }
 
 /// Who has signed a component, and who had before.
 fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<Need> {
-    let VerifiedComponent { locked, is_signer_approved, .. } = provider.artifact.as_component()?;
-    let text = match (&locked.signer, before.component(&locked.package).and_then(|before| before.signer.as_ref())) {
-        (Some(signer), Some(previous)) if signer != previous => format!("signed by {signer} instead of {previous}"),
+    let VerifiedComponent {
+        locked,
+        is_signer_approved,
+        ..
+    } = provider.artifact.as_component()?;
+    let text = match (
+        &locked.signer,
+        before
+            .component(&locked.package)
+            .and_then(|before| before.signer.as_ref()),
+    ) {
+        (Some(signer), Some(previous)) if signer != previous => {
+            format!("signed by {signer} instead of {previous}")
+        }
         (Some(signer), _) => format!("signed by {signer}"),
         (None, previous) => format!("no longer signed by {}", previous?),
     };
@@ -70,32 +135,76 @@ fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<Need> {
 }
 
 fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
-    let asked = provider.asked.iter().map(|capability| (capability.to_string(), provider.approves(&capability)));
-    let Some(Binary { locked, .. }) = provider.artifact.as_binary() else { return asked.collect() };
+    let asked = provider
+        .asked
+        .iter()
+        .map(|capability| (capability.to_string(), provider.approves(&capability)));
+    let Some(Binary { locked, .. }) = provider.artifact.as_binary() else {
+        return asked.collect();
+    };
     let defaults = provider.needs_defaults.then(|| {
-        let kind = if locked.gateway.is_some() { "to run without the gateway, with " } else { "" };
-        (format!("{kind}{}", pravo_legacy::default_grants(&locked.package.short())), provider.are_defaults_approved)
+        let kind = if locked.gateway.is_some() {
+            "to run without the gateway, with "
+        } else {
+            ""
+        };
+        (
+            format!(
+                "{kind}{}",
+                pravo_legacy::default_grants(&locked.package.short())
+            ),
+            provider.are_defaults_approved,
+        )
     });
-    let inputs = locked.inputs.iter().map(|path| (format!("fs read on the input {path}"), true));
-    defaults.into_iter().chain(asked).chain(needs_behind_gateway(provider, locked, before)).chain(inputs).collect()
+    let inputs = locked
+        .inputs
+        .iter()
+        .map(|path| (format!("fs read on the input {path}"), true));
+    defaults
+        .into_iter()
+        .chain(asked)
+        .chain(needs_behind_gateway(provider, locked, before))
+        .chain(inputs)
+        .collect()
 }
 
-fn needs_behind_gateway(provider: &ResolvedProvider, locked: &LockedBinary, before: &LockFile) -> Vec<Need> {
-    let Some(asked) = &provider.behind_gateway else { return Vec::new() };
+fn needs_behind_gateway(
+    provider: &ResolvedProvider,
+    locked: &LockedBinary,
+    before: &LockFile,
+) -> Vec<Need> {
+    let Some(asked) = &provider.behind_gateway else {
+        return Vec::new();
+    };
     // Whoever has approved a binary without the gateway has approved more than this.
-    let may_run = provider.are_defaults_approved || before.binary(&locked.package).is_some_and(|before| before.source == locked.source);
+    let may_run = provider.are_defaults_approved
+        || before
+            .binary(&locked.package)
+            .is_some_and(|before| before.source == locked.source);
     let unapproved = provider.unapproved_behind_gateway();
     let asked = asked.iter().map(|capability| {
-        (format!("{} behind the gateway", pravo_legacy::describe_need(&capability)), unapproved.iter().all(|new| new != capability))
+        (
+            format!(
+                "{} behind the gateway",
+                pravo_legacy::describe_need(&capability)
+            ),
+            unapproved.iter().all(|new| new != capability),
+        )
     });
-    [("to run behind the gateway".to_owned(), may_run)].into_iter().chain(asked).collect()
+    [("to run behind the gateway".to_owned(), may_run)]
+        .into_iter()
+        .chain(asked)
+        .collect()
 }
 
 /// A line for each signer and need that is not approved.
 pub(super) fn unapproved(resolution: &Resolution, before: &LockFile) -> Vec<String> {
     let mut lines = Vec::new();
     for provider in &resolution.providers {
-        let unapproved = signer(provider, before).into_iter().chain(needs(provider, before)).filter(|(_, is_approved)| !is_approved);
+        let unapproved = signer(provider, before)
+            .into_iter()
+            .chain(needs(provider, before))
+            .filter(|(_, is_approved)| !is_approved);
         lines.extend(unapproved.map(|(need, _)| format!("{}: {need}", provider.package().short())));
     }
     lines
@@ -105,25 +214,55 @@ pub(super) fn unapproved(resolution: &Resolution, before: &LockFile) -> Vec<Stri
 pub(super) fn outdated(file: Option<&LockFile>, wanted: &LockFile) -> Failure {
     let before = file.cloned().unwrap_or_default();
     let packages: BTreeSet<&Package> = before.packages().chain(wanted.packages()).collect();
-    let changed = packages.into_iter().filter(|package| before.entry(package) != wanted.entry(package));
+    let changed = packages
+        .into_iter()
+        .filter(|package| before.entry(package) != wanted.entry(package));
     let lines: Vec<String> = changed
         .map(|package| {
-            let of_gateway = before.binary(package).zip(wanted.binary(package)).and_then(|(was, is)| gateway_change(was, is));
-            format!("{} {}", package.short(), of_gateway.unwrap_or_else(|| change(entry(&before, package), entry(wanted, package))))
+            let of_gateway = before
+                .binary(package)
+                .zip(wanted.binary(package))
+                .and_then(|(was, is)| gateway_change(was, is));
+            format!(
+                "{} {}",
+                package.short(),
+                of_gateway
+                    .unwrap_or_else(|| change(entry(&before, package), entry(wanted, package)))
+            )
         })
         .chain(super::modules::changes(&before, wanted))
         .collect();
-    needs_init(if file.is_some() { OUTDATED } else { "there is no pravo.lock" }, &lines)
+    needs_init(
+        if file.is_some() {
+            OUTDATED
+        } else {
+            "there is no pravo.lock"
+        },
+        &lines,
+    )
 }
 
 pub(super) fn needs_init(summary: &str, lines: &[String]) -> Failure {
-    Failure::of(Diagnostic::error("init.outdated", summary).with_detail(lines.join("\n")).with_help("Run pravo init, and commit pravo.lock."))
+    Failure::of(
+        Diagnostic::error("init.outdated", summary)
+            .with_detail(lines.join("\n"))
+            .with_help("Run pravo init, and commit pravo.lock."),
+    )
 }
 
 /// A package's version, source and signer as a string, and its grants.
 fn entry<'l>(lock: &'l LockFile, package: &Package) -> Option<(String, &'l Grants)> {
-    let signer = lock.component(package).and_then(|locked| locked.signer.as_ref()).map(|signer| format!(", signed by {signer}")).unwrap_or_default();
-    lock.entry(package).map(|entry| (format!("{} ({}{signer})", entry.version(), entry.source()), entry.approved()))
+    let signer = lock
+        .component(package)
+        .and_then(|locked| locked.signer.as_ref())
+        .map(|signer| format!(", signed by {signer}"))
+        .unwrap_or_default();
+    lock.entry(package).map(|entry| {
+        (
+            format!("{} ({}{signer})", entry.version(), entry.source()),
+            entry.approved(),
+        )
+    })
 }
 
 fn change(before: Option<(String, &Grants)>, after: Option<(String, &Grants)>) -> String {
@@ -131,18 +270,30 @@ fn change(before: Option<(String, &Grants)>, after: Option<(String, &Grants)>) -
         (None, _) => "is not locked".to_owned(),
         (_, None) => "is no longer used".to_owned(),
         (Some((was, _)), Some((is, _))) if was != is => format!("is {is}, but locked as {was}"),
-        (Some((_, was)), Some((_, is))) if !is.beyond(was).is_empty() => format!("needs approval for {}", is.beyond(was)),
-        (Some((_, was)), Some((_, is))) if was != is => format!("needs less than was approved: {is}"),
+        (Some((_, was)), Some((_, is))) if !is.beyond(was).is_empty() => {
+            format!("needs approval for {}", is.beyond(was))
+        }
+        (Some((_, was)), Some((_, is))) if was != is => {
+            format!("needs less than was approved: {is}")
+        }
         _ => "has hashes that are not locked".to_owned(),
     }
 }
 
 fn gateway_change(before: &LockedBinary, after: &LockedBinary) -> Option<String> {
-    let is = after.gateway.as_ref().filter(|_| before.gateway != after.gateway)?;
-    let Some(was) = &before.gateway else { return Some("is not approved behind the gateway".to_owned()) };
+    let is = after
+        .gateway
+        .as_ref()
+        .filter(|_| before.gateway != after.gateway)?;
+    let Some(was) = &before.gateway else {
+        return Some("is not approved behind the gateway".to_owned());
+    };
     Some(match was.unapproved(&is.approved) {
         _ if is.optional && !was.optional => "needs approval to run without the gateway".to_owned(),
-        new if new.is_empty() => format!("needs less behind the gateway than was approved: {}", is.approved),
+        new if new.is_empty() => format!(
+            "needs less behind the gateway than was approved: {}",
+            is.approved
+        ),
         new => format!("needs approval for {new} behind the gateway"),
     })
 }

@@ -1,4 +1,5 @@
-//! `pravo provider build` and `test`: the language's tools build the component, and pravo inspects it like any other.
+//! `pravo provider build` and `test`: the language's tools build the component, and pravo inspects
+//! it like any other.
 
 use std::path::{Path, PathBuf};
 
@@ -14,8 +15,16 @@ pub(super) async fn run(context: &CommandContext, directory: &Path) -> Outcome {
 
 pub(super) async fn test(context: &CommandContext, directory: &Path, record: bool) -> Outcome {
     let project = open(context, directory)?;
-    let component = project.test().and_then(|()| project.build()).map_err(Failure::of)?;
-    scenarios::run(context, &context.directory().join(directory), &component, record)?;
+    let component = project
+        .test()
+        .and_then(|()| project.build())
+        .map_err(Failure::of)?;
+    scenarios::run(
+        context,
+        &context.directory().join(directory),
+        &component,
+        record,
+    )?;
     show(context, &component).await
 }
 
@@ -25,12 +34,20 @@ pub(super) fn build(context: &CommandContext, directory: &Path) -> Result<PathBu
 }
 
 pub(super) fn open(context: &CommandContext, directory: &Path) -> Result<Project, Failure> {
-    Project::open(&context.directory().join(directory), context.base.environment()).map_err(Failure::of)
+    Project::open(
+        &context.directory().join(directory),
+        context.base.environment(),
+    )
+    .map_err(Failure::of)
 }
 
 async fn show(context: &CommandContext, component: &Path) -> Outcome {
-    let shown = component.strip_prefix(context.directory()).unwrap_or(component);
+    let shown = component
+        .strip_prefix(context.directory())
+        .unwrap_or(component);
     let outcome = inspect::run(context, &component.to_string_lossy(), false, false).await?;
-    context.terminal.line(&format!("\ncomponent {}", shown.display()));
+    context
+        .terminal
+        .line(&format!("\ncomponent {}", shown.display()));
     Ok(outcome)
 }

@@ -21,9 +21,15 @@ const PROBE_TIME: Duration = Duration::from_secs(20);
 pub(super) async fn run(context: &CommandContext, name: &str, topic: Option<&str>) -> Outcome {
     let (title, schema, provider) = open(context, name).await?;
     let mut page = Page::new(&schema);
-    match topic.map(|topic| topic.split('.').collect::<Vec<_>>()).as_deref() {
+    match topic
+        .map(|topic| topic.split('.').collect::<Vec<_>>())
+        .as_deref()
+    {
         Some([type_name, path @ ..]) => {
-            if let Some(resource) = schema.get(Kind::Resource, type_name).filter(|_| path.is_empty()) {
+            if let Some(resource) = schema
+                .get(Kind::Resource, type_name)
+                .filter(|_| path.is_empty())
+            {
                 page.replacing = probe(&*provider, type_name, &resource.block).await;
             }
             page.topic(type_name, path);
@@ -38,66 +44,128 @@ pub(super) async fn run(context: &CommandContext, name: &str, topic: Option<&str
     Ok(Done::Success)
 }
 
-/// Returns a provider's name, its schema, and an instance that does not use the root's configuration.
-async fn open(context: &CommandContext, name: &str) -> Result<(String, Arc<ProviderSchema>, Arc<dyn Provider>), Failure> {
+/// Returns a provider's name, its schema, and an instance that does not use the root's
+/// configuration.
+async fn open(
+    context: &CommandContext,
+    name: &str,
+) -> Result<(String, Arc<ProviderSchema>, Arc<dyn Provider>), Failure> {
     if let Some((package, providers)) = inspect::binary(context, name)? {
-        let binding = ProviderBinding { package: package.to_string(), allow: String::new() };
-        return Ok((package.short(), providers.schema(&binding.package)?, providers.shared().start(&binding).await?));
+        let binding = ProviderBinding {
+            package: package.to_string(),
+            allow: String::new(),
+        };
+        return Ok((
+            package.short(),
+            providers.schema(&binding.package)?,
+            providers.shared().start(&binding).await?,
+        ));
     }
     let (manifest, provider) = inspect::start(context, name, &inspect::component(context, name)?)?;
     let schema = provider.schema().await?;
-    // A component can plan only once it is configured. It has no grants here, so this may fail, and then the page has fewer details.
-    _ = provider.configure(&object(&schema.provider, |_| Value::Null, &Value::Null)).await;
+    // A component can plan only once it is configured. It has no grants here, so this may fail, and
+    // then the page has fewer details.
+    _ = provider
+        .configure(&object(&schema.provider, |_| Value::Null, &Value::Null))
+        .await;
     Ok((manifest.package.short(), schema, provider))
 }
 
-/// Finds the arguments that force a replacement. Most schemas do not include this, so the provider is asked to plan changing all of them to unknown
-/// values. Returns `None` if it cannot do that without a configuration or a real object.
+/// Finds the arguments that force a replacement. Most schemas do not include this, so the provider
+/// is asked to plan changing all of them to unknown values. Returns `None` if it cannot do that
+/// without a configuration or a real object.
 async fn probe(provider: &dyn Provider, type_name: &str, block: &Block) -> Option<BTreeSet<Name>> {
     let id = Value::String("id".to_owned());
-    let (prior, config, proposed) =
-        (object(block, sample, &id), object(block, |_| Value::Unknown, &Value::Null), object(block, |_| Value::Unknown, &id));
-    let requests = [PlanRequest { prior, config, proposed, private: Vec::new() }];
-    let reply = tokio::time::timeout(PROBE_TIME, provider.plan(type_name, &requests)).await.ok()?.ok()?.pop()?;
-    let planned = reply.value.filter(|_| !reply.diagnostics.iter().any(|diagnostic| diagnostic.error))?;
-    let names = planned.requires_replace.into_iter().filter_map(|path| match path.steps() {
-        // Terraform's old SDK adds `id` to every replacement.
-        [PathStep::Attribute(name)] if name != "id" => Some(name.clone()),
-        _ => None,
-    });
+    let (prior, config, proposed) = (
+        object(block, sample, &id),
+        object(block, |_| Value::Unknown, &Value::Null),
+        object(block, |_| Value::Unknown, &id),
+    );
+    let requests = [PlanRequest {
+        prior,
+        config,
+        proposed,
+        private: Vec::new(),
+    }];
+    let reply = tokio::time::timeout(PROBE_TIME, provider.plan(type_name, &requests))
+        .await
+        .ok()?
+        .ok()?
+        .pop()?;
+    let planned = reply
+        .value
+        .filter(|_| !reply.diagnostics.iter().any(|diagnostic| diagnostic.error))?;
+    let names = planned
+        .requires_replace
+        .into_iter()
+        .filter_map(|path| match path.steps() {
+            // Terraform's old SDK adds `id` to every replacement.
+            [PathStep::Attribute(name)] if name != "id" => Some(name.clone()),
+            _ => None,
+        });
     Some(names.collect())
 }
 
-/// A prior value that any provider accepts. Maps get an entry, because providers compare them entry by entry.
+/// A prior value that any provider accepts. Maps get an entry, because providers compare them entry
+/// by entry.
 fn sample(attribute: &Attribute) -> Value {
     match attribute.value_type() {
-        Type::Map(element) if *element == Type::String => Value::Map([("key".into(), Value::String("value".to_owned()))].into_iter().collect()),
+        Type::Map(element) if *element == Type::String => Value::Map(
+            [("key".into(), Value::String("value".to_owned()))]
+                .into_iter()
+                .collect(),
+        ),
         _ => Value::Null,
     }
 }
 
-/// Builds an object for a schema, with its nested blocks left empty. `argument` supplies the value of each argument.
+/// Builds an object for a schema, with its nested blocks left empty. `argument` supplies the value
+/// of each argument.
 fn object(block: &Block, argument: fn(&Attribute) -> Value, id: &Value) -> Value {
-    let attributes = block.attributes.iter().map(|(name, attribute)| match name.as_str() {
-        "id" if attribute.computed => (name.clone(), id.clone()),
-        _ if (attribute.required || attribute.optional) && !attribute.write_only => (name.clone(), argument(attribute)),
-        _ => (name.clone(), Value::Null),
-    });
-    let blocks = block.blocks.iter().map(|(name, nested)| match nested.nesting {
-        Nesting::List | Nesting::Set => (name.clone(), Value::List(Vec::new())),
-        _ => (name.clone(), Value::Null),
-    });
+    let attributes = block
+        .attributes
+        .iter()
+        .map(|(name, attribute)| match name.as_str() {
+            "id" if attribute.computed => (name.clone(), id.clone()),
+            _ if (attribute.required || attribute.optional) && !attribute.write_only => {
+                (name.clone(), argument(attribute))
+            }
+            _ => (name.clone(), Value::Null),
+        });
+    let blocks = block
+        .blocks
+        .iter()
+        .map(|(name, nested)| match nested.nesting {
+            Nesting::List | Nesting::Set => (name.clone(), Value::List(Vec::new())),
+            _ => (name.clone(), Value::Null),
+        });
     Value::Map(attributes.chain(blocks).collect())
 }
 
 fn unknown(title: &str, schema: &ProviderSchema, topic: &str) -> Failure {
     let type_name = topic.split('.').next().unwrap_or(topic);
-    let names: Vec<&str> = offers(schema).into_iter().flat_map(|(_, names)| names).collect();
-    let unprefixed = || names.iter().copied().find(|name| name.split_once('_').is_some_and(|(_, rest)| rest == type_name));
+    let names: Vec<&str> = offers(schema)
+        .into_iter()
+        .flat_map(|(_, names)| names)
+        .collect();
+    let unprefixed = || {
+        names.iter().copied().find(|name| {
+            name.split_once('_')
+                .is_some_and(|(_, rest)| rest == type_name)
+        })
+    };
     let help = match unprefixed().or_else(|| nearest(type_name, names.iter().copied())) {
-        _ if names.contains(&type_name) => format!("pravo provider docs {title} {type_name} shows its blocks"),
+        _ if names.contains(&type_name) => {
+            format!("pravo provider docs {title} {type_name} shows its blocks")
+        }
         Some(near) => format!("did you mean {near}?"),
         None => format!("pravo provider docs {title} lists its types"),
     };
-    Failure::of(Diagnostic::error("provider.type", format!("provider {title} has no type or block {topic}")).with_help(help))
+    Failure::of(
+        Diagnostic::error(
+            "provider.type",
+            format!("provider {title} has no type or block {topic}"),
+        )
+        .with_help(help),
+    )
 }

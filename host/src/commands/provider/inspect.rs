@@ -16,13 +16,24 @@ use crate::render::document::head;
 use crate::render::schema::offers;
 use crate::render::text::plain_line;
 
-pub(super) async fn run(context: &CommandContext, provider: &str, json: bool, cue: bool) -> Outcome {
+pub(super) async fn run(
+    context: &CommandContext,
+    provider: &str,
+    json: bool,
+    cue: bool,
+) -> Outcome {
     if let Some((package, providers)) = binary(context, provider)? {
         let schema = providers.schema(&package.to_string())?;
         context.terminal.print(&match (json, cue) {
             (true, _) => format!("{}\n", binary_document(&package, &schema)),
             (_, true) => provider_package(&package.to_string(), &schema, &Selection::All),
-            _ => format!("{} {}\nneeds {}\n{}", package.short(), schema.version, pravo_legacy::default_grants(&package.short()), offered(&schema)),
+            _ => format!(
+                "{} {}\nneeds {}\n{}",
+                package.short(),
+                schema.version,
+                pravo_legacy::default_grants(&package.short()),
+                offered(&schema)
+            ),
         });
         return Ok(Done::Success);
     }
@@ -39,20 +50,33 @@ pub(super) async fn run(context: &CommandContext, provider: &str, json: bool, cu
 }
 
 /// Returns a component's manifest, and the schema that it reports when it runs.
-pub(super) async fn look(context: &CommandContext, name: &str, bytes: &[u8]) -> Result<(Manifest, Arc<ProviderSchema>), Failure> {
+pub(super) async fn look(
+    context: &CommandContext,
+    name: &str,
+    bytes: &[u8],
+) -> Result<(Manifest, Arc<ProviderSchema>), Failure> {
     let (manifest, provider) = start(context, name, bytes)?;
     Ok((manifest, provider.schema().await?))
 }
 
 /// Starts a component, without access to files or the network.
-pub(super) fn start(context: &CommandContext, name: &str, bytes: &[u8]) -> Result<(Manifest, Arc<dyn Provider>), Failure> {
-    let manifest = Manifest::read_within(bytes, inventory(&context.base)?.component_limit()).map_err(|error| {
-        let diagnostic = pravo_diag::Diagnostic::error("provider.component", format!("{name}: {error}"));
-        Failure::of(diagnostic.with_help(error.help()))
-    })?;
+pub(super) fn start(
+    context: &CommandContext,
+    name: &str,
+    bytes: &[u8],
+) -> Result<(Manifest, Arc<dyn Provider>), Failure> {
+    let manifest = Manifest::read_within(bytes, inventory(&context.base)?.component_limit())
+        .map_err(|error| {
+            let diagnostic =
+                pravo_diag::Diagnostic::error("provider.component", format!("{name}: {error}"));
+            Failure::of(diagnostic.with_help(error.help()))
+        })?;
     let hash = ContentHash::of(bytes).hex();
-    let loaded = tokio::task::block_in_place(|| wasm_host(&context.base).map(|host| host.load(bytes, &hash)))?;
-    let loaded = loaded.map_err(|error| Failure::message("provider.component", format!("{name}: {error}")))?;
+    let loaded = tokio::task::block_in_place(|| {
+        wasm_host(&context.base).map(|host| host.load(bytes, &hash))
+    })?;
+    let loaded = loaded
+        .map_err(|error| Failure::message("provider.component", format!("{name}: {error}")))?;
     let provider = loaded.provider_for_schema(&manifest.package.short());
     Ok((manifest, provider))
 }
@@ -62,20 +86,37 @@ fn package(name: &str) -> Option<Package> {
     name.parse().or_else(|_| Package::from_short(name)).ok()
 }
 
-/// If the name refers to one of the root's binary providers, returns its package and the root's providers.
-pub(super) fn binary(context: &CommandContext, name: &str) -> Result<Option<(Package, ProviderSet)>, Failure> {
-    let Some(package) = package(name).filter(|_| !context.directory().join(name).is_file()) else { return Ok(None) };
-    let installed = inventory(&context.base)?.binary(&package).map_err(|error| registry_failure(&error))?;
-    if installed.is_none() && !pravo_legacy::is_reattached_in(&package.short(), context.base.environment()) {
+/// If the name refers to one of the root's binary providers, returns its package and the root's
+/// providers.
+pub(super) fn binary(
+    context: &CommandContext,
+    name: &str,
+) -> Result<Option<(Package, ProviderSet)>, Failure> {
+    let Some(package) = package(name).filter(|_| !context.directory().join(name).is_file()) else {
+        return Ok(None);
+    };
+    let installed = inventory(&context.base)?
+        .binary(&package)
+        .map_err(|error| registry_failure(&error))?;
+    if installed.is_none()
+        && !pravo_legacy::is_reattached_in(&package.short(), context.base.environment())
+    {
         return Ok(None);
     }
     // An installed binary is loaded as it is locked, with or without the gateway.
     let is_locked = installed.is_some_and(|binary| !binary.is_override());
-    let wanted = (!is_locked).then(|| Requirement { package: package.to_string(), ..Requirement::default() });
-    Ok(Some((package, ProviderSet::load(&context.base, wanted.into_iter().collect())?)))
+    let wanted = (!is_locked).then(|| Requirement {
+        package: package.to_string(),
+        ..Requirement::default()
+    });
+    Ok(Some((
+        package,
+        ProviderSet::load(&context.base, wanted.into_iter().collect())?,
+    )))
 }
 
-/// Returns the bytes of a component, which may be a file, a package in the lock file or a bundled provider.
+/// Returns the bytes of a component, which may be a file, a package in the lock file or a bundled
+/// provider.
 pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<u8>, Failure> {
     let path = context.directory().join(provider);
     if path.is_file() {
@@ -83,26 +124,46 @@ pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<
     }
     let unknown = || {
         let names: Vec<&str> = bundled::all().iter().map(|bundled| bundled.name).collect();
-        let what = format!("{provider} is neither a component file nor a provider package that this root or this pravo has");
-        Failure::of(pravo_diag::Diagnostic::error("provider.unknown", what).with_help(format!(
-            "name the file that pravo provider build prints, or import the package and run pravo init; this pravo bundles {}",
-            names.join(", ")
-        )))
+        let what = format!(
+            "{provider} is neither a component file nor a provider package that this root or this \
+             pravo has"
+        );
+        Failure::of(
+            pravo_diag::Diagnostic::error("provider.unknown", what).with_help(format!(
+                "name the file that pravo provider build prints, or import the package and run \
+                 pravo init; this pravo bundles {}",
+                names.join(", ")
+            )),
+        )
     };
     let package = package(provider).ok_or_else(unknown)?;
     let inventory = inventory(&context.base)?;
     let lock = LockFile::read(context.directory()).map_err(|error| registry_failure(&error))?;
-    if let Some(locked) = lock.as_ref().and_then(|lock| lock.component(&package)).filter(|locked| locked.source != Origin::Bundled)
-        && let Some(Ok(bytes)) = inventory.cache().component_within(locked.hash, inventory.component_limit())
+    if let Some(locked) = lock
+        .as_ref()
+        .and_then(|lock| lock.component(&package))
+        .filter(|locked| locked.source != Origin::Bundled)
+        && let Some(Ok(bytes)) = inventory
+            .cache()
+            .component_within(locked.hash, inventory.component_limit())
     {
-        inventory.check_signature(locked).map_err(|error| registry_failure(&error))?;
+        inventory
+            .check_signature(locked)
+            .map_err(|error| registry_failure(&error))?;
         return Ok(bytes);
     }
-    bundled::get(&package).map(|bundled| bundled.bytes.to_vec()).ok_or_else(unknown)
+    bundled::get(&package)
+        .map(|bundled| bundled.bytes.to_vec())
+        .ok_or_else(unknown)
 }
 
 fn text(manifest: &Manifest, hash: ContentHash, schema: &ProviderSchema) -> String {
-    let mut out = format!("{} {}\nhash {hash}\nworld {}\n", manifest.package.short(), manifest.version, manifest.world);
+    let mut out = format!(
+        "{} {}\nhash {hash}\nworld {}\n",
+        manifest.package.short(),
+        manifest.version,
+        manifest.world
+    );
     for need in manifest.needs.iter() {
         out.push_str(&format!("needs {need}\n"));
     }
@@ -114,7 +175,10 @@ fn text(manifest: &Manifest, hash: ContentHash, schema: &ProviderSchema) -> Stri
 
 fn offered(schema: &ProviderSchema) -> String {
     let mut out = "\n".to_owned();
-    for (kind, names) in offers(schema).into_iter().filter(|(_, names)| !names.is_empty()) {
+    for (kind, names) in offers(schema)
+        .into_iter()
+        .filter(|(_, names)| !names.is_empty())
+    {
         out.push_str(&format!("{kind}:\n"));
         for name in names {
             out.push_str(&format!("  {}\n", plain_line(name)));
@@ -124,8 +188,19 @@ fn offered(schema: &ProviderSchema) -> String {
 }
 
 fn binary_document(package: &Package, schema: &ProviderSchema) -> Json {
-    let all = |kind| schema.type_names(kind).into_iter().filter_map(|name| Some((name.to_owned(), schema.get(kind, name)?.clone()))).collect();
-    let whole = ProviderSchema { resources: all(Kind::Resource), data_sources: all(Kind::Data), ephemerals: all(Kind::Ephemeral), ..schema.clone() };
+    let all = |kind| {
+        schema
+            .type_names(kind)
+            .into_iter()
+            .filter_map(|name| Some((name.to_owned(), schema.get(kind, name)?.clone())))
+            .collect()
+    };
+    let whole = ProviderSchema {
+        resources: all(Kind::Resource),
+        data_sources: all(Kind::Data),
+        ephemerals: all(Kind::Ephemeral),
+        ..schema.clone()
+    };
     let mut document = head("provider");
     document.insert("package".into(), package.to_string().into());
     document.insert("version".into(), schema.version.clone().into());

@@ -29,7 +29,8 @@ pub enum Provider {
         /// The language to write the provider in
         #[arg(long, default_value = "rust", ignore_case = true, value_parser = languages())]
         language: Language,
-        /// Use the Rust SDK in this directory of pravo's source code, instead of copying the SDK into the project
+        /// Use the Rust SDK in this directory of pravo's source code, instead of copying the SDK
+        /// into the project
         #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
         sdk: Option<PathBuf>,
     },
@@ -61,7 +62,8 @@ pub enum Provider {
         record: bool,
     },
     /// Publish a component to an OCI registry or a provider directory
-    #[command(after_help = "Example:\n  pravo provider publish greeting --to oci://ghcr.io/example/greeting")]
+    #[command(after_help = "Example:\n  pravo provider publish greeting --to \
+                            oci://ghcr.io/example/greeting")]
     Publish {
         /// A component file, or the directory of a crate to build
         #[arg(value_name = "SOURCE", default_value = ".", value_hint = ValueHint::AnyPath)]
@@ -81,7 +83,9 @@ pub enum Provider {
         world: Option<String>,
     },
     /// Add a manifest to a component that was built with another toolchain
-    #[command(after_help = "Example:\n  pravo provider attach-manifest provider.wasm manifest.json")]
+    #[command(
+        after_help = "Example:\n  pravo provider attach-manifest provider.wasm manifest.json"
+    )]
     AttachManifest {
         /// The component, which is changed in place unless there is an --output
         #[arg(value_name = "COMPONENT", value_hint = ValueHint::FilePath)]
@@ -94,7 +98,10 @@ pub enum Provider {
         output: Option<PathBuf>,
     },
     /// Show a provider's types, or the attributes of one type
-    #[command(after_help = "Examples:\n  pravo provider docs hashicorp/aws\n  pravo provider docs hashicorp/aws aws_sqs_queue")]
+    #[command(
+        after_help = "Examples:\n  pravo provider docs hashicorp/aws\n  pravo provider docs \
+                      hashicorp/aws aws_sqs_queue"
+    )]
     Docs {
         /// A provider package, or a component file
         #[arg(value_name = "PACKAGE")]
@@ -104,9 +111,9 @@ pub enum Provider {
         topic: Option<String>,
     },
     /// Describe a provider, the capabilities that it needs and the types that it offers
-    #[command(
-        after_help = "Examples:\n  pravo provider inspect pravo.dev/providers/hashicorp/random\n  pravo provider inspect ./provider.wasm --json"
-    )]
+    #[command(after_help = "Examples:\n  pravo provider inspect \
+                            pravo.dev/providers/hashicorp/random\n  pravo provider inspect \
+                            ./provider.wasm --json")]
     Inspect {
         /// A component file, or a provider package
         #[arg(value_name = "PROVIDER")]
@@ -121,19 +128,32 @@ pub enum Provider {
 }
 
 fn languages() -> impl TypedValueParser<Value = Language> {
-    PossibleValuesParser::new(Language::ALL.iter().map(|language| language.name())).try_map(|name| name.parse::<Language>())
+    PossibleValuesParser::new(Language::ALL.iter().map(|language| language.name()))
+        .try_map(|name| name.parse::<Language>())
 }
 
 pub(super) async fn run(context: &CommandContext, command: &Provider) -> Outcome {
     match command {
-        Provider::New { package, language, sdk } => create::run(context, package, *language, sdk.as_deref()),
+        Provider::New {
+            package,
+            language,
+            sdk,
+        } => create::run(context, package, *language, sdk.as_deref()),
         Provider::UpdateSdk { source, force } => create::update_sdk(context, source, *force),
         Provider::Build { source } => build::run(context, source).await,
         Provider::Test { source, record } => build::test(context, source, *record).await,
         Provider::Publish { source, to } => publish::run(context, source, to).await,
         Provider::Wit { target, world } => component::wit(context, target, world.as_deref()),
-        Provider::AttachManifest { component, manifest, output } => component::attach_manifest(context, component, manifest, output.as_deref()).await,
+        Provider::AttachManifest {
+            component,
+            manifest,
+            output,
+        } => component::attach_manifest(context, component, manifest, output.as_deref()).await,
         Provider::Docs { provider, topic } => docs::run(context, provider, topic.as_deref()).await,
-        Provider::Inspect { provider, json, cue } => inspect::run(context, provider, *json, *cue).await,
+        Provider::Inspect {
+            provider,
+            json,
+            cue,
+        } => inspect::run(context, provider, *json, *cue).await,
     }
 }

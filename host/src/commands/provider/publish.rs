@@ -17,38 +17,75 @@ enum Destination {
 pub(super) async fn run(context: &CommandContext, source: &Path, to: &Path) -> Outcome {
     let destination = destination(to)?;
     let source = context.directory().join(source);
-    let component = if source.is_dir() { build::build(context, &source)? } else { source };
-    let bytes = std::fs::read(&component).map_err(|error| Failure::file("read", &component, &error))?;
+    let component = if source.is_dir() {
+        build::build(context, &source)?
+    } else {
+        source
+    };
+    let bytes =
+        std::fs::read(&component).map_err(|error| Failure::file("read", &component, &error))?;
     let (manifest, _) = inspect::look(context, &component.display().to_string(), &bytes).await?;
     let place = match destination {
         Destination::Directory(directory) => copy(context, &bytes, &manifest, &directory),
-        Destination::Registry(name) => tokio::task::block_in_place(|| push(context, &bytes, &manifest, &name)),
+        Destination::Registry(name) => {
+            tokio::task::block_in_place(|| push(context, &bytes, &manifest, &name))
+        }
     };
     let place = place.map_err(|error| registry_failure(&error))?;
-    context.terminal.line(&format!("{} {} is published: {place}", manifest.package.short(), manifest.version));
+    context.terminal.line(&format!(
+        "{} {} is published: {place}",
+        manifest.package.short(),
+        manifest.version
+    ));
     Ok(Done::Success)
 }
 
-/// Anything that looks like a URL has to be a repository, so that a mistake does not create a directory.
+/// Anything that looks like a URL has to be a repository, so that a mistake does not create a
+/// directory.
 fn destination(to: &Path) -> Result<Destination, Failure> {
     let text = to.to_string_lossy();
-    let invalid = |reason: &str| Err(Failure::message("provider.publish", format!("--to: {reason}")));
+    let invalid = |reason: &str| {
+        Err(Failure::message(
+            "provider.publish",
+            format!("--to: {reason}"),
+        ))
+    };
     match text.parse::<Origin>() {
         Ok(Origin::Oci(name)) => Ok(Destination::Registry(name)),
         Err(error) if text.starts_with("oci:") => invalid(&error.to_string()),
-        _ if text.contains("://") => invalid("write a directory, or a repository as oci://HOST/NAME"),
+        _ if text.contains("://") => {
+            invalid("write a directory, or a repository as oci://HOST/NAME")
+        }
         _ => Ok(Destination::Directory(to.to_owned())),
     }
 }
 
-fn copy(context: &CommandContext, bytes: &[u8], manifest: &Manifest, directory: &Path) -> Result<String, pravo_registry::Error> {
+fn copy(
+    context: &CommandContext,
+    bytes: &[u8],
+    manifest: &Manifest,
+    directory: &Path,
+) -> Result<String, pravo_registry::Error> {
     let path = pravo_registry::publish(bytes, manifest, &context.directory().join(directory))?;
-    Ok(path.strip_prefix(context.directory()).unwrap_or(&path).display().to_string())
+    Ok(path
+        .strip_prefix(context.directory())
+        .unwrap_or(&path)
+        .display()
+        .to_string())
 }
 
-fn push(context: &CommandContext, bytes: &[u8], manifest: &Manifest, name: &RepositoryName) -> Result<String, pravo_registry::Error> {
+fn push(
+    context: &CommandContext,
+    bytes: &[u8],
+    manifest: &Manifest,
+    name: &RepositoryName,
+) -> Result<String, pravo_registry::Error> {
     let environment = context.base.environment();
     let client = UserSettings::read_in(environment)?.oci.client(environment);
-    let Publication { reference, digest, .. } = pravo_registry::publish_to_registry(bytes, manifest, &client, name)?;
-    Ok(format!("{reference}\nTo sign it: cosign sign {name}@{digest}"))
+    let Publication {
+        reference, digest, ..
+    } = pravo_registry::publish_to_registry(bytes, manifest, &client, name)?;
+    Ok(format!(
+        "{reference}\nTo sign it: cosign sign {name}@{digest}"
+    ))
 }

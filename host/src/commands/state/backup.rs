@@ -17,15 +17,28 @@ pub(super) fn backup(context: &CommandContext, state: &State, file: &Path) -> Ou
         _ => Err(std::io::ErrorKind::FileTooLarge.into()),
     };
     written.map_err(|error| Failure::file("write the backup", file, &error))?;
-    let protection = if state.keys().is_empty() { "It is not encrypted, and holds the state's secrets." } else { "It is encrypted." };
-    context.terminal.line(&format!("The state {state} is backed up to {}, up to transaction {last}.\n{protection}", file.display()));
+    let protection = if state.keys().is_empty() {
+        "It is not encrypted, and holds the state's secrets."
+    } else {
+        "It is encrypted."
+    };
+    context.terminal.line(&format!(
+        "The state {state} is backed up to {}, up to transaction {last}.\n{protection}",
+        file.display()
+    ));
     Ok(Done::Success)
 }
 
 pub(super) fn restore(context: &CommandContext, state: &State, file: &Path) -> Outcome {
-    let bytes = pravo_files::read_bytes(file, MAX_BYTES).map_err(|error| Failure::file("read the backup", file, &error))?;
+    let bytes = pravo_files::read_bytes(file, MAX_BYTES)
+        .map_err(|error| Failure::file("read the backup", file, &error))?;
     let last = state.restore(&bytes, &file.to_string_lossy())?;
-    context.terminal.line(&format!("The state {state} is restored, up to transaction {last}."));
-    context.terminal.line("It does not include changes that were applied after the backup: check with pravo plan --refresh=all.");
+    context.terminal.line(&format!(
+        "The state {state} is restored, up to transaction {last}."
+    ));
+    context.terminal.line(
+        "It does not include changes that were applied after the backup: check with pravo plan \
+         --refresh=all.",
+    );
     Ok(Done::Success)
 }

@@ -7,26 +7,50 @@ use pravo_workspace::state::{Removed, RootState};
 use crate::context::CommandContext;
 use crate::exit::{Done, Outcome};
 
-pub(super) async fn mv(context: &CommandContext, state: &RootState, from: &Address, to: &Address) -> Outcome {
+pub(super) async fn mv(
+    context: &CommandContext,
+    state: &RootState,
+    from: &Address,
+    to: &Address,
+) -> Outcome {
     for (old, new) in state.move_records(from, to).await? {
         context.terminal.line(&format!("{old} has moved to {new}"));
     }
     Ok(Done::Success)
 }
 
-pub(super) async fn mv_between(context: &CommandContext, state: &RootState, from: &Address, target: &RootState, to: &Address) -> Outcome {
+pub(super) async fn mv_between(
+    context: &CommandContext,
+    state: &RootState,
+    from: &Address,
+    target: &RootState,
+    to: &Address,
+) -> Outcome {
     let (moves, warnings) = state.transfer_records(from, target, to).await?;
     for (old, new) in moves {
-        context.terminal.line(&format!("{old} has moved to {new} in {}", target.store()));
+        context
+            .terminal
+            .line(&format!("{old} has moved to {new} in {}", target.store()));
     }
     context.terminal.report(&warnings, &SourceMap::new());
     Ok(Done::Success)
 }
 
 pub(super) async fn rm(context: &CommandContext, state: &RootState, wanted: &[Address]) -> Outcome {
-    for Removed { address, had_deposed, .. } in state.remove_records(wanted).await? {
-        let deposed = if had_deposed { ", including the old object that a replacement had yet to delete" } else { "" };
-        context.terminal.line(&format!("{address} was forgotten{deposed}"));
+    for Removed {
+        address,
+        had_deposed,
+        ..
+    } in state.remove_records(wanted).await?
+    {
+        let deposed = if had_deposed {
+            ", including the old object that a replacement had yet to delete"
+        } else {
+            ""
+        };
+        context
+            .terminal
+            .line(&format!("{address} was forgotten{deposed}"));
     }
     Ok(Done::Success)
 }

@@ -24,32 +24,72 @@ pub(super) struct Arguments {
     exclude: Vec<Address>,
 }
 
-pub(super) async fn run(context: &CommandContext, loader: &Loader, Arguments { file, overwrite, exclude }: &Arguments) -> Outcome {
+pub(super) async fn run(
+    context: &CommandContext,
+    loader: &Loader,
+    Arguments {
+        file,
+        overwrite,
+        exclude,
+    }: &Arguments,
+) -> Outcome {
     let export = loader.open()?.export_tfstate(exclude).await?;
-    let Export { text, serial, resources, warnings, .. } = &export;
+    let Export {
+        text,
+        serial,
+        resources,
+        warnings,
+        ..
+    } = &export;
     if file.as_os_str() == "-" {
         context.terminal.print(text);
     } else {
         write(&context.directory().join(file), file, &export, *overwrite)?;
     }
     context.terminal.report(warnings, &SourceMap::new());
-    context.terminal.note(&format!("{resources} exported, with serial {serial}. The result is not encrypted, and holds the state's secrets."));
+    context.terminal.note(&format!(
+        "{resources} exported, with serial {serial}. The result is not encrypted, and holds the \
+         state's secrets."
+    ));
     Ok(Done::Success)
 }
 
-/// Only a Terraform state is ever replaced, because pravo's own state and the sources are usually in the same directory.
+/// Only a Terraform state is ever replaced, because pravo's own state and the sources are usually
+/// in the same directory.
 fn write(path: &Path, shown: &Path, export: &Export, may_overwrite: bool) -> Result<(), Failure> {
     let failure = |error| Failure::file("write", shown, &error);
     if path.symlink_metadata().is_err() {
         return pravo_files::create_new_private(path, export.text.as_bytes()).map_err(failure);
     }
-    let parse = |text: String| if text.is_empty() { Some(Tfstate::default()) } else { Tfstate::parse(&text).ok() };
+    let parse = |text: String| {
+        if text.is_empty() {
+            Some(Tfstate::default())
+        } else {
+            Tfstate::parse(&text).ok()
+        }
+    };
     let existing = pravo_files::read_text(path, MAX_BYTES).ok().and_then(parse);
     let (what, help) = match existing.map(|existing| export.conflict_with(&existing)) {
-        None => (" and is not a Terraform state".to_owned(), "name another file"),
-        Some(Some(conflict)) => (format!(", and {conflict}"), "it may have objects that pravo does not know: name another file, and compare the two"),
-        Some(None) if may_overwrite => return pravo_files::replace_private(path, export.text.as_bytes()).map_err(failure),
-        Some(None) => (String::new(), "name another file and pass that to terraform state push, or replace it with --overwrite"),
+        None => (
+            " and is not a Terraform state".to_owned(),
+            "name another file",
+        ),
+        Some(Some(conflict)) => (
+            format!(", and {conflict}"),
+            "it may have objects that pravo does not know: name another file, and compare the two",
+        ),
+        Some(None) if may_overwrite => {
+            return pravo_files::replace_private(path, export.text.as_bytes()).map_err(failure);
+        }
+        Some(None) => (
+            String::new(),
+            "name another file and pass that to terraform state push, or replace it with \
+             --overwrite",
+        ),
     };
-    Err(Error::of(Diagnostic::error("file", format!("{} already exists{what}", shown.display())).with_help(help)).into())
+    Err(Error::of(
+        Diagnostic::error("file", format!("{} already exists{what}", shown.display()))
+            .with_help(help),
+    )
+    .into())
 }

@@ -22,7 +22,12 @@ const NAMED: usize = 20;
 #[command(group = ArgGroup::new("what").required(true).multiple(true))]
 pub(super) struct Arguments {
     /// Drop the transactions before this one
-    #[arg(long, value_name = "TXN", group = "what", conflicts_with = "older_than")]
+    #[arg(
+        long,
+        value_name = "TXN",
+        group = "what",
+        conflicts_with = "older_than"
+    )]
     before: Option<u64>,
     /// Drop the transactions that are older than this, such as 90d
     #[arg(long, value_name = "TIME", group = "what", value_parser = age)]
@@ -35,9 +40,13 @@ pub(super) struct Arguments {
     dry_run: bool,
 }
 
-/// Parses an age. The unit `m` is refused: someone who writes `6m` probably means months rather than minutes, and would lose all history.
+/// Parses an age. The unit `m` is refused: someone who writes `6m` probably means months rather
+/// than minutes, and would lose all history.
 fn age(text: &str) -> Result<Duration, String> {
-    if text.strip_suffix('m').is_some_and(|number| number.trim().parse::<f64>().is_ok()) {
+    if text
+        .strip_suffix('m')
+        .is_some_and(|number| number.trim().parse::<f64>().is_ok())
+    {
         return Err("spell out the unit: months or min".to_owned());
     }
     humantime::parse_duration(text).map_err(|error| error.to_string())
@@ -45,14 +54,22 @@ fn age(text: &str) -> Result<Duration, String> {
 
 pub(super) fn run(context: &CommandContext, state: &RootState, arguments: &Arguments) -> Outcome {
     let mut request = Prune::default();
-    (request.before, request.older_than, request.dry_run) = (arguments.before, arguments.older_than, arguments.dry_run);
+    (request.before, request.older_than, request.dry_run) =
+        (arguments.before, arguments.older_than, arguments.dry_run);
     request.secret = arguments.purge.as_deref().map(read_secret).transpose()?;
     let (pruned, location) = (state.prune(&mut request)?, &state.settings().location);
-    context.terminal.line(&summary(&request, &pruned, location).join("\n"));
+    context
+        .terminal
+        .line(&summary(&request, &pruned, location).join("\n"));
     if request.secret.is_some() && !request.dry_run {
-        context.terminal.line(&format!("\nRotate the secret: it may have been read, and these copies are out of reach:{}", copies(location)));
+        context.terminal.line(&format!(
+            "\nRotate the secret: it may have been read, and these copies are out of reach:{}",
+            copies(location)
+        ));
     }
-    context.terminal.report(&warnings(&pruned), &SourceMap::new());
+    context
+        .terminal
+        .report(&warnings(&pruned), &SourceMap::new());
     Ok(Done::Success)
 }
 
@@ -64,33 +81,58 @@ fn read_secret(file: &Path) -> Result<Secret, Failure> {
     };
     // The error omits the file name, because the user may have passed the secret itself by mistake.
     let contents = contents.map_err(|error| {
-        let error = Diagnostic::error("state.purge", format!("cannot read the file that --purge names: {error}"));
-        Failure::of(error.with_help("--purge takes a file that holds the secret, or - for stdin; never the secret itself"))
+        let error = Diagnostic::error(
+            "state.purge",
+            format!("cannot read the file that --purge names: {error}"),
+        );
+        Failure::of(error.with_help(
+            "--purge takes a file that holds the secret, or - for stdin; never the secret itself",
+        ))
     })?;
     Ok(Secret::new(&contents)?)
 }
 
 fn summary(request: &Prune, pruned: &Pruned, location: &Location) -> Vec<String> {
-    let (drop, purge) = if request.dry_run { ("Would drop", "Would purge") } else { ("Dropped", "Purged") };
+    let (drop, purge) = if request.dry_run {
+        ("Would drop", "Would purge")
+    } else {
+        ("Dropped", "Purged")
+    };
     let mut lines = Vec::new();
     if pruned.dropped > 0 {
         let plural = if pruned.dropped == 1 { "" } else { "s" };
-        lines.push(format!("{drop} {} transaction{plural}. The history begins with transaction {}.", pruned.dropped, pruned.start + 1));
+        lines.push(format!(
+            "{drop} {} transaction{plural}. The history begins with transaction {}.",
+            pruned.dropped,
+            pruned.start + 1
+        ));
     } else if request.secret.is_none() {
         lines.push("No transaction is old enough to be dropped.".to_owned());
     }
     if !pruned.purged.is_empty() {
-        lines.push(format!("{purge} the secret from the history of {}.", some_of(&pruned.purged, NAMED)));
+        lines.push(format!(
+            "{purge} the secret from the history of {}.",
+            some_of(&pruned.purged, NAMED)
+        ));
     } else if request.secret.is_some() {
-        lines.push("The secret is in no earlier version of a record. If it should be, check that the file holds exactly one secret.".to_owned());
+        lines.push(
+            "The secret is in no earlier version of a record. If it should be, check that the \
+             file holds exactly one secret."
+                .to_owned(),
+        );
     }
     if pruned.is_rewritten && !request.dry_run {
-        lines.push("The state was rewritten, without earlier provider configurations and other leftovers.".to_owned());
+        lines.push(
+            "The state was rewritten, without earlier provider configurations and other leftovers."
+                .to_owned(),
+        );
     }
     // A state file keeps its old format unless some of its history has been dropped.
     if pruned.is_rewritten && (pruned.start > 0 || !matches!(location, Location::File(_))) {
         let can = if request.dry_run { "could" } else { "can" };
-        lines.push(format!("Releases of pravo without state prune {can} no longer open the state."));
+        lines.push(format!(
+            "Releases of pravo without state prune {can} no longer open the state."
+        ));
     }
     lines
 }
@@ -98,18 +140,30 @@ fn summary(request: &Prune, pruned: &Pruned, location: &Location) -> Vec<String>
 fn warnings(pruned: &Pruned) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     if !pruned.kept_instances.is_empty() {
-        let text = format!("the secret stays in the stored configuration of {}", some_of(&pruned.kept_instances, NAMED));
+        let text = format!(
+            "the secret stays in the stored configuration of {}",
+            some_of(&pruned.kept_instances, NAMED)
+        );
         warnings.push(
             Diagnostic::warning("state.purge", text)
-                .with_detail("Records use it: without it, they could not be destroyed once the instance has left the specification.")
-                .with_help("apply the instance with the new secret, or destroy its resources; then purge again"),
+                .with_detail(
+                    "Records use it: without it, they could not be destroyed once the instance \
+                     has left the specification.",
+                )
+                .with_help(
+                    "apply the instance with the new secret, or destroy its resources; then purge \
+                     again",
+                ),
         );
     }
     if !pruned.unknown_objects.is_empty() {
-        let text = format!("{} could not be verified as this state's, and stayed in the store", some_of(&pruned.unknown_objects, NAMED));
-        warnings.push(
-            Diagnostic::warning("state.prune", text).with_help("the state no longer needs them: look at them, and empty those that are its own"),
+        let text = format!(
+            "{} could not be verified as this state's, and stayed in the store",
+            some_of(&pruned.unknown_objects, NAMED)
         );
+        warnings.push(Diagnostic::warning("state.prune", text).with_help(
+            "the state no longer needs them: look at them, and empty those that are its own",
+        ));
     }
     warnings
 }

@@ -1,4 +1,5 @@
-//! `pravo state lock`, `recover`, `rekey`, `move-to` and `unfreeze`, which act on the state as a whole.
+//! `pravo state lock`, `recover`, `rekey`, `move-to` and `unfreeze`, which act on the state as a
+//! whole.
 
 use pravo_state::State;
 use pravo_workspace::records::Schemas;
@@ -26,8 +27,16 @@ pub(super) fn lock(context: &CommandContext, state: &State, json: bool) -> Outco
         }
         None => "The state is not locked.".to_owned(),
         Some(status) => {
-            let lapsed = if status.lapsed { "\nIts lease has lapsed: the next run takes over." } else { "" };
-            format!("Locked by {} (run {}).{lapsed}", status.holder, status.holder.origin.run.escape_debug())
+            let lapsed = if status.lapsed {
+                "\nIts lease has lapsed: the next run takes over."
+            } else {
+                ""
+            };
+            format!(
+                "Locked by {} (run {}).{lapsed}",
+                status.holder,
+                status.holder.origin.run.escape_debug()
+            )
         }
     };
     say(context, &line)
@@ -38,12 +47,20 @@ pub(super) fn break_lock(context: &CommandContext, state: &State) -> Outcome {
         None => say(context, "The state is not locked."),
         Some(holder) => say(
             context,
-            &format!("Broke the lock of {holder}.\nIf that run is still alive, it will stop, but provider calls that it has started will continue."),
+            &format!(
+                "Broke the lock of {holder}.\nIf that run is still alive, it will stop, but \
+                 provider calls that it has started will continue."
+            ),
         ),
     }
 }
 
-pub(super) fn recover(context: &CommandContext, state: &RootState, discard: bool, show_sensitive: bool) -> Outcome {
+pub(super) fn recover(
+    context: &CommandContext,
+    state: &RootState,
+    discard: bool,
+    show_sensitive: bool,
+) -> Outcome {
     let ((files, left), schemas) = (state.recover(discard)?, Schemas::new(&context.base));
     let line = match (left.is_empty(), discard) {
         (true, _) if !files.own.is_empty() => "The kept results of this state are recorded.",
@@ -53,7 +70,13 @@ pub(super) fn recover(context: &CommandContext, state: &RootState, discard: bool
         (false, false) => "These results could not be recorded.",
     };
     for record in left {
-        context.terminal.line(&record_text(&schemas.mark(record), View { paint: context.terminal.out, show_sensitive }));
+        context.terminal.line(&record_text(
+            &schemas.mark(record),
+            View {
+                paint: context.terminal.out,
+                show_sensitive,
+            },
+        ));
     }
     say(context, line)
 }
@@ -61,23 +84,48 @@ pub(super) fn recover(context: &CommandContext, state: &RootState, discard: bool
 pub(super) fn rekey(context: &CommandContext, state: &RootState, decrypt: bool) -> Outcome {
     state.writable()?.rekey(!decrypt)?;
     if decrypt {
-        return say(context, "The state is decrypted. Remove encryption from $settings.state.");
+        return say(
+            context,
+            "The state is decrypted. Remove encryption from $settings.state.",
+        );
     }
-    context.terminal.line("The state has been re-encrypted. Only the keys in $settings.state can open it.");
-    say(context, &format!("\nThese copies keep their earlier keys, or stay unencrypted:{}", copies(&state.settings().location)))
+    context
+        .terminal
+        .line("The state has been re-encrypted. Only the keys in $settings.state can open it.");
+    say(
+        context,
+        &format!(
+            "\nThese copies keep their earlier keys, or stay unencrypted:{}",
+            copies(&state.settings().location)
+        ),
+    )
 }
 
 pub(super) async fn move_to(context: &CommandContext, state: &RootState, store: &str) -> Outcome {
     let (target, state) = (state.move_to(store).await?, state.store());
-    let plain = if state.keys().is_empty() && !target.keys().is_empty() { " It is not encrypted." } else { "" };
+    let plain = if state.keys().is_empty() && !target.keys().is_empty() {
+        " It is not encrypted."
+    } else {
+        ""
+    };
     let copy = format!("A frozen copy stays at {state}.{plain}");
-    say(context, &format!("The state has moved to {target}, with its history. Name that store in $settings.state now.\n{copy}"))
+    say(
+        context,
+        &format!(
+            "The state has moved to {target}, with its history. Name that store in \
+             $settings.state now.\n{copy}"
+        ),
+    )
 }
 
 pub(super) async fn unfreeze(context: &CommandContext, state: &State) -> Outcome {
     let was_frozen = state.unfreeze().await?;
     say(
         context,
-        if was_frozen { "The state can be used again. Make sure that no other state holds its objects." } else { "The state is not frozen." },
+        if was_frozen {
+            "The state can be used again. Make sure that no other state holds its objects."
+        } else {
+            "The state is not frozen."
+        },
     )
 }

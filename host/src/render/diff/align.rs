@@ -56,7 +56,8 @@ pub(super) struct Alignment<'i> {
 #[derive(PartialEq, Eq, Hash)]
 enum Key<'i> {
     Name(Name<'i>),
-    /// The members that are set. Old SDKs switch between null and an empty value, and that must not make an element look like another one.
+    /// The members that are set. Old SDKs switch between null and an empty value, and that must not
+    /// make an element look like another one.
     Members(Vec<Name<'i>>),
     Whole(&'i Item<'i>),
 }
@@ -64,21 +65,49 @@ enum Key<'i> {
 /// Matches elements by their names, then by their values, and then by similarity.
 pub(super) fn align<'i>(old: &'i [Item<'i>], new: &'i [Item<'i>]) -> Alignment<'i> {
     let ambiguous: HashSet<Name<'i>> = repeated_names(old).chain(repeated_names(new)).collect();
-    let names = |list: &'i [Item<'i>]| list.iter().map(|item| names(item).find(|name| !ambiguous.contains(name))).collect::<Vec<_>>();
+    let names = |list: &'i [Item<'i>]| {
+        list.iter()
+            .map(|item| names(item).find(|name| !ambiguous.contains(name)))
+            .collect::<Vec<_>>()
+    };
     let (old_names, new_names) = (names(old), names(new));
-    let keys = |list: &'i [Item<'i>], names: &[Option<Name<'i>>]| list.iter().zip(names).map(|(item, name)| key(item, *name)).collect::<Vec<_>>();
-    let operations = capture_diff_slices(Algorithm::Myers, &keys(old, &old_names), &keys(new, &new_names));
-    let indexes = |names: &[Option<Name<'i>>]| names.iter().enumerate().filter_map(|(index, name)| Some(((*name)?, index))).collect();
+    let keys = |list: &'i [Item<'i>], names: &[Option<Name<'i>>]| {
+        list.iter()
+            .zip(names)
+            .map(|(item, name)| key(item, *name))
+            .collect::<Vec<_>>()
+    };
+    let operations = capture_diff_slices(
+        Algorithm::Myers,
+        &keys(old, &old_names),
+        &keys(new, &new_names),
+    );
+    let indexes = |names: &[Option<Name<'i>>]| {
+        names
+            .iter()
+            .enumerate()
+            .filter_map(|(index, name)| Some(((*name)?, index)))
+            .collect()
+    };
     let mut aligner = Aligner {
         old,
         new,
         old_indexes: indexes(&old_names),
         new_indexes: indexes(&new_names),
-        alignment: Alignment { edits: Vec::new(), old_names, new_names },
+        alignment: Alignment {
+            edits: Vec::new(),
+            old_names,
+            new_names,
+        },
     };
     for operation in operations {
         if let DiffOp::Equal { .. } = operation {
-            aligner.alignment.edits.extend(operation.old_range().zip(operation.new_range()).map(|(old, new)| Edit::Pair(old, new)));
+            aligner.alignment.edits.extend(
+                operation
+                    .old_range()
+                    .zip(operation.new_range())
+                    .map(|(old, new)| Edit::Pair(old, new)),
+            );
         } else {
             aligner.unmatched(operation.old_range(), operation.new_range());
         }
@@ -97,8 +126,16 @@ struct Aligner<'i> {
 impl Aligner<'_> {
     /// Aligns the elements between two matches.
     fn unmatched(&mut self, old: Range<usize>, new: Range<usize>) {
-        let Alignment { edits, old_names, new_names } = &mut self.alignment;
-        let removed: Vec<usize> = old.filter(|&index| old_names[index].is_none_or(|name| !self.new_indexes.contains_key(&name))).collect();
+        let Alignment {
+            edits,
+            old_names,
+            new_names,
+        } = &mut self.alignment;
+        let removed: Vec<usize> = old
+            .filter(|&index| {
+                old_names[index].is_none_or(|name| !self.new_indexes.contains_key(&name))
+            })
+            .collect();
         let is_one_for_one = removed.len() == 1 && new.len() == 1;
         let (mut removed, mut pending) = (removed.as_slice(), Vec::new());
         for index in new {
@@ -108,13 +145,20 @@ impl Aligner<'_> {
             }
             let is_counterpart = |&from: &usize| {
                 let have_names = old_names[from].is_some() && new_names[index].is_some();
-                is_similar(&self.old[from], &self.new[index]).is_some_and(|is_similar| is_similar || is_one_for_one && !have_names)
+                is_similar(&self.old[from], &self.new[index])
+                    .is_some_and(|is_similar| is_similar || is_one_for_one && !have_names)
             };
             let Some(skipped) = removed.iter().take(LOOKAHEAD).position(is_counterpart) else {
                 pending.push(Edit::Add(index));
                 continue;
             };
-            edits.extend(removed[..skipped].iter().copied().map(Edit::Remove).chain(pending.drain(..)));
+            edits.extend(
+                removed[..skipped]
+                    .iter()
+                    .copied()
+                    .map(Edit::Remove)
+                    .chain(pending.drain(..)),
+            );
             edits.push(Edit::Pair(removed[skipped], index));
             removed = &removed[skipped + 1..];
         }
@@ -125,21 +169,30 @@ impl Aligner<'_> {
 /// Whether most members of two structs are equal, or `None` if they are not both structs.
 fn is_similar(old: &Item<'_>, new: &Item<'_>) -> Option<bool> {
     let (old, new) = (old.members()?, new.members()?);
-    // One wide struct may be compared with many others, so it is not scanned for those that are far smaller.
+    // One wide struct may be compared with many others, so it is not scanned for those that are far
+    // smaller.
     if old.len() > 2 * new.len() {
         return Some(false);
     }
-    let [old_count, new_count] = [old, new].map(|members| members.values().filter(|member| !member.is_unset()).count());
-    let equal = new.iter().filter(|(name, member)| !member.is_unset() && old.get(name.as_ref()) == Some(member)).count();
+    let [old_count, new_count] =
+        [old, new].map(|members| members.values().filter(|member| !member.is_unset()).count());
+    let equal = new
+        .iter()
+        .filter(|(name, member)| !member.is_unset() && old.get(name.as_ref()) == Some(member))
+        .count();
     Some(2 * equal > old_count.max(new_count))
 }
 
 fn key<'i>(item: &'i Item<'i>, name: Option<Name<'i>>) -> Key<'i> {
     match (name, item.members()) {
         (Some(name), _) => Key::Name(name),
-        (None, Some(members)) => {
-            Key::Members(members.iter().filter(|(_, item)| !item.is_unset()).map(|(name, item)| (name.as_ref(), item)).collect())
-        }
+        (None, Some(members)) => Key::Members(
+            members
+                .iter()
+                .filter(|(_, item)| !item.is_unset())
+                .map(|(name, item)| (name.as_ref(), item))
+                .collect(),
+        ),
         (None, None) => Key::Whole(item),
     }
 }
@@ -147,18 +200,36 @@ fn key<'i>(item: &'i Item<'i>, name: Option<Name<'i>>) -> Key<'i> {
 /// The members that could name an element. A sensitive one never does.
 fn names<'i>(item: &'i Item<'i>) -> impl Iterator<Item = Name<'i>> {
     let can_name = |item: &Item<'_>| {
-        !item.is_hidden && !item.is_blank() && matches!(item.shape, Shape::String(_) | Shape::Token(_) | Shape::Leaf(Value::Number(_)))
+        !item.is_hidden
+            && !item.is_blank()
+            && matches!(
+                item.shape,
+                Shape::String(_) | Shape::Token(_) | Shape::Leaf(Value::Number(_))
+            )
     };
-    let members = item.members().filter(|_| !item.is_hidden).into_iter().flatten().filter(|(_, member)| can_name(member));
-    let rank = |name: &str| NAMES.iter().position(|known| known.eq_ignore_ascii_case(name));
-    let mut ranked: Vec<_> = members.filter_map(|(name, member)| Some((rank(name)?, (name.as_ref(), member)))).collect();
+    let members = item
+        .members()
+        .filter(|_| !item.is_hidden)
+        .into_iter()
+        .flatten()
+        .filter(|(_, member)| can_name(member));
+    let rank = |name: &str| {
+        NAMES
+            .iter()
+            .position(|known| known.eq_ignore_ascii_case(name))
+    };
+    let mut ranked: Vec<_> = members
+        .filter_map(|(name, member)| Some((rank(name)?, (name.as_ref(), member))))
+        .collect();
     ranked.sort_by_key(|(rank, _)| *rank);
     ranked.into_iter().map(|(_, name)| name)
 }
 
 fn repeated_names<'i>(list: &'i [Item<'i>]) -> impl Iterator<Item = Name<'i>> {
     let mut seen = HashSet::new();
-    list.iter().flat_map(names).filter(move |name| !seen.insert(*name))
+    list.iter()
+        .flat_map(names)
+        .filter(move |name| !seen.insert(*name))
 }
 
 #[cfg(test)]
@@ -168,9 +239,20 @@ mod tests {
 
     #[test]
     fn a_rule_that_stays_is_compared_with_itself() {
-        let rule = |port: i64, description: Value| Value::object([("to_port", port.into()), ("description", description)]);
-        let lists = [[rule(80, "".into()), rule(443, "".into())], [rule(443, Value::Null), rule(8443, "".into())]];
-        let [old, new] = lists.each_ref().map(|list| list.each_ref().map(|rule| Item::new(rule, &Marks::default(), &Marks::default())));
-        assert_eq!(align(&old, &new).edits, [Edit::Remove(0), Edit::Pair(1, 0), Edit::Add(1)]);
+        let rule = |port: i64, description: Value| {
+            Value::object([("to_port", port.into()), ("description", description)])
+        };
+        let lists = [
+            [rule(80, "".into()), rule(443, "".into())],
+            [rule(443, Value::Null), rule(8443, "".into())],
+        ];
+        let [old, new] = lists.each_ref().map(|list| {
+            list.each_ref()
+                .map(|rule| Item::new(rule, &Marks::default(), &Marks::default()))
+        });
+        assert_eq!(
+            align(&old, &new).edits,
+            [Edit::Remove(0), Edit::Pair(1, 0), Edit::Add(1)]
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Compares two values. A change that is alone in its struct or list is shown with its path, as in `tags.env`, instead of in nested blocks.
+//! Compares two values. A change that is alone in its struct or list is shown with its path, as in
+//! `tags.env`, instead of in nested blocks.
 
 use std::collections::BTreeSet;
 
@@ -24,13 +25,28 @@ const PATH_BYTES: usize = 120;
 
 type Side<'i> = Option<&'i Item<'i>>;
 
-pub(super) fn attributes(before: &Item<'_>, after: &Item<'_>, context: &[&str], style: Style) -> Diff {
+pub(super) fn attributes(
+    before: &Item<'_>,
+    after: &Item<'_>,
+    context: &[&str],
+    style: Style,
+) -> Diff {
     let none = Members::new();
     let (mut diff, mut unchanged) = (Diff::default(), 0);
-    for (name, old, new) in paired(before.members().unwrap_or(&none), after.members().unwrap_or(&none)) {
-        let is_shown = if old.is_some() && new.is_some() { |item: &Item<'_>, _| !item.is_null() } else { whole::is_shown_attribute };
+    for (name, old, new) in paired(
+        before.members().unwrap_or(&none),
+        after.members().unwrap_or(&none),
+    ) {
+        let is_shown = if old.is_some() && new.is_some() {
+            |item: &Item<'_>, _| !item.is_null()
+        } else {
+            whole::is_shown_attribute
+        };
         let is_same = is_same(old, new, style);
-        let (old, new) = (old.filter(|item| is_shown(item, style)), new.filter(|item| is_shown(item, style)));
+        let (old, new) = (
+            old.filter(|item| is_shown(item, style)),
+            new.filter(|item| is_shown(item, style)),
+        );
         if old.is_none() && new.is_none() {
             continue;
         }
@@ -39,44 +55,74 @@ pub(super) fn attributes(before: &Item<'_>, after: &Item<'_>, context: &[&str], 
         if is_same && !(old == new && context.contains(&name)) {
             unchanged += 1;
         } else {
-            diff.nodes.extend(member(Place::Member(label), old, new, style));
+            diff.nodes
+                .extend(member(Place::Member(label), old, new, style));
         }
     }
     diff.nodes.extend(Node::unchanged(unchanged, "attribute"));
     diff
 }
 
-fn paired<'i>(old: &'i Members<'i>, new: &'i Members<'i>) -> impl Iterator<Item = (&'i str, Side<'i>, Side<'i>)> {
+fn paired<'i>(
+    old: &'i Members<'i>,
+    new: &'i Members<'i>,
+) -> impl Iterator<Item = (&'i str, Side<'i>, Side<'i>)> {
     let names: BTreeSet<&str> = old.keys().chain(new.keys()).map(AsRef::as_ref).collect();
-    names.into_iter().map(|name| (name, old.get(name), new.get(name)))
+    names
+        .into_iter()
+        .map(|name| (name, old.get(name), new.get(name)))
 }
 
 fn is_same(old: Side<'_>, new: Side<'_>, style: Style) -> bool {
-    let (Some(old), Some(new)) = (old, new) else { return false };
-    old == new || style == Style::Brief && [old, new].iter().all(|item| item.is_blank() && !item.forces && !item.is_hidden)
+    let (Some(old), Some(new)) = (old, new) else {
+        return false;
+    };
+    old == new
+        || style == Style::Brief
+            && [old, new]
+                .iter()
+                .all(|item| item.is_blank() && !item.forces && !item.is_hidden)
 }
 
-/// The nodes for one member: none if only empty values differ within it, and two if it changes into a different kind of collection.
+/// The nodes for one member: none if only empty values differ within it, and two if it changes into
+/// a different kind of collection.
 fn member(place: Place, old: Side<'_>, new: Side<'_>, style: Style) -> Vec<Node> {
     let nodes = match (old, new) {
         (Some(old), Some(new)) => pair(old, new, style),
         (Some(old), None) => vec![whole::node(old, Sign::Remove, style).between("", " -> null")],
-        (None, new) => new.map(|new| whole::node(new, Sign::Add, style)).into_iter().collect(),
+        (None, new) => new
+            .map(|new| whole::node(new, Sign::Add, style))
+            .into_iter()
+            .collect(),
     };
-    nodes.into_iter().map(|node| with_path(node.at(place.clone()))).collect()
+    nodes
+        .into_iter()
+        .map(|node| with_path(node.at(place.clone())))
+        .collect()
 }
 
 /// Merges a struct or a list with its only change.
 fn with_path(mut node: Node) -> Node {
-    let is_collection = node.sign == Sign::Change && matches!(node.text.as_str(), "{" | "[") && node.remark.is_none();
+    let is_collection = node.sign == Sign::Change
+        && matches!(node.text.as_str(), "{" | "[")
+        && node.remark.is_none();
     let path = match (node.path(), &node.block) {
-        (Some(parent), Some(Block { nodes, closing })) if is_collection && nodes.len() == 1 && matches!(closing.as_str(), "}" | "]") => {
-            nodes.first().and_then(Node::path).map(|steps| join(parent, steps)).filter(|path| path.len() <= PATH_BYTES)
+        (Some(parent), Some(Block { nodes, closing }))
+            if is_collection && nodes.len() == 1 && matches!(closing.as_str(), "}" | "]") =>
+        {
+            nodes
+                .first()
+                .and_then(Node::path)
+                .map(|steps| join(parent, steps))
+                .filter(|path| path.len() <= PATH_BYTES)
         }
         _ => None,
     };
     match path.and_then(|path| Some((path, node.block.take()?.nodes.pop()?))) {
-        Some((path, only)) => Node { forces: node.forces || only.forces, ..only.at(Place::Path(path)) },
+        Some((path, only)) => Node {
+            forces: node.forces || only.forces,
+            ..only.at(Place::Path(path))
+        },
         None => node,
     }
 }
@@ -86,21 +132,39 @@ fn pair(old: &Item<'_>, new: &Item<'_>, style: Style) -> Vec<Node> {
     let node = match (&old.shape, &new.shape) {
         _ if old.is_hidden || new.is_hidden => Some(Node::new(sign, SENSITIVE)),
         _ if sign == Sign::Keep => Some(whole::node(new, sign, style)),
-        (Shape::Map(before), Shape::Map(after)) => changed_block(["{", "}"], members(before, after, new.outcome, 0, style)),
-        (Shape::List(before), Shape::List(after)) => changed_block(["[", "]"], elements(before, after, old.may_be_set && new.may_be_set, style)),
-        (Shape::String(before), Shape::String(after)) => Some(string(before, after, new.depth, style)),
+        (Shape::Map(before), Shape::Map(after)) => {
+            changed_block(["{", "}"], members(before, after, new.outcome, 0, style))
+        }
+        (Shape::List(before), Shape::List(after)) => changed_block(
+            ["[", "]"],
+            elements(before, after, old.may_be_set && new.may_be_set, style),
+        ),
+        (Shape::String(before), Shape::String(after)) => {
+            Some(string(before, after, new.depth, style))
+        }
         _ => return replaced(old, new, style),
     };
-    node.map(|node| Node { forces: old.forces || new.forces, ..node }).into_iter().collect()
+    node.map(|node| Node {
+        forces: old.forces || new.forces,
+        ..node
+    })
+    .into_iter()
+    .collect()
 }
 
 fn changed_block([opening, closing]: [&str; 2], nodes: Vec<Node>) -> Option<Node> {
-    nodes.iter().any(|node| node.sign != Sign::Keep).then(|| Node::with_block(Sign::Change, opening, nodes, closing))
+    nodes
+        .iter()
+        .any(|node| node.sign != Sign::Keep)
+        .then(|| Node::with_block(Sign::Change, opening, nodes, closing))
 }
 
 /// A scalar that changes, or a value that is replaced by one of a different kind.
 fn replaced(old: &Item<'_>, new: &Item<'_>, style: Style) -> Vec<Node> {
-    let (old, new) = (whole::node(old, Sign::Remove, style), whole::node(new, Sign::Add, style));
+    let (old, new) = (
+        whole::node(old, Sign::Remove, style),
+        whole::node(new, Sign::Add, style),
+    );
     let forces = old.forces || new.forces;
     let is_one_line = |node: &Node| node.block.is_none() && node.remark.is_none();
     let node = match (is_one_line(&old), is_one_line(&new)) {
@@ -108,19 +172,36 @@ fn replaced(old: &Item<'_>, new: &Item<'_>, style: Style) -> Vec<Node> {
         (false, true) => old.between("", &format!(" -> {}", new.text)),
         (false, false) => return vec![old, new],
     };
-    vec![Node { sign: Sign::Change, forces, ..node }]
+    vec![Node {
+        sign: Sign::Change,
+        forces,
+        ..node
+    }]
 }
 
 /// The changed members of a struct, and up to `context` of the others.
-fn members(old: &Members<'_>, new: &Members<'_>, outcome: &Value, mut context: usize, style: Style) -> Vec<Node> {
+fn members(
+    old: &Members<'_>,
+    new: &Members<'_>,
+    outcome: &Value,
+    mut context: usize,
+    style: Style,
+) -> Vec<Node> {
     let mut nodes = Vec::new();
     for (name, old, new) in paired(old, new) {
         if !is_same(old, new, style) {
-            let remark = old.filter(|_| new.is_none()).and_then(|old| becomes(old, outcome.attribute(name), style));
+            let remark = old
+                .filter(|_| new.is_none())
+                .and_then(|old| becomes(old, outcome.attribute(name), style));
             let changed = member(Place::Member(label(name)), old, new, style).into_iter();
-            nodes.extend(changed.map(|node| Node { remark: remark.clone().or(node.remark), ..node }));
-        } else if let Some(node) =
-            old.zip(new).filter(|(_, new)| context > 0 && !new.is_unset()).and_then(|(old, new)| whole::context(old, new, style))
+            nodes.extend(changed.map(|node| Node {
+                remark: remark.clone().or(node.remark),
+                ..node
+            }));
+        } else if let Some(node) = old
+            .zip(new)
+            .filter(|(_, new)| context > 0 && !new.is_unset())
+            .and_then(|(old, new)| whole::context(old, new, style))
         {
             nodes.push(node.at(Place::Member(label(name))));
             context -= 1;
@@ -136,19 +217,33 @@ fn becomes(old: &Item<'_>, outcome: &Value, style: Style) -> Option<String> {
     if is_empty || !outcome.is_wholly_known() || new == *old || old.any(|part| part.is_hidden) {
         return None;
     }
-    Some(whole::context(&new, &new, style).map_or_else(|| "gets another value; --full shows it".to_owned(), |node| format!("becomes {}", node.text)))
+    Some(whole::context(&new, &new, style).map_or_else(
+        || "gets another value; --full shows it".to_owned(),
+        |node| format!("becomes {}", node.text),
+    ))
 }
 
 fn elements(old: &[Item<'_>], new: &[Item<'_>], may_be_set: bool, style: Style) -> Vec<Node> {
     let alignment = align(old, new);
-    // Changed elements have a name or an index. Only additions and removals need their neighbours to show where they are.
-    let needs_context = alignment.edits.iter().any(|edit| matches!(edit, Edit::Add(_) | Edit::Remove(_)));
+    // Changed elements have a name or an index. Only additions and removals need their neighbours
+    // to show where they are.
+    let needs_context = alignment
+        .edits
+        .iter()
+        .any(|edit| matches!(edit, Edit::Add(_) | Edit::Remove(_)));
     let (mut nodes, mut same) = (Vec::new(), Vec::new());
     for edit in &alignment.edits {
         let changed = match *edit {
-            Edit::Remove(from) => vec![whole::node(&old[from], Sign::Remove, style).at(Place::Element)],
+            Edit::Remove(from) => {
+                vec![whole::node(&old[from], Sign::Remove, style).at(Place::Element)]
+            }
             Edit::Add(to) => vec![whole::node(&new[to], Sign::Add, style).at(Place::Element)],
-            Edit::Move(from, to) if !may_be_set => moved(element(old, new, (from, to), &alignment, style), selector(&alignment, from, to), from, to),
+            Edit::Move(from, to) if !may_be_set => moved(
+                element(old, new, (from, to), &alignment, style),
+                selector(&alignment, from, to),
+                from,
+                to,
+            ),
             Edit::Pair(from, to) | Edit::Move(from, to) => {
                 let changed = element(old, new, (from, to), &alignment, style);
                 same.extend((changed.is_empty() && needs_context).then(|| (&old[from], &new[to])));
@@ -156,7 +251,12 @@ fn elements(old: &[Item<'_>], new: &[Item<'_>], may_be_set: bool, style: Style) 
             }
         };
         if !changed.is_empty() {
-            nodes.extend(neighbours(&std::mem::take(&mut same), !nodes.is_empty(), true, style));
+            nodes.extend(neighbours(
+                &std::mem::take(&mut same),
+                !nodes.is_empty(),
+                true,
+                style,
+            ));
             nodes.extend(changed);
         }
     }
@@ -166,50 +266,97 @@ fn elements(old: &[Item<'_>], new: &[Item<'_>], may_be_set: bool, style: Style) 
 
 /// Such as `[name="web"]`, if the element has the same name in both lists.
 fn selector(alignment: &Alignment<'_>, from: usize, to: usize) -> Option<String> {
-    let (member, value) = alignment.new_names[to].filter(|name| alignment.old_names[from] == Some(*name))?;
+    let (member, value) =
+        alignment.new_names[to].filter(|name| alignment.old_names[from] == Some(*name))?;
     let value = whole::node(value, Sign::Keep, Style::Plain);
-    value.block.is_none().then(|| format!("[{member}={}]", value.text))
+    value
+        .block
+        .is_none()
+        .then(|| format!("[{member}={}]", value.text))
 }
 
-fn element(old: &[Item<'_>], new: &[Item<'_>], (from, to): (usize, usize), alignment: &Alignment<'_>, style: Style) -> Vec<Node> {
+fn element(
+    old: &[Item<'_>],
+    new: &[Item<'_>],
+    (from, to): (usize, usize),
+    alignment: &Alignment<'_>,
+    style: Style,
+) -> Vec<Node> {
     let is_alone = old.len() == 1 && new.len() == 1;
     let (old, new) = (&old[from], &new[to]);
     if old == new {
         return Vec::new();
     }
     let selector = selector(alignment, from, to);
-    let context = if selector.is_some() { 0 } else { CONTEXT_MEMBERS };
+    let context = if selector.is_some() {
+        0
+    } else {
+        CONTEXT_MEMBERS
+    };
     let place = Place::Path(selector.unwrap_or_else(|| format!("[{to}]")));
-    let Some((before, after)) = old.members().zip(new.members()).filter(|_| !old.is_hidden && !new.is_hidden) else {
+    let Some((before, after)) = old
+        .members()
+        .zip(new.members())
+        .filter(|_| !old.is_hidden && !new.is_hidden)
+    else {
         return member(place, Some(old), Some(new), style);
     };
     let mut nodes = members(before, after, new.outcome, context, style);
     // A single block that only leads to another list needs nothing to identify it.
-    if is_alone && nodes.iter().all(|node| node.sign == Sign::Keep || matches!(&node.place, Place::Path(path) if path.contains('['))) {
+    if is_alone
+        && nodes.iter().all(|node| {
+            node.sign == Sign::Keep
+                || matches!(&node.place, Place::Path(path) if path.contains('['))
+        })
+    {
         nodes.retain(|node| node.sign != Sign::Keep);
     }
     let node = changed_block(["{", "}"], nodes);
-    node.map(|node| with_path(Node { forces: old.forces || new.forces, ..node.at(place) })).into_iter().collect()
+    node.map(|node| {
+        with_path(Node {
+            forces: old.forces || new.forces,
+            ..node.at(place)
+        })
+    })
+    .into_iter()
+    .collect()
 }
 
 fn moved(changes: Vec<Node>, selector: Option<String>, from: usize, to: usize) -> Vec<Node> {
     let place = Place::Path(selector.unwrap_or_else(|| format!("[{to}]")));
-    let text = if from == to { "(reordered)".to_owned() } else { format!("(moved from index {from} to {to})") };
-    std::iter::once(Node::new(Sign::Change, text).at(place)).chain(changes).collect()
+    let text = if from == to {
+        "(reordered)".to_owned()
+    } else {
+        format!("(moved from index {from} to {to})")
+    };
+    std::iter::once(Node::new(Sign::Change, text).at(place))
+        .chain(changes)
+        .collect()
 }
 
 /// A run of unchanged elements. Short ones next to a change are shown, and the others are counted.
-fn neighbours(same: &[(&Item<'_>, &Item<'_>)], follows_change: bool, precedes_change: bool, style: Style) -> Vec<Node> {
+fn neighbours(
+    same: &[(&Item<'_>, &Item<'_>)],
+    follows_change: bool,
+    precedes_change: bool,
+    style: Style,
+) -> Vec<Node> {
     let far = far_from_change(same.len(), NEAR_ELEMENTS, follows_change, precedes_change);
-    let [first, last] = [&same[..far.start], &same[far.end..]]
-        .map(|near| near.iter().filter_map(|(old, new)| Some(whole::context(old, new, style)?.at(Place::Element))).collect::<Vec<_>>());
+    let [first, last] = [&same[..far.start], &same[far.end..]].map(|near| {
+        near.iter()
+            .filter_map(|(old, new)| Some(whole::context(old, new, style)?.at(Place::Element)))
+            .collect::<Vec<_>>()
+    });
     let count = Node::unchanged(same.len() - first.len() - last.len(), "element");
     first.into_iter().chain(count).chain(last).collect()
 }
 
 fn string(old: &str, new: &str, depth: usize, style: Style) -> Node {
-    let documents = embedded::parse(old, depth + 1).and_then(|old| Some((old, embedded::parse(new, depth + 1)?)));
-    documents.and_then(|(old, new)| document(&old, &new, style)).unwrap_or_else(|| strings::change(old, new, style))
+    let documents = embedded::parse(old, depth + 1)
+        .and_then(|old| Some((old, embedded::parse(new, depth + 1)?)));
+    documents
+        .and_then(|(old, new)| document(&old, &new, style))
+        .unwrap_or_else(|| strings::change(old, new, style))
 }
 
 /// Compares two documents, unless their structure would not show all that changes.
@@ -219,9 +366,13 @@ fn document(old: &Document, new: &Document, style: Style) -> Option<Node> {
     }
     let node = if old.root == new.root {
         let remark = "(only whitespace, quoting or key order changes; --full shows it)".to_owned();
-        (style.shortens() && new.rest.is_empty()).then(|| Node { remark: Some(remark), ..Node::new(Sign::Change, "…") })?
+        (style.shortens() && new.rest.is_empty()).then(|| Node {
+            remark: Some(remark),
+            ..Node::new(Sign::Change, "…")
+        })?
     } else {
-        let [node] = <[Node; 1]>::try_from(pair(&old.root, &new.root, style.for_document())).ok()?;
+        let [node] =
+            <[Node; 1]>::try_from(pair(&old.root, &new.root, style.for_document())).ok()?;
         node
     };
     Some(node.between(&format!("{}(", new.format.function()), ")"))

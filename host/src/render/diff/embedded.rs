@@ -1,7 +1,8 @@
 //! Parses JSON and YAML in strings, so that they can be compared by structure.
 //!
-//! Parsing must not hide a difference. Scalars therefore keep their spelling, and a text with repeated keys, anchors or tags is not parsed. Without
-//! aliases, a document is also never larger than its text.
+//! Parsing must not hide a difference. Scalars therefore keep their spelling, and a text with
+//! repeated keys, anchors or tags is not parsed. Without aliases, a document is also never larger
+//! than its text.
 
 use std::fmt;
 
@@ -51,7 +52,11 @@ pub(super) fn json(text: &str, depth: usize) -> Option<Document> {
     if text.len() > MAX_BYTES || !text.trim_start().starts_with(['{', '[']) {
         return None;
     }
-    Some(Document { format: Format::Json, root: json_item(serde_json::from_str(text).ok()?, depth)?, rest: Vec::new() })
+    Some(Document {
+        format: Format::Json,
+        root: json_item(serde_json::from_str(text).ok()?, depth)?,
+        rest: Vec::new(),
+    })
 }
 
 fn json_item(raw: &RawValue, depth: usize) -> Option<Item<'static>> {
@@ -60,14 +65,22 @@ fn json_item(raw: &RawValue, depth: usize) -> Option<Item<'static>> {
         _ if depth > MAX_DEPTH => return None,
         b'{' => {
             let mut members = Members::new();
-            for (key, value) in serde_json::Deserializer::from_str(text).deserialize_map(Pairs).ok()? {
+            for (key, value) in serde_json::Deserializer::from_str(text)
+                .deserialize_map(Pairs)
+                .ok()?
+            {
                 insert_new(&mut members, key, json_item(value, depth + 1)?)?;
             }
             Shape::Map(members)
         }
         b'[' => {
             let elements: Vec<&RawValue> = serde_json::from_str(text).ok()?;
-            Shape::List(elements.into_iter().map(|element| json_item(element, depth + 1)).collect::<Option<_>>()?)
+            Shape::List(
+                elements
+                    .into_iter()
+                    .map(|element| json_item(element, depth + 1))
+                    .collect::<Option<_>>()?,
+            )
         }
         b'"' => Shape::String(serde_json::from_str::<String>(text).ok()?.into()),
         _ => Shape::Token(text.to_owned()),
@@ -100,23 +113,45 @@ fn yaml(text: &str, depth: usize) -> Option<Document> {
         return None;
     }
     let mut reader = YamlReader {
-        parser: Parser::new_from_str_with_options(text, granit_parser::options! { emit_comments: false }),
-        rest: text.lines().filter_map(comment).map(str::to_owned).collect(),
+        parser: Parser::new_from_str_with_options(
+            text,
+            granit_parser::options! { emit_comments: false },
+        ),
+        rest: text
+            .lines()
+            .filter_map(comment)
+            .map(str::to_owned)
+            .collect(),
     };
     let mut roots = Vec::new();
     loop {
         match reader.next()? {
-            (Event::StreamStart { .. } | Event::DocumentStart { .. } | Event::DocumentEnd { .. }, _) => {}
+            (
+                Event::StreamStart { .. } | Event::DocumentStart { .. } | Event::DocumentEnd { .. },
+                _,
+            ) => {}
             (Event::StreamEnd { .. }, _) => break,
             (Event::Scalar { .. }, _) => return None,
             start => roots.push(reader.item(start, depth)?),
         }
     }
-    let (format, root) = if roots.len() > 1 { (Format::YamlStream, Item::unmarked(Shape::List(roots), depth)) } else { (Format::Yaml, roots.pop()?) };
-    Some(Document { format, root, rest: reader.rest })
+    let (format, root) = if roots.len() > 1 {
+        (
+            Format::YamlStream,
+            Item::unmarked(Shape::List(roots), depth),
+        )
+    } else {
+        (Format::Yaml, roots.pop()?)
+    };
+    Some(Document {
+        format,
+        root,
+        rest: reader.rest,
+    })
 }
 
-/// The part of a line that may be a comment. The parser does not report comments, and a false positive only causes a comparison by line.
+/// The part of a line that may be a comment. The parser does not report comments, and a false
+/// positive only causes a comparison by line.
 fn comment(line: &str) -> Option<&str> {
     line.find('#').map(|start| line.split_at(start).1)
 }
@@ -134,17 +169,34 @@ impl<'t> YamlReader<'t> {
     fn item(&mut self, (event, span): (Event<'t>, Span), depth: usize) -> Option<Item<'static>> {
         let shape = match event {
             _ if depth > MAX_DEPTH => return None,
-            // Prose often parses as a plain scalar of several lines, whose line breaks would be lost.
-            Event::Scalar { value: text, style: ScalarStyle::Plain { .. }, anchor_id: 0, tag: None, .. }
-                if text.is_empty() || span.start.line() == span.end.line() =>
-            {
-                plain_scalar(&text)
-            }
-            Event::Scalar { value: text, style, anchor_id: 0, tag: None, .. } if !matches!(style, ScalarStyle::Plain { .. }) => {
+            // Prose often parses as a plain scalar of several lines, whose line breaks would be
+            // lost.
+            Event::Scalar {
+                value: text,
+                style: ScalarStyle::Plain { .. },
+                anchor_id: 0,
+                tag: None,
+                ..
+            } if text.is_empty() || span.start.line() == span.end.line() => plain_scalar(&text),
+            Event::Scalar {
+                value: text,
+                style,
+                anchor_id: 0,
+                tag: None,
+                ..
+            } if !matches!(style, ScalarStyle::Plain { .. }) => {
                 Shape::String(text.into_owned().into())
             }
-            Event::SequenceStart { anchor_id: 0, tag: None, .. } => self.sequence(depth + 1)?,
-            Event::MappingStart { anchor_id: 0, tag: None, .. } => self.mapping(depth + 1)?,
+            Event::SequenceStart {
+                anchor_id: 0,
+                tag: None,
+                ..
+            } => self.sequence(depth + 1)?,
+            Event::MappingStart {
+                anchor_id: 0,
+                tag: None,
+                ..
+            } => self.mapping(depth + 1)?,
             _ => return None,
         };
         Some(Item::unmarked(shape, depth))
@@ -184,7 +236,9 @@ impl<'t> YamlReader<'t> {
 /// A scalar without quotes only counts as a string if every version of YAML reads it as one.
 fn plain_scalar(text: &str) -> Shape<'static> {
     const KEYWORDS: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
-    if text.starts_with(|c: char| c.is_alphabetic() || c == '/' || c == '_') && !KEYWORDS.iter().any(|word| word.eq_ignore_ascii_case(text)) {
+    if text.starts_with(|c: char| c.is_alphabetic() || c == '/' || c == '_')
+        && !KEYWORDS.iter().any(|word| word.eq_ignore_ascii_case(text))
+    {
         Shape::String(text.to_owned().into())
     } else {
         Shape::Token(if text.is_empty() { "null" } else { text }.to_owned())

@@ -1,6 +1,8 @@
-//! Shortens a very long diff. Short parts stay as they are, and long ones share the remaining lines.
+//! Shortens a very long diff. Short parts stay as they are, and long ones share the remaining
+//! lines.
 //!
-//! Whatever is left out is counted, with removals apart. A line that forces a replacement is never left out.
+//! Whatever is left out is counted, with removals apart. A line that forces a replacement is never
+//! left out.
 
 use super::tree::{Diff, Node};
 use crate::render::line::Sign;
@@ -10,7 +12,8 @@ use crate::render::text::counted;
 const LEAST_LINES: usize = 12;
 
 impl Diff {
-    /// Folds the diff to about `lines` lines if it has more than twice as many. Every attribute keeps at least its first line.
+    /// Folds the diff to about `lines` lines if it has more than twice as many. Every attribute
+    /// keeps at least its first line.
     pub fn fold(&mut self, lines: usize) {
         let heights: Vec<usize> = self.nodes.iter().map(height).collect();
         if heights.iter().sum::<usize>() > 2 * lines {
@@ -21,7 +24,9 @@ impl Diff {
 }
 
 fn height(node: &Node) -> usize {
-    node.block.as_ref().map_or(1, |block| 2 + block.nodes.iter().map(height).sum::<usize>())
+    node.block
+        .as_ref()
+        .map_or(1, |block| 2 + block.nodes.iter().map(height).sum::<usize>())
 }
 
 /// The largest height at which nodes can be cut off so that together they fit in `lines`.
@@ -59,7 +64,8 @@ fn fold(node: &mut Node, lines: usize) {
     block.nodes.extend(hidden.note(node.sign));
 }
 
-/// Which nodes fit in `lines`: the shortest members of a struct, or the first elements of a list or lines of a string.
+/// Which nodes fit in `lines`: the shortest members of a struct, or the first elements of a list or
+/// lines of a string.
 fn kept(nodes: &[Node], heights: &[usize], share: usize, lines: usize) -> Vec<bool> {
     let mut order: Vec<usize> = (0..nodes.len()).collect();
     if nodes.iter().all(|node| node.path().is_some()) {
@@ -95,9 +101,26 @@ impl Hidden {
 
     /// In a block that is added or removed as a whole, the number of lines says it all.
     fn note(&self, parent: Sign) -> Option<Node> {
-        let counts = [(self.added, "added"), (self.changed, "changed"), (self.removed, "removed")];
-        let counts: Vec<String> = counts.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")).collect();
-        let counts = if parent == Sign::Change && !counts.is_empty() { format!(": {}", counts.join(", ")) } else { String::new() };
-        (self.lines > 0).then(|| Node::note(&format!("{} hidden{counts}; --full shows them", counted(self.lines, "line"))))
+        let counts = [
+            (self.added, "added"),
+            (self.changed, "changed"),
+            (self.removed, "removed"),
+        ];
+        let counts: Vec<String> = counts
+            .iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, what)| format!("{count} {what}"))
+            .collect();
+        let counts = if parent == Sign::Change && !counts.is_empty() {
+            format!(": {}", counts.join(", "))
+        } else {
+            String::new()
+        };
+        (self.lines > 0).then(|| {
+            Node::note(&format!(
+                "{} hidden{counts}; --full shows them",
+                counted(self.lines, "line")
+            ))
+        })
     }
 }

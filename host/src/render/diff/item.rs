@@ -41,38 +41,85 @@ impl<'a> Item<'a> {
     }
 
     pub fn unmarked(shape: Shape<'a>, depth: usize) -> Self {
-        Self { shape, is_hidden: false, forces: false, may_be_set: false, depth, outcome: &Value::Null }
+        Self {
+            shape,
+            is_hidden: false,
+            forces: false,
+            may_be_set: false,
+            depth,
+            outcome: &Value::Null,
+        }
     }
 
     fn at_depth(value: &'a Value, hidden: &Marks, forces: &Marks, depth: usize) -> Self {
         // If a whole object is hidden, its attributes are still listed.
-        let hidden_member = |name| if depth == 0 && hidden.here() { hidden } else { hidden.member(name) };
-        let member = |name, value| Self::at_depth(value, hidden_member(name), forces.member(name), depth + 1);
-        let element = |(index, value)| Self::at_depth(value, hidden.element(index, value), forces.element(index, value), depth + 1);
+        let hidden_member = |name| {
+            if depth == 0 && hidden.here() {
+                hidden
+            } else {
+                hidden.member(name)
+            }
+        };
+        let member = |name, value| {
+            Self::at_depth(value, hidden_member(name), forces.member(name), depth + 1)
+        };
+        let element = |(index, value)| {
+            Self::at_depth(
+                value,
+                hidden.element(index, value),
+                forces.element(index, value),
+                depth + 1,
+            )
+        };
         let shape = match value {
             Value::String(text) => Shape::String(text.into()),
-            Value::List(elements) if depth <= MAX_DEPTH => Shape::List(elements.iter().enumerate().map(element).collect()),
-            Value::Map(entries) if depth <= MAX_DEPTH => {
-                Shape::Map(entries.iter().map(|(name, value)| (name.as_str().into(), member(name.as_str(), value))).collect())
+            Value::List(elements) if depth <= MAX_DEPTH => {
+                Shape::List(elements.iter().enumerate().map(element).collect())
             }
+            Value::Map(entries) if depth <= MAX_DEPTH => Shape::Map(
+                entries
+                    .iter()
+                    .map(|(name, value)| (name.as_str().into(), member(name.as_str(), value)))
+                    .collect(),
+            ),
             _ => Shape::Leaf(value),
         };
         let shows_parts = matches!(shape, Shape::List(_) | Shape::Map(_)) && !hidden.here();
-        let forces = if shows_parts { forces.here() } else { !forces.is_empty() };
-        Self { shape, is_hidden: hidden.here(), forces, may_be_set: value.as_list().is_some_and(<[Value]>::is_sorted), depth, outcome: &Value::Null }
+        let forces = if shows_parts {
+            forces.here()
+        } else {
+            !forces.is_empty()
+        };
+        Self {
+            shape,
+            is_hidden: hidden.here(),
+            forces,
+            may_be_set: value.as_list().is_some_and(<[Value]>::is_sorted),
+            depth,
+            outcome: &Value::Null,
+        }
     }
 
     pub fn set_outcome(&mut self, outcome: &'a Value) {
         self.outcome = outcome;
         match (&mut self.shape, outcome) {
-            (Shape::Map(members), Value::Map(_)) => members.iter_mut().for_each(|(name, member)| member.set_outcome(outcome.attribute(name))),
-            (Shape::List(elements), Value::List(outcomes)) => elements.iter_mut().zip(outcomes).for_each(|(item, value)| item.set_outcome(value)),
+            (Shape::Map(members), Value::Map(_)) => members
+                .iter_mut()
+                .for_each(|(name, member)| member.set_outcome(outcome.attribute(name))),
+            (Shape::List(elements), Value::List(outcomes)) => elements
+                .iter_mut()
+                .zip(outcomes)
+                .for_each(|(item, value)| item.set_outcome(value)),
             _ => {}
         }
     }
 
     pub fn members(&self) -> Option<&Members<'a>> {
-        if let Shape::Map(members) = &self.shape { Some(members) } else { None }
+        if let Shape::Map(members) = &self.shape {
+            Some(members)
+        } else {
+            None
+        }
     }
 
     /// Whether the condition holds for the item or any of its parts.

@@ -1,4 +1,5 @@
-//! Shows and compares strings as text: by line if they have several, and otherwise as quoted values.
+//! Shows and compares strings as text: by line if they have several, and otherwise as quoted
+//! values.
 
 use std::ops::Range;
 
@@ -20,14 +21,27 @@ const MOST_BYTES: usize = 2_000;
 
 pub(super) fn whole(text: &str, sign: Sign, style: Style) -> Node {
     if is_multiline(text) && !(style == Style::Plain && text.contains('\r')) {
-        return Node::with_block(sign, "<<-EOT", text.lines().map(|line| Node::new(Sign::Keep, plain_line(line))).collect(), "EOT");
+        return Node::with_block(
+            sign,
+            "<<-EOT",
+            text.lines()
+                .map(|line| Node::new(Sign::Keep, plain_line(line)))
+                .collect(),
+            "EOT",
+        );
     }
     if !style.shortens() || text.len() <= MOST_BYTES {
         return Node::new(sign, quote(text));
     }
     let (start, rest) = text.split_at(text.floor_char_boundary(LONG_BYTES));
-    let remark = format!("({} hidden; --full shows them)", counted(rest.chars().count(), "more character"));
-    Node { remark: Some(remark), ..Node::new(sign, format!("{}…", quote(start))) }
+    let remark = format!(
+        "({} hidden; --full shows them)",
+        counted(rest.chars().count(), "more character")
+    );
+    Node {
+        remark: Some(remark),
+        ..Node::new(sign, format!("{}…", quote(start)))
+    }
 }
 
 pub(super) fn change(old: &str, new: &str, style: Style) -> Node {
@@ -45,20 +59,42 @@ fn is_multiline(text: &str) -> bool {
 }
 
 fn changed_part(old: &str, new: &str) -> Node {
-    let prefix = old.bytes().zip(new.bytes()).take_while(|(old, new)| old == new).count();
-    let suffix = old.bytes().skip(prefix).rev().zip(new.bytes().skip(prefix).rev()).take_while(|(old, new)| old == new).count();
+    let prefix = old
+        .bytes()
+        .zip(new.bytes())
+        .take_while(|(old, new)| old == new)
+        .count();
+    let suffix = old
+        .bytes()
+        .skip(prefix)
+        .rev()
+        .zip(new.bytes().skip(prefix).rev())
+        .take_while(|(old, new)| old == new)
+        .count();
     let start = old.floor_char_boundary(prefix.saturating_sub(NEAR_BYTES));
     let tail = old.len() - old.ceil_char_boundary(old.len() - suffix.saturating_sub(NEAR_BYTES));
     let ellipsis = |hidden: usize| if hidden > 0 { "…" } else { "" };
-    let part = |text: &str| format!("{}{}{}", ellipsis(start), quote(&text[start..text.len() - tail]), ellipsis(tail));
+    let part = |text: &str| {
+        format!(
+            "{}{}{}",
+            ellipsis(start),
+            quote(&text[start..text.len() - tail]),
+            ellipsis(tail)
+        )
+    };
     let hidden = old[..start].chars().count() + old[old.len() - tail..].chars().count();
-    let remark = (hidden > 0).then(|| format!("({} hidden)", counted(hidden, "unchanged character")));
-    Node { remark, ..Node::new(Sign::Change, format!("{} -> {}", part(old), part(new))) }
+    let remark =
+        (hidden > 0).then(|| format!("({} hidden)", counted(hidden, "unchanged character")));
+    Node {
+        remark,
+        ..Node::new(Sign::Change, format!("{} -> {}", part(old), part(new)))
+    }
 }
 
 fn changed_lines(old: &str, new: &str) -> Vec<Node> {
     let endings = Endings {
-        shows_returns: old.contains("\r\n") != new.contains("\r\n") || [old, new].into_iter().any(has_mixed_endings),
+        shows_returns: old.contains("\r\n") != new.contains("\r\n")
+            || [old, new].into_iter().any(has_mixed_endings),
         shows_last: old.ends_with('\n') != new.ends_with('\n'),
     };
     let [old, new] = [old, new].map(|text| text.split_inclusive('\n').collect::<Vec<_>>());
@@ -68,10 +104,25 @@ fn changed_lines(old: &str, new: &str) -> Vec<Node> {
         let (old, new) = (&old[operation.old_range()], &new[operation.new_range()]);
         if let DiffOp::Equal { len, .. } = *operation {
             // A single line is kept, because a count would be no shorter.
-            let far = Some(far_from_change(len, NEAR_LINES, index > 0, index + 1 < operations.len())).filter(|far| far.len() > 1).unwrap_or_default();
-            nodes.extend(new[..far.start].iter().map(|line| endings.line(Sign::Keep, line)));
+            let far = Some(far_from_change(
+                len,
+                NEAR_LINES,
+                index > 0,
+                index + 1 < operations.len(),
+            ))
+            .filter(|far| far.len() > 1)
+            .unwrap_or_default();
+            nodes.extend(
+                new[..far.start]
+                    .iter()
+                    .map(|line| endings.line(Sign::Keep, line)),
+            );
             nodes.extend(Node::unchanged(far.len(), "line"));
-            nodes.extend(new[far.end..].iter().map(|line| endings.line(Sign::Keep, line)));
+            nodes.extend(
+                new[far.end..]
+                    .iter()
+                    .map(|line| endings.line(Sign::Keep, line)),
+            );
         } else {
             nodes.extend(old.iter().map(|line| endings.line(Sign::Remove, line)));
             nodes.extend(new.iter().map(|line| endings.line(Sign::Add, line)));
@@ -95,17 +146,39 @@ impl Endings {
         let text = line.lines().next().unwrap_or_default();
         let remarks = [
             (text.ends_with(char::is_whitespace), "trailing whitespace"),
-            (self.shows_returns && line.ends_with("\r\n"), "ends with CRLF"),
-            (self.shows_last && !line.ends_with('\n'), "no newline at the end"),
+            (
+                self.shows_returns && line.ends_with("\r\n"),
+                "ends with CRLF",
+            ),
+            (
+                self.shows_last && !line.ends_with('\n'),
+                "no newline at the end",
+            ),
         ];
-        let remarks: Vec<&str> = remarks.into_iter().filter(|(applies, _)| *applies && sign != Sign::Keep).map(|(_, remark)| remark).collect();
-        Node { remark: (!remarks.is_empty()).then(|| format!("({})", remarks.join(", "))), ..Node::new(sign, plain_line(text)) }
+        let remarks: Vec<&str> = remarks
+            .into_iter()
+            .filter(|(applies, _)| *applies && sign != Sign::Keep)
+            .map(|(_, remark)| remark)
+            .collect();
+        Node {
+            remark: (!remarks.is_empty()).then(|| format!("({})", remarks.join(", "))),
+            ..Node::new(sign, plain_line(text))
+        }
     }
 }
 
 /// The part of an unchanged run that is not within `near` of a change.
-pub(super) fn far_from_change(count: usize, near: usize, follows_change: bool, precedes_change: bool) -> Range<usize> {
+pub(super) fn far_from_change(
+    count: usize,
+    near: usize,
+    follows_change: bool,
+    precedes_change: bool,
+) -> Range<usize> {
     let start = if follows_change { near.min(count) } else { 0 };
-    let end = if precedes_change { count.saturating_sub(near).max(start) } else { count };
+    let end = if precedes_change {
+        count.saturating_sub(near).max(start)
+    } else {
+        count
+    };
     start..end
 }

@@ -9,7 +9,15 @@ fn diff(before: &Value, after: &Value) -> String {
 }
 
 fn tree(before: &Value, after: &Value, hidden: &[Path], forces: &[Path], style: Style) -> Diff {
-    Diff::between(Body { before, after, hidden: &Marks::new(hidden), forces: &Marks::new(forces) }, style)
+    Diff::between(
+        Body {
+            before,
+            after,
+            hidden: &Marks::new(hidden),
+            forces: &Marks::new(forces),
+        },
+        style,
+    )
 }
 
 fn text(diff: &Diff) -> String {
@@ -29,21 +37,40 @@ fn value(json: Json) -> Value {
         Json::Number(number) => Value::Number(number.to_string().parse().unwrap()),
         Json::String(text) => text.into(),
         Json::Array(elements) => Value::List(elements.into_iter().map(value).collect()),
-        Json::Object(members) => Value::object(members.into_iter().map(|(name, member)| (name, value(member)))),
+        Json::Object(members) => Value::object(
+            members
+                .into_iter()
+                .map(|(name, member)| (name, value(member))),
+        ),
     }
 }
 
 /// The diff of an attribute `a`.
 fn change(before: impl Into<Json>, after: impl Into<Json>) -> String {
-    diff(&value(json!({"a": before.into()})), &value(json!({"a": after.into()})))
+    diff(
+        &value(json!({"a": before.into()})),
+        &value(json!({"a": after.into()})),
+    )
 }
 
 fn path(steps: &str) -> Path {
-    Path(steps.split('.').map(|step| step.parse().map_or_else(|_| PathStep::Attribute(step.into()), PathStep::Index)).collect())
+    Path(
+        steps
+            .split('.')
+            .map(|step| {
+                step.parse()
+                    .map_or_else(|_| PathStep::Attribute(step.into()), PathStep::Index)
+            })
+            .collect(),
+    )
 }
 
 fn keepers(entries: &[(&str, &str)]) -> Value {
-    Value::object(entries.iter().map(|(name, value)| (*name, Value::from(*value))))
+    Value::object(
+        entries
+            .iter()
+            .map(|(name, value)| (*name, Value::from(*value))),
+    )
 }
 
 #[test]
@@ -53,7 +80,10 @@ fn a_creation_shows_what_is_set() {
         ("filename", Value::from("note.txt")),
         ("mode", Value::Null),
         ("tags", keepers(&[("a", "1"), ("b-c", "2")])),
-        ("list", Value::List(vec![Value::integer(1), Value::List(vec![])])),
+        (
+            "list",
+            Value::List(vec![Value::integer(1), Value::List(vec![])]),
+        ),
     ]);
     assert_eq!(
         diff(&Value::Null, &after),
@@ -68,8 +98,18 @@ fn a_creation_shows_what_is_set() {
 
 #[test]
 fn an_update_hides_what_stays() {
-    let before = Value::object([("id", Value::from("x")), ("length", Value::integer(2)), ("prefix", Value::from("p")), ("sep", Value::from("-"))]);
-    let after = Value::object([("id", Value::from("x")), ("length", Value::integer(3)), ("prefix", Value::Null), ("sep", Value::from("-"))]);
+    let before = Value::object([
+        ("id", Value::from("x")),
+        ("length", Value::integer(2)),
+        ("prefix", Value::from("p")),
+        ("sep", Value::from("-")),
+    ]);
+    let after = Value::object([
+        ("id", Value::from("x")),
+        ("length", Value::integer(3)),
+        ("prefix", Value::Null),
+        ("sep", Value::from("-")),
+    ]);
     assert_eq!(
         diff(&before, &after),
         "
@@ -83,10 +123,23 @@ fn an_update_hides_what_stays() {
 
 #[test]
 fn a_replacement_says_what_forces_it() {
-    let before = Value::object([("id", Value::from("x")), ("length", Value::integer(2)), ("keepers", keepers(&[("a", "1"), ("b", "2")]))]);
-    let after = Value::object([("id", Value::Unknown), ("length", Value::integer(3)), ("keepers", keepers(&[("a", "1"), ("b", "3")]))]);
+    let before = Value::object([
+        ("id", Value::from("x")),
+        ("length", Value::integer(2)),
+        ("keepers", keepers(&[("a", "1"), ("b", "2")])),
+    ]);
+    let after = Value::object([
+        ("id", Value::Unknown),
+        ("length", Value::integer(3)),
+        ("keepers", keepers(&[("a", "1"), ("b", "3")])),
+    ]);
     assert_eq!(
-        diff_marked(&before, &after, &[], &[Path::attribute("length"), Path::attribute("keepers")]),
+        diff_marked(
+            &before,
+            &after,
+            &[],
+            &[Path::attribute("length"), Path::attribute("keepers")]
+        ),
         "
   ~ id      = \"x\" -> (known after apply)
   ~ keepers.b = \"2\" -> \"3\" # forces replacement
@@ -100,15 +153,30 @@ fn what_comes_or_goes_may_force_a_replacement() {
     let with = Value::object([("keepers", keepers(&[("a", "1")]))]);
     let without = Value::object([("keepers", Value::Null)]);
     let shown = |before, after| diff_marked(before, after, &[], &[Path::attribute("keepers")]);
-    assert_eq!(shown(&without, &with), "\n  + keepers = { a = \"1\" } # forces replacement\n");
-    assert_eq!(shown(&with, &without), "\n  - keepers = { a = \"1\" } -> null # forces replacement\n");
+    assert_eq!(
+        shown(&without, &with),
+        "\n  + keepers = { a = \"1\" } # forces replacement\n"
+    );
+    assert_eq!(
+        shown(&with, &without),
+        "\n  - keepers = { a = \"1\" } -> null # forces replacement\n"
+    );
 }
 
 #[test]
 fn what_is_sensitive_is_never_written() {
-    let secret = Path(vec![PathStep::Attribute("m".into()), PathStep::Key("k".into())]);
-    let before = Value::object([("m", keepers(&[("k", "old"), ("o", "1")])), ("s", keepers(&[("x", "top")]))]);
-    let after = Value::object([("m", keepers(&[("k", "new"), ("o", "1")])), ("s", Value::Unknown)]);
+    let secret = Path(vec![
+        PathStep::Attribute("m".into()),
+        PathStep::Key("k".into()),
+    ]);
+    let before = Value::object([
+        ("m", keepers(&[("k", "old"), ("o", "1")])),
+        ("s", keepers(&[("x", "top")])),
+    ]);
+    let after = Value::object([
+        ("m", keepers(&[("k", "new"), ("o", "1")])),
+        ("s", Value::Unknown),
+    ]);
     let hidden = [secret, Path::attribute("s")];
     let text = diff_marked(&before, &after, &hidden, &[]);
     assert_eq!(
@@ -118,14 +186,25 @@ fn what_is_sensitive_is_never_written() {
   ~ s = (sensitive value)
 "
     );
-    for text in [diff_marked(&before, &Value::Null, &hidden, &[]), diff_marked(&Value::Null, &after, &hidden, &[])] {
-        assert!(!text.contains("old") && !text.contains("new") && !text.contains("top"), "{text}");
+    for text in [
+        diff_marked(&before, &Value::Null, &hidden, &[]),
+        diff_marked(&Value::Null, &after, &hidden, &[]),
+    ] {
+        assert!(
+            !text.contains("old") && !text.contains("new") && !text.contains("top"),
+            "{text}"
+        );
     }
 }
 
 #[test]
 fn lists_show_the_shortest_way() {
-    let texts = |texts: &[&str]| Value::object([("l", Value::List(texts.iter().map(|text| Value::from(*text)).collect()))]);
+    let texts = |texts: &[&str]| {
+        Value::object([(
+            "l",
+            Value::List(texts.iter().map(|text| Value::from(*text)).collect()),
+        )])
+    };
     assert_eq!(
         diff(&texts(&["a", "b", "c"]), &texts(&["a", "x", "c", "d"])),
         "
@@ -142,9 +221,22 @@ fn lists_show_the_shortest_way() {
 
 #[test]
 fn lists_show_where_a_change_is() {
-    let numbers = |numbers: &[i64]| Value::object([("l", Value::List(numbers.iter().map(|number| Value::integer(*number)).collect()))]);
+    let numbers = |numbers: &[i64]| {
+        Value::object([(
+            "l",
+            Value::List(
+                numbers
+                    .iter()
+                    .map(|number| Value::integer(*number))
+                    .collect(),
+            ),
+        )])
+    };
     assert_eq!(
-        diff(&numbers(&[1, 2, 3, 4, 5, 6, 7, 8, 9]), &numbers(&[1, 2, 0, 3, 4, 5, 6, 7, 0, 8, 9])),
+        diff(
+            &numbers(&[1, 2, 3, 4, 5, 6, 7, 8, 9]),
+            &numbers(&[1, 2, 0, 3, 4, 5, 6, 7, 0, 8, 9])
+        ),
         "
   ~ l = [
         # (1 unchanged element hidden)
@@ -163,8 +255,15 @@ fn lists_show_where_a_change_is() {
 
 #[test]
 fn structs_in_lists_are_compared_by_member() {
-    let list =
-        |weight: i64| Value::object([("rules", Value::List(vec![Value::object([("weight", Value::integer(weight)), ("host", Value::from("h"))])]))]);
+    let list = |weight: i64| {
+        Value::object([(
+            "rules",
+            Value::List(vec![Value::object([
+                ("weight", Value::integer(weight)),
+                ("host", Value::from("h")),
+            ])]),
+        )])
+    };
     assert_eq!(
         diff(&list(1), &list(2)),
         "
@@ -186,7 +285,10 @@ fn texts_are_compared_line_by_line() {
     EOT
 "
     );
-    assert_eq!(diff(&text("one\n"), &text("one")), "\n  ~ content = \"one\\n\" -> \"one\"\n");
+    assert_eq!(
+        diff(&text("one\n"), &text("one")),
+        "\n  ~ content = \"one\\n\" -> \"one\"\n"
+    );
     assert_eq!(
         diff(&Value::Null, &text("one\ntwo\n")),
         "
@@ -201,8 +303,17 @@ fn texts_are_compared_line_by_line() {
 #[test]
 fn of_a_long_text_the_lines_next_to_a_change_are_shown() {
     let text = |changed: &str| {
-        let lines = (0..20).map(|line| if line == 10 { changed.to_owned() } else { line.to_string() });
-        Value::object([("content", Value::from(lines.collect::<Vec<_>>().join("\n").as_str()))])
+        let lines = (0..20).map(|line| {
+            if line == 10 {
+                changed.to_owned()
+            } else {
+                line.to_string()
+            }
+        });
+        Value::object([(
+            "content",
+            Value::from(lines.collect::<Vec<_>>().join("\n").as_str()),
+        )])
     };
     assert_eq!(
         diff(&text("old"), &text("new")),
@@ -246,24 +357,51 @@ fn depth_is_bounded() {
 
 #[test]
 fn new_objects_omit_empty_attributes_but_not_empty_blocks_or_map_keys() {
-    let new = value(json!({"list": [], "map": {}, "text": "", "tags": {"a": ""}, "rule": {"allow": {}, "ids": [], "note": "", "ttl": null, "n": 0}}));
-    assert_eq!(diff(&Value::Null, &new), "\n  + rule = { allow = {}, n = 0 }\n  + tags = { a = \"\" }\n");
-    assert!(text(&tree(&Value::Null, &new, &[], &[], Style::Schemaless)).contains(r#"{ allow = {}, ids = [], n = 0, note = "", ttl = null }"#));
+    let new = value(
+        json!({"list": [], "map": {}, "text": "", "tags": {"a": ""}, "rule": {"allow": {}, "ids": [], "note": "", "ttl": null, "n": 0}}),
+    );
+    assert_eq!(
+        diff(&Value::Null, &new),
+        "\n  + rule = { allow = {}, n = 0 }\n  + tags = { a = \"\" }\n"
+    );
+    assert!(
+        text(&tree(&Value::Null, &new, &[], &[], Style::Schemaless))
+            .contains(r#"{ allow = {}, ids = [], n = 0, note = "", ttl = null }"#)
+    );
     assert!(text(&tree(&Value::Null, &new, &[], &[], Style::Full)).contains("+ list = []"));
 }
 
 #[test]
 fn null_and_an_empty_string_differ_only_if_nothing_else_does() {
-    assert_eq!(change(json!({"n": 1, "note": ""}), json!({"n": 2, "note": null})), "\n  ~ a.n = 1 -> 2\n");
-    assert_eq!(change(json!({"n": 1, "note": ""}), json!({"n": 1, "note": null})), "\n  ~ a.note = \"\" -> null\n");
-    assert!(change(json!({"n": 1, "allowed": null}), json!({"n": 2, "allowed": []})).contains("~ allowed = null -> []"));
+    assert_eq!(
+        change(json!({"n": 1, "note": ""}), json!({"n": 2, "note": null})),
+        "\n  ~ a.n = 1 -> 2\n"
+    );
+    assert_eq!(
+        change(json!({"n": 1, "note": ""}), json!({"n": 1, "note": null})),
+        "\n  ~ a.note = \"\" -> null\n"
+    );
+    assert!(
+        change(
+            json!({"n": 1, "allowed": null}),
+            json!({"n": 2, "allowed": []})
+        )
+        .contains("~ allowed = null -> []")
+    );
 }
 
 #[test]
 fn elements_are_matched_by_name() {
     let variable = |name: &str, value: &str| json!({"name": name, "value": value});
     assert_eq!(
-        change([variable("A", "1"), variable("DEBUG", "off")], [variable("NEW", "1"), variable("A", "1"), variable("DEBUG", "on")]),
+        change(
+            [variable("A", "1"), variable("DEBUG", "off")],
+            [
+                variable("NEW", "1"),
+                variable("A", "1"),
+                variable("DEBUG", "on")
+            ]
+        ),
         r#"
   ~ a = [
       + { name = "NEW", value = "1" },
@@ -272,14 +410,26 @@ fn elements_are_matched_by_name() {
     ]
 "#
     );
-    let moved = change([variable("A", "1"), variable("B", "2"), variable("C", "3")], [variable("C", "4"), variable("A", "1"), variable("B", "2")]);
-    assert!(moved.contains("~ [name=\"C\"] = (moved from index 2 to 0)\n      ~ [name=\"C\"].value = \"3\" -> \"4\"\n"), "{moved}");
+    let moved = change(
+        [variable("A", "1"), variable("B", "2"), variable("C", "3")],
+        [variable("C", "4"), variable("A", "1"), variable("B", "2")],
+    );
+    assert!(
+        moved.contains(
+            "~ [name=\"C\"] = (moved from index 2 to 0)\n      ~ [name=\"C\"].value = \"3\" -> \
+             \"4\"\n"
+        ),
+        "{moved}"
+    );
 }
 
 #[test]
 fn a_repeated_name_gives_way_to_another_member() {
     let mounts = |read_only: bool| json!([{"name": "v", "mountPath": "/a"}, {"name": "v", "mountPath": "/b", "readOnly": read_only}]);
-    assert_eq!(change(mounts(true), mounts(false)), "\n  ~ a[mountPath=\"/b\"].readOnly = true -> false\n");
+    assert_eq!(
+        change(mounts(true), mounts(false)),
+        "\n  ~ a[mountPath=\"/b\"].readOnly = true -> false\n"
+    );
 }
 
 #[test]
@@ -301,21 +451,41 @@ fn an_element_without_a_name_is_shown_with_its_other_members() {
 
 #[test]
 fn a_secret_stays_hidden_when_its_element_shifts_and_never_names_it() {
-    let before = value(json!({"a": [{"name": "db", "password": "hunter1"}, {"key": "hunter2", "n": 1, "m": 1}]}));
-    let after = value(json!({"a": [{"name": "x"}, {"name": "y"}, {"name": "db", "password": "hunter1"}, {"key": "hunter2", "n": 2, "m": 1}]}));
+    let before = value(
+        json!({"a": [{"name": "db", "password": "hunter1"}, {"key": "hunter2", "n": 1, "m": 1}]}),
+    );
+    let after = value(
+        json!({"a": [{"name": "x"}, {"name": "y"}, {"name": "db", "password": "hunter1"}, {"key": "hunter2", "n": 2, "m": 1}]}),
+    );
     for style in [Style::Brief, Style::Full] {
-        let text = text(&tree(&before, &after, &[path("a.0.password"), path("a.1.key")], &[], style));
-        assert!(!text.contains("hunter") && text.contains("n = 1 -> 2"), "{text}");
+        let text = text(&tree(
+            &before,
+            &after,
+            &[path("a.0.password"), path("a.1.key")],
+            &[],
+            style,
+        ));
+        assert!(
+            !text.contains("hunter") && text.contains("n = 1 -> 2"),
+            "{text}"
+        );
     }
-    let [before, after] = ["hunter1", "hunter2"].map(|secret| value(json!({"a": json!({secret: 1}).to_string()})));
-    assert_eq!(diff_marked(&before, &after, &[path("a")], &[]), "\n  ~ a = (sensitive value)\n");
+    let [before, after] =
+        ["hunter1", "hunter2"].map(|secret| value(json!({"a": json!({secret: 1}).to_string()})));
+    assert_eq!(
+        diff_marked(&before, &after, &[path("a")], &[]),
+        "\n  ~ a = (sensitive value)\n"
+    );
 }
 
 #[test]
 fn json_is_compared_by_structure() {
     let old = r#"{"Version": "1", "Statement": [{"Sid": "Read", "Action": ["a", "b", "c"]}]}"#;
     assert_eq!(
-        change(old, r#"{"Statement":[{"Action":["a","b","c","d"],"Sid":"Read"}],"Version":"1"}"#),
+        change(
+            old,
+            r#"{"Statement":[{"Action":["a","b","c","d"],"Sid":"Read"}],"Version":"1"}"#
+        ),
         r#"
   ~ a = json.Marshal({
       ~ Statement[Sid="Read"].Action = [
@@ -326,27 +496,50 @@ fn json_is_compared_by_structure() {
     })
 "#
     );
-    assert_eq!(change(Json::Null, r#"{"b":null,"a":[1.0]}"#), "\n  + a = json.Marshal({ a = [1.0], b = null })\n");
+    assert_eq!(
+        change(Json::Null, r#"{"b":null,"a":[1.0]}"#),
+        "\n  + a = json.Marshal({ a = [1.0], b = null })\n"
+    );
 }
 
 #[test]
 fn yaml_is_compared_by_structure() {
     let old = "# jobs\njobs:\n- name: a\n  every: 5\n- name: b\n  every: 5\nlevel: info\n";
-    let new = "# jobs\nlevel: 'info'\njobs:\n    - name: a\n      every: 5\n    - {every: 10, name: b}\n";
-    assert_eq!(change(old, new), "\n  ~ a = yaml.Marshal({\n      ~ jobs[name=\"b\"].every = 5 -> 10\n    })\n");
+    let new =
+        "# jobs\nlevel: 'info'\njobs:\n    - name: a\n      every: 5\n    - {every: 10, name: b}\n";
+    assert_eq!(
+        change(old, new),
+        "\n  ~ a = yaml.Marshal({\n      ~ jobs[name=\"b\"].every = 5 -> 10\n    })\n"
+    );
     assert!(
-        change("name: a\nn: 1\n---\nname: b\n", "name: a\nn: 2\n---\nname: b\n").contains("yaml.MarshalStream([\n      ~ [name=\"a\"].n = 1 -> 2")
+        change(
+            "name: a\nn: 1\n---\nname: b\n",
+            "name: a\nn: 2\n---\nname: b\n"
+        )
+        .contains("yaml.MarshalStream([\n      ~ [name=\"a\"].n = 1 -> 2")
     );
 }
 
 #[test]
 fn parsing_hides_no_difference() {
     for (old, new, shown) in [
-        (r#"{"a":1,"b":2}"#, r#"{"b": 2, "a": 1}"#, "only whitespace, quoting or key order changes"),
+        (
+            r#"{"a":1,"b":2}"#,
+            r#"{"b": 2, "a": 1}"#,
+            "only whitespace, quoting or key order changes",
+        ),
         (r#"{"a":1,"b":1}"#, r#"{"a":1.0,"b":2}"#, "a = 1 -> 1.0"),
-        (r#"{"a":1,"b":1}"#, r#"{"a":0,"a":1,"b":2}"#, r#"\"a\":0,\"a\":1"#),
+        (
+            r#"{"a":1,"b":1}"#,
+            r#"{"a":0,"a":1,"b":2}"#,
+            r#"\"a\":0,\"a\":1"#,
+        ),
         ("a: 1\nb: 1\n", "a: 1 # why\nb: 2\n", "+ a: 1 # why"),
-        ("# x\na: 1\nb: 1\n", "a: 1\n# x\nb: 1\n", "+ a: 1\n        # x"),
+        (
+            "# x\na: 1\nb: 1\n",
+            "a: 1\n# x\nb: 1\n",
+            "+ a: 1\n        # x",
+        ),
         ("a: 1\nb: 1\n", "a: 0\na: 1\nb: 2\n", "+ a: 0"),
         ("a: 1\nb: 1\n", "a: &x 1\nb: *x\n", "+ b: *x"),
         ("a: x\nb: 1\n", "a: !Ref x\nb: 2\n", "+ a: !Ref x"),
@@ -354,21 +547,35 @@ fn parsing_hides_no_difference() {
         ("a: 0755\nb: 1\n", "a: 755\nb: 2\n", "a = 0755 -> 755"),
         ("on: 1\nb: 1\n", "'on': 1\nb: 2\n", "+ 'on': 1"),
         ("one\ntwo\n", "one\ntwo", "+ two # (no newline at the end)"),
-        ("one\ntwo\n", "one \ntwo\n", "+ one  # (trailing whitespace)"),
+        (
+            "one\ntwo\n",
+            "one \ntwo\n",
+            "+ one  # (trailing whitespace)",
+        ),
         ("one\ntwo\n", "one\r\ntwo\r\n", "+ one # (ends with CRLF)"),
     ] {
         let text = change(old, new);
         assert!(text.contains(shown), "{old:?} to {new:?}: {text}");
     }
     let [old, new] = ["[1]", "[ 1 ]"].map(|text| value(json!({"a": text})));
-    assert_eq!(text(&tree(&old, &new, &[], &[], Style::Full)), "\n  ~ a = \"[1]\" -> \"[ 1 ]\"\n");
+    assert_eq!(
+        text(&tree(&old, &new, &[], &[], Style::Full)),
+        "\n  ~ a = \"[1]\" -> \"[ 1 ]\"\n"
+    );
 }
 
 #[test]
 fn parsing_is_bounded() {
-    let aliases: String = (1..40).map(|level| format!("a{level}: &a{level} [*a{0}, *a{0}]\n", level - 1)).collect();
+    let aliases: String = (1..40)
+        .map(|level| format!("a{level}: &a{level} [*a{0}, *a{0}]\n", level - 1))
+        .collect();
     let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
-    for text in [format!("a0: &a0 x\n{aliases}"), format!("{}x\n\n", "- ".repeat(100_000)), deep, format!("[{}1]", "1,".repeat(3 << 20))] {
+    for text in [
+        format!("a0: &a0 x\n{aliases}"),
+        format!("{}x\n\n", "- ".repeat(100_000)),
+        deep,
+        format!("[{}1]", "1,".repeat(3 << 20)),
+    ] {
         assert!(embedded::parse(&text, 0).is_none());
     }
 }
@@ -377,32 +584,69 @@ fn parsing_is_bounded() {
 fn a_long_line_shows_the_part_that_changes() {
     let line = |word: &str| format!("{}{word}{}", "é".repeat(500), "ü".repeat(500));
     let part = |word: &str| format!("…\"{}{word}{}\"…", "é".repeat(15), "ü".repeat(15));
-    assert_eq!(change(line("à"), line("á!")), format!("\n  ~ a = {} -> {} # (970 unchanged characters hidden)\n", part("à"), part("á!")));
+    assert_eq!(
+        change(line("à"), line("á!")),
+        format!(
+            "\n  ~ a = {} -> {} # (970 unchanged characters hidden)\n",
+            part("à"),
+            part("á!")
+        )
+    );
 }
 
 #[test]
 fn a_fold_counts_removals_and_keeps_what_forces_a_replacement() {
-    let side = |count: usize, text: &str| Value::object([("m", Value::object((0..count).map(|key| (format!("k{key:03}"), Value::from(text)))))]);
-    let mut diff = tree(&side(900, "old"), &side(500, "new"), &[], &[path("m.k499")], Style::Brief);
+    let side = |count: usize, text: &str| {
+        Value::object([(
+            "m",
+            Value::object((0..count).map(|key| (format!("k{key:03}"), Value::from(text)))),
+        )])
+    };
+    let mut diff = tree(
+        &side(900, "old"),
+        &side(500, "new"),
+        &[],
+        &[path("m.k499")],
+        Style::Brief,
+    );
     diff.fold(100);
     let text = text(&diff);
-    assert!(text.contains("~ k499 = \"old\" -> \"new\" # forces replacement"), "{text}");
-    assert!(text.contains("# (801 lines hidden: 499 changed, 302 removed; --full shows them)"), "{text}");
+    assert!(
+        text.contains("~ k499 = \"old\" -> \"new\" # forces replacement"),
+        "{text}"
+    );
+    assert!(
+        text.contains("# (801 lines hidden: 499 changed, 302 removed; --full shows them)"),
+        "{text}"
+    );
 }
 
 #[test]
 fn a_summary_names_the_first_changes() {
-    let side = |n: i64| value(json!({"a": n, "b": {"c": [n], "d": [{"name": "x", "e": n, "f": n}]}, "g": n}));
-    assert_eq!(tree(&side(1), &side(2), &[], &[], Style::Brief).changed_paths(), r#"a, b.c, b.d[name="x"].e and 2 more"#);
+    let side = |n: i64| {
+        value(json!({"a": n, "b": {"c": [n], "d": [{"name": "x", "e": n, "f": n}]}, "g": n}))
+    };
+    assert_eq!(
+        tree(&side(1), &side(2), &[], &[], Style::Brief).changed_paths(),
+        r#"a, b.c, b.d[name="x"].e and 2 more"#
+    );
 }
 
 #[test]
 fn a_fold_keeps_the_short_parts() {
-    let mut diff = tree(&Value::Null, &value(json!({"a": {"long": (0..5000).collect::<Vec<_>>(), "privileged": true}})), &[], &[], Style::Brief);
+    let mut diff = tree(
+        &Value::Null,
+        &value(json!({"a": {"long": (0..5000).collect::<Vec<_>>(), "privileged": true}})),
+        &[],
+        &[],
+        Style::Brief,
+    );
     diff.fold(100);
     let text = text(&diff);
     assert!(
-        text.lines().count() < 110 && text.contains("# (4905 lines hidden; --full shows them)") && text.contains("+ privileged = true"),
+        text.lines().count() < 110
+            && text.contains("# (4905 lines hidden; --full shows them)")
+            && text.contains("+ privileged = true"),
         "{text}"
     );
 }

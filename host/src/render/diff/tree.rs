@@ -8,7 +8,8 @@ use crate::render::text::{counted, some_of};
 const ALIGNED_WIDTH: usize = 40;
 /// How many paths a summary names.
 const NAMED_PATHS: usize = 3;
-/// What a summary names last. Every release of a Kubernetes application changes these, in its objects and in their pod templates.
+/// What a summary names last. Every release of a Kubernetes application changes these, in its
+/// objects and in their pod templates.
 const ROUTINE_PATHS: [&str; 2] = [".metadata.labels", ".metadata.annotations"];
 
 /// The attributes of one object.
@@ -53,11 +54,21 @@ pub(super) enum Place {
 
 impl Node {
     pub(super) fn new(sign: Sign, text: impl Into<String>) -> Self {
-        Self { sign, text: text.into(), ..Self::default() }
+        Self {
+            sign,
+            text: text.into(),
+            ..Self::default()
+        }
     }
 
     pub(super) fn with_block(sign: Sign, opening: &str, nodes: Vec<Node>, closing: &str) -> Self {
-        Self { block: Some(Block { nodes, closing: closing.to_owned() }), ..Self::new(sign, opening) }
+        Self {
+            block: Some(Block {
+                nodes,
+                closing: closing.to_owned(),
+            }),
+            ..Self::new(sign, opening)
+        }
     }
 
     pub(super) fn note(text: &str) -> Self {
@@ -66,7 +77,12 @@ impl Node {
 
     /// A note that counts what is not shown, if there is anything.
     pub(super) fn unchanged(count: usize, noun: &str) -> Option<Self> {
-        (count > 0).then(|| Self::note(&format!("{} hidden", counted(count, &format!("unchanged {noun}")))))
+        (count > 0).then(|| {
+            Self::note(&format!(
+                "{} hidden",
+                counted(count, &format!("unchanged {noun}"))
+            ))
+        })
     }
 
     pub(super) fn at(self, place: Place) -> Self {
@@ -76,12 +92,19 @@ impl Node {
     /// Puts text before and after the value.
     pub(super) fn between(mut self, before: &str, after: &str) -> Self {
         self.text.insert_str(0, before);
-        self.block.as_mut().map_or(&mut self.text, |block| &mut block.closing).push_str(after);
+        self.block
+            .as_mut()
+            .map_or(&mut self.text, |block| &mut block.closing)
+            .push_str(after);
         self
     }
 
     pub(super) fn path(&self) -> Option<&str> {
-        if let Place::Member(path) | Place::Path(path) = &self.place { Some(path) } else { None }
+        if let Place::Member(path) | Place::Path(path) = &self.place {
+            Some(path)
+        } else {
+            None
+        }
     }
 
     pub(super) fn children(&self) -> &[Node] {
@@ -95,8 +118,15 @@ impl Node {
     /// Calls `found` with the steps to each change.
     fn visit_changes<'n>(&'n self, steps: &mut Vec<&'n str>, found: &mut impl FnMut(&[&str])) {
         steps.push(self.path().unwrap_or_default());
-        let changed = || self.children().iter().filter(|child| child.sign != Sign::Keep);
-        if self.sign == Sign::Change && changed().next().is_some() && changed().all(|child| child.path().is_some()) {
+        let changed = || {
+            self.children()
+                .iter()
+                .filter(|child| child.sign != Sign::Keep)
+        };
+        if self.sign == Sign::Change
+            && changed().next().is_some()
+            && changed().all(|child| child.path().is_some())
+        {
             changed().for_each(|child| child.visit_changes(steps, found));
         } else {
             found(steps);
@@ -107,7 +137,11 @@ impl Node {
 
 /// Appends steps to a path.
 pub(super) fn join(path: &str, steps: &str) -> String {
-    if path.is_empty() || steps.starts_with('[') { format!("{path}{steps}") } else { format!("{path}.{steps}") }
+    if path.is_empty() || steps.starts_with('[') {
+        format!("{path}{steps}")
+    } else {
+        format!("{path}.{steps}")
+    }
 }
 
 impl Diff {
@@ -118,14 +152,24 @@ impl Diff {
 
     /// The diff without what is particular to its object, such as an unchanged `id`.
     pub fn only_changes(&self) -> Self {
-        Self { nodes: self.changes().cloned().collect(), ..Self::default() }
+        Self {
+            nodes: self.changes().cloned().collect(),
+            ..Self::default()
+        }
     }
 
     /// The paths of the first few changes, and the number of the others.
     pub fn changed_paths(&self) -> String {
         let mut paths = Vec::new();
-        let mut found = |steps: &[&str]| paths.push(steps.iter().fold(String::new(), |path, step| join(&path, step)));
-        self.changes().for_each(|node| node.visit_changes(&mut Vec::new(), &mut found));
+        let mut found = |steps: &[&str]| {
+            paths.push(
+                steps
+                    .iter()
+                    .fold(String::new(), |path, step| join(&path, step)),
+            )
+        };
+        self.changes()
+            .for_each(|node| node.visit_changes(&mut Vec::new(), &mut found));
         paths.sort_by_cached_key(|path| ROUTINE_PATHS.iter().any(|routine| path.contains(routine)));
         some_of(paths, NAMED_PATHS)
     }
@@ -146,23 +190,58 @@ impl Diff {
     }
 
     fn lay_out(&self, nodes: &[Node], indent: usize, least_width: usize, lines: &mut Vec<Line>) {
-        let widths = nodes.iter().filter_map(|node| if let Place::Member(label) = &node.place { Some(label.chars().count()) } else { None });
-        let width = widths.chain([least_width]).filter(|width| self.aligns_all || *width <= ALIGNED_WIDTH).max().unwrap_or(0);
+        let widths = nodes.iter().filter_map(|node| {
+            if let Place::Member(label) = &node.place {
+                Some(label.chars().count())
+            } else {
+                None
+            }
+        });
+        let width = widths
+            .chain([least_width])
+            .filter(|width| self.aligns_all || *width <= ALIGNED_WIDTH)
+            .max()
+            .unwrap_or(0);
         for node in nodes {
             let head = match &node.place {
-                Place::Member(label) => format!("{label}{} = ", " ".repeat(width.saturating_sub(label.chars().count()))),
+                Place::Member(label) => format!(
+                    "{label}{} = ",
+                    " ".repeat(width.saturating_sub(label.chars().count()))
+                ),
                 Place::Path(path) => format!("{path} = "),
                 _ => String::new(),
             };
-            let comma = if node.place == Place::Element { "," } else { "" };
-            let mut text = format!("{head}{}{}", node.text, if node.block.is_none() { comma } else { "" });
-            for remark in node.forces.then_some("forces replacement").into_iter().chain(node.remark.as_deref()) {
+            let comma = if node.place == Place::Element {
+                ","
+            } else {
+                ""
+            };
+            let mut text = format!(
+                "{head}{}{}",
+                node.text,
+                if node.block.is_none() { comma } else { "" }
+            );
+            for remark in node
+                .forces
+                .then_some("forces replacement")
+                .into_iter()
+                .chain(node.remark.as_deref())
+            {
                 text.extend([" # ", remark]);
             }
-            lines.push(Line { indent, sign: node.sign, text, color: (node.place == Place::Note).then_some(Color::Dim) });
+            lines.push(Line {
+                indent,
+                sign: node.sign,
+                text,
+                color: (node.place == Place::Note).then_some(Color::Dim),
+            });
             if let Some(block) = &node.block {
                 self.lay_out(&block.nodes, indent + 4, 0, lines);
-                lines.push(Line::new(indent, Sign::Keep, format!("{}{comma}", block.closing)));
+                lines.push(Line::new(
+                    indent,
+                    Sign::Keep,
+                    format!("{}{comma}", block.closing),
+                ));
             }
         }
     }

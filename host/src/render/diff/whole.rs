@@ -14,9 +14,19 @@ const ONE_LINE: usize = 80;
 
 /// The attributes of an object, without signs.
 pub(super) fn attributes(object: &Item<'_>, style: Style) -> Diff {
-    let shown = object.members().into_iter().flatten().filter(|(_, item)| is_shown_attribute(item, style));
-    let nodes = shown.map(|(name, item)| node(item, Sign::Keep, style).at(Place::Member(label(name)))).collect();
-    Diff { nodes, width: 0, aligns_all: style == Style::Plain }
+    let shown = object
+        .members()
+        .into_iter()
+        .flatten()
+        .filter(|(_, item)| is_shown_attribute(item, style));
+    let nodes = shown
+        .map(|(name, item)| node(item, Sign::Keep, style).at(Place::Member(label(name))))
+        .collect();
+    Diff {
+        nodes,
+        width: 0,
+        aligns_all: style == Style::Plain,
+    }
 }
 
 pub(super) fn is_shown_attribute(item: &Item<'_>, style: Style) -> bool {
@@ -34,37 +44,63 @@ pub(super) fn node(item: &Item<'_>, sign: Sign, style: Style) -> Node {
         Shape::Token(token) => Node::new(sign, plain_line(token)),
         Shape::String(text) => string(text, item.depth, sign, style),
         Shape::List(elements) => {
-            let nodes = elements.iter().map(|element| node(element, sign, style).at(Place::Element)).collect();
+            let nodes = elements
+                .iter()
+                .map(|element| node(element, sign, style).at(Place::Element))
+                .collect();
             collection(sign, ["[", "]"], nodes, style)
         }
         Shape::Map(members) => {
-            let nodes = shown_members(members, style).map(|(name, member)| node(member, sign, style).at(Place::Member(label(name)))).collect();
+            let nodes = shown_members(members, style)
+                .map(|(name, member)| node(member, sign, style).at(Place::Member(label(name))))
+                .collect();
             collection(sign, ["{", "}"], nodes, style)
         }
     };
-    Node { forces: item.forces, ..node }
+    Node {
+        forces: item.forces,
+        ..node
+    }
 }
 
-/// An unchanged value as context for a change, if it fits on one short line and no part of it is sensitive on either side.
+/// An unchanged value as context for a change, if it fits on one short line and no part of it is
+/// sensitive on either side.
 pub(super) fn context(old: &Item<'_>, new: &Item<'_>, style: Style) -> Option<Node> {
-    let is_public = [old, new].iter().all(|item| !item.any(|part| part.is_hidden));
-    is_public.then(|| node(new, Sign::Keep, style)).filter(|node| node.block.is_none() && node.text.len() <= 2 * ONE_LINE)
+    let is_public = [old, new]
+        .iter()
+        .all(|item| !item.any(|part| part.is_hidden));
+    is_public
+        .then(|| node(new, Sign::Keep, style))
+        .filter(|node| node.block.is_none() && node.text.len() <= 2 * ONE_LINE)
 }
 
-fn shown_members<'i>(members: &'i Members<'i>, style: Style) -> impl Iterator<Item = (&'i str, &'i Item<'i>)> {
+fn shown_members<'i>(
+    members: &'i Members<'i>,
+    style: Style,
+) -> impl Iterator<Item = (&'i str, &'i Item<'i>)> {
     // This may be a map of strings, such as tags, in which an empty value still sets a key.
-    let has_only_strings = members.values().all(|member| matches!(member.shape, Shape::String(_)));
+    let has_only_strings = members
+        .values()
+        .all(|member| matches!(member.shape, Shape::String(_)));
     let shows_all = style != Style::Brief || has_only_strings;
-    let is_shown = move |member: &Item<'_>| shows_all || !member.is_unset() || member.is_hidden && !member.is_null();
-    members.iter().filter(move |(_, member)| is_shown(member)).map(|(name, member)| (name.as_ref(), member))
+    let is_shown = move |member: &Item<'_>| {
+        shows_all || !member.is_unset() || member.is_hidden && !member.is_null()
+    };
+    members
+        .iter()
+        .filter(move |(_, member)| is_shown(member))
+        .map(|(name, member)| (name.as_ref(), member))
 }
 
 fn string(text: &str, depth: usize, sign: Sign, style: Style) -> Node {
     // YAML is readable as it is.
-    let document = (style != Style::Plain).then(|| embedded::json(text, depth + 1)).flatten();
+    let document = (style != Style::Plain)
+        .then(|| embedded::json(text, depth + 1))
+        .flatten();
     match document {
         Some(document) if text.trim().len() > "{}".len() => {
-            node(&document.root, sign, style.for_document()).between(&format!("{}(", document.format.function()), ")")
+            node(&document.root, sign, style.for_document())
+                .between(&format!("{}(", document.format.function()), ")")
         }
         _ => strings::whole(text, sign, style),
     }

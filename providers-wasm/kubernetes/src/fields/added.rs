@@ -17,24 +17,41 @@ pub struct Detection {
 }
 
 impl Detection {
-    /// Subresources hold `status` and the replicas that autoscalers set. `kubectl rollout restart` only adds a timestamp.
+    /// Subresources hold `status` and the replicas that autoscalers set. `kubectl rollout restart`
+    /// only adds a timestamp.
     pub fn covers(&self, manager: &Manager) -> bool {
-        let is_exempt = manager.is_control_plane() || manager.name == "kubectl-rollout" || self.ignored_managers.contains(&manager.name);
+        let is_exempt = manager.is_control_plane()
+            || manager.name == "kubectl-rollout"
+            || self.ignored_managers.contains(&manager.name);
         self.is_enabled && manager.subresource.is_empty() && !is_exempt
     }
 }
 
-/// The fields in a set that may be reported and removed. Removing a finalizer or an owner would change how the object is deleted, and a webhook
-/// cannot be called without its CA bundle.
+/// The fields in a set that may be reported and removed. Removing a finalizer or an owner would
+/// change how the object is deleted, and a webhook cannot be called without its CA bundle.
 pub fn removable(fields: &FieldSet) -> FieldSet {
-    without_bookkeeping(fields).filter(|path, _| !matches!(path, ["f:metadata", "f:finalizers" | "f:ownerReferences", ..] | [.., "f:caBundle"]))
+    without_bookkeeping(fields).filter(|path, _| {
+        !matches!(
+            path,
+            ["f:metadata", "f:finalizers" | "f:ownerReferences", ..] | [.., "f:caBundle"]
+        )
+    })
 }
 
-/// The manifest with what these managers have added. As with other drift, the next plan finds the difference there.
-pub fn include<'m>(manifest: &Value, live: &Json, managers: impl Iterator<Item = &'m Manager>) -> Result<Value> {
+/// The manifest with what these managers have added. As with other drift, the next plan finds the
+/// difference there.
+pub fn include<'m>(
+    manifest: &Value,
+    live: &Json,
+    managers: impl Iterator<Item = &'m Manager>,
+) -> Result<Value> {
     let applied = last_applied(live);
-    let sets: Vec<_> = managers.map(|manager| intended(manager, live, &applied)).collect();
+    let sets: Vec<_> = managers
+        .map(|manager| intended(manager, live, &applied))
+        .collect();
     let mut extended = manifest.to_json()?;
-    removable(&FieldSet::union(&sets)).outside(&body(manifest, "")?).copy(live, &mut extended);
+    removable(&FieldSet::union(&sets))
+        .outside(&body(manifest, "")?)
+        .copy(live, &mut extended);
     Ok(Value::from_json(&extended)?)
 }

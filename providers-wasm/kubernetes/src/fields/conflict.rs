@@ -18,7 +18,12 @@ pub struct Conflict {
 impl Conflict {
     pub fn new(manager: &Manager, field: String) -> Self {
         let using = (!manager.applies).then(|| manager.api_version.clone());
-        Self { manager: manager.name.clone(), subresource: manager.subresource.clone(), using, field }
+        Self {
+            manager: manager.name.clone(),
+            subresource: manager.subresource.clone(),
+            using,
+            field,
+        }
     }
 
     pub fn is_with(&self, manager: &Manager) -> bool {
@@ -26,8 +31,16 @@ impl Conflict {
     }
 
     fn party(&self) -> String {
-        let subresource = if self.subresource.is_empty() { String::new() } else { format!(" with subresource {:?}", self.subresource) };
-        let using = self.using.as_ref().map(|version| format!(" using {version}")).unwrap_or_default();
+        let subresource = if self.subresource.is_empty() {
+            String::new()
+        } else {
+            format!(" with subresource {:?}", self.subresource)
+        };
+        let using = self
+            .using
+            .as_ref()
+            .map(|version| format!(" using {version}"))
+            .unwrap_or_default();
         format!("{:?}{subresource}{using}", self.manager)
     }
 }
@@ -44,9 +57,29 @@ pub fn describe(conflicts: &[Conflict], f: &mut fmt::Formatter<'_>) -> fmt::Resu
     let mut conflicts = conflicts.to_vec();
     conflicts.sort();
     for group in conflicts.chunk_by(|a, b| a.party() == b.party()) {
-        let fields: Vec<_> = group.iter().take(FIELDS_SHOWN).map(|conflict| conflict.field.as_str()).collect();
-        let (plural, more) = (if group.len() > 1 { "s" } else { "" }, if group.len() > FIELDS_SHOWN { ", …" } else { "" });
-        writeln!(f, "{} conflict{plural} with {}: {}{more}", group.len(), group[0].party(), fields.join(", "))?;
+        let fields: Vec<_> = group
+            .iter()
+            .take(FIELDS_SHOWN)
+            .map(|conflict| conflict.field.as_str())
+            .collect();
+        let (plural, more) = (
+            if group.len() > 1 { "s" } else { "" },
+            if group.len() > FIELDS_SHOWN {
+                ", …"
+            } else {
+                ""
+            },
+        );
+        writeln!(
+            f,
+            "{} conflict{plural} with {}: {}{more}",
+            group.len(),
+            group[0].party(),
+            fields.join(", ")
+        )?;
     }
-    f.write_str("Take these fields over with --force-conflicts or force: true. To keep their values, change the manifest to match.")
+    f.write_str(
+        "Take these fields over with --force-conflicts or force: true. To keep their values, \
+         change the manifest to match.",
+    )
 }

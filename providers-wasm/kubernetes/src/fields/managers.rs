@@ -6,12 +6,20 @@ use super::set::FieldSet;
 use super::step;
 use crate::manifest::LAST_APPLIED;
 
-/// The annotation with which Helm, and every program that embeds it, marks the objects of a release.
+/// The annotation with which Helm, and every program that embeds it, marks the objects of a
+/// release.
 pub const HELM_RELEASE: &str = "meta.helm.sh/release-name";
 
 /// The managers that write whole manifests.
-const INSTALLERS: [&str; 7] =
-    ["helm", "kubectl-client-side-apply", "kubectl-create", "kubectl-expose", "kubectl-last-applied", "kubectl-replace", "kubectl-run"];
+const INSTALLERS: [&str; 7] = [
+    "helm",
+    "kubectl-client-side-apply",
+    "kubectl-create",
+    "kubectl-expose",
+    "kubectl-last-applied",
+    "kubectl-replace",
+    "kubectl-run",
+];
 
 const CONTROL_PLANE: [&str; 7] = [
     "kube-apiserver",
@@ -23,13 +31,15 @@ const CONTROL_PLANE: [&str; 7] = [
     "k3s",
 ];
 
-/// By default, a manager has the name of its program, and the names of controllers usually contain one of these words.
+/// By default, a manager has the name of its program, and the names of controllers usually contain
+/// one of these words.
 const CONTROLLER_WORDS: [&str; 4] = ["controller", "operator", "injector", "manager"];
 
 #[derive(Clone, Debug)]
 pub struct Manager {
     pub name: String,
-    /// Whether it uses server-side apply. If not, it also owns the defaults that the server added to its requests.
+    /// Whether it uses server-side apply. If not, it also owns the defaults that the server added
+    /// to its requests.
     pub applies: bool,
     pub subresource: String,
     pub api_version: String,
@@ -40,7 +50,9 @@ pub struct Manager {
 pub fn managers(live: &Json) -> Vec<Manager> {
     let mut managers: Vec<_> = entries(live).iter().map(Manager::parse).collect();
     let all = fields_of(&managers);
-    managers.iter_mut().for_each(|manager| manager.fields.learn_parts(&all));
+    managers
+        .iter_mut()
+        .for_each(|manager| manager.fields.learn_parts(&all));
     if live["apiVersion"] == "v1" && live["kind"] == "Secret" {
         managers.iter_mut().for_each(Manager::claim_string_data);
     }
@@ -48,7 +60,9 @@ pub fn managers(live: &Json) -> Vec<Manager> {
 }
 
 pub fn entries(live: &Json) -> &[Json] {
-    live["metadata"]["managedFields"].as_array().map_or(&[], Vec::as_slice)
+    live["metadata"]["managedFields"]
+        .as_array()
+        .map_or(&[], Vec::as_slice)
 }
 
 pub fn fields_of<'m>(managers: impl IntoIterator<Item = &'m Manager>) -> FieldSet {
@@ -71,10 +85,12 @@ impl Manager {
         }
     }
 
-    /// After a server-side apply of `stringData`, nobody owns the keys in `data` that the server made from it.
+    /// After a server-side apply of `stringData`, nobody owns the keys in `data` that the server
+    /// made from it.
     fn claim_string_data(&mut self) {
         let keys = self.fields.child("f:stringData").clone();
-        keys.children().for_each(|(key, _)| self.fields.insert(&["f:data", key]));
+        keys.children()
+            .for_each(|(key, _)| self.fields.insert(&["f:data", key]));
     }
 
     /// Whether this is the entry for the server-side applies of a field manager.
@@ -85,7 +101,8 @@ impl Manager {
     /// Whether this is kubectl or Helm writing a whole manifest.
     pub fn is_installer(&self) -> bool {
         let is_known = INSTALLERS.contains(&self.name.as_str()) || self.is("kubectl");
-        let is_renamed = !self.name.starts_with("kubectl-") && (self.owns_annotation(LAST_APPLIED) || self.is_helm());
+        let is_renamed = !self.name.starts_with("kubectl-")
+            && (self.owns_annotation(LAST_APPLIED) || self.is_helm());
         self.subresource.is_empty() && (is_known || is_renamed)
     }
 
@@ -103,7 +120,11 @@ impl Manager {
     }
 
     pub fn is_controller(&self) -> bool {
-        self.is_control_plane() || !self.is_installer() && CONTROLLER_WORDS.iter().any(|word| self.name.to_lowercase().contains(word))
+        self.is_control_plane()
+            || !self.is_installer()
+                && CONTROLLER_WORDS
+                    .iter()
+                    .any(|word| self.name.to_lowercase().contains(word))
     }
 
     fn owns_annotation(&self, name: &str) -> bool {

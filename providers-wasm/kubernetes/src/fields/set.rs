@@ -16,19 +16,40 @@ pub struct FieldSet {
     children: BTreeMap<String, Self>,
 }
 
-static EMPTY: FieldSet = FieldSet { is_member: false, has_parts: false, children: BTreeMap::new() };
+static EMPTY: FieldSet = FieldSet {
+    is_member: false,
+    has_parts: false,
+    children: BTreeMap::new(),
+};
 
 impl FieldSet {
     /// Reads `fieldsV1`.
     pub fn parse(json: &Json) -> Self {
-        let steps = json.as_object().into_iter().flatten().filter(|(step, _)| *step != ".");
-        let children: BTreeMap<_, _> = steps.map(|(step, below)| (step.clone(), Self::parse(below))).collect();
-        Self { is_member: children.is_empty() || json.get(".").is_some(), has_parts: !step::is_blank(json), children }
+        let steps = json
+            .as_object()
+            .into_iter()
+            .flatten()
+            .filter(|(step, _)| *step != ".");
+        let children: BTreeMap<_, _> = steps
+            .map(|(step, below)| (step.clone(), Self::parse(below)))
+            .collect();
+        Self {
+            is_member: children.is_empty() || json.get(".").is_some(),
+            has_parts: !step::is_blank(json),
+            children,
+        }
     }
 
     pub fn to_json(&self) -> Json {
-        let own = (self.is_member && !self.children.is_empty()).then(|| (".".to_owned(), Json::Object(Default::default())));
-        own.into_iter().chain(self.children.iter().map(|(step, below)| (step.clone(), below.to_json()))).collect()
+        let own = (self.is_member && !self.children.is_empty())
+            .then(|| (".".to_owned(), Json::Object(Default::default())));
+        own.into_iter()
+            .chain(
+                self.children
+                    .iter()
+                    .map(|(step, below)| (step.clone(), below.to_json())),
+            )
+            .collect()
     }
 
     pub fn union<'s>(sets: impl IntoIterator<Item = &'s Self>) -> Self {
@@ -40,7 +61,10 @@ impl FieldSet {
     pub fn add(&mut self, other: &Self) {
         self.is_member |= other.is_member;
         self.has_parts |= other.has_parts;
-        other.children.iter().for_each(|(step, below)| self.children.entry(step.clone()).or_default().add(below));
+        other
+            .children
+            .iter()
+            .for_each(|(step, below)| self.children.entry(step.clone()).or_default().add(below));
     }
 
     pub fn insert(&mut self, path: &[impl AsRef<str>]) {
@@ -51,10 +75,13 @@ impl FieldSet {
         node.is_member = true;
     }
 
-    /// An atomic value and an empty struct look the same in one manager's set. The other managers' sets may tell them apart.
+    /// An atomic value and an empty struct look the same in one manager's set. The other managers'
+    /// sets may tell them apart.
     pub fn learn_parts(&mut self, all: &Self) {
         self.has_parts |= all.has_parts;
-        self.children.iter_mut().for_each(|(step, below)| below.learn_parts(all.child(step)));
+        self.children
+            .iter_mut()
+            .for_each(|(step, below)| below.learn_parts(all.child(step)));
     }
 
     pub fn is_empty(&self) -> bool {
@@ -71,7 +98,9 @@ impl FieldSet {
     }
 
     pub fn children(&self) -> impl Iterator<Item = (&str, &Self)> {
-        self.children.iter().map(|(step, below)| (step.as_str(), below))
+        self.children
+            .iter()
+            .map(|(step, below)| (step.as_str(), below))
     }
 
     pub fn child(&self, step: &str) -> &Self {
@@ -79,7 +108,8 @@ impl FieldSet {
     }
 
     pub fn follow(&self, path: &[impl AsRef<str>]) -> &Self {
-        path.iter().fold(self, |node, step| node.child(step.as_ref()))
+        path.iter()
+            .fold(self, |node, step| node.child(step.as_ref()))
     }
 
     /// The members that pass a test, which gets their path and their node.
@@ -87,7 +117,11 @@ impl FieldSet {
         self.filter_at(&mut Vec::new(), &keep)
     }
 
-    fn filter_at<'s>(&'s self, path: &mut Vec<&'s str>, keep: &impl Fn(&[&'s str], &'s Self) -> bool) -> Self {
+    fn filter_at<'s>(
+        &'s self,
+        path: &mut Vec<&'s str>,
+        keep: &impl Fn(&[&'s str], &'s Self) -> bool,
+    ) -> Self {
         let is_member = self.is_member && !path.is_empty() && keep(path, self);
         let below = |(step, below): (&'s str, &'s Self)| {
             path.push(step);
@@ -95,7 +129,11 @@ impl FieldSet {
             path.pop();
             (!kept.is_empty()).then(|| (step.to_owned(), kept))
         };
-        Self { is_member, has_parts: self.has_parts, children: self.children().filter_map(below).collect() }
+        Self {
+            is_member,
+            has_parts: self.has_parts,
+            children: self.children().filter_map(below).collect(),
+        }
     }
 
     /// The members that a manifest sets.
@@ -119,7 +157,12 @@ impl FieldSet {
             if below.children.is_empty() || below.is_member && step::name(step).is_none() {
                 paths.push(vec![step]);
             } else {
-                paths.extend(below.paths().into_iter().map(|rest| [vec![step], rest].concat()));
+                paths.extend(
+                    below
+                        .paths()
+                        .into_iter()
+                        .map(|rest| [vec![step], rest].concat()),
+                );
             }
         }
         paths
@@ -135,7 +178,10 @@ impl FieldSet {
             let source = step::child(from, step);
             match step::child_mut(into, step).filter(|existing| !existing.is_null()) {
                 Some(existing) => below.copy(source, existing),
-                None => below.extract(source, step).into_iter().for_each(|value| step::insert(into, step, value)),
+                None => below
+                    .extract(source, step)
+                    .into_iter()
+                    .for_each(|value| step::insert(into, step, value)),
             }
         }
     }
@@ -151,7 +197,10 @@ impl FieldSet {
             // An empty struct can be significant, as in `emptyDir: {}`.
             return (self.is_member && step::is_blank(source)).then(|| source.clone());
         }
-        step::keys(step).into_iter().flatten().for_each(|(name, key)| step::insert(&mut value, &step::field(&name), key));
+        step::keys(step)
+            .into_iter()
+            .flatten()
+            .for_each(|(name, key)| step::insert(&mut value, &step::field(&name), key));
         Some(value)
     }
 

@@ -1,4 +1,5 @@
-//! The steps of a path in `managedFields`: `f:NAME` is a field, `k:KEYS` is the list element with these keys, and `v:VALUE` is an element of a set.
+//! The steps of a path in `managedFields`: `f:NAME` is a field, `k:KEYS` is the list element with
+//! these keys, and `v:VALUE` is an element of a set.
 
 use serde_json::{Map, Value as Json};
 
@@ -32,14 +33,18 @@ pub fn position(elements: &[Json], step: &str) -> Option<usize> {
         Json::Null => name != "protocol" || key == "TCP",
         own => own == key,
     };
-    elements.iter().position(|element| element.is_object() && keys.iter().all(|(name, key)| has(element, name, key)))
+    elements.iter().position(|element| {
+        element.is_object() && keys.iter().all(|(name, key)| has(element, name, key))
+    })
 }
 
 /// The value that a step selects, or null.
 pub fn child<'j>(parent: &'j Json, step: &str) -> &'j Json {
     match (parent, name(step)) {
         (_, Some(name)) => &parent[name],
-        (Json::Array(elements), None) => position(elements, step).map_or(&Json::Null, |at| &elements[at]),
+        (Json::Array(elements), None) => {
+            position(elements, step).map_or(&Json::Null, |at| &elements[at])
+        }
         _ => &Json::Null,
     }
 }
@@ -53,11 +58,13 @@ pub fn child_mut<'j>(parent: &'j mut Json, step: &str) -> Option<&'j mut Json> {
 }
 
 pub fn follow<'j>(root: &'j Json, path: &[impl AsRef<str>]) -> &'j Json {
-    path.iter().fold(root, |value, step| child(value, step.as_ref()))
+    path.iter()
+        .fold(root, |value, step| child(value, step.as_ref()))
 }
 
 pub fn follow_mut<'j>(root: &'j mut Json, path: &[impl AsRef<str>]) -> Option<&'j mut Json> {
-    path.iter().try_fold(root, |value, step| child_mut(value, step.as_ref()))
+    path.iter()
+        .try_fold(root, |value, step| child_mut(value, step.as_ref()))
 }
 
 pub fn remove(parent: &mut Json, step: &str) {
@@ -82,7 +89,13 @@ pub fn insert(parent: &mut Json, step: &str, value: Json) {
 pub fn describe(path: &[impl AsRef<str>]) -> String {
     let describe = |step: &str| match (name(step), all_keys(step)) {
         (Some(name), _) => format!(".{name}"),
-        (_, Some(keys)) => format!("[{}]", keys.iter().map(|(name, key)| format!("{name}={key}")).collect::<Vec<_>>().join(",")),
+        (_, Some(keys)) => format!(
+            "[{}]",
+            keys.iter()
+                .map(|(name, key)| format!("{name}={key}"))
+                .collect::<Vec<_>>()
+                .join(",")
+        ),
         _ => format!("[={}]", step.get(2..).unwrap_or_default()),
     };
     path.iter().map(|step| describe(step.as_ref())).collect()

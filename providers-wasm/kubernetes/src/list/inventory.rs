@@ -27,7 +27,8 @@ const SEPARATE_NAMESPACES: usize = 3;
 /// The deletions of a plan share an inventory, but a later round of the apply needs a new one.
 const MAX_AGE: Duration = Duration::from_secs(30);
 
-/// The time for one request and for all of them. A slow server must not make the plan exceed its time limit.
+/// The time for one request and for all of them. A slow server must not make the plan exceed its
+/// time limit.
 const REQUEST_TIME: Duration = Duration::from_secs(15);
 const TOTAL_TIME: Duration = Duration::from_secs(45);
 
@@ -92,13 +93,45 @@ struct Metadata {
 }
 
 fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
-    let Metadata { namespace, name, uid, deletion_timestamp, owner_references, annotations } = parse::<Item>(item)?.metadata;
-    let (mut owners, mut annotations) = (owner_references.unwrap_or_default(), annotations.unwrap_or_default());
-    owners.extend(annotations.remove(ACCOUNT_UID).filter(|_| kind.kind == "Secret").map(|uid| Owner { kind: "ServiceAccount".to_owned(), uid }));
+    let Metadata {
+        namespace,
+        name,
+        uid,
+        deletion_timestamp,
+        owner_references,
+        annotations,
+    } = parse::<Item>(item)?.metadata;
+    let (mut owners, mut annotations) = (
+        owner_references.unwrap_or_default(),
+        annotations.unwrap_or_default(),
+    );
+    owners.extend(
+        annotations
+            .remove(ACCOUNT_UID)
+            .filter(|_| kind.kind == "Secret")
+            .map(|uid| Owner {
+                kind: "ServiceAccount".to_owned(),
+                uid,
+            }),
+    );
     annotations.retain(|name, _| name == OWNER);
-    let stub = if annotations.is_empty() { Json::Null } else { json!({"metadata": {"annotations": annotations}}) };
-    let id = Id { kind: kind.kind.clone(), group: group_of(&kind.api_version).to_owned(), namespace, name };
-    Ok(deletion_timestamp.is_none().then_some(Entry { id, uid, owners, stub }))
+    let stub = if annotations.is_empty() {
+        Json::Null
+    } else {
+        json!({"metadata": {"annotations": annotations}})
+    };
+    let id = Id {
+        kind: kind.kind.clone(),
+        group: group_of(&kind.api_version).to_owned(),
+        namespace,
+        name,
+    };
+    Ok(deletion_timestamp.is_none().then_some(Entry {
+        id,
+        uid,
+        owners,
+        stub,
+    }))
 }
 
 fn order(id: &Id) -> (Option<&str>, &str, &str, &str) {
@@ -109,7 +142,11 @@ impl Inventory {
     /// Lists the metadata of these kinds.
     pub fn of(kinds: &[Kind], namespace: Option<&str>, api: &Api) -> Self {
         let mut inventory = Self::default();
-        let requests = kinds.iter().map(|kind| Detail::Metadata.list(api.collection_url(kind, namespace)).timeout(REQUEST_TIME));
+        let requests = kinds.iter().map(|kind| {
+            Detail::Metadata
+                .list(api.collection_url(kind, namespace))
+                .timeout(REQUEST_TIME)
+        });
         let start = Instant::now();
         for (kind, listing) in kinds.iter().zip(Listing::start_all(requests.collect())) {
             let is_full = inventory.entries.len() >= MAX_ENTRIES || start.elapsed() > TOTAL_TIME;
@@ -121,7 +158,11 @@ impl Inventory {
     }
 
     pub fn unavailable(gap: Gap) -> Self {
-        Self { gaps: vec![gap], is_limited: true, ..Self::default() }
+        Self {
+            gaps: vec![gap],
+            is_limited: true,
+            ..Self::default()
+        }
     }
 
     fn add(&mut self, kind: &Kind, listed: Result<Listed<Entry>>) {
@@ -136,7 +177,10 @@ impl Inventory {
             }
             Err(error) => Some(error),
         };
-        self.gaps.push(Gap { what: kind.kind.clone(), error });
+        self.gaps.push(Gap {
+            what: kind.kind.clone(),
+            error,
+        });
         self.is_limited = true;
     }
 
@@ -144,7 +188,10 @@ impl Inventory {
         self.entries.sort_by(|a, b| order(&a.id).cmp(&order(&b.id)));
         for (at, entry) in self.entries.iter().enumerate() {
             self.by_uid.insert(entry.uid.clone(), at);
-            entry.owners.iter().for_each(|owner| self.by_owner.entry(owner.uid.clone()).or_default().push(at));
+            entry
+                .owners
+                .iter()
+                .for_each(|owner| self.by_owner.entry(owner.uid.clone()).or_default().push(at));
         }
     }
 
@@ -153,13 +200,20 @@ impl Inventory {
     }
 
     pub fn in_namespace(&self, name: &str) -> &[Entry] {
-        let start = self.entries.partition_point(|entry| entry.id.namespace.as_deref() < Some(name));
-        let end = self.entries.partition_point(|entry| entry.id.namespace.as_deref() <= Some(name));
+        let start = self
+            .entries
+            .partition_point(|entry| entry.id.namespace.as_deref() < Some(name));
+        let end = self
+            .entries
+            .partition_point(|entry| entry.id.namespace.as_deref() <= Some(name));
         &self.entries[start..end]
     }
 
     pub fn get(&self, id: &Id) -> Option<&Entry> {
-        self.entries.binary_search_by(|entry| order(&entry.id).cmp(&order(id))).ok().map(|at| &self.entries[at])
+        self.entries
+            .binary_search_by(|entry| order(&entry.id).cmp(&order(id)))
+            .ok()
+            .map(|at| &self.entries[at])
     }
 
     pub fn with_uid(&self, uid: &str) -> Option<&Entry> {
@@ -167,7 +221,11 @@ impl Inventory {
     }
 
     pub fn owned_by(&self, uid: &str) -> impl Iterator<Item = &Entry> {
-        self.by_owner.get(uid).into_iter().flatten().map(|at| &self.entries[*at])
+        self.by_owner
+            .get(uid)
+            .into_iter()
+            .flatten()
+            .map(|at| &self.entries[*at])
     }
 }
 
@@ -189,29 +247,67 @@ impl Recent {
             return Rc::clone(inventory);
         }
         if self.time_spent > TOTAL_TIME {
-            return Rc::new(Inventory::unavailable(Gap { what: "all kinds".to_owned(), error: None }));
+            return Rc::new(Inventory::unavailable(Gap {
+                what: "all kinds".to_owned(),
+                error: None,
+            }));
         }
-        if self.inventories.values().map(|inventory| inventory.entries.len()).sum::<usize>() > MAX_ENTRIES {
-            self.inventories.retain(|scope, _| !matches!(scope, Scope::Namespace(_)));
+        if self
+            .inventories
+            .values()
+            .map(|inventory| inventory.entries.len())
+            .sum::<usize>()
+            > MAX_ENTRIES
+        {
+            self.inventories
+                .retain(|scope, _| !matches!(scope, Scope::Namespace(_)));
         }
         let start = Instant::now();
         let inventory = Rc::new(self.take(scope, api));
         self.time_spent += start.elapsed();
-        self.inventories.insert(scope.clone(), Rc::clone(&inventory));
+        self.inventories
+            .insert(scope.clone(), Rc::clone(&inventory));
         self.last_taken = Some(Instant::now());
         inventory
     }
 
     fn take(&mut self, scope: &Scope, api: &Api) -> Inventory {
-        let Deletable { kinds, failures } = match self.kinds.get_or_insert_with(|| api.deletable_kinds(REQUEST_TIME)) {
+        let Deletable { kinds, failures } = match self
+            .kinds
+            .get_or_insert_with(|| api.deletable_kinds(REQUEST_TIME))
+        {
             Ok(discovered) => discovered,
-            Err(error) => return Inventory::unavailable(Gap { what: "the server's kinds".to_owned(), error: Some(error.clone()) }),
+            Err(error) => {
+                return Inventory::unavailable(Gap {
+                    what: "the server's kinds".to_owned(),
+                    error: Some(error.clone()),
+                });
+            }
         };
         // Events are numerous, own nothing, and expire anyway.
-        let is_event = |kind: &Kind| kind.kind == "Event" && matches!(group_of(&kind.api_version), "" | "events.k8s.io");
-        let kinds: Vec<_> = kinds.iter().filter(|kind| kind.namespaced == (*scope != Scope::Cluster) && !is_event(kind)).cloned().collect();
-        let mut inventory = Inventory::of(&kinds, if let Scope::Namespace(name) = scope { Some(name) } else { None }, api);
-        inventory.gaps.extend(failures.iter().map(|(version, error)| Gap { what: version.clone(), error: Some(error.clone()) }));
+        let is_event = |kind: &Kind| {
+            kind.kind == "Event" && matches!(group_of(&kind.api_version), "" | "events.k8s.io")
+        };
+        let kinds: Vec<_> = kinds
+            .iter()
+            .filter(|kind| kind.namespaced == (*scope != Scope::Cluster) && !is_event(kind))
+            .cloned()
+            .collect();
+        let mut inventory = Inventory::of(
+            &kinds,
+            if let Scope::Namespace(name) = scope {
+                Some(name)
+            } else {
+                None
+            },
+            api,
+        );
+        inventory
+            .gaps
+            .extend(failures.iter().map(|(version, error)| Gap {
+                what: version.clone(),
+                error: Some(error.clone()),
+            }));
         inventory
     }
 }
@@ -220,12 +316,22 @@ impl Api {
     /// An inventory that covers the scope, and possibly more.
     pub fn inventory(&self, scope: &Scope) -> Rc<Inventory> {
         let mut recent = self.inventories.0.borrow_mut();
-        if recent.last_taken.is_some_and(|taken| taken.elapsed() > MAX_AGE) {
+        if recent
+            .last_taken
+            .is_some_and(|taken| taken.elapsed() > MAX_AGE)
+        {
             *recent = Recent::default();
         }
-        let namespaces = recent.inventories.keys().filter(|scope| matches!(scope, Scope::Namespace(_)));
-        let tries_all = recent.inventories.contains_key(&Scope::AllNamespaces) || namespaces.count() >= SEPARATE_NAMESPACES;
-        if matches!(scope, Scope::Namespace(_)) && !recent.inventories.contains_key(scope) && tries_all {
+        let namespaces = recent
+            .inventories
+            .keys()
+            .filter(|scope| matches!(scope, Scope::Namespace(_)));
+        let tries_all = recent.inventories.contains_key(&Scope::AllNamespaces)
+            || namespaces.count() >= SEPARATE_NAMESPACES;
+        if matches!(scope, Scope::Namespace(_))
+            && !recent.inventories.contains_key(scope)
+            && tries_all
+        {
             let all = recent.get(&Scope::AllNamespaces, self);
             if !all.is_limited {
                 return all;

@@ -26,8 +26,8 @@ pub enum Mode<'a> {
     Update { prior: &'a Object },
 }
 
-/// An apply that can only create. The server ignores the resource version of a new object, and no existing object has version 1, so it
-/// returns 409 if the object exists.
+/// An apply that can only create. The server ignores the resource version of a new object, and no
+/// existing object has version 1, so it returns 409 if the object exists.
 pub fn creation(object: &Object, target: &Target, api: &Api) -> Result<Request> {
     let mut body = body(&object.manifest, &api.owner)?;
     body["metadata"]["resourceVersion"] = "1".into();
@@ -39,13 +39,34 @@ pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::
     let api = context.configuration;
     let (target, live) = prerequisites::once_present(&mut object, api, |object| {
         // If only the response was lost, the second request recognizes the object by its mark.
-        send(object, mode, context).or_else(|error| if error.is_transient() { send(object, mode, context) } else { Err(error) })
+        send(object, mode, context).or_else(|error| {
+            if error.is_transient() {
+                send(object, mode, context)
+            } else {
+                Err(error)
+            }
+        })
     })?;
     Claim::store(context, &target.id, &live, Migration::Done);
-    (object.unchecked, object.prerequisite, object.conflicts, object.object) = Default::default();
-    // After a failure, record a `wait` that differs from the configured one, so that the next plan has a change and waits again.
-    let wait = if object.wait.known().is_some() { Attr::Null } else { Awaited::default().into() };
-    settle::run(&mut object, &target, live, api).inspect_err(|_| context.partial(&Object { wait, ..object.clone() }))?;
+    (
+        object.unchecked,
+        object.prerequisite,
+        object.conflicts,
+        object.object,
+    ) = Default::default();
+    // After a failure, record a `wait` that differs from the configured one, so that the next plan
+    // has a change and waits again.
+    let wait = if object.wait.known().is_some() {
+        Attr::Null
+    } else {
+        Awaited::default().into()
+    };
+    settle::run(&mut object, &target, live, api).inspect_err(|_| {
+        context.partial(&Object {
+            wait,
+            ..object.clone()
+        })
+    })?;
     Ok(object)
 }
 
@@ -78,11 +99,23 @@ fn create_or_adopt(object: &mut Object, target: &Target, context: &Context) -> R
     }
     object.preexisting = true.into();
     let nothing = Object::default();
-    let update = Update::new(&nothing.manifest, object, target, &adoption_mark(&live, &api.owner), api)?;
-    write(&nothing, object, update.only_for(live["metadata"]["uid"].as_str()), context)
+    let update = Update::new(
+        &nothing.manifest,
+        object,
+        target,
+        &adoption_mark(&live, &api.owner),
+        api,
+    )?;
+    write(
+        &nothing,
+        object,
+        update.only_for(live["metadata"]["uid"].as_str()),
+        context,
+    )
 }
 
-/// Updates the recorded object. If that is gone, its name must be free or belong to a restored copy.
+/// Updates the recorded object. If that is gone, its name must be free or belong to a restored
+/// copy.
 fn update_own(prior: &Object, object: &Object, target: &Target, context: &Context) -> Result<Json> {
     let (api, claim) = (context.configuration, Claim::load(context));
     let update = Update::new(&prior.manifest, object, target, &claim.mark, api)?;
@@ -90,32 +123,56 @@ fn update_own(prior: &Object, object: &Object, target: &Target, context: &Contex
     let is_own = |live: &Json| is_recorded(live) || is_made_by(live, owner_of(&claim.mark));
     if Takeover::is_possible(object, &claim, api) {
         take_over(&update, |live| {
-            let takeover = if is_own(live) { Takeover::new(prior, object, &claim, &update, live)? } else { Takeover::default() };
-            if object.may_force(prior, &takeover.conflicts) { Ok(takeover) } else { Err(Error::Conflicts(takeover.conflicts)) }
+            let takeover = if is_own(live) {
+                Takeover::new(prior, object, &claim, &update, live)?
+            } else {
+                Takeover::default()
+            };
+            if object.may_force(prior, &takeover.conflicts) {
+                Ok(takeover)
+            } else {
+                Err(Error::Conflicts(takeover.conflicts))
+            }
         })?;
     }
     match write(prior, object, update.clone().only_for(prior.uid()), context) {
-        Err(error) if matches!(error.code(), Some(409 | 422)) || matches!(error, Error::Conflicts(_)) => match api.get(target)? {
-            Some(live) if is_recorded(&live) => {
-                if !take_stale_defaults(object, &update, &error)? {
-                    return Err(error);
+        Err(error)
+            if matches!(error.code(), Some(409 | 422)) || matches!(error, Error::Conflicts(_)) =>
+        {
+            match api.get(target)? {
+                Some(live) if is_recorded(&live) => {
+                    if !take_stale_defaults(object, &update, &error)? {
+                        return Err(error);
+                    }
+                    write(prior, object, update.only_for(prior.uid()), context)
                 }
-                write(prior, object, update.only_for(prior.uid()), context)
+                Some(live) if !is_own(&live) => Err(Error::Foreign(target.id.clone())),
+                _ => write(prior, object, update, context),
             }
-            Some(live) if !is_own(&live) => Err(Error::Foreign(target.id.clone())),
-            _ => write(prior, object, update, context),
-        },
+        }
         outcome => outcome,
     }
 }
 
-/// Takes the defaults that made the server refuse an update, so that the next attempt removes them. Returns whether there were any.
+/// Takes the defaults that made the server refuse an update, so that the next attempt removes them.
+/// Returns whether there were any.
 fn take_stale_defaults(object: &Object, update: &Update, error: &Error) -> Result<bool> {
-    let invalid = error.status().map(Status::invalid_fields).unwrap_or_default();
-    let Some(copy) = (!invalid.is_empty()).then(|| replace::copy(object, update.api).ok()).flatten() else { return Ok(false) };
+    let invalid = error
+        .status()
+        .map(Status::invalid_fields)
+        .unwrap_or_default();
+    let Some(copy) = (!invalid.is_empty())
+        .then(|| replace::copy(object, update.api).ok())
+        .flatten()
+    else {
+        return Ok(false);
+    };
     take_over(update, |live| {
         let owned = fields_of(&managers(live));
-        let stale: Vec<_> = invalid.iter().map(|field| stale::defaults(field, live, &copy, &owned)).collect();
+        let stale: Vec<_> = invalid
+            .iter()
+            .map(|field| stale::defaults(field, live, &copy, &owned))
+            .collect();
         Ok(Takeover::of_unowned(FieldSet::union(&stale)))
     })
 }
@@ -123,17 +180,29 @@ fn take_stale_defaults(object: &Object, update: &Update, error: &Error) -> Resul
 /// Reads the object and rewrites its `managedFields`. Returns whether there was anything to take.
 fn take_over(update: &Update, decide: impl Fn(&Json) -> Result<Takeover>) -> Result<bool> {
     let attempt = || {
-        let Some(live) = update.api.get(&update.target)? else { return Ok(false) };
+        let Some(live) = update.api.get(&update.target)? else {
+            return Ok(false);
+        };
         let live = with_managers(live, &update.target, update.api)?;
         let takeover = decide(&live)?;
-        if takeover.is_empty() { Ok(false) } else { takeover.write(&live, update).map(|()| true) }
+        if takeover.is_empty() {
+            Ok(false)
+        } else {
+            takeover.write(&live, update).map(|()| true)
+        }
     };
-    let is_settled = |outcome: &Result<bool>| outcome.as_ref().err().and_then(Error::code) != Some(409);
-    (1..TAKEOVER_ATTEMPTS).map(|_| attempt()).find(is_settled).unwrap_or_else(attempt)
+    let is_settled =
+        |outcome: &Result<bool>| outcome.as_ref().err().and_then(Error::code) != Some(409);
+    (1..TAKEOVER_ATTEMPTS)
+        .map(|_| attempt())
+        .find(is_settled)
+        .unwrap_or_else(attempt)
 }
 
 fn write(prior: &Object, object: &Object, mut update: Update, context: &Context) -> Result<Json> {
-    let live = update.resolve(update.request(false).send(), |conflicts| object.may_force(prior, conflicts))?;
+    let live = update.resolve(update.request(false).send(), |conflicts| {
+        object.may_force(prior, conflicts)
+    })?;
     forward(update.warnings, object, context);
     Ok(live)
 }
@@ -141,6 +210,9 @@ fn write(prior: &Object, object: &Object, mut update: Update, context: &Context)
 /// Forwards the server's warnings, unless a dry run has already shown them.
 fn forward(warnings: Vec<String>, object: &Object, context: &Context) {
     if object.unchecked.known().is_some() {
-        object.warnings(warnings).into_iter().for_each(|warning| context.warn(warning));
+        object
+            .warnings(warnings)
+            .into_iter()
+            .for_each(|warning| context.warn(warning));
     }
 }

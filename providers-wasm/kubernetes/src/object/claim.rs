@@ -12,9 +12,11 @@ use crate::mark::manager_of;
 /// A record's private data.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Claim {
-    /// The plan for a replacement has no record, so this tells it which object is about to be deleted.
+    /// The plan for a replacement has no record, so this tells it which object is about to be
+    /// deleted.
     pub id: String,
-    /// The object's [mark](crate::mark). It is stored empty if the object has none yet, because a project without a state has no lasting ID.
+    /// The object's [mark](crate::mark). It is stored empty if the object has none yet, because a
+    /// project without a state has no lasting ID.
     pub mark: String,
     #[serde(default)]
     pub migration: Migration,
@@ -36,23 +38,36 @@ pub enum Migration {
 
 impl Claim {
     pub fn load(context: &Context) -> Self {
-        let mut claim = serde_json::from_slice(&context.private()).unwrap_or(Self { migration: Migration::Done, ..Self::default() });
+        let mut claim = serde_json::from_slice(&context.private()).unwrap_or(Self {
+            migration: Migration::Done,
+            ..Self::default()
+        });
         if claim.mark.is_empty() {
             claim.mark.clone_from(&context.configuration.owner);
         }
         claim
     }
 
-    /// Claims an object under its current mark. An object that another state created keeps its manager, so that its fields can
-    /// still be removed.
+    /// Claims an object under its current mark. An object that another state created keeps its
+    /// manager, so that its fields can still be removed.
     pub fn store(context: &Context, id: &Id, live: &Json, migration: Migration) {
-        let claim = Self { id: id.to_string(), mark: manifest::mark(live).unwrap_or_default().to_owned(), migration, named_namespace: false };
+        let claim = Self {
+            id: id.to_string(),
+            mark: manifest::mark(live).unwrap_or_default().to_owned(),
+            migration,
+            named_namespace: false,
+        };
         claim.save(context);
     }
 
-    /// Notes that the object is replaced by a different one, which must not inherit a namespace that only the old manifest named.
+    /// Notes that the object is replaced by a different one, which must not inherit a namespace
+    /// that only the old manifest named.
     pub fn release_namespace(self, context: &Context) {
-        Self { named_namespace: true, ..self }.save(context);
+        Self {
+            named_namespace: true,
+            ..self
+        }
+        .save(context);
     }
 
     fn save(&self, context: &Context) {
@@ -68,15 +83,23 @@ impl Claim {
         manager_of(&self.mark)
     }
 
-    /// Whether a manager installed the object before it was imported. One that writes to it afterwards is just another writer.
+    /// Whether a manager installed the object before it was imported. One that writes to it
+    /// afterwards is just another writer.
     pub fn succeeds(&self, manager: &Manager, all: &[Manager]) -> bool {
-        // An import leaves pravo without fields, or sharing them with the installer. A later client-side write only takes fields away.
+        // An import leaves pravo without fields, or sharing them with the installer. A later
+        // client-side write only takes fields away.
         let looks_imported = || {
             let own = fields_of(all.iter().filter(|own| own.is(self.manager())));
-            own.is_empty() || !manager.fields.filter(|path, node| node.is_whole() && own.follow(path).is_member()).is_empty()
+            own.is_empty()
+                || !manager
+                    .fields
+                    .filter(|path, node| node.is_whole() && own.follow(path).is_member())
+                    .is_empty()
         };
         let is_installer = manager.is_installer() && !manager.is(self.manager());
-        is_installer && (self.migration == Migration::Pending || self.migration == Migration::Unknown && looks_imported())
+        is_installer
+            && (self.migration == Migration::Pending
+                || self.migration == Migration::Unknown && looks_imported())
     }
 }
 
@@ -89,16 +112,27 @@ mod tests {
 
     #[test]
     fn an_earlier_record_succeeds_only_an_installer_that_it_was_imported_from() {
-        let claim: Claim = serde_json::from_str(r#"{"id": "ConfigMap/default/a", "mark": "platform adopted at 7"}"#).unwrap();
-        let entry =
-            |manager: &str, operation: &str, key: &str| json!({"manager": manager, "operation": operation, "fieldsV1": {"f:data": {key: {}}}});
+        let claim: Claim = serde_json::from_str(
+            r#"{"id": "ConfigMap/default/a", "mark": "platform adopted at 7"}"#,
+        )
+        .unwrap();
+        let entry = |manager: &str, operation: &str, key: &str| json!({"manager": manager, "operation": operation, "fieldsV1": {"f:data": {key: {}}}});
         let succeeds = |entries: &[Json]| {
             let all = managers(&json!({"metadata": {"managedFields": entries}}));
             claim.succeeds(&all[0], &all)
         };
         assert!(succeeds(&[entry("helm", "Update", "f:a")]));
-        assert!(succeeds(&[entry("helm", "Update", "f:a"), entry("platform", "Apply", "f:a")]));
-        assert!(!succeeds(&[entry("helm", "Update", "f:b"), entry("platform", "Apply", "f:a")]));
-        assert!(!succeeds(&[entry("kubectl-edit", "Update", "f:a"), entry("platform", "Apply", "f:a")]));
+        assert!(succeeds(&[
+            entry("helm", "Update", "f:a"),
+            entry("platform", "Apply", "f:a")
+        ]));
+        assert!(!succeeds(&[
+            entry("helm", "Update", "f:b"),
+            entry("platform", "Apply", "f:a")
+        ]));
+        assert!(!succeeds(&[
+            entry("kubectl-edit", "Update", "f:a"),
+            entry("platform", "Apply", "f:a")
+        ]));
     }
 }

@@ -1,4 +1,5 @@
-//! Deletes the recorded object, but never another one with the same name, and waits for its finalizers.
+//! Deletes the recorded object, but never another one with the same name, and waits for its
+//! finalizers.
 
 mod contents;
 mod dependents;
@@ -24,8 +25,13 @@ pub use plan::{plan, plan_replacements};
 const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
 
 pub fn is_kept(object: &Object) -> bool {
-    let asks_for_it = |part| is_keep_policy(text(part, &["metadata", "annotations", RESOURCE_POLICY]));
-    object.keep.known().copied().unwrap_or_else(|| asks_for_it(&object.manifest) || asks_for_it(&object.object))
+    let asks_for_it =
+        |part| is_keep_policy(text(part, &["metadata", "annotations", RESOURCE_POLICY]));
+    object
+        .keep
+        .known()
+        .copied()
+        .unwrap_or_else(|| asks_for_it(&object.manifest) || asks_for_it(&object.object))
 }
 
 fn is_keep_policy(policy: Option<&str>) -> bool {
@@ -38,10 +44,13 @@ fn policy(object: &Object) -> &str {
 
 /// Whether a live object is the one that the record stands for.
 fn is_recorded(live: &Json, object: &Object, context: &Context) -> bool {
-    mark(live).map_or(live["metadata"]["uid"].as_str() == object.uid(), |mark| mark == Claim::load(context).mark)
+    mark(live).map_or(live["metadata"]["uid"].as_str() == object.uid(), |mark| {
+        mark == Claim::load(context).mark
+    })
 }
 
-/// Whether this project created an object. Earlier releases used the bare field manager as the mark.
+/// Whether this project created an object. Earlier releases used the bare field manager as the
+/// mark.
 fn is_own(entry: &Entry, api: &Api) -> bool {
     is_made_by(&entry.stub, &api.owner) || is_made_by(&entry.stub, &api.manager)
 }
@@ -50,9 +59,17 @@ pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let api = context.configuration;
     api.discovered.forget_failures();
     let failed = |error| object.failure("delete", &error, api);
-    let Some((target, uid)) = begin(object, context).map_err(failed)? else { return Ok(()) };
-    Wait::new(format!("the deletion of {} on {}", target.id, api.server), object.timeout()).until(|| match api.get(&target) {
-        Ok(Some(live)) if live["metadata"]["uid"] == uid => Ok(Poll::Pending(deletion_blocker(&live))),
+    let Some((target, uid)) = begin(object, context).map_err(failed)? else {
+        return Ok(());
+    };
+    Wait::new(
+        format!("the deletion of {} on {}", target.id, api.server),
+        object.timeout(),
+    )
+    .until(|| match api.get(&target) {
+        Ok(Some(live)) if live["metadata"]["uid"] == uid => {
+            Ok(Poll::Pending(deletion_blocker(&live)))
+        }
         Ok(_) => Ok(Poll::Ready(())),
         Err(error) if error.is_transient() => Ok(Poll::Pending(error.to_string())),
         Err(error) => Err(failed(error).into()),
@@ -62,8 +79,12 @@ pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
 /// Requests the deletion. Returns the object to wait for and its UID.
 fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
     let api = context.configuration;
-    let Some(target) = found(object.location(api))? else { return Ok(None) };
-    let Some(live) = api.get(&target)? else { return Ok(None) };
+    let Some(target) = found(object.location(api))? else {
+        return Ok(None);
+    };
+    let Some(live) = api.get(&target)? else {
+        return Ok(None);
+    };
     let uid = live["metadata"]["uid"].clone();
     if !is_recorded(&live, object, context) {
         context.warn(Diagnostic::warning(
@@ -72,28 +93,49 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
         ));
         return Ok(None);
     }
-    if object.keep.is_null() && is_keep_policy(live["metadata"]["annotations"][RESOURCE_POLICY].as_str()) {
+    if object.keep.is_null()
+        && is_keep_policy(live["metadata"]["annotations"][RESOURCE_POLICY].as_str())
+    {
         let detail = format!("It has since been annotated with {RESOURCE_POLICY}: keep.");
-        context.warn(Diagnostic::warning(format!("{} was left in place", target.id), detail));
+        context.warn(Diagnostic::warning(
+            format!("{} was left in place", target.id),
+            detail,
+        ));
         return Ok(None);
     }
     if !is_terminating(&live) {
         let options = json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": policy(object), "preconditions": {"uid": uid}});
-        api.unless_gone(&target, answer(Request::delete(api.url(&target)).json(&options).send()))?;
+        api.unless_gone(
+            &target,
+            answer(Request::delete(api.url(&target)).json(&options).send()),
+        )?;
     }
     Ok(Some((target, uid)))
 }
 
 /// Explains why a deleted object still exists.
 pub fn deletion_blocker(live: &Json) -> String {
-    let conditions = live["status"]["conditions"].as_array().into_iter().flatten().filter(|condition| condition["status"] == "True");
-    let reasons: Vec<_> = conditions.filter_map(|condition| condition["message"].as_str()).collect();
+    let conditions = live["status"]["conditions"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter(|condition| condition["status"] == "True");
+    let reasons: Vec<_> = conditions
+        .filter_map(|condition| condition["message"].as_str())
+        .collect();
     if live["kind"] == "Namespace" && !reasons.is_empty() {
         return format!("it is not empty ({})", reasons.join("; "));
     }
     // A Namespace has finalizers in its spec too.
-    let lists = ["metadata", "spec"].into_iter().filter_map(|part| live[part]["finalizers"].as_array());
-    match lists.flatten().filter_map(Json::as_str).collect::<Vec<_>>().join(", ") {
+    let lists = ["metadata", "spec"]
+        .into_iter()
+        .filter_map(|part| live[part]["finalizers"].as_array());
+    match lists
+        .flatten()
+        .filter_map(Json::as_str)
+        .collect::<Vec<_>>()
+        .join(", ")
+    {
         finalizers if finalizers.is_empty() => "it is terminating".to_owned(),
         finalizers => format!("it has the finalizers {finalizers}"),
     }

@@ -18,54 +18,99 @@ use crate::mark::{manager_of, owner_of};
 pub fn run(text: &str, context: &Context) -> Result<Object> {
     let api = context.configuration;
     api.discovered.forget_failures();
-    let id = Id::parse(text)
-        .ok_or_else(|| Error::Other("Write the ID as Kind[.group]/[namespace/]name, such as Deployment/default/web or Namespace/shop.".to_owned()))?;
+    let id = Id::parse(text).ok_or_else(|| {
+        Error::Other(
+            "Write the ID as Kind[.group]/[namespace/]name, such as Deployment/default/web or \
+             Namespace/shop."
+                .to_owned(),
+        )
+    })?;
     let (target, live) = find(&id, api)?;
-    other_project(&target, &live, api).into_iter().chain(helm_release(&live, api)).for_each(|warning| context.warn(warning));
+    other_project(&target, &live, api)
+        .into_iter()
+        .chain(helm_release(&live, api))
+        .for_each(|warning| context.warn(warning));
     Claim::store(context, &target.id, &live, Migration::Pending);
     let manifest = installed::manifest(&live, Claim::load(context).manager(), &api.namespace)?;
-    Ok(Object { manifest, id: target.id.to_string().into(), object: stored(live)?, ..Object::default() })
+    Ok(Object {
+        manifest,
+        id: target.id.to_string().into(),
+        object: stored(live)?,
+        ..Object::default()
+    })
 }
 
-/// Whether an imported object is updated even if its manifest is the same. A saved plan cannot hold the values of a Secret before there is a state,
-/// so the apply has to get them from the server.
+/// Whether an imported object is updated even if its manifest is the same. A saved plan cannot hold
+/// the values of a Secret before there is a state, so the apply has to get them from the server.
 pub fn needs_update(recorded: &Object, context: &Context) -> bool {
     recorded.has_secret_values() && Claim::load(context).migration == Migration::Pending
 }
 
-/// Reads an object in the version in which it was installed, because `managedFields` describes it in that version.
+/// Reads an object in the version in which it was installed, because `managedFields` describes it
+/// in that version.
 fn find(id: &Id, api: &Api) -> Result<(Target, Json)> {
     let read = |kind| {
         let target = api.target(kind, id.namespace.as_deref(), &id.name);
-        let live = with_managers(api::object(Request::get(api.url(&target)).send())?, &target, api)?;
+        let live = with_managers(
+            api::object(Request::get(api.url(&target)).send())?,
+            &target,
+            api,
+        )?;
         Ok((target, live))
     };
-    let (target, live) = read(api.search(Some(id.group.as_str()).filter(|group| !group.is_empty()), &id.kind)?)?;
+    let (target, live) = read(api.search(
+        Some(id.group.as_str()).filter(|group| !group.is_empty()),
+        &id.kind,
+    )?)?;
     let own = mark(&live).map(manager_of).unwrap_or_default();
-    let installer = managers(&live).into_iter().rfind(|manager| manager.is_installer() || manager.is(own));
+    let installer = managers(&live)
+        .into_iter()
+        .rfind(|manager| manager.is_installer() || manager.is(own));
     match installer.filter(|installer| installer.api_version != target.kind.api_version) {
-        Some(installer) => found(api.kind(&installer.api_version, &target.id.kind))?.map_or(Ok((target, live)), read),
+        Some(installer) => found(api.kind(&installer.api_version, &target.id.kind))?
+            .map_or(Ok((target, live)), read),
         None => Ok((target, live)),
     }
 }
 
 fn other_project(target: &Target, live: &Json, api: &Api) -> Option<Diagnostic> {
-    let other = mark(live).map(owner_of).filter(|other| *other != api.owner)?;
-    let detail = format!("Its field manager is {other}. That project can still change and delete it: release it there with $forget.");
-    Some(Diagnostic::warning(format!("{} was created by another project", target.id), detail))
+    let other = mark(live)
+        .map(owner_of)
+        .filter(|other| *other != api.owner)?;
+    let detail = format!(
+        "Its field manager is {other}. That project can still change and delete it: release it \
+         there with $forget."
+    );
+    Some(Diagnostic::warning(
+        format!("{} was created by another project", target.id),
+        detail,
+    ))
 }
 
-/// Helm deletes what its release Secrets list. pravo does not delete those, because the release may have objects that are not imported.
+/// Helm deletes what its release Secrets list. pravo does not delete those, because the release may
+/// have objects that are not imported.
 fn helm_release(live: &Json, api: &Api) -> Option<Diagnostic> {
     let annotations = &live["metadata"]["annotations"];
-    let (name, namespace) = (annotations[HELM_RELEASE].as_str()?, annotations["meta.helm.sh/release-namespace"].as_str()?);
+    let (name, namespace) = (
+        annotations[HELM_RELEASE].as_str()?,
+        annotations["meta.helm.sh/release-namespace"].as_str()?,
+    );
     // The command is meant to be pasted into a shell.
-    let is_plain = |text: &&str| text.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.'));
-    let (name, namespace) = (Some(name).filter(is_plain)?, Some(namespace).filter(is_plain)?);
+    let is_plain = |text: &&str| {
+        text.chars()
+            .all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.'))
+    };
+    let (name, namespace) = (
+        Some(name).filter(is_plain)?,
+        Some(namespace).filter(is_plain)?,
+    );
     let detail = format!(
         "helm uninstall would delete its objects, and helm upgrade would change them. Once pravo has all of them, make Helm forget the release:\n\
          kubectl delete secret --namespace {namespace} --selector owner=helm,name={name}"
     );
-    let is_first = api.reported_releases.borrow_mut().insert(format!("{namespace}/{name}"));
+    let is_first = api
+        .reported_releases
+        .borrow_mut()
+        .insert(format!("{namespace}/{name}"));
     is_first.then(|| Diagnostic::warning(format!("Helm still has the release {name}"), detail))
 }

@@ -1,7 +1,7 @@
 //! Objects that run once: Jobs that delete themselves, and Helm's hooks.
 //!
-//! The cluster deletes a Job with `ttlSecondsAfterFinished` whether it has succeeded or failed. Its record stays, so that it does not run twice,
-//! unless pravo knows that it did not succeed.
+//! The cluster deletes a Job with `ttlSecondsAfterFinished` whether it has succeeded or failed. Its
+//! record stays, so that it does not run twice, unless pravo knows that it did not succeed.
 
 pub mod history;
 mod hooks;
@@ -30,7 +30,10 @@ pub fn has_finished(live: &Json) -> bool {
 }
 
 fn time_to_live(live: &Json) -> Option<Duration> {
-    live["spec"]["ttlSecondsAfterFinished"].as_u64().filter(|_| is_job(live)).map(Duration::from_secs)
+    live["spec"]["ttlSecondsAfterFinished"]
+        .as_u64()
+        .filter(|_| is_job(live))
+        .map(Duration::from_secs)
 }
 
 /// Whether this is a successful Job that only waits for its Pods to be deleted.
@@ -40,35 +43,68 @@ pub fn is_removing_itself(live: &Json) -> bool {
 
 /// Whether an object that is gone was a Job that the cluster removed after it finished.
 pub fn has_removed_itself(object: &Object) -> bool {
-    expiring_job(object).is_some_and(|job| is_true(&job, "Complete") || !is_true(&job, "Failed") && !is_terminating(&job) && may_have_expired(&job))
+    expiring_job(object).is_some_and(|job| {
+        is_true(&job, "Complete")
+            || !is_true(&job, "Failed") && !is_terminating(&job) && may_have_expired(&job)
+    })
 }
 
 /// The recorded object, if it is a Job with a time to live.
 fn expiring_job(object: &Object) -> Option<Json> {
-    (object.field(&["kind"]) == "Job").then(|| object.object.to_json().ok()).flatten().filter(|job| time_to_live(job).is_some())
+    (object.field(&["kind"]) == "Job")
+        .then(|| object.object.to_json().ok())
+        .flatten()
+        .filter(|job| time_to_live(job).is_some())
 }
 
 /// A Job that is gone before its time to live could have passed was deleted by somebody.
 fn may_have_expired(job: &Json) -> bool {
-    let created = job["metadata"]["creationTimestamp"].as_str().and_then(|text| humantime::parse_rfc3339(text).ok());
-    let earliest = created.zip(time_to_live(job)).and_then(|(created, time_to_live)| created.checked_add(time_to_live));
+    let created = job["metadata"]["creationTimestamp"]
+        .as_str()
+        .and_then(|text| humantime::parse_rfc3339(text).ok());
+    let earliest = created
+        .zip(time_to_live(job))
+        .and_then(|(created, time_to_live)| created.checked_add(time_to_live));
     earliest.is_some_and(|earliest| earliest <= SystemTime::now() + CLOCK_SKEW)
 }
 
-/// The result of an update that changes only pravo's own settings, such as `timeout`, of a Job that has removed itself. An apply would run it again.
-pub fn update_record(prior: &Object, planned: &Object, context: &Context) -> pravo_sdk::Result<Option<Object>> {
+/// The result of an update that changes only pravo's own settings, such as `timeout`, of a Job that
+/// has removed itself. An apply would run it again.
+pub fn update_record(
+    prior: &Object,
+    planned: &Object,
+    context: &Context,
+) -> pravo_sdk::Result<Option<Object>> {
     let api = context.configuration;
     let failed = |error| planned.failure("apply", &error, api);
-    let Some(job) = expiring_job(prior).filter(|_| prior.manifest == planned.manifest && has_removed_itself(prior)) else { return Ok(None) };
-    let read = || -> Result<_> { found(prior.location(api))?.map_or(Ok(None), |target| api.get(&target)) };
-    if read().map_err(failed)?.is_some_and(|live| !is_removing_itself(&live)) {
+    let Some(job) = expiring_job(prior)
+        .filter(|_| prior.manifest == planned.manifest && has_removed_itself(prior))
+    else {
+        return Ok(None);
+    };
+    let read =
+        || -> Result<_> { found(prior.location(api))?.map_or(Ok(None), |target| api.get(&target)) };
+    if read()
+        .map_err(failed)?
+        .is_some_and(|live| !is_removing_itself(&live))
+    {
         return Ok(None);
     }
-    if planned.wait != prior.wait && planned.wait.known().is_some_and(|wait| wait.check(&job).is_err()) {
-        let reason = "The Job is gone, and pravo did not see whether it succeeded.\nTo run it again, use --replace. If it did succeed, remove wait.";
+    if planned.wait != prior.wait
+        && planned
+            .wait
+            .known()
+            .is_some_and(|wait| wait.check(&job).is_err())
+    {
+        let reason = "The Job is gone, and pravo did not see whether it succeeded.\nTo run it \
+                      again, use --replace. If it did succeed, remove wait.";
         return Err(failed(Error::Other(reason.to_owned())).into());
     }
-    let mut updated = Object { id: prior.id.clone(), object: prior.object.clone(), ..planned.clone() };
+    let mut updated = Object {
+        id: prior.id.clone(),
+        object: prior.object.clone(),
+        ..planned.clone()
+    };
     (updated.unchecked, updated.prerequisite, updated.conflicts) = Default::default();
     updated.preexisting = prior.preexisting.clone();
     Ok(Some(updated))

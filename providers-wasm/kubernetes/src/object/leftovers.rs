@@ -1,4 +1,5 @@
-//! Fields that are removed from a manifest but stay in the object, because another manager also set them or because the server keeps them.
+//! Fields that are removed from a manifest but stay in the object, because another manager also set
+//! them or because the server keeps them.
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, Value};
 use serde_json::Value as Json;
@@ -12,8 +13,12 @@ use crate::manifest::text;
 const SUMMARY: &str = "Removed fields stay in the object";
 
 /// Where built-in kinds have the spec of a pod.
-const POD_SPECS: [&[&str]; 4] =
-    [&["spec"], &["spec", "template", "spec"], &["spec", "jobTemplate", "spec", "template", "spec"], &["template", "spec"]];
+const POD_SPECS: [&[&str]; 4] = [
+    &["spec"],
+    &["spec", "template", "spec"],
+    &["spec", "jobTemplate", "spec", "template", "spec"],
+    &["template", "spec"],
+];
 
 /// The server copies each of these fields to the other.
 const SERVICE_ACCOUNT: [&str; 2] = ["serviceAccountName", "serviceAccount"];
@@ -31,14 +36,24 @@ impl Change<'_> {
     /// Returns a warning for each other manager that still owns removed fields.
     pub fn kept_by_managers(&self) -> Vec<Diagnostic> {
         let warning = |other: &Manager| {
-            let kept = Some(other.fields.within(self.old).outside(self.new)).filter(|kept| !kept.is_empty())?;
-            let detail = format!("{:?} has set them too: {}. To remove them, use kubectl edit.", other.name, list(&kept));
+            let kept = Some(other.fields.within(self.old).outside(self.new))
+                .filter(|kept| !kept.is_empty())?;
+            let detail = format!(
+                "{:?} has set them too: {}. To remove them, use kubectl edit.",
+                other.name,
+                list(&kept)
+            );
             Some(Diagnostic::warning(SUMMARY, detail))
         };
-        self.managers.iter().filter(|other| !other.is(self.own) && other.subresource != "status").filter_map(warning).collect()
+        self.managers
+            .iter()
+            .filter(|other| !other.is(self.own) && other.subresource != "status")
+            .filter_map(warning)
+            .collect()
     }
 
-    /// The removed fields that have no owner but still have their value, although a new object would not. `copy` dry-runs such an object.
+    /// The removed fields that have no owner but still have their value, although a new object
+    /// would not. `copy` dry-runs such an object.
     pub fn kept_by_server(&self, copy: impl FnOnce() -> Json) -> FieldSet {
         let mut kept = FieldSet::default();
         self.collect(&mut Vec::new(), &fields_of(self.managers), &mut kept);
@@ -47,12 +62,19 @@ impl Change<'_> {
     }
 
     fn collect(&self, path: &mut Vec<String>, owned: &FieldSet, kept: &mut FieldSet) {
-        let [old, new, answer] = [self.old, self.new, self.answer].map(|object| step::follow(object, path));
+        let [old, new, answer] =
+            [self.old, self.new, self.answer].map(|object| step::follow(object, path));
         let steps: Vec<_> = match old {
-            _ if old == new || answer.is_null() || owned.is_whole() || *path == ["f:status"] => return,
+            _ if old == new || answer.is_null() || owned.is_whole() || *path == ["f:status"] => {
+                return;
+            }
             Json::Object(fields) => fields.keys().map(|name| step::field(name)).collect(),
-            Json::Array(_) if !owned.is_empty() => owned.children().map(|(step, _)| step.to_owned()).collect(),
-            _ if new.is_null() && old == answer && !defaults::is_default(self.answer, path) => return kept.insert(path),
+            Json::Array(_) if !owned.is_empty() => {
+                owned.children().map(|(step, _)| step.to_owned()).collect()
+            }
+            _ if new.is_null() && old == answer && !defaults::is_default(self.answer, path) => {
+                return kept.insert(path);
+            }
             _ => return,
         };
         for step in steps {
@@ -65,24 +87,38 @@ impl Change<'_> {
 }
 
 pub fn server_warning(kept: &FieldSet) -> Option<Diagnostic> {
-    let detail = format!("The server keeps their values: {}. Set them to the values that you want, or use --replace.", list(kept));
+    let detail = format!(
+        "The server keeps their values: {}. Set them to the values that you want, or use \
+         --replace.",
+        list(kept)
+    );
     (!kept.is_empty()).then(|| Diagnostic::warning(SUMMARY, detail))
 }
 
 fn list(fields: &FieldSet) -> String {
-    fields.paths().iter().map(|path| step::describe(path)).collect::<Vec<_>>().join(", ")
+    fields
+        .paths()
+        .iter()
+        .map(|path| step::describe(path))
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
-/// Empties both fields for a pod's service account if the manifest no longer has either. Otherwise the server restores one from the other.
+/// Empties both fields for a pod's service account if the manifest no longer has either. Otherwise
+/// the server restores one from the other.
 pub fn clear_service_account(before: &Value, body: &mut Json) {
     if !body["apiVersion"].as_str().is_some_and(is_built_in) {
         return;
     }
     for place in POD_SPECS {
-        let had_one = SERVICE_ACCOUNT.iter().any(|name| text(before, &[place, &[name]].concat()).is_some());
+        let had_one = SERVICE_ACCOUNT
+            .iter()
+            .any(|name| text(before, &[place, &[name]].concat()).is_some());
         if let Some(Json::Object(spec)) = body.pointer_mut(&format!("/{}", place.join("/")))
             && had_one
-            && SERVICE_ACCOUNT.iter().all(|name| spec.get(*name).is_none_or(step::is_blank))
+            && SERVICE_ACCOUNT
+                .iter()
+                .all(|name| spec.get(*name).is_none_or(step::is_blank))
         {
             spec.extend(SERVICE_ACCOUNT.map(|name| (name.to_owned(), "".into())));
         }

@@ -22,7 +22,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pravo_sdk::schema::{ResourceFeatures, ResourceSchema};
-use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Path, Plan, Problem, Resource, Result, Value, validators};
+use pravo_sdk::{
+    Attr, Diagnostic, DiagnosticExt, Diagnostics, Path, Plan, Problem, Resource, Result, Value,
+    validators,
+};
 
 use crate::api::{Api, Target};
 use crate::error::{self, Error};
@@ -51,38 +54,45 @@ pub struct Object {
     /// Whether to take over fields that another manager has set to different values.
     #[pravo(optional)]
     force: Attr<bool>,
-    /// Whether fields that others add to the object count as drift. Defaults to the provider's setting.
+    /// Whether fields that others add to the object count as drift. Defaults to the provider's
+    /// setting.
     #[pravo(optional)]
     detect_added_fields: Attr<bool>,
-    /// The field managers that may add fields without causing drift, in addition to those that the provider lists.
+    /// The field managers that may add fields without causing drift, in addition to those that the
+    /// provider lists.
     #[pravo(optional)]
     ignore_managers: Attr<Vec<String>>,
     /// What the apply waits for.
     #[pravo(optional)]
     wait: Attr<Awaited>,
-    /// How long to wait for `wait` to be satisfied, and for a deletion to finish. Defaults to `10m`.
+    /// How long to wait for `wait` to be satisfied, and for a deletion to finish. Defaults to
+    /// `10m`.
     #[pravo(optional, validate = |text: &String| timeout(text).map(drop))]
     timeout: Attr<String>,
-    /// How a deletion treats the object's dependents: `Background` (the default), `Foreground` or `Orphan`.
+    /// How a deletion treats the object's dependents: `Background` (the default), `Foreground` or
+    /// `Orphan`.
     #[pravo(optional, validate = validators::one_of(&["Background", "Foreground", "Orphan"]))]
     deletion: Attr<String>,
-    /// Whether the object stays in the cluster when the resource is removed or destroyed. Defaults to `true` if the manifest has the annotation
-    /// `helm.sh/resource-policy: keep`.
+    /// Whether the object stays in the cluster when the resource is removed or destroyed. Defaults
+    /// to `true` if the manifest has the annotation `helm.sh/resource-policy: keep`.
     #[pravo(optional)]
     keep: Attr<bool>,
-    /// Paths to treat as sensitive, like the values of a Secret. For example, `spec.users[*].password`.
+    /// Paths to treat as sensitive, like the values of a Secret. For example,
+    /// `spec.users[*].password`.
     #[pravo(optional, validate = |paths: &Vec<String>| check_sensitive(paths))]
     sensitive: Attr<Vec<String>>,
     /// `Kind[.group]/[namespace/]name`, the form that `$import` expects.
     #[pravo(computed)]
     id: Attr<String>,
-    /// The object as the server returns it, with defaults and `status`. In a plan, this is the result of the dry run.
+    /// The object as the server returns it, with defaults and `status`. In a plan, this is the
+    /// result of the dry run.
     #[pravo(computed)]
     object: Value,
     /// If the plan could not do a dry run, the reason why.
     #[pravo(computed)]
     unchecked: Attr<String>,
-    /// `true` if the object was there before the resource created it, because this project had managed it earlier.
+    /// `true` if the object was there before the resource created it, because this project had
+    /// managed it earlier.
     #[pravo(computed)]
     preexisting: Attr<bool>,
     /// In a plan, the fields that `--force-conflicts` takes over from other managers.
@@ -91,14 +101,22 @@ pub struct Object {
     /// In a plan, the ID of the namespace or CustomResourceDefinition that must be applied first.
     #[pravo(computed)]
     prerequisite: Attr<String>,
-    /// For a namespace or CustomResourceDefinition, a pattern for the IDs of the objects that are deleted with it.
+    /// For a namespace or CustomResourceDefinition, a pattern for the IDs of the objects that are
+    /// deleted with it.
     #[pravo(computed)]
     contains: Attr<String>,
 }
 
 fn timeout(text: &str) -> std::result::Result<Duration, Problem> {
-    let timeout = humantime::parse_duration(text).ok().filter(|timeout| *timeout <= MAX_TIMEOUT);
-    timeout.ok_or_else(|| Problem::new("Malformed timeout", "Use a duration of up to 6h, such as 90s or 15m."))
+    let timeout = humantime::parse_duration(text)
+        .ok()
+        .filter(|timeout| *timeout <= MAX_TIMEOUT);
+    timeout.ok_or_else(|| {
+        Problem::new(
+            "Malformed timeout",
+            "Use a duration of up to 6h, such as 90s or 15m.",
+        )
+    })
 }
 
 impl Object {
@@ -124,62 +142,115 @@ impl Object {
 
     /// Whether the settings that affect a dry run are known.
     fn has_known_settings(&self) -> bool {
-        !self.force.is_unknown() && !self.detect_added_fields.is_unknown() && !self.ignore_managers.is_unknown()
+        !self.force.is_unknown()
+            && !self.detect_added_fields.is_unknown()
+            && !self.ignore_managers.is_unknown()
     }
 
     /// Conflicts in the form of the attribute `conflicts`.
     fn list_conflicts(&self, prior: &Self, conflicts: &[Conflict]) -> Vec<String> {
         let lines: Vec<_> = conflicts.iter().map(Conflict::to_string).collect();
-        let unique: BTreeSet<_> = prior.redact(&self.redact(&lines.join("\n"))).lines().map(str::to_owned).collect();
+        let unique: BTreeSet<_> = prior
+            .redact(&self.redact(&lines.join("\n")))
+            .lines()
+            .map(str::to_owned)
+            .collect();
         unique.into_iter().collect()
     }
 
     /// Without `force`, an apply only takes over what its plan has listed.
     fn may_force(&self, prior: &Self, conflicts: &[Conflict]) -> bool {
         let planned: BTreeSet<_> = self.conflicts.known().into_iter().flatten().collect();
-        conflicts.is_empty() || self.is_forced() || self.list_conflicts(prior, conflicts).iter().all(|conflict| planned.contains(conflict))
+        conflicts.is_empty()
+            || self.is_forced()
+            || self
+                .list_conflicts(prior, conflicts)
+                .iter()
+                .all(|conflict| planned.contains(conflict))
     }
 
     fn detection(&self, api: &Api) -> Detection {
         Detection {
-            is_enabled: self.detect_added_fields.known().copied().unwrap_or(api.detection.is_enabled),
-            ignored_managers: api.detection.ignored_managers.iter().chain(self.ignore_managers.known().into_iter().flatten()).cloned().collect(),
+            is_enabled: self
+                .detect_added_fields
+                .known()
+                .copied()
+                .unwrap_or(api.detection.is_enabled),
+            ignored_managers: api
+                .detection
+                .ignored_managers
+                .iter()
+                .chain(self.ignore_managers.known().into_iter().flatten())
+                .cloned()
+                .collect(),
         }
     }
 
     fn timeout(&self) -> Duration {
-        self.timeout.known().and_then(|text| timeout(text).ok()).unwrap_or(DEFAULT_TIMEOUT)
+        self.timeout
+            .known()
+            .and_then(|text| timeout(text).ok())
+            .unwrap_or(DEFAULT_TIMEOUT)
     }
 
-    /// Where to apply the manifest. If it has no namespace, it stays in that of `before`, even if the context's namespace has
-    /// changed.
+    /// Where to apply the manifest. If it has no namespace, it stays in that of `before`, even if
+    /// the context's namespace has changed.
     fn destination(&self, api: &Api, before: Option<Id>) -> error::Result<Target> {
-        Ok(self.target(api.kind_to_apply(self.field(&["apiVersion"]), self.field(&["kind"]))?, api, before))
+        Ok(self.target(
+            api.kind_to_apply(self.field(&["apiVersion"]), self.field(&["kind"]))?,
+            api,
+            before,
+        ))
     }
 
     fn destination_in_any_version(&self, api: &Api, before: Option<Id>) -> error::Result<Target> {
-        Ok(self.target(api.kind_in_any_version(self.field(&["apiVersion"]), self.field(&["kind"]))?, api, before))
+        Ok(self.target(
+            api.kind_in_any_version(self.field(&["apiVersion"]), self.field(&["kind"]))?,
+            api,
+            before,
+        ))
     }
 
     fn target(&self, kind: Kind, api: &Api, before: Option<Id>) -> Target {
         let before = before.and_then(|id| id.namespace);
-        api.target(kind, text(&self.manifest, &["metadata", "namespace"]).or(before.as_deref()), self.field(&["metadata", "name"]))
+        api.target(
+            kind,
+            text(&self.manifest, &["metadata", "namespace"]).or(before.as_deref()),
+            self.field(&["metadata", "name"]),
+        )
     }
 
-    /// Where the recorded object is. An interrupted create has no id if it was planned before its kind existed.
+    /// Where the recorded object is. An interrupted create has no id if it was planned before its
+    /// kind existed.
     fn location(&self, api: &Api) -> error::Result<Target> {
-        let Some(id) = self.parsed_id() else { return self.destination_in_any_version(api, None) };
-        Ok(api.target(api.kind_in_any_version(self.field(&["apiVersion"]), &id.kind)?, id.namespace.as_deref(), &id.name))
+        let Some(id) = self.parsed_id() else {
+            return self.destination_in_any_version(api, None);
+        };
+        Ok(api.target(
+            api.kind_in_any_version(self.field(&["apiVersion"]), &id.kind)?,
+            id.namespace.as_deref(),
+            &id.name,
+        ))
     }
 
     /// Derives `contains` from the object or, in a plan, from the manifest.
     fn note_contents(&mut self) {
-        self.contains = contents(&self.object).or_else(|| contents(&self.manifest)).map_or(Attr::Null, Attr::from);
+        self.contains = contents(&self.object)
+            .or_else(|| contents(&self.manifest))
+            .map_or(Attr::Null, Attr::from);
     }
 
     fn title(&self) -> String {
-        let parts = [&["kind"][..], &["metadata", "namespace"], &["metadata", "name"]].map(|fields| text(&self.manifest, fields));
-        self.id.known().cloned().unwrap_or_else(|| parts.into_iter().flatten().collect::<Vec<_>>().join("/"))
+        let parts = [
+            &["kind"][..],
+            &["metadata", "namespace"],
+            &["metadata", "name"],
+        ]
+        .map(|fields| text(&self.manifest, fields));
+        self.id
+            .known()
+            .cloned()
+            .unwrap_or_else(|| parts.into_iter().flatten().collect::<Vec<_>>().join("/"))
     }
 
     fn redact(&self, message: &str) -> String {
@@ -188,20 +259,37 @@ impl Object {
 
     /// The server's warnings, without secrets.
     fn warnings(&self, warnings: impl IntoIterator<Item = String>) -> Vec<Diagnostic> {
-        warnings.into_iter().map(|warning| Diagnostic::warning(self.redact(&warning), "")).collect()
+        warnings
+            .into_iter()
+            .map(|warning| Diagnostic::warning(self.redact(&warning), ""))
+            .collect()
     }
 
     fn failure(&self, verb: &str, error: &Error, api: &Api) -> Diagnostic {
         let described = error.describe(verb, &self.title(), &api.server);
-        let field = error.status().and_then(|status| self.field_to_show(status.field()?));
-        Diagnostic { detail: self.redact(&described.detail), path: field.unwrap_or_default(), ..described }
+        let field = error
+            .status()
+            .and_then(|status| self.field_to_show(status.field()?));
+        Diagnostic {
+            detail: self.redact(&described.detail),
+            path: field.unwrap_or_default(),
+            ..described
+        }
     }
 
-    /// The path of a field that the server has named. The host quotes the line that sets it, so this is `None` if that may show a secret.
+    /// The path of a field that the server has named. The host quotes the line that sets it, so
+    /// this is `None` if that may show a secret.
     fn field_to_show(&self, field: &str) -> Option<Path> {
-        let path = field_path::below("manifest", Some(field_path::resolve(&self.manifest, field)).filter(|path| !path.steps().is_empty())?);
+        let path = field_path::below(
+            "manifest",
+            Some(field_path::resolve(&self.manifest, field))
+                .filter(|path| !path.steps().is_empty())?,
+        );
         let overlaps = |secret: &Path| secret.contains(&path) || path.contains(secret);
-        (!secrets::paths(&pravo_sdk::Object::to_value(self)).iter().any(overlaps)).then_some(path)
+        (!secrets::paths(&pravo_sdk::Object::to_value(self))
+            .iter()
+            .any(overlaps))
+        .then_some(path)
     }
 }
 
@@ -211,7 +299,16 @@ impl Resource for Object {
     fn schema(schema: &mut ResourceSchema) {
         schema.identity = vec!["id".to_owned()];
         schema.repeatable = true;
-        schema.volatile = ["object", "unchecked", "preexisting", "conflicts", "prerequisite", "contains"].map(Into::into).into();
+        schema.volatile = [
+            "object",
+            "unchecked",
+            "preexisting",
+            "conflicts",
+            "prerequisite",
+            "contains",
+        ]
+        .map(Into::into)
+        .into();
         schema.contains = Some("contains".into());
         schema.prerequisite = Some("prerequisite".into());
         schema.exclusive = true;
@@ -221,7 +318,10 @@ impl Resource for Object {
 
     fn features(features: &mut ResourceFeatures) {
         features.identifies_objects = true;
-        features.named_by = vec!["manifest.kind".to_owned(), "manifest.metadata.name".to_owned()];
+        features.named_by = vec![
+            "manifest.kind".to_owned(),
+            "manifest.metadata.name".to_owned(),
+        ];
         features.conflicts = Some("conflicts".into());
         features.preexisting = Some("preexisting".into());
         features.mirrored = Some(("manifest".into(), "object".into()));
@@ -245,9 +345,20 @@ impl Resource for Object {
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         diagnostics.0.extend(validate(&config.manifest).err());
-        let awaits_rollout = config.wait.known().is_some_and(|wait| wait.rollout == Attr::from(true));
-        if let Some(kind) = text(&config.manifest, &["kind"]).filter(|kind| awaits_rollout && !ROLLED_OUT.contains(kind)) {
-            diagnostics.push(Diagnostic::error(format!("A {kind} has no rollout"), "Wait for a condition or a field.").at_attribute("wait"));
+        let awaits_rollout = config
+            .wait
+            .known()
+            .is_some_and(|wait| wait.rollout == Attr::from(true));
+        if let Some(kind) = text(&config.manifest, &["kind"])
+            .filter(|kind| awaits_rollout && !ROLLED_OUT.contains(kind))
+        {
+            diagnostics.push(
+                Diagnostic::error(
+                    format!("A {kind} has no rollout"),
+                    "Wait for a condition or a field.",
+                )
+                .at_attribute("wait"),
+            );
         }
     }
 
@@ -261,7 +372,8 @@ impl Resource for Object {
     }
 
     fn import(id: &str, context: &Context) -> Result<Self> {
-        Ok(import::run(id, context).map_err(|error| error.describe("import", id, &context.configuration.server))?)
+        Ok(import::run(id, context)
+            .map_err(|error| error.describe("import", id, &context.configuration.server))?)
     }
 
     fn create(planned: Self, context: &Context) -> Result<Self> {

@@ -1,4 +1,5 @@
-//! The order of kinds. Objects refer to each other by name, so the specification usually has no dependencies between them.
+//! The order of kinds. Objects refer to each other by name, so the specification usually has no
+//! dependencies between them.
 
 use pravo_sdk::schema::ResourceFeatures;
 
@@ -22,9 +23,15 @@ const POLICIES: &[&str] = &[
 ];
 
 /// The cluster deletes a token whose account does not exist, and checks a binding against its role.
-const ACCOUNTS: &[&str] = &["ServiceAccount/v1", "ClusterRole/rbac.authorization.k8s.io", "Role/rbac.authorization.k8s.io", "PersistentVolume/v1"];
+const ACCOUNTS: &[&str] = &[
+    "ServiceAccount/v1",
+    "ClusterRole/rbac.authorization.k8s.io",
+    "Role/rbac.authorization.k8s.io",
+    "PersistentVolume/v1",
+];
 
-/// What Pods read, mount or need permission from. A Pod gets variables only for the Services that exist when it starts.
+/// What Pods read, mount or need permission from. A Pod gets variables only for the Services that
+/// exist when it starts.
 const CONFIGURATION: &[&str] = &[
     "ClusterRoleBinding/rbac.authorization.k8s.io",
     "ConfigMap/v1",
@@ -34,8 +41,16 @@ const CONFIGURATION: &[&str] = &[
     "Service/v1",
 ];
 
-const WORKLOADS: &[&str] =
-    &["CronJob/batch", "DaemonSet/apps", "Deployment/apps", "Job/batch", "Pod/v1", "ReplicaSet/apps", "ReplicationController/v1", "StatefulSet/apps"];
+const WORKLOADS: &[&str] = &[
+    "CronJob/batch",
+    "DaemonSet/apps",
+    "Deployment/apps",
+    "Job/batch",
+    "Pod/v1",
+    "ReplicaSet/apps",
+    "ReplicationController/v1",
+    "StatefulSet/apps",
+];
 
 /// These make requests fail as long as the workload behind them is not running.
 const EXTENSIONS: &[&str] = &[
@@ -47,12 +62,33 @@ const EXTENSIONS: &[&str] = &[
 pub fn declare(features: &mut ResourceFeatures) {
     features.order_by = vec!["manifest.kind".to_owned(), "manifest.apiVersion".to_owned()];
     // As in Helm, custom resources come last, so that their operator's webhooks see them.
-    features.apply_order = stages(&[&[NAMESPACES, DEFINITIONS].concat(), POLICIES, ACCOUNTS, CONFIGURATION, WORKLOADS, EXTENSIONS, OTHERS]);
-    // Custom resources and their definitions go first, while their operator can still remove their finalizers.
-    features.delete_order = stages(&[OTHERS, DEFINITIONS, EXTENSIONS, WORKLOADS, CONFIGURATION, ACCOUNTS, POLICIES, NAMESPACES]);
+    features.apply_order = stages(&[
+        &[NAMESPACES, DEFINITIONS].concat(),
+        POLICIES,
+        ACCOUNTS,
+        CONFIGURATION,
+        WORKLOADS,
+        EXTENSIONS,
+        OTHERS,
+    ]);
+    // Custom resources and their definitions go first, while their operator can still remove their
+    // finalizers.
+    features.delete_order = stages(&[
+        OTHERS,
+        DEFINITIONS,
+        EXTENSIONS,
+        WORKLOADS,
+        CONFIGURATION,
+        ACCOUNTS,
+        POLICIES,
+        NAMESPACES,
+    ]);
     features.waits = Some("wait".into());
 }
 
 fn stages(stages: &[&[&str]]) -> Vec<Vec<String>> {
-    stages.iter().map(|kinds| kinds.iter().map(|kind| (*kind).to_owned()).collect()).collect()
+    stages
+        .iter()
+        .map(|kinds| kinds.iter().map(|kind| (*kind).to_owned()).collect())
+        .collect()
 }

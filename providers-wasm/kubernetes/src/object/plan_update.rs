@@ -31,19 +31,42 @@ pub struct Planner<'a> {
 
 impl<'a> Planner<'a> {
     /// `live` is the object, if [`Takeover::is_possible`].
-    pub fn new(plan: &'a mut Plan<Object>, prior: &'a Object, claim: Claim, update: Update<'a>, live: Option<Json>) -> Result<Self> {
+    pub fn new(
+        plan: &'a mut Plan<Object>,
+        prior: &'a Object,
+        claim: Claim,
+        update: Update<'a>,
+        live: Option<Json>,
+    ) -> Result<Self> {
         let takeover = match live {
-            Some(live) => Takeover::new(prior, &plan.planned, &claim, &update, &with_managers(live, &update.target, update.api)?)?,
+            Some(live) => Takeover::new(
+                prior,
+                &plan.planned,
+                &claim,
+                &update,
+                &with_managers(live, &update.target, update.api)?,
+            )?,
             None => Takeover::default(),
         };
-        Ok(Self { plan, prior, claim, update, takeover })
+        Ok(Self {
+            plan,
+            prior,
+            claim,
+            update,
+            takeover,
+        })
     }
 
     /// `first` is the response to the unforced dry run.
     pub fn conclude(mut self, first: http::Result<Response>) -> Result<()> {
         let mut conflicts = self.takeover.conflicts.clone();
         let outcome = self.update.resolve(first, |found| {
-            conflicts.extend(found.iter().filter(|conflict| !self.takeover.settles(conflict)).cloned());
+            conflicts.extend(
+                found
+                    .iter()
+                    .filter(|conflict| !self.takeover.settles(conflict))
+                    .cloned(),
+            );
             true
         });
         for warning in std::mem::take(&mut self.update.warnings) {
@@ -61,14 +84,28 @@ impl<'a> Planner<'a> {
     }
 
     fn warn(&mut self, warning: Diagnostic) {
-        let [summary, detail] = [&warning.summary, &warning.detail].map(|text| self.prior.redact(&self.plan.planned.redact(text)));
-        self.plan.diagnostics.push(Diagnostic { summary, detail, ..warning });
+        let [summary, detail] = [&warning.summary, &warning.detail]
+            .map(|text| self.prior.redact(&self.plan.planned.redact(text)));
+        self.plan.diagnostics.push(Diagnostic {
+            summary,
+            detail,
+            ..warning
+        });
     }
 
     /// The host turns this warning into an error unless the operator passed `--force-conflicts`.
     fn report(&mut self, conflicts: Vec<Conflict>) {
-        self.plan.planned.conflicts = self.plan.planned.list_conflicts(self.prior, &conflicts).into();
-        let Diagnostic { summary, detail, .. } = self.plan.planned.failure("plan", &Error::Conflicts(conflicts), self.update.api);
+        self.plan.planned.conflicts = self
+            .plan
+            .planned
+            .list_conflicts(self.prior, &conflicts)
+            .into();
+        let Diagnostic {
+            summary, detail, ..
+        } = self
+            .plan
+            .planned
+            .failure("plan", &Error::Conflicts(conflicts), self.update.api);
         self.warn(Diagnostic::warning(summary, detail).at_attribute("conflicts"));
     }
 
@@ -84,36 +121,72 @@ impl<'a> Planner<'a> {
             }
             copy = Some(self.copy().unwrap_or_default());
         }
-        self.takeover.predict(&mut answer, &self.update.body, copy.as_ref().unwrap_or(&Json::Null));
-        // A recorded manifest is only invalid if drift has made it so, and then it has nothing to compare.
+        self.takeover.predict(
+            &mut answer,
+            &self.update.body,
+            copy.as_ref().unwrap_or(&Json::Null),
+        );
+        // A recorded manifest is only invalid if drift has made it so, and then it has nothing to
+        // compare.
         let old = body(&self.prior.manifest, &self.claim.mark).unwrap_or_default();
         let new = body(&self.plan.planned.manifest, &self.claim.mark)?;
         let managers = self.takeover.managers_after(&answer, &self.update.manager);
-        let change = Change { old: &old, new: &new, answer: &answer, managers: &managers, own: &self.update.manager };
-        let kept = change.kept_by_server(|| copy.unwrap_or_else(|| self.copy().unwrap_or_default()));
-        if kept.follow(&["f:spec", "f:clusterIP"]).is_member() && answer["spec"]["clusterIP"] == "None" {
+        let change = Change {
+            old: &old,
+            new: &new,
+            answer: &answer,
+            managers: &managers,
+            own: &self.update.manager,
+        };
+        let kept =
+            change.kept_by_server(|| copy.unwrap_or_else(|| self.copy().unwrap_or_default()));
+        if kept.follow(&["f:spec", "f:clusterIP"]).is_member()
+            && answer["spec"]["clusterIP"] == "None"
+        {
             // A headless Service cannot get an address.
             self.plan.replace = vec![manifest::path(&["spec", "clusterIP"])];
             return Ok(());
         }
-        let warnings: Vec<_> = change.kept_by_managers().into_iter().chain(leftovers::server_warning(&kept)).collect();
+        let warnings: Vec<_> = change
+            .kept_by_managers()
+            .into_iter()
+            .chain(leftovers::server_warning(&kept))
+            .collect();
         let answer = stored(answer)?;
-        if self.claim.migration == Migration::Pending && is_uncontested && warnings.is_empty() && self.is_as_imported(&old, &new, &answer)? {
+        if self.claim.migration == Migration::Pending
+            && is_uncontested
+            && warnings.is_empty()
+            && self.is_as_imported(&old, &new, &answer)?
+        {
             self.plan.planned = self.prior.clone();
             return Ok(());
         }
         warnings.into_iter().for_each(|warning| self.warn(warning));
         let (id, manifest) = (&self.update.target.id, &self.plan.planned.manifest);
-        self.plan.diagnostics.0.extend(Scaling { id, before: &self.prior.object, after: &answer, manifest, orphans: false }.check());
+        self.plan.diagnostics.0.extend(
+            Scaling {
+                id,
+                before: &self.prior.object,
+                after: &answer,
+                manifest,
+                orphans: false,
+            }
+            .check(),
+        );
         expect(self.plan, answer, &self.prior.object);
         Ok(())
     }
 
-    /// Whether the manifest is only another way to write the imported one, as `1000m` is for `1`. The record must have all of its fields,
-    /// because those are the ones that are checked for drift.
+    /// Whether the manifest is only another way to write the imported one, as `1000m` is for `1`.
+    /// The record must have all of its fields, because those are the ones that are checked for
+    /// drift.
     fn is_as_imported(&self, old: &Json, new: &Json, answer: &Value) -> Result<bool> {
         let (planned, prior) = (&self.plan.planned, self.prior);
-        let with_new_settings = Object { manifest: prior.manifest.clone(), object: prior.object.clone(), ..planned.clone() };
+        let with_new_settings = Object {
+            manifest: prior.manifest.clone(),
+            object: prior.object.clone(),
+            ..planned.clone()
+        };
         Ok(!prior.has_secret_values()
             && with_new_settings.to_value() == prior.to_value()
             && old["apiVersion"] == new["apiVersion"]
@@ -121,10 +194,14 @@ impl<'a> Planner<'a> {
             && content(answer)? == content(&prior.object)?)
     }
 
-    /// Asks whether the fields that the takeover removes are immutable. In a built-in kind, a null has the same effect as a removal.
+    /// Asks whether the fields that the takeover removes are immutable. In a built-in kind, a null
+    /// has the same effect as a removal.
     fn immutable_removals(&self) -> Option<Status> {
         let mut probe = self.update.clone();
-        let values = self.takeover.removed.filter(|path, node| node.is_whole() && self.takeover.foreign.follow(path).is_empty());
+        let values = self
+            .takeover
+            .removed
+            .filter(|path, node| node.is_whole() && self.takeover.foreign.follow(path).is_empty());
         for path in values.paths() {
             if let Some((last, parent)) = path.split_last()
                 && let Some(parent @ Json::Object(_)) = step::follow_mut(&mut probe.body, parent)
@@ -132,46 +209,80 @@ impl<'a> Planner<'a> {
                 step::insert(parent, last, Json::Null);
             }
         }
-        let is_worth_asking = is_built_in(&probe.target.kind.api_version) && probe.body != self.update.body;
-        is_worth_asking.then(|| probe.send(true))?.err()?.status()?.only_immutable()
+        let is_worth_asking =
+            is_built_in(&probe.target.kind.api_version) && probe.body != self.update.body;
+        is_worth_asking
+            .then(|| probe.send(true))?
+            .err()?
+            .status()?
+            .only_immutable()
     }
 
     fn refused(&mut self, refusal: Status) -> Result<()> {
         if !self.is_about_old_fields(&refusal)? {
             return self.replace(&refusal);
         }
-        match refusal.only_immutable().or_else(|| self.immutable_removals()) {
+        match refusal
+            .only_immutable()
+            .or_else(|| self.immutable_removals())
+        {
             Some(immutable) => self.replace(&immutable)?,
-            None => unchecked(self.plan, "old fields have to be removed first, but it accepts the manifest for a new object"),
+            None => unchecked(
+                self.plan,
+                "old fields have to be removed first, but it accepts the manifest for a new object",
+            ),
         }
         Ok(())
     }
 
-    /// Whether everything that the server finds invalid is due to fields that the apply removes first, which a dry run cannot do.
+    /// Whether everything that the server finds invalid is due to fields that the apply removes
+    /// first, which a dry run cannot do.
     fn is_about_old_fields(&self, refusal: &Status) -> Result<bool> {
         let invalid = refusal.invalid_fields();
-        let Some(copy) = (!invalid.is_empty()).then(|| self.copy().ok()).flatten() else { return Ok(false) };
-        let Some(live) = self.update.api.get(&self.update.target)? else { return Ok(false) };
+        let Some(copy) = (!invalid.is_empty()).then(|| self.copy().ok()).flatten() else {
+            return Ok(false);
+        };
+        let Some(live) = self.update.api.get(&self.update.target)? else {
+            return Ok(false);
+        };
         let all = managers(&live);
         let owned = match self.takeover.is_empty() {
             true => fields_of(&all),
-            false => FieldSet::union(&[self.takeover.foreign.clone(), fields_of(&all).within(&self.update.body)]),
+            false => FieldSet::union(&[
+                self.takeover.foreign.clone(),
+                fields_of(&all).within(&self.update.body),
+            ]),
         };
-        Ok(self.takeover.removes_content() || invalid.iter().all(|field| !stale::defaults(field, &live, &copy, &owned).is_empty()))
+        Ok(self.takeover.removes_content()
+            || invalid
+                .iter()
+                .all(|field| !stale::defaults(field, &live, &copy, &owned).is_empty()))
     }
 
     fn replace(&mut self, refusal: &Status) -> Result<()> {
-        self.plan.replace = replace::for_refusal(self.prior, &self.plan.planned, refusal, self.update.api, &mut self.plan.diagnostics)?;
+        self.plan.replace = replace::for_refusal(
+            self.prior,
+            &self.plan.planned,
+            refusal,
+            self.update.api,
+            &mut self.plan.diagnostics,
+        )?;
         Ok(())
     }
 }
 
-/// Whether `old` has every field of `new`, apart from empty ones and those that the server dropped from `object`.
+/// Whether `old` has every field of `new`, apart from empty ones and those that the server dropped
+/// from `object`.
 fn has_fields_of(old: &Json, new: &Json, object: &Json) -> bool {
     match new {
         _ if step::is_blank(new) => true,
-        Json::Object(fields) => fields.iter().all(|(name, new)| has_fields_of(&old[name], new, &object[name])),
-        Json::Array(elements) => elements.iter().enumerate().all(|(at, new)| has_fields_of(&old[at], new, &object[at])),
+        Json::Object(fields) => fields
+            .iter()
+            .all(|(name, new)| has_fields_of(&old[name], new, &object[name])),
+        Json::Array(elements) => elements
+            .iter()
+            .enumerate()
+            .all(|(at, new)| has_fields_of(&old[at], new, &object[at])),
         _ => !old.is_null() || object.is_null(),
     }
 }
@@ -181,7 +292,9 @@ fn content(object: &Value) -> Result<Json> {
     let mut object = object.to_json()?;
     manifest::remove(&mut object, "status");
     for name in ["resourceVersion", "generation"] {
-        object.get_mut("metadata").and_then(|metadata| manifest::remove(metadata, name));
+        object
+            .get_mut("metadata")
+            .and_then(|metadata| manifest::remove(metadata, name));
     }
     Ok(object)
 }

@@ -15,17 +15,37 @@ use crate::manifest::{is_terminating, mark, stored, text};
 use crate::mark::{is_made_by, owner_of};
 
 pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Object>>> {
-    let Some(api) = recorded.first().map(|(_, context)| context.configuration) else { return Vec::new() };
+    let Some(api) = recorded.first().map(|(_, context)| context.configuration) else {
+        return Vec::new();
+    };
     api.discovered.forget_failures();
-    api.discover(recorded.iter().map(|(object, _)| object.field(&["apiVersion"])));
-    let targets: Vec<_> = recorded.iter().map(|(object, _)| found(object.location(api))).collect();
+    api.discover(
+        recorded
+            .iter()
+            .map(|(object, _)| object.field(&["apiVersion"])),
+    );
+    let targets: Vec<_> = recorded
+        .iter()
+        .map(|(object, _)| found(object.location(api)))
+        .collect();
     // Looking for added fields needs the whole object, even if it has not changed.
-    let states = recorded.iter().map(|(object, _)| Some(&object.object).filter(|_| !object.detection(api).is_enabled));
-    let wanted: Vec<_> = targets.iter().zip(states).filter_map(|(target, state)| Some((target.as_ref().ok()?.as_ref()?, state))).collect();
+    let states = recorded
+        .iter()
+        .map(|(object, _)| Some(&object.object).filter(|_| !object.detection(api).is_enabled));
+    let wanted: Vec<_> = targets
+        .iter()
+        .zip(states)
+        .filter_map(|(target, state)| Some((target.as_ref().ok()?.as_ref()?, state)))
+        .collect();
     let mut answers = api.get_changed(&wanted).into_iter();
     let mut exists = |object: &mut Object, context: &Context, target: Result<Option<Target>>| {
-        let Some(target) = target? else { return Ok(false) };
-        let live = answers.next().transpose()?.flatten().filter(|live| !(jobs::is_removing_itself(live) && jobs::has_removed_itself(object)));
+        let Some(target) = target? else {
+            return Ok(false);
+        };
+        let live =
+            answers.next().transpose()?.flatten().filter(|live| {
+                !(jobs::is_removing_itself(live) && jobs::has_removed_itself(object))
+            });
         live.map_or(Ok(false), |live| refresh(object, &target, live, context))
     };
     let read = |((mut object, context), target)| match exists(&mut object, context, target) {
@@ -50,28 +70,54 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
         return recover(object, target, live, context);
     }
     let claim = Claim::load(context);
-    let differs = |field| live["metadata"][field].as_str() != text(&object.object, &["metadata", field]);
+    let differs =
+        |field| live["metadata"][field].as_str() != text(&object.object, &["metadata", field]);
     if differs("uid") && !is_made_by(&live, owner_of(&claim.mark)) {
-        // This is someone else's object with the same name. One that was restored from a backup would still have the mark.
+        // This is someone else's object with the same name. One that was restored from a backup
+        // would still have the mark.
         return Ok(false);
     }
-    let warn = |what: &str, detail: &str| context.warn(Diagnostic::warning(format!("{} {what}", target.id), detail));
+    let warn = |what: &str, detail: &str| {
+        context.warn(Diagnostic::warning(format!("{} {what}", target.id), detail))
+    };
     if is_terminating(&live) {
-        warn("is being deleted", &format!("It is still there because {}. It can be applied again once it is gone.", deletion_blocker(&live)));
+        warn(
+            "is being deleted",
+            &format!(
+                "It is still there because {}. It can be applied again once it is gone.",
+                deletion_blocker(&live)
+            ),
+        );
     } else if mark(&live).is_some_and(|mark| mark != claim.mark) {
-        warn("was adopted by another resource", "Two resources for one object undo each other's changes; remove this one.");
+        warn(
+            "was adopted by another resource",
+            "Two resources for one object undo each other's changes; remove this one.",
+        );
     }
     if target.kind.api_version != object.field(&["apiVersion"]) {
         // Fields may have moved between versions, so they cannot be compared.
-        warn("cannot be checked for drift", &format!("Its apiVersion is no longer served; change it to {}.", target.kind.api_version));
+        warn(
+            "cannot be checked for drift",
+            &format!(
+                "Its apiVersion is no longer served; change it to {}.",
+                target.kind.api_version
+            ),
+        );
     } else {
-        // The setting may be newer than the additions, so they are looked for even if the object has not changed.
+        // The setting may be newer than the additions, so they are looked for even if the object
+        // has not changed.
         let is_changed = differs("uid") || differs("resourceVersion");
-        let inspected = object.detection(context.configuration).is_enabled.then(|| live.clone());
+        let inspected = object
+            .detection(context.configuration)
+            .is_enabled
+            .then(|| live.clone());
         if is_changed {
-            (object.manifest, object.object) = observe(&object.manifest, &object.object, live, &target.kind)?;
+            (object.manifest, object.object) =
+                observe(&object.manifest, &object.object, live, &target.kind)?;
         }
-        inspected.map_or(Ok(()), |live| show_additions(object, &live, &claim, context.configuration))?;
+        inspected.map_or(Ok(()), |live| {
+            show_additions(object, &live, &claim, context.configuration)
+        })?;
     }
     show_deletion(object);
     Ok(true)
@@ -79,7 +125,9 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
 
 fn show_additions(object: &mut Object, live: &Json, claim: &Claim, api: &Api) -> Result<()> {
     let (all, detection) = (managers(live), object.detection(api));
-    let others = all.iter().filter(|manager| detection.covers(manager) && !manager.is(claim.manager()));
+    let others = all
+        .iter()
+        .filter(|manager| detection.covers(manager) && !manager.is(claim.manager()));
     object.manifest = added::include(&object.manifest, live, others)?;
     Ok(())
 }
@@ -97,16 +145,28 @@ fn show_deletion(object: &mut Object) {
 /// Completes the record of a create that never received its response, and therefore did not wait.
 fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) -> Result<bool> {
     // Earlier releases used the bare field manager as the mark.
-    if !is_made_by(&live, &context.configuration.owner) && !is_made_by(&live, &context.configuration.manager) {
+    if !is_made_by(&live, &context.configuration.owner)
+        && !is_made_by(&live, &context.configuration.manager)
+    {
         return Ok(false);
     }
     Claim::store(context, &target.id, &live, Migration::Done);
     object.id = target.id.to_string().into();
-    (object.wait, object.unchecked, object.prerequisite, object.conflicts) = Default::default();
-    // There is no response to measure drift against. If others have written to the object since, the next plan applies the manifest
-    // again.
-    let mut managers = live["metadata"]["managedFields"].as_array().into_iter().flatten();
-    if managers.any(|entry| entry["manager"] != context.configuration.manager && entry["subresource"] != "status") {
+    (
+        object.wait,
+        object.unchecked,
+        object.prerequisite,
+        object.conflicts,
+    ) = Default::default();
+    // There is no response to measure drift against. If others have written to the object since,
+    // the next plan applies the manifest again.
+    let mut managers = live["metadata"]["managedFields"]
+        .as_array()
+        .into_iter()
+        .flatten();
+    if managers.any(|entry| {
+        entry["manager"] != context.configuration.manager && entry["subresource"] != "status"
+    }) {
         object.manifest = naming(target)?;
     }
     object.object = stored(live)?;
@@ -115,5 +175,7 @@ fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) 
 
 /// A manifest that sets no field.
 fn naming(target: &Target) -> Result<Value> {
-    Ok(Value::from_json(&json!({"apiVersion": target.kind.api_version, "kind": target.id.kind, "metadata": {"name": target.id.name}}))?)
+    Ok(Value::from_json(
+        &json!({"apiVersion": target.kind.api_version, "kind": target.id.kind, "metadata": {"name": target.id.name}}),
+    )?)
 }

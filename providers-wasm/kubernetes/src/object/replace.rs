@@ -15,67 +15,129 @@ use crate::refusal::Status;
 
 /// Whether deleting the object also deletes data or other objects that no manifest can restore.
 fn holds_data(object: &Object) -> bool {
-    match (group_of(object.field(&["apiVersion"])), object.field(&["kind"])) {
-        ("", "Namespace" | "PersistentVolume" | "PersistentVolumeClaim") | ("apiextensions.k8s.io", "CustomResourceDefinition") => true,
-        ("apps", "StatefulSet") => text(&object.object, &["spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted"]) == Some("Delete"),
+    match (
+        group_of(object.field(&["apiVersion"])),
+        object.field(&["kind"]),
+    ) {
+        ("", "Namespace" | "PersistentVolume" | "PersistentVolumeClaim")
+        | ("apiextensions.k8s.io", "CustomResourceDefinition") => true,
+        ("apps", "StatefulSet") => {
+            text(
+                &object.object,
+                &[
+                    "spec",
+                    "persistentVolumeClaimRetentionPolicy",
+                    "whenDeleted",
+                ],
+            ) == Some("Delete")
+        }
         _ => false,
     }
 }
 
 /// The fields in which a manifest names, or may name, a different object.
 ///
-/// These are assumed to name the same object: a manifest that is entirely unknown, an unknown namespace, and any unknown name of an object that
-/// holds data. If the assumption turns out to be wrong, the apply stops.
+/// These are assumed to name the same object: a manifest that is entirely unknown, an unknown
+/// namespace, and any unknown name of an object that holds data. If the assumption turns out to be
+/// wrong, the apply stops.
 pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
-    let old = [Some(&before.group), Some(&before.kind), Some(&before.name), before.namespace.as_ref()];
-    let differs = |fields: &[&str], old: &str| match fields.iter().fold(manifest, |value, field| value.attribute(field)) {
+    let old = [
+        Some(&before.group),
+        Some(&before.kind),
+        Some(&before.name),
+        before.namespace.as_ref(),
+    ];
+    let differs = |fields: &[&str], old: &str| match fields
+        .iter()
+        .fold(manifest, |value, field| value.attribute(field))
+    {
         Value::String(new) if fields == ["apiVersion"] => group_of(new) != old,
         Value::String(new) => !new.is_empty() && new != old,
         other => other.is_unknown() && fields != ["metadata", "namespace"] && !holds_data(prior),
     };
-    let changed = NAMING.into_iter().zip(old).filter(|(fields, old)| old.is_some_and(|old| differs(fields, old)));
+    let changed = NAMING
+        .into_iter()
+        .zip(old)
+        .filter(|(fields, old)| old.is_some_and(|old| differs(fields, old)));
     changed.map(|(fields, _)| manifest::path(fields)).collect()
 }
 
 /// The fields that force a replacement, after the server refused an update.
 ///
 /// # Errors
-/// If the refusal has another cause, the object holds data, or the server would refuse the new object too.
-pub fn for_refusal(prior: &Object, planned: &Object, refusal: &Status, api: &Api, diagnostics: &mut Diagnostics) -> Result<Vec<Path>> {
-    let fields = refusal.immutable_fields().filter(|_| prior.manifest != planned.manifest).ok_or_else(|| Error::Status(refusal.clone()))?;
-    let declined = |reason: &str| Error::Other(format!("{refusal}\n{reason}\nTo delete and recreate it anyway, use --replace."));
+/// If the refusal has another cause, the object holds data, or the server would refuse the new
+/// object too.
+pub fn for_refusal(
+    prior: &Object,
+    planned: &Object,
+    refusal: &Status,
+    api: &Api,
+    diagnostics: &mut Diagnostics,
+) -> Result<Vec<Path>> {
+    let fields = refusal
+        .immutable_fields()
+        .filter(|_| prior.manifest != planned.manifest)
+        .ok_or_else(|| Error::Status(refusal.clone()))?;
+    let declined = |reason: &str| {
+        Error::Other(format!(
+            "{refusal}\n{reason}\nTo delete and recreate it anyway, use --replace."
+        ))
+    };
     if holds_data(prior) {
-        return Err(declined("A replacement would delete what the object holds."));
+        return Err(declined(
+            "A replacement would delete what the object holds.",
+        ));
     }
     match try_copy(planned, api) {
-        Err(Error::Status(status)) if status.is_about_being_a_copy() || status.missing().is_some() => {}
-        Err(Error::Status(status)) if status.is_about_allocation() => diagnostics.push(allocation_warning(planned, &status)),
-        Err(Error::Status(status)) => return Err(declined(&format!("The server refuses a new object too: {status}"))),
+        Err(Error::Status(status))
+            if status.is_about_being_a_copy() || status.missing().is_some() => {}
+        Err(Error::Status(status)) if status.is_about_allocation() => {
+            diagnostics.push(allocation_warning(planned, &status))
+        }
+        Err(Error::Status(status)) => {
+            return Err(declined(&format!(
+                "The server refuses a new object too: {status}"
+            )));
+        }
         outcome => outcome?,
     }
-    Ok(fields.iter().map(|field| changed_path(field, &prior.manifest, &planned.manifest)).collect())
+    Ok(fields
+        .iter()
+        .map(|field| changed_path(field, &prior.manifest, &planned.manifest))
+        .collect())
 }
 
 pub fn allocation_warning(planned: &Object, refusal: &Status) -> Diagnostic {
-    let detail = planned.redact(&format!("{refusal}\nUnless deleting the old object frees that, the apply will leave you with neither object."));
-    Diagnostic::warning("The server refuses the new object while the old one exists", detail)
+    let detail = planned.redact(&format!(
+        "{refusal}\nUnless deleting the old object frees that, the apply will leave you with \
+         neither object."
+    ));
+    Diagnostic::warning(
+        "The server refuses the new object while the old one exists",
+        detail,
+    )
 }
 
 fn try_copy(planned: &Object, api: &Api) -> Result<()> {
     let target = copy_target(planned, api)?;
-    dry_run(planned, &target, api).map(drop).map_err(|error| behind_allocation(error, planned, &target, api))
+    dry_run(planned, &target, api)
+        .map(drop)
+        .map_err(|error| behind_allocation(error, planned, &target, api))
 }
 
 /// What the server would make of the manifest if the object were new.
 pub fn copy(planned: &Object, api: &Api) -> Result<Json> {
     let target = copy_target(planned, api)?;
     match dry_run(planned, &target, api) {
-        Err(error) if is_about_service_allocation(&error, planned) => dry_run(&unallocated(planned), &target, api),
+        Err(error) if is_about_service_allocation(&error, planned) => {
+            dry_run(&unallocated(planned), &target, api)
+        }
         outcome => outcome,
     }
 }
 
-/// The object's own name is still taken, so its copy gets another name that is valid under the same rules.
+/// The object's own name is still taken, so its copy gets another name that is valid under the same
+/// rules.
 fn copy_target(planned: &Object, api: &Api) -> Result<Target> {
     let mut target = planned.destination(api, planned.parsed_id())?;
     let stem: String = target.id.name.chars().take(40).collect();
@@ -84,37 +146,55 @@ fn copy_target(planned: &Object, api: &Api) -> Result<Target> {
 }
 
 fn dry_run(planned: &Object, target: &Target, api: &Api) -> Result<Json> {
-    api::object(creation(planned, target, api)?.query("dryRun", "All").send())
+    api::object(
+        creation(planned, target, api)?
+            .query("dryRun", "All")
+            .send(),
+    )
 }
 
-/// The server allocates a Service's ports and addresses before validating it. Returns the validation error that a failed allocation hides, if any.
+/// The server allocates a Service's ports and addresses before validating it. Returns the
+/// validation error that a failed allocation hides, if any.
 pub fn behind_allocation(error: Error, planned: &Object, target: &Target, api: &Api) -> Error {
     if !is_about_service_allocation(&error, planned) {
         return error;
     }
-    dry_run(&unallocated(planned), target, api).err().filter(|hidden| hidden.code() != Some(409)).unwrap_or(error)
+    dry_run(&unallocated(planned), target, api)
+        .err()
+        .filter(|hidden| hidden.code() != Some(409))
+        .unwrap_or(error)
 }
 
 fn is_about_service_allocation(error: &Error, planned: &Object) -> bool {
-    error.status().is_some_and(Status::is_about_allocation) && manifest::is_core(&planned.manifest, "Service")
+    error.status().is_some_and(Status::is_about_allocation)
+        && manifest::is_core(&planned.manifest, "Service")
 }
 
 fn unallocated(planned: &Object) -> Object {
-    Object { manifest: without_allocated(&planned.manifest), ..planned.clone() }
+    Object {
+        manifest: without_allocated(&planned.manifest),
+        ..planned.clone()
+    }
 }
 
 fn without_allocated(value: &Value) -> Value {
     match value {
         Value::Map(entries) => {
-            let kept = entries.iter().filter(|(name, _)| !ALLOCATED.contains(&name.as_str()));
-            Value::Map(kept.map(|(name, value)| (name.clone(), without_allocated(value))).collect())
+            let kept = entries
+                .iter()
+                .filter(|(name, _)| !ALLOCATED.contains(&name.as_str()));
+            Value::Map(
+                kept.map(|(name, value)| (name.clone(), without_allocated(value)))
+                    .collect(),
+            )
         }
         Value::List(elements) => Value::List(elements.iter().map(without_allocated).collect()),
         other => other.clone(),
     }
 }
 
-/// The longest prefix of a field's path at which two manifests differ. The server may name a field that neither of them sets.
+/// The longest prefix of a field's path at which two manifests differ. The server may name a field
+/// that neither of them sets.
 fn changed_path(field: &str, old: &Value, new: &Value) -> Path {
     let mut fields = pattern_steps(field).unwrap_or_default();
     while part(old, &fields) == part(new, &fields) && fields.pop().is_some() {}

@@ -1,4 +1,5 @@
-//! Changes that scale a workload down without saying so, or that delete the claims of a StatefulSet by scaling it down.
+//! Changes that scale a workload down without saying so, or that delete the claims of a StatefulSet
+//! by scaling it down.
 
 use std::ops::Range;
 
@@ -22,48 +23,96 @@ pub struct Scaling<'a> {
 }
 
 impl Scaling<'_> {
-    /// It is an error to lose claims or orphaned Pods because the manifest leaves out `replicas`. Other losses get a warning.
+    /// It is an error to lose claims or orphaned Pods because the manifest leaves out `replicas`.
+    /// Other losses get a warning.
     pub fn check(&self) -> Option<Diagnostic> {
         let (id, old, new) = (self.id, ordinals(self.before)?, ordinals(self.after)?);
         let (before, after) = (old.end - old.start, new.end - new.start);
         let claims = self.lost_claims(old, &new);
         let is_implicit = after < before && part(self.manifest, &["spec", "replicas"]).is_null();
         if !is_implicit {
-            let detail = format!("{}\nTo keep them, set spec.persistentVolumeClaimRetentionPolicy.whenScaled to Retain.", claims?);
-            return Some(Diagnostic::warning(format!("Scaling {id} down also deletes PersistentVolumeClaims"), detail));
+            let detail = format!(
+                "{}\nTo keep them, set spec.persistentVolumeClaimRetentionPolicy.whenScaled to \
+                 Retain.",
+                claims?
+            );
+            return Some(Diagnostic::warning(
+                format!("Scaling {id} down also deletes PersistentVolumeClaims"),
+                detail,
+            ));
         }
-        let summary = format!("{id} would go from {before} replicas to {after}, because its manifest does not set spec.replicas");
+        let summary = format!(
+            "{id} would go from {before} replicas to {after}, because its manifest does not set \
+             spec.replicas"
+        );
         let advice = format!("Set spec.replicas to the number that you want, such as {before}.");
         Some(match claims {
-            Some(claims) => Diagnostic::error(summary, format!("That would delete PersistentVolumeClaims. {claims}\n{advice}")),
-            None if self.orphans => Diagnostic::error(summary, format!("The new object would adopt the old Pods and delete the surplus.\n{advice}")),
+            Some(claims) => Diagnostic::error(
+                summary,
+                format!("That would delete PersistentVolumeClaims. {claims}\n{advice}"),
+            ),
+            None if self.orphans => Diagnostic::error(
+                summary,
+                format!(
+                    "The new object would adopt the old Pods and delete the surplus.\n{advice}"
+                ),
+            ),
             None => Diagnostic::warning(summary, advice),
         })
     }
 
     /// Describes the claims that the cluster deletes with the Pods that are no longer needed.
     fn lost_claims(&self, old: Range<i64>, new: &Range<i64>) -> Option<String> {
-        text(self.after, &["spec", "persistentVolumeClaimRetentionPolicy", "whenScaled"]).filter(|policy| *policy == "Delete")?;
+        text(
+            self.after,
+            &["spec", "persistentVolumeClaimRetentionPolicy", "whenScaled"],
+        )
+        .filter(|policy| *policy == "Delete")?;
         let templates = part(self.before, &["spec", "volumeClaimTemplates"]).as_list()?;
-        let templates: Vec<_> = templates.iter().filter_map(|template| text(template, &["metadata", "name"])).collect();
-        let gone = (old.start..old.end.min(new.start)).chain(old.start.max(new.end)..old.end).take(CLAIMS_SHOWN + 1);
-        let names = gone.flat_map(|ordinal| templates.iter().map(move |template| format!("{template}-{}-{ordinal}", self.id.name)));
+        let templates: Vec<_> = templates
+            .iter()
+            .filter_map(|template| text(template, &["metadata", "name"]))
+            .collect();
+        let gone = (old.start..old.end.min(new.start))
+            .chain(old.start.max(new.end)..old.end)
+            .take(CLAIMS_SHOWN + 1);
+        let names = gone.flat_map(|ordinal| {
+            templates
+                .iter()
+                .map(move |template| format!("{template}-{}-{ordinal}", self.id.name))
+        });
         let mut names: Vec<_> = names.take(CLAIMS_SHOWN + 1).collect();
         if let Some(last) = names.get_mut(CLAIMS_SHOWN) {
             "and more".clone_into(last);
         }
-        (!names.is_empty()).then(|| format!("The policy whenScaled: Delete applies to {}.", names.join(", ")))
+        (!names.is_empty()).then(|| {
+            format!(
+                "The policy whenScaled: Delete applies to {}.",
+                names.join(", ")
+            )
+        })
     }
 }
 
-/// The numbers of a workload's Pods, as a StatefulSet counts them. `None` for other kinds, and if they are not known.
+/// The numbers of a workload's Pods, as a StatefulSet counts them. `None` for other kinds, and if
+/// they are not known.
 fn ordinals(object: &Value) -> Option<Range<i64>> {
-    let kind = (group_of(text(object, &["apiVersion"])?), text(object, &["kind"])?);
+    let kind = (
+        group_of(text(object, &["apiVersion"])?),
+        text(object, &["kind"])?,
+    );
     let number = |fields: &[&str], default: i64| match part(object, fields) {
         Value::Null => Some(default),
         Value::Number(number) => number.to_string().parse::<i32>().ok().map(i64::from),
         _ => None,
     };
-    let (start, replicas) = (number(&["spec", "ordinals", "start"], 0)?, number(&["spec", "replicas"], 1)?);
-    matches!(kind, ("apps", "Deployment" | "ReplicaSet" | "StatefulSet") | ("", "ReplicationController")).then_some(start..start + replicas)
+    let (start, replicas) = (
+        number(&["spec", "ordinals", "start"], 0)?,
+        number(&["spec", "replicas"], 1)?,
+    );
+    matches!(
+        kind,
+        ("apps", "Deployment" | "ReplicaSet" | "StatefulSet") | ("", "ReplicationController")
+    )
+    .then_some(start..start + replicas)
 }

@@ -13,12 +13,23 @@ use crate::manifest::{is_terminating, stored};
 use crate::ready::{Awaited, NotReady};
 
 /// Waits for the resource's `wait` conditions, and stores the last observed state of its object.
-pub fn run(object: &mut Object, target: &Target, applied: Json, api: &Api) -> pravo_sdk::Result<()> {
+pub fn run(
+    object: &mut Object,
+    target: &Target,
+    applied: Json,
+    api: &Api,
+) -> pravo_sdk::Result<()> {
     let (mut last_seen, mut is_first) = (applied, true);
     Wait::new(format!("{} on {}", target.id, api.server), object.timeout()).until(|| {
-        let outcome = if std::mem::take(&mut is_first) { look(object, target, &last_seen) } else { poll(object, target, &mut last_seen, api) };
+        let outcome = if std::mem::take(&mut is_first) {
+            look(object, target, &last_seen)
+        } else {
+            poll(object, target, &mut last_seen, api)
+        };
         match outcome {
-            Err(error) if error.is_transient() => Ok(Poll::Pending(object.redact(&error.to_string()))),
+            Err(error) if error.is_transient() => {
+                Ok(Poll::Pending(object.redact(&error.to_string())))
+            }
             outcome => Ok(outcome.map_err(|error| object.failure("wait for", &error, api))?),
         }
     })
@@ -29,30 +40,41 @@ fn awaited(object: &Object) -> Awaited {
 }
 
 fn poll(object: &mut Object, target: &Target, last_seen: &mut Json, api: &Api) -> Result<Poll<()>> {
-    match api.get(target)?.filter(|live| live["metadata"]["uid"] == last_seen["metadata"]["uid"]) {
+    match api
+        .get(target)?
+        .filter(|live| live["metadata"]["uid"] == last_seen["metadata"]["uid"])
+    {
         Some(live) => {
             *last_seen = live;
             look(object, target, last_seen)
         }
         None if jobs::is_job(last_seen) => {
             // Without a recorded object, the next plan creates the Job again.
-            conclude_job(object, target, last_seen, api).inspect_err(|_| object.object = Value::Null).map(Poll::Ready)
+            conclude_job(object, target, last_seen, api)
+                .inspect_err(|_| object.object = Value::Null)
+                .map(Poll::Ready)
         }
-        None => Err(Error::Other("It was deleted before it was ready.".to_owned())),
+        None => Err(Error::Other(
+            "It was deleted before it was ready.".to_owned(),
+        )),
     }
 }
 
 fn look(object: &mut Object, target: &Target, live: &Json) -> Result<Poll<()>> {
     let readiness = match awaited(object).check(live) {
         Ok(()) if jobs::is_removing_itself(live) => Ok(()),
-        Ok(()) | Err(NotReady::Pending(_)) if is_terminating(live) => Err(NotReady::Failed("it is being deleted".to_owned())),
+        Ok(()) | Err(NotReady::Pending(_)) if is_terminating(live) => {
+            Err(NotReady::Failed("it is being deleted".to_owned()))
+        }
         readiness => readiness,
     };
     keep(object, target, live.clone())?;
     match readiness {
         Ok(()) => Ok(Poll::Ready(())),
         Err(NotReady::Pending(state)) => Ok(Poll::Pending(object.redact(&state))),
-        Err(NotReady::Failed(state)) => Err(Error::Other(format!("It will not become ready: {state}"))),
+        Err(NotReady::Failed(state)) => {
+            Err(Error::Other(format!("It will not become ready: {state}")))
+        }
     }
 }
 
@@ -64,7 +86,11 @@ fn conclude_job(object: &mut Object, target: &Target, last_seen: &Json, api: &Ap
             Err(NotReady::Failed(state)) => format!("It will not become ready: {state}"),
             Err(NotReady::Pending(state)) => format!("It was deleted before it was ready: {state}"),
         },
-        None if awaited(object).is_only_completion() && history::has_completed(last_seen, target, api) => return Ok(()),
+        None if awaited(object).is_only_completion()
+            && history::has_completed(last_seen, target, api) =>
+        {
+            return Ok(());
+        }
         None => "It is gone, and pravo could not find out whether it succeeded. The next apply runs it again.\n\
             Allow the user to watch Jobs, or raise ttlSecondsAfterFinished."
             .to_owned(),
@@ -72,8 +98,8 @@ fn conclude_job(object: &mut Object, target: &Target, last_seen: &Json, api: &Ap
     Err(Error::Other(failure))
 }
 
-/// Drift is measured against the stored object. If the object drifted during the wait, only its status is stored, and the next read detects the
-/// rest.
+/// Drift is measured against the stored object. If the object drifted during the wait, only its
+/// status is stored, and the next read detects the rest.
 fn keep(object: &mut Object, target: &Target, live: Json) -> Result<()> {
     if object.object.is_null() {
         object.object = stored(live)?;

@@ -1,23 +1,46 @@
-//! Defaults that an update makes invalid, such as `rollingUpdate` when the strategy becomes `Recreate`. Nobody owns a default, so a server-side
-//! apply does not remove it.
+//! Defaults that an update makes invalid, such as `rollingUpdate` when the strategy becomes
+//! `Recreate`. Nobody owns a default, so a server-side apply does not remove it.
 
 use serde_json::Value as Json;
 
 use crate::fields::set::FieldSet;
 use crate::fields::step;
 
-/// The fields at or below one that the server refused, which have no owner and which a new object would not get.
+/// The fields at or below one that the server refused, which have no owner and which a new object
+/// would not get.
 pub fn defaults(refused: &str, live: &Json, copy: &Json, owned: &FieldSet) -> FieldSet {
-    // An index in the server's path refers to the merged list, so the whole list is searched. A rule on the object itself has the path `<nil>`.
-    let names = refused.split('[').next().unwrap_or_default().split('.').filter(|name| !matches!(*name, "" | "<nil>"));
+    // An index in the server's path refers to the merged list, so the whole list is searched. A
+    // rule on the object itself has the path `<nil>`.
+    let names = refused
+        .split('[')
+        .next()
+        .unwrap_or_default()
+        .split('.')
+        .filter(|name| !matches!(*name, "" | "<nil>"));
     let mut stale = FieldSet::default();
-    collect(&mut names.map(step::field).collect(), live, copy, owned, &mut stale);
+    collect(
+        &mut names.map(step::field).collect(),
+        live,
+        copy,
+        owned,
+        &mut stale,
+    );
     stale
 }
 
-fn collect(path: &mut Vec<String>, live: &Json, copy: &Json, owned: &FieldSet, stale: &mut FieldSet) {
+fn collect(
+    path: &mut Vec<String>,
+    live: &Json,
+    copy: &Json,
+    owned: &FieldSet,
+    stale: &mut FieldSet,
+) {
     let (value, owners) = (step::follow(live, path), owned.follow(path));
-    if value.is_null() || path.first().is_some_and(|first| first == "f:metadata" || first == "f:status") {
+    if value.is_null()
+        || path
+            .first()
+            .is_some_and(|first| first == "f:metadata" || first == "f:status")
+    {
         return;
     }
     if step::follow(copy, path).is_null() {

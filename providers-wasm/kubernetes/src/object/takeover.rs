@@ -1,6 +1,8 @@
-//! Moves fields from other managers to pravo's, so that the next server-side apply can change or remove them.
+//! Moves fields from other managers to pravo's, so that the next server-side apply can change or
+//! remove them.
 //!
-//! That is a write to `managedFields`, which a plan cannot even dry-run. So a plan forces its dry run, and removes the fields from the result.
+//! That is a write to `managedFields`, which a plan cannot even dry-run. So a plan forces its dry
+//! run, and removes the fields from the result.
 
 use pravo_sdk::http::Request;
 use serde_json::{Value as Json, json};
@@ -27,7 +29,8 @@ pub struct Takeover {
     taken: FieldSet,
     /// For each entry of `managedFields`, its new fields if they change.
     remaining: Vec<Option<FieldSet>>,
-    /// kubectl or Helm, if the object was imported from them. Their fields are taken without asking.
+    /// kubectl or Helm, if the object was imported from them. Their fields are taken without
+    /// asking.
     predecessors: Vec<Manager>,
     /// The fields that others added and that the update removes.
     pub conflicts: Vec<Conflict>,
@@ -43,29 +46,53 @@ impl Takeover {
         claim.migration != Migration::Done || planned.detection(api).is_enabled
     }
 
-    /// Only fields in the recorded manifest are removed, because those are the ones that the plan shows.
-    pub fn new(prior: &Object, planned: &Object, claim: &Claim, update: &Update, live: &Json) -> Result<Self> {
+    /// Only fields in the recorded manifest are removed, because those are the ones that the plan
+    /// shows.
+    pub fn new(
+        prior: &Object,
+        planned: &Object,
+        claim: &Claim,
+        update: &Update,
+        live: &Json,
+    ) -> Result<Self> {
         let (mut old, new) = (body(&prior.manifest, &claim.mark)?, &update.body);
         if claim.migration == Migration::Pending {
-            restore_withheld(&mut old, &body(&installed::manifest(live, &update.manager, "")?, &claim.mark)?);
+            restore_withheld(
+                &mut old,
+                &body(
+                    &installed::manifest(live, &update.manager, "")?,
+                    &claim.mark,
+                )?,
+            );
         }
-        let (all, applied, detection) = (managers(live), last_applied(live), planned.detection(update.api));
+        let (all, applied, detection) = (
+            managers(live),
+            last_applied(live),
+            planned.detection(update.api),
+        );
         let mut takeover = Self::default();
         for manager in &all {
             let remaining = if claim.succeeds(manager, &all) {
-                let taken = FieldSet::union(&[manager.fields.within(&old), manager.fields.within(new)]);
+                let taken =
+                    FieldSet::union(&[manager.fields.within(&old), manager.fields.within(new)]);
                 takeover.taken.add(&taken);
                 takeover.taken.insert(&annotation(LAST_APPLIED));
                 takeover.predecessors.push(manager.clone());
                 // Defaults end up without an owner, as in an object that pravo created.
-                Some(without_bookkeeping(&intended(manager, live, &applied)).within(live).without(&taken))
+                Some(
+                    without_bookkeeping(&intended(manager, live, &applied))
+                        .within(live)
+                        .without(&taken),
+                )
             } else if detection.covers(manager) && !manager.is(&update.manager) {
                 takeover.take_additions(manager, &old, new)
             } else {
                 None
             };
             if !manager.is(&update.manager) {
-                takeover.foreign.add(remaining.as_ref().unwrap_or(&manager.fields));
+                takeover
+                    .foreign
+                    .add(remaining.as_ref().unwrap_or(&manager.fields));
             }
             takeover.remaining.push(remaining);
         }
@@ -75,15 +102,24 @@ impl Takeover {
 
     /// Takes the fields of a manager that only the recorded manifest has, and returns the rest.
     fn take_additions(&mut self, manager: &Manager, old: &Json, new: &Json) -> Option<FieldSet> {
-        let added = Some(removable(&manager.fields).within(old).outside(new)).filter(|added| !added.is_empty())?;
-        self.conflicts.extend(added.paths().iter().map(|path| Conflict::new(manager, step::describe(path))));
+        let added = Some(removable(&manager.fields).within(old).outside(new))
+            .filter(|added| !added.is_empty())?;
+        self.conflicts.extend(
+            added
+                .paths()
+                .iter()
+                .map(|path| Conflict::new(manager, step::describe(path))),
+        );
         self.taken.add(&added);
         Some(manager.fields.without(&added))
     }
 
     /// A takeover of fields that have no owner.
     pub fn of_unowned(taken: FieldSet) -> Self {
-        Self { taken, ..Self::default() }
+        Self {
+            taken,
+            ..Self::default()
+        }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -92,29 +128,41 @@ impl Takeover {
 
     /// Whether the conflict is gone once the fields have moved.
     pub fn settles(&self, conflict: &Conflict) -> bool {
-        self.predecessors.iter().any(|manager| conflict.is_with(manager))
+        self.predecessors
+            .iter()
+            .any(|manager| conflict.is_with(manager))
     }
 
-    /// Whether the update removes more than labels and annotations, which have no defaults and are never required.
+    /// Whether the update removes more than labels and annotations, which have no defaults and are
+    /// never required.
     pub fn removes_content(&self) -> bool {
-        self.removed.children().any(|(step, _)| step != "f:metadata")
+        self.removed
+            .children()
+            .any(|(step, _)| step != "f:metadata")
     }
 
     /// The managers of a dry run's result, as they will be after the takeover.
     pub fn managers_after(&self, answer: &Json, own: &str) -> Vec<Manager> {
         let mut all = managers(answer);
-        for manager in all.iter_mut().filter(|manager| !self.is_empty() && !manager.is(own)) {
-            manager.fields = manager.fields.filter(|path, _| self.foreign.follow(path).is_member() && !step::follow(answer, path).is_null());
+        for manager in all
+            .iter_mut()
+            .filter(|manager| !self.is_empty() && !manager.is(own))
+        {
+            manager.fields = manager.fields.filter(|path, _| {
+                self.foreign.follow(path).is_member() && !step::follow(answer, path).is_null()
+            });
         }
         all
     }
 
-    /// Removes the fields from the result of a dry run. `copy` is the dry run of a new object, which has the defaults that replace them.
+    /// Removes the fields from the result of a dry run. `copy` is the dry run of a new object,
+    /// which has the defaults that replace them.
     pub fn predict(&self, answer: &mut Json, body: &Json, copy: &Json) {
         prune(answer, &self.removed, &self.foreign, body, copy);
     }
 
-    /// Writes the new `managedFields`. The server returns 409 if the object has changed since it was read.
+    /// Writes the new `managedFields`. The server returns 409 if the object has changed since it
+    /// was read.
     pub fn write(&self, live: &Json, update: &Update) -> Result<()> {
         let all = managers(live);
         let mut own = fields_of(all.iter().filter(|manager| manager.is(&update.manager)));
@@ -129,36 +177,59 @@ impl Takeover {
         for (at, (entry, manager)) in entries(live).iter().zip(&all).enumerate() {
             match self.remaining.get(at).and_then(Option::as_ref) {
                 _ if manager.is(&update.manager) => own_entry = entry.clone(),
-                Some(fields) => rewritten.extend((!fields.is_empty()).then(|| with_fields(entry, fields))),
+                Some(fields) => {
+                    rewritten.extend((!fields.is_empty()).then(|| with_fields(entry, fields)))
+                }
                 None => rewritten.push(entry.clone()),
             }
         }
         rewritten.push(with_fields(&own_entry, &own));
         let patch = json!({"metadata": {"resourceVersion": live["metadata"]["resourceVersion"], "managedFields": rewritten}});
-        let request = Request::patch(update.api.url(&update.target)).query("fieldManager", &update.manager);
-        api::object(request.header("content-type", "application/merge-patch+json").body(patch.to_string()).send()).map(drop)
+        let request =
+            Request::patch(update.api.url(&update.target)).query("fieldManager", &update.manager);
+        api::object(
+            request
+                .header("content-type", "application/merge-patch+json")
+                .body(patch.to_string())
+                .send(),
+        )
+        .map(drop)
     }
 }
 
-/// A saved plan replaces the secrets in an imported manifest with nulls. An import itself records no nulls.
+/// A saved plan replaces the secrets in an imported manifest with nulls. An import itself records
+/// no nulls.
 fn restore_withheld(recorded: &mut Json, installed: &Json) {
     match recorded {
         Json::Null => recorded.clone_from(installed),
-        Json::Object(fields) => fields.iter_mut().for_each(|(name, field)| restore_withheld(field, &installed[name])),
-        Json::Array(elements) => elements.iter_mut().enumerate().for_each(|(at, element)| restore_withheld(element, &installed[at])),
+        Json::Object(fields) => fields
+            .iter_mut()
+            .for_each(|(name, field)| restore_withheld(field, &installed[name])),
+        Json::Array(elements) => elements
+            .iter_mut()
+            .enumerate()
+            .for_each(|(at, element)| restore_withheld(element, &installed[at])),
         _ => {}
     }
 }
 
-/// Does what the server does with the fields that an apply no longer has. A struct stays if anyone else owns something in it, but a list element
-/// only if they own the element itself.
+/// Does what the server does with the fields that an apply no longer has. A struct stays if anyone
+/// else owns something in it, but a list element only if they own the element itself.
 fn prune(answer: &mut Json, removed: &FieldSet, foreign: &FieldSet, body: &Json, copy: &Json) {
     for (step, removed) in removed.children() {
-        let (foreign, body, default) = (foreign.child(step), step::child(body, step), step::child(copy, step));
+        let (foreign, body, default) = (
+            foreign.child(step),
+            step::child(body, step),
+            step::child(copy, step),
+        );
         // The server restores what it has allocated, and the labels that it adds itself.
-        let is_held = step::name(step).map_or(foreign.is_member(), |name| !foreign.is_empty() || name == "labels" || ALLOCATED.contains(&name));
+        let is_held = step::name(step).map_or(foreign.is_member(), |name| {
+            !foreign.is_empty() || name == "labels" || ALLOCATED.contains(&name)
+        });
         if is_held || !body.is_null() {
-            step::child_mut(answer, step).into_iter().for_each(|answer| prune(answer, removed, foreign, body, default));
+            step::child_mut(answer, step)
+                .into_iter()
+                .for_each(|answer| prune(answer, removed, foreign, body, default));
             if body.is_null() && step::is_blank(step::child(answer, step)) {
                 step::remove(answer, step);
             }
@@ -171,11 +242,16 @@ fn prune(answer: &mut Json, removed: &FieldSet, foreign: &FieldSet, body: &Json,
     }
 }
 
-/// Gives an object without `managedFields` the entry that the server would create for it before the first server-side apply.
+/// Gives an object without `managedFields` the entry that the server would create for it before the
+/// first server-side apply.
 pub fn with_managers(mut live: Json, target: &Target, api: &Api) -> Result<Json> {
     if entries(&live).is_empty() {
         let nothing = json!({"apiVersion": target.kind.api_version, "kind": target.id.kind, "metadata": {"name": target.id.name}});
-        let answer = api::object(api.patch(target, &nothing, &api.manager, false).query("dryRun", "All").send())?;
+        let answer = api::object(
+            api.patch(target, &nothing, &api.manager, false)
+                .query("dryRun", "All")
+                .send(),
+        )?;
         live["metadata"]["managedFields"] = entries(&answer).into();
     }
     Ok(live)

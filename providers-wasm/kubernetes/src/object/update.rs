@@ -27,14 +27,30 @@ pub struct Update<'a> {
 
 impl<'a> Update<'a> {
     /// `before` is the recorded manifest.
-    pub fn new(before: &Value, object: &Object, target: &Target, mark: &str, api: &'a Api) -> Result<Self> {
+    pub fn new(
+        before: &Value,
+        object: &Object,
+        target: &Target,
+        mark: &str,
+        api: &'a Api,
+    ) -> Result<Self> {
         let mut body = body(&object.manifest, mark)?;
         leftovers::clear_service_account(before, &mut body);
-        Ok(Self { api, target: target.clone(), manager: manager_of(mark).to_owned(), body, is_dry_run: false, warnings: Vec::new() })
+        Ok(Self {
+            api,
+            target: target.clone(),
+            manager: manager_of(mark).to_owned(),
+            body,
+            is_dry_run: false,
+            warnings: Vec::new(),
+        })
     }
 
     pub fn dry_run(self) -> Self {
-        Self { is_dry_run: true, ..self }
+        Self {
+            is_dry_run: true,
+            ..self
+        }
     }
 
     /// With a `uid`, the server refuses to touch another object of that name.
@@ -46,8 +62,14 @@ impl<'a> Update<'a> {
     }
 
     pub fn request(&self, force: bool) -> Request {
-        let request = self.api.patch(&self.target, &self.body, &self.manager, force);
-        if self.is_dry_run { request.query("dryRun", "All") } else { request }
+        let request = self
+            .api
+            .patch(&self.target, &self.body, &self.manager, force);
+        if self.is_dry_run {
+            request.query("dryRun", "All")
+        } else {
+            request
+        }
     }
 
     pub fn send(&mut self, force: bool) -> Result<Json> {
@@ -59,9 +81,13 @@ impl<'a> Update<'a> {
         api::object(outcome)
     }
 
-    /// Continues from the response to an unforced request. If there are conflicts, it gives up the placeholders that others have filled in, and
-    /// then forces the rest if `may_force` agrees.
-    pub fn resolve(&mut self, first: http::Result<Response>, may_force: impl FnOnce(&[Conflict]) -> bool) -> Result<Json> {
+    /// Continues from the response to an unforced request. If there are conflicts, it gives up the
+    /// placeholders that others have filled in, and then forces the rest if `may_force` agrees.
+    pub fn resolve(
+        &mut self,
+        first: http::Result<Response>,
+        may_force: impl FnOnce(&[Conflict]) -> bool,
+    ) -> Result<Json> {
         let mut outcome = self.read(first);
         if !conflicts(&outcome).is_empty()
             && let Some(live) = self.api.get(&self.target)?
@@ -80,5 +106,10 @@ impl<'a> Update<'a> {
 }
 
 fn conflicts(outcome: &Result<Json>) -> Vec<Conflict> {
-    outcome.as_ref().err().and_then(Error::status).map(Status::conflicts).unwrap_or_default()
+    outcome
+        .as_ref()
+        .err()
+        .and_then(Error::status)
+        .map(Status::conflicts)
+        .unwrap_or_default()
 }

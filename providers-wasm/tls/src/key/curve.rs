@@ -29,10 +29,16 @@ macro_rules! curve {
             oid: oid::$oid,
             signature_oid: oid::$signature_oid,
             random_scalar: || $library::SecretKey::random(&mut OsRng).to_bytes().to_vec(),
-            point: |scalar| Ok($library::SecretKey::from_slice(scalar)?.public_key().to_sec1_bytes().into()),
+            point: |scalar| {
+                Ok($library::SecretKey::from_slice(scalar)?
+                    .public_key()
+                    .to_sec1_bytes()
+                    .into())
+            },
             sign: |scalar, message| {
                 let signature: $library::ecdsa::Signature =
-                    $library::ecdsa::SigningKey::from_slice(scalar)?.sign_prehash(&$digest::digest(message))?;
+                    $library::ecdsa::SigningKey::from_slice(scalar)?
+                        .sign_prehash(&$digest::digest(message))?;
                 Ok(signature.to_der().as_bytes().to_vec())
             },
         }
@@ -41,11 +47,35 @@ macro_rules! curve {
 
 static CURVES: [Curve; 4] = [
     curve!("P224", None, p224, SECP_224_R_1, Sha256, ECDSA_WITH_SHA_256),
-    curve!("P256", Some("nistp256"), p256, SECP_256_R_1, Sha256, ECDSA_WITH_SHA_256),
-    curve!("P384", Some("nistp384"), p384, SECP_384_R_1, Sha384, ECDSA_WITH_SHA_384),
-    curve!("P521", Some("nistp521"), p521, SECP_521_R_1, Sha512, ECDSA_WITH_SHA_512),
+    curve!(
+        "P256",
+        Some("nistp256"),
+        p256,
+        SECP_256_R_1,
+        Sha256,
+        ECDSA_WITH_SHA_256
+    ),
+    curve!(
+        "P384",
+        Some("nistp384"),
+        p384,
+        SECP_384_R_1,
+        Sha384,
+        ECDSA_WITH_SHA_384
+    ),
+    curve!(
+        "P521",
+        Some("nistp521"),
+        p521,
+        SECP_521_R_1,
+        Sha512,
+        ECDSA_WITH_SHA_512
+    ),
 ];
 
 pub fn find(is_wanted: impl Fn(&Curve) -> bool) -> Fallible<&'static Curve> {
-    Ok(CURVES.iter().find(|curve| is_wanted(curve)).ok_or("the curve is not P224, P256, P384 or P521")?)
+    Ok(CURVES
+        .iter()
+        .find(|curve| is_wanted(curve))
+        .ok_or("the curve is not P224, P256, P384 or P521")?)
 }

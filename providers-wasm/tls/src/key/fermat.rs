@@ -1,7 +1,9 @@
-//! Fermat's test to base 2, which discards composite candidates faster than the library's general exponentiation.
+//! Fermat's test to base 2, which discards composite candidates faster than the library's general
+//! exponentiation.
 //!
-//! It never accepts a prime by itself: what passes gets the library's full test. Limbs are short enough that a whole column of a
-//! Montgomery product adds up in 64 bits without carries, for numbers of up to 8192 bits.
+//! It never accepts a prime by itself: what passes gets the library's full test. Limbs are short
+//! enough that a whole column of a Montgomery product adds up in 64 bits without carries, for
+//! numbers of up to 8192 bits.
 
 use rsa::BigUint;
 
@@ -14,15 +16,31 @@ pub fn passes(number: &BigUint) -> bool {
     let length = (number.bits() + 3).div_ceil(WIDTH);
     let one = (BigUint::from(1_u32) << (WIDTH * length)) % number;
     let modulus = limbs(number, length);
-    let inverse = (0..5).fold(1_u64, |inverse, _| inverse.wrapping_mul(2_u64.wrapping_sub(modulus[0].wrapping_mul(inverse))));
-    let power = number.to_radix_be(2).into_iter().fold(limbs(&one, length), |power, bit| square(&power, bit, &modulus, inverse.wrapping_neg()));
-    power.iter().rfold(BigUint::default(), |sum, limb| (sum << WIDTH) + *limb) % number == (one << 1) % number
+    let inverse = (0..5).fold(1_u64, |inverse, _| {
+        inverse.wrapping_mul(2_u64.wrapping_sub(modulus[0].wrapping_mul(inverse)))
+    });
+    let power = number
+        .to_radix_be(2)
+        .into_iter()
+        .fold(limbs(&one, length), |power, bit| {
+            square(&power, bit, &modulus, inverse.wrapping_neg())
+        });
+    power
+        .iter()
+        .rfold(BigUint::default(), |sum, limb| (sum << WIDTH) + *limb)
+        % number
+        == (one << 1) % number
 }
 
 fn limbs(number: &BigUint, length: usize) -> Vec<u64> {
     let mut bits = number.to_radix_le(2);
     bits.resize(length * WIDTH, 0);
-    bits.chunks(WIDTH).map(|bits| bits.iter().rfold(0, |limb, bit| (limb << 1) | u64::from(*bit))).collect()
+    bits.chunks(WIDTH)
+        .map(|bits| {
+            bits.iter()
+                .rfold(0, |limb, bit| (limb << 1) | u64::from(*bit))
+        })
+        .collect()
 }
 
 /// The Montgomery square of `x`, shifted left by 0 or 1. `factor` is -1/modulus in the lowest limb.
@@ -34,7 +52,11 @@ fn square(x: &[u64], shift: u8, modulus: &[u64], factor: u64) -> Vec<u64> {
     for column in 0..2 * length {
         let span = (column + 1).saturating_sub(length)..length.min(column + 1);
         let (terms, half) = (&x[span.clone()], span.len() / 2);
-        let middle = if terms.len() % 2 == 1 { terms[half] * terms[half] } else { 0 };
+        let middle = if terms.len() % 2 == 1 {
+            terms[half] * terms[half]
+        } else {
+            0
+        };
         sum += (2 * convolve(&terms[..half], &terms[terms.len() - half..]) + middle) << shift;
         sum += convolve(&digits[span.clone()], &modulus[span]);
         if column < length {
@@ -48,14 +70,19 @@ fn square(x: &[u64], shift: u8, modulus: &[u64], factor: u64) -> Vec<u64> {
     digits.split_off(length)
 }
 
-/// The sum of `a[i] * b[last - i]`; four at a time, since the sandbox checks its deadline in every turn of a loop.
+/// The sum of `a[i] * b[last - i]`; four at a time, since the sandbox checks its deadline in every
+/// turn of a loop.
 fn convolve(mut a: &[u64], mut b: &[u64]) -> u64 {
     let mut sum = 0;
     while let ([a0, a1, a2, a3, a_rest @ ..], [b_rest @ .., b3, b2, b1, b0]) = (a, b) {
         sum += a0 * b0 + a1 * b1 + a2 * b2 + a3 * b3;
         (a, b) = (a_rest, b_rest);
     }
-    sum + a.iter().zip(b.iter().rev()).map(|(a, b)| a * b).sum::<u64>()
+    sum + a
+        .iter()
+        .zip(b.iter().rev())
+        .map(|(a, b)| a * b)
+        .sum::<u64>()
 }
 
 #[cfg(test)]
@@ -66,8 +93,15 @@ mod tests {
     fn it_agrees_with_the_library() {
         let two = BigUint::from(2_u32);
         for bits in [10, 24, 27, 89, 521] {
-            for number in (1..100_u32).step_by(2).map(|below| (BigUint::from(1_u32) << bits) - below) {
-                assert_eq!(passes(&number), two.modpow(&number, &number) == two, "{number}");
+            for number in (1..100_u32)
+                .step_by(2)
+                .map(|below| (BigUint::from(1_u32) << bits) - below)
+            {
+                assert_eq!(
+                    passes(&number),
+                    two.modpow(&number, &number) == two,
+                    "{number}"
+                );
             }
         }
     }

@@ -1,6 +1,7 @@
 //! OpenSSH's key formats (RFC 4253, RFC 5656 and `PROTOCOL.key`).
 //!
-//! The `ssh-key` crate 0.6 is not used: it refuses ECDSA scalars with a leading zero byte, which many P-521 keys have.
+//! The `ssh-key` crate 0.6 is not used: it refuses ECDSA scalars with a leading zero byte, which
+//! many P-521 keys have.
 
 use rsa::traits::{PrivateKeyParts, PublicKeyParts};
 use rsa::{BigUint, RsaPrivateKey};
@@ -15,8 +16,16 @@ const DAMAGED: &str = "the OpenSSH key is damaged";
 /// The name of the key's type and the public key's blob; `None` for a curve that OpenSSH lacks.
 pub fn public(key: &Key) -> Option<(String, Vec<u8>)> {
     let (name, fields) = match key {
-        Key::Rsa(key) => ("ssh-rsa".to_owned(), [key.e(), key.n()].map(|number| integer(&number.to_bytes_be())).concat()),
-        Key::Ecdsa { curve, point, .. } => (format!("ecdsa-sha2-{}", curve.ssh_name?), [string(curve.ssh_name?), string(point)].concat()),
+        Key::Rsa(key) => (
+            "ssh-rsa".to_owned(),
+            [key.e(), key.n()]
+                .map(|number| integer(&number.to_bytes_be()))
+                .concat(),
+        ),
+        Key::Ecdsa { curve, point, .. } => (
+            format!("ecdsa-sha2-{}", curve.ssh_name?),
+            [string(curve.ssh_name?), string(point)].concat(),
+        ),
         Key::Ed25519(key) => ("ssh-ed25519".to_owned(), string(key.verifying_key())),
     };
     let blob = [string(&name), fields].concat();
@@ -25,23 +34,44 @@ pub fn public(key: &Key) -> Option<(String, Vec<u8>)> {
 
 /// The private key, unencrypted; empty for a curve that OpenSSH lacks.
 pub fn write(key: &Key) -> Fallible<String> {
-    let Some((name, public)) = public(key) else { return Ok(String::new()) };
+    let Some((name, public)) = public(key) else {
+        return Ok(String::new());
+    };
     let fields = match key {
         Key::Rsa(key) => {
             let ([p, q], Some(coefficient)) = (key.primes(), key.crt_coefficient()) else {
                 return Err("OpenSSH needs an RSA key of two primes".into());
             };
-            [string(name), [key.n(), key.e(), key.d(), &coefficient, p, q].map(|number| integer(&number.to_bytes_be())).concat()]
+            [
+                string(name),
+                [key.n(), key.e(), key.d(), &coefficient, p, q]
+                    .map(|number| integer(&number.to_bytes_be()))
+                    .concat(),
+            ]
         }
         Key::Ecdsa { scalar, .. } => [public.clone(), integer(scalar)],
         Key::Ed25519(key) => [public.clone(), string(key.to_keypair_bytes())],
     };
-    // The two check numbers only detect a wrong passphrase. Fixed values make state upgrades deterministic.
+    // The two check numbers only detect a wrong passphrase. Fixed values make state upgrades
+    // deterministic.
     let (check, comment) = (vec![0; 8], string(""));
     let mut private = [check, fields.concat(), comment].concat();
     private.extend((1..8).take(private.len().next_multiple_of(8) - private.len()));
-    let (unencrypted, count) = (["none", "none", ""].map(string).concat(), 1_u32.to_be_bytes());
-    Ok(to_pem(LABEL, &[MAGIC, &unencrypted, &count, &string(public), &string(private)].concat()))
+    let (unencrypted, count) = (
+        ["none", "none", ""].map(string).concat(),
+        1_u32.to_be_bytes(),
+    );
+    Ok(to_pem(
+        LABEL,
+        &[
+            MAGIC,
+            &unencrypted,
+            &count,
+            &string(public),
+            &string(private),
+        ]
+        .concat(),
+    ))
 }
 
 /// Reads a private key in any form that OpenSSH reads.
@@ -57,7 +87,11 @@ pub fn read(text: &str) -> Fallible<Key> {
     }
     let (count, [blob, private]) = (file.number()?, file.strings()?);
     let key = read_private(Reader(private))?;
-    if count == 1 && public(&key).is_some_and(|(_, derived)| derived == blob) { Ok(key) } else { Err(DAMAGED.into()) }
+    if count == 1 && public(&key).is_some_and(|(_, derived)| derived == blob) {
+        Ok(key)
+    } else {
+        Err(DAMAGED.into())
+    }
 }
 
 fn read_private(mut section: Reader<'_>) -> Fallible<Key> {
@@ -67,7 +101,9 @@ fn read_private(mut section: Reader<'_>) -> Fallible<Key> {
     match section.strings()? {
         [b"ssh-rsa"] => {
             let [n, e, d, _coefficient, p, q] = section.strings()?.map(BigUint::from_bytes_be);
-            Ok(Key::Rsa(RsaPrivateKey::from_components(n, e, d, vec![p, q])?.into()))
+            Ok(Key::Rsa(
+                RsaPrivateKey::from_components(n, e, d, vec![p, q])?.into(),
+            ))
         }
         [b"ssh-ed25519"] => {
             let [_public, pair] = section.strings()?;
@@ -75,7 +111,10 @@ fn read_private(mut section: Reader<'_>) -> Fallible<Key> {
         }
         [name] if name.starts_with(b"ecdsa-sha2-") => {
             let [name, _point, scalar] = section.strings()?;
-            Key::ecdsa(curve::find(|curve| curve.ssh_name.map(str::as_bytes) == Some(name))?, magnitude(scalar))
+            Key::ecdsa(
+                curve::find(|curve| curve.ssh_name.map(str::as_bytes) == Some(name))?,
+                magnitude(scalar),
+            )
         }
         _ => Err("the key's algorithm is not RSA, ECDSA or ED25519".into()),
     }
@@ -105,7 +144,9 @@ struct Reader<'b>(&'b [u8]);
 
 impl<'b> Reader<'b> {
     fn number(&mut self) -> Fallible<u32> {
-        Ok(u32::from_be_bytes(self.0.split_off(..4).ok_or(DAMAGED)?.try_into()?))
+        Ok(u32::from_be_bytes(
+            self.0.split_off(..4).ok_or(DAMAGED)?.try_into()?,
+        ))
     }
 
     fn strings<const N: usize>(&mut self) -> Fallible<[&'b [u8]; N]> {

@@ -1,7 +1,8 @@
 //! Primes for RSA keys.
 //!
-//! The `rsa` crate tests every candidate that has no factor up to 53. In WebAssembly that brings a key of 4096 bits to the
-//! limit of processor time. A wider sieve leaves less than a third of those tests.
+//! The `rsa` crate tests every candidate that has no factor up to 53. In WebAssembly that brings a
+//! key of 4096 bits to the limit of processor time. A wider sieve leaves less than a third of those
+//! tests.
 
 use num_bigint_dig::RandBigInt;
 use num_bigint_dig::prime::probably_prime;
@@ -12,8 +13,8 @@ use super::fermat;
 use crate::encoding::Fallible;
 
 const EXPONENT: u32 = 65_537;
-/// The number of Miller-Rabin rounds in addition to the Baillie-PSW test. FIPS 186-5 requires at most 5 for keys of 2048 bits or
-/// more.
+/// The number of Miller-Rabin rounds in addition to the Baillie-PSW test. FIPS 186-5 requires at
+/// most 5 for keys of 2048 bits or more.
 const ROUNDS: usize = 5;
 
 pub fn generate(bits: usize) -> Fallible<RsaPrivateKey> {
@@ -26,8 +27,14 @@ pub fn generate(bits: usize) -> Fallible<RsaPrivateKey> {
 fn random_prime(bits: usize, small: &[usize]) -> BigUint {
     loop {
         let start = OsRng.gen_biguint(bits) | (BigUint::from(3_u32) << (bits - 2));
-        let mut candidates = sieve(&start, bits, small).map(|offset| &start + offset).filter(fermat::passes);
-        if let Some(prime) = candidates.find(|number| number.bits() == bits && number % EXPONENT != 1_u32.into() && probably_prime(number, ROUNDS)) {
+        let mut candidates = sieve(&start, bits, small)
+            .map(|offset| &start + offset)
+            .filter(fermat::passes);
+        if let Some(prime) = candidates.find(|number| {
+            number.bits() == bits
+                && number % EXPONENT != 1_u32.into()
+                && probably_prime(number, ROUNDS)
+        }) {
             return prime;
         }
     }
@@ -37,8 +44,15 @@ fn random_prime(bits: usize, small: &[usize]) -> BigUint {
 fn sieve(start: &BigUint, length: usize, small: &[usize]) -> impl Iterator<Item = usize> {
     let mut is_open = vec![true; length];
     for &prime in small {
-        let remainder = (start % prime).to_bytes_be().iter().fold(0, |sum, byte| (sum << 8) | usize::from(*byte));
-        is_open.iter_mut().skip((prime - remainder) % prime).step_by(prime).for_each(|is_open| *is_open = false);
+        let remainder = (start % prime)
+            .to_bytes_be()
+            .iter()
+            .fold(0, |sum, byte| (sum << 8) | usize::from(*byte));
+        is_open
+            .iter_mut()
+            .skip((prime - remainder) % prime)
+            .step_by(prime)
+            .for_each(|is_open| *is_open = false);
     }
     (0..length).filter(move |offset| is_open[*offset])
 }
@@ -47,7 +61,11 @@ fn primes_below(bound: usize) -> Vec<usize> {
     let mut is_prime = vec![true; bound];
     for factor in 2..=bound.isqrt() {
         if is_prime[factor] {
-            is_prime.iter_mut().skip(factor * factor).step_by(factor).for_each(|is_prime| *is_prime = false);
+            is_prime
+                .iter_mut()
+                .skip(factor * factor)
+                .step_by(factor)
+                .for_each(|is_prime| *is_prime = false);
         }
     }
     (2..bound).filter(|number| is_prime[*number]).collect()
@@ -61,7 +79,10 @@ mod tests {
 
     #[test]
     fn the_sieve_drops_no_prime() {
-        assert_eq!(sieve(&1_000_000_u32.into(), 100, &primes_below(1001)).collect::<Vec<_>>(), [3, 33, 37, 39, 81, 99]);
+        assert_eq!(
+            sieve(&1_000_000_u32.into(), 100, &primes_below(1001)).collect::<Vec<_>>(),
+            [3, 33, 37, 39, 81, 99]
+        );
     }
 
     #[test]

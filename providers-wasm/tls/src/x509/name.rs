@@ -67,10 +67,22 @@ pub struct Subject {
 impl Subject {
     pub fn to_name(&self) -> Fallible<Name> {
         let object = self.to_value();
-        let parts = PARTS.map(|(attribute, _, oid)| (attribute, oid)).into_iter().chain([("email_address", EMAIL_ADDRESS)]);
+        let parts = PARTS
+            .map(|(attribute, _, oid)| (attribute, oid))
+            .into_iter()
+            .chain([("email_address", EMAIL_ADDRESS)]);
         build(parts.map(|(attribute, oid)| {
             let value = object.attribute(attribute);
-            (oid, value.as_list().unwrap_or(std::slice::from_ref(value)).iter().filter_map(Value::as_str).map(str::to_owned).collect())
+            (
+                oid,
+                value
+                    .as_list()
+                    .unwrap_or(std::slice::from_ref(value))
+                    .iter()
+                    .filter_map(Value::as_str)
+                    .map(str::to_owned)
+                    .collect(),
+            )
         }))
     }
 }
@@ -84,8 +96,16 @@ fn build(parts: impl IntoIterator<Item = (ObjectIdentifier, Vec<String>)>) -> Fa
     let mut sequence = Vec::new();
     for (oid, texts) in parts {
         let mut set = Vec::new();
-        for text in texts.iter().filter(|text| !text.is_empty() || !SINGLE.contains(&oid)).collect::<BTreeSet<_>>() {
-            let value = if oid == EMAIL_ADDRESS && text.is_ascii() { Any::new(Tag::Ia5String, text.as_bytes())? } else { encode(text)? };
+        for text in texts
+            .iter()
+            .filter(|text| !text.is_empty() || !SINGLE.contains(&oid))
+            .collect::<BTreeSet<_>>()
+        {
+            let value = if oid == EMAIL_ADDRESS && text.is_ascii() {
+                Any::new(Tag::Ia5String, text.as_bytes())?
+            } else {
+                encode(text)?
+            };
             set.push(AttributeTypeAndValue { oid, value });
         }
         if !set.is_empty() {
@@ -97,37 +117,82 @@ fn build(parts: impl IntoIterator<Item = (ObjectIdentifier, Vec<String>)>) -> Fa
 
 /// The values of one part.
 fn texts(name: &Name, oid: ObjectIdentifier) -> Vec<String> {
-    let mut all = name.0.iter().flat_map(|set| set.0.iter()).filter(|part| part.oid == oid).map(|part| decode(&part.value));
-    if SINGLE.contains(&oid) { all.next_back().into_iter().collect() } else { all.collect() }
+    let mut all = name
+        .0
+        .iter()
+        .flat_map(|set| set.0.iter())
+        .filter(|part| part.oid == oid)
+        .map(|part| decode(&part.value));
+    if SINGLE.contains(&oid) {
+        all.next_back().into_iter().collect()
+    } else {
+        all.collect()
+    }
 }
 
 fn encode(text: &str) -> Fallible<Any> {
-    Ok(Any::new(if PrintableStringRef::new(text).is_ok() { Tag::PrintableString } else { Tag::Utf8String }, text.as_bytes())?)
+    Ok(Any::new(
+        if PrintableStringRef::new(text).is_ok() {
+            Tag::PrintableString
+        } else {
+            Tag::Utf8String
+        },
+        text.as_bytes(),
+    )?)
 }
 
 fn decode(value: &Any) -> String {
     match value.tag() {
-        Tag::BmpString => String::from_utf16_lossy(&value.value().as_chunks().0.iter().map(|pair| u16::from_be_bytes(*pair)).collect::<Vec<_>>()),
+        Tag::BmpString => String::from_utf16_lossy(
+            &value
+                .value()
+                .as_chunks()
+                .0
+                .iter()
+                .map(|pair| u16::from_be_bytes(*pair))
+                .collect::<Vec<_>>(),
+        ),
         Tag::TeletexString => value.value().iter().copied().map(char::from).collect(),
         _ => String::from_utf8_lossy(value.value()).into_owned(),
     }
 }
 
-/// A name roughly as RFC 2253 writes it: the well-known parts, the most specific first, then the others in hexadecimal.
+/// A name roughly as RFC 2253 writes it: the well-known parts, the most specific first, then the
+/// others in hexadecimal.
 pub fn display(name: &Name) -> Fallible<String> {
     let attributes: Vec<_> = name.0.iter().flat_map(|set| set.0.iter()).collect();
     let mut parts = Vec::new();
     for (_, short, oid) in PARTS.iter().rev() {
-        parts.push(texts(name, *oid).iter().map(|text| format!("{short}={}", escape(text))).collect::<Vec<_>>().join("+"));
+        parts.push(
+            texts(name, *oid)
+                .iter()
+                .map(|text| format!("{short}={}", escape(text)))
+                .collect::<Vec<_>>()
+                .join("+"),
+        );
     }
-    for attribute in attributes.iter().rev().filter(|attribute| !PARTS.iter().any(|(.., oid)| *oid == attribute.oid)) {
-        parts.push(format!("{}=#{}", attribute.oid, hex::encode(encode(&decode(&attribute.value))?.to_der()?)));
+    for attribute in attributes
+        .iter()
+        .rev()
+        .filter(|attribute| !PARTS.iter().any(|(.., oid)| *oid == attribute.oid))
+    {
+        parts.push(format!(
+            "{}=#{}",
+            attribute.oid,
+            hex::encode(encode(&decode(&attribute.value))?.to_der()?)
+        ));
     }
     parts.retain(|part| !part.is_empty());
     Ok(parts.join(","))
 }
 
 fn escape(text: &str) -> String {
-    let is_special = |at, c| ",+\"\\<>;".contains(c) || (at == 0 && matches!(c, ' ' | '#')) || (at + 1 == text.len() && c == ' ');
-    text.char_indices().flat_map(|(at, c)| is_special(at, c).then_some('\\').into_iter().chain([c])).collect()
+    let is_special = |at, c| {
+        ",+\"\\<>;".contains(c)
+            || (at == 0 && matches!(c, ' ' | '#'))
+            || (at + 1 == text.len() && c == ' ')
+    };
+    text.char_indices()
+        .flat_map(|(at, c)| is_special(at, c).then_some('\\').into_iter().chain([c]))
+        .collect()
 }

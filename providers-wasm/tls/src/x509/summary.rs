@@ -57,7 +57,9 @@ pub struct Summary {
 impl Summary {
     pub fn of(der: &[u8]) -> Fallible<Self> {
         let certificate = Certificate::from_der(der)?.tbs_certificate;
-        let constraints = certificate.get::<BasicConstraints>()?.map(|(_, constraints)| constraints);
+        let constraints = certificate
+            .get::<BasicConstraints>()?
+            .map(|(_, constraints)| constraints);
         Ok(Self {
             cert_pem: to_pem(CERTIFICATE, der),
             subject: display(&certificate.subject)?,
@@ -66,8 +68,12 @@ impl Summary {
             version: certificate.version as i64 + 1,
             not_before: certificate.validity.not_before.to_string(),
             not_after: certificate.validity.not_after.to_string(),
-            is_ca: constraints.as_ref().is_some_and(|constraints| constraints.ca),
-            max_path_length: constraints.map_or(0, |constraints| constraints.path_len_constraint.map_or(-1, i64::from)),
+            is_ca: constraints
+                .as_ref()
+                .is_some_and(|constraints| constraints.ca),
+            max_path_length: constraints.map_or(0, |constraints| {
+                constraints.path_len_constraint.map_or(-1, i64::from)
+            }),
             public_key_algorithm: algorithm(certificate.subject_public_key_info.algorithm.oid),
             signature_algorithm: signature_algorithm(&certificate.signature)?,
             sha1_fingerprint: sha1_hex(der),
@@ -76,10 +82,19 @@ impl Summary {
 }
 
 fn signature_algorithm(identifier: &AlgorithmIdentifierOwned) -> Fallible<String> {
-    Ok(match identifier.parameters.as_ref().filter(|_| identifier.oid == oid::ID_RSASSA_PSS) {
-        Some(parameters) => format!("{}-RSAPSS", algorithm(parameters.decode_as::<RsaPssParams<'_>>()?.hash.oid)),
-        None => algorithm(identifier.oid),
-    })
+    Ok(
+        match identifier
+            .parameters
+            .as_ref()
+            .filter(|_| identifier.oid == oid::ID_RSASSA_PSS)
+        {
+            Some(parameters) => format!(
+                "{}-RSAPSS",
+                algorithm(parameters.decode_as::<RsaPssParams<'_>>()?.hash.oid)
+            ),
+            None => algorithm(identifier.oid),
+        },
+    )
 }
 
 fn algorithm(identifier: ObjectIdentifier) -> String {

@@ -34,26 +34,46 @@ const EXTENDED: [(&str, &str); 14] = [
     ("ocsp_signing", "1.3.6.1.5.5.7.3.9"),
     ("microsoft_server_gated_crypto", "1.3.6.1.4.1.311.10.3.3"),
     ("netscape_server_gated_crypto", "2.16.840.1.113730.4.1"),
-    ("microsoft_commercial_code_signing", "1.3.6.1.4.1.311.2.1.22"),
+    (
+        "microsoft_commercial_code_signing",
+        "1.3.6.1.4.1.311.2.1.22",
+    ),
     ("microsoft_kernel_code_signing", "1.3.6.1.4.1.311.61.1.1"),
 ];
 
 pub fn check(name: &String) -> Result<(), Problem> {
-    let names: Vec<_> = BASIC.iter().map(|(name, _)| *name).chain(EXTENDED.map(|(name, _)| name)).collect();
+    let names: Vec<_> = BASIC
+        .iter()
+        .map(|(name, _)| *name)
+        .chain(EXTENDED.map(|(name, _)| name))
+        .collect();
     if names.contains(&name.as_str()) {
         return Ok(());
     }
-    Err(Problem::new(MISMATCH, format!("The value must be one of {}, got: {name:?}.", names.join(", "))))
+    Err(Problem::new(
+        MISMATCH,
+        format!(
+            "The value must be one of {}, got: {name:?}.",
+            names.join(", ")
+        ),
+    ))
 }
 
 pub fn extensions(uses: &[&str]) -> Fallible<Vec<Extension>> {
     let mut extensions = Vec::new();
-    let basic = BASIC.iter().filter(|(name, _)| uses.contains(name)).map(|(_, usage)| KeyUsage((*usage).into()));
+    let basic = BASIC
+        .iter()
+        .filter(|(name, _)| uses.contains(name))
+        .map(|(_, usage)| KeyUsage((*usage).into()));
     if let Some(basic) = basic.reduce(|one, other| KeyUsage(one.0 | other.0)) {
         extensions.push(extension(&basic, true)?);
     }
-    let extended = uses.iter().filter_map(|wanted| EXTENDED.iter().find(|(name, _)| name == wanted));
-    let extended = extended.map(|(_, oid)| ObjectIdentifier::new(oid)).collect::<Result<Vec<_>, _>>()?;
+    let extended = uses
+        .iter()
+        .filter_map(|wanted| EXTENDED.iter().find(|(name, _)| name == wanted));
+    let extended = extended
+        .map(|(_, oid)| ObjectIdentifier::new(oid))
+        .collect::<Result<Vec<_>, _>>()?;
     if !extended.is_empty() {
         extensions.push(extension(&ExtendedKeyUsage(extended), false)?);
     }

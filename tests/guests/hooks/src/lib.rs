@@ -1,9 +1,12 @@
-//! A provider for tests that uses every hook of the SDK. Each step adds its name to the private data.
+//! A provider for tests that uses every hook of the SDK. Each step adds its name to the private
+//! data.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pravo_sdk::{Attr, Configuration, Diagnostic, DiagnosticExt, Plan, Provider, Resource, Result, host};
+use pravo_sdk::{
+    Attr, Configuration, Diagnostic, DiagnosticExt, Plan, Provider, Resource, Result, host,
+};
 
 /// The provider's configuration.
 #[derive(Configuration)]
@@ -44,7 +47,12 @@ impl Resource for Disk {
 
     fn validate_with(config: &Self, context: &Context<'_>) -> Result<()> {
         match context.configuration.quota {
-            quota if config.size > quota => Err(Diagnostic::error("Too large", format!("The quota is {quota}.")).at_attribute("size").into()),
+            quota if config.size > quota => Err(Diagnostic::error(
+                "Too large",
+                format!("The quota is {quota}."),
+            )
+            .at_attribute("size")
+            .into()),
             _ => Ok(()),
         }
     }
@@ -59,7 +67,10 @@ impl Resource for Disk {
         if context.configuration.locked {
             return Err(Diagnostic::error("The account is locked", "No disk is deleted.").into());
         }
-        context.warn(Diagnostic::warning("The data will be lost", note(context, "plan_delete")));
+        context.warn(Diagnostic::warning(
+            "The data will be lost",
+            note(context, "plan_delete"),
+        ));
         Ok(())
     }
 
@@ -67,7 +78,10 @@ impl Resource for Disk {
         if planned.hangs {
             host::sleep(Duration::from_secs(3600))?;
         }
-        Ok(Self { steps: note(context, "create").into(), ..planned })
+        Ok(Self {
+            steps: note(context, "create").into(),
+            ..planned
+        })
     }
 
     fn read(recorded: Self, context: &Context<'_>) -> Result<Option<Self>> {
@@ -76,7 +90,10 @@ impl Resource for Disk {
     }
 
     fn update(_: Self, planned: Self, context: &Context<'_>) -> Result<Self> {
-        Ok(Self { steps: note(context, "update").into(), ..planned })
+        Ok(Self {
+            steps: note(context, "update").into(),
+            ..planned
+        })
     }
 
     fn delete(_: Self, context: &Context<'_>) -> Result<()> {

@@ -1,4 +1,5 @@
-//! A provider for tests that talks to PostgreSQL over TCP. It manages schemas, and always asks for TLS.
+//! A provider for tests that talks to PostgreSQL over TCP. It manages schemas, and always asks for
+//! TLS.
 
 mod wire;
 
@@ -49,18 +50,33 @@ impl Resource for Schema {
     type Configuration = Server;
 
     fn create(planned: Self, context: &Context<'_>) -> Result<Self> {
-        let create = format!("create schema {}; {}", quoted(&planned.name, "\""), planned.setup);
-        let tls = context.configuration.query(&format!("{create}; select version from pg_stat_ssl where pid = pg_backend_pid()"))?;
-        Ok(Self { tls: tls.unwrap_or_default().into(), ..planned })
+        let create = format!(
+            "create schema {}; {}",
+            quoted(&planned.name, "\""),
+            planned.setup
+        );
+        let tls = context.configuration.query(&format!(
+            "{create}; select version from pg_stat_ssl where pid = pg_backend_pid()"
+        ))?;
+        Ok(Self {
+            tls: tls.unwrap_or_default().into(),
+            ..planned
+        })
     }
 
     fn read(recorded: Self, context: &Context<'_>) -> Result<Option<Self>> {
-        let found = context.configuration.query(&format!("select 1 from pg_namespace where nspname = {}", quoted(&recorded.name, "'")))?;
+        let found = context.configuration.query(&format!(
+            "select 1 from pg_namespace where nspname = {}",
+            quoted(&recorded.name, "'")
+        ))?;
         Ok(found.map(|_| recorded))
     }
 
     fn delete(recorded: Self, context: &Context<'_>) -> Result<()> {
-        context.configuration.query(&format!("drop schema {}", quoted(&recorded.name, "\""))).map(drop)
+        context
+            .configuration
+            .query(&format!("drop schema {}", quoted(&recorded.name, "\"")))
+            .map(drop)
     }
 }
 

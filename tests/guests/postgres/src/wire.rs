@@ -1,4 +1,5 @@
-//! As much of PostgreSQL's protocol as simple queries need. It logs in with a client certificate or a cleartext password.
+//! As much of PostgreSQL's protocol as simple queries need. It logs in with a client certificate or
+//! a cleartext password.
 
 use pravo_sdk::tcp::Connection;
 use pravo_sdk::{Diagnostic, DiagnosticExt, Result};
@@ -21,7 +22,14 @@ impl Session {
             return failure("The server does not offer TLS.");
         }
         session.0.start_tls()?;
-        session.send(b"", &[&VERSION_3.to_be_bytes(), format!("user\0{user}\0database\0postgres\0\0").as_bytes()].concat())?;
+        session.send(
+            b"",
+            &[
+                &VERSION_3.to_be_bytes(),
+                format!("user\0{user}\0database\0postgres\0\0").as_bytes(),
+            ]
+            .concat(),
+        )?;
         if session.receive()?.1 == CLEARTEXT_PASSWORD {
             session.send(b"p", format!("{password}\0").as_bytes())?;
         }
@@ -46,14 +54,20 @@ impl Session {
             match self.receive()? {
                 (b'Z', _) => return Ok(value),
                 // The value follows the number of columns and its length.
-                (b'D', row) => value = row.get(6..).map(|text| String::from_utf8_lossy(text).into_owned()),
+                (b'D', row) => {
+                    value = row
+                        .get(6..)
+                        .map(|text| String::from_utf8_lossy(text).into_owned())
+                }
                 _ => {}
             }
         }
     }
 
     fn send(&mut self, kind: &[u8], body: &[u8]) -> Result<()> {
-        Ok(self.0.send(&[kind, &(body.len() as u32 + 4).to_be_bytes(), body].concat())?)
+        Ok(self
+            .0
+            .send(&[kind, &(body.len() as u32 + 4).to_be_bytes(), body].concat())?)
     }
 
     fn receive(&mut self) -> Result<(u8, Vec<u8>)> {
@@ -63,6 +77,11 @@ impl Session {
         if head[0] != b'E' {
             return Ok((head[0], body));
         }
-        failure(String::from_utf8_lossy(&body).split('\0').find_map(|field| field.strip_prefix('M')).unwrap_or_default())
+        failure(
+            String::from_utf8_lossy(&body)
+                .split('\0')
+                .find_map(|field| field.strip_prefix('M'))
+                .unwrap_or_default(),
+        )
     }
 }

@@ -56,7 +56,14 @@ pub fn forgery() -> Forgery {
 /// Misbehaves in the way of that name. Some ways do not come back.
 pub fn act(behavior: &str) -> Result<()> {
     match behavior {
-        "error" => return Err(Diagnostic::error("Failed on request", "The configuration asks for an error.").at_attribute("behavior").into()),
+        "error" => {
+            return Err(Diagnostic::error(
+                "Failed on request",
+                "The configuration asks for an error.",
+            )
+            .at_attribute("behavior")
+            .into());
+        }
         "trap" => panic!("trapped on request"),
         "hang" => loop {
             black_box(());
@@ -94,6 +101,7 @@ pub fn contradicts(behavior: Option<&String>) -> bool {
 /// 16 random hexadecimal digits.
 pub fn fresh_id() -> Result<String> {
     let mut bytes = [0; 8];
-    getrandom::fill(&mut bytes).map_err(|error| Diagnostic::error("No randomness", error.to_string()))?;
+    getrandom::fill(&mut bytes)
+        .map_err(|error| Diagnostic::error("No randomness", error.to_string()))?;
     Ok(format!("{:016x}", u64::from_be_bytes(bytes)))
 }

@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 
 use pravo_sdk::function::Result as FunctionResult;
-use pravo_sdk::{Attr, Context, DataSource, Ephemeral, FunctionError, Opened, Resource, Result, function};
+use pravo_sdk::{
+    Attr, Context, DataSource, Ephemeral, FunctionError, Opened, Resource, Result, function,
+};
 
 use crate::behavior::fresh_id;
 use crate::settings::Log;
 
-/// Gives back after the apply what it was given; while a creation or a change is planned, the outputs are unknown.
+/// Gives back after the apply what it was given; while a creation or a change is planned, the
+/// outputs are unknown.
 #[derive(Resource)]
 #[pravo(name = "trace_echo")]
 pub struct Echo {
@@ -52,7 +55,11 @@ pub struct Echo {
 
 impl Echo {
     fn answer(mut self) -> Self {
-        self.output = if self.input_wo.is_null() { self.input.clone() } else { self.input_wo.clone() };
+        self.output = if self.input_wo.is_null() {
+            self.input.clone()
+        } else {
+            self.input_wo.clone()
+        };
         self.output_number = self.input_number.clone();
         self.output_bool = self.input_bool.clone();
         self.output_list = self.input_list.clone();
@@ -97,7 +104,12 @@ impl DataSource for Lines {
 
     fn read(mut config: Self, context: &Context<'_, Log>) -> Result<Self> {
         let prefix = config.prefix.known().map_or("", String::as_str);
-        let lines: Vec<String> = context.configuration.lines()?.into_iter().filter(|line| line.starts_with(prefix)).collect();
+        let lines: Vec<String> = context
+            .configuration
+            .lines()?
+            .into_iter()
+            .filter(|line| line.starts_with(prefix))
+            .collect();
         config.count = i64::try_from(lines.len()).ok().into();
         config.lines = lines.into();
         config.region = context.configuration.region.clone();
@@ -127,17 +139,32 @@ impl Ephemeral for Token {
         let id = fresh_id()?;
         context.configuration.append(&format!("open {id}"))?;
         config.token = format!("{}:{id}", config.input.known().map_or("", String::as_str)).into();
-        let renew_after = config.renew_after_ms.known().and_then(|after| u64::try_from(*after).ok());
-        Ok(Opened { value: config, private: id.into_bytes(), renew_after })
+        let renew_after = config
+            .renew_after_ms
+            .known()
+            .and_then(|after| u64::try_from(*after).ok());
+        Ok(Opened {
+            value: config,
+            private: id.into_bytes(),
+            renew_after,
+        })
     }
 
     fn renew(private: &[u8], context: &Context<'_, Log>) -> Result<Opened<()>> {
-        context.configuration.append(&format!("renew {}", String::from_utf8_lossy(private)))?;
-        Ok(Opened { value: (), private: private.to_vec(), renew_after: None })
+        context
+            .configuration
+            .append(&format!("renew {}", String::from_utf8_lossy(private)))?;
+        Ok(Opened {
+            value: (),
+            private: private.to_vec(),
+            renew_after: None,
+        })
     }
 
     fn close(private: &[u8], context: &Context<'_, Log>) -> Result<()> {
-        context.configuration.append(&format!("close {}", String::from_utf8_lossy(private)))
+        context
+            .configuration
+            .append(&format!("close {}", String::from_utf8_lossy(private)))
     }
 }
 
@@ -150,7 +177,9 @@ pub fn shout(text: String) -> FunctionResult<String> {
 /// The sum of numbers.
 #[function]
 pub fn sum(numbers: Vec<i64>) -> FunctionResult<i64> {
-    let sum = numbers.iter().try_fold(0i64, |sum, number| sum.checked_add(*number));
+    let sum = numbers
+        .iter()
+        .try_fold(0i64, |sum, number| sum.checked_add(*number));
     sum.ok_or_else(|| FunctionError::argument(0, "The sum does not fit 64 bits."))
 }
 

@@ -2,7 +2,9 @@
 
 use std::rc::Rc;
 
-use pravo_sdk::guest::bindings::exports::pravo::provider::provider::{ConfigureOutcome, Guest, GuestConfigured};
+use pravo_sdk::guest::bindings::exports::pravo::provider::provider::{
+    ConfigureOutcome, Guest, GuestConfigured,
+};
 use pravo_sdk::guest::bindings::pravo::provider::types;
 use pravo_sdk::guest::{self, ConfiguredProvider, Source};
 
@@ -62,17 +64,27 @@ impl GuestConfigured for Forger {
     fn read(&self, type_name: String, objects: Vec<types::Object>) -> Vec<types::ObjectOutcome> {
         let mut outcomes = self.0.read(type_name, objects);
         if forgery() != Forgery::None {
-            for object in outcomes.iter_mut().filter_map(|outcome| outcome.object.as_mut()) {
+            for object in outcomes
+                .iter_mut()
+                .filter_map(|outcome| outcome.object.as_mut())
+            {
                 object.value = GARBAGE.to_vec();
             }
         }
         outcomes
     }
 
-    fn plan(&self, type_name: String, requests: Vec<types::PlanRequest>) -> Vec<types::PlanOutcome> {
+    fn plan(
+        &self,
+        type_name: String,
+        requests: Vec<types::PlanRequest>,
+    ) -> Vec<types::PlanOutcome> {
         let mut outcomes = self.0.plan(type_name, requests);
         if forgery() != Forgery::None {
-            for planned in outcomes.iter_mut().filter_map(|outcome| outcome.planned.as_mut()) {
+            for planned in outcomes
+                .iter_mut()
+                .filter_map(|outcome| outcome.planned.as_mut())
+            {
                 planned.planned = GARBAGE.to_vec();
             }
         }

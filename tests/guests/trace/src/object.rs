@@ -40,10 +40,12 @@ pub struct Traced {
     /// A change replaces the object.
     #[pravo(optional, replace)]
     replace_on: Attr<String>,
-    /// How it misbehaves: `error`, `partial`, `trap`, `hang`, `sleep`, `allocate`, `recurse`, `flood`, `garbage`, `contradict`, `unknown`.
+    /// How it misbehaves: `error`, `partial`, `trap`, `hang`, `sleep`, `allocate`, `recurse`,
+    /// `flood`, `garbage`, `contradict`, `unknown`.
     #[pravo(optional)]
     behavior: Attr<String>,
-    /// When it misbehaves: `validate`, `plan`, `create` (also where it is not set), `read`, `update`, `delete`.
+    /// When it misbehaves: `validate`, `plan`, `create` (also where it is not set), `read`,
+    /// `update`, `delete`.
     #[pravo(optional)]
     behavior_on: Attr<String>,
     /// How many milliseconds creating, updating and deleting take.
@@ -214,22 +216,35 @@ impl Traced {
     }
 
     fn wait(&self) {
-        if let Some(delay) = self.delay_ms.known().and_then(|delay| u64::try_from(*delay).ok()).filter(|delay| *delay > 0) {
+        if let Some(delay) = self
+            .delay_ms
+            .known()
+            .and_then(|delay| u64::try_from(*delay).ok())
+            .filter(|delay| *delay > 0)
+        {
             std::thread::sleep(std::time::Duration::from_millis(delay));
         }
     }
 
     fn watched(&self) -> Result<Option<Attr<String>>> {
-        let Some(path) = self.watch.known() else { return Ok(Some(Attr::Null)) };
+        let Some(path) = self.watch.known() else {
+            return Ok(Some(Attr::Null));
+        };
         match files::read(path) {
             Ok(contents) => Ok(Some(String::from_utf8_lossy(&contents).into_owned().into())),
             Err(error) if error.code == files::ErrorCode::NotFound => Ok(None),
-            Err(error) => Err(Diagnostic::error("Cannot watch", error.message).at_attribute("watch").into()),
+            Err(error) => Err(Diagnostic::error("Cannot watch", error.message)
+                .at_attribute("watch")
+                .into()),
         }
     }
 
     fn compute(&mut self) -> Result<()> {
-        self.output = if self.input.is_null() { self.name.clone() } else { self.input.clone() };
+        self.output = if self.input.is_null() {
+            self.name.clone()
+        } else {
+            self.input.clone()
+        };
         self.watched = self.watched()?.unwrap_or_default();
         Ok(())
     }
@@ -256,10 +271,18 @@ impl Resource for Traced {
         planned.serial = 1.into();
         planned.compute()?;
         let id = planned.id.known().map_or("", String::as_str);
-        if planned.behavior.known().is_some_and(|behavior| behavior == "partial") {
+        if planned
+            .behavior
+            .known()
+            .is_some_and(|behavior| behavior == "partial")
+        {
             context.configuration.append(&format!("+ {id}"))?;
             context.partial(&planned);
-            return Err(Diagnostic::error("Made in part", "The object was made, but not finished, as it was told.").into());
+            return Err(Diagnostic::error(
+                "Made in part",
+                "The object was made, but not finished, as it was told.",
+            )
+            .into());
         }
         planned.misbehave(Moment::Create)?;
         context.configuration.append(&format!("+ {id}"))?;
@@ -271,7 +294,9 @@ impl Resource for Traced {
 
     fn read(mut recorded: Self, _: &Context<'_, Log>) -> Result<Option<Self>> {
         recorded.misbehave(Moment::Read)?;
-        let Some(watched) = recorded.watched()? else { return Ok(None) };
+        let Some(watched) = recorded.watched()? else {
+            return Ok(None);
+        };
         recorded.watched = watched;
         Ok(Some(recorded))
     }
@@ -279,21 +304,35 @@ impl Resource for Traced {
     fn update(prior: Self, mut planned: Self, context: &Context<'_, Log>) -> Result<Self> {
         planned.wait();
         planned.misbehave(Moment::Update)?;
-        planned.serial = prior.serial.known().map(|serial| serial.saturating_add(1)).into();
+        planned.serial = prior
+            .serial
+            .known()
+            .map(|serial| serial.saturating_add(1))
+            .into();
         planned.compute()?;
-        context.configuration.append(&format!("~ {}", planned.id.known().map_or("", String::as_str)))?;
+        context.configuration.append(&format!(
+            "~ {}",
+            planned.id.known().map_or("", String::as_str)
+        ))?;
         Ok(planned)
     }
 
     fn delete(recorded: Self, context: &Context<'_, Log>) -> Result<()> {
         recorded.wait();
         recorded.misbehave(Moment::Delete)?;
-        context.configuration.append(&format!("- {}", recorded.id.known().map_or("", String::as_str)))
+        context.configuration.append(&format!(
+            "- {}",
+            recorded.id.known().map_or("", String::as_str)
+        ))
     }
 
     fn import(id: &str, context: &Context<'_, Log>) -> Result<Self> {
         if !context.configuration.holds(id)? {
-            return Err(Diagnostic::error("No such object", format!("No object {id:?} was traced.")).into());
+            return Err(Diagnostic::error(
+                "No such object",
+                format!("No object {id:?} was traced."),
+            )
+            .into());
         }
         let nothing = pravo_sdk::Value::object::<&str>([]);
         let mut imported = <Self as pravo_sdk::Object>::from_value(&nothing)?;

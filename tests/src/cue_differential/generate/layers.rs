@@ -1,5 +1,6 @@
-//! Layers of definitions built with references, embeddings, patterns and comprehensions. A field has the same value everywhere, so
-//! most programs are valid, and the comparison shows which fields exist and in which order.
+//! Layers of definitions built with references, embeddings, patterns and comprehensions. A field
+//! has the same value everywhere, so most programs are valid, and the comparison shows which fields
+//! exist and in which order.
 
 use super::{Generator, Program};
 
@@ -19,18 +20,30 @@ pub fn layers(generator: &mut Generator) -> Program {
         match generator.below(10) {
             0..6 => {
                 let count = 1 + generator.below(3);
-                lines.extend((0..count).map(|_| format!("{name}: {}", value(generator, 2, &known))));
+                lines
+                    .extend((0..count).map(|_| format!("{name}: {}", value(generator, 2, &known))));
                 if generator.chance(30) {
                     lines.push(format!("names{number}: [for k, _ in {name} {{k}}]"));
                 }
                 known.push(name);
             }
             6 | 7 => {
-                lines.push(format!("{name}: [{}]: {}", generator.pick(&["string", "N=string"]), value(generator, 1, &known)));
+                lines.push(format!(
+                    "{name}: [{}]: {}",
+                    generator.pick(&["string", "N=string"]),
+                    value(generator, 1, &known)
+                ));
                 lines.push(format!("{name}: k: {}", value(generator, 1, &known)));
             }
-            8 => lines.push(format!("{name}: [...{}]\n{name}: [{}]", value(generator, 1, &known), value(generator, 1, &known))),
-            _ => lines.push(format!("{name}: [for v in [{}] {{v}}]", value(generator, 1, &known))),
+            8 => lines.push(format!(
+                "{name}: [...{}]\n{name}: [{}]",
+                value(generator, 1, &known),
+                value(generator, 1, &known)
+            )),
+            _ => lines.push(format!(
+                "{name}: [for v in [{}] {{v}}]",
+                value(generator, 1, &known)
+            )),
         }
     }
     Program::single(format!("{}\n", lines.join("\n")))
@@ -38,7 +51,9 @@ pub fn layers(generator: &mut Generator) -> Program {
 
 fn value(generator: &mut Generator, depth: usize, known: &[String]) -> String {
     let own = structure(generator, depth, known);
-    let Some(reference) = known.get(generator.below(known.len())) else { return own };
+    let Some(reference) = known.get(generator.below(known.len())) else {
+        return own;
+    };
     match generator.below(20) {
         0..8 => own,
         8..11 => reference.clone(),
@@ -63,8 +78,15 @@ fn part(generator: &mut Generator, depth: usize, known: &[String]) -> String {
     let name = SCALARS.get(at).copied().unwrap_or("a");
     let mark = generator.pick(&["", "", "", "", "", "", "", "", "?", "!"]);
     match generator.below(20) {
-        0..5 if depth > 0 => format!("{}{mark}: {}", generator.pick(STRUCTS), value(generator, depth - 1, known)),
-        5 => known.get(generator.below(known.len())).cloned().unwrap_or_else(|| "...".to_owned()),
+        0..5 if depth > 0 => format!(
+            "{}{mark}: {}",
+            generator.pick(STRUCTS),
+            value(generator, depth - 1, known)
+        ),
+        5 => known
+            .get(generator.below(known.len()))
+            .cloned()
+            .unwrap_or_else(|| "...".to_owned()),
         6 => format!("if {} {{{name}: {at}}}", generator.pick(&["true", "false"])),
         7 => format!("for x in [\"{name}\"] {{(x): {at}}}"),
         _ => format!("{name}{mark}: {}", scalar(generator, at)),

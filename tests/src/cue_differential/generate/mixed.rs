@@ -17,7 +17,10 @@ struct Written {
 
 impl Written {
     fn plain(text: impl Into<String>) -> Self {
-        Self { text: text.into(), fields: Vec::new() }
+        Self {
+            text: text.into(),
+            fields: Vec::new(),
+        }
     }
 }
 
@@ -40,7 +43,11 @@ const CONSTRAINTS: &[&str] = &[
 pub fn mixed(generator: &mut Generator) -> Program {
     let (mut known, mut lines) = (Vec::new(), Vec::new());
     for _ in 0..2 + generator.below(4) {
-        let name = format!("{}{}", generator.pick(&["", "", "#", "_"]), generator.name());
+        let name = format!(
+            "{}{}",
+            generator.pick(&["", "", "#", "_"]),
+            generator.name()
+        );
         let Written { text, fields } = value(generator, 3, &known);
         lines.push(format!("{name}: {text}"));
         known.push(Known { name, fields });
@@ -59,23 +66,55 @@ fn value(generator: &mut Generator, depth: usize, known: &[Known]) -> Written {
     match generator.below(20) {
         0..4 => small(generator, known),
         4..10 => structure(generator, inner, known),
-        10 => Written::plain(format!("[{}, {}]", value(generator, inner, known).text, small(generator, known).text)),
+        10 => Written::plain(format!(
+            "[{}, {}]",
+            value(generator, inner, known).text,
+            small(generator, known).text
+        )),
         11 | 12 => {
-            let (one, other) = (structure(generator, inner, known), structure(generator, inner, known));
-            Written { text: format!("({} & {})", one.text, other.text), fields: one.fields }
+            let (one, other) = (
+                structure(generator, inner, known),
+                structure(generator, inner, known),
+            );
+            Written {
+                text: format!("({} & {})", one.text, other.text),
+                fields: one.fields,
+            }
         }
         13 | 14 => {
             let mark = generator.pick(&["", "*"]);
-            let (one, other) = (value(generator, inner, known), value(generator, inner, known));
-            Written { text: format!("({mark}({}) | ({}))", one.text, other.text), fields: one.fields }
+            let (one, other) = (
+                value(generator, inner, known),
+                value(generator, inner, known),
+            );
+            Written {
+                text: format!("({mark}({}) | ({}))", one.text, other.text),
+                fields: one.fields,
+            }
         }
-        15 => Written::plain(format!("({} {} _|_)", reference(generator, known), generator.pick(&["==", "!="]))),
-        16 => Written::plain(format!("[for k, v in {} {{{}}}]", reference(generator, known), generator.pick(&["v", "a: v", "k"]))),
-        17 => Written::plain(format!("[if {} != _|_ {{{}}}, {}][0]", reference(generator, known), generator.scalar(), generator.scalar())),
+        15 => Written::plain(format!(
+            "({} {} _|_)",
+            reference(generator, known),
+            generator.pick(&["==", "!="])
+        )),
+        16 => Written::plain(format!(
+            "[for k, v in {} {{{}}}]",
+            reference(generator, known),
+            generator.pick(&["v", "a: v", "k"])
+        )),
+        17 => Written::plain(format!(
+            "[if {} != _|_ {{{}}}, {}][0]",
+            reference(generator, known),
+            generator.scalar(),
+            generator.scalar()
+        )),
         18 => Written::plain(format!("\"<\\({})>\"", reference(generator, known))),
         _ => {
             let more = structure(generator, inner, known);
-            Written { text: format!("{} & {}", reference(generator, known), more.text), fields: more.fields }
+            Written {
+                text: format!("{} & {}", reference(generator, known), more.text),
+                fields: more.fields,
+            }
         }
     }
 }
@@ -92,13 +131,21 @@ fn small(generator: &mut Generator, known: &[Known]) -> Written {
 fn reference(generator: &mut Generator, known: &[Known]) -> String {
     let (mut path, mut fields) = (String::new(), known);
     while let Some(field) = fields.get(generator.below(fields.len())) {
-        path = if path.is_empty() { field.name.clone() } else { format!("{path}.{}", field.name) };
+        path = if path.is_empty() {
+            field.name.clone()
+        } else {
+            format!("{path}.{}", field.name)
+        };
         fields = &field.fields;
         if generator.chance(50) {
             break;
         }
     }
-    if path.is_empty() { generator.scalar() } else { path }
+    if path.is_empty() {
+        generator.scalar()
+    } else {
+        path
+    }
 }
 
 fn structure(generator: &mut Generator, depth: usize, around: &[Known]) -> Written {
@@ -110,12 +157,24 @@ fn structure(generator: &mut Generator, depth: usize, around: &[Known]) -> Writt
         lines.push(match generator.below(12) {
             0 => format!("{name}?: {text}"),
             1 => format!("{name}!: {text}"),
-            2 => format!("if {} != _|_ {{{name}: {text}}}", reference(generator, &known)),
-            3 => format!("[{}]: _\n{name}: {text}", generator.pick(&["string", "=~\"^a\""])),
+            2 => format!(
+                "if {} != _|_ {{{name}: {text}}}",
+                reference(generator, &known)
+            ),
+            3 => format!(
+                "[{}]: _\n{name}: {text}",
+                generator.pick(&["string", "=~\"^a\""])
+            ),
             _ => format!("{name}: {text}"),
         });
-        own.push(Known { name: name.clone(), fields: fields.clone() });
+        own.push(Known {
+            name: name.clone(),
+            fields: fields.clone(),
+        });
         known.push(Known { name, fields });
     }
-    Written { text: format!("{{\n{}\n}}", lines.join("\n")), fields: own }
+    Written {
+        text: format!("{{\n{}\n}}", lines.join("\n")),
+        fields: own,
+    }
 }

@@ -1,7 +1,7 @@
 //! Generates programs for each language feature from a seed.
 //!
-//! The same seed, feature and number produce the same program on every machine. Programs are small and their declarations are
-//! independent, so a difference is easy to trace.
+//! The same seed, feature and number produce the same program on every machine. Programs are small
+//! and their declarations are independent, so a difference is easy to trace.
 
 mod choices;
 mod files;
@@ -26,7 +26,10 @@ pub struct Program {
 impl Program {
     /// A program of one file.
     pub fn single(text: impl Into<String>) -> Self {
-        Self { files: vec![("in.cue".to_owned(), text.into())], arguments: vec!["in.cue".to_owned()] }
+        Self {
+            files: vec![("in.cue".to_owned(), text.into())],
+            arguments: vec!["in.cue".to_owned()],
+        }
     }
 }
 
@@ -40,7 +43,10 @@ pub struct Feature {
 /// A feature whose programs are declarations in one file.
 macro_rules! declarations {
     ($name:literal, $declaration:expr) => {
-        Feature { name: $name, make: |generator| generator.several($declaration) }
+        Feature {
+            name: $name,
+            make: |generator| generator.several($declaration),
+        }
     };
 }
 
@@ -73,19 +79,44 @@ pub const FEATURES: &[Feature] = &[
     declarations!("cycles", choices::reference_cycle),
     declarations!("structural-cycles", choices::structural_cycle),
     declarations!("bottom-comparisons", choices::bottom_comparison),
-    Feature { name: "conditions", make: files::condition },
-    Feature { name: "tags", make: files::tag },
-    Feature { name: "experiments", make: files::experiment },
-    Feature { name: "packages", make: files::package },
-    Feature { name: "layers", make: layers::layers },
-    Feature { name: "mixed", make: mixed::mixed },
+    Feature {
+        name: "conditions",
+        make: files::condition,
+    },
+    Feature {
+        name: "tags",
+        make: files::tag,
+    },
+    Feature {
+        name: "experiments",
+        make: files::experiment,
+    },
+    Feature {
+        name: "packages",
+        make: files::package,
+    },
+    Feature {
+        name: "layers",
+        make: layers::layers,
+    },
+    Feature {
+        name: "mixed",
+        make: mixed::mixed,
+    },
 ];
 
 impl Feature {
     /// The program with a number.
     pub fn program(&self, seed: u64, number: u64) -> Program {
-        let name = self.name.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3));
-        (self.make)(&mut Generator::new(seed ^ name ^ number.wrapping_mul(0x9e37_79b9_7f4a_7c15)))
+        let name = self
+            .name
+            .bytes()
+            .fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
+                (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
+            });
+        (self.make)(&mut Generator::new(
+            seed ^ name ^ number.wrapping_mul(0x9e37_79b9_7f4a_7c15),
+        ))
     }
 }
 
@@ -103,7 +134,11 @@ mod tests {
             for number in 0..40 {
                 let program = feature.program(1, number);
                 assert_eq!(program, feature.program(1, number), "{}", feature.name);
-                for (name, text) in program.files.iter().filter(|(name, _)| name.ends_with(".cue")) {
+                for (name, text) in program
+                    .files
+                    .iter()
+                    .filter(|(name, _)| name.ends_with(".cue"))
+                {
                     let mut sources = SourceMap::new();
                     let file = sources.add(name, text.as_str());
                     let found = parse_file(&sources, file, &Options::default()).diagnostics;
@@ -112,8 +147,18 @@ mod tests {
                     }
                 }
             }
-            assert!(refused.len() <= 8, "{} of 40: {}", feature.name, refused.join("\n"));
-            assert_ne!(feature.program(1, 0), feature.program(2, 0), "{}", feature.name);
+            assert!(
+                refused.len() <= 8,
+                "{} of 40: {}",
+                feature.name,
+                refused.join("\n")
+            );
+            assert_ne!(
+                feature.program(1, 0),
+                feature.program(2, 0),
+                "{}",
+                feature.name
+            );
         }
     }
 }

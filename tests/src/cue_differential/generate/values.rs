@@ -1,4 +1,5 @@
-//! The building blocks of all generators: names, and values, types and constraints that are compatible.
+//! The building blocks of all generators: names, and values, types and constraints that are
+//! compatible.
 
 use super::Program;
 
@@ -23,12 +24,19 @@ pub struct Generator {
 }
 
 const LETTERS: &[&str] = &["a", "b", "c", "d", "e", "f", "g", "h"];
-const WORDS: &[&str] = &["x", "alpha", "b2", "c-d", "é", "a b", "", "世界", "Zoë", "0", "true", "a.b", "tab\\t", "q\\\"q"];
+const WORDS: &[&str] = &[
+    "x", "alpha", "b2", "c-d", "é", "a b", "", "世界", "Zoë", "0", "true", "a.b", "tab\\t",
+    "q\\\"q",
+];
 
 impl Generator {
     /// From a seed.
     pub fn new(seed: u64) -> Self {
-        Self { random: fastrand::Rng::with_seed(seed), next: 0, imports: Vec::new() }
+        Self {
+            random: fastrand::Rng::with_seed(seed),
+            next: 0,
+            imports: Vec::new(),
+        }
     }
 
     /// A number below `limit`.
@@ -71,7 +79,11 @@ impl Generator {
     pub fn head(&self) -> String {
         let mut paths = self.imports.clone();
         paths.sort_unstable();
-        paths.iter().map(|path| format!("import {path:?}\n")).chain((!paths.is_empty()).then(|| "\n".to_owned())).collect()
+        paths
+            .iter()
+            .map(|path| format!("import {path:?}\n"))
+            .chain((!paths.is_empty()).then(|| "\n".to_owned()))
+            .collect()
     }
 
     /// A kind.
@@ -153,7 +165,11 @@ impl Generator {
     /// A struct.
     pub fn structure(&mut self, depth: usize) -> String {
         let count = 1 + self.below(3);
-        let fields: Vec<String> = LETTERS.iter().take(count).map(|name| format!("{name}: {}", self.any(depth))).collect();
+        let fields: Vec<String> = LETTERS
+            .iter()
+            .take(count)
+            .map(|name| format!("{name}: {}", self.any(depth)))
+            .collect();
         format!("{{{}}}", fields.join(", "))
     }
 }

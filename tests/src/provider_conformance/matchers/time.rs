@@ -10,13 +10,18 @@ pub(super) fn parse(json: &Json) -> Option<DateTime<FixedOffset>> {
 /// Returns `None` if the matcher or a value is not understood.
 pub(super) fn holds(key: &str, argument: &Json, got: &Json, object: &Json) -> Option<bool> {
     if key == "$time_within_seconds" {
-        return Some((parse(got)?.timestamp() - Utc::now().timestamp()).abs() <= argument.as_i64()?);
+        return Some(
+            (parse(got)?.timestamp() - Utc::now().timestamp()).abs() <= argument.as_i64()?,
+        );
     }
     let written = &object[argument["of"].as_str()?];
     let of = parse(written)?;
     match key {
         "$time_part" => Some(got.as_i64()? == part(of, argument["part"].as_str()?)?),
-        "$time_from" => Some(parse(got)? == shifted(of, argument)? && got.as_str()?.get(19..) == written.as_str()?.get(19..)),
+        "$time_from" => Some(
+            parse(got)? == shifted(of, argument)?
+                && got.as_str()?.get(19..) == written.as_str()?.get(19..),
+        ),
         _ => None,
     }
 }
@@ -37,8 +42,15 @@ fn part(time: DateTime<FixedOffset>, name: &str) -> Option<i64> {
 fn shifted(time: DateTime<FixedOffset>, by: &Json) -> Option<DateTime<FixedOffset>> {
     let count = |unit: &str| by[unit].as_i64().unwrap_or(0);
     let months = count("years") * 12 + count("months");
-    let (first, distance) = (time.with_day(1)?, Months::new(months.abs().try_into().ok()?));
-    let first = if months < 0 { first - distance } else { first + distance };
+    let (first, distance) = (
+        time.with_day(1)?,
+        Months::new(months.abs().try_into().ok()?),
+    );
+    let first = if months < 0 {
+        first - distance
+    } else {
+        first + distance
+    };
     let hours = (i64::from(time.day0()) + count("days")) * 24 + count("hours");
     Some(first + TimeDelta::seconds((hours * 60 + count("minutes")) * 60 + count("seconds")))
 }

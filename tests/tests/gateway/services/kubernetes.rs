@@ -16,23 +16,53 @@ const PLUGIN: &str = r#"if [ -e "$HOME/renewed" ]; then token=$(cat "$HOME/token
 echo "{\"status\": {\"token\": \"$token\"}}""#;
 
 fn write_chart(directory: &Sandbox, name: &str) {
-    directory.write(&format!("{name}/Chart.yaml"), format!("{{apiVersion: v2, name: {name}, version: 1.0.0}}"));
-    directory.write(&format!("{name}/templates/map.yaml"), format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\n"));
+    directory.write(
+        &format!("{name}/Chart.yaml"),
+        format!("{{apiVersion: v2, name: {name}, version: 1.0.0}}"),
+    );
+    directory.write(
+        &format!("{name}/templates/map.yaml"),
+        format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\n"),
+    );
 }
 
 /// Serves the chart `remote`. Returns its port, and the heads of the requests that it gets.
 fn chart_repository() -> Option<(u16, Receiver<String>)> {
-    let (directory, listener, (sender, requests)) = (Sandbox::new(), TcpListener::bind("127.0.0.1:0").unwrap(), channel());
+    let (directory, listener, (sender, requests)) = (
+        Sandbox::new(),
+        TcpListener::bind("127.0.0.1:0").unwrap(),
+        channel(),
+    );
     write_chart(&directory, "remote");
-    let archive = Command::new(program("tar")?).args(["-cz", "remote"]).current_dir(directory.path()).output().unwrap().stdout;
+    let archive = Command::new(program("tar")?)
+        .args(["-cz", "remote"])
+        .current_dir(directory.path())
+        .output()
+        .unwrap()
+        .stdout;
     let index = b"{apiVersion: v1, entries: {remote: [{apiVersion: v2, name: remote, version: 1.0.0, urls: [remote-1.0.0.tgz]}]}}";
     let port = listener.local_addr().unwrap().port();
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
-            let head: String = BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
-            let body = if head.contains("index.yaml") { &index[..] } else { &archive };
-            let start = format!("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {}\r\n\r\n", body.len());
-            if sender.send(head).is_err() || stream.write_all(&[start.as_bytes(), body].concat()).is_err() {
+            let head: String = BufReader::new(&stream)
+                .lines()
+                .map_while(Result::ok)
+                .take_while(|line| !line.is_empty())
+                .collect();
+            let body = if head.contains("index.yaml") {
+                &index[..]
+            } else {
+                &archive
+            };
+            let start = format!(
+                "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {}\r\n\r\n",
+                body.len()
+            );
+            if sender.send(head).is_err()
+                || stream
+                    .write_all(&[start.as_bytes(), body].concat())
+                    .is_err()
+            {
                 return;
             }
         }
@@ -42,9 +72,15 @@ fn chart_repository() -> Option<(u16, Receiver<String>)> {
 
 #[test]
 fn a_cluster_is_managed_by_providers_that_only_learn_its_address() {
-    let (Some(cluster), Some(_)) = (ApiServer::start(), program("python3")) else { return };
+    let (Some(cluster), Some(_)) = (ApiServer::start(), program("python3")) else {
+        return;
+    };
     for mode in Mode::CONFINING {
-        let (Some(objects), Some(releases)) = (Root::behind_gateway(mode), Root::behind_gateway(mode)) else { return };
+        let (Some(objects), Some(releases)) =
+            (Root::behind_gateway(mode), Root::behind_gateway(mode))
+        else {
+            return;
+        };
         manage_objects(&cluster, &objects);
         manage_releases(&cluster, releases);
     }
@@ -62,8 +98,15 @@ fn manage_objects(cluster: &ApiServer, root: &Root) {
     let token = cluster.token("admin");
     root.home.write("token", &token);
     root.home.write("plugin.sh", PLUGIN);
-    let exec = format!(r#"api_version: "client.authentication.k8s.io/v1", command: "/bin/sh", args: [{:?}]"#, root.home.path().join("plugin.sh"));
-    let instance = format!("host: {:?}, cluster_ca_certificate: {:?}, exec: {{{exec}}}", cluster.url(), authority(cluster));
+    let exec = format!(
+        r#"api_version: "client.authentication.k8s.io/v1", command: "/bin/sh", args: [{:?}]"#,
+        root.home.path().join("plugin.sh")
+    );
+    let instance = format!(
+        "host: {:?}, cluster_ca_certificate: {:?}, exec: {{{exec}}}",
+        cluster.url(),
+        authority(cluster)
+    );
     let declarations = format!(
         r#"$cluster: kubernetes.#Provider & {{{instance}, $allow: gateway: true}}
         first: $cluster.#Resource.kubernetes_config_map_v1 & {{metadata: name: "first"}}
@@ -74,22 +117,42 @@ fn manage_objects(cluster: &ApiServer, root: &Root) {
     let providers = ["hashicorp/kubernetes", "hashicorp/external"];
     root.declare(&providers, &declarations);
     let shown = root.pravo("init --approve").exits(0).stdout;
-    assert!(shown.contains(r#"with your Kubernetes credentials (authority "sha256:"#) && shown.contains(r#"exec "/bin/sh sha256:"#), "{shown}");
-    assert!(root.home.read("renewed").is_none(), "the plugin ran before its approval");
+    assert!(
+        shown.contains(r#"with your Kubernetes credentials (authority "sha256:"#)
+            && shown.contains(r#"exec "/bin/sh sha256:"#),
+        "{shown}"
+    );
+    assert!(
+        root.home.read("renewed").is_none(),
+        "the plugin ran before its approval"
+    );
 
-    let search = |pravo| assert_eq!(in_memory(pravo, "kubernetes", [&cluster.url(), &token]), [true, false]);
+    let search = |pravo| {
+        assert_eq!(
+            in_memory(pravo, "kubernetes", [&cluster.url(), &token]),
+            [true, false]
+        )
+    };
     apply_with_pause(root, || maps(cluster).contains("first"), search);
     assert_eq!(maps(cluster), "first second third");
 
     let request = r#"token: $cluster.#Ephemeral.kubernetes_token_request_v1 & {metadata: {name: "default", namespace: "default"}}
         user: $cluster.#Resource.kubernetes_secret_v1 & {metadata: name: "user", data_wo: a: token.token, data_wo_revision: 1}"#;
     root.declare(&providers, &format!("{declarations}\n{request}"));
-    root.pravo("plan").exits(1).says(&["only reads are sent before the apply", "POST /api/v1/namespaces/default/serviceaccounts/default/token"]);
+    root.pravo("plan").exits(1).says(&[
+        "only reads are sent before the apply",
+        "POST /api/v1/namespaces/default/serviceaccounts/default/token",
+    ]);
 
-    let editor = format!(r#"$allow: fs: [{{path: {:?}, access: "write"}}], exec: "#, root.home.path().join("plugin.sh"));
+    let editor = format!(
+        r#"$allow: fs: [{{path: {:?}, access: "write"}}], exec: "#,
+        root.home.path().join("plugin.sh")
+    );
     root.declare(&providers, &declarations.replace("exec: ", &editor));
     root.pravo("init --approve").exits(0);
-    root.pravo("plan --refresh=all").exits(1).says(&["plugin.sh, which credentials come from"]);
+    root.pravo("plan --refresh=all")
+        .exits(1)
+        .says(&["plugin.sh, which credentials come from"]);
 
     root.declare(&providers, &declarations);
     root.pravo("destroy --auto-approve").exits(0);
@@ -97,9 +160,22 @@ fn manage_objects(cluster: &ApiServer, root: &Root) {
 }
 
 fn manage_releases(cluster: &ApiServer, mut root: Root) {
-    let Some((port, requests)) = chart_repository() else { return };
+    let Some((port, requests)) = chart_repository() else {
+        return;
+    };
     root.home.write(".kube/ca.pem", authority(cluster));
-    root.home.write(".kube/config", cluster.kubeconfig().replace(cluster.directory.path().join("pki/apiserver.crt").to_str().unwrap(), "ca.pem"));
+    root.home.write(
+        ".kube/config",
+        cluster.kubeconfig().replace(
+            cluster
+                .directory
+                .path()
+                .join("pki/apiserver.crt")
+                .to_str()
+                .unwrap(),
+            "ca.pem",
+        ),
+    );
     root.set("KUBE_CONFIG_PATH", "~/.kube/config");
     write_chart(&root, "local");
     let declarations = format!(
@@ -112,7 +188,10 @@ fn manage_releases(cluster: &ApiServer, mut root: Root) {
     root.apply();
     assert_eq!(maps(cluster), "local remote");
     let requests = requests.try_iter().collect::<String>().to_lowercase();
-    assert!(requests.contains("remote-1.0.0.tgz") && !requests.contains("authorization"), "{requests}");
+    assert!(
+        requests.contains("remote-1.0.0.tgz") && !requests.contains("authorization"),
+        "{requests}"
+    );
     assert!(!root.home.path().join(".cache/helm").exists());
 
     root.pravo("destroy --auto-approve").exits(0);

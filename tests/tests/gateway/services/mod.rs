@@ -1,4 +1,5 @@
-//! The real providers for Vault, Kubernetes, Helm and PostgreSQL behind the gateway, against their real servers.
+//! The real providers for Vault, Kubernetes, Helm and PostgreSQL behind the gateway, against their
+//! real servers.
 
 mod kubernetes;
 mod masks;
@@ -19,7 +20,8 @@ const PAUSE: &str = r#"$external: external.#Provider & {$allow: gateway: true}
         query: after: first.id
     }"#;
 
-/// Applies a specification with [`PAUSE`]. Once `is_paused`, this calls `meanwhile` with the ID of pravo's process.
+/// Applies a specification with [`PAUSE`]. Once `is_paused`, this calls `meanwhile` with the ID of
+/// pravo's process.
 fn apply_with_pause(root: &Root, is_paused: impl Fn() -> bool, meanwhile: impl FnOnce(u32)) {
     /// Lets pravo end even if an assertion fails.
     struct Resume<'a>(&'a Root);
@@ -28,7 +30,12 @@ fn apply_with_pause(root: &Root, is_paused: impl Fn() -> bool, meanwhile: impl F
             self.0.write("resume", "");
         }
     }
-    let mut apply = root.command("apply --auto-approve").stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut apply = root
+        .command("apply --auto-approve")
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
     let resume = Resume(root);
     while !is_paused() && apply.try_wait().unwrap().is_none() {
         std::thread::sleep(Duration::from_millis(500));
@@ -42,10 +49,15 @@ fn apply_with_pause(root: &Root, is_paused: impl Fn() -> bool, meanwhile: impl F
     assert!(is_running, "the apply did not pause");
 }
 
-/// Whether each text is in the memory of pravo's children that run this provider. That includes their variables and configuration.
+/// Whether each text is in the memory of pravo's children that run this provider. That includes
+/// their variables and configuration.
 fn in_memory<const N: usize>(pravo: u32, provider: &str, texts: [&str; N]) -> [bool; N] {
     let mut command = Command::new(program("python3").expect("the test has checked it"));
-    command.arg(repository().join("tests/tests/gateway/services/search_memory.py")).arg(pravo.to_string()).arg(provider).args(texts);
+    command
+        .arg(repository().join("tests/tests/gateway/services/search_memory.py"))
+        .arg(pravo.to_string())
+        .arg(provider)
+        .args(texts);
     let found = Ran::from(command.output().unwrap()).exits(0).stdout;
     texts.map(|text| found.lines().any(|line| line == text))
 }

@@ -7,93 +7,175 @@ use serde_json::{Value, json};
 use super::{PAUSE, apply_with_pause, in_memory};
 
 fn new_token(vault: &Vault) -> String {
-    let answer: Value = serde_json::from_str(&vault.request("POST", "auth/token/create", "{}").1).unwrap();
+    let answer: Value =
+        serde_json::from_str(&vault.request("POST", "auth/token/create", "{}").1).unwrap();
     answer["auth"]["client_token"].as_str().unwrap().to_owned()
 }
 
 fn instance(vault: &Vault, settings: &str) -> String {
-    format!("$vault: vault.#Provider & {{address: {:?}, $allow: gateway: true, {settings}}}", vault.url())
+    format!(
+        "$vault: vault.#Provider & {{address: {:?}, $allow: gateway: true, {settings}}}",
+        vault.url()
+    )
 }
 
 #[test]
 fn objects_are_managed_with_a_token_that_the_provider_never_sees() {
     for mode in Mode::CONFINING {
-        let (Some(vault), Some(root), Some(_)) = (Vault::start(), Root::behind_gateway(mode), program("python3")) else { return };
+        let (Some(vault), Some(root), Some(_)) = (
+            Vault::start(),
+            Root::behind_gateway(mode),
+            program("python3"),
+        ) else {
+            return;
+        };
         let token = new_token(&vault);
         root.home.write(".vault-token", &token);
         // The path of this secret could also be that of a database's credentials.
         let resources = r#"first: $vault.#Resource.vault_kv_secret_v2 & {mount: "secret", name: "creds/app", data_json: "{\"a\":\"b\"}"}
             second: $vault.#Resource.vault_policy & {name: pause.result.name, policy: "path \"app\" {capabilities = [\"read\"]}"}"#;
-        root.declare(&["hashicorp/vault", "hashicorp/external"], &format!("{}\n{PAUSE}\n{resources}", instance(&vault, "")));
+        root.declare(
+            &["hashicorp/vault", "hashicorp/external"],
+            &format!("{}\n{PAUSE}\n{resources}", instance(&vault, "")),
+        );
         let shown = root.pravo("init --approve").exits(0).stdout;
-        assert!(shown.contains("(private addresses) with your Vault credentials, also over plain HTTP"), "{shown}");
+        assert!(
+            shown.contains("(private addresses) with your Vault credentials, also over plain HTTP"),
+            "{shown}"
+        );
 
         apply_with_pause(
             &root,
             || !vault.read("secret/data/creds/app").is_null(),
             |pravo| {
-                assert_eq!(in_memory(pravo, "vault", ["PRAVOPLACEHOLDER", &token]), [true, false]);
+                assert_eq!(
+                    in_memory(pravo, "vault", ["PRAVOPLACEHOLDER", &token]),
+                    [true, false]
+                );
                 root.home.write("rotated", new_token(&vault));
-                std::fs::rename(root.home.path().join("rotated"), root.home.path().join(".vault-token")).unwrap();
+                std::fs::rename(
+                    root.home.path().join("rotated"),
+                    root.home.path().join(".vault-token"),
+                )
+                .unwrap();
                 vault.write("auth/token/revoke", &json!({"token": token}));
             },
         );
         assert_eq!(vault.read("sys/policies/acl/second")["name"], "second");
-        assert_eq!(vault.read("auth/token/accessors?list=true")["keys"].as_array().unwrap().len(), 2, "there is a child token");
-        root.pravo("plan --detailed-exitcode --refresh=all").exits(0);
+        assert_eq!(
+            vault.read("auth/token/accessors?list=true")["keys"]
+                .as_array()
+                .unwrap()
+                .len(),
+            2,
+            "there is a child token"
+        );
+        root.pravo("plan --detailed-exitcode --refresh=all")
+            .exits(0);
 
         root.pravo("destroy --auto-approve").exits(0);
-        assert!(vault.read("sys/policies/acl/second").is_null() && vault.read("secret/data/creds/app").is_null());
+        assert!(
+            vault.read("sys/policies/acl/second").is_null()
+                && vault.read("secret/data/creds/app").is_null()
+        );
     }
 }
 
 #[test]
 fn a_plan_gets_no_write_and_no_credential_without_approval() {
-    let (Some(vault), Some(root)) = (Vault::start(), Root::behind_gateway(Mode::Seccomp)) else { return };
+    let (Some(vault), Some(root)) = (Vault::start(), Root::behind_gateway(Mode::Seccomp)) else {
+        return;
+    };
     vault.write("sys/mounts/transit", &json!({"type": "transit"}));
     vault.write("sys/mounts/team/data", &json!({"type": "totp"}));
-    vault.write("team/data/keys/app", &json!({"generate": true, "issuer": "a", "account_name": "b"}));
+    vault.write(
+        "team/data/keys/app",
+        &json!({"generate": true, "issuer": "a", "account_name": "b"}),
+    );
     let plan = |settings: &str, data: &str| {
-        root.declare(&["hashicorp/vault"], &format!("{}\nread: $vault.#Data.{data}", instance(&vault, &format!(r#"token: "root", {settings}"#))));
+        root.declare(
+            &["hashicorp/vault"],
+            &format!(
+                "{}\nread: $vault.#Data.{data}",
+                instance(&vault, &format!(r#"token: "root", {settings}"#))
+            ),
+        );
         root.pravo("init --approve").exits(0);
         root.pravo("plan")
     };
 
     // This request would create the key.
-    let write = plan("", r#"vault_transit_encrypt & {backend: "transit", key: "new", plaintext: "a"}"#);
-    write.exits(1).says(&["only reads are sent before the apply", "PUT /v1/transit/encrypt/new"]);
+    let write = plan(
+        "",
+        r#"vault_transit_encrypt & {backend: "transit", key: "new", plaintext: "a"}"#,
+    );
+    write.exits(1).says(&[
+        "only reads are sent before the apply",
+        "PUT /v1/transit/encrypt/new",
+    ]);
     assert!(vault.read("transit/keys/new").is_null());
 
     let code = r#"vault_generic_secret & {path: "team/data/code/app"}"#;
-    plan("", code).exits(1).says(&["it may hand out credentials", r#"reads: ["GET /v1/team/data/code/app"]"#]);
+    plan("", code).exits(1).says(&[
+        "it may hand out credentials",
+        r#"reads: ["GET /v1/team/data/code/app"]"#,
+    ]);
     plan(r#"$allow: reads: ["GET /v1/team/data/code/app"]"#, code).exits(0);
 
-    plan("", r#"vault_generic_secret & {path: "auth/token/lookup-self"}"#).exits(1).says(&["returned a masked credential in data"]);
+    plan(
+        "",
+        r#"vault_generic_secret & {path: "auth/token/lookup-self"}"#,
+    )
+    .exits(1)
+    .says(&["returned a masked credential in data"]);
 }
 
 #[test]
 fn pravo_logs_in_with_an_auth_method() {
-    let (Some(vault), Some(root)) = (Vault::start(), Root::behind_gateway(Mode::Seccomp)) else { return };
+    let (Some(vault), Some(root)) = (Vault::start(), Root::behind_gateway(Mode::Seccomp)) else {
+        return;
+    };
     vault.write("sys/policies/acl/admin", &json!({"policy": r#"path "*" {capabilities = ["create", "read", "update", "delete", "sudo"]}"#}));
     vault.write("sys/auth/approle", &json!({"type": "approle"}));
-    vault.write("auth/approle/role/ci", &json!({"role_id": "the-role", "token_policies": "admin"}));
-    vault.write("auth/approle/role/ci/custom-secret-id", &json!({"secret_id": "the-secret"}));
+    vault.write(
+        "auth/approle/role/ci",
+        &json!({"role_id": "the-role", "token_policies": "admin"}),
+    );
+    vault.write(
+        "auth/approle/role/ci/custom-secret-id",
+        &json!({"secret_id": "the-secret"}),
+    );
     vault.write("sys/auth/people", &json!({"type": "userpass"}));
-    vault.write("auth/people/users/ann", &json!({"password": "of-ann", "token_policies": "admin"}));
+    vault.write(
+        "auth/people/users/ann",
+        &json!({"password": "of-ann", "token_policies": "admin"}),
+    );
     let declare = |login: &str| {
         let policy = r#"policy: $vault.#Resource.vault_policy & {name: "app", policy: "path \"app\" {capabilities = [\"read\"]}"}"#;
-        root.declare(&["hashicorp/vault"], &format!("{}\n{policy}", instance(&vault, login)));
+        root.declare(
+            &["hashicorp/vault"],
+            &format!("{}\n{policy}", instance(&vault, login)),
+        );
     };
 
-    declare(r#"auth_login: {path: "auth/approle/login", parameters: {role_id: "the-role", secret_id: "the-secret"}}"#);
+    declare(
+        r#"auth_login: {path: "auth/approle/login", parameters: {role_id: "the-role", secret_id: "the-secret"}}"#,
+    );
     root.pravo("init --approve").exits(0);
     root.apply();
     assert_eq!(vault.read("sys/policies/acl/app")["name"], "app");
 
     declare(r#"auth_login_userpass: {mount: "people", username: "ann", password: "not-hers"}"#);
-    root.pravo("plan --refresh=all").exits(1).says(&["pravo.lock does not approve", r#"login "auth/people/login", username "ann""#]);
+    root.pravo("plan --refresh=all").exits(1).says(&[
+        "pravo.lock does not approve",
+        r#"login "auth/people/login", username "ann""#,
+    ]);
     root.pravo("init --approve").exits(0);
-    root.pravo("plan --refresh=all").exits(1).says(&["cannot tell which account", "cannot log in to Vault", "invalid username or password"]);
+    root.pravo("plan --refresh=all").exits(1).says(&[
+        "cannot tell which account",
+        "cannot log in to Vault",
+        "invalid username or password",
+    ]);
     root.edit("not-hers", "of-ann");
     root.pravo("destroy --auto-approve").exits(0);
     assert!(vault.read("sys/policies/acl/app").is_null());

@@ -25,7 +25,10 @@ fn project(cluster: &Cluster, declarations: &str, yaml: &str) -> Sandbox {
 }
 
 fn declare(project: &Sandbox, declarations: &str) {
-    project.write("main.cue", format!("@extern(embed)\n{HEAD}{declarations}\n"));
+    project.write(
+        "main.cue",
+        format!("@extern(embed)\n{HEAD}{declarations}\n"),
+    );
 }
 
 /// A project without a provider, whose bundle `app` is only data. `fields` follows `app: _`.
@@ -41,17 +44,29 @@ const EMBED: &str = "@embed(file=app.yaml,type=kubernetes)";
 /// The resources of the bundle `app`, by kind and name.
 #[track_caller]
 fn resources(project: &Sandbox) -> Json {
-    serde_json::from_str(&project.pravo("eval --out json -e app.resources").exits(0).stdout).expect("it is JSON")
+    serde_json::from_str(
+        &project
+            .pravo("eval --out json -e app.resources")
+            .exits(0)
+            .stdout,
+    )
+    .expect("it is JSON")
 }
 
 /// `KIND NAME` for each resource of the bundle `app`.
 #[track_caller]
 fn keys(project: &Sandbox) -> Vec<String> {
-    let names = |struct_: &Json| Vec::from_iter(struct_.as_object().expect("it is a struct").keys().cloned());
+    let names = |struct_: &Json| {
+        Vec::from_iter(struct_.as_object().expect("it is a struct").keys().cloned())
+    };
     let resources = resources(project);
     let mut keys = Vec::new();
     for kind in names(&resources) {
-        keys.extend(names(&resources[&kind]).iter().map(|name| format!("{kind} {name}")));
+        keys.extend(
+            names(&resources[&kind])
+                .iter()
+                .map(|name| format!("{kind} {name}")),
+        );
     }
     keys.sort();
     keys

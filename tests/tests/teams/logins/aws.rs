@@ -11,29 +11,70 @@ pub const KEYS: &str = "AWS_ACCESS_KEY_ID=variables | AWS_SECRET_ACCESS_KEY=s3cr
 /// The keys that a service issues tell how they were obtained.
 fn services(request: &Request) -> Option<Answer> {
     let expiry = "2099-01-01T00:00:00Z";
-    let json = |id: &str| format!(r#"{{"AccessKeyId": "{id}", "SecretAccessKey": "{SECRET}", "Token": "{SECRET}", "Expiration": "{expiry}"}}"#);
+    let json = |id: &str| {
+        format!(
+            r#"{{"AccessKeyId": "{id}", "SecretAccessKey": "{SECRET}", "Token": "{SECRET}", "Expiration": "{expiry}"}}"#
+        )
+    };
     let (action, role) = (request.field("Action"), request.field("RoleArn"));
     Some(match request.path.as_str() {
-        _ if role == "denied" => Answer::refusal(403, "AccessDenied", "not authorized to perform sts:AssumeRole"),
+        _ if role == "denied" => Answer::refusal(
+            403,
+            "AccessDenied",
+            "not authorized to perform sts:AssumeRole",
+        ),
         _ if !action.is_empty() => {
-            let by = if action == "AssumeRole" { request.identity() } else { request.field("WebIdentityToken").replace(SECRET, "token") };
-            let id = format!("{role}{}{}<{by}", request.field("ExternalId"), request.field("DurationSeconds")).replace('<', "&lt;");
-            let keys = format!("<AccessKeyId>{id}</AccessKeyId><SecretAccessKey>{SECRET}</SecretAccessKey><SessionToken>{SECRET}</SessionToken>");
-            let result = format!("<{action}Result><Credentials>{keys}<Expiration>{expiry}</Expiration></Credentials></{action}Result>");
-            Answer::new(200, format!("<{action}Response>{result}</{action}Response>"))
+            let by = if action == "AssumeRole" {
+                request.identity()
+            } else {
+                request.field("WebIdentityToken").replace(SECRET, "token")
+            };
+            let id = format!(
+                "{role}{}{}<{by}",
+                request.field("ExternalId"),
+                request.field("DurationSeconds")
+            )
+            .replace('<', "&lt;");
+            let keys = format!(
+                "<AccessKeyId>{id}</AccessKeyId><SecretAccessKey>{SECRET}</\
+                 SecretAccessKey><SessionToken>{SECRET}</SessionToken>"
+            );
+            let result = format!(
+                "<{action}Result><Credentials>{keys}<Expiration>{expiry}</Expiration></\
+                 Credentials></{action}Result>"
+            );
+            Answer::new(
+                200,
+                format!("<{action}Response>{result}</{action}Response>"),
+            )
         }
         path if path.starts_with("/federation/credentials") => {
-            let id = format!("{}<{}", request.field("role_name"), request.header("x-amz-sso_bearer_token").replace(SECRET, "sso"));
-            let keys = format!(r#""accessKeyId": "{id}", "secretAccessKey": "{SECRET}", "sessionToken": "t", "expiration": 4000000000000"#);
+            let id = format!(
+                "{}<{}",
+                request.field("role_name"),
+                request
+                    .header("x-amz-sso_bearer_token")
+                    .replace(SECRET, "sso")
+            );
+            let keys = format!(
+                r#""accessKeyId": "{id}", "secretAccessKey": "{SECRET}", "sessionToken": "t", "expiration": 4000000000000"#
+            );
             Answer::new(200, format!(r#"{{"roleCredentials": {{{keys}}}}}"#))
         }
         "/token" => Answer::new(200, r#"{"accessToken": "refreshed", "expiresIn": 3600}"#),
-        "/container" if request.header("authorization") == SECRET => Answer::new(200, json("container")),
+        "/container" if request.header("authorization") == SECRET => {
+            Answer::new(200, json("container"))
+        }
         "/container" => Answer::new(401, r#"{"code": "InvalidToken", "message": "unknown pod"}"#),
         "/latest/api/token" => Answer::new(200, "session"),
         "/v1/latest/api/token" => Answer::new(405, ""),
-        path if path.starts_with("/latest/") && request.header("x-aws-ec2-metadata-token") != "session" => Answer::new(401, ""),
-        "/latest/meta-data/iam/security-credentials/" | "/v1/latest/meta-data/iam/security-credentials/" => Answer::new(200, "role"),
+        path if path.starts_with("/latest/")
+            && request.header("x-aws-ec2-metadata-token") != "session" =>
+        {
+            Answer::new(401, "")
+        }
+        "/latest/meta-data/iam/security-credentials/"
+        | "/v1/latest/meta-data/iam/security-credentials/" => Answer::new(200, "role"),
         path if path.ends_with("/security-credentials/role") => Answer::new(200, json("instance")),
         _ => return None,
     })
@@ -103,18 +144,35 @@ credential_process = echo '"s3cr3t"'
 
 fn team() -> Team {
     let team = Team::new(STORE, services);
-    let keys = |name| format!("[{name}]\r\n  # rotated in May\r\naws_access_key_id = {name}\r\naws_secret_access_key = {SECRET}\r\n");
-    team.write(".aws/credentials", &format!("\u{feff}{}", ["default", "keys", "own"].map(keys).concat()));
+    let keys = |name| {
+        format!(
+            "[{name}]\r\n  # rotated in May\r\naws_access_key_id = \
+             {name}\r\naws_secret_access_key = {SECRET}\r\n"
+        )
+    };
+    team.write(
+        ".aws/credentials",
+        &format!("\u{feff}{}", ["default", "keys", "own"].map(keys).concat()),
+    );
     team.write(".aws/config", CONFIG);
     team.write("token", "s3cr3t\n");
-    team.program("print-keys", r#"echo "{\"Version\": 1, \"AccessKeyId\": \"$1\", \"SecretAccessKey\": \"s3cr3t\"}""#);
+    team.program(
+        "print-keys",
+        r#"echo "{\"Version\": 1, \"AccessKeyId\": \"$1\", \"SecretAccessKey\": \"s3cr3t\"}""#,
+    );
     team.program("sh", r#"exec /bin/sh "$@""#);
     team
 }
 
 fn cache_token(team: &Team, key: &str, fields: &str) {
-    let name: String = Sha1::digest(key).iter().map(|byte| format!("{byte:02x}")).collect();
-    team.write(&format!(".aws/sso/cache/{name}.json"), &format!(r#"{{"accessToken": "{SECRET}", {fields}}}"#));
+    let name: String = Sha1::digest(key)
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect();
+    team.write(
+        &format!(".aws/sso/cache/{name}.json"),
+        &format!(r#"{{"accessToken": "{SECRET}", {fields}}}"#),
+    );
 }
 
 #[test]
@@ -122,11 +180,21 @@ fn each_source_ranks_as_in_the_cli() {
     let team = team();
     team.program("aws", r#"print-keys "cli-$6""#);
     cache_token(&team, "work", r#""expiresAt": "2099-01-01T00:00:00Z""#);
-    cache_token(&team, "https://start.invalid", r#""expiresAt": "2099-01-01T00:00:00Z""#);
+    cache_token(
+        &team,
+        "https://start.invalid",
+        r#""expiresAt": "2099-01-01T00:00:00Z""#,
+    );
     let web = "AWS_WEB_IDENTITY_TOKEN_FILE=$HOME/token | AWS_ROLE_ARN=ci";
     for (variables, identity) in [
-        ("AWS_ACCESS_KEY_ID= | AWS_PROFILE= | AWS_SESSION_TOKEN=", "default"),
-        ("AWS_ACCESS_KEY_ID=pasted\r\n | AWS_SECRET_ACCESS_KEY=s3cr3t\n | AWS_PROFILE=keys", "pasted"),
+        (
+            "AWS_ACCESS_KEY_ID= | AWS_PROFILE= | AWS_SESSION_TOKEN=",
+            "default",
+        ),
+        (
+            "AWS_ACCESS_KEY_ID=pasted\r\n | AWS_SECRET_ACCESS_KEY=s3cr3t\n | AWS_PROFILE=keys",
+            "pasted",
+        ),
         ("AWS_DEFAULT_PROFILE=keys", "keys"),
         ("AWS_DEFAULT_PROFILE=keys | AWS_PROFILE=process", "process"),
         ("AWS_PROFILE=my team", "config"),
@@ -139,24 +207,49 @@ fn each_source_ranks_as_in_the_cli() {
         ("AWS_PROFILE=older-sso", "reader<sso"),
         ("AWS_PROFILE=console", "cli-console"),
         ("AWS_PROFILE=mfa", "cli-mfa"),
-        ("AWS_PROFILE=old | AWS_CONTAINER_CREDENTIALS_FULL_URI=$URL/container | AWS_CONTAINER_AUTHORIZATION_TOKEN=s3cr3t", "container"),
-        ("AWS_PROFILE=old | AWS_EC2_METADATA_DISABLED=false", "instance"),
-        ("AWS_PROFILE=old | AWS_EC2_METADATA_DISABLED=false | AWS_EC2_METADATA_SERVICE_ENDPOINT=$URL/v1/", "instance"),
+        (
+            "AWS_PROFILE=old | AWS_CONTAINER_CREDENTIALS_FULL_URI=$URL/container | \
+             AWS_CONTAINER_AUTHORIZATION_TOKEN=s3cr3t",
+            "container",
+        ),
+        (
+            "AWS_PROFILE=old | AWS_EC2_METADATA_DISABLED=false",
+            "instance",
+        ),
+        (
+            "AWS_PROFILE=old | AWS_EC2_METADATA_DISABLED=false | \
+             AWS_EC2_METADATA_SERVICE_ENDPOINT=$URL/v1/",
+            "instance",
+        ),
     ] {
-        assert_eq!(team.identity(&format!("AWS_ENDPOINT_URL=$URL | PRAVO_LOG=trace | {variables}")), identity, "{variables}");
+        assert_eq!(
+            team.identity(&format!(
+                "AWS_ENDPOINT_URL=$URL | PRAVO_LOG=trace | {variables}"
+            )),
+            identity,
+            "{variables}"
+        );
     }
 }
 
 #[test]
 fn a_profile_in_the_settings_comes_before_keys_in_variables() {
     let team = team();
-    let using = |profile: &str| team.use_store(&STORE.replace('}', &format!(", profile: {profile:?}}}")));
+    let using =
+        |profile: &str| team.use_store(&STORE.replace('}', &format!(", profile: {profile:?}}}")));
     for (profile, identity) in [("keys", "keys"), ("of-variables", "role<variables")] {
         using(profile);
-        assert_eq!(team.identity(&format!("{KEYS} | AWS_PROFILE=process | AWS_ENDPOINT_URL_STS=$URL")), identity);
+        assert_eq!(
+            team.identity(&format!(
+                "{KEYS} | AWS_PROFILE=process | AWS_ENDPOINT_URL_STS=$URL"
+            )),
+            identity
+        );
     }
     using("old");
-    team.run("state list", KEYS).exits(1).says(&["AWS_ACCESS_KEY_ID is ignored because $settings.state names a profile"]);
+    team.run("state list", KEYS)
+        .exits(1)
+        .says(&["AWS_ACCESS_KEY_ID is ignored because $settings.state names a profile"]);
 }
 
 #[test]
@@ -164,7 +257,11 @@ fn a_run_logs_in_once_and_keys_need_no_login() {
     let team = team();
     let logins = |variables: &str| {
         team.run("apply --auto-approve", variables).exits(0);
-        team.mock.requests().iter().filter(|request| !request.is_for_store()).count()
+        team.mock
+            .requests()
+            .iter()
+            .filter(|request| !request.is_for_store())
+            .count()
     };
     assert_eq!(logins("AWS_PROFILE=role | AWS_ENDPOINT_URL_STS=$URL"), 1);
     assert_eq!(logins(KEYS), 0);
@@ -174,8 +271,17 @@ fn a_run_logs_in_once_and_keys_need_no_login() {
 fn an_expired_token_of_single_sign_on_is_refreshed() {
     let team = team();
     let client = r#""refreshToken": "r", "clientId": "i", "clientSecret": "c", "registrationExpiresAt": "2099-01-01T00:00:00Z""#;
-    cache_token(&team, "work", &format!(r#""expiresAt": "2020-01-01T00:00:00Z", {client}"#));
-    assert_eq!(team.identity("AWS_PROFILE=sso | AWS_ENDPOINT_URL_SSO=$URL | AWS_ENDPOINT_URL_SSO_OIDC=$URL"), "admin<refreshed");
+    cache_token(
+        &team,
+        "work",
+        &format!(r#""expiresAt": "2020-01-01T00:00:00Z", {client}"#),
+    );
+    assert_eq!(
+        team.identity(
+            "AWS_PROFILE=sso | AWS_ENDPOINT_URL_SSO=$URL | AWS_ENDPOINT_URL_SSO_OIDC=$URL"
+        ),
+        "admin<refreshed"
+    );
 }
 
 #[test]
@@ -184,7 +290,8 @@ fn a_failed_login_is_explained_and_no_other_is_tried() {
     cache_token(&team, "work", r#""expiresAt": "2020-01-01T00:00:00Z""#);
     let errors = team.errors(&[
         "AWS_PROFILE=old",
-        "AWS_PROFILE=old | AWS_EC2_METADATA_DISABLED=false | AWS_EC2_METADATA_SERVICE_ENDPOINT=$URL/none",
+        "AWS_PROFILE=old | AWS_EC2_METADATA_DISABLED=false | \
+         AWS_EC2_METADATA_SERVICE_ENDPOINT=$URL/none",
         "AWS_DEFAULT_PROFILE=absent",
         "AWS_ACCESS_KEY_ID=a",
         "AWS_ACCESS_KEY_ID=a | AWS_SECRET_ACCESS_KEY=b | AWS_SESSION_TOKEN=s3cr3t\nc",
@@ -200,7 +307,8 @@ fn a_failed_login_is_explained_and_no_other_is_tried() {
         "AWS_PROFILE=console",
         "AWS_PROFILE=old | AWS_CONTAINER_CREDENTIALS_FULL_URI=localhost",
         "AWS_PROFILE=old | AWS_CONTAINER_CREDENTIALS_FULL_URI=$URL/container",
-        "AWS_PROFILE=old | AWS_CONTAINER_CREDENTIALS_FULL_URI=$URL/container | AWS_CONTAINER_AUTHORIZATION_TOKEN=s3cr3t\nc",
+        "AWS_PROFILE=old | AWS_CONTAINER_CREDENTIALS_FULL_URI=$URL/container | \
+         AWS_CONTAINER_AUTHORIZATION_TOKEN=s3cr3t\nc",
     ]);
     insta::assert_snapshot!(errors);
 }

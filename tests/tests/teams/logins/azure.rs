@@ -3,27 +3,39 @@
 use super::Team;
 use super::mock::{Answer, Request};
 
-const STORE: &str = r#"azure: {account: "shop", container: "infra", key: "shop", endpoint: "$URL"}"#;
+const STORE: &str =
+    r#"azure: {account: "shop", container: "infra", key: "shop", endpoint: "$URL"}"#;
 const ARM: &str = "AZURE_AUTHORITY_HOST=$URL | ARM_TENANT_ID=tenant | ARM_CLIENT_ID=arm";
 
 fn services(request: &Request) -> Option<Answer> {
     let client = request.field("client_id");
     Some(match request.path.split('?').next()? {
-        "/tenant/oauth2/v2.0/token" if client == "expired" => {
-            Answer::new(401, r#"{"error": "invalid_client", "error_description": "AADSTS7000222: the secret has expired"}"#)
-        }
+        "/tenant/oauth2/v2.0/token" if client == "expired" => Answer::new(
+            401,
+            r#"{"error": "invalid_client", "error_description": "AADSTS7000222: the secret has expired"}"#,
+        ),
         "/tenant/oauth2/v2.0/token" if request.field("client_secret").is_empty() => {
             Answer::token(&format!("{client}<{}", request.field("client_assertion")))
         }
         "/tenant/oauth2/v2.0/token" => Answer::token(&format!("{client}<secret")),
         "/identity" => Answer::token(&format!("managed{client}")),
-        "/no-identity" => Answer::new(400, r#"{"error": "invalid_request", "error_description": "Identity not found"}"#),
-        "/actions" if request.identity() == "s3cr3t" && request.field("audience") == "api%3A%2F%2FAzureADTokenExchange" => {
+        "/no-identity" => Answer::new(
+            400,
+            r#"{"error": "invalid_request", "error_description": "Identity not found"}"#,
+        ),
+        "/actions"
+            if request.identity() == "s3cr3t"
+                && request.field("audience") == "api%3A%2F%2FAzureADTokenExchange" =>
+        {
             Answer::new(200, r#"{"value": "actions"}"#)
         }
-        "/pipelines" if request.identity() == "s3cr3t" && request.method == "POST" => {
-            Answer::new(200, format!(r#"{{"oidcToken": "{}"}}"#, request.field("serviceConnectionId")))
-        }
+        "/pipelines" if request.identity() == "s3cr3t" && request.method == "POST" => Answer::new(
+            200,
+            format!(
+                r#"{{"oidcToken": "{}"}}"#,
+                request.field("serviceConnectionId")
+            ),
+        ),
         _ => return None,
     })
 }
@@ -31,41 +43,85 @@ fn services(request: &Request) -> Option<Answer> {
 #[test]
 fn each_source_ranks_as_in_terraform() {
     let team = Team::new(STORE, services);
-    team.program("az", r#"echo "{\"accessToken\": \"cli$8\", \"expires_on\": 4000000000}""#);
+    team.program(
+        "az",
+        r#"echo "{\"accessToken\": \"cli$8\", \"expires_on\": 4000000000}""#,
+    );
     team.write("token", "file\n");
-    let pipelines = "SYSTEM_OIDCREQUESTURI=$URL/pipelines | SYSTEM_ACCESSTOKEN=s3cr3t | ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID=connection";
+    let pipelines = "SYSTEM_OIDCREQUESTURI=$URL/pipelines | SYSTEM_ACCESSTOKEN=s3cr3t | \
+                     ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID=connection";
     for (variables, identity) in [
-        ("AZURE_CLIENT_ID=azure | AZURE_TENANT_ID=tenant | AZURE_CLIENT_SECRET=s3cr3t | ARM_CLIENT_SECRET=s3cr3t", "azure<secret"),
+        (
+            "AZURE_CLIENT_ID=azure | AZURE_TENANT_ID=tenant | AZURE_CLIENT_SECRET=s3cr3t | \
+             ARM_CLIENT_SECRET=s3cr3t",
+            "azure<secret",
+        ),
         ("AZURE_STORAGE_TOKEN=given\n", "given"),
-        ("ARM_ACCESS_KEY=s3cr3t00 | ARM_CLIENT_SECRET=s3cr3t", "SharedKey"),
+        (
+            "ARM_ACCESS_KEY=s3cr3t00 | ARM_CLIENT_SECRET=s3cr3t",
+            "SharedKey",
+        ),
         ("ARM_SAS_TOKEN=?sv=1&sig=signed", "SAS signed"),
-        ("AZURE_CLIENT_SECRET= | ARM_CLIENT_SECRET=s3cr3t | ARM_USE_OIDC=true", "arm<secret"),
+        (
+            "AZURE_CLIENT_SECRET= | ARM_CLIENT_SECRET=s3cr3t | ARM_USE_OIDC=true",
+            "arm<secret",
+        ),
         ("ARM_USE_OIDC=true | ARM_OIDC_TOKEN=given", "arm<given"),
-        ("ARM_USE_OIDC=true | ARM_OIDC_TOKEN_FILE_PATH=token", "arm<file"),
-        ("ARM_USE_OIDC=true | ACTIONS_ID_TOKEN_REQUEST_URL=$URL/actions?v=2 | ACTIONS_ID_TOKEN_REQUEST_TOKEN=s3cr3t", "arm<actions"),
-        (&format!("ARM_USE_OIDC=true | {pipelines}"), "arm<connection"),
+        (
+            "ARM_USE_OIDC=true | ARM_OIDC_TOKEN_FILE_PATH=token",
+            "arm<file",
+        ),
+        (
+            "ARM_USE_OIDC=true | ACTIONS_ID_TOKEN_REQUEST_URL=$URL/actions?v=2 | \
+             ACTIONS_ID_TOKEN_REQUEST_TOKEN=s3cr3t",
+            "arm<actions",
+        ),
+        (
+            &format!("ARM_USE_OIDC=true | {pipelines}"),
+            "arm<connection",
+        ),
         ("ARM_USE_MSI=true", "managedarm"),
         ("", "managed"),
         ("IDENTITY_ENDPOINT=$URL/no-identity", "clitenant"),
         ("AZURE_USE_AZURE_CLI=true | ARM_CLIENT_SECRET=s3cr3t", "cli"),
     ] {
-        assert_eq!(team.identity(&format!("{ARM} | PRAVO_LOG=trace | {variables}")), identity, "{variables}");
+        assert_eq!(
+            team.identity(&format!("{ARM} | PRAVO_LOG=trace | {variables}")),
+            identity,
+            "{variables}"
+        );
     }
 }
 
 #[test]
 fn the_environment_names_the_cloud() {
-    let team = Team::new(r#"azure: {account: "shop", container: "infra", key: "shop"}"#, services);
-    assert_eq!(team.identity("ARM_ENVIRONMENT=usgovernment | ARM_TENANT_ID=tenant | ARM_CLIENT_ID=arm | ARM_CLIENT_SECRET=s3cr3t"), "arm<secret");
+    let team = Team::new(
+        r#"azure: {account: "shop", container: "infra", key: "shop"}"#,
+        services,
+    );
+    assert_eq!(
+        team.identity(
+            "ARM_ENVIRONMENT=usgovernment | ARM_TENANT_ID=tenant | ARM_CLIENT_ID=arm | \
+             ARM_CLIENT_SECRET=s3cr3t"
+        ),
+        "arm<secret"
+    );
     let requests = team.mock.requests();
-    assert_eq!([requests[0].header("host"), requests[1].header("host")], ["login.microsoftonline.us", "shop.blob.core.usgovcloudapi.net"]);
+    assert_eq!(
+        [requests[0].header("host"), requests[1].header("host")],
+        [
+            "login.microsoftonline.us",
+            "shop.blob.core.usgovcloudapi.net"
+        ]
+    );
 }
 
 #[test]
 fn a_failed_login_is_explained_and_no_other_is_tried() {
     let errors = Team::new(STORE, services).errors(&[
         "IDENTITY_ENDPOINT=$URL/no-identity",
-        "AZURE_AUTHORITY_HOST=$URL | AZURE_TENANT_ID=tenant | AZURE_CLIENT_ID=expired | AZURE_CLIENT_SECRET=s3cr3t",
+        "AZURE_AUTHORITY_HOST=$URL | AZURE_TENANT_ID=tenant | AZURE_CLIENT_ID=expired | \
+         AZURE_CLIENT_SECRET=s3cr3t",
         "AZURE_CLIENT_SECRET=s3cr3t",
         "AZURE_STORAGE_TOKEN=s3cr3t\nb",
         "AZURE_STORAGE_ACCOUNT_KEY=s3cr3t\nb",
@@ -73,7 +129,10 @@ fn a_failed_login_is_explained_and_no_other_is_tried() {
         "ARM_CLIENT_SECRET=s3cr3t",
         "ARM_CLIENT_CERTIFICATE=s3cr3t",
         "ARM_USE_OIDC=true",
-        &format!("{ARM} | ARM_USE_OIDC=true | ARM_OIDC_REQUEST_URL=$URL/none | ARM_OIDC_REQUEST_TOKEN=s3cr3t"),
+        &format!(
+            "{ARM} | ARM_USE_OIDC=true | ARM_OIDC_REQUEST_URL=$URL/none | \
+             ARM_OIDC_REQUEST_TOKEN=s3cr3t"
+        ),
         &format!("{ARM} | ARM_CLIENT_ID=expired | ARM_USE_OIDC=true | ARM_OIDC_TOKEN=s3cr3t"),
     ]);
     insta::assert_snapshot!(errors);

@@ -27,7 +27,10 @@ const HOSTS: [&str; 9] = [
 pub fn certificate(is_authority: bool) -> &'static (Certificate, KeyPair) {
     static BOTH: LazyLock<[(Certificate, KeyPair); 2]> = LazyLock::new(|| {
         [IsCa::NoCa, IsCa::Ca(BasicConstraints::Unconstrained)].map(|is_ca| {
-            let (mut parameters, key) = (CertificateParams::new(HOSTS.map(str::to_owned)).unwrap(), KeyPair::generate().unwrap());
+            let (mut parameters, key) = (
+                CertificateParams::new(HOSTS.map(str::to_owned)).unwrap(),
+                KeyPair::generate().unwrap(),
+            );
             parameters.is_ca = is_ca;
             (parameters.self_signed(&key).unwrap(), key)
         })
@@ -53,7 +56,10 @@ impl Request {
     /// A field of the query or of the form, as it was sent; empty if there is none.
     pub fn field(&self, name: &str) -> String {
         let all = format!("{}&{}", self.path, String::from_utf8_lossy(&self.body));
-        all.split(['?', '&']).find_map(|pair| pair.strip_prefix(name)?.strip_prefix('=')).unwrap_or_default().to_owned()
+        all.split(['?', '&'])
+            .find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
+            .unwrap_or_default()
+            .to_owned()
     }
 
     pub fn is_for_store(&self) -> bool {
@@ -64,7 +70,12 @@ impl Request {
     pub fn identity(&self) -> String {
         match self.header("authorization").split_once(' ') {
             Some(("Bearer", token)) => token.to_owned(),
-            Some(("AWS4-HMAC-SHA256", rest)) => rest.trim_start_matches("Credential=").split('/').next().unwrap().to_owned(),
+            Some(("AWS4-HMAC-SHA256", rest)) => rest
+                .trim_start_matches("Credential=")
+                .split('/')
+                .next()
+                .unwrap()
+                .to_owned(),
             Some((scheme, _)) => scheme.to_owned(),
             None => format!("SAS {}", self.field("sig")),
         }
@@ -80,11 +91,19 @@ impl Answer {
     }
 
     pub fn refusal(status: u16, code: &str, message: &str) -> Self {
-        Self::new(status, format!("<Error><Code>{code}</Code><Message>{message}</Message></Error>"))
+        Self::new(
+            status,
+            format!("<Error><Code>{code}</Code><Message>{message}</Message></Error>"),
+        )
     }
 
     pub fn token(token: &str) -> Self {
-        Self::new(200, format!(r#"{{"access_token": "{token}", "token_type": "Bearer", "expires_in": 3600, "expires_on": "4000000000"}}"#))
+        Self::new(
+            200,
+            format!(
+                r#"{{"access_token": "{token}", "token_type": "Bearer", "expires_in": 3600, "expires_on": "4000000000"}}"#
+            ),
+        )
     }
 
     pub fn with(self, name: &str, value: &str) -> Self {
@@ -109,8 +128,15 @@ struct Shared {
 impl Mock {
     pub fn start(services: impl Fn(&Request) -> Option<Answer> + Send + Sync + 'static) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let shared = Arc::new(Shared { services: Box::new(services), requests: Mutex::default(), objects: Mutex::default() });
-        let mock = Self { port: listener.local_addr().unwrap().port(), shared: shared.clone() };
+        let shared = Arc::new(Shared {
+            services: Box::new(services),
+            requests: Mutex::default(),
+            objects: Mutex::default(),
+        });
+        let mock = Self {
+            port: listener.local_addr().unwrap().port(),
+            shared: shared.clone(),
+        };
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let shared = shared.clone();
@@ -137,18 +163,33 @@ impl Shared {
         }
         stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
         let (certificate, key) = certificate(request.path.starts_with(SELF_SIGNED));
-        let config = ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into());
-        let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
-        let config = config.with_single_cert(vec![certificate.der().clone()], PrivateKeyDer::Pkcs8(key.serialize_der().into())).unwrap();
+        let config = ServerConfig::builder_with_provider(
+            rustls::crypto::aws_lc_rs::default_provider().into(),
+        );
+        let config = config
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_no_client_auth();
+        let config = config
+            .with_single_cert(
+                vec![certificate.der().clone()],
+                PrivateKeyDer::Pkcs8(key.serialize_der().into()),
+            )
+            .unwrap();
         let mut stream = StreamOwned::new(ServerConnection::new(config.into()).unwrap(), stream);
         let request = read(&mut stream)?;
         self.answer(&mut stream, request)
     }
 
     fn answer(&self, stream: &mut impl Write, request: Request) -> io::Result<()> {
-        let Answer(status, headers, body) = (self.services)(&request).unwrap_or_else(|| self.store(&request));
+        let Answer(status, headers, body) =
+            (self.services)(&request).unwrap_or_else(|| self.store(&request));
         self.requests.lock().unwrap().push(request);
-        write!(stream, "HTTP/1.1 {status} X\r\nConnection: close\r\nContent-Length: {}\r\n{headers}\r\n", body.len())?;
+        write!(
+            stream,
+            "HTTP/1.1 {status} X\r\nConnection: close\r\nContent-Length: {}\r\n{headers}\r\n",
+            body.len()
+        )?;
         stream.write_all(&body)?;
         stream.flush()
     }
@@ -159,15 +200,33 @@ impl Shared {
             return Answer::new(404, "");
         }
         if request.path.contains("prefix=") {
-            let [prefix, after] = ["prefix", "start-after"].map(|name| request.field(name).replace("%2F", "/"));
-            let row = |name| format!("<Contents><Key>{name}</Key><Size>1</Size><LastModified>2020-01-01T00:00:00Z</LastModified></Contents>");
-            let rows: String = objects.keys().filter(|name| name.starts_with(&prefix) && **name > after).map(row).collect();
-            return Answer::new(200, format!("<ListBucketResult>{rows}<Blobs/></ListBucketResult>"));
+            let [prefix, after] =
+                ["prefix", "start-after"].map(|name| request.field(name).replace("%2F", "/"));
+            let row = |name| {
+                format!(
+                    "<Contents><Key>{name}</Key><Size>1</Size><LastModified>2020-01-01T00:00:00Z</\
+                     LastModified></Contents>"
+                )
+            };
+            let rows: String = objects
+                .keys()
+                .filter(|name| name.starts_with(&prefix) && **name > after)
+                .map(row)
+                .collect();
+            return Answer::new(
+                200,
+                format!("<ListBucketResult>{rows}<Blobs/></ListBucketResult>"),
+            );
         }
         let name = request.path.trim_start_matches("/infra/");
-        let is_expected = |tag: &str| request.header("if-none-match").is_empty() && ["", tag].contains(&request.header("if-match"));
+        let is_expected = |tag: &str| {
+            request.header("if-none-match").is_empty()
+                && ["", tag].contains(&request.header("if-match"))
+        };
         match (request.method.as_str(), objects.get(name).cloned()) {
-            ("PUT", Some((_, tag))) if !is_expected(&tag) => Answer::refusal(412, "PreconditionFailed", ""),
+            ("PUT", Some((_, tag))) if !is_expected(&tag) => {
+                Answer::refusal(412, "PreconditionFailed", "")
+            }
             ("PUT", _) => {
                 let tag = format!("\"{}\"", fastrand::u64(..));
                 objects.insert(name.to_owned(), (request.body.clone(), tag.clone()));
@@ -185,12 +244,31 @@ impl Shared {
 
 fn read(stream: &mut impl Read) -> io::Result<Request> {
     let mut reader = BufReader::new(stream);
-    let lines: Vec<String> = reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
-    let [method, path, ..] = lines.first().ok_or(io::ErrorKind::UnexpectedEof)?.split(' ').collect::<Vec<_>>()[..] else {
+    let lines: Vec<String> = reader
+        .by_ref()
+        .lines()
+        .map_while(Result::ok)
+        .take_while(|line| !line.is_empty())
+        .collect();
+    let [method, path, ..] = lines
+        .first()
+        .ok_or(io::ErrorKind::UnexpectedEof)?
+        .split(' ')
+        .collect::<Vec<_>>()[..]
+    else {
         return Err(io::ErrorKind::InvalidData.into());
     };
-    let headers = lines.iter().filter_map(|line| line.split_once(": ")).map(|(name, value)| (name.to_lowercase(), value.to_owned())).collect();
-    let mut request = Request { method: method.to_owned(), path: path.to_owned(), headers, body: Vec::new() };
+    let headers = lines
+        .iter()
+        .filter_map(|line| line.split_once(": "))
+        .map(|(name, value)| (name.to_lowercase(), value.to_owned()))
+        .collect();
+    let mut request = Request {
+        method: method.to_owned(),
+        path: path.to_owned(),
+        headers,
+        body: Vec::new(),
+    };
     request.body = vec![0; request.header("content-length").parse().unwrap_or(0)];
     reader.read_exact(&mut request.body)?;
     Ok(request)

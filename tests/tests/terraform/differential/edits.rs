@@ -9,7 +9,8 @@ impl Project {
         self.set_variables(random);
         for (module, blocks) in [(1, 3), (0, 6)] {
             (0..blocks).for_each(|_| self.add(module, random));
-            self.modules[module].output = Some(self.modules[module].random_expression(self.ids + 1, random));
+            self.modules[module].output =
+                Some(self.modules[module].random_expression(self.ids + 1, random));
         }
     }
 
@@ -26,7 +27,10 @@ impl Project {
     }
 
     fn set_variables(&mut self, random: &mut Rng) {
-        self.keys = ["a", "b-c", "0"].into_iter().filter(|_| random.u8(0..3) > 0).collect();
+        self.keys = ["a", "b-c", "0"]
+            .into_iter()
+            .filter(|_| random.u8(0..3) > 0)
+            .collect();
         (self.size, self.word) = (random.usize(0..3), random.usize(0..2));
     }
 
@@ -43,7 +47,11 @@ impl Project {
             id,
             kind,
             name: format!("b{id}"),
-            repetition: if kind == Kind::Local { Repetition::Single } else { repetition(random) },
+            repetition: if kind == Kind::Local {
+                Repetition::Single
+            } else {
+                repetition(random)
+            },
             input: module.random_expression(id, random),
             triggers_replace: random.bool().then(|| module.random_expression(id, random)),
             depends_on: module.earlier(id, random).filter(|_| random.u8(0..4) == 0),
@@ -56,7 +64,13 @@ impl Project {
 }
 
 fn repetition(random: &mut Rng) -> Repetition {
-    [Repetition::Single, Repetition::Single, Repetition::Count(random.usize(0..3)), Repetition::Sized, Repetition::Keyed][random.usize(0..5)]
+    [
+        Repetition::Single,
+        Repetition::Single,
+        Repetition::Count(random.usize(0..3)),
+        Repetition::Sized,
+        Repetition::Keyed,
+    ][random.usize(0..5)]
 }
 
 /// The key of the first instance, as it is written in an address.
@@ -70,12 +84,18 @@ fn first_key(repetition: Repetition) -> &'static str {
 
 impl Module {
     fn earlier(&self, before: Id, random: &mut Rng) -> Option<Id> {
-        random.choice(Vec::from_iter(self.blocks.iter().map(|block| block.id).filter(|id| *id < before)))
+        random.choice(Vec::from_iter(
+            self.blocks
+                .iter()
+                .map(|block| block.id)
+                .filter(|id| *id < before),
+        ))
     }
 
     fn random_expression(&self, before: Id, random: &mut Rng) -> Expression {
         let attribute = ["id", "input", "output"][random.usize(0..3)];
-        let pair = |random: &mut Rng| Box::new([(); 2].map(|()| self.random_expression(before, random)));
+        let pair =
+            |random: &mut Rng| Box::new([(); 2].map(|()| self.random_expression(before, random)));
         match (random.u8(0..10), self.earlier(before, random)) {
             (0, _) => Expression::Joined(pair(random)),
             (1, _) => Expression::Either(pair(random)),
@@ -88,16 +108,25 @@ impl Module {
     }
 
     fn edit(&mut self, unused_name: String, random: &mut Rng) {
-        let Some(index) = random.choice(0..self.blocks.len()) else { return };
+        let Some(index) = random.choice(0..self.blocks.len()) else {
+            return;
+        };
         let old = self.blocks[index].clone();
-        let (expression, can_move) = (self.random_expression(old.id, random), matches!(old.kind, Kind::Resource | Kind::Call));
+        let (expression, can_move) = (
+            self.random_expression(old.id, random),
+            matches!(old.kind, Kind::Resource | Kind::Call),
+        );
         let block = &mut self.blocks[index];
-        let moved = |from: String, to: String| format!("moved {{\n  from = {from}\n  to = {to}\n}}\n");
+        let moved =
+            |from: String, to: String| format!("moved {{\n  from = {from}\n  to = {to}\n}}\n");
         match random.u8(0..10) {
             0 => {
                 self.blocks.remove(index);
                 if can_move && random.bool() {
-                    self.history += &format!("removed {{\n  from = {}\n  lifecycle {{ destroy = false }}\n}}\n", old.address());
+                    self.history += &format!(
+                        "removed {{\n  from = {}\n  lifecycle {{ destroy = false }}\n}}\n",
+                        old.address()
+                    );
                 }
             }
             1 | 2 => {
@@ -108,13 +137,16 @@ impl Module {
             }
             3 | 4 if old.kind != Kind::Local => {
                 block.repetition = repetition(random);
-                let [from, to] = [&old, block].map(|block| block.address() + first_key(block.repetition));
+                let [from, to] =
+                    [&old, block].map(|block| block.address() + first_key(block.repetition));
                 if can_move && from != to && random.bool() {
                     self.history += &moved(from, to);
                 }
             }
             5 => block.triggers_replace = Some(expression),
-            6 => (block.create_before_destroy, block.ignores_input) = (random.bool(), random.bool()),
+            6 => {
+                (block.create_before_destroy, block.ignores_input) = (random.bool(), random.bool())
+            }
             _ => block.input = expression,
         }
     }

@@ -1,8 +1,10 @@
-//! A small project with one module, and how it is written. Every expression is a string, so any block can refer to any earlier one.
+//! A small project with one module, and how it is written. Every expression is a string, so any
+//! block can refer to any earlier one.
 
 use std::fmt::Write as _;
 
-/// Identifies a block through renames. A block refers only to those with smaller ids, so there are no cycles.
+/// Identifies a block through renames. A block refers only to those with smaller ids, so there are
+/// no cycles.
 pub type Id = usize;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -72,7 +74,8 @@ pub struct Project {
 
 pub type Files = Vec<(&'static str, String)>;
 
-const VARIABLES: &str = "variable \"size\" { type = number }\nvariable \"keys\" { type = list(string) }\nvariable \"word\" { type = string }\n";
+const VARIABLES: &str = "variable \"size\" { type = number }\nvariable \"keys\" { type = \
+                         list(string) }\nvariable \"word\" { type = string }\n";
 const OTHER_STATE: &str = r#"{"version": 4, "terraform_version": "1.0.0", "serial": 1, "lineage": "other", "outputs": {}, "resources": []}"#;
 
 impl Project {
@@ -82,8 +85,16 @@ impl Project {
 
     pub fn files(&self) -> Files {
         let [root, called] = &self.modules;
-        let values = format!("size = {}\nkeys = {:?}\nword = \"w{}\"\n", self.size, self.keys, self.word);
-        vec![("main.tf", root.text()), ("called/main.tf", called.text()), ("terraform.tfvars", values), ("other.json", OTHER_STATE.to_owned())]
+        let values = format!(
+            "size = {}\nkeys = {:?}\nword = \"w{}\"\n",
+            self.size, self.keys, self.word
+        );
+        vec![
+            ("main.tf", root.text()),
+            ("called/main.tf", called.text()),
+            ("terraform.tfvars", values),
+            ("other.json", OTHER_STATE.to_owned()),
+        ]
     }
 }
 
@@ -115,20 +126,32 @@ impl Module {
     }
 
     fn text(&self) -> String {
-        let output = self.output.as_ref().map_or_else(|| "\"\"".to_owned(), |value| self.expression(value, Repetition::Single));
+        let output = self.output.as_ref().map_or_else(
+            || "\"\"".to_owned(),
+            |value| self.expression(value, Repetition::Single),
+        );
         let blocks: String = self.blocks.iter().map(|block| self.block(block)).collect();
-        format!("{VARIABLES}{blocks}{}output \"value\" {{ value = {output} }}\n", self.history)
+        format!(
+            "{VARIABLES}{blocks}{}output \"value\" {{ value = {output} }}\n",
+            self.history
+        )
     }
 
     fn block(&self, block: &Block) -> String {
         let (name, input) = (&block.name, self.expression(&block.input, block.repetition));
         let mut text = match block.kind {
             Kind::Local => return format!("locals {{ {name} = {input} }}\n"),
-            Kind::Resource => format!("resource \"terraform_data\" \"{name}\" {{\n  input = {input}\n{}", self.lifecycle(block)),
-            Kind::Call => format!("module \"{name}\" {{\n  source = \"./called\"\n  size = var.size\n  keys = var.keys\n  word = {input}\n"),
+            Kind::Resource => format!(
+                "resource \"terraform_data\" \"{name}\" {{\n  input = {input}\n{}",
+                self.lifecycle(block)
+            ),
+            Kind::Call => format!(
+                "module \"{name}\" {{\n  source = \"./called\"\n  size = var.size\n  keys = \
+                 var.keys\n  word = {input}\n"
+            ),
             Kind::Data => format!(
-                "data \"terraform_remote_state\" \"{name}\" {{\n  backend = \"local\"\n  config = {{ path = \"other.json\" }}\n  \
-                 defaults = {{ value = {input} }}\n"
+                "data \"terraform_remote_state\" \"{name}\" {{\n  backend = \"local\"\n  config = \
+                 {{ path = \"other.json\" }}\n  defaults = {{ value = {input} }}\n"
             ),
         };
         match block.repetition {
@@ -144,14 +167,23 @@ impl Module {
     }
 
     fn lifecycle(&self, block: &Block) -> String {
-        let triggers = block.triggers_replace.as_ref().map_or_else(|| "null".to_owned(), |value| self.expression(value, block.repetition));
-        let source = block.replace_triggered_by.and_then(|id| self.find(id)).filter(|source| source.kind == Kind::Resource);
+        let triggers = block.triggers_replace.as_ref().map_or_else(
+            || "null".to_owned(),
+            |value| self.expression(value, block.repetition),
+        );
+        let source = block
+            .replace_triggered_by
+            .and_then(|id| self.find(id))
+            .filter(|source| source.kind == Kind::Resource);
         format!(
-            "  triggers_replace = {triggers}\n  lifecycle {{\n    create_before_destroy = {}\n    ignore_changes = [{}]\n    \
-             replace_triggered_by = [{}]\n  }}\n",
+            "  triggers_replace = {triggers}\n  lifecycle {{\n    create_before_destroy = {}\n    \
+             ignore_changes = [{}]\n    replace_triggered_by = [{}]\n  }}\n",
             block.create_before_destroy,
             if block.ignores_input { "input" } else { "" },
-            source.filter(|source| source.repetition == Repetition::Single).map(Block::address).unwrap_or_default(),
+            source
+                .filter(|source| source.repetition == Repetition::Single)
+                .map(Block::address)
+                .unwrap_or_default(),
         )
     }
 
@@ -164,11 +196,15 @@ impl Module {
             Expression::Key if within == Repetition::Keyed => "each.key".to_owned(),
             Expression::Key => "\"n${count.index}\"".to_owned(),
             Expression::All(id, attribute) | Expression::First(id, attribute) => {
-                let Some(block) = self.find(*id) else { return "\"gone\"".to_owned() };
+                let Some(block) = self.find(*id) else {
+                    return "\"gone\"".to_owned();
+                };
                 let (address, selector) = (block.address(), block.selector(attribute));
                 match (expression, block.repetition) {
                     (_, Repetition::Single) => format!("{address}{selector}"),
-                    (Expression::All(..), Repetition::Keyed) => format!("join(\",\", [for one in {address} : one{selector}])"),
+                    (Expression::All(..), Repetition::Keyed) => {
+                        format!("join(\",\", [for one in {address} : one{selector}])")
+                    }
                     (Expression::All(..), _) => format!("join(\",\", {address}[*]{selector})"),
                     (_, Repetition::Keyed) => format!("try({address}[\"a\"]{selector}, \"none\")"),
                     _ => format!("try({address}[0]{selector}, \"none\")"),

@@ -1,4 +1,5 @@
-//! How a directory of `.tf` files is operated: its variables, its workspaces, and what each command does there.
+//! How a directory of `.tf` files is operated: its variables, its workspaces, and what each command
+//! does there.
 
 mod commands;
 mod variables;
@@ -18,7 +19,11 @@ fn project(main: &str) -> Sandbox {
 
 /// Runs `pravo` with further environment variables.
 fn with(root: &Sandbox, variables: &[(&str, &str)], line: &str) -> Ran {
-    root.command(line).envs(variables.iter().copied()).output().unwrap().into()
+    root.command(line)
+        .envs(variables.iter().copied())
+        .output()
+        .unwrap()
+        .into()
 }
 
 #[track_caller]

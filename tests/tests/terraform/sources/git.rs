@@ -9,7 +9,9 @@ use super::{Machine, REPOSITORY};
 
 #[test]
 fn every_kind_of_reference_is_pinned() {
-    let Some(machine) = Machine::new() else { return };
+    let Some(machine) = Machine::new() else {
+        return;
+    };
     let first = machine.commit("first");
     machine.commit("tagged");
     machine.git("tag --annotate --message=release v1");
@@ -17,11 +19,16 @@ fn every_kind_of_reference_is_pinned() {
     machine.git("branch feature/a");
     machine.git(&format!("branch {first}"));
     machine.commit("last");
-    let [whole, short] = [40, 8].map(|length| format!("git::file://@/{REPOSITORY}?ref={first:.length$}"));
+    let [whole, short] =
+        [40, 8].map(|length| format!("git::file://@/{REPOSITORY}?ref={first:.length$}"));
     machine.call(&[
         ("head", "git@github.com:acme/net.git", ""),
         ("tag", "github.com/acme/net//inner?ref=v1&depth=1", ""),
-        ("branch", "git::https://github.com/acme/net.git?ref=feature/a", ""),
+        (
+            "branch",
+            "git::https://github.com/acme/net.git?ref=feature/a",
+            "",
+        ),
         ("whole", &whole, ""),
         ("short", &short, ""),
     ]);
@@ -37,36 +44,68 @@ fn every_kind_of_reference_is_pinned() {
 
     machine.git("tag --force v1");
     machine.clear();
-    machine.pravo("init").exits(1).says(&["net.git?ref=v1 has changed since it was locked", "Its tag has moved"]);
+    machine.pravo("init").exits(1).says(&[
+        "net.git?ref=v1 has changed since it was locked",
+        "Its tag has moved",
+    ]);
     machine.pravo("init --upgrade").exits(0);
-    assert_eq!(machine.outputs("name"), ["later", "inner later", "later", "first", "first"]);
+    assert_eq!(
+        machine.outputs("name"),
+        ["later", "inner later", "later", "first", "first"]
+    );
 
     machine.call(&[("tag", "github.com/acme/net?ref=v2", "")]);
-    machine.pravo("init").exits(1).says(&["it has no branch or tag v2"]);
+    machine
+        .pravo("init")
+        .exits(1)
+        .says(&["it has no branch or tag v2"]);
 }
 
 fn serve(server: &Server, path: &str, file: &Path) {
     match file.read_dir() {
-        Ok(entries) => entries.flatten().for_each(|entry| serve(server, &format!("{path}/{}", entry.file_name().display()), &entry.path())),
+        Ok(entries) => entries.flatten().for_each(|entry| {
+            serve(
+                server,
+                &format!("{path}/{}", entry.file_name().display()),
+                &entry.path(),
+            )
+        }),
         Err(_) => server.set(path, ok(fs::read(file).unwrap())),
     }
 }
 
 #[test]
 fn submodules_come_only_from_servers() {
-    let Some(machine) = Machine::new() else { return };
+    let Some(machine) = Machine::new() else {
+        return;
+    };
     let (commit, server) = (machine.commit("nested"), Server::without_tls());
     machine.git("update-server-info");
-    serve(&server, "/net.git", &machine.path(&format!("{REPOSITORY}/.git")));
+    serve(
+        &server,
+        "/net.git",
+        &machine.path(&format!("{REPOSITORY}/.git")),
+    );
     let add_submodule = |url: &str| {
-        machine.write(&format!("{REPOSITORY}/.gitmodules"), &format!("[submodule \"vendor\"]\npath = vendor\nurl = {url}\n"));
+        machine.write(
+            &format!("{REPOSITORY}/.gitmodules"),
+            &format!("[submodule \"vendor\"]\npath = vendor\nurl = {url}\n"),
+        );
         machine.git("add .gitmodules");
-        machine.git(&format!("update-index --add --cacheinfo 160000,{commit},vendor"));
+        machine.git(&format!(
+            "update-index --add --cacheinfo 160000,{commit},vendor"
+        ));
         machine.git("commit --quiet --message=submodule");
     };
-    machine.call(&[("a", "github.com/acme/net//vendor", ""), ("b", &format!("git::http://{}/net.git", server.host), "")]);
+    machine.call(&[
+        ("a", "github.com/acme/net//vendor", ""),
+        ("b", &format!("git::http://{}/net.git", server.host), ""),
+    ]);
     add_submodule(&format!("file://@/{REPOSITORY}"));
-    machine.pravo("init").exits(1).says(&["transport 'file' not allowed"]);
+    machine
+        .pravo("init")
+        .exits(1)
+        .says(&["transport 'file' not allowed"]);
     add_submodule(&format!("http://{}/net.git", server.host));
     machine.pravo("init").exits(0);
     assert_eq!(machine.outputs("name"), ["nested", "nested"]);
@@ -74,18 +113,43 @@ fn submodules_come_only_from_servers() {
 
 #[test]
 fn a_repository_reaches_nothing_outside_itself() {
-    let Some(machine) = Machine::new() else { return };
+    let Some(machine) = Machine::new() else {
+        return;
+    };
     machine.write("hooks/post-checkout", "#!/bin/sh\ntouch @/ran\n");
-    fs::set_permissions(machine.path("hooks/post-checkout"), fs::Permissions::from_mode(0o755)).unwrap();
-    machine.write("home/.gitconfig", &format!("{}[core]\nhooksPath = @/hooks\n", machine.read("home/.gitconfig")));
+    fs::set_permissions(
+        machine.path("hooks/post-checkout"),
+        fs::Permissions::from_mode(0o755),
+    )
+    .unwrap();
+    machine.write(
+        "home/.gitconfig",
+        &format!(
+            "{}[core]\nhooksPath = @/hooks\n",
+            machine.read("home/.gitconfig")
+        ),
+    );
     machine.call(&[("a", "github.com/acme/net", "")]);
-    for (source, message) in [("../../..", "leads out of the downloaded module"), ("@/hooks", "refers to a path on this machine")] {
-        machine.write(&format!("{REPOSITORY}/main.tf"), &format!("module \"b\" {{ source = {source:?} }}"));
+    for (source, message) in [
+        ("../../..", "leads out of the downloaded module"),
+        ("@/hooks", "refers to a path on this machine"),
+    ] {
+        machine.write(
+            &format!("{REPOSITORY}/main.tf"),
+            &format!("module \"b\" {{ source = {source:?} }}"),
+        );
         machine.commit_all();
         machine.pravo("init").exits(1).says(&[message]);
     }
-    symlink("../../../main.tf", machine.path(&format!("{REPOSITORY}/link.txt"))).unwrap();
+    symlink(
+        "../../../main.tf",
+        machine.path(&format!("{REPOSITORY}/link.txt")),
+    )
+    .unwrap();
     machine.commit("linked");
-    machine.pravo("init").exits(1).says(&["link.txt is a link that leads out of the module"]);
+    machine
+        .pravo("init")
+        .exits(1)
+        .says(&["link.txt is a link that leads out of the module"]);
     assert!(!machine.path("ran").exists());
 }

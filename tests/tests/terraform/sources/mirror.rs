@@ -29,13 +29,25 @@ const NAMES: [&str; 4] = ["1.0.0", "1.1.0", "inner 1.1.0", "1.1.0"];
 #[test]
 fn what_terraform_has_installed_is_pinned_without_the_network() {
     let Some(machine) = installed() else { return };
-    let (manifest, before) = (machine.read("root/.terraform/modules/modules.json"), machine.requests());
-    machine.write("root/.terraform/modules/b/lambda.zip", "an apply has written this");
+    let (manifest, before) = (
+        machine.read("root/.terraform/modules/modules.json"),
+        machine.requests(),
+    );
+    machine.write(
+        "root/.terraform/modules/b/lambda.zip",
+        "an apply has written this",
+    );
     machine.commit("later");
     fs::rename(machine.path("github"), machine.path("offline")).unwrap();
     machine.pravo("init").exits(0);
     assert_eq!(machine.outputs("name"), NAMES);
-    assert_eq!((machine.read("root/.terraform/modules/modules.json"), machine.requests()), (manifest, before));
+    assert_eq!(
+        (
+            machine.read("root/.terraform/modules/modules.json"),
+            machine.requests()
+        ),
+        (manifest, before)
+    );
 
     // A download matches those pins, and Terraform accepts it in turn.
     fs::rename(machine.path("offline"), machine.path("github")).unwrap();
@@ -43,8 +55,14 @@ fn what_terraform_has_installed_is_pinned_without_the_network() {
     machine.pravo("init --check").exits(0);
     assert_eq!(machine.outputs("name"), NAMES);
     assert_eq!(machine.run("terraform", "root", "get").exits(0).stdout, "");
-    let plan = machine.run("terraform", "root", "plan -no-color").exits(0).stdout;
-    machine.outputs("path").iter().for_each(|path| assert_has(&plan, &format!("path = {path:?}")));
+    let plan = machine
+        .run("terraform", "root", "plan -no-color")
+        .exits(0)
+        .stdout;
+    machine
+        .outputs("path")
+        .iter()
+        .for_each(|path| assert_has(&plan, &format!("path = {path:?}")));
 }
 
 #[test]
@@ -53,27 +71,53 @@ fn terraforms_copy_is_never_deleted() {
     let original = machine.read("root/.terraform/modules/d/main.tf");
     machine.write("root/.terraform/modules/d/main.tf", "# edited");
     // The settings of a directory are foreign input, because it may have come in an archive.
-    machine.write("root/.terraform/modules/d/.git/config", "[filter \"a\"]\nclean = touch @/ran\n");
-    machine.write("root/.terraform/modules/d/.git/info/attributes", "* filter=a\n");
-    machine.pravo("init").exits(1).says(&["cannot use Terraform's copy of the module d: main.tf has been edited"]);
+    machine.write(
+        "root/.terraform/modules/d/.git/config",
+        "[filter \"a\"]\nclean = touch @/ran\n",
+    );
+    machine.write(
+        "root/.terraform/modules/d/.git/info/attributes",
+        "* filter=a\n",
+    );
+    machine
+        .pravo("init")
+        .exits(1)
+        .says(&["cannot use Terraform's copy of the module d: main.tf has been edited"]);
     machine.write("root/.terraform/modules/d/main.tf", &original);
     machine.pravo("init").exits(0);
     assert!(!machine.path("ran").exists());
 
     machine.write("root/.terraform/modules/d/main.tf", "# edited");
-    machine.pravo("init").exits(1).says(&["Terraform's copy of the module d does not match pravo.lock", "main.tf has been changed"]);
-    machine.pravo("init --upgrade").exits(0).says(&["The previous copy of the module d is now in .terraform/modules.replaced/d"]);
-    assert_eq!(machine.read("root/.terraform/modules.replaced/d/main.tf"), "# edited");
+    machine.pravo("init").exits(1).says(&[
+        "Terraform's copy of the module d does not match pravo.lock",
+        "main.tf has been changed",
+    ]);
+    machine
+        .pravo("init --upgrade")
+        .exits(0)
+        .says(&["The previous copy of the module d is now in .terraform/modules.replaced/d"]);
+    assert_eq!(
+        machine.read("root/.terraform/modules.replaced/d/main.tf"),
+        "# edited"
+    );
     assert_eq!(machine.outputs("name"), NAMES);
 }
 
 #[test]
 fn a_source_that_only_terraform_can_download_is_pinned_too() {
-    let Some(machine) = Machine::new() else { return };
+    let Some(machine) = Machine::new() else {
+        return;
+    };
     machine.call(&[("a", "s3::https://HOST/bucket/net.zip", "")]);
-    machine.write("root/.terraform/modules/a/main.tf", "output \"name\" { value = \"stored\" }");
+    machine.write(
+        "root/.terraform/modules/a/main.tf",
+        "output \"name\" { value = \"stored\" }",
+    );
     let record = r#"{"Key": "a", "Source": "s3::https://HOST/bucket/net.zip", "Dir": ".terraform/modules/a"}"#;
-    machine.write("root/.terraform/modules/modules.json", &format!("{{\"Modules\": [{record}]}}"));
+    machine.write(
+        "root/.terraform/modules/modules.json",
+        &format!("{{\"Modules\": [{record}]}}"),
+    );
     for command in ["init", "init --upgrade", "init --check"] {
         machine.pravo(command).exits(0);
         assert_eq!(machine.outputs("name"), ["stored"]);

@@ -19,22 +19,38 @@ fn merged(calls: &[(&str, &str, &str)]) -> Option<Machine> {
     machine.pravo("init").exits(0);
     machine.write("root/.git/config", "JOB-TOKEN");
     for file in ["main.tf", "pravo.lock", ".git/config"] {
-        machine.write(&format!("target/{file}"), &machine.read(&format!("root/{file}")));
+        machine.write(
+            &format!("target/{file}"),
+            &machine.read(&format!("root/{file}")),
+        );
     }
     Some(machine)
 }
 
 fn guarded(machine: &Machine, line: &str) -> Ran {
-    machine.command("pravo", "root", line).env("PRAVO_APPROVALS", "../target").output().unwrap().into()
+    machine
+        .command("pravo", "root", line)
+        .env("PRAVO_APPROVALS", "../target")
+        .output()
+        .unwrap()
+        .into()
 }
 
 #[test]
 fn a_change_may_choose_versions_but_not_modules_or_hosts() {
-    let Some(machine) = merged(&[("a", NET, "1.0.0"), ("b", "github.com/acme/net?ref=v1.0.0", "")]) else { return };
+    let Some(machine) = merged(&[
+        ("a", NET, "1.0.0"),
+        ("b", "github.com/acme/net?ref=v1.0.0", ""),
+    ]) else {
+        return;
+    };
     guarded(&machine, "plan").exits(0);
 
     machine.clear();
-    machine.call(&[("a", NET, "1.1.0"), ("b", "github.com/acme/net//inner?ref=v1.2.0", "")]);
+    machine.call(&[
+        ("a", NET, "1.1.0"),
+        ("b", "github.com/acme/net//inner?ref=v1.2.0", ""),
+    ]);
     guarded(&machine, "init").exits(0);
     assert_has(&guarded(&machine, "output").exits(0).stdout, "inner 1.2.0");
     assert!(!machine.path("target/.terraform").exists());
@@ -44,7 +60,12 @@ fn a_change_may_choose_versions_but_not_modules_or_hosts() {
         machine.call(&[("a", source, version)]);
         guarded(&machine, "init").exits(1).says(&[message]);
     };
-    for source in ["HOST/acme/private/aws", "github.com/acme/private", "https://HOST/files/1.0.0.tar.gz", "@/1.0.0.tar.gz"] {
+    for source in [
+        "HOST/acme/private/aws",
+        "github.com/acme/private",
+        "https://HOST/files/1.0.0.tar.gz",
+        "@/1.0.0.tar.gz",
+    ] {
         refuses(source, "", "which the target branch does not use");
     }
     refuses("@/home", "", "which is given by an absolute path");
@@ -60,20 +81,38 @@ fn a_change_cannot_pass_off_the_checkout_as_a_download() {
     let code = "output \"name\" { value = file(\"${path.module}/../.git/config\") }";
     machine.call(&[("a", "https://HOST/net.zip//inner", "")]);
     machine.write("root/inner/main.tf", code);
-    let line = |path| format!("{}  {path}\n", ContentHash::of(machine.read(&format!("root/{path}")).as_bytes()).hex());
+    let line = |path| {
+        format!(
+            "{}  {path}\n",
+            ContentHash::of(machine.read(&format!("root/{path}")).as_bytes()).hex()
+        )
+    };
     let listing = ["inner/main.tf", "main.tf"].map(line).concat();
     let hash = ContentHash::of(listing.as_bytes());
-    machine.write(&format!("root/.pravo/modules/{}.files", hash.hex()), &listing);
+    machine.write(
+        &format!("root/.pravo/modules/{}.files", hash.hex()),
+        &listing,
+    );
     machine.write(
         "root/pravo.lock",
-        &format!("format = 5\n[[terraform_module]]\nsource = \"https://HOST/net.zip\"\nhash = \"{hash}\"\ncalls = [\"a\"]\n"),
+        &format!(
+            "format = 5\n[[terraform_module]]\nsource = \"https://HOST/net.zip\"\nhash = \
+             \"{hash}\"\ncalls = [\"a\"]\n"
+        ),
     );
     let record = r#"{"Key": "a", "Source": "https://HOST/net.zip//inner", "Dir": ".terraform/modules/a/inner"}"#;
-    machine.write("root/.terraform/modules/modules.json", &format!("{{\"Modules\": [{record}]}}"));
+    machine.write(
+        "root/.terraform/modules/modules.json",
+        &format!("{{\"Modules\": [{record}]}}"),
+    );
     symlink("../..", machine.path("root/.terraform/modules/a")).unwrap();
-    let ran = guarded(&machine, "output").exits(1).says(&["it belongs to Git"]);
+    let ran = guarded(&machine, "output")
+        .exits(1)
+        .says(&["it belongs to Git"]);
     assert!(![ran.stdout, ran.stderr].concat().contains("JOB-TOKEN"));
 
     fs::remove_file(machine.path("root/.terraform/modules/a")).unwrap();
-    guarded(&machine, "init --check").exits(1).says(&["which the target branch does not use"]);
+    guarded(&machine, "init --check")
+        .exits(1)
+        .says(&["which the target branch does not use"]);
 }

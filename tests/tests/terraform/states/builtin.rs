@@ -27,12 +27,19 @@ output "decoded" { value = provider::terraform::decode_tfvars("a = [1, \"b\"]\nc
 
 #[test]
 fn values_and_their_types_are_those_of_terraform() {
-    let Some(project) = Project::new(&[("main.tf", VALUES)]) else { return };
+    let Some(project) = Project::new(&[("main.tf", VALUES)]) else {
+        return;
+    };
     project.pravo("init").exits(0);
     project.prints("apply --auto-approve", &["1 imported, 2 added"]);
-    project.pravo("state export-tfstate exported.tfstate").exits(0);
+    project
+        .pravo("state export-tfstate exported.tfstate")
+        .exits(0);
     project.terraform("apply -auto-approve");
-    assert_eq!(project.state("exported.tfstate")["outputs"], project.state("terraform.tfstate")["outputs"]);
+    assert_eq!(
+        project.state("exported.tfstate")["outputs"],
+        project.state("terraform.tfstate")["outputs"]
+    );
 }
 
 #[test]
@@ -45,25 +52,44 @@ resource "terraform_data" "a" {
 resource "terraform_data" "of_id" { triggers_replace = terraform_data.a.id }
 resource "terraform_data" "of_output" { input = sensitive(terraform_data.a.output) }
 "#;
-    let Some(project) = Project::new(&[("main.tf", MAIN)]) else { return };
+    let Some(project) = Project::new(&[("main.tf", MAIN)]) else {
+        return;
+    };
     project.pravo("init").exits(0);
-    for (old, new, summary) in
-        [("", "", "3 to add"), ("first", "second", "0 to add, 2 to change, 0 to destroy"), ("one", "two", "2 to add, 1 to change, 2 to destroy")]
-    {
+    for (old, new, summary) in [
+        ("", "", "3 to add"),
+        ("first", "second", "0 to add, 2 to change, 0 to destroy"),
+        ("one", "two", "2 to add, 1 to change, 2 to destroy"),
+    ] {
         project.edit("main.tf", old, new);
         let stdout = project.pravo("apply --auto-approve").exits(0).stdout;
-        assert!(stdout.contains(summary) && !stdout.contains("hunter2"), "{stdout}");
+        assert!(
+            stdout.contains(summary) && !stdout.contains("hunter2"),
+            "{stdout}"
+        );
     }
 }
 
 #[test]
 fn a_null_resource_moves_to_terraform_data() {
-    let Some(project) = Project::new(&[("main.tf", "resource \"null_resource\" \"a\" { triggers = { a = \"b\" } }\n")]) else { return };
+    let Some(project) = Project::new(&[(
+        "main.tf",
+        "resource \"null_resource\" \"a\" { triggers = { a = \"b\" } }\n",
+    )]) else {
+        return;
+    };
     project.pravo("init").exits(0);
     project.pravo("apply --auto-approve").exits(0);
     let moved = "moved {\n  from = null_resource.a\n  to = terraform_data.a\n}\n";
-    project.sandbox.write("main.tf", format!("{moved}resource \"terraform_data\" \"a\" {{ triggers_replace = {{ a = \"b\" }} }}\n"));
+    project.sandbox.write(
+        "main.tf",
+        format!(
+            "{moved}resource \"terraform_data\" \"a\" {{ triggers_replace = {{ a = \"b\" }} }}\n"
+        ),
+    );
     project.prints("apply --auto-approve", &["0 added, 0 changed, 0 destroyed"]);
-    project.pravo("state export-tfstate terraform.tfstate").exits(0);
+    project
+        .pravo("state export-tfstate terraform.tfstate")
+        .exits(0);
     project.terraform("plan -detailed-exitcode");
 }

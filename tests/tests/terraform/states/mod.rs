@@ -20,9 +20,21 @@ struct Project {
 impl Project {
     fn new(files: &[(&str, &str)]) -> Option<Self> {
         program("terraform")?;
-        let variables = [("CHECKPOINT_DISABLE", "1"), ("AWS_EC2_METADATA_DISABLED", "true"), ("TF_CLI_CONFIG_FILE", "/dev/null"), ("TF_INPUT", "0")];
-        let project = Self { sandbox: Sandbox::new(), variables: variables.map(|(name, value)| (name, value.to_owned())).into() };
-        files.iter().for_each(|(name, text)| project.sandbox.write(name, text));
+        let variables = [
+            ("CHECKPOINT_DISABLE", "1"),
+            ("AWS_EC2_METADATA_DISABLED", "true"),
+            ("TF_CLI_CONFIG_FILE", "/dev/null"),
+            ("TF_INPUT", "0"),
+        ];
+        let project = Self {
+            sandbox: Sandbox::new(),
+            variables: variables
+                .map(|(name, value)| (name, value.to_owned()))
+                .into(),
+        };
+        files
+            .iter()
+            .for_each(|(name, text)| project.sandbox.write(name, text));
         Some(project)
     }
 
@@ -37,13 +49,21 @@ impl Project {
     }
 
     fn run(&self, mut command: Command) -> Ran {
-        command.current_dir(self.sandbox.path()).env("HOME", self.sandbox.path()).envs(self.variables.clone()).output().unwrap().into()
+        command
+            .current_dir(self.sandbox.path())
+            .env("HOME", self.sandbox.path())
+            .envs(self.variables.clone())
+            .output()
+            .unwrap()
+            .into()
     }
 
     #[track_caller]
     fn terraform(&self, line: &str) -> Ran {
         let mut command = Command::new("terraform");
-        command.args(line.split(' ')).env("TF_CLI_ARGS_plan", "-no-color");
+        command
+            .args(line.split(' '))
+            .env("TF_CLI_ARGS_plan", "-no-color");
         self.run(command).exits(0)
     }
 
@@ -54,6 +74,9 @@ impl Project {
     #[track_caller]
     fn prints(&self, line: &str, texts: &[&str]) {
         let stdout = self.pravo(line).exits(0).stdout;
-        assert!(texts.iter().all(|text| stdout.contains(text)), "not all of {texts:?} in:\n{stdout}");
+        assert!(
+            texts.iter().all(|text| stdout.contains(text)),
+            "not all of {texts:?} in:\n{stdout}"
+        );
     }
 }

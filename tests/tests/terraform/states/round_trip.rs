@@ -50,38 +50,87 @@ fn applied(main: &str) -> Option<Project> {
 }
 
 fn summary(project: &Project) -> String {
-    project.terraform("plan").stdout.lines().find(|line| line.starts_with("Plan: ")).unwrap().to_owned()
+    project
+        .terraform("plan")
+        .stdout
+        .lines()
+        .find(|line| line.starts_with("Plan: "))
+        .unwrap()
+        .to_owned()
 }
 
 #[test]
 fn a_project_goes_to_pravo_and_back_with_empty_plans() {
     let Some(project) = applied(MAIN) else { return };
     let original = project.state("terraform.tfstate");
-    let source = format!("Importing the Terraform state terraform.tfstate, serial {}.", original["serial"]);
-    project.pravo("state import-tfstate").exits(0).says(&[&source, "6 imported"]);
+    let source = format!(
+        "Importing the Terraform state terraform.tfstate, serial {}.",
+        original["serial"]
+    );
+    project
+        .pravo("state import-tfstate")
+        .exits(0)
+        .says(&[&source, "6 imported"]);
     project.prints("plan", &["No changes"]);
 
     project.pravo("state export-tfstate same.tfstate").exits(0);
     let same = project.state("same.tfstate");
-    assert_eq!((&same["outputs"], &same["lineage"]), (&original["outputs"], &original["lineage"]));
-    for (exported, written) in same["resources"].as_array().unwrap().iter().zip(original["resources"].as_array().unwrap()) {
+    assert_eq!(
+        (&same["outputs"], &same["lineage"]),
+        (&original["outputs"], &original["lineage"])
+    );
+    for (exported, written) in same["resources"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .zip(original["resources"].as_array().unwrap())
+    {
         let mut written = written.clone();
         written["instances"]
             .as_array_mut()
             .unwrap()
             .iter_mut()
-            .for_each(|instance| instance.as_object_mut().unwrap().retain(|_, value| *value != json!([])));
+            .for_each(|instance| {
+                instance
+                    .as_object_mut()
+                    .unwrap()
+                    .retain(|_, value| *value != json!([]))
+            });
         assert_eq!(*exported, written);
     }
 
     project.edit("main.tf", r#"tolist(["one"])"#, r#"toset([10, 9])"#);
-    project.edit("main.tf", r#"for_each = toset(["eu", "a.b"])"#, r#"for_each = toset(["eu", "0", "x"])"#);
+    project.edit(
+        "main.tf",
+        r#"for_each = toset(["eu", "a.b"])"#,
+        r#"for_each = toset(["eu", "0", "x"])"#,
+    );
     project.pravo("apply --auto-approve").exits(0);
     project.prints("plan", &["No changes"]);
-    project.pravo("state export-tfstate terraform.tfstate").exits(1).says(&["terraform.tfstate already exists"]);
-    project.pravo("state export-tfstate --overwrite main.tf").exits(1).says(&["is not a Terraform state"]);
-    project.pravo("state export-tfstate --overwrite same.tfstate").exits(0).says(&["7 exported"]);
-    assert_eq!(project.sandbox.path().join("same.tfstate").metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    project
+        .pravo("state export-tfstate terraform.tfstate")
+        .exits(1)
+        .says(&["terraform.tfstate already exists"]);
+    project
+        .pravo("state export-tfstate --overwrite main.tf")
+        .exits(1)
+        .says(&["is not a Terraform state"]);
+    project
+        .pravo("state export-tfstate --overwrite same.tfstate")
+        .exits(0)
+        .says(&["7 exported"]);
+    assert_eq!(
+        project
+            .sandbox
+            .path()
+            .join("same.tfstate")
+            .metadata()
+            .unwrap()
+            .permissions()
+            .mode()
+            & 0o777,
+        0o600
+    );
     assert_eq!(project.state("terraform.tfstate"), original);
     project.terraform("state push same.tfstate");
     project.terraform("plan -detailed-exitcode");
@@ -113,34 +162,62 @@ removed {
   lifecycle { destroy = false }
 }
 "#;
-    let Some(project) = applied(BEFORE) else { return };
+    let Some(project) = applied(BEFORE) else {
+        return;
+    };
     project.terraform("taint terraform_data.broken");
     let mut edited = project.state("terraform.tfstate");
     let deposed = json!({"deposed": "0badcafe", "schema_version": 0, "attributes": {"id": "d"}});
-    edited["resources"][0]["instances"].as_array_mut().unwrap().push(deposed);
-    project.sandbox.write("terraform.tfstate", edited.to_string());
+    edited["resources"][0]["instances"]
+        .as_array_mut()
+        .unwrap()
+        .push(deposed);
+    project
+        .sandbox
+        .write("terraform.tfstate", edited.to_string());
     project.sandbox.write("main.tf", AFTER);
     let expected = summary(&project);
     assert_eq!(expected, "Plan: 3 to add, 0 to change, 4 to destroy.");
 
-    project.pravo("state import-tfstate").exits(0).says(&["does not declare these objects", "module.site[0].terraform_data.page", "5 imported"]);
-    project.prints("plan", &["3 to add, 0 to change, 4 to destroy", "terraform_data.old"]);
-    project.pravo("state export-tfstate --overwrite terraform.tfstate").exits(0).says(&["5 exported"]);
+    project.pravo("state import-tfstate").exits(0).says(&[
+        "does not declare these objects",
+        "module.site[0].terraform_data.page",
+        "5 imported",
+    ]);
+    project.prints(
+        "plan",
+        &["3 to add, 0 to change, 4 to destroy", "terraform_data.old"],
+    );
+    project
+        .pravo("state export-tfstate --overwrite terraform.tfstate")
+        .exits(0)
+        .says(&["5 exported"]);
     assert_eq!(summary(&project), expected);
     project.pravo("apply --auto-approve").exits(0);
-    project.pravo("state export-tfstate --overwrite terraform.tfstate").exits(0).says(&["4 exported"]);
+    project
+        .pravo("state export-tfstate --overwrite terraform.tfstate")
+        .exits(0)
+        .says(&["4 exported"]);
     project.terraform("plan -detailed-exitcode");
 }
 
 #[test]
 fn a_project_is_imported_completely_or_not_at_all() {
-    let Some(project) = applied("resource \"terraform_data\" \"a\" {}\n") else { return };
+    let Some(project) = applied("resource \"terraform_data\" \"a\" {}\n") else {
+        return;
+    };
     let mut edited = project.state("terraform.tfstate");
     let provider = r#"provider["registry.terraform.io/hashicorp/aws"].west"#;
     let foreign = json!({"mode": "managed", "type": "aws_vpc", "name": "v", "provider": provider, "instances": [{"attributes": {"id": "v"}}]});
     edited["resources"].as_array_mut().unwrap().push(foreign);
-    project.sandbox.write("terraform.tfstate", edited.to_string());
-    project.pravo("state import-tfstate").exits(1).says(&["aws_vpc.v was left out", provider, "nothing was imported"]);
+    project
+        .sandbox
+        .write("terraform.tfstate", edited.to_string());
+    project.pravo("state import-tfstate").exits(1).says(&[
+        "aws_vpc.v was left out",
+        provider,
+        "nothing was imported",
+    ]);
     assert_eq!(project.sandbox.read("pravo.state"), None);
 }
 
@@ -156,14 +233,33 @@ pet: $random.#Resource.random_pet
     let instance = json!({"attributes": {"id": "calm-otter", "length": 2, "separator": "-"}});
     let pet = json!({"mode": "managed", "type": "random_pet", "name": "pet", "provider": provider, "instances": [instance]});
     let tfstate = json!({"version": 4, "resources": [pet]}).to_string();
-    let Some(project) = Project::new(&[("main.tf", "provider \"random\" {}\n"), ("main.cue", CUE), ("terraform.tfstate", &tfstate)]) else { return };
+    let Some(project) = Project::new(&[
+        ("main.tf", "provider \"random\" {}\n"),
+        ("main.cue", CUE),
+        ("terraform.tfstate", &tfstate),
+    ]) else {
+        return;
+    };
     project.pravo("init").exits(0);
-    project.pravo("state import-tfstate").exits(0).says(&["does not declare these objects"]);
+    project
+        .pravo("state import-tfstate")
+        .exits(0)
+        .says(&["does not declare these objects"]);
     project.prints("plan", &["1 to add, 0 to change, 1 to destroy"]);
-    project.edit("main.cue", "random_pet\n", "random_pet & {$from: \"random_pet.pet\"}\n");
+    project.edit(
+        "main.cue",
+        "random_pet\n",
+        "random_pet & {$from: \"random_pet.pet\"}\n",
+    );
     project.prints("apply --auto-approve", &["0 added, 0 changed, 0 destroyed"]);
-    project.pravo("state export-tfstate out.tfstate").exits(1).says(&["pet cannot be exported: it is declared in CUE"]);
-    project.pravo("state export-tfstate out.tfstate --exclude pet").exits(0).says(&["0 exported"]);
+    project
+        .pravo("state export-tfstate out.tfstate")
+        .exits(1)
+        .says(&["pet cannot be exported: it is declared in CUE"]);
+    project
+        .pravo("state export-tfstate out.tfstate --exclude pet")
+        .exits(0)
+        .says(&["0 exported"]);
 }
 
 #[test]
@@ -181,36 +277,74 @@ module "site" {
 }
 resource "terraform_data" "z" { depends_on = [module.site] }
 "#;
-    let Some(project) = Project::new(&[("main.tf", CHAIN), ("site/main.tf", SITE), ("other.tfstate", r#"{"version": 4}"#)]) else { return };
-    for line in ["init", "apply --auto-approve", "state export-tfstate terraform.tfstate"] {
+    let Some(project) = Project::new(&[
+        ("main.tf", CHAIN),
+        ("site/main.tf", SITE),
+        ("other.tfstate", r#"{"version": 4}"#),
+    ]) else {
+        return;
+    };
+    for line in [
+        "init",
+        "apply --auto-approve",
+        "state export-tfstate terraform.tfstate",
+    ] {
         project.pravo(line).exits(0);
     }
     project.sandbox.write("main.tf", "");
     let stdout = project.terraform("apply -auto-approve -no-color").stdout;
-    let steps = stdout.lines().filter_map(|line| line.split_once(": Destr")).map(|(address, _)| address);
-    let order = ["terraform_data.z", "module.site[0].terraform_data.page", "terraform_data.a"];
-    assert_eq!(Vec::from_iter(steps), order.map(|address| [address; 2]).concat());
+    let steps = stdout
+        .lines()
+        .filter_map(|line| line.split_once(": Destr"))
+        .map(|(address, _)| address);
+    let order = [
+        "terraform_data.z",
+        "module.site[0].terraform_data.page",
+        "terraform_data.a",
+    ];
+    assert_eq!(
+        Vec::from_iter(steps),
+        order.map(|address| [address; 2]).concat()
+    );
 }
 
 #[test]
 fn an_export_never_replaces_what_terraform_has_done_since() {
-    let Some(project) = applied("resource \"terraform_data\" \"a\" { input = 1 }\n") else { return };
+    let Some(project) = applied("resource \"terraform_data\" \"a\" { input = 1 }\n") else {
+        return;
+    };
     project.pravo("state import-tfstate").exits(0);
-    project.sandbox.write("empty.tfstate", json!({"version": 4, "lineage": "other", "serial": 99}).to_string());
+    project.sandbox.write(
+        "empty.tfstate",
+        json!({"version": 4, "lineage": "other", "serial": 99}).to_string(),
+    );
     project.pravo("state import-tfstate empty.tfstate").exits(0);
     project.edit("main.tf", "input = 1", "count = 2");
     project.terraform("apply -auto-approve");
-    project.pravo("state export-tfstate --overwrite terraform.tfstate").exits(1).says(&["Terraform has changed it since"]);
+    project
+        .pravo("state export-tfstate --overwrite terraform.tfstate")
+        .exits(1)
+        .says(&["Terraform has changed it since"]);
     project.terraform("apply -auto-approve -state=other.tfstate");
-    project.pravo("state export-tfstate --overwrite other.tfstate").exits(1).says(&["it has another lineage"]);
+    project
+        .pravo("state export-tfstate --overwrite other.tfstate")
+        .exits(1)
+        .says(&["it has another lineage"]);
 }
 
 #[test]
 fn a_second_import_does_not_bring_back_what_pravo_has_let_go() {
-    let Some(project) = applied("resource \"terraform_data\" \"kept\" {}\nresource \"terraform_data\" \"gone\" {}\n") else { return };
+    let Some(project) = applied(
+        "resource \"terraform_data\" \"kept\" {}\nresource \"terraform_data\" \"gone\" {}\n",
+    ) else {
+        return;
+    };
     project.pravo("state import-tfstate").exits(0);
     project.pravo("state rm terraform_data.gone").exits(0);
     project.edit("main.tf", "resource \"terraform_data\" \"gone\" {}", "");
-    project.pravo("state import-tfstate").exits(1).says(&["pravo has already taken this state over"]);
+    project
+        .pravo("state import-tfstate")
+        .exits(1)
+        .says(&["pravo has already taken this state over"]);
     project.pravo("plan --detailed-exitcode").exits(0);
 }

@@ -3,7 +3,9 @@
 use std::fmt::Display;
 
 use pravo_diag::Diagnostic;
-use wasi_preview1_component_adapter_provider::{WASI_SNAPSHOT_PREVIEW1_ADAPTER_NAME, WASI_SNAPSHOT_PREVIEW1_REACTOR_ADAPTER};
+use wasi_preview1_component_adapter_provider::{
+    WASI_SNAPSHOT_PREVIEW1_ADAPTER_NAME, WASI_SNAPSHOT_PREVIEW1_REACTOR_ADAPTER,
+};
 use wit_component::{ComponentEncoder, StringEncoding};
 use wit_parser::Resolve;
 
@@ -19,19 +21,35 @@ pub(super) fn from_module(mut module: Vec<u8>) -> Result<Vec<u8>, Diagnostic> {
         for file in wit::package(release) {
             sources.push_str(&file.path, file.text());
         }
-        package = Some(resolve.push_group(sources.parse().map_err(|(_, error)| failure(error))?).map_err(failure)?);
+        package = Some(
+            resolve
+                .push_group(sources.parse().map_err(|(_, error)| failure(error))?)
+                .map_err(failure)?,
+        );
     }
-    let world = resolve.select_world(package.as_slice(), Some("provider-world")).map_err(failure)?;
-    wit_component::embed_component_metadata(&mut module, &resolve, world, StringEncoding::UTF8).map_err(failure)?;
-    let encoder = ComponentEncoder::default().validate(true).module(&module).map_err(failure)?;
+    let world = resolve
+        .select_world(package.as_slice(), Some("provider-world"))
+        .map_err(failure)?;
+    wit_component::embed_component_metadata(&mut module, &resolve, world, StringEncoding::UTF8)
+        .map_err(failure)?;
+    let encoder = ComponentEncoder::default()
+        .validate(true)
+        .module(&module)
+        .map_err(failure)?;
     encoder
-        .adapter(WASI_SNAPSHOT_PREVIEW1_ADAPTER_NAME, WASI_SNAPSHOT_PREVIEW1_REACTOR_ADAPTER)
+        .adapter(
+            WASI_SNAPSHOT_PREVIEW1_ADAPTER_NAME,
+            WASI_SNAPSHOT_PREVIEW1_REACTOR_ADAPTER,
+        )
         .and_then(|mut encoder| encoder.encode())
         .map_err(failure)
 }
 
 fn failure(error: impl Display) -> Diagnostic {
-    Diagnostic::error("provider.go", "cannot turn the compiled provider into a component")
-        .with_detail(format!("{error:#}"))
-        .with_help("a provider cannot import anything but WASI with go:wasmimport")
+    Diagnostic::error(
+        "provider.go",
+        "cannot turn the compiled provider into a component",
+    )
+    .with_detail(format!("{error:#}"))
+    .with_help("a provider cannot import anything but WASI with go:wasmimport")
 }

@@ -15,7 +15,13 @@ use crate::project::{Project, file_error};
 const OLDEST: u32 = 24;
 
 /// Everything that selects the target, so that the user's own settings do not change the result.
-const TARGET: [(&str, &str); 5] = [("GOOS", "wasip1"), ("GOARCH", "wasm"), ("CGO_ENABLED", "0"), ("GOWORK", "off"), ("GOTOOLCHAIN", "local")];
+const TARGET: [(&str, &str); 5] = [
+    ("GOOS", "wasip1"),
+    ("GOARCH", "wasm"),
+    ("CGO_ENABLED", "0"),
+    ("GOWORK", "off"),
+    ("GOTOOLCHAIN", "local"),
+];
 
 pub(super) struct Installation<'p> {
     project: &'p Project,
@@ -61,23 +67,40 @@ pub(super) struct Module {
 impl<'p> Installation<'p> {
     pub(super) fn find(project: &'p Project, scratch: &Path) -> Result<Self, Diagnostic> {
         let mut command = project.command("go");
-        command.args(["env", "-json", "GOVERSION", "GOROOT", "GOMOD", "GOMODCACHE"]).env("GOWORK", "off");
-        let found: Variables = json_output(&mut command)?.pop().ok_or_else(|| unreadable(&"it is empty"))?;
+        command
+            .args(["env", "-json", "GOVERSION", "GOROOT", "GOMOD", "GOMODCACHE"])
+            .env("GOWORK", "off");
+        let found: Variables = json_output(&mut command)?
+            .pop()
+            .ok_or_else(|| unreadable(&"it is empty"))?;
         if minor_version(&found.goversion).is_some_and(|minor| minor < OLDEST) {
-            return Err(Diagnostic::error("provider.go", format!("{} cannot build components", found.goversion)).with_help(GO.if_missing));
+            return Err(Diagnostic::error(
+                "provider.go",
+                format!("{} cannot build components", found.goversion),
+            )
+            .with_help(GO.if_missing));
         }
         if !found.gomod.is_file() {
-            return Err(Diagnostic::error("provider.go", format!("{} is not in a Go module", project.directory.display()))
-                .with_help("put the settings file into the provider's module, next to go.mod"));
+            return Err(Diagnostic::error(
+                "provider.go",
+                format!("{} is not in a Go module", project.directory.display()),
+            )
+            .with_help("put the settings file into the provider's module, next to go.mod"));
         }
         let mut root = found.goroot;
-        // Go refuses overlays in its module cache, which is where it keeps a toolchain that it has downloaded.
+        // Go refuses overlays in its module cache, which is where it keeps a toolchain that it has
+        // downloaded.
         if root.starts_with(&found.gomodcache) {
             let link = scratch.join("goroot");
-            std::os::unix::fs::symlink(&root, &link).map_err(|error| file_error("create", &link, &error))?;
+            std::os::unix::fs::symlink(&root, &link)
+                .map_err(|error| file_error("create", &link, &error))?;
             root = link;
         }
-        Ok(Self { project, root, module_file: found.gomod })
+        Ok(Self {
+            project,
+            root,
+            module_file: found.gomod,
+        })
     }
 
     /// `go`, set up for WebAssembly.
@@ -87,31 +110,62 @@ impl<'p> Installation<'p> {
         command
     }
 
-    /// `go build` or `go list`. Both take the modules from the module cache, even if the project has a `vendor` directory.
+    /// `go build` or `go list`. Both take the modules from the module cache, even if the project
+    /// has a `vendor` directory.
     pub(super) fn command(&self, verb: &str, settings: &Settings) -> Command {
         let mut command = self.tool();
-        command.args([verb, "-mod=readonly", &format!("-tags={}", settings.tags.join(","))]);
+        command.args([
+            verb,
+            "-mod=readonly",
+            &format!("-tags={}", settings.tags.join(",")),
+        ]);
         command
     }
 
-    /// Lists packages and all that they depend on, each after its dependencies. Their errors are left to the build, which may not have them.
-    pub(super) fn list(&self, settings: &Settings, packages: &[String]) -> Result<Vec<GoPackage>, Diagnostic> {
-        json_output(self.command("list", settings).args(["-e", "-deps", "-json=ImportPath,Name,Dir,GoFiles,Module,Error"]).args(packages))
+    /// Lists packages and all that they depend on, each after its dependencies. Their errors are
+    /// left to the build, which may not have them.
+    pub(super) fn list(
+        &self,
+        settings: &Settings,
+        packages: &[String],
+    ) -> Result<Vec<GoPackage>, Diagnostic> {
+        json_output(
+            self.command("list", settings)
+                .args([
+                    "-e",
+                    "-deps",
+                    "-json=ImportPath,Name,Dir,GoFiles,Module,Error",
+                ])
+                .args(packages),
+        )
     }
 }
 
 fn json_output<T: DeserializeOwned>(command: &mut Command) -> Result<Vec<T>, Diagnostic> {
     let output = GO.run(command.stdout(Stdio::piped()))?;
-    serde_json::Deserializer::from_slice(&output).into_iter().collect::<Result<_, _>>().map_err(|error| unreadable(&error))
+    serde_json::Deserializer::from_slice(&output)
+        .into_iter()
+        .collect::<Result<_, _>>()
+        .map_err(|error| unreadable(&error))
 }
 
 fn unreadable(reason: &dyn std::fmt::Display) -> Diagnostic {
-    Diagnostic::error("provider.go", format!("cannot read the output of go: {reason}")).with_help(GO.if_missing)
+    Diagnostic::error(
+        "provider.go",
+        format!("cannot read the output of go: {reason}"),
+    )
+    .with_help(GO.if_missing)
 }
 
 /// 24 for `go1.24.3` and `go1.24rc1`.
 fn minor_version(version: &str) -> Option<u32> {
-    version.split_once("go1.")?.1.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
+    version
+        .split_once("go1.")?
+        .1
+        .split(|c: char| !c.is_ascii_digit())
+        .next()?
+        .parse()
+        .ok()
 }
 
 #[cfg(test)]
@@ -120,7 +174,16 @@ mod tests {
 
     #[test]
     fn versions_of_releases_candidates_and_development_builds_are_read() {
-        let versions = ["go1.23.12", "go1.24rc1", "go1.26.8 X:nodwarf5", "devel go1.27-0a1b2c", "unknown"];
-        assert_eq!(versions.map(minor_version), [Some(23), Some(24), Some(26), Some(27), None]);
+        let versions = [
+            "go1.23.12",
+            "go1.24rc1",
+            "go1.26.8 X:nodwarf5",
+            "devel go1.27-0a1b2c",
+            "unknown",
+        ];
+        assert_eq!(
+            versions.map(minor_version),
+            [Some(23), Some(24), Some(26), Some(27), None]
+        );
     }
 }

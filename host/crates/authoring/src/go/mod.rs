@@ -1,4 +1,5 @@
-//! Providers in Go: any Terraform provider, built from its unchanged source with the adapter in `sdk/go`.
+//! Providers in Go: any Terraform provider, built from its unchanged source with the adapter in
+//! `sdk/go`.
 
 mod component;
 mod installation;
@@ -19,11 +20,17 @@ use crate::embedded::{self, File};
 use crate::language::Toolchain;
 use crate::project::{Project, Tool, file_error};
 
-const GO: Tool = Tool { name: "go", if_missing: "install Go 1.24 or later from https://go.dev/dl", if_failed: "see the output above" };
+const GO: Tool = Tool {
+    name: "go",
+    if_missing: "install Go 1.24 or later from https://go.dev/dl",
+    if_failed: "see the output above",
+};
 
 const COMPILER: Tool = Tool {
-    if_failed: "see the output above. If the provider builds as a binary, it uses code that does not exist for WebAssembly (GOOS=wasip1), \
-        such as cgo, golang.org/x/sys/unix or parts of package syscall. Exclude that code with a build tag, or run the provider as a binary",
+    if_failed: "see the output above. If the provider builds as a binary, it uses code that does \
+                not exist for WebAssembly (GOOS=wasip1), such as cgo, golang.org/x/sys/unix or \
+                parts of package syscall. Exclude that code with a build tag, or run the provider \
+                as a binary",
     ..GO
 };
 
@@ -36,15 +43,26 @@ impl Toolchain for Go {
 
     /// A module may hold several providers, each in a directory with its settings.
     fn is_project(&self, directory: &Path) -> bool {
-        [self.project_file(), settings::FILE].iter().any(|name| directory.join(name).is_file())
+        [self.project_file(), settings::FILE]
+            .iter()
+            .any(|name| directory.join(name).is_file())
     }
 
     fn template(&self, package: &Package) -> Vec<File> {
         let renamed = |file: File| {
             let text = file.text().replace("example/greeting", &package.short());
-            File::new(&file.path, text.replace("\"greeting\"", &format!("\"{}\"", package.name().replace('-', "_"))))
+            File::new(
+                &file.path,
+                text.replace(
+                    "\"greeting\"",
+                    &format!("\"{}\"", package.name().replace('-', "_")),
+                ),
+            )
         };
-        embedded::below("sdk/go/template").map(renamed).chain([File::new(".gitignore", "/build\n")]).collect()
+        embedded::below("sdk/go/template")
+            .map(renamed)
+            .chain([File::new(".gitignore", "/build\n")])
+            .collect()
     }
 
     fn sdk(&self) -> Result<Vec<File>, Diagnostic> {
@@ -53,12 +71,18 @@ impl Toolchain for Go {
 
     fn test(&self, project: &Project) -> Result<(), Diagnostic> {
         let tags = Settings::read(&project.directory)?.tags.join(",");
-        GO.run(project.command("go").args(["test", &format!("-tags={tags}"), "./..."])).map(drop)
+        GO.run(
+            project
+                .command("go")
+                .args(["test", &format!("-tags={tags}"), "./..."]),
+        )
+        .map(drop)
     }
 
     fn build(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
         let settings = Settings::read(&project.directory)?;
-        let scratch = tempfile::tempdir().map_err(|error| file_error("create", Path::new("a temporary directory"), &error))?;
+        let scratch = tempfile::tempdir()
+            .map_err(|error| file_error("create", Path::new("a temporary directory"), &error))?;
         let module = compile(project, &settings, scratch.path())?;
         project.write_component(&settings.declaration(), &component::from_module(module)?)
     }
@@ -68,11 +92,23 @@ impl Toolchain for Go {
 fn compile(project: &Project, settings: &Settings, scratch: &Path) -> Result<Vec<u8>, Diagnostic> {
     let go = Installation::find(project, scratch)?;
     let output = scratch.join("module.wasm");
-    let Settings { version, concurrent, .. } = settings;
-    let variables = format!("-X main.version={version} -X {ADAPTER}/component.version={version} -X {ADAPTER}/component.concurrent={concurrent}");
+    let Settings {
+        version,
+        concurrent,
+        ..
+    } = settings;
+    let variables = format!(
+        "-X main.version={version} -X {ADAPTER}/component.version={version} -X \
+         {ADAPTER}/component.concurrent={concurrent}"
+    );
     let mut command = go.command("build", settings);
     command.args(overlay::prepare(&go, settings, scratch)?);
-    command.args(["-buildmode=c-shared", "-trimpath", "-buildvcs=false", &format!("-ldflags=-s -w -buildid= {variables}")]);
+    command.args([
+        "-buildmode=c-shared",
+        "-trimpath",
+        "-buildvcs=false",
+        &format!("-ldflags=-s -w -buildid= {variables}"),
+    ]);
     COMPILER.run(command.arg("-o").arg(&output).arg(settings.main_package()))?;
     fs::read(&output).map_err(|error| file_error("read", &output, &error))
 }

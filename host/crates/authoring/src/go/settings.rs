@@ -1,4 +1,5 @@
-//! The settings file, which says what a Terraform provider's source code does not: its name, its version and its needs.
+//! The settings file, which says what a Terraform provider's source code does not: its name, its
+//! version and its needs.
 
 use std::io;
 use std::path::Path;
@@ -44,34 +45,58 @@ impl Settings {
     pub(super) fn read(directory: &Path) -> Result<Self, Diagnostic> {
         let path = directory.join(FILE);
         match pravo_files::read_text(&path, MAX_FILE) {
-            Ok(text) => Self::parse(&text).map_err(|reason| refusal(format!("{} is invalid", path.display())).with_detail(reason)),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(refusal(format!("there is no {FILE} in {}", directory.display()))),
+            Ok(text) => Self::parse(&text).map_err(|reason| {
+                refusal(format!("{} is invalid", path.display())).with_detail(reason)
+            }),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(refusal(format!(
+                "there is no {FILE} in {}",
+                directory.display()
+            ))),
             Err(error) => Err(file_error("read", &path, &error)),
         }
     }
 
-    /// The manifest is checked again when it is attached, but a mistake should not have to wait for the compiler.
+    /// The manifest is checked again when it is attached, but a mistake should not have to wait for
+    /// the compiler.
     fn parse(text: &str) -> Result<Self, String> {
-        let settings: Self = toml::from_str(text).map_err(|error| error.to_string().trim_end().to_owned())?;
+        let settings: Self =
+            toml::from_str(text).map_err(|error| error.to_string().trim_end().to_owned())?;
         Package::from_short(&settings.name).map_err(|error| format!("name: {error}"))?;
-        semver::Version::parse(&settings.version).map_err(|error| format!("version: {:?} is not a semantic version: {error}", settings.version))?;
+        semver::Version::parse(&settings.version).map_err(|error| {
+            format!(
+                "version: {:?} is not a semantic version: {error}",
+                settings.version
+            )
+        })?;
         Ok(settings)
     }
 
-    /// The main package as an argument for `go`, which would otherwise take it for an import path or a flag.
+    /// The main package as an argument for `go`, which would otherwise take it for an import path
+    /// or a flag.
     pub(super) fn main_package(&self) -> String {
         format!("./{}", self.main)
     }
 
     /// Go's runtime seeds itself and schedules by the clock, so every provider needs both.
     pub(super) fn declaration(self) -> Declaration {
-        let needs = Needs { clock: true, random: true, ..self.needs };
-        Declaration { world: WORLD.to_owned(), name: self.name, version: self.version, needs }
+        let needs = Needs {
+            clock: true,
+            random: true,
+            ..self.needs
+        };
+        Declaration {
+            world: WORLD.to_owned(),
+            name: self.name,
+            version: self.version,
+            needs,
+        }
     }
 }
 
 fn refusal(summary: String) -> Diagnostic {
-    Diagnostic::error("provider.settings", summary).with_help(format!("a provider in Go states its name, version and needs in {FILE}:\n{EXAMPLE}"))
+    Diagnostic::error("provider.settings", summary).with_help(format!(
+        "a provider in Go states its name, version and needs in {FILE}:\n{EXAMPLE}"
+    ))
 }
 
 #[cfg(test)]
@@ -81,7 +106,10 @@ mod tests {
     #[test]
     fn the_example_is_valid_and_also_needs_what_the_runtime_does() {
         let Declaration { name, needs, .. } = Settings::parse(EXAMPLE).unwrap().declaration();
-        assert_eq!((name.as_str(), needs.net.len(), needs.clock, needs.random), ("acme/dns", 1, true, true));
+        assert_eq!(
+            (name.as_str(), needs.net.len(), needs.clock, needs.random),
+            ("acme/dns", 1, true, true)
+        );
     }
 
     #[test]
@@ -89,7 +117,11 @@ mod tests {
         for (from, to, reason) in [
             ("[needs]", "[need]", "unknown field `need`"),
             ("net =", "network =", "unknown field `network`"),
-            ("1.0.0", "1.0.0 -X main.other=1", "is not a semantic version"),
+            (
+                "1.0.0",
+                "1.0.0 -X main.other=1",
+                "is not a semantic version",
+            ),
             ("acme/dns", "dns", "name: "),
             ("version = \"1.0.0\"", "", "missing field `version`"),
         ] {

@@ -1,8 +1,8 @@
 //! Redirects parts of Go's standard library to the host.
 //!
-//! A shim is a file that is added to a standard package. Each function in it takes the place of the package's function with that name,
-//! which stays available with the prefix `original`. So a shim works with every version of Go that keeps those few signatures, and
-//! otherwise fails to compile.
+//! A shim is a file that is added to a standard package. Each function in it takes the place of the
+//! package's function with that name, which stays available with the prefix `original`. So a shim
+//! works with every version of Go that keeps those few signatures, and otherwise fails to compile.
 
 use pravo_diag::Diagnostic;
 
@@ -25,7 +25,8 @@ pub(super) fn apply(shim: &File, package: &GoPackage) -> Result<Vec<File>, Diagn
     let mut files = vec![shim.clone()];
     for name in &package.go_files {
         let path = package.dir.join(name);
-        let source = pravo_files::read_text(&path, MAX_SOURCE).map_err(|error| file_error("read", &path, &error))?;
+        let source = pravo_files::read_text(&path, MAX_SOURCE)
+            .map_err(|error| file_error("read", &path, &error))?;
         let renamed = rename_originals(&source, &shim.text());
         if renamed != source {
             files.push(File::new(name, renamed));
@@ -35,17 +36,33 @@ pub(super) fn apply(shim: &File, package: &GoPackage) -> Result<Vec<File>, Diagn
 }
 
 fn rename_originals(source: &str, shim: &str) -> String {
-    shim.lines().filter_map(declaration).filter(|(_, name)| *name != "init").fold(source.to_owned(), |source, (start, name)| {
-        let mut letters = name.chars();
-        let capitalised: String = letters.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(letters).collect();
-        source.replace(&format!("\n{start}{name}("), &format!("\n{start}original{capitalised}("))
-    })
+    shim.lines()
+        .filter_map(declaration)
+        .filter(|(_, name)| *name != "init")
+        .fold(source.to_owned(), |source, (start, name)| {
+            let mut letters = name.chars();
+            let capitalised: String = letters
+                .next()
+                .map(|first| first.to_ascii_uppercase())
+                .into_iter()
+                .chain(letters)
+                .collect();
+            source.replace(
+                &format!("\n{start}{name}("),
+                &format!("\n{start}original{capitalised}("),
+            )
+        })
 }
 
-/// Splits the first line of a function into what precedes its name, including a receiver, and the name.
+/// Splits the first line of a function into what precedes its name, including a receiver, and the
+/// name.
 fn declaration(line: &str) -> Option<(&str, &str)> {
     let rest = line.strip_prefix("func ")?;
-    let rest = if rest.starts_with('(') { rest.split_once(") ")?.1 } else { rest };
+    let rest = if rest.starts_with('(') {
+        rest.split_once(") ")?.1
+    } else {
+        rest
+    };
     Some((line.strip_suffix(rest)?, rest.split_once('(')?.0))
 }
 
@@ -55,9 +72,13 @@ mod tests {
 
     #[test]
     fn only_the_declarations_that_a_shim_repeats_are_renamed() {
-        let shim = "package p\nfunc init() {}\nfunc open(path string) error\nfunc (c *Cmd) Start() error {\n}\n";
-        let source = "package p\nfunc init() {}\nfunc open(p string) error { open(p) }\nfunc openat() {}\nfunc (c *Cmd) Start() error\nfunc (t *Timer) Start()\n";
-        let expected = source.replace("func open(", "func originalOpen(").replace("Cmd) Start(", "Cmd) originalStart(");
+        let shim = "package p\nfunc init() {}\nfunc open(path string) error\nfunc (c *Cmd) \
+                    Start() error {\n}\n";
+        let source = "package p\nfunc init() {}\nfunc open(p string) error { open(p) }\nfunc \
+                      openat() {}\nfunc (c *Cmd) Start() error\nfunc (t *Timer) Start()\n";
+        let expected = source
+            .replace("func open(", "func originalOpen(")
+            .replace("Cmd) Start(", "Cmd) originalStart(");
         assert_eq!(rename_originals(source, shim), expected);
     }
 }

@@ -27,7 +27,8 @@ const SDK: &str = "pravo-sdk/sdk";
 const CARGO: Tool = Tool {
     name: "cargo",
     if_missing: "install Rust from https://rustup.rs",
-    if_failed: "see cargo's output above; `rustup target add wasm32-wasip2` installs the target for components",
+    if_failed: "see cargo's output above; `rustup target add wasm32-wasip2` installs the target \
+                for components",
 };
 
 pub(crate) struct Rust;
@@ -51,14 +52,39 @@ impl Toolchain for Rust {
 
     fn build(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
         let environment = &project.environment;
-        let cargo_home = environment.path("CARGO_HOME").map(Path::to_owned).or_else(|| Some(environment.home()?.join(".cargo")));
+        let cargo_home = environment
+            .path("CARGO_HOME")
+            .map(Path::to_owned)
+            .or_else(|| Some(environment.home()?.join(".cargo")));
         // The directories of the dependencies have to exist before they can be renamed.
-        CARGO.run(project.command("cargo").args(["fetch", "--target", "wasm32-wasip2"]))?;
+        CARGO.run(
+            project
+                .command("cargo")
+                .args(["fetch", "--target", "wasm32-wasip2"]),
+        )?;
         // cargo already gives the compiler relative paths for the project's own files.
-        let remapping = remap::arguments(&[(&target_directory(project)?, "/target")], cargo_home, || project.command("rustc"));
-        // The variable selects a different cargo, for systems on which rustup cannot install the target.
-        let mut command = project.command(environment.get("PRAVO_WASM_CARGO").unwrap_or(OsStr::new("cargo")));
-        command.args(["build", "--release", "--target", "wasm32-wasip2", "--message-format", "json-render-diagnostics"]).args(remapping);
+        let remapping = remap::arguments(
+            &[(&target_directory(project)?, "/target")],
+            cargo_home,
+            || project.command("rustc"),
+        );
+        // The variable selects a different cargo, for systems on which rustup cannot install the
+        // target.
+        let mut command = project.command(
+            environment
+                .get("PRAVO_WASM_CARGO")
+                .unwrap_or(OsStr::new("cargo")),
+        );
+        command
+            .args([
+                "build",
+                "--release",
+                "--target",
+                "wasm32-wasip2",
+                "--message-format",
+                "json-render-diagnostics",
+            ])
+            .args(remapping);
         artifact(&CARGO.run(command.stdout(Stdio::piped()))?).ok_or_else(|| {
             Diagnostic::error("provider.build", "the crate does not produce a component")
                 .with_help("Cargo.toml needs a [lib] with crate-type = [\"cdylib\"]")
@@ -70,10 +96,18 @@ impl Toolchain for Rust {
 pub(crate) fn template(package: &Package, sdk: &str) -> Vec<File> {
     let name = package.name();
     let type_name = format!("{}_card", name.replace('-', "_"));
-    let source = SOURCE.replace(&format!("{NAME}_card"), &type_name).replace(&format!("example/{NAME}"), &package.short());
+    let source = SOURCE
+        .replace(&format!("{NAME}_card"), &type_name)
+        .replace(&format!("example/{NAME}"), &package.short());
     let quoted = |text: &str| toml::Value::from(text).to_string();
-    let manifest = MANIFEST.replacen(&quoted(NAME), &quoted(name), 1).replace(&quoted(SDK), &quoted(sdk));
-    vec![File::new("Cargo.toml", manifest), File::new("src/lib.rs", source), File::new(".gitignore", "/target\n")]
+    let manifest = MANIFEST
+        .replacen(&quoted(NAME), &quoted(name), 1)
+        .replace(&quoted(SDK), &quoted(sdk));
+    vec![
+        File::new("Cargo.toml", manifest),
+        File::new("src/lib.rs", source),
+        File::new(".gitignore", "/target\n"),
+    ]
 }
 
 fn target_directory(project: &Project) -> Result<PathBuf, Diagnostic> {
@@ -81,9 +115,18 @@ fn target_directory(project: &Project) -> Result<PathBuf, Diagnostic> {
     struct Metadata {
         target_directory: PathBuf,
     }
-    let output = CARGO.run(project.command("cargo").args(["metadata", "--format-version", "1", "--no-deps"]).stdout(Stdio::piped()))?;
-    let metadata: Metadata = serde_json::from_slice(&output)
-        .map_err(|error| Diagnostic::error("provider.cargo", format!("cannot read the output of cargo metadata: {error}")))?;
+    let output = CARGO.run(
+        project
+            .command("cargo")
+            .args(["metadata", "--format-version", "1", "--no-deps"])
+            .stdout(Stdio::piped()),
+    )?;
+    let metadata: Metadata = serde_json::from_slice(&output).map_err(|error| {
+        Diagnostic::error(
+            "provider.cargo",
+            format!("cannot read the output of cargo metadata: {error}"),
+        )
+    })?;
     Ok(metadata.target_directory)
 }
 
@@ -94,8 +137,16 @@ fn artifact(messages: &[u8]) -> Option<PathBuf> {
         #[serde(default)]
         filenames: Vec<PathBuf>,
     }
-    let messages = serde_json::Deserializer::from_slice(messages).into_iter::<Message>().map_while(Result::ok);
-    messages.flat_map(|message| message.filenames).filter(|path| path.extension().is_some_and(|extension| extension == "wasm")).last()
+    let messages = serde_json::Deserializer::from_slice(messages)
+        .into_iter::<Message>()
+        .map_while(Result::ok);
+    messages
+        .flat_map(|message| message.filenames)
+        .filter(|path| {
+            path.extension()
+                .is_some_and(|extension| extension == "wasm")
+        })
+        .last()
 }
 
 #[cfg(test)]
@@ -104,10 +155,20 @@ mod tests {
 
     #[test]
     fn the_crate_has_the_name_of_the_package() {
-        let files = template(&Package::from_short("acme/dns-zone").unwrap(), "/sources/sdk");
+        let files = template(
+            &Package::from_short("acme/dns-zone").unwrap(),
+            "/sources/sdk",
+        );
         let (manifest, source) = (files[0].text(), files[1].text());
-        assert!(manifest.starts_with("[package]\nname = \"dns-zone\"\n") && manifest.contains("pravo-sdk = { path = \"/sources/sdk\" }"));
-        assert!(source.contains("name: \"acme/dns-zone\"") && source.contains("name = \"dns_zone_card\"") && !source.contains("greeting_"));
+        assert!(
+            manifest.starts_with("[package]\nname = \"dns-zone\"\n")
+                && manifest.contains("pravo-sdk = { path = \"/sources/sdk\" }")
+        );
+        assert!(
+            source.contains("name: \"acme/dns-zone\"")
+                && source.contains("name = \"dns_zone_card\"")
+                && !source.contains("greeting_")
+        );
     }
 
     #[test]

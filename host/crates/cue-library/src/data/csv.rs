@@ -1,5 +1,5 @@
-//! CSV (RFC 4180), as strict as the Go reader that CUE uses: every row has as many fields as the first, empty lines are
-//! skipped, and quotes are allowed only in quoted fields.
+//! CSV (RFC 4180), as strict as the Go reader that CUE uses: every row has as many fields as the
+//! first, empty lines are skipped, and quotes are allowed only in quoted fields.
 //!
 //! Implemented here because the available crates accept stray quotes.
 
@@ -9,7 +9,10 @@ use crate::Value;
 /// Decodes CSV into a list of lists of strings.
 pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
     // A carriage return at the very end is dropped like one before a line break.
-    let text = text.strip_suffix('\r').unwrap_or(text).replace("\r\n", "\n");
+    let text = text
+        .strip_suffix('\r')
+        .unwrap_or(text)
+        .replace("\r\n", "\n");
     let mut reader = CsvReader { text: &text, at: 0 };
     let mut rows = Vec::new();
     let mut width = None;
@@ -20,7 +23,11 @@ pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
         let start = reader.at;
         let row = reader.row()?;
         if *width.get_or_insert(row.len()) != row.len() {
-            return Err(DecodeError::at("this row has a different number of fields than the first row", &text, start));
+            return Err(DecodeError::at(
+                "this row has a different number of fields than the first row",
+                &text,
+                start,
+            ));
         }
         rows.push(Value::List(row));
     }
@@ -46,7 +53,11 @@ impl<'t> CsvReader<'t> {
     fn row(&mut self) -> Result<Vec<Value>, DecodeError> {
         let mut row = Vec::new();
         loop {
-            row.push(if self.take('"') { self.quoted()? } else { self.bare()? });
+            row.push(if self.take('"') {
+                self.quoted()?
+            } else {
+                self.bare()?
+            });
             if !self.take(',') {
                 self.take('\n');
                 return Ok(row);
@@ -56,9 +67,15 @@ impl<'t> CsvReader<'t> {
 
     fn bare(&mut self) -> Result<Value, DecodeError> {
         let rest = self.rest();
-        let field = rest.get(..rest.find([',', '\n']).unwrap_or(rest.len())).unwrap_or("");
+        let field = rest
+            .get(..rest.find([',', '\n']).unwrap_or(rest.len()))
+            .unwrap_or("");
         if let Some(quote) = field.find('"') {
-            return Err(DecodeError::at("unexpected quotation mark in an unquoted field", self.text, self.at + quote));
+            return Err(DecodeError::at(
+                "unexpected quotation mark in an unquoted field",
+                self.text,
+                self.at + quote,
+            ));
         }
         self.at += field.len();
         Ok(Value::string(field))
@@ -69,7 +86,11 @@ impl<'t> CsvReader<'t> {
         loop {
             let rest = self.rest();
             let Some(quote) = rest.find('"') else {
-                return Err(DecodeError::at("the quoted field is not terminated", self.text, self.at));
+                return Err(DecodeError::at(
+                    "the quoted field is not terminated",
+                    self.text,
+                    self.at,
+                ));
             };
             out.push_str(rest.get(..quote).unwrap_or(""));
             self.at += quote + 1;
@@ -78,7 +99,11 @@ impl<'t> CsvReader<'t> {
             } else if self.rest().is_empty() || self.rest().starts_with([',', '\n']) {
                 return Ok(Value::string(out));
             } else {
-                return Err(DecodeError::at("a quotation mark within a quoted field must be doubled", self.text, self.at));
+                return Err(DecodeError::at(
+                    "a quotation mark within a quoted field must be doubled",
+                    self.text,
+                    self.at,
+                ));
             }
         }
     }
@@ -106,5 +131,7 @@ pub(crate) fn encode<'t>(rows: impl IntoIterator<Item = &'t [String]>) -> String
 
 /// Whether a field must be quoted to round-trip. `\.` is PostgreSQL's end-of-data marker.
 fn needs_quotes(field: &str) -> bool {
-    field == "\\." || field.contains(['\n', '\r', '"', ',']) || field.starts_with(char::is_whitespace)
+    field == "\\."
+        || field.contains(['\n', '\r', '"', ','])
+        || field.starts_with(char::is_whitespace)
 }

@@ -1,4 +1,5 @@
-//! Decoded documents with the position of every part, for callers that inspect data before it becomes CUE.
+//! Decoded documents with the position of every part, for callers that inspect data before it
+//! becomes CUE.
 
 use std::ops::Range;
 
@@ -20,18 +21,26 @@ pub struct Document {
 impl Document {
     /// Decodes a YAML stream as CUE does.
     pub fn cue_yaml(text: &str) -> Result<Vec<Self>, DecodeError> {
-        Ok(yaml::decode(text, Dialect::Cue)?.into_iter().map(Self::new).collect())
+        Ok(yaml::decode(text, Dialect::Cue)?
+            .into_iter()
+            .map(Self::new)
+            .collect())
     }
 
     /// Decodes a YAML stream as `sigs.k8s.io/yaml` does.
     pub fn go_yaml(text: &str) -> Result<Vec<Self>, DecodeError> {
-        Ok(yaml::decode(text, Dialect::Go)?.into_iter().map(Self::new).collect())
+        Ok(yaml::decode(text, Dialect::Go)?
+            .into_iter()
+            .map(Self::new)
+            .collect())
     }
 
     /// Decodes a sequence of JSON values as Go does.
     pub fn go_json(text: &str) -> Result<Vec<Self>, DecodeError> {
         let mut documents = json::located_stream(text)?;
-        documents.iter_mut().for_each(|(value, locations)| go::normalise_json(value, locations));
+        documents
+            .iter_mut()
+            .for_each(|(value, locations)| go::normalise_json(value, locations));
         Ok(documents.into_iter().map(Self::new).collect())
     }
 
@@ -41,7 +50,11 @@ impl Document {
 
     /// The whole document.
     pub fn root(&self) -> Located<'_> {
-        Located { value: &self.value, locations: &self.locations, label: &(0..0) }
+        Located {
+            value: &self.value,
+            locations: &self.locations,
+            label: &(0..0),
+        }
     }
 }
 
@@ -71,23 +84,43 @@ impl<'d> Located<'d> {
 
     /// The fields of a struct; none for other values.
     pub fn fields(self) -> impl Iterator<Item = (&'d str, Self)> {
-        let fields = if let Value::Struct(fields) = self.value { fields.as_slice() } else { &[] };
-        fields.iter().map(|(name, _)| &**name).zip(self.parts(fields.iter().map(|(_, value)| value)))
+        let fields = if let Value::Struct(fields) = self.value {
+            fields.as_slice()
+        } else {
+            &[]
+        };
+        fields
+            .iter()
+            .map(|(name, _)| &**name)
+            .zip(self.parts(fields.iter().map(|(_, value)| value)))
     }
 
     /// The elements of a list; none for other values.
     pub fn elements(self) -> impl Iterator<Item = Self> {
-        let elements = if let Value::List(elements) = self.value { elements.as_slice() } else { &[] };
+        let elements = if let Value::List(elements) = self.value {
+            elements.as_slice()
+        } else {
+            &[]
+        };
         self.parts(elements.iter())
     }
 
     fn parts(self, values: impl Iterator<Item = &'d Value>) -> impl Iterator<Item = Self> {
-        values.zip(&self.locations.parts).map(|(value, part)| Self { value, locations: &part.locations, label: &part.label })
+        values.zip(&self.locations.parts).map(|(value, part)| Self {
+            value,
+            locations: &part.locations,
+            label: &part.label,
+        })
     }
 
     /// The value at a path of fields.
     pub fn get(self, path: &[&str]) -> Option<Self> {
-        path.iter().try_fold(self, |parent, wanted| parent.fields().find(|(name, _)| name == wanted).map(|(_, field)| field))
+        path.iter().try_fold(self, |parent, wanted| {
+            parent
+                .fields()
+                .find(|(name, _)| name == wanted)
+                .map(|(_, field)| field)
+        })
     }
 
     /// The string at a path of fields.

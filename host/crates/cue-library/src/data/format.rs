@@ -40,10 +40,14 @@ impl Format {
 
     /// Looks up a format by name, such as `json`.
     pub fn named(name: &str) -> Option<Self> {
-        Self::NAMES.iter().find(|(own, _)| *own == name).map(|(_, format)| *format)
+        Self::NAMES
+            .iter()
+            .find(|(own, _)| *own == name)
+            .map(|(_, format)| *format)
     }
 
-    /// The format of a file extension, without the dot. `txt` and `csv` have none: these formats must be named.
+    /// The format of a file extension, without the dot. `txt` and `csv` have none: these formats
+    /// must be named.
     pub fn of_extension(extension: &str) -> Option<Self> {
         match extension {
             "json" => Some(Self::Json),
@@ -55,24 +59,34 @@ impl Format {
     }
 }
 
-/// Decodes a data file into one value per document. An empty YAML file has none (CUE treats it as `*null | _`).
+/// Decodes a data file into one value per document. An empty YAML file has none (CUE treats it as
+/// `*null | _`).
 pub fn decode(format: Format, bytes: &[u8]) -> Result<Vec<Value>, DecodeError> {
-    Ok(decode_located(format, bytes)?.into_iter().map(|(value, _)| value).collect())
+    Ok(decode_located(format, bytes)?
+        .into_iter()
+        .map(|(value, _)| value)
+        .collect())
 }
 
 /// Like [`decode`], with source positions if the format has them.
-pub(super) fn decode_located(format: Format, bytes: &[u8]) -> Result<Vec<(Value, Locations)>, DecodeError> {
+pub(super) fn decode_located(
+    format: Format,
+    bytes: &[u8],
+) -> Result<Vec<(Value, Locations)>, DecodeError> {
     let nowhere = |value| (value, Locations::default());
     match format {
         Format::Binary => return Ok(vec![nowhere(Value::Bytes(bytes.into()))]),
         Format::Text => {
-            return Ok(vec![nowhere(Value::string(String::from_utf8_lossy(bytes).into_owned()))]);
+            return Ok(vec![nowhere(Value::string(
+                String::from_utf8_lossy(bytes).into_owned(),
+            ))]);
         }
         Format::Csv => return Ok(vec![nowhere(csv::decode(&String::from_utf8_lossy(bytes))?)]),
         _ => {}
     }
     let text = std::str::from_utf8(bytes).map_err(|error| {
-        let before = String::from_utf8_lossy(bytes.get(..error.valid_up_to()).unwrap_or(&[])).into_owned();
+        let before =
+            String::from_utf8_lossy(bytes.get(..error.valid_up_to()).unwrap_or(&[])).into_owned();
         DecodeError::at("the file is not valid UTF-8 here", &before, before.len())
     })?;
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);

@@ -1,6 +1,7 @@
 //! A strict JSON (RFC 8259) decoder.
 //!
-//! `serde_json` is not used because it drops duplicate keys, which CUE unifies. Errors carry their position.
+//! `serde_json` is not used because it drops duplicate keys, which CUE unifies. Errors carry their
+//! position.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -18,7 +19,12 @@ pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
 /// Checks that `text` is one JSON value.
 pub(crate) fn check(text: &str) -> Result<(), DecodeError> {
     // An unpaired surrogate is valid JSON, although it cannot be decoded to a string.
-    JsonReader { allows_lone_surrogates: true, ..JsonReader::new(text) }.document().map(drop)
+    JsonReader {
+        allows_lone_surrogates: true,
+        ..JsonReader::new(text)
+    }
+    .document()
+    .map(drop)
 }
 
 /// Decodes a sequence of JSON values, optionally separated by whitespace.
@@ -28,9 +34,21 @@ pub(super) fn stream(text: &str) -> Result<Vec<Value>, DecodeError> {
 
 /// Like [`stream`], with source positions.
 pub(super) fn located_stream(text: &str) -> Result<Vec<(Value, Locations)>, DecodeError> {
-    let mut reader = JsonReader { siblings: Some(Vec::new()), ..JsonReader::new(text) };
+    let mut reader = JsonReader {
+        siblings: Some(Vec::new()),
+        ..JsonReader::new(text)
+    };
     let values = reader.stream()?;
-    Ok(values.into_iter().zip(reader.siblings.into_iter().flatten().map(|entry| entry.locations)).collect())
+    Ok(values
+        .into_iter()
+        .zip(
+            reader
+                .siblings
+                .into_iter()
+                .flatten()
+                .map(|entry| entry.locations),
+        )
+        .collect())
 }
 
 const LONE_SURROGATE: &str = "the string contains an unpaired surrogate";
@@ -45,7 +63,12 @@ struct JsonReader<'t> {
 
 impl<'t> JsonReader<'t> {
     fn new(text: &'t str) -> Self {
-        Self { text, at: 0, allows_lone_surrogates: false, siblings: None }
+        Self {
+            text,
+            at: 0,
+            allows_lone_surrogates: false,
+            siblings: None,
+        }
     }
 
     fn stream(&mut self) -> Result<Vec<Value>, DecodeError> {
@@ -61,12 +84,20 @@ impl<'t> JsonReader<'t> {
 
     /// Reads a value, and records its position and that of its label if positions are wanted.
     fn entry(&mut self, label: Range<usize>, depth: usize) -> Result<Value, DecodeError> {
-        let Some(mut siblings) = self.siblings.as_mut().map(std::mem::take) else { return self.value(depth) };
+        let Some(mut siblings) = self.siblings.as_mut().map(std::mem::take) else {
+            return self.value(depth);
+        };
         self.skip_whitespace();
         let start = self.at;
         let value = self.value(depth)?;
         let parts = self.siblings.take().unwrap_or_default();
-        siblings.push(EntryLocation { label, locations: Locations { at: start..self.at, parts } });
+        siblings.push(EntryLocation {
+            label,
+            locations: Locations {
+                at: start..self.at,
+                parts,
+            },
+        });
         self.siblings = Some(siblings);
         Ok(value)
     }
@@ -74,7 +105,11 @@ impl<'t> JsonReader<'t> {
     fn document(mut self) -> Result<Value, DecodeError> {
         let value = self.value(0)?;
         self.skip_whitespace();
-        if self.at < self.text.len() { Err(self.error("unexpected text after the JSON value")) } else { Ok(value) }
+        if self.at < self.text.len() {
+            Err(self.error("unexpected text after the JSON value"))
+        } else {
+            Ok(value)
+        }
     }
 
     fn error(&self, message: impl Into<String>) -> DecodeError {
@@ -106,15 +141,19 @@ impl<'t> JsonReader<'t> {
         self.skip_whitespace();
         match self.peek() {
             None => Err(self.error("unexpected end of the JSON text: expected a value")),
-            Some(b'{' | b'[') if depth >= MAXIMUM_DEPTH => {
-                Err(self.error(format!("lists and objects are nested deeper than {MAXIMUM_DEPTH} levels")))
-            }
+            Some(b'{' | b'[') if depth >= MAXIMUM_DEPTH => Err(self.error(format!(
+                "lists and objects are nested deeper than {MAXIMUM_DEPTH} levels"
+            ))),
             Some(b'{') => self.object(depth),
             Some(b'[') => self.array(depth),
             Some(b'"') => Ok(Value::String(self.string()?.into())),
             Some(b'-' | b'0'..=b'9') => self.number(),
             _ => {
-                for (word, value) in [("null", Value::Null), ("true", Value::Bool(true)), ("false", Value::Bool(false))] {
+                for (word, value) in [
+                    ("null", Value::Null),
+                    ("true", Value::Bool(true)),
+                    ("false", Value::Bool(false)),
+                ] {
                     if self.rest().starts_with(word) {
                         self.at += word.len();
                         return Ok(value);
@@ -198,10 +237,12 @@ impl<'t> JsonReader<'t> {
             return Err(self.error("invalid JSON number"));
         }
         let number = literal::number(self.text.get(start..self.at).unwrap_or(""));
-        Ok(Value::Number(match number.map_err(|error| self.error(error.to_string()))? {
-            literal::Number::Integer(value) => Number::from(value),
-            literal::Number::Float(value) => Number::from(value),
-        }))
+        Ok(Value::Number(
+            match number.map_err(|error| self.error(error.to_string()))? {
+                literal::Number::Integer(value) => Number::from(value),
+                literal::Number::Float(value) => Number::from(value),
+            },
+        ))
     }
 
     fn string(&mut self) -> Result<String, DecodeError> {
@@ -225,7 +266,9 @@ impl<'t> JsonReader<'t> {
                     None => lone = lone.or_else(|| Some(self.error(LONE_SURROGATE))),
                 },
                 _ => {
-                    return Err(self.error("a control character in a string must be written as an escape"));
+                    return Err(
+                        self.error("a control character in a string must be written as an escape")
+                    );
                 }
             }
         }
@@ -249,7 +292,9 @@ impl<'t> JsonReader<'t> {
                     let back = self.at;
                     let second = self.code_unit()?;
                     if let 0xdc00..0xe000 = second {
-                        return Ok(char::from_u32(0x10000 + ((first - 0xd800) << 10) + (second - 0xdc00)));
+                        return Ok(char::from_u32(
+                            0x10000 + ((first - 0xd800) << 10) + (second - 0xdc00),
+                        ));
                     }
                     self.at = back;
                 }
@@ -263,7 +308,10 @@ impl<'t> JsonReader<'t> {
 
     /// `\uXXXX`
     fn code_unit(&mut self) -> Result<u32, DecodeError> {
-        let digits = self.text.get(self.at + 2..self.at + 6).filter(|digits| digits.bytes().all(|byte| byte.is_ascii_hexdigit()));
+        let digits = self
+            .text
+            .get(self.at + 2..self.at + 6)
+            .filter(|digits| digits.bytes().all(|byte| byte.is_ascii_hexdigit()));
         let unit = digits.and_then(|digits| u32::from_str_radix(digits, 16).ok());
         let unit = unit.ok_or_else(|| self.error("\\u needs four hexadecimal digits"))?;
         self.at += 6;
@@ -275,6 +323,9 @@ impl<'t> JsonReader<'t> {
 mod tests {
     #[test]
     fn a_check_goes_on_after_a_lone_surrogate() {
-        assert_eq!([r#"["\ud800"]"#, r#"["\ud800"}"#].map(|text| super::check(text).is_ok()), [true, false]);
+        assert_eq!(
+            [r#"["\ud800"]"#, r#"["\ud800"}"#].map(|text| super::check(text).is_ok()),
+            [true, false]
+        );
     }
 }

@@ -1,8 +1,9 @@
 //! Data files: JSON, YAML, TOML, CSV, text and bytes, read into values.
 //!
-//! A decoder returns the same value as CUE's decoder for that format, or an error with a position. It never panics or nests
-//! deeper than [`MAXIMUM_DEPTH`], and its output is linear in its input (YAML alias expansion has its own limit). Duplicate keys
-//! are preserved for the evaluator to unify. `Document` also offers the different reading that Go programs give to YAML and JSON.
+//! A decoder returns the same value as CUE's decoder for that format, or an error with a position.
+//! It never panics or nests deeper than [`MAXIMUM_DEPTH`], and its output is linear in its input
+//! (YAML alias expansion has its own limit). Duplicate keys are preserved for the evaluator to
+//! unify. `Document` also offers the different reading that Go programs give to YAML and JSON.
 //!
 //! Decoders do no I/O, and drop comments because a value cannot contain them.
 

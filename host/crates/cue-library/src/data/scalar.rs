@@ -20,22 +20,37 @@ pub(super) struct Scalar {
 
 pub(super) const NAMESPACE: &str = "tag:yaml.org,2002:";
 
-/// Reads a scalar; `tag` is its full tag, if it has one. Errors do not quote either, because they may be a password.
+/// Reads a scalar; `tag` is its full tag, if it has one. Errors do not quote either, because they
+/// may be a password.
 pub(super) fn read(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<Scalar, String> {
-    let explicit = tag.filter(|tag| !matches!(*tag, "" | "!")).map(|tag| tag.strip_prefix(NAMESPACE).unwrap_or(tag));
+    let explicit = tag
+        .filter(|tag| !matches!(*tag, "" | "!"))
+        .map(|tag| tag.strip_prefix(NAMESPACE).unwrap_or(tag));
     let kind = match explicit {
         Some(kind) => kind,
         None if !matches!(style, ScalarStyle::Plain { .. }) => "str",
         None if text == "<<" => "merge",
         // A malformed YAML 1.1 octal such as `089` is a string, although it would parse as a float.
-        None => Some(resolve(text)).filter(|kind| *kind != "float" || !is_any_octal(text)).unwrap_or("str"),
+        None => Some(resolve(text))
+            .filter(|kind| *kind != "float" || !is_any_octal(text))
+            .unwrap_or("str"),
     };
-    let scalar = |value, label: &str| Scalar { value: Some(value), label: Some(label.into()), merge: false };
+    let scalar = |value, label: &str| Scalar {
+        value: Some(value),
+        label: Some(label.into()),
+        merge: false,
+    };
     Ok(match kind {
-        "merge" if text == "<<" => Scalar { value: Some(Value::string(text)), label: None, merge: true },
+        "merge" if text == "<<" => Scalar {
+            value: Some(Value::string(text)),
+            label: None,
+            merge: true,
+        },
         "str" | "timestamp" => scalar(Value::string(text), text),
         "binary" => {
-            let bytes = STANDARD.decode(text.replace(['\n', '\r'], "")).map_err(|_| "!!binary value is not base64")?;
+            let bytes = STANDARD
+                .decode(text.replace(['\n', '\r'], ""))
+                .map_err(|_| "!!binary value is not base64")?;
             scalar(Value::Bytes(bytes.into()), text)
         }
         "bool" => {
@@ -51,8 +66,13 @@ pub(super) fn read(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<
 fn number(text: &str, kind: &str) -> Result<Scalar, String> {
     let bytes = text.as_bytes();
     let octal = matches!(bytes, [b'0', b'0'..=b'9', ..]);
-    let spelled = if octal { format!("0o{}", text.get(1..).unwrap_or("")) } else { text.to_owned() };
-    let number = literal::number(&spelled).map_err(|_| format!("cannot read the value as !!{kind}"))?;
+    let spelled = if octal {
+        format!("0o{}", text.get(1..).unwrap_or(""))
+    } else {
+        text.to_owned()
+    };
+    let number =
+        literal::number(&spelled).map_err(|_| format!("cannot read the value as !!{kind}"))?;
     let (value, integer) = match number {
         literal::Number::Integer(value) => (Number::from(value), true),
         literal::Number::Float(value) => (Number::from(value), false),
@@ -61,11 +81,19 @@ fn number(text: &str, kind: &str) -> Result<Scalar, String> {
         return Err("cannot read the value as !!int: it is not an integer".to_owned());
     }
     let whole = kind == "float" && !spelled.contains(['.', 'e', 'E', 'i', 'I', 'n', 'N']);
-    let label = if whole { format!("number & {spelled}") } else { spelled };
+    let label = if whole {
+        format!("number & {spelled}")
+    } else {
+        spelled
+    };
     // A negative number is a unary expression in CUE, so it cannot be a label.
     let label = (!label.starts_with('-')).then(|| label.into());
     // CUE turns a float with integer syntax into `number & 1`, which it then rejects as a value.
-    Ok(Scalar { value: (!whole).then_some(Value::Number(value)), label, merge: false })
+    Ok(Scalar {
+        value: (!whole).then_some(Value::Number(value)),
+        label,
+        merge: false,
+    })
 }
 
 /// The implicit tag of a plain scalar: `null`, `bool`, `int`, `float` or `str`.
@@ -73,7 +101,8 @@ pub(crate) fn resolve(text: &str) -> &'static str {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => return "null",
         "true" | "True" | "TRUE" | "false" | "False" | "FALSE" => return "bool",
-        ".nan" | ".NaN" | ".NAN" | ".inf" | ".Inf" | ".INF" | "+.inf" | "+.Inf" | "+.INF" | "-.inf" | "-.Inf" | "-.INF" => {
+        ".nan" | ".NaN" | ".NAN" | ".inf" | ".Inf" | ".INF" | "+.inf" | "+.Inf" | "+.INF"
+        | "-.inf" | "-.Inf" | "-.INF" => {
             return "float";
         }
         _ => {}
@@ -92,7 +121,9 @@ pub(super) fn integer(plain: &str) -> Option<i128> {
     let negative = plain.starts_with('-');
     let digits = plain.strip_prefix(['+', '-']).unwrap_or(plain);
     let lower = digits.to_ascii_lowercase();
-    let prefixed = [("0x", 16), ("0b", 2), ("0o", 8)].into_iter().find_map(|(prefix, radix)| Some((lower.strip_prefix(prefix)?, radix)));
+    let prefixed = [("0x", 16), ("0b", 2), ("0o", 8)]
+        .into_iter()
+        .find_map(|(prefix, radix)| Some((lower.strip_prefix(prefix)?, radix)));
     let (digits, radix) = match prefixed {
         Some(found) => found,
         None if lower.len() > 1 && lower.starts_with('0') => (lower.get(1..).unwrap_or(""), 8),
@@ -103,25 +134,41 @@ pub(super) fn integer(plain: &str) -> Option<i128> {
     }
     let limit = if negative { 1_u64 << 63 } else { u64::MAX };
     let signed = plain.starts_with('+');
-    let value = u64::from_str_radix(digits, radix).ok().filter(|value| *value <= limit && !(signed && *value > i64::MAX as u64))?;
-    Some(if negative { -i128::from(value) } else { i128::from(value) })
+    let value = u64::from_str_radix(digits, radix)
+        .ok()
+        .filter(|value| *value <= limit && !(signed && *value > i64::MAX as u64))?;
+    Some(if negative {
+        -i128::from(value)
+    } else {
+        i128::from(value)
+    })
 }
 
 /// Whether `plain` is a YAML 1.2 float within the range of `f64`.
 pub(super) fn is_float(plain: &str) -> bool {
     let unsigned = plain.strip_prefix(['+', '-']).unwrap_or(plain);
     let (mantissa, exponent) = match unsigned.split_once(['e', 'E']) {
-        Some((mantissa, exponent)) => (mantissa, Some(exponent.strip_prefix(['+', '-']).unwrap_or(exponent))),
+        Some((mantissa, exponent)) => (
+            mantissa,
+            Some(exponent.strip_prefix(['+', '-']).unwrap_or(exponent)),
+        ),
         None => (unsigned, None),
     };
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
     let digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
     let some = !whole.is_empty() || !fraction.is_empty();
     let exponent = exponent.is_none_or(|exponent| !exponent.is_empty() && digits(exponent));
-    some && digits(whole) && digits(fraction) && exponent && plain.parse::<f64>().is_ok_and(f64::is_finite)
+    some && digits(whole)
+        && digits(fraction)
+        && exponent
+        && plain.parse::<f64>().is_ok_and(f64::is_finite)
 }
 
 fn is_any_octal(text: &str) -> bool {
     let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
-    digits.len() > 1 && digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit() || byte == b'_')
+    digits.len() > 1
+        && digits.starts_with('0')
+        && digits
+            .bytes()
+            .all(|byte| byte.is_ascii_digit() || byte == b'_')
 }

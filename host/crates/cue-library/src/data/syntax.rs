@@ -16,16 +16,36 @@ use crate::encode::cue::literal;
 ///
 /// # Errors
 /// If the data is not valid in this format.
-pub fn expressions(format: Format, bytes: &[u8], file: FileId) -> Result<Vec<Expression>, DecodeError> {
+pub fn expressions(
+    format: Format,
+    bytes: &[u8],
+    file: FileId,
+) -> Result<Vec<Expression>, DecodeError> {
     // The decoder's offsets exclude the byte order mark.
-    let skipped = if bytes.starts_with("\u{feff}".as_bytes()) { "\u{feff}".len() } else { 0 };
-    let writer = SyntaxBuilder { file, skipped, has_lines: matches!(format, Format::Yaml | Format::Binary) };
-    Ok(decode_located(format, bytes)?.into_iter().map(|(value, locations)| writer.expression(&value, &locations)).collect())
+    let skipped = if bytes.starts_with("\u{feff}".as_bytes()) {
+        "\u{feff}".len()
+    } else {
+        0
+    };
+    let writer = SyntaxBuilder {
+        file,
+        skipped,
+        has_lines: matches!(format, Format::Yaml | Format::Binary),
+    };
+    Ok(decode_located(format, bytes)?
+        .into_iter()
+        .map(|(value, locations)| writer.expression(&value, &locations))
+        .collect())
 }
 
 /// A value as an expression, with spans in `file`.
 pub(super) fn expression(value: &Value, locations: &Locations, file: FileId) -> Expression {
-    SyntaxBuilder { file, skipped: 0, has_lines: false }.expression(value, locations)
+    SyntaxBuilder {
+        file,
+        skipped: 0,
+        has_lines: false,
+    }
+    .expression(value, locations)
 }
 
 struct SyntaxBuilder {
@@ -45,11 +65,25 @@ impl SyntaxBuilder {
         let span = self.span(&locations.at);
         let (open, close) = (Place::default(), Place::default());
         let mut parts = locations.parts.iter();
-        let mut next = || parts.next().map_or((span, locations), |part| (self.span(&part.label), &part.locations));
+        let mut next = || {
+            parts.next().map_or((span, locations), |part| {
+                (self.span(&part.label), &part.locations)
+            })
+        };
         match value {
             Value::List(elements) => {
-                let elements = elements.iter().map(|element| self.expression(element, next().1)).collect();
-                Expression::List(Box::new(List { span, open, elements, without_commas: false, close, comments: Comments::default() }))
+                let elements = elements
+                    .iter()
+                    .map(|element| self.expression(element, next().1))
+                    .collect();
+                Expression::List(Box::new(List {
+                    span,
+                    open,
+                    elements,
+                    without_commas: false,
+                    close,
+                    comments: Comments::default(),
+                }))
             }
             Value::Struct(fields) => {
                 let field = |(name, value): &(std::sync::Arc<str>, Value)| {
@@ -57,7 +91,13 @@ impl SyntaxBuilder {
                     Declaration::Field(Box::new(self.field(name, label, value, locations)))
                 };
                 let declarations = fields.iter().map(field).collect();
-                Expression::Struct(Box::new(Struct { span, open: Some(open), declarations, close: Some(close), comments: Comments::default() }))
+                Expression::Struct(Box::new(Struct {
+                    span,
+                    open: Some(open),
+                    declarations,
+                    close: Some(close),
+                    comments: Comments::default(),
+                }))
             }
             scalar => self.scalar(scalar, span),
         }
@@ -67,13 +107,33 @@ impl SyntaxBuilder {
         let (space, comments) = (Space::Unset, Comments::default());
         let text = quote_label(name);
         let label = if text.starts_with('"') {
-            Label::Literal(Literal { span: at, space, kind: LiteralKind::String, text, comments })
+            Label::Literal(Literal {
+                span: at,
+                space,
+                kind: LiteralKind::String,
+                text,
+                comments,
+            })
         } else {
-            Label::Identifier(Identifier { span: at, space, name: text, comments })
+            Label::Identifier(Identifier {
+                span: at,
+                space,
+                name: text,
+                comments,
+            })
         };
         let value = self.expression(value, locations);
         let (colon, comments) = (Place::default(), Comments::default());
-        Field { span: at.to(value.span()), label, alias: None, constraint: None, colon, value, attributes: Vec::new(), comments }
+        Field {
+            span: at.to(value.span()),
+            label,
+            alias: None,
+            constraint: None,
+            colon,
+            value,
+            attributes: Vec::new(),
+            comments,
+        }
     }
 
     fn scalar(&self, value: &Value, span: Span) -> Expression {
@@ -92,12 +152,25 @@ impl SyntaxBuilder {
         };
         let written = |text: &str| {
             let (text, space, comments) = (text.to_owned(), Space::Unset, Comments::default());
-            Expression::Literal(Box::new(Literal { span, space, kind, text, comments }))
+            Expression::Literal(Box::new(Literal {
+                span,
+                space,
+                kind,
+                text,
+                comments,
+            }))
         };
         match text.strip_prefix('-') {
             Some(positive) if matches!(value, Value::Number(_)) => {
-                let (place, operand, comments) = (Place::default(), written(positive), Comments::default());
-                Expression::Unary(Box::new(Unary { span, place, operator: UnaryOperator::Minus, operand, comments }))
+                let (place, operand, comments) =
+                    (Place::default(), written(positive), Comments::default());
+                Expression::Unary(Box::new(Unary {
+                    span,
+                    place,
+                    operator: UnaryOperator::Minus,
+                    operand,
+                    comments,
+                }))
             }
             _ => written(&text),
         }

@@ -19,7 +19,10 @@ fn check(format: Format, source: &str, expected: &str) {
 #[test]
 fn json_values() {
     for (source, expected) in [
-        ("{\"a\": [1, 2.50, null, true]}", r#"{"a":[1,2.50,null,true]}"#),
+        (
+            "{\"a\": [1, 2.50, null, true]}",
+            r#"{"a":[1,2.50,null,true]}"#,
+        ),
         ("{\"a\":1,\"a\":2}", r#"{"a":1,"a":2}"#),
         (r#""\u00e9\ud83d\ude00\n""#, "\"é😀\\n\""),
         ("-0", "0"),
@@ -42,14 +45,26 @@ fn json_values() {
 #[test]
 fn yaml_values() {
     for (source, expected) in [
-        ("a: 1\nb: [yes, True, ~, x]\n", r#"{"a":1,"b":["yes",true,null,"x"]}"#),
+        (
+            "a: 1\nb: [yes, True, ~, x]\n",
+            r#"{"a":1,"b":["yes",true,null,"x"]}"#,
+        ),
         (
             "a: 089\nb: 010\nc: 2020-01-01\nd: 1e3\ne: 1.\nf: 1e400\ng: 0o17\nh: +5",
             r#"{"a":"089","b":8,"c":"2020-01-01","d":1E+3,"e":1,"f":"1e400","g":15,"h":5}"#,
         ),
-        ("1: a\n0777: b\ntrue: c\n1.50: d\nnull: e", r#"{"1":"a","0o777":"b","true":"c","1.50":"d","null":"e"}"#),
-        ("base: &b {x: 1, z: 0}\nd:\n  z: 3\n  <<: *b\n  y: 2\n  x: 4", r#"{"base":{"x":1,"z":0},"d":{"z":0,"x":4,"y":2}}"#),
-        ("a: &x {v: 1}\nb: &y {v: 2, w: 3}\nc:\n  <<: [*x, *y]", r#"{"a":{"v":1},"b":{"v":2,"w":3},"c":{"v":1,"w":3}}"#),
+        (
+            "1: a\n0777: b\ntrue: c\n1.50: d\nnull: e",
+            r#"{"1":"a","0o777":"b","true":"c","1.50":"d","null":"e"}"#,
+        ),
+        (
+            "base: &b {x: 1, z: 0}\nd:\n  z: 3\n  <<: *b\n  y: 2\n  x: 4",
+            r#"{"base":{"x":1,"z":0},"d":{"z":0,"x":4,"y":2}}"#,
+        ),
+        (
+            "a: &x {v: 1}\nb: &y {v: 2, w: 3}\nc:\n  <<: [*x, *y]",
+            r#"{"a":{"v":1},"b":{"v":2,"w":3},"c":{"v":1,"w":3}}"#,
+        ),
         ("!!str 5", r#""5""#),
         ("!!float 3.5", "3.5"),
         ("!!binary aGk=", r#""aGk=""#),
@@ -57,7 +72,10 @@ fn yaml_values() {
         ("# nothing", ""),
         ("---\n", "null"),
         ("a: 1\na: 2", r#"{"a":1,"a":2}"#),
-        ("a: |\n  x\n   y\nb: >\n  x\n  y\n", r#"{"a":"x\n y\n","b":"x y\n"}"#),
+        (
+            "a: |\n  x\n   y\nb: >\n  x\n  y\n",
+            r#"{"a":"x\n y\n","b":"x y\n"}"#,
+        ),
         ("18446744073709551615", "18446744073709551615"),
         ("a: 123456789012345678901234567890", "error at 1:4"),
         ("a: |\n  x\n  y", r#"{"a":"x\ny"}"#),
@@ -77,9 +95,18 @@ fn yaml_values() {
 #[test]
 fn toml_values() {
     for (source, expected) in [
-        ("b = 1\na = +1.5\nc = 0xdead\n[z.y]\nq = 1_000", r#"{"b":1,"a":1.5,"c":57005,"z":{"y":{"q":1000}}}"#),
-        ("[[r]]\nx = 1\n[[r]]\n[r.s]\ny = 2", r#"{"r":[{"x":1},{"s":{"y":2}}]}"#),
-        ("a = 1979-05-27T07:32:00.50Z\nb = 07:32:00\nc = 1979-05-27", r#"{"a":"1979-05-27T07:32:00.50Z","b":"07:32:00","c":"1979-05-27"}"#),
+        (
+            "b = 1\na = +1.5\nc = 0xdead\n[z.y]\nq = 1_000",
+            r#"{"b":1,"a":1.5,"c":57005,"z":{"y":{"q":1000}}}"#,
+        ),
+        (
+            "[[r]]\nx = 1\n[[r]]\n[r.s]\ny = 2",
+            r#"{"r":[{"x":1},{"s":{"y":2}}]}"#,
+        ),
+        (
+            "a = 1979-05-27T07:32:00.50Z\nb = 07:32:00\nc = 1979-05-27",
+            r#"{"a":"1979-05-27T07:32:00.50Z","b":"07:32:00","c":"1979-05-27"}"#,
+        ),
         ("a = 1979-05-27 07:32:00Z", "error at 1:5"),
         ("a = inf", "error at 1:5"),
         ("a = 1\na = 2", "error at 2:1"),
@@ -92,7 +119,10 @@ fn toml_values() {
 #[test]
 fn csv_rows() {
     for (source, expected) in [
-        ("a,b\n\nc,\"d \"\"e\"\"\n\"\r\n", r#"[["a","b"],["c","d \"e\"\n"]]"#),
+        (
+            "a,b\n\nc,\"d \"\"e\"\"\n\"\r\n",
+            r#"[["a","b"],["c","d \"e\"\n"]]"#,
+        ),
         ("a\r", r#"[["a"]]"#),
         (",", r#"[["",""]]"#),
         ("", "[]"),
@@ -118,23 +148,39 @@ fn places_are_those_of_the_file() {
         (Format::Toml, toml, &["l", "1"], "'b'"),
         (Format::Toml, toml, &["t", "x"], "-5"),
     ] {
-        let mut value = expressions(format, text.as_bytes(), pravo_diag::FileId(0)).unwrap().remove(0);
+        let mut value = expressions(format, text.as_bytes(), pravo_diag::FileId(0))
+            .unwrap()
+            .remove(0);
         for step in path {
             value = match value {
-                Expression::List(list) => list.elements.into_iter().nth(step.parse().unwrap()).unwrap(),
-                Expression::Struct(node) => node.declarations.into_iter().find_map(|declaration| named(declaration, step)).unwrap(),
+                Expression::List(list) => list
+                    .elements
+                    .into_iter()
+                    .nth(step.parse().unwrap())
+                    .unwrap(),
+                Expression::Struct(node) => node
+                    .declarations
+                    .into_iter()
+                    .find_map(|declaration| named(declaration, step))
+                    .unwrap(),
                 other => panic!("{step} of {other:?}"),
             };
         }
         let span = value.span();
-        assert_eq!(&text[span.start as usize..span.end as usize], expected, "{path:?}");
+        assert_eq!(
+            &text[span.start as usize..span.end as usize],
+            expected,
+            "{path:?}"
+        );
     }
 }
 
 /// The declaration's value, if it is a field called `name`.
 fn named(declaration: Declaration, name: &str) -> Option<Expression> {
     match declaration {
-        Declaration::Field(field) if matches!(&field.label, Label::Identifier(label) if label.name == name) => Some(field.value),
+        Declaration::Field(field) if matches!(&field.label, Label::Identifier(label) if label.name == name) => {
+            Some(field.value)
+        }
         _ => None,
     }
 }

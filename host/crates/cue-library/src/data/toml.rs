@@ -1,7 +1,7 @@
 //! TOML.
 //!
-//! As in CUE, dates and times decode to their source text and must satisfy `time.Format`. A space or `t` in place of the `T`
-//! is valid TOML but an error here.
+//! As in CUE, dates and times decode to their source text and must satisfy `time.Format`. A space
+//! or `t` in place of the `T` is valid TOML but an error here.
 
 use std::ops::Range;
 
@@ -20,21 +20,39 @@ pub(super) fn decode(text: &str) -> Result<(Value, Locations), DecodeError> {
         let start = error.span().map_or(0, |span| span.start);
         DecodeError::at(error.message().trim_end(), text, start)
     })?;
-    let locations = Locations { at: table.span(), parts: entry_locations(table.get_ref()) };
+    let locations = Locations {
+        at: table.span(),
+        parts: entry_locations(table.get_ref()),
+    };
     Ok((TomlReader { text }.table(table.get_ref())?, locations))
 }
 
 fn entry_locations(table: &DeTable<'_>) -> Vec<EntryLocation> {
-    table.iter().map(|(name, value)| EntryLocation { label: name.span(), locations: locations(value) }).collect()
+    table
+        .iter()
+        .map(|(name, value)| EntryLocation {
+            label: name.span(),
+            locations: locations(value),
+        })
+        .collect()
 }
 
 fn locations(value: &Spanned<DeValue<'_>>) -> Locations {
     let parts = match value.get_ref() {
-        DeValue::Array(elements) => elements.iter().map(|element| EntryLocation { label: 0..0, locations: locations(element) }).collect(),
+        DeValue::Array(elements) => elements
+            .iter()
+            .map(|element| EntryLocation {
+                label: 0..0,
+                locations: locations(element),
+            })
+            .collect(),
         DeValue::Table(table) => entry_locations(table),
         _ => Vec::new(),
     };
-    Locations { at: value.span(), parts }
+    Locations {
+        at: value.span(),
+        parts,
+    }
 }
 
 struct TomlReader<'t> {
@@ -51,7 +69,9 @@ impl TomlReader<'_> {
             let name: &std::borrow::Cow<'_, str> = name.get_ref();
             Ok((name.as_ref().into(), self.value(value)?))
         };
-        Ok(Value::Struct(table.iter().map(field).collect::<Result<_, _>>()?))
+        Ok(Value::Struct(
+            table.iter().map(field).collect::<Result<_, _>>()?,
+        ))
     }
 
     fn value(&self, value: &Spanned<DeValue<'_>>) -> Result<Value, DecodeError> {
@@ -70,11 +90,19 @@ impl TomlReader<'_> {
                 };
                 let written = self.text.get(span.clone()).unwrap_or("");
                 if !is_time(layout, written) {
-                    return Err(self.error(format!("invalid time {written:?}: it does not have the form {layout:?}"), &span));
+                    return Err(self.error(
+                        format!("invalid time {written:?}: it does not have the form {layout:?}"),
+                        &span,
+                    ));
                 }
                 Value::string(written)
             }
-            DeValue::Array(elements) => Value::List(elements.iter().map(|element| self.value(element)).collect::<Result<_, _>>()?),
+            DeValue::Array(elements) => Value::List(
+                elements
+                    .iter()
+                    .map(|element| self.value(element))
+                    .collect::<Result<_, _>>()?,
+            ),
             DeValue::Table(table) => self.table(table)?,
         })
     }
@@ -83,14 +111,19 @@ impl TomlReader<'_> {
         let digits = integer.as_str().replace('_', "");
         let digits = digits.strip_prefix('+').unwrap_or(&digits);
         let value = num_bigint::BigInt::parse_bytes(digits.as_bytes(), integer.radix());
-        Ok(Value::Number(Number::from(value.ok_or_else(|| self.error("this is not an integer", span))?)))
+        Ok(Value::Number(Number::from(value.ok_or_else(|| {
+            self.error("this is not an integer", span)
+        })?)))
     }
 
     fn float(&self, float: &DeFloat<'_>, span: &Range<usize>) -> Result<Value, DecodeError> {
         match literal::number(float.as_str()) {
             Ok(literal::Number::Float(value)) => Ok(Value::Number(Number::from(value))),
             Ok(literal::Number::Integer(value)) => Ok(Value::Number(Number::from(value))),
-            Err(_) => Err(self.error(format!("CUE cannot represent the number {:?}", float.as_str()), span)),
+            Err(_) => Err(self.error(
+                format!("CUE cannot represent the number {:?}", float.as_str()),
+                span,
+            )),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! YAML.
 //!
-//! Builds values from the events of an external parser. Scalars, merge keys (`<<`) and field names follow CUE: YAML 1.2 plus
-//! the octal numbers of 1.1, so `yes` and `on` are strings.
+//! Builds values from the events of an external parser. Scalars, merge keys (`<<`) and field names
+//! follow CUE: YAML 1.2 plus the octal numbers of 1.1, so `yes` and `on` are strings.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -17,10 +17,12 @@ use crate::Value;
 /// The maximum number of nodes produced by alias expansion, which can be exponential in the input.
 const MAXIMUM_ALIAS_NODES: usize = 50_000;
 
-/// A scalar counts as another node for each so many bytes, because a syntax tree has a copy of it for each alias.
+/// A scalar counts as another node for each so many bytes, because a syntax tree has a copy of it
+/// for each alias.
 const NODE_BYTES: usize = 1024;
 
-/// The maximum number of nodes stored for anchors. Each anchor holds a copy, so nested anchors count a node repeatedly.
+/// The maximum number of nodes stored for anchors. Each anchor holds a copy, so nested anchors
+/// count a node repeatedly.
 const MAXIMUM_ANCHOR_NODES: usize = 2_000_000;
 
 /// Whose rules resolve scalars and repeated keys.
@@ -37,7 +39,11 @@ pub(super) fn decode(text: &str, dialect: Dialect) -> Result<Vec<(Value, Locatio
     // Ignore whitespace after the last newline.
     let last = text.rsplit('\n').next().unwrap_or("");
     let blank = last.trim_matches([' ', '\t', '\r']).is_empty();
-    let text = if blank { text.strip_suffix(last).unwrap_or(text) } else { text };
+    let text = if blank {
+        text.strip_suffix(last).unwrap_or(text)
+    } else {
+        text
+    };
     // The builder has its own limit on nesting, with a clearer message.
     let options = granit_parser::options! {
         emit_comments: false,
@@ -45,9 +51,13 @@ pub(super) fn decode(text: &str, dialect: Dialect) -> Result<Vec<(Value, Locatio
         flow_nesting_limit: 4 * MAXIMUM_DEPTH,
         block_nesting_limit: 4 * MAXIMUM_DEPTH,
     };
-    let mut builder = Builder { dialect, ..Builder::default() };
+    let mut builder = Builder {
+        dialect,
+        ..Builder::default()
+    };
     for event in Parser::new_from_str_with_options(text, options) {
-        let (event, span) = event.map_err(|error: ScanError| error_at(error.info(), error.marker()))?;
+        let (event, span) =
+            event.map_err(|error: ScanError| error_at(error.info(), error.marker()))?;
         builder.event(event, span)?;
     }
     Ok(builder.documents)
@@ -113,10 +123,22 @@ impl Builder {
     fn event(&mut self, event: Event<'_>, span: Span) -> Result<(), DecodeError> {
         let at = span.start;
         match event {
-            Event::SequenceStart { anchor_id: anchor, .. } => self.open(anchor, Content::List(Vec::new()), &at),
-            Event::MappingStart { anchor_id: anchor, .. } => {
+            Event::SequenceStart {
+                anchor_id: anchor, ..
+            } => self.open(anchor, Content::List(Vec::new()), &at),
+            Event::MappingStart {
+                anchor_id: anchor, ..
+            } => {
                 let index = (self.dialect == Dialect::Go).then(HashMap::new);
-                self.open(anchor, Content::Map { fields: Vec::new(), key: None, index }, &at)
+                self.open(
+                    anchor,
+                    Content::Map {
+                        fields: Vec::new(),
+                        key: None,
+                        index,
+                    },
+                    &at,
+                )
             }
             Event::SequenceEnd { .. } | Event::MappingEnd { .. } => {
                 let Some(frame) = self.stack.pop() else {
@@ -126,29 +148,73 @@ impl Builder {
                     Content::List(elements) => Value::List(elements),
                     Content::Map { fields, .. } => Value::Struct(fields),
                 };
-                let locations = Locations { at: frame.start..offset(&span.end), parts: frame.parts };
-                self.complete(frame.anchor, ParsedNode { value, locations, label: None, merge: false, nodes: frame.nodes + 1 }, &at)
+                let locations = Locations {
+                    at: frame.start..offset(&span.end),
+                    parts: frame.parts,
+                };
+                self.complete(
+                    frame.anchor,
+                    ParsedNode {
+                        value,
+                        locations,
+                        label: None,
+                        merge: false,
+                        nodes: frame.nodes + 1,
+                    },
+                    &at,
+                )
             }
-            Event::Scalar { value: text, style, anchor_id: anchor, tag, .. } => {
+            Event::Scalar {
+                value: text,
+                style,
+                anchor_id: anchor,
+                tag,
+                ..
+            } => {
                 let tag = tag.map(|tag| format!("{}{}", tag.handle(), tag.suffix()));
-                let read = if self.dialect == Dialect::Go { go::scalar } else { scalar::read };
-                let scalar = read(&text, style, tag.as_deref()).map_err(|message| error_at(message, &span.tag_start().unwrap_or(at)))?;
+                let read = if self.dialect == Dialect::Go {
+                    go::scalar
+                } else {
+                    scalar::read
+                };
+                let scalar = read(&text, style, tag.as_deref())
+                    .map_err(|message| error_at(message, &span.tag_start().unwrap_or(at)))?;
                 let value = match scalar.value {
                     Some(value) => value,
                     None if self.expects_key() => Value::Null,
-                    None => return Err(error_at("the number is a float for YAML, but an integer for CUE", &at)),
+                    None => {
+                        return Err(error_at(
+                            "the number is a float for YAML, but an integer for CUE",
+                            &at,
+                        ));
+                    }
                 };
-                let locations = Locations { at: offset(&at)..offset(&span.end), parts: Vec::new() };
-                let built = ParsedNode { value, locations, label: scalar.label, merge: scalar.merge, nodes: 1 + text.len() / NODE_BYTES };
+                let locations = Locations {
+                    at: offset(&at)..offset(&span.end),
+                    parts: Vec::new(),
+                };
+                let built = ParsedNode {
+                    value,
+                    locations,
+                    label: scalar.label,
+                    merge: scalar.merge,
+                    nodes: 1 + text.len() / NODE_BYTES,
+                };
                 self.complete(anchor, built, &at)
             }
-            Event::Alias { anchor_id: anchor, .. } => {
+            Event::Alias {
+                anchor_id: anchor, ..
+            } => {
                 let Some(built) = self.anchors.get(&anchor) else {
-                    return Err(error_at("the value of the anchor contains the alias itself", &at));
+                    return Err(error_at(
+                        "the value of the anchor contains the alias itself",
+                        &at,
+                    ));
                 };
                 self.alias_nodes = self.alias_nodes.saturating_add(built.nodes);
                 if self.alias_nodes > MAXIMUM_ALIAS_NODES {
-                    let message = format!("aliases expand to more than {MAXIMUM_ALIAS_NODES} nodes");
+                    let message =
+                        format!("aliases expand to more than {MAXIMUM_ALIAS_NODES} nodes");
                     return Err(error_at(message, &at));
                 }
                 let built = built.clone();
@@ -159,7 +225,13 @@ impl Builder {
     }
 
     fn expects_key(&self) -> bool {
-        matches!(self.stack.last(), Some(Collection { content: Content::Map { key: None, .. }, .. }))
+        matches!(
+            self.stack.last(),
+            Some(Collection {
+                content: Content::Map { key: None, .. },
+                ..
+            })
+        )
     }
 
     fn open(&mut self, anchor: usize, content: Content, at: &Marker) -> Result<(), DecodeError> {
@@ -167,18 +239,35 @@ impl Builder {
             return Err(error_at("a list or map cannot be the name of a field", at));
         }
         if self.stack.len() >= MAXIMUM_DEPTH {
-            return Err(error_at(format!("lists and maps are nested deeper than {MAXIMUM_DEPTH} levels"), at));
+            return Err(error_at(
+                format!("lists and maps are nested deeper than {MAXIMUM_DEPTH} levels"),
+                at,
+            ));
         }
-        self.stack.push(Collection { anchor, nodes: 0, start: offset(at), parts: Vec::new(), content });
+        self.stack.push(Collection {
+            anchor,
+            nodes: 0,
+            start: offset(at),
+            parts: Vec::new(),
+            content,
+        });
         Ok(())
     }
 
     /// Records a finished node's anchor and adds the node to its parent, or to the documents.
-    fn complete(&mut self, anchor: usize, built: ParsedNode, at: &Marker) -> Result<(), DecodeError> {
+    fn complete(
+        &mut self,
+        anchor: usize,
+        built: ParsedNode,
+        at: &Marker,
+    ) -> Result<(), DecodeError> {
         if anchor != 0 {
             self.anchor_nodes = self.anchor_nodes.saturating_add(built.nodes);
             if self.anchor_nodes > MAXIMUM_ANCHOR_NODES {
-                return Err(error_at(format!("anchors name more than {MAXIMUM_ANCHOR_NODES} nodes"), at));
+                return Err(error_at(
+                    format!("anchors name more than {MAXIMUM_ANCHOR_NODES} nodes"),
+                    at,
+                ));
             }
             self.anchors.insert(anchor, built.clone());
         }
@@ -191,16 +280,24 @@ impl Builder {
         match &mut frame.content {
             Content::List(elements) => {
                 elements.push(built.value);
-                parts.push(EntryLocation { label: 0..0, locations: built.locations });
+                parts.push(EntryLocation {
+                    label: 0..0,
+                    locations: built.locations,
+                });
             }
             Content::Map { fields, key, index } => match key.take() {
                 None if built.merge => *key = Some((Key::Merge, built.locations.at)),
                 None => {
-                    let label = built.label.ok_or_else(|| error_at("this cannot be the name of a field", at))?;
+                    let label = built
+                        .label
+                        .ok_or_else(|| error_at("this cannot be the name of a field", at))?;
                     *key = Some((Key::Label(label), built.locations.at));
                 }
                 Some((Key::Label(label), place)) => {
-                    let part = EntryLocation { label: place, locations: built.locations };
+                    let part = EntryLocation {
+                        label: place,
+                        locations: built.locations,
+                    };
                     match index {
                         Some(index) => replace((fields, parts), index, (label, built.value), part),
                         None => {
@@ -210,9 +307,17 @@ impl Builder {
                     }
                 }
                 Some((Key::Merge, _)) => {
-                    let existing = || fields.iter().enumerate().rev().map(|(at, (name, _))| (Arc::clone(name), at)).collect();
+                    let existing = || {
+                        fields
+                            .iter()
+                            .enumerate()
+                            .rev()
+                            .map(|(at, (name, _))| (Arc::clone(name), at))
+                            .collect()
+                    };
                     let index = index.get_or_insert_with(existing);
-                    merge((fields, parts), index, built.value, built.locations).map_err(|message| error_at(message, at))?;
+                    merge((fields, parts), index, built.value, built.locations)
+                        .map_err(|message| error_at(message, at))?;
                 }
             },
         }
@@ -224,7 +329,12 @@ impl Builder {
 type Members<'m> = (&'m mut Fields, &'m mut Vec<EntryLocation>);
 
 /// Inserts or overwrites a field.
-fn replace((fields, parts): Members<'_>, index: &mut HashMap<Arc<str>, usize>, (label, value): (Arc<str>, Value), part: EntryLocation) {
+fn replace(
+    (fields, parts): Members<'_>,
+    index: &mut HashMap<Arc<str>, usize>,
+    (label, value): (Arc<str>, Value),
+    part: EntryLocation,
+) {
     let found = index.get(&label).copied();
     match found.and_then(|at| fields.get_mut(at).zip(parts.get_mut(at))) {
         Some((field, place)) => {
@@ -240,7 +350,12 @@ fn replace((fields, parts): Members<'_>, index: &mut HashMap<Arc<str>, usize>, (
 }
 
 /// Applies a merge key (`<<`). In a list of mappings, earlier ones take precedence.
-fn merge((fields, parts): Members<'_>, index: &mut HashMap<Arc<str>, usize>, value: Value, locations: Locations) -> Result<(), &'static str> {
+fn merge(
+    (fields, parts): Members<'_>,
+    index: &mut HashMap<Arc<str>, usize>,
+    value: Value,
+    locations: Locations,
+) -> Result<(), &'static str> {
     match value {
         Value::Struct(others) => {
             for (other, part) in others.into_iter().zip(locations.parts) {

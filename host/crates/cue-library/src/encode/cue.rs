@@ -9,9 +9,15 @@ pub fn literal(value: &Value) -> String {
     match value {
         Value::String(text) => Form::STRING.quote(text),
         Value::Bytes(bytes) => Form::BYTES.quote_bytes(bytes),
-        Value::List(elements) => format!("[{}]", elements.iter().map(literal).collect::<Vec<_>>().join(", ")),
+        Value::List(elements) => format!(
+            "[{}]",
+            elements.iter().map(literal).collect::<Vec<_>>().join(", ")
+        ),
         Value::Struct(fields) => {
-            let fields: Vec<String> = fields.iter().map(|(name, value)| format!("{}: {}", quote_label(name), literal(value))).collect();
+            let fields: Vec<String> = fields
+                .iter()
+                .map(|(name, value)| format!("{}: {}", quote_label(name), literal(value)))
+                .collect();
             format!("{{{}}}", fields.join(", "))
         }
         other => {

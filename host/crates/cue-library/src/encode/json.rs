@@ -1,6 +1,7 @@
 //! Values as JSON.
 //!
-//! Fields keep their order and bytes are base64. As in CUE, strings escape U+2028 and U+2029 in addition to what JSON requires.
+//! Fields keep their order and bytes are base64. As in CUE, strings escape U+2028 and U+2029 in
+//! addition to what JSON requires.
 
 use std::fmt::Write as _;
 
@@ -48,14 +49,26 @@ pub fn line(out: &mut String, depth: Option<usize>) {
     }
 }
 
-fn write(out: &mut String, value: &Value, depth: Option<usize>, html: bool) -> Result<(), NotConcrete> {
+fn write(
+    out: &mut String,
+    value: &Value,
+    depth: Option<usize>,
+    html: bool,
+) -> Result<(), NotConcrete> {
     match value {
-        Value::List(_) | Value::Struct(_) => stacker::maybe_grow(64 * 1024, 1024 * 1024, || write_inside(out, value, depth, html)),
+        Value::List(_) | Value::Struct(_) => stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
+            write_inside(out, value, depth, html)
+        }),
         _ => write_inside(out, value, depth, html),
     }
 }
 
-fn write_inside(out: &mut String, value: &Value, depth: Option<usize>, html: bool) -> Result<(), NotConcrete> {
+fn write_inside(
+    out: &mut String,
+    value: &Value,
+    depth: Option<usize>,
+    html: bool,
+) -> Result<(), NotConcrete> {
     let inner = depth.map(|depth| depth + 1);
     match value {
         Value::Null => out.push_str("null"),
@@ -114,7 +127,10 @@ pub fn write_string(out: &mut String, text: &str, html: bool) {
     out.push('"');
     let mut rest = text;
     // Copy the runs between escapes in bulk.
-    while let Some(at) = rest.bytes().position(|byte| MAY_NEED_ESCAPE[usize::from(byte)]) {
+    while let Some(at) = rest
+        .bytes()
+        .position(|byte| MAY_NEED_ESCAPE[usize::from(byte)])
+    {
         let (plain, from) = rest.split_at(at);
         out.push_str(plain);
         let mut chars = from.chars();
@@ -133,7 +149,10 @@ static MAY_NEED_ESCAPE: [bool; 256] = {
     let mut table = [false; 256];
     let mut byte = 0;
     while byte < table.len() {
-        table[byte] = matches!(byte as u8, ..0x20 | b'"' | b'\\' | b'<' | b'>' | b'&' | 0xE2);
+        table[byte] = matches!(
+            byte as u8,
+            ..0x20 | b'"' | b'\\' | b'<' | b'>' | b'&' | 0xE2
+        );
         byte += 1;
     }
     table

@@ -1,4 +1,5 @@
-//! Values as TOML, as CUE writes it: tables sorted by name, values before tables, literal strings where possible.
+//! Values as TOML, as CUE writes it: tables sorted by name, values before tables, literal strings
+//! where possible.
 
 use std::sync::Arc;
 
@@ -36,12 +37,22 @@ enum Nesting {
 fn is_table(value: &Value) -> bool {
     match value {
         Value::Struct(_) => true,
-        Value::List(elements) => !elements.is_empty() && elements.iter().all(|element| matches!(element, Value::Struct(_))),
+        Value::List(elements) => {
+            !elements.is_empty()
+                && elements
+                    .iter()
+                    .all(|element| matches!(element, Value::Struct(_)))
+        }
         _ => false,
     }
 }
 
-fn write(out: &mut String, value: &Value, path: &mut Vec<Arc<str>>, place: Nesting) -> Result<(), Failure> {
+fn write(
+    out: &mut String,
+    value: &Value,
+    path: &mut Vec<Arc<str>>,
+    place: Nesting,
+) -> Result<(), Failure> {
     match value {
         Value::Null => return Err(Failure::eval("toml: encoding null is not supported")),
         Value::Bool(value) => out.push_str(if *value { "true" } else { "false" }),
@@ -76,9 +87,17 @@ fn write(out: &mut String, value: &Value, path: &mut Vec<Arc<str>>, place: Nesti
     Ok(())
 }
 
-fn write_table(out: &mut String, fields: &[(Arc<str>, Value)], path: &mut Vec<Arc<str>>, place: Nesting) -> Result<(), Failure> {
+fn write_table(
+    out: &mut String,
+    fields: &[(Arc<str>, Value)],
+    path: &mut Vec<Arc<str>>,
+    place: Nesting,
+) -> Result<(), Failure> {
     // TOML has no null, so null fields are omitted.
-    let mut fields: Vec<&(Arc<str>, Value)> = fields.iter().filter(|(_, value)| *value != Value::Null).collect();
+    let mut fields: Vec<&(Arc<str>, Value)> = fields
+        .iter()
+        .filter(|(_, value)| *value != Value::Null)
+        .collect();
     fields.sort_by(|(a, _), (b, _)| a.cmp(b));
     if place == Nesting::Inline {
         out.push('{');
@@ -93,7 +112,8 @@ fn write_table(out: &mut String, fields: &[(Arc<str>, Value)], path: &mut Vec<Ar
     if place == Nesting::Top && !path.is_empty() {
         out.push_str(&format!("[{}]\n", header(path)));
     }
-    let (tables, values): (Vec<_>, Vec<_>) = fields.into_iter().partition(|(_, value)| is_table(value));
+    let (tables, values): (Vec<_>, Vec<_>) =
+        fields.into_iter().partition(|(_, value)| is_table(value));
     for (name, value) in &values {
         out.push_str(&format!("{} = ", key(name)));
         write(out, value, path, Nesting::Inline)?;
@@ -111,11 +131,18 @@ fn write_table(out: &mut String, fields: &[(Arc<str>, Value)], path: &mut Vec<Ar
 }
 
 fn header(path: &[Arc<str>]) -> String {
-    path.iter().map(|name| key(name)).collect::<Vec<_>>().join(".")
+    path.iter()
+        .map(|name| key(name))
+        .collect::<Vec<_>>()
+        .join(".")
 }
 
 fn key(name: &str) -> String {
-    if !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_') {
+    if !name.is_empty()
+        && name
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_')
+    {
         return name.to_owned();
     }
     let mut out = String::new();
@@ -133,7 +160,12 @@ fn write_number(out: &mut String, number: &Number) {
             let value = other.to_f64();
             out.push_str(&match value {
                 // Decimals outside the range of `f64` become strings too.
-                value if matches!(other, Number::Decimal(_)) && (value.is_infinite() || (value == 0.0 && !other.is_zero())) => format!("'{other}'"),
+                value
+                    if matches!(other, Number::Decimal(_))
+                        && (value.is_infinite() || (value == 0.0 && !other.is_zero())) =>
+                {
+                    format!("'{other}'")
+                }
                 value if value.is_infinite() => if value > 0.0 { "inf" } else { "-inf" }.to_owned(),
                 value if value.fract() == 0.0 => format!("{value:.1}"),
                 value => value.to_string(),

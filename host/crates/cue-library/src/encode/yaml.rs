@@ -1,7 +1,7 @@
 //! Values as YAML.
 //!
-//! Indents by two spaces and keeps the field order. A string is unquoted if both YAML 1.1 and 1.2 read it as a string.
-//! Multi-line strings use a literal block if that preserves every character.
+//! Indents by two spaces and keeps the field order. A string is unquoted if both YAML 1.1 and 1.2
+//! read it as a string. Multi-line strings use a literal block if that preserves every character.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -30,8 +30,14 @@ fn indent(out: &mut String, depth: usize) {
     (0..depth).for_each(|_| out.push_str("  "));
 }
 
-/// Writes a block mapping. `first_indented` is false if the first key continues the current line, as after `- `.
-fn members(out: &mut String, fields: &[(std::sync::Arc<str>, Value)], depth: usize, first_indented: bool) -> Result<(), NotConcrete> {
+/// Writes a block mapping. `first_indented` is false if the first key continues the current line,
+/// as after `- `.
+fn members(
+    out: &mut String,
+    fields: &[(std::sync::Arc<str>, Value)],
+    depth: usize,
+    first_indented: bool,
+) -> Result<(), NotConcrete> {
     for (at, (name, value)) in fields.iter().enumerate() {
         if at > 0 || first_indented {
             indent(out, depth);
@@ -85,7 +91,12 @@ fn nested(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcre
     }
 }
 
-fn items(out: &mut String, elements: &[Value], depth: usize, first_indented: bool) -> Result<(), NotConcrete> {
+fn items(
+    out: &mut String,
+    elements: &[Value],
+    depth: usize,
+    first_indented: bool,
+) -> Result<(), NotConcrete> {
     for (at, element) in elements.iter().enumerate() {
         if at > 0 || first_indented {
             indent(out, depth);
@@ -93,7 +104,9 @@ fn items(out: &mut String, elements: &[Value], depth: usize, first_indented: boo
         out.push_str("- ");
         match element {
             Value::Struct(fields) if !fields.is_empty() => members(out, fields, depth + 1, false)?,
-            Value::List(elements) if !elements.is_empty() => items(out, elements, depth + 1, false)?,
+            Value::List(elements) if !elements.is_empty() => {
+                items(out, elements, depth + 1, false)?
+            }
             other => {
                 scalar(out, other, depth)?;
                 out.push('\n');
@@ -112,7 +125,9 @@ fn scalar(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcre
         Value::Null => out.push_str("null"),
         Value::Bool(value) => out.push_str(if *value { "true" } else { "false" }),
         Value::Number(Number::NaN) => out.push_str(".nan"),
-        Value::Number(Number::Infinity(negative)) => out.push_str(if *negative { "-.inf" } else { "+.inf" }),
+        Value::Number(Number::Infinity(negative)) => {
+            out.push_str(if *negative { "-.inf" } else { "+.inf" })
+        }
         Value::Number(number) => out.push_str(&number_text(number)),
         Value::String(text) => string(out, text, depth),
         // Bytes that contain a newline use block style, although their base64 is a single line.
@@ -120,7 +135,9 @@ fn scalar(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcre
             out.push_str("!!binary ");
             block(out, &STANDARD.encode(bytes), depth);
         }
-        Value::Bytes(bytes) => out.push_str(format!("!!binary {}", STANDARD.encode(bytes)).trim_end()),
+        Value::Bytes(bytes) => {
+            out.push_str(format!("!!binary {}", STANDARD.encode(bytes)).trim_end())
+        }
         Value::Struct(_) => out.push_str("{}"),
         Value::List(_) => out.push_str("[]"),
         Value::Partial { .. } | Value::Handle(_) => return Err(NotConcrete::Open),
@@ -131,11 +148,19 @@ fn scalar(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcre
 /// Formats a number. A float that would look like an integer gets a trailing point.
 fn number_text(number: &Number) -> String {
     let text = number.data_text();
-    if text.len() < number.to_string().len() { format!("{text}.") } else { text.replace('e', "E") }
+    if text.len() < number.to_string().len() {
+        format!("{text}.")
+    } else {
+        text.replace('e', "E")
+    }
 }
 
 fn string(out: &mut String, text: &str, depth: usize) {
-    if text.contains('\n') && fits_block(text) { block(out, text, depth) } else { line(out, text) }
+    if text.contains('\n') && fits_block(text) {
+        block(out, text, depth)
+    } else {
+        line(out, text)
+    }
 }
 
 /// Writes a single-line scalar: plain if possible, else single-quoted, else double-quoted.
@@ -153,8 +178,13 @@ fn line(out: &mut String, text: &str) {
 
 /// Whether a literal block preserves `text` exactly.
 fn fits_block(text: &str) -> bool {
-    let printable = text.chars().all(|c| matches!(c, '\n' | '\t') || is_printable(c));
-    printable && !text.contains(['\u{2028}', '\u{2029}']) && !text.contains(" \n") && !text.ends_with(' ')
+    let printable = text
+        .chars()
+        .all(|c| matches!(c, '\n' | '\t') || is_printable(c));
+    printable
+        && !text.contains(['\u{2028}', '\u{2029}'])
+        && !text.contains(" \n")
+        && !text.ends_with(' ')
 }
 
 fn is_printable(c: char) -> bool {
@@ -186,7 +216,24 @@ fn is_plain(text: &str) -> bool {
     let Some(first) = text.chars().next() else {
         return false;
     };
-    let indicator = matches!(first, '#' | ',' | '[' | ']' | '{' | '}' | '&' | '*' | '!' | '|' | '>' | '\'' | '"' | '%' | '@' | '`');
+    let indicator = matches!(
+        first,
+        '#' | ','
+            | '['
+            | ']'
+            | '{'
+            | '}'
+            | '&'
+            | '*'
+            | '!'
+            | '|'
+            | '>'
+            | '\''
+            | '"'
+            | '%'
+            | '@'
+            | '`'
+    );
     let second = text.chars().nth(1);
     let dash = matches!(first, '-' | '?' | ':') && second.is_none_or(|c| c == ' ');
     let documents = text.starts_with("---") || text.starts_with("...");
@@ -198,7 +245,9 @@ fn is_plain(text: &str) -> bool {
 
 /// Whether YAML 1.1 or 1.2 might resolve the unquoted `text` to a type other than string.
 fn resolves_to_non_string(text: &str) -> bool {
-    let words = ["y", "yes", "n", "no", "t", "f", "on", "off", "true", "false"];
+    let words = [
+        "y", "yes", "n", "no", "t", "f", "on", "off", "true", "false",
+    ];
     let lower = text.to_ascii_lowercase();
     let cased = lower == text || text.chars().all(|c| !c.is_ascii_lowercase()) || is_title(text);
     if words.contains(&lower.as_str()) && cased || text == ".Nan" {
@@ -209,14 +258,23 @@ fn resolves_to_non_string(text: &str) -> bool {
 
 fn is_title(text: &str) -> bool {
     let mut characters = text.chars();
-    characters.next().is_some_and(|c| c.is_ascii_uppercase()) && characters.all(|c| c.is_ascii_lowercase())
+    characters.next().is_some_and(|c| c.is_ascii_uppercase())
+        && characters.all(|c| c.is_ascii_lowercase())
 }
 
 /// Whether `text` is a YAML timestamp.
 fn is_time(text: &str) -> bool {
-    let layouts = ["2006-1-2T15:4:5.999999999Z07:00", "2006-1-2t15:4:5.999999999Z07:00", "2006-1-2 15:4:5.999999999", "2006-1-2"];
+    let layouts = [
+        "2006-1-2T15:4:5.999999999Z07:00",
+        "2006-1-2t15:4:5.999999999Z07:00",
+        "2006-1-2 15:4:5.999999999",
+        "2006-1-2",
+    ];
     let year = text.bytes().take_while(u8::is_ascii_digit).count();
-    year == 4 && layouts.iter().any(|layout| crate::time::parse::is_time(layout, text))
+    year == 4
+        && layouts
+            .iter()
+            .any(|layout| crate::time::parse::is_time(layout, text))
 }
 
 /// Whether some parser might read `text` as a timestamp, or as a base-60 or hexadecimal number.
@@ -227,7 +285,10 @@ fn is_like_time(text: &str) -> bool {
     }
     let text = text.strip_suffix(['z', 'Z']).unwrap_or(text);
     let middle = |at: usize, c: char| {
-        let (before, after) = (text.get(..at).unwrap_or(""), text.get(at + 1..).unwrap_or(""));
+        let (before, after) = (
+            text.get(..at).unwrap_or(""),
+            text.get(at + 1..).unwrap_or(""),
+        );
         let split = matches!(c, '-' | ':' | 't' | 'T') && !before.is_empty() && !after.is_empty();
         split && before.chars().all(sign) && after.chars().all(sign)
     };

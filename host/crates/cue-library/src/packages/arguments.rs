@@ -23,9 +23,20 @@ pub(super) const ANY: Parameter = Parameter::new(Kinds::TOP);
 pub(super) const CONSTRAINT: Parameter = Parameter::constraint();
 
 /// Declares a builtin. Every builtin that returns bool is also a validator.
-pub(super) const fn function(name: &'static str, parameters: &'static [Parameter], result: Kinds, code: Code) -> Function {
+pub(super) const fn function(
+    name: &'static str,
+    parameters: &'static [Parameter],
+    result: Kinds,
+    code: Code,
+) -> Function {
     let validator = result.0 == Kinds::BOOL.0;
-    Function { name, parameters, result, validator, code }
+    Function {
+        name,
+        parameters,
+        result,
+        validator,
+        code,
+    }
 }
 
 fn wrong_kind(index: usize, wanted: &str) -> Failure {
@@ -33,11 +44,15 @@ fn wrong_kind(index: usize, wanted: &str) -> Failure {
 }
 
 pub(super) fn value(arguments: &[Value], index: usize) -> Result<&Value> {
-    arguments.get(index).ok_or_else(|| Failure::eval(format!("argument {} is missing", index + 1)))
+    arguments
+        .get(index)
+        .ok_or_else(|| Failure::eval(format!("argument {} is missing", index + 1)))
 }
 
 pub(super) fn text(arguments: &[Value], index: usize) -> Result<&str> {
-    value(arguments, index)?.as_str().ok_or_else(|| wrong_kind(index, "string"))
+    value(arguments, index)?
+        .as_str()
+        .ok_or_else(|| wrong_kind(index, "string"))
 }
 
 pub(super) fn bytes(arguments: &[Value], index: usize) -> Result<&[u8]> {
@@ -50,7 +65,8 @@ pub(super) fn bytes(arguments: &[Value], index: usize) -> Result<&[u8]> {
 
 /// A string or bytes argument, which must be valid UTF-8.
 pub(super) fn utf8(arguments: &[Value], index: usize) -> Result<&str> {
-    std::str::from_utf8(bytes(arguments, index)?).map_err(|_| Failure::eval("the bytes are not valid UTF-8"))
+    std::str::from_utf8(bytes(arguments, index)?)
+        .map_err(|_| Failure::eval("the bytes are not valid UTF-8"))
 }
 
 pub(super) fn number(arguments: &[Value], index: usize) -> Result<&Number> {
@@ -61,7 +77,9 @@ pub(super) fn number(arguments: &[Value], index: usize) -> Result<&Number> {
 }
 
 pub(super) fn big(arguments: &[Value], index: usize) -> Result<BigInt> {
-    number(arguments, index)?.to_integer().ok_or_else(|| wrong_kind(index, "integer"))
+    number(arguments, index)?
+        .to_integer()
+        .ok_or_else(|| wrong_kind(index, "integer"))
 }
 
 /// An `i64` argument. As in CUE, a 64-bit magnitude saturates; anything larger is an error.
@@ -69,23 +87,37 @@ pub(super) fn integer(arguments: &[Value], index: usize) -> Result<i64> {
     let value = big(arguments, index)?;
     match value.to_i64() {
         Some(value) => Ok(value),
-        None if value.bits() <= 64 => Ok(if value.sign() == Sign::Minus { i64::MIN } else { i64::MAX }),
-        None => Err(Failure::eval(format!("argument {} does not fit in int64", index + 1))),
+        None if value.bits() <= 64 => Ok(if value.sign() == Sign::Minus {
+            i64::MIN
+        } else {
+            i64::MAX
+        }),
+        None => Err(Failure::eval(format!(
+            "argument {} does not fit in int64",
+            index + 1
+        ))),
     }
 }
 
 pub(super) fn unsigned(arguments: &[Value], index: usize) -> Result<u64> {
     let message = format!("argument {} does not fit in uint64", index + 1);
-    big(arguments, index)?.to_u64().ok_or_else(|| Failure::eval(message))
+    big(arguments, index)?
+        .to_u64()
+        .ok_or_else(|| Failure::eval(message))
 }
 
 /// The maximum exponent of a decimal argument, as in `cue`. Some builtins expand all digits.
 const MAXIMUM_EXPONENT: u64 = 100_000;
 
 pub(super) fn decimal(arguments: &[Value], index: usize) -> Result<BigDecimal> {
-    let decimal = number(arguments, index)?.to_decimal().ok_or_else(|| wrong_kind(index, "finite number"))?;
+    let decimal = number(arguments, index)?
+        .to_decimal()
+        .ok_or_else(|| wrong_kind(index, "finite number"))?;
     if decimal.fractional_digit_count().unsigned_abs() > MAXIMUM_EXPONENT {
-        return Err(Failure::eval(format!("the exponent of argument {} is out of range", index + 1)));
+        return Err(Failure::eval(format!(
+            "the exponent of argument {} is out of range",
+            index + 1
+        )));
     }
     Ok(decimal)
 }
@@ -94,8 +126,13 @@ pub(super) fn decimal(arguments: &[Value], index: usize) -> Result<BigDecimal> {
 pub(super) fn float(arguments: &[Value], index: usize) -> Result<f64> {
     let number = number(arguments, index)?;
     match number.to_f64() {
-        value if value.is_finite() || matches!(number, Number::NaN | Number::Infinity(_)) => Ok(value),
-        _ => Err(Failure::eval(format!("argument {} does not fit in float64", index + 1))),
+        value if value.is_finite() || matches!(number, Number::NaN | Number::Infinity(_)) => {
+            Ok(value)
+        }
+        _ => Err(Failure::eval(format!(
+            "argument {} does not fit in float64",
+            index + 1
+        ))),
     }
 }
 
@@ -109,25 +146,42 @@ pub(super) fn list(arguments: &[Value], index: usize) -> Result<&[Value]> {
 /// A list of strings.
 pub(super) fn texts(arguments: &[Value], index: usize) -> Result<Vec<&str>> {
     let element = |(at, value): (usize, &'_ Value)| match value {
-        Value::Partial { .. } | Value::Handle(_) => Err(Failure::incomplete(format!("element {at} of argument {} is not concrete", index + 1))),
+        Value::Partial { .. } | Value::Handle(_) => Err(Failure::incomplete(format!(
+            "element {at} of argument {} is not concrete",
+            index + 1
+        ))),
         _ => Ok(()),
     };
     let elements = list(arguments, index)?;
     elements.iter().enumerate().try_for_each(element)?;
     let wrong = || Failure::eval(format!("argument {} is not a list of strings", index + 1));
-    elements.iter().map(|value| value.as_str().ok_or_else(wrong)).collect()
+    elements
+        .iter()
+        .map(|value| value.as_str().ok_or_else(wrong))
+        .collect()
 }
 
 pub(super) fn numbers(arguments: &[Value], index: usize) -> Result<Vec<&Number>> {
     let wrong = || Failure::eval(format!("argument {} is not a list of numbers", index + 1));
     let number = |value: &'_ Value| match value {
-        Value::Partial { .. } | Value::Handle(_) => Err(Failure::incomplete("an element of the list is not concrete")),
+        Value::Partial { .. } | Value::Handle(_) => Err(Failure::incomplete(
+            "an element of the list is not concrete",
+        )),
         Value::Number(_) => Ok(()),
         _ => Err(wrong()),
     };
     let elements = list(arguments, index)?;
     elements.iter().try_for_each(number)?;
-    elements.iter().map(|value| if let Value::Number(number) = value { Ok(number) } else { Err(wrong()) }).collect()
+    elements
+        .iter()
+        .map(|value| {
+            if let Value::Number(number) = value {
+                Ok(number)
+            } else {
+                Err(wrong())
+            }
+        })
+        .collect()
 }
 
 /// The node of a constraint or comparator argument.
@@ -150,9 +204,18 @@ pub(super) fn boolean(value: bool) -> Result {
     Ok(Value::Bool(value))
 }
 
-/// Returns `holds` as a bool, except that a failing validator returns an error with the message `why`.
-pub(super) fn validator_result(host: &dyn Host, holds: bool, why: impl FnOnce() -> String) -> Result {
-    if holds || !host.validates() { boolean(holds) } else { Err(Failure::eval(why())) }
+/// Returns `holds` as a bool, except that a failing validator returns an error with the message
+/// `why`.
+pub(super) fn validator_result(
+    host: &dyn Host,
+    holds: bool,
+    why: impl FnOnce() -> String,
+) -> Result {
+    if holds || !host.validates() {
+        boolean(holds)
+    } else {
+        Err(Failure::eval(why()))
+    }
 }
 
 pub(super) fn int(value: impl Into<BigInt>) -> Result {
@@ -167,7 +230,9 @@ pub(super) fn from_float(value: f64) -> Result {
         Number::Infinity(value < 0.0)
     } else {
         let digits = format!("{value:e}");
-        let decimal: BigDecimal = digits.parse().map_err(|_| Failure::eval("the result is not a number"))?;
+        let decimal: BigDecimal = digits
+            .parse()
+            .map_err(|_| Failure::eval("the result is not a number"))?;
         Number::from(decimal)
     }))
 }
@@ -176,24 +241,31 @@ pub(super) fn from_float(value: f64) -> Result {
 pub(super) fn from_decimal(value: BigDecimal) -> Result {
     let value = crate::decimal::round(&value);
     // Values with huge exponents stay decimals: their expanded digits would take too much memory.
-    Ok(Value::Number(if value.fractional_digit_count().unsigned_abs() < MAXIMUM_EXPONENT && value.is_integer() {
-        Number::from(value.with_scale(0).into_bigint_and_scale().0)
-    } else {
-        Number::from(value)
-    }))
+    Ok(Value::Number(
+        if value.fractional_digit_count().unsigned_abs() < MAXIMUM_EXPONENT && value.is_integer() {
+            Number::from(value.with_scale(0).into_bigint_and_scale().0)
+        } else {
+            Number::from(value)
+        },
+    ))
 }
 
 /// The first decoded document, or the decoding error as a failure.
 pub(super) fn decoded(values: std::result::Result<Vec<Value>, crate::data::DecodeError>) -> Result {
     let values = values.map_err(|error| Failure::eval(error.to_string()))?;
-    values.into_iter().next().ok_or_else(|| Failure::eval("there is no value"))
+    values
+        .into_iter()
+        .next()
+        .ok_or_else(|| Failure::eval("there is no value"))
 }
 
 pub(super) fn encoding_failure(error: crate::encode::json::NotConcrete) -> Failure {
     use crate::encode::json::NotConcrete;
     match error {
         NotConcrete::Open => Failure::incomplete("a part of the value is not concrete"),
-        NotConcrete::NotRepresentable(what) => Failure::eval(format!("{what} cannot be written in this format")),
+        NotConcrete::NotRepresentable(what) => {
+            Failure::eval(format!("{what} cannot be written in this format"))
+        }
     }
 }
 
@@ -201,8 +273,14 @@ pub(super) fn encoding_failure(error: crate::encode::json::NotConcrete) -> Failu
 pub(super) fn same(a: &Value, b: &Value) -> bool {
     match (a, b) {
         (Value::Number(x), Value::Number(y)) => x.is_integer() == y.is_integer() && a == b,
-        (Value::List(x), Value::List(y)) => x.len() == y.len() && x.iter().zip(y).all(|(x, y)| same(x, y)),
-        (Value::Struct(x), Value::Struct(y)) => x.len() == y.len() && x.iter().all(|(name, x)| b.field(name).is_some_and(|y| same(x, y))),
+        (Value::List(x), Value::List(y)) => {
+            x.len() == y.len() && x.iter().zip(y).all(|(x, y)| same(x, y))
+        }
+        (Value::Struct(x), Value::Struct(y)) => {
+            x.len() == y.len()
+                && x.iter()
+                    .all(|(name, x)| b.field(name).is_some_and(|y| same(x, y)))
+        }
         _ => a == b,
     }
 }
@@ -210,7 +288,9 @@ pub(super) fn same(a: &Value, b: &Value) -> bool {
 /// Fails if `bits` exceeds the integer size limit.
 pub(super) fn check_bits(bits: u64) -> Result<()> {
     if bits > crate::INTEGER_BITS {
-        return Err(Failure::Limit(format!("the result would be an integer of {bits} bits")));
+        return Err(Failure::Limit(format!(
+            "the result would be an integer of {bits} bits"
+        )));
     }
     Ok(())
 }
@@ -218,7 +298,9 @@ pub(super) fn check_bits(bits: u64) -> Result<()> {
 /// Fails if `bytes` exceeds the remaining memory budget.
 pub(super) fn check_size(host: &mut dyn crate::builtin::Host, bytes: usize) -> Result<()> {
     if bytes > host.budget() {
-        return Err(Failure::Limit(format!("the result would take {bytes} bytes")));
+        return Err(Failure::Limit(format!(
+            "the result would take {bytes} bytes"
+        )));
     }
     Ok(())
 }

@@ -1,10 +1,14 @@
 //! `list`
 //!
-//! Sorting is a stable merge sort. With an inconsistent comparator it still terminates, in an unspecified order.
+//! Sorting is a stable merge sort. With an inconsistent comparator it still terminates, in an
+//! unspecified order.
 
 use bigdecimal::BigDecimal;
 
-use super::arguments::{self as args, ANY, CONSTRAINT, INT, LIST as LISTS, LOOSE_LIST as ELEMENTS, NUMBER, Result, boolean, function, strings};
+use super::arguments::{
+    self as args, ANY, CONSTRAINT, INT, LIST as LISTS, LOOSE_LIST as ELEMENTS, NUMBER, Result,
+    boolean, function, strings,
+};
 use super::strings::MAXIMUM_REPEAT;
 use crate::builtin::{Demand, Failure, Function, Host, Package, Parameter};
 use crate::{Kinds, Node, Number, Value};
@@ -12,7 +16,8 @@ use crate::{Kinds, Node, Number, Value};
 const B: Kinds = Kinds::BOOL;
 const L: Kinds = Kinds::LIST;
 const N: Kinds = Kinds::NUMBER;
-/// The first parameter of `FlattenN`: declared as `_`, although the call fails for anything but a list.
+/// The first parameter of `FlattenN`: declared as `_`, although the call fails for anything but a
+/// list.
 const NESTED: Parameter = Parameter::loose(Kinds::TOP);
 
 const FUNCTIONS: &[Function] = &[
@@ -20,22 +25,41 @@ const FUNCTIONS: &[Function] = &[
     function("Concat", &[ELEMENTS], L, concat),
     function("Contains", &[ELEMENTS, ANY], B, |a, _| {
         let wanted = args::value(a, 1)?;
-        boolean(args::list(a, 0)?.iter().any(|value| args::same(value, wanted)))
+        boolean(
+            args::list(a, 0)?
+                .iter()
+                .any(|value| args::same(value, wanted)),
+        )
     }),
     function("Drop", &[ELEMENTS, INT], L, |a, _| {
         let from = index(a)?;
-        Ok(Value::List(args::list(a, 0)?.get(from..).unwrap_or(&[]).to_vec()))
+        Ok(Value::List(
+            args::list(a, 0)?.get(from..).unwrap_or(&[]).to_vec(),
+        ))
     }),
     function("FlattenN", &[NESTED, INT], L, flatten),
     function("IsSorted", &[ELEMENTS, CONSTRAINT], B, is_sorted),
-    function("IsSortedStrings", &[LISTS], B, |a, _| boolean(args::texts(a, 0)?.is_sorted())),
-    function("MatchN", &[ELEMENTS, CONSTRAINT, CONSTRAINT], B, match_count),
-    function("Max", &[LISTS], N, |a, _| extreme(a, std::cmp::Ordering::Greater)),
+    function("IsSortedStrings", &[LISTS], B, |a, _| {
+        boolean(args::texts(a, 0)?.is_sorted())
+    }),
+    function(
+        "MatchN",
+        &[ELEMENTS, CONSTRAINT, CONSTRAINT],
+        B,
+        match_count,
+    ),
+    function("Max", &[LISTS], N, |a, _| {
+        extreme(a, std::cmp::Ordering::Greater)
+    }),
     function("MaxItems", &[ELEMENTS, INT], B, |a, host| {
         let (count, wanted) = (args::list(a, 0)?.len() as i64, args::integer(a, 1)?);
-        args::validator_result(host, count <= wanted, || format!("len(list) > MaxItems({wanted}) ({count} > {wanted})"))
+        args::validator_result(host, count <= wanted, || {
+            format!("len(list) > MaxItems({wanted}) ({count} > {wanted})")
+        })
     }),
-    function("Min", &[LISTS], N, |a, _| extreme(a, std::cmp::Ordering::Less)),
+    function("Min", &[LISTS], N, |a, _| {
+        extreme(a, std::cmp::Ordering::Less)
+    }),
     function("MinItems", &[ELEMENTS, INT], B, |a, host| {
         let (count, wanted) = (args::list(a, 0)?.len() as i64, args::integer(a, 1)?);
         if count >= wanted {
@@ -45,12 +69,22 @@ const FUNCTIONS: &[Function] = &[
             return boolean(false);
         }
         let message = format!("len(list) < MinItems({wanted}) ({count} < {wanted})");
-        Err(if host.openness(0).open { Failure::incomplete(message) } else { Failure::eval(message) })
+        Err(if host.openness(0).open {
+            Failure::incomplete(message)
+        } else {
+            Failure::eval(message)
+        })
     }),
-    function("Product", &[LISTS], N, |a, _| fold(a, Number::Int(1), Number::multiply)),
+    function("Product", &[LISTS], N, |a, _| {
+        fold(a, Number::Int(1), Number::multiply)
+    }),
     function("Range", &[NUMBER, NUMBER, NUMBER], L, range),
     function("Repeat", &[ELEMENTS, INT], L, repeat),
-    function("Reverse", &[ELEMENTS], L, |a, _| Ok(Value::List(args::list(a, 0)?.iter().rev().cloned().collect()))),
+    function("Reverse", &[ELEMENTS], L, |a, _| {
+        Ok(Value::List(
+            args::list(a, 0)?.iter().rev().cloned().collect(),
+        ))
+    }),
     function("Slice", &[ELEMENTS, INT, INT], L, slice),
     function("Sort", &[ELEMENTS, CONSTRAINT], L, sort),
     function("SortStable", &[ELEMENTS, CONSTRAINT], L, sort),
@@ -59,7 +93,9 @@ const FUNCTIONS: &[Function] = &[
         texts.sort_unstable();
         strings(texts)
     }),
-    function("Sum", &[LISTS], N, |a, _| fold(a, Number::Int(0), Number::add)),
+    function("Sum", &[LISTS], N, |a, _| {
+        fold(a, Number::Int(0), Number::add)
+    }),
     function("Take", &[ELEMENTS, INT], L, |a, _| {
         let (elements, to) = (args::list(a, 0)?, index(a)?);
         Ok(Value::List(elements.get(..to).unwrap_or(elements).to_vec()))
@@ -70,7 +106,10 @@ const FUNCTIONS: &[Function] = &[
 pub(super) static LIST: Package = Package {
     path: "list",
     functions: FUNCTIONS,
-    source: "Comparer: {\n\tT:    _\n\tx:    T\n\ty:    T\n\tless: bool\n}\nAscending: {\n\tComparer\n\tT:    number | string\n\tx:    T\n\ty:    T\n\tless: x < y\n}\nDescending: {\n\tComparer\n\tT:    number | string\n\tx:    T\n\ty:    T\n\tless: x > y\n}\n",
+    source: "Comparer: {\n\tT:    _\n\tx:    T\n\ty:    T\n\tless: bool\n}\nAscending: \
+             {\n\tComparer\n\tT:    number | string\n\tx:    T\n\ty:    T\n\tless: x < \
+             y\n}\nDescending: {\n\tComparer\n\tT:    number | string\n\tx:    T\n\ty:    \
+             T\n\tless: x > y\n}\n",
 };
 
 fn index(a: &[Value]) -> Result<usize> {
@@ -85,21 +124,31 @@ fn int_if_integral(number: Number) -> Result {
 }
 
 fn fold(a: &[Value], start: Number, step: fn(&Number, &Number) -> Number) -> Result {
-    int_if_integral(args::numbers(a, 0)?.into_iter().fold(start, |sum, number| step(&sum, number)))
+    int_if_integral(
+        args::numbers(a, 0)?
+            .into_iter()
+            .fold(start, |sum, number| step(&sum, number)),
+    )
 }
 
 fn extreme(a: &[Value], wanted: std::cmp::Ordering) -> Result {
     let numbers = args::numbers(a, 0)?;
     let better = |best: &'_ Number, other: &'_ Number| other.compare(best) == Some(wanted);
-    let best = numbers.into_iter().reduce(|best, other| if better(best, other) { other } else { best });
+    let best = numbers
+        .into_iter()
+        .reduce(|best, other| if better(best, other) { other } else { best });
     int_if_integral(best.cloned().ok_or_else(|| Failure::eval("empty list"))?)
 }
 
 fn average(a: &[Value], _: &mut dyn Host) -> Result {
     let numbers = args::numbers(a, 0)?;
     let count = Number::Int(numbers.len() as i64);
-    let sum = numbers.into_iter().fold(Number::Int(0), |sum, number| sum.add(number));
-    let quotient = sum.divide(&count).and_then(|quotient| quotient.to_decimal());
+    let sum = numbers
+        .into_iter()
+        .fold(Number::Int(0), |sum, number| sum.add(number));
+    let quotient = sum
+        .divide(&count)
+        .and_then(|quotient| quotient.to_decimal());
     let quotient = quotient.ok_or_else(|| Failure::eval("empty list"))?;
     args::from_decimal(quotient)
 }
@@ -110,7 +159,9 @@ fn concat(a: &[Value], host: &mut dyn Host) -> Result {
         match element {
             Value::List(elements) => out.extend_from_slice(elements),
             Value::Partial { .. } | Value::Handle(_) => {
-                return Err(Failure::incomplete("an element of the list is not concrete"));
+                return Err(Failure::incomplete(
+                    "an element of the list is not concrete",
+                ));
             }
             _ => return Err(Failure::eval("an element of the list is not a list")),
         }
@@ -123,10 +174,19 @@ fn flatten(a: &[Value], _: &mut dyn Host) -> Result {
     let depth = args::integer(a, 1)?;
     let mut out = Vec::new();
     // A stack of pending values and their remaining depth.
-    let mut rest: Vec<(&Value, i64)> = args::list(a, 0)?.iter().rev().map(|value| (value, depth)).collect();
+    let mut rest: Vec<(&Value, i64)> = args::list(a, 0)?
+        .iter()
+        .rev()
+        .map(|value| (value, depth))
+        .collect();
     while let Some((value, depth)) = rest.pop() {
         match value {
-            Value::List(elements) if depth != 0 => rest.extend(elements.iter().rev().map(|value| (value, depth.saturating_sub(1)))),
+            Value::List(elements) if depth != 0 => rest.extend(
+                elements
+                    .iter()
+                    .rev()
+                    .map(|value| (value, depth.saturating_sub(1))),
+            ),
             other => out.push(other.clone()),
         }
     }
@@ -139,14 +199,31 @@ fn repeat(a: &[Value], host: &mut dyn Host) -> Result {
         return Err(Failure::eval("negative count"));
     };
     if count > MAXIMUM_REPEAT {
-        return Err(Failure::eval(format!("count {count} exceeds limit of {MAXIMUM_REPEAT}")));
+        return Err(Failure::eval(format!(
+            "count {count} exceeds limit of {MAXIMUM_REPEAT}"
+        )));
     }
-    args::check_size(host, elements.len().saturating_mul(times).saturating_mul(size_of::<Value>()))?;
-    Ok(Value::List(std::iter::repeat_n(elements, times).flatten().cloned().collect()))
+    args::check_size(
+        host,
+        elements
+            .len()
+            .saturating_mul(times)
+            .saturating_mul(size_of::<Value>()),
+    )?;
+    Ok(Value::List(
+        std::iter::repeat_n(elements, times)
+            .flatten()
+            .cloned()
+            .collect(),
+    ))
 }
 
 fn slice(a: &[Value], _: &mut dyn Host) -> Result {
-    let (elements, from, to) = (args::list(a, 0)?, args::integer(a, 1)?, args::integer(a, 2)?);
+    let (elements, from, to) = (
+        args::list(a, 0)?,
+        args::integer(a, 1)?,
+        args::integer(a, 2)?,
+    );
     if from < 0 {
         return Err(Failure::eval("negative index"));
     }
@@ -159,7 +236,11 @@ fn slice(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 fn range(a: &[Value], host: &mut dyn Host) -> Result {
-    let (start, end, step) = (args::decimal(a, 0)?, args::decimal(a, 1)?, args::decimal(a, 2)?);
+    let (start, end, step) = (
+        args::decimal(a, 0)?,
+        args::decimal(a, 1)?,
+        args::decimal(a, 2)?,
+    );
     let zero = BigDecimal::from(0);
     if step == zero {
         return Err(Failure::eval("step must be non zero"));
@@ -168,7 +249,9 @@ fn range(a: &[Value], host: &mut dyn Host) -> Result {
     if upwards && start > end || !upwards && start < end {
         let word = if upwards { "greater" } else { "less" };
         let sign = if upwards { "positive" } else { "negative" };
-        return Err(Failure::eval(format!("end must be {word} than start when step is {sign}")));
+        return Err(Failure::eval(format!(
+            "end must be {word} than start when step is {sign}"
+        )));
     }
     let count = crate::decimal::quotient_size(&(&end - &start), &step);
     args::check_size(host, count.saturating_mul(size_of::<Value>()))?;
@@ -193,11 +276,17 @@ fn unique(a: &[Value], host: &mut dyn Host) -> Result {
         for (distance, other) in elements.iter().skip(at + 1).enumerate() {
             match (value, other) {
                 // Identical non-concrete elements may still become distinct.
-                (Value::Handle(value), Value::Handle(other)) if host.validates() && host.alike(*value, *other) => {
-                    return Err(Failure::incomplete("two elements of the list are equal so far"));
+                (Value::Handle(value), Value::Handle(other))
+                    if host.validates() && host.alike(*value, *other) =>
+                {
+                    return Err(Failure::incomplete(
+                        "two elements of the list are equal so far",
+                    ));
                 }
                 _ if args::same(value, other) => {
-                    return args::validator_result(host, false, || duplicate_message(value, at, at + distance + 1));
+                    return args::validator_result(host, false, || {
+                        duplicate_message(value, at, at + distance + 1)
+                    });
                 }
                 _ => {}
             }
@@ -208,7 +297,8 @@ fn unique(a: &[Value], host: &mut dyn Host) -> Result {
 
 /// The error message for a duplicate in `UniqueItems`.
 fn duplicate_message(value: &Value, first: usize, second: usize) -> String {
-    let shown = crate::encode::json::compact(value).map_or_else(|_| String::new(), |value| format!(" ({value})"));
+    let shown = crate::encode::json::compact(value)
+        .map_or_else(|_| String::new(), |value| format!(" ({value})"));
     format!("equal value{shown} at position {first} and {second}")
 }
 
@@ -226,7 +316,9 @@ fn match_count(a: &[Value], host: &mut dyn Host) -> Result {
         Ok(()) => boolean(true),
         Err(limit @ Failure::Limit(_)) => Err(limit),
         Err(_) if !host.validates() => boolean(false),
-        Err(_) => Err(Failure::eval(format!("{count} elements of the list match, which is not the required number"))),
+        Err(_) => Err(Failure::eval(format!(
+            "{count} elements of the list match, which is not the required number"
+        ))),
     }
 }
 
@@ -242,7 +334,8 @@ fn is_sorted(a: &[Value], host: &mut dyn Host) -> Result {
     boolean(true)
 }
 
-/// Whether `x` sorts before `y`. A comparator error counts as false; only resource limits propagate.
+/// Whether `x` sorts before `y`. A comparator error counts as false; only resource limits
+/// propagate.
 fn less_or_false(host: &mut dyn Host, comparator: Node, x: &Value, y: &Value) -> Result<bool> {
     match host.less(comparator, x, y) {
         Err(Failure::Limit(limit)) => Err(Failure::Limit(limit)),
@@ -253,20 +346,35 @@ fn less_or_false(host: &mut dyn Host, comparator: Node, x: &Value, y: &Value) ->
 fn sort(a: &[Value], host: &mut dyn Host) -> Result {
     let comparator = args::constraint(a, 1)?;
     let elements: Vec<&Value> = args::list(a, 0)?.iter().collect();
-    Ok(Value::List(merge_sort(elements, comparator, host)?.into_iter().cloned().collect()))
+    Ok(Value::List(
+        merge_sort(elements, comparator, host)?
+            .into_iter()
+            .cloned()
+            .collect(),
+    ))
 }
 
-fn merge_sort<'v>(mut elements: Vec<&'v Value>, comparator: Node, host: &mut dyn Host) -> Result<Vec<&'v Value>> {
+fn merge_sort<'v>(
+    mut elements: Vec<&'v Value>,
+    comparator: Node,
+    host: &mut dyn Host,
+) -> Result<Vec<&'v Value>> {
     if elements.len() < 2 {
         return Ok(elements);
     }
     let right = elements.split_off(elements.len() / 2);
-    let mut left = merge_sort(elements, comparator, host)?.into_iter().peekable();
+    let mut left = merge_sort(elements, comparator, host)?
+        .into_iter()
+        .peekable();
     let mut right = merge_sort(right, comparator, host)?.into_iter().peekable();
     let mut out = Vec::with_capacity(left.len() + right.len());
     while let (Some(first), Some(second)) = (left.peek(), right.peek()) {
         let from_right = host.less(comparator, second, first)?;
-        out.extend(if from_right { right.next() } else { left.next() });
+        out.extend(if from_right {
+            right.next()
+        } else {
+            left.next()
+        });
     }
     out.extend(left);
     out.extend(right);

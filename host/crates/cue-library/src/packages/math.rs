@@ -1,13 +1,15 @@
 //! `math`
 //!
-//! As in CUE, rounding, `MultipleOf`, `Pow`, `Exp`, `Exp2`, `Log`, `Log2`, `Log10` and `Cbrt` use decimal arithmetic;
-//! `Sqrt`, `Mod`, `Remainder` and the other transcendental functions use `f64`.
+//! As in CUE, rounding, `MultipleOf`, `Pow`, `Exp`, `Exp2`, `Log`, `Log2`, `Log10` and `Cbrt` use
+//! decimal arithmetic; `Sqrt`, `Mod`, `Remainder` and the other transcendental functions use `f64`.
 
 use bigdecimal::{BigDecimal, RoundingMode};
 use num_bigint::BigInt;
 use num_traits::{FromPrimitive, Signed, ToPrimitive, Zero};
 
-use super::arguments::{self as args, INT, NUMBER, Result, boolean, from_decimal, from_float, function, int};
+use super::arguments::{
+    self as args, INT, NUMBER, Result, boolean, from_decimal, from_float, function, int,
+};
 use super::math_bits::jacobi;
 use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Number, Value};
@@ -18,14 +20,18 @@ const I: Kinds = Kinds::INT;
 /// Declares a builtin that wraps a unary `f64` function.
 macro_rules! real {
     ($name:literal, $function:expr) => {
-        function($name, &[NUMBER], N, |a, _| from_float($function(args::float(a, 0)?)))
+        function($name, &[NUMBER], N, |a, _| {
+            from_float($function(args::float(a, 0)?))
+        })
     };
 }
 
 /// Declares a builtin that wraps a binary `f64` function.
 macro_rules! real_pair {
     ($name:literal, $function:expr) => {
-        function($name, &[NUMBER, NUMBER], N, |a, _| from_float($function(args::float(a, 0)?, args::float(a, 1)?)))
+        function($name, &[NUMBER, NUMBER], N, |a, _| {
+            from_float($function(args::float(a, 0)?, args::float(a, 1)?))
+        })
     };
 }
 
@@ -41,26 +47,44 @@ const FUNCTIONS: &[Function] = &[
     real!("Atan", libm::atan),
     real_pair!("Atan2", libm::atan2),
     real!("Atanh", libm::atanh),
-    function("Cbrt", &[NUMBER], N, |a, _| cube_root(&args::decimal(a, 0)?)),
-    function("Ceil", &[NUMBER], I, |a, _| round_to_integer(a, RoundingMode::Ceiling)),
+    function("Cbrt", &[NUMBER], N, |a, _| {
+        cube_root(&args::decimal(a, 0)?)
+    }),
+    function("Ceil", &[NUMBER], I, |a, _| {
+        round_to_integer(a, RoundingMode::Ceiling)
+    }),
     function("Copysign", &[NUMBER, NUMBER], N, |a, _| {
         let (x, y) = (args::decimal(a, 0)?, args::decimal(a, 1)?);
-        from_decimal(if x.is_negative() == y.is_negative() { x } else { -x })
+        from_decimal(if x.is_negative() == y.is_negative() {
+            x
+        } else {
+            -x
+        })
     }),
     real!("Cos", libm::cos),
     real!("Cosh", libm::cosh),
     function("Dim", &[NUMBER, NUMBER], N, |a, _| {
         let difference = args::decimal(a, 0)? - args::decimal(a, 1)?;
-        if difference.is_negative() { int(0) } else { from_decimal(difference) }
+        if difference.is_negative() {
+            int(0)
+        } else {
+            from_decimal(difference)
+        }
     }),
     real!("Erf", libm::erf),
     real!("Erfc", libm::erfc),
     real!("Erfcinv", |x| inverse_erf(1.0 - x)),
     real!("Erfinv", inverse_erf),
-    function("Exp", &[NUMBER], N, |a, _| from_decimal(exponential(&args::decimal(a, 0)?)?)),
-    function("Exp2", &[NUMBER], N, |a, _| power(&BigDecimal::from(2), &args::decimal(a, 0)?)),
+    function("Exp", &[NUMBER], N, |a, _| {
+        from_decimal(exponential(&args::decimal(a, 0)?)?)
+    }),
+    function("Exp2", &[NUMBER], N, |a, _| {
+        power(&BigDecimal::from(2), &args::decimal(a, 0)?)
+    }),
     real!("Expm1", libm::expm1),
-    function("Floor", &[NUMBER], I, |a, _| round_to_integer(a, RoundingMode::Floor)),
+    function("Floor", &[NUMBER], I, |a, _| {
+        round_to_integer(a, RoundingMode::Floor)
+    }),
     real!("Gamma", libm::tgamma),
     real_pair!("Hypot", libm::hypot),
     function("Ilogb", &[NUMBER], I, |a, _| {
@@ -73,7 +97,9 @@ const FUNCTIONS: &[Function] = &[
     real!("J0", libm::j0),
     real!("J1", libm::j1),
     function("Jacobi", &[INT, INT], I, jacobi),
-    function("Jn", &[INT, NUMBER], N, |a, _| from_float(libm::jn(order(a)?, args::float(a, 1)?))),
+    function("Jn", &[INT, NUMBER], N, |a, _| {
+        from_float(libm::jn(order(a)?, args::float(a, 1)?))
+    }),
     function("Ldexp", &[NUMBER, INT], N, |a, _| {
         let exponent = args::integer(a, 1)?.clamp(-5_000, 5_000) as i32;
         from_float(libm::ldexp(args::float(a, 0)?, exponent))
@@ -93,15 +119,22 @@ const FUNCTIONS: &[Function] = &[
     }),
     real_pair!("Mod", libm::fmod),
     function("MultipleOf", &[NUMBER, NUMBER], Kinds::BOOL, multiple_of),
-    function("Pow", &[NUMBER, NUMBER], N, |a, _| power(&args::decimal(a, 0)?, &args::decimal(a, 1)?)),
+    function("Pow", &[NUMBER, NUMBER], N, |a, _| {
+        power(&args::decimal(a, 0)?, &args::decimal(a, 1)?)
+    }),
     function("Pow10", &[INT], N, |a, host| {
-        let exponent = i32::try_from(args::integer(a, 0)?).map_err(|_| Failure::eval("the exponent does not fit in int32"))?;
+        let exponent = i32::try_from(args::integer(a, 0)?)
+            .map_err(|_| Failure::eval("the exponent does not fit in int32"))?;
         args::check_size(host, usize::try_from(exponent).unwrap_or(0))?;
         from_decimal(BigDecimal::new(BigInt::from(1), -i64::from(exponent)))
     }),
     real_pair!("Remainder", libm::remainder),
-    function("Round", &[NUMBER], I, |a, _| round_to_integer(a, RoundingMode::HalfUp)),
-    function("RoundToEven", &[NUMBER], I, |a, _| round_to_integer(a, RoundingMode::HalfEven)),
+    function("Round", &[NUMBER], I, |a, _| {
+        round_to_integer(a, RoundingMode::HalfUp)
+    }),
+    function("RoundToEven", &[NUMBER], I, |a, _| {
+        round_to_integer(a, RoundingMode::HalfEven)
+    }),
     function("Signbit", &[NUMBER], Kinds::BOOL, |a, _| {
         boolean(match args::number(a, 0)? {
             Number::Infinity(negative) => *negative,
@@ -114,16 +147,26 @@ const FUNCTIONS: &[Function] = &[
     real!("Sqrt", libm::sqrt),
     real!("Tan", libm::tan),
     real!("Tanh", libm::tanh),
-    function("Trunc", &[NUMBER], I, |a, _| round_to_integer(a, RoundingMode::Down)),
+    function("Trunc", &[NUMBER], I, |a, _| {
+        round_to_integer(a, RoundingMode::Down)
+    }),
     real!("Y0", |x: f64| if x < 0.0 { f64::NAN } else { libm::y0(x) }),
     real!("Y1", |x: f64| if x < 0.0 { f64::NAN } else { libm::y1(x) }),
     function("Yn", &[INT, NUMBER], N, |a, _| {
         let (order, x) = (order(a)?, args::float(a, 1)?);
-        from_float(if x < 0.0 { f64::NAN } else { libm::yn(order, x) })
+        from_float(if x < 0.0 {
+            f64::NAN
+        } else {
+            libm::yn(order, x)
+        })
     }),
 ];
 
-pub(super) static MATH: Package = Package { path: "math", functions: FUNCTIONS, source: CONSTANTS };
+pub(super) static MATH: Package = Package {
+    path: "math",
+    functions: FUNCTIONS,
+    source: CONSTANTS,
+};
 
 const CONSTANTS: &str = "\
 MaxExp: 2147483647
@@ -178,9 +221,14 @@ fn to_working_precision(value: BigDecimal) -> BigDecimal {
 fn exponential(x: &BigDecimal) -> Result<BigDecimal> {
     // The result's exponent would exceed the limit of ±100,000.
     if x.abs() > 230_258 {
-        return Err(Failure::eval(if x.is_negative() { "underflow" } else { "overflow" }));
+        return Err(Failure::eval(if x.is_negative() {
+            "underflow"
+        } else {
+            "overflow"
+        }));
     }
-    // Argument reduction: halve x so that the Taylor series converges quickly, then square the sum once per halving.
+    // Argument reduction: halve x so that the Taylor series converges quickly, then square the sum
+    // once per halving.
     let halvings = 20;
     let x = to_working_precision(x / BigDecimal::from(1_i64 << halvings));
     let mut sum = BigDecimal::from(1);
@@ -202,14 +250,22 @@ fn exponential(x: &BigDecimal) -> Result<BigDecimal> {
 fn natural_logarithm(x: &BigDecimal) -> Result<BigDecimal> {
     // Take the initial guess from `f64`, with the exponent split off so that it cannot overflow.
     let (digits, scale) = x.as_bigint_and_exponent();
-    let exponent = i64::try_from(x.digits()).unwrap_or(i64::MAX).saturating_sub(1).saturating_sub(scale);
-    let first = BigDecimal::new(digits, scale.saturating_add(exponent)).to_f64().unwrap_or(1.0);
+    let exponent = i64::try_from(x.digits())
+        .unwrap_or(i64::MAX)
+        .saturating_sub(1)
+        .saturating_sub(scale);
+    let first = BigDecimal::new(digits, scale.saturating_add(exponent))
+        .to_f64()
+        .unwrap_or(1.0);
     let start = first.ln() + exponent as f64 * std::f64::consts::LN_10;
-    let mut sum = BigDecimal::from_f64(start).ok_or_else(|| Failure::eval("the result is not a number"))?;
+    let mut sum =
+        BigDecimal::from_f64(start).ok_or_else(|| Failure::eval("the result is not a number"))?;
     // Each iteration of Halley's method triples the number of correct digits.
     for _ in 0..3 {
         let power = exponential(&sum)?;
-        sum = to_working_precision(&sum + to_working_precision(BigDecimal::from(2) * (x - &power) / (x + &power)));
+        sum = to_working_precision(
+            &sum + to_working_precision(BigDecimal::from(2) * (x - &power) / (x + &power)),
+        );
     }
     Ok(sum)
 }
@@ -218,7 +274,9 @@ fn natural_logarithm(x: &BigDecimal) -> Result<BigDecimal> {
 fn logarithm(a: &[Value], base: Option<i64>) -> Result {
     let x = args::decimal(a, 0)?;
     if x.is_negative() {
-        return Err(Failure::eval("invalid operation: the logarithm of a negative number"));
+        return Err(Failure::eval(
+            "invalid operation: the logarithm of a negative number",
+        ));
     }
     if x.is_zero() {
         return Ok(Value::Number(Number::Infinity(true)));
@@ -227,8 +285,15 @@ fn logarithm(a: &[Value], base: Option<i64>) -> Result {
     match base {
         None => to_full_precision(&natural),
         // Only `Log2` strips trailing zeros.
-        Some(2) => from_decimal(crate::decimal::round(&to_working_precision(natural / natural_logarithm(&BigDecimal::from(2))?)).normalized()),
-        Some(base) => to_full_precision(&to_working_precision(natural / natural_logarithm(&BigDecimal::from(base))?)),
+        Some(2) => from_decimal(
+            crate::decimal::round(&to_working_precision(
+                natural / natural_logarithm(&BigDecimal::from(2))?,
+            ))
+            .normalized(),
+        ),
+        Some(base) => to_full_precision(&to_working_precision(
+            natural / natural_logarithm(&BigDecimal::from(base))?,
+        )),
     }
 }
 
@@ -236,7 +301,9 @@ fn cube_root(x: &BigDecimal) -> Result {
     if x.is_zero() {
         return int(0);
     }
-    let root = exponential(&to_working_precision(natural_logarithm(&x.abs())? / BigDecimal::from(3)))?;
+    let root = exponential(&to_working_precision(
+        natural_logarithm(&x.abs())? / BigDecimal::from(3),
+    ))?;
     to_full_precision(&if x.is_negative() { -root } else { root })
 }
 
@@ -259,12 +326,26 @@ fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
             _ => int(0),
         };
     }
-    let exponent = y.is_integer().then(|| y.to_i64()).flatten().filter(|exponent| exponent.unsigned_abs() <= 100_000);
+    let exponent = y
+        .is_integer()
+        .then(|| y.to_i64())
+        .flatten()
+        .filter(|exponent| exponent.unsigned_abs() <= 100_000);
     let Some(exponent) = exponent else {
         if x.is_negative() {
-            return if y.is_integer() { from_float(x.to_f64().unwrap_or(f64::NAN).powf(y.to_f64().unwrap_or(f64::NAN))) } else { Err(invalid()) };
+            return if y.is_integer() {
+                from_float(
+                    x.to_f64()
+                        .unwrap_or(f64::NAN)
+                        .powf(y.to_f64().unwrap_or(f64::NAN)),
+                )
+            } else {
+                Err(invalid())
+            };
         }
-        return to_full_precision(&exponential(&to_working_precision(y * natural_logarithm(x)?))?);
+        return to_full_precision(&exponential(&to_working_precision(
+            y * natural_logarithm(x)?,
+        ))?);
     };
     let mut result = BigDecimal::from(1);
     let mut base = x.clone();
@@ -279,7 +360,9 @@ fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
         }
     }
     if exponent < 0 {
-        let quotient = Number::Int(1).divide(&Number::from(result)).and_then(|quotient| quotient.to_decimal());
+        let quotient = Number::Int(1)
+            .divide(&Number::from(result))
+            .and_then(|quotient| quotient.to_decimal());
         return to_full_precision(&quotient.ok_or_else(invalid)?);
     }
     from_decimal(result)
@@ -296,11 +379,22 @@ fn inverse_erf(y: f64) -> f64 {
     let a = 0.147;
     let logarithm = libm::log1p(-y * y);
     let part = 2.0 / (std::f64::consts::PI * a) + logarithm / 2.0;
-    let mut x = (libm::sqrt(part * part - logarithm / a) - part).max(0.0).sqrt().copysign(y);
+    let mut x = (libm::sqrt(part * part - logarithm / a) - part)
+        .max(0.0)
+        .sqrt()
+        .copysign(y);
     for _ in 0..8 {
         // Near ±1, `erfc` avoids cancellation.
-        let error = if y.abs() < 0.5 { libm::erf(x) - y } else { (1.0 - y.abs()) - libm::erfc(x.abs()) };
-        let error = if y.abs() < 0.5 { error } else { error * y.signum() };
+        let error = if y.abs() < 0.5 {
+            libm::erf(x) - y
+        } else {
+            (1.0 - y.abs()) - libm::erfc(x.abs())
+        };
+        let error = if y.abs() < 0.5 {
+            error
+        } else {
+            error * y.signum()
+        };
         let slope = 2.0 / std::f64::consts::PI.sqrt() * libm::exp(-x * x);
         let step = error / slope;
         x -= step / (1.0 + x * step);

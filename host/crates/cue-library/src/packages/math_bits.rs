@@ -9,7 +9,9 @@ use crate::{Kinds, Value};
 const I: Kinds = Kinds::INT;
 
 const FUNCTIONS: &[Function] = &[
-    function("And", &[INT, INT], I, |a, _| int(args::big(a, 0)? & args::big(a, 1)?)),
+    function("And", &[INT, INT], I, |a, _| {
+        int(args::big(a, 0)? & args::big(a, 1)?)
+    }),
     function("At", &[INT, INT], I, |a, _| {
         let at = args::unsigned(a, 1)?;
         if at > i32::MAX as u64 {
@@ -17,17 +19,31 @@ const FUNCTIONS: &[Function] = &[
         }
         int(i64::from(args::big(a, 0)?.bit(at)))
     }),
-    function("Clear", &[INT, INT], I, |a, _| int(args::big(a, 0)? & !args::big(a, 1)?)),
+    function("Clear", &[INT, INT], I, |a, _| {
+        int(args::big(a, 0)? & !args::big(a, 1)?)
+    }),
     function("Len", &[INT], I, |a, _| int(args::big(a, 0)?.bits())),
     function("Lsh", &[INT, INT], I, shift_left),
-    function("OnesCount", &[INT], I, |a, _| int(args::big(a, 0)?.magnitude().count_ones())),
-    function("Or", &[INT, INT], I, |a, _| int(args::big(a, 0)? | args::big(a, 1)?)),
-    function("Rsh", &[INT, INT], I, |a, _| int(args::big(a, 0)? >> args::unsigned(a, 1)?)),
+    function("OnesCount", &[INT], I, |a, _| {
+        int(args::big(a, 0)?.magnitude().count_ones())
+    }),
+    function("Or", &[INT, INT], I, |a, _| {
+        int(args::big(a, 0)? | args::big(a, 1)?)
+    }),
+    function("Rsh", &[INT, INT], I, |a, _| {
+        int(args::big(a, 0)? >> args::unsigned(a, 1)?)
+    }),
     function("Set", &[INT, INT, INT], I, set),
-    function("Xor", &[INT, INT], I, |a, _| int(args::big(a, 0)? ^ args::big(a, 1)?)),
+    function("Xor", &[INT, INT], I, |a, _| {
+        int(args::big(a, 0)? ^ args::big(a, 1)?)
+    }),
 ];
 
-pub(super) static BITS: Package = Package { path: "math/bits", functions: FUNCTIONS, source: "" };
+pub(super) static BITS: Package = Package {
+    path: "math/bits",
+    functions: FUNCTIONS,
+    source: "",
+};
 
 fn shift_left(a: &[Value], _: &mut dyn Host) -> Result {
     let (number, by) = (args::big(a, 0)?, args::unsigned(a, 1)?);
@@ -39,7 +55,11 @@ fn shift_left(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 fn set(a: &[Value], _: &mut dyn Host) -> Result {
-    let (mut number, at, bit) = (args::big(a, 0)?, args::integer(a, 1)?, args::unsigned(a, 2)?);
+    let (mut number, at, bit) = (
+        args::big(a, 0)?,
+        args::integer(a, 1)?,
+        args::unsigned(a, 2)?,
+    );
     let at = u64::try_from(at).map_err(|_| Failure::eval("negative bit index"))?;
     if bit > 1 {
         return Err(Failure::eval("a bit must be 0 or 1"));
@@ -54,11 +74,19 @@ pub(super) fn jacobi(a: &[Value], _: &mut dyn Host) -> Result {
     let (x, y) = (args::big(a, 0)?, args::big(a, 1)?);
     let one = BigInt::from(1);
     if !y.bit(0) {
-        return Err(Failure::eval(format!("the second argument of Jacobi must be odd, but is {y}")));
+        return Err(Failure::eval(format!(
+            "the second argument of Jacobi must be odd, but is {y}"
+        )));
     }
-    let mut sign: i64 = if y < BigInt::from(0) && x < BigInt::from(0) { -1 } else { 1 };
+    let mut sign: i64 = if y < BigInt::from(0) && x < BigInt::from(0) {
+        -1
+    } else {
+        1
+    };
     let mut y: BigUint = y.magnitude().clone();
-    let mut x = num_integer::Integer::mod_floor(&x, &BigInt::from(y.clone())).magnitude().clone();
+    let mut x = num_integer::Integer::mod_floor(&x, &BigInt::from(y.clone()))
+        .magnitude()
+        .clone();
     while x != BigUint::from(0_u8) {
         while !x.bit(0) {
             x >>= 1_u8;

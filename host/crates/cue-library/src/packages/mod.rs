@@ -1,8 +1,9 @@
 //! The standard packages.
 //!
-//! Functions are pure, and check the budget before large allocations. An invalid argument is an error, never a panic. Signatures
-//! are data, so the evaluator checks kinds, concreteness and arity in one place. Packages with side effects (`tool/…`) are not
-//! part of evaluation, and are not included.
+//! Functions are pure, and check the budget before large allocations. An invalid argument is an
+//! error, never a panic. Signatures are data, so the evaluator checks kinds, concreteness and arity
+//! in one place. Packages with side effects (`tool/…`) are not part of evaluation, and are not
+//! included.
 
 mod arguments;
 mod crypto;
@@ -71,7 +72,10 @@ pub static PACKAGES: &[&Package] = &[
 
 /// The standard package of an import path, such as `encoding/json`.
 pub fn package(path: &str) -> Option<&'static Package> {
-    PACKAGES.iter().copied().find(|package| package.path == path)
+    PACKAGES
+        .iter()
+        .copied()
+        .find(|package| package.path == path)
 }
 
 /// The import paths of all standard packages.
@@ -82,7 +86,9 @@ pub fn paths() -> impl Iterator<Item = &'static str> {
 /// The required element kinds, for functions whose first argument is a homogeneous list.
 pub fn element_kinds(package: &str, function: &str) -> Option<Kinds> {
     match (package, function) {
-        ("strings" | "path", "Join") | ("list", "SortStrings" | "IsSortedStrings") => Some(Kinds::STRING),
+        ("strings" | "path", "Join") | ("list", "SortStrings" | "IsSortedStrings") => {
+            Some(Kinds::STRING)
+        }
         ("list", "Sum" | "Avg" | "Max" | "Min" | "Product") => Some(Kinds::NUMBER),
         ("list", "Concat") | ("encoding/csv", "Encode") => Some(Kinds::LIST),
         _ => None,

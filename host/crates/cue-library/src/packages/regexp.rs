@@ -21,21 +21,60 @@ const FUNCTIONS: &[Function] = &[
     }),
     function("FindAll", &[STRING, STRING, INT], L, |a, host| {
         let pattern = compile_and_charge(a, host)?;
-        let found: Vec<&str> = pattern.find_iter(args::text(a, 1)?).take(limit(a)?).map(|found| found.as_str()).collect();
-        if found.is_empty() { Err(no_match()) } else { strings(found) }
+        let found: Vec<&str> = pattern
+            .find_iter(args::text(a, 1)?)
+            .take(limit(a)?)
+            .map(|found| found.as_str())
+            .collect();
+        if found.is_empty() {
+            Err(no_match())
+        } else {
+            strings(found)
+        }
     }),
-    function("FindAllNamedSubmatch", &[STRING, STRING, INT], L, |a, host| all(a, host, named)),
-    function("FindAllSubmatch", &[STRING, STRING, INT], L, |a, host| all(a, host, groups)),
-    function("FindNamedSubmatch", &[STRING, STRING], Kinds::STRUCT, |a, host| first(a, host, named)),
-    function("FindSubmatch", &[STRING, STRING], L, |a, host| first(a, host, groups)),
-    function("Match", &[STRING, STRING], Kinds::BOOL, |a, host| boolean(compile_and_charge(a, host)?.is_match(args::text(a, 1)?))),
-    function("QuoteMeta", &[STRING], S, |a, _| string(quote(args::text(a, 0)?))),
-    function("ReplaceAll", &[STRING, STRING, STRING], S, |a, host| replace(a, host, true)),
-    function("ReplaceAllLiteral", &[STRING, STRING, STRING], S, |a, host| replace(a, host, false)),
-    function("Valid", &[STRING], Kinds::BOOL, |a, _| compile(args::text(a, 0)?).and_then(|_| boolean(true))),
+    function(
+        "FindAllNamedSubmatch",
+        &[STRING, STRING, INT],
+        L,
+        |a, host| all(a, host, named),
+    ),
+    function("FindAllSubmatch", &[STRING, STRING, INT], L, |a, host| {
+        all(a, host, groups)
+    }),
+    function(
+        "FindNamedSubmatch",
+        &[STRING, STRING],
+        Kinds::STRUCT,
+        |a, host| first(a, host, named),
+    ),
+    function("FindSubmatch", &[STRING, STRING], L, |a, host| {
+        first(a, host, groups)
+    }),
+    function("Match", &[STRING, STRING], Kinds::BOOL, |a, host| {
+        boolean(compile_and_charge(a, host)?.is_match(args::text(a, 1)?))
+    }),
+    function("QuoteMeta", &[STRING], S, |a, _| {
+        string(quote(args::text(a, 0)?))
+    }),
+    function("ReplaceAll", &[STRING, STRING, STRING], S, |a, host| {
+        replace(a, host, true)
+    }),
+    function(
+        "ReplaceAllLiteral",
+        &[STRING, STRING, STRING],
+        S,
+        |a, host| replace(a, host, false),
+    ),
+    function("Valid", &[STRING], Kinds::BOOL, |a, _| {
+        compile(args::text(a, 0)?).and_then(|_| boolean(true))
+    }),
 ];
 
-pub(super) static REGEXP: Package = Package { path: "regexp", functions: FUNCTIONS, source: "" };
+pub(super) static REGEXP: Package = Package {
+    path: "regexp",
+    functions: FUNCTIONS,
+    source: "",
+};
 
 fn no_match() -> Failure {
     Failure::eval("no match")
@@ -56,21 +95,30 @@ pub struct Pattern {
 pub const WORST_COMPILATION: usize = 4 << 20;
 
 impl Pattern {
-    /// The cost of searching `length` bytes, in bytes of work. Assumes that each byte is tested against the whole pattern.
+    /// The cost of searching `length` bytes, in bytes of work. Assumes that each byte is tested
+    /// against the whole pattern.
     pub fn effort(&self, length: usize) -> usize {
         length.saturating_mul(self.characters) / 4
     }
 
     /// The cost of compiling the pattern, in bytes of work.
     pub fn compilation(&self) -> usize {
-        self.characters.saturating_mul(50).saturating_add(self.ranges.saturating_mul(10)).min(WORST_COMPILATION)
+        self.characters
+            .saturating_mul(50)
+            .saturating_add(self.ranges.saturating_mul(10))
+            .min(WORST_COMPILATION)
     }
 }
 
 /// Counts a pattern's characters and class ranges, with counted repetitions expanded.
 fn expanded_size(pattern: &Hir) -> (usize, usize) {
     let sum = |parts: &[Hir]| {
-        parts.iter().map(expanded_size).fold((1, 0), |sum: (usize, usize), part| (sum.0.saturating_add(part.0), sum.1.saturating_add(part.1)))
+        parts
+            .iter()
+            .map(expanded_size)
+            .fold((1, 0), |sum: (usize, usize), part| {
+                (sum.0.saturating_add(part.0), sum.1.saturating_add(part.1))
+            })
     };
     match pattern.kind() {
         HirKind::Empty | HirKind::Look(_) => (1, 0),
@@ -82,7 +130,10 @@ fn expanded_size(pattern: &Hir) -> (usize, usize) {
         HirKind::Repetition(repetition) => {
             let (characters, ranges) = expanded_size(&repetition.sub);
             let times = repetition.max.unwrap_or(repetition.min).max(1) as usize;
-            (characters.saturating_mul(times), ranges.saturating_mul(times))
+            (
+                characters.saturating_mul(times),
+                ranges.saturating_mul(times),
+            )
         }
     }
 }
@@ -93,7 +144,9 @@ const MAXIMUM_REPETITIONS: u32 = 1_000;
 fn repeats_at_most(pattern: &Hir, times: u32) -> bool {
     match pattern.kind() {
         HirKind::Capture(capture) => repeats_at_most(&capture.sub, times),
-        HirKind::Concat(parts) | HirKind::Alternation(parts) => parts.iter().all(|part| repeats_at_most(part, times)),
+        HirKind::Concat(parts) | HirKind::Alternation(parts) => {
+            parts.iter().all(|part| repeats_at_most(part, times))
+        }
         HirKind::Repetition(repetition) => {
             let own = repetition.max.unwrap_or(repetition.min).max(1);
             own <= times && repeats_at_most(&repetition.sub, times / own)
@@ -105,7 +158,11 @@ fn repeats_at_most(pattern: &Hir, times: u32) -> bool {
 /// Compiles the first argument, and charges for that and for searching the second.
 fn compile_and_charge(a: &[Value], host: &mut dyn Host) -> Result<Regex> {
     let pattern = compile(args::text(a, 0)?)?;
-    host.work(pattern.compilation().saturating_add(pattern.effort(args::text(a, 1)?.len())))?;
+    host.work(
+        pattern
+            .compilation()
+            .saturating_add(pattern.effort(args::text(a, 1)?.len())),
+    )?;
     Ok(pattern.regex)
 }
 
@@ -113,22 +170,37 @@ fn compile_and_charge(a: &[Value], host: &mut dyn Host) -> Result<Regex> {
 pub fn compile(pattern: &str) -> Result<Pattern> {
     let error = |error: regex::Error| {
         let text = error.to_string();
-        let last = text.lines().last().unwrap_or("").trim_start_matches("error: ").to_owned();
+        let last = text
+            .lines()
+            .last()
+            .unwrap_or("")
+            .trim_start_matches("error: ")
+            .to_owned();
         Failure::eval(format!("error parsing regexp {pattern:?}: {last}"))
     };
     let translated = translate(pattern)?;
-    let regex = regex::RegexBuilder::new(&translated).size_limit(4 << 20).nest_limit(200).build().map_err(error)?;
+    let regex = regex::RegexBuilder::new(&translated)
+        .size_limit(4 << 20)
+        .nest_limit(200)
+        .build()
+        .map_err(error)?;
     let parsed = regex_syntax::parse(&translated).unwrap_or_else(|_| Hir::empty());
     if !repeats_at_most(&parsed, MAXIMUM_REPETITIONS) {
-        return Err(Failure::eval(format!("error parsing regexp {pattern:?}: more than {MAXIMUM_REPETITIONS} nested repetitions")));
+        return Err(Failure::eval(format!(
+            "error parsing regexp {pattern:?}: more than {MAXIMUM_REPETITIONS} nested repetitions"
+        )));
     }
     let (characters, ranges) = expanded_size(&parsed);
-    Ok(Pattern { regex, characters, ranges })
+    Ok(Pattern {
+        regex,
+        characters,
+        ranges,
+    })
 }
 
-/// Translates RE2 syntax to that of the `regex` crate. In RE2, `\d`, `\w`, `\s` and `\b` are ASCII-only, `\Q…\E` quotes,
-/// `\141` is an octal escape, and `[` inside a class and `{` outside a repetition are literals. `\C` and stacked repetitions
-/// such as `a*+` are rejected.
+/// Translates RE2 syntax to that of the `regex` crate. In RE2, `\d`, `\w`, `\s` and `\b` are
+/// ASCII-only, `\Q…\E` quotes, `\141` is an octal escape, and `[` inside a class and `{` outside a
+/// repetition are literals. `\C` and stacked repetitions such as `a*+` are rejected.
 struct Translator<'p> {
     pattern: &'p str,
     characters: Chars<'p>,
@@ -140,7 +212,12 @@ type Chars<'p> = std::iter::Peekable<std::str::Chars<'p>>;
 
 fn translate(pattern: &str) -> Result<String> {
     let out = String::with_capacity(pattern.len() + 8);
-    let mut translator = Translator { pattern, characters: pattern.chars().peekable(), in_class: false, out };
+    let mut translator = Translator {
+        pattern,
+        characters: pattern.chars().peekable(),
+        in_class: false,
+        out,
+    };
     let mut was_repeated = false;
     while let Some(c) = translator.characters.next() {
         let is_repeated = match c {
@@ -152,10 +229,14 @@ fn translate(pattern: &str) -> Result<String> {
             _ => translator.token(c)?,
         };
         if is_repeated && was_repeated {
-            return Err(translator.error("a repetition can only be repeated if it is in parentheses"));
+            return Err(
+                translator.error("a repetition can only be repeated if it is in parentheses")
+            );
         }
         if is_repeated {
-            translator.out.extend(translator.characters.next_if_eq(&'?'));
+            translator
+                .out
+                .extend(translator.characters.next_if_eq(&'?'));
         }
         was_repeated = is_repeated;
     }
@@ -177,7 +258,8 @@ impl Translator<'_> {
             'Q' if !self.in_class => quoted(&mut self.characters, &mut self.out),
             'd' | 'D' | 's' | 'S' | 'w' | 'W' => {
                 self.out.push_str(ascii_class(kind, self.in_class));
-                // In `[\w-.]`, the dash does not make a range with the last character of the expansion.
+                // In `[\w-.]`, the dash does not make a range with the last character of the
+                // expansion.
                 if self.in_class && self.characters.next_if_eq(&'-').is_some() {
                     self.out.push_str("\\-");
                 }
@@ -185,12 +267,20 @@ impl Translator<'_> {
             'b' if !self.in_class => self.out.push_str("(?-u:\\b)"),
             'B' if !self.in_class => self.out.push_str("(?-u:\\B)"),
             'C' => return Err(self.error("\\C is not supported")),
-            '0'..='7' if kind == '0' || matches!(self.characters.peek(), Some('0'..='7')) => octal(kind, &mut self.characters, &mut self.out),
-            '1'..='9' | 'u' | 'U' => return Err(self.error(&format!("invalid escape sequence: `\\{kind}`"))),
+            '0'..='7' if kind == '0' || matches!(self.characters.peek(), Some('0'..='7')) => {
+                octal(kind, &mut self.characters, &mut self.out)
+            }
+            '1'..='9' | 'u' | 'U' => {
+                return Err(self.error(&format!("invalid escape sequence: `\\{kind}`")));
+            }
             'p' | 'P' | 'x' => {
                 self.out.extend(['\\', kind]);
                 let in_braces = self.characters.peek() == Some(&'{');
-                let length = if in_braces { self.characters.clone().take_while(|c| *c != '}').count() + 1 } else { 0 };
+                let length = if in_braces {
+                    self.characters.clone().take_while(|c| *c != '}').count() + 1
+                } else {
+                    0
+                };
                 self.out.extend(self.characters.by_ref().take(length));
             }
             '<' | '>' => self.out.push(kind),
@@ -205,7 +295,11 @@ impl Translator<'_> {
             '[' if self.characters.peek() != Some(&':') => self.out.push_str("\\["),
             ']' => {
                 // The `]` of a POSIX class such as `[:alpha:]` does not close the outer class.
-                self.in_class = self.out.ends_with(':') && self.out.rfind("[:").is_some_and(|at| at + 2 < self.out.len());
+                self.in_class = self.out.ends_with(':')
+                    && self
+                        .out
+                        .rfind("[:")
+                        .is_some_and(|at| at + 2 < self.out.len());
                 self.out.push(']');
             }
             '&' | '~' if self.out.ends_with(c) => self.out.extend(['\\', c]),
@@ -213,7 +307,8 @@ impl Translator<'_> {
         }
     }
 
-    /// Translates the token that starts with `c`, outside a class. Returns whether it is a repetition operator.
+    /// Translates the token that starts with `c`, outside a class. Returns whether it is a
+    /// repetition operator.
     fn token(&mut self, c: char) -> Result<bool> {
         match c {
             '(' => {
@@ -243,26 +338,42 @@ impl Translator<'_> {
             self.out.push_str("\\{");
             return Ok(false);
         };
-        let is_too_much = |count: &str| count.len() > 4 || count.parse().is_ok_and(|count: u32| count > MAXIMUM_REPETITIONS);
+        let is_too_much = |count: &str| {
+            count.len() > 4
+                || count
+                    .parse()
+                    .is_ok_and(|count: u32| count > MAXIMUM_REPETITIONS)
+        };
         if counts.split(',').any(is_too_much) {
             return Err(self.error(&format!("invalid repeat count: `{{{counts}}}`")));
         }
         self.out.push('{');
-        self.out.extend(self.characters.by_ref().take(counts.len() + 1));
+        self.out
+            .extend(self.characters.by_ref().take(counts.len() + 1));
         Ok(true)
     }
 }
 
 /// A flag that a group sets, as in `(?x)`, and that RE2 does not have.
 fn unknown_flag(characters: &Chars<'_>) -> Option<char> {
-    let mut flags = characters.clone().skip_while(|c| *c == '?').take_while(|c| c.is_ascii_alphabetic() || *c == '-');
+    let mut flags = characters
+        .clone()
+        .skip_while(|c| *c == '?')
+        .take_while(|c| c.is_ascii_alphabetic() || *c == '-');
     let is_group = characters.clone().next() == Some('?');
-    if is_group { flags.find(|flag| !"imsUP-".contains(*flag)) } else { None }
+    if is_group {
+        flags.find(|flag| !"imsUP-".contains(*flag))
+    } else {
+        None
+    }
 }
 
 /// Peeks at the bounds of a counted repetition: `2`, `2,` or `2,3`.
 fn repetition(characters: &Chars<'_>) -> Option<String> {
-    let counts: String = characters.clone().take_while(|c| c.is_ascii_digit() || *c == ',').collect();
+    let counts: String = characters
+        .clone()
+        .take_while(|c| c.is_ascii_digit() || *c == ',')
+        .collect();
     let is_closed = characters.clone().nth(counts.len()) == Some('}');
     let (least, most) = counts.split_once(',').unwrap_or((&counts, ""));
     (is_closed && !least.is_empty() && !most.contains(',')).then_some(counts)
@@ -272,7 +383,9 @@ fn repetition(characters: &Chars<'_>) -> Option<String> {
 fn octal(first: char, characters: &mut Chars<'_>, out: &mut String) {
     let mut number = first.to_digit(8).unwrap_or(0);
     for _ in 0..2 {
-        let Some(digit) = characters.next_if(|c| c.is_digit(8)) else { break };
+        let Some(digit) = characters.next_if(|c| c.is_digit(8)) else {
+            break;
+        };
         number = number * 8 + digit.to_digit(8).unwrap_or(0);
     }
     out.push_str(&format!("\\x{{{number:x}}}"));
@@ -312,7 +425,8 @@ fn limit(a: &[Value]) -> Result<usize> {
 }
 
 fn groups(_: &Regex, captures: &regex::Captures<'_>) -> Value {
-    let group = |group: Option<regex::Match<'_>>| Value::string(group.map_or("", |group| group.as_str()));
+    let group =
+        |group: Option<regex::Match<'_>>| Value::string(group.map_or("", |group| group.as_str()));
     Value::List(captures.iter().map(group).collect())
 }
 
@@ -339,7 +453,11 @@ fn all(a: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
     let pattern = compile_and_charge(a, host)?;
     let found = pattern.captures_iter(args::text(a, 1)?).take(limit(a)?);
     let found: Vec<Value> = found.map(|captures| convert(&pattern, &captures)).collect();
-    if found.is_empty() { Err(no_match()) } else { Ok(Value::List(found)) }
+    if found.is_empty() {
+        Err(no_match())
+    } else {
+        Ok(Value::List(found))
+    }
 }
 
 fn quote(text: &str) -> String {
@@ -356,6 +474,14 @@ fn quote(text: &str) -> String {
 fn replace(a: &[Value], host: &mut dyn Host, expand: bool) -> Result {
     let pattern = compile_and_charge(a, host)?;
     let (text, by) = (args::text(a, 1)?, args::text(a, 2)?);
-    args::check_size(host, text.len().saturating_add((text.len() + 1).saturating_mul(by.len())))?;
-    if expand { string(pattern.replace_all(text, by).into_owned()) } else { string(pattern.replace_all(text, regex::NoExpand(by)).into_owned()) }
+    args::check_size(
+        host,
+        text.len()
+            .saturating_add((text.len() + 1).saturating_mul(by.len())),
+    )?;
+    if expand {
+        string(pattern.replace_all(text, by).into_owned())
+    } else {
+        string(pattern.replace_all(text, regex::NoExpand(by)).into_owned())
+    }
 }

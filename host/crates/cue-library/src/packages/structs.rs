@@ -4,10 +4,16 @@ use super::arguments::{self as args, INT, LOOSE_STRUCT as STRUCTS, Result, boole
 use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Value};
 
-const FUNCTIONS: &[Function] =
-    &[function("MaxFields", &[STRUCTS, INT], Kinds::BOOL, maximum), function("MinFields", &[STRUCTS, INT], Kinds::BOOL, minimum)];
+const FUNCTIONS: &[Function] = &[
+    function("MaxFields", &[STRUCTS, INT], Kinds::BOOL, maximum),
+    function("MinFields", &[STRUCTS, INT], Kinds::BOOL, minimum),
+];
 
-pub(super) static STRUCT: Package = Package { path: "struct", functions: FUNCTIONS, source: "" };
+pub(super) static STRUCT: Package = Package {
+    path: "struct",
+    functions: FUNCTIONS,
+    source: "",
+};
 
 fn count(a: &[Value]) -> Result<i64> {
     match args::value(a, 0)? {
@@ -28,10 +34,16 @@ fn minimum(a: &[Value], host: &mut dyn Host) -> Result {
     let message = format!("len(fields) < MinFields({wanted}) ({count} < {wanted})");
     // The error is incomplete if unification can still add enough fields.
     let reachable = more.open || count.saturating_add(more.constraints as i64) >= wanted;
-    Err(if reachable { Failure::incomplete(message) } else { Failure::eval(message) })
+    Err(if reachable {
+        Failure::incomplete(message)
+    } else {
+        Failure::eval(message)
+    })
 }
 
 fn maximum(a: &[Value], host: &mut dyn Host) -> Result {
     let (count, wanted) = (count(a)?, args::integer(a, 1)?);
-    args::validator_result(host, count <= wanted, || format!("len(fields) > MaxFields({wanted}) ({count} > {wanted})"))
+    args::validator_result(host, count <= wanted, || {
+        format!("len(fields) > MaxFields({wanted}) ({count} > {wanted})")
+    })
 }

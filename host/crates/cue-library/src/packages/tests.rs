@@ -12,7 +12,9 @@ impl Host for NoHost {
 
     fn less(&mut self, _: Node, x: &Value, y: &Value) -> Result<bool, Failure> {
         match (x, y) {
-            (Value::Number(x), Value::Number(y)) => Ok(x.compare(y) == Some(std::cmp::Ordering::Less)),
+            (Value::Number(x), Value::Number(y)) => {
+                Ok(x.compare(y) == Some(std::cmp::Ordering::Less))
+            }
             _ => Err(Failure::eval("not numbers")),
         }
     }
@@ -49,7 +51,11 @@ fn from_json(text: &str) -> Value {
 /// Calls a function with arguments given as JSON; the result as JSON, bytes as a string.
 fn call(path: &str, name: &str, arguments: &str) -> String {
     let package = packages::package(path).expect("a package");
-    let function = package.functions.iter().find(|function| function.name == name).expect("a function");
+    let function = package
+        .functions
+        .iter()
+        .find(|function| function.name == name)
+        .expect("a function");
     let arguments = match from_json(arguments) {
         Value::List(mut arguments) => {
             for (argument, parameter) in arguments.iter_mut().zip(function.parameters) {
@@ -84,17 +90,30 @@ fn calls() {
         };
         let (name, written) = written.split_once(' ').expect("arguments");
         let (arguments, expected) = written.rsplit_once(" → ").expect("a result");
-        assert_eq!(call(path, name, arguments), expected, "{path}.{name}({arguments})");
+        assert_eq!(
+            call(path, name, arguments),
+            expected,
+            "{path}.{name}({arguments})"
+        );
     }
 }
 
 #[test]
 fn hashes() {
     let package = packages::package("crypto/sha256").expect("a package");
-    let sum = package.functions.iter().find(|function| function.name == "Sum256").expect("a function");
-    let Ok(Value::Bytes(bytes)) = (sum.code)(&[Value::string("abc")], &mut NoHost) else { panic!("no bytes") };
+    let sum = package
+        .functions
+        .iter()
+        .find(|function| function.name == "Sum256")
+        .expect("a function");
+    let Ok(Value::Bytes(bytes)) = (sum.code)(&[Value::string("abc")], &mut NoHost) else {
+        panic!("no bytes")
+    };
     let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-    assert_eq!(hex, "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+    assert_eq!(
+        hex,
+        "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
+    );
 }
 
 #[test]
@@ -135,8 +154,17 @@ fn sources_are_cue_and_names_are_unique() {
         let package = packages::package(path).expect("a package");
         let mut sources = pravo_diag::SourceMap::new();
         let file = sources.add(path, package.source);
-        assert!(pravo_cue_syntax::parse_file(&sources, file, &Default::default()).diagnostics.is_empty(), "{path}");
-        let names: std::collections::HashSet<_> = package.functions.iter().map(|function| function.name).collect();
+        assert!(
+            pravo_cue_syntax::parse_file(&sources, file, &Default::default())
+                .diagnostics
+                .is_empty(),
+            "{path}"
+        );
+        let names: std::collections::HashSet<_> = package
+            .functions
+            .iter()
+            .map(|function| function.name)
+            .collect();
         assert_eq!(names.len(), package.functions.len(), "{path}");
     }
 }

@@ -8,8 +8,16 @@ use crate::encode::toml::encode;
 use crate::{Kinds, data};
 
 const FUNCTIONS: &[Function] = &[
-    function("Marshal", &[ANY], Kinds::STRING, |a, _| string(encode(args::value(a, 0)?)?)),
-    function("Unmarshal", &[BYTES], Kinds::TOP, |a, _| args::decoded(data::decode(Format::Toml, args::bytes(a, 0)?))),
+    function("Marshal", &[ANY], Kinds::STRING, |a, _| {
+        string(encode(args::value(a, 0)?)?)
+    }),
+    function("Unmarshal", &[BYTES], Kinds::TOP, |a, _| {
+        args::decoded(data::decode(Format::Toml, args::bytes(a, 0)?))
+    }),
 ];
 
-pub(super) static TOML: Package = Package { path: "encoding/toml", functions: FUNCTIONS, source: "" };
+pub(super) static TOML: Package = Package {
+    path: "encoding/toml",
+    functions: FUNCTIONS,
+    source: "",
+};

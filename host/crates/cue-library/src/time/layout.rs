@@ -1,4 +1,5 @@
-//! Tokenises Go time layouts, which spell the reference time `Mon Jan 2 15:04:05 MST 2006` in the desired format.
+//! Tokenises Go time layouts, which spell the reference time `Mon Jan 2 15:04:05 MST 2006` in the
+//! desired format.
 
 /// How a number is padded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,7 +55,8 @@ const fn offset(zulu: bool, colon: bool, parts: u8) -> Element {
     Element::Offset(Offset { zulu, colon, parts })
 }
 
-/// Elements with a fixed spelling. The first match wins, so an entry precedes any that is a prefix of it.
+/// Elements with a fixed spelling. The first match wins, so an entry precedes any that is a prefix
+/// of it.
 const FIXED: &[(&str, Element)] = &[
     ("January", Element::LongMonth),
     ("Monday", Element::LongWeekDay),
@@ -89,14 +91,22 @@ const FIXED: &[(&str, Element)] = &[
     ("Z07", offset(true, false, 1)),
 ];
 
-/// Splits a layout into literal prefix, next element and remainder. Without an element, it is all prefix.
+/// Splits a layout into literal prefix, next element and remainder. Without an element, it is all
+/// prefix.
 pub(super) fn next(layout: &[u8]) -> (&[u8], Option<Element>, &[u8]) {
     for at in 0..layout.len() {
         let rest = layout.get(at..).unwrap_or(&[]);
         // `_2006` is a literal underscore and a year, not the padded day `_2`.
         let before_year = rest.starts_with(b"_2006");
-        if let Some((element, length)) = if before_year { None } else { leading_element(rest) } {
-            let (before, after) = (layout.get(..at).unwrap_or(&[]), rest.get(length..).unwrap_or(&[]));
+        if let Some((element, length)) = if before_year {
+            None
+        } else {
+            leading_element(rest)
+        } {
+            let (before, after) = (
+                layout.get(..at).unwrap_or(&[]),
+                rest.get(length..).unwrap_or(&[]),
+            );
             return (before, Some(element), after);
         }
     }
@@ -106,12 +116,23 @@ pub(super) fn next(layout: &[u8]) -> (&[u8], Option<Element>, &[u8]) {
 /// The element that a layout begins with.
 fn leading_element(rest: &[u8]) -> Option<(Element, usize)> {
     if let [separator @ (b'.' | b','), digit @ (b'0' | b'9'), ..] = rest {
-        let digits = rest.iter().skip(1).take_while(|byte| *byte == digit).count();
+        let digits = rest
+            .iter()
+            .skip(1)
+            .take_while(|byte| *byte == digit)
+            .count();
         let ends = !rest.get(1 + digits).is_some_and(u8::is_ascii_digit);
-        let element = Element::Fraction { digits, trim: *digit == b'9', separator: *separator };
+        let element = Element::Fraction {
+            digits,
+            trim: *digit == b'9',
+            separator: *separator,
+        };
         return ends.then_some((element, 1 + digits));
     }
-    if let Some((text, element)) = FIXED.iter().find(|(text, _)| rest.starts_with(text.as_bytes())) {
+    if let Some((text, element)) = FIXED
+        .iter()
+        .find(|(text, _)| rest.starts_with(text.as_bytes()))
+    {
         return Some((*element, text.len()));
     }
     // `Jan` and `Mon` are literal text in a longer word such as `Month`.
@@ -123,10 +144,30 @@ fn leading_element(rest: &[u8]) -> Option<(Element, usize)> {
     }
 }
 
-pub(super) const MONTHS: [&str; 12] =
-    ["January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November", "December"];
+pub(super) const MONTHS: [&str; 12] = [
+    "January",
+    "February",
+    "March",
+    "April",
+    "May",
+    "June",
+    "July",
+    "August",
+    "September",
+    "October",
+    "November",
+    "December",
+];
 
-pub(super) const WEEK_DAYS: [&str; 7] = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
+pub(super) const WEEK_DAYS: [&str; 7] = [
+    "Sunday",
+    "Monday",
+    "Tuesday",
+    "Wednesday",
+    "Thursday",
+    "Friday",
+    "Saturday",
+];
 
 /// The first three letters of a name.
 pub(super) fn short(name: &str) -> &str {

@@ -1,4 +1,5 @@
-//! Parses times by a layout. Offsets are in bytes. Missing parts default to year 0, midnight and UTC.
+//! Parses times by a layout. Offsets are in bytes. Missing parts default to year 0, midnight and
+//! UTC.
 
 use super::calendar::{DateTime, days_in, is_leap};
 use super::layout::{self, Element, MONTHS, Offset, Pad, WEEK_DAYS, short};
@@ -24,20 +25,40 @@ struct TimeFields {
 /// Parses `text` according to a Go layout.
 pub(crate) fn parse(layout: &str, text: &str) -> Parsed<DateTime> {
     let mut parts = TimeFields::default();
-    let mut reader = TimeReader { rest: text.as_bytes() };
+    let mut reader = TimeReader {
+        rest: text.as_bytes(),
+    };
     let mut layout_rest = layout.as_bytes();
     loop {
         let (before, element, after) = layout::next(layout_rest);
-        let wrong = || format!("parsing time {text:?} as {layout:?}: cannot parse {:?}", String::from_utf8_lossy(reader.rest));
+        let wrong = || {
+            format!(
+                "parsing time {text:?} as {layout:?}: cannot parse {:?}",
+                String::from_utf8_lossy(reader.rest)
+            )
+        };
         reader = reader.skip(before).ok_or_else(wrong)?;
         let Some(element) = element else {
-            return if reader.rest.is_empty() { parts.into_date_time() } else { Err(format!("parsing time {text:?}: extra text")) };
+            return if reader.rest.is_empty() {
+                parts.into_date_time()
+            } else {
+                Err(format!("parsing time {text:?}: extra text"))
+            };
         };
         layout_rest = after;
         let before = reader;
-        let wrong = || format!("parsing time {text:?} as {layout:?}: cannot parse {:?}", String::from_utf8_lossy(before.rest));
-        reader.element(element, &mut parts, layout_rest).ok_or_else(wrong)?;
-        parts.check_ranges().map_err(|part| format!("parsing time {text:?}: {part} out of range"))?;
+        let wrong = || {
+            format!(
+                "parsing time {text:?} as {layout:?}: cannot parse {:?}",
+                String::from_utf8_lossy(before.rest)
+            )
+        };
+        reader
+            .element(element, &mut parts, layout_rest)
+            .ok_or_else(wrong)?;
+        parts
+            .check_ranges()
+            .map_err(|part| format!("parsing time {text:?}: {part} out of range"))?;
     }
 }
 
@@ -59,8 +80,10 @@ impl TimeFields {
             _ => {}
         }
         if let Some(year_day) = self.year_day {
-            let (month, day) = day_of_year(self.year, year_day).ok_or("day-of-year out of range")?;
-            if self.month.is_some_and(|own| own != month) || self.day.is_some_and(|own| own != day) {
+            let (month, day) =
+                day_of_year(self.year, year_day).ok_or("day-of-year out of range")?;
+            if self.month.is_some_and(|own| own != month) || self.day.is_some_and(|own| own != day)
+            {
                 return Err("day-of-year does not match the month or day".to_owned());
             }
             (self.month, self.day) = (Some(month), Some(day));
@@ -153,7 +176,11 @@ impl<'t> TimeReader<'t> {
     }
 
     fn name(&mut self, names: &[&str], length: fn(&str) -> &str) -> Option<i64> {
-        let matches = |name: &&str| self.rest.get(..length(name).len()).is_some_and(|text| text.eq_ignore_ascii_case(length(name).as_bytes()));
+        let matches = |name: &&str| {
+            self.rest
+                .get(..length(name).len())
+                .is_some_and(|text| text.eq_ignore_ascii_case(length(name).as_bytes()))
+        };
         let at = names.iter().position(matches)?;
         self.take(length(names.get(at)?).len())?;
         Some(at as i64)
@@ -202,7 +229,11 @@ impl<'t> TimeReader<'t> {
                 }
             }
             Element::Meridiem { capitals } => {
-                let (after_noon, before_noon): (&[u8], &[u8]) = if capitals { (b"PM", b"AM") } else { (b"pm", b"am") };
+                let (after_noon, before_noon): (&[u8], &[u8]) = if capitals {
+                    (b"PM", b"AM")
+                } else {
+                    (b"pm", b"am")
+                };
                 let text = self.take(2)?;
                 if text != after_noon && text != before_noon {
                     return None;
@@ -219,7 +250,11 @@ impl<'t> TimeReader<'t> {
                     self.take(zone_name(self.rest)?)?;
                 }
             }
-            Element::Fraction { digits, trim: false, .. } => {
+            Element::Fraction {
+                digits,
+                trim: false,
+                ..
+            } => {
                 let text = self.take(1 + digits)?;
                 parts.nanosecond = nanoseconds(text)?;
             }
@@ -238,7 +273,12 @@ impl<'t> TimeReader<'t> {
 
     /// Parses fractional seconds, including the separator, into nanoseconds.
     fn fraction(&mut self) -> Option<i64> {
-        let count = self.rest.iter().skip(1).take_while(|byte| byte.is_ascii_digit()).count();
+        let count = self
+            .rest
+            .iter()
+            .skip(1)
+            .take_while(|byte| byte.is_ascii_digit())
+            .count();
         nanoseconds(self.take(1 + count)?)
     }
 
@@ -270,11 +310,14 @@ impl<'t> TimeReader<'t> {
 }
 
 fn trim(text: &[u8]) -> &[u8] {
-    text.get(text.iter().take_while(|byte| **byte == b' ').count()..).unwrap_or(&[])
+    text.get(text.iter().take_while(|byte| **byte == b' ').count()..)
+        .unwrap_or(&[])
 }
 
 fn value(digits: &[u8]) -> i64 {
-    digits.iter().fold(0, |value, digit| value * 10 + i64::from(digit - b'0'))
+    digits
+        .iter()
+        .fold(0, |value, digit| value * 10 + i64::from(digit - b'0'))
 }
 
 /// Converts a separator and fraction digits to nanoseconds, truncating after nine digits.
@@ -298,7 +341,11 @@ fn zone_name(text: &[u8]) -> Option<usize> {
     if matches!(text.first(), Some(b'+' | b'-')) && text.len() >= 3 {
         return signed_hours(text);
     }
-    let capitals = text.iter().take(6).take_while(|byte| byte.is_ascii_uppercase()).count();
+    let capitals = text
+        .iter()
+        .take(6)
+        .take_while(|byte| byte.is_ascii_uppercase())
+        .count();
     match capitals {
         5 if text.get(4) == Some(&b'T') => Some(5),
         4 if text.get(3) == Some(&b'T') || text.starts_with(b"WITA") => Some(4),
@@ -312,7 +359,12 @@ fn signed_hours(text: &[u8]) -> Option<usize> {
     if !matches!(text.first(), Some(b'+' | b'-')) {
         return None;
     }
-    let digits: Vec<u8> = text.iter().skip(1).copied().take_while(u8::is_ascii_digit).collect();
+    let digits: Vec<u8> = text
+        .iter()
+        .skip(1)
+        .copied()
+        .take_while(u8::is_ascii_digit)
+        .collect();
     let hours: u64 = std::str::from_utf8(&digits).ok()?.parse().ok()?;
     (hours <= 23).then_some(1 + digits.len())
 }

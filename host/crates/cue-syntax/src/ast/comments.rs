@@ -54,8 +54,8 @@ pub struct CommentGroup {
 }
 
 impl CommentGroup {
-    /// The text without the markers, lines trimmed, runs of blank lines reduced to one; ends in a line break unless
-    /// it is empty.
+    /// The text without the markers, lines trimmed, runs of blank lines reduced to one; ends in a
+    /// line break unless it is empty.
     pub fn text(&self) -> String {
         let mut out = String::new();
         let mut blank = true;
@@ -85,7 +85,10 @@ enum Slot {
     Empty,
     /// The node id under which the parser collects the comments until the end of the file.
     Pending(u32),
-    #[expect(clippy::box_collection, reason = "most nodes have no comments, and are smaller so")]
+    #[expect(
+        clippy::box_collection,
+        reason = "most nodes have no comments, and are smaller so"
+    )]
     Groups(Box<Vec<CommentGroup>>),
 }
 
@@ -124,7 +127,9 @@ impl Comments {
 
     /// The groups that document the node: directly above it.
     pub fn doc(&self) -> impl Iterator<Item = &CommentGroup> {
-        self.groups().iter().filter(|group| group.doc && group.position == 0)
+        self.groups()
+            .iter()
+            .filter(|group| group.doc && group.position == 0)
     }
 
     /// Adds a group after those of the same position.
@@ -136,7 +141,11 @@ impl Comments {
 
     /// Replaces all groups.
     pub fn set(&mut self, groups: Vec<CommentGroup>) {
-        self.0 = if groups.is_empty() { Slot::Empty } else { Slot::Groups(Box::new(groups)) };
+        self.0 = if groups.is_empty() {
+            Slot::Empty
+        } else {
+            Slot::Groups(Box::new(groups))
+        };
     }
 
     /// Removes and returns all groups.
@@ -150,6 +159,9 @@ impl Comments {
 
 /// Puts a group after the last one whose position is not greater.
 pub(crate) fn insert_by_position(groups: &mut Vec<CommentGroup>, group: CommentGroup) {
-    let at = groups.iter().rposition(|other| other.position <= group.position).map_or(0, |i| i + 1);
+    let at = groups
+        .iter()
+        .rposition(|other| other.position <= group.position)
+        .map_or(0, |i| i + 1);
     groups.insert(at, group);
 }

@@ -334,8 +334,8 @@ pub enum BinaryOperator {
     Divide,
 }
 
-/// A binary expression such as `x + y`. Operators are left-associative, so `left` can nest [`crate::MAXIMUM_CHAIN`] deep:
-/// traverse it iteratively, as [`Binary::operands`] does.
+/// A binary expression such as `x + y`. Operators are left-associative, so `left` can nest
+/// [`crate::MAXIMUM_CHAIN`] deep: traverse it iteratively, as [`Binary::operands`] does.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Binary {
     /// The source range.

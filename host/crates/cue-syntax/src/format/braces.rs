@@ -11,7 +11,11 @@ impl<'a> Formatter<'a> {
     pub(super) fn struct_(&mut self, node: &'a Struct) {
         let mut white = Whitespace::NO_BLANK;
         let mut form_feed = self.form_feed();
-        let commented = node.comments.groups().iter().any(|group| group.position == 1);
+        let commented = node
+            .comments
+            .groups()
+            .iter()
+            .any(|group| group.position == 1);
         match node.declarations.first() {
             None if !commented => form_feed = Whitespace::BLANK | Whitespace::NO_OVERRIDE,
             None => {}
@@ -22,7 +26,9 @@ impl<'a> Formatter<'a> {
                 }
             }
         }
-        node.open.into_iter().for_each(|place| self.printer.place(place));
+        node.open
+            .into_iter()
+            .for_each(|place| self.printer.place(place));
         self.operator("{");
         let line = self.printer.line;
         self.request(white | form_feed | Whitespace::INDENT);
@@ -37,7 +43,9 @@ impl<'a> Formatter<'a> {
             }
         }
         self.request(white);
-        node.close.into_iter().for_each(|place| self.printer.place(place));
+        node.close
+            .into_iter()
+            .for_each(|place| self.printer.place(place));
         self.operator("}");
     }
 
@@ -59,7 +67,11 @@ impl<'a> Formatter<'a> {
 
     pub(super) fn list(&mut self, node: &'a List) {
         let mut white = Whitespace::NO_BLANK | Whitespace::INDENT;
-        let commented = node.comments.groups().iter().any(|group| group.position == 1);
+        let commented = node
+            .comments
+            .groups()
+            .iter()
+            .any(|group| group.position == 1);
         if node.elements.is_empty() && !commented {
             white |= Whitespace::BLANK | Whitespace::NO_OVERRIDE;
         }
@@ -84,7 +96,8 @@ impl<'a> Formatter<'a> {
                 Expression::Struct(node) => self.enter_struct(node),
                 _ => self.enter(element.comments()),
             }
-            // Trailing comments are printed after the element's comma; comments between its braces stay there.
+            // Trailing comments are printed after the element's comma; comments between its braces
+            // stay there.
             let (_, inside, behind) = split_comments(element);
             self.current.comments = inside;
             let mut behind_value: &[CommentGroup] = &[];
@@ -179,7 +192,9 @@ impl<'a> Formatter<'a> {
                 match &node.key {
                     Some(key) => {
                         self.label_name(key);
-                        node.comma.into_iter().for_each(|place| self.printer.place(place));
+                        node.comma
+                            .into_iter()
+                            .for_each(|place| self.printer.place(place));
                         self.operator(",");
                         self.request(Whitespace::BLANK);
                     }
@@ -226,9 +241,20 @@ impl<'a> Formatter<'a> {
 fn split_comments(expression: &Expression) -> (&[CommentGroup], &[CommentGroup], &[CommentGroup]) {
     let span = expression.span();
     let groups = expression.comments().groups();
-    let before = |offset: u32| groups.partition_point(|group| group.comments.first().is_none_or(|first| first.span.start < offset));
+    let before = |offset: u32| {
+        groups.partition_point(|group| {
+            group
+                .comments
+                .first()
+                .is_none_or(|first| first.span.start < offset)
+        })
+    };
     let (above, rest) = groups.split_at(before(span.start));
-    let inside = if matches!(expression, Expression::Struct(_)) { before(span.end).saturating_sub(above.len()) } else { 0 };
+    let inside = if matches!(expression, Expression::Struct(_)) {
+        before(span.end).saturating_sub(above.len())
+    } else {
+        0
+    };
     let (inside, behind) = rest.split_at(inside);
     (above, inside, behind)
 }

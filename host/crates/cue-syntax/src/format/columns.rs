@@ -1,8 +1,9 @@
 //! Aligns columns across consecutive lines, like Go's `text/tabwriter`.
 //!
-//! A tab stop terminates a cell; text after a line's last tab stop is not aligned. Consecutive lines with a cell in the same
-//! column form a block, padded to its widest cell plus one space. Empty columns take no room. Empty cells at the start of a
-//! line are indentation and are written as tabs.
+//! A tab stop terminates a cell; text after a line's last tab stop is not aligned. Consecutive
+//! lines with a cell in the same column form a block, padded to its widest cell plus one space.
+//! Empty columns take no room. Empty cells at the start of a line are indentation and are written
+//! as tabs.
 
 const TAB_WIDTH: usize = 8;
 
@@ -24,7 +25,11 @@ pub(super) struct Columns {
 
 impl Columns {
     pub(super) fn new() -> Self {
-        Self { lines: vec![Vec::new()], cell: Cell::default(), out: String::new() }
+        Self {
+            lines: vec![Vec::new()],
+            cell: Cell::default(),
+            out: String::new(),
+        }
     }
 
     /// Appends to the current cell. Newlines in `text` do not end the row.
@@ -34,7 +39,10 @@ impl Columns {
     }
 
     fn end_cell(&mut self, hard: bool) -> usize {
-        let cell = Cell { hard, ..std::mem::take(&mut self.cell) };
+        let cell = Cell {
+            hard,
+            ..std::mem::take(&mut self.cell)
+        };
         match self.lines.last_mut() {
             Some(line) => {
                 line.push(cell);
@@ -75,7 +83,11 @@ impl Columns {
 
     fn flush(&mut self) {
         let lines = std::mem::take(&mut self.lines);
-        let mut writer = ColumnWriter { lines: &lines, widths: Vec::new(), out: &mut self.out };
+        let mut writer = ColumnWriter {
+            lines: &lines,
+            widths: Vec::new(),
+            out: &mut self.out,
+        };
         writer.block(0, lines.len());
         self.lines.push(Vec::new());
     }
@@ -95,11 +107,17 @@ struct ColumnWriter<'a> {
 }
 
 impl ColumnWriter<'_> {
-    /// Aligns and writes lines `start..end`, given the widths of their leading columns in `self.widths`.
+    /// Aligns and writes lines `start..end`, given the widths of their leading columns in
+    /// `self.widths`.
     fn block(&mut self, mut start: usize, end: usize) {
         let column = self.widths.len();
         let lines = self.lines;
-        let cell = |at: usize| lines.get(at).filter(|line| column + 1 < line.len()).and_then(|line| line.get(column));
+        let cell = |at: usize| {
+            lines
+                .get(at)
+                .filter(|line| column + 1 < line.len())
+                .and_then(|line| line.get(column))
+        };
         let mut at = start;
         while at < end {
             if cell(at).is_none() {
@@ -137,9 +155,11 @@ impl ColumnWriter<'_> {
                 };
                 if indentation {
                     let width = width.div_ceil(TAB_WIDTH) * TAB_WIDTH;
-                    self.out.extend(std::iter::repeat_n('\t', width / TAB_WIDTH));
+                    self.out
+                        .extend(std::iter::repeat_n('\t', width / TAB_WIDTH));
                 } else {
-                    self.out.extend(std::iter::repeat_n(' ', width.saturating_sub(cell.width)));
+                    self.out
+                        .extend(std::iter::repeat_n(' ', width.saturating_sub(cell.width)));
                 }
             }
             if at + 1 < self.lines.len() {

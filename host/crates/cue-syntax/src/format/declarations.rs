@@ -43,7 +43,8 @@ fn field_has_label_comments(field: &Field) -> bool {
 }
 
 fn is_definition(field: &Field) -> bool {
-    label_identifier(&field.label).is_some_and(|name| name.name.starts_with('#') || name.name.starts_with("_#"))
+    label_identifier(&field.label)
+        .is_some_and(|name| name.name.starts_with('#') || name.name.starts_with("_#"))
 }
 
 fn is_regular(field: &Field) -> bool {
@@ -59,7 +60,9 @@ fn is_ellipsis(declaration: &Declaration) -> bool {
     match declaration {
         Declaration::Ellipsis(_) => true,
         Declaration::Field(field) if is_top(&field.value) => match &field.label {
-            Label::Pattern(list) => matches!(list.elements.as_slice(), [Expression::Identifier(name)] if name.name == "string" || name.name == "_"),
+            Label::Pattern(list) => {
+                matches!(list.elements.as_slice(), [Expression::Identifier(name)] if name.name == "string" || name.name == "_")
+            }
             _ => false,
         },
         _ => false,
@@ -97,7 +100,11 @@ impl<'a> Formatter<'a> {
                 },
                 _ => false,
             };
-            let white = if next_is_long { self.form_feed() } else { self.current.outer_separator };
+            let white = if next_is_long {
+                self.form_feed()
+            } else {
+                self.current.outer_separator
+            };
             self.request(white);
         }
         if let Some(declaration) = ellipsis {
@@ -109,7 +116,8 @@ impl<'a> Formatter<'a> {
         self.leave();
     }
 
-    /// Prints the `...` that simplification moves to the end, with the comments of the declaration it replaces.
+    /// Prints the `...` that simplification moves to the end, with the comments of the declaration
+    /// it replaces.
     fn last_ellipsis(&mut self, declaration: &'a Declaration) {
         self.push_frame();
         self.current.comments = declaration_comments(declaration);
@@ -120,7 +128,12 @@ impl<'a> Formatter<'a> {
         self.request(white);
     }
 
-    fn separate_declarations(&mut self, previous: &Declaration, next: &Declaration, previous_nesting: usize) {
+    fn separate_declarations(
+        &mut self,
+        previous: &Declaration,
+        next: &Declaration,
+        previous_nesting: usize,
+    ) {
         let next_nesting = match next {
             Declaration::Field(field) => label_chain_length(field),
             _ => 0,
@@ -154,7 +167,9 @@ impl<'a> Formatter<'a> {
         let keeps_braces = braces && (!self.format.simplify || commented);
         let inner_commented = !inner.comments.is_empty() || field_has_label_comments(inner);
         let attributes = !field.attributes.is_empty() || !inner.attributes.is_empty();
-        let made = label_space(&field.label) == Space::Unset && !(self.format.simplify && is_regular(field)) && braces;
+        let made = label_space(&field.label) == Space::Unset
+            && !(self.format.simplify && is_regular(field))
+            && braces;
         (!keeps_braces && !inner_commented && !attributes && !made).then_some(&**inner)
     }
 
@@ -225,7 +240,10 @@ impl<'a> Formatter<'a> {
             Declaration::Bad(node) => {
                 self.enter(&node.comments);
                 self.printer.space(node.space);
-                let text = self.text.get(node.span.start as usize..node.span.end as usize).unwrap_or("_|_");
+                let text = self
+                    .text
+                    .get(node.span.start as usize..node.span.end as usize)
+                    .unwrap_or("_|_");
                 self.word(text);
                 self.request(Whitespace::DECLARATION_COMMA);
             }
@@ -257,7 +275,11 @@ impl<'a> Formatter<'a> {
             return;
         }
         let long = needs_form_feed(&node.value);
-        let tab = if long || self.printer.brace_on_line { Whitespace::BLANK } else { Whitespace::STOP };
+        let tab = if long || self.printer.brace_on_line {
+            Whitespace::BLANK
+        } else {
+            Whitespace::STOP
+        };
         self.request(tab);
         match &node.value {
             Expression::List(_) | Expression::Struct(_) => self.expression(&node.value),

@@ -1,7 +1,8 @@
 //! Expressions and clauses.
 //!
-//! Spacing around `+ - * /` shows precedence. If an expression mixes sums and products, only the sums get spaces
-//! (`1 + 2*3`); in nested positions neither does (`x[1+2]`). Operators of lower precedence always get spaces.
+//! Spacing around `+ - * /` shows precedence. If an expression mixes sums and products, only the
+//! sums get spaces (`1 + 2*3`); in nested positions neither does (`x[1+2]`). Operators of lower
+//! precedence always get spaces.
 
 use super::Formatter;
 use super::declarations::clause_space;
@@ -19,7 +20,12 @@ impl<'a> Formatter<'a> {
                 Expression::Bottom(node) => return node.space,
                 Expression::Identifier(node) => return node.space,
                 Expression::Literal(node) => return node.space,
-                Expression::Interpolation(node) => return node.pieces.first().map_or(Space::Unset, |piece| piece.space),
+                Expression::Interpolation(node) => {
+                    return node
+                        .pieces
+                        .first()
+                        .map_or(Space::Unset, |piece| piece.space);
+                }
                 Expression::Struct(node) => match (node.open, node.declarations.first()) {
                     (Some(open), _) if open.space != Space::Unset => return open.space,
                     // A generated brace takes the leading whitespace of the first declaration.
@@ -73,7 +79,8 @@ impl<'a> Formatter<'a> {
         self.printer.word(&name.name);
     }
 
-    /// Prints an expression; the caller handles the node's own comments. `outer` is the precedence of the context.
+    /// Prints an expression; the caller handles the node's own comments. `outer` is the precedence
+    /// of the context.
     pub(super) fn bare_expression(&mut self, expression: &'a Expression, outer: u8, depth: usize) {
         match expression {
             Expression::Bottom(node) => {
@@ -82,7 +89,10 @@ impl<'a> Formatter<'a> {
             }
             Expression::Bad(node) => {
                 self.printer.space(node.space);
-                let text = self.text.get(node.span.start as usize..node.span.end as usize).unwrap_or("_|_");
+                let text = self
+                    .text
+                    .get(node.span.start as usize..node.span.end as usize)
+                    .unwrap_or("_|_");
                 self.word(text);
             }
             Expression::Identifier(node) => self.identifier_text(node),
@@ -114,7 +124,11 @@ impl<'a> Formatter<'a> {
             Expression::Binary(node) => self.binary(node, outer, depth),
             Expression::Postfix(node) => {
                 self.subexpression(&node.operand, HIGHEST, depth);
-                self.operator(if node.operator == PostfixOperator::Open { "..." } else { "?" });
+                self.operator(if node.operator == PostfixOperator::Open {
+                    "..."
+                } else {
+                    "?"
+                });
             }
         }
     }
@@ -150,7 +164,8 @@ impl<'a> Formatter<'a> {
             self.operator(")");
             return;
         }
-        // Left operands can nest deeply, so iterate: descend to the leftmost one, then print on the way back up.
+        // Left operands can nest deeply, so iterate: descend to the leftmost one, then print on the
+        // way back up.
         let mut levels = vec![(node, OperatorMix::cutoff(node, depth), depth)];
         let mut left = &node.left;
         let mut left_depth = depth + left_depth_increment(left, own);
@@ -177,7 +192,11 @@ impl<'a> Formatter<'a> {
 
     fn operator_and_right_operand(&mut self, node: &'a Binary, cutoff: u8, depth: usize) {
         let own = precedence(node.operator);
-        let blank = if own < cutoff { Whitespace::BLANK } else { Whitespace::empty() };
+        let blank = if own < cutoff {
+            Whitespace::BLANK
+        } else {
+            Whitespace::empty()
+        };
         self.request(Whitespace::NO_OVERRIDE | blank);
         self.printer.place(node.place);
         self.operator(binary_text(node.operator));
@@ -249,7 +268,11 @@ impl<'a> Formatter<'a> {
             SelectorName::String(name) => (&name.comments, name.space),
         };
         let on_next_line = self.printer.one_line == 0 && space >= Space::Newline;
-        self.request(if on_next_line { Whitespace::INDENT | Whitespace::FORM_FEED } else { Whitespace::NO_BLANK });
+        self.request(if on_next_line {
+            Whitespace::INDENT | Whitespace::FORM_FEED
+        } else {
+            Whitespace::NO_BLANK
+        });
         self.enter(comments);
         self.printer.space(space);
         match &node.name {
@@ -287,7 +310,11 @@ impl<'a> Formatter<'a> {
     }
 
     fn call(&mut self, node: &'a Call, depth: usize) {
-        let depth = if node.arguments.len() > 1 { depth + 1 } else { depth };
+        let depth = if node.arguments.len() > 1 {
+            depth + 1
+        } else {
+            depth
+        };
         let indented = match &node.function {
             Expression::Selector(selector) => self.selector(selector, depth),
             function => {
@@ -317,7 +344,8 @@ impl<'a> Formatter<'a> {
     }
 }
 
-/// The depth increment for a left operand: 0 if it continues a chain of the same precedence, else 1.
+/// The depth increment for a left operand: 0 if it continues a chain of the same precedence,
+/// else 1.
 fn left_depth_increment(left: &Expression, own: u8) -> usize {
     match left {
         Expression::Binary(left) if precedence(left.operator) == own => 0,

@@ -9,24 +9,37 @@ impl<'a> Formatter<'a> {
         self.printer.space(node.space);
         self.word("import");
         self.request(Whitespace::BLANK);
-        let plain = |spec: &ImportSpec| spec.comments.groups().iter().all(|group| group.position > 1);
+        let plain = |spec: &ImportSpec| {
+            spec.comments
+                .groups()
+                .iter()
+                .all(|group| group.position > 1)
+        };
         match node.specs.as_slice() {
             [] => {
-                node.open.into_iter().for_each(|place| self.printer.place(place));
+                node.open
+                    .into_iter()
+                    .for_each(|place| self.printer.place(place));
                 self.operator("(");
-                node.close.into_iter().for_each(|place| self.printer.place(place));
+                node.close
+                    .into_iter()
+                    .for_each(|place| self.printer.place(place));
                 self.operator(")");
                 self.request(Whitespace::NEWLINE);
                 return;
             }
             [spec] if plain(spec) && node.open.is_none() => self.import_specs(&node.specs),
             _ => {
-                node.open.into_iter().for_each(|place| self.printer.place(place));
+                node.open
+                    .into_iter()
+                    .for_each(|place| self.printer.place(place));
                 self.operator("(");
                 self.request(Whitespace::NEWLINE | Whitespace::INDENT);
                 self.import_specs(&node.specs);
                 self.request(Whitespace::UNINDENT | Whitespace::NEWLINE);
-                node.close.into_iter().for_each(|place| self.printer.place(place));
+                node.close
+                    .into_iter()
+                    .for_each(|place| self.printer.place(place));
                 self.operator(")");
                 self.request(Whitespace::NEWLINE);
             }

@@ -20,7 +20,10 @@ impl<'a> Formatter<'a> {
         self.push_frame();
         self.operator("~");
         self.request(Whitespace::NO_BLANK);
-        alias.open.into_iter().for_each(|place| self.printer.place(place));
+        alias
+            .open
+            .into_iter()
+            .for_each(|place| self.printer.place(place));
         self.operator("(");
         self.request(Whitespace::NO_BLANK);
         if let Some(label) = &alias.label {
@@ -29,7 +32,10 @@ impl<'a> Formatter<'a> {
             self.request(Whitespace::NO_BLANK);
         }
         self.identifier(&alias.field);
-        alias.close.into_iter().for_each(|place| self.printer.place(place));
+        alias
+            .close
+            .into_iter()
+            .for_each(|place| self.printer.place(place));
         self.operator(")");
         self.leave();
         self.request(Whitespace::NO_BLANK);
@@ -50,7 +56,11 @@ impl<'a> Formatter<'a> {
                 self.enter(&node.comments);
                 self.printer.space(node.space);
                 let unusual = node.text.starts_with("\"\"\"") || node.text.starts_with('#');
-                let value = if unusual { crate::literal::plain_string(&node.text) } else { None };
+                let value = if unusual {
+                    crate::literal::plain_string(&node.text)
+                } else {
+                    None
+                };
                 match value {
                     Some(value) => self.word(&crate::literal::Form::STRING.quote(&value)),
                     None => self.word(&node.text),
@@ -95,7 +105,10 @@ pub(super) fn label_space(label: &Label) -> Space {
     match label {
         Label::Identifier(node) => node.space,
         Label::Literal(node) => node.space,
-        Label::Interpolation(node) => node.pieces.first().map_or(Space::Unset, |piece| piece.space),
+        Label::Interpolation(node) => node
+            .pieces
+            .first()
+            .map_or(Space::Unset, |piece| piece.space),
         Label::Parenthesised(node) => node.open.space,
         Label::Pattern(node) => node.open.space,
         Label::Alias(node) => node.name.space,

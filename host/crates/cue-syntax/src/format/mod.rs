@@ -1,8 +1,9 @@
 //! The CUE formatter.
 //!
-//! The output parses and has the same meaning, all comments are preserved, and formatting is idempotent. Blank lines and line
-//! breaks between elements and operands follow the source; other whitespace is normalised. The output matches `cue fmt` wherever
-//! that is correct; see `verbatim` for comments that cannot be placed safely.
+//! The output parses and has the same meaning, all comments are preserved, and formatting is
+//! idempotent. Blank lines and line breaks between elements and operands follow the source; other
+//! whitespace is normalised. The output matches `cue fmt` wherever that is correct; see `verbatim`
+//! for comments that cannot be placed safely.
 
 mod braces;
 mod columns;
@@ -41,7 +42,8 @@ pub fn format_file(file: &File, text: &str, format: Format) -> String {
     verbatim::format_source(file, text, format)
 }
 
-/// Formats a generated file. Nodes copied from parsed source keep their leading whitespace, so a comprehension that started mid-line still does.
+/// Formats a generated file. Nodes copied from parsed source keep their leading whitespace, so a
+/// comprehension that started mid-line still does.
 pub fn format_made(file: &File, format: Format) -> String {
     Formatter::new("", format).finish(file).0
 }
@@ -54,12 +56,14 @@ pub fn format_expression(expression: &Expression, text: &str, format: Format) ->
     out.trim_end_matches('\n').to_owned()
 }
 
-/// The traversal state of one node: its unprinted comments, the current comment position and its separators.
+/// The traversal state of one node: its unprinted comments, the current comment position and its
+/// separators.
 #[derive(Clone, Copy)]
 struct Frame<'a> {
     comments: &'a [CommentGroup],
     position: i8,
-    /// The separator between this node's children: a newline, or a space if the node is on one line.
+    /// The separator between this node's children: a newline, or a space if the node is on one
+    /// line.
     separator: Whitespace,
     /// Between this node and its siblings.
     outer_separator: Whitespace,
@@ -77,8 +81,20 @@ struct Formatter<'a> {
 
 impl<'a> Formatter<'a> {
     fn new(text: &'a str, format: Format) -> Self {
-        let current = Frame { comments: &[], position: 0, separator: Whitespace::NEWLINE, outer_separator: Whitespace::NEWLINE };
-        Self { text, format, printer: Printer::new(), stack: Vec::new(), current, verbatim: Verbatim::default() }
+        let current = Frame {
+            comments: &[],
+            position: 0,
+            separator: Whitespace::NEWLINE,
+            outer_separator: Whitespace::NEWLINE,
+        };
+        Self {
+            text,
+            format,
+            printer: Printer::new(),
+            stack: Vec::new(),
+            current,
+            verbatim: Verbatim::default(),
+        }
     }
 
     /// Whether a source range lies on one line. False for generated nodes.
@@ -114,7 +130,12 @@ impl<'a> Formatter<'a> {
     /// Pushes a frame without comments.
     fn push_frame(&mut self) {
         self.stack.push(self.current);
-        self.current = Frame { comments: &[], position: 0, separator: self.current.separator, outer_separator: self.current.separator };
+        self.current = Frame {
+            comments: &[],
+            position: 0,
+            separator: self.current.separator,
+            outer_separator: self.current.separator,
+        };
     }
 
     /// Pushes a node's frame and prints its leading comments.
@@ -171,7 +192,11 @@ impl<'a> Formatter<'a> {
 
     /// A line break that ends column alignment, or a space if the node is on one line.
     fn form_feed(&self) -> Whitespace {
-        if self.current.separator == Whitespace::BLANK { Whitespace::BLANK } else { Whitespace::FORM_FEED }
+        if self.current.separator == Whitespace::BLANK {
+            Whitespace::BLANK
+        } else {
+            Whitespace::FORM_FEED
+        }
     }
 
     /// Formats a file. Also returns which declarations have interior comments.

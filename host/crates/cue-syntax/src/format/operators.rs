@@ -15,7 +15,14 @@ pub(super) fn precedence(operator: BinaryOperator) -> u8 {
         B::Unification => 2,
         B::Or => 3,
         B::And => 4,
-        B::Equal | B::NotEqual | B::Less | B::LessOrEqual | B::Greater | B::GreaterOrEqual | B::Match | B::NotMatch => 5,
+        B::Equal
+        | B::NotEqual
+        | B::Less
+        | B::LessOrEqual
+        | B::Greater
+        | B::GreaterOrEqual
+        | B::Match
+        | B::NotMatch => 5,
         B::Add | B::Subtract => 6,
         B::Multiply | B::Divide => 7,
     }
@@ -63,8 +70,8 @@ pub fn unary_text(operator: UnaryOperator) -> &'static str {
     }
 }
 
-/// The arithmetic operators that an expression uses outside parentheses. `clash` is the precedence up to which spaces are
-/// needed to keep adjacent operators apart, as in `a - -b`.
+/// The arithmetic operators that an expression uses outside parentheses. `clash` is the precedence
+/// up to which spaces are needed to keep adjacent operators apart, as in `a - -b`.
 #[derive(Default)]
 pub(super) struct OperatorMix {
     sums: bool,
@@ -80,7 +87,9 @@ impl OperatorMix {
             mix.sums |= own == 6;
             mix.products |= own == 7;
             match &node.right {
-                Expression::Binary(right) if precedence(right.operator) > own => Self::of(right, mix),
+                Expression::Binary(right) if precedence(right.operator) > own => {
+                    Self::of(right, mix)
+                }
                 Expression::Unary(right) => {
                     let clash = match (node.operator, right.operator) {
                         (BinaryOperator::Divide, UnaryOperator::Default) => 8,

@@ -1,7 +1,8 @@
 //! Decides the whitespace between tokens.
 //!
-//! Kept true here: the formatter's pending whitespace request is merged with the source's whitespace just before the next
-//! token. A source line break is preserved unless the request forbids it; consecutive blank lines collapse to one.
+//! Kept true here: the formatter's pending whitespace request is merged with the source's
+//! whitespace just before the next token. A source line break is preserved unless the request
+//! forbids it; consecutive blank lines collapse to one.
 
 use super::columns::Columns;
 use crate::ast::{Comment, CommentGroup, Literal, LiteralKind, Place, Space};
@@ -67,7 +68,8 @@ pub(super) struct Printer {
     pub(super) in_comment: bool,
     /// The nesting depth of single-line interpolations, in which source line breaks are ignored.
     pub(super) one_line: usize,
-    /// Whether to skip layout and separate all tokens by single spaces, for comparing token streams.
+    /// Whether to skip layout and separate all tokens by single spaces, for comparing token
+    /// streams.
     pub(super) tokens_only: bool,
 }
 
@@ -124,8 +126,15 @@ impl Printer {
 
     /// Merges the next token's source whitespace with the pending request and writes the result.
     pub(super) fn space(&mut self, space: Space) {
-        let space = if self.one_line > 0 && space >= Space::Newline { Space::Unset } else { space };
-        if space == Space::Unset || self.allowed.intersects(Whitespace::NO_OVERRIDE) || self.tokens_only {
+        let space = if self.one_line > 0 && space >= Space::Newline {
+            Space::Unset
+        } else {
+            space
+        };
+        if space == Space::Unset
+            || self.allowed.intersects(Whitespace::NO_OVERRIDE)
+            || self.tokens_only
+        {
             return;
         }
         let mut requested = match space {
@@ -178,7 +187,11 @@ impl Printer {
             LiteralKind::Integer | LiteralKind::Float => number(&literal.text),
             _ => literal.text.clone(),
         };
-        self.last = if literal.kind == LiteralKind::Integer { LastToken::Integer } else { LastToken::Other };
+        self.last = if literal.kind == LiteralKind::Integer {
+            LastToken::Integer
+        } else {
+            LastToken::Other
+        };
         self.write_text(&text);
     }
 
@@ -210,7 +223,11 @@ impl Printer {
             }
             self.space(space);
             // Each further comment of the group starts a new line.
-            space = if space == Space::Unset { space } else { Space::Newline };
+            space = if space == Space::Unset {
+                space
+            } else {
+                Space::Newline
+            };
             self.comment(comment);
             if group.doc {
                 self.request(Whitespace::NO_OVERRIDE);
@@ -219,13 +236,20 @@ impl Printer {
     }
 
     fn comment_space(&mut self, group: &CommentGroup) {
-        let space = if group.line { Space::Blank } else { group.space };
+        let space = if group.line {
+            Space::Blank
+        } else {
+            group.space
+        };
         match space {
             Space::Unset | Space::Newline | Space::Section => return,
             Space::Blank | Space::Elided => self.allowed |= Whitespace::BLANK,
             Space::None => {}
         }
-        self.allowed = self.allowed.difference(Whitespace::BREAKS).difference(Whitespace::DECLARATION_COMMA);
+        self.allowed = self
+            .allowed
+            .difference(Whitespace::BREAKS)
+            .difference(Whitespace::DECLARATION_COMMA);
     }
 
     fn comment(&mut self, comment: &Comment) {
@@ -237,12 +261,17 @@ impl Printer {
 
     fn write_whitespace(&mut self, white: Whitespace) {
         if self.tokens_only {
-            if white.intersects(Whitespace::COMMA | Whitespace::DECLARATION_COMMA) && !white.intersects(Whitespace::TRAILING_COMMA) {
+            if white.intersects(Whitespace::COMMA | Whitespace::DECLARATION_COMMA)
+                && !white.intersects(Whitespace::TRAILING_COMMA)
+            {
                 self.write_byte(',');
             }
             return self.write_byte(' ');
         }
-        if white.intersects(Whitespace::COMMA) && (white.intersects(Whitespace::BREAKS) || !white.intersects(Whitespace::TRAILING_COMMA)) {
+        if white.intersects(Whitespace::COMMA)
+            && (white.intersects(Whitespace::BREAKS)
+                || !white.intersects(Whitespace::TRAILING_COMMA))
+        {
             self.write_byte(',');
         }
         if white.intersects(Whitespace::INDENT) {
@@ -297,7 +326,11 @@ impl Printer {
 
     /// Ends a level of indentation.
     pub(super) fn unindent(&mut self) {
-        if self.indents.pop().is_some_and(|white| white.intersects(Whitespace::INDENTED)) {
+        if self
+            .indents
+            .pop()
+            .is_some_and(|white| white.intersects(Whitespace::INDENTED))
+        {
             self.indent = self.indent.saturating_sub(1);
         }
     }
@@ -321,7 +354,9 @@ impl Printer {
 fn indented(text: &str, tabs: usize) -> String {
     let wanted = "\t".repeat(tabs);
     match multi_line_indent(text, text) {
-        Some(indent) if indent != wanted => text.replace(&format!("\n{indent}"), &format!("\n{wanted}")),
+        Some(indent) if indent != wanted => {
+            text.replace(&format!("\n{indent}"), &format!("\n{wanted}"))
+        }
         _ => text.to_owned(),
     }
 }

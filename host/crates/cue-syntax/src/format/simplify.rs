@@ -1,7 +1,7 @@
 //! Removes redundant quotes from labels.
 //!
-//! Kept true here: a label is unquoted only if no reference in its scope has the same name, because the unquoted label would
-//! capture that reference.
+//! Kept true here: a label is unquoted only if no reference in its scope has the same name, because
+//! the unquoted label would capture that reference.
 
 use std::collections::HashMap;
 
@@ -35,14 +35,21 @@ fn struct_(declarations: &mut [Declaration], scopes: &mut Scopes) {
             && let Some(name) = unquoted_name(literal).filter(|name| scope.get(name) == Some(&true))
         {
             let (span, comments) = (literal.span, literal.comments.clone());
-            field.label = Label::Identifier(Identifier { span, space: Space::Unset, name, comments });
+            field.label = Label::Identifier(Identifier {
+                span,
+                space: Space::Unset,
+                name,
+                comments,
+            });
         }
     }
 }
 
 /// The value of a single-line, non-raw string, if it is also valid as an unquoted label.
 fn unquoted_name(literal: &Literal) -> Option<String> {
-    let simple = literal.text.starts_with(['"', '\'']) && !literal.text.starts_with("\"\"\"") && !literal.text.starts_with("'''");
+    let simple = literal.text.starts_with(['"', '\''])
+        && !literal.text.starts_with("\"\"\"")
+        && !literal.text.starts_with("'''");
     Some(label(&literal.text)).filter(|name| simple && is_plain_label(name))
 }
 
@@ -81,8 +88,15 @@ fn declaration_references(declaration: &mut Declaration, scopes: &mut Scopes) {
         }
         Declaration::Embedding(node) => references(&mut node.value, scopes),
         Declaration::Comprehension(node) => comprehension(node, scopes),
-        Declaration::Ellipsis(node) => node.value.iter_mut().for_each(|value| references(value, scopes)),
-        Declaration::Package(_) | Declaration::Import(_) | Declaration::Attribute(_) | Declaration::Comments(_) | Declaration::Bad(_) => {}
+        Declaration::Ellipsis(node) => node
+            .value
+            .iter_mut()
+            .for_each(|value| references(value, scopes)),
+        Declaration::Package(_)
+        | Declaration::Import(_)
+        | Declaration::Attribute(_)
+        | Declaration::Comments(_)
+        | Declaration::Bad(_) => {}
     }
 }
 
@@ -90,9 +104,15 @@ fn declaration_references(declaration: &mut Declaration, scopes: &mut Scopes) {
 fn label_references(label: &mut Label, scopes: &mut Scopes) {
     match label {
         Label::Identifier(_) | Label::Literal(_) => {}
-        Label::Interpolation(node) => node.expressions.iter_mut().for_each(|value| references(value, scopes)),
+        Label::Interpolation(node) => node
+            .expressions
+            .iter_mut()
+            .for_each(|value| references(value, scopes)),
         Label::Parenthesised(node) => references(&mut node.inner, scopes),
-        Label::Pattern(node) => node.elements.iter_mut().for_each(|value| references(value, scopes)),
+        Label::Pattern(node) => node
+            .elements
+            .iter_mut()
+            .for_each(|value| references(value, scopes)),
         Label::Alias(node) => label_references(&mut node.label, scopes),
     }
 }
@@ -132,10 +152,23 @@ fn references(expression: &mut Expression, scopes: &mut Scopes) {
             Expression::Struct(node) => return struct_(&mut node.declarations, scopes),
             Expression::Identifier(name) => return mark_referenced(name, scopes),
             Expression::Interpolation(node) => {
-                return node.expressions.iter_mut().for_each(|value| references(value, scopes));
+                return node
+                    .expressions
+                    .iter_mut()
+                    .for_each(|value| references(value, scopes));
             }
-            Expression::List(node) => return node.elements.iter_mut().for_each(|value| references(value, scopes)),
-            Expression::Ellipsis(node) => return node.value.iter_mut().for_each(|value| references(value, scopes)),
+            Expression::List(node) => {
+                return node
+                    .elements
+                    .iter_mut()
+                    .for_each(|value| references(value, scopes));
+            }
+            Expression::Ellipsis(node) => {
+                return node
+                    .value
+                    .iter_mut()
+                    .for_each(|value| references(value, scopes));
+            }
             Expression::Comprehension(node) => return comprehension(node, scopes),
             Expression::Alias(node) => {
                 mark_referenced(&node.name, scopes);
@@ -149,11 +182,15 @@ fn references(expression: &mut Expression, scopes: &mut Scopes) {
             }
             Expression::Slice(node) => {
                 node.low.iter_mut().for_each(|low| references(low, scopes));
-                node.high.iter_mut().for_each(|high| references(high, scopes));
+                node.high
+                    .iter_mut()
+                    .for_each(|high| references(high, scopes));
                 &mut node.operand
             }
             Expression::Call(node) => {
-                node.arguments.iter_mut().for_each(|argument| references(argument, scopes));
+                node.arguments
+                    .iter_mut()
+                    .for_each(|argument| references(argument, scopes));
                 &mut node.function
             }
             Expression::Unary(node) => &mut node.operand,

@@ -9,7 +9,11 @@ fn format(text: &str, simplify: bool) -> String {
     let mut sources = SourceMap::new();
     let file = sources.add("test.cue", text);
     let parsed = parse_file(&sources, file, &Options::default());
-    assert!(parsed.diagnostics.is_empty(), "{text}: {:?}", parsed.diagnostics);
+    assert!(
+        parsed.diagnostics.is_empty(),
+        "{text}: {:?}",
+        parsed.diagnostics
+    );
     format_file(&parsed.file, text, Format { simplify })
 }
 
@@ -19,7 +23,10 @@ fn layout() {
         ("a:1\nbcd:   2 @x()\n", "a:   1\nbcd: 2 @x()\n"),
         ("a: {b:1,c:2}", "a: {b: 1, c: 2}\n"),
         ("a: {\nb:1,c:2}", "a: {\n\tb: 1, c: 2\n}\n"),
-        ("a: {\n\n\nb: 1\n\n\nc: 2\n}\n", "a: {\n\n\tb: 1\n\n\tc: 2\n}\n"),
+        (
+            "a: {\n\n\nb: 1\n\n\nc: 2\n}\n",
+            "a: {\n\n\tb: 1\n\n\tc: 2\n}\n",
+        ),
         ("a: b:   c: 1", "a: b: c: 1\n"),
         ("a: [1,2,3,]", "a: [1, 2, 3]\n"),
         ("a: [\n1,\n2]", "a: [\n\t1,\n\t2]\n"),
@@ -30,13 +37,25 @@ fn layout() {
         ("a: < -5", "a: < -5\n"),
         ("a: 1 | *2", "a: 1 | *2\n"),
         ("a: 1 |\n2", "a: 1 |\n\t2\n"),
-        ("if a {b: 1}\nfor k,v in x {(k): v}", "if a {b: 1}\nfor k, v in x {(k): v}\n"),
+        (
+            "if a {b: 1}\nfor k,v in x {(k): v}",
+            "if a {b: 1}\nfor k, v in x {(k): v}\n",
+        ),
         ("let x=1", "let x = 1\n"),
         ("// c\na: 1 // d\n// e\n", "// c\na: 1 // d\n\n// e\n"),
         ("a: .5 + 1. + 1E3", "a: 0.5 + 1.0 + 1e3\n"),
-        ("a: \"\"\"\n  x\n   y\n  \"\"\"", "a: \"\"\"\n\tx\n\t y\n\t\"\"\"\n"),
-        ("import \"b\"\nimport (\"c\")\na: b", "import \"b\"\n\nimport (\"c\")\n\na: b\n"),
-        ("import (\"b\", c \"d\"\n\"e\")", "import (\"b\", c \"d\"\n\t\"e\")\n"),
+        (
+            "a: \"\"\"\n  x\n   y\n  \"\"\"",
+            "a: \"\"\"\n\tx\n\t y\n\t\"\"\"\n",
+        ),
+        (
+            "import \"b\"\nimport (\"c\")\na: b",
+            "import \"b\"\n\nimport (\"c\")\n\na: b\n",
+        ),
+        (
+            "import (\"b\", c \"d\"\n\"e\")",
+            "import (\"b\", c \"d\"\n\t\"e\")\n",
+        ),
         ("package  x\n\n\na: 1", "package x\n\na: 1\n"),
     ] {
         let once = format(text, false);
@@ -65,15 +84,33 @@ fn comments_inside_expressions() {
         // These comments can be placed safely.
         ("a: [ // c\n1, // d\n2]", "a: [// c\n\t1, // d\n\t2]\n"),
         ("a: [ // c\n...int]", "a: [// c\n\t...int]\n"),
-        ("a: {\nlet x = {}\n// c\n}", "a: {\n\tlet x = {}\n\t// c\n}\n"),
-        ("a: {\nfor x in y {b: x}\n// c\n}", "a: {\n\tfor x in y {b: x}\n\t// c\n}\n"),
+        (
+            "a: {\nlet x = {}\n// c\n}",
+            "a: {\n\tlet x = {}\n\t// c\n}\n",
+        ),
+        (
+            "a: {\nfor x in y {b: x}\n// c\n}",
+            "a: {\n\tfor x in y {b: x}\n\t// c\n}\n",
+        ),
         ("a: 1 + // c\n2", "a: 1 +\n\t2 // c\n"),
         ("a: 1 @x() @y() @z() // c", "a: 1 @x() @y() @z() // c\n"),
-        ("a: [{\nb: 1\n// c\n}, {// d\n}]", "a: [{\n\tb: 1\n\t// c\n}, {// d\n}]\n"),
-        ("@experiment(aliasv2)\na~(X,Y): {} @x()\n// c", "@experiment(aliasv2)\n\na~(X,Y): {} @x()\n// c\n"),
+        (
+            "a: [{\nb: 1\n// c\n}, {// d\n}]",
+            "a: [{\n\tb: 1\n\t// c\n}, {// d\n}]\n",
+        ),
+        (
+            "@experiment(aliasv2)\na~(X,Y): {} @x()\n// c",
+            "@experiment(aliasv2)\n\na~(X,Y): {} @x()\n// c\n",
+        ),
         // These cannot, so the declaration is copied verbatim.
-        ("a: \"x\" |   // c\n  \"y\" | // d\n  \"z\"\nb:1", "a: \"x\" |   // c\n  \"y\" | // d\n  \"z\"\nb: 1\n"),
-        ("c: {a: *1 |  // c\nint @tag(x)\nb:   2}", "c: {a: *1 |  // c\nint @tag(x)\n\tb: 2\n}\n"),
+        (
+            "a: \"x\" |   // c\n  \"y\" | // d\n  \"z\"\nb:1",
+            "a: \"x\" |   // c\n  \"y\" | // d\n  \"z\"\nb: 1\n",
+        ),
+        (
+            "c: {a: *1 |  // c\nint @tag(x)\nb:   2}",
+            "c: {a: *1 |  // c\nint @tag(x)\n\tb: 2\n}\n",
+        ),
         ("a: b & { // c\n}", "a: b & { // c\n}\n"),
     ] {
         let once = format(text, false);
@@ -88,5 +125,8 @@ fn a_label_on_its_own_line_indents_nothing_behind_its_field() {
     let mut sources = pravo_diag::SourceMap::new();
     let id = sources.add("a.cue", text);
     let parsed = crate::parse_file(&sources, id, &Default::default());
-    assert_eq!(super::format_file(&parsed.file, text, Default::default()), text);
+    assert_eq!(
+        super::format_file(&parsed.file, text, Default::default()),
+        text
+    );
 }

@@ -1,8 +1,9 @@
 //! Copies declarations verbatim when their interior comments cannot be placed safely.
 //!
-//! A comment forces a line break, and after most operands a line break terminates the declaration. Kept true here: if
-//! formatting a declaration with interior comments would drop one, change the meaning or not be idempotent, the declaration
-//! is copied from the source and only its surroundings are formatted.
+//! A comment forces a line break, and after most operands a line break terminates the declaration.
+//! Kept true here: if formatting a declaration with interior comments would drop one, change the
+//! meaning or not be idempotent, the declaration is copied from the source and only its
+//! surroundings are formatted.
 
 use pravo_diag::{SourceMap, Span};
 
@@ -38,20 +39,31 @@ pub(super) struct Enclosing {
 
 impl Verbatim {
     pub(super) fn enter(&mut self, span: Span) -> Enclosing {
-        std::mem::replace(&mut self.around, Enclosing { start: span.start, end: span.end, ..Enclosing::default() })
+        std::mem::replace(
+            &mut self.around,
+            Enclosing {
+                start: span.start,
+                end: span.end,
+                ..Enclosing::default()
+            },
+        )
     }
 
-    /// Ends the current declaration. `ends_in_comment` is true if the last thing printed was a comment.
+    /// Ends the current declaration. `ends_in_comment` is true if the last thing printed was a
+    /// comment.
     pub(super) fn leave(&mut self, around: Enclosing, ends_in_comment: bool) {
         let left = std::mem::replace(&mut self.around, around);
         self.around.last_comment = self.around.last_comment.max(left.last_comment);
         if left.has_comment_inside || left.last_comment > left.end && !ends_in_comment {
-            self.found.push((left.start, left.end.max(left.last_comment)));
+            self.found
+                .push((left.start, left.end.max(left.last_comment)));
         }
     }
 
     pub(super) fn note(&mut self, group: &CommentGroup) {
-        let (Some(first), Some(last)) = (group.comments.first(), group.comments.last()) else { return };
+        let (Some(first), Some(last)) = (group.comments.first(), group.comments.last()) else {
+            return;
+        };
         let around = &mut self.around;
         around.has_comment_inside |= (around.start..around.end).contains(&first.span.start);
         around.last_comment = around.last_comment.max(last.span.end);
@@ -59,7 +71,10 @@ impl Verbatim {
 
     /// The end offset of the declaration at `span`, if it is to be copied verbatim.
     pub(super) fn end_of(&self, span: Span) -> Option<u32> {
-        let at = self.kept.binary_search_by_key(&span.start, |(start, _)| *start).ok()?;
+        let at = self
+            .kept
+            .binary_search_by_key(&span.start, |(start, _)| *start)
+            .ok()?;
         self.kept.get(at).map(|(_, end)| *end)
     }
 }
@@ -69,7 +84,9 @@ pub(super) fn format_source(file: &File, text: &str, format: Format) -> String {
     let (mut out, mut is_final) = pass(file, text, format);
     // The neighbours of a verbatim declaration may need further passes to stabilise.
     for _ in 0..ROUNDS {
-        let Some(again) = parsed(&out).filter(|_| !is_final) else { break };
+        let Some(again) = parsed(&out).filter(|_| !is_final) else {
+            break;
+        };
         let next = pass(&again, &out, format);
         is_final = next.1 || next.0 == out;
         out = next.0;
@@ -84,32 +101,43 @@ fn pass(file: &File, text: &str, format: Format) -> (String, bool) {
         return (out, true);
     }
     found.sort_unstable();
-    fixed_point(out, file, format).map_or_else(|| (format_with_verbatim(found, file, text, format), false), |out| (out, true))
+    fixed_point(out, file, format).map_or_else(
+        || (format_with_verbatim(found, file, text, format), false),
+        |out| (out, true),
+    )
 }
 
-/// Formats the file, copying the unstable declarations in `found` verbatim. Copies all of `found` if the result still does
-/// not parse to the same content.
+/// Formats the file, copying the unstable declarations in `found` verbatim. Copies all of `found`
+/// if the result still does not parse to the same content.
 fn format_with_verbatim(found: Vec<Extent>, file: &File, text: &str, format: Format) -> String {
     let part = |(start, end): &Extent| text.get(*start as usize..*end as usize).unwrap_or_default();
-    let unsettled = found.iter().copied().filter(|extent| !is_stable(part(extent), format)).collect();
+    let unsettled = found
+        .iter()
+        .copied()
+        .filter(|extent| !is_stable(part(extent), format))
+        .collect();
     let keeping = |kept: Vec<Extent>| {
         let mut formatter = Formatter::new(text, format);
         formatter.verbatim.kept = kept;
         formatter.finish(file).0
     };
     let out = keeping(unsettled);
-    let is_sound = parsed(&out).is_some_and(|again| Content::of(&again, format) == Content::of(file, format));
+    let is_sound =
+        parsed(&out).is_some_and(|again| Content::of(&again, format) == Content::of(file, format));
     if is_sound { out } else { keeping(found) }
 }
 
 /// Whether a declaration, formatted in isolation, reaches a fixed point in one pass.
 fn is_stable(declaration: &str, format: Format) -> bool {
-    let Some(file) = parsed(declaration) else { return false };
+    let Some(file) = parsed(declaration) else {
+        return false;
+    };
     let out = Formatter::new(declaration, format).finish(&file).0;
     fixed_point(out.clone(), &file, format) == Some(out)
 }
 
-/// Reformats `out` until it stops changing. `None` if it does not parse, does not converge, or differs from `file` in content.
+/// Reformats `out` until it stops changing. `None` if it does not parse, does not converge, or
+/// differs from `file` in content.
 fn fixed_point(mut out: String, file: &File, format: Format) -> Option<String> {
     for _ in 0..ROUNDS {
         let again = parsed(&out)?;
@@ -140,13 +168,25 @@ impl Content {
     fn of(file: &File, format: Format) -> Self {
         let mut file = file.clone();
         let mut comments = Vec::new();
-        let mut take = |of: &mut Comments| comments.extend(of.take().into_iter().flat_map(|group| group.comments).map(|comment| comment.text));
+        let mut take = |of: &mut Comments| {
+            comments.extend(
+                of.take()
+                    .into_iter()
+                    .flat_map(|group| group.comments)
+                    .map(|comment| comment.text),
+            )
+        };
         take(&mut file.comments);
-        file.declarations.iter_mut().for_each(|declaration| declaration.visit_comments(&mut take));
+        file.declarations
+            .iter_mut()
+            .for_each(|declaration| declaration.visit_comments(&mut take));
         comments.sort_unstable();
         let mut formatter = Formatter::new("", format);
         formatter.printer.tokens_only = true;
-        Self { tokens: formatter.finish(&file).0, comments }
+        Self {
+            tokens: formatter.finish(&file).0,
+            comments,
+        }
     }
 }
 
@@ -154,13 +194,21 @@ impl<'a> Formatter<'a> {
     /// Formats a declaration's leading comments, then copies `start..end` from the source.
     pub(super) fn copy_verbatim(&mut self, declaration: &'a Declaration, start: u32, end: u32) {
         self.push_frame();
-        let above = |group: &&CommentGroup| group.comments.first().is_some_and(|comment| comment.span.start < start);
+        let above = |group: &&CommentGroup| {
+            group
+                .comments
+                .first()
+                .is_some_and(|comment| comment.span.start < start)
+        };
         let comments = declaration_comments(declaration);
         let count = comments.iter().take_while(above).count();
         self.current.comments = comments.get(..count).unwrap_or_default();
         self.visit_comments(0);
         self.printer.space(self.declaration_space(declaration));
-        let text = self.text.get(start as usize..end as usize).unwrap_or_default();
+        let text = self
+            .text
+            .get(start as usize..end as usize)
+            .unwrap_or_default();
         self.printer.word(text);
         self.request(Whitespace::FORM_FEED);
         self.leave();

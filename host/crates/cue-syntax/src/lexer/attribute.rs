@@ -14,7 +14,11 @@ impl Lexer<'_> {
         if self.token().kind == TokenKind::LeftParenthesis {
             self.attribute_body(start);
         } else {
-            self.error(start, self.at, "an attribute needs a body in parentheses, as in @name()");
+            self.error(
+                start,
+                self.at,
+                "an attribute needs a body in parentheses, as in @name()",
+            );
         }
         TokenKind::Attribute
     }
@@ -32,15 +36,27 @@ impl Lexer<'_> {
                     open.pop();
                 }
                 T::RightParenthesis | T::RightBracket | T::RightBrace => {
-                    let message = format!("{} in an attribute where {} is open", token.kind.name(), wanted.name());
+                    let message = format!(
+                        "{} in an attribute where {} is open",
+                        token.kind.name(),
+                        wanted.name()
+                    );
                     self.error(token.start as usize, token.end as usize, message);
                 }
                 T::EndOfFile => {
-                    self.error(start, self.at, format!("{} is missing in this attribute", wanted.name()));
+                    self.error(
+                        start,
+                        self.at,
+                        format!("{} is missing in this attribute", wanted.name()),
+                    );
                     return;
                 }
                 T::Interpolation => {
-                    self.error(token.start as usize, token.end as usize, "interpolation is not allowed in an attribute");
+                    self.error(
+                        token.start as usize,
+                        token.end as usize,
+                        "interpolation is not allowed in an attribute",
+                    );
                     self.quotes.pop();
                     self.skip_interpolation();
                 }

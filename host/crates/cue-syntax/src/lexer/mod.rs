@@ -1,8 +1,9 @@
 //! The lexer.
 //!
-//! Every call makes progress or returns end of file. Automatically inserted commas are tokens with [`Space::Elided`], and leading
-//! whitespace is measured from the previous token. Only the parser knows which parenthesis closes an interpolation, so it must
-//! call [`Lexer::resume_interpolation`] there.
+//! Every call makes progress or returns end of file. Automatically inserted commas are tokens with
+//! [`Space::Elided`], and leading whitespace is measured from the previous token. Only the parser
+//! knows which parenthesis closes an interpolation, so it must call [`Lexer::resume_interpolation`]
+//! there.
 
 mod attribute;
 mod number;
@@ -46,7 +47,8 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// Whether `c` is a Unicode letter.
 pub(crate) fn is_letter(c: char) -> bool {
-    c.is_ascii_alphabetic() || !c.is_ascii() && c.general_category_group() == GeneralCategoryGroup::Letter
+    c.is_ascii_alphabetic()
+        || !c.is_ascii() && c.general_category_group() == GeneralCategoryGroup::Letter
 }
 
 /// Whether `c` is a Unicode decimal digit.
@@ -63,7 +65,11 @@ impl<'a> Lexer<'a> {
     pub fn new(text: &'a str) -> Self {
         let mut lexer = Self {
             text,
-            at: if text.starts_with(BYTE_ORDER_MARK) { BYTE_ORDER_MARK.len_utf8() } else { 0 },
+            at: if text.starts_with(BYTE_ORDER_MARK) {
+                BYTE_ORDER_MARK.len_utf8()
+            } else {
+                0
+            },
             lines: 0,
             blanks: 0,
             insert_comma: false,
@@ -75,15 +81,26 @@ impl<'a> Lexer<'a> {
         if let Some(at) = text.find('\0') {
             lexer.error(at, at + 1, "a NUL character is not allowed in CUE");
         }
-        if let Some(at) = text.get(lexer.at..).and_then(|rest| rest.find(BYTE_ORDER_MARK)) {
+        if let Some(at) = text
+            .get(lexer.at..)
+            .and_then(|rest| rest.find(BYTE_ORDER_MARK))
+        {
             let at = at + lexer.at;
-            lexer.error(at, at + BYTE_ORDER_MARK.len_utf8(), "a byte order mark is only allowed at the start of a file");
+            lexer.error(
+                at,
+                at + BYTE_ORDER_MARK.len_utf8(),
+                "a byte order mark is only allowed at the start of a file",
+            );
         }
         lexer
     }
 
     fn error(&mut self, start: usize, end: usize, message: impl Into<String>) {
-        self.errors.push(LexicalError { start: start as u32, end: end as u32, message: message.into() });
+        self.errors.push(LexicalError {
+            start: start as u32,
+            end: end as u32,
+            message: message.into(),
+        });
     }
 
     fn byte(&self) -> Option<u8> {
@@ -133,7 +150,10 @@ impl<'a> Lexer<'a> {
     /// Skips bytes for as long as they satisfy a condition.
     fn skip_bytes(&mut self, is_skipped: impl Fn(u8) -> bool) {
         let rest = self.text.as_bytes().get(self.at..).unwrap_or_default();
-        self.at += rest.iter().position(|byte| !is_skipped(*byte)).unwrap_or(rest.len());
+        self.at += rest
+            .iter()
+            .position(|byte| !is_skipped(*byte))
+            .unwrap_or(rest.len());
     }
 
     fn skip_identifier(&mut self) {
@@ -146,7 +166,14 @@ impl<'a> Lexer<'a> {
     /// The comma inserted before the newline, comment or end of file at `start`.
     fn elided_comma(&mut self, start: usize) -> Token<'a> {
         self.insert_comma = false;
-        Token { kind: TokenKind::Comma, start: start as u32, end: start as u32, space: Space::Elided, after_comma: false, text: Cow::Borrowed("\n") }
+        Token {
+            kind: TokenKind::Comma,
+            start: start as u32,
+            end: start as u32,
+            space: Space::Elided,
+            after_comma: false,
+            text: Cow::Borrowed("\n"),
+        }
     }
 
     /// The next token. Keeps returning [`TokenKind::EndOfFile`] at the end of the input.
@@ -187,14 +214,29 @@ impl<'a> Lexer<'a> {
         self.lines = 0;
         self.blanks = 0;
         let text = self.slice(start, self.at, kind);
-        Token { kind, start: start as u32, end: self.at as u32, space, after_comma, text }
+        Token {
+            kind,
+            start: start as u32,
+            end: self.at as u32,
+            space,
+            after_comma,
+            text,
+        }
     }
 
     #[inline]
     fn slice(&self, start: usize, end: usize, kind: TokenKind) -> Cow<'a, str> {
         let text = self.text.get(start..end).unwrap_or("");
-        let strip = self.has_returns && matches!(kind, TokenKind::Comment | TokenKind::String | TokenKind::Interpolation);
-        if strip && text.contains('\r') { Cow::Owned(text.replace('\r', "")) } else { Cow::Borrowed(text) }
+        let strip = self.has_returns
+            && matches!(
+                kind,
+                TokenKind::Comment | TokenKind::String | TokenKind::Interpolation
+            );
+        if strip && text.contains('\r') {
+            Cow::Owned(text.replace('\r', ""))
+        } else {
+            Cow::Borrowed(text)
+        }
     }
 
     /// Scans one token. Also returns whether a newline after it inserts a comma.
@@ -257,7 +299,11 @@ impl<'a> Lexer<'a> {
         self.at += 1;
         if hashes > 1 {
             self.at = start + hashes;
-            self.error(start, self.at, "repeated '#' is only allowed before a raw string");
+            self.error(
+                start,
+                self.at,
+                "repeated '#' is only allowed before a raw string",
+            );
             return (TokenKind::Illegal, self.insert_comma);
         }
         if !self.character().is_some_and(is_digit) {
@@ -327,7 +373,12 @@ impl<'a> Lexer<'a> {
         if self.eat(b'.') {
             return (TokenKind::Ellipsis, true);
         }
-        self.error(start, self.at, "'..' is not valid CUE; use '.' to select a field, or '...' to leave a struct or list open");
+        self.error(
+            start,
+            self.at,
+            "'..' is not valid CUE; use '.' to select a field, or '...' to leave a struct or list \
+             open",
+        );
         (TokenKind::Illegal, false)
     }
 }

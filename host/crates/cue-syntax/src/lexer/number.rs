@@ -19,13 +19,21 @@ impl Lexer<'_> {
         while digit_value(self.byte()) < base {
             let byte = self.byte().unwrap_or(0);
             if last == b'_' && byte == b'_' {
-                self.error(self.at, self.at + 1, "only one '_' is allowed between two digits of a number");
+                self.error(
+                    self.at,
+                    self.at + 1,
+                    "only one '_' is allowed between two digits of a number",
+                );
             }
             last = byte;
             self.at += 1;
         }
         if last == b'_' {
-            self.error(self.at - 1, self.at, "'_' must be between two digits of a number");
+            self.error(
+                self.at - 1,
+                self.at,
+                "'_' must be between two digits of a number",
+            );
         }
         self.at - start
     }
@@ -55,7 +63,11 @@ impl Lexer<'_> {
         if let Some((base, name)) = base {
             self.at += 1;
             if self.mantissa(base) == 0 {
-                self.error(start, self.at, format!("a {name} number needs digits after its prefix"));
+                self.error(
+                    start,
+                    self.at,
+                    format!("a {name} number needs digits after its prefix"),
+                );
             }
             return TokenKind::Integer;
         }
@@ -65,9 +77,18 @@ impl Lexer<'_> {
             return self.fraction();
         }
         if digits {
-            self.error(start, self.at, "an integer cannot start with 0; octal numbers start with 0o, and a file mode is a string: \"0644\"");
+            self.error(
+                start,
+                self.at,
+                "an integer cannot start with 0; octal numbers start with 0o, and a file mode is \
+                 a string: \"0644\"",
+            );
         }
-        if range { TokenKind::Integer } else { self.exponent(TokenKind::Integer) }
+        if range {
+            TokenKind::Integer
+        } else {
+            self.exponent(TokenKind::Integer)
+        }
     }
 
     fn fraction(&mut self) -> TokenKind {

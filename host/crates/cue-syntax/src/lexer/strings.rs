@@ -22,7 +22,8 @@ impl<'a> Lexer<'a> {
         self.at - start
     }
 
-    /// Scans a string from its opening quote, with `hashes` `#` signs already consumed. Also returns whether a newline after it inserts a comma.
+    /// Scans a string from its opening quote, with `hashes` `#` signs already consumed. Also
+    /// returns whether a newline after it inserts a comma.
     pub(super) fn string(&mut self, hashes: usize) -> (TokenKind, bool) {
         let kind = self.string_kind(hashes);
         (kind, kind == TokenKind::String)
@@ -31,7 +32,13 @@ impl<'a> Lexer<'a> {
     fn string_kind(&mut self, hashes: usize) -> TokenKind {
         let start = self.at - hashes;
         let mark = self.byte().unwrap_or(b'"');
-        let mut quote = Quote { mark, marks: 1, hashes, start, indent: None };
+        let mut quote = Quote {
+            mark,
+            marks: 1,
+            hashes,
+            start,
+            indent: None,
+        };
         match self.count(mark, 3) {
             // `""`, or a raw string that starts with a quotation mark.
             2 if self.count(b'#', hashes) == hashes => TokenKind::String,
@@ -42,7 +49,12 @@ impl<'a> Lexer<'a> {
                     self.at += 1;
                 }
                 if !self.eat(b'\n') {
-                    self.error(start, self.at, "a multi-line string must begin on the line after its opening quotation marks");
+                    self.error(
+                        start,
+                        self.at,
+                        "a multi-line string must begin on the line after its opening quotation \
+                         marks",
+                    );
                     return TokenKind::String;
                 }
                 self.string_body(quote, true)
@@ -60,7 +72,14 @@ impl<'a> Lexer<'a> {
         };
         self.insert_comma = kind == TokenKind::String;
         let text = self.slice(start, self.at, kind);
-        Token { kind, start: start as u32, end: self.at as u32, space: Space::None, after_comma: false, text }
+        Token {
+            kind,
+            start: start as u32,
+            end: self.at as u32,
+            space: Space::None,
+            after_comma: false,
+            text,
+        }
     }
 
     /// Reads up to the closing quotation marks or to `\(`.
@@ -113,18 +132,29 @@ impl<'a> Lexer<'a> {
 
     fn closes(&self, quote: &Quote) -> bool {
         let rest = self.text.as_bytes().get(self.at..).unwrap_or(&[]);
-        let (Some(marks), Some(hashes)) = (rest.get(..quote.marks), rest.get(quote.marks..quote.marks + quote.hashes)) else {
+        let (Some(marks), Some(hashes)) = (
+            rest.get(..quote.marks),
+            rest.get(quote.marks..quote.marks + quote.hashes),
+        ) else {
             return false;
         };
         marks.iter().all(|byte| *byte == quote.mark) && hashes.iter().all(|byte| *byte == b'#')
     }
 
     fn note_indent(&self, quote: &mut Quote, start: usize, end: usize) {
-        let white = self.text.get(start..end).unwrap_or("").trim_end_matches('\r');
+        let white = self
+            .text
+            .get(start..end)
+            .unwrap_or("")
+            .trim_end_matches('\r');
         quote.indent = Some(match &quote.indent {
             None => white.to_owned(),
             Some(indent) => {
-                let shared = indent.bytes().zip(white.bytes()).take_while(|(a, b)| a == b).count();
+                let shared = indent
+                    .bytes()
+                    .zip(white.bytes())
+                    .take_while(|(a, b)| a == b)
+                    .count();
                 white.get(..shared).unwrap_or("").to_owned()
             }
         });
@@ -136,7 +166,8 @@ impl<'a> Lexer<'a> {
         };
         if !indent.starts_with(self.text.get(start..self.at).unwrap_or("")) {
             let end = self.at + quote.marks;
-            let message = "a line of this multi-line string does not start with the white space that precedes the closing quotation marks";
+            let message = "a line of this multi-line string does not start with the white space \
+                           that precedes the closing quotation marks";
             self.error(quote.start, end, message);
         }
     }
@@ -163,11 +194,19 @@ impl<'a> Lexer<'a> {
             Some(b'u') => (4, 16, 1),
             Some(b'U') => (8, 16, 1),
             Some(b'0'..=b'7' | b'x') => {
-                self.error(start, self.at + 1, "octal and hexadecimal escapes are allowed in bytes ('…') only; use \\u");
+                self.error(
+                    start,
+                    self.at + 1,
+                    "octal and hexadecimal escapes are allowed in bytes ('…') only; use \\u",
+                );
                 return false;
             }
             _ => {
-                self.error(start, self.at, "unknown escape sequence; write \\\\ for a backslash");
+                self.error(
+                    start,
+                    self.at,
+                    "unknown escape sequence; write \\\\ for a backslash",
+                );
                 return false;
             }
         };
@@ -175,14 +214,22 @@ impl<'a> Lexer<'a> {
         let mut value: u32 = 0;
         for _ in 0..digits {
             let Some(digit) = self.byte().and_then(|byte| char::from(byte).to_digit(base)) else {
-                self.error(start, self.at, format!("this escape sequence needs {digits} digits"));
+                self.error(
+                    start,
+                    self.at,
+                    format!("this escape sequence needs {digits} digits"),
+                );
                 return false;
             };
             value = value.wrapping_mul(base).wrapping_add(digit);
             self.at += 1;
         }
         if value > if base == 8 { 255 } else { 0x0010_ffff } {
-            self.error(start, self.at, "this escape sequence is not a Unicode code point");
+            self.error(
+                start,
+                self.at,
+                "this escape sequence is not a Unicode code point",
+            );
         }
         false
     }

@@ -28,7 +28,10 @@ pub enum LiteralError {
     #[error("the closing quotation marks of a multi-line string must be on a line of their own")]
     ClosingLine,
     /// A line lacks the indentation of the closing quotes.
-    #[error("a line of this multi-line string does not start with the white space that precedes the closing quotation marks")]
+    #[error(
+        "a line of this multi-line string does not start with the white space that precedes the \
+         closing quotation marks"
+    )]
     Indentation,
     /// An unpaired surrogate in a `\u` escape.
     #[error("a \\u escape is half of a surrogate pair")]

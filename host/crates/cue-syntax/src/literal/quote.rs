@@ -18,19 +18,31 @@ fn is_printable(c: char) -> bool {
         return !c.is_ascii_control();
     }
     use GeneralCategoryGroup as G;
-    matches!(c.general_category_group(), G::Letter | G::Mark | G::Number | G::Punctuation | G::Symbol) && !matches!(u32::from(c), 0xE000..=0xF8FF)
+    matches!(
+        c.general_category_group(),
+        G::Letter | G::Mark | G::Number | G::Punctuation | G::Symbol
+    ) && !matches!(u32::from(c), 0xE000..=0xF8FF)
 }
 
 impl Form {
     /// `"…"` on one line.
-    pub const STRING: Self = Self { bytes: false, indent: None };
+    pub const STRING: Self = Self {
+        bytes: false,
+        indent: None,
+    };
     /// `'…'` on one line.
-    pub const BYTES: Self = Self { bytes: true, indent: None };
+    pub const BYTES: Self = Self {
+        bytes: true,
+        indent: None,
+    };
 
     /// Uses a multi-line literal, indented by `tabs`, for values that contain a newline.
     #[must_use]
     pub const fn with_indent(self, tabs: usize) -> Self {
-        Self { indent: Some(tabs), ..self }
+        Self {
+            indent: Some(tabs),
+            ..self
+        }
     }
 
     /// Quotes a string.
@@ -40,10 +52,19 @@ impl Form {
 
     /// Quotes bytes. The string form replaces invalid UTF-8 with U+FFFD.
     pub fn quote_bytes(self, value: &[u8]) -> String {
-        let indent = self.indent.filter(|_| value.contains(&b'\n')).map(|tabs| "\t".repeat(tabs));
+        let indent = self
+            .indent
+            .filter(|_| value.contains(&b'\n'))
+            .map(|tabs| "\t".repeat(tabs));
         let mark = if self.bytes { '\'' } else { '"' };
-        let marks = mark.to_string().repeat(if indent.is_some() { 3 } else { 1 });
-        let hashes = if indent.is_some() { "#".repeat(hashes_needed(value, &marks)) } else { String::new() };
+        let marks = mark
+            .to_string()
+            .repeat(if indent.is_some() { 3 } else { 1 });
+        let hashes = if indent.is_some() {
+            "#".repeat(hashes_needed(value, &marks))
+        } else {
+            String::new()
+        };
         let mut out = format!("{hashes}{marks}");
         if let Some(indent) = &indent {
             out.push('\n');
@@ -61,10 +82,16 @@ impl Form {
         out
     }
 
-    /// Escapes `value` without adding quotes. With `indent`, newlines are kept and following lines are indented by that many tabs.
+    /// Escapes `value` without adding quotes. With `indent`, newlines are kept and following lines
+    /// are indented by that many tabs.
     pub fn escaped(self, value: &[u8], indent: Option<usize>) -> String {
         let mut out = String::new();
-        self.escape_into(&mut out, value, indent.map(|tabs| "\t".repeat(tabs)).as_deref(), "");
+        self.escape_into(
+            &mut out,
+            value,
+            indent.map(|tabs| "\t".repeat(tabs)).as_deref(),
+            "",
+        );
         out
     }
 
@@ -75,8 +102,12 @@ impl Form {
                 match indent {
                     Some(indent) if c == '\n' => {
                         out.push('\n');
-                        // Do not indent empty lines. A line that starts with invalid UTF-8 is not empty.
-                        let more = characters.peek().copied().or((!chunk.invalid().is_empty()).then_some('x'));
+                        // Do not indent empty lines. A line that starts with invalid UTF-8 is not
+                        // empty.
+                        let more = characters
+                            .peek()
+                            .copied()
+                            .or((!chunk.invalid().is_empty()).then_some('x'));
                         if more.is_some_and(|next| next != '\n') {
                             out.push_str(indent);
                         }
@@ -154,5 +185,9 @@ pub fn is_plain_label(name: &str) -> bool {
 
 /// Formats a regular field's name as a label, quoting it if necessary.
 pub fn quote_label(name: &str) -> String {
-    if is_plain_label(name) { name.to_owned() } else { Form::STRING.quote(name) }
+    if is_plain_label(name) {
+        name.to_owned()
+    } else {
+        Form::STRING.quote(name)
+    }
 }

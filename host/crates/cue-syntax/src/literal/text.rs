@@ -28,7 +28,8 @@ enum Item {
 }
 
 impl<'a> Quotes<'a> {
-    /// Parses the delimiters from a literal's first and last piece. Also returns the offset of the contents in `first`.
+    /// Parses the delimiters from a literal's first and last piece. Also returns the offset of the
+    /// contents in `first`.
     pub(super) fn parse(first: &'a str, last: &'a str) -> Result<(Self, usize), LiteralError> {
         let rest = first.trim_start_matches('#');
         let hashes = first.len() - rest.len();
@@ -36,7 +37,8 @@ impl<'a> Quotes<'a> {
             [mark @ (b'"' | b'\''), ..] => *mark,
             _ => return Err(LiteralError::Syntax),
         };
-        let multi_line = matches!(rest.as_bytes(), [_, a, b, c, ..] if *a == mark && *b == mark && *c != b'#');
+        let multi_line =
+            matches!(rest.as_bytes(), [_, a, b, c, ..] if *a == mark && *b == mark && *c != b'#');
         let marks = if multi_line { 3 } else { 1 };
         let quote = first.get(..hashes + marks).unwrap_or("");
         let closing: String = quote.chars().rev().collect();
@@ -44,7 +46,14 @@ impl<'a> Quotes<'a> {
             return Err(LiteralError::Syntax);
         };
         if !multi_line {
-            return Ok((Self { mark, hashes, indent: None }, quote.len()));
+            return Ok((
+                Self {
+                    mark,
+                    hashes,
+                    indent: None,
+                },
+                quote.len(),
+            ));
         }
         let mut start = quote.len();
         start += usize::from(first.as_bytes().get(start) == Some(&b'\r'));
@@ -56,7 +65,11 @@ impl<'a> Quotes<'a> {
         if !before.contains('\n') || !indent.chars().all(char::is_whitespace) {
             return Err(LiteralError::ClosingLine);
         }
-        let quotes = Self { mark, hashes, indent: Some(indent) };
+        let quotes = Self {
+            mark,
+            hashes,
+            indent: Some(indent),
+        };
         let body = first.get(start..).unwrap_or("");
         let skipped = quotes_indent(&quotes, body)?;
         Ok((quotes, start + skipped))
@@ -77,7 +90,10 @@ impl<'a> Quotes<'a> {
     /// Whether `text` starts with the closing delimiter.
     fn closes(&self, text: &str) -> bool {
         let bytes = text.as_bytes();
-        let (Some(marks), Some(hashes)) = (bytes.get(..self.marks()), bytes.get(self.marks()..self.marks() + self.hashes)) else {
+        let (Some(marks), Some(hashes)) = (
+            bytes.get(..self.marks()),
+            bytes.get(self.marks()..self.marks() + self.hashes),
+        ) else {
             return false;
         };
         marks.iter().all(|byte| *byte == self.mark) && hashes.iter().all(|byte| *byte == b'#')
@@ -90,7 +106,10 @@ impl<'a> Quotes<'a> {
         let mut line_break_last = false;
         loop {
             // An embedded file can be megabytes long, so ordinary text is copied in runs.
-            let plain = rest.bytes().position(|byte| matches!(byte, b'\\' | b'\n' | b'\r' | 0) || byte == self.mark).unwrap_or(rest.len());
+            let plain = rest
+                .bytes()
+                .position(|byte| matches!(byte, b'\\' | b'\n' | b'\r' | 0) || byte == self.mark)
+                .unwrap_or(rest.len());
             if let Some((run, tail)) = rest.split_at_checked(plain).filter(|_| plain > 0) {
                 out.extend_from_slice(run.as_bytes());
                 (rest, line_break_last) = (tail, false);
@@ -131,14 +150,23 @@ impl<'a> Quotes<'a> {
         }
     }
 
-    fn join_surrogates<'t>(&self, code: u32, rest: &'t str) -> Result<(char, &'t str), LiteralError> {
+    fn join_surrogates<'t>(
+        &self,
+        code: u32,
+        rest: &'t str,
+    ) -> Result<(char, &'t str), LiteralError> {
         if !HIGH_SURROGATES.contains(&code) {
-            return char::from_u32(code).map(|c| (c, rest)).ok_or(LiteralError::Surrogate);
+            return char::from_u32(code)
+                .map(|c| (c, rest))
+                .ok_or(LiteralError::Surrogate);
         }
         match self.item(rest) {
             Ok((Item::Character(low), rest)) if LOW_SURROGATES.contains(&low) => {
-                let joined = 0x10000 + (code - HIGH_SURROGATES.start) * 0x400 + (low - LOW_SURROGATES.start);
-                char::from_u32(joined).map(|c| (c, rest)).ok_or(LiteralError::Surrogate)
+                let joined =
+                    0x10000 + (code - HIGH_SURROGATES.start) * 0x400 + (low - LOW_SURROGATES.start);
+                char::from_u32(joined)
+                    .map(|c| (c, rest))
+                    .ok_or(LiteralError::Surrogate)
             }
             _ => Err(LiteralError::Surrogate),
         }
@@ -159,7 +187,9 @@ impl<'a> Quotes<'a> {
                 return Err(LiteralError::Syntax);
             }
         }
-        let escape = tail.strip_prefix(&"#".repeat(self.hashes)).filter(|_| c == '\\');
+        let escape = tail
+            .strip_prefix(&"#".repeat(self.hashes))
+            .filter(|_| c == '\\');
         match escape {
             Some(escape) => self.escape(escape),
             None if c == '\0' => Err(LiteralError::Syntax),
@@ -187,14 +217,15 @@ impl<'a> Quotes<'a> {
         if let Some(code) = simple {
             return Ok((Item::Character(code), tail));
         }
-        let digits = |text: &'t str, count: usize, radix: u32| -> Result<(u32, &'t str), LiteralError> {
-            let digits = text.get(..count).ok_or(LiteralError::Syntax)?;
-            if !digits.chars().all(|c| c.is_digit(radix)) {
-                return Err(LiteralError::Syntax);
-            }
-            let value = u32::from_str_radix(digits, radix).map_err(|_| LiteralError::Syntax)?;
-            Ok((value, text.get(count..).unwrap_or("")))
-        };
+        let digits =
+            |text: &'t str, count: usize, radix: u32| -> Result<(u32, &'t str), LiteralError> {
+                let digits = text.get(..count).ok_or(LiteralError::Syntax)?;
+                if !digits.chars().all(|c| c.is_digit(radix)) {
+                    return Err(LiteralError::Syntax);
+                }
+                let value = u32::from_str_radix(digits, radix).map_err(|_| LiteralError::Syntax)?;
+                Ok((value, text.get(count..).unwrap_or("")))
+            };
         match c {
             '(' if tail.is_empty() => Ok((Item::Expression, "")),
             'u' => digits(tail, 4, 16).map(|(code, tail)| (Item::Character(code), tail)),
@@ -202,7 +233,9 @@ impl<'a> Quotes<'a> {
                 (code @ ..=0x0010_ffff, tail) => Ok((Item::Character(code), tail)),
                 _ => Err(LiteralError::Syntax),
             },
-            'x' if self.is_bytes() => digits(tail, 2, 16).map(|(code, tail)| (Item::Byte(code as u8), tail)),
+            'x' if self.is_bytes() => {
+                digits(tail, 2, 16).map(|(code, tail)| (Item::Byte(code as u8), tail))
+            }
             '0'..='7' if self.is_bytes() => match digits(text, 3, 8)? {
                 (code @ ..=0xff, tail) => Ok((Item::Byte(code as u8), tail)),
                 _ => Err(LiteralError::Syntax),

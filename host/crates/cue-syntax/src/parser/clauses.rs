@@ -22,7 +22,8 @@ impl Parser<'_> {
         }
     }
 
-    /// Parses a comprehension. Returns `Err` if its first keyword turns out to be an identifier, as in `if: 1`.
+    /// Parses a comprehension. Returns `Err` if its first keyword turns out to be an identifier, as
+    /// in `if: 1`.
     pub(super) fn comprehension_or_name(&mut self) -> Result<Comprehension, Identifier> {
         let start = self.token.start;
         let mut clauses = Vec::new();
@@ -42,15 +43,26 @@ impl Parser<'_> {
         self.comments.open();
         let value = Expression::Struct(Box::new(self.struct_()));
         self.close_on(&value);
-        let fallback = matches!(self.token.kind, T::Else | T::Fallback | T::Otherwise).then(|| Box::new(self.fallback(&clauses)));
+        let fallback = matches!(self.token.kind, T::Else | T::Fallback | T::Otherwise)
+            .then(|| Box::new(self.fallback(&clauses)));
         let span = self.span_from(start);
-        Ok(Comprehension { span, clauses, value, fallback, comments: self.comments.reserve() })
+        Ok(Comprehension {
+            span,
+            clauses,
+            value,
+            fallback,
+            comments: self.comments.reserve(),
+        })
     }
 
-    /// Consumes a clause keyword. In the first clause, returns `Err` if the next token shows that it is an identifier.
+    /// Consumes a clause keyword. In the first clause, returns `Err` if the next token shows that
+    /// it is an identifier.
     fn clause_keyword(&mut self, first: bool) -> Result<(u32, Space), Identifier> {
         self.comments.open();
-        let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
+        let (span, space) = (
+            self.span(self.token.start, self.token.end),
+            self.token.space,
+        );
         let name = self.token.text.clone().into_owned();
         let condition = self.at(T::If);
         let try_ = self.at(T::Try);
@@ -63,7 +75,12 @@ impl Parser<'_> {
                 _ => false,
             };
         if is_name {
-            return Err(Identifier { span, space, name, comments: self.comments.close_new() });
+            return Err(Identifier {
+                span,
+                space,
+                name,
+                comments: self.comments.close_new(),
+            });
         }
         Ok((span.start, space))
     }
@@ -83,14 +100,28 @@ impl Parser<'_> {
         let source = self.expression();
         let span = self.span_from(start);
         let comments = self.comments.close_new();
-        Ok(Clause::For(Box::new(For { span, space, key, comma, value, in_, source, comments })))
+        Ok(Clause::For(Box::new(For {
+            span,
+            space,
+            key,
+            comma,
+            value,
+            in_,
+            source,
+            comments,
+        })))
     }
 
     fn if_clause(&mut self, first: bool) -> Result<Clause, Identifier> {
         let (start, space) = self.clause_keyword(first)?;
         let condition = self.expression();
         let span = self.span_from(start);
-        Ok(Clause::If(Box::new(If { span, space, condition, comments: self.comments.close_new() })))
+        Ok(Clause::If(Box::new(If {
+            span,
+            space,
+            condition,
+            comments: self.comments.close_new(),
+        })))
     }
 
     fn let_clause(&mut self) -> Clause {
@@ -100,7 +131,14 @@ impl Parser<'_> {
         let (name, equals, value) = self.binding();
         let span = self.span_from(start);
         let comments = self.comments.close_new();
-        Clause::Let(Box::new(Let { span, space, name, equals, value, comments }))
+        Clause::Let(Box::new(Let {
+            span,
+            space,
+            name,
+            equals,
+            value,
+            comments,
+        }))
     }
 
     fn try_clause(&mut self, first: bool) -> Result<Clause, Identifier> {
@@ -111,10 +149,19 @@ impl Parser<'_> {
         }
         let binding = self.at(T::Identifier).then(|| {
             let (name, equals, value) = self.binding();
-            TryBinding { name, equals, value }
+            TryBinding {
+                name,
+                equals,
+                value,
+            }
         });
         let span = self.span_from(start);
-        Ok(Clause::Try(Box::new(Try { span, space, binding, comments: self.comments.close_new() })))
+        Ok(Clause::Try(Box::new(Try {
+            span,
+            space,
+            binding,
+            comments: self.comments.close_new(),
+        })))
     }
 
     fn fallback(&mut self, clauses: &[Clause]) -> Fallback {
@@ -135,11 +182,21 @@ impl Parser<'_> {
             self.error(start, end, "use 'else' after a single 'if' or 'try'");
         }
         if !single && keyword == FallbackKeyword::Else {
-            self.error(start, end, "use 'otherwise' after several clauses or a 'for'");
+            self.error(
+                start,
+                end,
+                "use 'otherwise' after several clauses or a 'for'",
+            );
         }
         self.next();
         let body = self.struct_();
         let span = self.span_from(start);
-        Fallback { span, space, keyword, body, comments: self.comments.close_new() }
+        Fallback {
+            span,
+            space,
+            keyword,
+            body,
+            comments: self.comments.close_new(),
+        }
     }
 }

@@ -1,9 +1,9 @@
 //! Attaches comments to nodes during parsing.
 //!
-//! Kept true here: a comment attaches to the innermost open node, and its position is the number of that node's tokens and
-//! children before it. In a list (of declarations, elements or operands) it attaches to the preceding item, and a doc
-//! comment to the next. Because a finished node can still receive comments, they are collected by node id and moved into the
-//! tree at the end.
+//! Kept true here: a comment attaches to the innermost open node, and its position is the number of
+//! that node's tokens and children before it. In a list (of declarations, elements or operands) it
+//! attaches to the preceding item, and a doc comment to the next. Because a finished node can still
+//! receive comments, they are collected by node id and moved into the tree at the end.
 
 use std::collections::HashMap;
 
@@ -29,14 +29,24 @@ pub(super) struct CommentState {
     lead: Option<CommentGroup>,
     closed: HashMap<u32, Vec<CommentGroup>>,
     count: u32,
-    /// Whether the text may have comments. If not, as in most generated data, open nodes are not tracked.
+    /// Whether the text may have comments. If not, as in most generated data, open nodes are not
+    /// tracked.
     is_needed: bool,
 }
 
 impl CommentState {
     pub(super) fn new(text: &str) -> Self {
-        let root = Frame { position: -1, ..Frame::default() };
-        Self { stack: vec![root], lead: None, closed: HashMap::new(), count: 0, is_needed: text.contains("//") }
+        let root = Frame {
+            position: -1,
+            ..Frame::default()
+        };
+        Self {
+            stack: vec![root],
+            lead: None,
+            closed: HashMap::new(),
+            count: 0,
+            is_needed: text.contains("//"),
+        }
     }
 
     /// Allocates a node id and returns a placeholder for that node's comments.
@@ -99,7 +109,12 @@ impl CommentState {
             let (last, position) = (top.last_child, top.last_position);
             match last {
                 Some(last) => self.attach_trailing(last, position, groups),
-                None => child.groups.extend(groups.into_iter().map(|group| CommentGroup { position: 0, ..group })),
+                None => child
+                    .groups
+                    .extend(groups.into_iter().map(|group| CommentGroup {
+                        position: 0,
+                        ..group
+                    })),
             }
         }
         if let Some(lead) = self.lead.take() {
@@ -110,9 +125,15 @@ impl CommentState {
 
     fn attach_trailing(&mut self, child: u32, position: i8, groups: Vec<CommentGroup>) {
         let existing = self.closed.remove(&child).unwrap_or_default();
-        let (before, behind): (Vec<_>, Vec<_>) = groups.into_iter().partition(|group| group.position == 0);
-        let behind = behind.into_iter().map(|group| CommentGroup { position, ..group });
-        self.closed.insert(child, before.into_iter().chain(existing).chain(behind).collect());
+        let (before, behind): (Vec<_>, Vec<_>) =
+            groups.into_iter().partition(|group| group.position == 0);
+        let behind = behind
+            .into_iter()
+            .map(|group| CommentGroup { position, ..group });
+        self.closed.insert(
+            child,
+            before.into_iter().chain(existing).chain(behind).collect(),
+        );
     }
 
     fn attach(&mut self, node: u32, group: CommentGroup) {
@@ -168,7 +189,10 @@ impl CommentState {
         if top.lists > 0 {
             top.lists += 1;
         } else {
-            self.stack.push(Frame { lists: 1, ..Frame::default() });
+            self.stack.push(Frame {
+                lists: 1,
+                ..Frame::default()
+            });
         }
     }
 
@@ -186,7 +210,13 @@ impl CommentState {
             && !top.groups.is_empty()
         {
             for group in std::mem::take(&mut top.groups) {
-                self.attach(child, CommentGroup { position: i8::MAX, ..group });
+                self.attach(
+                    child,
+                    CommentGroup {
+                        position: i8::MAX,
+                        ..group
+                    },
+                );
             }
         }
         let top = self.top();

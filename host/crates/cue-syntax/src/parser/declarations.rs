@@ -21,7 +21,11 @@ enum LabelOrOther {
 fn label_of(expression: Expression) -> Result<Label, Expression> {
     match expression {
         Expression::Identifier(node) => Ok(Label::Identifier(*node)),
-        Expression::Literal(node) if !matches!(node.kind, LiteralKind::Integer | LiteralKind::Float) => Ok(Label::Literal(*node)),
+        Expression::Literal(node)
+            if !matches!(node.kind, LiteralKind::Integer | LiteralKind::Float) =>
+        {
+            Ok(Label::Literal(*node))
+        }
         Expression::Interpolation(node) => Ok(Label::Interpolation(node)),
         Expression::Parenthesised(node) => Ok(Label::Parenthesised(node)),
         Expression::List(node) => Ok(Label::Pattern(node)),
@@ -37,8 +41,20 @@ fn expression_of(label: Label) -> Expression {
         Label::Parenthesised(node) => Expression::Parenthesised(node),
         Label::Pattern(node) => Expression::List(node),
         Label::Alias(node) => {
-            let LabelAlias { span, name, equals, label, comments } = *node;
-            Expression::Alias(Box::new(Alias { span, name, equals, value: expression_of(label), comments }))
+            let LabelAlias {
+                span,
+                name,
+                equals,
+                label,
+                comments,
+            } = *node;
+            Expression::Alias(Box::new(Alias {
+                span,
+                name,
+                equals,
+                value: expression_of(label),
+                comments,
+            }))
         }
     }
 }
@@ -52,10 +68,18 @@ impl Parser<'_> {
 
     pub(super) fn attribute(&mut self) -> Attribute {
         self.comments.open();
-        let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
+        let (span, space) = (
+            self.span(self.token.start, self.token.end),
+            self.token.space,
+        );
         let text = self.token.text.clone().into_owned();
         self.next();
-        Attribute { span, space, text, comments: self.comments.close_new() }
+        Attribute {
+            span,
+            space,
+            text,
+            comments: self.comments.close_new(),
+        }
     }
 
     pub(super) fn struct_(&mut self) -> Struct {
@@ -63,14 +87,30 @@ impl Parser<'_> {
         if self.expect(T::LeftBrace).is_none() {
             let span = self.span(open.offset, open.offset);
             let comments = self.comments.reserve();
-            return Struct { span, open: Some(open), declarations: Vec::new(), close: Some(open), comments };
+            return Struct {
+                span,
+                open: Some(open),
+                declarations: Vec::new(),
+                close: Some(open),
+                comments,
+            };
         }
-        let declarations = if self.at(T::RightBrace) { Vec::new() } else { self.declarations() };
+        let declarations = if self.at(T::RightBrace) {
+            Vec::new()
+        } else {
+            self.declarations()
+        };
         self.check_closing_brace(open.offset);
         let close = self.expect_closing(T::RightBrace, "struct literal");
         let span = self.span_from(open.offset);
         let comments = self.comments.reserve();
-        Struct { span, open: Some(open), declarations, close: Some(close), comments }
+        Struct {
+            span,
+            open: Some(open),
+            declarations,
+            close: Some(close),
+            comments,
+        }
     }
 
     /// Declarations up to a closing brace or the end of the file.
@@ -85,10 +125,18 @@ impl Parser<'_> {
                 }
                 T::Ellipsis => {
                     self.comments.open();
-                    let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
+                    let (span, space) = (
+                        self.span(self.token.start, self.token.end),
+                        self.token.space,
+                    );
                     self.next();
                     let comments = self.comments.close_new();
-                    out.push(Declaration::Ellipsis(Box::new(Ellipsis { span, space, value: None, comments })));
+                    out.push(Declaration::Ellipsis(Box::new(Ellipsis {
+                        span,
+                        space,
+                        value: None,
+                        comments,
+                    })));
                     self.declaration_comma();
                 }
                 _ => out.push(self.declaration()),
@@ -119,12 +167,20 @@ impl Parser<'_> {
 
     fn embedding(&mut self, value: Expression) -> Declaration {
         let span = value.span();
-        Declaration::Embedding(Box::new(Embedding { span, value, comments: self.comments.reserve() }))
+        Declaration::Embedding(Box::new(Embedding {
+            span,
+            value,
+            comments: self.comments.reserve(),
+        }))
     }
 
     fn bad_declaration(&mut self, start: u32, space: Space) -> Declaration {
         let span = self.span(start, self.token.start);
-        Declaration::Bad(Box::new(Bad { span, space, comments: self.comments.reserve() }))
+        Declaration::Bad(Box::new(Bad {
+            span,
+            space,
+            comments: self.comments.reserve(),
+        }))
     }
 
     fn declaration_inside(&mut self) -> Declaration {
@@ -153,7 +209,9 @@ impl Parser<'_> {
         let constraint = self.constraint();
         match self.token.kind {
             T::Colon => {}
-            T::Comma | T::RightBrace | T::EndOfFile if alias.is_none() && constraint.is_none() && !matches!(label, Label::Alias(_)) => {
+            T::Comma | T::RightBrace | T::EndOfFile
+                if alias.is_none() && constraint.is_none() && !matches!(label, Label::Alias(_)) =>
+            {
                 if self.at(T::Comma) {
                     self.expect_comma();
                 }
@@ -180,7 +238,12 @@ impl Parser<'_> {
 
     /// Reports `name = value`, which was read as an alias without a field.
     fn refuse_assignment(&mut self, equals: Place) {
-        self.error_with_help(equals.offset, equals.offset + 1, "expected ':' after a label, found '='", ASSIGNMENT_HELP);
+        self.error_with_help(
+            equals.offset,
+            equals.offset + 1,
+            "expected ':' after a label, found '='",
+            ASSIGNMENT_HELP,
+        );
     }
 
     fn constraint(&mut self) -> Option<Constraint> {
@@ -198,13 +261,25 @@ impl Parser<'_> {
             && list.elements.len() != 1
         {
             let span = list.span;
-            let help = "write [string]: for all fields, or an expression that matches the labels you want";
-            self.error_with_help(span.start, span.end, "the brackets of a pattern need exactly one expression", help);
+            let help =
+                "write [string]: for all fields, or an expression that matches the labels you want";
+            self.error_with_help(
+                span.start,
+                span.end,
+                "the brackets of a pattern need exactly one expression",
+                help,
+            );
         }
     }
 
-    /// Parses a field from its colon on. In `a: b: 1 @x()`, the attribute belongs to the innermost field.
-    fn field(&mut self, label: Label, alias: Option<Box<PostfixAlias>>, constraint: Option<Constraint>) -> Field {
+    /// Parses a field from its colon on. In `a: b: 1 @x()`, the attribute belongs to the innermost
+    /// field.
+    fn field(
+        &mut self,
+        label: Label,
+        alias: Option<Box<PostfixAlias>>,
+        constraint: Option<Constraint>,
+    ) -> Field {
         let start = label.span().start;
         self.check_pattern(&label);
         if let Label::Identifier(identifier) = &label {
@@ -221,7 +296,16 @@ impl Parser<'_> {
         self.leave();
         let span = self.span_from(start);
         let comments = self.comments.reserve();
-        Field { span, label, alias, constraint, colon, value, attributes, comments }
+        Field {
+            span,
+            label,
+            alias,
+            constraint,
+            colon,
+            value,
+            attributes,
+            comments,
+        }
     }
 
     fn field_value(&mut self) -> (Expression, Vec<Attribute>) {
@@ -251,15 +335,27 @@ impl Parser<'_> {
         let span = field.span;
         let comments = self.comments.reserve();
         let declarations = vec![Declaration::Field(Box::new(field))];
-        Expression::Struct(Box::new(Struct { span, open: None, declarations, close: None, comments }))
+        Expression::Struct(Box::new(Struct {
+            span,
+            open: None,
+            declarations,
+            close: None,
+            comments,
+        }))
     }
 
     fn label(&mut self, right: bool) -> LabelOrOther {
         let kind = self.token.kind;
         let expression = match kind {
             // Fast path: plain labels skip expression parsing.
-            T::Identifier if self.peek() == T::Colon => return LabelOrOther::Label(Label::Identifier(self.key_identifier())),
-            T::String if self.peek() == T::Colon => return LabelOrOther::Label(Label::Literal(self.basic_literal(LiteralKind::String))),
+            T::Identifier if self.peek() == T::Colon => {
+                return LabelOrOther::Label(Label::Identifier(self.key_identifier()));
+            }
+            T::String if self.peek() == T::Colon => {
+                return LabelOrOther::Label(Label::Literal(
+                    self.basic_literal(LiteralKind::String),
+                ));
+            }
             T::For | T::If | T::Try if !right => match self.comprehension_declaration() {
                 Ok(declaration) => return LabelOrOther::Declaration(declaration),
                 Err(name) => Expression::Identifier(Box::new(name)),
@@ -268,7 +364,9 @@ impl Parser<'_> {
                 Ok(declaration) => return LabelOrOther::Declaration(declaration),
                 Err(name) => Expression::Identifier(Box::new(name)),
             },
-            T::Identifier | T::String | T::Interpolation | T::LeftParenthesis | T::LeftBracket => self.expression(),
+            T::Identifier | T::String | T::Interpolation | T::LeftParenthesis | T::LeftBracket => {
+                self.expression()
+            }
             _ if kind.is_keyword() => self.expression(),
             _ => return LabelOrOther::Nothing,
         };
@@ -289,8 +387,20 @@ impl Parser<'_> {
         let span = self.span_from(start);
         let comments = self.comments.reserve();
         match label_of(value) {
-            Ok(label) => LabelOrOther::Label(Label::Alias(Box::new(LabelAlias { span, name, equals, label, comments }))),
-            Err(value) => LabelOrOther::Expression(Expression::Alias(Box::new(Alias { span, name, equals, value, comments }))),
+            Ok(label) => LabelOrOther::Label(Label::Alias(Box::new(LabelAlias {
+                span,
+                name,
+                equals,
+                label,
+                comments,
+            }))),
+            Err(value) => LabelOrOther::Expression(Expression::Alias(Box::new(Alias {
+                span,
+                name,
+                equals,
+                value,
+                comments,
+            }))),
         }
     }
 
@@ -301,7 +411,12 @@ impl Parser<'_> {
         let start = self.token.start;
         if !self.experiments.postfix_alias {
             let help = "write @experiment(aliasv2) at the top of the file, or X=label";
-            self.error_with_help(start, start + 1, "'~' after a label needs an experiment", help);
+            self.error_with_help(
+                start,
+                start + 1,
+                "'~' after a label needs an experiment",
+                help,
+            );
         }
         self.next();
         let mut label = None;
@@ -323,21 +438,43 @@ impl Parser<'_> {
         };
         let span = self.span_from(start);
         let comments = self.comments.reserve();
-        Some(Box::new(PostfixAlias { span, open, label, field, close, comments }))
+        Some(Box::new(PostfixAlias {
+            span,
+            open,
+            label,
+            field,
+            close,
+            comments,
+        }))
     }
 
     fn let_declaration(&mut self) -> Result<Declaration, Identifier> {
         self.comments.open();
-        let (word, space) = (self.span(self.token.start, self.token.end), self.token.space);
+        let (word, space) = (
+            self.span(self.token.start, self.token.end),
+            self.token.space,
+        );
         self.next();
         if !self.at(T::Identifier) {
-            return Err(Identifier { span: word, space, name: "let".to_owned(), comments: self.comments.close_new() });
+            return Err(Identifier {
+                span: word,
+                space,
+                name: "let".to_owned(),
+                comments: self.comments.close_new(),
+            });
         }
         let (name, equals, value) = self.binding();
         let span = self.span_from(word.start);
         self.declaration_comma();
         let comments = self.comments.close_new();
-        Ok(Declaration::Let(Box::new(Let { span, space, name, equals, value, comments })))
+        Ok(Declaration::Let(Box::new(Let {
+            span,
+            space,
+            name,
+            equals,
+            value,
+            comments,
+        })))
     }
 
     /// `x = y`

@@ -12,16 +12,28 @@ impl Parser<'_> {
 
     pub(super) fn bad(&mut self, start: u32, space: Space) -> Expression {
         let span = self.span(start, self.token.start);
-        Expression::Bad(Box::new(Bad { span, space, comments: self.comments.reserve() }))
+        Expression::Bad(Box::new(Bad {
+            span,
+            space,
+            comments: self.comments.reserve(),
+        }))
     }
 
     /// Consumes the current identifier or keyword as an identifier.
     pub(super) fn key_identifier(&mut self) -> Identifier {
         self.comments.open();
-        let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
+        let (span, space) = (
+            self.span(self.token.start, self.token.end),
+            self.token.space,
+        );
         let name = self.token.text.clone().into_owned();
         self.next();
-        Identifier { span, space, name, comments: self.comments.close_new() }
+        Identifier {
+            span,
+            space,
+            name,
+            comments: self.comments.close_new(),
+        }
     }
 
     pub(super) fn identifier(&mut self) -> Identifier {
@@ -29,9 +41,17 @@ impl Parser<'_> {
             return self.key_identifier();
         }
         self.comments.open();
-        let (span, space) = (self.span(self.token.start, self.token.start), self.token.space);
+        let (span, space) = (
+            self.span(self.token.start, self.token.start),
+            self.token.space,
+        );
         self.expect(T::Identifier);
-        Identifier { span, space, name: "_".to_owned(), comments: self.comments.close_new() }
+        Identifier {
+            span,
+            space,
+            name: "_".to_owned(),
+            comments: self.comments.close_new(),
+        }
     }
 
     /// Parses an identifier being declared, and rejects reserved names.
@@ -44,8 +64,16 @@ impl Parser<'_> {
     pub(super) fn check_declared(&mut self, identifier: &Identifier) {
         if identifier.name.starts_with("__") {
             let span = identifier.span;
-            let message = format!("{}: identifiers that start with '__' are reserved", identifier.name);
-            self.error_with_help(span.start, span.end, message, "use a name without '__', or quote it");
+            let message = format!(
+                "{}: identifiers that start with '__' are reserved",
+                identifier.name
+            );
+            self.error_with_help(
+                span.start,
+                span.end,
+                message,
+                "use a name without '__', or quote it",
+            );
         }
     }
 
@@ -69,7 +97,12 @@ impl Parser<'_> {
     pub(super) fn binary_tail(&mut self, precedence: u8, mut left: Expression) -> Expression {
         let mut length = 0;
         loop {
-            let Some((operator, found)) = self.token.kind.binary().filter(|(_, found)| *found >= precedence) else {
+            let Some((operator, found)) = self
+                .token
+                .kind
+                .binary()
+                .filter(|(_, found)| *found >= precedence)
+            else {
                 return left;
             };
             if !self.extend_chain(&mut length) {
@@ -82,7 +115,14 @@ impl Parser<'_> {
             let right = self.binary(found + 1);
             let span = self.span_from(left.span().start);
             let comments = self.comments.close_new();
-            left = Expression::Binary(Box::new(Binary { span, left, place, operator, right, comments }));
+            left = Expression::Binary(Box::new(Binary {
+                span,
+                left,
+                place,
+                operator,
+                right,
+                comments,
+            }));
         }
     }
 
@@ -93,7 +133,9 @@ impl Parser<'_> {
         }
         self.refuse_heredoc();
         let operator = self.token.kind.unary();
-        let operator = operator.filter(|operator| *operator != UnaryOperator::Equal || self.experiments.struct_comparison);
+        let operator = operator.filter(|operator| {
+            *operator != UnaryOperator::Equal || self.experiments.struct_comparison
+        });
         let expression = match operator {
             Some(operator) => {
                 self.comments.open();
@@ -102,7 +144,13 @@ impl Parser<'_> {
                 let operand = self.unary();
                 let span = self.span_from(start);
                 let comments = self.comments.close_new();
-                Expression::Unary(Box::new(Unary { span, place, operator, operand, comments }))
+                Expression::Unary(Box::new(Unary {
+                    span,
+                    place,
+                    operator,
+                    operand,
+                    comments,
+                }))
             }
             None => {
                 let operand = self.operand();
@@ -127,9 +175,16 @@ impl Parser<'_> {
             T::LeftBracket => Expression::List(Box::new(self.list())),
             T::Bottom => {
                 self.comments.open();
-                let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
+                let (span, space) = (
+                    self.span(self.token.start, self.token.end),
+                    self.token.space,
+                );
                 self.next();
-                Expression::Bottom(Box::new(Bottom { span, space, comments: self.comments.close_new() }))
+                Expression::Bottom(Box::new(Bottom {
+                    span,
+                    space,
+                    comments: self.comments.close_new(),
+                }))
             }
             T::Null => self.literal(LiteralKind::Null),
             T::True => self.literal(LiteralKind::True),
@@ -163,7 +218,13 @@ impl Parser<'_> {
         self.expect(T::RightParenthesis);
         let span = self.span_from(open.offset);
         let comments = self.comments.close_new();
-        Expression::Parenthesised(Box::new(Parenthesised { span, open, inner, close, comments }))
+        Expression::Parenthesised(Box::new(Parenthesised {
+            span,
+            open,
+            inner,
+            close,
+            comments,
+        }))
     }
 
     fn optional(&mut self, operand: Expression) -> Expression {
@@ -175,14 +236,23 @@ impl Parser<'_> {
         let span = self.span_from(operand.span().start);
         let comments = self.comments.reserve();
         let operator = PostfixOperator::Optional;
-        Expression::Postfix(Box::new(Postfix { span, operand, place, operator, comments }))
+        Expression::Postfix(Box::new(Postfix {
+            span,
+            operand,
+            place,
+            operator,
+            comments,
+        }))
     }
 
     fn primary_tail(&mut self, mut operand: Expression) -> Expression {
         let mut length = 0;
         loop {
             let next = self.token.kind;
-            let goes_on = matches!(next, T::Period | T::LeftBracket | T::LeftParenthesis | T::Ellipsis);
+            let goes_on = matches!(
+                next,
+                T::Period | T::LeftBracket | T::LeftParenthesis | T::Ellipsis
+            );
             if !goes_on || !self.extend_chain(&mut length) {
                 return operand;
             }
@@ -200,15 +270,25 @@ impl Parser<'_> {
         self.comments.open();
         self.comments.set_position(1);
         self.next();
-        let simple_string = self.token.text.starts_with('"') && !self.token.text.starts_with("\"\"");
+        let simple_string =
+            self.token.text.starts_with('"') && !self.token.text.starts_with("\"\"");
         let name = match self.token.kind {
             T::Identifier => SelectorName::Identifier(self.key_identifier()),
             T::String if simple_string => {
-                let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
+                let (span, space) = (
+                    self.span(self.token.start, self.token.end),
+                    self.token.space,
+                );
                 let text = self.token.text.clone().into_owned();
                 self.next();
                 let comments = self.comments.reserve();
-                SelectorName::String(Literal { span, space, kind: LiteralKind::String, text, comments })
+                SelectorName::String(Literal {
+                    span,
+                    space,
+                    kind: LiteralKind::String,
+                    text,
+                    comments,
+                })
             }
             kind if kind.is_keyword() => SelectorName::Identifier(self.key_identifier()),
             _ => {
@@ -217,12 +297,23 @@ impl Parser<'_> {
                 let space = self.token.space;
                 self.next();
                 let comments = self.comments.reserve();
-                SelectorName::Identifier(Identifier { span, space, name: "_".to_owned(), comments })
+                SelectorName::Identifier(Identifier {
+                    span,
+                    space,
+                    name: "_".to_owned(),
+                    comments,
+                })
             }
         };
         let span = self.span_from(operand.span().start);
         let comments = self.comments.reserve();
-        let selector = Selector { span, operand, period, name, comments };
+        let selector = Selector {
+            span,
+            operand,
+            period,
+            name,
+            comments,
+        };
         let selector = self.optional(Expression::Selector(Box::new(selector)));
         self.close_on(&selector);
         selector
@@ -250,10 +341,25 @@ impl Parser<'_> {
         let comments = self.comments.reserve();
         let expression = match low {
             Some(index) if !slice => {
-                let index = Index { span, operand, open, index, close, comments };
+                let index = Index {
+                    span,
+                    operand,
+                    open,
+                    index,
+                    close,
+                    comments,
+                };
                 self.optional(Expression::Index(Box::new(index)))
             }
-            low => Expression::Slice(Box::new(Slice { span, operand, open, low, high, close, comments })),
+            low => Expression::Slice(Box::new(Slice {
+                span,
+                operand,
+                open,
+                low,
+                high,
+                close,
+                comments,
+            })),
         };
         self.close_on(&expression);
         expression
@@ -276,7 +382,14 @@ impl Parser<'_> {
         self.comments.close_list();
         let span = self.span_from(function.span().start);
         let comments = self.comments.close_new();
-        Expression::Call(Box::new(Call { span, function, open, arguments, close, comments }))
+        Expression::Call(Box::new(Call {
+            span,
+            function,
+            open,
+            arguments,
+            close,
+            comments,
+        }))
     }
 
     fn open_operator(&mut self, operand: Expression) -> Expression {
@@ -291,10 +404,17 @@ impl Parser<'_> {
         let span = self.span_from(operand.span().start);
         let comments = self.comments.close_new();
         let operator = PostfixOperator::Open;
-        Expression::Postfix(Box::new(Postfix { span, operand, place, operator, comments }))
+        Expression::Postfix(Box::new(Postfix {
+            span,
+            operand,
+            place,
+            operator,
+            comments,
+        }))
     }
 
-    /// Parses the rest of an alias `X=x` if `=` follows `expression`. `None` if `aliasv2` forbids the alias.
+    /// Parses the rest of an alias `X=x` if `=` follows `expression`. `None` if `aliasv2` forbids
+    /// the alias.
     pub(super) fn value_alias(&mut self, expression: Expression) -> Option<Expression> {
         if !self.at(T::Bind) {
             return Some(expression);
@@ -305,7 +425,13 @@ impl Parser<'_> {
                 self.check_declared(&name);
                 let span = self.span_from(name.span.start);
                 let comments = self.comments.reserve();
-                Some(Expression::Alias(Box::new(Alias { span, name: *name, equals, value, comments })))
+                Some(Expression::Alias(Box::new(Alias {
+                    span,
+                    name: *name,
+                    equals,
+                    value,
+                    comments,
+                })))
             }
             other => {
                 let span = other.span();
@@ -322,7 +448,12 @@ impl Parser<'_> {
         if off {
             let (start, end) = (self.token.start, self.token.end);
             let help = "write the alias after the label: label~X or label~(K,V)";
-            self.error_with_help(start, end, "'X=' aliases are not allowed with @experiment(aliasv2)", help);
+            self.error_with_help(
+                start,
+                end,
+                "'X=' aliases are not allowed with @experiment(aliasv2)",
+                help,
+            );
         }
         self.next();
         let value = self.expression();

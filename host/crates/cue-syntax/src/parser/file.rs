@@ -13,19 +13,28 @@ const ILLEGAL_IN_PATHS: &str = "!\"#$%&'()*,:;<=>?[\\]^{|}`\u{fffd}";
 
 fn is_valid_import(path: &str) -> bool {
     let path = path.rsplit_once(':').map_or(path, |(path, _)| path);
-    !path.is_empty() && !path.chars().any(|c| c.is_control() || c.is_whitespace() || ILLEGAL_IN_PATHS.contains(c))
+    !path.is_empty()
+        && !path
+            .chars()
+            .any(|c| c.is_control() || c.is_whitespace() || ILLEGAL_IN_PATHS.contains(c))
 }
 
 fn is_definition(name: &str) -> bool {
     name.starts_with('#') || name.starts_with("_#")
 }
 
-fn attach_comments(declarations: &mut [Declaration], mut comments: HashMap<u32, Vec<CommentGroup>>) {
+fn attach_comments(
+    declarations: &mut [Declaration],
+    mut comments: HashMap<u32, Vec<CommentGroup>>,
+) {
     if comments.is_empty() {
         return;
     }
     let mut put = |slot: &mut Comments| {
-        if let Some(groups) = slot.pending_number().and_then(|number| comments.remove(&number)) {
+        if let Some(groups) = slot
+            .pending_number()
+            .and_then(|number| comments.remove(&number))
+        {
             slot.set(groups);
         }
     };
@@ -75,9 +84,15 @@ impl Parser<'_> {
     fn finish(mut self, mut declarations: Vec<Declaration>) -> Parsed {
         let diagnostics = self.diagnostics();
         let span = self.span(0, self.text.len() as u32);
-        let (rest, comments) = std::mem::replace(&mut self.comments, super::CommentState::new("")).finish();
+        let (rest, comments) =
+            std::mem::replace(&mut self.comments, super::CommentState::new("")).finish();
         attach_comments(&mut declarations, comments);
-        let mut file = File { span, declarations, experiments: self.experiments, comments: Comments::default() };
+        let mut file = File {
+            span,
+            declarations,
+            experiments: self.experiments,
+            comments: Comments::default(),
+        };
         file.comments.set(rest);
         Parsed { file, diagnostics }
     }
@@ -94,19 +109,30 @@ impl Parser<'_> {
         }
         self.comments.close_list();
         let diagnostics: Vec<Diagnostic> = self.diagnostics();
-        let (_, mut comments) = std::mem::replace(&mut self.comments, super::CommentState::new("")).finish();
+        let (_, mut comments) =
+            std::mem::replace(&mut self.comments, super::CommentState::new("")).finish();
         expression.visit_comments(&mut |slot: &mut Comments| {
-            if let Some(groups) = slot.pending_number().and_then(|number| comments.remove(&number)) {
+            if let Some(groups) = slot
+                .pending_number()
+                .and_then(|number| comments.remove(&number))
+            {
                 slot.set(groups);
             }
         });
-        ParsedExpression { expression, diagnostics }
+        ParsedExpression {
+            expression,
+            diagnostics,
+        }
     }
 
     fn enable(&mut self, attribute: &Attribute) {
-        if let Err(error) = self.experiments.enable(attribute.body(), self.options.version) {
+        if let Err(error) = self
+            .experiments
+            .enable(attribute.body(), self.options.version)
+        {
             let span = attribute.span;
-            let help = "the known experiments are structcmp, explicitopen, aliasv2, try and shortcircuit";
+            let help =
+                "the known experiments are structcmp, explicitopen, aliasv2, try and shortcircuit";
             self.error_with_help(span.start, span.end, error.to_string(), help);
         }
     }
@@ -118,12 +144,22 @@ impl Parser<'_> {
         let name = self.identifier();
         if is_definition(&name.name) {
             let message = format!("invalid package name {}", name.name);
-            self.error_with_help(name.span.start, name.span.end, message, "a package name must be a plain identifier");
+            self.error_with_help(
+                name.span.start,
+                name.span.end,
+                message,
+                "a package name must be a plain identifier",
+            );
         }
         let span = self.span_from(start);
         self.expect_comma();
         let comments = self.comments.close_new();
-        Declaration::Package(Box::new(Package { span, space, name, comments }))
+        Declaration::Package(Box::new(Package {
+            span,
+            space,
+            name,
+            comments,
+        }))
     }
 
     fn import(&mut self) -> Declaration {
@@ -156,7 +192,14 @@ impl Parser<'_> {
             self.expect_comma();
         }
         let comments = self.comments.close_new();
-        Declaration::Import(Box::new(Import { span, space, open, specs, close, comments }))
+        Declaration::Import(Box::new(Import {
+            span,
+            space,
+            open,
+            specs,
+            close,
+            comments,
+        }))
     }
 
     fn import_spec(&mut self) -> ImportSpec {
@@ -164,13 +207,22 @@ impl Parser<'_> {
         let start = self.token.start;
         let name = self.at(T::Identifier).then(|| self.declared_identifier());
         if let Some(name) = name.as_ref().filter(|name| is_definition(&name.name)) {
-            self.error(name.span.start, name.span.end, "a package cannot be imported under the name of a definition");
+            self.error(
+                name.span.start,
+                name.span.end,
+                "a package cannot be imported under the name of a definition",
+            );
         }
         let path = self.import_path();
         let span = self.span_from(start);
         self.expect_comma();
         let comments = self.comments.close_new();
-        ImportSpec { span, name, path, comments }
+        ImportSpec {
+            span,
+            name,
+            path,
+            comments,
+        }
     }
 
     fn import_path(&mut self) -> Literal {
@@ -186,6 +238,12 @@ impl Parser<'_> {
             self.error(span.start, span.end, format!("invalid import path {text}"));
         }
         let comments = self.comments.reserve();
-        Literal { span, space, kind: LiteralKind::String, text: if found { text } else { "\"\"".to_owned() }, comments }
+        Literal {
+            span,
+            space,
+            kind: LiteralKind::String,
+            text: if found { text } else { "\"\"".to_owned() },
+            comments,
+        }
     }
 }

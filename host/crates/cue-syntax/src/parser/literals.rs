@@ -11,10 +11,19 @@ impl Parser<'_> {
 
     pub(super) fn basic_literal(&mut self, kind: LiteralKind) -> Literal {
         self.comments.open();
-        let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
+        let (span, space) = (
+            self.span(self.token.start, self.token.end),
+            self.token.space,
+        );
         let text = self.token.text.clone().into_owned();
         self.next();
-        let literal = Literal { span, space, kind, text, comments: self.comments.close_new() };
+        let literal = Literal {
+            span,
+            space,
+            kind,
+            text,
+            comments: self.comments.close_new(),
+        };
         self.check_literal(&literal);
         literal
     }
@@ -60,7 +69,10 @@ impl Parser<'_> {
             }
             self.peeked = None;
             let space = self.token.space;
-            self.token = Token { space, ..self.lexer.resume_interpolation() };
+            self.token = Token {
+                space,
+                ..self.lexer.resume_interpolation()
+            };
             more = self.at(T::Interpolation);
             piece = self.piece();
         }
@@ -69,11 +81,22 @@ impl Parser<'_> {
         if pieces.len() == expressions.len() {
             let comments = self.comments.reserve();
             let span = self.span(self.last_end, self.last_end);
-            pieces.push(Literal { span, space: Space::None, kind: LiteralKind::String, text: ")\"".into(), comments });
+            pieces.push(Literal {
+                span,
+                space: Space::None,
+                kind: LiteralKind::String,
+                text: ")\"".into(),
+                comments,
+            });
         }
         self.comments.close_list();
         let span = self.span_from(start);
-        let interpolation = Interpolation { span, pieces, expressions, comments: self.comments.close_new() };
+        let interpolation = Interpolation {
+            span,
+            pieces,
+            expressions,
+            comments: self.comments.close_new(),
+        };
         if let Err(error) = super::super::literal::interpolation(&interpolation) {
             self.error(start, span.end, error.to_string());
         }
@@ -82,10 +105,19 @@ impl Parser<'_> {
 
     /// Consumes the current token as a text fragment of an interpolation.
     fn piece(&mut self) -> Literal {
-        let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
+        let (span, space) = (
+            self.span(self.token.start, self.token.end),
+            self.token.space,
+        );
         let text = self.token.text.clone().into_owned();
         self.next();
-        Literal { span, space, kind: LiteralKind::String, text, comments: self.comments.reserve() }
+        Literal {
+            span,
+            space,
+            kind: LiteralKind::String,
+            text,
+            comments: self.comments.reserve(),
+        }
     }
 
     pub(super) fn list(&mut self) -> List {
@@ -94,7 +126,10 @@ impl Parser<'_> {
         let mut elements = Vec::new();
         let mut commas = Vec::new();
         self.comments.open_list();
-        while !matches!(self.token.kind, T::RightBracket | T::Ellipsis | T::EndOfFile) {
+        while !matches!(
+            self.token.kind,
+            T::RightBracket | T::Ellipsis | T::EndOfFile
+        ) {
             commas.push(self.token.after_comma);
             let (element, more) = self.list_element();
             elements.push(element);
@@ -118,15 +153,28 @@ impl Parser<'_> {
             [_, rest @ ..] => rest.iter().any(|comma| !comma),
         };
         let span = self.span_from(open.offset);
-        List { span, open, elements, without_commas, close, comments: self.comments.reserve() }
+        List {
+            span,
+            open,
+            elements,
+            without_commas,
+            close,
+            comments: self.comments.reserve(),
+        }
     }
 
     fn list_ellipsis(&mut self) -> Expression {
         let (start, space) = (self.token.start, self.token.space);
         self.next();
-        let value = (!matches!(self.token.kind, T::Comma | T::RightBracket)).then(|| self.expression());
+        let value =
+            (!matches!(self.token.kind, T::Comma | T::RightBracket)).then(|| self.expression());
         let span = self.span_from(start);
-        Expression::Ellipsis(Box::new(Ellipsis { span, space, value, comments: self.comments.reserve() }))
+        Expression::Ellipsis(Box::new(Ellipsis {
+            span,
+            space,
+            value,
+            comments: self.comments.reserve(),
+        }))
     }
 
     fn list_element(&mut self) -> (Expression, bool) {

@@ -1,7 +1,8 @@
 //! A recursive-descent parser.
 //!
-//! Every loop makes progress, and nesting and chains are bounded. After an error the parser resumes at the next comma. It
-//! suppresses further parse errors on the same line, and stops after more than ten errors. Unparsable input becomes a `Bad` node.
+//! Every loop makes progress, and nesting and chains are bounded. After an error the parser resumes
+//! at the next comma. It suppresses further parse errors on the same line, and stops after more
+//! than ten errors. Unparsable input becomes a `Bad` node.
 
 mod advice;
 mod clauses;
@@ -65,10 +66,18 @@ pub fn parse_expression(sources: &SourceMap, file: FileId, options: &Options) ->
 ///
 /// # Errors
 /// The syntax errors, if there are any.
-pub fn read_expression(sources: &mut SourceMap, name: impl Into<PathBuf>, text: &str) -> Result<Expression, Vec<Diagnostic>> {
+pub fn read_expression(
+    sources: &mut SourceMap,
+    name: impl Into<PathBuf>,
+    text: &str,
+) -> Result<Expression, Vec<Diagnostic>> {
     let file = sources.add(name, text);
     let parsed = parse_expression(sources, file, &Options::default());
-    if parsed.diagnostics.is_empty() { Ok(parsed.expression) } else { Err(parsed.diagnostics) }
+    if parsed.diagnostics.is_empty() {
+        Ok(parsed.expression)
+    } else {
+        Err(parsed.diagnostics)
+    }
 }
 
 struct Parser<'a> {
@@ -97,7 +106,14 @@ impl<'a> Parser<'a> {
     fn new(text: &'a str, file: FileId, options: Options) -> Self {
         let mut line_starts = vec![0];
         line_starts.extend(text.match_indices('\n').map(|(at, _)| at as u32 + 1));
-        let token = Token { kind: TokenKind::Illegal, start: 0, end: 0, space: Space::None, after_comma: false, text: "".into() };
+        let token = Token {
+            kind: TokenKind::Illegal,
+            start: 0,
+            end: 0,
+            space: Space::None,
+            after_comma: false,
+            text: "".into(),
+        };
         let mut parser = Self {
             text,
             file,
@@ -134,7 +150,10 @@ impl<'a> Parser<'a> {
     }
 
     fn place(&self) -> Place {
-        Place { offset: self.token.start, space: self.token.space }
+        Place {
+            offset: self.token.start,
+            space: self.token.space,
+        }
     }
 
     fn at(&self, kind: TokenKind) -> bool {
@@ -153,7 +172,11 @@ impl<'a> Parser<'a> {
             self.take_lexical_errors();
         }
         if self.gave_up && !self.at(TokenKind::EndOfFile) {
-            self.token = Token { kind: TokenKind::EndOfFile, text: "".into(), ..self.token.clone() };
+            self.token = Token {
+                kind: TokenKind::EndOfFile,
+                text: "".into(),
+                ..self.token.clone()
+            };
         }
     }
 
@@ -164,7 +187,8 @@ impl<'a> Parser<'a> {
         for error in std::mem::take(&mut self.lexer.errors) {
             if self.errors.len() <= MAXIMUM_ERRORS {
                 self.last_error_line = Some(self.line(error.start));
-                self.errors.push((error.start, error.end, error.message, String::new()));
+                self.errors
+                    .push((error.start, error.end, error.message, String::new()));
             }
         }
     }
@@ -174,7 +198,9 @@ impl<'a> Parser<'a> {
         if self.peeked.is_none() {
             self.peeked = Some(self.lexer.token());
         }
-        self.peeked.as_ref().map_or(TokenKind::EndOfFile, |token| token.kind)
+        self.peeked
+            .as_ref()
+            .map_or(TokenKind::EndOfFile, |token| token.kind)
     }
 
     fn comment_group(&mut self, previous_line: u32, blank_lines: u32) -> (CommentGroup, u32) {
@@ -187,10 +213,22 @@ impl<'a> Parser<'a> {
         let mut comments = Vec::new();
         while self.at(TokenKind::Comment) && self.line(self.token.start) <= end_line + blank_lines {
             end_line = self.line(self.token.start);
-            comments.push(Comment { span: self.span(self.token.start, self.token.end), text: self.token.text.clone().into_owned() });
+            comments.push(Comment {
+                span: self.span(self.token.start, self.token.end),
+                text: self.token.text.clone().into_owned(),
+            });
             self.next_raw();
         }
-        (CommentGroup { doc: false, line: false, position: 0, space, comments }, end_line)
+        (
+            CommentGroup {
+                doc: false,
+                line: false,
+                position: 0,
+                space,
+                comments,
+            },
+            end_line,
+        )
     }
 
     /// Advances to the next non-comment token and attaches the comments on the way.
@@ -244,7 +282,12 @@ impl<'a> Parser<'a> {
         let message = format!("this is nested deeper than {MAXIMUM_DEPTH} levels");
         self.last_error_line = None;
         let (start, end) = (self.token.start, self.token.end);
-        self.error_with_help(start, end, message, "move the inner parts into separate fields and refer to them");
+        self.error_with_help(
+            start,
+            end,
+            message,
+            "move the inner parts into separate fields and refer to them",
+        );
         self.give_up();
         false
     }
@@ -253,7 +296,8 @@ impl<'a> Parser<'a> {
         self.depth = self.depth.saturating_sub(1);
     }
 
-    /// Counts one link of a chain such as `a.b.c`. Past the limit, reports an error, aborts parsing and returns false.
+    /// Counts one link of a chain such as `a.b.c`. Past the limit, reports an error, aborts parsing
+    /// and returns false.
     fn extend_chain(&mut self, length: &mut usize) -> bool {
         *length += 1;
         if *length <= MAXIMUM_CHAIN {
@@ -262,7 +306,12 @@ impl<'a> Parser<'a> {
         let message = format!("more than {MAXIMUM_CHAIN} operators are chained here");
         self.last_error_line = None;
         let (start, end) = (self.token.start, self.token.end);
-        self.error_with_help(start, end, message, "split the expression into several fields");
+        self.error_with_help(
+            start,
+            end,
+            message,
+            "split the expression into several fields",
+        );
         self.give_up();
         false
     }
@@ -301,7 +350,8 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Returns false at a token in `follow`. Otherwise returns true, and reports an error if the comma is missing.
+    /// Returns false at a token in `follow`. Otherwise returns true, and reports an error if the
+    /// comma is missing.
     fn at_comma(&mut self, context: &str, follow: &[TokenKind]) -> bool {
         if self.at(TokenKind::Comma) {
             return true;
@@ -310,20 +360,36 @@ impl<'a> Parser<'a> {
             return false;
         }
         let (start, end) = (self.token.start, self.token.end);
-        if self.at(TokenKind::LeftBrace) && !self.text.get(..self.last_end as usize).is_some_and(|before| before.ends_with('}')) {
-            self.error_with_help(start, end, "missing '&' before '{'", "combine a value and additional fields with &: `name: #Type & {…}`");
+        if self.at(TokenKind::LeftBrace)
+            && !self
+                .text
+                .get(..self.last_end as usize)
+                .is_some_and(|before| before.ends_with('}'))
+        {
+            self.error_with_help(
+                start,
+                end,
+                "missing '&' before '{'",
+                "combine a value and additional fields with &: `name: #Type & {…}`",
+            );
             return true;
         }
         let message = format!("missing ',' in {context}");
-        let help = self.advice().unwrap_or("separate declarations, elements and arguments with commas or line breaks");
+        let help = self
+            .advice()
+            .unwrap_or("separate declarations, elements and arguments with commas or line breaks");
         self.error_with_help(start, end, message, help);
         true
     }
 
-    /// Consumes the comma, or the stray token in its place unless that probably starts the next item.
+    /// Consumes the comma, or the stray token in its place unless that probably starts the next
+    /// item.
     fn skip_comma(&mut self) {
         use TokenKind as T;
-        if !matches!(self.token.kind, T::Identifier | T::String | T::Integer | T::Float | T::LeftBrace) {
+        if !matches!(
+            self.token.kind,
+            T::Identifier | T::String | T::Integer | T::Float | T::LeftBrace
+        ) {
             self.next();
         }
     }

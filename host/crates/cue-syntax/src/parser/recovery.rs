@@ -14,7 +14,13 @@ impl<'a> Parser<'a> {
     }
 
     /// Reports an error, unless it is likely a consequence of one on the same line.
-    pub(super) fn error_with_help(&mut self, start: u32, end: u32, message: impl Into<String>, help: &str) {
+    pub(super) fn error_with_help(
+        &mut self,
+        start: u32,
+        end: u32,
+        message: impl Into<String>,
+        help: &str,
+    ) {
         if self.gave_up {
             return;
         }
@@ -23,7 +29,8 @@ impl<'a> Parser<'a> {
             return;
         }
         self.last_error_line = Some(line);
-        self.errors.push((start, end, message.into(), help.to_owned()));
+        self.errors
+            .push((start, end, message.into(), help.to_owned()));
         if self.errors.len() > MAXIMUM_ERRORS {
             self.give_up();
         }
@@ -32,7 +39,11 @@ impl<'a> Parser<'a> {
     pub(super) fn give_up(&mut self) {
         self.gave_up = true;
         self.peeked = None;
-        self.token = Token { kind: TokenKind::EndOfFile, text: "".into(), ..self.token.clone() };
+        self.token = Token {
+            kind: TokenKind::EndOfFile,
+            text: "".into(),
+            ..self.token.clone()
+        };
     }
 
     pub(super) fn error_expected(&mut self, what: &str) {
@@ -77,7 +88,11 @@ impl<'a> Parser<'a> {
         errors.sort_by_key(|(start, ..)| *start);
         errors
             .into_iter()
-            .map(|(start, end, message, help)| Diagnostic::error("cue.syntax", message).at(self.span(start, end), "").with_help(help))
+            .map(|(start, end, message, help)| {
+                Diagnostic::error("cue.syntax", message)
+                    .at(self.span(start, end), "")
+                    .with_help(help)
+            })
             .collect()
     }
 }

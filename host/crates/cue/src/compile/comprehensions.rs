@@ -3,18 +3,26 @@
 use super::lowering::Lowering;
 use super::scopes::{Binding, Scope};
 use crate::intern::Label;
-use crate::program::{ComprehensionId, Declared, Expr, ExprId, LoweredClause, LoweredComprehension, StructId};
+use crate::program::{
+    ComprehensionId, Declared, Expr, ExprId, LoweredClause, LoweredComprehension, StructId,
+};
 use crate::syntax::ast;
 
 impl<'c, 'a> Lowering<'c, 'a> {
-    pub(super) fn comprehension(&mut self, comprehension: &'a ast::Comprehension) -> ComprehensionId {
+    pub(super) fn comprehension(
+        &mut self,
+        comprehension: &'a ast::Comprehension,
+    ) -> ComprehensionId {
         let mut clauses = Vec::new();
         let mut frames = 0;
         for clause in &comprehension.clauses {
             match clause {
                 ast::Clause::For(for_) => {
                     let source = self.expression(&for_.source);
-                    let mut scope = Scope { is_clause: true, ..Scope::default() };
+                    let mut scope = Scope {
+                        is_clause: true,
+                        ..Scope::default()
+                    };
                     if let Some(key) = &for_.key {
                         scope.names.insert(&key.name, Binding::FrameLabel);
                     }
@@ -23,10 +31,15 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     frames += 1;
                     clauses.push(LoweredClause::For { source });
                 }
-                ast::Clause::If(if_) => clauses.push(LoweredClause::If(self.expression(&if_.condition))),
+                ast::Clause::If(if_) => {
+                    clauses.push(LoweredClause::If(self.expression(&if_.condition)))
+                }
                 ast::Clause::Let(binding) => {
                     let value = self.expression(&binding.value);
-                    let mut scope = Scope { is_clause: true, ..Scope::default() };
+                    let mut scope = Scope {
+                        is_clause: true,
+                        ..Scope::default()
+                    };
                     scope.names.insert(&binding.name.name, Binding::This);
                     scope.watched.push((&binding.name, false));
                     self.enter(scope);
@@ -37,7 +50,10 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     None => clauses.push(LoweredClause::Try(ExprId::NONE)),
                     Some(binding) => {
                         let value = self.expression(&binding.value);
-                        let mut scope = Scope { is_clause: true, ..Scope::default() };
+                        let mut scope = Scope {
+                            is_clause: true,
+                            ..Scope::default()
+                        };
                         scope.names.insert(&binding.name.name, Binding::This);
                         self.enter(scope);
                         frames += 1;
@@ -68,7 +84,13 @@ impl<'c, 'a> Lowering<'c, 'a> {
             (Expr::Struct(id), None) => self.static_labels(StructId(id)),
             _ => None,
         };
-        self.code.comprehensions.push(LoweredComprehension { clauses, value, fallback, labels, span: comprehension.span });
+        self.code.comprehensions.push(LoweredComprehension {
+            clauses,
+            value,
+            fallback,
+            labels,
+            span: comprehension.span,
+        });
         ComprehensionId(self.code.comprehensions.len() as u32 - 1)
     }
 

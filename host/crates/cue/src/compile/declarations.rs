@@ -15,10 +15,20 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 ast::Declaration::Field(field) => self.declare_field(scope, field),
                 ast::Declaration::Let(binding) => {
                     let name = self.code.interner.text(&binding.name.name);
-                    self.code.lets.push(LoweredLet { value: ExprId::NONE, name });
+                    self.code.lets.push(LoweredLet {
+                        value: ExprId::NONE,
+                        name,
+                    });
                     let id = LetId(self.code.lets.len() as u32 - 1);
-                    if scope.names.insert(&binding.name.name, Binding::Let(id)).is_some() {
-                        let text = format!("cannot have both a let and another declaration named \"{}\"", binding.name.name);
+                    if scope
+                        .names
+                        .insert(&binding.name.name, Binding::Let(id))
+                        .is_some()
+                    {
+                        let text = format!(
+                            "cannot have both a let and another declaration named \"{}\"",
+                            binding.name.name
+                        );
                         self.error("cue.alias", text, binding.name.span, "rename one of them");
                     }
                     scope.watched.push((&binding.name, false));
@@ -45,11 +55,19 @@ impl<'c, 'a> Lowering<'c, 'a> {
             if scope.bound(&identifier.name).is_some() {
                 self.clash(identifier);
             } else {
-                scope.names.insert(&identifier.name, Binding::Field(resolved));
+                scope
+                    .names
+                    .insert(&identifier.name, Binding::Field(resolved));
             }
         }
         if let ast::Label::Literal(literal) = label {
-            scope.quoted.extend(literal.text.strip_prefix('"').and_then(|text| text.strip_suffix('"')).filter(|name| is_identifier(name)));
+            scope.quoted.extend(
+                literal
+                    .text
+                    .strip_prefix('"')
+                    .and_then(|text| text.strip_suffix('"'))
+                    .filter(|name| is_identifier(name)),
+            );
         }
         let Some(alias) = alias else { return };
         let meaning = match label {
@@ -62,15 +80,25 @@ impl<'c, 'a> Lowering<'c, 'a> {
             },
         };
         if scope.names.insert(&alias.name, meaning).is_some() {
-            let text = format!("alias \"{}\" already declared in the same scope", alias.name);
+            let text = format!(
+                "alias \"{}\" already declared in the same scope",
+                alias.name
+            );
             self.error("cue.alias", text, alias.span, "rename one of them");
         }
         scope.watched.push((alias, false));
     }
 
     /// The name of a field's label, in `label~(K,V)`.
-    fn declare_key(&mut self, scope: &mut Scope<'a>, label: &'a ast::Label, postfix: &'a ast::PostfixAlias) {
-        let Some(key) = postfix.label.as_ref().filter(|key| key.name != "_") else { return };
+    fn declare_key(
+        &mut self,
+        scope: &mut Scope<'a>,
+        label: &'a ast::Label,
+        postfix: &'a ast::PostfixAlias,
+    ) {
+        let Some(key) = postfix.label.as_ref().filter(|key| key.name != "_") else {
+            return;
+        };
         let meaning = match label {
             ast::Label::Pattern(_) => return,
             ast::Label::Interpolation(interpolation) => Binding::InterpolatedLabel(interpolation),
@@ -83,24 +111,39 @@ impl<'c, 'a> Lowering<'c, 'a> {
         scope.names.insert(&key.name, meaning);
     }
 
-    /// Goes into a scope, whose names must not be both fields and aliases or lets, not even one within the other.
+    /// Goes into a scope, whose names must not be both fields and aliases or lets, not even one
+    /// within the other.
     pub(super) fn enter(&mut self, scope: Scope<'a>) {
-        self.scopes.clashes(&scope).into_iter().for_each(|identifier| self.clash(identifier));
+        self.scopes
+            .clashes(&scope)
+            .into_iter()
+            .for_each(|identifier| self.clash(identifier));
         self.scopes.stack.push(scope);
     }
 
     fn clash(&mut self, identifier: &ast::Identifier) {
-        let text = format!("cannot have both a field and an alias or let named \"{}\", even in nested scopes", identifier.name);
+        let text = format!(
+            "cannot have both a field and an alias or let named \"{}\", even in nested scopes",
+            identifier.name
+        );
         self.error("cue.alias", text, identifier.span, "rename one of them");
     }
 
     pub(super) fn pop_scope(&mut self) {
-        let Some(scope) = self.scopes.stack.pop() else { return };
+        let Some(scope) = self.scopes.stack.pop() else {
+            return;
+        };
         for (identifier, used) in scope.watched {
             if !used {
                 let text = format!("unreferenced alias or let clause {}", identifier.name);
-                let is_type = self.predeclared(&identifier.name, identifier.span).is_some();
-                let help = if is_type { "mark a default with *, and write it next to the type: `*1 | int`" } else { "remove it, or use it" };
+                let is_type = self
+                    .predeclared(&identifier.name, identifier.span)
+                    .is_some();
+                let help = if is_type {
+                    "mark a default with *, and write it next to the type: `*1 | int`"
+                } else {
+                    "remove it, or use it"
+                };
                 self.error("cue.unused", text, identifier.span, help);
             }
         }

@@ -11,7 +11,11 @@ impl<'a> Lowering<'_, 'a> {
         if !self.code.is_documented {
             return Vec::new();
         }
-        let mut comments: Vec<Text> = field.comments.doc().map(|group| self.code.interner.text(group.text().trim())).collect();
+        let mut comments: Vec<Text> = field
+            .comments
+            .doc()
+            .map(|group| self.code.interner.text(group.text().trim()))
+            .collect();
         comments.append(&mut self.above);
         if is_chain(&field.value) {
             self.above = std::mem::take(&mut comments);
@@ -21,7 +25,10 @@ impl<'a> Lowering<'_, 'a> {
 
     /// Stores the doc comments of a field.
     pub(super) fn document(&mut self, declared: &Declared, comments: Vec<Text>) {
-        let (Declared::Field(FieldDeclaration { slot, .. }) | Declared::Pattern { slot, .. } | Declared::Dynamic { slot, .. }) = declared else {
+        let (Declared::Field(FieldDeclaration { slot, .. })
+        | Declared::Pattern { slot, .. }
+        | Declared::Dynamic { slot, .. }) = declared
+        else {
             return;
         };
         if !comments.is_empty() {
@@ -32,7 +39,15 @@ impl<'a> Lowering<'_, 'a> {
 
 /// Whether a value is the rest of a chain of labels, that of a field that has a name.
 fn is_chain(value: &Expression) -> bool {
-    let Expression::Struct(value) = value else { return false };
-    let [ast::Declaration::Field(inner)] = value.declarations.as_slice() else { return false };
-    value.open.is_none() && matches!(inner.label, ast::Label::Identifier(_) | ast::Label::Literal(_))
+    let Expression::Struct(value) = value else {
+        return false;
+    };
+    let [ast::Declaration::Field(inner)] = value.declarations.as_slice() else {
+        return false;
+    };
+    value.open.is_none()
+        && matches!(
+            inner.label,
+            ast::Label::Identifier(_) | ast::Label::Literal(_)
+        )
 }

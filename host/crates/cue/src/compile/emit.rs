@@ -10,7 +10,11 @@ impl Code {
     pub(super) fn note_general(&mut self, value: ExprId) {
         self.general.insert(value);
         if let Expr::Unify(operands) = self.expr(value) {
-            let operands: Vec<ExprId> = self.operands(operands).iter().map(|operand| ExprId(*operand)).collect();
+            let operands: Vec<ExprId> = self
+                .operands(operands)
+                .iter()
+                .map(|operand| ExprId(*operand))
+                .collect();
             self.general.extend(operands);
         }
     }
@@ -22,7 +26,10 @@ impl Code {
         let first = self.operands.len() as u32;
         self.operands.extend([null.0 | DEFAULT, top.0]);
         let added = self.add(Expr::Disjunction(Operands { first, count: 2 }), span);
-        debug_assert_eq!(added, NULL_BY_DEFAULT, "no expression but one was added before");
+        debug_assert_eq!(
+            added, NULL_BY_DEFAULT,
+            "no expression but one was added before"
+        );
     }
 
     pub(super) fn add(&mut self, expr: Expr, span: Span) -> ExprId {
@@ -34,7 +41,10 @@ impl Code {
     pub(super) fn range(&mut self, operands: &[u32]) -> Operands {
         let first = self.operands.len() as u32;
         self.operands.extend_from_slice(operands);
-        Operands { first, count: operands.len() as u32 }
+        Operands {
+            first,
+            count: operands.len() as u32,
+        }
     }
 
     pub(super) fn number(&mut self, number: Number, span: Span) -> ExprId {

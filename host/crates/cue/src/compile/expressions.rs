@@ -40,14 +40,24 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 let base = self.expression(&slice.operand);
                 let none = self.code.add(Expr::Bad, span);
                 let low = slice.low.as_ref().map_or(none, |low| self.expression(low));
-                let high = slice.high.as_ref().map_or(none, |high| self.expression(high));
+                let high = slice
+                    .high
+                    .as_ref()
+                    .map_or(none, |high| self.expression(high));
                 let operands = self.code.range(&[base.0, low.0, high.0]);
                 self.code.add(Expr::Slice(operands), span)
             }
             Expression::Call(call) => {
                 let mut operands = vec![self.expression(&call.function).0];
-                operands.extend(call.arguments.iter().map(|argument| self.expression(argument).0));
-                if matches!(operands.first().map(|id| self.code.expr(ExprId(*id))), Some(Expr::Core(Core::CloseAll))) {
+                operands.extend(
+                    call.arguments
+                        .iter()
+                        .map(|argument| self.expression(argument).0),
+                );
+                if matches!(
+                    operands.first().map(|id| self.code.expr(ExprId(*id))),
+                    Some(Expr::Core(Core::CloseAll))
+                ) {
                     return self.closing_call(call, operands);
                 }
                 let operands = self.code.range(&operands);
@@ -64,7 +74,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 self.code.add(expr, span)
             }
             Expression::Alias(alias) => self.expression(&alias.value),
-            Expression::Ellipsis(_) | Expression::Comprehension(_) | Expression::Bad(_) => self.code.add(Expr::Bad, span),
+            Expression::Ellipsis(_) | Expression::Comprehension(_) | Expression::Bad(_) => {
+                self.code.add(Expr::Bad, span)
+            }
         }
     }
 
@@ -72,18 +84,39 @@ impl<'c, 'a> Lowering<'c, 'a> {
     fn closing_call(&mut self, call: &ast::Call, mut operands: Vec<u32>) -> ExprId {
         let is_reclose = matches!(unparenthesised(&call.function), Expression::Identifier(name) if name.name == "__reclose");
         if !self.experiments.explicit_open {
-            let text = format!("{} may only be used when explicitopen is enabled", if is_reclose { "__reclose" } else { "__closeAll" });
-            self.error("cue.call", text, call.span, "add @experiment(explicitopen) at the top of the file");
+            let text = format!(
+                "{} may only be used when explicitopen is enabled",
+                if is_reclose {
+                    "__reclose"
+                } else {
+                    "__closeAll"
+                }
+            );
+            self.error(
+                "cue.call",
+                text,
+                call.span,
+                "add @experiment(explicitopen) at the top of the file",
+            );
             return self.code.add(Expr::Bad, call.span);
         }
-        let is_close = |called: Operands| self.code.expr(self.code.callee(called)) == Expr::Core(Core::Close);
-        let is_literal = operands.get(1).is_some_and(|argument| match self.code.expr(ExprId(*argument)) {
-            Expr::Struct(_) | Expr::List(_) => true,
-            Expr::Call(called) => is_reclose && is_close(called),
-            _ => false,
-        });
+        let is_close =
+            |called: Operands| self.code.expr(self.code.callee(called)) == Expr::Core(Core::Close);
+        let is_literal =
+            operands
+                .get(1)
+                .is_some_and(|argument| match self.code.expr(ExprId(*argument)) {
+                    Expr::Struct(_) | Expr::List(_) => true,
+                    Expr::Call(called) => is_reclose && is_close(called),
+                    _ => false,
+                });
         if !is_literal {
-            self.error("cue.call", "argument must be a struct or list literal".into(), call.span, "");
+            self.error(
+                "cue.call",
+                "argument must be a struct or list literal".into(),
+                call.span,
+                "",
+            );
             return self.code.add(Expr::Bad, call.span);
         }
         if is_reclose {
@@ -100,12 +133,22 @@ impl<'c, 'a> Lowering<'c, 'a> {
             LiteralKind::True => self.code.add(Expr::Bool(true), span),
             LiteralKind::False => self.code.add(Expr::Bool(false), span),
             LiteralKind::Integer | LiteralKind::Float => match literal::number(&literal.text) {
-                Ok(literal::Number::Integer(integer)) => self.code.number(Number::from(integer), span),
-                Ok(literal::Number::Float(decimal)) => self.code.number(Number::from(decimal), span),
+                Ok(literal::Number::Integer(integer)) => {
+                    self.code.number(Number::from(integer), span)
+                }
+                Ok(literal::Number::Float(decimal)) => {
+                    self.code.number(Number::from(decimal), span)
+                }
                 Err(error) => {
                     if matches!(error, literal::LiteralError::Fraction(_)) {
                         // The parser lets it pass: it can be laid out.
-                        self.error("cue.source", error.to_string(), span, "write it without the suffix, or with one that results in a whole number");
+                        self.error(
+                            "cue.source",
+                            error.to_string(),
+                            span,
+                            "write it without the suffix, or with one that results in a whole \
+                             number",
+                        );
                     }
                     self.code.add(Expr::Bad, span)
                 }
@@ -133,8 +176,16 @@ impl<'c, 'a> Lowering<'c, 'a> {
 
     pub(super) fn interpolation(&mut self, interpolation: &'a ast::Interpolation) -> ExprId {
         let (texts, bytes) = match literal::interpolation(interpolation) {
-            Ok(literal::Pieces::Strings(texts)) => (texts.into_iter().map(literal::Text::String).collect::<Vec<_>>(), false),
-            Ok(literal::Pieces::Bytes(texts)) => (texts.into_iter().map(literal::Text::Bytes).collect(), true),
+            Ok(literal::Pieces::Strings(texts)) => (
+                texts
+                    .into_iter()
+                    .map(literal::Text::String)
+                    .collect::<Vec<_>>(),
+                false,
+            ),
+            Ok(literal::Pieces::Bytes(texts)) => {
+                (texts.into_iter().map(literal::Text::Bytes).collect(), true)
+            }
             Err(_) => return self.code.add(Expr::Bad, interpolation.span),
         };
         let mut pieces = Vec::new();
@@ -147,7 +198,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
             }
         }
         let pieces = self.code.range(&pieces);
-        self.code.add(Expr::Interpolation { pieces, bytes }, interpolation.span)
+        self.code
+            .add(Expr::Interpolation { pieces, bytes }, interpolation.span)
     }
 
     fn list(&mut self, list: &'a ast::List) -> ExprId {
@@ -156,14 +208,26 @@ impl<'c, 'a> Lowering<'c, 'a> {
             elements.push(match element {
                 Expression::Ellipsis(ellipsis) => {
                     let value = ellipsis.value.as_ref().map(|value| self.expression(value));
-                    value.into_iter().for_each(|value| self.code.note_general(value));
+                    value
+                        .into_iter()
+                        .for_each(|value| self.code.note_general(value));
                     Element::Rest(value)
                 }
-                Expression::Comprehension(comprehension) => Element::Comprehension(self.comprehension(comprehension).0),
+                Expression::Comprehension(comprehension) => {
+                    Element::Comprehension(self.comprehension(comprehension).0)
+                }
                 Expression::Alias(alias) => {
                     let text = "alias values not allowed in this position".into();
-                    self.error("cue.alias", text, alias.name.span, "give the list an alias, or name the element with a let");
-                    Element::Value(Slot { value: self.code.add(Expr::Bad, alias.span), framed: false })
+                    self.error(
+                        "cue.alias",
+                        text,
+                        alias.name.span,
+                        "give the list an alias, or name the element with a let",
+                    );
+                    Element::Value(Slot {
+                        value: self.code.add(Expr::Bad, alias.span),
+                        framed: false,
+                    })
                 }
                 value => Element::Value(self.slot(Scope::default(), value)),
             });
@@ -184,12 +248,22 @@ impl<'c, 'a> Lowering<'c, 'a> {
         let expr = match unary.operator {
             UnaryOperator::Plus => Expr::Plus(operand),
             UnaryOperator::Minus => match self.code.expr(operand) {
-                Expr::Int(value) if value != i64::MIN && matches!(unparenthesised(&unary.operand), Expression::Literal(_)) => Expr::Int(-value),
+                Expr::Int(value)
+                    if value != i64::MIN
+                        && matches!(unparenthesised(&unary.operand), Expression::Literal(_)) =>
+                {
+                    Expr::Int(-value)
+                }
                 _ => Expr::Negate(operand),
             },
             UnaryOperator::Not => Expr::Not(operand),
             UnaryOperator::Default => {
-                self.error("cue.default", "default marker outside of a disjunction".into(), unary.span, "remove the *");
+                self.error(
+                    "cue.default",
+                    "default marker outside of a disjunction".into(),
+                    unary.span,
+                    "remove the *",
+                );
                 return operand;
             }
             UnaryOperator::Less => bound(Operator::Less),
@@ -204,7 +278,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.code.add(expr, unary.span)
     }
 
-    /// Whether an operand may have a concrete value: a type or a bound that is written there never has.
+    /// Whether an operand may have a concrete value: a type or a bound that is written there never
+    /// has.
     fn may_be_concrete(&mut self, written: &Expression, operand: ExprId, operator: &str) -> bool {
         let is_constraint = match self.code.expr(operand) {
             Expr::Kind(_) | Expr::Bound { .. } => true,
@@ -225,7 +300,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 let mut operands = Vec::new();
                 for operand in binary.operands() {
                     operands.push(match operand {
-                        Expression::Unary(unary) if unary.operator == UnaryOperator::Default => self.expression(&unary.operand).0 | DEFAULT,
+                        Expression::Unary(unary) if unary.operator == UnaryOperator::Default => {
+                            self.expression(&unary.operand).0 | DEFAULT
+                        }
                         other => self.expression(other).0,
                     });
                 }
@@ -233,7 +310,11 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 return self.code.add(Expr::Disjunction(operands), binary.span);
             }
             BinaryOperator::Unification => {
-                let operands: Vec<u32> = binary.operands().into_iter().map(|operand| self.expression(operand).0).collect();
+                let operands: Vec<u32> = binary
+                    .operands()
+                    .into_iter()
+                    .map(|operand| self.expression(operand).0)
+                    .collect();
                 let operands = self.code.range(&operands);
                 return self.code.add(Expr::Unify(operands), binary.span);
             }
@@ -255,10 +336,19 @@ impl<'c, 'a> Lowering<'c, 'a> {
         let left = self.expression(&binary.left);
         let right = self.expression(&binary.right);
         let text = binary_text(binary.operator);
-        if !self.may_be_concrete(&binary.left, left, text) || !self.may_be_concrete(&binary.right, right, text) {
+        if !self.may_be_concrete(&binary.left, left, text)
+            || !self.may_be_concrete(&binary.right, right, text)
+        {
             return self.code.add(Expr::Bad, binary.span);
         }
-        let id = self.code.add(Expr::Binary { operator, left, right }, binary.span);
+        let id = self.code.add(
+            Expr::Binary {
+                operator,
+                left,
+                right,
+            },
+            binary.span,
+        );
         if self.experiments.short_circuit {
             self.code.short_circuit.push(id);
         }
@@ -267,7 +357,10 @@ impl<'c, 'a> Lowering<'c, 'a> {
 
     fn selector(&mut self, selector: &'a ast::Selector) -> ExprId {
         let label = match &selector.name {
-            ast::SelectorName::Identifier(identifier) => self.code.interner.identifier(&identifier.name, self.package),
+            ast::SelectorName::Identifier(identifier) => self
+                .code
+                .interner
+                .identifier(&identifier.name, self.package),
             ast::SelectorName::String(literal) => match literal::string(&literal.text) {
                 Ok(literal::Text::String(text)) => self.code.interner.regular(&text),
                 _ => return self.code.add(Expr::Bad, selector.span),
@@ -278,7 +371,11 @@ impl<'c, 'a> Lowering<'c, 'a> {
             && let Some(ImportTarget::Standard(package, _)) = self.targets.get(index)
         {
             let name: &str = &self.code.interner.get(label.text()).clone();
-            if let Some(function) = package.functions.iter().find(|function| function.name == name) {
+            if let Some(function) = package
+                .functions
+                .iter()
+                .find(|function| function.name == name)
+            {
                 if let Some(used) = self.used_imports.get_mut(index) {
                     *used = true;
                 }

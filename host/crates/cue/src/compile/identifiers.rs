@@ -57,7 +57,12 @@ impl<'c, 'a> Lowering<'c, 'a> {
             return self.package_field(label, span);
         }
         let help = self.advice(name);
-        self.error("cue.reference", format!("reference \"{name}\" not found"), span, &help);
+        self.error(
+            "cue.reference",
+            format!("reference \"{name}\" not found"),
+            span,
+            &help,
+        );
         self.code.add(Expr::Bad, span)
     }
 
@@ -65,31 +70,48 @@ impl<'c, 'a> Lowering<'c, 'a> {
     fn advice(&mut self, name: &str) -> String {
         let may_search = !self.suggestions.are_exhausted();
         if may_search && self.scopes.is_quoted(name) {
-            return format!("a quoted label cannot be referenced: write {name}: without quotes, or give the field an alias, X=\"{name}\":");
+            return format!(
+                "a quoted label cannot be referenced: write {name}: without quotes, or give the \
+                 field an alias, X=\"{name}\":"
+            );
         }
         if let Some(path) = standard(name) {
             let imported = self.targets.iter().position(|target| matches!(target, ImportTarget::Standard(package, _) if package.path == path));
-            let Some(index) = imported else { return format!("add import \"{path}\"") };
+            let Some(index) = imported else {
+                return format!("add import \"{path}\"");
+            };
             if let Some(used) = self.used_imports.get_mut(index) {
                 *used = true;
             }
             let local = self.scopes.import(index).unwrap_or(name);
             return format!("the package is imported under the name {local}");
         }
-        let names = self.scopes.visible().chain(self.package_names.keys().map(String::as_str));
-        let near = if may_search { self.suggestions.nearest(name, names) } else { None };
+        let names = self
+            .scopes
+            .visible()
+            .chain(self.package_names.keys().map(String::as_str));
+        let near = if may_search {
+            self.suggestions.nearest(name, names)
+        } else {
+            None
+        };
         let meant = near.or_else(|| elsewhere(name).map(str::to_owned));
-        meant.map(|meant| format!("did you mean \"{meant}\"?")).unwrap_or_default()
+        meant
+            .map(|meant| format!("did you mean \"{meant}\"?"))
+            .unwrap_or_default()
     }
 
-    /// A top-level field of the package, or of the package that a standalone expression is evaluated in.
+    /// A top-level field of the package, or of the package that a standalone expression is
+    /// evaluated in.
     fn package_field(&mut self, label: Label, span: Span) -> ExprId {
         let Some(outer) = self.outer else {
             let up = self.scopes.stack.len().saturating_sub(1) as u32;
             return self.code.add(Expr::Field { up, label }, span);
         };
         self.code.imports.push(Imported::Package(outer.package.0));
-        let base = self.code.add(Expr::Import(self.code.imports.len() as u32 - 1), span);
+        let base = self
+            .code
+            .add(Expr::Import(self.code.imports.len() as u32 - 1), span);
         self.code.add(Expr::Select { base, label }, span)
     }
 
@@ -99,28 +121,40 @@ impl<'c, 'a> Lowering<'c, 'a> {
             Binding::Let(id) => Expr::Let { up, id: id.0 },
             Binding::This => Expr::This { up },
             Binding::FrameLabel => {
-                self.code.pattern_labels.extend(self.scopes.pattern(up).map(|value| (span, value)));
+                self.code
+                    .pattern_labels
+                    .extend(self.scopes.pattern(up).map(|value| (span, value)));
                 Expr::FrameLabel { up }
             }
             Binding::Dynamic(label) => {
-                let index = self.aliased_label(label.span(), span, |lowering| lowering.expression(label));
+                let index =
+                    self.aliased_label(label.span(), span, |lowering| lowering.expression(label));
                 let base = self.code.add(Expr::This { up }, span);
                 Expr::Index { base, index }
             }
             Binding::Interpolated(label) => {
-                let index = self.aliased_label(label.span, span, |lowering| lowering.interpolation(label));
+                let index =
+                    self.aliased_label(label.span, span, |lowering| lowering.interpolation(label));
                 let base = self.code.add(Expr::This { up }, span);
                 Expr::Index { base, index }
             }
             Binding::Label(label) => Expr::Text(label.text()),
-            Binding::DynamicLabel(label) => return self.aliased_label(label.span(), span, |lowering| lowering.expression(label)),
-            Binding::InterpolatedLabel(label) => return self.aliased_label(label.span, span, |lowering| lowering.interpolation(label)),
+            Binding::DynamicLabel(label) => {
+                return self
+                    .aliased_label(label.span(), span, |lowering| lowering.expression(label));
+            }
+            Binding::InterpolatedLabel(label) => {
+                return self
+                    .aliased_label(label.span, span, |lowering| lowering.interpolation(label));
+            }
             Binding::Import(index) => {
                 if let Some(used) = self.used_imports.get_mut(index) {
                     *used = true;
                 }
                 let imported = match self.targets.get(index) {
-                    Some(ImportTarget::Package(imported) | ImportTarget::Standard(_, imported)) => *imported,
+                    Some(ImportTarget::Package(imported) | ImportTarget::Standard(_, imported)) => {
+                        *imported
+                    }
                     None => Imported::Missing,
                 };
                 self.code.imports.push(imported);
@@ -130,12 +164,23 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.code.add(expr, span)
     }
 
-    /// Lowers the computed label that an alias stands for, where the alias is used. Such labels may use aliases themselves.
-    fn aliased_label(&mut self, label: Span, at: Span, lower: impl FnOnce(&mut Self) -> ExprId) -> ExprId {
+    /// Lowers the computed label that an alias stands for, where the alias is used. Such labels may
+    /// use aliases themselves.
+    fn aliased_label(
+        &mut self,
+        label: Span,
+        at: Span,
+        lower: impl FnOnce(&mut Self) -> ExprId,
+    ) -> ExprId {
         self.nested_labels += u32::from(!self.labels.is_empty());
         if self.labels.contains(&label) || self.nested_labels > MAXIMUM_NESTED_LABELS {
             if !self.is_cyclic {
-                self.error("cue.alias", "cyclic reference in field alias".to_owned(), at, "give the label a name with let, and use that");
+                self.error(
+                    "cue.alias",
+                    "cyclic reference in field alias".to_owned(),
+                    at,
+                    "give the label a name with let, and use that",
+                );
             }
             self.is_cyclic = true;
             return self.code.add(Expr::Bad, at);
@@ -161,7 +206,11 @@ impl<'c, 'a> Lowering<'c, 'a> {
             "string" => Kinds::STRING,
             "bytes" => Kinds::BYTES,
             "float32" | "float64" => return Some(self.float_range(name == "float32", span)),
-            _ => return self.integer_range(name, span).or_else(|| self.core(name, span)),
+            _ => {
+                return self
+                    .integer_range(name, span)
+                    .or_else(|| self.core(name, span));
+            }
         };
         Some(self.code.add(Expr::Kind(kinds), span))
     }
@@ -187,10 +236,30 @@ impl<'c, 'a> Lowering<'c, 'a> {
     fn between(&mut self, kinds: Kinds, low: Number, high: Option<Number>, span: Span) -> ExprId {
         let mut operands = vec![self.code.add(Expr::Kind(kinds), span).0];
         let low = self.code.number(low, span);
-        operands.push(self.code.add(Expr::Bound { operator: Operator::GreaterOrEqual, operand: low }, span).0);
+        operands.push(
+            self.code
+                .add(
+                    Expr::Bound {
+                        operator: Operator::GreaterOrEqual,
+                        operand: low,
+                    },
+                    span,
+                )
+                .0,
+        );
         if let Some(high) = high {
             let high = self.code.number(high, span);
-            operands.push(self.code.add(Expr::Bound { operator: Operator::LessOrEqual, operand: high }, span).0);
+            operands.push(
+                self.code
+                    .add(
+                        Expr::Bound {
+                            operator: Operator::LessOrEqual,
+                            operand: high,
+                        },
+                        span,
+                    )
+                    .0,
+            );
         }
         let operands = self.code.range(&operands);
         self.code.add(Expr::Unify(operands), span)
@@ -198,7 +267,12 @@ impl<'c, 'a> Lowering<'c, 'a> {
 
     fn integer_range(&mut self, name: &str, span: Span) -> Option<ExprId> {
         if name == "rune" {
-            return Some(self.between(Kinds::INT, Number::Int(0), Some(Number::Int(0x0010_ffff)), span));
+            return Some(self.between(
+                Kinds::INT,
+                Number::Int(0),
+                Some(Number::Int(0x0010_ffff)),
+                span,
+            ));
         }
         let (unsigned, bits) = match name.strip_prefix("uint") {
             Some(bits) => (true, bits),
@@ -212,12 +286,25 @@ impl<'c, 'a> Lowering<'c, 'a> {
             _ => return None,
         };
         let power = |bits: u32| num_bigint::BigInt::from(1) << bits;
-        let (low, high) = if unsigned { (num_bigint::BigInt::from(0), power(bits) - 1) } else { (-power(bits - 1), power(bits - 1) - 1) };
-        Some(self.between(Kinds::INT, Number::from(low), Some(Number::from(high)), span))
+        let (low, high) = if unsigned {
+            (num_bigint::BigInt::from(0), power(bits) - 1)
+        } else {
+            (-power(bits - 1), power(bits - 1) - 1)
+        };
+        Some(self.between(
+            Kinds::INT,
+            Number::from(low),
+            Some(Number::from(high)),
+            span,
+        ))
     }
 
     fn float_range(&mut self, small: bool, span: Span) -> ExprId {
-        let text = if small { "3.40282346638528859811704183484516925440e+38" } else { "1.797693134862315708145274237317043567981e+308" };
+        let text = if small {
+            "3.40282346638528859811704183484516925440e+38"
+        } else {
+            "1.797693134862315708145274237317043567981e+308"
+        };
         let high = text.parse::<bigdecimal::BigDecimal>().unwrap_or_default();
         let low = Number::from(-high.clone());
         self.between(Kinds::NUMBER, low, Some(Number::from(high)), span)

@@ -99,19 +99,40 @@ impl<'c, 'a> Lowering<'c, 'a> {
     pub(super) fn error(&mut self, code: &str, summary: String, span: Span, help: &str) {
         let step = |label: &Label| {
             let name = self.code.interner.name(*label).0;
-            if label.is_regular() { literal::quote_label(name) } else { name.to_owned() }
+            if label.is_regular() {
+                literal::quote_label(name)
+            } else {
+                name.to_owned()
+            }
         };
         let path = self.path.iter().map(step).collect::<Vec<_>>().join(".");
-        let diagnostic = Diagnostic::error(code, if path.is_empty() { summary } else { format!("{path}: {summary}") });
+        let diagnostic = Diagnostic::error(
+            code,
+            if path.is_empty() {
+                summary
+            } else {
+                format!("{path}: {summary}")
+            },
+        );
         let diagnostic = diagnostic.with_path(path).at(span, "");
-        self.diagnostics.push(if help.is_empty() { diagnostic } else { diagnostic.with_help(help) });
+        self.diagnostics.push(if help.is_empty() {
+            diagnostic
+        } else {
+            diagnostic.with_help(help)
+        });
     }
 
     pub(super) fn label_of(&mut self, label: &ast::Label) -> Option<Label> {
         match label {
-            ast::Label::Identifier(identifier) => Some(self.code.interner.identifier(&identifier.name, self.package)),
+            ast::Label::Identifier(identifier) => Some(
+                self.code
+                    .interner
+                    .identifier(&identifier.name, self.package),
+            ),
             ast::Label::Literal(literal) => match literal.kind {
-                LiteralKind::String => Some(self.code.interner.regular(&literal::label(&literal.text))),
+                LiteralKind::String => {
+                    Some(self.code.interner.regular(&literal::label(&literal.text)))
+                }
                 _ => Some(self.code.interner.regular(&literal.text)),
             },
             ast::Label::Alias(alias) => self.label_of(&alias.label),

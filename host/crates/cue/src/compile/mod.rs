@@ -1,4 +1,5 @@
-//! Compiles syntax trees to a [`Program`](crate::program::Program): loads imports, resolves names and lowers expressions.
+//! Compiles syntax trees to a [`Program`](crate::program::Program): loads imports, resolves names
+//! and lowers expressions.
 
 mod comprehensions;
 mod declarations;

@@ -26,7 +26,8 @@ impl<'a> Names<'a> {
             return Some(std::mem::replace(old, binding));
         }
         if self.entries.len() == FEW {
-            let mut index = Map::with_capacity_and_hasher(self.entries.capacity(), Default::default());
+            let mut index =
+                Map::with_capacity_and_hasher(self.entries.capacity(), Default::default());
             index.extend(self.keys().zip(0..));
             self.index = Some(Box::new(index));
         }
@@ -45,7 +46,9 @@ impl<'a> Names<'a> {
     }
 
     pub fn get(&self, name: &str) -> Option<&Binding<'a>> {
-        self.entries.get(self.position(name)?).map(|(_, binding)| binding)
+        self.entries
+            .get(self.position(name)?)
+            .map(|(_, binding)| binding)
     }
 
     pub fn contains_key(&self, name: &str) -> bool {

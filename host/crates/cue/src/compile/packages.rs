@@ -15,7 +15,8 @@ use crate::syntax::{ast, literal};
 
 /// What a [`Loader`] found for an import path.
 pub enum LoadedPackage {
-    /// The files of a package, with its canonical import path (hidden fields belong to it) and name.
+    /// The files of a package, with its canonical import path (hidden fields belong to it) and
+    /// name.
     Files {
         /// The canonical import path.
         path: String,
@@ -31,10 +32,15 @@ pub enum LoadedPackage {
 /// Finds packages. Does the input and output that this crate does not.
 pub trait Loader {
     /// The package of an import path, as it stands in the import.
-    fn package(&mut self, path: &str, sources: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>>;
+    fn package(
+        &mut self,
+        path: &str,
+        sources: &mut SourceMap,
+    ) -> Result<LoadedPackage, Box<Diagnostic>>;
 
-    /// The host's own packages of functions, which [`Loader::package`] returns as [`LoadedPackage::Standard`]. Like the standard packages,
-    /// they need no import in [`Main::expressions`].
+    /// The host's own packages of functions, which [`Loader::package`] returns as
+    /// [`LoadedPackage::Standard`]. Like the standard packages, they need no import in
+    /// [`Main::expressions`].
     fn extensions(&self) -> &'static [&'static Standard] {
         &[]
     }
@@ -47,11 +53,14 @@ pub struct Main<'a> {
     pub path: &'a str,
     /// Its files, which are one struct.
     pub files: &'a [ast::File],
-    /// Data that is unified with the package, each file a struct of its own: what the package closes, it does not open.
+    /// Data that is unified with the package, each file a struct of its own: what the package
+    /// closes, it does not open.
     pub data: &'a [ast::File],
-    /// Expressions in the scope of the package. Where there are some, data is unified with them, and not with the package.
+    /// Expressions in the scope of the package. Where there are some, data is unified with them,
+    /// and not with the package.
     pub schemas: &'a [ast::Expression],
-    /// Expressions whose names are the fields of the value; they find standard packages without an import.
+    /// Expressions whose names are the fields of the value; they find standard packages without an
+    /// import.
     pub expressions: &'a [ast::Expression],
 }
 
@@ -69,9 +78,23 @@ pub(super) struct Compiler<'l> {
     loading: Vec<String>,
 }
 
-/// Builds a program from the files of the main package; `path` is its canonical import path, or empty.
-pub fn build(path: &str, files: &[ast::File], loader: &mut dyn Loader, sources: &mut SourceMap) -> Program {
-    build_main(&Main { path, files, ..Main::default() }, loader, sources)
+/// Builds a program from the files of the main package; `path` is its canonical import path, or
+/// empty.
+pub fn build(
+    path: &str,
+    files: &[ast::File],
+    loader: &mut dyn Loader,
+    sources: &mut SourceMap,
+) -> Program {
+    build_main(
+        &Main {
+            path,
+            files,
+            ..Main::default()
+        },
+        loader,
+        sources,
+    )
 }
 
 /// Builds a program from the main package, data and standalone expressions.
@@ -94,18 +117,30 @@ pub fn build_main(main: &Main<'_>, loader: &mut dyn Loader, sources: &mut Source
     let asked = (!main.expressions.is_empty()).then(|| compiler.expressions(main).0);
     compiler.code.pattern_labels.sort_unstable();
     compiler.code.pattern_labels.dedup();
-    Program { code: compiler.code, packages: compiler.packages, asked, diagnostics: compiler.diagnostics }
+    Program {
+        code: compiler.code,
+        packages: compiler.packages,
+        asked,
+        diagnostics: compiler.diagnostics,
+    }
 }
 
-/// The names that the files with a package clause declare at the top, which all files of the package may use.
+/// The names that the files with a package clause declare at the top, which all files of the
+/// package may use.
 fn package_names(code: &mut Code, path: &str, files: &[ast::File]) -> Map<String, Label> {
     let mut names = Map::default();
     // A file on its own has these names in its scope.
     if files.len() < 2 {
         return names;
     }
-    for declaration in files.iter().filter(|file| file.package().is_some()).flat_map(ast::File::body) {
-        let ast::Declaration::Field(field) = declaration else { continue };
+    for declaration in files
+        .iter()
+        .filter(|file| file.package().is_some())
+        .flat_map(ast::File::body)
+    {
+        let ast::Declaration::Field(field) = declaration else {
+            continue;
+        };
         if let ast::Label::Identifier(identifier) = field.label.without_alias() {
             let label = code.interner.identifier(&identifier.name, path);
             names.insert(identifier.name.clone(), label);
@@ -120,7 +155,11 @@ impl Compiler<'_> {
         if main.schemas.is_empty() {
             self.package(main.path, main.files);
         } else {
-            self.packages.push(LoweredPackage { path: Arc::from(main.path), files: Vec::new(), functions: &[] });
+            self.packages.push(LoweredPackage {
+                path: Arc::from(main.path),
+                files: Vec::new(),
+                functions: &[],
+            });
             let package = self.package(main.path, main.files);
             let scope = PackageScope::of(&mut self.code, main.path, package, main.files);
             let schema = embedding(main.schemas);
@@ -129,7 +168,14 @@ impl Compiler<'_> {
         }
         let none = Map::default();
         for (at, file) in main.data.iter().enumerate() {
-            let mut lowering = Lowering::new(&mut self.code, &mut self.diagnostics, main.path, &none, Vec::new(), file.experiments);
+            let mut lowering = Lowering::new(
+                &mut self.code,
+                &mut self.diagnostics,
+                main.path,
+                &none,
+                Vec::new(),
+                file.experiments,
+            );
             let data = lowering.file(file, &[]);
             // Data goes first, as if the package were unified with it.
             if let Some(package) = self.packages.first_mut() {
@@ -147,10 +193,16 @@ impl Compiler<'_> {
 
     fn package(&mut self, path: &str, files: &[ast::File]) -> PackageId {
         let index = PackageId(self.packages.len() as u32);
-        self.packages.push(LoweredPackage { path: Arc::from(path), files: Vec::new(), functions: &[] });
+        self.packages.push(LoweredPackage {
+            path: Arc::from(path),
+            files: Vec::new(),
+            functions: &[],
+        });
         let names = package_names(&mut self.code, path, files);
         let mut structs = Vec::new();
-        let describes = |spec: &ast::ImportSpec| literal::plain_string(&spec.path.text).is_some_and(|path| path == DESCRIBING);
+        let describes = |spec: &ast::ImportSpec| {
+            literal::plain_string(&spec.path.text).is_some_and(|path| path == DESCRIBING)
+        };
         self.code.is_documented |= files.iter().flat_map(ast::File::imports).any(describes);
         for file in files {
             let mut imports = Vec::new();
@@ -159,11 +211,25 @@ impl Compiler<'_> {
                 imports.push((target, name, spec.span, spec.name.is_some()));
             }
             let targets = imports.iter().map(|import| import.0).collect();
-            let listed: Vec<(&str, Span, bool)> = imports.iter().map(|(_, name, span, named)| (name.as_str(), *span, *named)).collect();
-            let mut lowering = Lowering::new(&mut self.code, &mut self.diagnostics, path, &names, targets, file.experiments);
+            let listed: Vec<(&str, Span, bool)> = imports
+                .iter()
+                .map(|(_, name, span, named)| (name.as_str(), *span, *named))
+                .collect();
+            let mut lowering = Lowering::new(
+                &mut self.code,
+                &mut self.diagnostics,
+                path,
+                &names,
+                targets,
+                file.experiments,
+            );
             structs.push(lowering.file(file, &listed));
         }
-        let embeds = |id: &StructId| self.code.struct_literal(*id).is_some_and(|literal| literal.embeds);
+        let embeds = |id: &StructId| {
+            self.code
+                .struct_literal(*id)
+                .is_some_and(|literal| literal.embeds)
+        };
         if structs.iter().any(embeds) {
             for id in &structs {
                 if let Some(literal) = self.code.structs.get_mut(id.0 as usize) {
@@ -183,7 +249,10 @@ impl Compiler<'_> {
             _ => String::new(),
         };
         let (target, name) = self.target(&path, spec.path.span);
-        let local = spec.name.as_ref().map_or(name, |identifier| identifier.name.clone());
+        let local = spec
+            .name
+            .as_ref()
+            .map_or(name, |identifier| identifier.name.clone());
         (target, local)
     }
 
@@ -197,25 +266,39 @@ impl Compiler<'_> {
         if self.loading.iter().any(|other| other == path) || self.loading.len() > 200 {
             let cycle = self.loading.join(" imports ");
             self.diagnostics.push(
-                Diagnostic::error("cue.import", format!("import cycle: {cycle} imports {path}"))
-                    .at(span, "")
-                    .with_help("move what both need into a third package"),
+                Diagnostic::error(
+                    "cue.import",
+                    format!("import cycle: {cycle} imports {path}"),
+                )
+                .at(span, "")
+                .with_help("move what both need into a third package"),
             );
             return missing;
         }
         let found = match self.loader.package(path, self.sources) {
             Err(diagnostic) => {
-                let diagnostic = if diagnostic.labels.is_empty() { diagnostic.at(span, "") } else { *diagnostic };
+                let diagnostic = if diagnostic.labels.is_empty() {
+                    diagnostic.at(span, "")
+                } else {
+                    *diagnostic
+                };
                 self.diagnostics.push(diagnostic);
                 missing
             }
-            Ok(LoadedPackage::Files { path: canonical, name, files }) => {
+            Ok(LoadedPackage::Files {
+                path: canonical,
+                name,
+                files,
+            }) => {
                 self.loading.push(path.to_owned());
                 let package = self.package(&canonical, &files);
                 self.loading.pop();
                 (ImportTarget::Package(Imported::Package(package.0)), name)
             }
-            Ok(LoadedPackage::Standard(standard)) => (ImportTarget::Standard(standard, self.standard(standard)), last),
+            Ok(LoadedPackage::Standard(standard)) => (
+                ImportTarget::Standard(standard, self.standard(standard)),
+                last,
+            ),
         };
         self.found.insert(path.to_owned(), found.clone());
         found
@@ -223,8 +306,11 @@ impl Compiler<'_> {
 
     /// Lowers the part of a standard package that is written in CUE.
     fn standard(&mut self, standard: &'static Standard) -> Imported {
-        let file = self.sources.add(format!("{}.cue", standard.path), standard.source);
-        let parsed = crate::syntax::parse_file(self.sources, file, &crate::syntax::Options::default());
+        let file = self
+            .sources
+            .add(format!("{}.cue", standard.path), standard.source);
+        let parsed =
+            crate::syntax::parse_file(self.sources, file, &crate::syntax::Options::default());
         let index = self.package(standard.path, &[parsed.file]);
         if let Some(package) = self.packages.get_mut(index.0 as usize) {
             package.functions = standard.functions;
@@ -243,20 +329,35 @@ impl Compiler<'_> {
             scope.outer.open = true;
         }
         let index = PackageId(self.packages.len() as u32);
-        self.packages.push(LoweredPackage { path: Arc::from(main.path), files: Vec::new(), functions: &[] });
+        self.packages.push(LoweredPackage {
+            path: Arc::from(main.path),
+            files: Vec::new(),
+            functions: &[],
+        });
         let id = self.asked(main.path, &fields(main.expressions), &scope);
         self.add_file(index, id);
         index
     }
 
-    /// Lowers a struct of expressions; again, where they refer to standard packages, with these imported.
+    /// Lowers a struct of expressions; again, where they refer to standard packages, with these
+    /// imported.
     pub(super) fn asked(&mut self, path: &str, file: &ast::File, scope: &PackageScope) -> StructId {
         let mut imports: Vec<(ImportTarget, String)> = Vec::new();
         let told = self.diagnostics.len();
         loop {
             let targets: Vec<ImportTarget> = imports.iter().map(|import| import.0).collect();
-            let names: Vec<(&str, Span, bool)> = imports.iter().map(|(_, name)| (name.as_str(), NOWHERE, false)).collect();
-            let mut lowering = Lowering::new(&mut self.code, &mut self.diagnostics, path, &scope.names, targets, file.experiments);
+            let names: Vec<(&str, Span, bool)> = imports
+                .iter()
+                .map(|(_, name)| (name.as_str(), NOWHERE, false))
+                .collect();
+            let mut lowering = Lowering::new(
+                &mut self.code,
+                &mut self.diagnostics,
+                path,
+                &scope.names,
+                targets,
+                file.experiments,
+            );
             lowering.outer = Some(scope.outer);
             lowering.extensions = self.loader.extensions();
             let id = lowering.file(file, &names);

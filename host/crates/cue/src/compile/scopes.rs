@@ -44,7 +44,8 @@ pub(super) struct Scope<'a> {
     pub hidden: Option<&'a str>,
     /// The value of the pattern whose label has a name here.
     pub pattern: Option<Span>,
-    /// An alias that is declared here and need not be used: of a pattern's label, or of a field whose label is computed.
+    /// An alias that is declared here and need not be used: of a pattern's label, or of a field
+    /// whose label is computed.
     pub alias: Option<&'a Identifier>,
     /// The labels in quotation marks, which no name refers to.
     pub quoted: Vec<&'a str>,
@@ -63,7 +64,11 @@ impl<'a> Scope<'a> {
 
     /// The aliases and lets that are declared here.
     fn bindings(&self) -> impl Iterator<Item = &'a Identifier> {
-        let watched = self.watched.iter().filter(|_| !self.is_clause).map(|(identifier, _)| *identifier);
+        let watched = self
+            .watched
+            .iter()
+            .filter(|_| !self.is_clause)
+            .map(|(identifier, _)| *identifier);
         watched.chain(self.alias)
     }
 
@@ -91,12 +96,30 @@ impl<'a> Scopes<'a> {
     }
 
     fn search(&mut self, name: &str, is_hidden: bool) -> Option<(u32, Binding<'a>)> {
-        let (up, meaning, repeated) = self.stack.iter().rev().enumerate().find_map(|(up, scope)| {
-            let meaning = scope.names.get(name).filter(|_| (scope.hidden == Some(name)) == is_hidden)?;
-            Some((up, *meaning, scope.repeated == Some(name)))
-        })?;
-        for scope in self.stack.iter_mut().rev().skip(up).take(1 + usize::from(repeated)) {
-            if let Some(watched) = scope.watched.iter_mut().find(|(identifier, _)| identifier.name == name) {
+        let (up, meaning, repeated) =
+            self.stack
+                .iter()
+                .rev()
+                .enumerate()
+                .find_map(|(up, scope)| {
+                    let meaning = scope
+                        .names
+                        .get(name)
+                        .filter(|_| (scope.hidden == Some(name)) == is_hidden)?;
+                    Some((up, *meaning, scope.repeated == Some(name)))
+                })?;
+        for scope in self
+            .stack
+            .iter_mut()
+            .rev()
+            .skip(up)
+            .take(1 + usize::from(repeated))
+        {
+            if let Some(watched) = scope
+                .watched
+                .iter_mut()
+                .find(|(identifier, _)| identifier.name == name)
+            {
                 watched.1 = true;
             }
         }
@@ -110,19 +133,37 @@ impl<'a> Scopes<'a> {
         }
     }
 
-    /// The aliases and lets that clash with a field, import or variable of the same name: one of the two is in a new scope, the other in
-    /// the nearest scope around it that has the name.
+    /// The aliases and lets that clash with a field, import or variable of the same name: one of
+    /// the two is in a new scope, the other in the nearest scope around it that has the name.
     pub fn clashes(&self, new: &Scope<'a>) -> Vec<&'a Identifier> {
-        if self.stack.iter().chain([new]).all(|scope| scope.watched.is_empty() && scope.alias.is_none()) {
+        if self
+            .stack
+            .iter()
+            .chain([new])
+            .all(|scope| scope.watched.is_empty() && scope.alias.is_none())
+        {
             return Vec::new();
         }
-        let around = |name: &str| self.stack.iter().rev().find(|scope| scope.names.contains_key(name));
-        let own = new.bindings().filter(|identifier| around(&identifier.name).is_some_and(|scope| scope.bound(&identifier.name).is_none()));
-        let outer = self.stack.iter().flat_map(Scope::bindings).filter(|identifier| {
-            let name = identifier.name.as_str();
-            let nearest = || around(name).and_then(|scope| scope.bound(name));
-            new.names.contains_key(name) && new.bound(name).is_none() && nearest().is_some_and(|nearest| std::ptr::eq(nearest, *identifier))
+        let around = |name: &str| {
+            self.stack
+                .iter()
+                .rev()
+                .find(|scope| scope.names.contains_key(name))
+        };
+        let own = new.bindings().filter(|identifier| {
+            around(&identifier.name).is_some_and(|scope| scope.bound(&identifier.name).is_none())
         });
+        let outer = self
+            .stack
+            .iter()
+            .flat_map(Scope::bindings)
+            .filter(|identifier| {
+                let name = identifier.name.as_str();
+                let nearest = || around(name).and_then(|scope| scope.bound(name));
+                new.names.contains_key(name)
+                    && new.bound(name).is_none()
+                    && nearest().is_some_and(|nearest| std::ptr::eq(nearest, *identifier))
+            });
         own.chain(outer).collect()
     }
 
@@ -133,13 +174,20 @@ impl<'a> Scopes<'a> {
 
     /// How many frames up the nearest struct is.
     pub fn nearest_struct(&self) -> Option<u32> {
-        self.stack.iter().rev().position(|scope| scope.is_struct).map(|up| up as u32)
+        self.stack
+            .iter()
+            .rev()
+            .position(|scope| scope.is_struct)
+            .map(|up| up as u32)
     }
 
     /// The name of an import.
     pub fn import(&self, index: usize) -> Option<&'a str> {
         let names = &self.stack.first()?.names;
-        names.iter().find(|(_, meaning)| matches!(meaning, Binding::Import(other) if *other == index)).map(|(name, _)| *name)
+        names
+            .iter()
+            .find(|(_, meaning)| matches!(meaning, Binding::Import(other) if *other == index))
+            .map(|(name, _)| *name)
     }
 
     /// Whether a field of this name is declared in quotation marks.

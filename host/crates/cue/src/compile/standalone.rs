@@ -1,4 +1,5 @@
-//! Standalone expressions, such as those of a command line. Their names are the fields of the main package.
+//! Standalone expressions, such as those of a command line. Their names are the fields of the main
+//! package.
 
 use super::lowering::{Lowering, OuterPackage, STANDARD};
 use crate::Map;
@@ -16,7 +17,13 @@ pub(super) struct PackageScope {
 impl PackageScope {
     /// The fields that files declare, which are those of a package.
     pub fn of(code: &mut Code, path: &str, package: PackageId, files: &[ast::File]) -> Self {
-        let mut scope = Self { names: Map::default(), outer: OuterPackage { package, open: false } };
+        let mut scope = Self {
+            names: Map::default(),
+            outer: OuterPackage {
+                package,
+                open: false,
+            },
+        };
         for declaration in files.iter().flat_map(ast::File::body) {
             scope.declare(code, path, declaration);
         }
@@ -34,7 +41,10 @@ impl PackageScope {
         };
         match field.label.without_alias() {
             ast::Label::Identifier(name) => {
-                self.names.insert(name.name.clone(), code.interner.identifier(&name.name, path));
+                self.names.insert(
+                    name.name.clone(),
+                    code.interner.identifier(&name.name, path),
+                );
             }
             ast::Label::Literal(text) => {
                 let name = literal::label(&text.text);
@@ -49,13 +59,22 @@ impl PackageScope {
 }
 
 pub(super) fn file(declarations: Vec<Declaration>) -> ast::File {
-    ast::File { span: NOWHERE, declarations, experiments: Default::default(), comments: Default::default() }
+    ast::File {
+        span: NOWHERE,
+        declarations,
+        experiments: Default::default(),
+        comments: Default::default(),
+    }
 }
 
 /// Values that are unified.
 pub(super) fn embedding(values: &[Expression]) -> ast::File {
     let embedding = |value: &Expression| {
-        Declaration::Embedding(Box::new(ast::Embedding { span: value.span(), value: value.clone(), comments: Default::default() }))
+        Declaration::Embedding(Box::new(ast::Embedding {
+            span: value.span(),
+            value: value.clone(),
+            comments: Default::default(),
+        }))
     };
     file(values.iter().map(embedding).collect())
 }
@@ -70,8 +89,14 @@ pub fn without_asked(text: &str) -> String {
     let mut parts = text.split("_<");
     let mut out = parts.next().unwrap_or("").to_owned();
     for part in parts {
-        match part.split_once('>').filter(|(index, _)| !index.is_empty() && index.bytes().all(|byte| byte.is_ascii_digit())) {
-            Some((_, rest)) => out.push_str(rest.strip_prefix('.').or(rest.strip_prefix(": ")).unwrap_or(rest)),
+        match part.split_once('>').filter(|(index, _)| {
+            !index.is_empty() && index.bytes().all(|byte| byte.is_ascii_digit())
+        }) {
+            Some((_, rest)) => out.push_str(
+                rest.strip_prefix('.')
+                    .or(rest.strip_prefix(": "))
+                    .unwrap_or(rest),
+            ),
             None => {
                 out.push_str("_<");
                 out.push_str(part);
@@ -85,7 +110,12 @@ pub fn without_asked(text: &str) -> String {
 pub(super) fn fields(values: &[Expression]) -> ast::File {
     let field = |(index, value): (usize, &Expression)| {
         let span = value.span();
-        let name = ast::Identifier { span, space: Default::default(), name: asked_name(index), comments: Default::default() };
+        let name = ast::Identifier {
+            span,
+            space: Default::default(),
+            name: asked_name(index),
+            comments: Default::default(),
+        };
         Declaration::Field(Box::new(ast::Field {
             span,
             label: ast::Label::Identifier(name),
@@ -101,22 +131,52 @@ pub(super) fn fields(values: &[Expression]) -> ast::File {
 }
 
 impl Lowering<'_, '_> {
-    /// The standard package that a selector needs an import of, where an expression may do without it.
-    pub(super) fn missing_import(&mut self, selector: &ast::Selector, member: Label) -> Option<String> {
-        let (Expression::Identifier(identifier), SelectorName::Identifier(_)) = (&selector.operand, &selector.name) else { return None };
+    /// The standard package that a selector needs an import of, where an expression may do without
+    /// it.
+    pub(super) fn missing_import(
+        &mut self,
+        selector: &ast::Selector,
+        member: Label,
+    ) -> Option<String> {
+        let (Expression::Identifier(identifier), SelectorName::Identifier(_)) =
+            (&selector.operand, &selector.name)
+        else {
+            return None;
+        };
         let name = identifier.name.as_str();
-        if self.outer.is_none() || self.package_names.contains_key(name) || self.scopes.find(name).is_some() {
+        if self.outer.is_none()
+            || self.package_names.contains_key(name)
+            || self.scopes.find(name).is_some()
+        {
             return None;
         }
         let member = self.code.interner.name(member).0;
-        let extension = || self.extensions.iter().copied().find(|package| package.path.rsplit('/').next() == Some(name));
-        let package = standard(name).and_then(|path| crate::packages::package(&path)).or_else(extension)?;
-        let declared = package.source.lines().any(|line| line.strip_prefix(member).is_some_and(|rest| rest.starts_with(':')));
-        (declared || package.functions.iter().any(|function| function.name == member)).then(|| package.path.to_owned())
+        let extension = || {
+            self.extensions
+                .iter()
+                .copied()
+                .find(|package| package.path.rsplit('/').next() == Some(name))
+        };
+        let package = standard(name)
+            .and_then(|path| crate::packages::package(&path))
+            .or_else(extension)?;
+        let declared = package.source.lines().any(|line| {
+            line.strip_prefix(member)
+                .is_some_and(|rest| rest.starts_with(':'))
+        });
+        (declared
+            || package
+                .functions
+                .iter()
+                .any(|function| function.name == member))
+        .then(|| package.path.to_owned())
     }
 }
 
 /// The path of the standard package of a name.
 pub(super) fn standard(name: &str) -> Option<String> {
-    STANDARD.iter().map(|front| format!("{front}{name}")).find(|path| crate::packages::package(path).is_some())
+    STANDARD
+        .iter()
+        .map(|front| format!("{front}{name}"))
+        .find(|path| crate::packages::package(path).is_some())
 }

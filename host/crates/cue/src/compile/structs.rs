@@ -13,7 +13,10 @@ use crate::syntax::ast::{self, Expression};
 impl<'c, 'a> Lowering<'c, 'a> {
     /// Lowers a file to a struct literal.
     pub fn file(&mut self, file: &'a ast::File, imports: &[(&'a str, Span, bool)]) -> StructId {
-        let mut scope = Scope { is_struct: true, ..Scope::default() };
+        let mut scope = Scope {
+            is_struct: true,
+            ..Scope::default()
+        };
         for (index, (name, ..)) in imports.iter().enumerate() {
             scope.names.insert(name, Binding::Import(index));
         }
@@ -24,13 +27,23 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
         for (index, (name, span, _)) in imports.iter().enumerate() {
             if !self.used_imports.get(index).copied().unwrap_or(true) {
-                self.error("cue.unused", format!("imported and not used: \"{name}\""), *span, "remove the import");
+                self.error(
+                    "cue.unused",
+                    format!("imported and not used: \"{name}\""),
+                    *span,
+                    "remove the import",
+                );
             }
         }
         id
     }
 
-    fn structure(&mut self, mut scope: Scope<'a>, declarations: &[&'a ast::Declaration], span: Span) -> StructId {
+    fn structure(
+        &mut self,
+        mut scope: Scope<'a>,
+        declarations: &[&'a ast::Declaration],
+        span: Span,
+    ) -> StructId {
         self.declare(&mut scope, declarations);
         self.enter(scope);
         let mut literal = StructLiteral {
@@ -56,9 +69,15 @@ impl<'c, 'a> Lowering<'c, 'a> {
         if !attributes.is_empty() {
             literal.attributes = Some(attributes.into());
         }
-        literal.braces = matches!(literal.declarations.as_slice(), [Declared::Embedding(_)]) && !literal.open;
+        literal.braces =
+            matches!(literal.declarations.as_slice(), [Declared::Embedding(_)]) && !literal.open;
         literal.constraints.sort_by_key(|(label, _)| *label);
-        let is_constrained = |label: Label| literal.constraints.binary_search_by_key(&label, |(other, _)| *other).is_ok();
+        let is_constrained = |label: Label| {
+            literal
+                .constraints
+                .binary_search_by_key(&label, |(other, _)| *other)
+                .is_ok()
+        };
         literal.redeclares = !literal.constraints.is_empty()
             && literal
                 .declarations
@@ -69,7 +88,12 @@ impl<'c, 'a> Lowering<'c, 'a> {
         StructId(self.code.structs.len() as u32 - 1)
     }
 
-    fn declaration(&mut self, declaration: &'a ast::Declaration, literal: &mut StructLiteral, attributes: &mut Vec<Text>) {
+    fn declaration(
+        &mut self,
+        declaration: &'a ast::Declaration,
+        literal: &mut StructLiteral,
+        attributes: &mut Vec<Text>,
+    ) {
         match declaration {
             ast::Declaration::Field(field) => {
                 let comments = self.comments_above(field);
@@ -77,7 +101,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     self.document(&declared, comments);
                     match &declared {
                         Declared::Field(field) if field.presence != Presence::Member => {
-                            literal.constraints.push((field.label, literal.declarations.len() as u32));
+                            literal
+                                .constraints
+                                .push((field.label, literal.declarations.len() as u32));
                         }
                         Declared::Pattern { .. } => literal.patterns = true,
                         Declared::Dynamic { .. } => literal.deferred = true,
@@ -88,7 +114,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
             }
             ast::Declaration::Let(binding) => {
                 if let Some((0, Binding::Let(id))) = self.peek_let(&binding.name.name) {
-                    // In its own value, the name of a `let` refers to the `let` only if it has no other meaning.
+                    // In its own value, the name of a `let` refers to the `let` only if it has no
+                    // other meaning.
                     self.scopes.hide(Some(&binding.name.name));
                     let value = self.expression(&binding.value);
                     self.scopes.hide(None);
@@ -121,14 +148,23 @@ impl<'c, 'a> Lowering<'c, 'a> {
     }
 
     fn peek_let(&self, name: &str) -> Option<(u32, Binding<'a>)> {
-        self.scopes.stack.last().and_then(|scope| scope.names.get(name)).map(|meaning| (0, *meaning))
+        self.scopes
+            .stack
+            .last()
+            .and_then(|scope| scope.names.get(name))
+            .map(|meaning| (0, *meaning))
     }
 
     fn attributes(&mut self, attributes: &[ast::Attribute]) -> Option<Arc<[Text]>> {
         if attributes.is_empty() {
             return None;
         }
-        Some(attributes.iter().map(|attribute| self.code.interner.text(&attribute.text)).collect())
+        Some(
+            attributes
+                .iter()
+                .map(|attribute| self.code.interner.text(&attribute.text))
+                .collect(),
+        )
     }
 
     fn field(&mut self, field: &'a ast::Field) -> Option<Declared> {
@@ -185,12 +221,22 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 }
                 let label = self.interpolation(interpolation);
                 let slot = self.slot(frame, &field.value);
-                Some(Declared::Dynamic { label, presence, slot, attributes })
+                Some(Declared::Dynamic {
+                    label,
+                    presence,
+                    slot,
+                    attributes,
+                })
             }
             ast::Label::Parenthesised(inner) => {
                 let label = self.expression(&inner.inner);
                 let slot = self.slot(frame, &field.value);
-                Some(Declared::Dynamic { label, presence, slot, attributes })
+                Some(Declared::Dynamic {
+                    label,
+                    presence,
+                    slot,
+                    attributes,
+                })
             }
             _ => {
                 let span = label.span();
@@ -198,7 +244,13 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 self.path.push(label);
                 let slot = self.slot(frame, &field.value);
                 self.path.pop();
-                Some(Declared::Field(FieldDeclaration { label, presence, slot, span, attributes }))
+                Some(Declared::Field(FieldDeclaration {
+                    label,
+                    presence,
+                    slot,
+                    span,
+                    attributes,
+                }))
             }
         }
     }
@@ -209,12 +261,16 @@ impl<'c, 'a> Lowering<'c, 'a> {
         if let Expression::Alias(alias) = value
             && let Expression::Struct(structure) = &alias.value
         {
-            // The alias means the struct that the literal ends up in, wherever it is referred to from.
+            // The alias means the struct that the literal ends up in, wherever it is referred to
+            // from.
             let names = !frame.names.is_empty();
             if names {
                 self.enter(frame);
             }
-            let mut scope = Scope { is_struct: true, ..Scope::default() };
+            let mut scope = Scope {
+                is_struct: true,
+                ..Scope::default()
+            };
             scope.names.insert(&alias.name.name, Binding::This);
             scope.watched.push((&alias.name, false));
             let declarations: Vec<&ast::Declaration> = structure.declarations.iter().collect();
@@ -223,7 +279,10 @@ impl<'c, 'a> Lowering<'c, 'a> {
             if names {
                 self.pop_scope();
             }
-            return Slot { value, framed: names };
+            return Slot {
+                value,
+                framed: names,
+            };
         }
         let mut carried = false;
         if let Expression::Alias(alias) = value {
@@ -237,7 +296,10 @@ impl<'c, 'a> Lowering<'c, 'a> {
             frame.is_struct = true;
         }
         if frame.names.is_empty() && !frame.is_struct {
-            return Slot { value: self.expression(value), framed: false };
+            return Slot {
+                value: self.expression(value),
+                framed: false,
+            };
         }
         self.enter(frame);
         let value = self.expression(value);
@@ -245,11 +307,21 @@ impl<'c, 'a> Lowering<'c, 'a> {
         if carried {
             self.code.carried.push(value);
         }
-        Slot { value, framed: true }
+        Slot {
+            value,
+            framed: true,
+        }
     }
 
     pub(super) fn braces(&mut self, structure: &'a ast::Struct) -> StructId {
         let declarations: Vec<&ast::Declaration> = structure.declarations.iter().collect();
-        self.structure(Scope { is_struct: true, ..Scope::default() }, &declarations, structure.span)
+        self.structure(
+            Scope {
+                is_struct: true,
+                ..Scope::default()
+            },
+            &declarations,
+            structure.span,
+        )
     }
 }

@@ -1,4 +1,5 @@
-//! One attempt to settle a node: expand its conjuncts, run its tasks, decide its disjunctions, check it.
+//! One attempt to settle a node: expand its conjuncts, run its tasks, decide its disjunctions,
+//! check it.
 
 use super::evaluator::Evaluator;
 use crate::graph::{BottomId, Flags, NO_NODE, Phase, Run, Stop, Task, TraceId, Wait};
@@ -20,7 +21,10 @@ impl Evaluator {
         }
         self.seal(node)?;
         let parent = self.graph.node(node).parent;
-        if parent != NO_NODE && self.graph.has(parent, Flags::REFERENCE) && self.graph.node(node).label.is_index() {
+        if parent != NO_NODE
+            && self.graph.has(parent, Flags::REFERENCE)
+            && self.graph.node(node).label.is_index()
+        {
             let outer = self.tracer.begin_reads();
             let pointed = self.settle_pointer(node);
             let read = self.tracer.end_reads(outer);
@@ -37,7 +41,11 @@ impl Evaluator {
                 return Ok(());
             }
             match self.run_tasks(node) {
-                Err(Stop::Wait(_)) if pending::waits_for_itself(&self.graph, node) && self.decide_one(node)? => continue,
+                Err(Stop::Wait(_))
+                    if pending::waits_for_itself(&self.graph, node) && self.decide_one(node)? =>
+                {
+                    continue;
+                }
                 other => other?,
             }
             if !self.schedule.is_sealed(&self.graph, node) {
@@ -53,7 +61,8 @@ impl Evaluator {
             if self.settle_disjunctions(node)? {
                 continue;
             }
-            let is_answered = self.graph.node(node).forward == NO_NODE && self.ask_if_needed(node)?;
+            let is_answered =
+                self.graph.node(node).forward == NO_NODE && self.ask_if_needed(node)?;
             if self.graph.node(node).forward != NO_NODE {
                 // A fork has replaced the node, and settles in its stead.
                 self.graph.node_mut(node).phase = Phase::Settled;
@@ -69,10 +78,17 @@ impl Evaluator {
             self.settled(node);
             return Ok(());
         }
-        Err(self.budget.exceed(&self.graph, "rounds for one value", ROUNDS, node, ExprId::NONE))
+        Err(self.budget.exceed(
+            &self.graph,
+            "rounds for one value",
+            ROUNDS,
+            node,
+            ExprId::NONE,
+        ))
     }
 
-    /// Whether a node is a scalar that is made of literals and has nothing left to decide, ask or check. Most nodes are.
+    /// Whether a node is a scalar that is made of literals and has nothing left to decide, ask or
+    /// check. Most nodes are.
     fn is_plain_scalar(&self, node: Node) -> bool {
         let data = self.graph.node(node);
         data.state.is_none()
@@ -93,25 +109,49 @@ impl Evaluator {
         if let Some(state) = self.graph.node_mut(node).state.as_deref_mut() {
             state.settled();
         }
-        if self.graph.node(node).flags.intersects(Flags::FINAL | Flags::BODY) {
+        if self
+            .graph
+            .node(node)
+            .flags
+            .intersects(Flags::FINAL | Flags::BODY)
+        {
             queue::count_host_copies(&mut self.graph, &self.tracer, node);
         }
-        self.schedule.want_below(&mut self.graph, &self.tracer, node);
+        self.schedule
+            .want_below(&mut self.graph, &self.tracer, node);
     }
 
     /// Runs the tasks of a node until none can go on.
     fn run_tasks(&mut self, node: Node) -> Run<()> {
-        let has_tasks = |eval: &Self| eval.graph.state(node).is_some_and(|state| !state.tasks.is_empty());
+        let has_tasks = |eval: &Self| {
+            eval.graph
+                .state(node)
+                .is_some_and(|state| !state.tasks.is_empty())
+        };
         while has_tasks(self) {
             let mut progress = self.run_pass(node, false)?;
             progress |= has_tasks(self) && self.run_pass(node, true)?;
-            let Some(state) = self.graph.state(node).filter(|state| !state.tasks.is_empty()) else { break };
+            let Some(state) = self
+                .graph
+                .state(node)
+                .filter(|state| !state.tasks.is_empty())
+            else {
+                break;
+            };
             if progress {
                 self.graph.state_mut(node).forget_many_waits();
                 continue;
             }
-            let late = state.tasks.iter().all(|task| matches!(task, Task::Comprehension { .. } | Task::Dynamic { .. } | Task::Pattern { .. }));
-            if late && !self.graph.has(node, Flags::ASSUME_SEALED) && pending::waits_below(&self.graph, node) {
+            let late = state.tasks.iter().all(|task| {
+                matches!(
+                    task,
+                    Task::Comprehension { .. } | Task::Dynamic { .. } | Task::Pattern { .. }
+                )
+            });
+            if late
+                && !self.graph.has(node, Flags::ASSUME_SEALED)
+                && pending::waits_below(&self.graph, node)
+            {
                 if self.graph.has(node, Flags::ASSUME_UNNAMED) {
                     conditionals::order(&mut self.graph, &self.tracer, node);
                 }
@@ -124,11 +164,17 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Runs the early tasks once, or the `late` ones: comprehensions and dynamic fields. Returns whether one finished.
+    /// Runs the early tasks once, or the `late` ones: comprehensions and dynamic fields. Returns
+    /// whether one finished.
     fn run_pass(&mut self, node: Node, late: bool) -> Run<bool> {
         let mut progress = false;
         let mut index = 0;
-        while let Some(task) = self.graph.state(node).and_then(|state| state.tasks.get(index)).copied() {
+        while let Some(task) = self
+            .graph
+            .state(node)
+            .and_then(|state| state.tasks.get(index))
+            .copied()
+        {
             let is_late = matches!(task, Task::Comprehension { .. } | Task::Dynamic { .. });
             if is_late != late {
                 index += 1;
@@ -142,7 +188,9 @@ impl Evaluator {
             match result {
                 Ok(()) => {
                     progress = true;
-                    if self.graph.take_last_incomplete() == node && pending::may_add_fields(&self.graph, task) {
+                    if self.graph.take_last_incomplete() == node
+                        && pending::may_add_fields(&self.graph, task)
+                    {
                         self.memo.failed_tasks.entry(node).or_default().push(task);
                     }
                     let read = self.tracer.own_reads(&self.graph, task, read);
@@ -165,8 +213,18 @@ impl Evaluator {
         match task {
             Task::Conjunct(conjunct) => self.unify_computed(node, conjunct),
             Task::Comprehension { id, env, info } => self.run_comprehension(node, id, env, info),
-            Task::Dynamic { literal, index, env, info } => self.unify_dynamic(node, literal, index, env, info),
-            Task::Pattern { pattern, slot, env, info } => self.unify_computed_pattern(node, pattern, slot, env, info),
+            Task::Dynamic {
+                literal,
+                index,
+                env,
+                info,
+            } => self.unify_dynamic(node, literal, index, env, info),
+            Task::Pattern {
+                pattern,
+                slot,
+                env,
+                info,
+            } => self.unify_computed_pattern(node, pattern, slot, env, info),
             Task::List(conjunct) => self.unify_computed_list(node, conjunct),
         }
     }

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use super::evaluator::Evaluator;
 use crate::builtin::{Function, Parameter};
-use crate::graph::{BottomId, ErrorCode, Flags, FrameId, Graph, NoValue, OneOfMany, Operand, Reason, Run, Stop, StructInfo, Target};
+use crate::graph::{
+    BottomId, ErrorCode, Flags, FrameId, Graph, NoValue, OneOfMany, Operand, Reason, Run, Stop,
+    StructInfo, Target,
+};
 use crate::hosting::{Tracer, attributes, owners};
 use crate::intern::Label;
 use crate::program::{ExprId, Operands, Presence};
@@ -24,7 +27,10 @@ pub(super) enum ElementUse {
 
 impl ElementUse {
     fn of(function: Function, parameter: Parameter) -> Self {
-        match (function.result == Kinds::LIST, parameter.kinds == Kinds::TOP) {
+        match (
+            function.result == Kinds::LIST,
+            parameter.kinds == Kinds::TOP,
+        ) {
             (false, _) => Self::Read,
             (true, false) => Self::Kept,
             (true, true) => Self::Decided,
@@ -34,9 +40,17 @@ impl ElementUse {
 
 impl Evaluator {
     /// Evaluates one argument of a call.
-    pub(super) fn argument(&mut self, wanted: Kinds, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
+    pub(super) fn argument(
+        &mut self,
+        wanted: Kinds,
+        expr: ExprId,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Operand> {
         Ok(match self.eval_as(wanted, expr, env, at)? {
-            Operand::Bottom(bottom) => Operand::Bottom(errors::of_argument(&mut self.graph, bottom)),
+            Operand::Bottom(bottom) => {
+                Operand::Bottom(errors::of_argument(&mut self.graph, bottom))
+            }
             value => value,
         })
     }
@@ -54,7 +68,9 @@ impl Evaluator {
         let mut unknown = false;
         for index in 1..operands.count {
             let operand = self.program.code.operand(operands, index);
-            let Some(parameter) = function.parameters.get(index as usize - 1 + from) else { break };
+            let Some(parameter) = function.parameters.get(index as usize - 1 + from) else {
+                break;
+            };
             if parameter.constraint {
                 match self.resolve(operand, env, at)? {
                     Target::Node(..) | Target::Scalar(_) => {}
@@ -79,24 +95,48 @@ impl Evaluator {
                 Operand::Bottom(bottom) => return Ok(Err(Operand::Bottom(bottom))),
                 Operand::Node(node) => {
                     if !self.graph.node(node).kinds.intersects(parameter.kinds) {
-                        return Ok(Err(self.wrong_kind(operand, parameter.kinds, self.graph.node(node).kinds, at)));
+                        return Ok(Err(self.wrong_kind(
+                            operand,
+                            parameter.kinds,
+                            self.graph.node(node).kinds,
+                            at,
+                        )));
                     }
-                    let value = if parameter.loose { self.loose_tree(node, ElementUse::of(function, *parameter))? } else { self.value_tree(node)? };
+                    let value = if parameter.loose {
+                        self.loose_tree(node, ElementUse::of(function, *parameter))?
+                    } else {
+                        self.value_tree(node)?
+                    };
                     match value {
                         Ok(value) => value,
                         Err(NoValue::Unknown) => {
                             unknown = true;
                             continue;
                         }
-                        Err(NoValue::Bottom(bottom)) => return Ok(Err(Operand::Bottom(errors::of_argument(&mut self.graph, bottom)))),
+                        Err(NoValue::Bottom(bottom)) => {
+                            return Ok(Err(Operand::Bottom(errors::of_argument(
+                                &mut self.graph,
+                                bottom,
+                            ))));
+                        }
                         Err(NoValue::Open(kinds)) => {
-                            return Ok(Err(Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), operand))));
+                            return Ok(Err(Operand::Bottom(self.bottom_at(
+                                ErrorCode::Incomplete,
+                                at,
+                                Reason::NotConcrete(kinds),
+                                operand,
+                            ))));
                         }
                     }
                 }
             };
             if !value.kinds().intersects(parameter.kinds) {
-                return Ok(Err(self.wrong_kind(operand, parameter.kinds, value.kinds(), at)));
+                return Ok(Err(self.wrong_kind(
+                    operand,
+                    parameter.kinds,
+                    value.kinds(),
+                    at,
+                )));
             }
             out.push(value);
         }
@@ -106,8 +146,13 @@ impl Evaluator {
         Ok(Ok(out))
     }
 
-    /// A list or struct as a value, with handles for parts that are not concrete or that must keep their constraints.
-    pub(super) fn loose_tree(&mut self, node: Node, parts: ElementUse) -> Run<Result<Value, NoValue>> {
+    /// A list or struct as a value, with handles for parts that are not concrete or that must keep
+    /// their constraints.
+    pub(super) fn loose_tree(
+        &mut self,
+        node: Node,
+        parts: ElementUse,
+    ) -> Run<Result<Value, NoValue>> {
         let node = self.graph.deref(node);
         if !self.graph.is_composite(node) || self.graph.has(node, Flags::OPEN_ENDED) {
             return self.value_tree(node);
@@ -116,17 +161,23 @@ impl Evaluator {
         let mut out = Vec::new();
         for arc in self.order.arcs(&self.graph, node) {
             let label = self.graph.node(arc).label;
-            if self.graph.node(arc).presence != Presence::Member || !(label.is_index() || label.is_regular()) {
+            if self.graph.node(arc).presence != Presence::Member
+                || !(label.is_index() || label.is_regular())
+            {
                 continue;
             }
             self.ensure(arc)?;
             let value = match decided_list(&self.graph, arc).filter(|_| list) {
-                Some(nested) => stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.loose_tree(nested, parts))?,
+                Some(nested) => stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || {
+                    self.loose_tree(nested, parts)
+                })?,
                 None => self.value_tree(arc)?,
             };
             let value = match value {
                 Ok(value) => passed_through(&self.graph, &self.tracer, arc, value, parts),
-                Err(NoValue::Bottom(bottom)) if self.graph.code_of(bottom).is_final() => return Ok(Err(NoValue::Bottom(bottom))),
+                Err(NoValue::Bottom(bottom)) if self.graph.code_of(bottom).is_final() => {
+                    return Ok(Err(NoValue::Bottom(bottom)));
+                }
                 Err(NoValue::Unknown) => return Ok(Err(NoValue::Unknown)),
                 Err(_) => Value::Handle(self.graph.deref(arc)),
             };
@@ -134,19 +185,34 @@ impl Evaluator {
         }
         if list {
             out.sort_by_key(|(label, _)| label.id());
-            return Ok(Ok(Value::List(out.into_iter().map(|(_, value)| value).collect())));
+            return Ok(Ok(Value::List(
+                out.into_iter().map(|(_, value)| value).collect(),
+            )));
         }
-        let fields = out.into_iter().map(|(label, value)| (Arc::clone(self.graph.scalars.texts.get(label.text())), value));
+        let fields = out.into_iter().map(|(label, value)| {
+            (
+                Arc::clone(self.graph.scalars.texts.get(label.text())),
+                value,
+            )
+        });
         Ok(Ok(Value::Struct(fields.collect())))
     }
 
     fn wrong_kind(&mut self, operand: ExprId, wanted: Kinds, found: Kinds, at: Node) -> Operand {
-        let reason = Reason::Text(format!("cannot use a value of type {found} as {wanted} in this argument"));
+        let reason = Reason::Text(format!(
+            "cannot use a value of type {found} as {wanted} in this argument"
+        ));
         Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, operand))
     }
 
     /// The nodes of the arguments that need not be concrete, for the function to inspect.
-    pub(super) fn argument_nodes(&mut self, function: Function, operands: Operands, env: FrameId, at: Node) -> Run<Vec<Option<Node>>> {
+    pub(super) fn argument_nodes(
+        &mut self,
+        function: Function,
+        operands: Operands,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Vec<Option<Node>>> {
         let mut nodes = Vec::new();
         if !function.parameters.iter().any(|parameter| parameter.loose) {
             return Ok(nodes);
@@ -166,11 +232,13 @@ impl Evaluator {
 
     /// A value as a tree for a function: everything below is settled, questions are asked.
     pub(crate) fn value_tree(&mut self, node: Node) -> Run<Result<Value, NoValue>> {
-        stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || match self.value_of(node)? {
-            Operand::Scalar(scalar) => Ok(Ok(self.graph.scalars.value(scalar))),
-            Operand::Unknown(_) => Ok(Err(NoValue::Unknown)),
-            Operand::Bottom(bottom) => Ok(Err(NoValue::Bottom(bottom))),
-            Operand::Node(node) => self.value_tree_of_parts(node),
+        stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || {
+            match self.value_of(node)? {
+                Operand::Scalar(scalar) => Ok(Ok(self.graph.scalars.value(scalar))),
+                Operand::Unknown(_) => Ok(Err(NoValue::Unknown)),
+                Operand::Bottom(bottom) => Ok(Err(NoValue::Bottom(bottom))),
+                Operand::Node(node) => self.value_tree_of_parts(node),
+            }
         })
     }
 
@@ -189,7 +257,12 @@ impl Evaluator {
         for arc in self.order.arcs(&self.graph, node) {
             let (label, presence) = (self.graph.node(arc).label, self.graph.node(arc).presence);
             if presence == Presence::Required && label.is_regular() {
-                let bottom = self.bottom(ErrorCode::Incomplete, arc, Reason::RequiredMissing(label), Vec::new());
+                let bottom = self.bottom(
+                    ErrorCode::Incomplete,
+                    arc,
+                    Reason::RequiredMissing(label),
+                    Vec::new(),
+                );
                 unread = unread.or(Some(NoValue::Bottom(bottom)));
             }
             if presence != Presence::Member || !(label.is_index() || label.is_regular()) {
@@ -198,11 +271,17 @@ impl Evaluator {
             match self.value_tree(arc) {
                 Err(Stop::Limit) => return Err(Stop::Limit),
                 Err(other) => stop.offer(other, arc.0),
-                Ok(Err(NoValue::Bottom(bottom))) if self.graph.is_final(bottom) && !self.is_final_failure(&unread) => {
+                Ok(Err(NoValue::Bottom(bottom)))
+                    if self.graph.is_final(bottom) && !self.is_final_failure(&unread) =>
+                {
                     unread = Some(NoValue::Bottom(bottom))
                 }
                 // An error outweighs an unknown: no answer can mend it.
-                Ok(Err(other)) => unread = unread.filter(|first| !matches!(first, NoValue::Unknown)).or(Some(other)),
+                Ok(Err(other)) => {
+                    unread = unread
+                        .filter(|first| !matches!(first, NoValue::Unknown))
+                        .or(Some(other))
+                }
                 Ok(Ok(value)) => fields.push((label, value)),
             }
         }
@@ -214,9 +293,16 @@ impl Evaluator {
         }
         if list {
             fields.sort_by_key(|(label, _)| label.id());
-            return Ok(Ok(Value::List(fields.into_iter().map(|(_, value)| value).collect())));
+            return Ok(Ok(Value::List(
+                fields.into_iter().map(|(_, value)| value).collect(),
+            )));
         }
-        let fields = fields.into_iter().map(|(label, value)| (Arc::clone(self.graph.scalars.texts.get(label.text())), value));
+        let fields = fields.into_iter().map(|(label, value)| {
+            (
+                Arc::clone(self.graph.scalars.texts.get(label.text())),
+                value,
+            )
+        });
         Ok(Ok(Value::Struct(fields.collect())))
     }
 
@@ -224,20 +310,38 @@ impl Evaluator {
         matches!(unread, Some(NoValue::Bottom(bottom)) if self.graph.is_final(*bottom))
     }
 
-    /// The error of a list, unknown or incomplete in whole or in part, that has an element of none of the wanted kinds.
-    pub(super) fn wrong_element(&mut self, wanted: Kinds, list: ExprId, env: FrameId, at: Node) -> Run<Option<BottomId>> {
+    /// The error of a list, unknown or incomplete in whole or in part, that has an element of none
+    /// of the wanted kinds.
+    pub(super) fn wrong_element(
+        &mut self,
+        wanted: Kinds,
+        list: ExprId,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Option<BottomId>> {
         let (declared, elements) = match self.resolve(list, env, at)? {
             Target::Node(node, _) => {
                 let node = self.read_answered(node)?;
-                (attributes::declared_type(&self.graph, &self.tracer, node), self.graph.data_arcs(node))
+                (
+                    attributes::declared_type(&self.graph, &self.tracer, node),
+                    self.graph.data_arcs(node),
+                )
             }
             Target::Unknown(_, declared) => (declared, Vec::new()),
             Target::Scalar(_) | Target::Bottom(_) => return Ok(None),
         };
-        let declared = declared.and_then(|declared| self.program.code.part_type(self.program.code.non_null_type(declared), Label::index(0)));
-        let mut kinds =
-            elements.iter().map(|element| self.graph.kinds(*element)).chain(declared.map(|element| self.program.code.possible_kinds(element)));
-        Ok(kinds.find(|kinds| !kinds.intersects(wanted)).map(|found| unknowns::wrong_type(&mut self.graph, &self.tracer, found, wanted, list, at)))
+        let declared = declared.and_then(|declared| {
+            self.program
+                .code
+                .part_type(self.program.code.non_null_type(declared), Label::index(0))
+        });
+        let mut kinds = elements
+            .iter()
+            .map(|element| self.graph.kinds(*element))
+            .chain(declared.map(|element| self.program.code.possible_kinds(element)));
+        Ok(kinds.find(|kinds| !kinds.intersects(wanted)).map(|found| {
+            unknowns::wrong_type(&mut self.graph, &self.tracer, found, wanted, list, at)
+        }))
     }
 }
 
@@ -245,23 +349,38 @@ impl Evaluator {
 fn decided_list(graph: &Graph, node: Node) -> Option<Node> {
     let node = graph.deref(node);
     let decided = graph.default_node(node).unwrap_or(node);
-    (graph.node(decided).kinds == Kinds::LIST && graph.is_composite(decided) && graph.error_code(decided).is_none()).then_some(decided)
+    (graph.node(decided).kinds == Kinds::LIST
+        && graph.is_composite(decided)
+        && graph.error_code(decided).is_none())
+    .then_some(decided)
 }
 
-/// Whether a part has more to it than its data: defaults, closedness, hidden fields, optional fields or patterns. A hosted part counts
-/// as data, so that it is read and not repeated.
+/// Whether a part has more to it than its data: defaults, closedness, hidden fields, optional
+/// fields or patterns. A hosted part counts as data, so that it is read and not repeated.
 fn is_more_than_data(graph: &Graph, tracer: &Tracer, part: Node) -> bool {
     let mut stack = vec![part];
     let mut more = false;
     while let Some(node) = stack.pop() {
         let node = graph.deref(node);
-        if graph.has(node, Flags::HOSTED) || graph.state(node).is_some_and(|state| !state.asked.is_empty() || !state.askable.is_empty()) {
+        if graph.has(node, Flags::HOSTED)
+            || graph
+                .state(node)
+                .is_some_and(|state| !state.asked.is_empty() || !state.askable.is_empty())
+        {
             return false;
         }
-        more |= graph.state(node).is_some_and(|state| !state.disjuncts.is_empty() || !state.requirements.is_empty() || !state.patterns.is_empty());
+        more |= graph.state(node).is_some_and(|state| {
+            !state.disjuncts.is_empty()
+                || !state.requirements.is_empty()
+                || !state.patterns.is_empty()
+        });
         let data = graph.node(node);
         more |= graph.is_open_list(node);
-        more |= data.arcs.iter().map(|arc| graph.node(*arc).label).any(|label| label.is_hidden() || label.is_definition());
+        more |= data
+            .arcs
+            .iter()
+            .map(|arc| graph.node(*arc).label)
+            .any(|label| label.is_hidden() || label.is_definition());
         more |= data
             .structs
             .iter()
@@ -273,7 +392,13 @@ fn is_more_than_data(graph: &Graph, tracer: &Tracer, part: Node) -> bool {
 }
 
 /// An element for a function that passes it through: a handle if it is more than data.
-fn passed_through(graph: &Graph, tracer: &Tracer, part: Node, value: Value, parts: ElementUse) -> Value {
+fn passed_through(
+    graph: &Graph,
+    tracer: &Tracer,
+    part: Node,
+    value: Value,
+    parts: ElementUse,
+) -> Value {
     let part = graph.deref(part);
     let part = match parts {
         ElementUse::Read => return value,
@@ -281,7 +406,11 @@ fn passed_through(graph: &Graph, tracer: &Tracer, part: Node, value: Value, part
         ElementUse::Decided | ElementUse::Kept => Some(part),
     };
     match part {
-        Some(part) if !matches!(value, Value::List(_)) && is_more_than_data(graph, tracer, part) => Value::Handle(part),
+        Some(part)
+            if !matches!(value, Value::List(_)) && is_more_than_data(graph, tracer, part) =>
+        {
+            Value::Handle(part)
+        }
         _ => value,
     }
 }

@@ -1,7 +1,9 @@
 //! Bounds: `>x`, `=~x`, `!=x`, also on structs and lists.
 
 use super::evaluator::Evaluator;
-use crate::graph::{Bound, Check, Conjunct, ErrorCode, Flags, Operand, Reason, Run, Stop, Validator};
+use crate::graph::{
+    Bound, Check, Conjunct, ErrorCode, Flags, Operand, Reason, Run, Stop, Validator,
+};
 use crate::limits::LimitExceeded;
 use crate::program::{Expr, ExprId, Operator};
 use crate::rules::bounds;
@@ -19,7 +21,11 @@ impl Evaluator {
         };
         self.unify_kinds(node, kinds, bound.expr)?;
         let state = self.graph.state_mut(node);
-        if !state.bounds.iter().any(|other| other.expr == bound.expr && other.value == bound.value) {
+        if !state
+            .bounds
+            .iter()
+            .any(|other| other.expr == bound.expr && other.value == bound.value)
+        {
             state.bounds.push(bound);
             bounds::simplify(&mut self.graph, &mut self.budget, node);
         }
@@ -28,7 +34,13 @@ impl Evaluator {
     }
 
     /// Unifies a bound with the value of its operand.
-    pub(super) fn unify_computed_bound(&mut self, node: Node, conjunct: Conjunct, operator: Operator, operand: ExprId) -> Run<()> {
+    pub(super) fn unify_computed_bound(
+        &mut self,
+        node: Node,
+        conjunct: Conjunct,
+        operator: Operator,
+        operand: ExprId,
+    ) -> Run<()> {
         let equality = matches!(operator, Operator::Equal | Operator::NotEqual);
         let wanted = match operator {
             Operator::Equal | Operator::NotEqual => Kinds::TOP,
@@ -36,28 +48,51 @@ impl Evaluator {
             _ => Kinds::NUMBER | Kinds::STRING | Kinds::BYTES,
         };
         match self.eval_as(wanted, operand, conjunct.env, node)? {
-            Operand::Scalar(value) => match bounds::invalid_operand(&mut self.graph, &mut self.budget, operator, value) {
-                Some(reason) => {
-                    self.fail_at(ErrorCode::Eval, node, reason, conjunct.expr);
-                    Ok(())
+            Operand::Scalar(value) => {
+                match bounds::invalid_operand(&mut self.graph, &mut self.budget, operator, value) {
+                    Some(reason) => {
+                        self.fail_at(ErrorCode::Eval, node, reason, conjunct.expr);
+                        Ok(())
+                    }
+                    None => self.unify_bound(
+                        node,
+                        Bound {
+                            operator,
+                            value,
+                            expr: conjunct.expr,
+                        },
+                    ),
                 }
-                None => self.unify_bound(node, Bound { operator, value, expr: conjunct.expr }),
-            },
+            }
             Operand::Unknown(kinds) => {
                 self.graph.set(node, Flags::UNKNOWN);
-                let kinds = if kinds.intersects(Kinds::NUMBER) { kinds | Kinds::NUMBER } else { kinds };
-                if operator == Operator::NotEqual { Ok(()) } else { self.unify_kinds(node, kinds, conjunct.expr) }
+                let kinds = if kinds.intersects(Kinds::NUMBER) {
+                    kinds | Kinds::NUMBER
+                } else {
+                    kinds
+                };
+                if operator == Operator::NotEqual {
+                    Ok(())
+                } else {
+                    self.unify_kinds(node, kinds, conjunct.expr)
+                }
             }
             Operand::Bottom(bottom) => {
                 self.graph.fail(node, bottom);
                 Ok(())
             }
-            Operand::Node(target) if equality && self.graph.is_composite(target) => self.unify_equality(node, conjunct, operator, target),
+            Operand::Node(target) if equality && self.graph.is_composite(target) => {
+                self.unify_equality(node, conjunct, operator, target)
+            }
             Operand::Node(target) => {
                 // A type that is written as the operand never becomes concrete.
                 let is_type = matches!(self.program.code.expr(operand), Expr::Kind(kinds) if kinds != Kinds::TOP);
                 let val = if is_type || self.graph.is_composite(target) {
-                    let reason = Reason::Text(format!("invalid operand for bound {}: {}", operator.text(), self.graph.node(target).kinds));
+                    let reason = Reason::Text(format!(
+                        "invalid operand for bound {}: {}",
+                        operator.text(),
+                        self.graph.node(target).kinds
+                    ));
                     Operand::Bottom(self.bottom_at(ErrorCode::Eval, node, reason, conjunct.expr))
                 } else {
                     self.not_concrete(target, operand, node)
@@ -82,37 +117,83 @@ impl Evaluator {
     }
 
     fn satisfies_postponed(&mut self, node: Node, conjunct: Conjunct) -> Run<bool> {
-        let Some((operator, operand)) = deadlocks::bound_of(&self.graph, conjunct) else { return Ok(true) };
-        let (Operand::Scalar(value), Operand::Scalar(scalar)) = (self.eval(operand, conjunct.env, node)?, self.value_of(node)?) else {
+        let Some((operator, operand)) = deadlocks::bound_of(&self.graph, conjunct) else {
+            return Ok(true);
+        };
+        let (Operand::Scalar(value), Operand::Scalar(scalar)) = (
+            self.eval(operand, conjunct.env, node)?,
+            self.value_of(node)?,
+        ) else {
             return Ok(false);
         };
-        Ok(bounds::invalid_operand(&mut self.graph, &mut self.budget, operator, value).is_none()
-            && bounds::satisfies(&mut self.graph, &mut self.budget, scalar, Bound { operator, value, expr: conjunct.expr }))
+        Ok(
+            bounds::invalid_operand(&mut self.graph, &mut self.budget, operator, value).is_none()
+                && bounds::satisfies(
+                    &mut self.graph,
+                    &mut self.budget,
+                    scalar,
+                    Bound {
+                        operator,
+                        value,
+                        expr: conjunct.expr,
+                    },
+                ),
+        )
     }
 
     /// Adds `==x` or `!=x` for a struct or list, as a validator.
-    fn unify_equality(&mut self, node: Node, conjunct: Conjunct, operator: Operator, target: Node) -> Run<()> {
+    fn unify_equality(
+        &mut self,
+        node: Node,
+        conjunct: Conjunct,
+        operator: Operator,
+        target: Node,
+    ) -> Run<()> {
         self.unify_kinds(node, self.graph.node(target).kinds, conjunct.expr)?;
 
         let state = self.graph.state_mut(node);
-        if !state.validators.iter().any(|other| (other.expr, other.env) == (conjunct.expr, conjunct.env)) {
-            state.validators.push(Validator { opens: None, expr: conjunct.expr, env: conjunct.env, check: Check::Equality(operator, target) });
+        if !state
+            .validators
+            .iter()
+            .any(|other| (other.expr, other.env) == (conjunct.expr, conjunct.env))
+        {
+            state.validators.push(Validator {
+                opens: None,
+                expr: conjunct.expr,
+                env: conjunct.env,
+                check: Check::Equality(operator, target),
+            });
         }
         Ok(())
     }
 
     /// The error of `==x` or `!=x` for a value, if it fails.
-    pub(super) fn check_equality(&mut self, value: Node, target: Node, operator: Operator) -> Run<Option<(ErrorCode, String)>> {
+    pub(super) fn check_equality(
+        &mut self,
+        value: Node,
+        target: Node,
+        operator: Operator,
+    ) -> Run<Option<(ErrorCode, String)>> {
         if self.tracer.is_active() && self.has_unknown_part(Operand::Node(target))? {
             return Ok(None);
         }
         Ok(match self.equal_nodes(value, target)? {
-            Ok(equal) if equal != (operator == Operator::Equal) => {
-                Some((ErrorCode::Eval, format!("invalid value: out of bound {}{}", operator.text(), self.graph.node(target).kinds)))
-            }
-            Err(bottom) if !self.graph.is_final(bottom) => {
-                Some((ErrorCode::Incomplete, format!("cannot check {}{}: a part is not concrete", operator.text(), self.graph.node(target).kinds)))
-            }
+            Ok(equal) if equal != (operator == Operator::Equal) => Some((
+                ErrorCode::Eval,
+                format!(
+                    "invalid value: out of bound {}{}",
+                    operator.text(),
+                    self.graph.node(target).kinds
+                ),
+            )),
+            Err(bottom) if !self.graph.is_final(bottom) => Some((
+                ErrorCode::Incomplete,
+                format!(
+                    "cannot check {}{}: a part is not concrete",
+                    operator.text(),
+                    self.graph.node(target).kinds
+                ),
+            )),
             Ok(_) | Err(_) => None,
         })
     }

@@ -10,7 +10,8 @@ use crate::rules::{closedness, errors, structs};
 use crate::session::Session;
 use crate::{Node, Value};
 
-/// How deep checks of encoded data may nest. Each level of real data is quoted once more, so it stays far below this.
+/// How deep checks of encoded data may nest. Each level of real data is quoted once more, so it
+/// stays far below this.
 const NESTED_CHECKS: usize = 32;
 
 /// The evaluator as a function of a standard package sees it.
@@ -30,7 +31,8 @@ impl Caller<'_> {
         self.eval.calls.interrupted.take().map_or(Ok(result), Err)
     }
 
-    /// Unifies a constraint with a value on a separate node and passes that to `judge`. A call that has to wait reuses the node when retried.
+    /// Unifies a constraint with a value on a separate node and passes that to `judge`. A call that
+    /// has to wait reuses the node when retried.
     fn probe<T>(
         &mut self,
         constraint: Node,
@@ -41,10 +43,24 @@ impl Caller<'_> {
         if eval.calls.interrupted.is_some() {
             return Err(Failure::incomplete("a constraint is not known yet"));
         }
-        let waiting = eval.calls.probes.get(&constraint).into_iter().flatten().find(|(other, _)| *other == value).map(|(_, probe)| *probe);
-        let probe = waiting.unwrap_or_else(|| eval.graph.new_anonymous(ROOT, [Datum::Node(constraint), Datum::Value(value.clone())]));
+        let waiting = eval
+            .calls
+            .probes
+            .get(&constraint)
+            .into_iter()
+            .flatten()
+            .find(|(other, _)| *other == value)
+            .map(|(_, probe)| *probe);
+        let probe = waiting.unwrap_or_else(|| {
+            eval.graph
+                .new_anonymous(ROOT, [Datum::Node(constraint), Datum::Value(value.clone())])
+        });
         judge(eval, probe).unwrap_or_else(|stop| {
-            eval.calls.probes.entry(constraint).or_default().push((value, probe));
+            eval.calls
+                .probes
+                .entry(constraint)
+                .or_default()
+                .push((value, probe));
             eval.calls.interrupted = Some(stop);
             Err(Failure::incomplete("a constraint is not known yet"))
         })
@@ -53,31 +69,61 @@ impl Caller<'_> {
 
 impl Host for Caller<'_> {
     fn accepts(&mut self, constraint: Node, value: &Value, demand: Demand) -> Result<(), Failure> {
-        let check = (self.eval.graph.node(constraint).conjuncts.first().map(|conjunct| conjunct.expr), value.clone());
+        let check = (
+            self.eval
+                .graph
+                .node(constraint)
+                .conjuncts
+                .first()
+                .map(|conjunct| conjunct.expr),
+            value.clone(),
+        );
         let running = &self.eval.calls.accepting;
         if running.len() >= NESTED_CHECKS || running.contains(&check) {
             self.eval.calls.is_cyclic = true;
-            return Err(Failure::eval("structural cycle: the constraint contains this call"));
+            return Err(Failure::eval(
+                "structural cycle: the constraint contains this call",
+            ));
         }
         self.eval.calls.accepting.push(check);
-        let result = self.probe(constraint, value.clone(), |eval, probe| meets(eval, probe, demand));
+        let result = self.probe(constraint, value.clone(), |eval, probe| {
+            meets(eval, probe, demand)
+        });
         self.eval.calls.accepting.pop();
         result
     }
 
     fn openness(&mut self, argument: usize) -> Openness {
-        let Some(node) = self.arguments.get(argument).copied().flatten() else { return Openness::default() };
+        let Some(node) = self.arguments.get(argument).copied().flatten() else {
+            return Openness::default();
+        };
         let node = self.eval.graph.deref(node);
-        if let Some(list) = self.eval.graph.state(node).and_then(|state| state.list.as_ref()) {
-            return Openness { open: list.length.is_none(), constraints: 0 };
+        if let Some(list) = self
+            .eval
+            .graph
+            .state(node)
+            .and_then(|state| state.list.as_ref())
+        {
+            return Openness {
+                open: list.length.is_none(),
+                constraints: 0,
+            };
         }
         // A label that only an open struct would allow.
         let fresh = self.eval.graph.scalars.texts.regular("\u{0}");
         let constraints = structs::missing_fields(&self.eval.graph, node);
-        let has_patterns = self.eval.graph.state(node).is_some_and(|state| !state.patterns.is_empty());
+        let has_patterns = self
+            .eval
+            .graph
+            .state(node)
+            .is_some_and(|state| !state.patterns.is_empty());
         // A definition counts as closed even if all it has is a validator.
-        let is_defined = closedness::is_from_definition(&self.eval.graph, node) && !closedness::has_ellipsis(&self.eval.graph, node);
-        Openness { open: has_patterns || !is_defined && !self.eval.is_closed_to(node, fresh), constraints }
+        let is_defined = closedness::is_from_definition(&self.eval.graph, node)
+            && !closedness::has_ellipsis(&self.eval.graph, node);
+        Openness {
+            open: has_patterns || !is_defined && !self.eval.is_closed_to(node, fresh),
+            constraints,
+        }
     }
 
     fn validates(&self) -> bool {
@@ -97,7 +143,10 @@ impl Host for Caller<'_> {
         if self.eval.graph.is_incomplete(comparator) {
             return Err(Failure::Incomplete("the comparator is not concrete".into()));
         }
-        let pair = Value::Struct(vec![(Arc::from("x"), x.clone()), (Arc::from("y"), y.clone())]);
+        let pair = Value::Struct(vec![
+            (Arc::from("x"), x.clone()),
+            (Arc::from("y"), y.clone()),
+        ]);
         self.probe(comparator, pair, is_less)
     }
 
@@ -111,19 +160,32 @@ impl Host for Caller<'_> {
 
     fn work(&mut self, bytes: usize) -> Result<(), Failure> {
         self.eval.budget.charge(bytes);
-        if self.eval.budget.is_out_of_steps() { Err(Failure::Limit("steps".into())) } else { Ok(()) }
+        if self.eval.budget.is_out_of_steps() {
+            Err(Failure::Limit("steps".into()))
+        } else {
+            Ok(())
+        }
     }
 }
 
 /// Whether the unification of a value and a constraint meets a demand.
 fn meets(eval: &mut Evaluator, probe: Node, demand: Demand) -> Run<Result<(), Failure>> {
     if eval.has_final_error(probe)? {
-        return Ok(Err(Failure::Eval(eval.report().bottom_text(errors::final_below(&eval.graph, probe)))));
+        return Ok(Err(Failure::Eval(
+            eval.report()
+                .bottom_text(errors::final_below(&eval.graph, probe)),
+        )));
     }
     Ok(match demand {
-        Demand::Present if errors::lacks_required(&eval.graph, probe) => Err(Failure::incomplete("a required field is missing")),
-        Demand::Concrete if errors::lacks_required(&eval.graph, probe) => Err(Failure::eval("a required field is missing")),
-        Demand::Concrete if eval.value_tree(probe)?.is_err() => Err(Failure::eval("a part of the value is not concrete")),
+        Demand::Present if errors::lacks_required(&eval.graph, probe) => {
+            Err(Failure::incomplete("a required field is missing"))
+        }
+        Demand::Concrete if errors::lacks_required(&eval.graph, probe) => {
+            Err(Failure::eval("a required field is missing"))
+        }
+        Demand::Concrete if eval.value_tree(probe)?.is_err() => {
+            Err(Failure::eval("a part of the value is not concrete"))
+        }
         _ => Ok(()),
     })
 }
@@ -131,7 +193,9 @@ fn meets(eval: &mut Evaluator, probe: Node, demand: Demand) -> Run<Result<(), Fa
 /// The field `less` of a comparator that has its `x` and `y`.
 fn is_less(eval: &mut Evaluator, probe: Node) -> Run<Result<bool, Failure>> {
     eval.ensure_arcs(probe)?;
-    let Some(less) = eval.graph.member(probe, "less") else { return Ok(Err(Failure::eval("the comparator has no field less"))) };
+    let Some(less) = eval.graph.member(probe, "less") else {
+        return Ok(Err(Failure::eval("the comparator has no field less")));
+    };
     Ok(match eval.value_of(less)? {
         Operand::Scalar(Scalar::Bool(value)) => Ok(value),
         Operand::Bottom(bottom) => Err(Failure::Eval(eval.report().bottom_text(bottom))),

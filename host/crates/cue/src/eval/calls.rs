@@ -7,14 +7,23 @@ use pravo_cue_library::packages::element_kinds;
 use super::caller::Caller;
 use super::evaluator::Evaluator;
 use crate::builtin::{Failure, Function};
-use crate::graph::{BottomId, Check, Conjunct, Datum, ErrorCode, Flags, FrameId, Graph, Operand, Reason, Run, Validator};
+use crate::graph::{
+    BottomId, Check, Conjunct, Datum, ErrorCode, Flags, FrameId, Graph, Operand, Reason, Run,
+    Validator,
+};
 use crate::program::{Core, Expr, ExprId, FunctionId, Operands};
 use crate::rules::errors;
 use crate::{IntegerDivision, Kinds, Node, Value};
 
 impl Evaluator {
     /// A call as an operand.
-    pub(super) fn call(&mut self, expr: ExprId, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
+    pub(super) fn call(
+        &mut self,
+        expr: ExprId,
+        operands: Operands,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Operand> {
         let function = self.called(operands, env, at)?;
         match self.program.code.expr(function) {
             Expr::Core(core) => match core {
@@ -33,32 +42,52 @@ impl Evaluator {
                     let node = self.inline_node(expr, env, at);
                     self.value_of(node)
                 }
-                Ok((_, package, function)) => self.call_function(expr, package, function, operands, env, at),
+                Ok((_, package, function)) => {
+                    self.call_function(expr, package, function, operands, env, at)
+                }
                 Err(val) => Ok(val),
             },
         }
     }
 
-    /// The function operand of a call, looking through fields and `let`s that rename a predeclared function.
+    /// The function operand of a call, looking through fields and `let`s that rename a predeclared
+    /// function.
     fn called(&mut self, operands: Operands, env: FrameId, at: Node) -> Run<ExprId> {
         let written = self.program.code.callee(operands);
         if !self.program.code.is_reference(written) {
             return Ok(written);
         }
-        let Operand::Node(holder) = self.eval(written, env, at)? else { return Ok(written) };
+        let Operand::Node(holder) = self.eval(written, env, at)? else {
+            return Ok(written);
+        };
         let held = self.graph.state(holder).and_then(|state| state.function);
-        Ok(held.filter(|held| matches!(self.program.code.expr(*held), Expr::Core(_))).unwrap_or(written))
+        Ok(held
+            .filter(|held| matches!(self.program.code.expr(*held), Expr::Core(_)))
+            .unwrap_or(written))
     }
 
     /// The function that an expression means.
-    fn callee(&mut self, function: ExprId, call: ExprId, env: FrameId, at: Node) -> Run<Result<(FunctionId, &'static str, Function), Operand>> {
+    fn callee(
+        &mut self,
+        function: ExprId,
+        call: ExprId,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Result<(FunctionId, &'static str, Function), Operand>> {
         let (index, other) = match self.program.code.expr(function) {
             Expr::Function(index) => (Some(FunctionId(index)), None),
             _ => match self.eval_as(Kinds::FUNCTION, function, env, at)? {
                 Operand::Bottom(bottom) if errors::is_missing_in_package(&self.graph, bottom) => {
-                    return Ok(Err(Operand::Bottom(errors::as_final(&mut self.graph, &self.tracer, bottom, at))));
+                    return Ok(Err(Operand::Bottom(errors::as_final(
+                        &mut self.graph,
+                        &self.tracer,
+                        bottom,
+                        at,
+                    ))));
                 }
-                Operand::Bottom(bottom) if errors::is_undefined(&self.graph, bottom) => (None, None),
+                Operand::Bottom(bottom) if errors::is_undefined(&self.graph, bottom) => {
+                    (None, None)
+                }
                 val @ (Operand::Bottom(_) | Operand::Unknown(_)) => return Ok(Err(val)),
                 Operand::Scalar(_) => (None, None),
                 Operand::Node(node) => (function_of(&self.graph, node), Some(node)),
@@ -68,43 +97,94 @@ impl Evaluator {
             let found = self.program.code.function(index).copied();
             return Ok(match found {
                 Some((package, function)) => Ok((index, package, function)),
-                None => Err(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, Reason::Compile, call))),
+                None => Err(Operand::Bottom(self.bottom_at(
+                    ErrorCode::Eval,
+                    at,
+                    Reason::Compile,
+                    call,
+                ))),
             });
         }
-        let open = other.is_some_and(|node| self.graph.node(node).kinds.intersects(Kinds::FUNCTION));
+        let open =
+            other.is_some_and(|node| self.graph.node(node).kinds.intersects(Kinds::FUNCTION));
         let (code, text) = if open {
-            (ErrorCode::Incomplete, "cannot call a value that is not concrete")
+            (
+                ErrorCode::Incomplete,
+                "cannot call a value that is not concrete",
+            )
         } else {
-            (ErrorCode::Eval, "cannot call a value that is not a function")
+            (
+                ErrorCode::Eval,
+                "cannot call a value that is not a function",
+            )
         };
-        Ok(Err(Operand::Bottom(self.bottom_at(code, at, Reason::Text(text.into()), call))))
+        Ok(Err(Operand::Bottom(self.bottom_at(
+            code,
+            at,
+            Reason::Text(text.into()),
+            call,
+        ))))
     }
 
-    pub(super) fn argument_count(&mut self, expr: ExprId, operands: Operands, name: &dyn Display, low: u32, high: u32, at: Node) -> Option<BottomId> {
+    pub(super) fn argument_count(
+        &mut self,
+        expr: ExprId,
+        operands: Operands,
+        name: &dyn Display,
+        low: u32,
+        high: u32,
+        at: Node,
+    ) -> Option<BottomId> {
         let count = operands.count - 1;
         if count >= low && count <= high {
             return None;
         }
-        let problem = if count < low { "not enough" } else { "too many" };
-        let reason = Reason::Text(format!("{problem} arguments in call to {name} (have {count}, want {low})"));
+        let problem = if count < low {
+            "not enough"
+        } else {
+            "too many"
+        };
+        let reason = Reason::Text(format!(
+            "{problem} arguments in call to {name} (have {count}, want {low})"
+        ));
         Some(self.bottom_at(ErrorCode::Eval, at, reason, expr))
     }
 
     /// A call that is unified with a node.
-    pub(super) fn unify_call(&mut self, node: Node, conjunct: Conjunct, operands: Operands) -> Run<()> {
+    pub(super) fn unify_call(
+        &mut self,
+        node: Node,
+        conjunct: Conjunct,
+        operands: Operands,
+    ) -> Run<()> {
         let function = self.called(operands, conjunct.env, node)?;
         match self.program.code.expr(function) {
-            Expr::Core(core @ (Core::Close | Core::CloseAll | Core::And | Core::Or | Core::Error | Core::MatchN | Core::MatchIf)) => {
-                self.unify_predeclared(node, conjunct, core, operands)
-            }
+            Expr::Core(
+                core @ (Core::Close
+                | Core::CloseAll
+                | Core::And
+                | Core::Or
+                | Core::Error
+                | Core::MatchN
+                | Core::MatchIf),
+            ) => self.unify_predeclared(node, conjunct, core, operands),
             Expr::Core(_) => {
                 let val = self.call(conjunct.expr, operands, conjunct.env, node)?;
                 self.unify_operand(node, val, conjunct)
             }
             _ => match self.callee(function, conjunct.expr, conjunct.env, node)? {
-                Ok((index, _, function)) if makes_validator(function, operands) => self.unify_validator(node, conjunct, index, function, operands),
+                Ok((index, _, function)) if makes_validator(function, operands) => {
+                    self.unify_validator(node, conjunct, index, function, operands)
+                }
                 Ok((_, package, function)) => {
-                    let val = self.call_function(conjunct.expr, package, function, operands, conjunct.env, node)?;
+                    let val = self.call_function(
+                        conjunct.expr,
+                        package,
+                        function,
+                        operands,
+                        conjunct.env,
+                        node,
+                    )?;
                     self.unify_operand(node, val, conjunct)
                 }
                 Err(val) => self.unify_operand(node, val, conjunct),
@@ -112,46 +192,93 @@ impl Evaluator {
         }
     }
 
-    /// A function that is not called: a validator if it has one parameter, otherwise a function value.
+    /// A function that is not called: a validator if it has one parameter, otherwise a function
+    /// value.
     pub(super) fn unify_function(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         if let Expr::Function(index) = self.program.code.expr(conjunct.expr) {
             let index = FunctionId(index);
             let found = self.program.code.function(index).copied();
             if let Some((_, function)) = found
                 && function.validator
-                && function.parameters.iter().filter(|parameter| !parameter.optional).count() == 1
+                && function
+                    .parameters
+                    .iter()
+                    .filter(|parameter| !parameter.optional)
+                    .count()
+                    == 1
             {
                 return self.add_validator(node, conjunct, index, function, Vec::new());
             }
         }
         self.unify_kinds(node, Kinds::FUNCTION, conjunct.expr)?;
-        let before = *self.graph.state_mut(node).function.get_or_insert(conjunct.expr);
+        let before = *self
+            .graph
+            .state_mut(node)
+            .function
+            .get_or_insert(conjunct.expr);
         if self.program.code.expr(before) != self.program.code.expr(conjunct.expr) {
-            self.fail_at(ErrorCode::Eval, node, Reason::Text("two different functions".into()), conjunct.expr);
+            self.fail_at(
+                ErrorCode::Eval,
+                node,
+                Reason::Text("two different functions".into()),
+                conjunct.expr,
+            );
         }
         Ok(())
     }
 
-    fn call_function(&mut self, expr: ExprId, package: &str, function: Function, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
-        let needed = function.parameters.iter().filter(|parameter| !parameter.optional).count() as u32;
+    fn call_function(
+        &mut self,
+        expr: ExprId,
+        package: &str,
+        function: Function,
+        operands: Operands,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Operand> {
+        let needed = function
+            .parameters
+            .iter()
+            .filter(|parameter| !parameter.optional)
+            .count() as u32;
         let name = format_args!("{package}.{}", function.name);
-        if let Some(bottom) = self.argument_count(expr, operands, &name, needed, function.parameters.len() as u32, at) {
+        if let Some(bottom) = self.argument_count(
+            expr,
+            operands,
+            &name,
+            needed,
+            function.parameters.len() as u32,
+            at,
+        ) {
             return Ok(Operand::Bottom(bottom));
         }
         let arguments = match self.arguments(function, 0, operands, env, at)? {
             Ok(arguments) => arguments,
-            Err(Operand::Bottom(bottom)) if self.graph.is_final(bottom) => return Ok(Operand::Bottom(bottom)),
+            Err(Operand::Bottom(bottom)) if self.graph.is_final(bottom) => {
+                return Ok(Operand::Bottom(bottom));
+            }
             Err(undecided) => {
-                let Some(wanted) = element_kinds(package, function.name) else { return Ok(undecided) };
-                return Ok(self.wrong_element(wanted, self.program.code.operand(operands, 1), env, at)?.map_or(undecided, Operand::Bottom));
+                let Some(wanted) = element_kinds(package, function.name) else {
+                    return Ok(undecided);
+                };
+                return Ok(self
+                    .wrong_element(wanted, self.program.code.operand(operands, 1), env, at)?
+                    .map_or(undecided, Operand::Bottom));
             }
         };
-        // A result is about as large as the arguments. Functions that can grow more check the budget themselves.
+        // A result is about as large as the arguments. Functions that can grow more check the
+        // budget themselves.
         let size = arguments.iter().map(Value::size).sum();
         self.budget.charge(size);
         self.budget.reserve(&self.graph, size, at, expr)?;
         let nodes = self.argument_nodes(function, operands, env, at)?;
-        match (Caller { eval: self, arguments: nodes, validates: false }).call(function, &arguments)? {
+        match (Caller {
+            eval: self,
+            arguments: nodes,
+            validates: false,
+        })
+        .call(function, &arguments)?
+        {
             Ok(value) => {
                 let size = value.size();
                 self.budget.charge(size);
@@ -168,7 +295,13 @@ impl Evaluator {
         }
     }
 
-    fn failed_call(&mut self, expr: ExprId, name: &dyn Display, failure: Failure, at: Node) -> Run<Operand> {
+    fn failed_call(
+        &mut self,
+        expr: ExprId,
+        name: &dyn Display,
+        failure: Failure,
+        at: Node,
+    ) -> Run<Operand> {
         let (code, text) = match failure {
             Failure::Incomplete(text) => (ErrorCode::Incomplete, text),
             Failure::Eval(text) => (self.calls.failure_code(), text),
@@ -181,15 +314,29 @@ impl Evaluator {
 
 /// Whether a call leaves out the first argument of a validator.
 fn makes_validator(function: Function, operands: Operands) -> bool {
-    function.validator && operands.count as usize == function.parameters.len() && function.parameters.last().is_none_or(|last| !last.optional)
+    function.validator
+        && operands.count as usize == function.parameters.len()
+        && function.parameters.last().is_none_or(|last| !last.optional)
 }
 
 /// The function that a node holds, including a validator without arguments.
 fn function_of(graph: &Graph, node: Node) -> Option<FunctionId> {
     let state = graph.state(graph.deref(node))?;
-    match (state.function.map(|function| graph.code().expr(function)), state.validators.as_slice()) {
+    match (
+        state.function.map(|function| graph.code().expr(function)),
+        state.validators.as_slice(),
+    ) {
         (Some(Expr::Function(index)), _) => Some(FunctionId(index)),
-        (None, [Validator { check: Check::Call(function, _), expr, .. }]) if matches!(graph.code().expr(*expr), Expr::Function(_)) => Some(*function),
+        (
+            None,
+            [
+                Validator {
+                    check: Check::Call(function, _),
+                    expr,
+                    ..
+                },
+            ],
+        ) if matches!(graph.code().expr(*expr), Expr::Function(_)) => Some(*function),
         _ => None,
     }
 }

@@ -1,24 +1,38 @@
 //! Shortcuts through long chains of references.
 //!
-//! A reference brings in the conjuncts of its target, which may be references again. In a fold that hands a value on a thousand times, each
-//! link would follow the whole chain. So a node that has followed some references jumps to the end of the chain, or takes its scalar.
+//! A reference brings in the conjuncts of its target, which may be references again. In a fold that
+//! hands a value on a thousand times, each link would follow the whole chain. So a node that has
+//! followed some references jumps to the end of the chain, or takes its scalar.
 
 use super::evaluator::Evaluator;
 use crate::graph::{BottomId, Flags, Phase, Run, Scalar, Stop, Target};
 use crate::{Kinds, Node, Set};
 
-/// How many references a node follows before it takes shortcuts. Messages and field order use these.
+/// How many references a node follows before it takes shortcuts. Messages and field order use
+/// these.
 const FOLLOWED: usize = 8;
 
 impl Evaluator {
-    /// Replaces the target of a reference by the end of its chain, or by the scalar there, if the chain is long.
+    /// Replaces the target of a reference by the end of its chain, or by the scalar there, if the
+    /// chain is long.
     pub(super) fn shortcut(&mut self, node: Node, target: Target) -> Run<Target> {
-        let Target::Node(link, definition) = target else { return Ok(target) };
-        if self.graph.has(node, Flags::FORKED) || self.graph.state(node).is_none_or(|state| state.origins.len() < FOLLOWED) {
+        let Target::Node(link, definition) = target else {
+            return Ok(target);
+        };
+        if self.graph.has(node, Flags::FORKED)
+            || self
+                .graph
+                .state(node)
+                .is_none_or(|state| state.origins.len() < FOLLOWED)
+        {
             return Ok(target);
         }
         // Tracing needs every link to find aliases and dependencies.
-        let end = if !self.tracer.is_active() { self.chain_end(link)? } else { link };
+        let end = if !self.tracer.is_active() {
+            self.chain_end(link)?
+        } else {
+            link
+        };
         if self.graph.node(node).kinds.intersects(Kinds::SCALAR)
             && !self.graph.has_structure(node)
             && let Some(scalar) = self.final_scalar(end)?
@@ -39,7 +53,9 @@ impl Evaluator {
             }
             end = self.graph.deref(next);
         }
-        self.memo.chain_ends.extend(links.into_iter().map(|link| (link, end)));
+        self.memo
+            .chain_ends
+            .extend(links.into_iter().map(|link| (link, end)));
         Ok(end)
     }
 
@@ -47,9 +63,15 @@ impl Evaluator {
         if let Some(end) = self.memo.chain_ends.get(&link) {
             return Ok(Some(*end));
         }
-        let [only] = *self.graph.node(link).conjuncts.as_slice() else { return Ok(None) };
-        // Operands are not skipped: they can create links forever, which only cycle detection stops.
-        if !self.program.code.is_reference(only.expr) || self.graph.has(link, Flags::UNROOTED) || !self.schedule.is_sealed(&self.graph, link) {
+        let [only] = *self.graph.node(link).conjuncts.as_slice() else {
+            return Ok(None);
+        };
+        // Operands are not skipped: they can create links forever, which only cycle detection
+        // stops.
+        if !self.program.code.is_reference(only.expr)
+            || self.graph.has(link, Flags::UNROOTED)
+            || !self.schedule.is_sealed(&self.graph, link)
+        {
             return Ok(None);
         }
         match self.resolve(only.expr, only.env, link) {
@@ -67,8 +89,13 @@ impl Evaluator {
         self.try_settle(node)?;
         let node = self.graph.deref(node);
         let data = self.graph.node(node);
-        let is_final =
-            data.phase == Phase::Settled && data.bottom == BottomId::NONE && !self.graph.has(node, Flags::UNKNOWN) && !self.graph.has_structure(node);
-        Ok(data.scalar.filter(|_| is_final).inspect(|_| self.tracer.read(&self.graph, node)))
+        let is_final = data.phase == Phase::Settled
+            && data.bottom == BottomId::NONE
+            && !self.graph.has(node, Flags::UNKNOWN)
+            && !self.graph.has_structure(node);
+        Ok(data
+            .scalar
+            .filter(|_| is_final)
+            .inspect(|_| self.tracer.read(&self.graph, node)))
     }
 }

@@ -4,12 +4,15 @@ use std::sync::Arc;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    BottomId, Conjunct, ErrorCode, Flags, FrameId, Graph, Id, InfoId, NodeState, OneOfMany, Operand, Phase, Reason, Run, Scalar, Stop, Task, Wait,
-    spans,
+    BottomId, Conjunct, ErrorCode, Flags, FrameId, Graph, Id, InfoId, NodeState, OneOfMany,
+    Operand, Phase, Reason, Run, Scalar, Stop, Task, Wait, spans,
 };
 use crate::intern::Label;
 use crate::order::iteration;
-use crate::program::{ComprehensionId, Declared, Element, Expr, ExprId, ListId, LoweredClause, Presence, Slot, StructId};
+use crate::program::{
+    ComprehensionId, Declared, Element, Expr, ExprId, ListId, LoweredClause, Presence, Slot,
+    StructId,
+};
 use crate::rules::{cycles, embedding, errors};
 use crate::{Kinds, Node};
 
@@ -26,7 +29,9 @@ impl Evaluator {
     /// Runs the clauses: the frames that the body is evaluated in.
     fn clauses(&mut self, node: Node, id: ComprehensionId, env: FrameId) -> Run<Yield> {
         let program = Arc::clone(&self.program);
-        let Some(comprehension) = program.code.comprehension(id) else { return Ok(Yield::Frames(Vec::new())) };
+        let Some(comprehension) = program.code.comprehension(id) else {
+            return Ok(Yield::Frames(Vec::new()));
+        };
         let mut frames = vec![env];
         let (mut unknown, mut stop, mut bottom) = (false, OneOfMany::default(), None);
         for clause in &comprehension.clauses {
@@ -58,22 +63,46 @@ impl Evaluator {
     }
 
     /// Runs one clause in one frame. Returns the error or unknown that stops it, if any.
-    fn clause(&mut self, node: Node, clause: LoweredClause, frame: FrameId, next: &mut Vec<FrameId>) -> Run<Option<Operand>> {
+    fn clause(
+        &mut self,
+        node: Node,
+        clause: LoweredClause,
+        frame: FrameId,
+        next: &mut Vec<FrameId>,
+    ) -> Run<Option<Operand>> {
         match clause {
-            LoweredClause::If(condition) => match self.eval_as(Kinds::BOOL, condition, frame, node)? {
-                Operand::Scalar(Scalar::Bool(true)) => next.push(frame),
-                Operand::Scalar(Scalar::Bool(false)) => {}
-                Operand::Node(other) if self.graph.is_incomplete(other) => {
-                    let kinds = self.graph.node(other).kinds;
-                    let code = if kinds.intersects(Kinds::BOOL) { ErrorCode::Incomplete } else { ErrorCode::Eval };
-                    return Ok(Some(Operand::Bottom(self.bottom_at(code, node, Reason::NotConcrete(kinds), condition))));
+            LoweredClause::If(condition) => {
+                match self.eval_as(Kinds::BOOL, condition, frame, node)? {
+                    Operand::Scalar(Scalar::Bool(true)) => next.push(frame),
+                    Operand::Scalar(Scalar::Bool(false)) => {}
+                    Operand::Node(other) if self.graph.is_incomplete(other) => {
+                        let kinds = self.graph.node(other).kinds;
+                        let code = if kinds.intersects(Kinds::BOOL) {
+                            ErrorCode::Incomplete
+                        } else {
+                            ErrorCode::Eval
+                        };
+                        return Ok(Some(Operand::Bottom(self.bottom_at(
+                            code,
+                            node,
+                            Reason::NotConcrete(kinds),
+                            condition,
+                        ))));
+                    }
+                    Operand::Scalar(_) | Operand::Node(_) => {
+                        let reason = Reason::Text(
+                            "the condition of an if clause must be true or false".into(),
+                        );
+                        return Ok(Some(Operand::Bottom(self.bottom_at(
+                            ErrorCode::Eval,
+                            node,
+                            reason,
+                            condition,
+                        ))));
+                    }
+                    other => return Ok(Some(other)),
                 }
-                Operand::Scalar(_) | Operand::Node(_) => {
-                    let reason = Reason::Text("the condition of an if clause must be true or false".into());
-                    return Ok(Some(Operand::Bottom(self.bottom_at(ErrorCode::Eval, node, reason, condition))));
-                }
-                other => return Ok(Some(other)),
-            },
+            }
             LoweredClause::Let(value) => {
                 let target = self.inline_node(value, frame, node);
                 next.push(self.graph.alias_frame(frame, target, Label::NONE));
@@ -94,14 +123,28 @@ impl Evaluator {
         Ok(None)
     }
 
-    fn for_clause(&mut self, node: Node, source: ExprId, frame: FrameId, next: &mut Vec<FrameId>) -> Run<Option<Operand>> {
+    fn for_clause(
+        &mut self,
+        node: Node,
+        source: ExprId,
+        frame: FrameId,
+        next: &mut Vec<FrameId>,
+    ) -> Run<Option<Operand>> {
         let over = match self.eval_as(Kinds::LIST | Kinds::STRUCT, source, frame, node)? {
             Operand::Node(over) => over,
             Operand::Unknown(kinds) => return Ok(Some(Operand::Unknown(kinds))),
             Operand::Bottom(bottom) => return Ok(Some(Operand::Bottom(bottom))),
             Operand::Scalar(scalar) => {
-                let reason = Reason::Text(format!("cannot range over {}: it must be a list or a struct", self.graph.scalars.display(scalar)));
-                return Ok(Some(Operand::Bottom(self.bottom_at(ErrorCode::Eval, node, reason, source))));
+                let reason = Reason::Text(format!(
+                    "cannot range over {}: it must be a list or a struct",
+                    self.graph.scalars.display(scalar)
+                ));
+                return Ok(Some(Operand::Bottom(self.bottom_at(
+                    ErrorCode::Eval,
+                    node,
+                    reason,
+                    source,
+                ))));
             }
         };
         self.ensure_arcs(over)?;
@@ -114,25 +157,47 @@ impl Evaluator {
         }
         let kinds = self.graph.node(over).kinds;
         // Braces that hold only comprehensions are an empty struct to these.
-        let is_own_struct = over == node && kinds == Kinds::TOP && !self.graph.node(over).structs.is_empty();
+        let is_own_struct =
+            over == node && kinds == Kinds::TOP && !self.graph.node(over).structs.is_empty();
         if !self.graph.is_composite(over) && !is_own_struct {
-            let code = if kinds.intersects(Kinds::STRUCT | Kinds::LIST) { ErrorCode::Incomplete } else { ErrorCode::Eval };
-            let reason = Reason::Text(format!("cannot range over a value of type {kinds}: it must be a list or a struct"));
-            return Ok(Some(Operand::Bottom(self.bottom_at(code, node, reason, source))));
+            let code = if kinds.intersects(Kinds::STRUCT | Kinds::LIST) {
+                ErrorCode::Incomplete
+            } else {
+                ErrorCode::Eval
+            };
+            let reason = Reason::Text(format!(
+                "cannot range over a value of type {kinds}: it must be a list or a struct"
+            ));
+            return Ok(Some(Operand::Bottom(
+                self.bottom_at(code, node, reason, source),
+            )));
         }
         if self.graph.node(over).phase != Phase::Settled {
             let unknown = |state: &NodeState| {
                 let length = state.list.as_ref().and_then(|list| list.length);
                 length.is_none() && state.tasks.iter().any(|task| matches!(task, Task::List(_)))
             };
-            if kinds == Kinds::LIST && self.graph.state(over).is_some_and(unknown) && !(over == node && maps_itself(&self.graph, node)) {
-                let reason = Reason::Text("cannot range over a list that is still being built".into());
-                return Ok(Some(Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, node, reason, source))));
+            if kinds == Kinds::LIST
+                && self.graph.state(over).is_some_and(unknown)
+                && !(over == node && maps_itself(&self.graph, node))
+            {
+                let reason =
+                    Reason::Text("cannot range over a list that is still being built".into());
+                return Ok(Some(Operand::Bottom(self.bottom_at(
+                    ErrorCode::Incomplete,
+                    node,
+                    reason,
+                    source,
+                ))));
             }
             self.graph.set(over, Flags::ITERATED);
         }
         // Iteration follows insertion order; only output is sorted.
-        let arcs = if kinds == Kinds::LIST { self.order.arcs(&self.graph, over) } else { iteration::arcs(&self.graph, over) };
+        let arcs = if kinds == Kinds::LIST {
+            self.order.arcs(&self.graph, over)
+        } else {
+            iteration::arcs(&self.graph, over)
+        };
         for arc in arcs {
             let data = self.graph.node(arc);
             let label = data.label;
@@ -140,7 +205,12 @@ impl Evaluator {
                 continue;
             }
             if data.presence == Presence::Required {
-                let bottom = self.bottom_at(ErrorCode::Incomplete, node, Reason::RequiredMissing(label), source);
+                let bottom = self.bottom_at(
+                    ErrorCode::Incomplete,
+                    node,
+                    Reason::RequiredMissing(label),
+                    source,
+                );
                 return Ok(Some(Operand::Bottom(bottom)));
             }
             self.step(node, source)?;
@@ -150,9 +220,17 @@ impl Evaluator {
     }
 
     /// Runs a comprehension of a struct.
-    pub(super) fn run_comprehension(&mut self, node: Node, id: ComprehensionId, env: FrameId, info: InfoId) -> Run<()> {
+    pub(super) fn run_comprehension(
+        &mut self,
+        node: Node,
+        id: ComprehensionId,
+        env: FrameId,
+        info: InfoId,
+    ) -> Run<()> {
         let program = Arc::clone(&self.program);
-        let Some(comprehension) = program.code.comprehension(id) else { return Ok(()) };
+        let Some(comprehension) = program.code.comprehension(id) else {
+            return Ok(());
+        };
         match self.clauses(node, id, env)? {
             Yield::Unknown => {
                 self.graph.set(node, Flags::OPEN_ENDED);
@@ -165,22 +243,47 @@ impl Evaluator {
                 Ok(())
             }
             Yield::Frames(frames) => {
-                // A secret condition marks the fields that it adds. A secret `for` source also gives labels, so it marks the whole struct.
-                if !comprehension.clauses.iter().any(|clause| matches!(clause, LoweredClause::For { .. })) {
+                // A secret condition marks the fields that it adds. A secret `for` source also
+                // gives labels, so it marks the whole struct.
+                if !comprehension
+                    .clauses
+                    .iter()
+                    .any(|clause| matches!(clause, LoweredClause::For { .. }))
+                {
                     self.tracer.marks_become_guards();
                 }
                 let info = self.tracer.guarded(&mut self.graph, info);
                 if frames.is_empty() && !comprehension.clauses.is_empty() {
                     return match comprehension.fallback {
-                        Some(fallback) => self.unify(node, Conjunct { expr: fallback, env, info }),
+                        Some(fallback) => self.unify(
+                            node,
+                            Conjunct {
+                                expr: fallback,
+                                env,
+                                info,
+                            },
+                        ),
                         None => Ok(()),
                     };
                 }
-                // Each iteration is a separate embedding, so a definition in one does not disallow the fields of another.
-                let embeds = frames.len() > 1 && self.program.code.possible_kinds(comprehension.value) != Kinds::STRUCT;
+                // Each iteration is a separate embedding, so a definition in one does not disallow
+                // the fields of another.
+                let embeds = frames.len() > 1
+                    && self.program.code.possible_kinds(comprehension.value) != Kinds::STRUCT;
                 for frame in frames {
-                    let info = if embeds { embedding::embedded_info(&mut self.graph, info, true) } else { info };
-                    self.unify(node, Conjunct { expr: comprehension.value, env: frame, info })?;
+                    let info = if embeds {
+                        embedding::embedded_info(&mut self.graph, info, true)
+                    } else {
+                        info
+                    };
+                    self.unify(
+                        node,
+                        Conjunct {
+                            expr: comprehension.value,
+                            env: frame,
+                            info,
+                        },
+                    )?;
                 }
                 Ok(())
             }
@@ -189,24 +292,34 @@ impl Evaluator {
 
     /// Unifies a list literal with comprehensions.
     pub(super) fn unify_computed_list(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
-        let Expr::List(list) = self.program.code.expr(conjunct.expr) else { return Ok(()) };
+        let Expr::List(list) = self.program.code.expr(conjunct.expr) else {
+            return Ok(());
+        };
         let program = Arc::clone(&self.program);
-        let Some(elements) = program.code.list(ListId(list)) else { return Ok(()) };
+        let Some(elements) = program.code.list(ListId(list)) else {
+            return Ok(());
+        };
         let mut out: Vec<(Slot, FrameId)> = Vec::new();
         let mut rest = None;
         let (mut stop, mut unknown) = (None, false);
         for element in elements {
             match element {
                 Element::Value(slot) => out.push((*slot, conjunct.env)),
-                Element::Rest(value) => rest = Some(value.map(|expr| Conjunct { expr, ..conjunct })),
+                Element::Rest(value) => {
+                    rest = Some(value.map(|expr| Conjunct { expr, ..conjunct }))
+                }
                 Element::Comprehension(id) => {
-                    let Some(comprehension) = program.code.comprehension(ComprehensionId(*id)) else { continue };
+                    let Some(comprehension) = program.code.comprehension(ComprehensionId(*id))
+                    else {
+                        continue;
+                    };
                     match self.clauses(node, ComprehensionId(*id), conjunct.env) {
                         Err(Stop::Limit) => return Err(Stop::Limit),
                         Err(other) => stop = stop.or(Some(other)),
                         Ok(Yield::Unknown) => {
                             unknown = true;
-                            self.tracer.note_open(&mut self.graph, node, ComprehensionId(*id));
+                            self.tracer
+                                .note_open(&mut self.graph, node, ComprehensionId(*id));
                         }
                         Ok(Yield::Bottom(bottom)) => {
                             self.graph.fail(node, bottom);
@@ -216,9 +329,23 @@ impl Evaluator {
                             if frames.is_empty()
                                 && let Some(fallback) = comprehension.fallback
                             {
-                                out.push((Slot { value: fallback, framed: false }, conjunct.env));
+                                out.push((
+                                    Slot {
+                                        value: fallback,
+                                        framed: false,
+                                    },
+                                    conjunct.env,
+                                ));
                             }
-                            out.extend(frames.into_iter().map(|frame| (Slot { value: comprehension.value, framed: false }, frame)));
+                            out.extend(frames.into_iter().map(|frame| {
+                                (
+                                    Slot {
+                                        value: comprehension.value,
+                                        framed: false,
+                                    },
+                                    frame,
+                                )
+                            }));
                         }
                     }
                 }
@@ -237,24 +364,49 @@ impl Evaluator {
         let info = self.tracer.guarded(&mut self.graph, conjunct.info);
         let count = out.len() as u32;
         for (index, (slot, env)) in out.into_iter().enumerate() {
-            self.element(node, index as u32, |eval, arc| eval.add_slot(arc, slot, env, info, node, false))?;
+            self.element(node, index as u32, |eval, arc| {
+                eval.add_slot(arc, slot, env, info, node, false)
+            })?;
         }
         self.constrain_length(node, count, rest, conjunct.expr)
     }
 
-    /// Unifies the elements in front of the first comprehension of a list, which that comprehension may read.
-    fn unify_leading_elements(&mut self, node: Node, list: Conjunct, elements: &[Element]) -> Run<()> {
+    /// Unifies the elements in front of the first comprehension of a list, which that comprehension
+    /// may read.
+    fn unify_leading_elements(
+        &mut self,
+        node: Node,
+        list: Conjunct,
+        elements: &[Element],
+    ) -> Run<()> {
         for (index, element) in (0..).zip(elements) {
             let Element::Value(slot) = element else { break };
-            self.element(node, index, |eval, arc| eval.add_slot(arc, *slot, list.env, list.info, node, false))?;
+            self.element(node, index, |eval, arc| {
+                eval.add_slot(arc, *slot, list.env, list.info, node, false)
+            })?;
         }
         Ok(())
     }
 
     /// Unifies a field whose label is computed: a declaration of a struct literal.
-    pub(super) fn unify_dynamic(&mut self, node: Node, literal: StructId, index: u32, env: FrameId, info: InfoId) -> Run<()> {
+    pub(super) fn unify_dynamic(
+        &mut self,
+        node: Node,
+        literal: StructId,
+        index: u32,
+        env: FrameId,
+        info: InfoId,
+    ) -> Run<()> {
         let program = Arc::clone(&self.program);
-        let Some(Declared::Dynamic { label, presence, slot, attributes }) = program.code.declaration(literal, index) else { return Ok(()) };
+        let Some(Declared::Dynamic {
+            label,
+            presence,
+            slot,
+            attributes,
+        }) = program.code.declaration(literal, index)
+        else {
+            return Ok(());
+        };
         let (label, presence) = (*label, *presence);
         let text = match self.eval_as(Kinds::STRING, label, env, node)? {
             Operand::Scalar(Scalar::Text(text)) => text,
@@ -270,7 +422,12 @@ impl Evaluator {
             }
             Operand::Node(other) if self.graph.is_incomplete(other) => {
                 let kinds = self.graph.node(other).kinds;
-                self.fail_at(ErrorCode::Incomplete, node, Reason::NotConcrete(kinds), label);
+                self.fail_at(
+                    ErrorCode::Incomplete,
+                    node,
+                    Reason::NotConcrete(kinds),
+                    label,
+                );
                 return Ok(());
             }
             _ => {
@@ -280,8 +437,14 @@ impl Evaluator {
             }
         };
         let arc_label = Label::regular(text);
-        if presence == Presence::Member && self.graph.has(node, Flags::ITERATED) && self.graph.find_arc(node, arc_label).is_none() {
-            let text = format!("adding field {} is not allowed: the fields have already been iterated over", self.graph.scalars.texts.get(text));
+        if presence == Presence::Member
+            && self.graph.has(node, Flags::ITERATED)
+            && self.graph.find_arc(node, arc_label).is_none()
+        {
+            let text = format!(
+                "adding field {} is not allowed: the fields have already been iterated over",
+                self.graph.scalars.texts.get(text)
+            );
             self.fail_at(ErrorCode::Eval, node, Reason::Text(text), label);
             return Ok(());
         }
@@ -297,7 +460,8 @@ impl Evaluator {
     }
 }
 
-/// Whether a list is open and empty, and only comprehensions could add to it. If these go over the list itself, it stays empty.
+/// Whether a list is open and empty, and only comprehensions could add to it. If these go over the
+/// list itself, it stays empty.
 fn maps_itself(graph: &Graph, node: Node) -> bool {
     let is_one_comprehension = |task: &Task| match task {
         Task::List(list) => {
@@ -307,5 +471,7 @@ fn maps_itself(graph: &Graph, node: Node) -> bool {
     };
     graph.is_open_list(node)
         && graph.list_length(node) == 0
-        && graph.state(node).is_some_and(|state| matches!(&*state.tasks, [only] if is_one_comprehension(only)))
+        && graph
+            .state(node)
+            .is_some_and(|state| matches!(&*state.tasks, [only] if is_one_comprehension(only)))
 }

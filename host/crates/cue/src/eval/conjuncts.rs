@@ -4,8 +4,8 @@ use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    BottomId, Conjunct, Datum, ErrorCode, Flags, Graph, InfoId, NO_NODE, OccurrenceId, Operand, Phase, Reason, Run, Scalar, Target, Task, Term,
-    TraceId,
+    BottomId, Conjunct, Datum, ErrorCode, Flags, Graph, InfoId, NO_NODE, OccurrenceId, Operand,
+    Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
 };
 use crate::hosting::attributes;
 use crate::program::{Expr, ExprId, Operands, StructId};
@@ -17,11 +17,18 @@ impl Evaluator {
     pub(super) fn expand(&mut self, node: Node) -> Run<()> {
         loop {
             let data = self.graph.node(node);
-            let Some(conjunct) = data.conjuncts.get(data.processed as usize).copied() else { break };
+            let Some(conjunct) = data.conjuncts.get(data.processed as usize).copied() else {
+                break;
+            };
             self.graph.node_mut(node).processed += 1;
             if self.tracer.is_active() {
                 // A field of a copied struct reads the field of the original.
-                self.watched.note(&self.graph, self.graph.info(conjunct.info).via, node, NO_NODE);
+                self.watched.note(
+                    &self.graph,
+                    self.graph.info(conjunct.info).via,
+                    node,
+                    NO_NODE,
+                );
             }
             self.unify(node, conjunct)?;
         }
@@ -50,7 +57,9 @@ impl Evaluator {
             }
         }
         let expr = self.program.code.expr(conjunct.expr);
-        if expr.is_literal() && !(self.graph.has(node, Flags::UNROOTED) && self.program.code.is_braces(expr)) {
+        if expr.is_literal()
+            && !(self.graph.has(node, Flags::UNROOTED) && self.program.code.is_braces(expr))
+        {
             cycles::note_value(&mut self.graph, node, conjunct.info);
         }
         if let Some(scalar) = Scalar::literal(expr) {
@@ -101,16 +110,23 @@ impl Evaluator {
         match self.program.code.expr(conjunct.expr) {
             Expr::Struct(literal) => self.unify_struct(node, StructId(literal), conjunct),
             Expr::List(_) => {
-                // A list is unified once per occurrence, since each definition needs evidence for the fields of the elements.
-                // Occurrences that accept each other's evidence count as one.
+                // A list is unified once per occurrence, since each definition needs evidence for
+                // the fields of the elements. Occurrences that accept each other's evidence count
+                // as one.
                 let occurrence = self.graph.info(conjunct.info).occurrence;
                 let is_equivalent = |other: OccurrenceId| {
                     other == occurrence
-                        || (self.graph.occurrences.would_accept(occurrence, other) && self.graph.occurrences.would_accept(other, occurrence))
+                        || (self.graph.occurrences.would_accept(occurrence, other)
+                            && self.graph.occurrences.would_accept(other, occurrence))
                 };
-                let mut seen = self.graph.state(node).into_iter().flat_map(|state| &state.seen);
+                let mut seen = self
+                    .graph
+                    .state(node)
+                    .into_iter()
+                    .flat_map(|state| &state.seen);
                 if !seen.any(|Conjunct { expr, env, info }| {
-                    (*expr, *env) == (conjunct.expr, conjunct.env) && is_equivalent(self.graph.info(*info).occurrence)
+                    (*expr, *env) == (conjunct.expr, conjunct.env)
+                        && is_equivalent(self.graph.info(*info).occurrence)
                 }) {
                     self.graph.state_mut(node).seen.push(conjunct);
                     self.unify_kinds(node, Kinds::LIST, conjunct.expr)?;
@@ -123,7 +139,9 @@ impl Evaluator {
     }
 
     fn unify_datum(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
-        let Some(datum) = self.graph.datum_of(conjunct.expr).cloned() else { return Ok(()) };
+        let Some(datum) = self.graph.datum_of(conjunct.expr).cloned() else {
+            return Ok(());
+        };
         match datum {
             Datum::Scalar(scalar) => {
                 cycles::note_value(&mut self.graph, node, conjunct.info);
@@ -159,10 +177,15 @@ impl Evaluator {
             && self.graph.node(parent).phase == Phase::Settled
             && !attributes::is_only_declared(&self.graph, node)
         {
-            self.schedule.want_final(&mut self.graph, &self.tracer, node);
+            self.schedule
+                .want_final(&mut self.graph, &self.tracer, node);
         }
         cycles::note_conjunct(&mut self.graph, node, conjunct.info);
-        if self.graph.state(node).is_some_and(|state| !state.subscribers.is_empty()) {
+        if self
+            .graph
+            .state(node)
+            .is_some_and(|state| !state.subscribers.is_empty())
+        {
             self.pass_to_subscribers(node, conjunct)?;
         }
         if self.graph.node(node).phase != Phase::New {
@@ -172,11 +195,21 @@ impl Evaluator {
     }
 
     fn pass_to_subscribers(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
-        for (subscriber, info) in self.graph.state(node).map_or_else(ThinVec::new, |state| state.subscribers.clone()) {
+        for (subscriber, info) in self
+            .graph
+            .state(node)
+            .map_or_else(ThinVec::new, |state| state.subscribers.clone())
+        {
             if cycles::is_back_flow(&self.graph, conjunct, node, subscriber) {
                 continue;
             }
-            let mapped = references::rebase(&mut self.graph, &mut self.tracer, conjunct, info, subscriber);
+            let mapped = references::rebase(
+                &mut self.graph,
+                &mut self.tracer,
+                conjunct,
+                info,
+                subscriber,
+            );
             self.unify_late(subscriber, mapped)?;
         }
         Ok(())
@@ -210,7 +243,9 @@ impl Evaluator {
         if self.program.code.is_reference(conjunct.expr) {
             let target = self.resolve(conjunct.expr, conjunct.env, node)?;
             return match self.shortcut(node, target)? {
-                Target::Node(target, definition) => self.unify_reference(node, target, conjunct, definition),
+                Target::Node(target, definition) => {
+                    self.unify_reference(node, target, conjunct, definition)
+                }
                 Target::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
                 Target::Unknown(kinds, _) => {
                     self.graph.set(node, Flags::UNKNOWN);
@@ -226,7 +261,9 @@ impl Evaluator {
             cycles::note_value(&mut self.graph, node, conjunct.info);
         }
         match expr {
-            Expr::Bound { operator, operand } => self.unify_computed_bound(node, conjunct, operator, operand),
+            Expr::Bound { operator, operand } => {
+                self.unify_computed_bound(node, conjunct, operator, operand)
+            }
             Expr::Open(inner) => self.unify_open(node, conjunct, inner),
             Expr::Call(operands) => self.unify_call(node, conjunct, operands),
             Expr::Core(_) | Expr::Function(_) => self.unify_function(node, conjunct),
@@ -262,7 +299,12 @@ impl Evaluator {
         }
     }
 
-    pub(super) fn unify_operand(&mut self, node: Node, val: Operand, conjunct: Conjunct) -> Run<()> {
+    pub(super) fn unify_operand(
+        &mut self,
+        node: Node,
+        val: Operand,
+        conjunct: Conjunct,
+    ) -> Run<()> {
         match val {
             Operand::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
             Operand::Node(target) => self.unify_reference(node, target, conjunct, false),
@@ -280,11 +322,17 @@ impl Evaluator {
 
     /// Unifies postponed cyclic references once the node has a conjunct that is not cyclic.
     fn unify_postponed(&mut self, node: Node) -> Run<()> {
-        let waiting = |eval: &Self| eval.graph.state(node).is_some_and(|state| !state.cyclic.is_empty());
+        let waiting = |eval: &Self| {
+            eval.graph
+                .state(node)
+                .is_some_and(|state| !state.cyclic.is_empty())
+        };
         while waiting(self) && self.graph.has(node, Flags::ACYCLIC_VALUE) {
             for conjunct in std::mem::take(&mut self.graph.state_mut(node).cyclic) {
                 let state = self.graph.state_mut(node);
-                state.seen.retain(|seen| (seen.expr, seen.env) != (conjunct.expr, conjunct.env));
+                state
+                    .seen
+                    .retain(|seen| (seen.expr, seen.env) != (conjunct.expr, conjunct.env));
                 self.unify(node, conjunct)?;
             }
         }
@@ -295,7 +343,9 @@ impl Evaluator {
 /// Whether a node already has this conjunct, from the same occurrence and branch.
 fn is_duplicate(graph: &Graph, node: Node, conjunct: Conjunct) -> bool {
     let place = |info: InfoId| (graph.info(info).occurrence, graph.info(info).within);
-    let same = |Conjunct { expr, env, info }: &Conjunct| (*expr, *env) == (conjunct.expr, conjunct.env) && place(*info) == place(conjunct.info);
+    let same = |Conjunct { expr, env, info }: &Conjunct| {
+        (*expr, *env) == (conjunct.expr, conjunct.env) && place(*info) == place(conjunct.info)
+    };
     let seen = graph.state(node).map_or(&[][..], |state| &state.seen);
     graph.count_visits(seen.len() / 4);
     seen.iter().any(same)

@@ -1,14 +1,14 @@
 //! Decides disjunctions.
 //!
-//! Branches are first filtered without being evaluated. If one is left, it is unified with the node itself. If several are, each is tried
-//! on a *fork*; forks that fail or equal another are dropped.
+//! Branches are first filtered without being evaluated. If one is left, it is unified with the node
+//! itself. If several are, each is tried on a *fork*; forks that fail or equal another are dropped.
 
 use smallvec::SmallVec;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    BottomId, ChosenBranch, Conjunct, DefaultMark, DefaultMode, Disjunct, ErrorCode, Flags, Graph, Hosted, Leaf, NodeState, Reason, Run, Scalar,
-    state,
+    BottomId, ChosenBranch, Conjunct, DefaultMark, DefaultMode, Disjunct, ErrorCode, Flags, Graph,
+    Hosted, Leaf, NodeState, Reason, Run, Scalar, state,
 };
 use crate::hosting::attributes;
 use crate::program::ExprId;
@@ -18,7 +18,8 @@ use crate::{Kinds, Map, Node};
 /// How often disjunctions may reach a node again, through other definitions or references.
 const REPETITIONS: usize = 10_000;
 
-/// For how many disjunctions of one node branches may be tried, each inside a branch of the previous one.
+/// For how many disjunctions of one node branches may be tried, each inside a branch of the
+/// previous one.
 const NESTED_FORKS: usize = 100;
 
 /// A disjunction and the branches of it that are left.
@@ -35,35 +36,59 @@ impl Evaluator {
         {
             self.unify_kinds(node, union, conjunct.expr)?;
             // The kind `null` has one value, so it is concrete.
-            return if self.graph.node(node).kinds == Kinds::NULL { self.unify_scalar(node, Scalar::Null, conjunct.expr) } else { Ok(()) };
+            return if self.graph.node(node).kinds == Kinds::NULL {
+                self.unify_scalar(node, Scalar::Null, conjunct.expr)
+            } else {
+                Ok(())
+            };
         }
         if let Some((branch, mode)) = forks::choice(&self.graph, node, conjunct) {
             return self.unify_branch(node, conjunct, branch, mode);
         }
-        let choice =
-            self.graph.state(node).and_then(|state| state.chosen.iter().find(|choice| (choice.expr, choice.env) == (conjunct.expr, conjunct.env)));
+        let choice = self.graph.state(node).and_then(|state| {
+            state
+                .chosen
+                .iter()
+                .find(|choice| (choice.expr, choice.env) == (conjunct.expr, conjunct.env))
+        });
         if let Some(ChosenBranch { branch, mode, .. }) = choice.copied() {
             // Already decided, but the branch may now arrive through another definition.
             return self.unify_branch(node, conjunct, branch, mode);
         }
         let state = self.graph.state_mut(node);
-        let known = state.disjunctions.iter().map(|other| (other.expr, other.env)).chain(state.decided.iter().map(|mark| (mark.expr, mark.env)));
-        if !known.into_iter().any(|other| other == (conjunct.expr, conjunct.env)) {
+        let known = state
+            .disjunctions
+            .iter()
+            .map(|other| (other.expr, other.env))
+            .chain(state.decided.iter().map(|mark| (mark.expr, mark.env)));
+        if !known
+            .into_iter()
+            .any(|other| other == (conjunct.expr, conjunct.env))
+        {
             state::push_lean(&mut state.disjunctions, conjunct);
         } else if !state.repeated_disjunctions.contains(&conjunct) {
             state.repeated_disjunctions.push(conjunct);
             let count = state.repeated_disjunctions.len();
             self.graph.count_visits(count / 4);
             if count > REPETITIONS {
-                return Err(self.budget.exceed(&self.graph, "repeated disjunctions in one value", REPETITIONS as u64, node, conjunct.expr));
+                return Err(self.budget.exceed(
+                    &self.graph,
+                    "repeated disjunctions in one value",
+                    REPETITIONS as u64,
+                    node,
+                    conjunct.expr,
+                ));
             }
         }
         Ok(())
     }
 
-    /// Decides the disjunctions of a node as far as possible. Returns whether the node got a conjunct.
+    /// Decides the disjunctions of a node as far as possible. Returns whether the node got a
+    /// conjunct.
     pub(super) fn settle_disjunctions(&mut self, node: Node) -> Run<bool> {
-        let Some(state) = self.graph.state(node) else { return Ok(false) };
+        let Some(state) = self.graph.state(node) else {
+            return Ok(false);
+        };
         if state.disjunctions.is_empty() {
             return Ok(false);
         }
@@ -75,13 +100,24 @@ impl Evaluator {
             if branches::drop_unions(&mut self.graph, node) {
                 return Ok(false);
             }
-            let Some(groups) = self.filter_disjunctions(node)? else { return Ok(true) };
-            let is_unknown = self.graph.has(node, Flags::UNKNOWN) && self.graph.node(node).scalar.is_none();
+            let Some(groups) = self.filter_disjunctions(node)? else {
+                return Ok(true);
+            };
+            let is_unknown =
+                self.graph.has(node, Flags::UNKNOWN) && self.graph.node(node).scalar.is_none();
             let awaits_answer = || !attributes::askable(&self.graph, &self.tracer, node).is_empty();
-            if is_unknown || groups.iter().all(|group| is_attribute_type(&self.graph, group)) && awaits_answer() {
+            if is_unknown
+                || groups
+                    .iter()
+                    .all(|group| is_attribute_type(&self.graph, group))
+                    && awaits_answer()
+            {
                 let mut kinds = self.graph.node(node).kinds;
                 for group in &groups {
-                    kinds = kinds & group.left.iter().fold(Kinds::NONE, |all, branch| all | self.program.code.possible_kinds(branch.expr));
+                    kinds = kinds
+                        & group.left.iter().fold(Kinds::NONE, |all, branch| {
+                            all | self.program.code.possible_kinds(branch.expr)
+                        });
                 }
                 self.graph.node_mut(node).kinds = kinds;
                 self.graph.state_mut(node).disjunctions.clear();
@@ -90,9 +126,21 @@ impl Evaluator {
             if let Some(joined) = self.decide_scalars(node, &groups)? {
                 return Ok(joined);
             }
-            let Some(Group { disjunction, left }) = groups.into_iter().next() else { return Ok(false) };
-            if self.graph.state(node).is_some_and(|state| state.choices.len() >= NESTED_FORKS) {
-                return Err(self.budget.exceed(&self.graph, "undecided disjunctions in one value", NESTED_FORKS as u64, node, disjunction.expr));
+            let Some(Group { disjunction, left }) = groups.into_iter().next() else {
+                return Ok(false);
+            };
+            if self
+                .graph
+                .state(node)
+                .is_some_and(|state| state.choices.len() >= NESTED_FORKS)
+            {
+                return Err(self.budget.exceed(
+                    &self.graph,
+                    "undecided disjunctions in one value",
+                    NESTED_FORKS as u64,
+                    node,
+                    disjunction.expr,
+                ));
             }
             if let Some(conflict) = self.early_conflict(node)? {
                 self.graph.fail(node, conflict);
@@ -103,16 +151,23 @@ impl Evaluator {
         self.evaluate_forks(node)
     }
 
-    /// Unifies the only remaining branch of a disjunction while tasks still wait. Returns whether there was one.
+    /// Unifies the only remaining branch of a disjunction while tasks still wait. Returns whether
+    /// there was one.
     pub(super) fn decide_one(&mut self, node: Node) -> Run<bool> {
-        let waiting = self.graph.state(node).is_some_and(|state| !state.disjunctions.is_empty() && state.forks.is_none());
+        let waiting = self
+            .graph
+            .state(node)
+            .is_some_and(|state| !state.disjunctions.is_empty() && state.forks.is_none());
         Ok(waiting && self.filter_disjunctions(node)?.is_none())
     }
 
-    /// The disjunctions of a node with their remaining branches, or `None` if filtering decided one.
+    /// The disjunctions of a node with their remaining branches, or `None` if filtering decided
+    /// one.
     fn filter_disjunctions(&mut self, node: Node) -> Run<Option<SmallVec<[Group; 1]>>> {
         let disjunctions: SmallVec<[Conjunct; 2]> =
-            self.graph.state(node).map_or_else(SmallVec::new, |state| SmallVec::from_slice(&state.disjunctions));
+            self.graph.state(node).map_or_else(SmallVec::new, |state| {
+                SmallVec::from_slice(&state.disjunctions)
+            });
         let mut groups = SmallVec::new();
         for disjunction in disjunctions {
             let branches = branches::flatten(&self.graph, disjunction);
@@ -128,7 +183,12 @@ impl Evaluator {
                     return Ok(None);
                 }
                 [only] => {
-                    let choice = ChosenBranch { expr: disjunction.expr, env: disjunction.env, branch: only.expr, mode: only.mode };
+                    let choice = ChosenBranch {
+                        expr: disjunction.expr,
+                        env: disjunction.env,
+                        branch: only.expr,
+                        mode: only.mode,
+                    };
                     let state = self.graph.state_mut(node);
                     state.disjunctions.retain(|other| *other != disjunction);
                     state::push_lean(&mut state.chosen, choice);
@@ -144,39 +204,75 @@ impl Evaluator {
     }
 
     /// Unifies the chosen branch of a disjunction and records its default mark.
-    fn unify_branch(&mut self, node: Node, disjunction: Conjunct, branch: ExprId, mode: DefaultMode) -> Run<()> {
+    fn unify_branch(
+        &mut self,
+        node: Node,
+        disjunction: Conjunct,
+        branch: ExprId,
+        mode: DefaultMode,
+    ) -> Run<()> {
         let mark = branches::mark(&self.graph, disjunction, mode);
         let decided = &mut self.graph.state_mut(node).decided;
         if !decided.contains(&mark) {
             state::push_lean(decided, mark);
         }
         let info = cycles::branch_info(&mut self.graph, disjunction);
-        self.unify(node, Conjunct { expr: branch, info, ..disjunction })
+        self.unify(
+            node,
+            Conjunct {
+                expr: branch,
+                info,
+                ..disjunction
+            },
+        )
     }
 
     /// Decides disjunctions of literal scalars and kinds without forks.
     fn decide_scalars(&mut self, node: Node, groups: &[Group]) -> Run<Option<bool>> {
         let data = self.graph.node(node);
-        if !data.arcs.is_empty() || !data.structs.is_empty() || data.scalar.is_some() || data.bottom != BottomId::NONE {
+        if !data.arcs.is_empty()
+            || !data.structs.is_empty()
+            || data.scalar.is_some()
+            || data.bottom != BottomId::NONE
+        {
             return Ok(None);
         }
         let base = data.kinds;
-        let is_more =
-            |state: &NodeState| !state.bounds.is_empty() || !state.validators.is_empty() || state.list.is_some() || state.function.is_some();
+        let is_more = |state: &NodeState| {
+            !state.bounds.is_empty()
+                || !state.validators.is_empty()
+                || state.list.is_some()
+                || state.function.is_some()
+        };
         if data.state.as_deref().is_some_and(is_more) {
             return Ok(None);
         }
-        let Some(state) = self.graph.state(node) else { return Ok(None) };
+        let Some(state) = self.graph.state(node) else {
+            return Ok(None);
+        };
         // Without a mark there is no default, whichever combination leads to a value.
         let is_unmarked = state.canonical.is_none()
-            && state.decided.iter().all(|mark| mark.mode == DefaultMode::Maybe)
-            && groups.iter().flat_map(|group| &group.left).all(|branch| branch.mode == DefaultMode::Maybe);
+            && state
+                .decided
+                .iter()
+                .all(|mark| mark.mode == DefaultMode::Maybe)
+            && groups
+                .iter()
+                .flat_map(|group| &group.left)
+                .all(|branch| branch.mode == DefaultMode::Maybe);
         let is_alone = state.canonical.is_none() && state.decided.is_empty() && groups.len() == 1;
         if (is_unmarked || is_alone) && groups.iter().all(|group| group.left.len() <= FEW) {
             return self.decide_few(node, base, groups);
         }
-        let combinations = if is_unmarked { Vec::new() } else { vec![state.decided.to_vec()] };
-        let mut all = vec![Leaf { value: Disjunct::Kinds(base), combinations }];
+        let combinations = if is_unmarked {
+            Vec::new()
+        } else {
+            vec![state.decided.to_vec()]
+        };
+        let mut all = vec![Leaf {
+            value: Disjunct::Kinds(base),
+            combinations,
+        }];
         for Group { disjunction, left } in groups {
             let occurrences = branches::repetitions(&self.graph, node, *disjunction);
             let mut next: Vec<Leaf> = Vec::new();
@@ -184,16 +280,34 @@ impl Evaluator {
             for old in &all {
                 self.budget.charge(left.len() * size_of::<Leaf>());
                 for branch in left {
-                    let Some(simple) = branches::simple(&self.graph, branch.expr) else { return Ok(None) };
-                    let Some(met) = branches::meet(&self.graph, old.value, simple) else { continue };
-                    let mark = || occurrences.iter().map(|conjunct| branches::mark(&self.graph, *conjunct, branch.mode));
-                    let combinations = old.combinations.iter().map(|combination| combination.iter().copied().chain(mark()).collect()).collect();
-                    let known = places.get(&met).copied().or_else(|| position_of_equal(&self.graph, met, &next));
+                    let Some(simple) = branches::simple(&self.graph, branch.expr) else {
+                        return Ok(None);
+                    };
+                    let Some(met) = branches::meet(&self.graph, old.value, simple) else {
+                        continue;
+                    };
+                    let mark = || {
+                        occurrences
+                            .iter()
+                            .map(|conjunct| branches::mark(&self.graph, *conjunct, branch.mode))
+                    };
+                    let combinations = old
+                        .combinations
+                        .iter()
+                        .map(|combination| combination.iter().copied().chain(mark()).collect())
+                        .collect();
+                    let known = places
+                        .get(&met)
+                        .copied()
+                        .or_else(|| position_of_equal(&self.graph, met, &next));
                     match known.and_then(|at| next.get_mut(at)) {
                         Some(other) => defaults::add_combinations(other, combinations),
                         None => {
                             places.insert(met, next.len());
-                            next.push(Leaf { value: met, combinations });
+                            next.push(Leaf {
+                                value: met,
+                                combinations,
+                            });
                         }
                     }
                 }
@@ -205,14 +319,22 @@ impl Evaluator {
 
     /// Decides small disjunctions of which at most one has a default.
     fn decide_few(&mut self, node: Node, base: Kinds, groups: &[Group]) -> Run<Option<bool>> {
-        let mut all: SmallVec<[(Disjunct, bool); 4]> = SmallVec::from_slice(&[(Disjunct::Kinds(base), false)]);
+        let mut all: SmallVec<[(Disjunct, bool); 4]> =
+            SmallVec::from_slice(&[(Disjunct::Kinds(base), false)]);
         for group in groups {
             for (old, _) in std::mem::take(&mut all) {
                 for branch in &group.left {
-                    let Some(simple) = branches::simple(&self.graph, branch.expr) else { return Ok(None) };
-                    let Some(met) = branches::meet(&self.graph, old, simple) else { continue };
+                    let Some(simple) = branches::simple(&self.graph, branch.expr) else {
+                        return Ok(None);
+                    };
+                    let Some(met) = branches::meet(&self.graph, old, simple) else {
+                        continue;
+                    };
                     let default = branch.mode == DefaultMode::Is;
-                    match all.iter_mut().find(|(other, _)| branches::same_disjunct(&self.graph, *other, met)) {
+                    match all
+                        .iter_mut()
+                        .find(|(other, _)| branches::same_disjunct(&self.graph, *other, met))
+                    {
                         Some((_, known)) => *known |= default,
                         None => all.push((met, default)),
                     }
@@ -228,7 +350,8 @@ impl Evaluator {
         let state = self.graph.state_mut(node);
         if state.canonical.is_some() {
             state.leaves = leaves.into();
-            // If all disjuncts of a fork are defaults, none is preferred within it. The leaves keep their marks for the outer disjunction.
+            // If all disjuncts of a fork are defaults, none is preferred within it. The leaves keep
+            // their marks for the outer disjunction.
             if all.iter().all(|(_, default)| *default) {
                 all.iter_mut().for_each(|(_, default)| *default = false);
             }
@@ -239,10 +362,17 @@ impl Evaluator {
     /// Stores the remaining disjuncts. A single one becomes the value of the node.
     fn set_disjuncts(&mut self, node: Node, all: &[(Disjunct, bool)]) -> Run<bool> {
         let state = self.graph.state_mut(node);
-        let first = state.disjunctions.first().map_or(ExprId::NONE, |conjunct| conjunct.expr);
+        let first = state
+            .disjunctions
+            .first()
+            .map_or(ExprId::NONE, |conjunct| conjunct.expr);
         let decided = std::mem::take(&mut state.disjunctions);
-        let done =
-            decided.iter().map(|conjunct| DefaultMark { expr: conjunct.expr, env: conjunct.env, mode: DefaultMode::Maybe, within: ExprId::NONE });
+        let done = decided.iter().map(|conjunct| DefaultMark {
+            expr: conjunct.expr,
+            env: conjunct.env,
+            mode: DefaultMode::Maybe,
+            within: ExprId::NONE,
+        });
         state.decided.reserve_exact(decided.len());
         state.decided.extend(done);
         if state.forks.is_some() {
@@ -250,7 +380,12 @@ impl Evaluator {
         }
         match all {
             [] => {
-                self.fail_at(ErrorCode::Eval, node, Reason::Disjunction(Vec::new()), first);
+                self.fail_at(
+                    ErrorCode::Eval,
+                    node,
+                    Reason::Disjunction(Vec::new()),
+                    first,
+                );
                 return Ok(true);
             }
             [(Disjunct::Scalar(scalar), _)] => self.unify_scalar(node, *scalar, first)?,
@@ -265,7 +400,9 @@ impl Evaluator {
                 return Ok(false);
             }
             _ => {
-                let kinds = all.iter().fold(Kinds::NONE, |kinds, (disjunct, _)| kinds | self.graph.kinds_of_disjunct(*disjunct));
+                let kinds = all.iter().fold(Kinds::NONE, |kinds, (disjunct, _)| {
+                    kinds | self.graph.kinds_of_disjunct(*disjunct)
+                });
                 self.graph.node_mut(node).kinds = kinds;
                 self.graph.state_mut(node).disjuncts = all.into();
                 return Ok(false);
@@ -275,14 +412,24 @@ impl Evaluator {
     }
 
     /// Adds a leaf, or merges it into an equal one. Only the leaves at `similar` can be equal.
-    pub(super) fn add_leaf(&mut self, all: &mut Vec<Leaf>, similar: &mut Vec<usize>, leaf: Leaf) -> Run<()> {
+    pub(super) fn add_leaf(
+        &mut self,
+        all: &mut Vec<Leaf>,
+        similar: &mut Vec<usize>,
+        leaf: Leaf,
+    ) -> Run<()> {
         for &index in similar.iter() {
-            let Some(other) = all.get(index).map(|other| other.value) else { break };
+            let Some(other) = all.get(index).map(|other| other.value) else {
+                break;
+            };
             if self.same_value(other, leaf.value)? {
-                // Of two equal disjuncts, keep the more general: one with `...`, or one that is a struct only by default.
+                // Of two equal disjuncts, keep the more general: one with `...`, or one that is a
+                // struct only by default.
                 let more = |a, b| {
-                    structs::is_struct_by_default(&self.graph, b) && !structs::is_struct_by_default(&self.graph, a)
-                        || closedness::has_ellipsis(&self.graph, b) && !closedness::has_ellipsis(&self.graph, a)
+                    structs::is_struct_by_default(&self.graph, b)
+                        && !structs::is_struct_by_default(&self.graph, a)
+                        || closedness::has_ellipsis(&self.graph, b)
+                            && !closedness::has_ellipsis(&self.graph, a)
                 };
                 let wider = matches!((other, leaf.value), (Disjunct::Node(a), Disjunct::Node(b)) if more(a, b));
                 if let Some(other) = all.get_mut(index) {
@@ -300,16 +447,28 @@ impl Evaluator {
     }
 }
 
-/// Whether a disjunction is the `null | T` of a template. If the node is asked for, the answer decides it, also where the node is an
-/// attribute itself.
+/// Whether a disjunction is the `null | T` of a template. If the node is asked for, the answer
+/// decides it, also where the node is an attribute itself.
 fn is_attribute_type(graph: &Graph, group: &Group) -> bool {
     graph.info(group.disjunction.info).hosted != Hosted::No
         && matches!(group.left.as_slice(), [null, _] if graph.code().possible_kinds(null.expr) == Kinds::NULL)
-        && group.left.iter().all(|branch| branch.mode == DefaultMode::Maybe)
+        && group
+            .left
+            .iter()
+            .all(|branch| branch.mode == DefaultMode::Maybe)
 }
 
 /// The position of an equal number or byte string that has another id.
 fn position_of_equal(graph: &Graph, value: Disjunct, leaves: &[Leaf]) -> Option<usize> {
-    let may_differ = matches!(value, Disjunct::Scalar(Scalar::Number(_) | Scalar::Bytes(_)));
-    if may_differ { leaves.iter().position(|leaf| branches::same_disjunct(graph, leaf.value, value)) } else { None }
+    let may_differ = matches!(
+        value,
+        Disjunct::Scalar(Scalar::Number(_) | Scalar::Bytes(_))
+    );
+    if may_differ {
+        leaves
+            .iter()
+            .position(|leaf| branches::same_disjunct(graph, leaf.value, value))
+    } else {
+        None
+    }
 }

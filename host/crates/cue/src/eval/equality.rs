@@ -7,7 +7,8 @@ use crate::program::{ExprId, Presence};
 use crate::rules::{branches, closedness, equality};
 
 impl Evaluator {
-    /// Whether two settled nodes have the same value and optional fields. As in `cue`, patterns and `...` are ignored.
+    /// Whether two settled nodes have the same value and optional fields. As in `cue`, patterns and
+    /// `...` are ignored.
     pub(crate) fn identical(&mut self, a: Node, b: Node) -> Run<bool> {
         stacker::maybe_grow(64 * 1024, 4 * 1024 * 1024, || self.identical_inside(a, b))
     }
@@ -24,7 +25,10 @@ impl Evaluator {
         }
         let (a, b) = (self.graph.deref(a), self.graph.deref(b));
         let (x, y) = (self.graph.node(a), self.graph.node(b));
-        if x.kinds != y.kinds || x.arcs.len() != y.arcs.len() || (x.bottom != BottomId::NONE) != (y.bottom != BottomId::NONE) {
+        if x.kinds != y.kinds
+            || x.arcs.len() != y.arcs.len()
+            || (x.bottom != BottomId::NONE) != (y.bottom != BottomId::NONE)
+        {
             return Ok(false);
         }
         match (x.scalar, y.scalar) {
@@ -32,7 +36,8 @@ impl Evaluator {
             (Some(p), Some(q)) if self.graph.scalars.same(p, q) => {}
             _ => return Ok(false),
         }
-        if closedness::has_requirements(&self.graph, a) != closedness::has_requirements(&self.graph, b)
+        if closedness::has_requirements(&self.graph, a)
+            != closedness::has_requirements(&self.graph, b)
             || !equality::same_optional_fields(&self.graph, a, b)
         {
             return Ok(false);
@@ -43,7 +48,11 @@ impl Evaluator {
         {
             return Ok(false);
         }
-        let of = |node: Node| self.graph.state(node).map_or_else(Vec::new, |state| state.disjuncts.to_vec());
+        let of = |node: Node| {
+            self.graph
+                .state(node)
+                .map_or_else(Vec::new, |state| state.disjuncts.to_vec())
+        };
         let (left, right) = (of(a), of(b));
         if left.len() != right.len() {
             return Ok(false);
@@ -59,8 +68,12 @@ impl Evaluator {
         }
         let arcs = self.graph.node(a).arcs.clone();
         for arc in arcs {
-            let Some(other) = self.graph.find_arc(b, self.graph.node(arc).label) else { return Ok(false) };
-            if self.graph.node(arc).presence != self.graph.node(other).presence || !self.identical(arc, other)? {
+            let Some(other) = self.graph.find_arc(b, self.graph.node(arc).label) else {
+                return Ok(false);
+            };
+            if self.graph.node(arc).presence != self.graph.node(other).presence
+                || !self.identical(arc, other)?
+            {
                 return Ok(false);
             }
         }
@@ -83,7 +96,11 @@ impl Evaluator {
             if self.graph.is_final(bottom) {
                 return Ok(Err(bottom));
             }
-            incomplete = if incomplete == BottomId::NONE { bottom } else { incomplete };
+            incomplete = if incomplete == BottomId::NONE {
+                bottom
+            } else {
+                incomplete
+            };
         }
         if incomplete != BottomId::NONE {
             return Ok(Err(incomplete));
@@ -92,11 +109,14 @@ impl Evaluator {
         while let Some((a, b)) = stack.pop() {
             self.step(a, ExprId::NONE)?;
             match (self.value_of(a)?, self.value_of(b)?) {
-                (Operand::Scalar(p), Operand::Scalar(q)) if self.graph.scalars.compare(p, q) == Some(std::cmp::Ordering::Equal) => {}
+                (Operand::Scalar(p), Operand::Scalar(q))
+                    if self.graph.scalars.compare(p, q) == Some(std::cmp::Ordering::Equal) => {}
                 (Operand::Node(p), Operand::Node(q)) => {
                     let (p, q) = (self.graph.deref(p), self.graph.deref(q));
                     let (left, right) = (self.graph.data_arcs(p), self.graph.data_arcs(q));
-                    if self.graph.node(p).kinds != self.graph.node(q).kinds || left.len() != right.len() {
+                    if self.graph.node(p).kinds != self.graph.node(q).kinds
+                        || left.len() != right.len()
+                    {
                         return Ok(Ok(false));
                     }
                     for arc in left {
@@ -112,7 +132,8 @@ impl Evaluator {
         Ok(Ok(true))
     }
 
-    /// Why a value cannot be compared: a final error, else an incomplete one, else `BottomId::NONE`.
+    /// Why a value cannot be compared: a final error, else an incomplete one, else
+    /// `BottomId::NONE`.
     pub(super) fn not_comparable(&mut self, node: Node) -> Run<BottomId> {
         let mut stack = vec![node];
         let mut incomplete = BottomId::NONE;
@@ -123,13 +144,28 @@ impl Evaluator {
                 Operand::Node(value) => {
                     let value = self.graph.deref(value);
                     stack.extend(self.graph.data_arcs(value));
-                    let missing = self.graph.node(value).arcs.iter().find(|arc| self.graph.node(**arc).presence == Presence::Required);
+                    let missing = self
+                        .graph
+                        .node(value)
+                        .arcs
+                        .iter()
+                        .find(|arc| self.graph.node(**arc).presence == Presence::Required);
                     match missing.map(|arc| self.graph.node(*arc).label) {
-                        Some(label) => self.bottom(ErrorCode::Incomplete, value, Reason::RequiredMissing(label), Vec::new()),
+                        Some(label) => self.bottom(
+                            ErrorCode::Incomplete,
+                            value,
+                            Reason::RequiredMissing(label),
+                            Vec::new(),
+                        ),
                         None if self.graph.is_composite(value) => BottomId::NONE,
                         None => {
                             let kinds = self.graph.node(value).kinds;
-                            self.bottom(ErrorCode::Incomplete, value, Reason::NotConcrete(kinds), Vec::new())
+                            self.bottom(
+                                ErrorCode::Incomplete,
+                                value,
+                                Reason::NotConcrete(kinds),
+                                Vec::new(),
+                            )
                         }
                     }
                 }
@@ -137,7 +173,11 @@ impl Evaluator {
             if self.graph.is_final(found) {
                 return Ok(found);
             }
-            incomplete = if incomplete == BottomId::NONE { found } else { incomplete };
+            incomplete = if incomplete == BottomId::NONE {
+                found
+            } else {
+                incomplete
+            };
         }
         Ok(incomplete)
     }
@@ -148,7 +188,9 @@ impl Evaluator {
         while let Some(val) = open.pop() {
             match val {
                 Operand::Unknown(_) => return Ok(true),
-                Operand::Node(node) if self.graph.has(node, Flags::OPEN_ENDED | Flags::UNKNOWN) => return Ok(true),
+                Operand::Node(node) if self.graph.has(node, Flags::OPEN_ENDED | Flags::UNKNOWN) => {
+                    return Ok(true);
+                }
                 Operand::Node(node) => {
                     for arc in self.graph.data_arcs(node) {
                         open.push(self.value_of(arc)?);

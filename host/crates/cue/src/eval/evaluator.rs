@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
-use crate::graph::{BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, Task, TraceId};
+use crate::graph::{
+    BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, Task, TraceId,
+};
 use crate::hosting::{Questions, Tracer, WatchedReads};
 use crate::intern::Label;
 use crate::limits::{Budget, Limits};
@@ -49,7 +51,8 @@ pub(super) struct Memo {
     pub inline: Map<(ExprId, FrameId, Node), Node>,
     /// The disjunction that a call of `or` made, and what it read.
     pub or_calls: Map<(ExprId, FrameId), (ExprId, TraceId)>,
-    /// The probes of `matchN` and `matchIf` that had to wait, each with its data, by constraint and value.
+    /// The probes of `matchN` and `matchIf` that had to wait, each with its data, by constraint and
+    /// value.
     pub waiting_probes: Map<(Node, Node), (ExprId, Node)>,
     /// Where a chain of references leads.
     pub chain_ends: Map<Node, Node>,
@@ -59,14 +62,16 @@ pub(super) struct Memo {
     pub stand_ins: Map<(Node, Label), Node>,
     /// The tasks that left a node incomplete and might have added to its fields.
     pub failed_tasks: Map<Node, Vec<Task>>,
-    /// The fields that were selected from a struct while it waited for an answer, each with its reader.
+    /// The fields that were selected from a struct while it waited for an answer, each with its
+    /// reader.
     pub early_selections: Map<Node, Vec<(Node, Node)>>,
 }
 
 /// The functions and validators that are running.
 #[derive(Default)]
 pub(super) struct Calls {
-    /// Each running `matchN`, `matchIf` or `==x`, with the size of its data if all of that is known.
+    /// Each running `matchN`, `matchIf` or `==x`, with the size of its data if all of that is
+    /// known.
     pub checking: Vec<(ExprId, Option<usize>)>,
     /// Each constraint that encoded data is being checked against, with that data.
     pub accepting: Vec<(Option<ExprId>, Value)>,
@@ -81,7 +86,11 @@ pub(super) struct Calls {
 impl Calls {
     /// The code of the final error that a function has returned.
     pub fn failure_code(&self) -> ErrorCode {
-        if self.is_cyclic { ErrorCode::Structural } else { ErrorCode::Eval }
+        if self.is_cyclic {
+            ErrorCode::Structural
+        } else {
+            ErrorCode::Eval
+        }
     }
 }
 
@@ -97,7 +106,10 @@ impl Evaluator {
             questions: Questions::default(),
             tracer: Tracer::new(&program.code),
             watched: WatchedReads::default(),
-            reading: Reading { node: NO_NODE, is_test: false },
+            reading: Reading {
+                node: NO_NODE,
+                is_test: false,
+            },
             memo: Memo::default(),
             calls: Calls::default(),
             suggestions: Suggestions::default(),
@@ -108,7 +120,11 @@ impl Evaluator {
     /// Counts a step of the work on a node, and checks the limits.
     #[inline]
     pub(crate) fn step(&mut self, at: Node, expr: ExprId) -> Run<()> {
-        if self.budget.count_step(&self.graph, at) { self.check_limits(at, expr) } else { Ok(()) }
+        if self.budget.count_step(&self.graph, at) {
+            self.check_limits(at, expr)
+        } else {
+            Ok(())
+        }
     }
 
     #[cold]
@@ -126,7 +142,8 @@ impl Evaluator {
             + self.memo.failed_tasks.len()
             + self.memo.early_selections.len()
             + self.questions.count() as usize;
-        self.budget.set_tables(entries * MAP_ENTRY + self.schedule.memory());
+        self.budget
+            .set_tables(entries * MAP_ENTRY + self.schedule.memory());
     }
 
     /// Notes why the running function cannot go on. It is called again when the wait has ended.
@@ -135,14 +152,30 @@ impl Evaluator {
     }
 
     pub(crate) fn report(&self) -> Report<'_> {
-        Report { graph: &self.graph, tracer: &self.tracer, suggestions: &self.suggestions }
+        Report {
+            graph: &self.graph,
+            tracer: &self.tracer,
+            suggestions: &self.suggestions,
+        }
     }
 
-    pub(super) fn bottom(&mut self, code: ErrorCode, node: Node, reason: Reason, spans: Vec<Span>) -> BottomId {
+    pub(super) fn bottom(
+        &mut self,
+        code: ErrorCode,
+        node: Node,
+        reason: Reason,
+        spans: Vec<Span>,
+    ) -> BottomId {
         errors::create(&mut self.graph, &self.tracer, code, node, reason, spans)
     }
 
-    pub(super) fn bottom_at(&mut self, code: ErrorCode, at: Node, reason: Reason, expr: ExprId) -> BottomId {
+    pub(super) fn bottom_at(
+        &mut self,
+        code: ErrorCode,
+        at: Node,
+        reason: Reason,
+        expr: ExprId,
+    ) -> BottomId {
         errors::create_at(&mut self.graph, &self.tracer, code, at, reason, expr)
     }
 

@@ -9,9 +9,27 @@ use crate::rules::{cycles, structs};
 
 impl Evaluator {
     /// Adds the value and attributes of a field to its arc.
-    fn add_field(&mut self, arc: Node, field: &FieldDeclaration, frame: FrameId, info: InfoId, parent: Node) -> Run<()> {
-        let info = if field.presence == Presence::Optional { cycles::optional_info(&mut self.graph, info) } else { info };
-        self.add_slot(arc, field.slot, frame, info, parent, field.presence == Presence::Member)?;
+    fn add_field(
+        &mut self,
+        arc: Node,
+        field: &FieldDeclaration,
+        frame: FrameId,
+        info: InfoId,
+        parent: Node,
+    ) -> Run<()> {
+        let info = if field.presence == Presence::Optional {
+            cycles::optional_info(&mut self.graph, info)
+        } else {
+            info
+        };
+        self.add_slot(
+            arc,
+            field.slot,
+            frame,
+            info,
+            parent,
+            field.presence == Presence::Member,
+        )?;
         if let Some(attributes) = &field.attributes {
             self.graph.add_attributes(arc, attributes);
         }
@@ -19,28 +37,72 @@ impl Evaluator {
     }
 
     /// Adds a field of a literal to a node.
-    pub(crate) fn declare(&mut self, node: Node, field: &FieldDeclaration, frame: FrameId, info: InfoId) -> Run<()> {
-        self.arc(node, field.label, field.presence, |eval, arc| eval.add_field(arc, field, frame, info, node))?;
+    pub(crate) fn declare(
+        &mut self,
+        node: Node,
+        field: &FieldDeclaration,
+        frame: FrameId,
+        info: InfoId,
+    ) -> Run<()> {
+        self.arc(node, field.label, field.presence, |eval, arc| {
+            eval.add_field(arc, field, frame, info, node)
+        })?;
         Ok(())
     }
 
     /// Adds the value of a field, pattern or element to an arc.
-    pub(super) fn add_slot(&mut self, arc: Node, slot: Slot, frame: FrameId, info: InfoId, parent: Node, declared: bool) -> Run<()> {
-        let env = if slot.framed { self.graph.alias_frame(frame, arc, self.graph.node(arc).label) } else { frame };
-        let info = self.child_info(info, arc, parent, self.graph.node(arc).presence == Presence::Member && declared);
-        self.add_conjunct(arc, Conjunct { expr: slot.value, env, info })
+    pub(super) fn add_slot(
+        &mut self,
+        arc: Node,
+        slot: Slot,
+        frame: FrameId,
+        info: InfoId,
+        parent: Node,
+        declared: bool,
+    ) -> Run<()> {
+        let env = if slot.framed {
+            self.graph
+                .alias_frame(frame, arc, self.graph.node(arc).label)
+        } else {
+            frame
+        };
+        let info = self.child_info(
+            info,
+            arc,
+            parent,
+            self.graph.node(arc).presence == Presence::Member && declared,
+        );
+        self.add_conjunct(
+            arc,
+            Conjunct {
+                expr: slot.value,
+                env,
+                info,
+            },
+        )
     }
 
-    /// Finds or makes the arc of a label and calls `fill` on it. A new arc gets the constraints of optional fields before that, and those
-    /// of patterns after.
-    pub(crate) fn arc(&mut self, node: Node, label: Label, presence: Presence, fill: impl FnOnce(&mut Self, Node) -> Run<()>) -> Run<Node> {
-        let (arc, is_new) = structs::insert_arc(&mut self.graph, &self.tracer, node, label, presence);
+    /// Finds or makes the arc of a label and calls `fill` on it. A new arc gets the constraints of
+    /// optional fields before that, and those of patterns after.
+    pub(crate) fn arc(
+        &mut self,
+        node: Node,
+        label: Label,
+        presence: Presence,
+        fill: impl FnOnce(&mut Self, Node) -> Run<()>,
+    ) -> Run<Node> {
+        let (arc, is_new) =
+            structs::insert_arc(&mut self.graph, &self.tracer, node, label, presence);
         if is_new && !label.is_index() && self.graph.node(node).has_constraints {
             self.constrain_by_fields(node, arc)?;
         }
         fill(self, arc)?;
         if is_new {
-            if self.graph.state(node).is_some_and(|state| state.list.is_some() || !state.patterns.is_empty()) {
+            if self
+                .graph
+                .state(node)
+                .is_some_and(|state| state.list.is_some() || !state.patterns.is_empty())
+            {
                 self.constrain_by_patterns(node, arc)?;
             }
             if self.graph.has(node, Flags::FINAL) && self.graph.node(node).phase == Phase::Settled {
@@ -54,7 +116,9 @@ impl Evaluator {
     fn constrain_by_fields(&mut self, node: Node, arc: Node) -> Run<()> {
         let is_wide = self.graph.is_wide(node);
         for at in 0..self.graph.node(node).structs.len() {
-            let Some(literal) = self.graph.constraining_literal(node, is_wide, at) else { break };
+            let Some(literal) = self.graph.constraining_literal(node, is_wide, at) else {
+                break;
+            };
             self.constrain(node, arc, literal)?;
         }
         Ok(())
@@ -68,28 +132,73 @@ impl Evaluator {
         } else if !label.is_regular() {
             return Ok(());
         }
-        for at in 0..self.graph.state(node).map_or(0, |state| state.patterns.len()) {
-            let Some(pattern) = self.graph.state(node).and_then(|state| state.patterns.get(at)).cloned() else { break };
+        for at in 0..self
+            .graph
+            .state(node)
+            .map_or(0, |state| state.patterns.len())
+        {
+            let Some(pattern) = self
+                .graph
+                .state(node)
+                .and_then(|state| state.patterns.get(at))
+                .cloned()
+            else {
+                break;
+            };
             self.apply_pattern(node, &pattern, arc)?;
         }
         Ok(())
     }
 
     /// Applies the optional and required fields of a new literal to existing arcs.
-    pub(super) fn constrain_existing(&mut self, node: Node, literal: StructId, frame: FrameId, info: InfoId) -> Run<()> {
+    pub(super) fn constrain_existing(
+        &mut self,
+        node: Node,
+        literal: StructId,
+        frame: FrameId,
+        info: InfoId,
+    ) -> Run<()> {
         for at in 0..self.graph.node(node).arcs.len() {
-            let Some(arc) = self.graph.node(node).arcs.get(at).copied() else { break };
-            self.constrain(node, arc, StructInfo { literal, frame, info })?;
+            let Some(arc) = self.graph.node(node).arcs.get(at).copied() else {
+                break;
+            };
+            self.constrain(
+                node,
+                arc,
+                StructInfo {
+                    literal,
+                    frame,
+                    info,
+                },
+            )?;
         }
         Ok(())
     }
 
     /// Applies the optional and required fields of a literal to one arc.
-    fn constrain(&mut self, node: Node, arc: Node, StructInfo { literal, frame, info }: StructInfo) -> Run<()> {
+    fn constrain(
+        &mut self,
+        node: Node,
+        arc: Node,
+        StructInfo {
+            literal,
+            frame,
+            info,
+        }: StructInfo,
+    ) -> Run<()> {
         let label = self.graph.node(arc).label;
-        let Some(structure) = self.program.code.struct_literal(literal) else { return Ok(()) };
-        let from = structure.constraints.partition_point(|(other, _)| *other < label);
-        let count = structure.constraints.iter().skip(from).take_while(|(other, _)| *other == label).count();
+        let Some(structure) = self.program.code.struct_literal(literal) else {
+            return Ok(());
+        };
+        let from = structure
+            .constraints
+            .partition_point(|(other, _)| *other < label);
+        let count = structure
+            .constraints
+            .iter()
+            .skip(from)
+            .take_while(|(other, _)| *other == label)
+            .count();
         for at in from..from + count {
             if let Some(field) = self.program.code.constraint(literal, at).cloned() {
                 self.add_field(arc, &field, frame, info, node)?;

@@ -1,4 +1,5 @@
-//! Rules out branches without a fork: by kind, by scalar, by a discriminator field, or by closedness.
+//! Rules out branches without a fork: by kind, by scalar, by a discriminator field, or by
+//! closedness.
 
 use std::sync::Arc;
 
@@ -6,7 +7,8 @@ use pravo_diag::Span;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    BottomId, Bound, Conjunct, Culprit, Datum, DatumId, Disjunct, ErrorCode, Phase, Reason, Run, Scalar, Stop, Target, spans, versions,
+    BottomId, Bound, Conjunct, Culprit, Datum, DatumId, Disjunct, ErrorCode, Phase, Reason, Run,
+    Scalar, Stop, Target, spans, versions,
 };
 use crate::intern::Label;
 use crate::program::{Declared, Expr, ExprId, Presence, StructId};
@@ -23,23 +25,46 @@ struct BranchField {
 
 impl Evaluator {
     /// Whether a branch certainly conflicts with the node.
-    pub(super) fn conflicts(&mut self, node: Node, expr: ExprId, disjunction: Conjunct) -> Run<bool> {
+    pub(super) fn conflicts(
+        &mut self,
+        node: Node,
+        expr: ExprId,
+        disjunction: Conjunct,
+    ) -> Run<bool> {
         // An interpolation is not dropped by its kind: it may hold an error that must be reported.
         let is_interpolation = matches!(self.program.code.expr(expr), Expr::Interpolation { .. });
-        if !is_interpolation && !self.program.code.possible_kinds(expr).intersects(self.graph.node(node).kinds) {
+        if !is_interpolation
+            && !self
+                .program
+                .code
+                .possible_kinds(expr)
+                .intersects(self.graph.node(node).kinds)
+        {
             return Ok(true);
         }
         if expr.is_datum() {
             return match self.graph.datum_of(expr).cloned() {
                 Some(Datum::Node(target)) => self.conflicts_node(node, target, None),
-                Some(Datum::Scalar(scalar)) => Ok(bounds::excludes(&mut self.graph, &mut self.budget, node, scalar)),
-                Some(Datum::Value(value)) => Ok(!value.kinds().intersects(self.graph.node(node).kinds)),
+                Some(Datum::Scalar(scalar)) => Ok(bounds::excludes(
+                    &mut self.graph,
+                    &mut self.budget,
+                    node,
+                    scalar,
+                )),
+                Some(Datum::Value(value)) => {
+                    Ok(!value.kinds().intersects(self.graph.node(node).kinds))
+                }
                 _ => Ok(false),
             };
         }
         let found = self.program.code.expr(expr);
         if let Some(scalar) = Scalar::literal(found) {
-            return Ok(bounds::excludes(&mut self.graph, &mut self.budget, node, scalar));
+            return Ok(bounds::excludes(
+                &mut self.graph,
+                &mut self.budget,
+                node,
+                scalar,
+            ));
         }
         match found {
             Expr::Bottom => Ok(true),
@@ -54,34 +79,59 @@ impl Evaluator {
                 Ok(false)
             }
             Expr::Bound { operator, operand } => {
-                let (scalar, value) = (self.graph.node(node).scalar, Scalar::literal(self.program.code.expr(operand)));
-                Ok(scalar
-                    .zip(value)
-                    .is_some_and(|(scalar, value)| !bounds::satisfies(&mut self.graph, &mut self.budget, scalar, Bound { operator, value, expr })))
+                let (scalar, value) = (
+                    self.graph.node(node).scalar,
+                    Scalar::literal(self.program.code.expr(operand)),
+                );
+                Ok(scalar.zip(value).is_some_and(|(scalar, value)| {
+                    !bounds::satisfies(
+                        &mut self.graph,
+                        &mut self.budget,
+                        scalar,
+                        Bound {
+                            operator,
+                            value,
+                            expr,
+                        },
+                    )
+                }))
             }
-            _ if self.program.code.is_reference(expr) => match self.testing(|eval| eval.resolve(expr, disjunction.env, node)) {
-                Ok(Target::Node(target, definition)) => self.conflicts_node(node, target, Some((definition, disjunction))),
-                Ok(Target::Bottom(bottom)) => Ok(self.graph.code_of(bottom).is_final()),
-                Ok(_) | Err(Stop::Wait(_)) => Ok(false),
-                Err(Stop::Limit) => Err(Stop::Limit),
-            },
+            _ if self.program.code.is_reference(expr) => {
+                match self.testing(|eval| eval.resolve(expr, disjunction.env, node)) {
+                    Ok(Target::Node(target, definition)) => {
+                        self.conflicts_node(node, target, Some((definition, disjunction)))
+                    }
+                    Ok(Target::Bottom(bottom)) => Ok(self.graph.code_of(bottom).is_final()),
+                    Ok(_) | Err(Stop::Wait(_)) => Ok(false),
+                    Err(Stop::Limit) => Err(Stop::Limit),
+                }
+            }
             _ => Ok(false),
         }
     }
 
     fn conflicts_literal(&mut self, node: Node, literal: StructId) -> Run<bool> {
         let program = Arc::clone(&self.program);
-        let Some(structure) = program.code.struct_literal(literal) else { return Ok(false) };
+        let Some(structure) = program.code.struct_literal(literal) else {
+            return Ok(false);
+        };
         for declared in &structure.declarations {
-            let Declared::Field(field) = declared else { continue };
+            let Declared::Field(field) = declared else {
+                continue;
+            };
             if field.presence == Presence::Optional {
                 continue;
             }
-            let Some(arc) = self.graph.find_arc(node, field.label) else { continue };
+            let Some(arc) = self.graph.find_arc(node, field.label) else {
+                continue;
+            };
             let conflicts = match (self.program.code.expr(field.slot.value), self.peek(arc)?) {
                 (_, None) => false,
-                (Expr::Kind(kinds), Some(scalar)) => !self.graph.scalars.kind(scalar).intersects(kinds),
-                (other, Some(scalar)) => Scalar::literal(other).is_some_and(|other| !self.graph.scalars.same(scalar, other)),
+                (Expr::Kind(kinds), Some(scalar)) => {
+                    !self.graph.scalars.kind(scalar).intersects(kinds)
+                }
+                (other, Some(scalar)) => Scalar::literal(other)
+                    .is_some_and(|other| !self.graph.scalars.same(scalar, other)),
             };
             if conflicts {
                 return Ok(true);
@@ -96,7 +146,12 @@ impl Evaluator {
         Ok(self.graph.node(self.graph.deref(arc)).scalar)
     }
 
-    fn conflicts_node(&mut self, node: Node, target: Node, reference: Option<(bool, Conjunct)>) -> Run<bool> {
+    fn conflicts_node(
+        &mut self,
+        node: Node,
+        target: Node,
+        reference: Option<(bool, Conjunct)>,
+    ) -> Run<bool> {
         self.try_settle(target)?;
         let target = self.graph.deref(target);
         if target == node {
@@ -106,28 +161,46 @@ impl Evaluator {
         if self.graph.is_final(data.bottom) && data.phase == Phase::Settled {
             return Ok(true);
         }
-        if !data.kinds.intersects(self.graph.node(node).kinds) && !structs::is_struct_by_default(&self.graph, target) {
+        if !data.kinds.intersects(self.graph.node(node).kinds)
+            && !structs::is_struct_by_default(&self.graph, target)
+        {
             return Ok(true);
         }
         if let Some(scalar) = data.scalar {
-            return Ok(bounds::excludes(&mut self.graph, &mut self.budget, node, scalar));
+            return Ok(bounds::excludes(
+                &mut self.graph,
+                &mut self.budget,
+                node,
+                scalar,
+            ));
         }
-        if data.phase != Phase::Settled || data.state.as_ref().is_some_and(|state| !state.disjuncts.is_empty()) {
+        if data.phase != Phase::Settled
+            || data
+                .state
+                .as_ref()
+                .is_some_and(|state| !state.disjuncts.is_empty())
+        {
             return Ok(false);
         }
         for arc in self.graph.node(node).arcs.clone() {
-            let Some(other) = self.graph.find_arc(target, self.graph.node(arc).label) else { continue };
+            let Some(other) = self.graph.find_arc(target, self.graph.node(arc).label) else {
+                continue;
+            };
             let (known, kinds) = self.certain(target, other)?;
             if known.is_none() && kinds == Kinds::TOP {
                 continue;
             }
             if let Some(own) = self.peek(arc)?
-                && !known.map_or(kinds.intersects(self.graph.scalars.kind(own)), |known| self.graph.scalars.same(own, known))
+                && !known.map_or(kinds.intersects(self.graph.scalars.kind(own)), |known| {
+                    self.graph.scalars.same(own, known)
+                })
             {
                 return Ok(true);
             }
         }
-        let Some((definition, disjunction)) = reference else { return Ok(false) };
+        let Some((definition, disjunction)) = reference else {
+            return Ok(false);
+        };
         let closed = definition || closedness::closes_itself(&self.graph, target);
         let occurrence = self.graph.info(disjunction.info).occurrence;
         // A fork may stand for others with the same fields, whose patterns allow more.
@@ -142,15 +215,22 @@ impl Evaluator {
         Ok(self.disallows_fields_of(target, node, occurrence))
     }
 
-    /// The scalar and kinds that a field has in every instance of its struct. Conjuncts that depend on sibling fields are ignored.
+    /// The scalar and kinds that a field has in every instance of its struct. Conjuncts that depend
+    /// on sibling fields are ignored.
     fn certain(&mut self, within: Node, field: Node) -> Run<(Option<Scalar>, Kinds)> {
         let conjuncts = self.graph.node(field).conjuncts.clone();
-        if conjuncts.iter().all(|conjunct| !self.graph.info(conjunct.info).conditional && branches::is_context_free(&self.graph, within, *conjunct)) {
+        if conjuncts.iter().all(|conjunct| {
+            !self.graph.info(conjunct.info).conditional
+                && branches::is_context_free(&self.graph, within, *conjunct)
+        }) {
             let scalar = self.peek(field)?;
             return Ok((scalar, self.graph.node(self.graph.deref(field)).kinds));
         }
         let (mut scalar, mut kinds) = (None, Kinds::TOP);
-        for conjunct in conjuncts.iter().filter(|conjunct| !self.graph.info(conjunct.info).conditional) {
+        for conjunct in conjuncts
+            .iter()
+            .filter(|conjunct| !self.graph.info(conjunct.info).conditional)
+        {
             if let Some(Disjunct::Scalar(literal)) = branches::simple(&self.graph, conjunct.expr) {
                 scalar = Some(literal);
             }
@@ -160,7 +240,12 @@ impl Evaluator {
     }
 
     /// Fails a node with one error for each branch.
-    pub(super) fn fail_empty_disjunction(&mut self, node: Node, disjunction: Conjunct, branches: &[Branch]) {
+    pub(super) fn fail_empty_disjunction(
+        &mut self,
+        node: Node,
+        disjunction: Conjunct,
+        branches: &[Branch],
+    ) {
         let mut failed = Vec::new();
         let found = errors::node_culprit(&self.graph, node);
         for branch in branches {
@@ -177,26 +262,57 @@ impl Evaluator {
             spans.extend(spans::of_conflict(&self.graph, node, branch.expr));
             failed.push(self.bottom(ErrorCode::Eval, node, Reason::Conflict(found, other), spans));
         }
-        self.fail_at(errors::disjunction_code(&self.graph, &failed), node, Reason::Disjunction(failed), disjunction.expr);
+        self.fail_at(
+            errors::disjunction_code(&self.graph, &failed),
+            node,
+            Reason::Disjunction(failed),
+            disjunction.expr,
+        );
         self.graph.state_mut(node).disjunctions.clear();
     }
 
     /// The error of the field that rules out a struct branch; a discriminator is preferred.
-    fn conflicting_field(&mut self, node: Node, expr: ExprId, disjunction: Conjunct) -> Option<BottomId> {
+    fn conflicting_field(
+        &mut self,
+        node: Node,
+        expr: ExprId,
+        disjunction: Conjunct,
+    ) -> Option<BottomId> {
         if self.graph.node(node).kinds != Kinds::STRUCT || expr.is_datum() {
             return None;
         }
         let (declared, closed) = self.fields_of_branch(node, expr, disjunction)?;
         let mut nearest = None;
         for declared in declared {
-            let Some(arc) = self.graph.find_arc(node, declared.label) else { continue };
+            let Some(arc) = self.graph.find_arc(node, declared.label) else {
+                continue;
+            };
             let own = self.graph.node(self.graph.deref(arc)).scalar;
-            let Some(own) = own.filter(|own| declared.value.is_none_or(|value| !self.graph.scalars.same(*own, value))) else { continue };
+            let Some(own) = own.filter(|own| {
+                declared
+                    .value
+                    .is_none_or(|value| !self.graph.scalars.same(*own, value))
+            }) else {
+                continue;
+            };
             if declared.value.is_none() && declared.kinds.intersects(self.graph.scalars.kind(own)) {
                 continue;
             }
-            let reason = Reason::Conflict(Culprit::Scalar(own), declared.value.map_or(Culprit::Kinds(declared.kinds), Culprit::Scalar));
-            let spans: Vec<Span> = declared.spans.into_iter().chain(spans::of_conflict(&self.graph, arc, ExprId::datum(DatumId::NONE))).collect();
+            let reason = Reason::Conflict(
+                Culprit::Scalar(own),
+                declared
+                    .value
+                    .map_or(Culprit::Kinds(declared.kinds), Culprit::Scalar),
+            );
+            let spans: Vec<Span> = declared
+                .spans
+                .into_iter()
+                .chain(spans::of_conflict(
+                    &self.graph,
+                    arc,
+                    ExprId::datum(DatumId::NONE),
+                ))
+                .collect();
             let tells_apart = declared.value.is_some();
             if nearest.is_none() || tells_apart {
                 nearest = Some((arc, reason, spans));
@@ -207,44 +323,80 @@ impl Evaluator {
         }
         if let (None, Some(target)) = (&nearest, closed) {
             let arcs = self.graph.node(node).arcs.to_vec();
-            let refused = arcs.into_iter().find(|arc| !self.allows(target, self.graph.node(*arc).label))?;
+            let refused = arcs
+                .into_iter()
+                .find(|arc| !self.allows(target, self.graph.node(*arc).label))?;
             let first = self.graph.node(refused).conjuncts.first().copied();
-            let spans = first.map_or_else(Vec::new, |conjunct| vec![spans::of_field(&self.graph, refused, conjunct)]);
-            nearest = Some((refused, Reason::NotAllowed(self.graph.node(refused).label, target), spans));
+            let spans = first.map_or_else(Vec::new, |conjunct| {
+                vec![spans::of_field(&self.graph, refused, conjunct)]
+            });
+            nearest = Some((
+                refused,
+                Reason::NotAllowed(self.graph.node(refused).label, target),
+                spans,
+            ));
         }
         let (arc, reason, spans) = nearest?;
         Some(self.bottom(ErrorCode::Eval, arc, reason, spans))
     }
 
     /// The fields of a branch, and its node if it is closed.
-    fn fields_of_branch(&mut self, node: Node, expr: ExprId, disjunction: Conjunct) -> Option<(Vec<BranchField>, Option<Node>)> {
+    fn fields_of_branch(
+        &mut self,
+        node: Node,
+        expr: ExprId,
+        disjunction: Conjunct,
+    ) -> Option<(Vec<BranchField>, Option<Node>)> {
         if let Expr::Struct(literal) = self.program.code.expr(expr) {
             let program = Arc::clone(&self.program);
-            let declared = program.code.struct_literal(StructId(literal))?.declarations.iter().filter_map(|declared| match declared {
-                Declared::Field(field) if field.presence != Presence::Optional => Some(field),
-                _ => None,
-            });
+            let declared = program
+                .code
+                .struct_literal(StructId(literal))?
+                .declarations
+                .iter()
+                .filter_map(|declared| match declared {
+                    Declared::Field(field) if field.presence != Presence::Optional => Some(field),
+                    _ => None,
+                });
             let declared = declared.filter_map(|field| {
                 let (value, kinds) = match branches::simple(&self.graph, field.slot.value)? {
                     Disjunct::Scalar(scalar) => (Some(scalar), self.graph.scalars.kind(scalar)),
                     Disjunct::Kinds(kinds) => (None, kinds),
                     Disjunct::Node(_) => return None,
                 };
-                Some(BranchField { label: field.label, value, kinds, spans: vec![spans::of_expr(&self.graph, field.slot.value)] })
+                Some(BranchField {
+                    label: field.label,
+                    value,
+                    kinds,
+                    spans: vec![spans::of_expr(&self.graph, field.slot.value)],
+                })
             });
             return Some((declared.collect(), None));
         }
         if !self.program.code.is_reference(expr) {
             return None;
         }
-        let Ok(Target::Node(target, definition)) = self.resolve(expr, disjunction.env, node) else { return None };
+        let Ok(Target::Node(target, definition)) = self.resolve(expr, disjunction.env, node) else {
+            return None;
+        };
         let target = self.graph.deref(target);
         let arcs = self.graph.node(target).arcs.to_vec();
-        let declared = arcs.into_iter().filter(|arc| self.graph.node(*arc).presence != Presence::Optional).map(|arc| {
-            let data = self.graph.node(self.graph.deref(arc));
-            BranchField { label: self.graph.node(arc).label, value: data.scalar, kinds: data.kinds, spans: spans::of_conjuncts(&self.graph, arc) }
-        });
+        let declared = arcs
+            .into_iter()
+            .filter(|arc| self.graph.node(*arc).presence != Presence::Optional)
+            .map(|arc| {
+                let data = self.graph.node(self.graph.deref(arc));
+                BranchField {
+                    label: self.graph.node(arc).label,
+                    value: data.scalar,
+                    kinds: data.kinds,
+                    spans: spans::of_conjuncts(&self.graph, arc),
+                }
+            });
         let declared: Vec<BranchField> = declared.collect();
-        Some((declared, (definition || closedness::has_requirements(&self.graph, target)).then_some(target)))
+        Some((
+            declared,
+            (definition || closedness::has_requirements(&self.graph, target)).then_some(target),
+        ))
     }
 }

@@ -3,7 +3,9 @@
 use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, CycleType, ErrorCode, Flags, Leaf, OneOfMany, Reason, Run, Stop, spans};
+use crate::graph::{
+    BottomId, CycleType, ErrorCode, Flags, Leaf, OneOfMany, Reason, Run, Stop, spans,
+};
 use crate::intern::Label;
 use crate::program::{ExprId, Presence};
 use crate::rules::{FEW, defaults, equality, errors, references};
@@ -12,19 +14,23 @@ use crate::{Map, Node};
 /// How many levels of fields are hashed to find duplicates in a large disjunction.
 const DIGEST_DEPTH: u32 = 4;
 
-/// A fork of fewer choices than this is not searched for conflicts before it is forked again. The search would cost more than it saves.
+/// A fork of fewer choices than this is not searched for conflicts before it is forked again. The
+/// search would cost more than it saves.
 const UNCHECKED_CHOICES: usize = 3;
 
 /// How many levels below its fields such a search goes.
 const CONFLICT_DEPTH: u32 = 4;
 
 impl Evaluator {
-    /// Evaluates the forks and keeps those that do not fail. Incomplete ones are dropped too: the node is sealed, so nothing can complete
-    /// them.
+    /// Evaluates the forks and keeps those that do not fail. Incomplete ones are dropped too: the
+    /// node is sealed, so nothing can complete them.
     pub(super) fn evaluate_forks(&mut self, node: Node) -> Run<bool> {
-        let Some(forks) = self.graph.state(node).and_then(|state| state.forks.clone()) else { return Ok(false) };
+        let Some(forks) = self.graph.state(node).and_then(|state| state.forks.clone()) else {
+            return Ok(false);
+        };
         if let Some(case) = self.only_case(node, &forks.live)? {
-            self.tracer.add_to(&mut self.graph, case, self.tracer.reads());
+            self.tracer
+                .add_to(&mut self.graph, case, self.tracer.reads());
             return self.conclude(node, defaults::leaves_of(&self.graph, case));
         }
         let mut leaves: Vec<Leaf> = Vec::new();
@@ -51,7 +57,11 @@ impl Evaluator {
             }
             for mut leaf in defaults::leaves_of(&self.graph, *fork) {
                 defaults::unite_keys(&self.graph, &mut leaf, &mut known);
-                let digest = if forks.live.len() > FEW { equality::digest(&self.graph, leaf.value, DIGEST_DEPTH) } else { 0 };
+                let digest = if forks.live.len() > FEW {
+                    equality::digest(&self.graph, leaf.value, DIGEST_DEPTH)
+                } else {
+                    0
+                };
                 self.add_leaf(&mut leaves, by_digest.entry(digest).or_default(), leaf)?;
             }
         }
@@ -75,15 +85,31 @@ impl Evaluator {
         self.conclude(node, leaves)
     }
 
-    /// In a recursive call such as `#F & {in: x}`: the one fork that accepts the arguments. Its other fields are left unevaluated, as
-    /// in a call without cases, so that the recursion goes only as deep as its result is read.
+    /// In a recursive call such as `#F & {in: x}`: the one fork that accepts the arguments. Its
+    /// other fields are left unevaluated, as in a call without cases, so that the recursion goes
+    /// only as deep as its result is read.
     fn only_case(&mut self, call: Node, forks: &[Node]) -> Run<Option<Node>> {
-        if !self.graph.has(call, Flags::BINDING) || !self.graph.has(call, Flags::CYCLIC) || self.graph.has(call, Flags::CYCLIC_ANCESTOR) {
+        if !self.graph.has(call, Flags::BINDING)
+            || !self.graph.has(call, Flags::CYCLIC)
+            || self.graph.has(call, Flags::CYCLIC_ANCESTOR)
+        {
             return Ok(None);
         }
-        let is_argument =
-            |arc: &&Node| self.graph.node(**arc).conjuncts.iter().any(|conjunct| self.graph.info(conjunct.info).cycle != CycleType::Cyclic);
-        let arguments: Vec<Label> = self.graph.node(call).arcs.iter().filter(is_argument).map(|arc| self.graph.node(*arc).label).collect();
+        let is_argument = |arc: &&Node| {
+            self.graph
+                .node(**arc)
+                .conjuncts
+                .iter()
+                .any(|conjunct| self.graph.info(conjunct.info).cycle != CycleType::Cyclic)
+        };
+        let arguments: Vec<Label> = self
+            .graph
+            .node(call)
+            .arcs
+            .iter()
+            .filter(is_argument)
+            .map(|arc| self.graph.node(*arc).label)
+            .collect();
         let mut accepting = None;
         for &fork in forks {
             if self.accepts_arguments(fork, &arguments)? && accepting.replace(fork).is_some() {
@@ -96,7 +122,9 @@ impl Evaluator {
     fn accepts_arguments(&mut self, fork: Node, arguments: &[Label]) -> Run<bool> {
         self.ensure_arcs(fork)?;
         for label in arguments {
-            let Some(argument) = self.graph.field(fork, *label) else { continue };
+            let Some(argument) = self.graph.field(fork, *label) else {
+                continue;
+            };
             let is_refused = self.has_final_error(argument)?;
             self.tracer.read(&self.graph, argument);
             if is_refused {
@@ -106,10 +134,14 @@ impl Evaluator {
         Ok(self.graph.error_code(fork).is_none())
     }
 
-    /// A conflict among the fields that a fork has so far. No further branch can undo it, and each undecided disjunction would otherwise
-    /// double the number of forks that fail of it.
+    /// A conflict among the fields that a fork has so far. No further branch can undo it, and each
+    /// undecided disjunction would otherwise double the number of forks that fail of it.
     pub(super) fn early_conflict(&mut self, fork: Node) -> Run<Option<BottomId>> {
-        if self.graph.state(fork).is_none_or(|state| state.choices.len() < UNCHECKED_CHOICES) {
+        if self
+            .graph
+            .state(fork)
+            .is_none_or(|state| state.choices.len() < UNCHECKED_CHOICES)
+        {
             return Ok(None);
         }
         let mut open = vec![(fork, 0)];
@@ -143,7 +175,8 @@ impl Evaluator {
         self.look_for_errors(node, false)
     }
 
-    /// Evaluates a node and its descendants without stopping at errors. Returns whether any error is final.
+    /// Evaluates a node and its descendants without stopping at errors. Returns whether any error
+    /// is final.
     pub(super) fn evaluate_below(&mut self, node: Node) -> Run<bool> {
         self.look_for_errors(node, true)
     }
@@ -188,13 +221,19 @@ impl Evaluator {
         self.graph.node_mut(fork).presence = self.graph.node(node).presence;
         let wanted = self.graph.node(node).flags & (Flags::FINAL | Flags::BODY);
         if !wanted.is_empty() {
-            self.schedule.want_with(&mut self.graph, &self.tracer, fork, wanted);
+            self.schedule
+                .want_with(&mut self.graph, &self.tracer, fork, wanted);
         }
         // Nodes that refer to one of the old fields get the conjuncts of the new one.
         for arc in self.graph.node(node).arcs.clone() {
             let label = self.graph.node(arc).label;
-            let Some(new) = self.graph.find_arc(fork, label) else { continue };
-            let subscribers = self.graph.state(arc).map_or_else(ThinVec::new, |state| state.subscribers.clone());
+            let Some(new) = self.graph.find_arc(fork, label) else {
+                continue;
+            };
+            let subscribers = self
+                .graph
+                .state(arc)
+                .map_or_else(ThinVec::new, |state| state.subscribers.clone());
             self.graph.node_mut(arc).forward = new;
             for (subscriber, info) in subscribers {
                 // The fork and its fields have followed their own references.
@@ -202,7 +241,13 @@ impl Evaluator {
                     continue;
                 }
                 for conjunct in self.graph.node(new).conjuncts.clone() {
-                    let mapped = references::rebase(&mut self.graph, &mut self.tracer, conjunct, info, subscriber);
+                    let mapped = references::rebase(
+                        &mut self.graph,
+                        &mut self.tracer,
+                        conjunct,
+                        info,
+                        subscriber,
+                    );
                     self.add_conjunct(subscriber, mapped)?;
                 }
             }

@@ -6,8 +6,8 @@ use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    BottomId, Conjunct, ConjunctInfo, Datum, Disjunct, ErrorCode, Flags, FrameId, Hosted, InfoId, NO_NODE, NoValue, Phase, Reason, Run, Scalar, Stop,
-    TraceId, Wait, spans, state, versions,
+    BottomId, Conjunct, ConjunctInfo, Datum, Disjunct, ErrorCode, Flags, FrameId, Hosted, InfoId,
+    NO_NODE, NoValue, Phase, Reason, Run, Scalar, Stop, TraceId, Wait, spans, state, versions,
 };
 use crate::hosting::{Answer, Marks, QuestionState, Trace, attributes, owners};
 use crate::intern::{Label, Text};
@@ -27,9 +27,18 @@ impl Evaluator {
         match self.ensure(node) {
             Ok(()) | Err(_) => {}
         }
-        let Trace { marks, guard_marks, .. } = self.tracer.traces.get(self.graph.node(self.graph.deref(node)).trace);
+        let Trace {
+            marks, guard_marks, ..
+        } = self
+            .tracer
+            .traces
+            .get(self.graph.node(self.graph.deref(node)).trace);
         if marks.with(guard_marks) != Marks::default() {
-            let trace = self.tracer.traces.intern(Trace { marks, guard_marks, ..Trace::default() });
+            let trace = self.tracer.traces.intern(Trace {
+                marks,
+                guard_marks,
+                ..Trace::default()
+            });
             self.tracer.add_read(trace);
         }
     }
@@ -39,7 +48,11 @@ impl Evaluator {
         self.tracer.activate();
         self.graph.set(node, Flags::HOSTED);
         let mut data = self.graph.info(info);
-        let mut owner = if data.via == NO_NODE { node } else { self.owner_of(data.via)? };
+        let mut owner = if data.via == NO_NODE {
+            node
+        } else {
+            self.owner_of(data.via)?
+        };
         if self.graph.has(owner, Flags::BINDING) && !self.graph.has(node, Flags::BINDING) {
             // A `let` or operand acts as a template: each instance is its own owner.
             owner = node;
@@ -51,7 +64,11 @@ impl Evaluator {
             state.owner = Some(owner);
             state.presence = data.trace;
         }
-        Ok(self.graph.push_info(ConjunctInfo { owner, hosted: Hosted::Inside, ..data }))
+        Ok(self.graph.push_info(ConjunctInfo {
+            owner,
+            hosted: Hosted::Inside,
+            ..data
+        }))
     }
 
     fn owner_of(&mut self, via: Node) -> Run<Node> {
@@ -60,16 +77,24 @@ impl Evaluator {
             self.try_settle(via)?;
         }
         let via = self.graph.deref(via);
-        Ok(self.graph.state(via).and_then(|state| state.owner).unwrap_or(via))
+        Ok(self
+            .graph
+            .state(via)
+            .and_then(|state| state.owner)
+            .unwrap_or(via))
     }
 
-    /// The node that readers see in place of a hosted node's field: the field unified with the host's answer.
+    /// The node that readers see in place of a hosted node's field: the field unified with the
+    /// host's answer.
     pub(crate) fn answered(&mut self, node: Node) -> Run<Option<Node>> {
         if !self.tracer.is_active() {
             return Ok(None);
         }
         let node = self.graph.deref(node);
-        if !attributes::askable(&self.graph, &self.tracer, node).iter().any(|info| owners::is_own(&self.graph, node, info.owner)) {
+        if !attributes::askable(&self.graph, &self.tracer, node)
+            .iter()
+            .any(|info| owners::is_own(&self.graph, node, info.owner))
+        {
             return Ok(None);
         }
         if self.graph.node(node).phase != Phase::Settled {
@@ -91,7 +116,10 @@ impl Evaluator {
             let info = self.graph.info(conjunct.info);
             let via = if info.via == NO_NODE { node } else { info.via };
             let info = self.graph.push_info(ConjunctInfo { via, ..info });
-            self.graph.node_mut(shadow).conjuncts.push(Conjunct { info, ..conjunct });
+            self.graph
+                .node_mut(shadow)
+                .conjuncts
+                .push(Conjunct { info, ..conjunct });
         }
         versions::set_canonical(&mut self.graph, shadow, node);
         self.graph.state_mut(node).shadow = Some(shadow);
@@ -105,24 +133,41 @@ impl Evaluator {
             return Ok(false);
         }
         let has_value = asked.is_empty() && attributes::has_value(&self.graph, node);
-        let is_composite = self.graph.is_composite(node) && !attributes::is_empty_open_list(&self.graph, node);
-        if is_composite && !attributes::extends_stand_in(&self.graph, node) || !is_composite && has_value && self.graph.node(node).scalar.is_none() {
+        let is_composite =
+            self.graph.is_composite(node) && !attributes::is_empty_open_list(&self.graph, node);
+        if is_composite && !attributes::extends_stand_in(&self.graph, node)
+            || !is_composite && has_value && self.graph.node(node).scalar.is_none()
+        {
             return Ok(false);
         }
         let askable = attributes::askable(&self.graph, &self.tracer, node);
         let shadow_of = self.graph.state(node).and_then(|state| state.canonical);
-        let is_shadow = shadow_of.is_some_and(|of| self.graph.state(of).and_then(|state| state.shadow) == Some(node));
-        let has_own = askable.iter().any(|info| owners::is_own(&self.graph, node, info.owner));
+        let is_shadow = shadow_of
+            .is_some_and(|of| self.graph.state(of).and_then(|state| state.shadow) == Some(node));
+        let has_own = askable
+            .iter()
+            .any(|info| owners::is_own(&self.graph, node, info.owner));
         for info in &askable {
             // An instance does not ask on behalf of the template that it is made from.
-            if has_own && self.graph.has(self.graph.deref(info.owner), Flags::TEMPLATE) {
+            if has_own
+                && self
+                    .graph
+                    .has(self.graph.deref(info.owner), Flags::TEMPLATE)
+            {
                 continue;
             }
             let is_mine = is_shadow || !owners::is_own(&self.graph, node, info.owner);
             if is_mine
-                && !askable.iter().any(|other| attributes::forwards(&self.graph, *other, *info) && !attributes::forwards(&self.graph, *info, *other))
+                && !askable.iter().any(|other| {
+                    attributes::forwards(&self.graph, *other, *info)
+                        && !attributes::forwards(&self.graph, *info, *other)
+                })
             {
-                let original = if info.via == NO_NODE { node } else { self.graph.deref(info.via) };
+                let original = if info.via == NO_NODE {
+                    node
+                } else {
+                    self.graph.deref(info.via)
+                };
                 // If only the reader gives a value, the answer is still needed to check it.
                 if has_value && original != node && self.has_own_value(original)? {
                     continue;
@@ -144,11 +189,20 @@ impl Evaluator {
 
     /// Asks unless the node has the answer already. Returns whether the node changed.
     fn ask_once(&mut self, node: Node, owner: Node, path: Vec<Label>, original: Node) -> Run<bool> {
-        let Some(question) = self.ask(node, owner, path, original)? else { return Ok(true) };
-        if self.graph.state(node).is_some_and(|state| state.asked.contains(&question)) {
+        let Some(question) = self.ask(node, owner, path, original)? else {
+            return Ok(true);
+        };
+        if self
+            .graph
+            .state(node)
+            .is_some_and(|state| state.asked.contains(&question))
+        {
             return Ok(false);
         }
-        let answer = self.questions.get(question).and_then(|data| data.answer.clone());
+        let answer = self
+            .questions
+            .get(question)
+            .and_then(|data| data.answer.clone());
         match answer {
             None => Err(Stop::Wait(Wait::Answer(question))),
             Some(answer) => {
@@ -158,8 +212,15 @@ impl Evaluator {
         }
     }
 
-    /// The question for an attribute, or for the call of a function. `None` where the node has become unknown.
-    fn ask(&mut self, node: Node, owner: Node, path: Vec<Label>, original: Node) -> Run<Option<QuestionId>> {
+    /// The question for an attribute, or for the call of a function. `None` where the node has
+    /// become unknown.
+    fn ask(
+        &mut self,
+        node: Node,
+        owner: Node,
+        path: Vec<Label>,
+        original: Node,
+    ) -> Run<Option<QuestionId>> {
         if let Some(question) = self.questions.find(owner, &path) {
             return Ok(Some(question));
         }
@@ -175,11 +236,17 @@ impl Evaluator {
                 Err(NoValue::Unknown) => {
                     self.graph.set(node, Flags::UNKNOWN);
                     self.graph.state_mut(node).disjuncts.clear();
-                    self.tracer.add_to(&mut self.graph, node, self.tracer.reads());
+                    self.tracer
+                        .add_to(&mut self.graph, node, self.tracer.reads());
                     return Ok(None);
                 }
                 Err(NoValue::Open(kinds)) => {
-                    let bottom = self.bottom(ErrorCode::Incomplete, node, Reason::NotConcrete(kinds), Vec::new());
+                    let bottom = self.bottom(
+                        ErrorCode::Incomplete,
+                        node,
+                        Reason::NotConcrete(kinds),
+                        Vec::new(),
+                    );
                     self.graph.fail(node, bottom);
                     self.graph.state_mut(node).asked.push(FAILED);
                     return Ok(None);
@@ -190,13 +257,32 @@ impl Evaluator {
         };
         let at = spans::of_node(&self.graph, node);
         let bound = self.graph.node(self.graph.deref(original)).kinds;
-        let read = if call.is_some() { self.tracer.reads() } else { TraceId::NONE };
+        let read = if call.is_some() {
+            self.tracer.reads()
+        } else {
+            TraceId::NONE
+        };
         let is_optional = self.graph.has(original, Flags::UNSET);
-        let question = QuestionState { owner, path, bound, at, call, is_optional, read, answer: None, marks: Marks::default(), waiters: Vec::new() };
+        let question = QuestionState {
+            owner,
+            path,
+            bound,
+            at,
+            call,
+            is_optional,
+            read,
+            answer: None,
+            marks: Marks::default(),
+            waiters: Vec::new(),
+        };
         Ok(Some(self.questions.raise(question)))
     }
 
-    fn call_arguments(&mut self, owner: Node, result: Option<Label>) -> Run<Result<Value, NoValue>> {
+    fn call_arguments(
+        &mut self,
+        owner: Node,
+        result: Option<Label>,
+    ) -> Run<Result<Value, NoValue>> {
         self.ensure_arcs(owner)?;
         let owner = self.graph.deref(owner);
         let mut fields = Vec::new();
@@ -209,18 +295,32 @@ impl Evaluator {
             }
             if data.presence == Presence::Required {
                 let at = spans::of_node(&self.graph, owner).into_iter().collect();
-                let bottom = self.bottom(ErrorCode::Incomplete, owner, Reason::RequiredMissing(label), at);
+                let bottom = self.bottom(
+                    ErrorCode::Incomplete,
+                    owner,
+                    Reason::RequiredMissing(label),
+                    at,
+                );
                 return Ok(Err(NoValue::Bottom(bottom)));
             }
             match self.value_tree(arc)? {
-                Ok(value) => fields.push((Arc::clone(self.graph.scalars.texts.get(label.text())), value)),
+                Ok(value) => fields.push((
+                    Arc::clone(self.graph.scalars.texts.get(label.text())),
+                    value,
+                )),
                 Err(unread) => {
-                    reading = self.tracer.traces.union(reading, self.graph.node(self.graph.deref(arc)).trace);
+                    reading = self
+                        .tracer
+                        .traces
+                        .union(reading, self.graph.node(self.graph.deref(arc)).trace);
                     self.tracer.add_read(reading);
                     return Ok(Err(unread));
                 }
             }
-            reading = self.tracer.traces.union(reading, self.graph.node(self.graph.deref(arc)).trace);
+            reading = self
+                .tracer
+                .traces
+                .union(reading, self.graph.node(self.graph.deref(arc)).trace);
         }
         self.tracer.add_read(reading);
         Ok(Ok(Value::Struct(fields)))
@@ -230,7 +330,10 @@ impl Evaluator {
     fn never_fits(&mut self, node: Node, question: QuestionId) -> Option<BottomId> {
         let declared = self.questions.get(question)?.bound;
         let values = Kinds(declared.0 & !Kinds::NULL.0);
-        if self.graph.node(node).scalar != Some(Scalar::Null) || declared == Kinds::TOP || values.is_empty() {
+        if self.graph.node(node).scalar != Some(Scalar::Null)
+            || declared == Kinds::TOP
+            || values.is_empty()
+        {
             return None;
         }
         let reason = Reason::Text(format!("a value of type {values} does not fit here"));
@@ -239,46 +342,95 @@ impl Evaluator {
 
     /// The error for an optional field that the host has no value for either.
     fn stays_unset(&mut self, node: Node, question: QuestionId) -> Option<BottomId> {
-        let label = *self.questions.get(question).filter(|data| data.is_optional)?.path.last()?;
-        let reference = self.graph.state(node).and_then(|state| state.origins.iter().find(|origin| self.graph.has(origin.target, Flags::UNSET)));
-        let at = reference.map(|reference| spans::of_expr(&self.graph, reference.expr)).into_iter().collect();
-        Some(self.bottom(ErrorCode::Incomplete, node, Reason::OptionalReference(label), at))
+        let label = *self
+            .questions
+            .get(question)
+            .filter(|data| data.is_optional)?
+            .path
+            .last()?;
+        let reference = self.graph.state(node).and_then(|state| {
+            state
+                .origins
+                .iter()
+                .find(|origin| self.graph.has(origin.target, Flags::UNSET))
+        });
+        let at = reference
+            .map(|reference| spans::of_expr(&self.graph, reference.expr))
+            .into_iter()
+            .collect();
+        Some(self.bottom(
+            ErrorCode::Incomplete,
+            node,
+            Reason::OptionalReference(label),
+            at,
+        ))
     }
 
     /// Notes that the running task reads a node, in case that is a field of a watched one.
     pub(super) fn note_read(&mut self, node: Node) {
         if self.tracer.is_active() {
-            self.watched.note(&self.graph, node, self.reading.node, self.graph.info(self.schedule.running()).via);
+            self.watched.note(
+                &self.graph,
+                node,
+                self.reading.node,
+                self.graph.info(self.schedule.running()).via,
+            );
         }
     }
 
     fn take_answer(&mut self, node: Node, question: QuestionId, answer: Answer) -> Run<()> {
-        let (marks, owner, arguments) =
-            self.questions.get(question).map_or((Marks::default(), NO_NODE, TraceId::NONE), |data| (data.marks, data.owner, data.read));
+        let (marks, owner, arguments) = self
+            .questions
+            .get(question)
+            .map_or((Marks::default(), NO_NODE, TraceId::NONE), |data| {
+                (data.marks, data.owner, data.read)
+            });
         let read = self.tracer.traces.of_answer(owner, question, marks);
         let read = self.tracer.traces.union(read, arguments);
         self.tracer.add_to(&mut self.graph, node, read);
         state::push_lean(&mut self.graph.state_mut(node).asked, question);
         let datum = match answer {
-            Answer::Known(Value::Null) => self.stays_unset(node, question).map_or(Datum::Value(Value::Null), Datum::Bottom),
+            Answer::Known(Value::Null) => self
+                .stays_unset(node, question)
+                .map_or(Datum::Value(Value::Null), Datum::Bottom),
             Answer::Known(value) => Datum::Value(value),
             Answer::Unknown => match self.never_fits(node, question) {
                 Some(bottom) => Datum::Bottom(bottom),
                 None => Datum::Unknown(Kinds::TOP),
             },
             Answer::Failed(diagnostic) => {
-                let bottom = self.bottom(ErrorCode::Eval, node, Reason::Failed(diagnostic), Vec::new());
+                let bottom = self.bottom(
+                    ErrorCode::Eval,
+                    node,
+                    Reason::Failed(diagnostic),
+                    Vec::new(),
+                );
                 Datum::Bottom(bottom)
             }
         };
-        if matches!(datum, Datum::Unknown(_)) && attributes::extends_stand_in(&self.graph, node) && self.graph.is_struct(node) {
+        if matches!(datum, Datum::Unknown(_))
+            && attributes::extends_stand_in(&self.graph, node)
+            && self.graph.is_struct(node)
+        {
             self.graph.set(node, Flags::OPEN_ENDED);
         }
         let expr = self.graph.push_datum(datum);
-        let info = self.graph.push_info(ConjunctInfo { trace: read, ..ConjunctInfo::NONE });
-        let conjunct = Conjunct { expr, env: FrameId::NONE, info };
-        if self.graph.state(node).is_none_or(|state| state.disjuncts.iter().all(is_kind)) {
-            // If only kinds are left (`string | null`), the node's kinds suffice to check the answer.
+        let info = self.graph.push_info(ConjunctInfo {
+            trace: read,
+            ..ConjunctInfo::NONE
+        });
+        let conjunct = Conjunct {
+            expr,
+            env: FrameId::NONE,
+            info,
+        };
+        if self
+            .graph
+            .state(node)
+            .is_none_or(|state| state.disjuncts.iter().all(is_kind))
+        {
+            // If only kinds are left (`string | null`), the node's kinds suffice to check the
+            // answer.
             let state = self.graph.state_mut(node);
             state.disjuncts.clear();
             state.leaves = ThinVec::new();
@@ -294,7 +446,9 @@ impl Evaluator {
         let (choices, canonical, asked) = self
             .graph
             .state(node)
-            .map_or((ThinVec::new(), None, ThinVec::new()), |state| (state.choices.clone(), state.canonical, state.asked.clone()));
+            .map_or((ThinVec::new(), None, ThinVec::new()), |state| {
+                (state.choices.clone(), state.canonical, state.asked.clone())
+            });
         let decided = self.graph.new_node(parent, label, presence);
         let data = self.graph.node_mut(decided);
         data.flags = flags;
@@ -310,5 +464,9 @@ impl Evaluator {
 
 /// Whether a disjunct is a kind, and no default.
 fn is_kind((disjunct, default): &(Disjunct, bool)) -> bool {
-    !default && matches!(disjunct, Disjunct::Kinds(_) | Disjunct::Scalar(Scalar::Null))
+    !default
+        && matches!(
+            disjunct,
+            Disjunct::Kinds(_) | Disjunct::Scalar(Scalar::Null)
+        )
 }

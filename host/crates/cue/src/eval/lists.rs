@@ -13,24 +13,43 @@ use crate::{Kinds, Node};
 
 impl Evaluator {
     /// Unifies a list of nodes.
-    pub(super) fn unify_elements(&mut self, node: Node, elements: &[Node], conjunct: Conjunct) -> Run<()> {
+    pub(super) fn unify_elements(
+        &mut self,
+        node: Node,
+        elements: &[Node],
+        conjunct: Conjunct,
+    ) -> Run<()> {
         cycles::note_value(&mut self.graph, node, conjunct.info);
         self.unify_kinds(node, Kinds::LIST, conjunct.expr)?;
         for (index, element) in elements.iter().enumerate() {
             let expr = self.graph.push_datum(Datum::Node(*element));
             self.element(node, index as u32, |eval, arc| {
                 let info = eval.child_info(conjunct.info, arc, node, false);
-                eval.add_conjunct(arc, Conjunct { expr, env: FrameId::NONE, info })
+                eval.add_conjunct(
+                    arc,
+                    Conjunct {
+                        expr,
+                        env: FrameId::NONE,
+                        info,
+                    },
+                )
             })?;
         }
         self.constrain_length(node, elements.len() as u32, None, conjunct.expr)
     }
 
     pub(super) fn unify_list(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
-        let Expr::List(list) = self.program.code.expr(conjunct.expr) else { return Ok(()) };
+        let Expr::List(list) = self.program.code.expr(conjunct.expr) else {
+            return Ok(());
+        };
         let program = Arc::clone(&self.program);
-        let Some(elements) = program.code.list(ListId(list)) else { return Ok(()) };
-        if elements.iter().any(|element| matches!(element, Element::Comprehension(_))) {
+        let Some(elements) = program.code.list(ListId(list)) else {
+            return Ok(());
+        };
+        if elements
+            .iter()
+            .any(|element| matches!(element, Element::Comprehension(_)))
+        {
             self.graph.push_task(node, Task::List(conjunct));
             return Ok(());
         }
@@ -39,7 +58,9 @@ impl Evaluator {
         for element in elements {
             match element {
                 Element::Value(slot) => {
-                    self.element(node, index, |eval, arc| eval.add_slot(arc, *slot, conjunct.env, conjunct.info, node, false))?;
+                    self.element(node, index, |eval, arc| {
+                        eval.add_slot(arc, *slot, conjunct.env, conjunct.info, node, false)
+                    })?;
                     index += 1;
                 }
                 Element::Rest(value) => {
@@ -52,7 +73,12 @@ impl Evaluator {
     }
 
     /// Finds or creates an element and calls `fill` on it.
-    pub(super) fn element(&mut self, node: Node, index: u32, fill: impl FnOnce(&mut Self, Node) -> Run<()>) -> Run<()> {
+    pub(super) fn element(
+        &mut self,
+        node: Node,
+        index: u32,
+        fill: impl FnOnce(&mut Self, Node) -> Run<()>,
+    ) -> Run<()> {
         self.arc(node, Label::index(index as usize), Presence::Member, fill)?;
         let list = self.graph.state_mut(node).list.get_or_insert_default();
         list.known = list.known.max(index + 1);
@@ -60,7 +86,13 @@ impl Evaluator {
     }
 
     /// Constrains the length of a list, and the elements beyond it.
-    pub(super) fn constrain_length(&mut self, node: Node, count: u32, rest: Option<Option<Conjunct>>, expr: ExprId) -> Run<()> {
+    pub(super) fn constrain_length(
+        &mut self,
+        node: Node,
+        count: u32,
+        rest: Option<Option<Conjunct>>,
+        expr: ExprId,
+    ) -> Run<()> {
         let list = self.graph.state_mut(node).list.get_or_insert_default();
         let known = list.known;
         let conflict = match (list.length, &rest) {
@@ -70,7 +102,12 @@ impl Evaluator {
             _ => None,
         };
         if let Some(length) = conflict {
-            self.fail_at(ErrorCode::Eval, node, Reason::ListLength(length, count), expr);
+            self.fail_at(
+                ErrorCode::Eval,
+                node,
+                Reason::ListLength(length, count),
+                expr,
+            );
             return Ok(());
         }
         match rest {
@@ -93,12 +130,23 @@ impl Evaluator {
     }
 
     pub(super) fn constrain_element(&mut self, node: Node, arc: Node, index: u32) -> Run<()> {
-        let Some(list) = self.graph.state(node).and_then(|state| state.list.as_deref()) else { return Ok(()) };
+        let Some(list) = self
+            .graph
+            .state(node)
+            .and_then(|state| state.list.as_deref())
+        else {
+            return Ok(());
+        };
         let rests = SmallVec::<[_; 4]>::from_slice(&list.rests);
         if let Some(length) = list.length
             && index >= length
         {
-            let bottom = self.bottom(ErrorCode::Eval, node, Reason::ListLength(length, index + 1), Vec::new());
+            let bottom = self.bottom(
+                ErrorCode::Eval,
+                node,
+                Reason::ListLength(length, index + 1),
+                Vec::new(),
+            );
             self.graph.fail(node, bottom);
         }
         for (from, rest) in rests {

@@ -1,16 +1,20 @@
 //! `matchN` and `matchIf`: validators that try a value against other constraints.
 //!
-//! Each constraint is unified with a copy of the value's data on a separate node, the *probe*. A recursive constraint ends because its
-//! data gets smaller. Recursion that no data justifies is a structural cycle.
+//! Each constraint is unified with a copy of the value's data on a separate node, the *probe*. A
+//! recursive constraint ends because its data gets smaller. Recursion that no data justifies is a
+//! structural cycle.
 
 use super::arguments::ElementUse;
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Graph, Reason, Run, Scalar, Validator};
+use crate::graph::{
+    BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Graph, Reason, Run, Scalar, Validator,
+};
 use crate::program::{Core, ExprId, Operands, Presence};
 use crate::rules::{cycles, errors, structs};
 use crate::{Kinds, Node};
 
-/// How often a validator may run within itself on data that is no smaller, as when a schema for negation is applied twice.
+/// How often a validator may run within itself on data that is no smaller, as when a schema for
+/// negation is applied twice.
 const REENTRIES: usize = 2;
 
 /// Why a value does not satisfy a validator.
@@ -28,28 +32,58 @@ enum Unification {
 }
 
 impl Evaluator {
-    /// Adds `matchN` or `matchIf` to a node. With `full`, the value is the first argument and the node gets the verdict.
-    pub(super) fn unify_match(&mut self, node: Node, conjunct: Conjunct, core: Core, operands: Operands, full: bool) -> Run<()> {
+    /// Adds `matchN` or `matchIf` to a node. With `full`, the value is the first argument and the
+    /// node gets the verdict.
+    pub(super) fn unify_match(
+        &mut self,
+        node: Node,
+        conjunct: Conjunct,
+        core: Core,
+        operands: Operands,
+        full: bool,
+    ) -> Run<()> {
         let mut nodes = Vec::new();
         for index in 1 + u32::from(full)..operands.count {
-            let target = self.inline_node(self.program.code.operand(operands, index), conjunct.env, node);
+            let target = self.inline_node(
+                self.program.code.operand(operands, index),
+                conjunct.env,
+                node,
+            );
             self.ensure(target)?;
             nodes.push(self.graph.deref(target));
         }
-        if let Some(bottom) = nodes.iter().find_map(|argument| error_of_argument(&self.graph, core, *argument)) {
+        if let Some(bottom) = nodes
+            .iter()
+            .find_map(|argument| error_of_argument(&self.graph, core, *argument))
+        {
             self.graph.fail(node, bottom);
             return Ok(());
         }
-        if let (Core::MatchN, Some(kinds)) = (core, nodes.last().map(|list| self.graph.kinds(*list)))
+        if let (Core::MatchN, Some(kinds)) =
+            (core, nodes.last().map(|list| self.graph.kinds(*list)))
             && !kinds.intersects(Kinds::LIST)
         {
-            self.fail_at(ErrorCode::Eval, node, Reason::WrongType { found: kinds, wanted: Kinds::LIST }, conjunct.expr);
+            self.fail_at(
+                ErrorCode::Eval,
+                node,
+                Reason::WrongType {
+                    found: kinds,
+                    wanted: Kinds::LIST,
+                },
+                conjunct.expr,
+            );
             return Ok(());
         }
         let opens = Some(self.graph.info(conjunct.info).occurrence);
-        let validator = Validator { opens, expr: conjunct.expr, env: conjunct.env, check: Check::Match(core, nodes.into()) };
+        let validator = Validator {
+            opens,
+            expr: conjunct.expr,
+            env: conjunct.env,
+            check: Check::Match(core, nodes.into()),
+        };
         if full {
-            let value = self.inline_node(self.program.code.operand(operands, 1), conjunct.env, node);
+            let value =
+                self.inline_node(self.program.code.operand(operands, 1), conjunct.env, node);
             self.ensure(value)?;
             let result = self.check_match(&validator, value)?;
             return self.unify_scalar(node, Scalar::Bool(result.is_none()), conjunct.expr);
@@ -61,15 +95,33 @@ impl Evaluator {
     }
 
     /// Checks a value against a `matchN`, `matchIf` or equality, unless that would never end.
-    pub(super) fn check_match_once(&mut self, validator: &Validator, value: Node) -> Run<Option<Mismatch>> {
-        let size = self.loose_tree(value, ElementUse::Read)?.ok().map(|data| data.size());
-        let outer = || self.calls.checking.iter().filter(|(expr, _)| *expr == validator.expr).map(|(_, outer)| *outer);
+    pub(super) fn check_match_once(
+        &mut self,
+        validator: &Validator,
+        value: Node,
+    ) -> Run<Option<Mismatch>> {
+        let size = self
+            .loose_tree(value, ElementUse::Read)?
+            .ok()
+            .map(|data| data.size());
+        let outer = || {
+            self.calls
+                .checking
+                .iter()
+                .filter(|(expr, _)| *expr == validator.expr)
+                .map(|(_, outer)| *outer)
+        };
         // A recursion over data with unknown parts is checked when they are known.
         if size.is_none() && outer().next().is_some() {
             return Ok(None);
         }
-        if outer().filter(|outer| outer.is_some() && *outer <= size).count() > REENTRIES {
-            return Ok(matches!(validator.check, Check::Match(..)).then_some((ErrorCode::Structural, Reason::Structural)));
+        if outer()
+            .filter(|outer| outer.is_some() && *outer <= size)
+            .count()
+            > REENTRIES
+        {
+            return Ok(matches!(validator.check, Check::Match(..))
+                .then_some((ErrorCode::Structural, Reason::Structural)));
         }
         self.calls.checking.push((validator.expr, size));
         let checked = self.check_match(validator, value);
@@ -81,17 +133,23 @@ impl Evaluator {
         match &validator.check {
             Check::Match(core, arguments) => match (core, &**arguments) {
                 (Core::MatchN, [count, list]) => self.check_match_n(*count, *list, value),
-                (Core::MatchIf, [condition, then, otherwise]) => self.check_match_if(*condition, (*then, *otherwise), value),
+                (Core::MatchIf, [condition, then, otherwise]) => {
+                    self.check_match_if(*condition, (*then, *otherwise), value)
+                }
                 _ => Ok(None),
             },
-            Check::Equality(operator, target) => Ok(self.check_equality(value, *target, *operator)?.map(|(code, text)| (code, Reason::Text(text)))),
+            Check::Equality(operator, target) => Ok(self
+                .check_equality(value, *target, *operator)?
+                .map(|(code, text)| (code, Reason::Text(text)))),
             Check::Call(..) => Ok(None),
         }
     }
 
     fn check_match_n(&mut self, count: Node, list: Node, value: Node) -> Run<Option<Mismatch>> {
         let list = self.graph.deref(list);
-        let constraints = self.graph.data_arcs(self.graph.default_node(list).unwrap_or(list));
+        let constraints = self
+            .graph
+            .data_arcs(self.graph.default_node(list).unwrap_or(list));
         let (mut matched, mut open) = (0, 0);
         let data = self.as_data(value)?;
         for constraint in &constraints {
@@ -105,20 +163,44 @@ impl Evaluator {
             return Ok(None);
         }
         let later = (1..=open).any(|more| self.admits(count, Scalar::Int(matched + more)));
-        let code = if later { ErrorCode::Incomplete } else { ErrorCode::Eval };
-        Ok(Some((code, Reason::Text(format!("invalid value: {matched} of {} constraints of matchN match", constraints.len())))))
+        let code = if later {
+            ErrorCode::Incomplete
+        } else {
+            ErrorCode::Eval
+        };
+        Ok(Some((
+            code,
+            Reason::Text(format!(
+                "invalid value: {matched} of {} constraints of matchN match",
+                constraints.len()
+            )),
+        )))
     }
 
-    fn check_match_if(&mut self, condition: Node, (then, otherwise): (Node, Node), value: Node) -> Run<Option<Mismatch>> {
+    fn check_match_if(
+        &mut self,
+        condition: Node,
+        (then, otherwise): (Node, Node),
+        value: Node,
+    ) -> Run<Option<Mismatch>> {
         let data = self.as_data(value)?;
-        let (branch, name) = if self.unification(condition, value, data)? == Unification::Valid { (then, "then") } else { (otherwise, "else") };
+        let (branch, name) = if self.unification(condition, value, data)? == Unification::Valid {
+            (then, "then")
+        } else {
+            (otherwise, "else")
+        };
         let code = match self.unification(branch, value, data)? {
             Unification::Valid => return Ok(None),
             Unification::Incomplete => ErrorCode::Incomplete,
             Unification::Cyclic => ErrorCode::Structural,
             Unification::Invalid(bottom) => self.graph.code_of(bottom),
         };
-        Ok(Some((code, Reason::Text(format!("invalid value: it does not satisfy the {name} part of matchIf")))))
+        Ok(Some((
+            code,
+            Reason::Text(format!(
+                "invalid value: it does not satisfy the {name} part of matchIf"
+            )),
+        )))
     }
 
     /// A value as `matchN` and `matchIf` see it: with defaults taken and without constraints.
@@ -132,22 +214,34 @@ impl Evaluator {
 
     /// Unifies the data of a value with a constraint.
     fn unification(&mut self, constraint: Node, value: Node, data: ExprId) -> Run<Unification> {
-        let waiting = self.memo.waiting_probes.get(&(constraint, value)).filter(|(old, _)| is_same_data(&self.graph, *old, data));
+        let waiting = self
+            .memo
+            .waiting_probes
+            .get(&(constraint, value))
+            .filter(|(old, _)| is_same_data(&self.graph, *old, data));
         let probe = waiting.map(|(_, probe)| *probe).unwrap_or_else(|| {
             let probe = self.graph.new_anonymous(value, [Datum::Node(constraint)]);
-            self.graph.node_mut(probe).conjuncts.push(Conjunct::bare(data));
+            self.graph
+                .node_mut(probe)
+                .conjuncts
+                .push(Conjunct::bare(data));
             probe
         });
         // A deadlock is broken in this probe. A new one would run into it again.
         self.judge(probe, constraint).inspect_err(|_| {
-            self.memo.waiting_probes.insert((constraint, value), (data, probe));
+            self.memo
+                .waiting_probes
+                .insert((constraint, value), (data, probe));
         })
     }
 
     fn judge(&mut self, probe: Node, constraint: Node) -> Run<Unification> {
         self.ensure(probe)?;
         if self.has_final_error(probe)? {
-            return Ok(Unification::Invalid(errors::final_below(&self.graph, probe)));
+            return Ok(Unification::Invalid(errors::final_below(
+                &self.graph,
+                probe,
+            )));
         }
         let mut result = Unification::Valid;
         let mut open = vec![probe];
@@ -160,23 +254,43 @@ impl Evaluator {
             if data.bottom != BottomId::NONE || data.presence == Presence::Required {
                 result = Unification::Incomplete;
             }
-            let counts = |arc: &&Node| self.graph.node(**arc).presence != Presence::Optional && !self.graph.node(**arc).label.is_definition();
+            let counts = |arc: &&Node| {
+                self.graph.node(**arc).presence != Presence::Optional
+                    && !self.graph.node(**arc).label.is_definition()
+            };
             open.extend(data.arcs.iter().filter(counts));
         }
         Ok(result)
     }
 
-    /// Whether a constraint has come round to a regular field that has a running validator and no concrete value.
+    /// Whether a constraint has come round to a regular field that has a running validator and no
+    /// concrete value.
     fn recurs_without_data(&mut self, field: Node, constraint: Node) -> Run<bool> {
-        let Some(state) = self.graph.state(field) else { return Ok(false) };
-        let running = |validator: &Validator| self.calls.checking.iter().filter(|(expr, _)| *expr == validator.expr).count();
+        let Some(state) = self.graph.state(field) else {
+            return Ok(false);
+        };
+        let running = |validator: &Validator| {
+            self.calls
+                .checking
+                .iter()
+                .filter(|(expr, _)| *expr == validator.expr)
+                .count()
+        };
         let rounds = state.validators.iter().map(running).max().unwrap_or(0);
         let is_all_known = self.calls.checking.iter().all(|(_, size)| size.is_some());
         let data = self.graph.node(field);
-        if rounds == 0 || !is_all_known || data.presence != Presence::Member || !self.graph.is_incomplete(field) {
+        if rounds == 0
+            || !is_all_known
+            || data.presence != Presence::Member
+            || !self.graph.is_incomplete(field)
+        {
             return Ok(false);
         }
-        if data.conjuncts.iter().any(|conjunct| conjunct.expr.is_datum()) {
+        if data
+            .conjuncts
+            .iter()
+            .any(|conjunct| conjunct.expr.is_datum())
+        {
             return Ok(rounds > 1 && structs::declares_member(&self.graph, data.parent, data.label));
         }
         self.try_settle(constraint)?;
@@ -193,9 +307,13 @@ fn is_same_data(graph: &Graph, old: ExprId, new: ExprId) -> bool {
     }
 }
 
-/// The error that makes an argument useless. A constraint of `matchIf` may be an error on purpose, or lack only what the data supplies.
+/// The error that makes an argument useless. A constraint of `matchIf` may be an error on purpose,
+/// or lack only what the data supplies.
 fn error_of_argument(graph: &Graph, core: Core, argument: Node) -> Option<BottomId> {
     let code = graph.error_code(argument)?;
-    let is_usable = core == Core::MatchIf && (code.is_final() || graph.has_structure(argument) || errors::is_disjunction(graph, argument));
+    let is_usable = core == Core::MatchIf
+        && (code.is_final()
+            || graph.has_structure(argument)
+            || errors::is_disjunction(graph, argument));
     (!is_usable).then(|| graph.node(argument).bottom)
 }

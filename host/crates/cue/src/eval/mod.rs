@@ -1,7 +1,9 @@
-//! The recursive core: unifying a conjunct evaluates an expression, which settles another node, which unifies its conjuncts.
+//! The recursive core: unifying a conjunct evaluates an expression, which settles another node,
+//! which unifies its conjuncts.
 //!
-//! A **node** is a field, an element, a `let` or an operand. It has **conjuncts**: expressions with their environments. A reference copies
-//! no value: the node is unified with the conjuncts of the target.
+//! A **node** is a field, an element, a `let` or an operand. It has **conjuncts**: expressions with
+//! their environments. A reference copies no value: the node is unified with the conjuncts of the
+//! target.
 //!
 //! # Transitions
 //!
@@ -15,7 +17,8 @@
 //! | expanded | settled | No task is left and the node is sealed. Disjunctions are decided, closedness and validators checked. |
 //! | settled | expanded | A conjunct arrives after a deadlock was broken. |
 //!
-//! A scalar can be read as soon as it is known. Recursion is bounded: deeper nodes are queued and their readers parked.
+//! A scalar can be read as soon as it is known. Recursion is bounded: deeper nodes are queued and
+//! their readers parked.
 //!
 //! # Where to read
 //!
@@ -27,7 +30,8 @@
 //! | compute an operand | [`operands`] | [`resolve`], [`selections`], [`operators`], [`calls`] |
 //! | ask the host | [`hosted`] | [`unset`], [`pointers`] |
 //!
-//! These files call each other, as the language's constructs contain each other. A rule that needs no evaluation belongs in [`crate::rules`].
+//! These files call each other, as the language's constructs contain each other. A rule that needs
+//! no evaluation belongs in [`crate::rules`].
 
 mod advance;
 mod arguments;

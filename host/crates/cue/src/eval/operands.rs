@@ -5,7 +5,10 @@ use std::io::Write as _;
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Datum, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop, Target};
+use crate::graph::{
+    BottomId, Datum, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar,
+    Stop, Target,
+};
 use crate::intern::Label;
 use crate::program::{Expr, ExprId, Operands};
 use crate::rules::{errors, unknowns};
@@ -19,7 +22,9 @@ impl Evaluator {
     /// The value of an operand, with defaults taken. An ambiguous disjunction is incomplete.
     pub(super) fn eval(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
         match self.eval_open(expr, env, at)? {
-            Operand::Node(node) if self.graph.is_undecided(node) => Ok(self.not_concrete(node, expr, at)),
+            Operand::Node(node) if self.graph.is_undecided(node) => {
+                Ok(self.not_concrete(node, expr, at))
+            }
             val => Ok(val),
         }
     }
@@ -31,19 +36,40 @@ impl Evaluator {
             return Ok(Operand::Scalar(scalar));
         }
         self.budget.enter_expression(&self.graph, at, expr)?;
-        let val = stacker::maybe_grow(64 * 1024, 4 * 1024 * 1024, || self.eval_inner(expr, env, at));
+        let val = stacker::maybe_grow(64 * 1024, 4 * 1024 * 1024, || {
+            self.eval_inner(expr, env, at)
+        });
         self.budget.leave_expression();
         val
     }
 
     fn eval_inner(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
         match self.program.code.expr(expr) {
-            Expr::FrameLabel { up } => Ok(self.graph.frame_label(env, up).map_or(Operand::Unknown(Kinds::STRING), Operand::Scalar)),
-            Expr::Bottom => Ok(Operand::Bottom(self.bottom_at(ErrorCode::User, at, Reason::Explicit, expr))),
-            Expr::Bad => Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, Reason::Compile, expr))),
+            Expr::FrameLabel { up } => Ok(self
+                .graph
+                .frame_label(env, up)
+                .map_or(Operand::Unknown(Kinds::STRING), Operand::Scalar)),
+            Expr::Bottom => Ok(Operand::Bottom(self.bottom_at(
+                ErrorCode::User,
+                at,
+                Reason::Explicit,
+                expr,
+            ))),
+            Expr::Bad => Ok(Operand::Bottom(self.bottom_at(
+                ErrorCode::Eval,
+                at,
+                Reason::Compile,
+                expr,
+            ))),
             Expr::Interpolation { pieces, bytes } => self.interpolate(expr, pieces, bytes, env, at),
-            Expr::Not(operand) | Expr::Negate(operand) | Expr::Plus(operand) => self.unary(expr, operand, env, at),
-            Expr::Binary { operator, left, right } => self.binary(expr, operator, left, right, env, at),
+            Expr::Not(operand) | Expr::Negate(operand) | Expr::Plus(operand) => {
+                self.unary(expr, operand, env, at)
+            }
+            Expr::Binary {
+                operator,
+                left,
+                right,
+            } => self.binary(expr, operator, left, right, env, at),
             Expr::Slice(operands) => self.slice(expr, operands, env, at),
             Expr::Call(operands) => match self.call(expr, operands, env, at)? {
                 Operand::Node(node) => self.value_of(node),
@@ -59,7 +85,8 @@ impl Evaluator {
         }
     }
 
-    /// Evaluates a node for a reader. Returns the node with its value, which includes the host's answer.
+    /// Evaluates a node for a reader. Returns the node with its value, which includes the host's
+    /// answer.
     pub(super) fn read_answered(&mut self, node: Node) -> Run<Node> {
         let mut node = self.graph.deref(node);
         self.note_read(node);
@@ -87,7 +114,11 @@ impl Evaluator {
         if data.phase != Phase::Settled {
             if pending::is_undetermined(&self.graph, node) {
                 // With `_`, it has a value, just not a concrete one.
-                let code = if data.flags.contains(Flags::TOP) { ErrorCode::Incomplete } else { ErrorCode::Cycle };
+                let code = if data.flags.contains(Flags::TOP) {
+                    ErrorCode::Incomplete
+                } else {
+                    ErrorCode::Cycle
+                };
                 let bottom = self.bottom(code, node, Reason::Cycle, Vec::new());
                 return Ok(Operand::Bottom(bottom));
             }
@@ -108,7 +139,14 @@ impl Evaluator {
         Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), expr))
     }
 
-    fn interpolate(&mut self, expr: ExprId, pieces: Operands, bytes: bool, env: FrameId, at: Node) -> Run<Operand> {
+    fn interpolate(
+        &mut self,
+        expr: ExprId,
+        pieces: Operands,
+        bytes: bool,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Operand> {
         let mut out: Vec<u8> = Vec::with_capacity(TYPICAL_TEXT);
         let printable = Kinds::BOOL | Kinds::NUMBER | Kinds::STRING | Kinds::BYTES;
         let (mut unknown, mut bottom, mut stop) = (false, None, None);
@@ -121,7 +159,10 @@ impl Evaluator {
                 Ok(Operand::Bottom(other)) => bottom = errors::worse(&self.graph, bottom, other),
                 Ok(Operand::Node(node)) => {
                     let val = if !self.graph.kinds(node).intersects(printable) {
-                        let reason = Reason::Text(format!("invalid interpolation: cannot use a value of type {} here", self.graph.node(node).kinds));
+                        let reason = Reason::Text(format!(
+                            "invalid interpolation: cannot use a value of type {} here",
+                            self.graph.node(node).kinds
+                        ));
                         Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, piece))
                     } else {
                         self.not_concrete(node, piece, at)
@@ -131,23 +172,43 @@ impl Evaluator {
                     }
                 }
                 Ok(Operand::Scalar(scalar)) => {
-                    self.budget.check_size(&self.graph, out.len().saturating_add(self.graph.scalars.size(scalar)), at, expr)?;
+                    self.budget.check_size(
+                        &self.graph,
+                        out.len().saturating_add(self.graph.scalars.size(scalar)),
+                        at,
+                        expr,
+                    )?;
                     self.budget.charge_scalar(&self.graph, scalar);
                     match scalar {
-                        Scalar::Text(text) => out.extend_from_slice(self.graph.scalars.texts.get(text).as_bytes()),
-                        Scalar::Bytes(data) if bytes => out.extend_from_slice(self.graph.scalars.bytes_of(data)),
-                        Scalar::Bytes(data) => push_as_text(&mut out, self.graph.scalars.bytes_of(data)),
+                        Scalar::Text(text) => {
+                            out.extend_from_slice(self.graph.scalars.texts.get(text).as_bytes())
+                        }
+                        Scalar::Bytes(data) if bytes => {
+                            out.extend_from_slice(self.graph.scalars.bytes_of(data))
+                        }
+                        Scalar::Bytes(data) => {
+                            push_as_text(&mut out, self.graph.scalars.bytes_of(data))
+                        }
                         Scalar::Int(value) => {
                             let _ = write!(out, "{value}");
                         }
-                        Scalar::Bool(value) => out.extend_from_slice(if value { b"true" } else { b"false" }),
+                        Scalar::Bool(value) => {
+                            out.extend_from_slice(if value { b"true" } else { b"false" })
+                        }
                         Scalar::Null => {
-                            let reason = Reason::Text("invalid interpolation: cannot use null here".into());
+                            let reason =
+                                Reason::Text("invalid interpolation: cannot use null here".into());
                             let other = self.bottom_at(ErrorCode::Eval, at, reason, piece);
                             bottom = errors::worse(&self.graph, bottom, other);
                         }
                         Scalar::Number(_) => {
-                            out.extend(self.graph.scalars.number_of(scalar).into_iter().flat_map(|number| number.in_text().into_bytes()));
+                            out.extend(
+                                self.graph
+                                    .scalars
+                                    .number_of(scalar)
+                                    .into_iter()
+                                    .flat_map(|number| number.in_text().into_bytes()),
+                            );
                         }
                     }
                 }
@@ -160,13 +221,19 @@ impl Evaluator {
             return Ok(Operand::Bottom(bottom));
         }
         if unknown {
-            return Ok(Operand::Unknown(if bytes { Kinds::BYTES } else { Kinds::STRING }));
+            return Ok(Operand::Unknown(if bytes {
+                Kinds::BYTES
+            } else {
+                Kinds::STRING
+            }));
         }
         self.budget.reserve(&self.graph, out.len(), at, expr)?;
         Ok(Operand::Scalar(if bytes {
             self.graph.scalars.bytes_scalar(Arc::from(out))
         } else {
-            Scalar::Text(self.graph.scalars.texts.text(&str::from_utf8(&out).map_or_else(|_| String::from_utf8_lossy(&out), Cow::Borrowed)))
+            Scalar::Text(self.graph.scalars.texts.text(
+                &str::from_utf8(&out).map_or_else(|_| String::from_utf8_lossy(&out), Cow::Borrowed),
+            ))
         }))
     }
 
@@ -186,10 +253,17 @@ impl Evaluator {
                 Operand::Unknown(_) if matches!(base, Operand::Bottom(_)) => return Ok(base),
                 Operand::Unknown(_) => return Ok(Operand::Unknown(self.graph.kinds_of(base))),
                 Operand::Bottom(bottom) => return Ok(Operand::Bottom(bottom)),
-                Operand::Node(node) if self.graph.kinds(node).intersects(Kinds::INT) => return Ok(self.not_concrete(node, operand, at)),
+                Operand::Node(node) if self.graph.kinds(node).intersects(Kinds::INT) => {
+                    return Ok(self.not_concrete(node, operand, at));
+                }
                 _ => {
                     let reason = Reason::Text("slice index must be an integer".into());
-                    return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, operand)));
+                    return Ok(Operand::Bottom(self.bottom_at(
+                        ErrorCode::Eval,
+                        at,
+                        reason,
+                        operand,
+                    )));
                 }
             };
         }
@@ -198,32 +272,64 @@ impl Evaluator {
             Operand::Bottom(bottom) => return Ok(Operand::Bottom(bottom)),
             Operand::Scalar(Scalar::Text(text)) => self.graph.scalars.texts.get(text).len(),
             Operand::Scalar(Scalar::Bytes(bytes)) => self.graph.scalars.bytes_of(bytes).len(),
-            Operand::Node(node) if self.graph.node(node).kinds == Kinds::LIST => self.graph.list_length(node) as usize,
-            Operand::Node(node) if self.graph.kinds(node).intersects(sliceable) => return Ok(self.not_concrete(node, expr, at)),
+            Operand::Node(node) if self.graph.node(node).kinds == Kinds::LIST => {
+                self.graph.list_length(node) as usize
+            }
+            Operand::Node(node) if self.graph.kinds(node).intersects(sliceable) => {
+                return Ok(self.not_concrete(node, expr, at));
+            }
             _ => {
-                let reason = Reason::Text("cannot slice this value: it must be a list, string or bytes".into());
-                return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+                let reason = Reason::Text(
+                    "cannot slice this value: it must be a list, string or bytes".into(),
+                );
+                return Ok(Operand::Bottom(self.bottom_at(
+                    ErrorCode::Eval,
+                    at,
+                    reason,
+                    expr,
+                )));
             }
         };
         let (low, high) = (ends[0].unwrap_or(0), ends[1].unwrap_or(length as i64));
         let range = match (usize::try_from(low), usize::try_from(high)) {
             (Ok(low), Ok(high)) if low <= high && high <= length => low..high,
             _ => {
-                let reason = Reason::Text(format!("slice bounds out of range [{low}:{high}] with length {length}"));
-                return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+                let reason = Reason::Text(format!(
+                    "slice bounds out of range [{low}:{high}] with length {length}"
+                ));
+                return Ok(Operand::Bottom(self.bottom_at(
+                    ErrorCode::Eval,
+                    at,
+                    reason,
+                    expr,
+                )));
             }
         };
         match base {
             Operand::Scalar(Scalar::Bytes(bytes)) => {
-                let part: Arc<[u8]> = Arc::from(self.graph.scalars.bytes_of(bytes).get(range).unwrap_or(&[]));
+                let part: Arc<[u8]> =
+                    Arc::from(self.graph.scalars.bytes_of(bytes).get(range).unwrap_or(&[]));
                 Ok(Operand::Scalar(self.graph.scalars.bytes_scalar(part)))
             }
             Operand::Scalar(Scalar::Text(text)) => {
-                let part = String::from_utf8_lossy(self.graph.scalars.texts.get(text).as_bytes().get(range).unwrap_or(&[])).into_owned();
-                Ok(Operand::Scalar(Scalar::Text(self.graph.scalars.texts.text(&part))))
+                let part = String::from_utf8_lossy(
+                    self.graph
+                        .scalars
+                        .texts
+                        .get(text)
+                        .as_bytes()
+                        .get(range)
+                        .unwrap_or(&[]),
+                )
+                .into_owned();
+                Ok(Operand::Scalar(Scalar::Text(
+                    self.graph.scalars.texts.text(&part),
+                )))
             }
             Operand::Node(node) => {
-                let elements: Vec<Node> = range.filter_map(|index| self.graph.find_arc(node, Label::index(index))).collect();
+                let elements: Vec<Node> = range
+                    .filter_map(|index| self.graph.find_arc(node, Label::index(index)))
+                    .collect();
                 Ok(Operand::Node(self.list_of(&elements, at)?))
             }
             _ => Ok(base),
@@ -232,16 +338,32 @@ impl Evaluator {
 
     /// A new list of nodes.
     fn list_of(&mut self, elements: &[Node], at: Node) -> Run<Node> {
-        let list = self.graph.new_anonymous(at, [Datum::List(Arc::from(elements))]);
+        let list = self
+            .graph
+            .new_anonymous(at, [Datum::List(Arc::from(elements))]);
         self.ensure(list)?;
         Ok(list)
     }
 
-    /// Evaluates an operand. An unknown is narrowed to the wanted kinds, and is an error if it has none of them.
-    pub(super) fn eval_as(&mut self, wanted: Kinds, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
+    /// Evaluates an operand. An unknown is narrowed to the wanted kinds, and is an error if it has
+    /// none of them.
+    pub(super) fn eval_as(
+        &mut self,
+        wanted: Kinds,
+        expr: ExprId,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Operand> {
         Ok(match self.eval(expr, env, at)? {
             Operand::Unknown(kinds) if kinds.intersects(wanted) => Operand::Unknown(kinds & wanted),
-            Operand::Unknown(kinds) => Operand::Bottom(unknowns::wrong_type(&mut self.graph, &self.tracer, kinds, wanted, expr, at)),
+            Operand::Unknown(kinds) => Operand::Bottom(unknowns::wrong_type(
+                &mut self.graph,
+                &self.tracer,
+                kinds,
+                wanted,
+                expr,
+                at,
+            )),
             known => known,
         })
     }

@@ -1,42 +1,81 @@
 //! Unary and binary operators.
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop, Target};
+use crate::graph::{
+    BottomId, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop,
+    Target,
+};
 use crate::program::{Expr, ExprId, Operator};
 use crate::rules::{Operation, bounds, errors, unknowns};
 use crate::schedule::pending;
 use crate::{Kinds, Node, Number};
 
 impl Evaluator {
-    pub(super) fn unary(&mut self, expr: ExprId, operand: ExprId, env: FrameId, at: Node) -> Run<Operand> {
+    pub(super) fn unary(
+        &mut self,
+        expr: ExprId,
+        operand: ExprId,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Operand> {
         let kind = self.program.code.expr(expr);
-        let wanted = if matches!(kind, Expr::Not(_)) { Kinds::BOOL } else { Kinds::NUMBER };
+        let wanted = if matches!(kind, Expr::Not(_)) {
+            Kinds::BOOL
+        } else {
+            Kinds::NUMBER
+        };
         let scalar = match self.eval_as(wanted, operand, env, at)? {
             Operand::Scalar(scalar) => scalar,
             Operand::Unknown(kinds) => return Ok(Operand::Unknown(kinds)),
             Operand::Bottom(bottom) => return Ok(Operand::Bottom(bottom)),
-            Operand::Node(node) if self.graph.node(node).kinds.intersects(wanted) => return Ok(self.not_concrete(node, operand, at)),
+            Operand::Node(node) if self.graph.node(node).kinds.intersects(wanted) => {
+                return Ok(self.not_concrete(node, operand, at));
+            }
             Operand::Node(node) => {
                 let kinds = self.graph.node(node).kinds;
-                let reason = Reason::Text(format!("invalid operation: operator needs {wanted}, found {kinds}"));
-                return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+                let reason = Reason::Text(format!(
+                    "invalid operation: operator needs {wanted}, found {kinds}"
+                ));
+                return Ok(Operand::Bottom(self.bottom_at(
+                    ErrorCode::Eval,
+                    at,
+                    reason,
+                    expr,
+                )));
             }
         };
         Ok(match (kind, scalar) {
             (Expr::Not(_), Scalar::Bool(value)) => Operand::Scalar(Scalar::Bool(!value)),
             (Expr::Negate(_), scalar) if self.graph.scalars.number_of(scalar).is_some() => {
-                let number = self.graph.scalars.number_of(scalar).map_or(Number::NaN, |number| number.negate());
+                let number = self
+                    .graph
+                    .scalars
+                    .number_of(scalar)
+                    .map_or(Number::NaN, |number| number.negate());
                 Operand::Scalar(self.graph.scalars.number_scalar(number))
             }
-            (Expr::Plus(_), scalar) if self.graph.scalars.number_of(scalar).is_some() => Operand::Scalar(scalar),
+            (Expr::Plus(_), scalar) if self.graph.scalars.number_of(scalar).is_some() => {
+                Operand::Scalar(scalar)
+            }
             (_, scalar) => {
-                let reason = Reason::Text(format!("invalid operation on {}: operator needs {wanted}", self.graph.scalars.display(scalar)));
+                let reason = Reason::Text(format!(
+                    "invalid operation on {}: operator needs {wanted}",
+                    self.graph.scalars.display(scalar)
+                ));
                 Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr))
             }
         })
     }
 
-    pub(super) fn binary(&mut self, expr: ExprId, operator: Operator, left: ExprId, right: ExprId, env: FrameId, at: Node) -> Run<Operand> {
+    pub(super) fn binary(
+        &mut self,
+        expr: ExprId,
+        operator: Operator,
+        left: ExprId,
+        right: ExprId,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Operand> {
         if matches!(operator, Operator::Equal | Operator::NotEqual) {
             let bottom = |id: ExprId| matches!(self.program.code.expr(id), Expr::Bottom);
             if bottom(right) {
@@ -64,23 +103,36 @@ impl Evaluator {
         let b = self.eval(right, env, at)?;
         let a = a?;
         match (a, b) {
-            (Operand::Bottom(bottom), _) if self.graph.code_of(bottom).is_final() => return Ok(Operand::Bottom(bottom)),
+            (Operand::Bottom(bottom), _) if self.graph.code_of(bottom).is_final() => {
+                return Ok(Operand::Bottom(bottom));
+            }
             (_, Operand::Bottom(bottom)) => {
                 return Ok(match a {
-                    Operand::Bottom(first) if !self.graph.code_of(bottom).is_final() => Operand::Bottom(first),
+                    Operand::Bottom(first) if !self.graph.code_of(bottom).is_final() => {
+                        Operand::Bottom(first)
+                    }
                     _ => Operand::Bottom(bottom),
                 });
             }
             (Operand::Bottom(bottom), _) => return Ok(Operand::Bottom(bottom)),
-            (Operand::Unknown(_), _) | (_, Operand::Unknown(_)) => return Ok(self.binary_unknown(expr, operator, a, b, at)),
+            (Operand::Unknown(_), _) | (_, Operand::Unknown(_)) => {
+                return Ok(self.binary_unknown(expr, operator, a, b, at));
+            }
             _ => {}
         }
         match (a, b) {
             (Operand::Scalar(a), Operand::Scalar(b)) => {
-                let operation = Operation { graph: &mut self.graph, budget: &mut self.budget, at, expr };
+                let operation = Operation {
+                    graph: &mut self.graph,
+                    budget: &mut self.budget,
+                    at,
+                    expr,
+                };
                 Ok(match operation.apply(operator, a, b)? {
                     Ok(scalar) => Operand::Scalar(scalar),
-                    Err(reason) => Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)),
+                    Err(reason) => {
+                        Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr))
+                    }
                 })
             }
             _ => self.binary_nodes(expr, operator, (a, left), (b, right), at),
@@ -88,41 +140,75 @@ impl Evaluator {
     }
 
     /// An operation with an operand that is not known yet.
-    fn binary_unknown(&mut self, expr: ExprId, operator: Operator, a: Operand, b: Operand, at: Node) -> Operand {
+    fn binary_unknown(
+        &mut self,
+        expr: ExprId,
+        operator: Operator,
+        a: Operand,
+        b: Operand,
+        at: Node,
+    ) -> Operand {
         let (left, right) = (self.graph.kinds_of(a), self.graph.kinds_of(b));
         let kinds = unknowns::result_kinds(operator, left, right);
         let reason = match (operator, b) {
-            _ if kinds.is_empty() => Reason::Operands(operator, unknowns::without_null(left), unknowns::without_null(right)),
-            (Operator::Divide, Operand::Scalar(Scalar::Int(0))) => Reason::Text("division by zero".into()),
+            _ if kinds.is_empty() => Reason::Operands(
+                operator,
+                unknowns::without_null(left),
+                unknowns::without_null(right),
+            ),
+            (Operator::Divide, Operand::Scalar(Scalar::Int(0))) => {
+                Reason::Text("division by zero".into())
+            }
             (Operator::Match | Operator::NotMatch, Operand::Scalar(Scalar::Text(pattern)))
                 if bounds::regex(&mut self.graph, &mut self.budget, pattern).is_none() =>
             {
-                Reason::Text(format!("invalid regular expression {}", self.graph.scalars.display(Scalar::Text(pattern))))
+                Reason::Text(format!(
+                    "invalid regular expression {}",
+                    self.graph.scalars.display(Scalar::Text(pattern))
+                ))
             }
             _ => return Operand::Unknown(kinds),
         };
         Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr))
     }
 
-    fn binary_nodes(&mut self, expr: ExprId, operator: Operator, a: (Operand, ExprId), b: (Operand, ExprId), at: Node) -> Run<Operand> {
-        let composite = |val: Operand| matches!(val, Operand::Node(node) if self.graph.is_composite(node));
+    fn binary_nodes(
+        &mut self,
+        expr: ExprId,
+        operator: Operator,
+        a: (Operand, ExprId),
+        b: (Operand, ExprId),
+        at: Node,
+    ) -> Run<Operand> {
+        let composite =
+            |val: Operand| matches!(val, Operand::Node(node) if self.graph.is_composite(node));
         let concrete = |val: Operand| matches!(val, Operand::Scalar(_)) || composite(val);
-        if matches!(operator, Operator::Equal | Operator::NotEqual) && concrete(a.0) && concrete(b.0) {
+        if matches!(operator, Operator::Equal | Operator::NotEqual)
+            && concrete(a.0)
+            && concrete(b.0)
+        {
             let equal = match (a.0, b.0) {
-                (Operand::Node(_), Operand::Node(_)) if self.tracer.is_active() && (self.has_unknown_part(a.0)? || self.has_unknown_part(b.0)?) => {
+                (Operand::Node(_), Operand::Node(_))
+                    if self.tracer.is_active()
+                        && (self.has_unknown_part(a.0)? || self.has_unknown_part(b.0)?) =>
+                {
                     return Ok(Operand::Unknown(Kinds::BOOL));
                 }
                 (Operand::Node(x), Operand::Node(y)) => match self.equal_nodes(x, y)? {
                     Ok(equal) => equal,
                     Err(bottom) => return Ok(Operand::Bottom(bottom)),
                 },
-                (Operand::Node(node), _) | (_, Operand::Node(node)) => match self.not_comparable(node)? {
-                    BottomId::NONE => false,
-                    bottom => return Ok(Operand::Bottom(bottom)),
-                },
+                (Operand::Node(node), _) | (_, Operand::Node(node)) => {
+                    match self.not_comparable(node)? {
+                        BottomId::NONE => false,
+                        bottom => return Ok(Operand::Bottom(bottom)),
+                    }
+                }
                 _ => false,
             };
-            return Ok(Operand::Scalar(Scalar::Bool(equal == (operator == Operator::Equal))));
+            return Ok(Operand::Scalar(Scalar::Bool(
+                equal == (operator == Operator::Equal),
+            )));
         }
         // An operand that is not concrete makes the result incomplete, whatever its kinds are.
         for (val, operand) in [a, b] {
@@ -136,20 +222,35 @@ impl Evaluator {
             }
         }
         let reason = Reason::Operands(operator, self.graph.kinds_of(a.0), self.graph.kinds_of(b.0));
-        Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)))
+        Ok(Operand::Bottom(self.bottom_at(
+            ErrorCode::Eval,
+            at,
+            reason,
+            expr,
+        )))
     }
 
     /// `x == _|_` and `x != _|_`: whether x is an error.
-    fn compare_bottom(&mut self, operand: ExprId, operator: Operator, env: FrameId, at: Node) -> Run<Operand> {
+    fn compare_bottom(
+        &mut self,
+        operand: ExprId,
+        operator: Operator,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Operand> {
         let val = match self.program.code.expr(operand) {
             Expr::Bottom => return Ok(Operand::Scalar(Scalar::Bool(operator == Operator::Equal))),
-            _ if self.program.code.is_reference(operand) => match self.testing(|eval| eval.resolve(operand, env, at))? {
-                Target::Node(node, _) if self.names_unset_field(node)? => return Ok(Operand::Scalar(Scalar::Bool(operator == Operator::Equal))),
-                Target::Bottom(bottom) => Operand::Bottom(bottom),
-                Target::Scalar(scalar) => Operand::Scalar(scalar),
-                Target::Unknown(kinds, _) => Operand::Unknown(kinds),
-                Target::Node(node, _) => Operand::Node(node),
-            },
+            _ if self.program.code.is_reference(operand) => {
+                match self.testing(|eval| eval.resolve(operand, env, at))? {
+                    Target::Node(node, _) if self.names_unset_field(node)? => {
+                        return Ok(Operand::Scalar(Scalar::Bool(operator == Operator::Equal)));
+                    }
+                    Target::Bottom(bottom) => Operand::Bottom(bottom),
+                    Target::Scalar(scalar) => Operand::Scalar(scalar),
+                    Target::Unknown(kinds, _) => Operand::Unknown(kinds),
+                    Target::Node(node, _) => Operand::Node(node),
+                }
+            }
             _ => self.testing(|eval| eval.eval_open(operand, env, at))?,
         };
         let is_error = match val {
@@ -159,7 +260,11 @@ impl Evaluator {
         let is_error = match is_error {
             Operand::Bottom(bottom) if pending::may_change(&self.graph, bottom) => {
                 if !pending::may_assume_absent(&self.graph, bottom, operator, at) {
-                    return Ok(Operand::Bottom(errors::as_cycle(&mut self.graph, &self.tracer, bottom)));
+                    return Ok(Operand::Bottom(errors::as_cycle(
+                        &mut self.graph,
+                        &self.tracer,
+                        bottom,
+                    )));
                 }
                 self.schedule.assume_absent(at, operand, env, bottom);
                 true
@@ -168,12 +273,18 @@ impl Evaluator {
             Operand::Unknown(_) => return Ok(Operand::Unknown(Kinds::BOOL)),
             Operand::Scalar(_) | Operand::Node(_) => self.selects_from_error(operand, env, at)?,
         };
-        Ok(Operand::Scalar(Scalar::Bool(is_error == (operator == Operator::Equal))))
+        Ok(Operand::Scalar(Scalar::Bool(
+            is_error == (operator == Operator::Equal),
+        )))
     }
 
     /// Whether an operand selects from an inline value that has an error anywhere.
     fn selects_from_error(&mut self, operand: ExprId, env: FrameId, at: Node) -> Run<bool> {
-        let (Expr::Select { base, .. } | Expr::Index { base, .. }) = self.program.code.expr(operand) else { return Ok(false) };
+        let (Expr::Select { base, .. } | Expr::Index { base, .. }) =
+            self.program.code.expr(operand)
+        else {
+            return Ok(false);
+        };
         if self.program.code.is_reference(base) {
             return self.selects_from_error(base, env, at);
         }
@@ -181,7 +292,8 @@ impl Evaluator {
         self.has_final_error(node)
     }
 
-    /// A node as an operand of `== _|_`: an error if it or a field has one, or if it is a scalar that is not concrete.
+    /// A node as an operand of `== _|_`: an error if it or a field has one, or if it is a scalar
+    /// that is not concrete.
     fn is_error(&mut self, node: Node) -> Run<Operand> {
         let node = self.read_answered(node)?;
         let data = self.graph.node(node);
@@ -190,20 +302,45 @@ impl Evaluator {
         }
         match self.graph.default_of(node) {
             Some(Disjunct::Node(default)) => return self.is_error(default),
-            Some(Disjunct::Kinds(kinds)) if !kinds.intersects(Kinds::STRUCT | Kinds::LIST) => return Ok(Operand::Bottom(BottomId::NONE)),
+            Some(Disjunct::Kinds(kinds)) if !kinds.intersects(Kinds::STRUCT | Kinds::LIST) => {
+                return Ok(Operand::Bottom(BottomId::NONE));
+            }
             _ => {}
         }
         let composite = data.kinds.intersects(Kinds::STRUCT | Kinds::LIST);
-        if data.phase != Phase::Settled && data.scalar.is_none() && data.state.as_ref().is_some_and(|state| !state.tasks.is_empty()) {
-            return Ok(if composite { Operand::Node(node) } else { Operand::Bottom(BottomId::NONE) });
+        if data.phase != Phase::Settled
+            && data.scalar.is_none()
+            && data
+                .state
+                .as_ref()
+                .is_some_and(|state| !state.tasks.is_empty())
+        {
+            return Ok(if composite {
+                Operand::Node(node)
+            } else {
+                Operand::Bottom(BottomId::NONE)
+            });
         }
         if data.flags.contains(Flags::UNKNOWN) && data.scalar.is_none() {
             return Ok(Operand::Unknown(data.kinds));
         }
         if composite && !data.arcs.is_empty() && !data.flags.contains(Flags::ON_STACK) {
-            return Ok(if self.has_final_error(node)? { Operand::Bottom(BottomId::NONE) } else { Operand::Node(node) });
+            return Ok(if self.has_final_error(node)? {
+                Operand::Bottom(BottomId::NONE)
+            } else {
+                Operand::Node(node)
+            });
         }
-        let decided = data.scalar.is_some() || composite || data.state.as_ref().is_some_and(|state| !state.disjuncts.is_empty());
-        Ok(if decided { Operand::Node(node) } else { Operand::Bottom(BottomId::NONE) })
+        let decided = data.scalar.is_some()
+            || composite
+            || data
+                .state
+                .as_ref()
+                .is_some_and(|state| !state.disjuncts.is_empty());
+        Ok(if decided {
+            Operand::Node(node)
+        } else {
+            Operand::Bottom(BottomId::NONE)
+        })
     }
 }

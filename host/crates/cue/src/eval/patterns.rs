@@ -6,8 +6,8 @@ use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    BottomId, Conjunct, Disjunct, ErrorCode, Flags, FrameId, InfoId, Matcher, OccurrenceId, Pattern, Reason, Run, Scalar, StructInfo, Task, spans,
-    state,
+    BottomId, Conjunct, Disjunct, ErrorCode, Flags, FrameId, InfoId, Matcher, OccurrenceId,
+    Pattern, Reason, Run, Scalar, StructInfo, Task, spans, state,
 };
 use crate::intern::Label;
 use crate::program::{Declared, Expr, ExprId, Operator, Presence, Slot};
@@ -17,27 +17,59 @@ use crate::{Kinds, Node};
 
 impl Evaluator {
     /// Unifies a pattern; one that must be computed becomes a task.
-    pub(super) fn unify_pattern(&mut self, node: Node, pattern: ExprId, slot: Slot, env: FrameId, info: InfoId) -> Run<()> {
+    pub(super) fn unify_pattern(
+        &mut self,
+        node: Node,
+        pattern: ExprId,
+        slot: Slot,
+        env: FrameId,
+        info: InfoId,
+    ) -> Run<()> {
         let matcher = match self.program.code.expr(pattern) {
             Expr::Kind(kinds) if !kinds.intersects(Kinds::STRING | Kinds::INT) => return Ok(()),
             Expr::Kind(kinds) => Some(Matcher::Kinds(kinds)),
             Expr::Text(text) => Some(Matcher::Text(text)),
-            Expr::Bound { operator: operator @ (Operator::Match | Operator::NotMatch), operand } => match self.program.code.expr(operand) {
-                Expr::Text(text) => {
-                    bounds::regex(&mut self.graph, &mut self.budget, text).map(|regex| Matcher::Regex(regex, operator == Operator::Match))
-                }
+            Expr::Bound {
+                operator: operator @ (Operator::Match | Operator::NotMatch),
+                operand,
+            } => match self.program.code.expr(operand) {
+                Expr::Text(text) => bounds::regex(&mut self.graph, &mut self.budget, text)
+                    .map(|regex| Matcher::Regex(regex, operator == Operator::Match)),
                 _ => None,
             },
             _ => None,
         };
         let Some(matcher) = matcher else {
-            self.graph.push_task(node, Task::Pattern { pattern, slot, env, info });
+            self.graph.push_task(
+                node,
+                Task::Pattern {
+                    pattern,
+                    slot,
+                    env,
+                    info,
+                },
+            );
             return Ok(());
         };
-        self.add_pattern(node, Pattern { matcher, slot, env, info })
+        self.add_pattern(
+            node,
+            Pattern {
+                matcher,
+                slot,
+                env,
+                info,
+            },
+        )
     }
 
-    pub(super) fn unify_computed_pattern(&mut self, node: Node, pattern: ExprId, slot: Slot, env: FrameId, info: InfoId) -> Run<()> {
+    pub(super) fn unify_computed_pattern(
+        &mut self,
+        node: Node,
+        pattern: ExprId,
+        slot: Slot,
+        env: FrameId,
+        info: InfoId,
+    ) -> Run<()> {
         let target = self.inline_node(pattern, env, node);
         self.ensure(target)?;
         let target = self.graph.deref(target);
@@ -46,18 +78,30 @@ impl Evaluator {
             self.graph.fail(node, bottom);
             return Ok(());
         }
-        self.add_pattern(node, Pattern { matcher: Matcher::Node(target), slot, env, info })
+        self.add_pattern(
+            node,
+            Pattern {
+                matcher: Matcher::Node(target),
+                slot,
+                env,
+                info,
+            },
+        )
     }
 
     fn add_pattern(&mut self, node: Node, pattern: Pattern) -> Run<()> {
         let state = self.graph.state_mut(node);
-        let same = |other: &Pattern| other.slot == pattern.slot && other.env == pattern.env && other.info == pattern.info;
+        let same = |other: &Pattern| {
+            other.slot == pattern.slot && other.env == pattern.env && other.info == pattern.info
+        };
         if state.patterns.iter().any(same) {
             return Ok(());
         }
         state::push_lean(&mut state.patterns, pattern.clone());
         for at in 0..self.graph.node(node).arcs.len() {
-            let Some(arc) = self.graph.node(node).arcs.get(at).copied() else { break };
+            let Some(arc) = self.graph.node(node).arcs.get(at).copied() else {
+                break;
+            };
             self.apply_pattern(node, &pattern, arc)?;
         }
         Ok(())
@@ -99,18 +143,31 @@ impl Evaluator {
     pub(crate) fn admits(&mut self, node: Node, scalar: Scalar) -> bool {
         let node = self.graph.deref(node);
         let data = self.graph.node(node);
-        if data.bottom != BottomId::NONE || !data.kinds.intersects(self.graph.scalars.kind(scalar)) {
+        if data.bottom != BottomId::NONE || !data.kinds.intersects(self.graph.scalars.kind(scalar))
+        {
             return false;
         }
         if let Some(own) = data.scalar {
             return self.graph.scalars.same(own, scalar);
         }
-        let Some(state) = self.graph.state(node) else { return true };
-        let (bounds, validators, disjuncts) = (state.bounds.clone(), state.validators.clone(), state.disjuncts.clone());
-        if bounds.into_iter().any(|bound| !bounds::satisfies(&mut self.graph, &mut self.budget, scalar, bound)) {
+        let Some(state) = self.graph.state(node) else {
+            return true;
+        };
+        let (bounds, validators, disjuncts) = (
+            state.bounds.clone(),
+            state.validators.clone(),
+            state.disjuncts.clone(),
+        );
+        if bounds
+            .into_iter()
+            .any(|bound| !bounds::satisfies(&mut self.graph, &mut self.budget, scalar, bound))
+        {
             return false;
         }
-        if !validators.iter().all(|validator| self.validates(validator, scalar, node)) {
+        if !validators
+            .iter()
+            .all(|validator| self.validates(validator, scalar, node))
+        {
             return false;
         }
         disjuncts.is_empty()
@@ -127,24 +184,44 @@ impl Evaluator {
             return false;
         }
         let evidence = self.evidence_for(node, label);
-        match self.graph.state(node).filter(|state| !state.requirements.is_empty()) {
+        match self
+            .graph
+            .state(node)
+            .filter(|state| !state.requirements.is_empty())
+        {
             Some(state) => state.requirements.iter().any(|requirement| {
-                !evidence.iter().any(|evidence| self.graph.occurrences.accepts_evidence(*requirement, *evidence))
-                    && !closedness::is_inherited(&self.graph, *requirement, node)
+                !evidence.iter().any(|evidence| {
+                    self.graph
+                        .occurrences
+                        .accepts_evidence(*requirement, *evidence)
+                }) && !closedness::is_inherited(&self.graph, *requirement, node)
             }),
             // Inside a definition, only a node with a struct literal is closed, and no operand.
-            None => evidence.is_empty() && !self.graph.node(node).structs.is_empty() && !self.graph.has(node, Flags::UNROOTED),
+            None => {
+                evidence.is_empty()
+                    && !self.graph.node(node).structs.is_empty()
+                    && !self.graph.has(node, Flags::UNROOTED)
+            }
         }
     }
 
-    /// Fails an optional field that its struct does not allow. That is no error of the struct, but the field can never be set.
+    /// Fails an optional field that its struct does not allow. That is no error of the struct, but
+    /// the field can never be set.
     pub(crate) fn refuse_if_closed(&mut self, field: Node) {
         let (node, label) = (self.graph.node(field).parent, self.graph.node(field).label);
         // As in `cue`, a struct that is only a constraint is not checked.
-        let is_present = self.graph.ancestors(node).all(|at| self.graph.node(at).presence != Presence::Optional);
+        let is_present = self
+            .graph
+            .ancestors(node)
+            .all(|at| self.graph.node(at).presence != Presence::Optional);
         if is_present && !self.allows(node, label) {
             let spans = spans::of_node(&self.graph, field).into_iter().collect();
-            let bottom = self.bottom(ErrorCode::Eval, field, Reason::NotAllowed(label, node), spans);
+            let bottom = self.bottom(
+                ErrorCode::Eval,
+                field,
+                Reason::NotAllowed(label, node),
+                spans,
+            );
             self.graph.fail(self.graph.deref(field), bottom);
         }
     }
@@ -156,11 +233,20 @@ impl Evaluator {
             return true;
         }
         let evidence = self.evidence_for(node, label);
-        let requirements = self.graph.state(node).map_or_else(ThinVec::new, |state| state.requirements.clone());
+        let requirements = self
+            .graph
+            .state(node)
+            .map_or_else(ThinVec::new, |state| state.requirements.clone());
         if requirements.is_empty() && self.graph.is_definition(node) {
             return !evidence.is_empty();
         }
-        requirements.iter().all(|requirement| evidence.iter().any(|evidence| self.graph.occurrences.accepts_evidence(*requirement, *evidence)))
+        requirements.iter().all(|requirement| {
+            evidence.iter().any(|evidence| {
+                self.graph
+                    .occurrences
+                    .accepts_evidence(*requirement, *evidence)
+            })
+        })
     }
 
     /// The occurrences that allow a field of this label.
@@ -178,11 +264,26 @@ impl Evaluator {
         }
         if let Some(arc) = self.graph.find_arc(node, label) {
             let conjuncts = self.graph.node(arc).conjuncts.clone();
-            evidence.extend(conjuncts.iter().map(|conjunct| self.graph.info(conjunct.info).occurrence));
+            evidence.extend(
+                conjuncts
+                    .iter()
+                    .map(|conjunct| self.graph.info(conjunct.info).occurrence),
+            );
         }
         if label.is_regular() {
-            for at in 0..self.graph.state(node).map_or(0, |state| state.patterns.len()) {
-                let Some(pattern) = self.graph.state(node).and_then(|state| state.patterns.get(at)).cloned() else { break };
+            for at in 0..self
+                .graph
+                .state(node)
+                .map_or(0, |state| state.patterns.len())
+            {
+                let Some(pattern) = self
+                    .graph
+                    .state(node)
+                    .and_then(|state| state.patterns.get(at))
+                    .cloned()
+                else {
+                    break;
+                };
                 if self.matches(&pattern.matcher, label) {
                     evidence.push(self.graph.info(pattern.info).occurrence);
                 }
@@ -192,7 +293,12 @@ impl Evaluator {
     }
 
     /// Whether `closed`, referred to from an occurrence, would disallow a field of `node`.
-    pub(super) fn disallows_fields_of(&mut self, closed: Node, node: Node, occurrence: OccurrenceId) -> bool {
+    pub(super) fn disallows_fields_of(
+        &mut self,
+        closed: Node,
+        node: Node,
+        occurrence: OccurrenceId,
+    ) -> bool {
         if self.graph.has(closed, Flags::EMBEDS) && self.graph.node(closed).structs.is_empty() {
             return false;
         }
@@ -202,11 +308,17 @@ impl Evaluator {
             if data.presence != Presence::Member || !closedness::is_restricted(data.label) {
                 continue;
             }
-            let backed = |conjunct: &Conjunct| self.graph.occurrences.would_accept(occurrence, self.graph.info(conjunct.info).occurrence);
+            let backed = |conjunct: &Conjunct| {
+                self.graph
+                    .occurrences
+                    .would_accept(occurrence, self.graph.info(conjunct.info).occurrence)
+            };
             if !data.conjuncts.iter().any(backed) {
                 labels.push(data.label);
             }
         }
-        labels.into_iter().any(|label| !self.allows(closed, label) && !pending::may_allow(&self.graph, closed, label))
+        labels.into_iter().any(|label| {
+            !self.allows(closed, label) && !pending::may_allow(&self.graph, closed, label)
+        })
     }
 }

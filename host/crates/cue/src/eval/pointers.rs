@@ -27,7 +27,9 @@ impl Evaluator {
         }
         if self.program.code.is_reference(conjunct.expr) {
             match self.resolve_place(conjunct.expr, conjunct.env, node)? {
-                Target::Node(target, _) => references::note_origin(&mut self.graph, node, target, conjunct),
+                Target::Node(target, _) => {
+                    references::note_origin(&mut self.graph, node, target, conjunct)
+                }
                 Target::Bottom(bottom) => self.graph.fail(node, bottom),
                 _ => self.graph.set(node, Flags::UNKNOWN),
             }
@@ -38,7 +40,14 @@ impl Evaluator {
             let declarations = program.code.declarations(StructId(literal));
             if let [Declared::Embedding(value)] = declarations {
                 let env = self.graph.push_frame(conjunct.env, node, Label::NONE);
-                return self.point_at(node, Conjunct { expr: *value, env, ..conjunct });
+                return self.point_at(
+                    node,
+                    Conjunct {
+                        expr: *value,
+                        env,
+                        ..conjunct
+                    },
+                );
             }
         }
         match self.program.code.expr(conjunct.expr) {
@@ -47,7 +56,8 @@ impl Evaluator {
         }
     }
 
-    /// Resolves a reference without asking the host. A part of an attribute gets an empty node, since it may be unknown or absent.
+    /// Resolves a reference without asking the host. A part of an attribute gets an empty node,
+    /// since it may be unknown or absent.
     fn resolve_place(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
         let (mut root, mut labels) = (expr, Vec::new());
         while let Some((base, label)) = self.last_step(root, env, at)? {
@@ -59,7 +69,9 @@ impl Evaluator {
             if let Target::Node(whole, _) = self.resolve(base, env, at)?
                 && owners::owner_of_field(&self.graph, whole).is_some()
             {
-                let part = labels.iter().rev().fold(whole, |parent, (_, label)| self.graph.new_node(parent, *label, Presence::Member));
+                let part = labels.iter().rev().fold(whole, |parent, (_, label)| {
+                    self.graph.new_node(parent, *label, Presence::Member)
+                });
                 return Ok(Target::Node(part, false));
             }
             labels.pop();
@@ -73,7 +85,11 @@ impl Evaluator {
             Expr::Select { base, label } if label.is_regular() => Some((base, label)),
             Expr::Index { base, index } => match self.eval(index, env, at)? {
                 Operand::Scalar(Scalar::Text(text)) => Some((base, Label::regular(text))),
-                Operand::Scalar(Scalar::Int(index)) if (0..i64::from(u32::MAX >> 3)).contains(&index) => Some((base, Label::index(index as usize))),
+                Operand::Scalar(Scalar::Int(index))
+                    if (0..i64::from(u32::MAX >> 3)).contains(&index) =>
+                {
+                    Some((base, Label::index(index as usize)))
+                }
                 _ => None,
             },
             _ => None,

@@ -3,18 +3,32 @@
 use smallvec::SmallVec;
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Closing, Conjunct, ConjunctInfo, Datum, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar};
+use crate::graph::{
+    BottomId, Closing, Conjunct, ConjunctInfo, Datum, ErrorCode, Flags, FrameId, Operand, Phase,
+    Reason, Run, Scalar,
+};
 use crate::program::{Core, Expr, ExprId, Operands, Presence};
 use crate::rules::errors;
 use crate::{IntegerDivision, Kinds, Node};
 
 impl Evaluator {
-    pub(super) fn len(&mut self, expr: ExprId, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
+    pub(super) fn len(
+        &mut self,
+        expr: ExprId,
+        operands: Operands,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Operand> {
         if let Some(bottom) = self.argument_count(expr, operands, &"len", 1, 1, at) {
             return Ok(Operand::Bottom(bottom));
         }
         let operand = self.program.code.operand(operands, 1);
-        let count = match self.argument(Kinds::STRING | Kinds::BYTES | Kinds::LIST | Kinds::STRUCT, operand, env, at)? {
+        let count = match self.argument(
+            Kinds::STRING | Kinds::BYTES | Kinds::LIST | Kinds::STRUCT,
+            operand,
+            env,
+            at,
+        )? {
             Operand::Unknown(_) => return Ok(Operand::Unknown(Kinds::INT)),
             Operand::Bottom(bottom) => return Ok(Operand::Bottom(bottom)),
             Operand::Scalar(Scalar::Text(text)) => self.graph.scalars.texts.get(text).len(),
@@ -41,13 +55,27 @@ impl Evaluator {
                         .node(node)
                         .arcs
                         .iter()
-                        .filter(|arc| self.graph.node(**arc).presence == Presence::Member && self.graph.node(**arc).label.is_regular())
+                        .filter(|arc| {
+                            self.graph.node(**arc).presence == Presence::Member
+                                && self.graph.node(**arc).label.is_regular()
+                        })
                         .count()
                 }
             }
-            Operand::Node(node) if self.graph.node(node).kinds.intersects(Kinds::STRING | Kinds::BYTES | Kinds::LIST | Kinds::STRUCT) => {
+            Operand::Node(node)
+                if self
+                    .graph
+                    .node(node)
+                    .kinds
+                    .intersects(Kinds::STRING | Kinds::BYTES | Kinds::LIST | Kinds::STRUCT) =>
+            {
                 let kinds = self.graph.node(node).kinds;
-                return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), expr)));
+                return Ok(Operand::Bottom(self.bottom_at(
+                    ErrorCode::Incomplete,
+                    at,
+                    Reason::NotConcrete(kinds),
+                    expr,
+                )));
             }
             other => {
                 let text = match other {
@@ -55,14 +83,28 @@ impl Evaluator {
                     Operand::Node(node) => self.graph.node(node).kinds.to_string(),
                     _ => String::new(),
                 };
-                let reason = Reason::Text(format!("invalid argument {text} for len: it must be a string, bytes, list or struct"));
-                return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+                let reason = Reason::Text(format!(
+                    "invalid argument {text} for len: it must be a string, bytes, list or struct"
+                ));
+                return Ok(Operand::Bottom(self.bottom_at(
+                    ErrorCode::Eval,
+                    at,
+                    reason,
+                    expr,
+                )));
             }
         };
         Ok(Operand::Scalar(Scalar::Int(count as i64)))
     }
 
-    pub(super) fn divide(&mut self, division: IntegerDivision, expr: ExprId, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
+    pub(super) fn divide(
+        &mut self,
+        division: IntegerDivision,
+        expr: ExprId,
+        operands: Operands,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Operand> {
         if let Some(bottom) = self.argument_count(expr, operands, &"integer division", 2, 2, at) {
             return Ok(Operand::Bottom(bottom));
         }
@@ -74,14 +116,26 @@ impl Evaluator {
             match val {
                 Operand::Bottom(bottom) => return Ok(Operand::Bottom(bottom)),
                 Operand::Unknown(_) => {}
-                Operand::Scalar(scalar) if self.graph.scalars.kind(scalar) == Kinds::INT => numbers.extend(self.graph.scalars.number_of(scalar)),
+                Operand::Scalar(scalar) if self.graph.scalars.kind(scalar) == Kinds::INT => {
+                    numbers.extend(self.graph.scalars.number_of(scalar))
+                }
                 Operand::Node(node) if self.graph.node(node).kinds.intersects(Kinds::INT) => {
                     let kinds = self.graph.node(node).kinds;
-                    return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), operand)));
+                    return Ok(Operand::Bottom(self.bottom_at(
+                        ErrorCode::Incomplete,
+                        at,
+                        Reason::NotConcrete(kinds),
+                        operand,
+                    )));
                 }
                 _ => {
                     let reason = Reason::Text("integer division needs integers".into());
-                    return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, operand)));
+                    return Ok(Operand::Bottom(self.bottom_at(
+                        ErrorCode::Eval,
+                        at,
+                        reason,
+                        operand,
+                    )));
                 }
             }
         }
@@ -91,18 +145,32 @@ impl Evaluator {
         };
         Ok(match result {
             Some(number) => Operand::Scalar(self.graph.scalars.number_scalar(number)),
-            None => Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, Reason::Text("division by zero".into()), expr)),
+            None => Operand::Bottom(self.bottom_at(
+                ErrorCode::Eval,
+                at,
+                Reason::Text("division by zero".into()),
+                expr,
+            )),
         })
     }
 
-    pub(super) fn unify_predeclared(&mut self, node: Node, conjunct: Conjunct, core: Core, operands: Operands) -> Run<()> {
+    pub(super) fn unify_predeclared(
+        &mut self,
+        node: Node,
+        conjunct: Conjunct,
+        core: Core,
+        operands: Operands,
+    ) -> Run<()> {
         let count = match core {
             Core::MatchN => 2,
             Core::MatchIf => 3,
             _ => 1,
         };
         let full = matches!(core, Core::MatchN | Core::MatchIf) && operands.count == count + 2;
-        if !full && let Some(bottom) = self.argument_count(conjunct.expr, operands, &"the function", count, count, node) {
+        if !full
+            && let Some(bottom) =
+                self.argument_count(conjunct.expr, operands, &"the function", count, count, node)
+        {
             self.graph.fail(node, bottom);
             return Ok(());
         }
@@ -110,11 +178,27 @@ impl Evaluator {
         match core {
             Core::Close => {
                 self.unify_kinds(node, Kinds::STRUCT, conjunct.expr)?;
-                self.unify_closed(node, Conjunct { expr: argument, ..conjunct }, Closing::Once(node))
+                self.unify_closed(
+                    node,
+                    Conjunct {
+                        expr: argument,
+                        ..conjunct
+                    },
+                    Closing::Once(node),
+                )
             }
             Core::CloseAll => match self.program.code.expr(argument) {
-                Expr::Struct(_) | Expr::List(_) => self.unify_closed(node, Conjunct { expr: argument, ..conjunct }, Closing::Recursive),
-                Expr::Open(expr) => self.unify_closed(node, Conjunct { expr, ..conjunct }, Closing::Again(node)),
+                Expr::Struct(_) | Expr::List(_) => self.unify_closed(
+                    node,
+                    Conjunct {
+                        expr: argument,
+                        ..conjunct
+                    },
+                    Closing::Recursive,
+                ),
+                Expr::Open(expr) => {
+                    self.unify_closed(node, Conjunct { expr, ..conjunct }, Closing::Again(node))
+                }
                 _ => {
                     self.fail_at(ErrorCode::Eval, node, Reason::Compile, conjunct.expr);
                     Ok(())
@@ -133,7 +217,13 @@ impl Evaluator {
         self.unify(node, Conjunct { info, ..conjunct })
     }
 
-    fn unify_and_or(&mut self, node: Node, conjunct: Conjunct, core: Core, argument: ExprId) -> Run<()> {
+    fn unify_and_or(
+        &mut self,
+        node: Node,
+        conjunct: Conjunct,
+        core: Core,
+        argument: ExprId,
+    ) -> Run<()> {
         if let Some(&(expr, read)) = self.memo.or_calls.get(&(conjunct.expr, conjunct.env)) {
             self.tracer.add_read(read);
             return self.unify(node, Conjunct { expr, ..conjunct });
@@ -141,7 +231,11 @@ impl Evaluator {
         let list = match self.argument(Kinds::LIST, argument, conjunct.env, node)? {
             Operand::Node(list) => list,
             other @ (Operand::Unknown(_) | Operand::Bottom(_)) => {
-                let other = if matches!(other, Operand::Unknown(_)) { Operand::Unknown(Kinds::TOP) } else { other };
+                let other = if matches!(other, Operand::Unknown(_)) {
+                    Operand::Unknown(Kinds::TOP)
+                } else {
+                    other
+                };
                 return self.unify_operand(node, other, conjunct);
             }
             Operand::Scalar(_) => {
@@ -153,30 +247,61 @@ impl Evaluator {
         self.ensure_arcs(list)?;
         let list = self.graph.deref(list);
         if self.graph.node(list).kinds != Kinds::LIST {
-            let code = if self.graph.node(list).kinds.intersects(Kinds::LIST) { ErrorCode::Incomplete } else { ErrorCode::Eval };
+            let code = if self.graph.node(list).kinds.intersects(Kinds::LIST) {
+                ErrorCode::Incomplete
+            } else {
+                ErrorCode::Eval
+            };
             let kinds = self.graph.node(list).kinds;
             self.fail_at(code, node, Reason::NotConcrete(kinds), argument);
             return Ok(());
         }
 
-        let elements: Vec<Node> = self.graph.node(list).arcs.iter().copied().filter(|arc| self.graph.node(*arc).label.is_index()).collect();
+        let elements: Vec<Node> = self
+            .graph
+            .node(list)
+            .arcs
+            .iter()
+            .copied()
+            .filter(|arc| self.graph.node(*arc).label.is_index())
+            .collect();
         if core == Core::And {
             for element in elements {
                 self.unify_reference(node, element, conjunct, false)?;
             }
             return Ok(());
         }
-        let branches: Vec<ExprId> = elements.into_iter().map(|element| self.graph.push_datum(Datum::Node(element))).collect();
+        let branches: Vec<ExprId> = elements
+            .into_iter()
+            .map(|element| self.graph.push_datum(Datum::Node(element)))
+            .collect();
         match branches.as_slice() {
             [] => {
-                self.fail_at(ErrorCode::Incomplete, node, Reason::Text("empty list in call to or".into()), conjunct.expr);
+                self.fail_at(
+                    ErrorCode::Incomplete,
+                    node,
+                    Reason::Text("empty list in call to or".into()),
+                    conjunct.expr,
+                );
                 Ok(())
             }
-            [only] => self.unify(node, Conjunct { expr: *only, ..conjunct }),
+            [only] => self.unify(
+                node,
+                Conjunct {
+                    expr: *only,
+                    ..conjunct
+                },
+            ),
             _ => {
-                let expr = self.graph.push_datum(Datum::Or(conjunct.expr, branches.into()));
-                if self.graph.node(list).phase == Phase::Settled && !self.graph.has(list, Flags::FORKED) {
-                    self.memo.or_calls.insert((conjunct.expr, conjunct.env), (expr, self.tracer.reads()));
+                let expr = self
+                    .graph
+                    .push_datum(Datum::Or(conjunct.expr, branches.into()));
+                if self.graph.node(list).phase == Phase::Settled
+                    && !self.graph.has(list, Flags::FORKED)
+                {
+                    self.memo
+                        .or_calls
+                        .insert((conjunct.expr, conjunct.env), (expr, self.tracer.reads()));
                 }
                 self.unify(node, Conjunct { expr, ..conjunct })
             }

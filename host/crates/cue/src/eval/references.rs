@@ -3,7 +3,10 @@
 use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Closing, Conjunct, ConjunctInfo, Flags, Hosted, InfoId, NO_NODE, Operand, Phase, Run, Stop};
+use crate::graph::{
+    BottomId, Closing, Conjunct, ConjunctInfo, Flags, Hosted, InfoId, NO_NODE, Operand, Phase, Run,
+    Stop,
+};
 use crate::hosting::attributes;
 use crate::program::{Expr, ExprId};
 use crate::rules::{Detected, cycles, embedding, references};
@@ -11,13 +14,24 @@ use crate::{Kinds, Node};
 
 impl Evaluator {
     /// Unifies a node with the conjuncts of a reference's target.
-    pub(super) fn unify_reference(&mut self, node: Node, target: Node, conjunct: Conjunct, definition: bool) -> Run<()> {
+    pub(super) fn unify_reference(
+        &mut self,
+        node: Node,
+        target: Node,
+        conjunct: Conjunct,
+        definition: bool,
+    ) -> Run<()> {
         let target = self.graph.deref(target);
         if target == node {
             return Ok(());
         }
         if self.tracer.is_active() {
-            self.watched.note(&self.graph, target, node, self.graph.info(conjunct.info).via);
+            self.watched.note(
+                &self.graph,
+                target,
+                node,
+                self.graph.info(conjunct.info).via,
+            );
         }
         if let Some(result) = self.result_of_call(target)? {
             references::note_origin(&mut self.graph, node, target, conjunct);
@@ -31,16 +45,22 @@ impl Evaluator {
             };
         }
         let info = self.graph.info(conjunct.info);
-        let mut info = match cycles::detect(&mut self.graph, &self.tracer, node, target, conjunct, info) {
-            Detected::Unify(info) => info,
-            Detected::Same | Detected::Postponed => return Ok(()),
-        };
-        info.occurrence = embedding::of_reference(&mut self.graph, node, target, conjunct, info.occurrence);
+        let mut info =
+            match cycles::detect(&mut self.graph, &self.tracer, node, target, conjunct, info) {
+                Detected::Unify(info) => info,
+                Detected::Same | Detected::Postponed => return Ok(()),
+            };
+        info.occurrence =
+            embedding::of_reference(&mut self.graph, node, target, conjunct, info.occurrence);
         if embedding::is_opened(&self.graph, conjunct) {
-            info.occurrence = self.graph.occurrences.push(info.occurrence, false, Closing::Opened);
+            info.occurrence = self
+                .graph
+                .occurrences
+                .push(info.occurrence, false, Closing::Opened);
         }
         if definition && !embedding::is_closed_once(&self.graph, target, node) {
-            info.occurrence = embedding::definition_occurrence(&mut self.graph, info.occurrence, target, node);
+            info.occurrence =
+                embedding::definition_occurrence(&mut self.graph, info.occurrence, target, node);
         }
         let walked = !self.graph.has(target, Flags::TEMPLATE);
         if walked {
@@ -53,12 +73,16 @@ impl Evaluator {
         if !self.schedule.is_sealed(&self.graph, target) {
             self.graph.state_mut(target).subscribers.push((node, base));
             self.graph.state_mut(node).sources.push(target);
-        } else if self.graph.node(target).conjuncts.len() > 1 && references::is_pure_alias(&self.graph, &self.schedule, node, target, conjunct) {
+        } else if self.graph.node(target).conjuncts.len() > 1
+            && references::is_pure_alias(&self.graph, &self.schedule, node, target, conjunct)
+        {
             occurrences = embedding::copy_occurrences(&mut self.graph, target, info.occurrence);
         }
         let mut index = 0;
         while let Some(other) = self.graph.node(target).conjuncts.get(index).copied() {
-            let base = occurrences.get(index).map_or(base, |&occurrence| self.graph.push_info(ConjunctInfo { occurrence, ..info }));
+            let base = occurrences.get(index).map_or(base, |&occurrence| {
+                self.graph.push_info(ConjunctInfo { occurrence, ..info })
+            });
             let mapped = references::rebase(&mut self.graph, &mut self.tracer, other, base, node);
             let info = self.graph.info(mapped.info);
             if info.hosted == Hosted::Askable {
@@ -67,7 +91,11 @@ impl Evaluator {
             self.unify(node, mapped)?;
             index += 1;
         }
-        for info in self.graph.state(target).map_or_else(ThinVec::new, |state| state.askable.clone()) {
+        for info in self
+            .graph
+            .state(target)
+            .map_or_else(ThinVec::new, |state| state.askable.clone())
+        {
             attributes::note_askable(&mut self.graph, node, info);
         }
         if self.graph.node(target).flags.contains(Flags::REFERENCE) {
@@ -76,15 +104,23 @@ impl Evaluator {
         Ok(())
     }
 
-    /// The scalar or unknown of a field that is only a call. With a host, referrers share it, so that they do not each repeat the call
-    /// after every answer.
+    /// The scalar or unknown of a field that is only a call. With a host, referrers share it, so
+    /// that they do not each repeat the call after every answer.
     fn result_of_call(&mut self, target: Node) -> Run<Option<Operand>> {
         if !self.tracer.is_active() {
             return Ok(None);
         }
-        let [only] = self.graph.node(target).conjuncts.as_slice() else { return Ok(None) };
+        let [only] = self.graph.node(target).conjuncts.as_slice() else {
+            return Ok(None);
+        };
         let is_call = matches!(self.program.code.expr(only.expr), Expr::Call(_));
-        if !is_call || self.graph.node(target).flags.intersects(Flags::TEMPLATE | Flags::ON_STACK | Flags::FROZEN) {
+        if !is_call
+            || self
+                .graph
+                .node(target)
+                .flags
+                .intersects(Flags::TEMPLATE | Flags::ON_STACK | Flags::FROZEN)
+        {
             return Ok(None);
         }
         match self.ensure(target) {
@@ -93,20 +129,34 @@ impl Evaluator {
             Err(stop) => return Err(stop),
         }
         let data = self.graph.node(target);
-        if data.phase != Phase::Settled || data.forward != NO_NODE || data.bottom != BottomId::NONE {
+        if data.phase != Phase::Settled || data.forward != NO_NODE || data.bottom != BottomId::NONE
+        {
             return Ok(None);
         }
-        let is_unknown = data.flags.contains(Flags::UNKNOWN) && !data.kinds.intersects(Kinds::STRUCT | Kinds::LIST);
-        Ok(data.scalar.map(Operand::Scalar).or(is_unknown.then_some(Operand::Unknown(data.kinds))))
+        let is_unknown = data.flags.contains(Flags::UNKNOWN)
+            && !data.kinds.intersects(Kinds::STRUCT | Kinds::LIST);
+        Ok(data
+            .scalar
+            .map(Operand::Scalar)
+            .or(is_unknown.then_some(Operand::Unknown(data.kinds))))
     }
 
     /// Derives the info of a field's conjunct from that of the enclosing literal.
-    pub(super) fn child_info(&mut self, info: InfoId, arc: Node, parent: Node, declared: bool) -> InfoId {
+    pub(super) fn child_info(
+        &mut self,
+        info: InfoId,
+        arc: Node,
+        parent: Node,
+        declared: bool,
+    ) -> InfoId {
         let data = self.graph.info(info);
         if data.via == NO_NODE && data.hosted == Hosted::No && data.within == ExprId::NONE {
             return info;
         }
-        let mut child = ConjunctInfo { within: ExprId::NONE, ..data };
+        let mut child = ConjunctInfo {
+            within: ExprId::NONE,
+            ..data
+        };
         if data.via != NO_NODE {
             let via = self.graph.deref(data.via);
             if via == parent {
@@ -114,23 +164,38 @@ impl Evaluator {
             } else {
                 if self.graph.node(via).phase != Phase::Settled
                     && !self.graph.has(via, Flags::ON_STACK)
-                    && self.graph.find_arc(via, self.graph.node(arc).label).is_none()
+                    && self
+                        .graph
+                        .find_arc(via, self.graph.node(arc).label)
+                        .is_none()
                 {
                     // Only the original's arc is needed here, so its errors and waits are ignored.
                     let _ = self.ensure_arcs(via);
                 }
                 let via = self.graph.deref(via);
-                // An instance of a template is no copy, even if the template is reached through an alias.
-                child.via =
-                    self.graph.find_arc(via, self.graph.node(arc).label).filter(|via| !self.graph.has(*via, Flags::TEMPLATE)).unwrap_or(NO_NODE);
+                // An instance of a template is no copy, even if the template is reached through an
+                // alias.
+                child.via = self
+                    .graph
+                    .find_arc(via, self.graph.node(arc).label)
+                    .filter(|via| !self.graph.has(*via, Flags::TEMPLATE))
+                    .unwrap_or(NO_NODE);
             }
         }
         if self.graph.node(arc).label.is_definition() {
             child.hosted = Hosted::No;
             child.owner = NO_NODE;
         } else if data.hosted != Hosted::No {
-            child.hosted = if declared { Hosted::Askable } else { Hosted::Inside };
+            child.hosted = if declared {
+                Hosted::Askable
+            } else {
+                Hosted::Inside
+            };
         }
-        if child == data { info } else { self.graph.push_info(child) }
+        if child == data {
+            info
+        } else {
+            self.graph.push_info(child)
+        }
     }
 }

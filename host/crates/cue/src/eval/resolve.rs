@@ -1,7 +1,10 @@
 //! Resolves references, selectors and indices to nodes.
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Conjunct, ErrorCode, Flags, FrameId, NO_NODE, Operand, Phase, Reason, Run, Scalar, Stop, Target, versions};
+use crate::graph::{
+    BottomId, Conjunct, ErrorCode, Flags, FrameId, NO_NODE, Operand, Phase, Reason, Run, Scalar,
+    Stop, Target, versions,
+};
 use crate::hosting::attributes;
 use crate::intern::Label;
 use crate::program::{Expr, ExprId, Imported, LetId, PackageId, Presence};
@@ -10,10 +13,13 @@ use crate::schedule::pending;
 use crate::{Kinds, Node};
 
 impl Evaluator {
-    /// Resolves an expression. One that is not a reference gets an inline node. Inside a fork, the forked node resolves to that fork.
+    /// Resolves an expression. One that is not a reference gets an inline node. Inside a fork, the
+    /// forked node resolves to that fork.
     pub(crate) fn resolve(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
         Ok(match self.resolve_any(expr, env, at)? {
-            Target::Node(node, definition) => Target::Node(versions::own_version(&self.graph, node, at), definition),
+            Target::Node(node, definition) => {
+                Target::Node(versions::own_version(&self.graph, node, at), definition)
+            }
             other => other,
         })
     }
@@ -32,7 +38,10 @@ impl Evaluator {
                 }
                 self.select(node, label, expr, at)
             }
-            Expr::This { up } => Ok(Target::Node(self.graph.frame(self.graph.frame_up(env, up)).node, false)),
+            Expr::This { up } => Ok(Target::Node(
+                self.graph.frame(self.graph.frame_up(env, up)).node,
+                false,
+            )),
             Expr::FrameLabel { up } => Ok(match self.graph.frame_label(env, up) {
                 Some(scalar) => Target::Scalar(scalar),
                 None => Target::Unknown(Kinds::STRING, None),
@@ -42,18 +51,39 @@ impl Evaluator {
                 Ok(Target::Node(self.let_node(LetId(id), frame), false))
             }
             Expr::Import(index) => match self.program.code.imports.get(index as usize) {
-                Some(Imported::Package(package)) => Ok(Target::Node(self.graph.package_root(PackageId(*package)), false)),
-                _ => Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, Reason::Compile, expr))),
+                Some(Imported::Package(package)) => Ok(Target::Node(
+                    self.graph.package_root(PackageId(*package)),
+                    false,
+                )),
+                _ => Ok(Target::Bottom(self.bottom_at(
+                    ErrorCode::Eval,
+                    at,
+                    Reason::Compile,
+                    expr,
+                ))),
             },
             Expr::Select { base, label } => {
                 let (node, definition) = match self.base(base, env, at)? {
                     Target::Node(node, definition) => (node, definition),
                     Target::Unknown(kinds, declared) => {
-                        return Ok(unknowns::select_unknown(&mut self.graph, &self.tracer, kinds, declared, label, expr, at));
+                        return Ok(unknowns::select_unknown(
+                            &mut self.graph,
+                            &self.tracer,
+                            kinds,
+                            declared,
+                            label,
+                            expr,
+                            at,
+                        ));
                     }
                     Target::Bottom(bottom) => return Ok(Target::Bottom(bottom)),
                     Target::Scalar(_) => {
-                        return Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, Reason::Undefined(label, NO_NODE), expr)));
+                        return Ok(Target::Bottom(self.bottom_at(
+                            ErrorCode::Eval,
+                            at,
+                            Reason::Undefined(label, NO_NODE),
+                            expr,
+                        )));
                     }
                 };
                 match self.select(node, label, expr, at)? {
@@ -67,7 +97,14 @@ impl Evaluator {
         }
     }
 
-    fn resolve_index(&mut self, expr: ExprId, base: ExprId, index: ExprId, env: FrameId, at: Node) -> Run<Target> {
+    fn resolve_index(
+        &mut self,
+        expr: ExprId,
+        base: ExprId,
+        index: ExprId,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Target> {
         let base = self.base(base, env, at);
         let index = self.eval(index, env, at);
         let base = base?;
@@ -76,39 +113,84 @@ impl Evaluator {
             Target::Bottom(_) => return Ok(base),
             Target::Scalar(_) => {
                 let reason = Reason::Text("invalid operand: a scalar cannot be indexed".into());
-                return Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+                return Ok(Target::Bottom(self.bottom_at(
+                    ErrorCode::Eval,
+                    at,
+                    reason,
+                    expr,
+                )));
             }
         }
         let label = match index? {
             Operand::Scalar(Scalar::Text(text)) => Label::regular(text),
-            Operand::Scalar(Scalar::Int(index)) if (0..i64::from(u32::MAX >> 3)).contains(&index) => Label::index(index as usize),
+            Operand::Scalar(Scalar::Int(index))
+                if (0..i64::from(u32::MAX >> 3)).contains(&index) =>
+            {
+                Label::index(index as usize)
+            }
             Operand::Unknown(index) => return self.index_by_unknown(base, index, expr, at),
             Operand::Bottom(bottom) => return Ok(Target::Bottom(bottom)),
             Operand::Node(node) => {
                 let kinds = self.graph.node(node).kinds;
-                // An index that may become a string or number is incomplete, except that a settled `_` is a final error.
+                // An index that may become a string or number is incomplete, except that a settled
+                // `_` is a final error.
                 let open = self.graph.is_incomplete(node)
                     && kinds.intersects(Kinds::NUMBER | Kinds::STRING)
                     && (kinds != Kinds::TOP || self.graph.node(node).phase != Phase::Settled);
-                let code = if open { ErrorCode::Incomplete } else { ErrorCode::Eval };
-                return Ok(Target::Bottom(self.bottom_at(code, at, Reason::NotConcrete(kinds), expr)));
+                let code = if open {
+                    ErrorCode::Incomplete
+                } else {
+                    ErrorCode::Eval
+                };
+                return Ok(Target::Bottom(self.bottom_at(
+                    code,
+                    at,
+                    Reason::NotConcrete(kinds),
+                    expr,
+                )));
             }
             Operand::Scalar(_) => {
-                let reason = Reason::Text("invalid index: it must be a string or a non-negative integer".into());
-                return Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+                let reason = Reason::Text(
+                    "invalid index: it must be a string or a non-negative integer".into(),
+                );
+                return Ok(Target::Bottom(self.bottom_at(
+                    ErrorCode::Eval,
+                    at,
+                    reason,
+                    expr,
+                )));
             }
         };
         let (node, definition) = match base {
             Target::Node(node, definition) => (node, definition),
-            Target::Unknown(kinds, declared) => return Ok(unknowns::select_unknown(&mut self.graph, &self.tracer, kinds, declared, label, expr, at)),
+            Target::Unknown(kinds, declared) => {
+                return Ok(unknowns::select_unknown(
+                    &mut self.graph,
+                    &self.tracer,
+                    kinds,
+                    declared,
+                    label,
+                    expr,
+                    at,
+                ));
+            }
             other => return Ok(other),
         };
         if label.is_index() {
             self.ensure(node)?;
             let node = self.graph.deref(node);
-            if self.graph.node(node).kinds & Kinds::LIST == Kinds::NONE && !self.graph.is_undecided(node) && !self.graph.has(node, Flags::UNKNOWN) {
-                let reason = Reason::Text("invalid index: a struct must be indexed with a string".into());
-                return Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+            if self.graph.node(node).kinds & Kinds::LIST == Kinds::NONE
+                && !self.graph.is_undecided(node)
+                && !self.graph.has(node, Flags::UNKNOWN)
+            {
+                let reason =
+                    Reason::Text("invalid index: a struct must be indexed with a string".into());
+                return Ok(Target::Bottom(self.bottom_at(
+                    ErrorCode::Eval,
+                    at,
+                    reason,
+                    expr,
+                )));
             }
             // Which element this is depends on whatever produced the earlier ones.
             self.tracer.read(&self.graph, node);
@@ -119,7 +201,8 @@ impl Evaluator {
         }
     }
 
-    /// Resolves the operand of a selector or index. A hosted field resolves to the node with its answer.
+    /// Resolves the operand of a selector or index. A hosted field resolves to the node with its
+    /// answer.
     fn base(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
         match self.resolve(expr, env, at)? {
             Target::Node(node, definition) => Ok(match self.answered(node)? {
@@ -137,12 +220,18 @@ impl Evaluator {
             return *node;
         }
         let node = self.graph.new_node(at, Label::NONE, Presence::Member);
-        self.graph.set(node, Flags::FORCE_SEALED | Flags::INLINE | Flags::UNROOTED | Flags::BINDING);
+        self.graph.set(
+            node,
+            Flags::FORCE_SEALED | Flags::INLINE | Flags::UNROOTED | Flags::BINDING,
+        );
         if !self.graph.has(at, Flags::TEMPLATE) {
             self.graph.clear(node, Flags::TEMPLATE);
         }
         let info = cycles::inherited_info(&mut self.graph, &self.schedule);
-        self.graph.node_mut(node).conjuncts.push(Conjunct { expr, env, info });
+        self.graph
+            .node_mut(node)
+            .conjuncts
+            .push(Conjunct { expr, env, info });
         self.memo.inline.insert((expr, env, fork), node);
         if cycles::recurs(&self.graph, node) {
             self.graph.node_mut(node).conjuncts.clear();
@@ -161,9 +250,17 @@ impl Evaluator {
         if !self.graph.has(parent, Flags::TEMPLATE) {
             self.graph.clear(node, Flags::TEMPLATE);
         }
-        let value = self.program.code.binding(id).map_or(ExprId::NONE, |lowered| lowered.value);
+        let value = self
+            .program
+            .code
+            .binding(id)
+            .map_or(ExprId::NONE, |lowered| lowered.value);
         let info = cycles::inherited_info(&mut self.graph, &self.schedule);
-        self.graph.node_mut(node).conjuncts.push(Conjunct { expr: value, env: frame, info });
+        self.graph.node_mut(node).conjuncts.push(Conjunct {
+            expr: value,
+            env: frame,
+            info,
+        });
         self.memo.lets.insert((id, frame), node);
         node
     }
@@ -177,14 +274,30 @@ impl Evaluator {
                 Ok(()) => {}
                 Err(Stop::Wait(wait)) => {
                     let now = self.graph.deref(node);
-                    found = self.graph.find_arc(now, label).filter(|arc| self.graph.node(*arc).presence == Presence::Member);
-                    let choosing = self.graph.state(now).is_some_and(|state| !state.disjunctions.is_empty()) && !self.graph.has(now, Flags::ON_STACK);
-                    if found.is_none() && self.graph.node(now).scalar.is_some() && label.is_regular() {
+                    found = self
+                        .graph
+                        .find_arc(now, label)
+                        .filter(|arc| self.graph.node(*arc).presence == Presence::Member);
+                    let choosing = self
+                        .graph
+                        .state(now)
+                        .is_some_and(|state| !state.disjunctions.is_empty())
+                        && !self.graph.has(now, Flags::ON_STACK);
+                    if found.is_none()
+                        && self.graph.node(now).scalar.is_some()
+                        && label.is_regular()
+                    {
                         // A scalar has no fields, whatever else of it is not known yet.
-                        return Ok(Target::Bottom(self.without_fields(self.graph.node(now).kinds, expr, at)));
+                        return Ok(Target::Bottom(self.without_fields(
+                            self.graph.node(now).kinds,
+                            expr,
+                            at,
+                        )));
                     }
                     if found.is_none() || choosing || self.awaits_reference(now) {
-                        return if found.is_none() && self.schedule.never_gains(&self.graph, now, label) {
+                        return if found.is_none()
+                            && self.schedule.never_gains(&self.graph, now, label)
+                        {
                             self.absent(now, label, expr, at)
                         } else {
                             Err(Stop::Wait(wait))
@@ -198,12 +311,20 @@ impl Evaluator {
         if let Some(original) = cycles::aliased_ancestor(&self.graph, node) {
             return self.select(original, label, expr, at);
         }
-        if found.is_none() && self.graph.state(node).is_some_and(|state| !state.disjuncts.is_empty()) {
+        if found.is_none()
+            && self
+                .graph
+                .state(node)
+                .is_some_and(|state| !state.disjuncts.is_empty())
+        {
             self.tracer.read_marks_of_whole(&mut self.graph, node);
             return self.select_decided(node, label, expr, at);
         }
         if found.is_none() {
-            found = self.graph.find_arc(node, label).filter(|arc| self.graph.node(*arc).presence == Presence::Member);
+            found = self
+                .graph
+                .find_arc(node, label)
+                .filter(|arc| self.graph.node(*arc).presence == Presence::Member);
         }
         if let Some(arc) = found {
             if let Some(bottom) = self.error_of_selection(node, arc, at) {
@@ -217,21 +338,30 @@ impl Evaluator {
         self.absent(node, label, expr, at)
     }
 
-    /// Selects from the default of a disjunction. Without a default the result is incomplete, even if all branches have the field.
+    /// Selects from the default of a disjunction. Without a default the result is incomplete, even
+    /// if all branches have the field.
     fn select_decided(&mut self, node: Node, label: Label, expr: ExprId, at: Node) -> Run<Target> {
         match (self.graph.default_node(node), self.graph.default_of(node)) {
             (Some(default), _) if default != node => self.select(default, label, expr, at),
             (_, Some(default)) => {
                 let kinds = self.graph.kinds_of_disjunct(default);
                 // An instance of a template may choose another branch.
-                if label.is_regular() && !kinds.intersects(Kinds::STRUCT | Kinds::LIST) && !self.may_stay_incomplete(at) {
+                if label.is_regular()
+                    && !kinds.intersects(Kinds::STRUCT | Kinds::LIST)
+                    && !self.may_stay_incomplete(at)
+                {
                     return Ok(Target::Bottom(self.without_fields(kinds, expr, at)));
                 }
                 self.absent(node, label, expr, at)
             }
             _ => {
                 let kinds = self.graph.node(node).kinds;
-                Ok(Target::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), expr)))
+                Ok(Target::Bottom(self.bottom_at(
+                    ErrorCode::Incomplete,
+                    at,
+                    Reason::NotConcrete(kinds),
+                    expr,
+                )))
             }
         }
     }
@@ -252,20 +382,53 @@ impl Evaluator {
                 bottom
             }));
         }
-        let has_length = self.graph.state(node).and_then(|state| state.list.as_ref()).is_some_and(|list| list.length.is_some());
-        let has_no_room = if label.is_index() { has_length } else { label.is_regular() && !data.kinds.intersects(Kinds::STRUCT) };
+        let has_length = self
+            .graph
+            .state(node)
+            .and_then(|state| state.list.as_ref())
+            .is_some_and(|list| list.length.is_some());
+        let has_no_room = if label.is_index() {
+            has_length
+        } else {
+            label.is_regular() && !data.kinds.intersects(Kinds::STRUCT)
+        };
         if !has_no_room && let Some(code) = pending::may_gain(&self.graph, node, label) {
-            return Ok(Target::Bottom(self.bottom_at(code, at, Reason::MayChange(label, node), expr)));
+            return Ok(Target::Bottom(self.bottom_at(
+                code,
+                at,
+                Reason::MayChange(label, node),
+                expr,
+            )));
         }
         if data.flags.intersects(Flags::UNKNOWN | Flags::OPEN_ENDED) {
             self.tracer.read(&self.graph, node);
-            let (kinds, declared) = (self.graph.node(node).kinds, attributes::declared_type(&self.graph, &self.tracer, node));
-            return Ok(unknowns::select_unknown(&mut self.graph, &self.tracer, kinds, declared, label, expr, at));
+            let (kinds, declared) = (
+                self.graph.node(node).kinds,
+                attributes::declared_type(&self.graph, &self.tracer, node),
+            );
+            return Ok(unknowns::select_unknown(
+                &mut self.graph,
+                &self.tracer,
+                kinds,
+                declared,
+                label,
+                expr,
+                at,
+            ));
         }
         let is_list = data.kinds == Kinds::LIST;
         let scalar = data.scalar.is_some() || !data.kinds.intersects(Kinds::STRUCT | Kinds::LIST);
-        if self.graph.find_arc(node, label).is_some_and(|arc| self.graph.node(arc).presence == Presence::Required) {
-            return Ok(Target::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::RequiredMissing(label), expr)));
+        if self
+            .graph
+            .find_arc(node, label)
+            .is_some_and(|arc| self.graph.node(arc).presence == Presence::Required)
+        {
+            return Ok(Target::Bottom(self.bottom_at(
+                ErrorCode::Incomplete,
+                at,
+                Reason::RequiredMissing(label),
+                expr,
+            )));
         }
         if self.graph.declares_constraint(node, label) {
             if let Some(stand_in) = self.stand_in(node, label, at)? {
@@ -273,32 +436,75 @@ impl Evaluator {
                 self.tracer.read_marks_of_whole(&mut self.graph, node);
                 return Ok(Target::Node(stand_in, false));
             }
-            return Ok(Target::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::OptionalReference(label), expr)));
+            return Ok(Target::Bottom(self.bottom_at(
+                ErrorCode::Incomplete,
+                at,
+                Reason::OptionalReference(label),
+                expr,
+            )));
         }
         self.note_read(node);
         if scalar && label.is_regular() {
-            return Ok(Target::Bottom(self.without_fields(self.graph.node(node).kinds, expr, at)));
+            return Ok(Target::Bottom(self.without_fields(
+                self.graph.node(node).kinds,
+                expr,
+                at,
+            )));
         }
-        // Hidden fields and definitions may be added to any value. As in `cue`, an operand does not count as closed.
-        let is_closed = |eval: &mut Self| !eval.graph.has(node, Flags::INLINE) && eval.is_closed_to(node, label);
-        let final_ = if label.is_index() { scalar || is_list && has_length } else { label.is_regular() && (is_list || is_closed(self)) };
+        // Hidden fields and definitions may be added to any value. As in `cue`, an operand does not
+        // count as closed.
+        let is_closed = |eval: &mut Self| {
+            !eval.graph.has(node, Flags::INLINE) && eval.is_closed_to(node, label)
+        };
+        let final_ = if label.is_index() {
+            scalar || is_list && has_length
+        } else {
+            label.is_regular() && (is_list || is_closed(self))
+        };
         // A branch of an undecided disjunction may still declare the field.
-        let choosing = self.graph.state(node).is_some_and(|state| !state.disjunctions.is_empty());
-        let code = if final_ && !choosing { ErrorCode::Eval } else { ErrorCode::Incomplete };
-        Ok(Target::Bottom(self.bottom_at(code, at, Reason::Undefined(label, node), expr)))
+        let choosing = self
+            .graph
+            .state(node)
+            .is_some_and(|state| !state.disjunctions.is_empty());
+        let code = if final_ && !choosing {
+            ErrorCode::Eval
+        } else {
+            ErrorCode::Incomplete
+        };
+        Ok(Target::Bottom(self.bottom_at(
+            code,
+            at,
+            Reason::Undefined(label, node),
+            expr,
+        )))
     }
 
     /// The error of a selection from something that has no fields.
     fn without_fields(&mut self, kinds: Kinds, expr: ExprId, at: Node) -> BottomId {
         let operand = match self.program.code.expr(expr) {
-            Expr::Select { base, .. } | Expr::Index { base, .. } => format!(" {}", self.report().expr_text(base, kinds)),
+            Expr::Select { base, .. } | Expr::Index { base, .. } => {
+                format!(" {}", self.report().expr_text(base, kinds))
+            }
             _ => String::new(),
         };
-        self.bottom_at(ErrorCode::Eval, at, Reason::Text(format!("invalid operand{operand} (found {kinds}, want list or struct)")), expr)
+        self.bottom_at(
+            ErrorCode::Eval,
+            at,
+            Reason::Text(format!(
+                "invalid operand{operand} (found {kinds}, want list or struct)"
+            )),
+            expr,
+        )
     }
 
     /// `base[index]`, where the index is unknown.
-    fn index_by_unknown(&mut self, base: Target, index: Kinds, expr: ExprId, at: Node) -> Run<Target> {
+    fn index_by_unknown(
+        &mut self,
+        base: Target,
+        index: Kinds,
+        expr: ExprId,
+        at: Node,
+    ) -> Run<Target> {
         let kinds = match base {
             Target::Node(node, _) => match self.ensure(node) {
                 Err(Stop::Limit) => return Err(Stop::Limit),
@@ -307,7 +513,10 @@ impl Evaluator {
             Target::Unknown(kinds, _) => kinds,
             Target::Scalar(_) | Target::Bottom(_) => Kinds::TOP,
         };
-        let (found, wanted) = match (kinds.intersects(Kinds::LIST), kinds.intersects(Kinds::STRUCT)) {
+        let (found, wanted) = match (
+            kinds.intersects(Kinds::LIST),
+            kinds.intersects(Kinds::STRUCT),
+        ) {
             (true, true) => (index, Kinds::INT | Kinds::STRING),
             (true, false) => (index, Kinds::INT),
             (false, true) => (index, Kinds::STRING),
@@ -316,7 +525,14 @@ impl Evaluator {
         Ok(if found.intersects(wanted) {
             Target::Unknown(Kinds::TOP, None)
         } else {
-            Target::Bottom(unknowns::wrong_type(&mut self.graph, &self.tracer, found, wanted, expr, at))
+            Target::Bottom(unknowns::wrong_type(
+                &mut self.graph,
+                &self.tracer,
+                found,
+                wanted,
+                expr,
+                at,
+            ))
         })
     }
 }

@@ -18,7 +18,8 @@ impl Evaluator {
         self.attempt(node)
     }
 
-    /// Advances a node unless it is settled, running, still waiting or too deep; then wakes its waiters or parks it.
+    /// Advances a node unless it is settled, running, still waiting or too deep; then wakes its
+    /// waiters or parks it.
     fn attempt(&mut self, node: Node) -> Run<()> {
         let data = self.graph.node(node);
         if data.phase == Phase::Settled {
@@ -26,14 +27,28 @@ impl Evaluator {
         }
         // A scalar can be read before its node settles.
         let early = |eval: &Self| {
-            if eval.graph.node(node).scalar.is_some() { Ok(()) } else { Err(Stop::Wait(Wait::Settled(node))) }
+            if eval.graph.node(node).scalar.is_some() {
+                Ok(())
+            } else {
+                Err(Stop::Wait(Wait::Settled(node)))
+            }
         };
         if data.flags.contains(Flags::ON_STACK) {
-            // While a disjunction is being decided, the node's scalar must not influence the decision.
-            let choosing = data.state.as_ref().is_some_and(|state| !state.disjunctions.is_empty());
-            return if choosing { Err(Stop::Wait(Wait::Settled(node))) } else { early(self) };
+            // While a disjunction is being decided, the node's scalar must not influence the
+            // decision.
+            let choosing = data
+                .state
+                .as_ref()
+                .is_some_and(|state| !state.disjunctions.is_empty());
+            return if choosing {
+                Err(Stop::Wait(Wait::Settled(node)))
+            } else {
+                early(self)
+            };
         }
-        if data.flags.contains(Flags::PARKED) && !self.schedule.is_ready(&self.graph, &self.questions, node) {
+        if data.flags.contains(Flags::PARKED)
+            && !self.schedule.is_ready(&self.graph, &self.questions, node)
+        {
             return early(self);
         }
         if !self.schedule.descend() {
@@ -42,7 +57,13 @@ impl Evaluator {
         }
         self.graph.set(node, Flags::ON_STACK);
         let outer = self.tracer.begin_reads();
-        let reading = std::mem::replace(&mut self.reading, Reading { node, is_test: false });
+        let reading = std::mem::replace(
+            &mut self.reading,
+            Reading {
+                node,
+                is_test: false,
+            },
+        );
         let result = stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.advance(node));
         self.reading = reading;
         self.tracer.end_reads(outer);
@@ -53,12 +74,17 @@ impl Evaluator {
                 self.schedule.wake(&mut self.graph, node);
                 self.graph.trim_state(node);
                 // The fork that replaced it may not be settled yet.
-                if self.graph.node(node).forward == NO_NODE { Ok(()) } else { self.ensure(node) }
+                if self.graph.node(node).forward == NO_NODE {
+                    Ok(())
+                } else {
+                    self.ensure(node)
+                }
             }
             Err(Stop::Limit) => Err(Stop::Limit),
             Err(Stop::Wait(wait)) => {
                 self.budget.count_parking();
-                self.schedule.park(&mut self.graph, &mut self.questions, node, wait);
+                self.schedule
+                    .park(&mut self.graph, &mut self.questions, node, wait);
                 early(self)
             }
         }
@@ -79,7 +105,8 @@ impl Evaluator {
     pub(crate) fn run(&mut self) -> Result<(), LimitExceeded> {
         while let Some(node) = self.schedule.next_node(&mut self.graph, &self.questions) {
             let result = self.attempt(self.graph.deref(node));
-            self.schedule.end_attempt(&mut self.graph, &self.tracer, node);
+            self.schedule
+                .end_attempt(&mut self.graph, &self.tracer, node);
             if let Err(Stop::Limit) = result {
                 return Err(self.budget.limit_error(&self.graph));
             }
@@ -103,12 +130,14 @@ impl Evaluator {
     fn check_assumed(&mut self) -> Result<(), LimitExceeded> {
         for assumed in self.schedule.take_assumed() {
             let outer = self.tracer.begin_reads();
-            let now = self.testing(|eval| eval.presence_of(assumed.operand, assumed.env, assumed.at));
+            let now =
+                self.testing(|eval| eval.presence_of(assumed.operand, assumed.env, assumed.at));
             self.tracer.end_reads(outer);
             match now {
                 Ok(true) => {
                     let bottom = errors::as_cycle(&mut self.graph, &self.tracer, assumed.bottom);
-                    self.graph.fail(pending::field_around(&self.graph, assumed.at), bottom);
+                    self.graph
+                        .fail(pending::field_around(&self.graph, assumed.at), bottom);
                 }
                 Ok(false) | Err(Stop::Wait(_)) => {}
                 Err(Stop::Limit) => return Err(self.budget.limit_error(&self.graph)),

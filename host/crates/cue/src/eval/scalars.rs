@@ -1,7 +1,9 @@
 //! Unifies a node with scalars, kinds and data.
 
 use super::evaluator::Evaluator;
-use crate::graph::{Conjunct, Culprit, Datum, ErrorCode, Flags, FrameId, Reason, Run, Scalar, TraceId, spans};
+use crate::graph::{
+    Conjunct, Culprit, Datum, ErrorCode, Flags, FrameId, Reason, Run, Scalar, TraceId, spans,
+};
 use crate::intern::Label;
 use crate::program::{ExprId, Presence};
 use crate::rules::{bounds, closedness, cycles, errors};
@@ -23,7 +25,11 @@ impl Evaluator {
         self.unify_kinds(node, kind, expr)?;
         if !self.graph.is_final(self.graph.node(node).bottom) {
             self.graph.node_mut(node).scalar = Some(scalar);
-            if self.graph.state(node).is_some_and(|state| !state.bounds.is_empty()) {
+            if self
+                .graph
+                .state(node)
+                .is_some_and(|state| !state.bounds.is_empty())
+            {
                 bounds::check(&mut self.graph, &self.tracer, &mut self.budget, node);
             }
             self.schedule.wake(&mut self.graph, node);
@@ -46,7 +52,10 @@ impl Evaluator {
 
     #[cold]
     fn fail_kinds(&mut self, node: Node, kinds: Kinds, expr: ExprId) {
-        let reason = Reason::Conflict(errors::node_culprit(&self.graph, node), errors::expr_culprit(&self.graph, expr, kinds));
+        let reason = Reason::Conflict(
+            errors::node_culprit(&self.graph, node),
+            errors::expr_culprit(&self.graph, expr, kinds),
+        );
         let spans = spans::of_conflict(&self.graph, node, expr);
         let bottom = self.bottom(ErrorCode::Eval, node, reason, spans);
         self.graph.fail(node, bottom);
@@ -59,7 +68,9 @@ impl Evaluator {
                 cycles::note_value(&mut self.graph, node, conjunct.info);
                 self.unify_kinds(node, Kinds::LIST, conjunct.expr)?;
                 for (index, element) in elements.iter().enumerate() {
-                    self.element(node, index as u32, |eval, arc| eval.add_value(arc, element, conjunct, node))?;
+                    self.element(node, index as u32, |eval, arc| {
+                        eval.add_value(arc, element, conjunct, node)
+                    })?;
                 }
                 self.constrain_length(node, elements.len() as u32, None, conjunct.expr)
             }
@@ -73,7 +84,9 @@ impl Evaluator {
                 self.unify_kinds(node, Kinds::STRUCT, conjunct.expr)?;
                 for (label, field) in fields {
                     let label = Label::regular(self.graph.scalars.texts.text(label));
-                    self.arc(node, label, Presence::Member, |eval, arc| eval.add_value(arc, field, conjunct, node))?;
+                    self.arc(node, label, Presence::Member, |eval, arc| {
+                        eval.add_value(arc, field, conjunct, node)
+                    })?;
                 }
                 Ok(())
             }
@@ -101,6 +114,13 @@ impl Evaluator {
         };
         let expr = self.graph.push_datum(datum);
         let info = self.child_info(conjunct.info, arc, parent, false);
-        self.add_conjunct(arc, Conjunct { expr, env: FrameId::NONE, info })
+        self.add_conjunct(
+            arc,
+            Conjunct {
+                expr,
+                env: FrameId::NONE,
+                info,
+            },
+        )
     }
 }

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
-use crate::graph::{Conjunct, ConjunctInfo, Flags, FrameId, Graph, InfoId, Run, StructInfo, Task, state};
+use crate::graph::{
+    Conjunct, ConjunctInfo, Flags, FrameId, Graph, InfoId, Run, StructInfo, Task, state,
+};
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Declared, Expr, Presence, StructId};
 use crate::rules::{closedness, embedding};
@@ -11,14 +13,22 @@ use crate::{Kinds, Node};
 
 impl Evaluator {
     /// Unifies a struct literal: its fields become arcs.
-    pub(super) fn unify_struct(&mut self, node: Node, literal: StructId, conjunct: Conjunct) -> Run<()> {
+    pub(super) fn unify_struct(
+        &mut self,
+        node: Node,
+        literal: StructId,
+        conjunct: Conjunct,
+    ) -> Run<()> {
         let mut info = conjunct.info;
         if self.graph.has_literal(node, literal, conjunct.env) {
-            // The literal is there already, but this may be another occurrence, for which the fields need evidence.
+            // The literal is there already, but this may be another occurrence, for which the
+            // fields need evidence.
             return self.repeat_evidence(node, literal, conjunct);
         }
         let program = Arc::clone(&self.program);
-        let Some(structure) = program.code.struct_literal(literal) else { return Ok(()) };
+        let Some(structure) = program.code.struct_literal(literal) else {
+            return Ok(());
+        };
         if let Some(kind) = structure.host {
             info = self.unify_host(node, kind, info)?;
         }
@@ -32,17 +42,27 @@ impl Evaluator {
         let frame = self.graph.push_frame(conjunct.env, node, Label::NONE);
         self.graph.push_literal(node, literal, frame, info);
         if let Some(attributes) = &structure.attributes {
-            state::push_lean(&mut self.graph.state_mut(node).attributes, Arc::clone(attributes));
+            state::push_lean(
+                &mut self.graph.state_mut(node).attributes,
+                Arc::clone(attributes),
+            );
             if self.graph.has_attribute(attributes, "@templates()") {
                 self.graph.set(node, Flags::TEMPLATE);
             }
         }
         // Optional fields and patterns do not force an embedded value to be a struct.
-        let fields = structure.declarations.iter().any(|declared| match declared {
-            Declared::Field(field) => field.label.is_regular() && field.presence != Presence::Optional,
-            Declared::Dynamic { presence, .. } => *presence != Presence::Optional,
-            Declared::Pattern { .. } | Declared::Embedding(_) | Declared::Comprehension(_) => false,
-        });
+        let fields = structure
+            .declarations
+            .iter()
+            .any(|declared| match declared {
+                Declared::Field(field) => {
+                    field.label.is_regular() && field.presence != Presence::Optional
+                }
+                Declared::Dynamic { presence, .. } => *presence != Presence::Optional,
+                Declared::Pattern { .. } | Declared::Embedding(_) | Declared::Comprehension(_) => {
+                    false
+                }
+            });
         if !structure.embeds || fields {
             self.unify_kinds(node, Kinds::STRUCT, conjunct.expr)?;
             self.graph.set(node, Flags::STRUCT);
@@ -52,7 +72,12 @@ impl Evaluator {
         }
         let arcs = &mut self.graph.node_mut(node).arcs;
         if arcs.is_empty() {
-            arcs.reserve_exact(structure.declarations.len().saturating_sub(structure.constraints.len()));
+            arcs.reserve_exact(
+                structure
+                    .declarations
+                    .len()
+                    .saturating_sub(structure.constraints.len()),
+            );
         }
         self.unify_declarations(node, literal, &structure.declarations, (frame, info))
     }
@@ -60,19 +85,42 @@ impl Evaluator {
     /// Unifies a literal again for another occurrence, so that its fields have evidence there too.
     fn repeat_evidence(&mut self, node: Node, literal: StructId, conjunct: Conjunct) -> Run<()> {
         // The literals of the node are scanned twice.
-        self.graph.count_visits(2 * self.graph.node(node).structs.len());
-        let ConjunctInfo { occurrence, within, .. } = self.graph.info(conjunct.info);
-        let again = |StructInfo { literal: other, frame, .. }: &&StructInfo| *other == literal && self.graph.frame(*frame).up == conjunct.env;
+        self.graph
+            .count_visits(2 * self.graph.node(node).structs.len());
+        let ConjunctInfo {
+            occurrence, within, ..
+        } = self.graph.info(conjunct.info);
+        let again = |StructInfo {
+                         literal: other,
+                         frame,
+                         ..
+                     }: &&StructInfo| {
+            *other == literal && self.graph.frame(*frame).up == conjunct.env
+        };
         let structs = &self.graph.node(node).structs;
-        let embeds = self.program.code.struct_literal(literal).is_some_and(|literal| literal.embeds);
+        let embeds = self
+            .program
+            .code
+            .struct_literal(literal)
+            .is_some_and(|literal| literal.embeds);
         let known = structs.iter().filter(again).any(|StructInfo { info, .. }| {
             let own = self.graph.info(*info);
             // An embedding may have a default, so the enclosing branch matters.
-            (own.occurrence == occurrence || self.graph.occurrences.is_literal_of(own.occurrence, occurrence)) && (own.within == within || !embeds)
+            (own.occurrence == occurrence
+                || self
+                    .graph
+                    .occurrences
+                    .is_literal_of(own.occurrence, occurrence))
+                && (own.within == within || !embeds)
         });
-        let Some(StructInfo { frame, .. }) = structs.iter().find(again).copied().filter(|_| !known) else { return Ok(()) };
+        let Some(StructInfo { frame, .. }) = structs.iter().find(again).copied().filter(|_| !known)
+        else {
+            return Ok(());
+        };
         let program = Arc::clone(&self.program);
-        let Some(structure) = program.code.struct_literal(literal) else { return Ok(()) };
+        let Some(structure) = program.code.struct_literal(literal) else {
+            return Ok(());
+        };
         let mut info = conjunct.info;
         if let Some(kind) = structure.host {
             info = self.unify_host(node, kind, info)?;
@@ -87,7 +135,13 @@ impl Evaluator {
     }
 
     /// Unifies the declarations of a literal. Optional fields create no arc.
-    fn unify_declarations(&mut self, node: Node, literal: StructId, declarations: &[Declared], (frame, info): (FrameId, InfoId)) -> Run<()> {
+    fn unify_declarations(
+        &mut self,
+        node: Node,
+        literal: StructId,
+        declarations: &[Declared],
+        (frame, info): (FrameId, InfoId),
+    ) -> Run<()> {
         for (index, declared) in declarations.iter().enumerate() {
             match declared {
                 Declared::Field(field) if field.presence == Presence::Optional => {}
@@ -111,25 +165,54 @@ impl Evaluator {
             Declared::Field(_) => {}
             Declared::Dynamic { .. } => {
                 let info = conditional_info(&mut self.graph, info);
-                self.graph.push_task(node, Task::Dynamic { literal, index, env: frame, info });
+                self.graph.push_task(
+                    node,
+                    Task::Dynamic {
+                        literal,
+                        index,
+                        env: frame,
+                        info,
+                    },
+                );
             }
-            Declared::Pattern { pattern, slot } => self.unify_pattern(node, *pattern, *slot, frame, info)?,
+            Declared::Pattern { pattern, slot } => {
+                self.unify_pattern(node, *pattern, *slot, frame, info)?
+            }
             Declared::Embedding(value) => {
                 let structure = self.program.code.struct_literal(literal);
-                let embedded = if let Some(braces) = structure.filter(|structure| structure.braces) {
+                let embedded = if let Some(braces) = structure.filter(|structure| structure.braces)
+                {
                     embedding::braced_info(&mut self.graph, node, braces, *value, info)
                 } else {
                     let explicit = structure.is_some_and(|structure| structure.explicit_open);
                     let open = !explicit || matches!(self.program.code.expr(*value), Expr::Open(_));
                     embedding::embedded_info(&mut self.graph, info, open)
                 };
-                self.unify(node, Conjunct { expr: *value, env: frame, info: embedded })?;
+                self.unify(
+                    node,
+                    Conjunct {
+                        expr: *value,
+                        env: frame,
+                        info: embedded,
+                    },
+                )?;
             }
             Declared::Comprehension(id) => {
-                let explicit = self.program.code.struct_literal(literal).is_some_and(|structure| structure.explicit_open);
+                let explicit = self
+                    .program
+                    .code
+                    .struct_literal(literal)
+                    .is_some_and(|structure| structure.explicit_open);
                 let embedded = embedding::embedded_info(&mut self.graph, info, !explicit);
                 let embedded = conditional_info(&mut self.graph, embedded);
-                self.graph.push_task(node, Task::Comprehension { id: ComprehensionId(*id), env: frame, info: embedded });
+                self.graph.push_task(
+                    node,
+                    Task::Comprehension {
+                        id: ComprehensionId(*id),
+                        env: frame,
+                        info: embedded,
+                    },
+                );
             }
         }
         Ok(())
@@ -138,5 +221,8 @@ impl Evaluator {
 
 fn conditional_info(graph: &mut Graph, info: InfoId) -> InfoId {
     let data = graph.info(info);
-    graph.push_info(ConjunctInfo { conditional: true, ..data })
+    graph.push_info(ConjunctInfo {
+        conditional: true,
+        ..data
+    })
 }

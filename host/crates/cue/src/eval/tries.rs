@@ -1,7 +1,8 @@
 //! `try`: a body that applies only if every reference marked with `?` in it resolves.
 //!
-//! The body is evaluated on a node of its own, the attempt. A marked reference that finds no field records its node; the attempt fails if
-//! it contains such a node outside of a nested `try`. Other errors surface when the body is unified.
+//! The body is evaluated on a node of its own, the attempt. A marked reference that finds no field
+//! records its node; the attempt fails if it contains such a node outside of a nested `try`. Other
+//! errors surface when the body is unified.
 
 use super::evaluator::Evaluator;
 use crate::Node;
@@ -15,7 +16,10 @@ impl Evaluator {
         if let Target::Bottom(bottom) = target
             && let Some(data) = self.graph.bottom_data(bottom)
             && !data.code.is_final()
-            && matches!(data.reason, Reason::Undefined(..) | Reason::OptionalReference(_))
+            && matches!(
+                data.reason,
+                Reason::Undefined(..) | Reason::OptionalReference(_)
+            )
             && !self.memo.missed.contains(&at)
         {
             self.memo.missed.push(at);
@@ -28,12 +32,18 @@ impl Evaluator {
         let attempt = self.inline_node(body, frame, node);
         self.graph.set(attempt, Flags::ATTEMPT);
         self.evaluate_below(attempt)?;
-        Ok(!self.memo.missed.iter().any(|missed| missed_in(&self.graph, *missed, attempt)))
+        Ok(!self
+            .memo
+            .missed
+            .iter()
+            .any(|missed| missed_in(&self.graph, *missed, attempt)))
     }
 }
 
 /// Whether a node lies in an attempt, and in no attempt inside it.
 fn missed_in(graph: &Graph, missed: Node, attempt: Node) -> bool {
-    let mut enclosing = graph.ancestors(missed).map(|at| versions::canonical(graph, at));
+    let mut enclosing = graph
+        .ancestors(missed)
+        .map(|at| versions::canonical(graph, at));
     enclosing.find(|at| *at == attempt || graph.has(*at, Flags::ATTEMPT)) == Some(attempt)
 }

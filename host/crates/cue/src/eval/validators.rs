@@ -4,13 +4,23 @@ use super::arguments::ElementUse;
 use super::caller::Caller;
 use super::evaluator::Evaluator;
 use crate::builtin::{Failure, Function};
-use crate::graph::{BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Operand, Reason, Run, Scalar, Validator, spans};
+use crate::graph::{
+    BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Operand, Reason, Run, Scalar, Validator,
+    spans,
+};
 use crate::program::{FunctionId, Operands};
 use crate::rules::{cycles, errors};
 use crate::{Node, Value};
 
 impl Evaluator {
-    pub(super) fn unify_validator(&mut self, node: Node, conjunct: Conjunct, index: FunctionId, function: Function, operands: Operands) -> Run<()> {
+    pub(super) fn unify_validator(
+        &mut self,
+        node: Node,
+        conjunct: Conjunct,
+        index: FunctionId,
+        function: Function,
+        operands: Operands,
+    ) -> Run<()> {
         match self.arguments(function, 1, operands, conjunct.env, node)? {
             Ok(arguments) => self.add_validator(node, conjunct, index, function, arguments),
             Err(Operand::Unknown(_)) => {
@@ -21,15 +31,33 @@ impl Evaluator {
         }
     }
 
-    pub(super) fn add_validator(&mut self, node: Node, conjunct: Conjunct, index: FunctionId, function: Function, arguments: Vec<Value>) -> Run<()> {
+    pub(super) fn add_validator(
+        &mut self,
+        node: Node,
+        conjunct: Conjunct,
+        index: FunctionId,
+        function: Function,
+        arguments: Vec<Value>,
+    ) -> Run<()> {
         cycles::note_value(&mut self.graph, node, conjunct.info);
         if let Some(parameter) = function.parameters.first()
             && !parameter.constraint
         {
             self.unify_kinds(node, parameter.kinds, conjunct.expr)?;
         }
-        for index_of_other in 0..self.graph.state(node).map_or(0, |state| state.validators.len()) {
-            let Some(other) = self.graph.state(node).and_then(|state| state.validators.get(index_of_other)).cloned() else { break };
+        for index_of_other in 0..self
+            .graph
+            .state(node)
+            .map_or(0, |state| state.validators.len())
+        {
+            let Some(other) = self
+                .graph
+                .state(node)
+                .and_then(|state| state.validators.get(index_of_other))
+                .cloned()
+            else {
+                break;
+            };
             if self.same_validator(&other, conjunct, index, &arguments)? {
                 return Ok(());
             }
@@ -43,13 +71,24 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Whether a validator is there already: the same call, or the same function with equal arguments.
-    fn same_validator(&mut self, other: &Validator, conjunct: Conjunct, function: FunctionId, arguments: &[Value]) -> Run<bool> {
+    /// Whether a validator is there already: the same call, or the same function with equal
+    /// arguments.
+    fn same_validator(
+        &mut self,
+        other: &Validator,
+        conjunct: Conjunct,
+        function: FunctionId,
+        arguments: &[Value],
+    ) -> Run<bool> {
         if other.expr == conjunct.expr && other.env == conjunct.env {
             return Ok(true);
         }
-        let Check::Call(known, known_arguments) = &other.check else { return Ok(false) };
-        if !self.program.code.same_function(*known, function) || known_arguments.len() != arguments.len() {
+        let Check::Call(known, known_arguments) = &other.check else {
+            return Ok(false);
+        };
+        if !self.program.code.same_function(*known, function)
+            || known_arguments.len() != arguments.len()
+        {
             return Ok(false);
         }
         for (old, new) in known_arguments.iter().zip(arguments) {
@@ -71,14 +110,31 @@ impl Evaluator {
             return !matches!(self.check_match_once(validator, probe), Ok(Some(_)));
         };
         let value = self.graph.scalars.value(scalar);
-        !matches!(self.run_validator(*function, value, arguments, at), Ok(Some(Failure::Eval(_))))
+        !matches!(
+            self.run_validator(*function, value, arguments, at),
+            Ok(Some(Failure::Eval(_)))
+        )
     }
 
-    fn run_validator(&mut self, function: FunctionId, value: Value, rest: &[Value], at: Node) -> Run<Option<Failure>> {
-        let Some((_, function)) = self.program.code.function(function).copied() else { return Ok(None) };
+    fn run_validator(
+        &mut self,
+        function: FunctionId,
+        value: Value,
+        rest: &[Value],
+        at: Node,
+    ) -> Run<Option<Failure>> {
+        let Some((_, function)) = self.program.code.function(function).copied() else {
+            return Ok(None);
+        };
         let mut arguments = vec![value];
         arguments.extend_from_slice(rest);
-        match (Caller { eval: self, arguments: vec![Some(at)], validates: true }).call(function, &arguments)? {
+        match (Caller {
+            eval: self,
+            arguments: vec![Some(at)],
+            validates: true,
+        })
+        .call(function, &arguments)?
+        {
             Ok(Value::Bool(false)) => Ok(Some(Failure::Eval(String::new()))),
             Ok(_) => Ok(None),
             Err(failure) => Ok(Some(failure)),
@@ -108,10 +164,12 @@ impl Evaluator {
             };
             let value = match self.graph.node(node).scalar {
                 Some(scalar) => self.graph.scalars.value(scalar),
-                None if self.graph.is_composite(node) => match self.loose_tree(node, ElementUse::Read)? {
-                    Ok(value) => value,
-                    Err(_) => continue,
-                },
+                None if self.graph.is_composite(node) => {
+                    match self.loose_tree(node, ElementUse::Read)? {
+                        Ok(value) => value,
+                        Err(_) => continue,
+                    }
+                }
                 None => continue,
             };
             self.budget.charge(value.size());
@@ -119,16 +177,31 @@ impl Evaluator {
                 let (code, text) = match failure {
                     Failure::Eval(text) => (self.calls.failure_code(), text),
                     Failure::Incomplete(text) => (ErrorCode::Incomplete, text),
-                    Failure::Limit(_) => return Err(self.budget.exceeded_in_call(&self.graph, node, validator.expr)),
+                    Failure::Limit(_) => {
+                        return Err(self.budget.exceeded_in_call(
+                            &self.graph,
+                            node,
+                            validator.expr,
+                        ));
+                    }
                 };
                 let name = match self.program.code.function(*function).copied() {
-                    Some((package, function)) => format!("{package}.{}{}", function.name, self.arguments_text(arguments)),
+                    Some((package, function)) => format!(
+                        "{package}.{}{}",
+                        function.name,
+                        self.arguments_text(arguments)
+                    ),
                     None => String::new(),
                 };
-                let why = if text.is_empty() { text } else { format!(": {text}") };
+                let why = if text.is_empty() {
+                    text
+                } else {
+                    format!(": {text}")
+                };
                 let reason = Reason::Text(format!(
                     "invalid value {} (does not satisfy {name}){why}",
-                    self.report().culprit_text(errors::node_culprit(&self.graph, node))
+                    self.report()
+                        .culprit_text(errors::node_culprit(&self.graph, node))
                 ));
                 let spans = spans::of_conflict(&self.graph, node, validator.expr);
                 let bottom = self.bottom(code, node, reason, spans);
@@ -141,9 +214,16 @@ impl Evaluator {
     /// The arguments of a validator in parentheses, where it has some.
     fn arguments_text(&mut self, arguments: &[Value]) -> String {
         let text = |eval: &mut Self, value: &Value| {
-            eval.graph.scalars.value_scalar(value).map_or_else(|| "_".into(), |scalar| eval.graph.scalars.display(scalar))
+            eval.graph
+                .scalars
+                .value_scalar(value)
+                .map_or_else(|| "_".into(), |scalar| eval.graph.scalars.display(scalar))
         };
         let texts: Vec<String> = arguments.iter().map(|value| text(self, value)).collect();
-        if texts.is_empty() { String::new() } else { format!("({})", texts.join(", ")) }
+        if texts.is_empty() {
+            String::new()
+        } else {
+            format!("({})", texts.join(", "))
+        }
     }
 }

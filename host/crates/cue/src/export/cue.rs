@@ -1,7 +1,7 @@
 //! Values as CUE.
 //!
-//! The text is first written without regard to layout, and then formatted like any other CUE, which guarantees that it can be
-//! parsed again.
+//! The text is first written without regard to layout, and then formatted like any other CUE, which
+//! guarantees that it can be parsed again.
 
 pub use pravo_cue_library::encode::cue::literal;
 pub(super) use pravo_cue_library::encode::cue::{kinds_text, scalar};
@@ -23,11 +23,15 @@ pub struct Options {
     pub all: bool,
 }
 
-/// Formats a value as CUE, with defaults applied and each level indented by four spaces. `files` are the package's files; their imports
-/// are repeated if an unevaluated expression refers to them.
+/// Formats a value as CUE, with defaults applied and each level indented by four spaces. `files`
+/// are the package's files; their imports are repeated if an unevaluated expression refers to them.
 pub fn evaluated(tree: &Tree, options: Options, files: &[ast::File]) -> String {
     let mut out = String::new();
-    let writer = ValueWriter { options, is_schema: false, lets: Lets::of(files) };
+    let writer = ValueWriter {
+        options,
+        is_schema: false,
+        lets: Lets::of(files),
+    };
     let tree = tree.decided();
     match (&tree.content, writer.visible(tree).next()) {
         (Content::Struct, _) => {
@@ -41,15 +45,25 @@ pub fn evaluated(tree: &Tree, options: Options, files: &[ast::File]) -> String {
             writer.value(&mut out, tree);
             // A struct at the top needs no braces, nor does a value with fields beside it.
             let is_braced = fields.is_some() || matches!(tree.content, Content::Bottom(_));
-            if let Some(inner) = out.strip_prefix("{\n").and_then(|out| out.strip_suffix("\n}")).filter(|_| is_braced) {
+            if let Some(inner) = out
+                .strip_prefix("{\n")
+                .and_then(|out| out.strip_suffix("\n}"))
+                .filter(|_| is_braced)
+            {
                 out = inner.to_owned();
             }
             out.push('\n');
         }
     }
-    let text = super::with_bottoms(&lay_out(&format!("{}{out}", imports(&out, files))).replace('\t', "    "));
+    let text = super::with_bottoms(
+        &lay_out(&format!("{}{out}", imports(&out, files))).replace('\t', "    "),
+    );
     // A leading `let` follows an empty line.
-    if out.starts_with("let ") && text.starts_with("let ") { format!("\n{text}") } else { text }
+    if out.starts_with("let ") && text.starts_with("let ") {
+        format!("\n{text}")
+    } else {
+        text
+    }
 }
 
 /// The import declaration for the packages of the files that a text refers to.
@@ -67,13 +81,28 @@ fn imports(text: &str, files: &[ast::File]) -> String {
         let found = specs.filter_map(|spec| {
             let path = crate::syntax::literal::plain_string(&spec.path.text)?;
             let own = paths::own_name(&path).to_owned();
-            let local = spec.name.as_ref().map_or(own.as_str(), |name| name.name.as_str());
-            let written = if local == own { spec.path.text.clone() } else { format!("{local} {}", spec.path.text) };
+            let local = spec
+                .name
+                .as_ref()
+                .map_or(own.as_str(), |name| name.name.as_str());
+            let written = if local == own {
+                spec.path.text.clone()
+            } else {
+                format!("{local} {}", spec.path.text)
+            };
             (local == name).then_some(written)
         });
         // Text from imported packages may use standard packages that the files do not import.
-        let standard = crate::packages::paths().filter(|path| paths::own_name(path) == name).map(|path| format!("{path:?}"));
-        lines.extend(found.chain(standard).take(1).filter(|line| !lines.contains(line)).collect::<Vec<_>>());
+        let standard = crate::packages::paths()
+            .filter(|path| paths::own_name(path) == name)
+            .map(|path| format!("{path:?}"));
+        lines.extend(
+            found
+                .chain(standard)
+                .take(1)
+                .filter(|line| !lines.contains(line))
+                .collect::<Vec<_>>(),
+        );
     }
     match lines.as_slice() {
         [] => String::new(),
@@ -90,11 +119,17 @@ pub(crate) fn value(tree: &Tree) -> String {
 /// Like [`value`]. A schema keeps all branches of disjunctions, patterns and `...`.
 pub(super) fn written(tree: &Tree, is_schema: bool) -> String {
     let mut out = String::new();
-    ValueWriter { options: Options { all: true }, is_schema, lets: Lets::default() }.value(&mut out, tree);
+    ValueWriter {
+        options: Options { all: true },
+        is_schema,
+        lets: Lets::default(),
+    }
+    .value(&mut out, tree);
     out
 }
 
-/// Lays a text out; where it cannot be read (the words of an error, for instance), it is left as it is.
+/// Lays a text out; where it cannot be read (the words of an error, for instance), it is left as it
+/// is.
 fn lay_out(text: &str) -> String {
     let mut sources = pravo_diag::SourceMap::new();
     let file = sources.add("value", text);
@@ -154,12 +189,15 @@ impl ValueWriter {
         }
     }
 
-    /// The lets that a text refers to, of a struct that is declared at these spans, or of the files.
+    /// The lets that a text refers to, of a struct that is declared at these spans, or of the
+    /// files.
     fn lets(&self, spans: Option<&[Span]>, text: &str) -> String {
         if self.lets.is_empty() {
             return String::new();
         }
-        let line = |(name, value): (&str, &ast::Expression)| format!("let {name} = {}\n", made(value.clone()));
+        let line = |(name, value): (&str, &ast::Expression)| {
+            format!("let {name} = {}\n", made(value.clone()))
+        };
         self.lets.used(spans, text).into_iter().map(line).collect()
     }
 
@@ -192,7 +230,10 @@ impl ValueWriter {
             if inner.is_empty() {
                 return out.push_str("{}");
             }
-            out.push_str(&format!("{{\n{}{inner}}}", self.lets(Some(&tree.spans), &inner)));
+            out.push_str(&format!(
+                "{{\n{}{inner}}}",
+                self.lets(Some(&tree.spans), &inner)
+            ));
         } else if fields.peek().is_some() && !matches!(tree.content, Content::Bottom(_)) {
             // The fields of the braces around a scalar or list.
             let is_list = matches!(tree.content, Content::List { .. });
@@ -233,13 +274,22 @@ impl ValueWriter {
                 }
                 out.push(']');
             }
-            Content::Constraints { kinds, constraints } => self.constraints(out, *kinds, constraints),
+            Content::Constraints { kinds, constraints } => {
+                self.constraints(out, *kinds, constraints)
+            }
             Content::Disjunction { branches, defaults } => {
                 // With several defaults, only these are shown.
-                let shown = if *defaults > 1 && !self.is_schema { branches.get(..*defaults) } else { branches.get(..) };
+                let shown = if *defaults > 1 && !self.is_schema {
+                    branches.get(..*defaults)
+                } else {
+                    branches.get(..)
+                };
                 for (at, branch) in shown.unwrap_or(&[]).iter().enumerate() {
                     if at > 0 {
-                        out.push_str(&format!(" {} ", binary_text(ast::BinaryOperator::Disjunction)));
+                        out.push_str(&format!(
+                            " {} ",
+                            binary_text(ast::BinaryOperator::Disjunction)
+                        ));
                     }
                     if at < *defaults && self.is_schema {
                         out.push('*');
@@ -279,9 +329,18 @@ fn bottom(out: &mut String, problem: &Problem) {
 /// An expression as text, without its own line breaks.
 fn made(value: ast::Expression) -> String {
     let span = value.span();
-    let embedding = ast::Embedding { span, value, comments: ast::Comments::default() };
+    let embedding = ast::Embedding {
+        span,
+        value,
+        comments: ast::Comments::default(),
+    };
     let declarations = vec![ast::Declaration::Embedding(Box::new(embedding))];
     let comments = ast::Comments::default();
-    let file = ast::File { span, declarations, experiments: Default::default(), comments };
+    let file = ast::File {
+        span,
+        declarations,
+        experiments: Default::default(),
+        comments,
+    };
     format_made(&file, Format::default()).trim().to_owned()
 }

@@ -1,4 +1,5 @@
-//! Validators that take constraints, written with the values of these instead of their source. Only a full tree has them.
+//! Validators that take constraints, written with the values of these instead of their source. Only
+//! a full tree has them.
 
 use std::collections::HashMap;
 
@@ -28,19 +29,28 @@ impl Expansions {
 
 impl TreeBuilder<'_> {
     /// The text of each validator of a node that takes constraints, by its span.
-    pub(super) fn expanded_validators(&mut self, node: Node, depth: usize) -> Result<HashMap<Span, String>, LimitExceeded> {
+    pub(super) fn expanded_validators(
+        &mut self,
+        node: Node,
+        depth: usize,
+    ) -> Result<HashMap<Span, String>, LimitExceeded> {
         let mut out = HashMap::new();
         if self.in_full.is_none() {
             return Ok(out);
         }
-        for (span, name, arguments) in details::validators_of_constraints(self.session.graph(), node) {
+        for (span, name, arguments) in
+            details::validators_of_constraints(self.session.graph(), node)
+        {
             let expansions = self.in_full.get_or_insert_default();
             expansions.is_infinite |= expansions.open.contains(&span);
             if expansions.is_infinite {
                 break;
             }
             expansions.open.push(span);
-            out.insert(span, format!("{name}({})", self.expanded(&arguments, depth)?));
+            out.insert(
+                span,
+                format!("{name}({})", self.expanded(&arguments, depth)?),
+            );
             self.in_full.get_or_insert_default().open.pop();
         }
         Ok(out)
@@ -53,15 +63,27 @@ impl TreeBuilder<'_> {
             Value::List(elements) => Ok(format!("[{}]", self.expanded(elements, depth)?)),
             data => Ok(cue::literal(data)),
         };
-        Ok(values.iter().map(text).collect::<Result<Vec<_>, _>>()?.join(", "))
+        Ok(values
+            .iter()
+            .map(text)
+            .collect::<Result<Vec<_>, _>>()?
+            .join(", "))
     }
 
     /// A constraint, or `_|_` if it is an error or infinite.
-    fn expanded_constraint(&mut self, constraint: Node, depth: usize) -> Result<String, LimitExceeded> {
+    fn expanded_constraint(
+        &mut self,
+        constraint: Node,
+        depth: usize,
+    ) -> Result<String, LimitExceeded> {
         let tree = self.node(constraint, depth + 1)?;
         let expansions = self.in_full.get_or_insert_default();
         let is_bottom = expansions.is_infinite || is_wrong(&tree);
         expansions.is_infinite &= expansions.open.len() > 1;
-        Ok(if is_bottom { "_|_".to_owned() } else { cue::written(&tree, true) })
+        Ok(if is_bottom {
+            "_|_".to_owned()
+        } else {
+            cue::written(&tree, true)
+        })
     }
 }

@@ -14,7 +14,8 @@ use crate::session::{LimitExceeded, Session};
 /// The deepest value that is written from a session.
 const MAXIMUM_DEPTH: usize = 400;
 
-/// The bytes that are reserved for each node when a whole package is written, so that the text is seldom moved.
+/// The bytes that are reserved for each node when a whole package is written, so that the text is
+/// seldom moved.
 const TYPICAL_LINE: usize = 64;
 
 /// From this many structs or lists in one, writing them takes longer than starting a thread.
@@ -23,8 +24,9 @@ const WIDE: usize = 256;
 /// How many parts of a wide value a thread takes at a time.
 const BATCH: usize = 32;
 
-/// Formats a settled node like [`pretty`], without building a tree first. Returns `None` if any part is not concrete; build a
-/// tree to find out which part and why. A second thread helps with large values.
+/// Formats a settled node like [`pretty`], without building a tree first. Returns `None` if any
+/// part is not concrete; build a tree to find out which part and why. A second thread helps with
+/// large values.
 ///
 /// # Errors
 /// Fails if the output exceeds the session's remaining budget.
@@ -32,13 +34,17 @@ pub fn pretty_node(session: &mut Session, node: Node) -> Result<Option<String>, 
     let room = session.room();
     let mut writer = Writer::new(session.graph(), room);
     if node == session.root() {
-        writer.out.reserve(room.min(session.graph().node_count() * TYPICAL_LINE));
+        writer
+            .out
+            .reserve(room.min(session.graph().node_count() * TYPICAL_LINE));
     }
     let written = writer.value(node, 0);
     let mut out = writer.out;
     match written {
         Ok(()) | Err(Unwritten::NotConcrete) => session.hold(out.len(), node)?,
-        Err(Unwritten::TooLong(at)) => session.hold(room.saturating_add(1).saturating_mul(2), at)?,
+        Err(Unwritten::TooLong(at)) => {
+            session.hold(room.saturating_add(1).saturating_mul(2), at)?
+        }
     }
     session.hold(0, node)?;
     out.push('\n');
@@ -66,24 +72,55 @@ struct Writer<'g> {
 
 impl<'g> Writer<'g> {
     fn new(graph: &'g Graph, room: usize) -> Self {
-        Self { graph, order: FieldOrder::default(), out: String::new(), room, has_help: false }
+        Self {
+            graph,
+            order: FieldOrder::default(),
+            out: String::new(),
+            room,
+            has_help: false,
+        }
     }
 
     fn value(&mut self, node: Node, depth: usize) -> Result<(), Unwritten> {
-        match shapes::concrete(self.graph, &self.order, node).filter(|_| depth <= MAXIMUM_DEPTH).ok_or(Unwritten::NotConcrete)? {
-            Concrete::Scalar(Scalar::Text(text)) => write_string(&mut self.out, self.graph.scalars.texts.get(text), false),
-            Concrete::Scalar(scalar) => write_compact(&mut self.out, &self.graph.scalars.value(scalar)).map_err(|_| Unwritten::NotConcrete)?,
+        match shapes::concrete(self.graph, &self.order, node)
+            .filter(|_| depth <= MAXIMUM_DEPTH)
+            .ok_or(Unwritten::NotConcrete)?
+        {
+            Concrete::Scalar(Scalar::Text(text)) => {
+                write_string(&mut self.out, self.graph.scalars.texts.get(text), false)
+            }
+            Concrete::Scalar(scalar) => {
+                write_compact(&mut self.out, &self.graph.scalars.value(scalar))
+                    .map_err(|_| Unwritten::NotConcrete)?
+            }
             Concrete::List(elements) => self.composite(('[', ']'), &elements, depth)?,
             Concrete::Struct(fields) => self.composite(('{', '}'), &fields, depth)?,
         }
-        if self.out.len() > self.room { Err(Unwritten::TooLong(node)) } else { Ok(()) }
+        if self.out.len() > self.room {
+            Err(Unwritten::TooLong(node))
+        } else {
+            Ok(())
+        }
     }
 
-    fn composite(&mut self, (open, close): (char, char), parts: &[Node], depth: usize) -> Result<(), Unwritten> {
+    fn composite(
+        &mut self,
+        (open, close): (char, char),
+        parts: &[Node],
+        depth: usize,
+    ) -> Result<(), Unwritten> {
         self.out.push(open);
         if let Some(first) = parts.first() {
-            let is_wide = parts.len() >= WIDE && !self.has_help && self.graph.has_structure(self.graph.deref(*first));
-            let write = || if is_wide { self.parts_with_help(parts, depth + 1) } else { self.parts(parts, depth + 1) };
+            let is_wide = parts.len() >= WIDE
+                && !self.has_help
+                && self.graph.has_structure(self.graph.deref(*first));
+            let write = || {
+                if is_wide {
+                    self.parts_with_help(parts, depth + 1)
+                } else {
+                    self.parts(parts, depth + 1)
+                }
+            };
             stacker::maybe_grow(64 * 1024, 1024 * 1024, write)?;
             // The last part needs no comma.
             self.out.pop();
@@ -98,7 +135,11 @@ impl<'g> Writer<'g> {
         for part in parts {
             line(&mut self.out, Some(depth));
             if !self.graph.node(*part).label.is_index() {
-                write_string(&mut self.out, details::label_text_of(self.graph, *part), false);
+                write_string(
+                    &mut self.out,
+                    details::label_text_of(self.graph, *part),
+                    false,
+                );
                 self.out.push_str(": ");
             }
             self.value(*part, depth)?;
@@ -107,19 +148,35 @@ impl<'g> Writer<'g> {
         Ok(())
     }
 
-    /// Like [`Self::parts`]. This thread takes batches from the front and another from the back until they meet, so neither waits long
-    /// for the other, and this one writes everything if the other cannot start.
+    /// Like [`Self::parts`]. This thread takes batches from the front and another from the back
+    /// until they meet, so neither waits long for the other, and this one writes everything if the
+    /// other cannot start.
     fn parts_with_help(&mut self, parts: &[Node], depth: usize) -> Result<(), Unwritten> {
         let taken = AtomicUsize::new(0);
         let take = |_: &&[Node]| taken.fetch_add(BATCH, Ordering::Relaxed) < parts.len();
-        let mut helper = Self { has_help: true, ..Self::new(self.graph, self.room.saturating_sub(self.out.len())) };
-        let from_the_back = move || parts.chunks(BATCH).rev().take_while(take).map(|batch| helper.batch(batch, depth)).collect();
+        let mut helper = Self {
+            has_help: true,
+            ..Self::new(self.graph, self.room.saturating_sub(self.out.len()))
+        };
+        let from_the_back = move || {
+            parts
+                .chunks(BATCH)
+                .rev()
+                .take_while(take)
+                .map(|batch| helper.batch(batch, depth))
+                .collect()
+        };
         self.has_help = true;
         let (front, back) = std::thread::scope(|scope| {
             let thread = std::thread::Builder::new().spawn_scoped(scope, from_the_back);
-            let front = parts.chunks(BATCH).take_while(take).try_for_each(|batch| self.parts(batch, depth));
+            let front = parts
+                .chunks(BATCH)
+                .take_while(take)
+                .try_for_each(|batch| self.parts(batch, depth));
             let back: Result<Vec<String>, Unwritten> = match thread {
-                Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+                Ok(thread) => thread
+                    .join()
+                    .unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
                 Err(_) => Ok(Vec::new()),
             };
             (front, back)

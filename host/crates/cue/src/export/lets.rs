@@ -1,6 +1,7 @@
 //! The `let`s in the sources that unevaluated values refer to.
 //!
-//! A `let` is shown in the struct that declares it, and only if something that is shown refers to it.
+//! A `let` is shown in the struct that declares it, and only if something that is shown refers to
+//! it.
 
 use std::collections::HashMap;
 
@@ -32,13 +33,20 @@ impl Lets {
         self.scopes.is_empty()
     }
 
-    /// The `let`s that `text` refers to, directly or transitively, and that are declared in the structs at `spans` or at file level. They
-    /// are in source order.
+    /// The `let`s that `text` refers to, directly or transitively, and that are declared in the
+    /// structs at `spans` or at file level. They are in source order.
     pub fn used(&self, spans: Option<&[Span]>, text: &str) -> Vec<(&str, &Expression)> {
-        let mut here: Vec<Option<Span>> = spans.map_or_else(|| vec![None], |spans| spans.iter().copied().map(Some).collect());
+        let mut here: Vec<Option<Span>> = spans.map_or_else(
+            || vec![None],
+            |spans| spans.iter().copied().map(Some).collect(),
+        );
         here.sort_unstable();
         here.dedup();
-        let all: Vec<&(String, Expression)> = here.iter().filter_map(|span| self.scopes.get(span)).flatten().collect();
+        let all: Vec<&(String, Expression)> = here
+            .iter()
+            .filter_map(|span| self.scopes.get(span))
+            .flatten()
+            .collect();
         if all.is_empty() {
             return Vec::new();
         }
@@ -47,15 +55,27 @@ impl Lets {
         while let Some(name) = wanted.pop() {
             for ((declared, value), used) in all.iter().zip(used.iter_mut()) {
                 if *declared == name && !std::mem::replace(used, true) {
-                    let value = crate::syntax::format_expression(value, "", crate::syntax::Format::default());
+                    let value = crate::syntax::format_expression(
+                        value,
+                        "",
+                        crate::syntax::Format::default(),
+                    );
                     wanted.extend(undeclared(&format!("value: {value}\n")));
                 }
             }
         }
-        all.into_iter().zip(used).filter(|(_, used)| *used).map(|((name, value), _)| (name.as_str(), value)).collect()
+        all.into_iter()
+            .zip(used)
+            .filter(|(_, used)| *used)
+            .map(|((name, value), _)| (name.as_str(), value))
+            .collect()
     }
 
-    fn declarations<'d>(&mut self, span: Option<Span>, declarations: impl Iterator<Item = &'d Declaration>) {
+    fn declarations<'d>(
+        &mut self,
+        span: Option<Span>,
+        declarations: impl Iterator<Item = &'d Declaration>,
+    ) {
         let mut lets = Vec::new();
         for declaration in declarations {
             match declaration {
@@ -76,16 +96,29 @@ impl Lets {
 
     fn expression(&mut self, expression: &Expression) {
         stacker::maybe_grow(64 * 1024, 1024 * 1024, || match expression {
-            Expression::Struct(node) => self.declarations(Some(node.span), node.declarations.iter()),
-            Expression::List(node) => node.elements.iter().for_each(|element| self.expression(element)),
-            Expression::Ellipsis(node) => node.value.iter().for_each(|value| self.expression(value)),
+            Expression::Struct(node) => {
+                self.declarations(Some(node.span), node.declarations.iter())
+            }
+            Expression::List(node) => node
+                .elements
+                .iter()
+                .for_each(|element| self.expression(element)),
+            Expression::Ellipsis(node) => {
+                node.value.iter().for_each(|value| self.expression(value))
+            }
             Expression::Comprehension(node) => self.expression(&node.value),
             Expression::Alias(node) => self.expression(&node.value),
             Expression::Parenthesised(node) => self.expression(&node.inner),
             Expression::Selector(node) => self.expression(&node.operand),
-            Expression::Call(node) => node.arguments.iter().for_each(|argument| self.expression(argument)),
+            Expression::Call(node) => node
+                .arguments
+                .iter()
+                .for_each(|argument| self.expression(argument)),
             Expression::Unary(node) => self.expression(&node.operand),
-            Expression::Binary(node) => node.operands().into_iter().for_each(|operand| self.expression(operand)),
+            Expression::Binary(node) => node
+                .operands()
+                .into_iter()
+                .for_each(|operand| self.expression(operand)),
             _ => {}
         });
     }

@@ -1,7 +1,7 @@
 //! Values as text: JSON, YAML and CUE.
 //!
-//! Everything here starts from a [`tree::Tree`], so that the output does not depend on how a value was computed. Only
-//! [`definition()`] starts from the sources.
+//! Everything here starts from a [`tree::Tree`], so that the output does not depend on how a value
+//! was computed. Only [`definition()`] starts from the sources.
 
 mod astutil;
 pub mod cue;

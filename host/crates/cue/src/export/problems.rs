@@ -18,25 +18,35 @@ pub(super) struct Problems<'a> {
 impl<'a> Problems<'a> {
     pub fn problem(&self, node: Node, spans: &[Span], depth: usize) -> Problem {
         let code = self.session.error_code(node).map_or(Code::Eval, code_of);
-        let causes = self.session.error_parts(node).into_iter().map(|(code, diagnostic)| Problem {
-            code: code_of(code),
-            spans: diagnostic.labels.iter().map(|label| label.span).collect(),
-            path: diagnostic.path,
-            message: diagnostic.summary,
-            source: None,
-            causes: Vec::new(),
-            is_struct: false,
-        });
+        let causes = self
+            .session
+            .error_parts(node)
+            .into_iter()
+            .map(|(code, diagnostic)| Problem {
+                code: code_of(code),
+                spans: diagnostic.labels.iter().map(|label| label.span).collect(),
+                path: diagnostic.path,
+                message: diagnostic.summary,
+                source: None,
+                causes: Vec::new(),
+                is_struct: false,
+            });
         let causes = causes.collect();
         Problem {
             code,
-            message: self.session.error(node).map_or_else(String::new, |error| match error.summary.strip_prefix(&format!("{}: ", error.path)) {
-                Some(message) => message.to_owned(),
-                None => error.summary,
+            message: self.session.error(node).map_or_else(String::new, |error| {
+                match error.summary.strip_prefix(&format!("{}: ", error.path)) {
+                    Some(message) => message.to_owned(),
+                    None => error.summary,
+                }
             }),
             path: self.session.error_path(node).unwrap_or_default(),
             spans: self.session.error_spans(node),
-            source: if code.is_incomplete() { self.source_behind(node, spans, depth) } else { None },
+            source: if code.is_incomplete() {
+                self.source_behind(node, spans, depth)
+            } else {
+                None
+            },
             causes,
             is_struct: code.is_incomplete() && shapes::is_struct_so_far(self.session.graph(), node),
         }
@@ -48,7 +58,12 @@ impl<'a> Problems<'a> {
         for _ in 0..64 {
             let [span] = spans.as_slice() else { break };
             let origins = self.session.origins(node);
-            let Some(origin) = origins.iter().find(|origin| origin.bare && origin.at == *span && origin.target != node) else { break };
+            let Some(origin) = origins
+                .iter()
+                .find(|origin| origin.bare && origin.at == *span && origin.target != node)
+            else {
+                break;
+            };
             // The text of a `let` or operand has no meaning outside of its scope.
             let behind = self.session.spans(origin.target);
             if self.session.label(origin.target) == crate::Label::NONE
@@ -72,12 +87,16 @@ impl<'a> Problems<'a> {
         self.source(node, &spans, depth)
     }
 
-    /// The expressions that make up a value, as one string. `depth` is the number of labels that lead to it.
+    /// The expressions that make up a value, as one string. `depth` is the number of labels that
+    /// lead to it.
     pub fn source(&self, node: Node, spans: &[Span], depth: usize) -> Option<String> {
         let mut spans = spans.to_vec();
         spans.sort_by_key(|span| (span.file.0, span.start, span.end));
         spans.dedup();
-        let parts: Vec<Cow<'_, str>> = spans.iter().filter_map(|span| self.labelled(node, *span)).collect();
+        let parts: Vec<Cow<'_, str>> = spans
+            .iter()
+            .filter_map(|span| self.labelled(node, *span))
+            .collect();
         (!parts.is_empty()).then(|| super::shown(&parts, depth))
     }
 
@@ -87,11 +106,16 @@ impl<'a> Problems<'a> {
         let uses = &self.session.program().code.pattern_labels;
         let from = uses.partition_point(|(at, _)| (at.file, at.start) < (span.file, span.start));
         let mut out = Cow::Borrowed(text);
-        let uses: Vec<&(Span, Span)> = uses.iter().skip(from).take_while(|(at, _)| at.file == span.file && at.end <= span.end).collect();
+        let uses: Vec<&(Span, Span)> = uses
+            .iter()
+            .skip(from)
+            .take_while(|(at, _)| at.file == span.file && at.end <= span.end)
+            .collect();
         for (at, pattern) in uses.into_iter().rev() {
             if let Some(label) = details::label_under(self.session.graph(), node, *pattern) {
                 let range = (at.start - span.start) as usize..(at.end - span.start) as usize;
-                out.to_mut().replace_range(range, &crate::session::quote(&label));
+                out.to_mut()
+                    .replace_range(range, &crate::session::quote(&label));
             }
         }
         Some(out)

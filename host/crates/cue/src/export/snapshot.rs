@@ -1,7 +1,8 @@
 //! Converts nodes to a [`Tree`].
 //!
-//! The texts of validators and incomplete values come from the sources. A tree is charged to the session's budget together with the text that
-//! it will become, so encoders need no limits of their own.
+//! The texts of validators and incomplete values come from the sources. A tree is charged to the
+//! session's budget together with the text that it will become, so encoders need no limits of their
+//! own.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -20,19 +21,50 @@ use crate::{Kinds, Node};
 
 /// The value of a settled node with everything below it.
 pub fn tree(session: &mut Session, node: Node, sources: &SourceMap) -> Result<Tree, LimitExceeded> {
-    TreeBuilder { session, sources, held: 0, is_schema: false, in_full: None }.build(node)
+    TreeBuilder {
+        session,
+        sources,
+        held: 0,
+        is_schema: false,
+        in_full: None,
+    }
+    .build(node)
 }
 
-/// Like [`tree_of`](super::tree_of), with what no output shows: the values of the constraints that validators take, the optional fields and
-/// patterns beside a scalar or list, and the closedness of values other than structs.
+/// Like [`tree_of`](super::tree_of), with what no output shows: the values of the constraints that
+/// validators take, the optional fields and patterns beside a scalar or list, and the closedness of
+/// values other than structs.
 #[doc(hidden)]
-pub fn full_tree_of(session: &mut Session, node: Node, sources: &SourceMap) -> Result<Tree, LimitExceeded> {
-    TreeBuilder { session, sources, held: 0, is_schema: false, in_full: Some(Expansions::default()) }.build(node)
+pub fn full_tree_of(
+    session: &mut Session,
+    node: Node,
+    sources: &SourceMap,
+) -> Result<Tree, LimitExceeded> {
+    TreeBuilder {
+        session,
+        sources,
+        held: 0,
+        is_schema: false,
+        in_full: Some(Expansions::default()),
+    }
+    .build(node)
 }
 
-/// Like [`tree_of`](super::tree_of), with `...` in closed structs and the element types of open lists, for [`definition_of`](super::definition_of).
-pub fn schema_of(session: &mut Session, node: Node, sources: &SourceMap) -> Result<Tree, LimitExceeded> {
-    TreeBuilder { session, sources, held: 0, is_schema: true, in_full: None }.build(node)
+/// Like [`tree_of`](super::tree_of), with `...` in closed structs and the element types of open
+/// lists, for [`definition_of`](super::definition_of).
+pub fn schema_of(
+    session: &mut Session,
+    node: Node,
+    sources: &SourceMap,
+) -> Result<Tree, LimitExceeded> {
+    TreeBuilder {
+        session,
+        sources,
+        held: 0,
+        is_schema: true,
+        in_full: None,
+    }
+    .build(node)
 }
 
 /// The depth to which optional fields, patterns and element types are evaluated.
@@ -69,7 +101,10 @@ impl TreeBuilder<'_> {
     }
 
     fn problems(&self) -> Problems<'_> {
-        Problems { session: self.session, sources: self.sources }
+        Problems {
+            session: self.session,
+            sources: self.sources,
+        }
     }
 
     pub fn node(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
@@ -92,7 +127,9 @@ impl TreeBuilder<'_> {
         }
         let spans = self.session.spans(node);
         let content = match self.session.shape(node) {
-            Shape::Bottom => Content::Bottom(Box::new(self.problems().problem(node, &spans, depth))),
+            Shape::Bottom => {
+                Content::Bottom(Box::new(self.problems().problem(node, &spans, depth)))
+            }
             Shape::Waiting => Content::Bottom(Box::new(Problem {
                 code: Code::Incomplete,
                 message: "the value waits for something".to_owned(),
@@ -106,17 +143,40 @@ impl TreeBuilder<'_> {
             Shape::Struct { .. } => Content::Struct,
             Shape::List { open, .. } => self.list(node, open, depth)?,
             Shape::Pending(kinds) => Content::Kinds(kinds),
-            Shape::Constraint { kinds, bounds, validators } => {
-                let (arguments, names) =
-                    (details::validator_arguments(self.session.graph(), node), details::validator_names(self.session.graph(), node));
+            Shape::Constraint {
+                kinds,
+                bounds,
+                validators,
+            } => {
+                let (arguments, names) = (
+                    details::validator_arguments(self.session.graph(), node),
+                    details::validator_names(self.session.graph(), node),
+                );
                 let equalities = self.equalities(node, depth)?;
-                let kinds = if self.in_full.is_some() { shapes::bounded_kinds(self.session.graph(), node) } else { kinds };
+                let kinds = if self.in_full.is_some() {
+                    shapes::bounded_kinds(self.session.graph(), node)
+                } else {
+                    kinds
+                };
                 let expanded = self.expanded_validators(node, depth)?;
-                self.constraint(kinds, bounds, equalities, &Validators { spans: validators, arguments, names, expanded })
+                self.constraint(
+                    kinds,
+                    bounds,
+                    equalities,
+                    &Validators {
+                        spans: validators,
+                        arguments,
+                        names,
+                        expanded,
+                    },
+                )
             }
             Shape::Disjunction(choices) => self.disjunction(choices, depth)?,
         };
-        let mut tree = Tree { spans, ..Tree::of(content) };
+        let mut tree = Tree {
+            spans,
+            ..Tree::of(content)
+        };
         if self.in_full.is_some() && closedness::is_from_definition(self.session.graph(), node) {
             tree.openness = Openness::Closed;
         }
@@ -125,8 +185,14 @@ impl TreeBuilder<'_> {
         }
         self.fields(node, &mut tree, depth)?;
         if self.session.is_closed(node) {
-            let has_ellipsis = self.is_schema && closedness::has_ellipsis(self.session.graph(), node) && self.session.allows_any(node);
-            tree.openness = if has_ellipsis { Openness::Ellipsis } else { Openness::Closed };
+            let has_ellipsis = self.is_schema
+                && closedness::has_ellipsis(self.session.graph(), node)
+                && self.session.allows_any(node);
+            tree.openness = if has_ellipsis {
+                Openness::Ellipsis
+            } else {
+                Openness::Closed
+            };
             tree.closes_alone = closedness::is_closed_by_call(self.session.graph(), node);
         }
         Ok(tree)
@@ -143,34 +209,58 @@ impl TreeBuilder<'_> {
         }
         elements.sort_by_key(|(index, _)| *index);
         let elements = elements.into_iter().map(|(_, element)| element).collect();
-        let rest = if open { Some(Box::new(self.element_type(node, depth)?)) } else { None };
+        let rest = if open {
+            Some(Box::new(self.element_type(node, depth)?))
+        } else {
+            None
+        };
         Ok(Content::List { elements, rest })
     }
 
     /// The constraint on further elements of an open list.
     fn element_type(&mut self, list: Node, depth: usize) -> Result<Tree, LimitExceeded> {
-        let element = if self.is_schema && depth < CONSTRAINT_DEPTH { fields::element_type(self.session.evaluator(), list) } else { None };
-        element.map_or_else(|| Ok(Tree::of(Content::Kinds(Kinds::TOP))), |element| self.constraint_value(element, depth + 1))
+        let element = if self.is_schema && depth < CONSTRAINT_DEPTH {
+            fields::element_type(self.session.evaluator(), list)
+        } else {
+            None
+        };
+        element.map_or_else(
+            || Ok(Tree::of(Content::Kinds(Kinds::TOP))),
+            |element| self.constraint_value(element, depth + 1),
+        )
     }
 
-    /// The value of a pattern or of `...`. In a schema, one that fails, as a recursive one does, shows its source.
+    /// The value of a pattern or of `...`. In a schema, one that fails, as a recursive one does,
+    /// shows its source.
     fn constraint_value(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
         let mut value = self.node(node, depth)?;
         if self.is_schema && is_wrong(&value) {
-            value.written = self.problems().source(node, &value.spans, depth).map(Into::into);
+            value.written = self
+                .problems()
+                .source(node, &value.spans, depth)
+                .map(Into::into);
         }
         Ok(value)
     }
 
     /// The source spelling of a scalar, if it is a single-line literal.
     fn written(&self, node: Node, tree: &Tree) -> Option<Arc<str>> {
-        let Content::Scalar(value) = &tree.content else { return None };
+        let Content::Scalar(value) = &tree.content else {
+            return None;
+        };
         let literal = |span: &Span| {
-            let text = self.problems().text(*span).filter(|text| !text.contains('\n') && !text.starts_with(['-', '+']))?;
+            let text = self
+                .problems()
+                .text(*span)
+                .filter(|text| !text.contains('\n') && !text.starts_with(['-', '+']))?;
             // Data has literals of its own, which may mean something else in CUE.
             let same = match value {
-                crate::Value::String(value) => literal::plain_string(text).is_some_and(|text| *text == **value),
-                crate::Value::Bytes(_) => matches!(literal::string(text), Ok(literal::Text::Bytes(_))),
+                crate::Value::String(value) => {
+                    literal::plain_string(text).is_some_and(|text| *text == **value)
+                }
+                crate::Value::Bytes(_) => {
+                    matches!(literal::string(text), Ok(literal::Text::Bytes(_)))
+                }
                 crate::Value::Number(_) => literal::number(text).is_ok(),
                 _ => false,
             };
@@ -184,7 +274,9 @@ impl TreeBuilder<'_> {
         let is_struct = match &tree.content {
             Content::Struct => true,
             // An incomplete struct shows the fields that it has so far.
-            Content::Bottom(problem) => problem.code.is_incomplete() && self.session.is_struct(node),
+            Content::Bottom(problem) => {
+                problem.code.is_incomplete() && self.session.is_struct(node)
+            }
             _ => false,
         };
         let braces = !matches!(tree.content, Content::Bottom(_));
@@ -196,7 +288,11 @@ impl TreeBuilder<'_> {
             if !constraints.is_empty() {
                 let nodes: Vec<Node> = constraints.iter().map(|arc| arc.node).collect();
                 let order = self.session.ordered_with(node, &nodes);
-                let place: HashMap<crate::Label, usize> = order.into_iter().enumerate().map(|(at, node)| (self.session.label(node), at)).collect();
+                let place: HashMap<crate::Label, usize> = order
+                    .into_iter()
+                    .enumerate()
+                    .map(|(at, node)| (self.session.label(node), at))
+                    .collect();
                 arcs.extend(constraints);
                 arcs.sort_by_key(|arc| place.get(&arc.label).copied().unwrap_or(usize::MAX));
             }
@@ -217,15 +313,34 @@ impl TreeBuilder<'_> {
             let mut value = self.node(arc.node, depth + 1)?;
             if arc.presence == Presence::Optional && is_wrong(&value) {
                 // An optional field with an error shows its source.
-                value.written = self.problems().source(arc.node, &value.spans, depth + 1).map(Into::into);
+                value.written = self
+                    .problems()
+                    .source(arc.node, &value.spans, depth + 1)
+                    .map(Into::into);
             }
             let name: Arc<str> = self.session.label_name(arc.label).into();
-            let attributes: Vec<Arc<str>> = self.session.attributes(arc.node).into_iter().map(Into::into).collect();
-            self.held += WRITTEN * name.len() + attributes.iter().map(|text| text.len()).sum::<usize>();
-            tree.fields.push(Field { name, class, foreign: self.is_foreign(arc.label, class), constraint, value, attributes });
+            let attributes: Vec<Arc<str>> = self
+                .session
+                .attributes(arc.node)
+                .into_iter()
+                .map(Into::into)
+                .collect();
+            self.held +=
+                WRITTEN * name.len() + attributes.iter().map(|text| text.len()).sum::<usize>();
+            tree.fields.push(Field {
+                name,
+                class,
+                foreign: self.is_foreign(arc.label, class),
+                constraint,
+                value,
+                attributes,
+            });
         }
-        let may_be_struct = matches!(&tree.content, Content::Kinds(kinds) if kinds.contains(Kinds::TOP));
-        if (is_struct || may_be_struct || braces && self.in_full.is_some()) && depth < CONSTRAINT_DEPTH {
+        let may_be_struct =
+            matches!(&tree.content, Content::Kinds(kinds) if kinds.contains(Kinds::TOP));
+        if (is_struct || may_be_struct || braces && self.in_full.is_some())
+            && depth < CONSTRAINT_DEPTH
+        {
             for (label, value) in self.session.patterns(node)? {
                 let label = self.node(label, depth + 1)?;
                 let value = self.constraint_value(value, depth + 1)?;
@@ -237,8 +352,14 @@ impl TreeBuilder<'_> {
 
     /// Whether a hidden label belongs to another package than the one that is evaluated.
     fn is_foreign(&self, label: crate::Label, class: Class) -> bool {
-        let main = self.session.program().packages.first().map_or("", |package| &package.path);
-        matches!(class, Class::Hidden | Class::HiddenDefinition) && self.session.label_package(label) != main
+        let main = self
+            .session
+            .program()
+            .packages
+            .first()
+            .map_or("", |package| &package.path);
+        matches!(class, Class::Hidden | Class::HiddenDefinition)
+            && self.session.label_package(label) != main
     }
 
     /// The structs and lists that a value is compared with.
@@ -246,18 +367,35 @@ impl TreeBuilder<'_> {
         let mut out = Vec::new();
         for (operator, target) in details::equalities(self.session.graph(), node) {
             let operand = Box::new(self.node(target, depth + 1)?);
-            out.extend(bound_operator(operator).map(|operator| Constraint::Bound { operator, operand }));
+            out.extend(
+                bound_operator(operator).map(|operator| Constraint::Bound { operator, operand }),
+            );
         }
         Ok(out)
     }
 
-    fn constraint(&self, kinds: Kinds, bounds: Vec<(Operator, crate::Value)>, equalities: Vec<Constraint>, validators: &Validators) -> Content {
+    fn constraint(
+        &self,
+        kinds: Kinds,
+        bounds: Vec<(Operator, crate::Value)>,
+        equalities: Vec<Constraint>,
+        validators: &Validators,
+    ) -> Content {
         let bound = |(operator, value): (Operator, crate::Value)| {
             let operand = Box::new(Tree::of(Content::Scalar(value)));
             bound_operator(operator).map(|operator| Constraint::Bound { operator, operand })
         };
-        let mut constraints: Vec<Constraint> = bounds.into_iter().filter_map(bound).chain(equalities).collect();
-        let Validators { spans, arguments, names, expanded } = validators;
+        let mut constraints: Vec<Constraint> = bounds
+            .into_iter()
+            .filter_map(bound)
+            .chain(equalities)
+            .collect();
+        let Validators {
+            spans,
+            arguments,
+            names,
+            expanded,
+        } = validators;
         for (at, span) in spans.iter().enumerate() {
             if let Some(text) = expanded.get(span) {
                 constraints.push(Constraint::Validator(text.as_str().into()));
@@ -266,18 +404,36 @@ impl TreeBuilder<'_> {
             let written = self.problems().text(*span).unwrap_or("_");
             // A function that is called through an alias is shown by its own name.
             let (callee, rest) = written.split_at(written.find('(').unwrap_or(written.len()));
-            let own = names.get(at).and_then(Option::as_deref).filter(|_| !callee.contains('.'));
+            let own = names
+                .get(at)
+                .and_then(Option::as_deref)
+                .filter(|_| !callee.contains('.'));
             let written = &*format!("{}{rest}", own.unwrap_or(callee));
-            let evaluated = arguments.get(at).and_then(|arguments| evaluated_call(written, arguments));
-            // A validator that is named only is called with the value alone; a function that is a value is no validator.
+            let evaluated = arguments
+                .get(at)
+                .and_then(|arguments| evaluated_call(written, arguments));
+            // A validator that is named only is called with the value alone; a function that is a
+            // value is no validator.
             let is_function = arguments.get(at).is_none();
-            let called = if is_function || written.contains('(') { written.to_owned() } else { format!("{written}()") };
+            let called = if is_function || written.contains('(') {
+                written.to_owned()
+            } else {
+                format!("{written}()")
+            };
             constraints.push(Constraint::Validator(evaluated.unwrap_or(called).into()));
         }
-        if constraints.is_empty() { Content::Kinds(kinds) } else { Content::Constraints { kinds, constraints } }
+        if constraints.is_empty() {
+            Content::Kinds(kinds)
+        } else {
+            Content::Constraints { kinds, constraints }
+        }
     }
 
-    fn disjunction(&mut self, choices: Vec<(Choice, bool)>, depth: usize) -> Result<Content, LimitExceeded> {
+    fn disjunction(
+        &mut self,
+        choices: Vec<(Choice, bool)>,
+        depth: usize,
+    ) -> Result<Content, LimitExceeded> {
         let mut defaults = Vec::new();
         let mut others = Vec::new();
         for (choice, is_default) in choices {
@@ -286,19 +442,36 @@ impl TreeBuilder<'_> {
                 Choice::Kinds(kinds) => Tree::of(Content::Kinds(kinds)),
                 Choice::Node(node) => self.node(node, depth + 1)?,
             };
-            if is_default { defaults.push(tree) } else { others.push(tree) }
+            if is_default {
+                defaults.push(tree)
+            } else {
+                others.push(tree)
+            }
         }
         let count = defaults.len();
         defaults.extend(others);
-        Ok(Content::Disjunction { branches: defaults, defaults: count })
+        Ok(Content::Disjunction {
+            branches: defaults,
+            defaults: count,
+        })
     }
 }
 
 /// Whether a value, or one of its fields or elements, is a final error.
 pub(super) fn is_wrong(tree: &Tree) -> bool {
-    let elements = if let Content::List { elements, .. } = &tree.content { elements.as_slice() } else { &[] };
-    let members = tree.fields.iter().filter(|field| field.constraint.is_none()).map(|field| &field.value);
-    tree.problem().is_some_and(|problem| !problem.code.is_incomplete()) || elements.iter().chain(members).any(is_wrong)
+    let elements = if let Content::List { elements, .. } = &tree.content {
+        elements.as_slice()
+    } else {
+        &[]
+    };
+    let members = tree
+        .fields
+        .iter()
+        .filter(|field| field.constraint.is_none())
+        .map(|field| &field.value);
+    tree.problem()
+        .is_some_and(|problem| !problem.code.is_incomplete())
+        || elements.iter().chain(members).any(is_wrong)
 }
 
 /// The bytes of a tree node and its text, without its children.
@@ -306,14 +479,33 @@ fn own_size(tree: &Tree, depth: usize) -> usize {
     let text = match &tree.content {
         Content::Scalar(value) => value.size(),
         Content::Bottom(problem) => {
-            let causes = problem.causes.iter().map(|cause| size_of::<Problem>() + cause.message.len() + cause.path.len());
-            size_of::<Problem>() + problem.message.len() + problem.path.len() + problem.source.as_ref().map_or(0, String::len) + causes.sum::<usize>()
+            let causes = problem
+                .causes
+                .iter()
+                .map(|cause| size_of::<Problem>() + cause.message.len() + cause.path.len());
+            size_of::<Problem>()
+                + problem.message.len()
+                + problem.path.len()
+                + problem.source.as_ref().map_or(0, String::len)
+                + causes.sum::<usize>()
         }
         Content::Constraints { constraints, .. } => {
-            let length = |constraint: &Constraint| if let Constraint::Validator(text) = constraint { text.len() } else { 0 };
-            constraints.iter().map(|constraint| size_of::<Constraint>() + length(constraint)).sum()
+            let length = |constraint: &Constraint| {
+                if let Constraint::Validator(text) = constraint {
+                    text.len()
+                } else {
+                    0
+                }
+            };
+            constraints
+                .iter()
+                .map(|constraint| size_of::<Constraint>() + length(constraint))
+                .sum()
         }
-        Content::Struct | Content::List { .. } | Content::Kinds(_) | Content::Disjunction { .. } => 0,
+        Content::Struct
+        | Content::List { .. }
+        | Content::Kinds(_)
+        | Content::Disjunction { .. } => 0,
     };
     let indent = 4 * depth;
     size_of::<Field>() + tree.spans.len() * size_of::<Span>() + WRITTEN * (text + indent)
@@ -338,7 +530,9 @@ fn bound_operator(operator: Operator) -> Option<ast::UnaryOperator> {
 /// A call as it is written, but with the values of its arguments, where these are scalars.
 fn evaluated_call(written: &str, arguments: &[crate::Value]) -> Option<String> {
     let (function, _) = written.split_once('(')?;
-    let scalar = |value: &crate::Value| !matches!(value.kinds(), Kinds::LIST | Kinds::STRUCT) && value.is_concrete();
+    let scalar = |value: &crate::Value| {
+        !matches!(value.kinds(), Kinds::LIST | Kinds::STRUCT) && value.is_concrete()
+    };
     if arguments.is_empty() || !arguments.iter().all(scalar) {
         return None;
     }

@@ -1,7 +1,8 @@
 //! A value after evaluation, as plain data: what exports print and tests compare.
 //!
-//! A tree refers to nothing outside of itself but source positions; everything that can be seen of a
-//! value is in it: kinds, constraints, defaults, closedness, fields of every class, errors with code and spans.
+//! A tree refers to nothing outside of itself but source positions; everything that can be seen of
+//! a value is in it: kinds, constraints, defaults, closedness, fields of every class, errors with
+//! code and spans.
 
 use std::sync::Arc;
 
@@ -14,7 +15,8 @@ use crate::{Kinds, Value};
 pub struct Tree {
     /// What it is.
     pub content: Content,
-    /// Fields: of a struct, or of the braces around an embedded scalar or list (then none of them is regular).
+    /// Fields: of a struct, or of the braces around an embedded scalar or list (then none of them
+    /// is regular).
     pub fields: Vec<Field>,
     /// `[label]: value`
     pub patterns: Vec<Pattern>,
@@ -24,7 +26,8 @@ pub struct Tree {
     pub closes_alone: bool,
     /// The positions of its declarations, in source order.
     pub spans: Vec<Span>,
-    /// Its source text, if that is what is shown: for a literal list element, or an optional field that is an error.
+    /// Its source text, if that is what is shown: for a literal list element, or an optional field
+    /// that is an error.
     pub written: Option<Arc<str>>,
 }
 
@@ -84,7 +87,8 @@ pub enum Constraint {
         /// `x`
         operand: Box<Tree>,
     },
-    /// A validator as CUE text, such as `strings.MinRunes(3)`: a call that takes the value as an implicit first argument.
+    /// A validator as CUE text, such as `strings.MinRunes(3)`: a call that takes the value as an
+    /// implicit first argument.
     Validator(Arc<str>),
 }
 
@@ -197,13 +201,25 @@ pub struct Problem {
 impl Tree {
     /// A value without fields.
     pub fn of(content: Content) -> Self {
-        Self { content, fields: Vec::new(), patterns: Vec::new(), openness: Openness::Open, closes_alone: false, spans: Vec::new(), written: None }
+        Self {
+            content,
+            fields: Vec::new(),
+            patterns: Vec::new(),
+            openness: Openness::Open,
+            closes_alone: false,
+            spans: Vec::new(),
+            written: None,
+        }
     }
 
     /// The default of a disjunction that has exactly one; otherwise the value itself.
     pub fn decided(&self) -> &Tree {
         let mut tree = self;
-        while let Content::Disjunction { branches, defaults: 1 } = &tree.content {
+        while let Content::Disjunction {
+            branches,
+            defaults: 1,
+        } = &tree.content
+        {
             match branches.first() {
                 Some(branch) => tree = branch,
                 None => break,
@@ -232,7 +248,9 @@ impl Tree {
             Content::Struct => Kinds::STRUCT,
             Content::List { .. } => Kinds::LIST,
             Content::Kinds(kinds) | Content::Constraints { kinds, .. } => *kinds,
-            Content::Disjunction { branches, .. } => branches.iter().fold(Kinds::NONE, |kinds, branch| kinds | branch.kinds()),
+            Content::Disjunction { branches, .. } => branches
+                .iter()
+                .fold(Kinds::NONE, |kinds, branch| kinds | branch.kinds()),
             Content::Bottom(_) => Kinds::NONE,
         }
     }

@@ -10,20 +10,36 @@ use crate::{Kinds, Number, Value};
 fn implied_kinds(constraint: &Constraint, all: Kinds) -> Kinds {
     let (operator, operand) = match constraint {
         Constraint::Bound { operator, operand } => (operator, operand),
-        Constraint::Validator(text) if ["json.", "yaml."].iter().any(|package| text.starts_with(package)) => {
+        Constraint::Validator(text)
+            if ["json.", "yaml."]
+                .iter()
+                .any(|package| text.starts_with(package)) =>
+        {
             return Kinds(Kinds::STRING.0 | Kinds::BYTES.0);
         }
-        Constraint::Validator(text) if ["net.IP", "matchN(", "matchIf("].iter().any(|front| text.starts_with(front)) => return everything(),
+        Constraint::Validator(text)
+            if ["net.IP", "matchN(", "matchIf("]
+                .iter()
+                .any(|front| text.starts_with(front)) =>
+        {
+            return everything();
+        }
         Constraint::Validator(text) if text.starts_with("math.") => return Kinds::NUMBER,
         Constraint::Validator(_) => return all,
     };
     match (operator, &operand.content) {
-        (ast::UnaryOperator::NotEqual, Content::Scalar(Value::Null)) => Kinds(everything().0 & !Kinds::NULL.0),
+        (ast::UnaryOperator::NotEqual, Content::Scalar(Value::Null)) => {
+            Kinds(everything().0 & !Kinds::NULL.0)
+        }
         (ast::UnaryOperator::NotEqual, Content::Scalar(Value::Number(_))) => Kinds::NUMBER,
         (ast::UnaryOperator::NotEqual, Content::Scalar(value)) if value.kinds() == all => all,
-        (ast::UnaryOperator::Match | ast::UnaryOperator::NotMatch, _) if all == Kinds::STRING => all,
+        (ast::UnaryOperator::Match | ast::UnaryOperator::NotMatch, _) if all == Kinds::STRING => {
+            all
+        }
         (ast::UnaryOperator::NotEqual, _) => everything(),
-        (ast::UnaryOperator::Match | ast::UnaryOperator::NotMatch, _) => Kinds(Kinds::STRING.0 | Kinds::BYTES.0),
+        (ast::UnaryOperator::Match | ast::UnaryOperator::NotMatch, _) => {
+            Kinds(Kinds::STRING.0 | Kinds::BYTES.0)
+        }
         (_, Content::Scalar(Value::Number(_))) => Kinds::NUMBER,
         (_, Content::Scalar(value)) => value.kinds(),
         _ => all,
@@ -45,11 +61,27 @@ fn number_types(integers: bool) -> Vec<(&'static str, Number, Number)> {
         }
         return out;
     }
-    for (name, bits) in [("uint8", 8), ("uint16", 16), ("uint32", 32), ("uint64", 64), ("uint128", 128)] {
+    for (name, bits) in [
+        ("uint8", 8),
+        ("uint16", 16),
+        ("uint32", 32),
+        ("uint64", 64),
+        ("uint128", 128),
+    ] {
         out.push((name, Number::Int(0), Number::from(power(bits) - 1)));
     }
-    for (name, bits) in [("int8", 8), ("int16", 16), ("int32", 32), ("int64", 64), ("int128", 128)] {
-        out.push((name, Number::from(-power(bits - 1)), Number::from(power(bits - 1) - 1)));
+    for (name, bits) in [
+        ("int8", 8),
+        ("int16", 16),
+        ("int32", 32),
+        ("int64", 64),
+        ("int128", 128),
+    ] {
+        out.push((
+            name,
+            Number::from(-power(bits - 1)),
+            Number::from(power(bits - 1) - 1),
+        ));
     }
     out
 }
@@ -59,27 +91,52 @@ const LARGEST_FLOAT32: &str = "3.40282346638528859811704183484516925440e+38";
 const LARGEST_FLOAT64: &str = "1.797693134862315708145274237317043567981e+308";
 
 /// The index and value of a lower or upper bound, and whether it is inclusive.
-fn number_bound(constraints: &[&Constraint], exclusive: ast::UnaryOperator, inclusive: ast::UnaryOperator) -> Option<(usize, Number, bool)> {
-    constraints.iter().enumerate().find_map(|(at, constraint)| match constraint {
-        Constraint::Bound { operator, operand } if *operator == exclusive || *operator == inclusive => match &operand.content {
-            Content::Scalar(Value::Number(number)) => Some((at, number.clone(), *operator == inclusive)),
+fn number_bound(
+    constraints: &[&Constraint],
+    exclusive: ast::UnaryOperator,
+    inclusive: ast::UnaryOperator,
+) -> Option<(usize, Number, bool)> {
+    constraints
+        .iter()
+        .enumerate()
+        .find_map(|(at, constraint)| match constraint {
+            Constraint::Bound { operator, operand }
+                if *operator == exclusive || *operator == inclusive =>
+            {
+                match &operand.content {
+                    Content::Scalar(Value::Number(number)) => {
+                        Some((at, number.clone(), *operator == inclusive))
+                    }
+                    _ => None,
+                }
+            }
             _ => None,
-        },
-        _ => None,
-    })
+        })
 }
 
-/// Splits constraints into leading type names, the remaining constraints, and trailing type names. `int & >=0 & <=255` is `uint8`.
-pub(super) fn named(kinds: Kinds, constraints: &[Constraint]) -> (Vec<String>, Vec<&Constraint>, Vec<String>) {
+/// Splits constraints into leading type names, the remaining constraints, and trailing type names.
+/// `int & >=0 & <=255` is `uint8`.
+pub(super) fn named(
+    kinds: Kinds,
+    constraints: &[Constraint],
+) -> (Vec<String>, Vec<&Constraint>, Vec<String>) {
     use ast::UnaryOperator as Operator;
     let all: Vec<&Constraint> = constraints.iter().collect();
     let is_integer = kinds == Kinds::INT;
-    let implied = constraints.iter().fold(Kinds::TOP, |implied, constraint| implied & implied_kinds(constraint, kinds));
-    let explicit = if implied.0 & everything().0 != kinds.0 & everything().0 { vec![kinds_text(kinds)] } else { Vec::new() };
+    let implied = constraints.iter().fold(Kinds::TOP, |implied, constraint| {
+        implied & implied_kinds(constraint, kinds)
+    });
+    let explicit = if implied.0 & everything().0 != kinds.0 & everything().0 {
+        vec![kinds_text(kinds)]
+    } else {
+        Vec::new()
+    };
     let low = number_bound(&all, Operator::Greater, Operator::GreaterOrEqual);
     let high = number_bound(&all, Operator::Less, Operator::LessOrEqual);
     let zero = Number::Int(0);
-    let (Some((low_at, low, low_included)), Some((high_at, high, high_included))) = (low.clone(), high) else {
+    let (Some((low_at, low, low_included)), Some((high_at, high, high_included))) =
+        (low.clone(), high)
+    else {
         let is_unsigned = matches!(&low, Some((_, low, true)) if *low == zero);
         return if is_integer && all.len() == 1 && is_unsigned {
             (vec!["uint".to_owned()], Vec::new(), Vec::new())
@@ -87,9 +144,13 @@ pub(super) fn named(kinds: Kinds, constraints: &[Constraint]) -> (Vec<String>, V
             (explicit, all, Vec::new())
         };
     };
-    let mut kept: Vec<usize> = (0..all.len()).filter(|at| *at != low_at && *at != high_at).collect();
+    let mut kept: Vec<usize> = (0..all.len())
+        .filter(|at| *at != low_at && *at != high_at)
+        .collect();
     let types = number_types(is_integer);
-    let found = types.iter().find(|(_, least, most)| low_included && high_included && *least == low && *most == high);
+    let found = types
+        .iter()
+        .find(|(_, least, most)| low_included && high_included && *least == low && *most == high);
     let mut front = Vec::new();
     if let Some((name, ..)) = found {
         front.push((*name).to_owned());
@@ -104,6 +165,9 @@ pub(super) fn named(kinds: Kinds, constraints: &[Constraint]) -> (Vec<String>, V
             kept.insert(0, low_at);
         }
     }
-    let rest = kept.into_iter().filter_map(|at| all.get(at).copied()).collect();
+    let rest = kept
+        .into_iter()
+        .filter_map(|at| all.get(at).copied())
+        .collect();
     (front, rest, if is_integer { Vec::new() } else { explicit })
 }

@@ -29,15 +29,25 @@ fn concrete_inside(tree: &Tree) -> Result<Value, Unfit> {
     Ok(match &tree.content {
         Content::Scalar(value) => value.clone(),
         Content::List { elements, .. } => {
-            let element = |(index, element)| concrete(element).map_err(|unfit| unfit.below(&format!("[{index}]")));
-            Value::List(elements.iter().enumerate().map(element).collect::<Result<_, _>>()?)
+            let element = |(index, element)| {
+                concrete(element).map_err(|unfit| unfit.below(&format!("[{index}]")))
+            };
+            Value::List(
+                elements
+                    .iter()
+                    .enumerate()
+                    .map(element)
+                    .collect::<Result<_, _>>()?,
+            )
         }
         Content::Struct => {
             let mut fields = Vec::new();
             for field in &tree.fields {
                 let below = |unfit: Unfit| unfit.below(&quote_label(&field.name));
                 match field.constraint {
-                    None if field.class == Class::Regular => fields.push((field.name.clone(), concrete(&field.value).map_err(below)?)),
+                    None if field.class == Class::Regular => {
+                        fields.push((field.name.clone(), concrete(&field.value).map_err(below)?))
+                    }
                     Some(Constraint::Required) => return Err(below(Unfit::Open(String::new()))),
                     None | Some(Constraint::Optional) => {}
                 }
@@ -45,12 +55,15 @@ fn concrete_inside(tree: &Tree) -> Result<Value, Unfit> {
             Value::Struct(fields)
         }
         Content::Bottom(problem) => return Err(Unfit::Problem(String::new(), (**problem).clone())),
-        Content::Kinds(_) | Content::Constraints { .. } | Content::Disjunction { .. } => return Err(Unfit::Open(String::new())),
+        Content::Kinds(_) | Content::Constraints { .. } | Content::Disjunction { .. } => {
+            return Err(Unfit::Open(String::new()));
+        }
     })
 }
 
-/// The concrete value of a settled node. This avoids building a tree, which would evaluate every optional field and pattern. Returns
-/// `None` if any part is not concrete; build a tree to find out which part and why.
+/// The concrete value of a settled node. This avoids building a tree, which would evaluate every
+/// optional field and pattern. Returns `None` if any part is not concrete; build a tree to find out
+/// which part and why.
 ///
 /// # Errors
 /// Fails if the value and its text exceed the session's remaining budget.
@@ -60,26 +73,48 @@ pub fn concrete_node(session: &mut Session, node: Node) -> Result<Option<Value>,
     Ok(value)
 }
 
-fn read_node(session: &mut Session, node: Node, depth: usize, held: &mut usize) -> Result<Option<Value>, LimitExceeded> {
+fn read_node(
+    session: &mut Session,
+    node: Node,
+    depth: usize,
+    held: &mut usize,
+) -> Result<Option<Value>, LimitExceeded> {
     if let Some(exceeded) = session.too_deep(node, depth) {
         return Err(exceeded);
     }
-    let Some(concrete) = session.concrete(node) else { return Ok(None) };
+    let Some(concrete) = session.concrete(node) else {
+        return Ok(None);
+    };
     let text = match &concrete {
         Concrete::Scalar(scalar) => session.graph().scalars.value(*scalar).size(),
-        Concrete::Struct(fields) => fields.iter().map(|field| details::label_text_of(session.graph(), *field).len()).sum(),
+        Concrete::Struct(fields) => fields
+            .iter()
+            .map(|field| details::label_text_of(session.graph(), *field).len())
+            .sum(),
         Concrete::List(_) => 0,
     };
     *held += size_of::<Value>() + WRITTEN * (text + 4 * depth);
     session.hold(*held, node)?;
     let mut read_all = |nodes: &[Node]| -> Result<Option<Vec<Value>>, LimitExceeded> {
-        stacker::maybe_grow(64 * 1024, 1024 * 1024, || nodes.iter().map(|node| read_node(session, *node, depth + 1, held)).collect())
+        stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
+            nodes
+                .iter()
+                .map(|node| read_node(session, *node, depth + 1, held))
+                .collect()
+        })
     };
     Ok(match concrete {
         Concrete::Scalar(scalar) => Some(session.graph().scalars.value(scalar)),
         Concrete::List(elements) => read_all(&elements)?.map(Value::List),
-        Concrete::Struct(fields) => read_all(&fields)?
-            .map(|values| Value::Struct(fields.iter().map(|field| details::label_text_of(session.graph(), *field).into()).zip(values).collect())),
+        Concrete::Struct(fields) => read_all(&fields)?.map(|values| {
+            Value::Struct(
+                fields
+                    .iter()
+                    .map(|field| details::label_text_of(session.graph(), *field).into())
+                    .zip(values)
+                    .collect(),
+            )
+        }),
     })
 }
 
@@ -111,7 +146,8 @@ pub struct Unfinished {
     pub spans: Vec<Span>,
 }
 
-/// What is not concrete at and below a value, definitions, hidden and optional fields left out; at most [`MAXIMUM_FOUND`].
+/// What is not concrete at and below a value, definitions, hidden and optional fields left out; at
+/// most [`MAXIMUM_FOUND`].
 pub fn unfinished(tree: &Tree) -> Vec<Unfinished> {
     let mut out = Vec::new();
     collect(tree, "", &mut out);
@@ -129,7 +165,14 @@ fn collect(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
 
 fn collect_inside(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
     let tree = tree.decided();
-    let mut add = |code: Code, message: String, spans: &[Span]| out.push(Unfinished { code, path: path.to_owned(), message, spans: spans.to_vec() });
+    let mut add = |code: Code, message: String, spans: &[Span]| {
+        out.push(Unfinished {
+            code,
+            path: path.to_owned(),
+            message,
+            spans: spans.to_vec(),
+        })
+    };
     match &tree.content {
         Content::Scalar(_) | Content::Struct => {}
         Content::List { elements, .. } => {
@@ -137,25 +180,45 @@ fn collect_inside(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
                 collect(element, &format!("{path}[{index}]"), out);
             }
         }
-        Content::Bottom(problem) if problem.code.is_incomplete() => add(problem.code, problem.message.clone(), &problem.spans),
+        Content::Bottom(problem) if problem.code.is_incomplete() => {
+            add(problem.code, problem.message.clone(), &problem.spans)
+        }
         // That is an error, with all that is in it.
         Content::Bottom(_) => return,
         Content::Kinds(_) | Content::Constraints { .. } | Content::Disjunction { .. } => {
-            add(Code::Incomplete, format!("the value is not concrete: {}", super::cue::value(tree)), &tree.spans);
+            add(
+                Code::Incomplete,
+                format!("the value is not concrete: {}", super::cue::value(tree)),
+                &tree.spans,
+            );
         }
     }
     for field in &tree.fields {
         if out.len() >= MAXIMUM_FOUND {
             return;
         }
-        let name = if field.class == Class::Regular { quote_label(&field.name) } else { field.name.to_string() };
-        let inside = if path.is_empty() { name } else { format!("{path}.{name}") };
+        let name = if field.class == Class::Regular {
+            quote_label(&field.name)
+        } else {
+            field.name.to_string()
+        };
+        let inside = if path.is_empty() {
+            name
+        } else {
+            format!("{path}.{name}")
+        };
         match (field.class, field.constraint) {
-            (_, Some(Constraint::Optional)) | (Class::Hidden | Class::Definition | Class::HiddenDefinition, None) => {}
+            (_, Some(Constraint::Optional))
+            | (Class::Hidden | Class::Definition | Class::HiddenDefinition, None) => {}
             (_, Some(Constraint::Required)) if is_wrong(&field.value) => {}
             (_, Some(Constraint::Required)) => {
                 let message = "the field is required but not present".to_owned();
-                out.push(Unfinished { code: Code::Incomplete, path: inside, message, spans: field.value.spans.clone() });
+                out.push(Unfinished {
+                    code: Code::Incomplete,
+                    path: inside,
+                    message,
+                    spans: field.value.spans.clone(),
+                });
             }
             (_, None) => collect(&field.value, &inside, out),
         }

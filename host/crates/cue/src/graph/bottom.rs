@@ -1,7 +1,8 @@
 //! Errors as data: CUE's *bottom*.
 //!
-//! A [`Reason`] is worded when it is reported. The exceptions are [`Reason::Text`], which is formatted where the error arises,
-//! [`Reason::Custom`], which the program has worded, and [`Reason::Failed`], which the host has. No decision depends on these texts.
+//! A [`Reason`] is worded when it is reported. The exceptions are [`Reason::Text`], which is
+//! formatted where the error arises, [`Reason::Custom`], which the program has worded, and
+//! [`Reason::Failed`], which the host has. No decision depends on these texts.
 
 use pravo_diag::{Diagnostic, Span};
 

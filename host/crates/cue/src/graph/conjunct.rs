@@ -20,7 +20,11 @@ pub(crate) struct Conjunct {
 impl Conjunct {
     /// A conjunct without environment or history.
     pub fn bare(expr: ExprId) -> Self {
-        Self { expr, env: FrameId::NONE, info: InfoId::NONE }
+        Self {
+            expr,
+            env: FrameId::NONE,
+            info: InfoId::NONE,
+        }
     }
 }
 

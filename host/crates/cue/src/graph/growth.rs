@@ -1,7 +1,8 @@
 //! How the large tables grow.
 
-/// The sizes in bytes at which a table grows eightfold instead of twofold. Moving a table touches new pages, which costs more than
-/// filling it, while capacity that is never written to costs only addresses.
+/// The sizes in bytes at which a table grows eightfold instead of twofold. Moving a table touches
+/// new pages, which costs more than filling it, while capacity that is never written to costs only
+/// addresses.
 const LEAPS: std::ops::Range<usize> = (32 << 10)..(8 << 20);
 
 /// Appends an entry.

@@ -68,7 +68,10 @@ pub(crate) struct Table<I, T> {
 impl<I: Id, T> Table<I, T> {
     /// A table with the entry that `NONE` stands for.
     pub fn new(none: T) -> Self {
-        Self { entries: vec![none], id: PhantomData }
+        Self {
+            entries: vec![none],
+            id: PhantomData,
+        }
     }
 
     pub fn get(&self, id: I) -> Option<&T> {

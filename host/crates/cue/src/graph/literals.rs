@@ -1,4 +1,5 @@
-//! The struct literals of a node. A comprehension can add thousands, so a *wide* node has an index of them.
+//! The struct literals of a node. A comprehension can add thousands, so a *wide* node has an index
+//! of them.
 
 use super::conjunct::Conjunct;
 use super::ids::{FrameId, InfoId, MAP_ENTRY};
@@ -17,19 +18,33 @@ impl Graph {
     pub(crate) fn has_literal(&self, node: Node, literal: StructId, env: FrameId) -> bool {
         let structs = &self.node(node).structs;
         if structs.len() < MANY {
-            return structs.iter().any(|StructInfo { literal: other, frame, .. }| *other == literal && self.frame(*frame).up == env);
+            return structs.iter().any(
+                |StructInfo {
+                     literal: other,
+                     frame,
+                     ..
+                 }| *other == literal && self.frame(*frame).up == env,
+            );
         }
-        self.wide.get(&node).is_some_and(|wide| wide.literals.contains(&(literal, env)))
+        self.wide
+            .get(&node)
+            .is_some_and(|wide| wide.literals.contains(&(literal, env)))
     }
 
-    /// Whether a node has a conjunct. A struct that is declared one field at a time has one for each field.
+    /// Whether a node has a conjunct. A struct that is declared one field at a time has one for
+    /// each field.
     pub(crate) fn has_conjunct(&mut self, node: Node, conjunct: Conjunct) -> bool {
-        let conjuncts = self.nodes.get(node.0 as usize).map_or(&[][..], |data| &data.conjuncts);
+        let conjuncts = self
+            .nodes
+            .get(node.0 as usize)
+            .map_or(&[][..], |data| &data.conjuncts);
         if conjuncts.len() < MANY {
             return conjuncts.contains(&conjunct);
         }
         let wide = self.wide.entry(node).or_default();
-        let new = conjuncts.get(std::mem::replace(&mut wide.indexed, conjuncts.len())..).unwrap_or_default();
+        let new = conjuncts
+            .get(std::mem::replace(&mut wide.indexed, conjuncts.len())..)
+            .unwrap_or_default();
         wide.conjuncts.extend(new);
         let (is_there, bytes) = (wide.conjuncts.contains(&conjunct), new.len() * MAP_ENTRY);
         self.count_heap(bytes);
@@ -37,20 +52,46 @@ impl Graph {
     }
 
     /// Adds a literal with the frame that it pushed.
-    pub(crate) fn push_literal(&mut self, node: Node, literal: StructId, frame: FrameId, info: InfoId) {
-        let constrains = self.code().struct_literal(literal).is_some_and(|structure| !structure.constraints.is_empty());
-        let NodeData { structs, has_constraints, .. } = self.node_mut(node);
+    pub(crate) fn push_literal(
+        &mut self,
+        node: Node,
+        literal: StructId,
+        frame: FrameId,
+        info: InfoId,
+    ) {
+        let constrains = self
+            .code()
+            .struct_literal(literal)
+            .is_some_and(|structure| !structure.constraints.is_empty());
+        let NodeData {
+            structs,
+            has_constraints,
+            ..
+        } = self.node_mut(node);
         *has_constraints |= constrains;
-        state::push_lean(structs, StructInfo { literal, frame, info });
+        state::push_lean(
+            structs,
+            StructInfo {
+                literal,
+                frame,
+                info,
+            },
+        );
         let count = structs.len();
         if count < MANY {
             return;
         }
         let mut wide = self.wide.remove(&node).unwrap_or_default();
         let first = if count == MANY { 0 } else { count - 1 };
-        for (at, StructInfo { literal, frame, .. }) in self.node(node).structs.iter().enumerate().skip(first) {
+        for (at, StructInfo { literal, frame, .. }) in
+            self.node(node).structs.iter().enumerate().skip(first)
+        {
             wide.literals.insert((*literal, self.frame(*frame).up));
-            if self.code().struct_literal(*literal).is_some_and(|structure| !structure.constraints.is_empty()) {
+            if self
+                .code()
+                .struct_literal(*literal)
+                .is_some_and(|structure| !structure.constraints.is_empty())
+            {
                 wide.constraining.push(at as u32);
             }
         }
@@ -62,17 +103,34 @@ impl Graph {
         self.node(node).structs.len() >= MANY
     }
 
-    /// The n-th literal of a node. Of a wide node, only literals with optional or required fields count.
-    pub(crate) fn constraining_literal(&self, node: Node, is_wide: bool, index: usize) -> Option<StructInfo> {
-        let at = if is_wide { *self.wide.get(&node)?.constraining.get(index)? as usize } else { index };
+    /// The n-th literal of a node. Of a wide node, only literals with optional or required fields
+    /// count.
+    pub(crate) fn constraining_literal(
+        &self,
+        node: Node,
+        is_wide: bool,
+        index: usize,
+    ) -> Option<StructInfo> {
+        let at = if is_wide {
+            *self.wide.get(&node)?.constraining.get(index)? as usize
+        } else {
+            index
+        };
         self.node(node).structs.get(at).copied()
     }
 
     /// Whether some struct in the node declares a field of this label, as optional or required.
     pub(crate) fn declares_constraint(&self, node: Node, label: Label) -> bool {
         let is_wide = self.is_wide(node);
-        (0..).map_while(|at| self.constraining_literal(node, is_wide, at)).any(|StructInfo { literal, .. }| {
-            self.code().struct_literal(literal).is_some_and(|literal| literal.constraints.binary_search_by_key(&label, |(other, _)| *other).is_ok())
-        })
+        (0..)
+            .map_while(|at| self.constraining_literal(node, is_wide, at))
+            .any(|StructInfo { literal, .. }| {
+                self.code().struct_literal(literal).is_some_and(|literal| {
+                    literal
+                        .constraints
+                        .binary_search_by_key(&label, |(other, _)| *other)
+                        .is_ok()
+                })
+            })
     }
 }

@@ -1,4 +1,5 @@
-//! The data of an evaluation: nodes, their conjuncts, and the tables that these refer to. Nothing here evaluates.
+//! The data of an evaluation: nodes, their conjuncts, and the tables that these refer to. Nothing
+//! here evaluates.
 //!
 //! | here | in CUE's Go evaluator |
 //! |---|---|
@@ -39,7 +40,10 @@ pub(crate) use constraints::{Bound, Check, Matcher, Pattern, Validator};
 pub(crate) use disjuncts::{ChosenBranch, DefaultMark, DefaultMode, Disjunct, Forks, Leaf};
 pub(crate) use flags::Flags;
 pub use ids::QuestionId;
-pub(crate) use ids::{BottomId, DatumId, FrameId, Id, InfoId, MAP_ENTRY, NO_NODE, OccurrenceId, ROOT, ReferenceId, Table, TraceId};
+pub(crate) use ids::{
+    BottomId, DatumId, FrameId, Id, InfoId, MAP_ENTRY, NO_NODE, OccurrenceId, ROOT, ReferenceId,
+    Table, TraceId,
+};
 pub(crate) use node::{NodeData, Phase, StructInfo};
 pub(crate) use occurrences::Closing;
 pub(crate) use operand::{NoValue, Operand, Target};

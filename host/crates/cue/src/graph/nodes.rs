@@ -30,9 +30,14 @@ impl Graph {
             *slot = Some(node);
         }
         let program = Arc::clone(self.program());
-        let files = program.packages.get(index).map_or(&[][..], |package| &package.files);
+        let files = program
+            .packages
+            .get(index)
+            .map_or(&[][..], |package| &package.files);
         for literal in files {
-            self.node_mut(node).conjuncts.push(Conjunct::bare(ExprId::file(StructId(*literal))));
+            self.node_mut(node)
+                .conjuncts
+                .push(Conjunct::bare(ExprId::file(StructId(*literal))));
         }
         node
     }
@@ -41,18 +46,34 @@ impl Graph {
         let (mut flags, mut level) = (Flags::empty(), 0);
         if parent != NO_NODE {
             let above = self.node(parent);
-            flags = above.flags & (Flags::TEMPLATE | Flags::UNROOTED | Flags::FORKED | Flags::BINDING);
+            flags =
+                above.flags & (Flags::TEMPLATE | Flags::UNROOTED | Flags::FORKED | Flags::BINDING);
             level = above.level.saturating_add(1);
         }
-        if label.is_definition() || (label == Label::NONE && parent != NO_NODE) || presence != Presence::Member {
+        if label.is_definition()
+            || (label == Label::NONE && parent != NO_NODE)
+            || presence != Presence::Member
+        {
             flags |= Flags::TEMPLATE;
         }
-        growth::push(&mut self.nodes, NodeData { flags, level, presence, ..NodeData::new(parent, label) });
+        growth::push(
+            &mut self.nodes,
+            NodeData {
+                flags,
+                level,
+                presence,
+                ..NodeData::new(parent, label)
+            },
+        );
         Node(self.nodes.len() as u32 - 1)
     }
 
     /// A sealed node that unifies some data. It is not an arc of its parent.
-    pub(crate) fn new_anonymous(&mut self, parent: Node, data: impl IntoIterator<Item = Datum>) -> Node {
+    pub(crate) fn new_anonymous(
+        &mut self,
+        parent: Node,
+        data: impl IntoIterator<Item = Datum>,
+    ) -> Node {
         let node = self.new_node(parent, Label::NONE, Presence::Member);
         self.set(node, Flags::FORCE_SEALED);
         for datum in data {
@@ -65,7 +86,9 @@ impl Graph {
     /// A node and its ancestors, innermost first.
     pub(crate) fn ancestors(&self, node: Node) -> impl Iterator<Item = Node> {
         let existing = |node: Node| (node != NO_NODE).then_some(node);
-        std::iter::successors(existing(node), move |node| existing(self.node(*node).parent))
+        std::iter::successors(existing(node), move |node| {
+            existing(self.node(*node).parent)
+        })
     }
 
     /// The data of a node. An id of another session reads as an empty, settled node.
@@ -74,7 +97,11 @@ impl Graph {
     }
 
     pub(crate) fn node_mut(&mut self, node: Node) -> &mut NodeData {
-        let index = if (node.0 as usize) < self.nodes.len() { node.0 as usize } else { 0 };
+        let index = if (node.0 as usize) < self.nodes.len() {
+            node.0 as usize
+        } else {
+            0
+        };
         &mut self.nodes[index]
     }
 
@@ -132,7 +159,11 @@ impl Graph {
             return data.arcs.iter().copied().find(has_label);
         }
         if label.is_index()
-            && let Some(element) = data.arcs.get(label.id() as usize).copied().filter(has_label)
+            && let Some(element) = data
+                .arcs
+                .get(label.id() as usize)
+                .copied()
+                .filter(has_label)
         {
             return Some(element);
         }
@@ -143,7 +174,11 @@ impl Graph {
     /// Attaches the attributes of a field.
     pub(crate) fn add_attributes(&mut self, arc: Node, attributes: &Arc<[Text]>) {
         let state = self.state_mut(arc);
-        if state.attributes.iter().any(|other| Arc::ptr_eq(other, attributes)) {
+        if state
+            .attributes
+            .iter()
+            .any(|other| Arc::ptr_eq(other, attributes))
+        {
             return;
         }
         state::push_lean(&mut state.attributes, Arc::clone(attributes));
@@ -156,7 +191,9 @@ impl Graph {
     }
 
     pub(crate) fn has_attribute(&self, attributes: &[Text], wanted: &str) -> bool {
-        attributes.iter().any(|text| &**self.scalars.texts.get(*text) == wanted)
+        attributes
+            .iter()
+            .any(|text| &**self.scalars.texts.get(*text) == wanted)
     }
 
     /// Sets the error of a node. The first final error is kept.
@@ -165,7 +202,9 @@ impl Graph {
             self.last_incomplete = node;
         }
         let old = self.node(node).bottom;
-        if old == BottomId::NONE || (!self.code_of(old).is_final() && self.code_of(bottom).is_final()) {
+        if old == BottomId::NONE
+            || (!self.code_of(old).is_final() && self.code_of(bottom).is_final())
+        {
             self.node_mut(node).bottom = bottom;
         }
     }
@@ -182,7 +221,11 @@ impl Graph {
 
     /// The labels that lead from a node to one below it.
     pub(crate) fn labels_below(&self, above: Node, node: Node) -> Vec<Label> {
-        let mut labels: Vec<Label> = self.ancestors(node).take_while(|at| *at != above).map(|at| self.node(at).label).collect();
+        let mut labels: Vec<Label> = self
+            .ancestors(node)
+            .take_while(|at| *at != above)
+            .map(|at| self.node(at).label)
+            .collect();
         labels.reverse();
         labels
     }
@@ -195,7 +238,9 @@ impl Graph {
     /// The field of a node, if it is there.
     pub(crate) fn field(&self, node: Node, label: Label) -> Option<Node> {
         let node = self.deref(node);
-        self.find_arc(node, label).filter(|arc| self.node(*arc).presence == Presence::Member).map(|arc| self.deref(arc))
+        self.find_arc(node, label)
+            .filter(|arc| self.node(*arc).presence == Presence::Member)
+            .map(|arc| self.deref(arc))
     }
 
     /// The regular field of a name, if it is there.
@@ -209,7 +254,9 @@ impl Graph {
 
     /// The package whose root a node is.
     pub(crate) fn package_of(&self, node: Node) -> Option<&LoweredPackage> {
-        self.program().packages.get(self.roots.iter().position(|root| *root == Some(node))?)
+        self.program()
+            .packages
+            .get(self.roots.iter().position(|root| *root == Some(node))?)
     }
 
     /// Adds an arc with a label that the node does not have yet.
@@ -226,13 +273,23 @@ impl Graph {
         arc
     }
 
-    /// Adds an arc to the index of its node, unless it is an element that stands at its own position.
+    /// Adds an arc to the index of its node, unless it is an element that stands at its own
+    /// position.
     fn index_arc(&mut self, node: Node, at: usize) {
         let arcs = &self.node(node).arcs;
-        let Some(label) = arcs.get(at).map(|arc| self.node(*arc).label).filter(|label| *label != Label::index(at)) else { return };
+        let Some(label) = arcs
+            .get(at)
+            .map(|arc| self.node(*arc).label)
+            .filter(|label| *label != Label::index(at))
+        else {
+            return;
+        };
         let expected = arcs.capacity();
         let new = || Box::new(Map::with_capacity_and_hasher(expected, Default::default()));
-        self.state_mut(node).index.get_or_insert_with(new).insert(label, at as u32);
+        self.state_mut(node)
+            .index
+            .get_or_insert_with(new)
+            .insert(label, at as u32);
     }
 }
 

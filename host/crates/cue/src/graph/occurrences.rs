@@ -23,7 +23,8 @@ pub(crate) struct Occurrence {
     pub parent: OccurrenceId,
     /// Whether it is embedded in its parent (so that the parent may add fields to it).
     pub embedded: bool,
-    /// Whether it stands for a struct literal with embeddings, to which the literal may add fields. A file is no scope.
+    /// Whether it stands for a struct literal with embeddings, to which the literal may add fields.
+    /// A file is no scope.
     is_scope: bool,
     /// The depth of the outermost scope at or above it, or 0.
     scope_depth: u32,
@@ -63,16 +64,28 @@ impl Occurrences {
             nearest: OccurrenceId::NONE,
             depth: 0,
         };
-        Self { entries: Table::new(top), definitions: Map::default(), embeddings: Map::default(), reclosed: Map::default(), visits: Tally::default() }
+        Self {
+            entries: Table::new(top),
+            definitions: Map::default(),
+            embeddings: Map::default(),
+            reclosed: Map::default(),
+            visits: Tally::default(),
+        }
     }
 
     /// An estimate of the bytes in use.
     pub(super) fn memory(&self) -> usize {
-        self.entries.bytes() + (self.definitions.len() + self.embeddings.len() + self.reclosed.len()) * MAP_ENTRY
+        self.entries.bytes()
+            + (self.definitions.len() + self.embeddings.len() + self.reclosed.len()) * MAP_ENTRY
     }
 
     /// Finds or creates the occurrence of a definition.
-    pub(crate) fn definition(&mut self, parent: OccurrenceId, target: Node, level: u32) -> OccurrenceId {
+    pub(crate) fn definition(
+        &mut self,
+        parent: OccurrenceId,
+        target: Node,
+        level: u32,
+    ) -> OccurrenceId {
         let key = (parent, target, level);
         if let Some(occurrence) = self.definitions.get(&key) {
             return *occurrence;
@@ -85,11 +98,19 @@ impl Occurrences {
     /// The first occurrence by which the same literal embedded this target.
     pub(crate) fn embedding(&mut self, occurrence: OccurrenceId, target: Node) -> OccurrenceId {
         let literal = self.get(occurrence).parent;
-        *self.embeddings.entry((literal, target)).or_insert(occurrence)
+        *self
+            .embeddings
+            .entry((literal, target))
+            .or_insert(occurrence)
     }
 
     /// A new occurrence.
-    pub(crate) fn push(&mut self, parent: OccurrenceId, embedded: bool, closing: Closing) -> OccurrenceId {
+    pub(crate) fn push(
+        &mut self,
+        parent: OccurrenceId,
+        embedded: bool,
+        closing: Closing,
+    ) -> OccurrenceId {
         self.add(parent, embedded, closing, false)
     }
 
@@ -99,8 +120,17 @@ impl Occurrences {
     }
 
     /// A copy of an occurrence below another parent.
-    pub(crate) fn push_copy(&mut self, parent: OccurrenceId, original: OccurrenceId) -> OccurrenceId {
-        let Occurrence { embedded, closing, is_scope, .. } = self.get(original);
+    pub(crate) fn push_copy(
+        &mut self,
+        parent: OccurrenceId,
+        original: OccurrenceId,
+    ) -> OccurrenceId {
+        let Occurrence {
+            embedded,
+            closing,
+            is_scope,
+            ..
+        } = self.get(original);
         self.add(parent, embedded, closing, is_scope)
     }
 
@@ -109,15 +139,43 @@ impl Occurrences {
         self.get(id).scope_depth > 0
     }
 
-    fn add(&mut self, parent: OccurrenceId, embedded: bool, closing: Closing, is_scope: bool) -> OccurrenceId {
+    fn add(
+        &mut self,
+        parent: OccurrenceId,
+        embedded: bool,
+        closing: Closing,
+        is_scope: bool,
+    ) -> OccurrenceId {
         let id = self.entries.next_id();
         let above = self.entries.get(parent).copied();
-        let nearest = if closing == Closing::No { above.map_or(OccurrenceId::NONE, |above| above.nearest) } else { id };
+        let nearest = if closing == Closing::No {
+            above.map_or(OccurrenceId::NONE, |above| above.nearest)
+        } else {
+            id
+        };
         let depth = above.map_or(0, |above| above.depth) + 1;
-        let embedding_depth = if embedded { depth } else { above.map_or(0, |above| above.embedding_depth) };
-        let scope_depth = above.map(|above| above.scope_depth).filter(|outer| *outer > 0).unwrap_or(if is_scope { depth } else { 0 });
-        let in_reopening = matches!(closing, Closing::Opened | Closing::Again(_)) || above.is_some_and(|above| above.in_reopening);
-        self.entries.push(Occurrence { parent, embedded, is_scope, scope_depth, embedding_depth, in_reopening, closing, nearest, depth });
+        let embedding_depth = if embedded {
+            depth
+        } else {
+            above.map_or(0, |above| above.embedding_depth)
+        };
+        let scope_depth = above
+            .map(|above| above.scope_depth)
+            .filter(|outer| *outer > 0)
+            .unwrap_or(if is_scope { depth } else { 0 });
+        let in_reopening = matches!(closing, Closing::Opened | Closing::Again(_))
+            || above.is_some_and(|above| above.in_reopening);
+        self.entries.push(Occurrence {
+            parent,
+            embedded,
+            is_scope,
+            scope_depth,
+            embedding_depth,
+            in_reopening,
+            closing,
+            nearest,
+            depth,
+        });
         id
     }
 
@@ -141,7 +199,10 @@ impl Occurrences {
     /// Whether `own` is the occurrence of a struct literal directly inside `around`.
     pub(crate) fn is_literal_of(&self, own: OccurrenceId, around: OccurrenceId) -> bool {
         let data = self.get(own);
-        own != OccurrenceId::NONE && data.parent == around && data.closing == Closing::No && !data.embedded
+        own != OccurrenceId::NONE
+            && data.parent == around
+            && data.closing == Closing::No
+            && !data.embedded
     }
 
     pub(crate) fn is_ancestor(&self, above: OccurrenceId, below: OccurrenceId) -> bool {
@@ -161,28 +222,49 @@ impl Occurrences {
     }
 
     /// The innermost occurrence that contains both.
-    pub(crate) fn common_ancestor(&self, mut one: OccurrenceId, mut other: OccurrenceId) -> OccurrenceId {
+    pub(crate) fn common_ancestor(
+        &self,
+        mut one: OccurrenceId,
+        mut other: OccurrenceId,
+    ) -> OccurrenceId {
         while one != other {
             self.visits.add(1);
             let (a, b) = (self.get(one), self.get(other));
-            if a.depth >= b.depth { one = a.parent } else { other = b.parent }
+            if a.depth >= b.depth {
+                one = a.parent
+            } else {
+                other = b.parent
+            }
         }
         one
     }
 
-    /// Whether a definition that is referred to from an occurrence would accept evidence from another.
+    /// Whether a definition that is referred to from an occurrence would accept evidence from
+    /// another.
     pub(crate) fn would_accept(&self, occurrence: OccurrenceId, evidence: OccurrenceId) -> bool {
-        occurrence != evidence && !self.is_ancestor(occurrence, evidence) && self.accepts_evidence(occurrence, evidence)
+        occurrence != evidence
+            && !self.is_ancestor(occurrence, evidence)
+            && self.accepts_evidence(occurrence, evidence)
     }
 
     /// Whether evidence from one occurrence is accepted by a requirement.
-    pub(crate) fn accepts_evidence(&self, requirement: OccurrenceId, evidence: OccurrenceId) -> bool {
-        // Only an embedding admits evidence from outside, so without one the common ancestor is not needed.
-        let Occurrence { scope_depth, embedding_depth, .. } = self.get(requirement);
+    pub(crate) fn accepts_evidence(
+        &self,
+        requirement: OccurrenceId,
+        evidence: OccurrenceId,
+    ) -> bool {
+        // Only an embedding admits evidence from outside, so without one the common ancestor is not
+        // needed.
+        let Occurrence {
+            scope_depth,
+            embedding_depth,
+            ..
+        } = self.get(requirement);
         if embedding_depth == 0 {
             return self.is_ancestor(requirement, evidence);
         }
-        // Both climb to their common ancestor. What counts is the last step from the requirement, if there is one.
+        // Both climb to their common ancestor. What counts is the last step from the requirement,
+        // if there is one.
         let (mut low, mut other) = (requirement, evidence);
         let (mut depth, mut other_depth) = (self.get(low).depth, self.get(other).depth);
         let start = depth + other_depth;
@@ -194,10 +276,16 @@ impl Occurrences {
             (low, is_accepted, depth) = (self.get(low).parent, self.get(low).embedded, depth - 1);
         }
         while low != other {
-            (low, is_accepted, other, depth) = (self.get(low).parent, self.get(low).embedded, self.get(other).parent, depth - 1);
+            (low, is_accepted, other, depth) = (
+                self.get(low).parent,
+                self.get(low).embedded,
+                self.get(other).parent,
+                depth - 1,
+            );
         }
         self.visits.add((start - 2 * depth) as usize);
-        // As in `cue`, an embedded value also admits whatever else the outermost scope around it contains.
+        // As in `cue`, an embedded value also admits whatever else the outermost scope around it
+        // contains.
         is_accepted || scope_depth > 0 && (scope_depth..embedding_depth).contains(&depth)
     }
 }

@@ -14,19 +14,35 @@ pub(crate) fn label_text(graph: &Graph, label: Label) -> String {
         LabelKind::Regular => {
             let text = graph.scalars.texts.get(label.text());
             let plain = is_identifier(text) && !text.starts_with('_') && !text.starts_with('#');
-            if plain { text.to_string() } else { scalars::quote(text) }
+            if plain {
+                text.to_string()
+            } else {
+                scalars::quote(text)
+            }
         }
         LabelKind::Definition => graph.scalars.texts.get(label.text()).to_string(),
         LabelKind::Hidden | LabelKind::HiddenDefinition => {
             let (name, package) = graph.scalars.texts.name(label);
-            let main = graph.program().packages.first().map_or("", |package| &package.path);
-            if package == main { name.to_owned() } else { format!("{name}({package})") }
+            let main = graph
+                .program()
+                .packages
+                .first()
+                .map_or("", |package| &package.path);
+            if package == main {
+                name.to_owned()
+            } else {
+                format!("{name}({package})")
+            }
         }
     }
 }
 
 pub(crate) fn path(graph: &Graph, node: Node) -> String {
-    let labels: Vec<Label> = graph.ancestors(node).take(10_000).map(|at| graph.node(at).label).collect();
+    let labels: Vec<Label> = graph
+        .ancestors(node)
+        .take(10_000)
+        .map(|at| graph.node(at).label)
+        .collect();
     let mut out = String::new();
     for label in labels.into_iter().rev() {
         match label.kind() {
@@ -47,5 +63,9 @@ pub(crate) fn path(graph: &Graph, node: Node) -> String {
 
 /// The text of a label, without quotes and without the package of a hidden one.
 pub(crate) fn label_name(graph: &Graph, label: Label) -> String {
-    if label.is_index() { label.id().to_string() } else { graph.scalars.texts.name(label).0.to_owned() }
+    if label.is_index() {
+        label.id().to_string()
+    } else {
+        graph.scalars.texts.name(label).0.to_owned()
+    }
 }

@@ -57,19 +57,39 @@ pub(crate) struct Scalars {
 
 impl Scalars {
     pub(super) fn new(code: &Code) -> Self {
-        Self { texts: code.interner.clone(), numbers: code.numbers.clone(), bytes: code.bytes.clone(), regexes: Map::default(), pooled: 0 }
+        Self {
+            texts: code.interner.clone(),
+            numbers: code.numbers.clone(),
+            bytes: code.bytes.clone(),
+            regexes: Map::default(),
+            pooled: 0,
+        }
     }
 
     /// An estimate of the bytes in use.
     pub(super) fn memory(&self) -> usize {
-        self.numbers.capacity() * size_of::<Number>() + self.texts.bytes() + self.texts.len() * 2 * MAP_ENTRY + self.pooled
+        self.numbers.capacity() * size_of::<Number>()
+            + self.texts.bytes()
+            + self.texts.len() * 2 * MAP_ENTRY
+            + self.pooled
     }
 
-    /// A compiled regular expression, or `None` if it is invalid. `charge` gets the cost of the first compilation.
-    pub(crate) fn compiled(&mut self, pattern: Text, charge: impl FnOnce(usize)) -> Option<Arc<Regex>> {
+    /// A compiled regular expression, or `None` if it is invalid. `charge` gets the cost of the
+    /// first compilation.
+    pub(crate) fn compiled(
+        &mut self,
+        pattern: Text,
+        charge: impl FnOnce(usize),
+    ) -> Option<Arc<Regex>> {
         let compile = || {
-            let compiled = regular_expression(self.texts.get(pattern)).ok().map(Arc::new);
-            charge(compiled.as_ref().map_or(WORST_COMPILATION, |compiled| compiled.compilation()));
+            let compiled = regular_expression(self.texts.get(pattern))
+                .ok()
+                .map(Arc::new);
+            charge(
+                compiled
+                    .as_ref()
+                    .map_or(WORST_COMPILATION, |compiled| compiled.compilation()),
+            );
             compiled
         };
         self.regexes.entry(pattern).or_insert_with(compile).clone()
@@ -81,7 +101,9 @@ impl Scalars {
             Scalar::Null => "null".into(),
             Scalar::Bool(value) => value.to_string(),
             Scalar::Int(value) => value.to_string(),
-            Scalar::Number(number) => self.number(number).map_or_else(String::new, ToString::to_string),
+            Scalar::Number(number) => self
+                .number(number)
+                .map_or_else(String::new, ToString::to_string),
             Scalar::Text(text) => {
                 let text = self.texts.get(text);
                 if text.chars().count() > 200 {
@@ -91,7 +113,10 @@ impl Scalars {
                     quote(text)
                 }
             }
-            Scalar::Bytes(bytes) => format!("'{}'", String::from_utf8_lossy(self.bytes_of(bytes)).escape_debug()),
+            Scalar::Bytes(bytes) => format!(
+                "'{}'",
+                String::from_utf8_lossy(self.bytes_of(bytes)).escape_debug()
+            ),
         }
     }
 
@@ -157,7 +182,9 @@ impl Scalars {
     /// Whether two scalars are the same value of the same kind.
     pub(crate) fn same(&self, a: Scalar, b: Scalar) -> bool {
         match (a, b) {
-            (Scalar::Number(x), Scalar::Number(y)) => x == y || (self.kind(a) == self.kind(b) && self.number(x) == self.number(y)),
+            (Scalar::Number(x), Scalar::Number(y)) => {
+                x == y || (self.kind(a) == self.kind(b) && self.number(x) == self.number(y))
+            }
             (Scalar::Bytes(x), Scalar::Bytes(y)) => self.bytes_of(x) == self.bytes_of(y),
             _ => a == b,
         }
@@ -166,7 +193,12 @@ impl Scalars {
     /// Compares two scalars, numbers by value whatever their kinds.
     pub(crate) fn compare(&self, a: Scalar, b: Scalar) -> Option<Ordering> {
         match (a, b) {
-            (Scalar::Text(x), Scalar::Text(y)) => Some(self.texts.get(x).as_bytes().cmp(self.texts.get(y).as_bytes())),
+            (Scalar::Text(x), Scalar::Text(y)) => Some(
+                self.texts
+                    .get(x)
+                    .as_bytes()
+                    .cmp(self.texts.get(y).as_bytes()),
+            ),
             (Scalar::Bytes(x), Scalar::Bytes(y)) => Some(self.bytes_of(x).cmp(self.bytes_of(y))),
             (Scalar::Null, Scalar::Null) => Some(Ordering::Equal),
             (Scalar::Bool(x), Scalar::Bool(y)) => Some(x.cmp(&y)),
@@ -181,9 +213,16 @@ impl Scalars {
             Scalar::Null => Value::Null,
             Scalar::Bool(value) => Value::Bool(value),
             Scalar::Int(value) => Value::Number(Number::Int(value)),
-            Scalar::Number(number) => Value::Number(self.number(number).cloned().unwrap_or(Number::NaN)),
+            Scalar::Number(number) => {
+                Value::Number(self.number(number).cloned().unwrap_or(Number::NaN))
+            }
             Scalar::Text(text) => Value::String(Arc::clone(self.texts.get(text))),
-            Scalar::Bytes(bytes) => Value::Bytes(self.bytes.get(bytes.0 as usize).cloned().unwrap_or_else(|| Arc::from(&[][..]))),
+            Scalar::Bytes(bytes) => Value::Bytes(
+                self.bytes
+                    .get(bytes.0 as usize)
+                    .cloned()
+                    .unwrap_or_else(|| Arc::from(&[][..])),
+            ),
         }
     }
 

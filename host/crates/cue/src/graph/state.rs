@@ -49,7 +49,8 @@ pub(crate) struct NodeState {
     rare: Option<Box<RareState>>,
 }
 
-/// The part of [`NodeState`] that few nodes need. It is reached through `Deref`, and allocated on the first write.
+/// The part of [`NodeState`] that few nodes need. It is reached through `Deref`, and allocated on
+/// the first write.
 #[derive(Clone, Debug)]
 pub(crate) struct RareState {
     pub waits: ThinVec<Wait>,
@@ -186,14 +187,22 @@ impl NodeState {
         }
     }
 
-    /// Notes what the node waits for. A duplicate is harmless, so only the most recent waits are searched.
+    /// Notes what the node waits for. A duplicate is harmless, so only the most recent waits are
+    /// searched.
     pub fn add_wait(&mut self, wait: Wait) {
-        if !self.waits.iter().rev().take(RECENT_WAITS).any(|other| *other == wait) {
+        if !self
+            .waits
+            .iter()
+            .rev()
+            .take(RECENT_WAITS)
+            .any(|other| *other == wait)
+        {
             self.waits.push(wait);
         }
     }
 
-    /// Before all tasks run again: forgets the waits if they are so many that they would be noted twice.
+    /// Before all tasks run again: forgets the waits if they are so many that they would be noted
+    /// twice.
     pub fn forget_many_waits(&mut self) {
         if self.waits.len() > RECENT_WAITS {
             self.clear_waits();
@@ -210,7 +219,20 @@ impl NodeState {
     /// Frees the rare state if it is empty. Returns whether all state is empty.
     pub fn shed(&mut self) -> bool {
         self.rare.take_if(|rare| rare.is_bare());
-        let Self { tasks, seen, bounds, patterns, list, disjunctions, disjuncts, decided, chosen, requirements, origins, rare } = self;
+        let Self {
+            tasks,
+            seen,
+            bounds,
+            patterns,
+            list,
+            disjunctions,
+            disjuncts,
+            decided,
+            chosen,
+            requirements,
+            origins,
+            rare,
+        } = self;
         tasks.is_empty()
             && seen.is_empty()
             && bounds.is_empty()

@@ -53,11 +53,30 @@ impl Graph {
             occurrences: Occurrences::new(),
             has_matchers: false,
             nodes: Vec::new(),
-            absent: NodeData { phase: Phase::Settled, ..NodeData::new(NO_NODE, Label::NONE) },
-            frames: Table::new(Frame { up: FrameId::NONE, node: NO_NODE, label: Label::NONE }),
+            absent: NodeData {
+                phase: Phase::Settled,
+                ..NodeData::new(NO_NODE, Label::NONE)
+            },
+            frames: Table::new(Frame {
+                up: FrameId::NONE,
+                node: NO_NODE,
+                label: Label::NONE,
+            }),
             infos: Table::new(ConjunctInfo::NONE),
-            references: Table::new(Reference { target: NO_NODE, at: NO_NODE, expr: ExprId::NONE, level: 0, next: ReferenceId::NONE }),
-            bottoms: Table::new(BottomData { code: ErrorCode::Eval, node: NO_NODE, reason: Reason::Explicit, spans: Vec::new(), secret: false }),
+            references: Table::new(Reference {
+                target: NO_NODE,
+                at: NO_NODE,
+                expr: ExprId::NONE,
+                level: 0,
+                next: ReferenceId::NONE,
+            }),
+            bottoms: Table::new(BottomData {
+                code: ErrorCode::Eval,
+                node: NO_NODE,
+                reason: Reason::Explicit,
+                spans: Vec::new(),
+                secret: false,
+            }),
             data: Table::new(Datum::Scalar(Scalar::Null)),
             roots: vec![None; program.packages.len()],
             alias_frames: Map::default(),
@@ -120,7 +139,11 @@ impl Graph {
     }
 
     pub(crate) fn datum_of(&self, expr: ExprId) -> Option<&Datum> {
-        if let Term::Datum(id) = expr.term() { self.data.get(id) } else { None }
+        if let Term::Datum(id) = expr.term() {
+            self.data.get(id)
+        } else {
+            None
+        }
     }
 
     pub(crate) fn bottom_data(&self, bottom: BottomId) -> Option<&BottomData> {
@@ -133,7 +156,8 @@ impl Graph {
     }
 
     pub(crate) fn code_of(&self, bottom: BottomId) -> ErrorCode {
-        self.bottom_data(bottom).map_or(ErrorCode::Eval, |data| data.code)
+        self.bottom_data(bottom)
+            .map_or(ErrorCode::Eval, |data| data.code)
     }
 
     /// The label of a frame as a scalar.
@@ -186,7 +210,9 @@ impl Graph {
 
     /// The visits that are counted and not taken yet.
     pub(crate) fn visits(&self) -> usize {
-        self.visits.get().saturating_add(self.occurrences.visits.get())
+        self.visits
+            .get()
+            .saturating_add(self.occurrences.visits.get())
     }
 
     /// Takes the counted visits in whole batches. Returns the number of batches.
@@ -205,9 +231,15 @@ impl Graph {
     /// An estimate of the bytes in use.
     pub(crate) fn memory(&self) -> usize {
         let nodes = growth::bytes(&self.nodes) + self.nodes.len() * 4 * size_of::<Node>();
-        let tables = self.frames.bytes() + self.infos.bytes() + self.references.bytes() + self.bottoms.bytes() + self.data.bytes();
+        let tables = self.frames.bytes()
+            + self.infos.bytes()
+            + self.references.bytes()
+            + self.bottoms.bytes()
+            + self.data.bytes();
         let maps = (self.wide.len() + self.alias_frames.len()) * MAP_ENTRY;
-        self.heap.saturating_add(nodes + tables + maps + self.scalars.memory() + self.occurrences.memory())
+        self.heap.saturating_add(
+            nodes + tables + maps + self.scalars.memory() + self.occurrences.memory(),
+        )
     }
 }
 

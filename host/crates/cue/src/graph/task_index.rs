@@ -1,5 +1,5 @@
-//! Adds and removes the tasks of a node. A struct can have thousands of waiting conditionals, so many tasks are indexed by the fields that
-//! they may declare.
+//! Adds and removes the tasks of a node. A struct can have thousands of waiting conditionals, so
+//! many tasks are indexed by the fields that they may declare.
 
 use super::ids::MAP_ENTRY;
 use super::store::Graph;
@@ -32,7 +32,9 @@ impl Graph {
     fn index_task(&mut self, node: Node, task: Task) {
         let labels = keys(&self.program.code, task);
         let index = self.task_indexes.entry(node).or_default();
-        labels.iter().for_each(|label| index.entry(*label).or_default().push(task));
+        labels
+            .iter()
+            .for_each(|label| index.entry(*label).or_default().push(task));
         self.count_heap(labels.len() * (MAP_ENTRY + size_of::<Task>()));
     }
 
@@ -57,21 +59,32 @@ impl Graph {
         }
     }
 
-    /// The tasks of a node, without most of those that cannot reach a path below it. Each that is looked at counts as a visit.
+    /// The tasks of a node, without most of those that cannot reach a path below it. Each that is
+    /// looked at counts as a visit.
     pub(crate) fn tasks_near(&self, node: Node, path: &[Label]) -> impl Iterator<Item = &Task> {
-        let lists: [Option<&Tasks>; 2] = match (self.state(node).map(|state| &state.tasks), path.first()) {
-            (Some(tasks), Some(first)) if tasks.is_indexed => {
-                let index = self.task_indexes.get(&node);
-                [first, &Label::NONE].map(|label| index?.get(label))
-            }
-            (all, _) => [all, None],
-        };
-        lists.into_iter().flatten().flatten().inspect(|_| self.count_visits(1))
+        let lists: [Option<&Tasks>; 2] =
+            match (self.state(node).map(|state| &state.tasks), path.first()) {
+                (Some(tasks), Some(first)) if tasks.is_indexed => {
+                    let index = self.task_indexes.get(&node);
+                    [first, &Label::NONE].map(|label| index?.get(label))
+                }
+                (all, _) => [all, None],
+            };
+        lists
+            .into_iter()
+            .flatten()
+            .flatten()
+            .inspect(|_| self.count_visits(1))
     }
 }
 
 /// The labels under which a task is indexed.
 fn keys(code: &Code, task: Task) -> &[Label] {
-    let named = if let Task::Comprehension { id, .. } = task { code.comprehension(id).and_then(|lowered| lowered.labels.as_deref()) } else { None };
+    let named = if let Task::Comprehension { id, .. } = task {
+        code.comprehension(id)
+            .and_then(|lowered| lowered.labels.as_deref())
+    } else {
+        None
+    };
     named.unwrap_or(&[Label::NONE])
 }

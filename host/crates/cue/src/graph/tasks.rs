@@ -12,11 +12,25 @@ pub(crate) enum Task {
     /// An expression that is not a literal.
     Conjunct(Conjunct),
     /// A comprehension of a struct.
-    Comprehension { id: ComprehensionId, env: FrameId, info: InfoId },
+    Comprehension {
+        id: ComprehensionId,
+        env: FrameId,
+        info: InfoId,
+    },
     /// A field with a computed label.
-    Dynamic { literal: StructId, index: u32, env: FrameId, info: InfoId },
+    Dynamic {
+        literal: StructId,
+        index: u32,
+        env: FrameId,
+        info: InfoId,
+    },
     /// A pattern that has to be computed.
-    Pattern { pattern: ExprId, slot: Slot, env: FrameId, info: InfoId },
+    Pattern {
+        pattern: ExprId,
+        slot: Slot,
+        env: FrameId,
+        info: InfoId,
+    },
     /// A list literal.
     List(Conjunct),
 }
@@ -26,7 +40,9 @@ impl Task {
     pub fn info(self) -> InfoId {
         match self {
             Self::Conjunct(Conjunct { info, .. }) | Self::List(Conjunct { info, .. }) => info,
-            Self::Comprehension { info, .. } | Self::Dynamic { info, .. } | Self::Pattern { info, .. } => info,
+            Self::Comprehension { info, .. }
+            | Self::Dynamic { info, .. }
+            | Self::Pattern { info, .. } => info,
         }
     }
 }
@@ -94,7 +110,11 @@ mod tests {
     use crate::program::ComprehensionId;
 
     fn task(id: u32) -> Task {
-        Task::Comprehension { id: ComprehensionId(id), env: FrameId::NONE, info: InfoId::NONE }
+        Task::Comprehension {
+            id: ComprehensionId(id),
+            env: FrameId::NONE,
+            info: InfoId::NONE,
+        }
     }
 
     #[test]

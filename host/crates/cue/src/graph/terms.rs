@@ -1,4 +1,5 @@
-//! Packs an expression, file or datum into one id. The two highest bits are the tag, which keeps a conjunct at twelve bytes.
+//! Packs an expression, file or datum into one id. The two highest bits are the tag, which keeps a
+//! conjunct at twelve bytes.
 
 use super::ids::{DatumId, Id};
 use crate::program::{ExprId, StructId};

@@ -12,15 +12,23 @@ use crate::program::Presence;
 use crate::{Kinds, Node};
 
 impl Graph {
-    /// Whether a struct or list has reached the node, so that its arcs can be read before it settles.
+    /// Whether a struct or list has reached the node, so that its arcs can be read before it
+    /// settles.
     pub(crate) fn has_structure(&self, node: Node) -> bool {
         let data = self.node(node);
-        !data.arcs.is_empty() || !data.structs.is_empty() || data.state.as_ref().is_some_and(|state| state.list.is_some())
+        !data.arcs.is_empty()
+            || !data.structs.is_empty()
+            || data
+                .state
+                .as_ref()
+                .is_some_and(|state| state.list.is_some())
     }
 
     /// Whether several branches of a disjunction are left, and none is the default.
     pub(crate) fn is_undecided(&self, node: Node) -> bool {
-        self.state(node).is_some_and(|state| !state.disjuncts.is_empty()) && self.default_of(node).is_none()
+        self.state(node)
+            .is_some_and(|state| !state.disjuncts.is_empty())
+            && self.default_of(node).is_none()
     }
 
     /// Whether a node is a struct or list for certain.
@@ -29,18 +37,28 @@ impl Graph {
         data.kinds.is_one()
             && data.kinds.intersects(Kinds::STRUCT | Kinds::LIST)
             && (!data.flags.contains(Flags::UNKNOWN) || !data.arcs.is_empty())
-            && data.state.as_ref().is_none_or(|state| state.disjuncts.is_empty())
+            && data
+                .state
+                .as_ref()
+                .is_none_or(|state| state.disjuncts.is_empty())
             && !self.is_only_validated(node)
     }
 
     /// Whether only a validator restricts the node to a struct or list.
     pub(crate) fn is_only_validated(&self, node: Node) -> bool {
         let data = self.node(node);
-        let Some(state) = data.state.as_ref() else { return false };
-        let constrains_fields = |StructInfo { literal, .. }: &StructInfo| {
-            self.code().struct_literal(*literal).is_some_and(|literal| literal.patterns || !literal.constraints.is_empty())
+        let Some(state) = data.state.as_ref() else {
+            return false;
         };
-        let is_struct = || data.flags.contains(Flags::STRUCT) || data.kinds == Kinds::STRUCT && data.structs.iter().any(constrains_fields);
+        let constrains_fields = |StructInfo { literal, .. }: &StructInfo| {
+            self.code()
+                .struct_literal(*literal)
+                .is_some_and(|literal| literal.patterns || !literal.constraints.is_empty())
+        };
+        let is_struct = || {
+            data.flags.contains(Flags::STRUCT)
+                || data.kinds == Kinds::STRUCT && data.structs.iter().any(constrains_fields)
+        };
         !state.validators.is_empty() && state.list.is_none() && data.arcs.is_empty() && !is_struct()
     }
 
@@ -50,17 +68,23 @@ impl Graph {
         let data = self.node(node);
         data.bottom == BottomId::NONE
             && data.scalar.is_none()
-            && !(data.kinds.is_one() && data.kinds.intersects(Kinds::STRUCT | Kinds::LIST) && !self.is_only_validated(node))
+            && !(data.kinds.is_one()
+                && data.kinds.intersects(Kinds::STRUCT | Kinds::LIST)
+                && !self.is_only_validated(node))
             || (data.bottom != BottomId::NONE && !self.code_of(data.bottom).is_final())
     }
 
     /// How many elements a list has.
     pub(crate) fn list_length(&self, node: Node) -> u32 {
-        self.state(node).and_then(|state| state.list.as_ref()).map_or(0, |list| list.known.max(list.length.unwrap_or(0)))
+        self.state(node)
+            .and_then(|state| state.list.as_ref())
+            .map_or(0, |list| list.known.max(list.length.unwrap_or(0)))
     }
 
     pub(crate) fn is_open_list(&self, node: Node) -> bool {
-        self.state(node).and_then(|state| state.list.as_ref()).is_some_and(|list| list.length.is_none())
+        self.state(node)
+            .and_then(|state| state.list.as_ref())
+            .is_some_and(|list| list.length.is_none())
     }
 
     /// The default of a settled node, if it is decided.
@@ -83,13 +107,15 @@ impl Graph {
 
     /// Whether the node is a definition or a part of one.
     pub(crate) fn is_definition(&self, node: Node) -> bool {
-        self.ancestors(node).any(|at| self.node(at).label.is_definition())
+        self.ancestors(node)
+            .any(|at| self.node(at).label.is_definition())
     }
 
     /// Whether a node is an operand or a `let`, or inside one, and so not part of the output.
     pub(crate) fn is_unnamed(&self, node: Node) -> bool {
         let data = self.node(node);
-        data.flags.contains(Flags::UNROOTED) || (data.label == Label::NONE && data.parent != NO_NODE)
+        data.flags.contains(Flags::UNROOTED)
+            || (data.label == Label::NONE && data.parent != NO_NODE)
     }
 
     /// The regular fields and elements that are present.
@@ -98,7 +124,12 @@ impl Graph {
             let arc = self.node(*arc);
             arc.presence == Presence::Member && (arc.label.is_regular() || arc.label.is_index())
         };
-        self.node(node).arcs.iter().copied().filter(counts).collect()
+        self.node(node)
+            .arcs
+            .iter()
+            .copied()
+            .filter(counts)
+            .collect()
     }
 
     pub(crate) fn kinds_of(&self, val: Operand) -> Kinds {
@@ -132,7 +163,9 @@ impl Graph {
     /// Whether bounds, validators or disjuncts narrow a node beyond its kinds.
     pub(crate) fn is_constrained(&self, node: Node) -> bool {
         let state = self.state(self.deref(node));
-        state.is_some_and(|state| !state.bounds.is_empty() || !state.validators.is_empty() || !state.disjuncts.is_empty())
+        state.is_some_and(|state| {
+            !state.bounds.is_empty() || !state.validators.is_empty() || !state.disjuncts.is_empty()
+        })
     }
 
     /// Whether a node has a struct literal, even if it has an error.

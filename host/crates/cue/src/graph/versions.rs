@@ -1,6 +1,7 @@
 //! Identity across forks.
 //!
-//! A fork is a version of the node whose disjunction it tries. All versions share one *canonical* node.
+//! A fork is a version of the node whose disjunction it tries. All versions share one *canonical*
+//! node.
 
 use super::conjunct::Frame;
 use super::flags::Flags;
@@ -12,7 +13,14 @@ use crate::program::ExprId;
 
 /// The node of which this one is a version, or itself.
 pub(crate) fn canonical(graph: &Graph, node: Node) -> Node {
-    if graph.node(node).is_version { graph.state(node).and_then(|state| state.canonical).unwrap_or(node) } else { node }
+    if graph.node(node).is_version {
+        graph
+            .state(node)
+            .and_then(|state| state.canonical)
+            .unwrap_or(node)
+    } else {
+        node
+    }
 }
 
 /// Makes a new node a version of a canonical one.
@@ -24,7 +32,8 @@ pub(crate) fn set_canonical(graph: &mut Graph, version: Node, canonical: Node) {
 /// Whether two nodes are versions of one node.
 #[inline]
 pub(crate) fn same_node(graph: &Graph, a: Node, b: Node) -> bool {
-    let stands_for_another = |node: Node| graph.node(node).is_version || graph.node(node).forward != NO_NODE;
+    let stands_for_another =
+        |node: Node| graph.node(node).is_version || graph.node(node).forward != NO_NODE;
     a == b || (stands_for_another(a) || stands_for_another(b)) && same_canonical(graph, a, b)
 }
 
@@ -48,7 +57,11 @@ fn same_frame_at(graph: &Graph, a: FrameId, b: FrameId, depth: u32) -> bool {
             return true;
         }
         let (x, y) = (graph.frame(a), graph.frame(b));
-        if x.label != y.label || x.node == NO_NODE || y.node == NO_NODE || !corresponds(graph, x, y, depth) {
+        if x.label != y.label
+            || x.node == NO_NODE
+            || y.node == NO_NODE
+            || !corresponds(graph, x, y, depth)
+        {
             return false;
         }
         (a, b) = (x.up, y.up);
@@ -71,7 +84,9 @@ fn corresponds(graph: &Graph, first: Frame, second: Frame, depth: u32) -> bool {
             return match (x.conjuncts.first(), y.conjuncts.first()) {
                 // The caller compares the enclosing frames.
                 (Some(p), Some(q)) if (p.env, q.env) == (first.up, second.up) => p.expr == q.expr,
-                (Some(p), Some(q)) => p.expr == q.expr && depth < 16 && same_frame_at(graph, p.env, q.env, depth + 1),
+                (Some(p), Some(q)) => {
+                    p.expr == q.expr && depth < 16 && same_frame_at(graph, p.env, q.env, depth + 1)
+                }
                 _ => false,
             };
         }
@@ -81,20 +96,35 @@ fn corresponds(graph: &Graph, first: Frame, second: Frame, depth: u32) -> bool {
 
 /// The fork of `node` that encloses `at`, while its branches are being tried; otherwise `node`.
 pub(crate) fn own_version(graph: &Graph, node: Node, at: Node) -> Node {
-    if !graph.has(at, Flags::FORKED) || graph.state(node).is_none_or(|state| state.forks.is_none()) {
+    if !graph.has(at, Flags::FORKED) || graph.state(node).is_none_or(|state| state.forks.is_none())
+    {
         return node;
     }
     let canonical = canonical(graph, node);
-    graph.ancestors(at).find(|at| graph.state(*at).is_some_and(|state| state.canonical == Some(canonical))).unwrap_or(node)
+    graph
+        .ancestors(at)
+        .find(|at| {
+            graph
+                .state(*at)
+                .is_some_and(|state| state.canonical == Some(canonical))
+        })
+        .unwrap_or(node)
 }
 
 /// The nearest fork at or above a node, or `NO_NODE`.
 pub(crate) fn innermost_fork(graph: &Graph, at: Node) -> Node {
-    graph.ancestors(at).find(|fork| graph.state(*fork).is_some_and(|state| state.canonical.is_some())).unwrap_or(NO_NODE)
+    graph
+        .ancestors(at)
+        .find(|fork| {
+            graph
+                .state(*fork)
+                .is_some_and(|state| state.canonical.is_some())
+        })
+        .unwrap_or(NO_NODE)
 }
 
-/// The enclosing fork, if an operand from an outer frame may refer to it by name. The operand's value is then cached for that fork
-/// alone.
+/// The enclosing fork, if an operand from an outer frame may refer to it by name. The operand's
+/// value is then cached for that fork alone.
 pub(crate) fn fork_around(graph: &Graph, expr: ExprId, env: FrameId, at: Node) -> Node {
     if !graph.has(at, Flags::FORKED) {
         return NO_NODE;
@@ -104,5 +134,9 @@ pub(crate) fn fork_around(graph: &Graph, expr: ExprId, env: FrameId, at: Node) -
     while inside != NO_NODE && inside != fork {
         inside = graph.node(inside).parent;
     }
-    if inside == fork || !graph.code().mentions(expr, graph.node(fork).label) { NO_NODE } else { fork }
+    if inside == fork || !graph.code().mentions(expr, graph.node(fork).label) {
+        NO_NODE
+    } else {
+        fork
+    }
 }

@@ -24,8 +24,9 @@ pub(crate) type Run<T> = Result<T, Stop>;
 
 /// Chooses which of many unfinished parts a task waits for.
 ///
-/// The task reads all parts again whenever it wakes. With a part chosen by a hash, half of the missing ones have arrived by then on average,
-/// in whatever order they come: the task runs a logarithmic number of times, not once for each part. Of a few parts it is the first.
+/// The task reads all parts again whenever it wakes. With a part chosen by a hash, half of the
+/// missing ones have arrived by then on average, in whatever order they come: the task runs a
+/// logarithmic number of times, not once for each part. Of a few parts it is the first.
 #[derive(Default)]
 pub(crate) struct OneOfMany {
     offered: u32,
@@ -38,7 +39,11 @@ impl OneOfMany {
     /// Offers the reason why a part is unfinished; `id` names the part in every run of the task.
     pub fn offer(&mut self, stop: Stop, id: u32) {
         self.offered += 1;
-        let rank = if self.offered <= Self::FEW { 0 } else { id.wrapping_mul(0x9E37_79B9) };
+        let rank = if self.offered <= Self::FEW {
+            0
+        } else {
+            id.wrapping_mul(0x9E37_79B9)
+        };
         if self.best.is_none_or(|(_, best)| rank > best) {
             self.best = Some((stop, rank));
         }

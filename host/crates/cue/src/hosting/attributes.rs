@@ -7,14 +7,26 @@ use crate::graph::{BottomId, Conjunct, ConjunctInfo, Flags, Graph, Hosted, NO_NO
 use crate::program::ExprId;
 use crate::{Kinds, Node};
 
-/// The template declarations by which a node may be asked for, including those that came through references.
+/// The template declarations by which a node may be asked for, including those that came through
+/// references.
 pub(crate) fn askable(graph: &Graph, tracer: &Tracer, node: Node) -> SmallVec<[ConjunctInfo; 2]> {
     if !tracer.is_active() {
         return SmallVec::new();
     }
-    let raw = graph.node(node).conjuncts.iter().map(|conjunct| graph.info(conjunct.info));
-    let mut found: SmallVec<[ConjunctInfo; 2]> = raw.filter(|info| info.hosted == Hosted::Askable).collect();
-    found.extend(graph.state(node).into_iter().flat_map(|state| &state.askable).copied());
+    let raw = graph
+        .node(node)
+        .conjuncts
+        .iter()
+        .map(|conjunct| graph.info(conjunct.info));
+    let mut found: SmallVec<[ConjunctInfo; 2]> =
+        raw.filter(|info| info.hosted == Hosted::Askable).collect();
+    found.extend(
+        graph
+            .state(node)
+            .into_iter()
+            .flat_map(|state| &state.askable)
+            .copied(),
+    );
     found
 }
 
@@ -30,24 +42,45 @@ pub(crate) fn has_value(graph: &Graph, node: Node) -> bool {
 /// Whether a node is an open list without elements, as a template declares it.
 pub(crate) fn is_empty_open_list(graph: &Graph, node: Node) -> bool {
     let data = graph.node(node);
-    data.kinds == Kinds::LIST && data.state.as_ref().and_then(|state| state.list.as_ref()).is_none_or(|list| list.length.is_none() && list.known == 0)
+    data.kinds == Kinds::LIST
+        && data
+            .state
+            .as_ref()
+            .and_then(|state| state.list.as_ref())
+            .is_none_or(|list| list.length.is_none() && list.known == 0)
 }
 
-/// Whether a node refers to a field that only the host has a value for: an unset one, a computed one, or one of a view. That value is
-/// needed even if the node has members of its own.
+/// Whether a node refers to a field that only the host has a value for: an unset one, a computed
+/// one, or one of a view. That value is needed even if the node has members of its own.
 pub(crate) fn extends_stand_in(graph: &Graph, node: Node) -> bool {
     let is_computed = |via: Node| via != NO_NODE && is_only_declared(graph, via);
-    let is_stand_in = |via: Node| graph.has(via, Flags::UNSET) || graph.has(graph.node(via).parent, Flags::VIEW) || is_computed(via);
-    graph.state(node).is_some_and(|state| state.askable.iter().any(|info| is_stand_in(info.via)))
+    let is_stand_in = |via: Node| {
+        graph.has(via, Flags::UNSET)
+            || graph.has(graph.node(via).parent, Flags::VIEW)
+            || is_computed(via)
+    };
+    graph
+        .state(node)
+        .is_some_and(|state| state.askable.iter().any(|info| is_stand_in(info.via)))
 }
 
 /// Whether the declaration `other` arrived through the field of `one`, which then does the asking.
 pub(crate) fn forwards(graph: &Graph, one: ConjunctInfo, other: ConjunctInfo) -> bool {
-    let via = if one.via == NO_NODE { None } else { graph.state(graph.deref(one.via)) };
-    via.is_some_and(|state| state.askable.iter().any(|info| (info.owner, info.via) == (other.owner, other.via)))
+    let via = if one.via == NO_NODE {
+        None
+    } else {
+        graph.state(graph.deref(one.via))
+    };
+    via.is_some_and(|state| {
+        state
+            .askable
+            .iter()
+            .any(|info| (info.owner, info.via) == (other.owner, other.via))
+    })
 }
 
-/// Whether a field of a hosted node is there only because the template declares it: it is no part of the body.
+/// Whether a field of a hosted node is there only because the template declares it: it is no part
+/// of the body.
 pub(crate) fn is_only_declared(graph: &Graph, node: Node) -> bool {
     let node = graph.deref(node);
     let from_template = |conjunct: &Conjunct| graph.info(conjunct.info).hosted != Hosted::No;
@@ -56,14 +89,29 @@ pub(crate) fn is_only_declared(graph: &Graph, node: Node) -> bool {
 
 /// The type that a template declares for the attribute which a node is or refers to.
 pub(crate) fn declared_type(graph: &Graph, tracer: &Tracer, node: Node) -> Option<ExprId> {
-    let declared = |node: Node| graph.node(node).conjuncts.iter().find(|conjunct| graph.info(conjunct.info).hosted != Hosted::No);
-    declared(node).or_else(|| askable(graph, tracer, node).iter().find_map(|info| declared(info.via))).map(|conjunct| conjunct.expr)
+    let declared = |node: Node| {
+        graph
+            .node(node)
+            .conjuncts
+            .iter()
+            .find(|conjunct| graph.info(conjunct.info).hosted != Hosted::No)
+    };
+    declared(node)
+        .or_else(|| {
+            askable(graph, tracer, node)
+                .iter()
+                .find_map(|info| declared(info.via))
+        })
+        .map(|conjunct| conjunct.expr)
 }
 
 /// Records a declaration by which a node may be asked for, once per owner and field.
 pub(crate) fn note_askable(graph: &mut Graph, node: Node, info: ConjunctInfo) {
     let askable = &mut graph.state_mut(node).askable;
-    if !askable.iter().any(|other| (other.owner, other.via) == (info.owner, info.via)) {
+    if !askable
+        .iter()
+        .any(|other| (other.owner, other.via) == (info.owner, info.via))
+    {
         state::push_lean(askable, info);
     }
 }

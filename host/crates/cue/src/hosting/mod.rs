@@ -1,8 +1,11 @@
-//! What a host adds to CUE: fields whose values it is asked for, and the tracing of what depends on them.
+//! What a host adds to CUE: fields whose values it is asked for, and the tracing of what depends on
+//! them.
 //!
-//! A struct with `@host(kind)` is a *template*. A node that is unified with one is *hosted*, and *owns* its fields unless it is an alias of
-//! another hosted node. A field that the template declares and that is not concrete raises a question when another node reads it. The
-//! owner's own body never contains the answers. A struct with `@templates()` holds templates, and is one under whatever name it is given.
+//! A struct with `@host(kind)` is a *template*. A node that is unified with one is *hosted*, and
+//! *owns* its fields unless it is an alias of another hosted node. A field that the template
+//! declares and that is not concrete raises a question when another node reads it. The owner's own
+//! body never contains the answers. A struct with `@templates()` holds templates, and is one under
+//! whatever name it is given.
 
 pub(crate) mod attributes;
 pub(crate) mod owners;

@@ -4,13 +4,15 @@ use crate::Node;
 use crate::graph::{Flags, Graph, NO_NODE};
 use crate::intern::Label;
 
-/// Whether a node is part of the body of a hosted node. Operands, `let`s and hidden fields are not. A module has no body, because nothing
-/// depends on it as a whole.
+/// Whether a node is part of the body of a hosted node. Operands, `let`s and hidden fields are not.
+/// A module has no body, because nothing depends on it as a whole.
 pub(crate) fn is_in_body(graph: &Graph, node: Node) -> bool {
     let mut at = node;
     while at != NO_NODE {
         let data = graph.node(at);
-        if data.flags.contains(Flags::HOSTED) && !data.flags.intersects(Flags::TEMPLATE | Flags::BINDING) {
+        if data.flags.contains(Flags::HOSTED)
+            && !data.flags.intersects(Flags::TEMPLATE | Flags::BINDING)
+        {
             return host_kind(graph, at) != Some("module");
         }
         if !data.label.is_regular() && !data.label.is_index() {
@@ -21,7 +23,8 @@ pub(crate) fn is_in_body(graph: &Graph, node: Node) -> bool {
     false
 }
 
-/// Whether a node is inside its owner, or inside an alias of the owner that is not part of another hosted node.
+/// Whether a node is inside its owner, or inside an alias of the owner that is not part of another
+/// hosted node.
 pub(crate) fn is_own(graph: &Graph, node: Node, owner: Node) -> bool {
     let owner = graph.deref(owner);
     let mut at = node;
@@ -30,7 +33,13 @@ pub(crate) fn is_own(graph: &Graph, node: Node, owner: Node) -> bool {
         if here == owner {
             return true;
         }
-        if graph.has(here, Flags::HOSTED) && graph.state(here).and_then(|state| state.owner).map(|other| graph.deref(other)) == Some(owner) {
+        if graph.has(here, Flags::HOSTED)
+            && graph
+                .state(here)
+                .and_then(|state| state.owner)
+                .map(|other| graph.deref(other))
+                == Some(owner)
+        {
             return !is_in_hosted(graph, graph.node(at).parent);
         }
         at = graph.node(at).parent;
@@ -40,24 +49,38 @@ pub(crate) fn is_own(graph: &Graph, node: Node, owner: Node) -> bool {
 
 /// The owner of the body that a node is a field of, at any depth and also through an alias.
 pub(crate) fn owner_of_field(graph: &Graph, node: Node) -> Option<Node> {
-    let is_data = |at: &Node| graph.node(*at).label.is_regular() || graph.node(*at).label.is_index();
-    let mut parents = graph.ancestors(node).take_while(is_data).map(|at| graph.node(at).parent);
+    let is_data =
+        |at: &Node| graph.node(*at).label.is_regular() || graph.node(*at).label.is_index();
+    let mut parents = graph
+        .ancestors(node)
+        .take_while(is_data)
+        .map(|at| graph.node(at).parent);
     let hosted = parents.find(|at| graph.has(*at, Flags::HOSTED))?;
     let owner = graph.deref(graph.state(hosted)?.owner?);
     (!graph.has(owner, Flags::TEMPLATE | Flags::BINDING)).then_some(owner)
 }
 
-/// Whether a node is inside its owner or an alias of it. A copy that is a value in another body is no alias.
+/// Whether a node is inside its owner or an alias of it. A copy that is a value in another body is
+/// no alias.
 pub(crate) fn is_inside(graph: &Graph, node: Node, owner: Node) -> bool {
     let is_alias = |at: Node| {
-        let has_owner = graph.has(at, Flags::HOSTED) && graph.state(at).and_then(|state| state.owner).map(|other| graph.deref(other)) == Some(owner);
+        let has_owner = graph.has(at, Flags::HOSTED)
+            && graph
+                .state(at)
+                .and_then(|state| state.owner)
+                .map(|other| graph.deref(other))
+                == Some(owner);
         has_owner && owner_of_field(graph, at).is_none()
     };
-    graph.ancestors(node).any(|at| graph.deref(at) == owner || is_alias(at))
+    graph
+        .ancestors(node)
+        .any(|at| graph.deref(at) == owner || is_alias(at))
 }
 
 fn is_in_hosted(graph: &Graph, node: Node) -> bool {
-    graph.ancestors(node).any(|at| graph.has(graph.deref(at), Flags::HOSTED))
+    graph
+        .ancestors(node)
+        .any(|at| graph.has(graph.deref(at), Flags::HOSTED))
 }
 
 pub(crate) fn path_below(graph: &Graph, owner: Node, node: Node) -> Vec<Label> {
@@ -65,7 +88,11 @@ pub(crate) fn path_below(graph: &Graph, owner: Node, node: Node) -> Vec<Label> {
     let mut at = node;
     let owner = graph.deref(owner);
     while at != NO_NODE && graph.deref(at) != owner {
-        let repeats = graph.state(graph.deref(at)).and_then(|state| state.owner).map(|other| graph.deref(other)) == Some(owner);
+        let repeats = graph
+            .state(graph.deref(at))
+            .and_then(|state| state.owner)
+            .map(|other| graph.deref(other))
+            == Some(owner);
         if repeats {
             break;
         }

@@ -84,7 +84,8 @@ impl Questions {
     }
 
     pub fn is_open(&self, id: QuestionId) -> bool {
-        self.get(id).is_some_and(|question| question.answer.is_none())
+        self.get(id)
+            .is_some_and(|question| question.answer.is_none())
     }
 
     pub fn any_open(&self) -> bool {
@@ -97,7 +98,8 @@ impl Questions {
 
     pub fn raise(&mut self, question: QuestionState) -> QuestionId {
         let id = QuestionId(self.count());
-        self.by_field.insert((question.owner, question.path.clone()), id);
+        self.by_field
+            .insert((question.owner, question.path.clone()), id);
         self.all.push(question);
         id
     }
@@ -112,11 +114,20 @@ impl Questions {
 
     /// Stores the first answer to a question. Returns the nodes that waited for it.
     pub fn answer(&mut self, id: QuestionId, answer: Answer, marks: Marks) -> Vec<Node> {
-        let Some(question) = self.all.get_mut(id.0 as usize).filter(|question| question.answer.is_none()) else { return Vec::new() };
+        let Some(question) = self
+            .all
+            .get_mut(id.0 as usize)
+            .filter(|question| question.answer.is_none())
+        else {
+            return Vec::new();
+        };
         question.answer = Some(answer);
         question.marks = marks;
         self.answered.push(id);
-        question.waiters.iter().for_each(|waiter| _ = self.waits.remove(&(id, *waiter)));
+        question
+            .waiters
+            .iter()
+            .for_each(|waiter| _ = self.waits.remove(&(id, *waiter)));
         std::mem::take(&mut question.waiters)
     }
 }

@@ -1,7 +1,7 @@
 //! Hash-consed sets of integers.
 //!
-//! A set is a big-endian Patricia trie, so equal sets have one id and similar sets share subtrees. 5,000 values that depend on the same
-//! 5,000 answers and on one more each cost one path each.
+//! A set is a big-endian Patricia trie, so equal sets have one id and similar sets share subtrees.
+//! 5,000 values that depend on the same 5,000 answers and on one more each cost one path each.
 
 use crate::Map;
 
@@ -31,7 +31,10 @@ pub(crate) struct Sets {
 
 impl Default for Sets {
     fn default() -> Self {
-        Self { trees: vec![Trie::default()], numbers: Map::default() }
+        Self {
+            trees: vec![Trie::default()],
+            numbers: Map::default(),
+        }
     }
 }
 
@@ -49,7 +52,11 @@ impl Sets {
 
     /// The set of one member.
     pub(super) fn one(&mut self, member: u32) -> SetId {
-        self.number(Trie { member, height: 0, halves: [EMPTY; 2] })
+        self.number(Trie {
+            member,
+            height: 0,
+            halves: [EMPTY; 2],
+        })
     }
 
     fn fork(&mut self, height: u32, halves: [SetId; 2]) -> SetId {
@@ -58,8 +65,14 @@ impl Sets {
             [left, _] => {
                 let member = self.tree(left).member;
                 // Keep only the prefix, so that equal sets get the same id.
-                let member = member.checked_shr(height).map_or(0, |above| above << height);
-                self.number(Trie { member, height, halves })
+                let member = member
+                    .checked_shr(height)
+                    .map_or(0, |above| above << height);
+                self.number(Trie {
+                    member,
+                    height,
+                    halves,
+                })
             }
         }
     }
@@ -70,13 +83,19 @@ impl Sets {
         if set == EMPTY || (tree.height == height && height > 0) {
             return tree.halves;
         }
-        if tree.member >> (height - 1) & 1 == 0 { [set, EMPTY] } else { [EMPTY, set] }
+        if tree.member >> (height - 1) & 1 == 0 {
+            [set, EMPTY]
+        } else {
+            [EMPTY, set]
+        }
     }
 
     /// The height of the union of two different, non-empty sets.
     fn height(&self, one: SetId, other: SetId) -> u32 {
         let (one, other) = (self.tree(one), self.tree(other));
-        (u32::BITS - (one.member ^ other.member).leading_zeros()).max(one.height).max(other.height)
+        (u32::BITS - (one.member ^ other.member).leading_zeros())
+            .max(one.height)
+            .max(other.height)
     }
 
     /// The union of two sets.
@@ -88,23 +107,36 @@ impl Sets {
             return other;
         }
         let height = self.height(one, other);
-        let ([left, right], [other_left, other_right]) = (self.halves(one, height), self.halves(other, height));
+        let ([left, right], [other_left, other_right]) =
+            (self.halves(one, height), self.halves(other, height));
         let halves = [self.union(left, other_left), self.union(right, other_right)];
         self.fork(height, halves)
     }
 
     /// Adds the members of `one` that `other` lacks. Returns false once there are more than `most`.
-    pub(super) fn difference(&self, one: SetId, other: SetId, most: usize, found: &mut Vec<u32>) -> bool {
+    pub(super) fn difference(
+        &self,
+        one: SetId,
+        other: SetId,
+        most: usize,
+        found: &mut Vec<u32>,
+    ) -> bool {
         if one == other || one == EMPTY {
             return true;
         }
-        let height = if other == EMPTY { self.tree(one).height } else { self.height(one, other) };
+        let height = if other == EMPTY {
+            self.tree(one).height
+        } else {
+            self.height(one, other)
+        };
         if height == 0 {
             found.push(self.tree(one).member);
             return found.len() <= most;
         }
-        let ([left, right], [other_left, other_right]) = (self.halves(one, height), self.halves(other, height));
-        self.difference(left, other_left, most, found) && self.difference(right, other_right, most, found)
+        let ([left, right], [other_left, other_right]) =
+            (self.halves(one, height), self.halves(other, height));
+        self.difference(left, other_left, most, found)
+            && self.difference(right, other_right, most, found)
     }
 
     /// The members in order.
@@ -131,7 +163,10 @@ mod tests {
     }
 
     fn members() -> impl Strategy<Value = Vec<u32>> {
-        prop::collection::vec(prop_oneof![0u32..40, any::<u32>(), Just(u32::MAX), Just(1 << 31)], 0..40)
+        prop::collection::vec(
+            prop_oneof![0u32..40, any::<u32>(), Just(u32::MAX), Just(1 << 31)],
+            0..40,
+        )
     }
 
     proptest! {
@@ -160,9 +195,17 @@ mod tests {
     fn sets_that_grow_share_what_they_have() {
         let kept = |count: u32| {
             let mut sets = Sets::default();
-            set(&mut sets, &(0..count).map(|index| index * 37).collect::<Vec<_>>());
+            set(
+                &mut sets,
+                &(0..count).map(|index| index * 37).collect::<Vec<_>>(),
+            );
             sets.trees.len()
         };
-        assert!(kept(10_000) < 15 * kept(1_000), "{} for 1,000 and {} for 10,000", kept(1_000), kept(10_000));
+        assert!(
+            kept(10_000) < 15 * kept(1_000),
+            "{} for 1,000 and {} for 10,000",
+            kept(1_000),
+            kept(10_000)
+        );
     }
 }

@@ -17,8 +17,14 @@ pub(crate) struct Tracer {
 
 impl Tracer {
     pub(crate) fn new(code: &Code) -> Self {
-        let active = ["@mark(sensitive)", "@mark(ephemeral)"].iter().any(|mark| code.interner.find(mark).is_some());
-        Self { traces: Traces::default(), active, reads: TraceId::NONE }
+        let active = ["@mark(sensitive)", "@mark(ephemeral)"]
+            .iter()
+            .any(|mark| code.interner.find(mark).is_some());
+        Self {
+            traces: Traces::default(),
+            active,
+            reads: TraceId::NONE,
+        }
     }
 
     /// Whether there is a hosted node or a marked field. Plain CUE traces nothing.
@@ -35,7 +41,8 @@ impl Tracer {
         self.reads
     }
 
-    /// Starts recording for a nested task. Returns the reads of the outer one, for [`Self::end_reads`].
+    /// Starts recording for a nested task. Returns the reads of the outer one, for
+    /// [`Self::end_reads`].
     pub(crate) fn begin_reads(&mut self) -> TraceId {
         std::mem::take(&mut self.reads)
     }
@@ -60,27 +67,36 @@ impl Tracer {
         data.trace = self.traces.union(data.trace, trace);
     }
 
-    /// Records that the running task has read a node. A reader of a hosted node's field depends on that node alone, not on its dependencies, but
-    /// inherits the questions and marks.
+    /// Records that the running task has read a node. A reader of a hosted node's field depends on
+    /// that node alone, not on its dependencies, but inherits the questions and marks.
     pub(crate) fn read(&mut self, graph: &Graph, node: Node) {
         let trace = graph.node(node).trace;
-        let trace =
-            if trace != TraceId::NONE && self.is_active() && owners::is_in_body(graph, node) { self.traces.without_owners(trace) } else { trace };
+        let trace = if trace != TraceId::NONE && self.is_active() && owners::is_in_body(graph, node)
+        {
+            self.traces.without_owners(trace)
+        } else {
+            trace
+        };
         self.add_read(trace);
     }
 
-    /// Notes the marks of a struct or list that the running task selects from: a part of a secret is a secret.
+    /// Notes the marks of a struct or list that the running task selects from: a part of a secret
+    /// is a secret.
     pub(crate) fn read_marks_of_whole(&mut self, graph: &mut Graph, whole: Node) {
         if !self.is_active() || graph.has(whole, Flags::HOSTED) {
             return;
         }
         self.mark_attributes(graph, whole);
         let marks = self.traces.get(graph.node(whole).trace).marks;
-        let trace = self.traces.intern(Trace { marks, ..Trace::default() });
+        let trace = self.traces.intern(Trace {
+            marks,
+            ..Trace::default()
+        });
         self.add_read(trace);
     }
 
-    /// Records the hosted nodes around a field that was read. A hidden field does not belong to them.
+    /// Records the hosted nodes around a field that was read. A hidden field does not belong to
+    /// them.
     pub(crate) fn read_owner(&mut self, graph: &Graph, node: Node) {
         if !self.is_active() {
             return;
@@ -101,16 +117,24 @@ impl Tracer {
         }
     }
 
-    /// The reads of a task that count for its node. Dependencies of a conjunct copied from a hosted node stay with that node.
+    /// The reads of a task that count for its node. Dependencies of a conjunct copied from a hosted
+    /// node stay with that node.
     pub(crate) fn own_reads(&mut self, graph: &Graph, task: Task, read: TraceId) -> TraceId {
         if read == TraceId::NONE || !self.is_active() {
             return read;
         }
-        let (Task::Conjunct(Conjunct { info, .. }) | Task::List(Conjunct { info, .. }) | Task::Comprehension { info, .. }) = task else {
+        let (Task::Conjunct(Conjunct { info, .. })
+        | Task::List(Conjunct { info, .. })
+        | Task::Comprehension { info, .. }) = task
+        else {
             return read;
         };
         let via = graph.info(info).via;
-        if via != NO_NODE && owners::is_in_body(graph, via) { self.traces.without_owners(read) } else { read }
+        if via != NO_NODE && owners::is_in_body(graph, via) {
+            self.traces.without_owners(read)
+        } else {
+            read
+        }
     }
 
     /// Adds what the running task has read to an info, as a guard.
@@ -126,7 +150,9 @@ impl Tracer {
 
     /// Adds the marks of attributes such as `@mark(sensitive)` to the trace of a node.
     pub(crate) fn mark_attributes(&mut self, graph: &mut Graph, node: Node) {
-        let Some(state) = graph.state(node) else { return };
+        let Some(state) = graph.state(node) else {
+            return;
+        };
         if state.attributes.is_empty() {
             return;
         }
@@ -139,13 +165,24 @@ impl Tracer {
             }
         }
         if marks != Marks::default() {
-            let trace = self.traces.intern(Trace { marks, ..Trace::default() });
+            let trace = self.traces.intern(Trace {
+                marks,
+                ..Trace::default()
+            });
             self.add_to(graph, node, trace);
         }
     }
 
-    pub(crate) fn note_open(&mut self, graph: &mut Graph, node: Node, comprehension: ComprehensionId) {
-        let span = graph.code().comprehension(comprehension).map(|comprehension| comprehension.span);
+    pub(crate) fn note_open(
+        &mut self,
+        graph: &mut Graph,
+        node: Node,
+        comprehension: ComprehensionId,
+    ) {
+        let span = graph
+            .code()
+            .comprehension(comprehension)
+            .map(|comprehension| comprehension.span);
         if let Some(span) = span {
             self.note_open_at(graph, node, span);
         }
@@ -164,8 +201,14 @@ impl Tracer {
     /// Marks a field whose label was computed from a sensitive value.
     pub(crate) fn mark_label(&mut self, graph: &mut Graph, arc: Node) {
         if self.reads_secret() {
-            let guard_marks = Marks { sensitive: true, ephemeral: false };
-            let trace = self.traces.intern(Trace { guard_marks, ..Trace::default() });
+            let guard_marks = Marks {
+                sensitive: true,
+                ephemeral: false,
+            };
+            let trace = self.traces.intern(Trace {
+                guard_marks,
+                ..Trace::default()
+            });
             self.add_to(graph, arc, trace);
         }
     }

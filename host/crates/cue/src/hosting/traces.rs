@@ -17,7 +17,10 @@ impl Marks {
     /// The marks of both.
     #[must_use]
     pub fn with(self, other: Self) -> Self {
-        Self { sensitive: self.sensitive || other.sensitive, ephemeral: self.ephemeral || other.ephemeral }
+        Self {
+            sensitive: self.sensitive || other.sensitive,
+            ephemeral: self.ephemeral || other.ephemeral,
+        }
     }
 }
 
@@ -55,7 +58,12 @@ pub(crate) struct Traces {
 
 impl Default for Traces {
     fn default() -> Self {
-        Self { traces: Table::new(Trace::default()), ids: Map::default(), unions: Map::default(), sets: Sets::default() }
+        Self {
+            traces: Table::new(Trace::default()),
+            ids: Map::default(),
+            unions: Map::default(),
+            sets: Sets::default(),
+        }
     }
 }
 
@@ -68,19 +76,33 @@ impl Traces {
         if trace == Trace::default() {
             return TraceId::NONE;
         }
-        *self.ids.entry(trace).or_insert_with(|| self.traces.push(trace))
+        *self
+            .ids
+            .entry(trace)
+            .or_insert_with(|| self.traces.push(trace))
     }
 
     /// The trace of a read of a hosted node's field.
     pub fn of_owner(&mut self, owner: Node) -> TraceId {
         let owners = NodeSet(self.sets.one(owner.0));
-        self.intern(Trace { owners, ..Trace::default() })
+        self.intern(Trace {
+            owners,
+            ..Trace::default()
+        })
     }
 
     /// The trace of an answer.
     pub fn of_answer(&mut self, owner: Node, question: QuestionId, marks: Marks) -> TraceId {
-        let (owners, asks) = (NodeSet(self.sets.one(owner.0)), QuestionSet(self.sets.one(question.0)));
-        self.intern(Trace { owners, asks, marks, ..Trace::default() })
+        let (owners, asks) = (
+            NodeSet(self.sets.one(owner.0)),
+            QuestionSet(self.sets.one(question.0)),
+        );
+        self.intern(Trace {
+            owners,
+            asks,
+            marks,
+            ..Trace::default()
+        })
     }
 
     pub fn union(&mut self, a: TraceId, b: TraceId) -> TraceId {
@@ -112,7 +134,11 @@ impl Traces {
     }
 
     pub fn questions(&self, set: QuestionSet) -> Vec<QuestionId> {
-        self.sets.members(set.0).into_iter().map(QuestionId).collect()
+        self.sets
+            .members(set.0)
+            .into_iter()
+            .map(QuestionId)
+            .collect()
     }
 
     pub fn node_union(&mut self, one: NodeSet, other: NodeSet) -> NodeSet {
@@ -122,12 +148,17 @@ impl Traces {
     /// The nodes of `one` that are not in `other`, unless there are more than `most`.
     pub fn node_difference(&self, one: NodeSet, other: NodeSet, most: usize) -> Option<Vec<Node>> {
         let mut found = Vec::new();
-        self.sets.difference(one.0, other.0, most, &mut found).then(|| found.into_iter().map(Node).collect())
+        self.sets
+            .difference(one.0, other.0, most, &mut found)
+            .then(|| found.into_iter().map(Node).collect())
     }
 
     /// A trace without its owners.
     pub fn without_owners(&mut self, id: TraceId) -> TraceId {
-        let bare = Trace { owners: NodeSet::default(), ..self.get(id) };
+        let bare = Trace {
+            owners: NodeSet::default(),
+            ..self.get(id)
+        };
         self.intern(bare)
     }
 
@@ -135,12 +166,20 @@ impl Traces {
     pub fn as_guard(&mut self, id: TraceId) -> TraceId {
         let trace = self.get(id);
         let guards = QuestionSet(self.sets.union(trace.asks.0, trace.guards.0));
-        self.intern(Trace { guards, asks: QuestionSet::default(), ..trace })
+        self.intern(Trace {
+            guards,
+            asks: QuestionSet::default(),
+            ..trace
+        })
     }
 
     /// A trace with its marks counted as those of a guard.
     pub fn with_guard_marks(&mut self, id: TraceId) -> TraceId {
         let trace = self.get(id);
-        self.intern(Trace { marks: Marks::default(), guard_marks: trace.guard_marks.with(trace.marks), ..trace })
+        self.intern(Trace {
+            marks: Marks::default(),
+            guard_marks: trace.guard_marks.with(trace.marks),
+            ..trace
+        })
     }
 }

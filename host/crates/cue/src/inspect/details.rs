@@ -16,47 +16,90 @@ pub(crate) fn validator_arguments(graph: &Graph, node: Node) -> Vec<Arc<[Value]>
         Check::Match(..) => Some(Arc::default()),
         Check::Equality(..) => None,
     };
-    checks(graph, graph.deref(node)).filter_map(arguments).collect()
+    checks(graph, graph.deref(node))
+        .filter_map(arguments)
+        .collect()
 }
 
-/// The function name of each validator other than `==x` and `!=x`; `None` for `matchN` and `matchIf`.
+/// The function name of each validator other than `==x` and `!=x`; `None` for `matchN` and
+/// `matchIf`.
 pub(crate) fn validator_names(graph: &Graph, node: Node) -> Vec<Option<String>> {
-    checks(graph, graph.deref(node)).filter(|check| !matches!(check, Check::Equality(..))).map(|check| function_name(graph, check)).collect()
+    checks(graph, graph.deref(node))
+        .filter(|check| !matches!(check, Check::Equality(..)))
+        .map(|check| function_name(graph, check))
+        .collect()
 }
 
 fn function_name(graph: &Graph, check: &Check) -> Option<String> {
-    let Check::Call(function, _) = check else { return None };
+    let Check::Call(function, _) = check else {
+        return None;
+    };
     let (package, function) = graph.code().function(*function)?;
-    Some(format!("{}.{}", package.rsplit('/').next().unwrap_or(package), function.name))
+    Some(format!(
+        "{}.{}",
+        package.rsplit('/').next().unwrap_or(package),
+        function.name
+    ))
 }
 
 /// The structs and lists that a node must be equal to, or must not.
 pub(crate) fn equalities(graph: &Graph, node: Node) -> Vec<(Operator, Node)> {
-    checks(graph, node).filter_map(|check| if let Check::Equality(operator, target) = check { Some((*operator, *target)) } else { None }).collect()
+    checks(graph, node)
+        .filter_map(|check| {
+            if let Check::Equality(operator, target) = check {
+                Some((*operator, *target))
+            } else {
+                None
+            }
+        })
+        .collect()
 }
 
-/// The span, name and arguments of each validator of a node that takes constraints. These are handles.
-pub(crate) fn validators_of_constraints(graph: &Graph, node: Node) -> Vec<(Span, String, Vec<Value>)> {
+/// The span, name and arguments of each validator of a node that takes constraints. These are
+/// handles.
+pub(crate) fn validators_of_constraints(
+    graph: &Graph,
+    node: Node,
+) -> Vec<(Span, String, Vec<Value>)> {
     let handles = |nodes: &[Node]| nodes.iter().copied().map(Value::Handle).collect::<Vec<_>>();
     let described = |validator: &Validator| {
         let (name, arguments) = match &validator.check {
             Check::Match(Core::MatchN, arguments) => match **arguments {
-                [count, list] => ("matchN".to_owned(), vec![Value::Handle(count), Value::List(handles(&graph.data_arcs(list)))]),
+                [count, list] => (
+                    "matchN".to_owned(),
+                    vec![
+                        Value::Handle(count),
+                        Value::List(handles(&graph.data_arcs(list))),
+                    ],
+                ),
                 _ => return None,
             },
             Check::Match(_, arguments) => ("matchIf".to_owned(), handles(arguments)),
-            Check::Call(_, arguments) if arguments.iter().any(|argument| matches!(argument, Value::Handle(_))) => {
+            Check::Call(_, arguments)
+                if arguments
+                    .iter()
+                    .any(|argument| matches!(argument, Value::Handle(_))) =>
+            {
                 (function_name(graph, &validator.check)?, arguments.to_vec())
             }
             Check::Call(..) | Check::Equality(..) => return None,
         };
         Some((spans::of_expr(graph, validator.expr), name, arguments))
     };
-    graph.state(graph.deref(node)).into_iter().flat_map(|state| &state.validators).filter_map(described).collect()
+    graph
+        .state(graph.deref(node))
+        .into_iter()
+        .flat_map(|state| &state.validators)
+        .filter_map(described)
+        .collect()
 }
 
 fn checks(graph: &Graph, node: Node) -> impl Iterator<Item = &Check> {
-    graph.state(node).into_iter().flat_map(|state| &state.validators).map(|validator| &validator.check)
+    graph
+        .state(node)
+        .into_iter()
+        .flat_map(|state| &state.validators)
+        .map(|validator| &validator.check)
 }
 
 /// The text of the label of a field.
@@ -81,9 +124,13 @@ pub(crate) fn label_under(graph: &Graph, node: Node, place: Span) -> Option<Stri
     None
 }
 
-/// The path to a value from `top` or from the root of its package, and which of the two it starts at. The error describes a step
-/// without a name.
-pub(crate) fn names_to(graph: &Graph, node: Node, top: Node) -> Result<(Vec<String>, Node), &'static str> {
+/// The path to a value from `top` or from the root of its package, and which of the two it starts
+/// at. The error describes a step without a name.
+pub(crate) fn names_to(
+    graph: &Graph,
+    node: Node,
+    top: Node,
+) -> Result<(Vec<String>, Node), &'static str> {
     let (mut names, mut at) = (Vec::new(), node);
     while at != top && graph.node(at).parent != NO_NODE {
         let data = graph.node(at);
@@ -93,7 +140,12 @@ pub(crate) fn names_to(graph: &Graph, node: Node, top: Node) -> Result<(Vec<Stri
             LabelKind::Hidden | LabelKind::HiddenDefinition => return Err("a hidden field"),
             LabelKind::Index => return Err("an element of a list"),
             LabelKind::Anonymous if data.flags.contains(Flags::INLINE) => {}
-            LabelKind::Anonymous if data.presence == Presence::Optional && graph.node(data.parent).kinds == Kinds::STRUCT => names.push("_".into()),
+            LabelKind::Anonymous
+                if data.presence == Presence::Optional
+                    && graph.node(data.parent).kinds == Kinds::STRUCT =>
+            {
+                names.push("_".into())
+            }
             LabelKind::Anonymous => return Err("a value without a name"),
         }
         at = data.parent;
@@ -106,7 +158,13 @@ pub(crate) fn names_to(graph: &Graph, node: Node, top: Node) -> Result<(Vec<Stri
 pub(crate) fn documentation(graph: &Graph, node: Node) -> Vec<&str> {
     let mut out: Vec<&str> = Vec::new();
     for conjunct in &graph.node(node).conjuncts {
-        for text in graph.code().documentation.get(&conjunct.expr).into_iter().flatten() {
+        for text in graph
+            .code()
+            .documentation
+            .get(&conjunct.expr)
+            .into_iter()
+            .flatten()
+        {
             let text = &**graph.code().interner.get(*text);
             if !out.contains(&text) {
                 out.push(text);

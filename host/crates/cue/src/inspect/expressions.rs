@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use super::fields;
 use crate::eval::Evaluator;
-use crate::graph::{Conjunct, Datum, Flags, Followed, FrameId, Graph, InfoId, NodeData, Run, StructInfo, Target, Term};
+use crate::graph::{
+    Conjunct, Datum, Flags, Followed, FrameId, Graph, InfoId, NodeData, Run, StructInfo, Target,
+    Term,
+};
 use crate::program::{Core, Declared, Expr, ExprId, FunctionId, Operands, Presence, StructId};
 use crate::{Kinds, Node};
 
@@ -40,7 +43,9 @@ pub(crate) fn decompose(eval: &mut Evaluator, node: Node) -> Run<Composition> {
         [] => Ok(Composition::Atom),
         [(expr, env)] => decompose_expr(eval, node, *expr, *env),
         _ => {
-            let parts = parts.into_iter().map(|(expr, env)| isolate(eval, expr, env, node));
+            let parts = parts
+                .into_iter()
+                .map(|(expr, env)| isolate(eval, expr, env, node));
             Ok(Composition::And(parts.collect::<Run<_>>()?))
         }
     }
@@ -53,16 +58,28 @@ fn isolate(eval: &mut Evaluator, expr: ExprId, env: FrameId, at: Node) -> Run<No
         return Ok(target);
     }
     let part = blank_version(&mut eval.graph, at);
-    eval.graph.node_mut(part).conjuncts.push(Conjunct { expr, env, info: InfoId::NONE });
+    eval.graph.node_mut(part).conjuncts.push(Conjunct {
+        expr,
+        env,
+        info: InfoId::NONE,
+    });
     eval.ensure(part)?;
     Ok(part)
 }
 
-fn decompose_expr(eval: &mut Evaluator, node: Node, expr: ExprId, env: FrameId) -> Run<Composition> {
+fn decompose_expr(
+    eval: &mut Evaluator,
+    node: Node,
+    expr: ExprId,
+    env: FrameId,
+) -> Run<Composition> {
     match eval.graph.datum_of(expr) {
         Some(Datum::Node(target)) => return decompose(eval, *target),
         Some(Datum::Or(_, branches)) => {
-            let branches = Arc::clone(branches).iter().map(|branch| Ok((isolate(eval, *branch, env, node)?, false))).collect::<Run<_>>()?;
+            let branches = Arc::clone(branches)
+                .iter()
+                .map(|branch| Ok((isolate(eval, *branch, env, node)?, false)))
+                .collect::<Run<_>>()?;
             return Ok(Composition::Or(branches));
         }
         Some(_) => return Ok(Composition::Atom),
@@ -72,15 +89,30 @@ fn decompose_expr(eval: &mut Evaluator, node: Node, expr: ExprId, env: FrameId) 
         return decompose_struct(eval, node, literal, env);
     }
     match eval.graph.code().expr(expr) {
-        Expr::Unify(operands) => Ok(Composition::And(isolate_operands(eval, operands, env, node)?.into_iter().map(|(part, _)| part).collect())),
-        Expr::Disjunction(operands) => Ok(Composition::Or(isolate_operands(eval, operands, env, node)?)),
+        Expr::Unify(operands) => Ok(Composition::And(
+            isolate_operands(eval, operands, env, node)?
+                .into_iter()
+                .map(|(part, _)| part)
+                .collect(),
+        )),
+        Expr::Disjunction(operands) => Ok(Composition::Or(isolate_operands(
+            eval, operands, env, node,
+        )?)),
         Expr::Struct(literal) => decompose_struct(eval, node, StructId(literal), env),
-        Expr::Call(operands) if operands.count == 2 => match eval.graph.code().expr(eval.graph.code().operand(operands, 0)) {
+        Expr::Call(operands) if operands.count == 2 => match eval
+            .graph
+            .code()
+            .expr(eval.graph.code().operand(operands, 0))
+        {
             Expr::Core(core @ (Core::And | Core::Or)) => {
                 let list = isolate(eval, eval.graph.code().operand(operands, 1), env, node)?;
                 let elements = fields::elements(eval, list)?;
                 let any = || elements.iter().map(|element| (*element, false)).collect();
-                Ok(if core == Core::Or { Composition::Or(any()) } else { Composition::And(elements) })
+                Ok(if core == Core::Or {
+                    Composition::Or(any())
+                } else {
+                    Composition::And(elements)
+                })
             }
             _ => Ok(Composition::Atom),
         },
@@ -88,28 +120,63 @@ fn decompose_expr(eval: &mut Evaluator, node: Node, expr: ExprId, env: FrameId) 
     }
 }
 
-fn isolate_operands(eval: &mut Evaluator, operands: Operands, env: FrameId, node: Node) -> Run<Vec<(Node, bool)>> {
+fn isolate_operands(
+    eval: &mut Evaluator,
+    operands: Operands,
+    env: FrameId,
+    node: Node,
+) -> Run<Vec<(Node, bool)>> {
     let operands: Vec<_> = eval.graph.code().marked_operands(operands).collect();
-    operands.into_iter().map(|(operand, is_default)| Ok((isolate(eval, operand, env, node)?, is_default))).collect()
+    operands
+        .into_iter()
+        .map(|(operand, is_default)| Ok((isolate(eval, operand, env, node)?, is_default)))
+        .collect()
 }
 
-/// Splits a struct literal into its embeddings and its own fields. Braces around one value are transparent.
-fn decompose_struct(eval: &mut Evaluator, node: Node, literal: StructId, env: FrameId) -> Run<Composition> {
+/// Splits a struct literal into its embeddings and its own fields. Braces around one value are
+/// transparent.
+fn decompose_struct(
+    eval: &mut Evaluator,
+    node: Node,
+    literal: StructId,
+    env: FrameId,
+) -> Run<Composition> {
     let program = Arc::clone(&eval.program);
-    let Some(structure) = program.code.struct_literal(literal) else { return Ok(Composition::Atom) };
+    let Some(structure) = program.code.struct_literal(literal) else {
+        return Ok(Composition::Atom);
+    };
     let declarations = &structure.declarations;
-    let embedded = declarations.iter().filter_map(|declared| if let Declared::Embedding(value) = declared { Some(*value) } else { None });
+    let embedded = declarations.iter().filter_map(|declared| {
+        if let Declared::Embedding(value) = declared {
+            Some(*value)
+        } else {
+            None
+        }
+    });
     let embedded: Vec<ExprId> = embedded.collect();
     let structs = &eval.graph.node(eval.graph.deref(node)).structs;
     let frame = structs
         .iter()
-        .find(|StructInfo { literal: other, frame, .. }| *other == literal && eval.graph.frame(*frame).up == env)
+        .find(
+            |StructInfo {
+                 literal: other,
+                 frame,
+                 ..
+             }| *other == literal && eval.graph.frame(*frame).up == env,
+        )
         .map(|StructInfo { frame, .. }| *frame);
-    let Some(frame) = frame.filter(|_| !embedded.is_empty()) else { return Ok(Composition::Atom) };
-    let mut parts = embedded.iter().map(|value| isolate(eval, *value, frame, node)).collect::<Run<Vec<_>>>()?;
+    let Some(frame) = frame.filter(|_| !embedded.is_empty()) else {
+        return Ok(Composition::Atom);
+    };
+    let mut parts = embedded
+        .iter()
+        .map(|value| isolate(eval, *value, frame, node))
+        .collect::<Run<Vec<_>>>()?;
     match parts.as_slice() {
         [only] if structure.braces => return decompose(eval, *only),
-        _ if declarations.len() > parts.len() || structure.open => parts.push(own_fields(eval, node, literal, frame)?),
+        _ if declarations.len() > parts.len() || structure.open => {
+            parts.push(own_fields(eval, node, literal, frame)?)
+        }
         _ => {}
     }
     Ok(Composition::And(parts))
@@ -128,7 +195,9 @@ fn own_fields(eval: &mut Evaluator, node: Node, literal: StructId, frame: FrameI
             Declared::Field(field) if field.presence == Presence::Optional => {}
             Declared::Field(field) => eval.declare(part, field, frame, InfoId::NONE)?,
             Declared::Embedding(_) => {}
-            other => eval.unify_declared(part, literal, index as u32, other, (frame, InfoId::NONE))?,
+            other => {
+                eval.unify_declared(part, literal, index as u32, other, (frame, InfoId::NONE))?
+            }
         }
     }
     eval.ensure(part)?;
@@ -137,7 +206,9 @@ fn own_fields(eval: &mut Evaluator, node: Node, literal: StructId, frame: FrameI
 
 /// The target of a value that is only a reference.
 pub(crate) fn referent(eval: &mut Evaluator, node: Node) -> Run<Option<Referent>> {
-    let [Conjunct { expr, env, .. }] = *eval.graph.node(node).conjuncts.as_slice() else { return Ok(None) };
+    let [Conjunct { expr, env, .. }] = *eval.graph.node(node).conjuncts.as_slice() else {
+        return Ok(None);
+    };
     if let Some(Datum::Node(target)) = eval.graph.datum_of(expr) {
         return referent(eval, *target);
     }
@@ -145,8 +216,14 @@ pub(crate) fn referent(eval: &mut Evaluator, node: Node) -> Run<Option<Referent>
         return Ok(None);
     }
     match eval.graph.code().expr(expr) {
-        Expr::Function(index) => Ok(eval.graph.code().function(FunctionId(index)).map(|(_, function)| Referent::Function(function.name))),
-        Expr::Field { .. } | Expr::Select { .. } | Expr::Index { .. } if eval.graph.code().starts_at_field(expr) => {
+        Expr::Function(index) => Ok(eval
+            .graph
+            .code()
+            .function(FunctionId(index))
+            .map(|(_, function)| Referent::Function(function.name))),
+        Expr::Field { .. } | Expr::Select { .. } | Expr::Index { .. }
+            if eval.graph.code().starts_at_field(expr) =>
+        {
             match eval.resolve(expr, env, node)? {
                 Target::Node(target, _) => {
                     eval.ensure(target)?;
@@ -162,7 +239,11 @@ pub(crate) fn referent(eval: &mut Evaluator, node: Node) -> Run<Option<Referent>
 /// The end of the chain of references that an argument consists of, if any.
 pub(crate) fn named_argument(graph: &Graph, node: Node) -> Option<Node> {
     let origins = &graph.state(node)?.origins;
-    origins.iter().rev().find(|Followed { bare, .. }| *bare).map(|Followed { target, .. }| *target)
+    origins
+        .iter()
+        .rev()
+        .find(|Followed { bare, .. }| *bare)
+        .map(|Followed { target, .. }| *target)
 }
 
 /// A new node that unifies the given ones.
@@ -170,7 +251,10 @@ pub(crate) fn conjunction(eval: &mut Evaluator, parts: &[Node], at: Node) -> Run
     let value = blank_version(&mut eval.graph, at);
     for part in parts {
         let expr = eval.graph.push_datum(Datum::Node(*part));
-        eval.graph.node_mut(value).conjuncts.push(Conjunct::bare(expr));
+        eval.graph
+            .node_mut(value)
+            .conjuncts
+            .push(Conjunct::bare(expr));
     }
     eval.ensure(value)?;
     Ok(value)
@@ -178,8 +262,16 @@ pub(crate) fn conjunction(eval: &mut Evaluator, parts: &[Node], at: Node) -> Run
 
 /// An empty node with the path of another.
 fn blank_version(graph: &mut Graph, node: Node) -> Node {
-    let NodeData { parent, label, presence, .. } = *graph.node(node);
+    let NodeData {
+        parent,
+        label,
+        presence,
+        ..
+    } = *graph.node(node);
     let version = graph.new_node(parent, label, presence);
-    graph.set(version, Flags::FORCE_SEALED | Flags::INLINE | Flags::UNROOTED);
+    graph.set(
+        version,
+        Flags::FORCE_SEALED | Flags::INLINE | Flags::UNROOTED,
+    );
     version
 }

@@ -47,7 +47,12 @@ pub(crate) fn describe(graph: &Graph, arc: Node) -> Option<FieldArc> {
         return None;
     }
     let class = class(data.label)?;
-    Some(FieldArc { label: data.label, class, presence: data.presence, node: graph.deref(arc) })
+    Some(FieldArc {
+        label: data.label,
+        class,
+        presence: data.presence,
+        node: graph.deref(arc),
+    })
 }
 
 fn class(label: Label) -> Option<FieldClass> {
@@ -67,7 +72,9 @@ pub(super) fn optional_fields(eval: &mut Evaluator, node: Node) -> Vec<Node> {
     let program = Arc::clone(&eval.program);
     let mut labels = Vec::new();
     for StructInfo { literal, .. } in &eval.graph.node(node).structs {
-        let Some(structure) = program.code.struct_literal(*literal) else { continue };
+        let Some(structure) = program.code.struct_literal(*literal) else {
+            continue;
+        };
         for declared in &structure.declarations {
             if let Declared::Field(field) = declared
                 && field.presence == Presence::Optional
@@ -84,45 +91,84 @@ pub(super) fn optional_fields(eval: &mut Evaluator, node: Node) -> Vec<Node> {
             labels.push(data.label);
         }
     }
-    let arcs: Vec<Node> = labels.into_iter().filter_map(|label| eval.arc(node, label, Presence::Optional, |_, _| Ok(())).ok()).collect();
-    arcs.into_iter().filter(|arc| eval.graph.node(*arc).presence == Presence::Optional).collect()
+    let arcs: Vec<Node> = labels
+        .into_iter()
+        .filter_map(|label| {
+            eval.arc(node, label, Presence::Optional, |_, _| Ok(()))
+                .ok()
+        })
+        .collect();
+    arcs.into_iter()
+        .filter(|arc| eval.graph.node(*arc).presence == Presence::Optional)
+        .collect()
 }
 
 /// The fields of a node that are only constraints (`a?: …`), made into nodes on demand.
-pub(crate) fn constraints(eval: &mut Evaluator, node: Node) -> Result<Vec<FieldArc>, LimitExceeded> {
+pub(crate) fn constraints(
+    eval: &mut Evaluator,
+    node: Node,
+) -> Result<Vec<FieldArc>, LimitExceeded> {
     let mut out = Vec::new();
     for arc in optional_fields(eval, node) {
         eval.settle_now(arc)?;
         let label = eval.graph.node(arc).label;
         eval.refuse_if_closed(arc);
         if let Some(class) = class(label) {
-            out.push(FieldArc { label, class, presence: Presence::Optional, node: eval.graph.deref(arc) });
+            out.push(FieldArc {
+                label,
+                class,
+                presence: Presence::Optional,
+                node: eval.graph.deref(arc),
+            });
         }
     }
     Ok(out)
 }
 
 /// The label and value of each pattern constraint, as nodes made on demand.
-pub(crate) fn patterns(eval: &mut Evaluator, node: Node) -> Result<Vec<(Node, Node)>, LimitExceeded> {
+pub(crate) fn patterns(
+    eval: &mut Evaluator,
+    node: Node,
+) -> Result<Vec<(Node, Node)>, LimitExceeded> {
     let node = eval.graph.deref(node);
     let program = Arc::clone(&eval.program);
     let mut out = Vec::new();
     let mut seen = Vec::new();
-    for StructInfo { literal, frame, info } in eval.graph.node(node).structs.clone() {
+    for StructInfo {
+        literal,
+        frame,
+        info,
+    } in eval.graph.node(node).structs.clone()
+    {
         if seen.contains(&(literal, frame)) {
             continue;
         }
         seen.push((literal, frame));
-        let Some(structure) = program.code.struct_literal(literal) else { continue };
+        let Some(structure) = program.code.struct_literal(literal) else {
+            continue;
+        };
         for declared in &structure.declarations {
-            let Declared::Pattern { pattern, slot } = declared else { continue };
+            let Declared::Pattern { pattern, slot } = declared else {
+                continue;
+            };
             let made = (|| {
                 let pattern = eval.inline_node(*pattern, frame, node);
                 let value = eval.graph.new_node(node, Label::NONE, Presence::Optional);
                 eval.graph.set(value, Flags::FORCE_SEALED);
-                let env = if slot.framed { eval.graph.alias_frame(frame, value, Label::NONE) } else { frame };
+                let env = if slot.framed {
+                    eval.graph.alias_frame(frame, value, Label::NONE)
+                } else {
+                    frame
+                };
                 let info = cycles::optional_info(&mut eval.graph, info);
-                eval.add_conjunct(value, Conjunct { expr: slot.value, env, info })?;
+                eval.add_conjunct(
+                    value,
+                    Conjunct {
+                        expr: slot.value,
+                        env,
+                        info,
+                    },
+                )?;
                 Ok::<_, Stop>((pattern, value))
             })();
             if let Ok((pattern, value)) = made {
@@ -141,8 +187,16 @@ pub(crate) fn ordered_with(eval: &mut Evaluator, node: Node, constraints: &[Node
     let (original, ..) = sharing::follow(&eval.graph, node);
     if original != node {
         let more = optional_fields(eval, original);
-        let order: Vec<Label> = eval.order.arcs_with(&eval.graph, original, &more).into_iter().map(|arc| eval.graph.node(arc).label).collect();
-        return order.into_iter().filter_map(|label| eval.graph.find_arc(node, label)).collect();
+        let order: Vec<Label> = eval
+            .order
+            .arcs_with(&eval.graph, original, &more)
+            .into_iter()
+            .map(|arc| eval.graph.node(arc).label)
+            .collect();
+        return order
+            .into_iter()
+            .filter_map(|label| eval.graph.find_arc(node, label))
+            .collect();
     }
     eval.order.arcs_with(&eval.graph, node, constraints)
 }
@@ -150,13 +204,22 @@ pub(crate) fn ordered_with(eval: &mut Evaluator, node: Node, constraints: &[Node
 /// The fields of a struct in order, including field constraints.
 pub(crate) fn all_fields(eval: &mut Evaluator, node: Node) -> Run<Vec<FieldArc>> {
     let optional = optional_fields(eval, node);
-    let order = if optional.is_empty() { eval.order.arcs(&eval.graph, node) } else { ordered_with(eval, node, &optional) };
+    let order = if optional.is_empty() {
+        eval.order.arcs(&eval.graph, node)
+    } else {
+        ordered_with(eval, node, &optional)
+    };
     let mut fields = Vec::new();
     for arc in order {
         let (label, presence) = (eval.graph.node(arc).label, eval.graph.node(arc).presence);
         if let Some(class) = class(label) {
             eval.ensure(arc)?;
-            fields.push(FieldArc { label, class, presence, node: arc });
+            fields.push(FieldArc {
+                label,
+                class,
+                presence,
+                node: arc,
+            });
         }
     }
     Ok(fields)
@@ -168,27 +231,48 @@ pub(crate) fn elements(eval: &mut Evaluator, node: Node) -> Run<Vec<Node>> {
     let mut elements = eval.order.arcs(&eval.graph, node);
     elements.retain(|arc| eval.graph.node(*arc).label.is_index());
     elements.sort_by_key(|arc| eval.graph.node(*arc).label.id());
-    elements.iter().try_for_each(|element| eval.ensure(*element))?;
+    elements
+        .iter()
+        .try_for_each(|element| eval.ensure(*element))?;
     Ok(elements)
 }
 
 /// The constraint of `[string]: …`, if the node has such a pattern.
 pub(crate) fn any_field(eval: &mut Evaluator, node: Node) -> Run<Option<Node>> {
     let node = eval.graph.deref(node);
-    let mut patterns = eval.graph.state(node).map_or_else(ThinVec::new, |state| state.patterns.clone());
+    let mut patterns = eval
+        .graph
+        .state(node)
+        .map_or_else(ThinVec::new, |state| state.patterns.clone());
     patterns.retain(|pattern| match pattern.matcher {
         Matcher::Kinds(kinds) => kinds.intersects(Kinds::STRING),
-        Matcher::Node(label) => eval.graph.kinds(label).contains(Kinds::STRING) && !eval.graph.is_constrained(label),
+        Matcher::Node(label) => {
+            eval.graph.kinds(label).contains(Kinds::STRING) && !eval.graph.is_constrained(label)
+        }
         Matcher::Text(_) | Matcher::Regex(..) => false,
     });
     if patterns.is_empty() {
         return Ok(None);
     }
     let value = placeholder(&mut eval.graph, node);
-    for Pattern { slot, env, info, .. } in patterns {
-        let env = if slot.framed { eval.graph.alias_frame(env, value, Label::NONE) } else { env };
+    for Pattern {
+        slot, env, info, ..
+    } in patterns
+    {
+        let env = if slot.framed {
+            eval.graph.alias_frame(env, value, Label::NONE)
+        } else {
+            env
+        };
         let info = cycles::optional_info(&mut eval.graph, info);
-        eval.add_conjunct(value, Conjunct { expr: slot.value, env, info })?;
+        eval.add_conjunct(
+            value,
+            Conjunct {
+                expr: slot.value,
+                env,
+                info,
+            },
+        )?;
     }
     eval.ensure(value)?;
     Ok(Some(value))
@@ -196,19 +280,26 @@ pub(crate) fn any_field(eval: &mut Evaluator, node: Node) -> Run<Option<Node>> {
 
 /// The `T` of an open list's `...T`.
 pub(crate) fn any_element(eval: &mut Evaluator, node: Node) -> Run<Option<Node>> {
-    element_type(eval, node).map(|value| eval.ensure(value).map(|()| value)).transpose()
+    element_type(eval, node)
+        .map(|value| eval.ensure(value).map(|()| value))
+        .transpose()
 }
 
 /// Like [`any_element`], as an unevaluated node.
 pub(crate) fn element_type(eval: &mut Evaluator, node: Node) -> Option<Node> {
     let graph = &mut eval.graph;
     let node = graph.deref(node);
-    let list = graph.state(node)?.list.clone().filter(|list| list.length.is_none())?;
+    let list = graph
+        .state(node)?
+        .list
+        .clone()
+        .filter(|list| list.length.is_none())?;
     let value = placeholder(graph, node);
     for conjunct in list.rests.into_iter().filter_map(|(_, rest)| rest) {
         let info = cycles::optional_info(&mut eval.graph, conjunct.info);
         // A new node has no subscribers, so nothing is evaluated that could stop.
-        eval.add_conjunct(value, Conjunct { info, ..conjunct }).ok()?;
+        eval.add_conjunct(value, Conjunct { info, ..conjunct })
+            .ok()?;
     }
     Some(value)
 }

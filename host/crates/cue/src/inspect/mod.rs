@@ -1,6 +1,7 @@
 //! Reflection on evaluated values, for exporters and `encoding/openapi`.
 //!
-//! Functions that take the evaluator create and settle helper nodes; none changes an existing value.
+//! Functions that take the evaluator create and settle helper nodes; none changes an existing
+//! value.
 
 pub(crate) mod details;
 pub(crate) mod expressions;

@@ -3,7 +3,10 @@
 use pravo_diag::Span;
 
 use crate::eval::Evaluator;
-use crate::graph::{BottomId, Bound, Check, Disjunct, ErrorCode, Flags, Graph, NoValue, Phase, Run, Scalar, StructInfo, spans};
+use crate::graph::{
+    BottomId, Bound, Check, Disjunct, ErrorCode, Flags, Graph, NoValue, Phase, Run, Scalar,
+    StructInfo, spans,
+};
 use crate::order::FieldOrder;
 use crate::program::{Declared, Operator, Presence, StructId};
 use crate::{Kinds, Node, Value};
@@ -95,29 +98,44 @@ pub(crate) fn shape(graph: &Graph, node: Node) -> Shape {
         return Shape::Pending(data.kinds);
     }
     if data.kinds == Kinds::STRUCT && !graph.is_only_validated(node) {
-        return Shape::Struct { open_ended: data.flags.contains(Flags::OPEN_ENDED) };
+        return Shape::Struct {
+            open_ended: data.flags.contains(Flags::OPEN_ENDED),
+        };
     }
     if data.kinds == Kinds::LIST && !graph.is_only_validated(node) {
         let list = data.state.as_ref().and_then(|state| state.list.as_ref());
         let open = list.is_some_and(|list| list.length.is_none());
-        return Shape::List { length: graph.list_length(node) as usize, open };
+        return Shape::List {
+            length: graph.list_length(node) as usize,
+            open,
+        };
     }
-    let (bounds, validators) = data.state.as_ref().map_or((Vec::new(), Vec::new()), |state| {
-        let mut bounds = state.bounds.to_vec();
-        bounds.sort_by_key(|bound| spans::of_expr(graph, bound.expr));
-        (
-            bounds.iter().map(|bound| (bound.operator, graph.scalars.value(bound.value))).collect(),
-            state
-                .validators
-                .iter()
-                .filter(|validator| !matches!(validator.check, Check::Equality(..)))
-                .map(|validator| validator.expr)
-                .chain(state.function)
-                .map(|expr| spans::of_expr(graph, expr))
-                .collect(),
-        )
-    });
-    Shape::Constraint { kinds: data.kinds, bounds, validators }
+    let (bounds, validators) = data
+        .state
+        .as_ref()
+        .map_or((Vec::new(), Vec::new()), |state| {
+            let mut bounds = state.bounds.to_vec();
+            bounds.sort_by_key(|bound| spans::of_expr(graph, bound.expr));
+            (
+                bounds
+                    .iter()
+                    .map(|bound| (bound.operator, graph.scalars.value(bound.value)))
+                    .collect(),
+                state
+                    .validators
+                    .iter()
+                    .filter(|validator| !matches!(validator.check, Check::Equality(..)))
+                    .map(|validator| validator.expr)
+                    .chain(state.function)
+                    .map(|expr| spans::of_expr(graph, expr))
+                    .collect(),
+            )
+        });
+    Shape::Constraint {
+        kinds: data.kinds,
+        bounds,
+        validators,
+    }
 }
 
 /// The top level of a concrete node. `None` if it is not concrete or lacks a required field.
@@ -134,7 +152,11 @@ pub(crate) fn concrete(graph: &Graph, order: &FieldOrder, node: Node) -> Option<
         if data.phase != Phase::Settled {
             return None;
         }
-        if data.state.as_ref().is_none_or(|state| state.disjuncts.is_empty()) {
+        if data
+            .state
+            .as_ref()
+            .is_none_or(|state| state.disjuncts.is_empty())
+        {
             break;
         }
         match graph.default_of(node)? {
@@ -144,16 +166,24 @@ pub(crate) fn concrete(graph: &Graph, order: &FieldOrder, node: Node) -> Option<
         }
     }
     let data = graph.node(node);
-    if data.flags.contains(Flags::UNKNOWN) && !graph.is_composite(node) || graph.is_only_validated(node) {
+    if data.flags.contains(Flags::UNKNOWN) && !graph.is_composite(node)
+        || graph.is_only_validated(node)
+    {
         return None;
     }
     match data.kinds {
         Kinds::STRUCT => {
-            if data.arcs.iter().any(|arc| graph.node(*arc).presence == Presence::Required) {
+            if data
+                .arcs
+                .iter()
+                .any(|arc| graph.node(*arc).presence == Presence::Required)
+            {
                 return None;
             }
             let mut fields = order.arcs(graph, node);
-            fields.retain(|arc| graph.node(*arc).label.is_regular() && graph.node(*arc).presence == Presence::Member);
+            fields.retain(|arc| {
+                graph.node(*arc).label.is_regular() && graph.node(*arc).presence == Presence::Member
+            });
             Some(Concrete::Struct(fields))
         }
         Kinds::LIST => {
@@ -178,28 +208,42 @@ pub(crate) fn default_choice(graph: &Graph, node: Node) -> Option<Choice> {
 /// The kinds that a value may have, narrowed by its bounds.
 pub(crate) fn bounded_kinds(graph: &Graph, node: Node) -> Kinds {
     let node = graph.deref(node);
-    let Some(state) = graph.state(node) else { return graph.node(node).kinds };
+    let Some(state) = graph.state(node) else {
+        return graph.node(node).kinds;
+    };
     if state.disjuncts.is_empty() {
         let kinds = |bound: &Bound| match (bound.operator, graph.scalars.kind(bound.value)) {
             (Operator::NotEqual, Kinds::NULL) => Kinds(Kinds::TOP.0 & !Kinds::NULL.0),
             (_, kinds) if Kinds::NUMBER.contains(kinds) => Kinds::NUMBER,
             (_, kinds) => kinds,
         };
-        return state.bounds.iter().fold(graph.node(node).kinds, |all, bound| all & kinds(bound));
+        return state
+            .bounds
+            .iter()
+            .fold(graph.node(node).kinds, |all, bound| all & kinds(bound));
     }
-    state.disjuncts.iter().fold(Kinds::NONE, |all, (disjunct, _)| {
-        all | match disjunct {
-            Disjunct::Scalar(scalar) => graph.scalars.kind(*scalar),
-            Disjunct::Kinds(kinds) => *kinds,
-            Disjunct::Node(node) => bounded_kinds(graph, *node),
-        }
-    })
+    state
+        .disjuncts
+        .iter()
+        .fold(Kinds::NONE, |all, (disjunct, _)| {
+            all | match disjunct {
+                Disjunct::Scalar(scalar) => graph.scalars.kind(*scalar),
+                Disjunct::Kinds(kinds) => *kinds,
+                Disjunct::Node(node) => bounded_kinds(graph, *node),
+            }
+        })
 }
 
 /// A fully concrete value with defaults taken. The error is `None` if a part is unknown.
-pub(crate) fn concrete_value(eval: &mut Evaluator, node: Node) -> Run<Result<Value, Option<(ErrorCode, String)>>> {
+pub(crate) fn concrete_value(
+    eval: &mut Evaluator,
+    node: Node,
+) -> Run<Result<Value, Option<(ErrorCode, String)>>> {
     Ok(eval.value_tree(node)?.map_err(|unread| match unread {
-        NoValue::Bottom(bottom) => Some((eval.graph.code_of(bottom), eval.report().bottom_text(bottom))),
+        NoValue::Bottom(bottom) => Some((
+            eval.graph.code_of(bottom),
+            eval.report().bottom_text(bottom),
+        )),
         NoValue::Open(kinds) => Some((ErrorCode::Incomplete, format!("incomplete value {kinds}"))),
         NoValue::Unknown => None,
     }))
@@ -210,7 +254,17 @@ pub(crate) fn is_struct_so_far(graph: &Graph, node: Node) -> bool {
     let data = graph.node(graph.deref(node));
     let plain = |literal: StructId| {
         let literal = graph.code().struct_literal(literal);
-        literal.is_some_and(|literal| !literal.declarations.iter().any(|declared| matches!(declared, Declared::Embedding(_))))
+        literal.is_some_and(|literal| {
+            !literal
+                .declarations
+                .iter()
+                .any(|declared| matches!(declared, Declared::Embedding(_)))
+        })
     };
-    graph.is_struct(node) || (data.kinds.intersects(Kinds::STRUCT) && data.structs.iter().any(|StructInfo { literal, .. }| plain(*literal)))
+    graph.is_struct(node)
+        || (data.kinds.intersects(Kinds::STRUCT)
+            && data
+                .structs
+                .iter()
+                .any(|StructInfo { literal, .. }| plain(*literal)))
 }

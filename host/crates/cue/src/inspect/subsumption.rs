@@ -8,7 +8,8 @@ use crate::program::{ExprId, Presence};
 use crate::rules::branches;
 use crate::{Kinds, Node};
 
-/// Whether `wide` subsumes `narrow`, ignoring closedness. False where constraints cannot be compared.
+/// Whether `wide` subsumes `narrow`, ignoring closedness. False where constraints cannot be
+/// compared.
 pub(crate) fn subsumes(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> {
     stacker::maybe_grow(64 * 1024, 4 * 1024 * 1024, || {
         for node in [wide, narrow] {
@@ -19,7 +20,11 @@ pub(crate) fn subsumes(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bo
         if wide == narrow {
             return Ok(true);
         }
-        let disjuncts = |node: Node| match eval.graph.state(node).map_or(&[][..], |state| &state.disjuncts) {
+        let disjuncts = |node: Node| match eval
+            .graph
+            .state(node)
+            .map_or(&[][..], |state| &state.disjuncts)
+        {
             [] => vec![branches::as_disjunct(&eval.graph, node)],
             many => many.iter().map(|(disjunct, _)| *disjunct).collect(),
         };
@@ -57,22 +62,36 @@ fn subsumes_disjunct(eval: &mut Evaluator, wide: Disjunct, narrow: Disjunct) -> 
     Ok(match (wide, narrow) {
         (Disjunct::Scalar(wide), Disjunct::Scalar(narrow)) => eval.graph.scalars.same(wide, narrow),
         (Disjunct::Scalar(_), _) => false,
-        (Disjunct::Kinds(kinds), Disjunct::Scalar(scalar)) => kinds.contains(eval.graph.scalars.kind(scalar)),
+        (Disjunct::Kinds(kinds), Disjunct::Scalar(scalar)) => {
+            kinds.contains(eval.graph.scalars.kind(scalar))
+        }
         (Disjunct::Kinds(wide), Disjunct::Kinds(narrow)) => wide.contains(narrow),
-        (Disjunct::Kinds(kinds), Disjunct::Node(node)) => kinds.contains(shapes::bounded_kinds(&eval.graph, node)),
+        (Disjunct::Kinds(kinds), Disjunct::Node(node)) => {
+            kinds.contains(shapes::bounded_kinds(&eval.graph, node))
+        }
         (Disjunct::Node(node), Disjunct::Scalar(scalar)) => eval.admits(node, scalar),
-        (Disjunct::Node(node), Disjunct::Kinds(kinds)) => !eval.graph.is_constrained(node) && eval.graph.node(node).kinds.contains(kinds),
-        (Disjunct::Node(wide), Disjunct::Node(narrow)) => subsumes_node(eval, eval.graph.deref(wide), eval.graph.deref(narrow))?,
+        (Disjunct::Node(node), Disjunct::Kinds(kinds)) => {
+            !eval.graph.is_constrained(node) && eval.graph.node(node).kinds.contains(kinds)
+        }
+        (Disjunct::Node(wide), Disjunct::Node(narrow)) => {
+            subsumes_node(eval, eval.graph.deref(wide), eval.graph.deref(narrow))?
+        }
     })
 }
 
 fn subsumes_node(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> {
     let kinds = eval.graph.node(wide).kinds;
-    if !kinds.contains(eval.graph.node(narrow).kinds) || eval.graph.node(narrow).bottom != BottomId::NONE {
+    if !kinds.contains(eval.graph.node(narrow).kinds)
+        || eval.graph.node(narrow).bottom != BottomId::NONE
+    {
         return Ok(false);
     }
     if eval.graph.is_composite(wide) && eval.graph.is_composite(narrow) {
-        return if kinds == Kinds::LIST { subsumes_list(eval, wide, narrow) } else { subsumes_struct(eval, wide, narrow) };
+        return if kinds == Kinds::LIST {
+            subsumes_list(eval, wide, narrow)
+        } else {
+            subsumes_struct(eval, wide, narrow)
+        };
     }
     if !eval.graph.is_constrained(wide) {
         return Ok(true);
@@ -86,7 +105,10 @@ fn subsumes_struct(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> 
     fields::optional_fields(eval, wide);
     for arc in eval.graph.node(wide).arcs.clone() {
         let (label, presence) = (eval.graph.node(arc).label, eval.graph.node(arc).presence);
-        let other = eval.graph.find_arc(narrow, label).filter(|other| eval.graph.node(*other).presence <= presence);
+        let other = eval
+            .graph
+            .find_arc(narrow, label)
+            .filter(|other| eval.graph.node(*other).presence <= presence);
         let covered = match other {
             Some(other) => subsumes(eval, arc, other)?,
             None => presence == Presence::Optional,
@@ -99,9 +121,16 @@ fn subsumes_struct(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> 
 }
 
 fn subsumes_list(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> {
-    let (rest, other_rest) = (fields::any_element(eval, wide)?, fields::any_element(eval, narrow)?);
-    let (all, some) = (fields::elements(eval, wide)?, fields::elements(eval, narrow)?);
-    if some.len() < all.len() || rest.is_none() && (some.len() > all.len() || other_rest.is_some()) {
+    let (rest, other_rest) = (
+        fields::any_element(eval, wide)?,
+        fields::any_element(eval, narrow)?,
+    );
+    let (all, some) = (
+        fields::elements(eval, wide)?,
+        fields::elements(eval, narrow)?,
+    );
+    if some.len() < all.len() || rest.is_none() && (some.len() > all.len() || other_rest.is_some())
+    {
         return Ok(false);
     }
     for (at, narrow) in some.into_iter().chain(other_rest).enumerate() {

@@ -24,7 +24,11 @@ impl FieldOrder {
     fn permuted(&self, key: &[u32], arcs: &[Node]) -> Option<Vec<Node>> {
         let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut permuted = Vec::with_capacity(arcs.len());
-        permuted.extend(kept.get(key)?.iter().filter_map(|at| arcs.get(*at as usize)));
+        permuted.extend(
+            kept.get(key)?
+                .iter()
+                .filter_map(|at| arcs.get(*at as usize)),
+        );
         Some(permuted)
     }
 
@@ -47,7 +51,14 @@ impl FieldOrder {
         if original != node {
             let fields = graph.node(original);
             let order = self
-                .cached(graph, View { data: fields, followed: more }, &fields.arcs)
+                .cached(
+                    graph,
+                    View {
+                        data: fields,
+                        followed: more,
+                    },
+                    &fields.arcs,
+                )
                 .into_iter()
                 .filter_map(|arc| graph.find_arc(node, graph.node(arc).label));
             let order: Vec<Node> = order.collect();
@@ -56,7 +67,14 @@ impl FieldOrder {
             }
         }
         // The original need not be evaluated.
-        self.cached(graph, View { data, followed: followed + more }, &data.arcs)
+        self.cached(
+            graph,
+            View {
+                data,
+                followed: followed + more,
+            },
+            &data.arcs,
+        )
     }
 
     pub(crate) fn arcs_with(&self, graph: &Graph, node: Node, constraints: &[Node]) -> Vec<Node> {
@@ -64,14 +82,22 @@ impl FieldOrder {
         let mut arcs = data.arcs.to_vec();
         // Skip constraints whose label already has an arc.
         let known: Set<Label> = arcs.iter().map(|arc| graph.node(*arc).label).collect();
-        arcs.extend(constraints.iter().copied().filter(|node| !known.contains(&graph.node(*node).label)));
+        arcs.extend(
+            constraints
+                .iter()
+                .copied()
+                .filter(|node| !known.contains(&graph.node(*node).label)),
+        );
         self.cached(graph, View { data, followed: 0 }, &arcs)
     }
 
     fn cached(&self, graph: &Graph, data: View<'_>, arcs: &[Node]) -> Vec<Node> {
         let computed = view::dynamic_arcs(graph, &data);
         if !computed.is_empty() || data.flags.contains(Flags::DATA) {
-            return compute(graph, data, arcs, computed).into_iter().filter_map(|at| arcs.get(at).copied()).collect();
+            return compute(graph, data, arcs, computed)
+                .into_iter()
+                .filter_map(|at| arcs.get(at).copied())
+                .collect();
         }
         let paths = keys::paths(graph, data);
         let key = keys::exact(graph, data, arcs, &paths);
@@ -85,7 +111,10 @@ impl FieldOrder {
         let order = compute(graph, data, arcs, computed);
         self.keep(key, &order);
         alike.into_iter().for_each(|alike| self.keep(alike, &order));
-        order.into_iter().filter_map(|at| arcs.get(at).copied()).collect()
+        order
+            .into_iter()
+            .filter_map(|at| arcs.get(at).copied())
+            .collect()
     }
 }
 
@@ -95,7 +124,10 @@ fn compute(graph: &Graph, data: View<'_>, arcs: &[Node], mut computed: DynamicAr
     let mut precedence = Precedence::new(arcs.len());
     precedence::add_sources(graph, &sources, &by_label, &mut computed, &mut precedence);
     precedence.chain_the_rest();
-    let names: Vec<&str> = arcs.iter().map(|arc| name_of(graph, graph.node(*arc).label)).collect();
+    let names: Vec<&str> = arcs
+        .iter()
+        .map(|arc| name_of(graph, graph.node(*arc).label))
+        .collect();
     toposort::sorted(&precedence.next, &names)
 }
 
@@ -104,16 +136,35 @@ fn needs_sorting(graph: &Graph, data: &NodeData) -> bool {
     let is_moved = |structure: &StructLiteral| structure.deferred || structure.redeclares;
     let moved = |literal: StructId| graph.code().struct_literal(literal).is_some_and(is_moved);
     let beside_data = data.flags.contains(Flags::DATA) && !data.structs.is_empty();
-    beside_data || data.structs.iter().any(|StructInfo { literal, .. }| moved(*literal)) || data.structs.len() > 1 && !has_one_source(graph, data)
+    beside_data
+        || data
+            .structs
+            .iter()
+            .any(|StructInfo { literal, .. }| moved(*literal))
+        || data.structs.len() > 1 && !has_one_source(graph, data)
 }
 
-/// Whether one literal declares all fields of a node, none as optional or required. The others only have patterns or embed.
+/// Whether one literal declares all fields of a node, none as optional or required. The others only
+/// have patterns or embed.
 fn has_one_source(graph: &Graph, data: &NodeData) -> bool {
-    let declares = |literal: &StructId| graph.code().declarations(*literal).iter().any(|declared| matches!(declared, Declared::Field(_)));
+    let declares = |literal: &StructId| {
+        graph
+            .code()
+            .declarations(*literal)
+            .iter()
+            .any(|declared| matches!(declared, Declared::Field(_)))
+    };
     let mut sources = data.structs.iter().map(|one| one.literal).filter(declares);
-    !data.has_constraints && sources.next().is_none_or(|first| sources.all(|other| other == first))
+    !data.has_constraints
+        && sources
+            .next()
+            .is_none_or(|first| sources.all(|other| other == first))
 }
 
 fn name_of(graph: &Graph, label: Label) -> &str {
-    if label.is_index() { "" } else { graph.scalars.texts.get(label.text()) }
+    if label.is_index() {
+        ""
+    } else {
+        graph.scalars.texts.get(label.text())
+    }
 }

@@ -18,11 +18,16 @@ impl Ranks {
     }
 }
 
-/// The arcs in the order in which the literals mention them. The dynamic fields of a literal follow its named ones.
+/// The arcs in the order in which the literals mention them. The dynamic fields of a literal follow
+/// its named ones.
 pub(crate) fn arcs(graph: &Graph, node: Node) -> Vec<Node> {
     let data = graph.node(node);
     let mut arcs = data.arcs.to_vec();
-    let literals = || data.structs.iter().filter_map(|StructInfo { literal, .. }| graph.code().struct_literal(*literal));
+    let literals = || {
+        data.structs
+            .iter()
+            .filter_map(|StructInfo { literal, .. }| graph.code().struct_literal(*literal))
+    };
     if literals().any(|literal| literal.deferred || !literal.constraints.is_empty()) {
         let mut ranks = Ranks::default();
         let mut computed = view::dynamic_arcs(graph, data);
@@ -30,7 +35,13 @@ pub(crate) fn arcs(graph: &Graph, node: Node) -> Vec<Node> {
             rank_named(graph, literal, &mut ranks);
             rank_dynamic(graph, literal, &arcs, &mut computed, &mut ranks);
         }
-        arcs.sort_by_key(|arc| ranks.0.get(&graph.node(*arc).label).copied().unwrap_or(usize::MAX));
+        arcs.sort_by_key(|arc| {
+            ranks
+                .0
+                .get(&graph.node(*arc).label)
+                .copied()
+                .unwrap_or(usize::MAX)
+        });
     }
     arcs
 }
@@ -45,10 +56,18 @@ fn rank_named(graph: &Graph, literal: &StructLiteral, ranks: &mut Ranks) {
                 ranks.add(field.label);
                 continue;
             }
-            Some(Declared::Embedding(value)) => (literals_of(graph, *value, !*in_comprehension), *in_comprehension),
+            Some(Declared::Embedding(value)) => (
+                literals_of(graph, *value, !*in_comprehension),
+                *in_comprehension,
+            ),
             Some(Declared::Comprehension(id)) => {
-                let value = code.comprehension(ComprehensionId(*id)).map(|comprehension| comprehension.value);
-                (value.map_or_else(Vec::new, |value| literals_of(graph, value, false)), true)
+                let value = code
+                    .comprehension(ComprehensionId(*id))
+                    .map(|comprehension| comprehension.value);
+                (
+                    value.map_or_else(Vec::new, |value| literals_of(graph, value, false)),
+                    true,
+                )
             }
             Some(Declared::Dynamic { .. } | Declared::Pattern { .. }) => continue,
             None => {
@@ -56,7 +75,12 @@ fn rank_named(graph: &Graph, literal: &StructLiteral, ranks: &mut Ranks) {
                 continue;
             }
         };
-        open.extend(inner.into_iter().rev().map(|literal| (literal.declarations.iter(), in_comprehension)));
+        open.extend(
+            inner
+                .into_iter()
+                .rev()
+                .map(|literal| (literal.declarations.iter(), in_comprehension)),
+        );
     }
 }
 
@@ -68,16 +92,30 @@ fn literals_of(graph: &Graph, value: ExprId, with_operands: bool) -> Vec<&Struct
         _ => None,
     };
     match code.expr(value) {
-        Expr::Unify(operands) if with_operands => code.operand_ids(operands).filter_map(&literal).collect(),
+        Expr::Unify(operands) if with_operands => {
+            code.operand_ids(operands).filter_map(&literal).collect()
+        }
         _ => literal(value).into_iter().collect(),
     }
 }
 
 /// Ranks the next arc of each dynamic field; a comprehension may repeat the field.
-fn rank_dynamic(graph: &Graph, literal: &StructLiteral, arcs: &[Node], computed: &mut DynamicArcs, ranks: &mut Ranks) {
+fn rank_dynamic(
+    graph: &Graph,
+    literal: &StructLiteral,
+    arcs: &[Node],
+    computed: &mut DynamicArcs,
+    ranks: &mut Ranks,
+) {
     for declared in &literal.declarations {
-        let Declared::Dynamic { slot, .. } = declared else { continue };
-        let next = computed.get_mut(&slot.value).and_then(|arcs| arcs.pop_front());
-        next.and_then(|at| arcs.get(at)).into_iter().for_each(|arc| ranks.add(graph.node(*arc).label));
+        let Declared::Dynamic { slot, .. } = declared else {
+            continue;
+        };
+        let next = computed
+            .get_mut(&slot.value)
+            .and_then(|arcs| arcs.pop_front());
+        next.and_then(|at| arcs.get(at))
+            .into_iter()
+            .for_each(|arc| ranks.add(graph.node(*arc).label));
     }
 }

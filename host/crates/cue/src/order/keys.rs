@@ -1,7 +1,8 @@
 //! Cache keys for field orders.
 //!
-//! The exact key names the literals of a node. The structural key describes a literal of plain fields by its labels alone, so 5,000 records
-//! that are checked against one definition are sorted once. There is no structural key where literals nest or enclose a reference.
+//! The exact key names the literals of a node. The structural key describes a literal of plain
+//! fields by its labels alone, so 5,000 records that are checked against one definition are sorted
+//! once. There is no structural key where literals nest or enclose a reference.
 
 use pravo_diag::Span;
 use smallvec::SmallVec;
@@ -39,15 +40,30 @@ impl KeyedLiteral<'_> {
     }
 
     /// Appends its relative position, its path and its labels to a key.
-    fn describe(&self, sources: &[KeyedLiteral<'_>], positions: &[(u32, u32)], operands: &Conjunction, key: &mut Vec<u32>) {
+    fn describe(
+        &self,
+        sources: &[KeyedLiteral<'_>],
+        positions: &[(u32, u32)],
+        operands: &Conjunction,
+        key: &mut Vec<u32>,
+    ) {
         let rank = |span: Span| positions.partition_point(|other| *other < position(span)) as u32;
         let reference = self.reference.map(|(expr, _)| expr);
-        let explicit = operands.has_literal(self.number) || reference.is_some_and(|expr| operands.has_reference(expr));
-        key.extend([self.distance as u32, u32::from(explicit), self.literal.span.file.0, rank(self.literal.span)]);
+        let explicit = operands.has_literal(self.number)
+            || reference.is_some_and(|expr| operands.has_reference(expr));
+        key.extend([
+            self.distance as u32,
+            u32::from(explicit),
+            self.literal.span.file.0,
+            rank(self.literal.span),
+        ]);
         if let Some((expr, span)) = self.reference {
             key.extend([span.file.0, rank(span)]);
             // An embedded reference affects the position of its literal, so the key needs its id.
-            if sources.iter().any(|other| !other.is_plain && other.holds(span)) {
+            if sources
+                .iter()
+                .any(|other| !other.is_plain && other.holds(span))
+            {
                 key.extend([BY_ID, expr.0]);
             }
         }
@@ -68,21 +84,39 @@ impl KeyedLiteral<'_> {
 pub(super) type Paths = SmallVec<[(usize, Option<ExprId>); 12]>;
 
 pub(super) fn paths(graph: &Graph, data: View<'_>) -> Paths {
-    data.structs.iter().map(|one| provenance::path_to(graph, &data, one.info)).collect()
+    data.structs
+        .iter()
+        .map(|one| provenance::path_to(graph, &data, one.info))
+        .collect()
 }
 
-/// Everything that the order depends on if no field is dynamic: labels, literals, references and conjuncts.
+/// Everything that the order depends on if no field is dynamic: labels, literals, references and
+/// conjuncts.
 pub(super) fn exact(graph: &Graph, data: View<'_>, arcs: &[Node], paths: &Paths) -> Vec<u32> {
-    let mut key = Vec::with_capacity(3 + arcs.len() + 3 * data.structs.len() + data.conjuncts.len());
+    let mut key =
+        Vec::with_capacity(3 + arcs.len() + 3 * data.structs.len() + data.conjuncts.len());
     key.push(arcs.len() as u32);
     key.extend(arcs.iter().map(|arc| graph.node(*arc).label.number()));
     key.push(data.structs.len() as u32);
     key.push(u32::from(provenance::is_ambiguous_disjunct(graph, &data)));
     for (StructInfo { literal, .. }, (distance, first)) in data.structs.iter().zip(paths) {
-        key.extend_from_slice(&[literal.0, *distance as u32, first.map_or(u32::MAX, |expr| expr.0)]);
+        key.extend_from_slice(&[
+            literal.0,
+            *distance as u32,
+            first.map_or(u32::MAX, |expr| expr.0),
+        ]);
     }
-    key.extend(provenance::chosen_branches(graph, &data).iter().map(|choice| choice.branch.0));
-    key.extend(data.conjuncts.iter().filter(|conjunct| conjunct.expr.is_expression()).map(|conjunct| conjunct.expr.0));
+    key.extend(
+        provenance::chosen_branches(graph, &data)
+            .iter()
+            .map(|choice| choice.branch.0),
+    );
+    key.extend(
+        data.conjuncts
+            .iter()
+            .filter(|conjunct| conjunct.expr.is_expression())
+            .map(|conjunct| conjunct.expr.0),
+    );
     key
 }
 
@@ -97,16 +131,35 @@ fn position(span: Span) -> (u32, u32) {
     (span.file.0, span.start)
 }
 
-/// A key that is equal for nodes whose literals declare the same labels in the same relative positions.
-pub(super) fn structural(graph: &Graph, data: View<'_>, arcs: &[Node], paths: &Paths) -> Option<Vec<u32>> {
+/// A key that is equal for nodes whose literals declare the same labels in the same relative
+/// positions.
+pub(super) fn structural(
+    graph: &Graph,
+    data: View<'_>,
+    arcs: &[Node],
+    paths: &Paths,
+) -> Option<Vec<u32>> {
     if data.structs.len() > MAXIMUM_LITERALS {
         return None;
     }
-    let sources = data.structs.iter().zip(paths).map(|(StructInfo { literal: number, .. }, &(distance, reference))| {
-        let literal = graph.code().struct_literal(*number)?;
-        let reference = reference.map(|expr| (expr, spans::of_expr(graph, expr)));
-        Some(KeyedLiteral { number: *number, literal, is_plain: is_plain(literal), distance, reference })
-    });
+    let sources = data.structs.iter().zip(paths).map(
+        |(
+            StructInfo {
+                literal: number, ..
+            },
+            &(distance, reference),
+        )| {
+            let literal = graph.code().struct_literal(*number)?;
+            let reference = reference.map(|expr| (expr, spans::of_expr(graph, expr)));
+            Some(KeyedLiteral {
+                number: *number,
+                literal,
+                is_plain: is_plain(literal),
+                distance,
+                reference,
+            })
+        },
+    );
     let sources: SmallVec<[KeyedLiteral<'_>; 12]> = sources.collect::<Option<_>>()?;
     let mut positions: SmallVec<[(u32, u32); 24]> = SmallVec::new();
     for source in &sources {
@@ -131,5 +184,6 @@ pub(super) fn structural(graph: &Graph, data: View<'_>, arcs: &[Node], paths: &P
 /// Whether one literal encloses the other, or the reference that led to it.
 fn overlap(one: &KeyedLiteral<'_>, other: &KeyedLiteral<'_>) -> bool {
     other.reference.is_some_and(|(_, span)| one.holds(span))
-        || (one.number != other.number && (one.holds(other.literal.span) || other.holds(one.literal.span)))
+        || (one.number != other.number
+            && (one.holds(other.literal.span) || other.holds(one.literal.span)))
 }

@@ -15,7 +15,10 @@ pub(super) struct Precedence {
 
 impl Precedence {
     pub(super) fn new(count: usize) -> Self {
-        Self { next: vec![Edges::new(); count], source: vec![None; count] }
+        Self {
+            next: vec![Edges::new(); count],
+            source: vec![None; count],
+        }
     }
 
     fn edge(&mut self, from: usize, to: usize) {
@@ -30,7 +33,13 @@ impl Precedence {
 
     /// Chains the arcs that no literal declares in insertion order.
     pub(super) fn chain_the_rest(&mut self) {
-        let rest: Vec<usize> = self.source.iter().enumerate().filter(|(_, source)| source.is_none()).map(|(at, _)| at).collect();
+        let rest: Vec<usize> = self
+            .source
+            .iter()
+            .enumerate()
+            .filter(|(_, source)| source.is_none())
+            .map(|(at, _)| at)
+            .collect();
         rest.windows(2).for_each(|pair| {
             if let [from, to] = pair {
                 self.edge(*from, *to);
@@ -39,20 +48,42 @@ impl Precedence {
     }
 }
 
-/// Adds edges between consecutive fields of each source, and from each group of sources to the next.
-pub(super) fn add_sources(graph: &Graph, sources: &[OrderSource], by_label: &ArcIndex, computed: &mut DynamicArcs, precedence: &mut Precedence) {
+/// Adds edges between consecutive fields of each source, and from each group of sources to the
+/// next.
+pub(super) fn add_sources(
+    graph: &Graph,
+    sources: &[OrderSource],
+    by_label: &ArcIndex,
+    computed: &mut DynamicArcs,
+    precedence: &mut Precedence,
+) {
     let mut previous: Vec<usize> = Vec::new();
     let mut previous_file = None;
     for group in sources::groups(sources) {
-        let explicit = group.len() > 1 || group.iter().any(|at| sources.get(*at).is_some_and(|source| source.explicit));
-        let file = group.first().and_then(|at| sources.get(*at)).map(|source| source.file);
+        let explicit = group.len() > 1
+            || group
+                .iter()
+                .any(|at| sources.get(*at).is_some_and(|source| source.explicit));
+        let file = group
+            .first()
+            .and_then(|at| sources.get(*at))
+            .map(|source| source.file);
         if previous_file.is_some() && previous_file != file {
             previous.clear();
         }
         let mut next = Vec::new();
         for at in group {
-            let Some(source) = sources.get(at) else { continue };
-            let before = add_source(graph, (at, source, explicit), sources, by_label, computed, (previous.clone(), precedence));
+            let Some(source) = sources.get(at) else {
+                continue;
+            };
+            let before = add_source(
+                graph,
+                (at, source, explicit),
+                sources,
+                by_label,
+                computed,
+                (previous.clone(), precedence),
+            );
             next.extend(before);
         }
         previous = next;
@@ -69,23 +100,31 @@ fn add_source(
     computed: &mut DynamicArcs,
     (mut previous, precedence): (Vec<usize>, &mut Precedence),
 ) -> Vec<usize> {
-    let structure = source.literal.and_then(|literal| graph.code().struct_literal(literal));
+    let structure = source
+        .literal
+        .and_then(|literal| graph.code().struct_literal(literal));
     let declarations = structure.map_or(&[][..], |structure| &structure.declarations);
     let declared = declarations.iter().filter_map(|declared| match declared {
         Declared::Field(field) => by_label.get(field.label),
-        Declared::Dynamic { slot, .. } => computed.get_mut(&slot.value).and_then(std::collections::VecDeque::pop_front),
+        Declared::Dynamic { slot, .. } => computed
+            .get_mut(&slot.value)
+            .and_then(std::collections::VecDeque::pop_front),
         _ => None,
     });
     for at in declared.chain(source.given.iter().copied()) {
         let declared_by = precedence.source.get(at).copied().flatten();
-        let same_file = declared_by.and_then(|other| sources.get(other)).is_some_and(|other| other.file == source.file);
+        let same_file = declared_by
+            .and_then(|other| sources.get(other))
+            .is_some_and(|other| other.file == source.file);
         if declared_by == Some(number) || same_file && !explicit {
             continue;
         }
         if let Some(slot) = precedence.source.get_mut(at) {
             *slot = Some(number);
         }
-        previous.iter().for_each(|before| precedence.edge(*before, at));
+        previous
+            .iter()
+            .for_each(|before| precedence.edge(*before, at));
         previous = vec![at];
     }
     previous

@@ -22,15 +22,25 @@ impl Conjunction {
     }
 }
 
-/// The number of references that led to a conjunct, and the first. The node's own reference is preferred to that of a pattern or `...T` with
-/// the same target.
+/// The number of references that led to a conjunct, and the first. The node's own reference is
+/// preferred to that of a pattern or `...T` with the same target.
 pub(super) fn path_to(graph: &Graph, data: &View<'_>, info: InfoId) -> (usize, Option<ExprId>) {
     let (count, first) = reference_path(graph, graph.info(info).references, data.followed);
     let is_general = |expr: &ExprId| graph.code().general.contains(expr);
     let origins = data.state.as_ref().map_or(&[][..], |state| &state.origins);
-    let general = first.filter(is_general).and_then(|first| origins.iter().find(|Followed { expr, .. }| *expr == first));
-    let Some(Followed { target, .. }) = general else { return (count, first) };
-    let mut others = origins.iter().filter(|Followed { target: other, expr, .. }| target == other && !is_general(expr));
+    let general = first
+        .filter(is_general)
+        .and_then(|first| origins.iter().find(|Followed { expr, .. }| *expr == first));
+    let Some(Followed { target, .. }) = general else {
+        return (count, first);
+    };
+    let mut others = origins.iter().filter(
+        |Followed {
+             target: other,
+             expr,
+             ..
+         }| target == other && !is_general(expr),
+    );
     let own = others.find(|Followed { expr, .. }| has_own(graph, data, *expr));
     (count, own.map(|Followed { expr, .. }| *expr).or(first))
 }
@@ -38,38 +48,79 @@ pub(super) fn path_to(graph: &Graph, data: &View<'_>, info: InfoId) -> (usize, O
 /// Whether a reference is written in the node itself.
 fn has_own(graph: &Graph, data: &View<'_>, reference: ExprId) -> bool {
     let embeds = |StructInfo { literal, info, .. }: &StructInfo| {
-        let structure = graph.code().struct_literal(*literal).filter(|structure| structure.embeds);
-        let mut declarations = structure.map_or(&[][..], |structure| &structure.declarations).iter();
-        declarations.any(|declared| matches!(declared, Declared::Embedding(expr) if *expr == reference))
+        let structure = graph
+            .code()
+            .struct_literal(*literal)
+            .filter(|structure| structure.embeds);
+        let mut declarations = structure
+            .map_or(&[][..], |structure| &structure.declarations)
+            .iter();
+        declarations
+            .any(|declared| matches!(declared, Declared::Embedding(expr) if *expr == reference))
             && reference_path(graph, graph.info(*info).references, data.followed).0 == 0
     };
-    data.conjuncts.iter().any(|conjunct| conjunct.expr == reference)
+    data.conjuncts
+        .iter()
+        .any(|conjunct| conjunct.expr == reference)
         || operands_of(graph, data).has_reference(reference)
         || data.structs.iter().any(embeds)
 }
 
 /// The length and first reference of a path, without its first `skipped` references.
-pub(super) fn reference_path(graph: &Graph, references: ReferenceId, skipped: usize) -> (usize, Option<ExprId>) {
+pub(super) fn reference_path(
+    graph: &Graph,
+    references: ReferenceId,
+    skipped: usize,
+) -> (usize, Option<ExprId>) {
     // Every step goes to an older entry of the table.
-    let next = |at: &ReferenceId| graph.reference(*at).map(|reference| reference.next).filter(|next| *next != ReferenceId::NONE && next < at);
-    let steps = || std::iter::successors(Some(references).filter(|at| *at != ReferenceId::NONE), next);
+    let next = |at: &ReferenceId| {
+        graph
+            .reference(*at)
+            .map(|reference| reference.next)
+            .filter(|next| *next != ReferenceId::NONE && next < at)
+    };
+    let steps =
+        || std::iter::successors(Some(references).filter(|at| *at != ReferenceId::NONE), next);
     let (count, last) = steps().fold((0_usize, None), |(count, _), at| (count + 1, Some(at)));
     let count = count.saturating_sub(skipped);
-    let first = if skipped == 0 { last } else { count.checked_sub(1).and_then(|last| steps().nth(last)) };
-    (count, first.and_then(|at| graph.reference(at)).map(|reference| reference.expr))
+    let first = if skipped == 0 {
+        last
+    } else {
+        count.checked_sub(1).and_then(|last| steps().nth(last))
+    };
+    (
+        count,
+        first
+            .and_then(|at| graph.reference(at))
+            .map(|reference| reference.expr),
+    )
 }
 
 /// The branches that a fork chose, if it is one of several remaining disjuncts.
 pub(super) fn chosen_branches<'n>(graph: &Graph, data: &'n NodeData) -> &'n [ChosenBranch] {
-    let Some(state) = data.state.as_deref() else { return &[] };
-    let is_one_of_several = |canonical: Node| graph.state(canonical).is_some_and(|state| !state.disjuncts.is_empty());
-    if state.canonical.is_some_and(is_one_of_several) { &state.choices } else { &[] }
+    let Some(state) = data.state.as_deref() else {
+        return &[];
+    };
+    let is_one_of_several = |canonical: Node| {
+        graph
+            .state(canonical)
+            .is_some_and(|state| !state.disjuncts.is_empty())
+    };
+    if state.canonical.is_some_and(is_one_of_several) {
+        &state.choices
+    } else {
+        &[]
+    }
 }
 
 /// Whether a node is a disjunct of a disjunction without a default.
 pub(super) fn is_ambiguous_disjunct(graph: &Graph, data: &NodeData) -> bool {
     !chosen_branches(graph, data).is_empty()
-        && data.state.as_ref().and_then(|state| state.canonical).is_some_and(|canonical| graph.is_undecided(canonical))
+        && data
+            .state
+            .as_ref()
+            .and_then(|state| state.canonical)
+            .is_some_and(|canonical| graph.is_undecided(canonical))
 }
 
 /// The operands of `&` among a node's own conjuncts and what is embedded in its literals.
@@ -77,9 +128,17 @@ pub(super) fn operands_of(graph: &Graph, data: &NodeData) -> Conjunction {
     if is_ambiguous_disjunct(graph, data) {
         return Conjunction::default();
     }
-    let mut open: Vec<ExprId> = data.conjuncts.iter().map(|conjunct| conjunct.expr).filter(|expr| expr.is_expression()).collect();
+    let mut open: Vec<ExprId> = data
+        .conjuncts
+        .iter()
+        .map(|conjunct| conjunct.expr)
+        .filter(|expr| expr.is_expression())
+        .collect();
     for StructInfo { literal, .. } in &data.structs {
-        let structure = graph.code().struct_literal(*literal).filter(|structure| structure.embeds);
+        let structure = graph
+            .code()
+            .struct_literal(*literal)
+            .filter(|structure| structure.embeds);
         for declared in structure.map_or(&[][..], |structure| &structure.declarations) {
             if let Declared::Embedding(expr) = declared {
                 open.push(*expr);
@@ -89,9 +148,14 @@ pub(super) fn operands_of(graph: &Graph, data: &NodeData) -> Conjunction {
     let choice = chosen_branches(graph, data);
     let mut out = Conjunction::default();
     while let Some(expr) = open.pop() {
-        let Expr::Unify(operands) = graph.code().expr(expr) else { continue };
+        let Expr::Unify(operands) = graph.code().expr(expr) else {
+            continue;
+        };
         for operand in graph.code().operand_ids(operands) {
-            let operand = choice.iter().find(|choice| choice.expr == operand).map_or(operand, |choice| choice.branch);
+            let operand = choice
+                .iter()
+                .find(|choice| choice.expr == operand)
+                .map_or(operand, |choice| choice.branch);
             match graph.code().expr(operand) {
                 Expr::Struct(literal) => out.literals.push(StructId(literal)),
                 Expr::Unify(_) => open.push(operand),

@@ -15,18 +15,26 @@ pub(crate) fn original(graph: &Graph, node: Node) -> Option<Node> {
     (original != node && followed < MAXIMUM_HOPS).then_some(original)
 }
 
-/// Follows a node to its original while it, or an ancestor, is only a reference. Returns the original, the references followed, and how many
-/// more lead to an unevaluated node. A definition shares only with another definition.
+/// Follows a node to its original while it, or an ancestor, is only a reference. Returns the
+/// original, the references followed, and how many more lead to an unevaluated node. A definition
+/// shares only with another definition.
 pub(crate) fn follow(graph: &Graph, node: Node) -> (Node, usize, usize) {
     let mut at = node;
     for followed in 0..MAXIMUM_HOPS {
         let mut labels = SmallVec::<[Label; 8]>::new();
         let mut above = at;
         let target = loop {
-            match only_reference(graph, above).filter(|target| !graph.is_definition(above) || graph.is_definition(*target)) {
+            match only_reference(graph, above)
+                .filter(|target| !graph.is_definition(above) || graph.is_definition(*target))
+            {
                 Some(target) => break target,
                 // An operand is not part of the field that contains its expression.
-                None if above == NO_NODE || labels.len() >= MAXIMUM_HOPS || graph.node(above).label == Label::NONE => return (at, followed, 0),
+                None if above == NO_NODE
+                    || labels.len() >= MAXIMUM_HOPS
+                    || graph.node(above).label == Label::NONE =>
+                {
+                    return (at, followed, 0);
+                }
                 None => {
                     let data = graph.node(above);
                     labels.push(data.label);
@@ -35,20 +43,26 @@ pub(crate) fn follow(graph: &Graph, node: Node) -> (Node, usize, usize) {
             }
         };
         let below = |node: Node, label: &Label| graph.find_arc(graph.deref(node), *label);
-        let Some(original) = labels.iter().rev().try_fold(target, below) else { return (at, followed, 1) };
+        let Some(original) = labels.iter().rev().try_fold(target, below) else {
+            return (at, followed, 1);
+        };
         at = graph.deref(original);
     }
     (at, MAXIMUM_HOPS, 0)
 }
 
-/// The common target of a node that has only references. If that is a disjunction, the disjunct that the node chose.
+/// The common target of a node that has only references. If that is a disjunction, the disjunct
+/// that the node chose.
 fn only_reference(graph: &Graph, node: Node) -> Option<Node> {
     if node == NO_NODE {
         return None;
     }
     let state = graph.state(node)?;
     let referred = |conjunct: &Conjunct| {
-        let Followed { target, .. } = state.origins.iter().find(|Followed { expr, .. }| *expr == conjunct.expr)?;
+        let Followed { target, .. } = state
+            .origins
+            .iter()
+            .find(|Followed { expr, .. }| *expr == conjunct.expr)?;
         Some(graph.deref(*target))
     };
     let mut targets = graph.node(node).conjuncts.iter().map(referred);
@@ -56,11 +70,18 @@ fn only_reference(graph: &Graph, node: Node) -> Option<Node> {
     if targets.any(|other| other != Some(target)) {
         return None;
     }
-    let chosen = |node: Node| graph.state(node).and_then(|state| state.choices.last()).map(|choice| choice.branch);
+    let chosen = |node: Node| {
+        graph
+            .state(node)
+            .and_then(|state| state.choices.last())
+            .map(|choice| choice.branch)
+    };
     let branch = |(disjunct, _): &(Disjunct, bool)| match disjunct {
         Disjunct::Node(branch) if chosen(*branch) == chosen(node) => Some(*branch),
         _ => None,
     };
-    let branches = graph.state(target).map_or(&[][..], |state| &state.disjuncts);
+    let branches = graph
+        .state(target)
+        .map_or(&[][..], |state| &state.disjuncts);
     Some(branches.iter().find_map(branch).unwrap_or(target)).filter(|target| *target != node)
 }

@@ -26,7 +26,13 @@ pub(super) struct OrderSource {
 }
 
 /// The distinct sources of a node, sorted by position.
-pub(super) fn of_node(graph: &Graph, data: View<'_>, arcs: &[Node], by_label: &ArcIndex, computed: &DynamicArcs) -> Vec<OrderSource> {
+pub(super) fn of_node(
+    graph: &Graph,
+    data: View<'_>,
+    arcs: &[Node],
+    by_label: &ArcIndex,
+    computed: &DynamicArcs,
+) -> Vec<OrderSource> {
     let operands = provenance::operands_of(graph, &data);
     let positions = positions::of_literals(graph, data, arcs, by_label);
     let source = |(StructInfo { literal, info, .. }, position): (&StructInfo, Span)| {
@@ -34,16 +40,29 @@ pub(super) fn of_node(graph: &Graph, data: View<'_>, arcs: &[Node], by_label: &A
         let declarations = structure.map_or(&[][..], |structure| &structure.declarations);
         let is_computed = |declared: &Declared| matches!(declared, Declared::Dynamic { slot, .. } if computed.contains_key(&slot.value));
         let reference = provenance::path_to(graph, &data, *info).1;
-        let explicit = operands.has_literal(*literal) || reference.is_some_and(|reference| operands.has_reference(reference));
+        let explicit = operands.has_literal(*literal)
+            || reference.is_some_and(|reference| operands.has_reference(reference));
         let dynamic = declarations.iter().any(is_computed);
         let repeated_by = structure.and_then(|structure| structure.repeated_by);
         let (file, position) = (position.file.0, (position.file.0, position.start));
-        OrderSource { literal: Some(*literal), given: Vec::new(), file, position, explicit, dynamic, times: 1, repeated_by }
+        OrderSource {
+            literal: Some(*literal),
+            given: Vec::new(),
+            file,
+            position,
+            explicit,
+            dynamic,
+            times: 1,
+            repeated_by,
+        }
     };
     let mut sources: Vec<OrderSource> = Vec::new();
     let mut known: Map<StructId, usize> = Map::default();
     for one in data.structs.iter().zip(positions) {
-        match known.get(&one.0.literal).and_then(|at| sources.get_mut(*at)) {
+        match known
+            .get(&one.0.literal)
+            .and_then(|at| sources.get_mut(*at))
+        {
             // A repeated literal counts again only if a comprehension repeats it.
             Some(source) => source.times += usize::from(source.repeated_by.is_some()),
             None => {
@@ -60,14 +79,31 @@ pub(super) fn of_node(graph: &Graph, data: View<'_>, arcs: &[Node], by_label: &A
 }
 
 /// The data in a node, grouped by the reference that led to it.
-fn of_data(graph: &Graph, data: View<'_>, arcs: &[Node], operands: &Conjunction) -> Vec<OrderSource> {
+fn of_data(
+    graph: &Graph,
+    data: View<'_>,
+    arcs: &[Node],
+    operands: &Conjunction,
+) -> Vec<OrderSource> {
     let mut by_reference: Map<Option<ExprId>, Vec<(ExprId, usize)>> = Map::default();
     for (at, arc) in arcs.iter().enumerate() {
-        for conjunct in graph.node(*arc).conjuncts.iter().filter(|conjunct| conjunct.expr.is_datum()) {
-            let reference = provenance::reference_path(graph, graph.info(conjunct.info).references, data.followed)
-                .1
-                .filter(|expr| graph.code().is_reference(*expr));
-            by_reference.entry(reference).or_default().push((conjunct.expr, at));
+        for conjunct in graph
+            .node(*arc)
+            .conjuncts
+            .iter()
+            .filter(|conjunct| conjunct.expr.is_datum())
+        {
+            let reference = provenance::reference_path(
+                graph,
+                graph.info(conjunct.info).references,
+                data.followed,
+            )
+            .1
+            .filter(|expr| graph.code().is_reference(*expr));
+            by_reference
+                .entry(reference)
+                .or_default()
+                .push((conjunct.expr, at));
         }
     }
     let mut groups: Vec<_> = by_reference.into_iter().collect();
@@ -79,7 +115,16 @@ fn of_data(graph: &Graph, data: View<'_>, arcs: &[Node], operands: &Conjunction)
         let explicit = reference.is_some_and(|reference| operands.has_reference(reference));
         let given = given.into_iter().map(|(_, at)| at).collect();
         let (file, position) = (position.file.0, (position.file.0, position.start));
-        OrderSource { literal: None, given, file, position, explicit, dynamic: false, times: 1, repeated_by: None }
+        OrderSource {
+            literal: None,
+            given,
+            file,
+            position,
+            explicit,
+            dynamic: false,
+            times: 1,
+            repeated_by: None,
+        }
     };
     groups.into_iter().map(source).collect()
 }
@@ -89,7 +134,9 @@ fn rounds(sources: &[OrderSource]) -> Vec<usize> {
     let mut out = Vec::new();
     let mut from = 0;
     while let Some(first) = sources.get(from) {
-        let together = |source: &&OrderSource| first.repeated_by.is_some() && source.repeated_by == first.repeated_by;
+        let together = |source: &&OrderSource| {
+            first.repeated_by.is_some() && source.repeated_by == first.repeated_by
+        };
         let count = 1 + sources.iter().skip(from + 1).take_while(together).count();
         (0..first.times).for_each(|_| out.extend(from..from + count));
         from += count;
@@ -101,19 +148,41 @@ fn rounds(sources: &[OrderSource]) -> Vec<usize> {
 pub(super) fn groups(sources: &[OrderSource]) -> Vec<Vec<usize>> {
     let mut batches: Vec<Vec<usize>> = Vec::new();
     for at in rounds(sources) {
-        let Some(source) = sources.get(at) else { continue };
-        let first = batches.last().and_then(|batch| batch.first()).and_then(|first| sources.get(*first));
+        let Some(source) = sources.get(at) else {
+            continue;
+        };
+        let first = batches
+            .last()
+            .and_then(|batch| batch.first())
+            .and_then(|first| sources.get(*first));
         match batches.last_mut() {
-            Some(batch) if first.is_some_and(|first| first.position == source.position) && !source.dynamic => batch.push(at),
+            Some(batch)
+                if first.is_some_and(|first| first.position == source.position)
+                    && !source.dynamic =>
+            {
+                batch.push(at)
+            }
             _ => batches.push(vec![at]),
         }
     }
     let mut out: Vec<Vec<usize>> = Vec::new();
-    let explicit = |batch: &[usize]| batch.len() > 1 || batch.iter().any(|at| sources.get(*at).is_some_and(|source| source.explicit));
-    let file = |batch: &[usize]| batch.first().and_then(|at| sources.get(*at)).map(|source| source.file);
+    let explicit = |batch: &[usize]| {
+        batch.len() > 1
+            || batch
+                .iter()
+                .any(|at| sources.get(*at).is_some_and(|source| source.explicit))
+    };
+    let file = |batch: &[usize]| {
+        batch
+            .first()
+            .and_then(|at| sources.get(*at))
+            .map(|source| source.file)
+    };
     for batch in batches {
         match out.last_mut() {
-            Some(last) if explicit(&batch) && explicit(last) && file(&batch) == file(last) => last.extend(batch),
+            Some(last) if explicit(&batch) && explicit(last) && file(&batch) == file(last) => {
+                last.extend(batch)
+            }
             _ => out.push(batch),
         }
     }

@@ -10,26 +10,38 @@ use crate::Set;
 /// The successors of a vertex, possibly with duplicates.
 pub(super) type Edges = SmallVec<[usize; 2]>;
 
-/// Sorts topologically, taking the least name among the ready vertices. The members of a cycle stay together, sorted by name.
+/// Sorts topologically, taking the least name among the ready vertices. The members of a cycle stay
+/// together, sorted by name.
 pub(super) fn sorted(next: &[Edges], names: &[&str]) -> Vec<usize> {
     let order = sort_acyclic(next, names);
-    if order.len() == next.len() { order } else { sort_condensation(next, names) }
+    if order.len() == next.len() {
+        order
+    } else {
+        sort_condensation(next, names)
+    }
 }
 
 /// Kahn's algorithm. Omits cycles and their successors.
 fn sort_acyclic(next: &[Edges], names: &[&str]) -> Vec<usize> {
     let mut waiting = vec![0_usize; next.len()];
     for to in next.iter().flatten() {
-        waiting.iter_mut().skip(*to).take(1).for_each(|count| *count += 1);
+        waiting
+            .iter_mut()
+            .skip(*to)
+            .take(1)
+            .for_each(|count| *count += 1);
     }
     let name = |at: usize| names.get(at).copied().unwrap_or("");
     let free = waiting.iter().enumerate().filter(|(_, count)| **count == 0);
-    let mut ready: BinaryHeap<Reverse<(&str, usize)>> = free.map(|(at, _)| Reverse((name(at), at))).collect();
+    let mut ready: BinaryHeap<Reverse<(&str, usize)>> =
+        free.map(|(at, _)| Reverse((name(at), at))).collect();
     let mut out = Vec::with_capacity(next.len());
     while let Some(Reverse((_, at))) = ready.pop() {
         out.push(at);
         for to in next.get(at).into_iter().flatten() {
-            let Some(count) = waiting.get_mut(*to) else { continue };
+            let Some(count) = waiting.get_mut(*to) else {
+                continue;
+            };
             *count -= 1;
             if *count == 0 {
                 ready.push(Reverse((name(*to), *to)));
@@ -52,25 +64,45 @@ fn sort_condensation(next: &[Edges], names: &[&str]) -> Vec<usize> {
     }
     let mut members = components;
     let name = |at: &usize| names.get(*at).copied().unwrap_or("");
-    members.iter_mut().for_each(|members| members.sort_by_key(|at| (name(at), *at)));
+    members
+        .iter_mut()
+        .for_each(|members| members.sort_by_key(|at| (name(at), *at)));
     let mut outgoing: Vec<Set<usize>> = vec![Set::default(); members.len()];
     let mut waiting = vec![0_usize; members.len()];
     for (from, edges) in next.iter().enumerate() {
         for to in edges {
-            let (Some(from), Some(to)) = (of.get(from).copied(), of.get(*to).copied()) else { continue };
+            let (Some(from), Some(to)) = (of.get(from).copied(), of.get(*to).copied()) else {
+                continue;
+            };
             if from != to && outgoing.get_mut(from).is_some_and(|edges| edges.insert(to)) {
-                waiting.iter_mut().skip(to).take(1).for_each(|count| *count += 1);
+                waiting
+                    .iter_mut()
+                    .skip(to)
+                    .take(1)
+                    .for_each(|count| *count += 1);
             }
         }
     }
-    let key = |number: usize| members.get(number).map_or(("", 0), |members| members.first().map_or(("", 0), |at| (name(at), *at)));
+    let key = |number: usize| {
+        members.get(number).map_or(("", 0), |members| {
+            members.first().map_or(("", 0), |at| (name(at), *at))
+        })
+    };
     let mut ready: BinaryHeap<Reverse<((&str, usize), usize)>> = BinaryHeap::new();
-    ready.extend(waiting.iter().enumerate().filter(|(_, count)| **count == 0).map(|(number, _)| Reverse((key(number), number))));
+    ready.extend(
+        waiting
+            .iter()
+            .enumerate()
+            .filter(|(_, count)| **count == 0)
+            .map(|(number, _)| Reverse((key(number), number))),
+    );
     let mut out = Vec::with_capacity(next.len());
     while let Some(Reverse((_, number))) = ready.pop() {
         out.extend(members.get(number).into_iter().flatten().copied());
         for to in outgoing.get(number).into_iter().flatten() {
-            let Some(count) = waiting.get_mut(*to) else { continue };
+            let Some(count) = waiting.get_mut(*to) else {
+                continue;
+            };
             *count -= 1;
             if *count == 0 {
                 ready.push(Reverse((key(*to), *to)));
@@ -149,9 +181,15 @@ mod tests {
     #[test]
     fn cycles_come_together_by_name() {
         let names = ["c", "a", "b", "d"];
-        assert_eq!(sorted(&edges(&[&[3], &[2], &[], &[]]), &names), [1, 2, 0, 3]);
+        assert_eq!(
+            sorted(&edges(&[&[3], &[2], &[], &[]]), &names),
+            [1, 2, 0, 3]
+        );
         // a and b wait for each other, c for them.
-        assert_eq!(sorted(&edges(&[&[], &[2], &[1, 0], &[]]), &names), [1, 2, 0, 3]);
+        assert_eq!(
+            sorted(&edges(&[&[], &[2], &[1, 0], &[]]), &names),
+            [1, 2, 0, 3]
+        );
         assert_eq!(sorted(&[], &[]), Vec::<usize>::new());
     }
 }

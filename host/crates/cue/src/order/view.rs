@@ -11,7 +11,8 @@ use crate::program::{Declared, ExprId};
 #[derive(Clone, Copy)]
 pub(super) struct View<'n> {
     pub data: &'n NodeData,
-    /// How many leading references of each conjunct's path were followed by structure sharing, and are skipped.
+    /// How many leading references of each conjunct's path were followed by structure sharing, and
+    /// are skipped.
     pub followed: usize,
 }
 
@@ -28,14 +29,18 @@ pub(super) struct ArcIndex(Vec<(Label, usize)>);
 
 impl ArcIndex {
     pub fn new(labels: impl Iterator<Item = Label>) -> Self {
-        let mut positions: Vec<(Label, usize)> = labels.enumerate().map(|(at, label)| (label, at)).collect();
+        let mut positions: Vec<(Label, usize)> =
+            labels.enumerate().map(|(at, label)| (label, at)).collect();
         positions.sort_unstable();
         Self(positions)
     }
 
     pub fn get(&self, label: Label) -> Option<usize> {
         let at = self.0.partition_point(|(other, _)| *other < label);
-        self.0.get(at).filter(|(other, _)| *other == label).map(|(_, at)| *at)
+        self.0
+            .get(at)
+            .filter(|(other, _)| *other == label)
+            .map(|(_, at)| *at)
     }
 }
 
@@ -46,7 +51,13 @@ pub(super) type DynamicArcs = Map<ExprId, VecDeque<usize>>;
 pub(super) fn dynamic_arcs(graph: &Graph, data: &NodeData) -> DynamicArcs {
     let mut values: DynamicArcs = Map::default();
     for StructInfo { literal, .. } in &data.structs {
-        let Some(structure) = graph.code().struct_literal(*literal).filter(|structure| structure.deferred) else { continue };
+        let Some(structure) = graph
+            .code()
+            .struct_literal(*literal)
+            .filter(|structure| structure.deferred)
+        else {
+            continue;
+        };
         for declared in &structure.declarations {
             if let Declared::Dynamic { slot, .. } = declared {
                 values.entry(slot.value).or_default();

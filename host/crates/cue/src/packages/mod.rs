@@ -1,4 +1,5 @@
-//! The standard packages: those of [`pravo_cue_library::packages`], and `encoding/openapi`, which reads the session.
+//! The standard packages: those of [`pravo_cue_library::packages`], and `encoding/openapi`, which
+//! reads the session.
 
 mod adapters;
 mod openapi;

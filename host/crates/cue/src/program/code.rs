@@ -47,12 +47,13 @@ pub struct Code {
     pub pattern_labels: Vec<(Span, Span)>,
     /// Expressions that came from a file with the experiment `shortcircuit`, sorted.
     pub short_circuit: Vec<ExprId>,
-    /// The doc comments of fields, keyed by the expressions of their values. They are only kept if an imported package can ask
-    /// for them.
+    /// The doc comments of fields, keyed by the expressions of their values. They are only kept if
+    /// an imported package can ask for them.
     pub documentation: Map<ExprId, Vec<Text>>,
     /// Whether it is kept.
     pub is_documented: bool,
-    /// Values with an alias (`X=a & {…}`), sorted. The alias means the node that the value is unified with.
+    /// Values with an alias (`X=a & {…}`), sorted. The alias means the node that the value is
+    /// unified with.
     pub carried: Vec<ExprId>,
     /// The values of patterns and of `...` in lists, and their operands.
     pub general: Set<ExprId>,
@@ -63,7 +64,10 @@ pub struct Code {
 impl Code {
     /// An expression.
     pub fn expr(&self, id: ExprId) -> Expr {
-        self.expressions.get(id.0 as usize).copied().unwrap_or(Expr::Bad)
+        self.expressions
+            .get(id.0 as usize)
+            .copied()
+            .unwrap_or(Expr::Bad)
     }
 
     /// The span of an expression.
@@ -73,12 +77,19 @@ impl Code {
 
     /// The operands of a range.
     pub fn operands(&self, range: Operands) -> &[u32] {
-        self.operands.get(range.first as usize..(range.first + range.count) as usize).unwrap_or(&[])
+        self.operands
+            .get(range.first as usize..(range.first + range.count) as usize)
+            .unwrap_or(&[])
     }
 
     /// The operands of a range, each with whether it is marked as a default.
-    pub(crate) fn marked_operands(&self, range: Operands) -> impl DoubleEndedIterator<Item = (ExprId, bool)> {
-        self.operands(range).iter().map(|operand| (ExprId(operand & !DEFAULT), operand & DEFAULT != 0))
+    pub(crate) fn marked_operands(
+        &self,
+        range: Operands,
+    ) -> impl DoubleEndedIterator<Item = (ExprId, bool)> {
+        self.operands(range)
+            .iter()
+            .map(|operand| (ExprId(operand & !DEFAULT), operand & DEFAULT != 0))
     }
 
     /// The operands of a range, without default marks.
@@ -88,7 +99,11 @@ impl Code {
 
     /// One operand.
     pub fn operand(&self, range: Operands, index: u32) -> ExprId {
-        ExprId(self.operands.get((range.first + index) as usize).map_or(0, |id| id & !DEFAULT))
+        ExprId(
+            self.operands
+                .get((range.first + index) as usize)
+                .map_or(0, |id| id & !DEFAULT),
+        )
     }
 }
 
@@ -110,7 +125,8 @@ pub struct Program {
     pub code: Code,
     /// The packages; the first is the main one.
     pub packages: Vec<LoweredPackage>,
-    /// The package that holds [`Main::expressions`](super::Main::expressions), each a field, in order.
+    /// The package that holds [`Main::expressions`](super::Main::expressions), each a field, in
+    /// order.
     pub asked: Option<u32>,
     /// Compile errors. The rest of the program can still be evaluated.
     pub diagnostics: Vec<Diagnostic>,

@@ -15,7 +15,11 @@ impl ExprId {
 }
 
 /// The span of something that is in no source file.
-pub(crate) const NOWHERE: Span = Span { file: pravo_diag::FileId(u32::MAX), start: 0, end: 0 };
+pub(crate) const NOWHERE: Span = Span {
+    file: pravo_diag::FileId(u32::MAX),
+    start: 0,
+    end: 0,
+};
 
 /// A range of [`Code::operands`](super::Code::operands).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,4 +1,5 @@
-//! Typed indices into the tables of a program. [`super::Expr`] holds them as plain numbers; the evaluator wraps them where it reads one.
+//! Typed indices into the tables of a program. [`super::Expr`] holds them as plain numbers; the
+//! evaluator wraps them where it reads one.
 
 use super::literals::FieldDeclaration;
 use super::{Code, Declared, Element, LoweredComprehension, LoweredLet, StructLiteral};
@@ -54,13 +55,18 @@ impl Code {
     }
 
     pub(crate) fn declarations(&self, id: StructId) -> &[Declared] {
-        self.struct_literal(id).map_or(&[], |literal| &literal.declarations)
+        self.struct_literal(id)
+            .map_or(&[], |literal| &literal.declarations)
     }
 
     /// The n-th optional or required field of a literal, in the order of labels.
     pub(crate) fn constraint(&self, id: StructId, at: usize) -> Option<&FieldDeclaration> {
         let (_, index) = self.struct_literal(id)?.constraints.get(at)?;
-        if let Declared::Field(field) = self.declaration(id, *index)? { Some(field) } else { None }
+        if let Declared::Field(field) = self.declaration(id, *index)? {
+            Some(field)
+        } else {
+            None
+        }
     }
 
     pub(crate) fn declaration(&self, id: StructId, index: u32) -> Option<&Declared> {

@@ -1,13 +1,17 @@
 //! Whether an expression names a field.
 
-use super::{Code, ComprehensionId, DEFAULT, Declared, Element, Expr, ExprId, ListId, LoweredClause, StructId};
+use super::{
+    Code, ComprehensionId, DEFAULT, Declared, Element, Expr, ExprId, ListId, LoweredClause,
+    StructId,
+};
 use crate::intern::Label;
 
 /// How many expressions are looked at before the answer is that it may be.
 const LOOK: usize = 1_000;
 
 impl Code {
-    /// Whether an expression, or one inside of it, may stand for a field of this label by naming it.
+    /// Whether an expression, or one inside of it, may stand for a field of this label by naming
+    /// it.
     pub(crate) fn mentions(&self, expr: ExprId, label: Label) -> bool {
         let mut stack = vec![expr];
         let mut looked = 0;
@@ -23,11 +27,24 @@ impl Code {
                 Expr::Index { index, .. } if self.may_index(index, label) => return true,
                 Expr::Index { base, index } => stack.extend([base, index]),
                 Expr::Select { base, .. } => stack.push(base),
-                Expr::Slice(operands) | Expr::Unify(operands) | Expr::Disjunction(operands) | Expr::Call(operands) => {
-                    stack.extend(self.operands(operands).iter().map(|operand| ExprId(operand & !DEFAULT)));
+                Expr::Slice(operands)
+                | Expr::Unify(operands)
+                | Expr::Disjunction(operands)
+                | Expr::Call(operands) => {
+                    stack.extend(
+                        self.operands(operands)
+                            .iter()
+                            .map(|operand| ExprId(operand & !DEFAULT)),
+                    );
                 }
-                Expr::Interpolation { pieces, .. } => stack.extend(self.operands(pieces).iter().map(|operand| ExprId(*operand))),
-                Expr::Not(operand) | Expr::Negate(operand) | Expr::Plus(operand) | Expr::Open(operand) | Expr::Try(operand) => stack.push(operand),
+                Expr::Interpolation { pieces, .. } => {
+                    stack.extend(self.operands(pieces).iter().map(|operand| ExprId(*operand)))
+                }
+                Expr::Not(operand)
+                | Expr::Negate(operand)
+                | Expr::Plus(operand)
+                | Expr::Open(operand)
+                | Expr::Try(operand) => stack.push(operand),
                 Expr::Binary { left, right, .. } => stack.extend([left, right]),
                 Expr::Bound { operand, .. } => stack.push(operand),
                 Expr::Struct(literal) => self.declared_parts(StructId(literal), &mut stack),
@@ -70,7 +87,9 @@ impl Code {
     }
 
     fn comprehension_parts(&self, id: ComprehensionId, out: &mut Vec<ExprId>) {
-        let Some(comprehension) = self.comprehension(id) else { return };
+        let Some(comprehension) = self.comprehension(id) else {
+            return;
+        };
         out.push(comprehension.value);
         out.extend(comprehension.fallback);
         for clause in &comprehension.clauses {

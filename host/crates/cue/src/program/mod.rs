@@ -1,7 +1,8 @@
 //! The compiled program: immutable tables of expressions and literals.
 //!
-//! Every name is resolved to a number of frames up and a label; nothing refers to the syntax tree. A frame is pushed by a file, a struct
-//! literal, a `for`, `let` or `try x =` clause, and a field, pattern or element whose alias is used.
+//! Every name is resolved to a number of frames up and a label; nothing refers to the syntax tree.
+//! A frame is pushed by a file, a struct literal, a `for`, `let` or `try x =` clause, and a field,
+//! pattern or element whose alias is used.
 
 mod code;
 mod expr;
@@ -16,4 +17,7 @@ pub use code::{Code, Imported, Program};
 pub use expr::{Core, DEFAULT, Expr, ExprId, Operands, Operator};
 pub(crate) use expr::{NOWHERE, NULL_BY_DEFAULT};
 pub(crate) use ids::{ComprehensionId, FunctionId, LetId, ListId, PackageId, StructId};
-pub use literals::{Declared, Element, FieldDeclaration, LoweredClause, LoweredComprehension, LoweredLet, Presence, Slot, StructLiteral};
+pub use literals::{
+    Declared, Element, FieldDeclaration, LoweredClause, LoweredComprehension, LoweredLet, Presence,
+    Slot, StructLiteral,
+};

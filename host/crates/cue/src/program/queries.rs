@@ -13,7 +13,13 @@ impl Code {
     pub(crate) fn is_reference(&self, expr: ExprId) -> bool {
         matches!(
             self.expr(expr),
-            Expr::Field { .. } | Expr::This { .. } | Expr::Let { .. } | Expr::Import(_) | Expr::Select { .. } | Expr::Index { .. } | Expr::Try(_)
+            Expr::Field { .. }
+                | Expr::This { .. }
+                | Expr::Let { .. }
+                | Expr::Import(_)
+                | Expr::Select { .. }
+                | Expr::Index { .. }
+                | Expr::Try(_)
         )
     }
 
@@ -23,20 +29,32 @@ impl Code {
 
     /// Whether an expression is only braces around one value.
     pub(crate) fn is_braces(&self, expr: Expr) -> bool {
-        let Expr::Struct(literal) = expr else { return false };
-        self.struct_literal(StructId(literal)).is_some_and(|literal| literal.braces)
+        let Expr::Struct(literal) = expr else {
+            return false;
+        };
+        self.struct_literal(StructId(literal))
+            .is_some_and(|literal| literal.braces)
     }
 
     /// Whether an expression is a struct literal that embeds nothing.
     pub(crate) fn is_one_struct(&self, expr: ExprId) -> bool {
-        let Expr::Struct(literal) = self.expr(expr) else { return false };
-        !self.declarations(StructId(literal)).iter().any(|declared| matches!(declared, Declared::Embedding(_)))
+        let Expr::Struct(literal) = self.expr(expr) else {
+            return false;
+        };
+        !self
+            .declarations(StructId(literal))
+            .iter()
+            .any(|declared| matches!(declared, Declared::Embedding(_)))
     }
 
     /// Whether an expression, or an operand of its `&`, is a call of `close`.
     pub(crate) fn calls_close(&self, expr: ExprId) -> bool {
         let is_call = |expr: ExprId| matches!(self.expr(expr), Expr::Call(operands) if self.expr(self.callee(operands)) == Expr::Core(Core::Close));
-        if let Expr::Unify(operands) = self.expr(expr) { self.operand_ids(operands).any(is_call) } else { is_call(expr) }
+        if let Expr::Unify(operands) = self.expr(expr) {
+            self.operand_ids(operands).any(is_call)
+        } else {
+            is_call(expr)
+        }
     }
 
     /// Whether `whole` is `part`, possibly in braces.
@@ -44,8 +62,13 @@ impl Code {
         if whole == part {
             return true;
         }
-        let Expr::Struct(literal) = self.expr(whole) else { return false };
-        match self.struct_literal(StructId(literal)).map(|literal| literal.declarations.as_slice()) {
+        let Expr::Struct(literal) = self.expr(whole) else {
+            return false;
+        };
+        match self
+            .struct_literal(StructId(literal))
+            .map(|literal| literal.declarations.as_slice())
+        {
             Some([Declared::Embedding(value)]) => self.is_wrapper_of(*value, part),
             _ => false,
         }
@@ -53,17 +76,22 @@ impl Code {
 
     /// Whether a disjunction, or one nested in it, marks a default.
     pub(crate) fn marks_default(&self, expr: ExprId) -> bool {
-        let Expr::Disjunction(operands) = self.expr(expr) else { return false };
-        self.marked_operands(operands).any(|(operand, is_default)| is_default || self.marks_default(operand))
+        let Expr::Disjunction(operands) = self.expr(expr) else {
+            return false;
+        };
+        self.marked_operands(operands)
+            .any(|(operand, is_default)| is_default || self.marks_default(operand))
     }
 
     /// Whether an expression may have a default, judged by its syntax.
     pub(crate) fn may_have_default(&self, expr: ExprId) -> bool {
         match self.expr(expr) {
-            Expr::Disjunction(operands) | Expr::Unify(operands) => {
-                self.marked_operands(operands).any(|(operand, is_default)| is_default || self.may_have_default(operand))
-            }
-            Expr::Struct(literal) => self.struct_literal(StructId(literal)).is_none_or(|literal| literal.embeds),
+            Expr::Disjunction(operands) | Expr::Unify(operands) => self
+                .marked_operands(operands)
+                .any(|(operand, is_default)| is_default || self.may_have_default(operand)),
+            Expr::Struct(literal) => self
+                .struct_literal(StructId(literal))
+                .is_none_or(|literal| literal.embeds),
             Expr::Kind(_) | Expr::List(_) | Expr::Bound { .. } => false,
             other => !other.is_literal(),
         }
@@ -75,7 +103,14 @@ impl Code {
             Expr::Null => Kinds::NULL,
             Expr::Bool(_) => Kinds::BOOL,
             Expr::Int(_) => Kinds::INT,
-            Expr::Number(number) if self.numbers.get(number as usize).is_some_and(Number::is_integer) => Kinds::INT,
+            Expr::Number(number)
+                if self
+                    .numbers
+                    .get(number as usize)
+                    .is_some_and(Number::is_integer) =>
+            {
+                Kinds::INT
+            }
             Expr::Number(_) => Kinds::FLOAT,
             Expr::Text(_) => Kinds::STRING,
             Expr::Interpolation { bytes, .. } => {
@@ -92,10 +127,16 @@ impl Code {
                 Some(literal) if !literal.embeds => Kinds::STRUCT,
                 _ => Kinds::TOP,
             },
-            Expr::Unify(operands) => self.operand_ids(operands).fold(Kinds::TOP, |kinds, operand| kinds & self.possible_kinds(operand)),
+            Expr::Unify(operands) => self
+                .operand_ids(operands)
+                .fold(Kinds::TOP, |kinds, operand| {
+                    kinds & self.possible_kinds(operand)
+                }),
             Expr::Disjunction(operands) => {
                 let branches = self.operand_ids(operands);
-                branches.fold(Kinds::NONE, |kinds, operand| kinds | self.possible_kinds(operand))
+                branches.fold(Kinds::NONE, |kinds, operand| {
+                    kinds | self.possible_kinds(operand)
+                })
             }
             _ => Kinds::TOP,
         }
@@ -103,13 +144,18 @@ impl Code {
 
     /// The kinds of a disjunction that names only kinds, and no default.
     pub(crate) fn kind_union(&self, expr: ExprId) -> Option<Kinds> {
-        let Expr::Disjunction(operands) = self.expr(expr) else { return None };
-        self.marked_operands(operands).try_fold(Kinds::NONE, |union, (operand, is_default)| match self.expr(operand) {
-            _ if is_default => None,
-            Expr::Null => Some(union | Kinds::NULL),
-            Expr::Kind(kinds) => Some(union | kinds),
-            _ => None,
-        })
+        let Expr::Disjunction(operands) = self.expr(expr) else {
+            return None;
+        };
+        self.marked_operands(operands)
+            .try_fold(Kinds::NONE, |union, (operand, is_default)| {
+                match self.expr(operand) {
+                    _ if is_default => None,
+                    Expr::Null => Some(union | Kinds::NULL),
+                    Expr::Kind(kinds) => Some(union | kinds),
+                    _ => None,
+                }
+            })
     }
 
     /// The function operand of a call, looking through `let`s that rename a predeclared function.
@@ -119,7 +165,11 @@ impl Code {
         for _ in 0..FUNCTION_ALIASES {
             match self.expr(function) {
                 Expr::Core(_) => return function,
-                Expr::Let { id, .. } => function = self.binding(LetId(id)).map_or(written, |lowered| lowered.value),
+                Expr::Let { id, .. } => {
+                    function = self
+                        .binding(LetId(id))
+                        .map_or(written, |lowered| lowered.value)
+                }
                 _ => break,
             }
         }
@@ -128,11 +178,15 @@ impl Code {
 
     /// Whether two uses of functions name the same one.
     pub(crate) fn same_function(&self, a: FunctionId, b: FunctionId) -> bool {
-        let name = |id| self.function(id).map(|(package, function)| (*package, function.name));
+        let name = |id| {
+            self.function(id)
+                .map(|(package, function)| (*package, function.name))
+        };
         name(a) == name(b)
     }
 
-    /// Whether a reference starts at the field of a struct or an imported package, and not at a `let` or an alias.
+    /// Whether a reference starts at the field of a struct or an imported package, and not at a
+    /// `let` or an alias.
     pub(crate) fn starts_at_field(&self, expr: ExprId) -> bool {
         match self.expr(expr) {
             Expr::Field { .. } | Expr::Import(_) => true,
@@ -144,9 +198,16 @@ impl Code {
     /// `T` of `null | T`.
     pub(crate) fn non_null_type(&self, declared: ExprId) -> ExprId {
         let code = self;
-        let Expr::Disjunction(operands) = code.expr(declared) else { return declared };
-        let mut branches = code.operand_ids(operands).filter(|branch| code.expr(*branch) != Expr::Null);
-        branches.next().filter(|_| branches.next().is_none()).unwrap_or(declared)
+        let Expr::Disjunction(operands) = code.expr(declared) else {
+            return declared;
+        };
+        let mut branches = code
+            .operand_ids(operands)
+            .filter(|branch| code.expr(*branch) != Expr::Null);
+        branches
+            .next()
+            .filter(|_| branches.next().is_none())
+            .unwrap_or(declared)
     }
 
     /// The type that a list or struct literal gives to a label.
@@ -157,19 +218,36 @@ impl Code {
                 [Element::Rest(element)] => *element,
                 _ => None,
             },
-            Expr::Struct(literal) => code.struct_literal(StructId(literal))?.declarations.iter().find_map(|declared| match declared {
-                Declared::Field(field) if field.label == label => Some(field.slot.value),
-                Declared::Pattern { pattern, slot } if code.expr(*pattern) == Expr::Kind(Kinds::STRING) => Some(slot.value),
-                _ => None,
-            }),
+            Expr::Struct(literal) => code
+                .struct_literal(StructId(literal))?
+                .declarations
+                .iter()
+                .find_map(|declared| match declared {
+                    Declared::Field(field) if field.label == label => Some(field.slot.value),
+                    Declared::Pattern { pattern, slot }
+                        if code.expr(*pattern) == Expr::Kind(Kinds::STRING) =>
+                    {
+                        Some(slot.value)
+                    }
+                    _ => None,
+                }),
             _ => None,
         }
     }
 
     /// Whether a type is a struct literal that has no fields but those which it names.
     pub(crate) fn lists_its_fields(&self, declared: ExprId) -> bool {
-        let Expr::Struct(literal) = self.expr(declared) else { return false };
-        let literal = self.struct_literal(StructId(literal)).filter(|literal| !literal.open);
-        literal.is_some_and(|literal| literal.declarations.iter().all(|declared| matches!(declared, Declared::Field(_))))
+        let Expr::Struct(literal) = self.expr(declared) else {
+            return false;
+        };
+        let literal = self
+            .struct_literal(StructId(literal))
+            .filter(|literal| !literal.open);
+        literal.is_some_and(|literal| {
+            literal
+                .declarations
+                .iter()
+                .all(|declared| matches!(declared, Declared::Field(_)))
+        })
     }
 }

@@ -3,15 +3,25 @@
 use pravo_diag::Span;
 
 use crate::Node;
-use crate::graph::{BottomData, BottomId, ErrorCode, Flags, Followed, Graph, NO_NODE, spans, versions};
+use crate::graph::{
+    BottomData, BottomId, ErrorCode, Flags, Followed, Graph, NO_NODE, spans, versions,
+};
 use crate::rules::ALIASES;
 
 /// How many nodes are searched for the origin of a cycle.
 const LOOK_BELOW: u32 = 1_000;
 
-/// The node at which a structural cycle is reported: where its reference is written, looking through aliases and operands.
+/// The node at which a structural cycle is reported: where its reference is written, looking
+/// through aliases and operands.
 pub(super) fn cycle_node(graph: &Graph, bottom: &BottomData) -> Node {
-    let Some(span) = bottom.spans.first().copied().filter(|_| bottom.code == ErrorCode::Structural) else { return bottom.node };
+    let Some(span) = bottom
+        .spans
+        .first()
+        .copied()
+        .filter(|_| bottom.code == ErrorCode::Structural)
+    else {
+        return bottom.node;
+    };
     let mut node = bottom.node;
     while node != NO_NODE && graph.has(node, Flags::UNROOTED) {
         node = graph.node(node).parent;
@@ -19,8 +29,12 @@ pub(super) fn cycle_node(graph: &Graph, bottom: &BottomData) -> Node {
     if node == NO_NODE {
         return bottom.node;
     }
-    let origins = graph.state(bottom.node).map_or(&[][..], |state| &state.origins);
-    if let Some(Followed { target, .. }) = origins.iter().find(|Followed { expr, .. }| spans::of_expr(graph, *expr) == span)
+    let origins = graph
+        .state(bottom.node)
+        .map_or(&[][..], |state| &state.origins);
+    if let Some(Followed { target, .. }) = origins
+        .iter()
+        .find(|Followed { expr, .. }| spans::of_expr(graph, *expr) == span)
         && !is_within(graph, bottom.node, graph.deref(*target))
         && let Some(own) = cycle_below(graph, graph.deref(*target), span)
     {
@@ -32,13 +46,19 @@ pub(super) fn cycle_node(graph: &Graph, bottom: &BottomData) -> Node {
 /// The node that an error belongs to. An alias shares the errors of its target.
 pub(crate) fn error_node(graph: &Graph, bottom: &BottomData) -> Node {
     match bottom.spans.first() {
-        Some(span) if bottom.code != ErrorCode::Structural && !graph.has(bottom.node, Flags::UNROOTED) => shared_node(graph, bottom.node, *span),
+        Some(span)
+            if bottom.code != ErrorCode::Structural && !graph.has(bottom.node, Flags::UNROOTED) =>
+        {
+            shared_node(graph, bottom.node, *span)
+        }
         _ => cycle_node(graph, bottom),
     }
 }
 
 fn is_within(graph: &Graph, node: Node, around: Node) -> bool {
-    graph.ancestors(node).any(|at| versions::same_node(graph, at, around))
+    graph
+        .ancestors(node)
+        .any(|at| versions::same_node(graph, at, around))
 }
 
 /// A structural cycle of a reference, at or below a node.
@@ -47,8 +67,11 @@ fn cycle_below(graph: &Graph, node: Node, span: Span) -> Option<Node> {
     for _ in 0..LOOK_BELOW {
         let node = graph.deref(stack.pop()?);
         let data = graph.node(node);
-        let own = graph.bottom_data(data.bottom).filter(|own| data.bottom != BottomId::NONE && own.code == ErrorCode::Structural);
-        if own.is_some_and(|own| graph.deref(own.node) == node && own.spans.first() == Some(&span)) {
+        let own = graph
+            .bottom_data(data.bottom)
+            .filter(|own| data.bottom != BottomId::NONE && own.code == ErrorCode::Structural);
+        if own.is_some_and(|own| graph.deref(own.node) == node && own.spans.first() == Some(&span))
+        {
             return Some(node);
         }
         stack.extend(data.arcs.iter().rev());
@@ -62,7 +85,13 @@ fn shared_node(graph: &Graph, node: Node, span: Span) -> Node {
     let mut place = NO_NODE;
     for step in path.into_iter().rev() {
         let moved = place != NO_NODE && place != graph.node(step).parent;
-        let step = if moved { graph.find_arc(graph.deref(place), graph.node(step).label).unwrap_or(step) } else { step };
+        let step = if moved {
+            graph
+                .find_arc(graph.deref(place), graph.node(step).label)
+                .unwrap_or(step)
+        } else {
+            step
+        };
         place = follow_sharing(graph, step, span);
     }
     place
@@ -71,8 +100,15 @@ fn shared_node(graph: &Graph, node: Node, span: Span) -> Node {
 fn follow_sharing(graph: &Graph, node: Node, span: Span) -> Node {
     let mut at = node;
     for _ in 0..ALIASES {
-        let [only] = graph.node(at).conjuncts.as_slice() else { break };
-        let Some(Followed { target, expr, .. }) = graph.state(at).and_then(|state| state.origins.first().copied()) else { break };
+        let [only] = graph.node(at).conjuncts.as_slice() else {
+            break;
+        };
+        let Some(Followed { target, expr, .. }) = graph
+            .state(at)
+            .and_then(|state| state.origins.first().copied())
+        else {
+            break;
+        };
         if expr != only.expr || spans::of_expr(graph, expr) == span || graph.is_unnamed(target) {
             break;
         }

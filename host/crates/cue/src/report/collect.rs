@@ -13,7 +13,10 @@ pub(crate) fn errors_around_cycle(graph: &Graph, first: &BottomData) -> Vec<Bott
     let mut at = first.node;
     while first.code == ErrorCode::Cycle && at != NO_NODE && out.len() < 16 {
         let bottom = graph.node(graph.deref(at)).bottom;
-        let Some(next) = graph.bottom_data(bottom).filter(|next| bottom != BottomId::NONE && next.node != at && !out.contains(&bottom)) else {
+        let Some(next) = graph
+            .bottom_data(bottom)
+            .filter(|next| bottom != BottomId::NONE && next.node != at && !out.contains(&bottom))
+        else {
             break;
         };
         out.push(bottom);
@@ -24,12 +27,19 @@ pub(crate) fn errors_around_cycle(graph: &Graph, first: &BottomData) -> Vec<Bott
 
 /// Whether a node is an alias of another node below `top` that has an error of the same code.
 fn repeats_error(graph: &Graph, node: Node, top: Node) -> bool {
-    let Some(original) = sharing::original(graph, node) else { return false };
-    let is_there = |node: &Node| graph.node(*node).presence != Presence::Optional && graph.node(*node).label != Label::NONE;
+    let Some(original) = sharing::original(graph, node) else {
+        return false;
+    };
+    let is_there = |node: &Node| {
+        graph.node(*node).presence != Presence::Optional && graph.node(*node).label != Label::NONE
+    };
     let above = |node: &Node| Some(graph.node(*node).parent).filter(|above| *above != NO_NODE);
-    let mut path = std::iter::successors(Some(original), above).take_while(|node| *node == top || is_there(node));
+    let mut path = std::iter::successors(Some(original), above)
+        .take_while(|node| *node == top || is_there(node));
     let (own, other) = (graph.node(node).bottom, graph.node(original).bottom);
-    other != BottomId::NONE && graph.code_of(other) == graph.code_of(own) && path.any(|node| node == top)
+    other != BottomId::NONE
+        && graph.code_of(other) == graph.code_of(own)
+        && path.any(|node| node == top)
 }
 
 /// The nodes with an error at or below them. Only these need to be ordered.
@@ -39,7 +49,10 @@ fn holders_of_errors(graph: &Graph, node: Node) -> Set<Node> {
     let mut at = 0;
     while let Some((node, _)) = nodes.get(at).copied() {
         let arcs = graph.node(graph.deref(node)).arcs.iter().copied();
-        nodes.extend(arcs.filter(|arc| graph.node(*arc).presence != Presence::Optional).map(|arc| (arc, at as u32)));
+        nodes.extend(
+            arcs.filter(|arc| graph.node(*arc).presence != Presence::Optional)
+                .map(|arc| (arc, at as u32)),
+        );
         at += 1;
     }
     let mut holders = Set::default();
@@ -64,12 +77,18 @@ fn has_errors(graph: &Graph, node: Node) -> bool {
         if data.bottom != BottomId::NONE {
             return true;
         }
-        stack.extend(data.arcs.iter().copied().filter(|arc| graph.node(*arc).presence != Presence::Optional));
+        stack.extend(
+            data.arcs
+                .iter()
+                .copied()
+                .filter(|arc| graph.node(*arc).presence != Presence::Optional),
+        );
     }
     false
 }
 
-/// Every error at and below a node, except in optional fields. An alias does not repeat the error of its target.
+/// Every error at and below a node, except in optional fields. An alias does not repeat the error
+/// of its target.
 pub(crate) fn errors(graph: &Graph, order: &FieldOrder, top: Node) -> Vec<(Node, ErrorCode)> {
     let mut out = Vec::new();
     if !has_errors(graph, top) {
@@ -82,14 +101,23 @@ pub(crate) fn errors(graph: &Graph, order: &FieldOrder, top: Node) -> Vec<(Node,
         let data = graph.node(node);
         let refused = errors::is_not_allowed(graph, data.bottom);
         // A refused field is reported once, not again for each field in it.
-        if data.bottom != BottomId::NONE && !(refused && inside) && !repeats_error(graph, node, top) {
+        if data.bottom != BottomId::NONE && !(refused && inside) && !repeats_error(graph, node, top)
+        {
             out.push((node, graph.code_of(data.bottom)));
         }
         // The fields of a node with a conflict are not reported.
-        if graph.bottom_data(data.bottom).is_some_and(|data| matches!(data.reason, Reason::Conflict(..))) {
+        if graph
+            .bottom_data(data.bottom)
+            .is_some_and(|data| matches!(data.reason, Reason::Conflict(..)))
+        {
             continue;
         }
-        let mut fields: Vec<Node> = data.arcs.iter().copied().filter(|arc| holders.contains(arc)).collect();
+        let mut fields: Vec<Node> = data
+            .arcs
+            .iter()
+            .copied()
+            .filter(|arc| holders.contains(arc))
+            .collect();
         if fields.len() > 1 {
             fields = order.arcs(graph, node);
             fields.retain(|arc| holders.contains(arc));

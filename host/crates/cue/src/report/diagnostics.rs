@@ -4,7 +4,9 @@ use pravo_diag::Diagnostic;
 
 use super::blame;
 use super::reporter::Report;
-use crate::graph::{BottomData, BottomId, Conjunct, ErrorCode, InfoId, NO_NODE, Reason, StructInfo, paths, spans};
+use crate::graph::{
+    BottomData, BottomId, Conjunct, ErrorCode, InfoId, NO_NODE, Reason, StructInfo, paths, spans,
+};
 use crate::intern::Label;
 use crate::program::{Declared, NOWHERE, Operator};
 use crate::rules::branches;
@@ -14,17 +16,22 @@ use crate::{Kinds, Node};
 impl Report<'_> {
     /// An error as a diagnostic.
     pub(crate) fn diagnostic(&self, bottom: BottomId) -> Diagnostic {
-        let Some(data) = self.graph.bottom_data(bottom) else { return Diagnostic::error("cue.eval", "error") };
+        let Some(data) = self.graph.bottom_data(bottom) else {
+            return Diagnostic::error("cue.eval", "error");
+        };
         if let Reason::Failed(diagnostic) = &data.reason {
             return (**diagnostic).clone();
         }
-        let is_custom = matches!(data.reason, Reason::Custom(_)) || !self.custom_messages(data).is_empty();
+        let is_custom =
+            matches!(data.reason, Reason::Custom(_)) || !self.custom_messages(data).is_empty();
         let code = match data.code {
             code if is_custom && code.is_final() => "cue.user",
             ErrorCode::Incomplete if data.reason == Reason::Cycle => "cue.cycle",
             // Lowering has reported this already.
             ErrorCode::Eval if matches!(data.reason, Reason::Compile) => "cue.source",
-            ErrorCode::Eval if matches!(data.reason, Reason::RequiredMissing(_)) => "cue.incomplete",
+            ErrorCode::Eval if matches!(data.reason, Reason::RequiredMissing(_)) => {
+                "cue.incomplete"
+            }
             ErrorCode::Eval => "cue.eval",
             ErrorCode::User => "cue.user",
             ErrorCode::Incomplete => "cue.incomplete",
@@ -36,13 +43,24 @@ impl Report<'_> {
         }
         let path = paths::path(self.graph, blame::cycle_node(self.graph, data));
         let closest = match &data.reason {
-            Reason::Disjunction(failed) if failed.len() > 1 && !is_custom => self.closest(failed, data.node),
+            Reason::Disjunction(failed) if failed.len() > 1 && !is_custom => {
+                self.closest(failed, data.node)
+            }
             _ => None,
         };
-        let text = closest.map_or_else(|| self.bottom_text(bottom), |closest| self.failed_branches(data, closest));
-        let summary = if path.is_empty() { text } else { format!("{path}: {text}") };
+        let text = closest.map_or_else(
+            || self.bottom_text(bottom),
+            |closest| self.failed_branches(data, closest),
+        );
+        let summary = if path.is_empty() {
+            text
+        } else {
+            format!("{path}: {text}")
+        };
         let mut out = Diagnostic::error(code, summary).with_path(path);
-        let mut spans = closest.and_then(|closest| self.graph.bottom_data(closest)).map_or_else(Vec::new, |closest| closest.spans.clone());
+        let mut spans = closest
+            .and_then(|closest| self.graph.bottom_data(closest))
+            .map_or_else(Vec::new, |closest| closest.spans.clone());
         if let (Some(_), Some(first)) = (self.enumeration(data), spans.first().copied()) {
             // No branch is closer than another: point at the value and the disjunction only.
             spans.retain(|span| *span != first);
@@ -70,48 +88,78 @@ impl Report<'_> {
     fn advice(&self, data: &BottomData) -> Option<String> {
         match data.reason {
             Reason::Undefined(label, node) | Reason::MayChange(label, node)
-                if !self.graph.declares_constraint(node, label) && self.is_self_reference(node, data.node) =>
+                if !self.graph.declares_constraint(node, label)
+                    && self.is_self_reference(node, data.node) =>
             {
                 let name = paths::label_text(self.graph, self.graph.node(data.node).label);
-                Some(format!("if you meant an outer {name}, refer to it through a `let`: let other = {name}"))
+                Some(format!(
+                    "if you meant an outer {name}, refer to it through a `let`: let other = {name}"
+                ))
             }
             Reason::NotAllowed(label, by) => self.nearest_field(by, label, Label::is_regular),
-            Reason::Undefined(label, node) if node != NO_NODE && is_public(label) => self.nearest_field(node, label, is_public),
+            Reason::Undefined(label, node) if node != NO_NODE && is_public(label) => {
+                self.nearest_field(node, label, is_public)
+            }
             Reason::Disjunction(ref failed) => {
                 let Some((value, others)) = self.enumeration(data) else {
-                    return self.closest(failed, data.node).and_then(|closest| self.advice(self.graph.bottom_data(closest)?));
+                    return self
+                        .closest(failed, data.node)
+                        .and_then(|closest| self.advice(self.graph.bottom_data(closest)?));
                 };
-                let others: Vec<String> = others.into_iter().map(|other| self.spelling(other)).collect();
-                nearest(&self.spelling(value), others.iter().map(String::as_str)).map(|near| format!("did you mean {near:?}?"))
+                let others: Vec<String> = others
+                    .into_iter()
+                    .map(|other| self.spelling(other))
+                    .collect();
+                nearest(&self.spelling(value), others.iter().map(String::as_str))
+                    .map(|near| format!("did you mean {near:?}?"))
             }
-            Reason::WrongType { found: number, wanted: Kinds::STRING }
+            Reason::WrongType {
+                found: number,
+                wanted: Kinds::STRING,
+            }
             | Reason::Operands(Operator::Add, Kinds::STRING, number)
             | Reason::Operands(Operator::Add, number, Kinds::STRING)
                 if Kinds::NUMBER.contains(number) =>
             {
                 Some(r#"convert a number to a string with interpolation: "\(x)""#.into())
             }
-            Reason::Operands(Operator::Add, Kinds::LIST, Kinds::LIST) => Some("use list.Concat to concatenate lists".into()),
-            Reason::Operands(Operator::Multiply, Kinds::LIST, _) | Reason::Operands(Operator::Multiply, _, Kinds::LIST) => {
+            Reason::Operands(Operator::Add, Kinds::LIST, Kinds::LIST) => {
+                Some("use list.Concat to concatenate lists".into())
+            }
+            Reason::Operands(Operator::Multiply, Kinds::LIST, _)
+            | Reason::Operands(Operator::Multiply, _, Kinds::LIST) => {
                 Some("use list.Repeat to repeat a list".into())
             }
-            Reason::OptionalReference(label) => {
-                Some(format!("guard it with `if x.{} != _|_`, or give the field a value", paths::label_text(self.graph, label)))
-            }
+            Reason::OptionalReference(label) => Some(format!(
+                "guard it with `if x.{} != _|_`, or give the field a value",
+                paths::label_text(self.graph, label)
+            )),
             _ => None,
         }
     }
 
-    /// Suggests the field or function whose name is closest to a missing label. `may_be_meant` filters the fields.
-    fn nearest_field(&self, node: Node, label: Label, may_be_meant: fn(Label) -> bool) -> Option<String> {
+    /// Suggests the field or function whose name is closest to a missing label. `may_be_meant`
+    /// filters the fields.
+    fn nearest_field(
+        &self,
+        node: Node,
+        label: Label,
+        may_be_meant: fn(Label) -> bool,
+    ) -> Option<String> {
         if self.suggestions.are_exhausted() {
             return None;
         }
         let mut names = self.declared_names(node, |other| other != label && may_be_meant(other));
-        let functions = self.graph.package_of(node).map_or(&[][..], |package| package.functions);
+        let functions = self
+            .graph
+            .package_of(node)
+            .map_or(&[][..], |package| package.functions);
         names.extend(functions.iter().map(|function| function.name.to_owned()));
         self.suggestions
-            .nearest(self.graph.scalars.texts.get(label.text()), names.iter().map(String::as_str))
+            .nearest(
+                self.graph.scalars.texts.get(label.text()),
+                names.iter().map(String::as_str),
+            )
             .map(|near| format!("did you mean \"{near}\"?"))
     }
 
@@ -119,7 +167,9 @@ impl Report<'_> {
     fn declared_names(&self, node: Node, is_wanted: impl Fn(Label) -> bool) -> Vec<String> {
         let mut out = Vec::new();
         for StructInfo { literal, .. } in &self.graph.node(node).structs {
-            let Some(structure) = self.graph.code().struct_literal(*literal) else { continue };
+            let Some(structure) = self.graph.code().struct_literal(*literal) else {
+                continue;
+            };
             for declared in &structure.declarations {
                 if let Declared::Field(field) = declared
                     && is_wanted(field.label)
@@ -134,12 +184,29 @@ impl Report<'_> {
     /// The errors of the branches that were filtered out when only one was left.
     pub(crate) fn filtered_branches(&self, node: Node) -> Vec<Diagnostic> {
         let mut out = Vec::new();
-        for choice in self.graph.state(node).map_or(&[][..], |state| &state.chosen) {
-            for branch in branches::flatten(self.graph, Conjunct { expr: choice.expr, env: choice.env, info: InfoId::NONE }) {
+        for choice in self
+            .graph
+            .state(node)
+            .map_or(&[][..], |state| &state.chosen)
+        {
+            for branch in branches::flatten(
+                self.graph,
+                Conjunct {
+                    expr: choice.expr,
+                    env: choice.env,
+                    info: InfoId::NONE,
+                },
+            ) {
                 if branch.expr != choice.branch {
-                    let text = format!("conflicting values {} and {}", self.expr_text(branch.expr, Kinds::TOP), self.graph.node(node).kinds);
+                    let text = format!(
+                        "conflicting values {} and {}",
+                        self.expr_text(branch.expr, Kinds::TOP),
+                        self.graph.node(node).kinds
+                    );
                     out.push(
-                        Diagnostic::error("cue.eval", text).with_path(paths::path(self.graph, node)).at(spans::of_expr(self.graph, branch.expr), ""),
+                        Diagnostic::error("cue.eval", text)
+                            .with_path(paths::path(self.graph, node))
+                            .at(spans::of_expr(self.graph, branch.expr), ""),
                     );
                 }
             }

@@ -9,14 +9,23 @@ use crate::{Kinds, Node};
 const SHOWN: usize = 8;
 
 impl Report<'_> {
-    /// The distinct messages of the branches that are `error(…)`. They replace the reasons why the other branches failed.
+    /// The distinct messages of the branches that are `error(…)`. They replace the reasons why the
+    /// other branches failed.
     pub(super) fn custom_messages(&self, data: &BottomData) -> Vec<&str> {
-        let Reason::Disjunction(failed) = &data.reason else { return Vec::new() };
+        let Reason::Disjunction(failed) = &data.reason else {
+            return Vec::new();
+        };
         let mut messages = Vec::new();
-        for part in
-            failed.iter().filter_map(|part| self.graph.bottom_data(*part)).filter(|part| versions::same_node(self.graph, part.node, data.node))
+        for part in failed
+            .iter()
+            .filter_map(|part| self.graph.bottom_data(*part))
+            .filter(|part| versions::same_node(self.graph, part.node, data.node))
         {
-            let own = if let Reason::Custom(text) = &part.reason { vec![text.as_str()] } else { self.custom_messages(part) };
+            let own = if let Reason::Custom(text) = &part.reason {
+                vec![text.as_str()]
+            } else {
+                self.custom_messages(part)
+            };
             for message in own {
                 if messages.len() < SHOWN && !messages.contains(&message) {
                     messages.push(message);
@@ -26,10 +35,13 @@ impl Report<'_> {
         messages
     }
 
-    /// The branch that came closest. A wrong kind or discriminator ranks lowest, then a disallowed field; a violated bound ranks highest.
+    /// The branch that came closest. A wrong kind or discriminator ranks lowest, then a disallowed
+    /// field; a violated bound ranks highest.
     pub(super) fn closest(&self, failed: &[BottomId], about: Node) -> Option<BottomId> {
         let nearness = |bottom: &BottomId| {
-            let Some(data) = self.graph.bottom_data(*bottom) else { return (0, 0, false) };
+            let Some(data) = self.graph.bottom_data(*bottom) else {
+                return (0, 0, false);
+            };
             let kind = match &data.reason {
                 Reason::Conflict(Culprit::Scalar(_), Culprit::Scalar(_)) => 0,
                 Reason::Conflict(..) if data.node == about => 0,
@@ -38,21 +50,36 @@ impl Report<'_> {
                 _ => 2,
             };
             // The `null` of an optional value is rarely the branch that was meant.
-            let is_null = matches!(data.reason, Reason::Conflict(_, Culprit::Scalar(Scalar::Null)));
+            let is_null = matches!(
+                data.reason,
+                Reason::Conflict(_, Culprit::Scalar(Scalar::Null))
+            );
             (kind, self.graph.node(data.node).level, !is_null)
         };
         // The first wins a tie.
-        failed.iter().rev().max_by_key(|bottom| nearness(bottom)).copied()
+        failed
+            .iter()
+            .rev()
+            .max_by_key(|bottom| nearness(bottom))
+            .copied()
     }
 
-    /// The value and the allowed ones, if every branch conflicts with it directly and has a short name.
+    /// The value and the allowed ones, if every branch conflicts with it directly and has a short
+    /// name.
     pub(super) fn enumeration(&self, data: &BottomData) -> Option<(Culprit, Vec<Culprit>)> {
-        let Reason::Disjunction(failed) = &data.reason else { return None };
+        let Reason::Disjunction(failed) = &data.reason else {
+            return None;
+        };
         let mut value = None;
         let mut others = Vec::new();
         for bottom in failed {
-            let part = self.graph.bottom_data(*bottom).filter(|part| part.node == data.node)?;
-            let Reason::Conflict(own, other) = part.reason else { return None };
+            let part = self
+                .graph
+                .bottom_data(*bottom)
+                .filter(|part| part.node == data.node)?;
+            let Reason::Conflict(own, other) = part.reason else {
+                return None;
+            };
             if !self.has_short_name(other) || !self.same_culprit(*value.get_or_insert(own), own) {
                 return None;
             }
@@ -63,31 +90,65 @@ impl Report<'_> {
 
     /// The message for a disjunction none of whose branches fits.
     pub(super) fn failed_branches(&self, data: &BottomData, closest: BottomId) -> String {
-        let Reason::Disjunction(failed) = &data.reason else { return String::new() };
+        let Reason::Disjunction(failed) = &data.reason else {
+            return String::new();
+        };
         if let Some((value, others)) = self.enumeration(data) {
             let (shown, more) = others.split_at(others.len().min(SHOWN));
-            let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
-            let shown: Vec<String> = shown.iter().map(|other| self.culprit_text(*other)).collect();
-            return format!("{} is not one of {}{more}", self.culprit_text(value), shown.join(", "));
+            let more = if more.is_empty() {
+                String::new()
+            } else {
+                format!(" and {} more", more.len())
+            };
+            let shown: Vec<String> = shown
+                .iter()
+                .map(|other| self.culprit_text(*other))
+                .collect();
+            return format!(
+                "{} is not one of {}{more}",
+                self.culprit_text(value),
+                shown.join(", ")
+            );
         }
         let why = self.with_path(closest, data.node);
-        format!("none of the {} branches matches; the closest fails with: {why}", failed.len())
+        format!(
+            "none of the {} branches matches; the closest fails with: {why}",
+            failed.len()
+        )
     }
 
     /// Why the other branches do not fit.
     pub(super) fn other_branches(&self, data: &BottomData, closest: Option<BottomId>) -> String {
-        let (Reason::Disjunction(failed), Some(closest)) = (&data.reason, closest) else { return String::new() };
+        let (Reason::Disjunction(failed), Some(closest)) = (&data.reason, closest) else {
+            return String::new();
+        };
         if self.enumeration(data).is_some() {
             return String::new();
         }
-        let others = failed.iter().filter(|bottom| **bottom != closest).take(SHOWN);
-        others.map(|bottom| format!("another branch fails with: {}\n", self.with_path(*bottom, data.node))).collect()
+        let others = failed
+            .iter()
+            .filter(|bottom| **bottom != closest)
+            .take(SHOWN);
+        others
+            .map(|bottom| {
+                format!(
+                    "another branch fails with: {}\n",
+                    self.with_path(*bottom, data.node)
+                )
+            })
+            .collect()
     }
 
     fn with_path(&self, bottom: BottomId, about: Node) -> String {
         let why = self.bottom_text(bottom);
-        let place = self.graph.bottom_data(bottom).filter(|data| data.node != about).map(|data| paths::path(self.graph, data.node));
-        place.filter(|place| !place.is_empty()).map_or_else(|| why.clone(), |place| format!("{place}: {why}"))
+        let place = self
+            .graph
+            .bottom_data(bottom)
+            .filter(|data| data.node != about)
+            .map(|data| paths::path(self.graph, data.node));
+        place
+            .filter(|place| !place.is_empty())
+            .map_or_else(|| why.clone(), |place| format!("{place}: {why}"))
     }
 
     /// Whether a branch reads well in a list: a scalar, a type, a bound or a public name.

@@ -9,28 +9,49 @@ use crate::intern::Label;
 use crate::program::NOWHERE;
 
 /// Replaces the message.
-const HIDDEN: &str = "a (sensitive value) is invalid; the reason is hidden because it could reveal the value";
+const HIDDEN: &str =
+    "a (sensitive value) is invalid; the reason is hidden because it could reveal the value";
 
 impl Report<'_> {
     /// Whether an error, or one of its parts, may reveal a sensitive value.
     fn reveals_secret(&self, data: &BottomData) -> bool {
-        let own = data.secret || (data.node != NO_NODE && self.tracer.is_secret_trace(self.graph.node(self.graph.deref(data.node)).trace));
+        let own = data.secret
+            || (data.node != NO_NODE
+                && self
+                    .tracer
+                    .is_secret_trace(self.graph.node(self.graph.deref(data.node)).trace));
         let parts = match &data.reason {
             Reason::Disjunction(parts) => parts.as_slice(),
             _ => &[],
         };
-        own || parts.iter().filter_map(|part| self.graph.bottom_data(*part)).any(|part| self.reveals_secret(part))
+        own || parts
+            .iter()
+            .filter_map(|part| self.graph.bottom_data(*part))
+            .any(|part| self.reveals_secret(part))
     }
 
     /// The diagnostic of an error that may reveal a sensitive value.
     pub(super) fn redacted(&self, code: &str, data: &BottomData) -> Option<Diagnostic> {
-        let names_types_only = matches!(data.reason, Reason::WrongType { .. } | Reason::Operands(..));
-        if !self.tracer.is_active() || !self.reveals_secret(data) || (names_types_only && self.above_secret_labels(data.node) == data.node) {
+        let names_types_only =
+            matches!(data.reason, Reason::WrongType { .. } | Reason::Operands(..));
+        if !self.tracer.is_active()
+            || !self.reveals_secret(data)
+            || (names_types_only && self.above_secret_labels(data.node) == data.node)
+        {
             return None;
         }
         let path = paths::path(self.graph, self.above_secret_labels(data.node));
-        let summary = if path.is_empty() { HIDDEN.to_owned() } else { format!("{path}: {HIDDEN}") };
-        let known = data.spans.iter().copied().chain(spans::of_node(self.graph, data.node)).find(|span| span.file != NOWHERE.file);
+        let summary = if path.is_empty() {
+            HIDDEN.to_owned()
+        } else {
+            format!("{path}: {HIDDEN}")
+        };
+        let known = data
+            .spans
+            .iter()
+            .copied()
+            .chain(spans::of_node(self.graph, data.node))
+            .find(|span| span.file != NOWHERE.file);
         let diagnostic = Diagnostic::error(code, summary).with_path(path);
         Some(diagnostic.at_known(known))
     }

@@ -19,26 +19,43 @@ impl Report<'_> {
         }
         match self.graph.code().expr(expr) {
             Expr::Kind(kinds) => kinds.to_string(),
-            Expr::Struct(literal) => self.literal_text(StructId(literal)).unwrap_or_else(|| "{...}".into()),
-            Expr::List(list) => self.elements_text(ListId(list)).unwrap_or_else(|| "[...]".into()),
-            Expr::Bound { operator, operand } => format!("{}{}", operator.text(), self.expr_text(operand, kinds)),
-            Expr::Field { label, .. } | Expr::Select { label, .. } => paths::label_text(self.graph, label),
+            Expr::Struct(literal) => self
+                .literal_text(StructId(literal))
+                .unwrap_or_else(|| "{...}".into()),
+            Expr::List(list) => self
+                .elements_text(ListId(list))
+                .unwrap_or_else(|| "[...]".into()),
+            Expr::Bound { operator, operand } => {
+                format!("{}{}", operator.text(), self.expr_text(operand, kinds))
+            }
+            Expr::Field { label, .. } | Expr::Select { label, .. } => {
+                paths::label_text(self.graph, label)
+            }
             _ => kinds.to_string(),
         }
     }
 
-    /// An expression that has no value, for a message: references, operators and literals as they are written, anything else as `_`.
+    /// An expression that has no value, for a message: references, operators and literals as they
+    /// are written, anything else as `_`.
     pub(crate) fn source_text(&self, expr: ExprId) -> String {
         self.source_text_within(expr, SMALL)
     }
 
     fn source_text_within(&self, expr: ExprId, depth_left: usize) -> String {
-        let Some(depth_left) = depth_left.checked_sub(1) else { return "…".into() };
+        let Some(depth_left) = depth_left.checked_sub(1) else {
+            return "…".into();
+        };
         let text = |operand| self.source_text_within(operand, depth_left);
         match self.graph.code().expr(expr) {
-            Expr::Select { base, label } => format!("{}.{}", text(base), paths::label_text(self.graph, label)),
+            Expr::Select { base, label } => {
+                format!("{}.{}", text(base), paths::label_text(self.graph, label))
+            }
             Expr::Index { base, index } => format!("{}[{}]", text(base), text(index)),
-            Expr::Binary { operator, left, right } => format!("({} {} {})", text(left), operator.text(), text(right)),
+            Expr::Binary {
+                operator,
+                left,
+                right,
+            } => format!("({} {} {})", text(left), operator.text(), text(right)),
             _ => self.expr_text(expr, Kinds::TOP),
         }
     }
@@ -54,25 +71,50 @@ impl Report<'_> {
         }
     }
 
-    /// A small struct literal for a message. Not where values can be marked: a field may turn out to be a secret.
+    /// A small struct literal for a message. Not where values can be marked: a field may turn out
+    /// to be a secret.
     fn literal_text(&self, literal: StructId) -> Option<String> {
-        let declarations = &self.graph.code().struct_literal(literal).filter(|_| !self.tracer.is_active())?.declarations;
+        let declarations = &self
+            .graph
+            .code()
+            .struct_literal(literal)
+            .filter(|_| !self.tracer.is_active())?
+            .declarations;
         let field = |declared: &Declared| match declared {
-            Declared::Field(field) => Some(format!("{}:{}", paths::label_text(self.graph, field.label), self.part_text(field.slot.value))),
+            Declared::Field(field) => Some(format!(
+                "{}:{}",
+                paths::label_text(self.graph, field.label),
+                self.part_text(field.slot.value)
+            )),
             _ => None,
         };
-        let fields: Vec<String> = declarations.iter().take(SMALL + 1).map(field).collect::<Option<_>>()?;
+        let fields: Vec<String> = declarations
+            .iter()
+            .take(SMALL + 1)
+            .map(field)
+            .collect::<Option<_>>()?;
         (fields.len() <= SMALL).then(|| format!("{{{}}}", fields.join(",")))
     }
 
     /// A small list literal for a message.
     fn elements_text(&self, list: ListId) -> Option<String> {
-        let elements = self.graph.code().list(list).filter(|elements| !self.tracer.is_active() && elements.len() <= SMALL)?;
+        let elements = self
+            .graph
+            .code()
+            .list(list)
+            .filter(|elements| !self.tracer.is_active() && elements.len() <= SMALL)?;
         let element = |element: &Element| match element {
             Element::Value(slot) => Some(self.part_text(slot.value)),
             _ => None,
         };
-        Some(format!("[{}]", elements.iter().map(element).collect::<Option<Vec<_>>>()?.join(",")))
+        Some(format!(
+            "[{}]",
+            elements
+                .iter()
+                .map(element)
+                .collect::<Option<Vec<_>>>()?
+                .join(",")
+        ))
     }
 
     /// One side of a conflict.
@@ -80,8 +122,12 @@ impl Report<'_> {
         match culprit {
             Culprit::Scalar(scalar) => self.graph.scalars.display(scalar),
             Culprit::Kinds(kinds) => kinds.to_string(),
-            Culprit::Struct(literal) => self.literal_text(literal).unwrap_or_else(|| Kinds::STRUCT.to_string()),
-            Culprit::List(list) => self.elements_text(list).unwrap_or_else(|| Kinds::LIST.to_string()),
+            Culprit::Struct(literal) => self
+                .literal_text(literal)
+                .unwrap_or_else(|| Kinds::STRUCT.to_string()),
+            Culprit::List(list) => self
+                .elements_text(list)
+                .unwrap_or_else(|| Kinds::LIST.to_string()),
             Culprit::Expr(expr, kinds) => self.expr_text(expr, kinds),
         }
     }

@@ -17,7 +17,9 @@ use crate::{Kinds, Node};
 /// Drops the bounds that the newest implies, or the newest if another implies it.
 pub(crate) fn simplify(graph: &mut Graph, budget: &mut Budget, node: Node) {
     let bounds = of_node(graph, node);
-    let Some((last, others)) = bounds.split_last().filter(|(_, others)| !others.is_empty()) else { return };
+    let Some((last, others)) = bounds.split_last().filter(|(_, others)| !others.is_empty()) else {
+        return;
+    };
     let mut keep = SmallVec::<[Bound; 4]>::new();
     let mut wanted = true;
     for other in others {
@@ -42,13 +44,19 @@ fn implies(graph: &mut Graph, budget: &mut Budget, a: Bound, b: Bound) -> bool {
     if matches!((a.operator, b.operator), (Match | NotMatch, NotEqual)) {
         return !satisfies(graph, budget, b.value, a);
     }
-    let Some(ordering) = graph.scalars.compare(a.value, b.value) else { return false };
+    let Some(ordering) = graph.scalars.compare(a.value, b.value) else {
+        return false;
+    };
     match (a.operator, b.operator) {
-        (Greater, Greater | GreaterOrEqual) | (GreaterOrEqual, GreaterOrEqual) => ordering != Ordering::Less,
+        (Greater, Greater | GreaterOrEqual) | (GreaterOrEqual, GreaterOrEqual) => {
+            ordering != Ordering::Less
+        }
         (GreaterOrEqual, Greater) => ordering == Ordering::Greater,
         (Less, Less | LessOrEqual) | (LessOrEqual, LessOrEqual) => ordering != Ordering::Greater,
         (LessOrEqual, Less) => ordering == Ordering::Less,
-        (NotEqual, NotEqual) | (Equal, Equal) | (Match, Match) | (NotMatch, NotMatch) => ordering == Ordering::Equal,
+        (NotEqual, NotEqual) | (Equal, Equal) | (Match, Match) | (NotMatch, NotMatch) => {
+            ordering == Ordering::Equal
+        }
         (Equal, NotEqual) => ordering != Ordering::Equal,
         (Greater, NotEqual) => ordering != Ordering::Less,
         (GreaterOrEqual, NotEqual) => ordering == Ordering::Greater,
@@ -59,23 +67,37 @@ fn implies(graph: &mut Graph, budget: &mut Budget, a: Bound, b: Bound) -> bool {
 }
 
 /// Whether a scalar satisfies a bound.
-pub(crate) fn satisfies(graph: &mut Graph, budget: &mut Budget, scalar: Scalar, bound: Bound) -> bool {
+pub(crate) fn satisfies(
+    graph: &mut Graph,
+    budget: &mut Budget,
+    scalar: Scalar,
+    bound: Bound,
+) -> bool {
     budget.charge_scalar(graph, scalar);
     match bound.operator {
         Operator::Match | Operator::NotMatch => {
-            let Scalar::Text(pattern) = bound.value else { return true };
-            let Some(pattern) = regex(graph, budget, pattern) else { return true };
+            let Scalar::Text(pattern) = bound.value else {
+                return true;
+            };
+            let Some(pattern) = regex(graph, budget, pattern) else {
+                return true;
+            };
             budget.charge(pattern.effort(graph.scalars.size(scalar)));
             let found = match scalar {
                 Scalar::Text(text) => pattern.regex.is_match(graph.scalars.texts.get(text)),
-                Scalar::Bytes(bytes) => pattern.regex.is_match(&String::from_utf8_lossy(graph.scalars.bytes_of(bytes))),
+                Scalar::Bytes(bytes) => pattern
+                    .regex
+                    .is_match(&String::from_utf8_lossy(graph.scalars.bytes_of(bytes))),
                 _ => return false,
             };
             found == (bound.operator == Operator::Match)
         }
         Operator::Equal => graph.scalars.compare(scalar, bound.value) == Some(Ordering::Equal),
         Operator::NotEqual => graph.scalars.compare(scalar, bound.value) != Some(Ordering::Equal),
-        operator => graph.scalars.compare(scalar, bound.value).is_some_and(|ordering| ordered(operator, ordering)),
+        operator => graph
+            .scalars
+            .compare(scalar, bound.value)
+            .is_some_and(|ordering| ordered(operator, ordering)),
     }
 }
 
@@ -98,9 +120,22 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, budget: &mut Budget, nod
         return;
     }
     if let Some((low, high)) = contradiction(graph, node, &bounds) {
-        let text = |bound: Bound| format!("{}{}", bound.operator.text(), graph.scalars.display(bound.value));
-        let reason = Reason::Text(format!("incompatible bounds {} and {}", text(low), text(high)));
-        let spans = vec![spans::of_expr(graph, low.expr), spans::of_expr(graph, high.expr)];
+        let text = |bound: Bound| {
+            format!(
+                "{}{}",
+                bound.operator.text(),
+                graph.scalars.display(bound.value)
+            )
+        };
+        let reason = Reason::Text(format!(
+            "incompatible bounds {} and {}",
+            text(low),
+            text(high)
+        ));
+        let spans = vec![
+            spans::of_expr(graph, low.expr),
+            spans::of_expr(graph, high.expr),
+        ];
         let bottom = errors::create(graph, tracer, ErrorCode::Eval, node, reason, spans);
         graph.fail(node, bottom);
     }
@@ -112,15 +147,25 @@ pub(crate) fn regex(graph: &mut Graph, budget: &mut Budget, pattern: Text) -> Op
 }
 
 fn of_node(graph: &Graph, node: Node) -> SmallVec<[Bound; 4]> {
-    graph.state(node).map_or_else(SmallVec::new, |state| SmallVec::from_slice(&state.bounds))
+    graph
+        .state(node)
+        .map_or_else(SmallVec::new, |state| SmallVec::from_slice(&state.bounds))
 }
 
 /// A lower and an upper bound with no value between them.
 fn contradiction(graph: &Graph, node: Node, bounds: &[Bound]) -> Option<(Bound, Bound)> {
     let integer = graph.node(node).kinds & Kinds::NUMBER == Kinds::INT;
-    for low in bounds.iter().filter(|bound| matches!(bound.operator, Operator::Greater | Operator::GreaterOrEqual)) {
-        for high in bounds.iter().filter(|bound| matches!(bound.operator, Operator::Less | Operator::LessOrEqual)) {
-            let Some(ordering) = graph.scalars.compare(low.value, high.value) else { continue };
+    for low in bounds
+        .iter()
+        .filter(|bound| matches!(bound.operator, Operator::Greater | Operator::GreaterOrEqual))
+    {
+        for high in bounds
+            .iter()
+            .filter(|bound| matches!(bound.operator, Operator::Less | Operator::LessOrEqual))
+        {
+            let Some(ordering) = graph.scalars.compare(low.value, high.value) else {
+                continue;
+            };
             let strict = low.operator == Operator::Greater || high.operator == Operator::Less;
             if ordering == Ordering::Greater || (ordering == Ordering::Equal && strict) {
                 return Some((*low, *high));
@@ -147,14 +192,22 @@ fn no_integer_between(graph: &Graph, low: Bound, high: Bound) -> bool {
             });
         }
         let decimal = number.to_decimal()?;
-        let mode = if up { bigdecimal::RoundingMode::Ceiling } else { bigdecimal::RoundingMode::Floor };
+        let mode = if up {
+            bigdecimal::RoundingMode::Ceiling
+        } else {
+            bigdecimal::RoundingMode::Floor
+        };
         if decimal.as_bigint_and_exponent().1 < -400 {
             return None;
         }
         let whole = decimal.with_scale_round(0, mode);
         let exact = whole == decimal;
         let (integer, _) = whole.as_bigint_and_exponent();
-        Some(if strict && exact { if up { integer + 1 } else { integer - 1 } } else { integer })
+        Some(if strict && exact {
+            if up { integer + 1 } else { integer - 1 }
+        } else {
+            integer
+        })
     };
     match (edge(low, true), edge(high, false)) {
         (Some(low), Some(high)) => low > high,
@@ -176,17 +229,34 @@ pub(super) fn ordered(operator: Operator, ordering: Ordering) -> bool {
 }
 
 /// Why a scalar cannot be the operand of a bound, if so.
-pub(crate) fn invalid_operand(graph: &mut Graph, budget: &mut Budget, operator: Operator, value: Scalar) -> Option<Reason> {
+pub(crate) fn invalid_operand(
+    graph: &mut Graph,
+    budget: &mut Budget,
+    operator: Operator,
+    value: Scalar,
+) -> Option<Reason> {
     if matches!(operator, Operator::Match | Operator::NotMatch) {
-        let valid = matches!(value, Scalar::Text(pattern) if regex(graph, budget, pattern).is_some());
-        return (!valid).then(|| Reason::Text(format!("invalid regular expression {}", graph.scalars.display(value))));
+        let valid =
+            matches!(value, Scalar::Text(pattern) if regex(graph, budget, pattern).is_some());
+        return (!valid).then(|| {
+            Reason::Text(format!(
+                "invalid regular expression {}",
+                graph.scalars.display(value)
+            ))
+        });
     }
     let refused = match value {
         Scalar::Bool(_) => operator != Operator::NotEqual,
         Scalar::Null => !matches!(operator, Operator::Equal | Operator::NotEqual),
         _ => false,
     };
-    refused.then(|| Reason::Text(format!("invalid operand {} for bound {}", graph.scalars.display(value), operator.text())))
+    refused.then(|| {
+        Reason::Text(format!(
+            "invalid operand {} for bound {}",
+            graph.scalars.display(value),
+            operator.text()
+        ))
+    })
 }
 
 /// Whether the scalar or the bounds of a node exclude a scalar.
@@ -194,7 +264,11 @@ pub(crate) fn excludes(graph: &mut Graph, budget: &mut Budget, node: Node, scala
     if let Some(own) = graph.node(node).scalar {
         return !graph.scalars.same(own, scalar);
     }
-    let Some(state) = graph.state(node) else { return false };
+    let Some(state) = graph.state(node) else {
+        return false;
+    };
     let bounds = state.bounds.clone();
-    bounds.into_iter().any(|bound| !satisfies(graph, budget, scalar, bound))
+    bounds
+        .into_iter()
+        .any(|bound| !satisfies(graph, budget, scalar, bound))
 }

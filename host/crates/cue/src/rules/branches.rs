@@ -3,7 +3,8 @@
 use smallvec::SmallVec;
 
 use crate::graph::{
-    BottomId, Conjunct, Datum, DefaultMark, DefaultMode, Disjunct, Flags, Graph, InfoId, OccurrenceId, Phase, Scalar, StructInfo, TraceId,
+    BottomId, Conjunct, Datum, DefaultMark, DefaultMode, Disjunct, Flags, Graph, InfoId,
+    OccurrenceId, Phase, Scalar, StructInfo, TraceId,
 };
 use crate::program::{Expr, ExprId};
 use crate::{Kinds, Node};
@@ -26,7 +27,10 @@ pub(crate) fn flatten(graph: &Graph, disjunction: Conjunct) -> Branches {
     let mut out = Branches::new();
     if disjunction.expr.is_datum() {
         if let Some(Datum::Or(_, nodes)) = graph.datum_of(disjunction.expr) {
-            out.extend(nodes.iter().map(|expr| Branch { expr: *expr, mode: DefaultMode::Maybe }));
+            out.extend(nodes.iter().map(|expr| Branch {
+                expr: *expr,
+                mode: DefaultMode::Maybe,
+            }));
         }
         return out;
     }
@@ -34,24 +38,42 @@ pub(crate) fn flatten(graph: &Graph, disjunction: Conjunct) -> Branches {
     out
 }
 
-/// Flattens nested disjunctions; `around` is the mode inherited from the outer one. A nested disjunction with its own default stays one
-/// branch, because its default depends on which of its values survive.
+/// Flattens nested disjunctions; `around` is the mode inherited from the outer one. A nested
+/// disjunction with its own default stays one branch, because its default depends on which of its
+/// values survive.
 fn collect_branches(graph: &Graph, expr: ExprId, around: Option<DefaultMode>, out: &mut Branches) {
-    let Expr::Disjunction(operands) = graph.code().expr(expr) else { return };
-    let some_marked = graph.code().marked_operands(operands).any(|(_, marked)| marked);
+    let Expr::Disjunction(operands) = graph.code().expr(expr) else {
+        return;
+    };
+    let some_marked = graph
+        .code()
+        .marked_operands(operands)
+        .any(|(_, marked)| marked);
     for (expr, marked) in graph.code().marked_operands(operands) {
         let mode = around.unwrap_or(match (some_marked, marked) {
             (false, _) => DefaultMode::Maybe,
             (true, true) => DefaultMode::Is,
             (true, false) => DefaultMode::Not,
         });
-        let is_unmarked = || if mode == DefaultMode::Maybe { !graph.code().marks_default(expr) } else { !graph.code().may_have_default(expr) };
-        let is_taken_apart = matches!(graph.code().expr(expr), Expr::Disjunction(_)) && (mode == DefaultMode::Not || is_unmarked());
-        if is_taken_apart { collect_branches(graph, expr, Some(mode), out) } else { out.push(Branch { expr, mode }) }
+        let is_unmarked = || {
+            if mode == DefaultMode::Maybe {
+                !graph.code().marks_default(expr)
+            } else {
+                !graph.code().may_have_default(expr)
+            }
+        };
+        let is_taken_apart = matches!(graph.code().expr(expr), Expr::Disjunction(_))
+            && (mode == DefaultMode::Not || is_unmarked());
+        if is_taken_apart {
+            collect_branches(graph, expr, Some(mode), out)
+        } else {
+            out.push(Branch { expr, mode })
+        }
     }
 }
 
-/// Whether a field's conjunct is independent of the struct: it is literal, or refers only to values outside.
+/// Whether a field's conjunct is independent of the struct: it is literal, or refers only to values
+/// outside.
 pub(crate) fn is_context_free(graph: &Graph, within: Node, conjunct: Conjunct) -> bool {
     let mut open = vec![conjunct.expr];
     while let Some(expr) = open.pop() {
@@ -63,7 +85,10 @@ pub(crate) fn is_context_free(graph: &Graph, within: Node, conjunct: Conjunct) -
                 open.extend(graph.code().operand_ids(operands));
             }
             Expr::Select { base, .. } => open.push(base),
-            Expr::Field { up, .. } | Expr::This { up } if graph.is_at_or_below(graph.frame(graph.frame_up(conjunct.env, up)).node, within) => {
+            Expr::Field { up, .. } | Expr::This { up }
+                if graph
+                    .is_at_or_below(graph.frame(graph.frame_up(conjunct.env, up)).node, within) =>
+            {
                 return false;
             }
             Expr::Field { .. } | Expr::This { .. } | Expr::Import(_) | Expr::List(_) => {}
@@ -74,11 +99,25 @@ pub(crate) fn is_context_free(graph: &Graph, within: Node, conjunct: Conjunct) -
     true
 }
 
-/// Whether a task or another disjunction may still supply evidence for a definition referred to from this occurrence.
-pub(crate) fn may_get_evidence(graph: &Graph, node: Node, disjunction: Conjunct, occurrence: OccurrenceId) -> bool {
-    let backs = |info: InfoId| graph.occurrences.would_accept(occurrence, graph.info(info).occurrence);
+/// Whether a task or another disjunction may still supply evidence for a definition referred to
+/// from this occurrence.
+pub(crate) fn may_get_evidence(
+    graph: &Graph,
+    node: Node,
+    disjunction: Conjunct,
+    occurrence: OccurrenceId,
+) -> bool {
+    let backs = |info: InfoId| {
+        graph
+            .occurrences
+            .would_accept(occurrence, graph.info(info).occurrence)
+    };
     graph.state(node).is_some_and(|state| {
-        state.tasks.iter().any(|task| backs(task.info())) || state.disjunctions.iter().any(|other| *other != disjunction && backs(other.info))
+        state.tasks.iter().any(|task| backs(task.info()))
+            || state
+                .disjunctions
+                .iter()
+                .any(|other| *other != disjunction && backs(other.info))
     })
 }
 
@@ -93,22 +132,33 @@ pub(crate) fn simple(graph: &Graph, expr: ExprId) -> Option<Disjunct> {
     }
 }
 
-/// The value of a settled node that is a scalar and nothing else: without hidden fields, and made from no answer.
+/// The value of a settled node that is a scalar and nothing else: without hidden fields, and made
+/// from no answer.
 fn plain_scalar(graph: &Graph, node: Node) -> Option<Disjunct> {
     let data = graph.node(node);
-    let chose = graph.state(node).is_some_and(|state| !state.decided.is_empty());
-    let is_plain =
-        data.phase == Phase::Settled && data.bottom == BottomId::NONE && data.trace == TraceId::NONE && !chose && !graph.has(node, Flags::UNKNOWN);
+    let chose = graph
+        .state(node)
+        .is_some_and(|state| !state.decided.is_empty());
+    let is_plain = data.phase == Phase::Settled
+        && data.bottom == BottomId::NONE
+        && data.trace == TraceId::NONE
+        && !chose
+        && !graph.has(node, Flags::UNKNOWN);
     Some(as_disjunct(graph, node)).filter(|value| is_plain && matches!(value, Disjunct::Scalar(_)))
 }
 
 pub(crate) fn meet(graph: &Graph, a: Disjunct, b: Disjunct) -> Option<Disjunct> {
     match (a, b) {
-        (Disjunct::Kinds(a), Disjunct::Kinds(b)) => (a.intersects(b)).then_some(Disjunct::Kinds(a & b)),
-        (Disjunct::Scalar(a), Disjunct::Scalar(b)) => graph.scalars.same(a, b).then_some(Disjunct::Scalar(a)),
-        (Disjunct::Kinds(kinds), Disjunct::Scalar(scalar)) | (Disjunct::Scalar(scalar), Disjunct::Kinds(kinds)) => {
-            kinds.intersects(graph.scalars.kind(scalar)).then_some(Disjunct::Scalar(scalar))
+        (Disjunct::Kinds(a), Disjunct::Kinds(b)) => {
+            (a.intersects(b)).then_some(Disjunct::Kinds(a & b))
         }
+        (Disjunct::Scalar(a), Disjunct::Scalar(b)) => {
+            graph.scalars.same(a, b).then_some(Disjunct::Scalar(a))
+        }
+        (Disjunct::Kinds(kinds), Disjunct::Scalar(scalar))
+        | (Disjunct::Scalar(scalar), Disjunct::Kinds(kinds)) => kinds
+            .intersects(graph.scalars.kind(scalar))
+            .then_some(Disjunct::Scalar(scalar)),
         _ => None,
     }
 }
@@ -123,12 +173,23 @@ pub(crate) fn same_disjunct(graph: &Graph, a: Disjunct, b: Disjunct) -> bool {
 
 pub(crate) fn as_disjunct(graph: &Graph, fork: Node) -> Disjunct {
     let data = graph.node(fork);
-    let braces = |StructInfo { literal, .. }: &StructInfo| graph.code().struct_literal(*literal).is_some_and(|literal| literal.braces);
-    let declares =
-        |StructInfo { literal, .. }: &StructInfo| graph.code().struct_literal(*literal).is_some_and(|literal| !literal.constraints.is_empty());
+    let braces = |StructInfo { literal, .. }: &StructInfo| {
+        graph
+            .code()
+            .struct_literal(*literal)
+            .is_some_and(|literal| literal.braces)
+    };
+    let declares = |StructInfo { literal, .. }: &StructInfo| {
+        graph
+            .code()
+            .struct_literal(*literal)
+            .is_some_and(|literal| !literal.constraints.is_empty())
+    };
     let known = data.scalar.is_some() && !data.structs.iter().any(declares);
     let plain = data.arcs.is_empty() && (known || data.structs.iter().all(braces));
-    let simple = data.state.as_ref().is_none_or(|state| state.bounds.is_empty() && state.validators.is_empty() && state.list.is_none());
+    let simple = data.state.as_ref().is_none_or(|state| {
+        state.bounds.is_empty() && state.validators.is_empty() && state.list.is_none()
+    });
     match data.scalar {
         Some(scalar) if plain => Disjunct::Scalar(scalar),
         None if plain
@@ -145,25 +206,47 @@ pub(crate) fn as_disjunct(graph: &Graph, fork: Node) -> Disjunct {
     }
 }
 
-/// Drops disjunctions of kinds (`string | null`) that the node's scalar satisfies. Returns whether no disjunction is left.
+/// Drops disjunctions of kinds (`string | null`) that the node's scalar satisfies. Returns whether
+/// no disjunction is left.
 pub(crate) fn drop_unions(graph: &mut Graph, node: Node) -> bool {
-    let Some(scalar) = graph.node(node).scalar else { return false };
+    let Some(scalar) = graph.node(node).scalar else {
+        return false;
+    };
     let kind = graph.scalars.kind(scalar);
     let mut disjunctions = std::mem::take(&mut graph.state_mut(node).disjunctions);
-    disjunctions.retain(|disjunction| !graph.code().kind_union(disjunction.expr).is_some_and(|union| union.intersects(kind)));
+    disjunctions.retain(|disjunction| {
+        !graph
+            .code()
+            .kind_union(disjunction.expr)
+            .is_some_and(|union| union.intersects(kind))
+    });
     let none = disjunctions.is_empty();
     graph.state_mut(node).disjunctions = disjunctions;
     none
 }
 
 /// Every conjunct by which a disjunction reached a node.
-pub(crate) fn repetitions(graph: &Graph, node: Node, disjunction: Conjunct) -> SmallVec<[Conjunct; 1]> {
-    let repeated_disjunctions = graph.state(node).map_or(&[][..], |state| &state.repeated_disjunctions);
+pub(crate) fn repetitions(
+    graph: &Graph,
+    node: Node,
+    disjunction: Conjunct,
+) -> SmallVec<[Conjunct; 1]> {
+    let repeated_disjunctions = graph
+        .state(node)
+        .map_or(&[][..], |state| &state.repeated_disjunctions);
     let same = |other: &&Conjunct| (other.expr, other.env) == (disjunction.expr, disjunction.env);
-    [disjunction].into_iter().chain(repeated_disjunctions.iter().filter(same).copied()).collect()
+    [disjunction]
+        .into_iter()
+        .chain(repeated_disjunctions.iter().filter(same).copied())
+        .collect()
 }
 
 /// The default mark of a branch of this disjunction.
 pub(crate) fn mark(graph: &Graph, disjunction: Conjunct, mode: DefaultMode) -> DefaultMark {
-    DefaultMark { expr: disjunction.expr, env: disjunction.env, mode, within: graph.info(disjunction.info).within }
+    DefaultMark {
+        expr: disjunction.expr,
+        env: disjunction.env,
+        mode,
+        within: graph.info(disjunction.info).within,
+    }
 }

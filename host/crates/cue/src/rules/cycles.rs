@@ -1,21 +1,26 @@
 //! Detects structural cycles.
 //!
-//! A reference is *cyclic* if it leads to an ancestor, or to a node that its conjunct has already come through. A cyclic conjunct may
-//! constrain a node but does not justify it: a node with only cyclic conjuncts is a structural cycle. So `a: b: a` is one, and `a: b?: a` is
-//! not. A conjunct in an optional position (optional field, pattern, `...T`, disjunct) may go around once more, since it may end there.
+//! A reference is *cyclic* if it leads to an ancestor, or to a node that its conjunct has already
+//! come through. A cyclic conjunct may constrain a node but does not justify it: a node with only
+//! cyclic conjuncts is a structural cycle. So `a: b: a` is one, and `a: b?: a` is not. A conjunct
+//! in an optional position (optional field, pattern, `...T`, disjunct) may go around once more,
+//! since it may end there.
 //!
-//! Evaluation terminates because every reference is recorded in the conjuncts that come through it, and a cyclic conjunct stays cyclic.
+//! Evaluation terminates because every reference is recorded in the conjuncts that come through it,
+//! and a cyclic conjunct stays cyclic.
 
 use super::{errors, references};
 use crate::Node;
 use crate::graph::{
-    BottomId, Conjunct, ConjunctInfo, CycleType, ErrorCode, Flags, Followed, FrameId, Graph, InfoId, NO_NODE, Phase, Reference, ReferenceId, versions,
+    BottomId, Conjunct, ConjunctInfo, CycleType, ErrorCode, Flags, Followed, FrameId, Graph,
+    InfoId, NO_NODE, Phase, Reference, ReferenceId, versions,
 };
 use crate::hosting::Tracer;
 use crate::program::{Expr, ExprId};
 use crate::schedule::Schedule;
 
-/// How often an operand may be evaluated within itself. A function that calls itself is no cycle as long as it ends.
+/// How often an operand may be evaluated within itself. A function that calls itself is no cycle as
+/// long as it ends.
 const RECURSION: u32 = 128;
 
 /// How many aliases of aliases are followed.
@@ -32,7 +37,14 @@ pub(crate) enum Detected {
 }
 
 /// Classifies a reference from a node to a target.
-pub(crate) fn detect(graph: &mut Graph, tracer: &Tracer, node: Node, target: Node, conjunct: Conjunct, mut info: ConjunctInfo) -> Detected {
+pub(crate) fn detect(
+    graph: &mut Graph,
+    tracer: &Tracer,
+    node: Node,
+    target: Node,
+    conjunct: Conjunct,
+    mut info: ConjunctInfo,
+) -> Detected {
     if info.cycle == CycleType::Cyclic && has_come_round(graph, node, target, info) {
         return Detected::Same;
     }
@@ -45,7 +57,11 @@ pub(crate) fn detect(graph: &mut Graph, tracer: &Tracer, node: Node, target: Nod
     }
     let (mut steps, mut again) = (0, 0);
     let mut at = info.references;
-    while let Some(reference) = graph.reference(at).copied().filter(|_| at != ReferenceId::NONE) {
+    while let Some(reference) = graph
+        .reference(at)
+        .copied()
+        .filter(|_| at != ReferenceId::NONE)
+    {
         at = reference.next;
         let is_same_target = versions::same_node(graph, reference.target, target);
         if !is_same_target && reference.expr != conjunct.expr {
@@ -64,7 +80,11 @@ pub(crate) fn detect(graph: &mut Graph, tracer: &Tracer, node: Node, target: Nod
                 info.references = ReferenceId::NONE;
                 return Detected::Unify(info);
             }
-            if reference.expr != conjunct.expr && fresh && graph.has(node, Flags::ACYCLIC_VALUE) && !feeds_itself(graph, node, target) {
+            if reference.expr != conjunct.expr
+                && fresh
+                && graph.has(node, Flags::ACYCLIC_VALUE)
+                && !feeds_itself(graph, node, target)
+            {
                 continue;
             }
             return cyclic_by_history(graph, node, target, conjunct, info);
@@ -77,7 +97,8 @@ pub(crate) fn detect(graph: &mut Graph, tracer: &Tracer, node: Node, target: Nod
             }
             if same_node {
                 if call_of(graph, reference.target) != call_of(graph, target) {
-                    // The targets belong to different calls, one reading the other's result: not a cycle.
+                    // The targets belong to different calls, one reading the other's result: not a
+                    // cycle.
                     continue;
                 }
                 steps += 1;
@@ -90,11 +111,14 @@ pub(crate) fn detect(graph: &mut Graph, tracer: &Tracer, node: Node, target: Nod
                 }
                 let around = graph.frame(conjunct.env).node;
                 let through = graph.node(reference.target).parent;
-                if versions::same_node(graph, around, node) || (through != NO_NODE && versions::same_node(graph, around, through)) {
+                if versions::same_node(graph, around, node)
+                    || (through != NO_NODE && versions::same_node(graph, around, through))
+                {
                     continue;
                 }
                 if info.cycle == CycleType::Cyclic {
-                    // A repetition adds nothing, and is an error only if the node has no other value.
+                    // A repetition adds nothing, and is an error only if the node has no other
+                    // value.
                     if !graph.has(node, Flags::ACYCLIC_VALUE) {
                         errors::fail_structural(graph, tracer, node, conjunct.expr);
                     }
@@ -113,13 +137,23 @@ pub(crate) fn detect(graph: &mut Graph, tracer: &Tracer, node: Node, target: Nod
         }
     }
     let level = graph.node(node).level;
-    info.references = graph.push_reference(Reference { target, at: node, expr: conjunct.expr, level, next: info.references });
+    info.references = graph.push_reference(Reference {
+        target,
+        at: node,
+        expr: conjunct.expr,
+        level,
+        next: info.references,
+    });
     Detected::Unify(info)
 }
 
 /// Fails a node that has only cyclic conjuncts.
 pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
-    let first = graph.state_mut(node).cyclic.first().map(|conjunct| conjunct.expr);
+    let first = graph
+        .state_mut(node)
+        .cyclic
+        .first()
+        .map(|conjunct| conjunct.expr);
     graph.state_mut(node).cyclic.clear();
     if is_only_cyclic(graph, node) {
         errors::fail_structural(graph, tracer, node, first.unwrap_or(ExprId::NONE));
@@ -132,17 +166,32 @@ pub(crate) fn inherited_info(graph: &mut Graph, schedule: &Schedule) -> InfoId {
     if running.references == ReferenceId::NONE && running.cycle != CycleType::Cyclic {
         return InfoId::NONE;
     }
-    let cycle = if running.cycle == CycleType::Cyclic { CycleType::Cyclic } else { CycleType::No };
-    let info = ConjunctInfo { references: running.references, cycle, ..graph.info(InfoId::NONE) };
+    let cycle = if running.cycle == CycleType::Cyclic {
+        CycleType::Cyclic
+    } else {
+        CycleType::No
+    };
+    let info = ConjunctInfo {
+        references: running.references,
+        cycle,
+        ..graph.info(InfoId::NONE)
+    };
     graph.push_info(info)
 }
 
-/// Whether a conjunct would return to the node that it came from, as the chosen branch does in `{y: 1 | {y: 1}, y}`.
+/// Whether a conjunct would return to the node that it came from, as the chosen branch does in
+/// `{y: 1 | {y: 1}, y}`.
 pub(crate) fn is_back_flow(graph: &Graph, conjunct: Conjunct, from: Node, to: Node) -> bool {
     let info = graph.info(conjunct.info);
-    let mut at = if info.cycle == CycleType::No { ReferenceId::NONE } else { info.references };
+    let mut at = if info.cycle == CycleType::No {
+        ReferenceId::NONE
+    } else {
+        info.references
+    };
     while let Some(reference) = graph.reference(at).filter(|_| at != ReferenceId::NONE) {
-        if versions::same_node(graph, reference.target, from) && versions::same_node(graph, reference.at, to) {
+        if versions::same_node(graph, reference.target, from)
+            && versions::same_node(graph, reference.at, to)
+        {
             return true;
         }
         at = reference.next;
@@ -150,24 +199,37 @@ pub(crate) fn is_back_flow(graph: &Graph, conjunct: Conjunct, from: Node, to: No
     false
 }
 
-/// The enclosing operand of a node, such as `f & {…}` in `(f & {…}).out`. The list in `[if c {a}, b][0]` only selects a case, so it
-/// belongs to the call whose frame it has.
+/// The enclosing operand of a node, such as `f & {…}` in `(f & {…}).out`. The list in
+/// `[if c {a}, b][0]` only selects a case, so it belongs to the call whose frame it has.
 fn call_of(graph: &Graph, node: Node) -> Option<(ExprId, FrameId)> {
-    let operand = graph.ancestors(node).find(|at| graph.has(*at, Flags::INLINE))?;
+    let operand = graph
+        .ancestors(node)
+        .find(|at| graph.has(*at, Flags::INLINE))?;
     let Conjunct { expr, env, .. } = *graph.node(operand).conjuncts.first()?;
-    Some((expr, if matches!(graph.code().expr(expr), Expr::List(_)) { env } else { FrameId::NONE }))
+    Some((
+        expr,
+        if matches!(graph.code().expr(expr), Expr::List(_)) {
+            env
+        } else {
+            FrameId::NONE
+        },
+    ))
 }
 
 /// Whether an operand that is being evaluated refers to a disjunction that is not decided yet.
 fn feeds_itself(graph: &Graph, node: Node, target: Node) -> bool {
     graph.has(node, Flags::INLINE)
         && graph.node(target).phase != Phase::Settled
-        && graph.state(target).is_some_and(|state| !state.disjunctions.is_empty() || state.forks.is_some())
+        && graph
+            .state(target)
+            .is_some_and(|state| !state.disjunctions.is_empty() || state.forks.is_some())
 }
 
 /// Whether a node is below another, forks counted as the node that they are versions of.
 fn has_ancestor(graph: &Graph, node: Node, ancestor: Node) -> bool {
-    graph.ancestors(graph.node(node).parent).any(|at| versions::same_node(graph, at, ancestor) || is_alias_of(graph, at, ancestor))
+    graph
+        .ancestors(graph.node(node).parent)
+        .any(|at| versions::same_node(graph, at, ancestor) || is_alias_of(graph, at, ancestor))
 }
 
 /// Whether a node consists only of references to another.
@@ -178,26 +240,56 @@ fn is_alias_of(graph: &Graph, node: Node, other: Node) -> bool {
 
 fn refers_only_to(graph: &Graph, node: Node, other: Node, left: &mut u32) -> bool {
     let data = graph.node(node);
-    let Some(state) = data.state.as_deref().filter(|state| !state.origins.is_empty() && *left > 0) else { return false };
+    let Some(state) = data
+        .state
+        .as_deref()
+        .filter(|state| !state.origins.is_empty() && *left > 0)
+    else {
+        return false;
+    };
     *left -= 1;
-    !data.conjuncts.is_empty() && data.conjuncts.iter().all(|conjunct| leads_only_to(graph, conjunct.expr, &state.origins, other, left))
+    !data.conjuncts.is_empty()
+        && data
+            .conjuncts
+            .iter()
+            .all(|conjunct| leads_only_to(graph, conjunct.expr, &state.origins, other, left))
 }
 
 /// Whether an expression is a reference to `other`, or a conjunction of such references.
-fn leads_only_to(graph: &Graph, expr: ExprId, origins: &[Followed], other: Node, left: &mut u32) -> bool {
+fn leads_only_to(
+    graph: &Graph,
+    expr: ExprId,
+    origins: &[Followed],
+    other: Node,
+    left: &mut u32,
+) -> bool {
     if let Expr::Unify(operands) = graph.code().expr(expr) {
-        return graph.code().operand_ids(operands).all(|operand| leads_only_to(graph, operand, origins, other, left));
+        return graph
+            .code()
+            .operand_ids(operands)
+            .all(|operand| leads_only_to(graph, operand, origins, other, left));
     }
     graph.count_visits(origins.len());
-    let mut targets = origins.iter().filter(|Followed { expr: by, .. }| *by == expr).map(|Followed { target, .. }| *target).peekable();
+    let mut targets = origins
+        .iter()
+        .filter(|Followed { expr: by, .. }| *by == expr)
+        .map(|Followed { target, .. }| *target)
+        .peekable();
     targets.peek().is_some()
         && targets.all(|target| {
             !graph.has(target, Flags::UNROOTED)
-                && (versions::same_node(graph, target, other) || refers_only_to(graph, graph.deref(target), other, left))
+                && (versions::same_node(graph, target, other)
+                    || refers_only_to(graph, graph.deref(target), other, left))
         })
 }
 
-fn cyclic_by_ancestor(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct, mut info: ConjunctInfo) -> Detected {
+fn cyclic_by_ancestor(
+    graph: &mut Graph,
+    node: Node,
+    target: Node,
+    conjunct: Conjunct,
+    mut info: ConjunctInfo,
+) -> Detected {
     info.cycle = CycleType::Cyclic;
     graph.set(node, Flags::CYCLIC | Flags::CYCLIC_ANCESTOR);
     if graph.has(node, Flags::ACYCLIC_VALUE) {
@@ -207,7 +299,13 @@ fn cyclic_by_ancestor(graph: &mut Graph, node: Node, target: Node, conjunct: Con
     postpone(graph, node, conjunct)
 }
 
-fn cyclic_by_history(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct, mut info: ConjunctInfo) -> Detected {
+fn cyclic_by_history(
+    graph: &mut Graph,
+    node: Node,
+    target: Node,
+    conjunct: Conjunct,
+    mut info: ConjunctInfo,
+) -> Detected {
     info.cycle = CycleType::Cyclic;
     graph.set(node, Flags::CYCLIC);
     if graph.has(node, Flags::ACYCLIC_CONJUNCT) || graph.has(node, Flags::ACYCLIC_VALUE) {
@@ -217,19 +315,35 @@ fn cyclic_by_history(graph: &mut Graph, node: Node, target: Node, conjunct: Conj
     postpone(graph, node, conjunct)
 }
 
-/// Lets a cyclic reference be unified. If the node has followed it before, it is recorded, so that it cannot go round forever.
-fn unify_cyclic(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct, mut info: ConjunctInfo) -> Detected {
+/// Lets a cyclic reference be unified. If the node has followed it before, it is recorded, so that
+/// it cannot go round forever.
+fn unify_cyclic(
+    graph: &mut Graph,
+    node: Node,
+    target: Node,
+    conjunct: Conjunct,
+    mut info: ConjunctInfo,
+) -> Detected {
     if references::may_have_followed(graph, node, target) {
         let level = graph.node(node).level;
-        info.references = graph.push_reference(Reference { target, at: node, expr: conjunct.expr, level, next: info.references });
+        info.references = graph.push_reference(Reference {
+            target,
+            at: node,
+            expr: conjunct.expr,
+            level,
+            next: info.references,
+        });
     }
     Detected::Unify(info)
 }
 
 /// Whether a conjunct has come through a target since it reached the node.
 fn has_come_round(graph: &Graph, node: Node, target: Node, info: ConjunctInfo) -> bool {
-    let path = std::iter::successors(graph.reference(info.references), |reference| graph.reference(reference.next));
-    path.take_while(|reference| reference.at == node).any(|reference| reference.target == target)
+    let path = std::iter::successors(graph.reference(info.references), |reference| {
+        graph.reference(reference.next)
+    });
+    path.take_while(|reference| reference.at == node)
+        .any(|reference| reference.target == target)
 }
 
 fn postpone(graph: &mut Graph, node: Node, conjunct: Conjunct) -> Detected {
@@ -263,14 +377,24 @@ fn is_only_cyclic(graph: &Graph, node: Node) -> bool {
 
 /// Whether an operand is evaluated within itself too often.
 pub(crate) fn recurs(graph: &Graph, node: Node) -> bool {
-    let Some(expr) = graph.node(node).conjuncts.first().map(|conjunct| conjunct.expr) else {
+    let Some(expr) = graph
+        .node(node)
+        .conjuncts
+        .first()
+        .map(|conjunct| conjunct.expr)
+    else {
         return false;
     };
     let mut count = 0;
     let mut at = graph.node(node).parent;
     while at != NO_NODE && count <= RECURSION {
         let data = graph.node(at);
-        if data.flags.contains(Flags::INLINE) && data.conjuncts.first().is_some_and(|conjunct| conjunct.expr == expr) {
+        if data.flags.contains(Flags::INLINE)
+            && data
+                .conjuncts
+                .first()
+                .is_some_and(|conjunct| conjunct.expr == expr)
+        {
             count += 1;
         }
         at = data.parent;
@@ -278,10 +402,12 @@ pub(crate) fn recurs(graph: &Graph, node: Node) -> bool {
     count > RECURSION
 }
 
-/// The ancestor that an operand or `let` merely refers to. As a value that is a structural cycle, but selectors apply to the ancestor.
+/// The ancestor that an operand or `let` merely refers to. As a value that is a structural cycle,
+/// but selectors apply to the ancestor.
 pub(crate) fn aliased_ancestor(graph: &Graph, node: Node) -> Option<Node> {
     let data = graph.node(node);
-    let cyclic = data.flags & (Flags::CYCLIC_ANCESTOR | Flags::ACYCLIC_VALUE) == Flags::CYCLIC_ANCESTOR;
+    let cyclic =
+        data.flags & (Flags::CYCLIC_ANCESTOR | Flags::ACYCLIC_VALUE) == Flags::CYCLIC_ANCESTOR;
     if !cyclic
         || data.bottom == BottomId::NONE
         || graph.code_of(data.bottom) != ErrorCode::Structural
@@ -290,7 +416,11 @@ pub(crate) fn aliased_ancestor(graph: &Graph, node: Node) -> Option<Node> {
     {
         return None;
     }
-    let Followed { target: original, bare, .. } = graph.state(node)?.origins.first().copied()?;
+    let Followed {
+        target: original,
+        bare,
+        ..
+    } = graph.state(node)?.origins.first().copied()?;
     let original = graph.deref(original);
     (bare && graph.node(original).level < data.level).then_some(original)
 }
@@ -307,6 +437,18 @@ pub(crate) fn branch_info(graph: &mut Graph, disjunction: Conjunct) -> InfoId {
 
 fn info_within(graph: &mut Graph, info: InfoId, within: ExprId) -> InfoId {
     let data = graph.info(info);
-    let cycle = if data.cycle == CycleType::No { CycleType::Optional } else { data.cycle };
-    if (data.cycle, data.within) == (cycle, within) { info } else { graph.push_info(ConjunctInfo { cycle, within, ..data }) }
+    let cycle = if data.cycle == CycleType::No {
+        CycleType::Optional
+    } else {
+        data.cycle
+    };
+    if (data.cycle, data.within) == (cycle, within) {
+        info
+    } else {
+        graph.push_info(ConjunctInfo {
+            cycle,
+            within,
+            ..data
+        })
+    }
 }

@@ -1,10 +1,12 @@
 //! Which disjuncts of disjunctions are the default.
 //!
-//! A *leaf* is a surviving value, made of one branch of each disjunction of its node. Each branch is marked as the default, as not the
-//! default, or not at all. A leaf is a default if one of its branches is marked as the default and none is marked as not. A disjunction
-//! whose default did not survive is ignored. Marks of nested disjunctions propagate outward.
+//! A *leaf* is a surviving value, made of one branch of each disjunction of its node. Each branch
+//! is marked as the default, as not the default, or not at all. A leaf is a default if one of its
+//! branches is marked as the default and none is marked as not. A disjunction whose default did not
+//! survive is ignored. Marks of nested disjunctions propagate outward.
 //!
-//! Marks are combined only when all leaves are known, so neither order nor grouping changes the result.
+//! Marks are combined only when all leaves are known, so neither order nor grouping changes the
+//! result.
 
 use super::{branches, forks};
 use crate::Node;
@@ -20,8 +22,13 @@ type DisjunctionKey = (ExprId, FrameId);
 /// Adds combinations of branches to a leaf and drops dominated ones.
 pub(crate) fn add_combinations(leaf: &mut Leaf, combinations: Vec<Vec<DefaultMark>>) {
     for combination in combinations {
-        if !leaf.combinations.iter().any(|other| dominates(other, &combination)) {
-            leaf.combinations.retain(|other| !dominates(&combination, other));
+        if !leaf
+            .combinations
+            .iter()
+            .any(|other| dominates(other, &combination))
+        {
+            leaf.combinations
+                .retain(|other| !dominates(&combination, other));
             if leaf.combinations.len() < COMBINATIONS {
                 leaf.combinations.push(combination);
             }
@@ -31,7 +38,9 @@ pub(crate) fn add_combinations(leaf: &mut Leaf, combinations: Vec<Vec<DefaultMar
 
 /// Whether a combination takes the default wherever the other does, and is otherwise equal.
 fn dominates(combination: &[DefaultMark], other: &[DefaultMark]) -> bool {
-    let same = |a: &DefaultMark, b: &DefaultMark| key(a) == key(b) && a.within == b.within && (a.mode == b.mode || a.mode == DefaultMode::Is);
+    let same = |a: &DefaultMark, b: &DefaultMark| {
+        key(a) == key(b) && a.within == b.within && (a.mode == b.mode || a.mode == DefaultMode::Is)
+    };
     combination.len() == other.len() && combination.iter().zip(other).all(|(a, b)| same(a, b))
 }
 
@@ -41,19 +50,32 @@ fn key(mark: &DefaultMark) -> DisjunctionKey {
 
 /// If a disjunction marks some leaves, its unmarked leaves are not defaults.
 fn deny_unmarked(combinations: &mut [Vec<DefaultMark>], disjunction: DisjunctionKey) {
-    let marked = combinations.iter().flatten().any(|mark| key(mark) == disjunction && mark.mode != DefaultMode::Maybe);
-    for mark in combinations.iter_mut().flatten().filter(|mark| marked && key(mark) == disjunction && mark.mode == DefaultMode::Maybe) {
+    let marked = combinations
+        .iter()
+        .flatten()
+        .any(|mark| key(mark) == disjunction && mark.mode != DefaultMode::Maybe);
+    for mark in combinations
+        .iter_mut()
+        .flatten()
+        .filter(|mark| marked && key(mark) == disjunction && mark.mode == DefaultMode::Maybe)
+    {
         mark.mode = DefaultMode::Not;
     }
 }
 
 /// Whether some leaf has a disjunction's default.
 fn has_surviving_default(combinations: &[Vec<DefaultMark>], disjunction: DisjunctionKey) -> bool {
-    combinations.iter().flatten().any(|mark| key(mark) == disjunction && mark.mode == DefaultMode::Is)
+    combinations
+        .iter()
+        .flatten()
+        .any(|mark| key(mark) == disjunction && mark.mode == DefaultMode::Is)
 }
 
 /// The distinct disjunctions whose marks satisfy a condition.
-fn keys(combinations: &[Vec<DefaultMark>], wanted: impl Fn(&DefaultMark) -> bool) -> Vec<DisjunctionKey> {
+fn keys(
+    combinations: &[Vec<DefaultMark>],
+    wanted: impl Fn(&DefaultMark) -> bool,
+) -> Vec<DisjunctionKey> {
     let mut out = Vec::new();
     for mark in combinations.iter().flatten().filter(|mark| wanted(mark)) {
         if !out.contains(&key(mark)) {
@@ -63,27 +85,55 @@ fn keys(combinations: &[Vec<DefaultMark>], wanted: impl Fn(&DefaultMark) -> bool
     out
 }
 
-/// Whether the marks of a nested disjunction count. They do not if it has one value left or lost its default, unless a sibling of an
-/// enclosing disjunction may have removed those values.
-fn affects_default(disjunction: DisjunctionKey, combinations: &[Vec<DefaultMark>], leaves: &[Leaf]) -> bool {
-    let is_narrowed = leaves.iter().flat_map(|leaf| &leaf.combinations).any(|combination| is_narrowed(disjunction, combination));
-    let has_it = |leaf: &&Leaf| leaf.combinations.iter().flatten().any(|mark| key(mark) == disjunction);
-    is_narrowed || has_surviving_default(combinations, disjunction) && leaves.iter().filter(has_it).nth(1).is_some()
+/// Whether the marks of a nested disjunction count. They do not if it has one value left or lost
+/// its default, unless a sibling of an enclosing disjunction may have removed those values.
+fn affects_default(
+    disjunction: DisjunctionKey,
+    combinations: &[Vec<DefaultMark>],
+    leaves: &[Leaf],
+) -> bool {
+    let is_narrowed = leaves
+        .iter()
+        .flat_map(|leaf| &leaf.combinations)
+        .any(|combination| is_narrowed(disjunction, combination));
+    let has_it = |leaf: &&Leaf| {
+        leaf.combinations
+            .iter()
+            .flatten()
+            .any(|mark| key(mark) == disjunction)
+    };
+    is_narrowed
+        || has_surviving_default(combinations, disjunction)
+            && leaves.iter().filter(has_it).nth(1).is_some()
 }
 
 /// Whether a combination has a sibling of a disjunction that encloses this one.
 fn is_narrowed(disjunction: DisjunctionKey, combination: &[DefaultMark]) -> bool {
     let around = |mark: &&DefaultMark| combination.iter().find(|outer| outer.expr == mark.within);
-    let beside = |outer: &DefaultMark| combination.iter().any(|mark| mark.within == outer.within && key(mark) != key(outer));
+    let beside = |outer: &DefaultMark| {
+        combination
+            .iter()
+            .any(|mark| mark.within == outer.within && key(mark) != key(outer))
+    };
     let mut inner = combination.iter().filter(|mark| key(mark) == disjunction);
-    inner.any(|mark| std::iter::successors(around(&mark), around).take(combination.len()).any(beside))
+    inner.any(|mark| {
+        std::iter::successors(around(&mark), around)
+            .take(combination.len())
+            .any(beside)
+    })
 }
 
 /// Propagates default marks outward from nested disjunctions, innermost first.
 fn fold_nested(combinations: &mut [Vec<DefaultMark>], leaves: &[Leaf]) {
     loop {
-        let around: Vec<ExprId> = combinations.iter().flatten().map(|mark| mark.within).collect();
-        let ready = keys(combinations, |mark| mark.is_nested() && !around.contains(&mark.expr));
+        let around: Vec<ExprId> = combinations
+            .iter()
+            .flatten()
+            .map(|mark| mark.within)
+            .collect();
+        let ready = keys(combinations, |mark| {
+            mark.is_nested() && !around.contains(&mark.expr)
+        });
         if ready.is_empty() {
             return;
         }
@@ -91,8 +141,9 @@ fn fold_nested(combinations: &mut [Vec<DefaultMark>], leaves: &[Leaf]) {
             deny_unmarked(combinations, disjunction);
             let affects_default = affects_default(disjunction, combinations, leaves);
             for combination in combinations.iter_mut() {
-                let (inner, mut rest): (Vec<DefaultMark>, Vec<DefaultMark>) =
-                    combination.drain(..).partition(|mark| key(mark) == disjunction && mark.is_nested());
+                let (inner, mut rest): (Vec<DefaultMark>, Vec<DefaultMark>) = combination
+                    .drain(..)
+                    .partition(|mark| key(mark) == disjunction && mark.is_nested());
                 for mark in inner.into_iter().filter(|_| affects_default) {
                     for outer in rest.iter_mut().filter(|outer| outer.expr == mark.within) {
                         outer.mode = outer.mode.and(mark.mode);
@@ -106,22 +157,41 @@ fn fold_nested(combinations: &mut [Vec<DefaultMark>], leaves: &[Leaf]) {
 
 /// The values of the leaves, each with whether it is a default.
 pub(crate) fn resolve(leaves: &[Leaf]) -> Vec<(Disjunct, bool)> {
-    if leaves.iter().flat_map(|leaf| &leaf.combinations).flatten().all(|mark| mark.mode == DefaultMode::Maybe) {
+    if leaves
+        .iter()
+        .flat_map(|leaf| &leaf.combinations)
+        .flatten()
+        .all(|mark| mark.mode == DefaultMode::Maybe)
+    {
         return leaves.iter().map(|leaf| (leaf.value, false)).collect();
     }
-    let mut combinations: Vec<Vec<DefaultMark>> = leaves.iter().flat_map(|leaf| leaf.combinations.iter().cloned()).collect();
+    let mut combinations: Vec<Vec<DefaultMark>> = leaves
+        .iter()
+        .flat_map(|leaf| leaf.combinations.iter().cloned())
+        .collect();
     fold_nested(&mut combinations, leaves);
     let all = keys(&combinations, |mark| !mark.is_nested());
-    all.iter().for_each(|disjunction| deny_unmarked(&mut combinations, *disjunction));
-    let effective: Vec<DisjunctionKey> = all.into_iter().filter(|disjunction| has_surviving_default(&combinations, *disjunction)).collect();
+    all.iter()
+        .for_each(|disjunction| deny_unmarked(&mut combinations, *disjunction));
+    let effective: Vec<DisjunctionKey> = all
+        .into_iter()
+        .filter(|disjunction| has_surviving_default(&combinations, *disjunction))
+        .collect();
     let is_default = |combination: &Vec<DefaultMark>| {
-        let mark = combination.iter().filter(|mark| !mark.is_nested() && effective.contains(&key(mark)));
+        let mark = combination
+            .iter()
+            .filter(|mark| !mark.is_nested() && effective.contains(&key(mark)));
         mark.fold(DefaultMode::Maybe, |mode, mark| mode.and(mark.mode)) == DefaultMode::Is
     };
     let mut rest = combinations.iter();
     let mut out = Vec::with_capacity(leaves.len());
     for leaf in leaves {
-        let default = rest.by_ref().take(leaf.combinations.len()).fold(false, |default, combination| default | is_default(combination));
+        let default = rest
+            .by_ref()
+            .take(leaf.combinations.len())
+            .fold(false, |default, combination| {
+                default | is_default(combination)
+            });
         out.push((leaf.value, default));
     }
     out
@@ -131,8 +201,14 @@ pub(crate) fn resolve(leaves: &[Leaf]) -> Vec<(Disjunct, bool)> {
 pub(crate) fn leaves_of(graph: &Graph, fork: Node) -> Vec<Leaf> {
     match graph.state(fork) {
         Some(state) if !state.leaves.is_empty() => state.leaves.to_vec(),
-        Some(state) => vec![Leaf { value: branches::as_disjunct(graph, graph.deref(fork)), combinations: vec![state.decided.to_vec()] }],
-        None => vec![Leaf { value: branches::as_disjunct(graph, graph.deref(fork)), combinations: vec![Vec::new()] }],
+        Some(state) => vec![Leaf {
+            value: branches::as_disjunct(graph, graph.deref(fork)),
+            combinations: vec![state.decided.to_vec()],
+        }],
+        None => vec![Leaf {
+            value: branches::as_disjunct(graph, graph.deref(fork)),
+            combinations: vec![Vec::new()],
+        }],
     }
 }
 
@@ -143,13 +219,19 @@ pub(crate) fn unite_keys(graph: &Graph, leaf: &mut Leaf, known: &mut Vec<Disjunc
         let united = if known.contains(&disjunction) {
             Some(disjunction)
         } else {
-            known.iter().copied().find(|other| forks::same_disjunction(graph, *other, disjunction))
+            known
+                .iter()
+                .copied()
+                .find(|other| forks::same_disjunction(graph, *other, disjunction))
         };
         match united {
             Some(united) => (mark.expr, mark.env) = united,
             None => known.push(disjunction),
         }
-        if let Some((around, _)) = known.iter().find(|(expr, _)| forks::same_source(graph, *expr, mark.within)) {
+        if let Some((around, _)) = known
+            .iter()
+            .find(|(expr, _)| forks::same_source(graph, *expr, mark.within))
+        {
             mark.within = *around;
         }
     }

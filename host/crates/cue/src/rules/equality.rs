@@ -3,7 +3,10 @@
 use std::hash::BuildHasher;
 
 use crate::Node;
-use crate::graph::{BottomId, Bound, Check, Disjunct, FrameId, Graph, NodeState, Scalar, StructInfo, Validator, versions};
+use crate::graph::{
+    BottomId, Bound, Check, Disjunct, FrameId, Graph, NodeState, Scalar, StructInfo, Validator,
+    versions,
+};
 use crate::intern::Label;
 use crate::program::{Declared, Element, Expr, ExprId, ListId, Presence, Slot, StructId};
 
@@ -19,28 +22,51 @@ pub(crate) fn digest(graph: &Graph, value: Disjunct, depth: u32) -> u64 {
         Disjunct::Scalar(_) | Disjunct::Kinds(_) => return hasher.hash_one(value),
         Disjunct::Node(node) => graph.node(graph.deref(node)),
     };
-    let own = data.scalar.map_or(0, |scalar| digest(graph, Disjunct::Scalar(scalar), 0));
-    let members = data.arcs.iter().filter(|arc| depth > 0 && graph.node(**arc).presence == Presence::Member);
-    members.map(|arc| hasher.hash_one((graph.node(*arc).label, digest(graph, Disjunct::Node(*arc), depth - 1)))).fold(own, u64::wrapping_add)
+    let own = data
+        .scalar
+        .map_or(0, |scalar| digest(graph, Disjunct::Scalar(scalar), 0));
+    let members = data
+        .arcs
+        .iter()
+        .filter(|arc| depth > 0 && graph.node(**arc).presence == Presence::Member);
+    members
+        .map(|arc| {
+            hasher.hash_one((
+                graph.node(*arc).label,
+                digest(graph, Disjunct::Node(*arc), depth - 1),
+            ))
+        })
+        .fold(own, u64::wrapping_add)
 }
 
 /// Whether two nodes have the same bounds and validators, in any order.
 pub(crate) fn same_constraints(graph: &Graph, a: Node, b: Node) -> bool {
     // A concrete value has satisfied them.
-    let is_concrete = |node: Node| graph.node(node).bottom == BottomId::NONE && (graph.node(node).scalar.is_some() || graph.is_composite(node));
+    let is_concrete = |node: Node| {
+        graph.node(node).bottom == BottomId::NONE
+            && (graph.node(node).scalar.is_some() || graph.is_composite(node))
+    };
     if is_concrete(a) && is_concrete(b) {
         return true;
     }
     let none = NodeState::default();
-    let (p, q) = (graph.state(a).unwrap_or(&none), graph.state(b).unwrap_or(&none));
+    let (p, q) = (
+        graph.state(a).unwrap_or(&none),
+        graph.state(b).unwrap_or(&none),
+    );
     if p.bounds.len() != q.bounds.len() || p.validators.len() != q.validators.len() {
         return false;
     }
-    let bound = |x: &Bound| q.bounds.iter().any(|y| x.operator == y.operator && graph.scalars.same(x.value, y.value));
+    let bound = |x: &Bound| {
+        q.bounds
+            .iter()
+            .any(|y| x.operator == y.operator && graph.scalars.same(x.value, y.value))
+    };
     let validator = |x: &Validator| {
         q.validators.iter().any(|y| match (&x.check, &y.check) {
             (Check::Call(f, these), Check::Call(g, those)) => {
-                graph.code().same_function(*f, *g) && these == those || (x.expr, x.env) == (y.expr, y.env)
+                graph.code().same_function(*f, *g) && these == those
+                    || (x.expr, x.env) == (y.expr, y.env)
             }
             _ => x.expr == y.expr && versions::same_frame(graph, x.env, y.env),
         })
@@ -51,9 +77,18 @@ pub(crate) fn same_constraints(graph: &Graph, a: Node, b: Node) -> bool {
 /// Whether two nodes have the same optional fields that are not set.
 pub(crate) fn same_optional_fields(graph: &Graph, a: Node, b: Node) -> bool {
     let (x, y) = (optional_fields(graph, a), optional_fields(graph, b));
-    let same =
-        |one: &OptionalField, other: &OptionalField| one.0 == other.0 && Comparison { graph, frames: (one.2, other.2) }.slots(one.1, other.1, 0);
-    let covered = |some: &[OptionalField], all: &[OptionalField]| some.iter().all(|one| all.iter().any(|other| same(one, other)));
+    let same = |one: &OptionalField, other: &OptionalField| {
+        one.0 == other.0
+            && Comparison {
+                graph,
+                frames: (one.2, other.2),
+            }
+            .slots(one.1, other.1, 0)
+    };
+    let covered = |some: &[OptionalField], all: &[OptionalField]| {
+        some.iter()
+            .all(|one| all.iter().any(|other| same(one, other)))
+    };
     covered(&x, &y) && covered(&y, &x)
 }
 
@@ -73,10 +108,13 @@ fn optional_fields(graph: &Graph, node: Node) -> Vec<OptionalField> {
 }
 
 fn has_member(graph: &Graph, node: Node, label: Label) -> bool {
-    graph.find_arc(node, label).is_some_and(|arc| graph.node(arc).presence == Presence::Member)
+    graph
+        .find_arc(node, label)
+        .is_some_and(|arc| graph.node(arc).presence == Presence::Member)
 }
 
-/// Compares expressions by their syntax, each in its own frame. `depth` counts the struct literals that were entered.
+/// Compares expressions by their syntax, each in its own frame. `depth` counts the struct literals
+/// that were entered.
 struct Comparison<'g> {
     graph: &'g Graph,
     frames: (FrameId, FrameId),
@@ -85,35 +123,69 @@ struct Comparison<'g> {
 impl Comparison<'_> {
     fn slots(&self, a: Slot, b: Slot, depth: u32) -> bool {
         let is_itself = a == b && versions::same_frame(self.graph, self.frames.0, self.frames.1);
-        is_itself || a.framed == b.framed && self.expressions(a.value, b.value, depth + u32::from(a.framed))
+        is_itself
+            || a.framed == b.framed
+                && self.expressions(a.value, b.value, depth + u32::from(a.framed))
     }
 
     fn expressions(&self, a: ExprId, b: ExprId, depth: u32) -> bool {
         let code = self.graph.code();
-        stacker::maybe_grow(64 * 1024, 1024 * 1024, || match (code.expr(a), code.expr(b)) {
-            (x @ (Expr::Kind(_) | Expr::Text(_) | Expr::Int(_) | Expr::Bool(_) | Expr::Null), y) => x == y,
-            (Expr::Bound { operator: p, operand: x }, Expr::Bound { operator: q, operand: y }) => p == q && self.expressions(x, y, depth),
-            (Expr::Field { up: x, label: p }, Expr::Field { up: y, label: q }) => p == q && self.scopes(x, y, depth),
-            (Expr::Unify(x), Expr::Unify(y)) | (Expr::Disjunction(x), Expr::Disjunction(y)) => {
-                x.count == y.count
-                    && code.marked_operands(x).zip(code.marked_operands(y)).all(|(x, y)| x.1 == y.1 && self.expressions(x.0, y.0, depth))
+        stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
+            match (code.expr(a), code.expr(b)) {
+                (
+                    x @ (Expr::Kind(_) | Expr::Text(_) | Expr::Int(_) | Expr::Bool(_) | Expr::Null),
+                    y,
+                ) => x == y,
+                (
+                    Expr::Bound {
+                        operator: p,
+                        operand: x,
+                    },
+                    Expr::Bound {
+                        operator: q,
+                        operand: y,
+                    },
+                ) => p == q && self.expressions(x, y, depth),
+                (Expr::Field { up: x, label: p }, Expr::Field { up: y, label: q }) => {
+                    p == q && self.scopes(x, y, depth)
+                }
+                (Expr::Unify(x), Expr::Unify(y)) | (Expr::Disjunction(x), Expr::Disjunction(y)) => {
+                    x.count == y.count
+                        && code
+                            .marked_operands(x)
+                            .zip(code.marked_operands(y))
+                            .all(|(x, y)| x.1 == y.1 && self.expressions(x.0, y.0, depth))
+                }
+                (Expr::List(x), Expr::List(y)) => code
+                    .list(ListId(x))
+                    .zip(code.list(ListId(y)))
+                    .is_some_and(|(x, y)| {
+                        x.len() == y.len()
+                            && x.iter().zip(y).all(|(x, y)| self.elements(*x, *y, depth))
+                    }),
+                (Expr::Struct(x), Expr::Struct(y)) => {
+                    let (x, y) = (
+                        code.declarations(StructId(x)),
+                        code.declarations(StructId(y)),
+                    );
+                    x.len() == y.len()
+                        && x.iter()
+                            .zip(y)
+                            .all(|(x, y)| self.declarations(x, y, depth + 1))
+                }
+                _ => false,
             }
-            (Expr::List(x), Expr::List(y)) => code
-                .list(ListId(x))
-                .zip(code.list(ListId(y)))
-                .is_some_and(|(x, y)| x.len() == y.len() && x.iter().zip(y).all(|(x, y)| self.elements(*x, *y, depth))),
-            (Expr::Struct(x), Expr::Struct(y)) => {
-                let (x, y) = (code.declarations(StructId(x)), code.declarations(StructId(y)));
-                x.len() == y.len() && x.iter().zip(y).all(|(x, y)| self.declarations(x, y, depth + 1))
-            }
-            _ => false,
         })
     }
 
     /// Whether two references start in the same scope, each so many frames up.
     fn scopes(&self, a: u32, b: u32, depth: u32) -> bool {
         match (a.checked_sub(depth), b.checked_sub(depth)) {
-            (Some(a), Some(b)) => versions::same_frame(self.graph, self.graph.frame_up(self.frames.0, a), self.graph.frame_up(self.frames.1, b)),
+            (Some(a), Some(b)) => versions::same_frame(
+                self.graph,
+                self.graph.frame_up(self.frames.0, a),
+                self.graph.frame_up(self.frames.1, b),
+            ),
             _ => a == b,
         }
     }
@@ -128,7 +200,9 @@ impl Comparison<'_> {
     }
 
     fn declarations(&self, a: &Declared, b: &Declared, depth: u32) -> bool {
-        let (Declared::Field(x), Declared::Field(y)) = (a, b) else { return false };
+        let (Declared::Field(x), Declared::Field(y)) = (a, b) else {
+            return false;
+        };
         (x.label, x.presence) == (y.label, y.presence) && self.slots(x.slot, y.slot, depth)
     }
 }

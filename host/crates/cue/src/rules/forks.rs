@@ -4,18 +4,31 @@ use thin_vec::ThinVec;
 
 use super::branches::Branch;
 use crate::Node;
-use crate::graph::{ChosenBranch, Conjunct, Datum, DefaultMode, Flags, Forks, FrameId, Graph, versions};
+use crate::graph::{
+    ChosenBranch, Conjunct, Datum, DefaultMode, Flags, Forks, FrameId, Graph, versions,
+};
 use crate::limits::Budget;
 use crate::program::ExprId;
 
 /// The branch that was chosen for a disjunction, if the node is a fork.
-pub(crate) fn choice(graph: &Graph, node: Node, conjunct: Conjunct) -> Option<(ExprId, DefaultMode)> {
+pub(crate) fn choice(
+    graph: &Graph,
+    node: Node,
+    conjunct: Conjunct,
+) -> Option<(ExprId, DefaultMode)> {
     let of = (conjunct.expr, conjunct.env);
-    let choice = graph.state(node)?.choices.iter().find(|choice| same_disjunction(graph, (choice.expr, choice.env), of))?;
-    let branch = match (or_branches(graph, choice.expr), or_branches(graph, conjunct.expr)) {
-        (Some((_, old)), Some((_, new))) if choice.expr != conjunct.expr => {
-            new.get(old.iter().position(|branch| *branch == choice.branch)?).copied()?
-        }
+    let choice = graph
+        .state(node)?
+        .choices
+        .iter()
+        .find(|choice| same_disjunction(graph, (choice.expr, choice.env), of))?;
+    let branch = match (
+        or_branches(graph, choice.expr),
+        or_branches(graph, conjunct.expr),
+    ) {
+        (Some((_, old)), Some((_, new))) if choice.expr != conjunct.expr => new
+            .get(old.iter().position(|branch| *branch == choice.branch)?)
+            .copied()?,
         _ => choice.branch,
     };
     Some((branch, choice.mode))
@@ -28,7 +41,8 @@ pub(super) fn same_disjunction(graph: &Graph, a: (ExprId, FrameId), b: (ExprId, 
 
 /// Whether two expressions are one disjunction, which a call may have made again.
 pub(super) fn same_source(graph: &Graph, a: ExprId, b: ExprId) -> bool {
-    a == b || matches!((or_branches(graph, a), or_branches(graph, b)), (Some((x, _)), Some((y, _))) if x == y)
+    a == b
+        || matches!((or_branches(graph, a), or_branches(graph, b)), (Some((x, _)), Some((y, _))) if x == y)
 }
 
 /// The call of `or` that made a disjunction, and its branches.
@@ -43,12 +57,26 @@ fn or_branches(graph: &Graph, expr: ExprId) -> Option<(ExprId, &[ExprId])> {
 }
 
 /// Makes a node for each branch.
-pub(crate) fn create(graph: &mut Graph, budget: &mut Budget, node: Node, disjunction: Conjunct, branches: &[Branch]) {
+pub(crate) fn create(
+    graph: &mut Graph,
+    budget: &mut Budget,
+    node: Node,
+    disjunction: Conjunct,
+    branches: &[Branch],
+) {
     let data = graph.node(node);
     let (parent, label, presence) = (data.parent, data.label, data.presence);
     let conjuncts = data.conjuncts.clone();
-    let keep = data.flags & (Flags::TEMPLATE | Flags::FORCE_SEALED | Flags::REFERENCE | Flags::INLINE | Flags::UNROOTED | Flags::BINDING);
-    let (choices, canonical) = graph.state(node).map_or((ThinVec::new(), node), |state| (state.choices.clone(), state.canonical.unwrap_or(node)));
+    let keep = data.flags
+        & (Flags::TEMPLATE
+            | Flags::FORCE_SEALED
+            | Flags::REFERENCE
+            | Flags::INLINE
+            | Flags::UNROOTED
+            | Flags::BINDING);
+    let (choices, canonical) = graph.state(node).map_or((ThinVec::new(), node), |state| {
+        (state.choices.clone(), state.canonical.unwrap_or(node))
+    });
     let mut live = Vec::new();
     for branch in branches {
         budget.count_branch();
@@ -56,10 +84,18 @@ pub(crate) fn create(graph: &mut Graph, budget: &mut Budget, node: Node, disjunc
         graph.node_mut(fork).flags = keep | Flags::FORKED;
         graph.node_mut(fork).conjuncts.clone_from(&conjuncts);
         let mut own = choices.clone();
-        own.push(ChosenBranch { expr: disjunction.expr, env: disjunction.env, branch: branch.expr, mode: branch.mode });
+        own.push(ChosenBranch {
+            expr: disjunction.expr,
+            env: disjunction.env,
+            branch: branch.expr,
+            mode: branch.mode,
+        });
         graph.state_mut(fork).choices = own;
         versions::set_canonical(graph, fork, canonical);
         live.push(fork);
     }
-    graph.state_mut(node).forks = Some(Box::new(Forks { disjunction: (disjunction.expr, disjunction.env), live }));
+    graph.state_mut(node).forks = Some(Box::new(Forks {
+        disjunction: (disjunction.expr, disjunction.env),
+        live,
+    }));
 }

@@ -1,6 +1,7 @@
 //! The rules of the language that need no evaluation.
 //!
-//! These are functions over the graph as it is. They never wait for a node, and their parameters say what they may change.
+//! These are functions over the graph as it is. They never wait for a node, and their parameters
+//! say what they may change.
 
 mod arithmetic;
 pub(crate) mod bounds;

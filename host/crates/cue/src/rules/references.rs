@@ -16,10 +16,20 @@ fn is_sole_conjunct(graph: &Graph, node: Node, expr: ExprId) -> bool {
 
 /// Records the target of a reference.
 pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct) {
-    // A reference is bare if it is the node's only conjunct, or the only conjunct of a bare reference's target.
-    let leads = |Followed { target: through, bare, .. }: &Followed| *bare && is_sole_conjunct(graph, graph.deref(*through), conjunct.expr);
+    // A reference is bare if it is the node's only conjunct, or the only conjunct of a bare
+    // reference's target.
+    let leads = |Followed {
+                     target: through,
+                     bare,
+                     ..
+                 }: &Followed| {
+        *bare && is_sole_conjunct(graph, graph.deref(*through), conjunct.expr)
+    };
     let bare = graph.node(node).conjuncts.len() == 1
-        && (is_sole_conjunct(graph, node, conjunct.expr) || graph.state(node).is_some_and(|state| state.origins.iter().any(leads)));
+        && (is_sole_conjunct(graph, node, conjunct.expr)
+            || graph
+                .state(node)
+                .is_some_and(|state| state.origins.iter().any(leads)));
     let expr = conjunct.expr;
     let state = graph.state_mut(node);
     if state.origins.len() < ORIGINS {
@@ -29,16 +39,32 @@ pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct:
 
 /// Whether a node has followed a reference to a target, or too many to tell.
 pub(super) fn may_have_followed(graph: &Graph, node: Node, target: Node) -> bool {
-    graph.state(node).is_some_and(|state| state.origins.len() >= ORIGINS || state.origins.iter().any(|origin| origin.target == target))
+    graph.state(node).is_some_and(|state| {
+        state.origins.len() >= ORIGINS || state.origins.iter().any(|origin| origin.target == target)
+    })
 }
 
-/// Whether a node is sealed and consists only of a reference to the field `target`, directly or through other aliases.
-pub(crate) fn is_pure_alias(graph: &Graph, schedule: &Schedule, node: Node, target: Node, reference: Conjunct) -> bool {
+/// Whether a node is sealed and consists only of a reference to the field `target`, directly or
+/// through other aliases.
+pub(crate) fn is_pure_alias(
+    graph: &Graph,
+    schedule: &Schedule,
+    node: Node,
+    target: Node,
+    reference: Conjunct,
+) -> bool {
     let origins = graph.state(node).map_or(&[][..], |state| &state.origins);
     let mut at = node;
-    for Followed { target: next, expr, .. } in origins {
+    for Followed {
+        target: next, expr, ..
+    } in origins
+    {
         if graph.has(*next, Flags::BINDING)
-            || !graph.node(at).conjuncts.iter().all(|conjunct| conjunct.expr == *expr || graph.code().is_top(conjunct.expr))
+            || !graph
+                .node(at)
+                .conjuncts
+                .iter()
+                .all(|conjunct| conjunct.expr == *expr || graph.code().is_top(conjunct.expr))
         {
             return false;
         }
@@ -47,9 +73,15 @@ pub(crate) fn is_pure_alias(graph: &Graph, schedule: &Schedule, node: Node, targ
     at == target && graph.code().is_reference(reference.expr) && schedule.is_sealed(graph, node)
 }
 
-/// Rebases a conjunct of a reference's target on the referrer's info, which drops the closedness of the target's ancestors. A value
-/// alias is rebound to the referring node.
-pub(crate) fn rebase(graph: &mut Graph, tracer: &mut Tracer, conjunct: Conjunct, base: InfoId, node: Node) -> Conjunct {
+/// Rebases a conjunct of a reference's target on the referrer's info, which drops the closedness of
+/// the target's ancestors. A value alias is rebound to the referring node.
+pub(crate) fn rebase(
+    graph: &mut Graph,
+    tracer: &mut Tracer,
+    conjunct: Conjunct,
+    base: InfoId,
+    node: Node,
+) -> Conjunct {
     let from = graph.info(conjunct.info);
     let mut info = graph.info(base);
     if info.hosted == Hosted::No {
@@ -59,7 +91,11 @@ pub(crate) fn rebase(graph: &mut Graph, tracer: &mut Tracer, conjunct: Conjunct,
     if from.trace != TraceId::NONE {
         info.trace = tracer.traces.union(info.trace, from.trace);
     }
-    let info = if info == graph.info(base) { base } else { graph.push_info(info) };
+    let info = if info == graph.info(base) {
+        base
+    } else {
+        graph.push_info(info)
+    };
     let env = match graph.code().carried.binary_search(&conjunct.expr) {
         Ok(_) => {
             let alias = graph.frame(conjunct.env);
@@ -67,5 +103,9 @@ pub(crate) fn rebase(graph: &mut Graph, tracer: &mut Tracer, conjunct: Conjunct,
         }
         Err(_) => conjunct.env,
     };
-    Conjunct { env, info, ..conjunct }
+    Conjunct {
+        env,
+        info,
+        ..conjunct
+    }
 }

@@ -1,11 +1,12 @@
 //! Breaks deadlocks among parked nodes.
 //!
-//! Parked nodes and what they wait for form a graph. When the queue is empty, a strongly connected component that waits for nothing
-//! outside itself, and so for no open question, is a deadlock. One of its members is allowed to read an unfinished value. Nodes that
-//! merely wait for a deadlock are left alone: they see the finished result.
+//! Parked nodes and what they wait for form a graph. When the queue is empty, a strongly connected
+//! component that waits for nothing outside itself, and so for no open question, is a deadlock. One
+//! of its members is allowed to read an unfinished value. Nodes that merely wait for a deadlock are
+//! left alone: they see the finished result.
 //!
-//! A search starts at nodes that were parked since the last one and ends at the first deadlock, so its cost does not depend on how many
-//! other nodes are parked.
+//! A search starts at nodes that were parked since the last one and ends at the first deadlock, so
+//! its cost does not depend on how many other nodes are parked.
 
 use thin_vec::ThinVec;
 
@@ -46,12 +47,18 @@ impl Deadlocks<'_> {
         let mut visits = Map::default();
         loop {
             while let Some(start) = self.schedule.parked.next_candidate() {
-                if self.is_parked(start) && !visits.contains_key(&start) && self.release_from(start, &mut visits) {
+                if self.is_parked(start)
+                    && !visits.contains_key(&start)
+                    && self.release_from(start, &mut visits)
+                {
                     self.schedule.parked.changed = true;
                     return true;
                 }
             }
-            if self.questions.any_open() || !self.schedule.wanted.is_empty() || !std::mem::take(&mut self.schedule.parked.changed) {
+            if self.questions.any_open()
+                || !self.schedule.wanted.is_empty()
+                || !std::mem::take(&mut self.schedule.parked.changed)
+            {
                 return false;
             }
             self.reconsider_parked();
@@ -64,14 +71,17 @@ impl Deadlocks<'_> {
 
     /// Makes every parked node a candidate: without open questions, none may stay parked.
     fn reconsider_parked(&mut self) {
-        self.schedule.parked.since = std::mem::take(&mut self.schedule.parked.since).into_iter().filter(|(node, _)| self.is_parked(*node)).collect();
+        self.schedule.parked.since = std::mem::take(&mut self.schedule.parked.since)
+            .into_iter()
+            .filter(|(node, _)| self.is_parked(*node))
+            .collect();
         let mut all: Vec<Node> = self.schedule.parked.since.keys().copied().collect();
         self.schedule.parked.sort_oldest_first(&mut all);
         self.schedule.parked.fresh = all;
     }
 
-    /// Breaks the first deadlock that a node leads to. This is the path-based algorithm for strongly connected components, which
-    /// completes a component only after all that it leads to.
+    /// Breaks the first deadlock that a node leads to. This is the path-based algorithm for
+    /// strongly connected components, which completes a component only after all that it leads to.
     fn release_from(&mut self, start: Node, visits: &mut Map<Node, Visit>) -> bool {
         let (mut open, mut roots) = (vec![start], vec![0]);
         let mut path = vec![(0, waiting_on(self.graph, start).into_iter())];
@@ -79,13 +89,17 @@ impl Deadlocks<'_> {
         while let Some((position, edges)) = path.last_mut() {
             self.graph.count_visits(1);
             let visit = match edges.next() {
-                Some(Awaited::Node(next)) if self.is_parked(next) => *visits.entry(next).or_insert_with(|| {
-                    path.push((open.len(), waiting_on(self.graph, next).into_iter()));
-                    roots.push(open.len());
-                    open.push(next);
-                    Visit::Open(open.len() - 1)
-                }),
-                Some(Awaited::Answer(question)) if self.questions.is_open(question) => Visit::NeedsAnswer,
+                Some(Awaited::Node(next)) if self.is_parked(next) => {
+                    *visits.entry(next).or_insert_with(|| {
+                        path.push((open.len(), waiting_on(self.graph, next).into_iter()));
+                        roots.push(open.len());
+                        open.push(next);
+                        Visit::Open(open.len() - 1)
+                    })
+                }
+                Some(Awaited::Answer(question)) if self.questions.is_open(question) => {
+                    Visit::NeedsAnswer
+                }
                 Some(_) => continue,
                 None => {
                     if let Some(root) = roots.pop_if(|root| root == position) {
@@ -100,7 +114,9 @@ impl Deadlocks<'_> {
                 }
             };
             match visit {
-                Visit::Open(earlier) => roots.truncate(roots.partition_point(|root| *root <= earlier)),
+                Visit::Open(earlier) => {
+                    roots.truncate(roots.partition_point(|root| *root <= earlier))
+                }
                 Visit::Exhausted => {}
                 Visit::NeedsAnswer => {
                     visits.extend(open.into_iter().map(|node| (node, Visit::NeedsAnswer)));
@@ -111,7 +127,8 @@ impl Deadlocks<'_> {
         false
     }
 
-    /// Releases one member of a deadlock. Remedies that assume less are tried first, each on the oldest member first.
+    /// Releases one member of a deadlock. Remedies that assume less are tried first, each on the
+    /// oldest member first.
     fn release(&mut self, members: &[Node]) -> bool {
         let mut members = members.to_vec();
         self.schedule.parked.sort_oldest_first(&mut members);
@@ -121,37 +138,52 @@ impl Deadlocks<'_> {
                 search.end_wait(node, |search, wait| matches!(wait, Wait::Settled(other) if search.has_all_fields(search.graph.deref(other))))
             },
             |search, node| {
-                search.graph.state(node).is_none_or(|state| state.tasks.is_empty())
+                search
+                    .graph
+                    .state(node)
+                    .is_none_or(|state| state.tasks.is_empty())
                     && search.end_wait(node, |_, wait| matches!(wait, Wait::Sealed(_)))
             },
             Self::postpone_bounds,
-            // A branch that depends on the result of its own disjunction fails in any order of evaluation.
+            // A branch that depends on the result of its own disjunction fails in any order of
+            // evaluation.
             |search, node| search.waits_for_its_choice(node) && search.end_wait(node, |_, _| true),
             |search, node| search.end_wait(node, |_, _| true),
         ];
-        let released = remedies.into_iter().find_map(|remedy| members.iter().copied().find(|node| remedy(self, *node)));
-        released.inspect(|node| self.schedule.enqueue(self.graph, *node)).is_some()
+        let released = remedies
+            .into_iter()
+            .find_map(|remedy| members.iter().copied().find(|node| remedy(self, *node)));
+        released
+            .inspect(|node| self.schedule.enqueue(self.graph, *node))
+            .is_some()
     }
 
     fn waits(&self, node: Node) -> ThinVec<Wait> {
-        self.graph.state(node).map_or_else(ThinVec::new, |state| state.waits.clone())
+        self.graph
+            .state(node)
+            .map_or_else(ThinVec::new, |state| state.waits.clone())
     }
 
     /// Whether a wait has ended without waking the node. True once for each wait.
     fn missed_its_wake(&mut self, node: Node) -> bool {
-        self.waits(node)
-            .into_iter()
-            .any(|wait| self.schedule.has_ended(self.graph, self.questions, wait) && self.schedule.parked.retried.insert((node, wait)))
+        self.waits(node).into_iter().any(|wait| {
+            self.schedule.has_ended(self.graph, self.questions, wait)
+                && self.schedule.parked.retried.insert((node, wait))
+        })
     }
 
     /// Whether all that a node has left to compute is patterns, which add no fields.
     fn has_all_fields(&self, node: Node) -> bool {
         let is_pattern = |task: &Task| matches!(task, Task::Pattern { .. });
-        self.graph.state(node).is_some_and(|state| !state.tasks.is_empty() && state.tasks.iter().all(is_pattern) && state.disjunctions.is_empty())
-            && self.schedule.is_sealed(self.graph, node)
+        self.graph.state(node).is_some_and(|state| {
+            !state.tasks.is_empty()
+                && state.tasks.iter().all(is_pattern)
+                && state.disjunctions.is_empty()
+        }) && self.schedule.is_sealed(self.graph, node)
     }
 
-    /// Ends the first eligible wait of a node by accepting the awaited node as it is. Returns whether there was one.
+    /// Ends the first eligible wait of a node by accepting the awaited node as it is. Returns
+    /// whether there was one.
     fn end_wait(&mut self, node: Node, is_eligible: fn(&Self, Wait) -> bool) -> bool {
         for wait in self.waits(node) {
             let (other, flag) = match wait {
@@ -167,8 +199,8 @@ impl Deadlocks<'_> {
         false
     }
 
-    /// Whether a node in a fork waits, transitively, for the choice among the forks. Paths through structs and lists do not count, since their
-    /// fields can be read early.
+    /// Whether a node in a fork waits, transitively, for the choice among the forks. Paths through
+    /// structs and lists do not count, since their fields can be read early.
     fn waits_for_its_choice(&self, node: Node) -> bool {
         if !self.graph.has(node, Flags::FORKED) {
             return false;
@@ -182,7 +214,9 @@ impl Deadlocks<'_> {
         let mut open = vec![node];
         while let Some(at) = open.pop() {
             for other in waiting_on(self.graph, at) {
-                let Awaited::Node(other) = other else { continue };
+                let Awaited::Node(other) = other else {
+                    continue;
+                };
                 if self.graph.has_structure(other) || !seen.insert(other) {
                     continue;
                 }
@@ -195,15 +229,33 @@ impl Deadlocks<'_> {
         false
     }
 
-    /// Postpones the bounds of a node that has a default and no other task, since their operands wait for it. Returns whether it did.
+    /// Postpones the bounds of a node that has a default and no other task, since their operands
+    /// wait for it. Returns whether it did.
     fn postpone_bounds(&mut self, node: Node) -> bool {
-        let Some(state) = self.graph.state(node).filter(|state| !state.tasks.is_empty()) else { return false };
+        let Some(state) = self
+            .graph
+            .state(node)
+            .filter(|state| !state.tasks.is_empty())
+        else {
+            return false;
+        };
         let bound = |task: &Task| match task {
             Task::Conjunct(conjunct) => bound_of(self.graph, *conjunct).map(|_| (node, *conjunct)),
             _ => None,
         };
-        let has_default = state.disjunctions.iter().any(|disjunction| self.graph.code().marks_default(disjunction.expr));
-        let Some(bounds) = state.tasks.iter().map(bound).collect::<Option<Vec<_>>>().filter(|_| has_default) else { return false };
+        let has_default = state
+            .disjunctions
+            .iter()
+            .any(|disjunction| self.graph.code().marks_default(disjunction.expr));
+        let Some(bounds) = state
+            .tasks
+            .iter()
+            .map(bound)
+            .collect::<Option<Vec<_>>>()
+            .filter(|_| has_default)
+        else {
+            return false;
+        };
         self.schedule.postponed.extend(bounds);
         let state = self.graph.state_mut(node);
         state.tasks = Tasks::default();
@@ -214,21 +266,34 @@ impl Deadlocks<'_> {
 }
 
 impl Schedule {
-    /// The next node to attempt: queued nodes, then wanted ones. While a node lets its fields be read early, deadlocks are broken before
-    /// wanted nodes start, so that only its dependencies see the unfinished fields.
+    /// The next node to attempt: queued nodes, then wanted ones. While a node lets its fields be
+    /// read early, deadlocks are broken before wanted nodes start, so that only its dependencies
+    /// see the unfinished fields.
     pub(crate) fn next_node(&mut self, graph: &mut Graph, questions: &Questions) -> Option<Node> {
         let is_due = self.queue.is_empty() && (self.urgent || self.wanted.is_empty());
-        if is_due && !(Deadlocks { graph, schedule: self, questions }).break_one() {
+        if is_due
+            && !(Deadlocks {
+                graph,
+                schedule: self,
+                questions,
+            })
+            .break_one()
+        {
             self.urgent = false;
         }
-        self.queue.pop().inspect(|node| graph.clear(*node, Flags::QUEUED)).or_else(|| self.wanted.pop())
+        self.queue
+            .pop()
+            .inspect(|node| graph.clear(*node, Flags::QUEUED))
+            .or_else(|| self.wanted.pop())
     }
 }
 
 /// The edges of the wait-for graph from a node.
 fn waiting_on(graph: &Graph, node: Node) -> Vec<Awaited> {
     let mut out = Vec::new();
-    let Some(state) = graph.state(node) else { return out };
+    let Some(state) = graph.state(node) else {
+        return out;
+    };
     if !graph.has(node, Flags::PARKED) {
         return out;
     }
@@ -241,8 +306,17 @@ fn waiting_on(graph: &Graph, node: Node) -> Vec<Awaited> {
                     out.push(Awaited::Node(at));
                     at = graph.node(at).parent;
                 }
-                let sources = graph.node(*other).state.as_ref().map_or(&[][..], |state| &state.sources);
-                out.extend(sources.iter().map(|source| Awaited::Node(graph.node(*source).parent)).filter(|other| *other != Awaited::Node(NO_NODE)));
+                let sources = graph
+                    .node(*other)
+                    .state
+                    .as_ref()
+                    .map_or(&[][..], |state| &state.sources);
+                out.extend(
+                    sources
+                        .iter()
+                        .map(|source| Awaited::Node(graph.node(*source).parent))
+                        .filter(|other| *other != Awaited::Node(NO_NODE)),
+                );
             }
             Wait::Answer(question) => out.push(Awaited::Answer(*question)),
         }
@@ -273,5 +347,9 @@ pub(crate) fn waits_for(graph: &Graph, questions: &Questions, node: Node) -> Vec
 }
 
 pub(crate) fn bound_of(graph: &Graph, conjunct: Conjunct) -> Option<(Operator, ExprId)> {
-    if let Expr::Bound { operator, operand } = graph.code().expr(conjunct.expr) { Some((operator, operand)) } else { None }
+    if let Expr::Bound { operator, operand } = graph.code().expr(conjunct.expr) {
+        Some((operator, operand))
+    } else {
+        None
+    }
 }

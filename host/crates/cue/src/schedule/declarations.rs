@@ -8,79 +8,154 @@ use crate::program::{ComprehensionId, Declared, Expr, ExprId, Program, StructId}
 pub(crate) const SEARCH_DEPTH: u32 = 32;
 
 /// Whether a computed declaration of a literal may allow a field of this label.
-pub(super) fn deferred_allows(program: &Program, literal: StructId, label: Label, depth_left: u32) -> bool {
+pub(super) fn deferred_allows(
+    program: &Program,
+    literal: StructId,
+    label: Label,
+    depth_left: u32,
+) -> bool {
     let declarations = program.code.declarations(literal);
     declarations.iter().any(|declared| match declared {
-        Declared::Comprehension(id) => program.code.comprehension(ComprehensionId(*id)).is_none_or(|comprehension| {
-            let bodies = [Some(comprehension.value), comprehension.fallback];
-            bodies.into_iter().flatten().any(|body| value_allows(program, body, label, depth_left))
-        }),
+        Declared::Comprehension(id) => {
+            program
+                .code
+                .comprehension(ComprehensionId(*id))
+                .is_none_or(|comprehension| {
+                    let bodies = [Some(comprehension.value), comprehension.fallback];
+                    bodies
+                        .into_iter()
+                        .flatten()
+                        .any(|body| value_allows(program, body, label, depth_left))
+                })
+        }
         Declared::Dynamic { .. } => true,
-        Declared::Pattern { pattern, .. } => !matches!(program.code.expr(*pattern), Expr::Kind(_) | Expr::Text(_) | Expr::Bound { .. }),
+        Declared::Pattern { pattern, .. } => !matches!(
+            program.code.expr(*pattern),
+            Expr::Kind(_) | Expr::Text(_) | Expr::Bound { .. }
+        ),
         Declared::Field(_) | Declared::Embedding(_) => false,
     })
 }
 
 /// Whether a value may allow a field of this label.
 fn value_allows(program: &Program, value: ExprId, label: Label, depth_left: u32) -> bool {
-    let Expr::Struct(literal) = program.code.expr(value) else { return !is_scalar(program.code.expr(value)) };
-    let Some(structure) = program.code.struct_literal(StructId(literal)).filter(|_| depth_left > 0) else { return true };
+    let Expr::Struct(literal) = program.code.expr(value) else {
+        return !is_scalar(program.code.expr(value));
+    };
+    let Some(structure) = program
+        .code
+        .struct_literal(StructId(literal))
+        .filter(|_| depth_left > 0)
+    else {
+        return true;
+    };
     let own = |declared: &Declared| match declared {
         Declared::Field(field) => field.label == label,
         Declared::Embedding(value) => value_allows(program, *value, label, depth_left - 1),
         Declared::Pattern { .. } => true,
         Declared::Dynamic { .. } | Declared::Comprehension(_) => false,
     };
-    structure.open || structure.declarations.iter().any(own) || deferred_allows(program, StructId(literal), label, depth_left - 1)
+    structure.open
+        || structure.declarations.iter().any(own)
+        || deferred_allows(program, StructId(literal), label, depth_left - 1)
 }
 
 /// Whether a comprehension may add a conjunct at a path.
-pub(super) fn comprehension_touches(program: &Program, id: ComprehensionId, path: &[Label], depth_left: u32) -> bool {
-    let Some(comprehension) = program.code.comprehension(id) else { return true };
+pub(super) fn comprehension_touches(
+    program: &Program,
+    id: ComprehensionId,
+    path: &[Label],
+    depth_left: u32,
+) -> bool {
+    let Some(comprehension) = program.code.comprehension(id) else {
+        return true;
+    };
     value_touches(program, comprehension.value, path, depth_left)
-        || comprehension.fallback.is_some_and(|fallback| value_touches(program, fallback, path, depth_left))
+        || comprehension
+            .fallback
+            .is_some_and(|fallback| value_touches(program, fallback, path, depth_left))
 }
 
 /// Whether a value may add a conjunct at a path below it.
 fn value_touches(program: &Program, value: ExprId, path: &[Label], depth_left: u32) -> bool {
-    let Some((first, rest)) = path.split_first() else { return true };
+    let Some((first, rest)) = path.split_first() else {
+        return true;
+    };
     let literal = match program.code.expr(value) {
         Expr::Struct(literal) => literal,
         Expr::Disjunction(operands) | Expr::Unify(operands) if depth_left > 0 => {
             let operands = program.code.operand_ids(operands);
-            return operands.into_iter().any(|operand| value_touches(program, operand, path, depth_left - 1));
+            return operands
+                .into_iter()
+                .any(|operand| value_touches(program, operand, path, depth_left - 1));
         }
         other => return !is_scalar(other),
     };
-    let Some(literal) = program.code.struct_literal(StructId(literal)).filter(|_| depth_left > 0) else { return true };
+    let Some(literal) = program
+        .code
+        .struct_literal(StructId(literal))
+        .filter(|_| depth_left > 0)
+    else {
+        return true;
+    };
     literal.declarations.iter().any(|declared| match declared {
-        Declared::Field(field) => field.label == *first && value_touches(program, field.slot.value, rest, depth_left - 1),
-        Declared::Pattern { slot, .. } => !rest.is_empty() && value_touches(program, slot.value, rest, depth_left - 1),
+        Declared::Field(field) => {
+            field.label == *first && value_touches(program, field.slot.value, rest, depth_left - 1)
+        }
+        Declared::Pattern { slot, .. } => {
+            !rest.is_empty() && value_touches(program, slot.value, rest, depth_left - 1)
+        }
         Declared::Embedding(value) => value_touches(program, *value, path, depth_left - 1),
-        Declared::Comprehension(id) => comprehension_touches(program, ComprehensionId(*id), path, depth_left - 1),
+        Declared::Comprehension(id) => {
+            comprehension_touches(program, ComprehensionId(*id), path, depth_left - 1)
+        }
         Declared::Dynamic { slot, .. } => value_touches(program, slot.value, rest, depth_left - 1),
     })
 }
 
-/// Whether a comprehension declares the field at a path by its name, not by a computed label or a reference.
-pub(crate) fn comprehension_names(program: &Program, id: ComprehensionId, path: &[Label], depth_left: u32) -> bool {
-    let Some(comprehension) = program.code.comprehension(id) else { return false };
-    [Some(comprehension.value), comprehension.fallback].into_iter().flatten().any(|body| value_names(program, body, path, depth_left))
+/// Whether a comprehension declares the field at a path by its name, not by a computed label or a
+/// reference.
+pub(crate) fn comprehension_names(
+    program: &Program,
+    id: ComprehensionId,
+    path: &[Label],
+    depth_left: u32,
+) -> bool {
+    let Some(comprehension) = program.code.comprehension(id) else {
+        return false;
+    };
+    [Some(comprehension.value), comprehension.fallback]
+        .into_iter()
+        .flatten()
+        .any(|body| value_names(program, body, path, depth_left))
 }
 
 fn value_names(program: &Program, value: ExprId, path: &[Label], depth_left: u32) -> bool {
-    let (Some((first, rest)), Some(depth_left)) = (path.split_first(), depth_left.checked_sub(1)) else { return true };
+    let (Some((first, rest)), Some(depth_left)) = (path.split_first(), depth_left.checked_sub(1))
+    else {
+        return true;
+    };
     let names = |declared: &Declared| match declared {
-        Declared::Field(field) => field.label == *first && value_names(program, field.slot.value, rest, depth_left),
-        Declared::Pattern { slot, .. } | Declared::Dynamic { slot, .. } => !rest.is_empty() && value_names(program, slot.value, rest, depth_left),
+        Declared::Field(field) => {
+            field.label == *first && value_names(program, field.slot.value, rest, depth_left)
+        }
+        Declared::Pattern { slot, .. } | Declared::Dynamic { slot, .. } => {
+            !rest.is_empty() && value_names(program, slot.value, rest, depth_left)
+        }
         Declared::Embedding(value) => value_names(program, *value, path, depth_left),
-        Declared::Comprehension(id) => comprehension_names(program, ComprehensionId(*id), path, depth_left),
+        Declared::Comprehension(id) => {
+            comprehension_names(program, ComprehensionId(*id), path, depth_left)
+        }
     };
     match program.code.expr(value) {
-        Expr::Struct(literal) => program.code.struct_literal(StructId(literal)).is_some_and(|literal| literal.declarations.iter().any(names)),
-        Expr::Disjunction(operands) | Expr::Unify(operands) => {
-            program.code.operand_ids(operands).any(|operand| value_names(program, operand, path, depth_left))
-        }
+        Expr::Struct(literal) => program
+            .code
+            .struct_literal(StructId(literal))
+            .is_some_and(|literal| literal.declarations.iter().any(names)),
+        Expr::Disjunction(operands) | Expr::Unify(operands) => program
+            .code
+            .operand_ids(operands)
+            .any(|operand| value_names(program, operand, path, depth_left)),
         _ => false,
     }
 }
@@ -88,5 +163,12 @@ fn value_names(program: &Program, value: ExprId, path: &[Label], depth_left: u32
 /// Whether an expression has no fields for certain.
 pub(super) fn is_scalar(expr: Expr) -> bool {
     Scalar::literal(expr).is_some()
-        || matches!(expr, Expr::Interpolation { .. } | Expr::Binary { .. } | Expr::Not(_) | Expr::Negate(_) | Expr::Plus(_))
+        || matches!(
+            expr,
+            Expr::Interpolation { .. }
+                | Expr::Binary { .. }
+                | Expr::Not(_)
+                | Expr::Negate(_)
+                | Expr::Plus(_)
+        )
 }

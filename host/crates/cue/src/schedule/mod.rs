@@ -1,4 +1,5 @@
-//! When nodes are evaluated: queues, parking and waking, sealing, and deadlocks. Nothing here evaluates.
+//! When nodes are evaluated: queues, parking and waking, sealing, and deadlocks. Nothing here
+//! evaluates.
 
 pub(crate) mod deadlocks;
 pub(crate) mod declarations;

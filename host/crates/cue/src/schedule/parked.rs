@@ -8,7 +8,8 @@ use crate::{Map, Node, Set};
 pub(super) struct Parked {
     /// Nodes that were parked or woken in vain since the last search, oldest first.
     pub(super) fresh: Vec<Node>,
-    /// The fresh nodes as a set. Their older entries in `candidates` are skipped, so a node that parks again is searched later.
+    /// The fresh nodes as a set. Their older entries in `candidates` are skipped, so a node that
+    /// parks again is searched later.
     is_fresh: Set<Node>,
     /// Where to search next; the last comes first.
     pub(super) candidates: Vec<Node>,
@@ -33,7 +34,11 @@ impl Parked {
     }
 
     pub fn next_candidate(&mut self) -> Option<Node> {
-        while self.candidates.pop_if(|node| self.is_fresh.contains(node)).is_some() {}
+        while self
+            .candidates
+            .pop_if(|node| self.is_fresh.contains(node))
+            .is_some()
+        {}
         if self.candidates.is_empty() {
             self.is_fresh = Set::default();
             self.candidates.extend(self.fresh.drain(..).rev());

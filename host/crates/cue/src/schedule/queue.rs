@@ -11,8 +11,15 @@ impl Schedule {
         self.want_with(graph, tracer, node, Flags::FINAL);
     }
 
-    /// Requests the evaluation of a node. `FINAL` or `BODY` selects which descendants are evaluated too.
-    pub(crate) fn want_with(&mut self, graph: &mut Graph, tracer: &Tracer, node: Node, flags: Flags) {
+    /// Requests the evaluation of a node. `FINAL` or `BODY` selects which descendants are evaluated
+    /// too.
+    pub(crate) fn want_with(
+        &mut self,
+        graph: &mut Graph,
+        tracer: &Tracer,
+        node: Node,
+        flags: Flags,
+    ) {
         let node = graph.deref(node);
         if graph.node(node).flags & flags == flags {
             return;
@@ -33,7 +40,9 @@ impl Schedule {
             return;
         }
         for at in (0..graph.node(node).arcs.len()).rev() {
-            let Some(arc) = graph.node(node).arcs.get(at).copied() else { continue };
+            let Some(arc) = graph.node(node).arcs.get(at).copied() else {
+                continue;
+            };
             if flags.contains(Flags::FINAL) || !attributes::is_only_declared(graph, arc) {
                 self.want_final(graph, tracer, arc);
             }
@@ -45,7 +54,9 @@ impl Schedule {
             Wait::Settled(node) => {
                 let node = graph.deref(node);
                 let data = graph.node(node);
-                data.phase == Phase::Settled || data.scalar.is_some() || data.flags.contains(Flags::FROZEN)
+                data.phase == Phase::Settled
+                    || data.scalar.is_some()
+                    || data.flags.contains(Flags::FROZEN)
             }
             Wait::Sealed(node) => self.is_sealed(graph, node),
             Wait::Answer(question) => !questions.is_open(question),
@@ -53,11 +64,23 @@ impl Schedule {
     }
 
     pub(crate) fn is_ready(&self, graph: &Graph, questions: &Questions, node: Node) -> bool {
-        graph.state(node).is_none_or(|state| state.waits.iter().any(|wait| self.has_ended(graph, questions, *wait)))
+        graph.state(node).is_none_or(|state| {
+            state
+                .waits
+                .iter()
+                .any(|wait| self.has_ended(graph, questions, *wait))
+        })
     }
 
-    pub(crate) fn park(&mut self, graph: &mut Graph, questions: &mut Questions, node: Node, wait: Wait) {
-        // The callers of a node whose fields settle early must not see them yet: they are retried after it.
+    pub(crate) fn park(
+        &mut self,
+        graph: &mut Graph,
+        questions: &mut Questions,
+        node: Node,
+        wait: Wait,
+    ) {
+        // The callers of a node whose fields settle early must not see them yet: they are retried
+        // after it.
         if self.unwinding {
             self.wanted.push(node);
         }
@@ -98,7 +121,10 @@ impl Schedule {
     /// Queues the nodes that wait for this one.
     #[inline]
     pub(crate) fn wake(&mut self, graph: &mut Graph, node: Node) {
-        if graph.state(node).is_some_and(|state| !state.waiters.is_empty()) {
+        if graph
+            .state(node)
+            .is_some_and(|state| !state.waiters.is_empty())
+        {
             self.enqueue_waiters(graph, node);
         }
     }
@@ -124,8 +150,8 @@ impl Schedule {
         }
     }
 
-    /// Lets the fields of a node settle although its comprehensions, which wait for them, could add to them: first the fields that no waiting
-    /// comprehension names, and on the second call all.
+    /// Lets the fields of a node settle although its comprehensions, which wait for them, could add
+    /// to them: first the fields that no waiting comprehension names, and on the second call all.
     pub(crate) fn let_fields_settle(&mut self, graph: &mut Graph, node: Node) {
         if graph.has(node, Flags::ASSUME_UNNAMED) {
             graph.set(node, Flags::ASSUME_SEALED);

@@ -1,4 +1,5 @@
-//! A node is *sealed* when no further conjunct can reach it from its ancestors. Only then can it settle.
+//! A node is *sealed* when no further conjunct can reach it from its ancestors. Only then can it
+//! settle.
 //!
 //! This is unrelated to a *closed* struct, which refuses fields.
 
@@ -12,7 +13,8 @@ impl Schedule {
     /// Whether nothing can be added to a node from outside any more.
     #[inline]
     pub(crate) fn is_sealed(&self, graph: &Graph, node: Node) -> bool {
-        graph.node(graph.node(node).parent).phase == Phase::Settled || self.is_sealed_except(graph, node, &mut Vec::new())
+        graph.node(graph.node(node).parent).phase == Phase::Settled
+            || self.is_sealed_except(graph, node, &mut Vec::new())
     }
 
     /// Nodes in `seen` are in a cycle of references and count as sealed.
@@ -30,9 +32,18 @@ impl Schedule {
             if parent.phase == Phase::New || (parent.processed as usize) < parent.conjuncts.len() {
                 return false;
             }
-            let assumes = |assumption| graph.has(data.parent, assumption) && (!self.unwinding || graph.has(data.parent, Flags::ON_STACK));
+            let assumes = |assumption| {
+                graph.has(data.parent, assumption)
+                    && (!self.unwinding || graph.has(data.parent, Flags::ON_STACK))
+            };
             if assumes(Flags::ASSUME_UNNAMED) {
-                if !assumes(Flags::ASSUME_SEALED) && pending::declares_by_name(graph, data.parent, &graph.labels_below(data.parent, start)) {
+                if !assumes(Flags::ASSUME_SEALED)
+                    && pending::declares_by_name(
+                        graph,
+                        data.parent,
+                        &graph.labels_below(data.parent, start),
+                    )
+                {
                     return false;
                 }
             } else if let Some(state) = &parent.state {
@@ -44,11 +55,21 @@ impl Schedule {
                         return false;
                     }
                     seen.push(data.parent);
-                    if state.sources.iter().any(|source| !self.is_sealed_except(graph, *source, seen)) {
+                    if state
+                        .sources
+                        .iter()
+                        .any(|source| !self.is_sealed_except(graph, *source, seen))
+                    {
                         return false;
                     }
                 }
-                if !state.tasks.is_empty() && pending::may_affect(graph, data.parent, &graph.labels_below(data.parent, start)) {
+                if !state.tasks.is_empty()
+                    && pending::may_affect(
+                        graph,
+                        data.parent,
+                        &graph.labels_below(data.parent, start),
+                    )
+                {
                     return false;
                 }
             }
@@ -59,14 +80,25 @@ impl Schedule {
     /// Whether a node cannot get a field of this label any more, although it is not settled.
     pub(crate) fn never_gains(&self, graph: &Graph, node: Node, label: Label) -> bool {
         let data = graph.node(node);
-        if data.phase == Phase::New || (data.processed as usize) < data.conjuncts.len() || !self.is_sealed(graph, node) {
+        if data.phase == Phase::New
+            || (data.processed as usize) < data.conjuncts.len()
+            || !self.is_sealed(graph, node)
+        {
             return false;
         }
-        let Some(state) = &data.state else { return true };
+        let Some(state) = &data.state else {
+            return true;
+        };
         state.disjunctions.is_empty()
             && state.cyclic.is_empty()
-            && !state.waits.iter().any(|wait| matches!(wait, Wait::Answer(_)))
-            && state.sources.iter().all(|source| self.is_sealed(graph, *source))
+            && !state
+                .waits
+                .iter()
+                .any(|wait| matches!(wait, Wait::Answer(_)))
+            && state
+                .sources
+                .iter()
+                .all(|source| self.is_sealed(graph, *source))
             && !pending::may_affect(graph, node, &[label])
     }
 }

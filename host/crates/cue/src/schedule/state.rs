@@ -41,8 +41,19 @@ pub(crate) struct Assumed {
 
 impl Schedule {
     /// Assumes that a field stays absent. The assumption is verified when evaluation ends.
-    pub(crate) fn assume_absent(&mut self, at: Node, operand: ExprId, env: FrameId, bottom: BottomId) {
-        self.assumed.push(Assumed { at, operand, env, bottom });
+    pub(crate) fn assume_absent(
+        &mut self,
+        at: Node,
+        operand: ExprId,
+        env: FrameId,
+        bottom: BottomId,
+    ) {
+        self.assumed.push(Assumed {
+            at,
+            operand,
+            env,
+            bottom,
+        });
     }
 
     /// Counts one more node on the call stack. Returns false if the stack is full.

@@ -24,7 +24,8 @@ pub enum Want {
     Value,
     /// Everything below it too.
     Final,
-    /// Of a hosted node: everything below it that is part of its body. What only the template declares is evaluated when it is read.
+    /// Of a hosted node: everything below it that is part of its body. What only the template
+    /// declares is evaluated when it is read.
     Body,
 }
 
@@ -40,7 +41,9 @@ pub enum Turn {
 impl Session {
     /// A session over a program.
     pub fn new(program: Arc<Program>, limits: Limits) -> Self {
-        Self { eval: Evaluator::new(program, limits) }
+        Self {
+            eval: Evaluator::new(program, limits),
+        }
     }
 
     /// The node of the main package.
@@ -50,7 +53,10 @@ impl Session {
 
     /// The node that has the standalone expressions as its fields.
     pub fn asked(&mut self) -> Option<Node> {
-        self.eval.program.asked.map(|index| self.eval.graph.package_root(PackageId(index)))
+        self.eval
+            .program
+            .asked
+            .map(|index| self.eval.graph.package_root(PackageId(index)))
     }
 
     /// The program.
@@ -62,16 +68,33 @@ impl Session {
     pub fn want(&mut self, node: Node, want: Want) {
         match want {
             Want::Value => self.eval.schedule.want_value(self.eval.graph.deref(node)),
-            Want::Final => self.eval.schedule.want_final(&mut self.eval.graph, &self.eval.tracer, node),
-            Want::Body => self.eval.schedule.want_with(&mut self.eval.graph, &self.eval.tracer, node, Flags::BODY),
+            Want::Final => {
+                self.eval
+                    .schedule
+                    .want_final(&mut self.eval.graph, &self.eval.tracer, node)
+            }
+            Want::Body => self.eval.schedule.want_with(
+                &mut self.eval.graph,
+                &self.eval.tracer,
+                node,
+                Flags::BODY,
+            ),
         }
     }
 
     /// Wants a field of a hosted node with its answer, as others read it.
     pub fn want_answer(&mut self, node: Node) -> Result<(), LimitExceeded> {
         match self.eval.answered(node) {
-            Ok(Some(shadow)) => self.eval.schedule.want_final(&mut self.eval.graph, &self.eval.tracer, shadow),
-            Ok(None) => self.eval.schedule.want_final(&mut self.eval.graph, &self.eval.tracer, node),
+            Ok(Some(shadow)) => {
+                self.eval
+                    .schedule
+                    .want_final(&mut self.eval.graph, &self.eval.tracer, shadow)
+            }
+            Ok(None) => {
+                self.eval
+                    .schedule
+                    .want_final(&mut self.eval.graph, &self.eval.tracer, node)
+            }
             Err(Stop::Wait(_)) => self.eval.schedule.enqueue(&mut self.eval.graph, node),
             Err(Stop::Limit) => return self.eval.run(),
         }
@@ -81,7 +104,11 @@ impl Session {
     /// Evaluates until all wanted nodes are settled or wait for an answer.
     pub fn run(&mut self) -> Result<Turn, LimitExceeded> {
         self.eval.run()?;
-        Ok(if self.eval.questions.any_open() { Turn::Stuck } else { Turn::Done })
+        Ok(if self.eval.questions.any_open() {
+            Turn::Stuck
+        } else {
+            Turn::Done
+        })
     }
 
     /// An evaluator as the session that wraps it.
@@ -101,7 +128,8 @@ impl Session {
         self.eval.budget.stats(&self.eval.graph)
     }
 
-    /// Sets the memory that a running export holds, and checks the limits. The export passes 0 when it ends.
+    /// Sets the memory that a running export holds, and checks the limits. The export passes 0 when
+    /// it ends.
     pub(crate) fn hold(&mut self, bytes: usize, at: Node) -> Result<(), LimitExceeded> {
         self.eval.budget.hold(&self.eval.graph, bytes, at)
     }

@@ -14,23 +14,49 @@ impl Session {
         (data.bottom != BottomId::NONE).then(|| self.eval.report().diagnostic(data.bottom))
     }
 
-    /// The errors that underlie a node's own error: those of the branches of an empty disjunction, and of branches that were filtered out
-    /// before the last one failed.
+    /// The errors that underlie a node's own error: those of the branches of an empty disjunction,
+    /// and of branches that were filtered out before the last one failed.
     pub fn error_parts(&self, node: Node) -> Vec<(ErrorCode, Diagnostic)> {
         let bottom = self.eval.graph.node(self.eval.graph.deref(node)).bottom;
-        let Some(data) = self.eval.graph.bottom_data(bottom).filter(|_| bottom != BottomId::NONE) else { return Vec::new() };
+        let Some(data) = self
+            .eval
+            .graph
+            .bottom_data(bottom)
+            .filter(|_| bottom != BottomId::NONE)
+        else {
+            return Vec::new();
+        };
         let mut out: Vec<(ErrorCode, Diagnostic)> = match &data.reason {
-            Reason::Disjunction(parts) => parts.iter().map(|part| (self.eval.graph.code_of(*part), self.eval.report().diagnostic(*part))).collect(),
+            Reason::Disjunction(parts) => parts
+                .iter()
+                .map(|part| {
+                    (
+                        self.eval.graph.code_of(*part),
+                        self.eval.report().diagnostic(*part),
+                    )
+                })
+                .collect(),
             _ => Vec::new(),
         };
         out.extend(
             collect::errors_around_cycle(&self.eval.graph, data)
                 .into_iter()
-                .map(|bottom| (self.eval.graph.code_of(bottom), self.eval.report().diagnostic(bottom))),
+                .map(|bottom| {
+                    (
+                        self.eval.graph.code_of(bottom),
+                        self.eval.report().diagnostic(bottom),
+                    )
+                }),
         );
         let mut at = data.node;
         while data.code.is_final() && at != NO_NODE && out.len() < 64 {
-            out.extend(self.eval.report().filtered_branches(at).into_iter().map(|diagnostic| (ErrorCode::Eval, diagnostic)));
+            out.extend(
+                self.eval
+                    .report()
+                    .filtered_branches(at)
+                    .into_iter()
+                    .map(|diagnostic| (ErrorCode::Eval, diagnostic)),
+            );
             at = self.eval.graph.node(at).parent;
         }
         out
@@ -39,7 +65,12 @@ impl Session {
     /// The node at which a node's error arose: itself, or one that it refers to.
     pub fn error_node(&self, node: Node) -> Option<Node> {
         let data = self.eval.graph.node(self.eval.graph.deref(node));
-        self.eval.graph.bottom_data(data.bottom).filter(|_| data.bottom != BottomId::NONE).map(|data| data.node).filter(|node| *node != NO_NODE)
+        self.eval
+            .graph
+            .bottom_data(data.bottom)
+            .filter(|_| data.bottom != BottomId::NONE)
+            .map(|data| data.node)
+            .filter(|node| *node != NO_NODE)
     }
 
     /// The path of the node at which a node's error arose.
@@ -55,8 +86,16 @@ impl Session {
     /// The spans of a node's own error.
     pub fn error_spans(&self, node: Node) -> Vec<Span> {
         let data = self.eval.graph.node(self.eval.graph.deref(node));
-        let Some(bottom) = self.eval.graph.bottom_data(data.bottom) else { return Vec::new() };
-        if bottom.spans.is_empty() { spans::of_node(&self.eval.graph, bottom.node).into_iter().collect() } else { bottom.spans.clone() }
+        let Some(bottom) = self.eval.graph.bottom_data(data.bottom) else {
+            return Vec::new();
+        };
+        if bottom.spans.is_empty() {
+            spans::of_node(&self.eval.graph, bottom.node)
+                .into_iter()
+                .collect()
+        } else {
+            bottom.spans.clone()
+        }
     }
 
     /// The code of a node's own error.
@@ -64,7 +103,8 @@ impl Session {
         self.eval.graph.error_code(node)
     }
 
-    /// Every error at and below a node, except in optional fields. An alias does not repeat the error of its target.
+    /// Every error at and below a node, except in optional fields. An alias does not repeat the
+    /// error of its target.
     pub fn errors(&self, top: Node) -> Vec<(Node, ErrorCode)> {
         collect::errors(&self.eval.graph, &self.eval.order, top)
     }

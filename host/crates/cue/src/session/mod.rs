@@ -1,7 +1,8 @@
 //! One evaluation of a program. This is the evaluator's public interface.
 //!
-//! Request the nodes that you need ([`Session::want`]), evaluate ([`Session::run`]), answer open questions ([`Session::answer`]) and
-//! run again, then read values and errors. A session does no I/O, and knows nothing about providers or resources.
+//! Request the nodes that you need ([`Session::want`]), evaluate ([`Session::run`]), answer open
+//! questions ([`Session::answer`]) and run again, then read values and errors. A session does no
+//! I/O, and knows nothing about providers or resources.
 
 mod control;
 mod errors;

@@ -12,18 +12,29 @@ use crate::rules::closedness;
 use crate::{Kinds, Node};
 
 impl Session {
-    /// The fields or elements of a node in order, optional fields that are only constraints excluded (see
-    /// [`Session::constraints`]). The node of a field is the same in every call.
+    /// The fields or elements of a node in order, optional fields that are only constraints
+    /// excluded (see [`Session::constraints`]). The node of a field is the same in every call.
     pub fn arcs(&self, node: Node) -> Vec<FieldArc> {
-        self.eval.order.arcs(&self.eval.graph, node).into_iter().filter_map(|arc| fields::describe(&self.eval.graph, arc)).collect()
+        self.eval
+            .order
+            .arcs(&self.eval.graph, node)
+            .into_iter()
+            .filter_map(|arc| fields::describe(&self.eval.graph, arc))
+            .collect()
     }
 
     /// Like [`Self::arcs`], without the cost of ordering them.
     pub fn unordered_arcs(&self, node: Node) -> impl Iterator<Item = FieldArc> + '_ {
-        self.eval.graph.node(self.eval.graph.deref(node)).arcs.iter().filter_map(|arc| fields::describe(&self.eval.graph, *arc))
+        self.eval
+            .graph
+            .node(self.eval.graph.deref(node))
+            .arcs
+            .iter()
+            .filter_map(|arc| fields::describe(&self.eval.graph, *arc))
     }
 
-    /// Whether a definition or `close` has closed a struct or one that it refers to. `...` or a pattern may still allow any field.
+    /// Whether a definition or `close` has closed a struct or one that it refers to. `...` or a
+    /// pattern may still allow any field.
     pub fn is_closed(&self, node: Node) -> bool {
         let mut stack = vec![self.eval.graph.deref(node)];
         let mut seen = Vec::new();
@@ -36,8 +47,16 @@ impl Session {
             }
             if seen.len() < 64 {
                 seen.push(node);
-                let origins = self.eval.graph.state(node).map_or(&[][..], |state| &state.origins);
-                stack.extend(origins.iter().map(|Followed { target, .. }| self.eval.graph.deref(*target)));
+                let origins = self
+                    .eval
+                    .graph
+                    .state(node)
+                    .map_or(&[][..], |state| &state.origins);
+                stack.extend(
+                    origins
+                        .iter()
+                        .map(|Followed { target, .. }| self.eval.graph.deref(*target)),
+                );
             }
         }
         false
@@ -90,7 +109,14 @@ impl Session {
     /// The hidden fields of a node that are there, in order.
     pub fn hidden_fields(&self, node: Node) -> Vec<Node> {
         let is_hidden = |arc: &Node| self.eval.graph.node(*arc).label.kind() == LabelKind::Hidden;
-        if !self.eval.graph.node(self.eval.graph.deref(node)).arcs.iter().any(is_hidden) {
+        if !self
+            .eval
+            .graph
+            .node(self.eval.graph.deref(node))
+            .arcs
+            .iter()
+            .any(is_hidden)
+        {
             return Vec::new();
         }
         let arcs = self
@@ -98,26 +124,41 @@ impl Session {
             .order
             .arcs(&self.eval.graph, node)
             .into_iter()
-            .filter(|arc| is_hidden(arc) && self.eval.graph.node(*arc).presence == Presence::Member);
+            .filter(|arc| {
+                is_hidden(arc) && self.eval.graph.node(*arc).presence == Presence::Member
+            });
         arcs.map(|arc| self.eval.graph.deref(arc)).collect()
     }
 
-    /// Whether a node is a template: a definition, the value of a pattern or optional field, or anything inside one of those.
+    /// Whether a node is a template: a definition, the value of a pattern or optional field, or
+    /// anything inside one of those.
     pub fn is_template(&self, node: Node) -> bool {
-        self.eval.graph.has(self.eval.graph.deref(node), Flags::TEMPLATE)
+        self.eval
+            .graph
+            .has(self.eval.graph.deref(node), Flags::TEMPLATE)
     }
 
     /// Whether a node is a `let` or an operand, or inside one.
     pub fn is_binding(&self, node: Node) -> bool {
-        self.eval.graph.has(self.eval.graph.deref(node), Flags::BINDING)
+        self.eval
+            .graph
+            .has(self.eval.graph.deref(node), Flags::BINDING)
     }
 
     /// The attributes of a node, as they are written: those of its field, and those in its structs.
     pub fn attributes(&self, node: Node) -> Vec<String> {
         let node = self.eval.graph.deref(node);
         let mut out = Vec::new();
-        for list in self.eval.graph.state(node).map_or(&[][..], |state| &state.attributes) {
-            out.extend(list.iter().map(|text| self.eval.graph.scalars.texts.get(*text).to_string()));
+        for list in self
+            .eval
+            .graph
+            .state(node)
+            .map_or(&[][..], |state| &state.attributes)
+        {
+            out.extend(
+                list.iter()
+                    .map(|text| self.eval.graph.scalars.texts.get(*text).to_string()),
+            );
         }
         out
     }

@@ -19,7 +19,8 @@ use crate::{Kinds, Node, QuestionId, Value};
 pub enum Outcome {
     /// It waits for these questions.
     Waiting(Vec<QuestionId>),
-    /// A value, in which [`Value::Partial`] represents the parts that are not concrete or not known.
+    /// A value, in which [`Value::Partial`] represents the parts that are not concrete or not
+    /// known.
     Value(Value),
     /// Not known before the apply, as a whole.
     Pending(Kinds),
@@ -44,13 +45,14 @@ impl Session {
         self.outcome_of(self.answered_node(node), false)
     }
 
-    /// The body of a hosted node: its own conjuncts, without the answers to its own questions; what only the template
-    /// declares is left out.
+    /// The body of a hosted node: its own conjuncts, without the answers to its own questions; what
+    /// only the template declares is left out.
     pub fn configured(&self, owner: Node) -> Outcome {
         self.outcome_of(self.eval.graph.deref(owner), true)
     }
 
-    /// What the body of a hosted node is waiting for, or the errors in it. `None` if it has been evaluated as far as possible.
+    /// What the body of a hosted node is waiting for, or the errors in it. `None` if it has been
+    /// evaluated as far as possible.
     pub fn unfinished(&self, owner: Node) -> Option<Outcome> {
         self.unfinished_of(self.eval.graph.deref(owner), true)
     }
@@ -80,9 +82,15 @@ impl Session {
                     .rev()
                     .filter(|arc| {
                         let arc = self.eval.graph.node(**arc);
-                        arc.presence == Presence::Member && !arc.label.is_definition() && !arc.flags.contains(Flags::REFERENCE)
+                        arc.presence == Presence::Member
+                            && !arc.label.is_definition()
+                            && !arc.flags.contains(Flags::REFERENCE)
                     })
-                    .filter(|arc| !(configured && (owners::is_nested_owner(&self.eval.graph, **arc) || self.is_only_declared(**arc))))
+                    .filter(|arc| {
+                        !(configured
+                            && (owners::is_nested_owner(&self.eval.graph, **arc)
+                                || self.is_only_declared(**arc)))
+                    })
                     .copied(),
             );
         }
@@ -102,7 +110,10 @@ impl Session {
             return unfinished;
         }
         match self.body(node, configured, 0) {
-            Some(Value::Partial { kinds, unknown: true }) => Outcome::Pending(kinds),
+            Some(Value::Partial {
+                kinds,
+                unknown: true,
+            }) => Outcome::Pending(kinds),
             Some(value) => Outcome::Value(value),
             None => Outcome::Value(Value::Struct(Vec::new())),
         }
@@ -119,7 +130,10 @@ impl Session {
             return None;
         }
         Some(match self.shape(node) {
-            Shape::Struct { open_ended: true } => Value::Partial { kinds: data.kinds, unknown: true },
+            Shape::Struct { open_ended: true } => Value::Partial {
+                kinds: data.kinds,
+                unknown: true,
+            },
             Shape::Struct { .. } => {
                 let mut fields = Vec::new();
                 for arc in self.arcs(node) {
@@ -128,7 +142,10 @@ impl Session {
                         && !self.eval.graph.has(arc.node, Flags::REFERENCE)
                         && let Some(value) = self.body(arc.node, configured, depth + 1)
                     {
-                        fields.push((Arc::clone(self.eval.graph.scalars.texts.get(arc.label.text())), value));
+                        fields.push((
+                            Arc::clone(self.eval.graph.scalars.texts.get(arc.label.text())),
+                            value,
+                        ));
                     }
                 }
                 Value::Struct(fields)
@@ -140,44 +157,80 @@ impl Session {
                     .filter(|arc| arc.class == FieldClass::Element)
                     .map(|arc| {
                         let value = self.body(arc.node, configured, depth + 1);
-                        (arc.label.id(), value.unwrap_or(Value::Partial { kinds: Kinds::TOP, unknown: true }))
+                        (
+                            arc.label.id(),
+                            value.unwrap_or(Value::Partial {
+                                kinds: Kinds::TOP,
+                                unknown: true,
+                            }),
+                        )
                     })
                     .collect();
                 elements.sort_by_key(|(index, _)| *index);
                 Value::List(elements.into_iter().map(|(_, value)| value).collect())
             }
-            _ => self.tree(node).unwrap_or(Value::Partial { kinds: data.kinds, unknown: false }),
+            _ => self.tree(node).unwrap_or(Value::Partial {
+                kinds: data.kinds,
+                unknown: false,
+            }),
         })
     }
 
     /// The owner of a hosted node: itself, or the node that it is an alias of.
     pub fn owner(&self, node: Node) -> Option<Node> {
-        self.eval.graph.state(self.eval.graph.deref(node)).and_then(|state| state.owner).map(|owner| self.eval.graph.deref(owner))
+        self.eval
+            .graph
+            .state(self.eval.graph.deref(node))
+            .and_then(|state| state.owner)
+            .map(|owner| self.eval.graph.deref(owner))
     }
 
     /// Whether a list has `@reference()`: its elements are pointers and are not evaluated.
     pub fn is_reference_list(&self, node: Node) -> bool {
-        self.eval.graph.has(self.eval.graph.deref(node), Flags::REFERENCE)
+        self.eval
+            .graph
+            .has(self.eval.graph.deref(node), Flags::REFERENCE)
     }
 
-    /// The comprehensions and computed labels of a node that depend on an unknown or wait for an answer.
+    /// The comprehensions and computed labels of a node that depend on an unknown or wait for an
+    /// answer.
     pub fn open_comprehensions(&self, node: Node) -> Vec<OpenComprehension> {
         let node = self.eval.graph.deref(node);
         let mut out = Vec::new();
-        let Some(state) = self.eval.graph.state(node) else { return out };
+        let Some(state) = self.eval.graph.state(node) else {
+            return out;
+        };
         for (at, trace) in &state.open {
-            out.push(OpenComprehension { at: *at, asks: self.questions(self.eval.tracer.traces.get(*trace).asks), labels: None });
+            out.push(OpenComprehension {
+                at: *at,
+                asks: self.questions(self.eval.tracer.traces.get(*trace).asks),
+                labels: None,
+            });
         }
         for task in &state.tasks {
             match task {
                 Task::Comprehension { id, .. } => {
-                    let Some(comprehension) = self.eval.graph.code().comprehension(*id) else { continue };
-                    out.push(OpenComprehension { at: comprehension.span, asks: self.waits_for(node), labels: comprehension.labels.clone() });
+                    let Some(comprehension) = self.eval.graph.code().comprehension(*id) else {
+                        continue;
+                    };
+                    out.push(OpenComprehension {
+                        at: comprehension.span,
+                        asks: self.waits_for(node),
+                        labels: comprehension.labels.clone(),
+                    });
                 }
                 Task::Dynamic { literal, index, .. } => {
-                    let Some(Declared::Dynamic { label, .. }) = self.eval.graph.code().declaration(*literal, *index) else { continue };
+                    let Some(Declared::Dynamic { label, .. }) =
+                        self.eval.graph.code().declaration(*literal, *index)
+                    else {
+                        continue;
+                    };
                     let at = spans::of_expr(&self.eval.graph, *label);
-                    out.push(OpenComprehension { at, asks: self.waits_for(node), labels: None });
+                    out.push(OpenComprehension {
+                        at,
+                        asks: self.waits_for(node),
+                        labels: None,
+                    });
                 }
                 Task::Conjunct(_) | Task::Pattern { .. } | Task::List(_) => {}
             }
@@ -185,7 +238,8 @@ impl Session {
         out
     }
 
-    /// Whether a field of a hosted node exists only because the template declares it, and so is not part of the body.
+    /// Whether a field of a hosted node exists only because the template declares it, and so is not
+    /// part of the body.
     pub fn is_only_declared(&self, node: Node) -> bool {
         attributes::is_only_declared(&self.eval.graph, node)
     }

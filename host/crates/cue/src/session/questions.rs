@@ -7,18 +7,26 @@ use crate::schedule::deadlocks;
 use crate::{Node, QuestionId};
 
 impl Session {
-    /// The node that others read in place of a field of a hosted node; the node itself for all others.
+    /// The node that others read in place of a field of a hosted node; the node itself for all
+    /// others.
     pub fn answered_node(&self, node: Node) -> Node {
         let node = self.eval.graph.deref(node);
-        self.eval.graph.state(node).and_then(|state| state.shadow).map_or(node, |shadow| self.eval.graph.deref(shadow))
+        self.eval
+            .graph
+            .state(node)
+            .and_then(|state| state.shadow)
+            .map_or(node, |shadow| self.eval.graph.deref(shadow))
     }
 
-    /// What others read for an optional field that a hosted node does not set, if its template declares the field. `node` is the hosted node
-    /// or a settled struct in it.
+    /// What others read for an optional field that a hosted node does not set, if its template
+    /// declares the field. `node` is the hosted node or a settled struct in it.
     pub fn unset_field(&mut self, node: Node, name: &str) -> Option<Node> {
         let label = self.regular_label(name);
         // A limit that is exceeded here is reported by the next run.
-        self.eval.stand_in(self.eval.graph.deref(node), label, NO_NODE).ok().flatten()
+        self.eval
+            .stand_in(self.eval.graph.deref(node), label, NO_NODE)
+            .ok()
+            .flatten()
     }
 
     /// The fields of watched nodes that were read for the first time since the last call.
@@ -41,19 +49,33 @@ impl Session {
     pub fn question(&self, question: QuestionId) -> Option<Question> {
         let data = self.eval.questions.get(question)?;
         Some(match &data.call {
-            Some(arguments) => Question::Call { template: data.owner, arguments: arguments.clone() },
-            None => Question::Attribute { owner: data.owner, path: data.path.clone(), bound: data.bound, at: data.at },
+            Some(arguments) => Question::Call {
+                template: data.owner,
+                arguments: arguments.clone(),
+            },
+            None => Question::Attribute {
+                owner: data.owner,
+                path: data.path.clone(),
+                bound: data.bound,
+                at: data.at,
+            },
         })
     }
 
     /// The questions without an answer, in the order in which they were raised.
     pub fn open_questions(&self) -> Vec<QuestionId> {
-        (0..self.eval.questions.count()).map(QuestionId).filter(|question| self.is_open(*question)).collect()
+        (0..self.eval.questions.count())
+            .map(QuestionId)
+            .filter(|question| self.is_open(*question))
+            .collect()
     }
 
     /// The nodes that wait directly for the answer to a question.
     pub fn waiters(&self, question: QuestionId) -> Vec<Node> {
-        self.eval.questions.get(question).map_or_else(Vec::new, |data| data.waiters.clone())
+        self.eval
+            .questions
+            .get(question)
+            .map_or_else(Vec::new, |data| data.waiters.clone())
     }
 
     /// Answers a question, once.

@@ -22,12 +22,20 @@ pub struct Origin {
 impl Session {
     /// What the value of a node depends on, without its fields.
     pub fn trace(&self, node: Node) -> Trace {
-        self.eval.tracer.traces.get(self.eval.graph.node(self.eval.graph.deref(node)).trace)
+        self.eval
+            .tracer
+            .traces
+            .get(self.eval.graph.node(self.eval.graph.deref(node)).trace)
     }
 
     /// What the existence of a hosted node depends on.
     pub fn presence_trace(&self, node: Node) -> Trace {
-        self.eval.tracer.traces.get(self.eval.graph.state(self.eval.graph.deref(node)).map_or(TraceId::NONE, |state| state.presence))
+        self.eval.tracer.traces.get(
+            self.eval
+                .graph
+                .state(self.eval.graph.deref(node))
+                .map_or(TraceId::NONE, |state| state.presence),
+        )
     }
 
     /// What a node and everything below it depend on.
@@ -36,11 +44,23 @@ impl Session {
         let mut stack = vec![node];
         while let Some(node) = stack.pop() {
             let node = self.eval.graph.deref(node);
-            total = self.eval.tracer.traces.union(total, self.eval.graph.node(node).trace);
-            stack.extend(self.eval.graph.node(node).arcs.iter().copied().filter(|arc| {
-                let arc = self.eval.graph.node(*arc);
-                arc.presence == Presence::Member && !arc.label.is_definition()
-            }));
+            total = self
+                .eval
+                .tracer
+                .traces
+                .union(total, self.eval.graph.node(node).trace);
+            stack.extend(
+                self.eval
+                    .graph
+                    .node(node)
+                    .arcs
+                    .iter()
+                    .copied()
+                    .filter(|arc| {
+                        let arc = self.eval.graph.node(*arc);
+                        arc.presence == Presence::Member && !arc.label.is_definition()
+                    }),
+            );
         }
         self.eval.tracer.traces.get(total)
     }
@@ -76,7 +96,8 @@ impl Session {
         self.eval.tracer.traces.node_union(one, other)
     }
 
-    /// The nodes of the first set that are not in the second, or `None` if there are more than `most`. Shared subsets are not visited.
+    /// The nodes of the first set that are not in the second, or `None` if there are more than
+    /// `most`. Shared subsets are not visited.
     pub fn difference(&self, one: NodeSet, other: NodeSet, most: usize) -> Option<Vec<Node>> {
         self.eval.tracer.traces.node_difference(one, other, most)
     }

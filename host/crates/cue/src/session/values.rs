@@ -25,8 +25,8 @@ impl Session {
         }
     }
 
-    /// A settled value as a tree: defaults taken, regular fields only; what is not concrete is [`Value::Partial`].
-    /// The first error at or below it, if there is one.
+    /// A settled value as a tree: defaults taken, regular fields only; what is not concrete is
+    /// [`Value::Partial`]. The first error at or below it, if there is one.
     pub fn tree(&self, node: Node) -> Result<Value, Box<Diagnostic>> {
         self.tree_inner(node, 0)
     }
@@ -34,36 +34,64 @@ impl Session {
     fn tree_inner(&self, node: Node, depth: u32) -> Result<Value, Box<Diagnostic>> {
         let node = self.eval.graph.deref(node);
         if depth > 1_000 {
-            return Err(Box::new(Diagnostic::error("cue.limit", "the value is nested too deeply").with_path(self.path(node))));
+            return Err(Box::new(
+                Diagnostic::error("cue.limit", "the value is nested too deeply")
+                    .with_path(self.path(node)),
+            ));
         }
         stacker::maybe_grow(64 * 1024, 1024 * 1024, || match self.shape(node) {
-            Shape::Bottom => Err(Box::new(self.eval.report().diagnostic(self.eval.graph.node(node).bottom))),
+            Shape::Bottom => Err(Box::new(
+                self.eval
+                    .report()
+                    .diagnostic(self.eval.graph.node(node).bottom),
+            )),
             Shape::Scalar(value) => Ok(value),
-            Shape::Struct { open_ended: true } | Shape::Waiting => Ok(Value::Partial { kinds: self.eval.graph.node(node).kinds, unknown: true }),
+            Shape::Struct { open_ended: true } | Shape::Waiting => Ok(Value::Partial {
+                kinds: self.eval.graph.node(node).kinds,
+                unknown: true,
+            }),
             Shape::Struct { .. } => {
                 let mut fields = Vec::new();
                 for arc in self.arcs(node) {
                     if let (FieldClass::Regular, Presence::Member) = (arc.class, arc.presence) {
                         let value = self.tree_inner(arc.node, depth + 1)?;
-                        fields.push((Arc::clone(self.eval.graph.scalars.texts.get(arc.label.text())), value));
+                        fields.push((
+                            Arc::clone(self.eval.graph.scalars.texts.get(arc.label.text())),
+                            value,
+                        ));
                     }
                 }
                 Ok(Value::Struct(fields))
             }
             Shape::List { .. } => {
                 let mut elements: Vec<(u32, Value)> = Vec::new();
-                for arc in self.arcs(node).into_iter().filter(|arc| arc.class == FieldClass::Element) {
+                for arc in self
+                    .arcs(node)
+                    .into_iter()
+                    .filter(|arc| arc.class == FieldClass::Element)
+                {
                     elements.push((arc.label.id(), self.tree_inner(arc.node, depth + 1)?));
                 }
                 elements.sort_by_key(|(index, _)| *index);
-                Ok(Value::List(elements.into_iter().map(|(_, value)| value).collect()))
+                Ok(Value::List(
+                    elements.into_iter().map(|(_, value)| value).collect(),
+                ))
             }
-            Shape::Pending(kinds) => Ok(Value::Partial { kinds, unknown: true }),
-            Shape::Constraint { kinds, .. } => Ok(Value::Partial { kinds, unknown: false }),
+            Shape::Pending(kinds) => Ok(Value::Partial {
+                kinds,
+                unknown: true,
+            }),
+            Shape::Constraint { kinds, .. } => Ok(Value::Partial {
+                kinds,
+                unknown: false,
+            }),
             Shape::Disjunction(_) => match self.default_choice(node) {
                 Some(Choice::Scalar(value)) => Ok(value),
                 Some(Choice::Node(node)) => self.tree_inner(node, depth + 1),
-                _ => Ok(Value::Partial { kinds: self.eval.graph.node(node).kinds, unknown: false }),
+                _ => Ok(Value::Partial {
+                    kinds: self.eval.graph.node(node).kinds,
+                    unknown: false,
+                }),
             },
         })
     }

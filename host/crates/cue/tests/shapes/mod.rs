@@ -1,4 +1,5 @@
-//! Configurations of a chosen shape and size, valid and concrete, for measurements: each stresses another part of the evaluator.
+//! Configurations of a chosen shape and size, valid and concrete, for measurements: each stresses
+//! another part of the evaluator.
 
 #![allow(dead_code, reason = "tests and benchmarks use different parts")]
 
@@ -25,7 +26,8 @@ pub const SHAPES: &[Shape] = &[
     ("labels", 300, labels),
 ];
 
-/// Structs of nested definitions with defaults and patterns, made by a comprehension, and others that read them.
+/// Structs of nested definitions with defaults and patterns, made by a comprehension, and others
+/// that read them.
 fn definitions(count: usize) -> String {
     let mut out = "
 #Labels: [string]: string
@@ -65,8 +67,16 @@ fn comprehension(count: usize) -> String {
 
 /// Fields each of which refers to the one before.
 fn chain(count: usize) -> String {
-    let link = |at: usize| format!("node{at}: {{value: node{}.next, next: value + 1}}\n", at - 1);
-    format!("node0: {{value: 1, next: value + 1}}\n{}", (1..count).map(link).collect::<String>())
+    let link = |at: usize| {
+        format!(
+            "node{at}: {{value: node{}.next, next: value + 1}}\n",
+            at - 1
+        )
+    };
+    format!(
+        "node0: {{value: 1, next: value + 1}}\n{}",
+        (1..count).map(link).collect::<String>()
+    )
 }
 
 /// Literals that are checked against one closed definition.
@@ -74,7 +84,8 @@ fn literals(count: usize) -> String {
     let host = |at: usize| {
         let region = ["east", "west", "north"][at % 3];
         format!(
-            "\thost{at}: {{name: \"h{at}\", address: \"10.0.0.{}\", cores: {}, region: \"{region}\", tags: [\"a\", \"b\"]}}\n",
+            "\thost{at}: {{name: \"h{at}\", address: \"10.0.0.{}\", cores: {}, region: \
+             \"{region}\", tags: [\"a\", \"b\"]}}\n",
             at % 256,
             1 + at % 64
         )
@@ -89,32 +100,82 @@ fn literals(count: usize) -> String {
 /// Values that each one of forty closed alternatives fits.
 fn discriminators(count: usize) -> String {
     let kinds: String = (0..40)
-        .map(|kind| format!("#Kind{kind}: {{type: \"kind{kind}\", size: int, field{kind}: string, mode: *\"auto\" | \"manual\"}}\n"))
+        .map(|kind| {
+            format!(
+                "#Kind{kind}: {{type: \"kind{kind}\", size: int, field{kind}: string, mode: \
+                 *\"auto\" | \"manual\"}}\n"
+            )
+        })
         .collect();
     let any: Vec<String> = (0..40).map(|kind| format!("#Kind{kind}")).collect();
-    let values: String = (0..count).map(|at| format!("\t{{type: \"kind{0}\", size: {at}, field{0}: \"x\"}},\n", at % 40)).collect();
-    format!("{kinds}#Any: {}\nvalues: [...#Any]\nvalues: [\n{values}]\n", any.join(" | "))
+    let values: String = (0..count)
+        .map(|at| {
+            format!(
+                "\t{{type: \"kind{0}\", size: {at}, field{0}: \"x\"}},\n",
+                at % 40
+            )
+        })
+        .collect();
+    format!(
+        "{kinds}#Any: {}\nvalues: [...#Any]\nvalues: [\n{values}]\n",
+        any.join(" | ")
+    )
 }
 
 /// Instances of a definition that is built from layers of definitions.
 fn layers(count: usize) -> String {
-    let layer =
-        |at: usize| format!("#Layer{at}: {{#Layer{}, layer{at}: \"\\(name)-{at}\", settings: key{at}: *{at} | int, name: string, ...}}\n", at - 1);
+    let layer = |at: usize| {
+        format!(
+            "#Layer{at}: {{#Layer{}, layer{at}: \"\\(name)-{at}\", settings: key{at}: *{at} | \
+             int, name: string, ...}}\n",
+            at - 1
+        )
+    };
     let layers: String = (1..8).map(layer).collect();
-    let instances: String = (0..count).map(|at| format!("\ti{at}: #Layer7 & {{name: \"n{at}\", settings: key{}: {at}}}\n", 1 + at % 7)).collect();
-    format!("#Layer0: {{name: string, layer0: \"\\(name)-0\", ...}}\n{layers}instances: {{\n{instances}}}\n")
+    let instances: String = (0..count)
+        .map(|at| {
+            format!(
+                "\ti{at}: #Layer7 & {{name: \"n{at}\", settings: key{}: {at}}}\n",
+                1 + at % 7
+            )
+        })
+        .collect();
+    format!(
+        "#Layer0: {{name: string, layer0: \"\\(name)-0\", ...}}\n{layers}instances: \
+         {{\n{instances}}}\n"
+    )
 }
 
 /// Values of a closed type of sixty fields, most of them optional, that refer to each other.
 pub fn resources(count: usize) -> String {
-    let optional: String =
-        (0..50).map(|at| format!("\toption{at}?: {}\n", ["string", "int", "bool", "[...string]", "{[string]: string}"][at % 5])).collect();
-    let settled: String = (0..8).map(|at| format!("\tsetting{at}: *{at} | int\n")).collect();
+    let optional: String = (0..50)
+        .map(|at| {
+            format!(
+                "\toption{at}?: {}\n",
+                ["string", "int", "bool", "[...string]", "{[string]: string}"][at % 5]
+            )
+        })
+        .collect();
+    let settled: String = (0..8)
+        .map(|at| format!("\tsetting{at}: *{at} | int\n"))
+        .collect();
     let resource = |at: usize| {
-        let parent = if at == 0 { "\"none\"".to_owned() } else { format!("r{}.name", at - 1) };
-        format!("r{at}: #Resource & {{name: \"resource-{at}\", parent: {parent}, option{}: \"x\", option{}: {at}}}\n", at % 10 * 5, at % 10 * 5 + 1)
+        let parent = if at == 0 {
+            "\"none\"".to_owned()
+        } else {
+            format!("r{}.name", at - 1)
+        };
+        format!(
+            "r{at}: #Resource & {{name: \"resource-{at}\", parent: {parent}, option{}: \"x\", \
+             option{}: {at}}}\n",
+            at % 10 * 5,
+            at % 10 * 5 + 1
+        )
     };
-    format!("#Resource: {{\n\tname!: string\n\tparent: string\n{optional}{settled}}}\n{}", (0..count).map(resource).collect::<String>())
+    format!(
+        "#Resource: {{\n\tname!: string\n\tparent: string\n{optional}{settled}}}\n{}",
+        (0..count).map(resource).collect::<String>()
+    )
 }
 
 /// A struct whose fields are made by nested comprehensions, each with a label of its own.
@@ -131,7 +192,12 @@ pub struct Standard;
 impl Loader for Standard {
     fn package(&mut self, path: &str, _: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>> {
         let package = pravo_cue::packages::package(path).map(LoadedPackage::Standard);
-        package.ok_or_else(|| Box::new(Diagnostic::error("cue.import", format!("no package {path}"))))
+        package.ok_or_else(|| {
+            Box::new(Diagnostic::error(
+                "cue.import",
+                format!("no package {path}"),
+            ))
+        })
     }
 }
 
@@ -140,14 +206,22 @@ pub fn parsed(text: &str) -> (SourceMap, File) {
     let mut sources = SourceMap::new();
     let id = sources.add("shape.cue", text);
     let parsed = parse_file(&sources, id, &Options::default());
-    assert!(parsed.diagnostics.is_empty(), "{}", pravo_diag::render_all(&parsed.diagnostics, &sources, Style::default()));
+    assert!(
+        parsed.diagnostics.is_empty(),
+        "{}",
+        pravo_diag::render_all(&parsed.diagnostics, &sources, Style::default())
+    );
     (sources, parsed.file)
 }
 
 /// Lowers a file.
 pub fn lowered(sources: &mut SourceMap, file: &File) -> Arc<Program> {
     let program = build("", std::slice::from_ref(file), &mut Standard, sources);
-    assert!(program.diagnostics.is_empty(), "{}", pravo_diag::render_all(&program.diagnostics, sources, Style::default()));
+    assert!(
+        program.diagnostics.is_empty(),
+        "{}",
+        pravo_diag::render_all(&program.diagnostics, sources, Style::default())
+    );
     Arc::new(program)
 }
 

@@ -1,8 +1,9 @@
 //! The provider configurations that an apply uses for deletions.
 //!
-//! A deletion cannot always wait for the apply's own evaluation, in which a configuration may wait for a step that waits for the deletion. So
-//! a configuration that reads anything is evaluated once beforehand, from the records and from freshly read credentials.
-//! So is one that the front end announces only when a resource needs it.
+//! A deletion cannot always wait for the apply's own evaluation, in which a configuration may wait
+//! for a step that waits for the deletion. So a configuration that reads anything is evaluated once
+//! beforehand, from the records and from freshly read credentials. So is one that the front end
+//! announces only when a resource needs it.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -30,46 +31,96 @@ pub(super) struct Deleters<'a> {
 impl<'a> Deleters<'a> {
     /// `stored` has the last configurations, from before the plan's findings were written.
     pub(super) fn new(content: &'a Content, stored: Instances) -> Self {
-        Self { content, before: stored, errors: Vec::new() }
+        Self {
+            content,
+            before: stored,
+            errors: Vec::new(),
+        }
     }
 
     /// Evaluates the configurations, unless no deletion needs that.
-    pub(super) async fn survey(&mut self, request: &ApplyRun<'_>, services: &Services) -> Result<(), Failure> {
+    pub(super) async fn survey(
+        &mut self,
+        request: &ApplyRun<'_>,
+        services: &Services,
+    ) -> Result<(), Failure> {
         let content = self.content;
-        let deletes = || content.steps.iter().flat_map(|step| &step.task).any(|task| matches!(task.work, Work::Delete | Work::DeleteDeposed(_)));
+        let deletes = || {
+            content
+                .steps
+                .iter()
+                .flat_map(|step| &step.task)
+                .any(|task| matches!(task.work, Work::Delete | Work::DeleteDeposed(_)))
+        };
         let inputs: HashSet<Address> = match &content.deleters {
             Some(deleters) if deleters.surveyed.is_empty() => return Ok(()),
             Some(deleters) => deleters.inputs.iter().cloned().collect(),
             None if deletes() => content.ephemerals.iter().cloned().collect(),
             None => return Ok(()),
         };
-        let (view, mut specification) = (request.store.view()?, request.engine.front_end.start(&request.plan.survey_purpose())?);
-        let survey = Survey::new(&*view, &services.pool, Known::Records).fetching(services, &inputs, &mut self.errors);
+        let (view, mut specification) = (
+            request.store.view()?,
+            request
+                .engine
+                .front_end
+                .start(&request.plan.survey_purpose())?,
+        );
+        let survey = Survey::new(&*view, &services.pool, Known::Records).fetching(
+            services,
+            &inputs,
+            &mut self.errors,
+        );
         let keep = |found| {
             if let Found::Instance(instance) = found {
                 self.before.add(instance, None);
             }
         };
-        // Old values may violate a constraint of the new specification. That matters only if it leaves a deletion without a configuration.
+        // Old values may violate a constraint of the new specification. That matters only if it
+        // leaves a deletion without a configuration.
         let surveyed = survey.run(specification.as_mut(), keep).await;
-        self.errors.extend(surveyed.err().into_iter().flat_map(|failure| failure.diagnostics));
+        self.errors.extend(
+            surveyed
+                .err()
+                .into_iter()
+                .flat_map(|failure| failure.diagnostics),
+        );
         Ok(())
     }
 
-    /// The provider for deleting an object of an instance. `None` while the apply's evaluation has not reached that instance.
-    pub(super) fn slot(&self, pool: &Pool, live: &Instances, instance: &Address, binding: &ProviderBinding) -> Result<Option<Arc<Slot>>, Diagnostic> {
+    /// The provider for deleting an object of an instance. `None` while the apply's evaluation has
+    /// not reached that instance.
+    pub(super) fn slot(
+        &self,
+        pool: &Pool,
+        live: &Instances,
+        instance: &Address,
+        binding: &ProviderBinding,
+    ) -> Result<Option<Arc<Slot>>, Diagnostic> {
         let slot = match &self.content.deleters {
             Some(deleters) if deleters.constant.contains(instance) => match live.at(instance) {
                 None => return Ok(self.before.current_slot(pool, instance, binding)),
-                Some(provider) => provider.instance.config.is_wholly_known().then(|| instances::slot(pool, provider)),
+                Some(provider) => provider
+                    .instance
+                    .config
+                    .is_wholly_known()
+                    .then(|| instances::slot(pool, provider)),
             },
-            Some(deleters) if deleters.stored.contains(instance) => self.before.stored_slot(pool, instance, binding),
+            Some(deleters) if deleters.stored.contains(instance) => {
+                self.before.stored_slot(pool, instance, binding)
+            }
             _ => self.before.slot_for_record(pool, instance, binding),
         };
         slot.map(Some).ok_or_else(|| {
-            let reasons: Vec<&str> = self.errors.iter().map(|error| error.summary.as_str()).collect();
-            Diagnostic::error("provider.instance", format!("the configuration of the provider instance {instance} is not known"))
-                .with_detail(reasons.join("\n"))
+            let reasons: Vec<&str> = self
+                .errors
+                .iter()
+                .map(|error| error.summary.as_str())
+                .collect();
+            Diagnostic::error(
+                "provider.instance",
+                format!("the configuration of the provider instance {instance} is not known"),
+            )
+            .with_detail(reasons.join("\n"))
         })
     }
 }

@@ -1,5 +1,5 @@
-//! A saved plan is applied with the variables and credentials of another job. Its providers must still point to the same locations as in the
-//! plan.
+//! A saved plan is applied with the variables and credentials of another job. Its providers must
+//! still point to the same locations as in the plan.
 //!
 //! Existing objects carry their own locations. This check is for those that do not exist yet.
 
@@ -15,36 +15,81 @@ use crate::providers::services::Services;
 use crate::records::location::{DISPLACED, Mismatch, unknown_account};
 use crate::run::failure::Failure;
 
-/// Checks the instances whose configurations read nothing, before anything is changed. The others are checked before each of their steps.
-pub(super) async fn check_constant(request: &ApplyRun<'_>, services: &Services) -> Result<(), Failure> {
+/// Checks the instances whose configurations read nothing, before anything is changed. The others
+/// are checked before each of their steps.
+pub(super) async fn check_constant(
+    request: &ApplyRun<'_>,
+    services: &Services,
+) -> Result<(), Failure> {
     let planned = &request.plan.content.locations;
     if planned.is_empty() {
         return Ok(());
     }
-    let (view, mut specification, mut instances) =
-        (request.store.view()?, request.engine.front_end.start(&request.plan.survey_purpose())?, Vec::new());
-    let keep = |found| instances.extend(if let Found::Instance(instance) = found { Some(instance) } else { None });
+    let (view, mut specification, mut instances) = (
+        request.store.view()?,
+        request
+            .engine
+            .front_end
+            .start(&request.plan.survey_purpose())?,
+        Vec::new(),
+    );
+    let keep = |found| {
+        instances.extend(if let Found::Instance(instance) = found {
+            Some(instance)
+        } else {
+            None
+        })
+    };
     // The apply's own evaluation reports what is wrong with the specification.
-    drop(Survey::new(&*view, &services.pool, Known::Nothing).run(specification.as_mut(), keep).await);
+    drop(
+        Survey::new(&*view, &services.pool, Known::Nothing)
+            .run(specification.as_mut(), keep)
+            .await,
+    );
 
-    for instance in instances.iter().filter(|instance| instance.dependencies.is_empty() && instance.config.is_wholly_known()) {
-        let (Some(location), mut diagnostics) = (planned.get(&instance.address), Vec::new()) else { continue };
-        if check(&services.pool, &slot_of(&services.pool, instance), &instance.address, location, &mut diagnostics).await.is_err() {
+    for instance in instances
+        .iter()
+        .filter(|instance| instance.dependencies.is_empty() && instance.config.is_wholly_known())
+    {
+        let (Some(location), mut diagnostics) = (planned.get(&instance.address), Vec::new()) else {
+            continue;
+        };
+        if check(
+            &services.pool,
+            &slot_of(&services.pool, instance),
+            &instance.address,
+            location,
+            &mut diagnostics,
+        )
+        .await
+        .is_err()
+        {
             return Err(Failure::new(diagnostics, specification.sources().clone()));
         }
     }
     Ok(())
 }
 
-pub(super) async fn check(pool: &Pool, slot: &Slot, instance: &Address, planned: &Location, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
+pub(super) async fn check(
+    pool: &Pool,
+    slot: &Slot,
+    instance: &Address,
+    planned: &Location,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Result<(), Failed> {
     let error = match pool.mismatch(slot, planned, diagnostics).await? {
         None => return Ok(()),
         Some(Mismatch::UnknownAccount(reason)) => unknown_account(instance.as_str(), reason),
-        Some(Mismatch::Different(lines)) => {
-            Diagnostic::error(DISPLACED, format!("{instance} points to a different location than it did when the plan was created"))
-                .with_detail(lines)
-                .with_help("run the apply with credentials for the same account and server, or create a new plan")
-        }
+        Some(Mismatch::Different(lines)) => Diagnostic::error(
+            DISPLACED,
+            format!(
+                "{instance} points to a different location than it did when the plan was created"
+            ),
+        )
+        .with_detail(lines)
+        .with_help(
+            "run the apply with credentials for the same account and server, or create a new plan",
+        ),
     };
     diagnostics.push(error);
     Err(Failed)

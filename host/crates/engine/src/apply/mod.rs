@@ -57,16 +57,20 @@ use crate::run::observer::{Operation, RunEvent};
 use crate::secrets::REDACTED;
 
 impl ApplyRun<'_> {
-    /// Applies the plan in a single round. Failures of individual steps are in the result. If nothing was written, there is no transaction.
+    /// Applies the plan in a single round. Failures of individual steps are in the result. If
+    /// nothing was written, there is no transaction.
     ///
-    /// Whatever the plan held back, and the refresh of what its deletions may have affected, is left to the next plan.
-    /// [`ApplyRun::run_in_rounds`] continues with those.
+    /// Whatever the plan held back, and the refresh of what its deletions may have affected, is
+    /// left to the next plan. [`ApplyRun::run_in_rounds`] continues with those.
     ///
     /// # Errors
-    /// If nothing was started because the plan is stale or violates a policy, or because the state cannot be written.
+    /// If nothing was started because the plan is stale or violates a policy, or because the state
+    /// cannot be written.
     pub async fn run(self) -> Result<Applied, Failure> {
         let only = async {
-            let AppliedRound { applied, warnings, .. } = round(&self).await?;
+            let AppliedRound {
+                applied, warnings, ..
+            } = round(&self).await?;
             self.warn(warnings.iter().flatten());
             Ok(applied)
         };
@@ -74,7 +78,11 @@ impl ApplyRun<'_> {
     }
 
     fn warn<'w>(&self, warnings: impl IntoIterator<Item = &'w Diagnostic>) {
-        warnings.into_iter().for_each(|warning| self.engine.observer.event(RunEvent::Warning { diagnostic: Box::new(warning.clone()) }));
+        warnings.into_iter().for_each(|warning| {
+            self.engine.observer.event(RunEvent::Warning {
+                diagnostic: Box::new(warning.clone()),
+            })
+        });
     }
 }
 
@@ -83,18 +91,25 @@ struct AppliedRound {
     applied: Applied,
     /// Whether its deletions may have left unverified records.
     has_marked: bool,
-    /// The warnings of its evaluation. `None` if it had no steps, so that those of its plan still hold.
+    /// The warnings of its evaluation. `None` if it had no steps, so that those of its plan still
+    /// hold.
     warnings: Option<Vec<Diagnostic>>,
 }
 
 /// Runs the rounds of an apply, and finishes their transaction.
-async fn conclude(request: &ApplyRun<'_>, rounds: impl Future<Output = Result<Applied, Failure>>) -> Result<Applied, Failure> {
+async fn conclude(
+    request: &ApplyRun<'_>,
+    rounds: impl Future<Output = Result<Applied, Failure>>,
+) -> Result<Applied, Failure> {
     let begun = Timestamp::now();
     let applied = rounds.await;
     if let (Err(_), 0) = (&applied, request.writer.commits()) {
         return applied;
     }
-    let counts = applied.as_ref().map(|applied| applied.transaction.clone()).unwrap_or_default();
+    let counts = applied
+        .as_ref()
+        .map(|applied| applied.transaction.clone())
+        .unwrap_or_default();
     let transaction = TransactionRecord {
         id: request.writer.transaction().0,
         command: request.command.to_owned(),
@@ -115,13 +130,23 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     let plan = request.plan;
     let content = &plan.content;
     if let Some(violation) = plan.violations.first() {
-        let text = format!("the plan violates a policy: {}", violation.diagnostic.summary);
+        let text = format!(
+            "the plan violates a policy: {}",
+            violation.diagnostic.summary
+        );
         return Err(Failure::of(Diagnostic::error("policy.violation", text)));
     }
     let mut specification = request.engine.front_end.start(&plan.apply_purpose())?;
     let view = request.store.view()?;
-    let stale = stale::check(content, &*view, request.lock, &specification.inputs().hashes_for(&content.inputs))?;
-    if let Some(stale) = stale.or_else(|| stale::check_input_files(content, &*request.engine.providers)) {
+    let stale = stale::check(
+        content,
+        &*view,
+        request.lock,
+        &specification.inputs().hashes_for(&content.inputs),
+    )?;
+    if let Some(stale) =
+        stale.or_else(|| stale::check_input_files(content, &*request.engine.providers))
+    {
         return Err(Failure::of(stale));
     }
     drop(view);
@@ -132,34 +157,64 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     let applied = &mut round.applied;
     applied.failed.sort();
     applied.failed.dedup();
-    applied.skipped.extend(plan.document.held_back.iter().cloned());
+    applied
+        .skipped
+        .extend(plan.document.held_back.iter().cloned());
     applied.skipped.sort();
     Ok(round)
 }
 
-async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: &mut dyn Conversation) -> Result<AppliedRound, Failure> {
+async fn steps(
+    request: &ApplyRun<'_>,
+    services: &Arc<Services>,
+    specification: &mut dyn Conversation,
+) -> Result<AppliedRound, Failure> {
     let content = &request.plan.content;
     let view = request.store.view()?;
     request.engine.providers.set_project(view.project_id());
     services.pool.load_known_attributes(&*view)?;
-    let (key, instances, mut deleters) = (view.key(), Instances::new(&*view)?, Deleters::new(content, Instances::new(&*view)?));
+    let (key, instances, mut deleters) = (
+        view.key(),
+        Instances::new(&*view)?,
+        Deleters::new(content, Instances::new(&*view)?),
+    );
     let puts = content.unsealed_puts(&key).map_err(Failure::of)?;
     let (mut annotations, is_encrypted) = (annotations(request, &*view)?, view.is_encrypted());
     let (imported, incomplete) = imports::to_keep(content, &puts, &services.pool);
-    annotations.extend(imported.into_iter().filter_map(|record| imports::annotation(record, request.writer.transaction())));
-    let incomplete_imports = Mutex::new(incomplete.into_iter().map(|record| record.address.clone()).collect());
-    let applied_mark = content.saved().map(|provenance| provenance.mark_applied(&*view, request.writer.transaction().0)).transpose()?;
+    annotations.extend(
+        imported
+            .into_iter()
+            .filter_map(|record| imports::annotation(record, request.writer.transaction())),
+    );
+    let incomplete_imports = Mutex::new(
+        incomplete
+            .into_iter()
+            .map(|record| record.address.clone())
+            .collect(),
+    );
+    let applied_mark = content
+        .saved()
+        .map(|provenance| provenance.mark_applied(&*view, request.writer.transaction().0))
+        .transpose()?;
     drop(view);
     if let Some(mark) = applied_mark {
         locations::check_constant(request, services).await?;
-        request.writer.commit_annotated(Vec::new(), vec![mark]).await?;
+        request
+            .writer
+            .commit_annotated(Vec::new(), vec![mark])
+            .await?;
     }
     if !annotations.is_empty() {
-        // Later runs can do without them, and a store need not support annotations. If the store cannot be written at all, the next commit fails.
-        let _ = request.writer.commit_annotated(Vec::new(), annotations).await;
+        // Later runs can do without them, and a store need not support annotations. If the store
+        // cannot be written at all, the next commit fails.
+        let _ = request
+            .writer
+            .commit_annotated(Vec::new(), annotations)
+            .await;
     }
-    // Writing the findings removes the records of data sources in a destroy, but updates them in any other plan. The survey needs those
-    // records, so it runs first in a destroy and second otherwise.
+    // Writing the findings removes the records of data sources in a destroy, but updates them in
+    // any other plan. The survey needs those records, so it runs first in a destroy and second
+    // otherwise.
     if content.destroy {
         deleters.survey(request, services).await?;
     }
@@ -167,12 +222,16 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
     if !content.destroy {
         deleters.survey(request, services).await?;
     }
-    let (collateral, marks) = Collateral::find(content, &*request.store.view()?, &*request.engine.providers)?;
+    let (collateral, marks) =
+        Collateral::find(content, &*request.store.view()?, &*request.engine.providers)?;
     if !marks.is_empty() {
         request.writer.commit(marks).await?;
     }
 
-    let parallelism = specification.settings().parallelism.clamp(1, Semaphore::MAX_PERMITS);
+    let parallelism = specification
+        .settings()
+        .parallelism
+        .clamp(1, Semaphore::MAX_PERMITS);
     let context = Arc::new(StepContext {
         pool: Arc::clone(&services.pool),
         services: Arc::clone(services),
@@ -180,9 +239,20 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
         parallelism,
         collateral,
         incomplete_imports,
-        consent: content.remaining.as_ref().map(|remaining| remaining.consent).unwrap_or_default(),
-        locations: content.saved().map(|_| content.locations.clone()).unwrap_or_default(),
-        triggered: content.targets.iter().flat_map(|target| target.replaces.iter().cloned()).collect(),
+        consent: content
+            .remaining
+            .as_ref()
+            .map(|remaining| remaining.consent)
+            .unwrap_or_default(),
+        locations: content
+            .saved()
+            .map(|_| content.locations.clone())
+            .unwrap_or_default(),
+        triggered: content
+            .targets
+            .iter()
+            .flat_map(|target| target.replaces.iter().cloned())
+            .collect(),
         observer: Arc::clone(&request.engine.observer),
         writer: Arc::clone(&request.writer),
         preparing: Arc::new(Semaphore::new(parallelism)),
@@ -193,55 +263,126 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
     if applier.needs_conversation() {
         applier.run(specification).await;
     }
-    if !content.forgets_last.is_empty() && applier.applied.is_complete() && request.plan.document.held_back.is_empty() {
-        let committed = request.writer.commit(content.forgets_last.iter().cloned().map(Change::Remove).collect()).await;
-        applier.applied.errors.extend(committed.err().map(|error| state_diagnostic(&error)));
+    if !content.forgets_last.is_empty()
+        && applier.applied.is_complete()
+        && request.plan.document.held_back.is_empty()
+    {
+        let committed = request
+            .writer
+            .commit(
+                content
+                    .forgets_last
+                    .iter()
+                    .cloned()
+                    .map(Change::Remove)
+                    .collect(),
+            )
+            .await;
+        applier
+            .applied
+            .errors
+            .extend(committed.err().map(|error| state_diagnostic(&error)));
     }
     if !content.steps.is_empty() || !content.removes.is_empty() {
         let changes = instance_changes(content, &mut applier, &context.pool);
         let committed = match changes {
             Ok(changes) if changes.is_empty() => Ok(()),
-            Ok(changes) => request.writer.commit(changes).await.map_err(|error| state_diagnostic(&error)),
+            Ok(changes) => request
+                .writer
+                .commit(changes)
+                .await
+                .map_err(|error| state_diagnostic(&error)),
             Err(diagnostic) => Err(diagnostic),
         };
         applier.applied.errors.extend(committed.err());
     }
     let warnings = (!content.steps.is_empty()).then_some(applier.warnings);
-    Ok(AppliedRound { applied: applier.applied, has_marked: context.collateral.has_deletions(), warnings })
+    Ok(AppliedRound {
+        applied: applier.applied,
+        has_marked: context.collateral.has_deletions(),
+        warnings,
+    })
 }
 
 /// The new facts about the state as a whole that later runs need to know.
 fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Annotation>, Failure> {
-    let mut annotations = Vec::from_iter(Ledger::annotation(request.plan, state, request.writer.transaction())?);
-    let (exposed, seen) = (stored::exposed(&*request.engine.providers, state)?, &request.plan.content.renewing);
+    let mut annotations = Vec::from_iter(Ledger::annotation(
+        request.plan,
+        state,
+        request.writer.transaction(),
+    )?);
+    let (exposed, seen) = (
+        stored::exposed(&*request.engine.providers, state)?,
+        &request.plan.content.renewing,
+    );
     let listed = serde_json::to_vec(&exposed).ok();
     if !exposed.is_empty() && state.annotation(stored::EXPOSED)? != listed {
         annotations.push((stored::EXPOSED.to_owned(), listed));
     }
     let Content { targets, puts, .. } = &request.plan.content;
-    let written = targets.iter().map(|target| (target.binding.package.as_str(), target.kind, target.type_name.as_str()));
-    let written = written.chain(puts.iter().map(|record| (record.binding.package.as_str(), record.head.kind, record.type_name.as_str())));
+    let written = targets.iter().map(|target| {
+        (
+            target.binding.package.as_str(),
+            target.kind,
+            target.type_name.as_str(),
+        )
+    });
+    let written = written.chain(puts.iter().map(|record| {
+        (
+            record.binding.package.as_str(),
+            record.head.kind,
+            record.type_name.as_str(),
+        )
+    }));
     let attributes = KnownAttributes::read(state)?;
     annotations.extend(attributes.updated(&*request.engine.providers, written));
     let known = renewal::observed(state)?;
     if !seen.is_subset(&known) {
-        annotations.push((renewal::OBSERVED.to_owned(), serde_json::to_vec(&(&known | seen)).ok()));
+        annotations.push((
+            renewal::OBSERVED.to_owned(),
+            serde_json::to_vec(&(&known | seen)).ok(),
+        ));
     }
     Ok(annotations)
 }
 
 /// Writes the plan's findings (moves, refreshed records and so on) in one commit, before any step.
-async fn write_findings(request: &ApplyRun<'_>, puts: Vec<Record>, is_encrypted: bool) -> Result<(), Failure> {
+async fn write_findings(
+    request: &ApplyRun<'_>,
+    puts: Vec<Record>,
+    is_encrypted: bool,
+) -> Result<(), Failure> {
     let content = &request.plan.content;
-    let moves = content.moves.iter().map(|(from, to)| Change::Move { from: from.clone(), to: to.clone() });
-    let removes = content.removes.iter().map(|address| Change::Remove(address.clone()));
+    let moves = content.moves.iter().map(|(from, to)| Change::Move {
+        from: from.clone(),
+        to: to.clone(),
+    });
+    let removes = content
+        .removes
+        .iter()
+        .map(|address| Change::Remove(address.clone()));
     let puts = puts.into_iter().map(|record| Change::Put(Box::new(record)));
-    let heads = content.heads.iter().map(|(address, head)| Change::Head(address.clone(), Box::new(head.clone())));
-    let closes = content.closes.iter().map(|(address, key)| Change::Close(address.clone(), key.clone()));
+    let heads = content
+        .heads
+        .iter()
+        .map(|(address, head)| Change::Head(address.clone(), Box::new(head.clone())));
+    let closes = content
+        .closes
+        .iter()
+        .map(|(address, key)| Change::Close(address.clone(), key.clone()));
     // The plan file of an earlier version may hold credentials.
-    let instances = content.instances.iter().filter(|(_, record)| is_encrypted || !stored::has_secrets(&*request.engine.providers, record));
-    let instances = instances.map(|(address, record)| Change::PutInstance(address.clone(), Box::new(record.clone())));
-    let changes: Vec<Change> = closes.chain(moves).chain(removes).chain(puts).chain(heads).chain(instances).collect();
+    let instances = content.instances.iter().filter(|(_, record)| {
+        is_encrypted || !stored::has_secrets(&*request.engine.providers, record)
+    });
+    let instances = instances
+        .map(|(address, record)| Change::PutInstance(address.clone(), Box::new(record.clone())));
+    let changes: Vec<Change> = closes
+        .chain(moves)
+        .chain(removes)
+        .chain(puts)
+        .chain(heads)
+        .chain(instances)
+        .collect();
     if !changes.is_empty() {
         request.writer.commit(changes).await?;
     }
@@ -257,16 +398,31 @@ async fn write_findings(request: &ApplyRun<'_>, puts: Vec<Record>, is_encrypted:
     Ok(())
 }
 
-/// The changes that store configurations which became known during the apply, and remove those that no record needs any more.
-fn instance_changes(content: &Content, applier: &mut Applier<'_>, pool: &Pool) -> Result<Vec<Change>, Diagnostic> {
+/// The changes that store configurations which became known during the apply, and remove those that
+/// no record needs any more.
+fn instance_changes(
+    content: &Content,
+    applier: &mut Applier<'_>,
+    pool: &Pool,
+) -> Result<Vec<Change>, Diagnostic> {
     let planned: HashMap<&Address, _> = content.instances.iter().map(|one| (&one.0, one)).collect();
-    let changed = applier.instances.changed(pool).into_iter().filter(|one| planned.get(&one.0) != Some(&one) && !content.displaced.contains(&one.0));
-    let mut changes: Vec<Change> = changed.map(|(address, record)| Change::PutInstance(address, Box::new(record))).collect();
+    let changed = applier
+        .instances
+        .changed(pool)
+        .into_iter()
+        .filter(|one| planned.get(&one.0) != Some(&one) && !content.displaced.contains(&one.0));
+    let mut changes: Vec<Change> = changed
+        .map(|(address, record)| Change::PutInstance(address, Box::new(record)))
+        .collect();
     let left: Vec<Address> = applier.instances.left();
     // Without a conversation, every instance would look as if it had been removed.
     if !left.is_empty() && !content.steps.is_empty() {
         let used = applier.overlay.instances()?;
-        changes.extend(left.into_iter().filter(|address| !used.contains(address)).map(Change::RemoveInstance));
+        changes.extend(
+            left.into_iter()
+                .filter(|address| !used.contains(address))
+                .map(Change::RemoveInstance),
+        );
     }
     Ok(changes)
 }

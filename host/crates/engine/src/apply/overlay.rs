@@ -1,6 +1,7 @@
 //! The current records while an apply is running.
 //!
-//! No view of the state is kept open for long, because an open read transaction keeps the store from reusing freed pages.
+//! No view of the state is kept open for long, because an open read transaction keeps the store
+//! from reusing freed pages.
 
 use std::collections::{HashMap, HashSet};
 
@@ -23,7 +24,11 @@ pub(super) struct Overlay<'a> {
 
 impl<'a> Overlay<'a> {
     pub(super) fn new(store: &'a dyn StateStore) -> Self {
-        Self { store, view: None, written: HashMap::new() }
+        Self {
+            store,
+            view: None,
+            written: HashMap::new(),
+        }
     }
 
     fn view(&mut self) -> Result<&dyn StateView, StateError> {
@@ -56,13 +61,23 @@ impl<'a> Overlay<'a> {
         if let Some(written) = self.written.get(address) {
             return Ok(written.clone());
         }
-        self.view().and_then(|view| view.record(address)).map_err(|error| state_diagnostic(&error))
+        self.view()
+            .and_then(|view| view.record(address))
+            .map_err(|error| state_diagnostic(&error))
     }
 
     /// Every provider instance that a record belongs to.
     pub(super) fn instances(&mut self) -> Result<HashSet<Address>, Diagnostic> {
-        let records = self.view().and_then(StateView::records).map_err(|error| state_diagnostic(&error))?;
-        let kept = records.into_iter().filter(|record| !self.written.contains_key(&record.address));
-        Ok(kept.chain(self.written.values().flatten().cloned()).map(|record| record.instance).collect())
+        let records = self
+            .view()
+            .and_then(StateView::records)
+            .map_err(|error| state_diagnostic(&error))?;
+        let kept = records
+            .into_iter()
+            .filter(|record| !self.written.contains_key(&record.address));
+        Ok(kept
+            .chain(self.written.values().flatten().cloned())
+            .map(|record| record.instance)
+            .collect())
     }
 }

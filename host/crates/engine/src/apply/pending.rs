@@ -1,5 +1,5 @@
-//! Fingerprints that only the apply can compute. They belong to unchanged records whose bodies contained unknowns during the plan, or whose
-//! state had no key yet.
+//! Fingerprints that only the apply can compute. They belong to unchanged records whose bodies
+//! contained unknowns during the plan, or whose state had no key yet.
 
 use std::collections::{HashMap, HashSet};
 
@@ -21,20 +21,57 @@ impl PendingFingerprints {
         let other_key = plan_key(key) != content.key;
         // In these plans having no change does not mean that a record matches its body.
         let was_compared = !content.adopts_only && !content.destroy && !content.follows;
-        let is_open = |head: &Head| head.status == Status::Ready && if head.fingerprint.is_some() { other_key } else { was_compared };
-        let puts = content.puts.iter().map(|record| (&record.address, &record.head));
-        let written = content.heads.iter().map(|(address, head)| (address, head)).chain(puts);
-        let mut heads: HashMap<_, _> = written.filter(|(_, head)| is_open(head)).map(|(address, head)| (address.clone(), head.clone())).collect();
-        for target in content.targets.iter().filter(|target| target.action != Action::DeleteDeposed) {
+        let is_open = |head: &Head| {
+            head.status == Status::Ready
+                && if head.fingerprint.is_some() {
+                    other_key
+                } else {
+                    was_compared
+                }
+        };
+        let puts = content
+            .puts
+            .iter()
+            .map(|record| (&record.address, &record.head));
+        let written = content
+            .heads
+            .iter()
+            .map(|(address, head)| (address, head))
+            .chain(puts);
+        let mut heads: HashMap<_, _> = written
+            .filter(|(_, head)| is_open(head))
+            .map(|(address, head)| (address.clone(), head.clone()))
+            .collect();
+        for target in content
+            .targets
+            .iter()
+            .filter(|target| target.action != Action::DeleteDeposed)
+        {
             heads.remove(&target.address);
         }
-        // The apply may run with other variables than the plan. Its fingerprint must not vouch for a result from another location.
-        let constant = content.instances.iter().filter(|(_, instance)| instance.dependencies.is_empty()).map(|(address, _)| address);
-        let checked: HashSet<&Address> = constant.filter(|address| content.locations.contains_key(*address)).collect();
-        for record in content.puts.iter().filter(|record| record.head.kind == Kind::Data && !checked.contains(&record.instance)) {
-            heads.entry(record.address.clone()).and_modify(|head| head.read_at = Timestamp(0));
+        // The apply may run with other variables than the plan. Its fingerprint must not vouch for
+        // a result from another location.
+        let constant = content
+            .instances
+            .iter()
+            .filter(|(_, instance)| instance.dependencies.is_empty())
+            .map(|(address, _)| address);
+        let checked: HashSet<&Address> = constant
+            .filter(|address| content.locations.contains_key(*address))
+            .collect();
+        for record in content
+            .puts
+            .iter()
+            .filter(|record| record.head.kind == Kind::Data && !checked.contains(&record.instance))
+        {
+            heads
+                .entry(record.address.clone())
+                .and_modify(|head| head.read_at = Timestamp(0));
         }
-        Self { heads, changes: Vec::new() }
+        Self {
+            heads,
+            changes: Vec::new(),
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -45,10 +82,17 @@ impl PendingFingerprints {
         self.heads.contains_key(address)
     }
 
-    /// Whether a difference was ignored is not known here, so it is assumed. At worst, the resource is planned once more.
+    /// Whether a difference was ignored is not known here, so it is assumed. At worst, the resource
+    /// is planned once more.
     pub(super) fn settle(&mut self, address: &Address, fingerprints: Fingerprints) {
         if let Some(head) = self.heads.remove(address) {
-            self.changes.push(Change::Head(address.clone(), Box::new(Head { fingerprint: Some(fingerprints.ignoring), ..head })));
+            self.changes.push(Change::Head(
+                address.clone(),
+                Box::new(Head {
+                    fingerprint: Some(fingerprints.ignoring),
+                    ..head
+                }),
+            ));
         }
     }
 }

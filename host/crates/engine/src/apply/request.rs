@@ -22,12 +22,28 @@ pub struct ApplyRun<'a> {
 }
 
 impl<'a> Engine<'a> {
-    /// Prepares the apply of a plan, which is checked against the state whether it is fresh or saved.
+    /// Prepares the apply of a plan, which is checked against the state whether it is fresh or
+    /// saved.
     ///
-    /// `writer` already holds the lock on `store`, so nothing can change after that check. The apply finishes its transaction even if it
-    /// fails, and logs it as `command`. `lock` is the hash of the lock file.
-    pub fn apply(&self, plan: &'a Plan, store: &'a dyn StateStore, writer: Arc<dyn StateWriter>, command: &'a str, lock: &'a str) -> ApplyRun<'a> {
-        ApplyRun { engine: self.clone(), plan, store, writer, command, lock }
+    /// `writer` already holds the lock on `store`, so nothing can change after that check. The
+    /// apply finishes its transaction even if it fails, and logs it as `command`. `lock` is the
+    /// hash of the lock file.
+    pub fn apply(
+        &self,
+        plan: &'a Plan,
+        store: &'a dyn StateStore,
+        writer: Arc<dyn StateWriter>,
+        command: &'a str,
+        lock: &'a str,
+    ) -> ApplyRun<'a> {
+        ApplyRun {
+            engine: self.clone(),
+            plan,
+            store,
+            writer,
+            command,
+            lock,
+        }
     }
 }
 
@@ -42,7 +58,8 @@ pub struct Applied {
     pub sources: SourceMap,
     /// The addresses that failed, sorted.
     pub failed: Vec<Address>,
-    /// The addresses that were skipped because a dependency failed or the run was interrupted, sorted.
+    /// The addresses that were skipped because a dependency failed or the run was interrupted,
+    /// sorted.
     pub skipped: Vec<Address>,
     /// Whether the operator interrupted it.
     pub interrupted: bool,

@@ -24,15 +24,26 @@ pub(super) struct Results {
 
 impl Results {
     pub(super) fn new(answers: Answers) -> Self {
-        Self { objects: HashMap::new(), waiting: HashMap::new(), answers }
+        Self {
+            objects: HashMap::new(),
+            waiting: HashMap::new(),
+            answers,
+        }
     }
 
     /// Answers a question now, or once its owner is resolved.
     pub(super) fn ask(&mut self, question: QuestionId, owner: &Address, path: Path) {
         match self.objects.get(owner) {
-            Some(Some(object)) => self.answers.push(question, answers::from_object(&object.subject, &object.value, &object.sensitive, &path)),
+            Some(Some(object)) => self.answers.push(
+                question,
+                answers::from_object(&object.subject, &object.value, &object.sensitive, &path),
+            ),
             Some(None) => self.answers.push(question, Answer::Failed),
-            None => self.waiting.entry(owner.clone()).or_default().push((question, path)),
+            None => self
+                .waiting
+                .entry(owner.clone())
+                .or_default()
+                .push((question, path)),
         }
     }
 
@@ -48,9 +59,14 @@ impl Results {
         }
     }
 
-    /// Answers the questions about some owners with "unknown". Returns whether there are answers to deliver.
+    /// Answers the questions about some owners with "unknown". Returns whether there are answers to
+    /// deliver.
     pub(super) fn give_up(&mut self, is_left_out: impl Fn(&Address) -> bool) -> bool {
-        for (question, _) in self.waiting.extract_if(|owner, _| is_left_out(owner)).flat_map(|(_, questions)| questions) {
+        for (question, _) in self
+            .waiting
+            .extract_if(|owner, _| is_left_out(owner))
+            .flat_map(|(_, questions)| questions)
+        {
             self.answers.push(question, UNKNOWN);
         }
         !self.answers.is_empty()

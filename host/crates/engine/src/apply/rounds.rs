@@ -1,7 +1,8 @@
 //! An apply in several rounds, which form one transaction.
 //!
-//! A round may leave work behind: resources that waited for their provider's configuration, and records that a deletion may have affected.
-//! That work is planned, shown and applied like the first plan, under the same policies and targets.
+//! A round may leave work behind: resources that waited for their provider's configuration, and
+//! records that a deletion may have affected. That work is planned, shown and applied like the
+//! first plan, under the same policies and targets.
 
 use async_trait::async_trait;
 use pravo_diag::Diagnostic;
@@ -15,25 +16,33 @@ use crate::records::record::is_unverified;
 use crate::run::failure::Failure;
 use crate::run::options::PlanOptions;
 
-/// Each layer of providers that are configured from another's resources takes a round, and so does re-creating what was lost.
+/// Each layer of providers that are configured from another's resources takes a round, and so does
+/// re-creating what was lost.
 const MOST_ROUNDS: usize = 10;
 
 /// Approves or declines the further rounds of an apply.
 #[async_trait]
 pub trait Reviewer: Send + Sync {
-    /// Shows the plan of a round, counted from 1, and returns whether it may be applied. Rounds that change nothing are not shown.
+    /// Shows the plan of a round, counted from 1, and returns whether it may be applied. Rounds
+    /// that change nothing are not shown.
     async fn approve(&self, round: usize, plan: &Plan) -> bool;
 }
 
 impl ApplyRun<'_> {
-    /// Applies the plan, then plans and applies the remaining work, until none is left, something fails or the reviewer declines.
+    /// Applies the plan, then plans and applies the remaining work, until none is left, something
+    /// fails or the reviewer declines.
     ///
     /// # Errors
     /// As for [`ApplyRun::run`]. Errors in further rounds are in the result.
     pub async fn run_in_rounds(self, reviewer: &dyn Reviewer) -> Result<Applied, Failure> {
         let all = async {
             let first = round(&self).await?;
-            let mut rounds = Rounds { request: &self, reviewer, total: first.applied, warnings: first.warnings };
+            let mut rounds = Rounds {
+                request: &self,
+                reviewer,
+                total: first.applied,
+                warnings: first.warnings,
+            };
             if let Err(failure) = rounds.follow(first.has_marked).await {
                 rounds.total.errors.extend(failure.diagnostics);
                 rounds.total.interrupted |= failure.interrupted;
@@ -50,7 +59,8 @@ struct Rounds<'a> {
     request: &'a ApplyRun<'a>,
     reviewer: &'a dyn Reviewer,
     total: Applied,
-    /// The warnings of the latest evaluation. Each round evaluates everything, so they replace the earlier ones.
+    /// The warnings of the latest evaluation. Each round evaluates everything, so they replace the
+    /// earlier ones.
     warnings: Option<Vec<Diagnostic>>,
 }
 
@@ -65,15 +75,34 @@ impl Rounds<'_> {
             }
             let plan = self.plan(previous).await?;
             if plan.is_empty() && plan.violations.is_empty() {
-                let is_known =
-                    |warning| self.request.plan.document.warnings.iter().chain(self.warnings.iter().flatten()).any(|known| known == warning);
-                self.request.warn(plan.document.warnings.iter().filter(|warning| !is_known(*warning)));
+                let is_known = |warning| {
+                    self.request
+                        .plan
+                        .document
+                        .warnings
+                        .iter()
+                        .chain(self.warnings.iter().flatten())
+                        .any(|known| known == warning)
+                };
+                self.request.warn(
+                    plan.document
+                        .warnings
+                        .iter()
+                        .filter(|warning| !is_known(*warning)),
+                );
             } else if number > MOST_ROUNDS {
-                return Err(self.leave(&plan, &format!("the apply has not settled after {MOST_ROUNDS} rounds")));
+                return Err(self.leave(
+                    &plan,
+                    &format!("the apply has not settled after {MOST_ROUNDS} rounds"),
+                ));
             } else if !self.reviewer.approve(number, &plan).await {
                 return Err(self.leave(&plan, &format!("round {number} was not applied")));
             }
-            let done = round(&ApplyRun { plan: &plan, ..self.request.clone() }).await?;
+            let done = round(&ApplyRun {
+                plan: &plan,
+                ..self.request.clone()
+            })
+            .await?;
             self.add(done.applied);
             self.warnings = done.warnings.or(self.warnings.take());
             (has_marked, latest) = (done.has_marked, Some(plan));
@@ -81,32 +110,62 @@ impl Rounds<'_> {
         Ok(())
     }
 
-    /// Whether another round can achieve anything. Warns about unverified records that it cannot read.
+    /// Whether another round can achieve anything. Warns about unverified records that it cannot
+    /// read.
     fn has_work(&self, previous: &Plan, has_marked: bool) -> Result<bool, Failure> {
-        let (content, has_ended) = (&previous.content, !self.total.errors.is_empty() || self.total.interrupted);
+        let (content, has_ended) = (
+            &previous.content,
+            !self.total.errors.is_empty() || self.total.interrupted,
+        );
         let heads = match has_marked.then(|| self.request.store.view()?.heads()) {
-            // The next destroy continues with what is left, and a failure of the state has already been reported.
+            // The next destroy continues with what is left, and a failure of the state has already
+            // been reported.
             Some(heads) if has_ended && (content.destroy || heads.is_err()) => return Ok(false),
             heads => heads.transpose()?.unwrap_or_default(),
         };
-        let unverified = heads.into_iter().filter(|(_, head)| is_unverified(head)).map(|(address, _)| address);
+        let unverified = heads
+            .into_iter()
+            .filter(|(_, head)| is_unverified(head))
+            .map(|(address, _)| address);
         // A plan file from a version without rounds does not record what it was limited to.
-        let remaining = content.remaining.as_ref().filter(|_| !content.destroy && !has_ended);
-        let (covered, others): (Vec<_>, Vec<Address>) = unverified.partition(|address| remaining.is_some_and(|remaining| remaining.covers(address)));
+        let remaining = content
+            .remaining
+            .as_ref()
+            .filter(|_| !content.destroy && !has_ended);
+        let (covered, others): (Vec<_>, Vec<Address>) = unverified
+            .partition(|address| remaining.is_some_and(|remaining| remaining.covers(address)));
         self.request.warn(&unread_warning(&others));
-        Ok(!covered.is_empty() || !content.steps.is_empty() && remaining.is_some_and(|remaining| !remaining.waiting.is_empty()))
+        Ok(!covered.is_empty()
+            || !content.steps.is_empty()
+                && remaining.is_some_and(|remaining| !remaining.waiting.is_empty()))
     }
 
     async fn plan(&self, previous: &Plan) -> Result<Plan, Failure> {
-        let (request, remaining) = (self.request, previous.content.remaining.clone().unwrap_or_default());
+        let (request, remaining) = (
+            self.request,
+            previous.content.remaining.clone().unwrap_or_default(),
+        );
         let view = request.store.view()?;
-        let options = PlanOptions { lock: request.lock.to_owned(), tags: previous.tags().to_vec(), ..remaining.options() };
+        let options = PlanOptions {
+            lock: request.lock.to_owned(),
+            tags: previous.tags().to_vec(),
+            ..remaining.options()
+        };
         let planned_at = previous.content.planned_at.unwrap_or(options.now);
-        match request.engine.plan(&*view, options).following(&remaining, planned_at).run().await {
+        match request
+            .engine
+            .plan(&*view, options)
+            .following(&remaining, planned_at)
+            .run()
+            .await
+        {
             // The plan's own message says that nothing was changed.
             Err(failure) if failure.interrupted => Err(Failure {
                 interrupted: true,
-                ..Failure::of(Diagnostic::error("engine.interrupted", "interrupted while planning a further round"))
+                ..Failure::of(Diagnostic::error(
+                    "engine.interrupted",
+                    "interrupted while planning a further round",
+                ))
             }),
             planned => planned,
         }
@@ -118,10 +177,14 @@ impl Rounds<'_> {
         self.total.skipped = changes.chain(&plan.document.held_back).cloned().collect();
         self.total.skipped.sort();
         self.total.skipped.dedup();
-        Failure::of(Diagnostic::error("apply.incomplete", why).with_help("the changes so far have been recorded; plan and apply again to finish"))
+        Failure::of(
+            Diagnostic::error("apply.incomplete", why)
+                .with_help("the changes so far have been recorded; plan and apply again to finish"),
+        )
     }
 
-    /// Adds the result of a round. Its skipped addresses include any that earlier rounds held back and that it could not plan either.
+    /// Adds the result of a round. Its skipped addresses include any that earlier rounds held back
+    /// and that it could not plan either.
     fn add(&mut self, round: Applied) {
         let (total, counts) = (&self.total.transaction, &round.transaction);
         let transaction = pravo_model::state::TransactionRecord {
@@ -131,12 +194,20 @@ impl Rounds<'_> {
             imported: total.imported + counts.imported,
             ..round.transaction.clone()
         };
-        self.total = Applied { transaction, ..round };
+        self.total = Applied {
+            transaction,
+            ..round
+        };
     }
 }
 
 fn unread_warning(addresses: &[Address]) -> Option<Diagnostic> {
     let names = (!addresses.is_empty()).then(|| some_of(addresses))?;
-    let warning = Diagnostic::warning("apply.unverified", format!("a deletion may have affected {names}, which this apply did not refresh"));
-    Some(warning.with_help("the next plan that includes them refreshes them and recreates any that are gone"))
+    let warning = Diagnostic::warning(
+        "apply.unverified",
+        format!("a deletion may have affected {names}, which this apply did not refresh"),
+    );
+    Some(warning.with_help(
+        "the next plan that includes them refreshes them and recreates any that are gone",
+    ))
 }

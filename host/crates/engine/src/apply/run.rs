@@ -1,6 +1,8 @@
-//! The apply's side of the conversation: bodies go to their steps, and results answer the questions.
+//! The apply's side of the conversation: bodies go to their steps, and results answer the
+//! questions.
 //!
-//! A step starts once all its prerequisites are durable and its body is known. Steps that depend on a failure are skipped, and the rest continue.
+//! A step starts once all its prerequisites are durable and its body is known. Steps that depend on
+//! a failure are skipped, and the rest continue.
 
 mod finish;
 mod side_effects;
@@ -72,7 +74,8 @@ pub(super) struct Applier<'a> {
     may_fail: HashSet<Address>,
     /// The resources whose results the front end may still reject.
     checked: HashSet<Address>,
-    /// The deletions of their previous objects, which wait until the front end has seen all results that it can get without them.
+    /// The deletions of their previous objects, which wait until the front end has seen all results
+    /// that it can get without them.
     retirements: Vec<StepId>,
     skipped: HashSet<Address>,
     pub(super) warnings: Vec<Diagnostic>,
@@ -92,10 +95,15 @@ impl Participant for Applier<'_> {
 
     fn on_body(&mut self, body: Box<Body>, related: Option<Related>) {
         if let Some(related) = related.filter(|_| self.schedule.producer(&body.address).is_some()) {
-            self.may_fail.extend(related.may_fail.then(|| body.address.clone()));
+            self.may_fail
+                .extend(related.may_fail.then(|| body.address.clone()));
             self.checked.insert(body.address.clone());
         }
-        if body.kind == Kind::Ephemeral { self.add_ephemeral(body) } else { self.add_body(body) }
+        if body.kind == Kind::Ephemeral {
+            self.add_ephemeral(body)
+        } else {
+            self.add_body(body)
+        }
     }
 
     fn on_action(&mut self, action: Box<Body>) {
@@ -108,12 +116,16 @@ impl Participant for Applier<'_> {
     }
 
     fn on_question(&mut self, question: Question) {
-        let Some((question, owner, path)) = self.results.answers.route(question) else { return };
+        let Some((question, owner, path)) = self.results.answers.route(question) else {
+            return;
+        };
         if self.results.is_resolved(&owner) || self.schedule.producer(&owner).is_some() {
             return self.results.ask(question, &owner, path);
         }
         let answer = match self.overlay.get(&owner) {
-            Ok(Some(record)) if record.object.is_some() => answers::from_record(&self.context.pool, &record, &path),
+            Ok(Some(record)) if record.object.is_some() => {
+                answers::from_record(&self.context.pool, &record, &path)
+            }
             // An ephemeral that is not open yet, or something that the plan left out.
             Ok(_) => return self.results.ask(question, &owner, path),
             Err(error) => Err(error),
@@ -136,12 +148,22 @@ impl Participant for Applier<'_> {
 
     async fn wait(&mut self, _done: bool) -> Result<bool, Infallible> {
         // Anything that the plan left out and that has no record stays unknown.
-        Ok(self.join().await || self.results.give_up(|owner| self.schedule.producer(owner).is_none()) || self.release_retirements())
+        Ok(self.join().await
+            || self
+                .results
+                .give_up(|owner| self.schedule.producer(owner).is_none())
+            || self.release_retirements())
     }
 }
 
 impl<'a> Applier<'a> {
-    pub(super) fn new(request: &'a ApplyRun<'a>, context: Arc<StepContext>, key: [u8; 32], instances: Instances, deleters: Deleters<'a>) -> Self {
+    pub(super) fn new(
+        request: &'a ApplyRun<'a>,
+        context: Arc<StepContext>,
+        key: [u8; 32],
+        instances: Instances,
+        deleters: Deleters<'a>,
+    ) -> Self {
         let content = &request.plan.content;
         Self {
             request,
@@ -176,12 +198,20 @@ impl<'a> Applier<'a> {
 
     /// Runs all steps.
     pub(super) async fn run(&mut self, specification: &mut dyn Conversation) {
-        self.applied.errors.extend(self.side_effects.load(&self.context.pool, &mut self.overlay).err());
+        self.applied.errors.extend(
+            self.side_effects
+                .load(&self.context.pool, &mut self.overlay)
+                .err(),
+        );
         if let Ok(Ending::Invalid(errors)) = converse(specification, self, None).await {
             // A result violated a constraint. The steps that already have their bodies still run.
             self.applied.errors.extend(errors);
             for address in specification.locator().invalid_bodies() {
-                if let Some(step) = self.schedule.producer(&address).filter(|step| self.schedule.state(*step).is_pending()) {
+                if let Some(step) = self
+                    .schedule
+                    .producer(&address)
+                    .filter(|step| self.schedule.state(*step).is_pending())
+                {
                     self.fail(step);
                 }
             }
@@ -203,9 +233,14 @@ impl<'a> Applier<'a> {
         self.applied.sources = specification.sources().clone();
     }
 
-    /// Lets the previous objects be deleted, now that no result can be rejected before that. Returns whether there are any.
+    /// Lets the previous objects be deleted, now that no result can be rejected before that.
+    /// Returns whether there are any.
     fn release_retirements(&mut self) -> bool {
-        let addresses = Vec::from_iter(self.retirements.drain(..).filter_map(|step| self.schedule.address(step)));
+        let addresses = Vec::from_iter(
+            self.retirements
+                .drain(..)
+                .filter_map(|step| self.schedule.address(step)),
+        );
         for address in &addresses {
             self.checked.remove(*address);
             self.schedule.wake(address);
@@ -223,7 +258,8 @@ impl<'a> Applier<'a> {
                 if self.pending_fingerprints.contains(&body.address)
                     && let Some(fingerprints) = self.fingerprints(&body)
                 {
-                    self.pending_fingerprints.settle(&body.address, fingerprints);
+                    self.pending_fingerprints
+                        .settle(&body.address, fingerprints);
                 }
             }
         }
@@ -231,19 +267,36 @@ impl<'a> Applier<'a> {
 
     fn fingerprints(&self, body: &Body) -> Option<Fingerprints> {
         let provider = self.instances.get(body.instance)?;
-        provider.fingerprints(&self.context.pool, &self.key, provider.subject(&self.context.pool, body).ok()?.shape(), body)
+        provider.fingerprints(
+            &self.context.pool,
+            &self.key,
+            provider.subject(&self.context.pool, body).ok()?.shape(),
+            body,
+        )
     }
 
     fn add_ephemeral(&mut self, body: Box<Body>) {
-        let Some(provider) = self.instances.get(body.instance).filter(|_| !body.reads_failed) else {
+        let Some(provider) = self
+            .instances
+            .get(body.instance)
+            .filter(|_| !body.reads_failed)
+        else {
             return self.results.resolve(&body.address, None);
         };
-        if self.request.plan.content.ephemerals.contains(&body.address) && body.config.is_wholly_known() && provider.instance.config.is_wholly_known()
+        if self.request.plan.content.ephemerals.contains(&body.address)
+            && body.config.is_wholly_known()
+            && provider.instance.config.is_wholly_known()
         {
-            let steps = provider.dependencies(&body).iter().filter_map(|address| self.schedule.producer(address)).collect();
+            let steps = provider
+                .dependencies(&body)
+                .iter()
+                .filter_map(|address| self.schedule.producer(address))
+                .collect();
             return self.opening.push((body, steps));
         }
-        let subject = provider.subject(&self.context.pool, &body).map_err(|error| self.applied.errors.push(error));
+        let subject = provider
+            .subject(&self.context.pool, &body)
+            .map_err(|error| self.applied.errors.push(error));
         let unopened = subject.map(|subject| Produced {
             value: placeholder(subject.shape(), &subject.shape().complete(&body.config)),
             subject,

@@ -38,7 +38,8 @@ pub(super) struct Schedule<'a> {
     /// The order in which steps were first queued. A step that was parked returns to its place.
     places: HashMap<StepId, usize>,
     postponed: VecDeque<StepId>,
-    /// Queued steps that cannot start, by the address whose body, provider instance or running step they wait for.
+    /// Queued steps that cannot start, by the address whose body, provider instance or running step
+    /// they wait for.
     parked: HashMap<Address, Vec<StepId>>,
     /// The parked steps that come before the postponed ones.
     overdue: HashSet<StepId>,
@@ -53,7 +54,12 @@ fn next_queued(next: impl FnMut() -> Option<StepId>, states: &[StepState]) -> Op
 
 impl<'a> Schedule<'a> {
     pub(super) fn new(steps: &'a [Step], targets: &'a [Arc<StepTarget>]) -> Self {
-        let states = steps.iter().map(|step| StepState::Blocked { by: step.needs.len() }).collect();
+        let states = steps
+            .iter()
+            .map(|step| StepState::Blocked {
+                by: step.needs.len(),
+            })
+            .collect();
         let mut schedule = Self {
             steps,
             targets,
@@ -93,7 +99,10 @@ impl<'a> Schedule<'a> {
     }
 
     fn is_deletion(&self, id: StepId) -> bool {
-        matches!(self.task(id), Some((Work::Delete | Work::DeleteDeposed(_), _)))
+        matches!(
+            self.task(id),
+            Some((Work::Delete | Work::DeleteDeposed(_), _))
+        )
     }
 
     /// Whether a deletion is still to come, is running, or has failed and may yet take effect.
@@ -123,7 +132,10 @@ impl<'a> Schedule<'a> {
 
     /// The steps whose state matches.
     pub(super) fn find(&self, wanted: impl Fn(StepState) -> bool) -> Vec<StepId> {
-        (0..self.states.len()).map(StepId).filter(|id| wanted(self.state(*id))).collect()
+        (0..self.states.len())
+            .map(StepId)
+            .filter(|id| wanted(self.state(*id)))
+            .collect()
     }
 
     /// Takes the next step off the queue. The caller runs it, parks it, or postpones it.
@@ -149,7 +161,8 @@ impl<'a> Schedule<'a> {
     pub(super) fn wake(&mut self, address: &Address) {
         for id in self.parked.remove(address).unwrap_or_default() {
             self.overdue.remove(&id);
-            self.queue.extend(self.places.get(&id).map(|place| (*place, id)));
+            self.queue
+                .extend(self.places.get(&id).map(|place| (*place, id)));
         }
     }
 
@@ -160,14 +173,20 @@ impl<'a> Schedule<'a> {
 
     /// Marks a step as done, and queues the steps that only it blocked.
     pub(super) fn finish(&mut self, id: StepId) {
-        self.deletions = self.deletions.saturating_sub(usize::from(self.is_deletion(id)));
+        self.deletions = self
+            .deletions
+            .saturating_sub(usize::from(self.is_deletion(id)));
         let mut done = vec![id];
         while let Some(id) = done.pop() {
             self.set(id, StepState::Done);
             for dependent in self.take_dependents(id) {
                 match self.state(dependent) {
-                    StepState::Blocked { by: by @ 2.. } => self.set(dependent, StepState::Blocked { by: by - 1 }),
-                    StepState::Blocked { .. } => done.extend((!self.enqueue(dependent)).then_some(dependent)),
+                    StepState::Blocked { by: by @ 2.. } => {
+                        self.set(dependent, StepState::Blocked { by: by - 1 })
+                    }
+                    StepState::Blocked { .. } => {
+                        done.extend((!self.enqueue(dependent)).then_some(dependent))
+                    }
                     _ => {}
                 }
             }
@@ -201,6 +220,9 @@ impl<'a> Schedule<'a> {
     }
 
     fn take_dependents(&mut self, id: StepId) -> Vec<StepId> {
-        self.dependents.get_mut(id.0).map(std::mem::take).unwrap_or_default()
+        self.dependents
+            .get_mut(id.0)
+            .map(std::mem::take)
+            .unwrap_or_default()
     }
 }

@@ -1,9 +1,11 @@
-//! Records what the steps of an apply do to other objects, so that it is not reported as drift later.
+//! Records what the steps of an apply do to other objects, so that it is not reported as drift
+//! later.
 //!
-//! Terraform's providers often show one thing in two resources: attaching a policy changes the role, and a rule changes its security group.
-//! A step may affect an object that it names, if it depends on that object or the apply has written it. Such an object is read before the
-//! first of those steps and again after the last. Only the difference between the two reads is recorded, so whatever somebody else changed
-//! is still drift.
+//! Terraform's providers often show one thing in two resources: attaching a policy changes the
+//! role, and a rule changes its security group. A step may affect an object that it names, if it
+//! depends on that object or the apply has written it. Such an object is read before the first of
+//! those steps and again after the last. Only the difference between the two reads is recorded, so
+//! whatever somebody else changed is still drift.
 
 mod affected;
 mod merge;
@@ -50,18 +52,34 @@ type Marked = (Value, Vec<Path>);
 
 impl SideEffects {
     pub(super) fn new(content: &Content, providers: &dyn Providers) -> Self {
-        let is_terraform = |package: &str| providers.schema(package).is_ok_and(|schema| schema.is_terraform());
+        let is_terraform = |package: &str| {
+            providers
+                .schema(package)
+                .is_ok_and(|schema| schema.is_terraform())
+        };
         let (mut effects, mut seen) = (Self::default(), HashSet::new());
-        for target in content.targets.iter().filter(|target| target.kind == Kind::Resource && is_terraform(&target.binding.package)) {
+        for target in content
+            .targets
+            .iter()
+            .filter(|target| target.kind == Kind::Resource && is_terraform(&target.binding.package))
+        {
             effects.targets.insert(target.address.clone());
-            effects.dependencies.extend(target.dependencies.unseen(&mut seen).into_iter().cloned());
+            effects
+                .dependencies
+                .extend(target.dependencies.unseen(&mut seen).into_iter().cloned());
         }
-        effects.dependencies.retain(|address| !effects.targets.contains(address));
+        effects
+            .dependencies
+            .retain(|address| !effects.targets.contains(address));
         effects
     }
 
     /// Notes the names of the dependencies.
-    pub(super) fn load(&mut self, pool: &Pool, overlay: &mut Overlay<'_>) -> Result<(), Diagnostic> {
+    pub(super) fn load(
+        &mut self,
+        pool: &Pool,
+        overlay: &mut Overlay<'_>,
+    ) -> Result<(), Diagnostic> {
         for address in self.dependencies.clone() {
             if let Some(record) = overlay.get(&address)? {
                 self.add_names(pool, &record, Affected::existing(record.clone()));
@@ -80,52 +98,115 @@ impl SideEffects {
     pub(super) fn add_result(&mut self, pool: &Pool, record: &Record, outcome: StepOutcome) {
         match outcome {
             _ if !self.targets.contains(&record.address) => {}
-            StepOutcome::Added => self.add_names(pool, record, Affected::created(record.address.clone())),
-            StepOutcome::Changed | StepOutcome::Unchanged => self.add_names(pool, record, Affected::existing(record.clone())),
+            StepOutcome::Added => {
+                self.add_names(pool, record, Affected::created(record.address.clone()))
+            }
+            StepOutcome::Changed | StepOutcome::Unchanged => {
+                self.add_names(pool, record, Affected::existing(record.clone()))
+            }
             _ => {}
         }
     }
 
     fn add_names(&mut self, pool: &Pool, record: &Record, affected: Arc<Affected>) {
-        let (Ok(subject), Some(object), Kind::Resource) = (Subject::of_record(pool, record), &record.object, record.head.kind) else { return };
+        let (Ok(subject), Some(object), Kind::Resource) = (
+            Subject::of_record(pool, record),
+            &record.object,
+            record.head.kind,
+        ) else {
+            return;
+        };
         for attribute in NAMES {
-            if let Value::String(name) = record::attribute(&subject, object, &Path::attribute(attribute))
+            if let Value::String(name) =
+                record::attribute(&subject, object, &Path::attribute(attribute))
                 && !name.is_empty()
             {
-                self.by_name.entry((record.instance.clone(), name)).or_default().push(Arc::clone(&affected));
+                self.by_name
+                    .entry((record.instance.clone(), name))
+                    .or_default()
+                    .push(Arc::clone(&affected));
             }
         }
     }
 
-    /// Notes the objects that a step names, before or after its change. Returns those that have to be read before it starts.
+    /// Notes the objects that a step names, before or after its change. Returns those that have to
+    /// be read before it starts.
     pub(super) fn expect(&mut self, job: &StepJob) -> Vec<Arc<Affected>> {
-        if self.by_name.is_empty() || job.work == Work::Invoke || !self.targets.contains(&job.target.address) {
+        if self.by_name.is_empty()
+            || job.work == Work::Invoke
+            || !self.targets.contains(&job.target.address)
+        {
             return Vec::new();
         }
-        let (prior, body) = (record::current(&job.subject, job.record.as_ref()), job.body.as_deref());
-        let names: HashSet<&str> = [&prior].into_iter().chain(body.map(|body| &body.config)).flat_map(marks::texts).collect();
-        let found = names.into_iter().filter_map(|name| self.by_name.get(&(job.target.instance.clone(), name.to_owned()))).flatten();
-        let found: HashMap<&Address, &Arc<Affected>> =
-            found.map(|one| (one.address(), one)).filter(|(other, _)| **other != job.target.address).collect();
-        let secrets = body.map(|body| Arc::new((body.config.clone(), marks::union([&body.sensitive, &job.subject.sensitive(&body.config)]))));
+        let (prior, body) = (
+            record::current(&job.subject, job.record.as_ref()),
+            job.body.as_deref(),
+        );
+        let names: HashSet<&str> = [&prior]
+            .into_iter()
+            .chain(body.map(|body| &body.config))
+            .flat_map(marks::texts)
+            .collect();
+        let found = names
+            .into_iter()
+            .filter_map(|name| {
+                self.by_name
+                    .get(&(job.target.instance.clone(), name.to_owned()))
+            })
+            .flatten();
+        let found: HashMap<&Address, &Arc<Affected>> = found
+            .map(|one| (one.address(), one))
+            .filter(|(other, _)| **other != job.target.address)
+            .collect();
+        let secrets = body.map(|body| {
+            Arc::new((
+                body.config.clone(),
+                marks::union([&body.sensitive, &job.subject.sensitive(&body.config)]),
+            ))
+        });
         for (&address, &affected) in &found {
-            self.named.entry(address.clone()).or_insert_with(|| Arc::clone(affected));
-            self.secrets.entry(address.clone()).or_default().extend(secrets.clone().filter(|secrets| !secrets.1.is_empty()));
+            self.named
+                .entry(address.clone())
+                .or_insert_with(|| Arc::clone(affected));
+            self.secrets
+                .entry(address.clone())
+                .or_default()
+                .extend(secrets.clone().filter(|secrets| !secrets.1.is_empty()));
         }
-        found.into_values().filter(|affected| affected.needs_baseline()).cloned().collect()
+        found
+            .into_values()
+            .filter(|affected| affected.needs_baseline())
+            .cloned()
+            .collect()
     }
 
     /// Reads the named objects again, and returns the records that have changed.
-    pub(super) async fn collect(&self, context: &StepContext, instances: &Instances, overlay: &mut Overlay<'_>) -> Result<Vec<Record>, Diagnostic> {
+    pub(super) async fn collect(
+        &self,
+        context: &StepContext,
+        instances: &Instances,
+        overlay: &mut Overlay<'_>,
+    ) -> Result<Vec<Record>, Diagnostic> {
         let mut reads = Vec::new();
         for (address, affected) in &self.named {
             // A record that a deletion may have affected is read by the next round.
-            let record = overlay.get(address)?.filter(|record| record.head.status == Status::Ready && !record::is_unverified(&record.head));
-            let body = self.bodies.get(address).filter(|body| body.config.is_wholly_known());
-            let provider = body.and_then(|body| instances.get(body.instance)).filter(|provider| provider.instance.config.is_wholly_known());
-            let (Some(record), Some(body), Some(provider)) = (record, body, provider) else { continue };
+            let record = overlay.get(address)?.filter(|record| {
+                record.head.status == Status::Ready && !record::is_unverified(&record.head)
+            });
+            let body = self
+                .bodies
+                .get(address)
+                .filter(|body| body.config.is_wholly_known());
+            let provider = body
+                .and_then(|body| instances.get(body.instance))
+                .filter(|provider| provider.instance.config.is_wholly_known());
+            let (Some(record), Some(body), Some(provider)) = (record, body, provider) else {
+                continue;
+            };
             if *body.type_name == record.type_name && provider.instance.address == record.instance {
-                let subject = provider.subject(&context.pool, body)?.hiding_record(Some(&record));
+                let subject = provider
+                    .subject(&context.pool, body)?
+                    .hiding_record(Some(&record));
                 let secrets = self.secrets.get(address).into_iter().flatten();
                 let subject = secrets.fold(subject, |mut subject, secrets| {
                     subject.reporter.hide(&secrets.0, &secrets.1);
@@ -134,7 +215,10 @@ impl SideEffects {
                 reads.push(affected.read_again(&context.pool, provider, subject, body, record));
             }
         }
-        let records: Vec<Option<Record>> = stream::iter(reads).buffer_unordered(context.parallelism).collect().await;
+        let records: Vec<Option<Record>> = stream::iter(reads)
+            .buffer_unordered(context.parallelism)
+            .collect()
+            .await;
         Ok(records.into_iter().flatten().collect())
     }
 

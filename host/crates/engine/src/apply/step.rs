@@ -1,7 +1,9 @@
-//! One step of an apply: replan and compare, write the intent, call the provider, and record the result.
+//! One step of an apply: replan and compare, write the intent, call the provider, and record the
+//! result.
 //!
-//! The intent is durable before the provider is called, and the result is durable before the step is done. A call that ends without a
-//! response leaves its intent open, so that the next run finds out what happened.
+//! The intent is durable before the provider is called, and the result is durable before the step
+//! is done. A call that ends without a response leaves its intent open, so that the next run finds
+//! out what happened.
 
 mod call;
 mod create_update;
@@ -48,7 +50,8 @@ pub(super) struct StepContext {
     pub(super) collateral: Collateral,
     /// The resources that are replaced by `replace_triggered_by`.
     pub(super) triggered: HashSet<Address>,
-    /// The imported records whose secrets a saved plan has left out, until their first step has read them.
+    /// The imported records whose secrets a saved plan has left out, until their first step has
+    /// read them.
     pub(super) incomplete_imports: Mutex<HashSet<Address>>,
     /// Where the provider instances of a saved plan have to point.
     pub(super) locations: BTreeMap<Address, Location>,
@@ -122,7 +125,8 @@ struct RunningStep<'a> {
     job: &'a StepJob,
     /// The permit for replanning. It is released while the step waits for its turn.
     permit: Option<OwnedSemaphorePermit>,
-    /// Held from before the intent to the end of the step, if the provider applies only one change at a time.
+    /// Held from before the intent to the end of the step, if the provider applies only one change
+    /// at a time.
     serial: Option<OwnedSemaphorePermit>,
     turn: Option<Turn>,
     done: StepResult,
@@ -143,7 +147,14 @@ pub(super) async fn run(context: Arc<StepContext>, mut job: StepJob) -> StepResu
         diagnostics: Vec::new(),
     };
     let completed = import::complete(&context, &mut job, &mut done.diagnostics).await;
-    let mut run = RunningStep { context: &context, job: &job, permit, serial: None, turn: None, done };
+    let mut run = RunningStep {
+        context: &context,
+        job: &job,
+        permit,
+        serial: None,
+        turn: None,
+        done,
+    };
     let located = run.check_location().await;
     let result = match &job.work {
         _ if completed.and(located).is_err() => Err(Failed),
@@ -158,8 +169,16 @@ pub(super) async fn run(context: Arc<StepContext>, mut job: StepJob) -> StepResu
     let mut done = run.done;
     done.result = result;
     if result.is_err() {
-        let errors = done.diagnostics.iter().filter(|diagnostic| diagnostic.is_error()).cloned().collect();
-        context.observer.event(RunEvent::Failed { address: done.address.clone(), diagnostics: errors });
+        let errors = done
+            .diagnostics
+            .iter()
+            .filter(|diagnostic| diagnostic.is_error())
+            .cloned()
+            .collect();
+        context.observer.event(RunEvent::Failed {
+            address: done.address.clone(),
+            diagnostics: errors,
+        });
     }
     done
 }
@@ -169,32 +188,62 @@ impl<'a> RunningStep<'a> {
         self.context.observer.event(event);
     }
 
-    /// Checks the location for a saved plan. Updates and deletions are checked against the location of their object instead.
+    /// Checks the location for a saved plan. Updates and deletions are checked against the location
+    /// of their object instead.
     async fn check_location(&mut self) -> Result<(), Failed> {
         let (job, instance) = (self.job, &self.job.target.instance);
-        match self.context.locations.get(instance).filter(|_| matches!(job.work, Work::Create | Work::Read | Work::Invoke)) {
-            Some(planned) => locations::check(&self.context.pool, &job.slot, instance, planned, &mut self.done.diagnostics).await,
+        match self
+            .context
+            .locations
+            .get(instance)
+            .filter(|_| matches!(job.work, Work::Create | Work::Read | Work::Invoke))
+        {
+            Some(planned) => {
+                locations::check(
+                    &self.context.pool,
+                    &job.slot,
+                    instance,
+                    planned,
+                    &mut self.done.diagnostics,
+                )
+                .await
+            }
             None => Ok(()),
         }
     }
 
     fn bug(&mut self, what: &str, problems: &[Problem]) -> Failed {
         let subject = &self.job.subject;
-        self.done.diagnostics.push(subject.reporter.bug(subject.package(), what, problems));
+        self.done
+            .diagnostics
+            .push(subject.reporter.bug(subject.package(), what, problems));
         Failed
     }
 
-    /// Waits for a turn to call the provider, and for the intent to be durable. Returns `false` if the run ends first, in which case nothing
-    /// has changed.
-    async fn begin(&mut self, provider: &Running, intent: Vec<Change>, undo: Vec<Change>) -> Result<bool, Failed> {
+    /// Waits for a turn to call the provider, and for the intent to be durable. Returns `false` if
+    /// the run ends first, in which case nothing has changed.
+    async fn begin(
+        &mut self,
+        provider: &Running,
+        intent: Vec<Change>,
+        undo: Vec<Change>,
+    ) -> Result<bool, Failed> {
         self.permit = None;
         // A step that is only queued has no intent, so a kill leaves no doubt about it.
         if let Some(serial) = provider.serial.as_ref().filter(|_| self.serial.is_none()) {
             self.serial = Arc::clone(serial).acquire_owned().await.ok();
         }
-        self.turn = self.context.turns.begin(intent, undo).await.map_err(|error| self.not_written(&error))?;
+        self.turn = self
+            .context
+            .turns
+            .begin(intent, undo)
+            .await
+            .map_err(|error| self.not_written(&error))?;
         if self.turn.is_some() {
-            self.context.writer.calling(&self.done.address).map_err(|error| self.not_written(&error))?;
+            self.context
+                .writer
+                .calling(&self.done.address)
+                .map_err(|error| self.not_written(&error))?;
         }
         Ok(self.turn.is_some())
     }
@@ -202,7 +251,11 @@ impl<'a> RunningStep<'a> {
     /// Ends the step's turn, if it has one, and waits until its result is durable.
     async fn commit(&mut self, changes: Vec<Change>) -> Result<(), Failed> {
         self.permit = None;
-        self.context.turns.commit(self.turn.take(), changes).await.map_err(|error| self.not_written(&error))
+        self.context
+            .turns
+            .commit(self.turn.take(), changes)
+            .await
+            .map_err(|error| self.not_written(&error))
     }
 
     fn not_written(&mut self, error: &StateError) -> Failed {
@@ -212,14 +265,28 @@ impl<'a> RunningStep<'a> {
 
     fn started(&self, operation: Operation, id: Option<String>) {
         tracing::debug!(address = %self.done.address, ?operation, "calling the provider");
-        self.event(RunEvent::Started { address: self.done.address.clone(), operation, id });
+        self.event(RunEvent::Started {
+            address: self.done.address.clone(),
+            operation,
+            id,
+        });
     }
 
     fn completed(&self, operation: Operation, began: Instant, id: Option<String>) {
-        self.event(RunEvent::Completed { address: self.done.address.clone(), operation, elapsed: began.elapsed(), id });
+        self.event(RunEvent::Completed {
+            address: self.done.address.clone(),
+            operation,
+            elapsed: began.elapsed(),
+            id,
+        });
     }
 
-    fn open(&self, action: IntentAction, deposed: Option<String>, record: Option<Record>) -> Change {
+    fn open(
+        &self,
+        action: IntentAction,
+        deposed: Option<String>,
+        record: Option<Record>,
+    ) -> Change {
         Change::Open(Box::new(Intent {
             address: self.done.address.clone(),
             action,

@@ -1,10 +1,11 @@
 //! Hands out turns to call a provider, and commits between the calls.
 //!
-//! This is group commit. Syncing one change takes as long as syncing a hundred, so results are written together with the next intents. If
-//! calls are faster than commits, more intents are written than there can be concurrent calls.
+//! This is group commit. Syncing one change takes as long as syncing a hundred, so results are
+//! written together with the next intents. If calls are faster than commits, more intents are
+//! written than there can be concurrent calls.
 //!
-//! The number of concurrent calls never exceeds the parallelism. A turn begins once its intent is durable, and ends with its call. An intent
-//! whose call never begins is withdrawn.
+//! The number of concurrent calls never exceeds the parallelism. A turn begins once its intent is
+//! durable, and ends with its call. An intent whose call never begins is withdrawn.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,8 +15,8 @@ use pravo_model::state::{Change, StateError, StateErrorKind, StateWriter};
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-/// How long a commit waits for running calls to end. It is negligible for a provider that uses the network, and longer than most other calls
-/// take.
+/// How long a commit waits for running calls to end. It is negligible for a provider that uses the
+/// network, and longer than most other calls take.
 const GATHER: Duration = Duration::from_millis(2);
 
 /// The maximum number of open intents for each concurrent call.
@@ -44,7 +45,8 @@ struct Inner {
     batch: Batch,
     /// Whether a commit is in progress. The next one waits for it.
     writing: bool,
-    /// Whether no more calls may begin, because the run was interrupted or the state cannot be written.
+    /// Whether no more calls may begin, because the run was interrupted or the state cannot be
+    /// written.
     ending: bool,
 }
 
@@ -96,7 +98,12 @@ impl Drop for Turn {
 impl Turns {
     /// Must be called within a Tokio runtime.
     pub(super) fn new(writer: Arc<dyn StateWriter>, parallelism: usize) -> Arc<Self> {
-        Arc::new(Self { writer, runtime: Handle::current(), parallelism, inner: Mutex::default() })
+        Arc::new(Self {
+            writer,
+            runtime: Handle::current(),
+            parallelism,
+            inner: Mutex::default(),
+        })
     }
 
     /// Prevents any further call from beginning.
@@ -108,17 +115,36 @@ impl Turns {
         self.lock().ending
     }
 
-    /// Waits for a turn, and for its intent to be durable. Returns `None` if the run ends first, after undoing what was written.
-    pub(super) async fn begin(self: &Arc<Self>, intent: Vec<Change>, undo: Vec<Change>) -> Result<Option<Turn>, StateError> {
+    /// Waits for a turn, and for its intent to be durable. Returns `None` if the run ends first,
+    /// after undoing what was written.
+    pub(super) async fn begin(
+        self: &Arc<Self>,
+        intent: Vec<Change>,
+        undo: Vec<Change>,
+    ) -> Result<Option<Turn>, StateError> {
         let (reply, answer) = oneshot::channel();
-        self.change(|inner| inner.waiting.push_back(Waiting { changes: intent, undo, reply }));
+        self.change(|inner| {
+            inner.waiting.push_back(Waiting {
+                changes: intent,
+                undo,
+                reply,
+            })
+        });
         answer.await.unwrap_or(Ok(None))
     }
 
     /// Ends a turn, if there is one, and waits until its result is durable.
-    pub(super) async fn commit(self: &Arc<Self>, turn: Option<Turn>, result: Vec<Change>) -> Result<(), StateError> {
+    pub(super) async fn commit(
+        self: &Arc<Self>,
+        turn: Option<Turn>,
+        result: Vec<Change>,
+    ) -> Result<(), StateError> {
         let (reply, answer) = oneshot::channel();
-        let result = Waiting { changes: result, undo: Vec::new(), reply };
+        let result = Waiting {
+            changes: result,
+            undo: Vec::new(),
+            reply,
+        };
         match turn {
             Some(turn) => {
                 self.lock().batch.results.push(result);
@@ -127,7 +153,11 @@ impl Turns {
             None => self.change(|inner| inner.batch.results.push(result)),
         }
         // Without a confirmation, it must not count as written.
-        let lost = || StateError { kind: StateErrorKind::System, message: "the run ended before the state was written".into(), help: String::new() };
+        let lost = || StateError {
+            kind: StateErrorKind::System,
+            message: "the run ended before the state was written".into(),
+            help: String::new(),
+        };
         answer.await.map_err(|_| lost())?.map(|_| ())
     }
 
@@ -138,7 +168,9 @@ impl Turns {
         self.advance(&mut inner);
         // A step that was cancelled drops its turn at once, and that takes the lock.
         drop(inner);
-        granted.into_iter().for_each(|step| step.answer(Ok(Some(Turn(Arc::clone(self))))));
+        granted
+            .into_iter()
+            .for_each(|step| step.answer(Ok(Some(Turn(Arc::clone(self))))));
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
@@ -150,14 +182,19 @@ impl Turns {
         if inner.ending {
             inner.cancel_waiting();
         }
-        let count = inner.written.len().min(self.parallelism.saturating_sub(inner.calling));
+        let count = inner
+            .written
+            .len()
+            .min(self.parallelism.saturating_sub(inner.calling));
         inner.calling += count;
         inner.written.drain(..count).collect()
     }
 
-    /// Admits more intents and starts a commit: immediately if no call is running, and otherwise after a short delay.
+    /// Admits more intents and starts a commit: immediately if no call is running, and otherwise
+    /// after a short delay.
     fn advance(self: &Arc<Self>, inner: &mut Inner) {
-        // Expect as many calls to end before the next commit as have ended since the last one. Admitting twice as many lets that number grow.
+        // Expect as many calls to end before the next commit as have ended since the last one.
+        // Admitting twice as many lets that number grow.
         let most = (self.parallelism + 2 * inner.ended).min(MOST_OPEN * self.parallelism);
         while inner.open < most
             && let Some(waiting) = inner.waiting.pop_front()
@@ -169,14 +206,18 @@ impl Turns {
             return;
         }
         if inner.calling == 0 || inner.batch.delay == Delay::Elapsed {
-            let next = Batch { number: inner.batch.number + 1, ..Batch::default() };
+            let next = Batch {
+                number: inner.batch.number + 1,
+                ..Batch::default()
+            };
             let batch = std::mem::replace(&mut inner.batch, next);
             inner.writing = true;
             inner.ended = 0;
             self.runtime.spawn(Arc::clone(self).write(batch));
         } else if inner.batch.delay == Delay::NotStarted {
             inner.batch.delay = Delay::Running;
-            self.runtime.spawn(Arc::clone(self).wait(inner.batch.number));
+            self.runtime
+                .spawn(Arc::clone(self).wait(inner.batch.number));
         }
     }
 
@@ -191,8 +232,14 @@ impl Turns {
 
     async fn write(self: Arc<Self>, mut batch: Batch) {
         let all = batch.results.iter_mut().chain(&mut batch.intents);
-        let changes = all.flat_map(|waiting| std::mem::take(&mut waiting.changes)).collect();
-        tracing::debug!(results = batch.results.len(), intents = batch.intents.len(), "writing the state");
+        let changes = all
+            .flat_map(|waiting| std::mem::take(&mut waiting.changes))
+            .collect();
+        tracing::debug!(
+            results = batch.results.len(),
+            intents = batch.intents.len(),
+            "writing the state"
+        );
         let written = self.writer.commit(changes).await;
         for result in batch.results {
             result.answer(written.clone().map(|()| None));
@@ -208,11 +255,16 @@ impl Turns {
 }
 
 impl Inner {
-    /// Stops further calls. Steps that have an intent withdraw it, and the others are told that the run is ending.
+    /// Stops further calls. Steps that have an intent withdraw it, and the others are told that the
+    /// run is ending.
     fn cancel_waiting(&mut self) {
         for written in std::mem::take(&mut self.written) {
             self.open -= 1;
-            self.batch.results.push(Waiting { changes: written.undo, undo: Vec::new(), reply: written.reply });
+            self.batch.results.push(Waiting {
+                changes: written.undo,
+                undo: Vec::new(),
+                reply: written.reply,
+            });
         }
         for waiting in std::mem::take(&mut self.waiting) {
             waiting.answer(Ok(None));
@@ -252,7 +304,11 @@ mod tests {
 
     impl Disk {
         fn new(most: u64) -> Arc<Self> {
-            Arc::new(Self { commits: AtomicU64::new(0), changes: AtomicU64::new(0), most })
+            Arc::new(Self {
+                commits: AtomicU64::new(0),
+                changes: AtomicU64::new(0),
+                most,
+            })
         }
     }
 
@@ -263,10 +319,19 @@ mod tests {
         }
 
         async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
-            self.changes.fetch_add(changes.len() as u64, Ordering::Relaxed);
+            self.changes
+                .fetch_add(changes.len() as u64, Ordering::Relaxed);
             sleep(Duration::from_millis(1)).await;
             let full = self.commits.fetch_add(1, Ordering::Relaxed) >= self.most;
-            if full { Err(StateError { kind: StateErrorKind::System, message: "full".into(), help: String::new() }) } else { Ok(()) }
+            if full {
+                Err(StateError {
+                    kind: StateErrorKind::System,
+                    message: "full".into(),
+                    help: String::new(),
+                })
+            } else {
+                Ok(())
+            }
         }
 
         fn commits(&self) -> u64 {
@@ -278,8 +343,8 @@ mod tests {
         }
     }
 
-    /// Runs 100 steps whose calls each take `call`. Returns how many succeeded, the most concurrent calls, the number of commits and the
-    /// total time.
+    /// Runs 100 steps whose calls each take `call`. Returns how many succeeded, the most concurrent
+    /// calls, the number of commits and the total time.
     async fn run(call: Duration, most: u64) -> (usize, usize, u64, Duration) {
         let disk = Disk::new(most);
         let turns = Turns::new(disk.clone(), 10);
@@ -289,7 +354,9 @@ mod tests {
         for _ in 0..100 {
             let (turns, calling) = (Arc::clone(&turns), Arc::clone(&calling));
             steps.spawn(async move {
-                let Ok(Some(turn)) = turns.begin(Vec::new(), Vec::new()).await else { return false };
+                let Ok(Some(turn)) = turns.begin(Vec::new(), Vec::new()).await else {
+                    return false;
+                };
                 {
                     let mut calling = calling.lock().unwrap();
                     calling.0 += 1;
@@ -300,19 +367,30 @@ mod tests {
                 turns.commit(Some(turn), Vec::new()).await.is_ok()
             });
         }
-        let done = steps.join_all().await.into_iter().filter(|done| *done).count();
+        let done = steps
+            .join_all()
+            .await
+            .into_iter()
+            .filter(|done| *done)
+            .count();
         let at_once = calling.lock().unwrap().1;
         (done, at_once, disk.commits(), begun.elapsed())
     }
 
     #[tokio::test(start_paused = true)]
     async fn results_and_the_next_intents_share_a_commit() {
-        assert_eq!(run(Duration::from_millis(1), u64::MAX).await, (100, 10, 7, Duration::from_millis(17)));
+        assert_eq!(
+            run(Duration::from_millis(1), u64::MAX).await,
+            (100, 10, 7, Duration::from_millis(17))
+        );
     }
 
     #[tokio::test(start_paused = true)]
     async fn nobody_waits_for_ever_on_a_full_disk() {
-        assert_eq!(run(Duration::from_millis(1), 3).await, (13, 10, 5, Duration::from_millis(11)));
+        assert_eq!(
+            run(Duration::from_millis(1), 3).await,
+            (13, 10, 5, Duration::from_millis(11))
+        );
     }
 
     #[tokio::test(start_paused = true)]
@@ -340,7 +418,8 @@ mod tests {
         };
         let undo = vec![Change::RemoveInstance("$a".parse().unwrap())];
         let third = async { turns.begin(Vec::new(), undo).await.unwrap().is_some() };
-        let (called, begun, committed) = tokio::join!(second, third, turns.commit(first, Vec::new()));
+        let (called, begun, committed) =
+            tokio::join!(second, third, turns.commit(first, Vec::new()));
         assert_eq!((called, begun, committed.is_ok()), (true, false, true));
         assert_eq!(disk.changes.load(Ordering::Relaxed), 1);
     }
@@ -349,7 +428,11 @@ mod tests {
     async fn the_turn_of_a_cancelled_step_goes_to_the_next() {
         let turns = Turns::new(Disk::new(u64::MAX), 1);
         // It is cancelled while its intent is being written.
-        assert!(tokio::time::timeout(Duration::ZERO, turns.begin(Vec::new(), Vec::new())).await.is_err());
+        assert!(
+            tokio::time::timeout(Duration::ZERO, turns.begin(Vec::new(), Vec::new()))
+                .await
+                .is_err()
+        );
         assert!(turns.begin(Vec::new(), Vec::new()).await.unwrap().is_some());
     }
 

@@ -1,7 +1,9 @@
-//! Warns about the use of types, attributes and nested blocks that a provider's schema marks as deprecated.
+//! Warns about the use of types, attributes and nested blocks that a provider's schema marks as
+//! deprecated.
 //!
-//! Every plan warns, even about resources that it does not reach. An unknown value causes no warning, since it may turn out to be unset.
-//! Whether a type has anything deprecated is computed only once.
+//! Every plan warns, even about resources that it does not reach. An unknown value causes no
+//! warning, since it may turn out to be unset. Whether a type has anything deprecated is computed
+//! only once.
 
 use pravo_diag::Diagnostic;
 use pravo_model::schema::{AttributeKind, Block, Nesting};
@@ -19,17 +21,32 @@ fn holds(shape: Shape<'_>) -> bool {
     let attribute = shape.attributes().any(|(_, attribute)| {
         attribute.deprecated.is_some() || matches!(&attribute.kind, AttributeKind::Nested(_, attributes) if holds(attributes.into()))
     });
-    attribute || shape.blocks().any(|(_, nested)| nested.block.deprecated.is_some() || holds((&nested.block).into()))
+    attribute
+        || shape
+            .blocks()
+            .any(|(_, nested)| nested.block.deprecated.is_some() || holds((&nested.block).into()))
 }
 
 /// The warnings for the configuration of a block. `name` describes the block.
-pub(crate) fn warnings(reporter: &Reporter, name: &str, block: &Block, config: &Value) -> Vec<Diagnostic> {
+pub(crate) fn warnings(
+    reporter: &Reporter,
+    name: &str,
+    block: &Block,
+    config: &Value,
+) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     if let Some(reason) = &block.deprecated {
-        found.push((Path::root(), format!("{name} is deprecated"), reason.as_str()));
+        found.push((
+            Path::root(),
+            format!("{name} is deprecated"),
+            reason.as_str(),
+        ));
     }
     object(block.into(), config, &Path::root(), &mut found);
-    found.into_iter().map(|(path, what, reason)| reporter.deprecated(&path, &what, reason)).collect()
+    found
+        .into_iter()
+        .map(|(path, what, reason)| reporter.deprecated(&path, &what, reason))
+        .collect()
 }
 
 type Deprecations<'s> = Vec<(Path, String, &'s str)>;
@@ -43,35 +60,62 @@ fn object<'s>(shape: Shape<'s>, value: &Value, path: &Path, found: &mut Deprecat
         }
         let path = path.then(PathStep::Attribute(name.clone()));
         if let Some(reason) = &attribute.deprecated {
-            found.push((path.clone(), format!("the attribute {name} is deprecated"), reason));
+            found.push((
+                path.clone(),
+                format!("the attribute {name} is deprecated"),
+                reason,
+            ));
         }
         if let AttributeKind::Nested(nesting, attributes) = &attribute.kind {
             below(*nesting, attributes.into(), value, &path, found);
         }
     }
     for (name, nested) in shape.blocks() {
-        let (value, path) = (value.attribute(name), path.then(PathStep::Attribute(name.clone())));
+        let (value, path) = (
+            value.attribute(name),
+            path.then(PathStep::Attribute(name.clone())),
+        );
         if !is_set(value) || matches!(value, Value::List(elements) if elements.is_empty()) {
             continue;
         }
         if let Some(reason) = &nested.block.deprecated {
-            found.push((path.clone(), format!("the block {name} is deprecated"), reason));
+            found.push((
+                path.clone(),
+                format!("the block {name} is deprecated"),
+                reason,
+            ));
         }
         below(nested.nesting, (&nested.block).into(), value, &path, found);
     }
 }
 
-fn below<'s>(nesting: Nesting, shape: Shape<'s>, value: &Value, path: &Path, found: &mut Deprecations<'s>) {
+fn below<'s>(
+    nesting: Nesting,
+    shape: Shape<'s>,
+    value: &Value,
+    path: &Path,
+    found: &mut Deprecations<'s>,
+) {
     match (nesting, value) {
         (Nesting::Single | Nesting::Group, value) => object(shape, value, path, found),
         (Nesting::List | Nesting::Set, Value::List(elements)) => {
             for (index, element) in elements.iter().enumerate() {
-                object(shape, element, &path.then(PathStep::Index(index as u64)), found);
+                object(
+                    shape,
+                    element,
+                    &path.then(PathStep::Index(index as u64)),
+                    found,
+                );
             }
         }
         (Nesting::Map, Value::Map(entries)) => {
             for (key, element) in entries {
-                object(shape, element, &path.then(PathStep::Key(key.clone())), found);
+                object(
+                    shape,
+                    element,
+                    &path.then(PathStep::Key(key.clone())),
+                    found,
+                );
             }
         }
         _ => {}
@@ -86,27 +130,60 @@ mod tests {
     use super::*;
 
     fn attribute(deprecated: Option<&str>) -> Attribute {
-        Attribute { optional: true, deprecated: deprecated.map(str::to_owned), ..Attribute::new(AttributeKind::Type(Type::String)) }
+        Attribute {
+            optional: true,
+            deprecated: deprecated.map(str::to_owned),
+            ..Attribute::new(AttributeKind::Type(Type::String))
+        }
     }
 
     #[test]
     fn what_is_configured_and_deprecated_is_told() {
         let mut rule = Block::default();
-        rule.attributes.insert("old".into(), attribute(Some("use new")));
+        rule.attributes
+            .insert("old".into(), attribute(Some("use new")));
         rule.attributes.insert("new".into(), attribute(None));
         let mut block = Block::default();
         block.attributes.insert("name".into(), attribute(None));
         assert!(!deprecates(&block));
-        block.blocks.insert("rule".into(), NestedBlock { nesting: Nesting::List, block: rule, min_items: 0, max_items: 0 });
+        block.blocks.insert(
+            "rule".into(),
+            NestedBlock {
+                nesting: Nesting::List,
+                block: rule,
+                min_items: 0,
+                max_items: 0,
+            },
+        );
         assert!(deprecates(&block));
         block.deprecated = Some("use another".into());
-        let text = |old: Value| Value::object([("rule", Value::List(vec![Value::object([("new", "x".into())]), Value::object([("old", old)])]))]);
+        let text = |old: Value| {
+            Value::object([(
+                "rule",
+                Value::List(vec![
+                    Value::object([("new", "x".into())]),
+                    Value::object([("old", old)]),
+                ]),
+            )])
+        };
         let reporter = Reporter::new(&"a.b".parse().unwrap());
         let said = |config: &Value| -> Vec<(String, String)> {
-            warnings(&reporter, "the type t", &block, config).into_iter().map(|warning| (warning.summary, warning.path)).collect()
+            warnings(&reporter, "the type t", &block, config)
+                .into_iter()
+                .map(|warning| (warning.summary, warning.path))
+                .collect()
         };
         let whole = ("a.b: the type t is deprecated".to_owned(), "a.b".to_owned());
-        assert_eq!(said(&text("x".into())), [whole.clone(), ("a.b: the attribute old is deprecated".to_owned(), "a.b.rule[1].old".to_owned())]);
+        assert_eq!(
+            said(&text("x".into())),
+            [
+                whole.clone(),
+                (
+                    "a.b: the attribute old is deprecated".to_owned(),
+                    "a.b.rule[1].old".to_owned()
+                )
+            ]
+        );
         assert_eq!(said(&text(Value::Unknown)), std::slice::from_ref(&whole));
         assert_eq!(said(&Value::Unknown), [whole]);
     }

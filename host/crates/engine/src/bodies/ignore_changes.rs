@@ -8,15 +8,33 @@ use pravo_model::{Address, Name, Segment, Value};
 
 use crate::shape::{Shape, each};
 
-/// The body with its ignored parts taken from the record. Both are complete objects. Nothing is ignored if there is no record.
-pub(crate) fn ignore_changes<'c>(shape: Shape<'_>, ignore: &IgnoreChanges, prior: &Value, config: &'c Value) -> Cow<'c, Value> {
+/// The body with its ignored parts taken from the record. Both are complete objects. Nothing is
+/// ignored if there is no record.
+pub(crate) fn ignore_changes<'c>(
+    shape: Shape<'_>,
+    ignore: &IgnoreChanges,
+    prior: &Value,
+    config: &'c Value,
+) -> Cow<'c, Value> {
     match (ignore, prior, config) {
-        (IgnoreChanges::All, Value::Map(_), Value::Map(_)) => Cow::Owned(configurable(shape, prior)),
+        (IgnoreChanges::All, Value::Map(_), Value::Map(_)) => {
+            Cow::Owned(configurable(shape, prior))
+        }
         (IgnoreChanges::Names(names), Value::Map(attributes), Value::Map(_)) => {
             let mut config = config.clone();
             for name in names {
-                let path = name.parse::<Address>().ok().filter(|_| !attributes.contains_key(name.as_str()));
-                restore(prior, &mut config, &path.map_or_else(|| vec![Segment::Field(name.clone())], |path| path.segments()));
+                let path = name
+                    .parse::<Address>()
+                    .ok()
+                    .filter(|_| !attributes.contains_key(name.as_str()));
+                restore(
+                    prior,
+                    &mut config,
+                    &path.map_or_else(
+                        || vec![Segment::Field(name.clone())],
+                        |path| path.segments(),
+                    ),
+                );
             }
             Cow::Owned(shape.complete(&config))
         }
@@ -24,11 +42,14 @@ pub(crate) fn ignore_changes<'c>(shape: Shape<'_>, ignore: &IgnoreChanges, prior
     }
 }
 
-/// Copies the part at a path from the record. A field name applied to a list means that field of each element.
+/// Copies the part at a path from the record. A field name applied to a list means that field of
+/// each element.
 fn restore(prior: &Value, config: &mut Value, path: &[Segment]) {
     match (path, &mut *config) {
         ([], _) => config.clone_from(prior),
-        ([Segment::Field(key)], Value::Null) if !prior.attribute(key).is_null() => *config = Value::object([(key, prior.attribute(key).clone())]),
+        ([Segment::Field(key)], Value::Null) if !prior.attribute(key).is_null() => {
+            *config = Value::object([(key, prior.attribute(key).clone())])
+        }
         ([Segment::Field(key)], Value::Map(entries)) => {
             match prior.as_map().and_then(|prior| prior.get(key.as_str())) {
                 Some(value) => entries.insert(key.into(), value.clone()),
@@ -41,7 +62,9 @@ fn restore(prior: &Value, config: &mut Value, path: &[Segment]) {
             }
         }
         ([first, rest @ ..], Value::List(elements)) => {
-            for (index, (prior, element)) in (0..).zip(prior.as_list().unwrap_or_default().iter().zip(elements)) {
+            for (index, (prior, element)) in
+                (0..).zip(prior.as_list().unwrap_or_default().iter().zip(elements))
+            {
                 match first {
                     Segment::Index(wanted) if *wanted == index => restore(prior, element, rest),
                     Segment::Field(_) => restore(prior, element, path),
@@ -62,16 +85,25 @@ fn configurable(shape: Shape<'_>, prior: &Value) -> Value {
         if let Some(attribute) = shape.attribute(name) {
             return match &attribute.kind {
                 _ if attribute.computed && !attribute.optional => Value::Null,
-                AttributeKind::Nested(nesting, attributes) => each(*nesting, value, |element| configurable(attributes.into(), element)),
+                AttributeKind::Nested(nesting, attributes) => each(*nesting, value, |element| {
+                    configurable(attributes.into(), element)
+                }),
                 AttributeKind::Type(_) => value.clone(),
             };
         }
         match shape.block(name) {
-            Some(nested) => each(nested.nesting, value, |element| configurable((&nested.block).into(), element)),
+            Some(nested) => each(nested.nesting, value, |element| {
+                configurable((&nested.block).into(), element)
+            }),
             None => value.clone(),
         }
     };
-    Value::Map(entries.iter().map(|(name, value)| (name.clone(), part(name, value))).collect())
+    Value::Map(
+        entries
+            .iter()
+            .map(|(name, value)| (name.clone(), part(name, value)))
+            .collect(),
+    )
 }
 
 #[cfg(test)]
@@ -82,17 +114,38 @@ mod tests {
 
     #[test]
     fn ignored_attributes_come_from_the_record() {
-        let sample = schema([("a", optional(Type::String)), ("b", optional(Type::String)), ("id", computed(Type::String))]);
-        let body = |a: &str, b: &str, id: Value| object([("a", a.into()), ("b", b.into()), ("id", id)]);
+        let sample = schema([
+            ("a", optional(Type::String)),
+            ("b", optional(Type::String)),
+            ("id", computed(Type::String)),
+        ]);
+        let body =
+            |a: &str, b: &str, id: Value| object([("a", a.into()), ("b", b.into()), ("id", id)]);
         let (prior, config) = (body("1", "1", "x".into()), body("2", "2", Value::Null));
         for (ignore, prior, expected) in [
             (IgnoreChanges::None, &prior, body("2", "2", Value::Null)),
-            (IgnoreChanges::Names(vec!["a".into()]), &prior, body("1", "2", Value::Null)),
-            (IgnoreChanges::Names(vec!["nothing".into()]), &prior, body("2", "2", Value::Null)),
+            (
+                IgnoreChanges::Names(vec!["a".into()]),
+                &prior,
+                body("1", "2", Value::Null),
+            ),
+            (
+                IgnoreChanges::Names(vec!["nothing".into()]),
+                &prior,
+                body("2", "2", Value::Null),
+            ),
             (IgnoreChanges::All, &prior, body("1", "1", Value::Null)),
-            (IgnoreChanges::All, &Value::Null, body("2", "2", Value::Null)),
+            (
+                IgnoreChanges::All,
+                &Value::Null,
+                body("2", "2", Value::Null),
+            ),
         ] {
-            assert_eq!(*ignore_changes((&sample).into(), &ignore, prior, &config), expected, "{ignore:?}");
+            assert_eq!(
+                *ignore_changes((&sample).into(), &ignore, prior, &config),
+                expected,
+                "{ignore:?}"
+            );
         }
     }
 }

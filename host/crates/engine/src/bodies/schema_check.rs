@@ -1,4 +1,5 @@
-//! Checks a body before a provider sees it: names, types, required attributes, and attributes that only the provider may set.
+//! Checks a body before a provider sees it: names, types, required attributes, and attributes that
+//! only the provider may set.
 
 use pravo_model::schema::{Attribute, AttributeKind, NestedBlock, Nesting};
 use pravo_model::{Path, PathStep, Value};
@@ -19,32 +20,65 @@ fn object(shape: Shape<'_>, config: &Value, path: &Path, problems: &mut Vec<Prob
         Value::Unknown => return,
         _ => return problems.push(Problem::new(path, "it must be an object")),
     };
-    for name in entries.keys().filter(|name| shape.attribute(name).is_none() && shape.block(name).is_none()) {
-        problems.push(Problem::new(&path.then(PathStep::Attribute(name.clone())), format!("there is no attribute {name:?}")));
+    for name in entries
+        .keys()
+        .filter(|name| shape.attribute(name).is_none() && shape.block(name).is_none())
+    {
+        problems.push(Problem::new(
+            &path.then(PathStep::Attribute(name.clone())),
+            format!("there is no attribute {name:?}"),
+        ));
     }
     let mut members = config.members();
     for (name, attribute) in shape.attributes() {
         let value = members.next(name);
         if attribute.required || !value.is_null() {
-            check_attribute(name, attribute, value, &path.then(PathStep::Attribute(name.clone())), problems);
+            check_attribute(
+                name,
+                attribute,
+                value,
+                &path.then(PathStep::Attribute(name.clone())),
+                problems,
+            );
         }
     }
     for (name, nested) in shape.blocks() {
-        check_block(name, nested, config.attribute(name), &path.then(PathStep::Attribute(name.clone())), problems);
+        check_block(
+            name,
+            nested,
+            config.attribute(name),
+            &path.then(PathStep::Attribute(name.clone())),
+            problems,
+        );
     }
 }
 
-fn check_attribute(name: &str, attribute: &Attribute, value: &Value, path: &Path, problems: &mut Vec<Problem>) {
+fn check_attribute(
+    name: &str,
+    attribute: &Attribute,
+    value: &Value,
+    path: &Path,
+    problems: &mut Vec<Problem>,
+) {
     match value {
-        Value::Null if attribute.required => problems.push(Problem::new(path, format!("{name} is required"))),
+        Value::Null if attribute.required => {
+            problems.push(Problem::new(path, format!("{name} is required")))
+        }
         Value::Null => {}
         _ if !attribute.required && !attribute.optional => {
-            problems.push(Problem::new(path, format!("{name} is set by the provider and cannot be configured")));
+            problems.push(Problem::new(
+                path,
+                format!("{name} is set by the provider and cannot be configured"),
+            ));
         }
         value => match &attribute.kind {
-            AttributeKind::Type(kind) if !lenient(value, kind) => problems.push(Problem::new(path, format!("{name} must be of type {kind}"))),
+            AttributeKind::Type(kind) if !lenient(value, kind) => {
+                problems.push(Problem::new(path, format!("{name} must be of type {kind}")))
+            }
             AttributeKind::Type(_) => {}
-            AttributeKind::Nested(nesting, attributes) => elements(*nesting, attributes.into(), value, path, problems),
+            AttributeKind::Nested(nesting, attributes) => {
+                elements(*nesting, attributes.into(), value, path, problems)
+            }
         },
     }
 }
@@ -53,14 +87,26 @@ fn check_attribute(name: &str, attribute: &Attribute, value: &Value, path: &Path
 fn lenient(value: &Value, kind: &pravo_model::Type) -> bool {
     use pravo_model::Type;
     match (kind, value) {
-        (Type::Object(kinds), Value::Map(entries)) => entries.iter().all(|(name, value)| kinds.get(name).is_some_and(|kind| lenient(value, kind))),
-        (Type::List(kind) | Type::Set(kind), Value::List(elements)) => elements.iter().all(|element| lenient(element, kind)),
-        (Type::Map(kind), Value::Map(entries)) => entries.values().all(|element| lenient(element, kind)),
+        (Type::Object(kinds), Value::Map(entries)) => entries
+            .iter()
+            .all(|(name, value)| kinds.get(name).is_some_and(|kind| lenient(value, kind))),
+        (Type::List(kind) | Type::Set(kind), Value::List(elements)) => {
+            elements.iter().all(|element| lenient(element, kind))
+        }
+        (Type::Map(kind), Value::Map(entries)) => {
+            entries.values().all(|element| lenient(element, kind))
+        }
         (kind, value) => conforms(value, kind),
     }
 }
 
-fn check_block(name: &str, nested: &NestedBlock, value: &Value, path: &Path, problems: &mut Vec<Problem>) {
+fn check_block(
+    name: &str,
+    nested: &NestedBlock,
+    value: &Value,
+    path: &Path,
+    problems: &mut Vec<Problem>,
+) {
     let count = match (nested.nesting, value) {
         (_, Value::Unknown) => return,
         (_, Value::Null) => 0,
@@ -70,28 +116,60 @@ fn check_block(name: &str, nested: &NestedBlock, value: &Value, path: &Path, pro
         _ => 1,
     };
     if count < nested.min_items {
-        problems.push(Problem::new(path, format!("{name} needs at least {} block(s)", nested.min_items)));
+        problems.push(Problem::new(
+            path,
+            format!("{name} needs at least {} block(s)", nested.min_items),
+        ));
     }
     if nested.max_items > 0 && count > nested.max_items {
-        problems.push(Problem::new(path, format!("{name} allows at most {} block(s)", nested.max_items)));
+        problems.push(Problem::new(
+            path,
+            format!("{name} allows at most {} block(s)", nested.max_items),
+        ));
     }
     if !value.is_null() {
-        elements(nested.nesting, (&nested.block).into(), value, path, problems);
+        elements(
+            nested.nesting,
+            (&nested.block).into(),
+            value,
+            path,
+            problems,
+        );
     }
 }
 
-fn elements(nesting: Nesting, shape: Shape<'_>, value: &Value, path: &Path, problems: &mut Vec<Problem>) {
+fn elements(
+    nesting: Nesting,
+    shape: Shape<'_>,
+    value: &Value,
+    path: &Path,
+    problems: &mut Vec<Problem>,
+) {
     match (nesting, value) {
         (_, Value::Unknown) => {}
         (Nesting::Single | Nesting::Group, value) => object(shape, value, path, problems),
         (Nesting::List | Nesting::Set, Value::List(elements)) => {
-            for (index, element) in elements.iter().enumerate().filter(|(_, element)| !element.is_null()) {
-                object(shape, element, &path.then(PathStep::Index(index as u64)), problems);
+            for (index, element) in elements
+                .iter()
+                .enumerate()
+                .filter(|(_, element)| !element.is_null())
+            {
+                object(
+                    shape,
+                    element,
+                    &path.then(PathStep::Index(index as u64)),
+                    problems,
+                );
             }
         }
         (Nesting::Map, Value::Map(entries)) => {
             for (key, element) in entries.iter().filter(|(_, element)| !element.is_null()) {
-                object(shape, element, &path.then(PathStep::Key(key.clone())), problems);
+                object(
+                    shape,
+                    element,
+                    &path.then(PathStep::Key(key.clone())),
+                    problems,
+                );
             }
         }
         _ => problems.push(Problem::new(path, "it must be a collection of objects")),
@@ -106,8 +184,15 @@ mod tests {
 
     #[test]
     fn bodies_are_checked_before_a_provider_sees_them() {
-        let mut sample = schema([("name", required(Type::String)), ("size", optional(Type::Number)), ("id", computed(Type::String))]);
-        sample.attributes.insert("inner".into(), nested(Nesting::List, [("key", required(Type::String))]));
+        let mut sample = schema([
+            ("name", required(Type::String)),
+            ("size", optional(Type::Number)),
+            ("id", computed(Type::String)),
+        ]);
+        sample.attributes.insert(
+            "inner".into(),
+            nested(Nesting::List, [("key", required(Type::String))]),
+        );
         let mut disk = block(Nesting::List, schema([("size", optional(Type::Number))]));
         disk.max_items = 1;
         sample.blocks.insert("disk".into(), disk);
@@ -115,16 +200,36 @@ mod tests {
         let empty = || object::<&str>([]);
         for (config, wrong) in [
             (object([("name", "a".into())]), vec![]),
-            (object([("name", Value::Unknown), ("disk", Value::Unknown)]), vec![]),
+            (
+                object([("name", Value::Unknown), ("disk", Value::Unknown)]),
+                vec![],
+            ),
             (empty(), vec!["name: name is required"]),
-            (object([("name", 1.into())]), vec!["name: name must be of type string"]),
-            (object([("name", "a".into()), ("id", "x".into())]), vec!["id: id is set by the provider and cannot be configured"]),
-            (object([("name", "a".into()), ("sise", 1.into())]), vec!["sise: there is no attribute \"sise\""]),
-            (object([("name", "a".into()), ("inner", list(&[empty()]))]), vec!["inner[0].key: key is required"]),
-            (object([("name", "a".into()), ("disk", list(&[empty(), empty()]))]), vec!["disk: disk allows at most 1 block(s)"]),
+            (
+                object([("name", 1.into())]),
+                vec!["name: name must be of type string"],
+            ),
+            (
+                object([("name", "a".into()), ("id", "x".into())]),
+                vec!["id: id is set by the provider and cannot be configured"],
+            ),
+            (
+                object([("name", "a".into()), ("sise", 1.into())]),
+                vec!["sise: there is no attribute \"sise\""],
+            ),
+            (
+                object([("name", "a".into()), ("inner", list(&[empty()]))]),
+                vec!["inner[0].key: key is required"],
+            ),
+            (
+                object([("name", "a".into()), ("disk", list(&[empty(), empty()]))]),
+                vec!["disk: disk allows at most 1 block(s)"],
+            ),
         ] {
-            let problems: Vec<String> =
-                check_config((&sample).into(), &config).iter().map(|problem| format!("{}: {}", problem.path, problem.message)).collect();
+            let problems: Vec<String> = check_config((&sample).into(), &config)
+                .iter()
+                .map(|problem| format!("{}: {}", problem.path, problem.message))
+                .collect();
             assert_eq!(problems, wrong);
         }
     }

@@ -1,4 +1,5 @@
-//! The strict form of a [migration](crate::migrate): single objects at fixed addresses, all of which fail if one is rejected.
+//! The strict form of a [migration](crate::migrate): single objects at fixed addresses, all of
+//! which fail if one is rejected.
 
 use std::sync::Arc;
 
@@ -42,10 +43,12 @@ pub struct Adoption {
     pub sources: SourceMap,
 }
 
-/// Converts objects into records, which their providers upgrade to the current schemas. Writes nothing.
+/// Converts objects into records, which their providers upgrade to the current schemas. Writes
+/// nothing.
 ///
 /// # Errors
-/// If the specification is invalid, an address already has a record, or a provider rejects an object.
+/// If the specification is invalid, an address already has a record, or a provider rejects an
+/// object.
 pub async fn adopt(
     conversations: &dyn Conversations,
     providers: Arc<dyn Providers>,
@@ -53,21 +56,58 @@ pub async fn adopt(
     objects: Vec<Foreign>,
 ) -> Result<Adoption, Failure> {
     let records: Vec<ForeignRecord> = objects.iter().cloned().map(record).collect();
-    let Migration { changes, fates, diagnostics, sources, .. } = migrate(conversations, providers, state, &records).await?;
-    let mut adoption = Adoption { changes, warnings: diagnostics, sources, ..Adoption::default() };
+    let Migration {
+        changes,
+        fates,
+        diagnostics,
+        sources,
+        ..
+    } = migrate(conversations, providers, state, &records).await?;
+    let mut adoption = Adoption {
+        changes,
+        warnings: diagnostics,
+        sources,
+        ..Adoption::default()
+    };
     let mut errors = Vec::new();
     for (foreign, fate) in objects.into_iter().zip(fates) {
         match fate {
             Fate::Imported(address) => adoption.adopted.push((foreign, address)),
             Fate::Unplaced => adoption.left.push(foreign),
-            Fate::Present(address) => errors.push(Diagnostic::error("state.address", format!("{address} already has a record: {}", foreign.name))),
+            Fate::Present(address) => errors.push(Diagnostic::error(
+                "state.address",
+                format!("{address} already has a record: {}", foreign.name),
+            )),
             Fate::Refused(why) => errors.push(why),
         }
     }
-    if errors.is_empty() { Ok(adoption) } else { Err(Failure::new(errors, adoption.sources)) }
+    if errors.is_empty() {
+        Ok(adoption)
+    } else {
+        Err(Failure::new(errors, adoption.sources))
+    }
 }
 
-fn record(Foreign { name, address, type_name, object, tainted }: Foreign) -> ForeignRecord {
-    let objects = Ok(Objects { current: Some(object), tainted, ..Objects::default() });
-    ForeignRecord { block: name.clone(), name, places: vec![address], kind: Kind::Resource, type_name, objects }
+fn record(
+    Foreign {
+        name,
+        address,
+        type_name,
+        object,
+        tainted,
+    }: Foreign,
+) -> ForeignRecord {
+    let objects = Ok(Objects {
+        current: Some(object),
+        tainted,
+        ..Objects::default()
+    });
+    ForeignRecord {
+        block: name.clone(),
+        name,
+        places: vec![address],
+        kind: Kind::Resource,
+        type_name,
+        objects,
+    }
 }

@@ -1,4 +1,5 @@
-//! What exists only to keep the released API working. Each function builds an [`Engine`] and calls it.
+//! What exists only to keep the released API working. Each function builds an [`Engine`] and calls
+//! it.
 
 mod adopt;
 mod requests;
@@ -21,7 +22,8 @@ use crate::{Applied, DriftReport, Engine, Failure, FrontEnd, Listing, Plan, Undo
 
 /// Starts evaluations of one specification, which all see the same files.
 ///
-/// A plan needs one evaluation, or more if it has targets or has to open ephemerals. Its apply needs another.
+/// A plan needs one evaluation, or more if it has targets or has to open ephemerals. Its apply
+/// needs another.
 pub trait Conversations: Send + Sync {
     /// Starts an evaluation in which nothing has been answered yet.
     ///
@@ -44,7 +46,8 @@ struct AsFrontEnd<'a>(&'a dyn Conversations);
 
 impl AsFrontEnd<'_> {
     fn adapt(&self, purpose: &Purpose) -> Result<AsConversation, Failure> {
-        AsConversation::new(self.0.begin()?, purpose).map_err(|(diagnostics, sources)| Failure::new(diagnostics, sources))
+        AsConversation::new(self.0.begin()?, purpose)
+            .map_err(|(diagnostics, sources)| Failure::new(diagnostics, sources))
     }
 }
 
@@ -57,34 +60,79 @@ impl FrontEnd for AsFrontEnd<'_> {
 /// Computes a plan. Writes nothing.
 ///
 /// # Errors
-/// If the specification is invalid, a provider rejects it, `prevent_destroy` forbids a change, or the state cannot be read.
+/// If the specification is invalid, a provider rejects it, `prevent_destroy` forbids a change, or
+/// the state cannot be read.
 pub async fn plan(request: PlanRequest<'_>) -> Result<Plan, Failure> {
-    let PlanRequest { conversations, providers, state, options, policies, observer, interrupt } = request;
+    let PlanRequest {
+        conversations,
+        providers,
+        state,
+        options,
+        policies,
+        observer,
+        interrupt,
+    } = request;
     let front_end = AsFrontEnd(conversations);
-    Engine::new(&front_end, providers).with_policies(policies).with_observer(observer).with_interrupt(interrupt).plan(state, options).run().await
+    Engine::new(&front_end, providers)
+        .with_policies(policies)
+        .with_observer(observer)
+        .with_interrupt(interrupt)
+        .plan(state, options)
+        .run()
+        .await
 }
 
-/// Applies a plan in a single round. Failures of individual steps are in the result. If nothing was written, there is no transaction.
+/// Applies a plan in a single round. Failures of individual steps are in the result. If nothing was
+/// written, there is no transaction.
 ///
 /// # Errors
-/// If nothing was started because the plan is stale or violates a policy, or because the state cannot be written.
+/// If nothing was started because the plan is stale or violates a policy, or because the state
+/// cannot be written.
 pub async fn apply(request: ApplyRequest<'_>) -> Result<Applied, Failure> {
-    let ApplyRequest { plan, conversations, providers, store, writer, command, lock, observer, interrupt } = request;
+    let ApplyRequest {
+        plan,
+        conversations,
+        providers,
+        store,
+        writer,
+        command,
+        lock,
+        observer,
+        interrupt,
+    } = request;
     let front_end = AsFrontEnd(conversations);
-    Engine::new(&front_end, providers).with_observer(observer).with_interrupt(interrupt).apply(plan, store, writer, &command, &lock).run().await
+    Engine::new(&front_end, providers)
+        .with_observer(observer)
+        .with_interrupt(interrupt)
+        .apply(plan, store, writer, &command, &lock)
+        .run()
+        .await
 }
 
 /// Reads the object of every record and compares the two.
 ///
 /// # Errors
-/// If the specification or the state cannot be read, or the run is interrupted. No transaction is written then.
+/// If the specification or the state cannot be read, or the run is interrupted. No transaction is
+/// written then.
 pub async fn drift(request: DriftRequest<'_>) -> Result<DriftReport, Failure> {
-    let DriftRequest { conversations, providers, state, accept, command, observer, interrupt } = request;
-    Engine::new(&AsFrontEnd(conversations), providers).with_observer(observer).with_interrupt(interrupt).drift(state, accept, &command).await
+    let DriftRequest {
+        conversations,
+        providers,
+        state,
+        accept,
+        command,
+        observer,
+        interrupt,
+    } = request;
+    Engine::new(&AsFrontEnd(conversations), providers)
+        .with_observer(observer)
+        .with_interrupt(interrupt)
+        .drift(state, accept, &command)
+        .await
 }
 
-/// Evaluates a specification without a plan, so that its fields can be read. Bodies are checked against their schemas, and providers are
-/// started only for function calls.
+/// Evaluates a specification without a plan, so that its fields can be read. Bodies are checked
+/// against their schemas, and providers are started only for function calls.
 ///
 /// # Errors
 /// If the specification is invalid.
@@ -92,7 +140,9 @@ pub async fn evaluate(request: EvaluateRequest<'_>) -> Result<Box<dyn Specificat
     let front_end = AsFrontEnd(request.conversations);
     let evaluation = request.prepare(&front_end);
     let mut conversation = front_end.adapt(&evaluation.purpose())?;
-    evaluation.run(&mut conversation, &evaluation.new_pool(), drop).await?;
+    evaluation
+        .run(&mut conversation, &evaluation.new_pool(), drop)
+        .await?;
     Ok(conversation.into_inner())
 }
 
@@ -114,7 +164,8 @@ pub struct Validated {
     pub warnings: Vec<Diagnostic>,
 }
 
-/// Evaluates a specification, and has the providers check their configurations and every resource and action.
+/// Evaluates a specification, and has the providers check their configurations and every resource
+/// and action.
 ///
 /// # Errors
 /// If the specification is invalid or a provider rejects it.
@@ -123,49 +174,69 @@ pub async fn validate(request: EvaluateRequest<'_>) -> Result<Validated, Failure
     let evaluation = request.prepare(&front_end);
     let mut conversation = front_end.adapt(&evaluation.purpose())?;
     let warnings = evaluation.run_validation(&mut conversation).await?;
-    Ok(Validated { specification: conversation.into_inner(), warnings })
+    Ok(Validated {
+        specification: conversation.into_inner(),
+        warnings,
+    })
 }
 
-/// The provider instances, as far as the specification can be evaluated. Its errors are left for the plan to report.
+/// The provider instances, as far as the specification can be evaluated. Its errors are left for
+/// the plan to report.
 pub async fn instances(request: EvaluateRequest<'_>) -> Vec<Instance> {
     let front_end = AsFrontEnd(request.conversations);
     request.prepare(&front_end).instances().await
 }
 
-/// Passes every body of a specification to `each`. All answers are unknown: neither the state nor a provider is consulted.
+/// Passes every body of a specification to `each`. All answers are unknown: neither the state nor a
+/// provider is consulted.
 ///
 /// # Errors
 /// If the specification is invalid.
-pub fn bodies(conversations: &dyn Conversations, each: impl FnMut(Body) + Send) -> Result<(), Failure> {
+pub fn bodies(
+    conversations: &dyn Conversations,
+    each: impl FnMut(Body) + Send,
+) -> Result<(), Failure> {
     for_each_body(&AsFrontEnd(conversations), each)
 }
 
 /// Lists the objects of a resource type.
 ///
 /// # Errors
-/// If the specification is invalid, there is not exactly one instance that can list the type, or the provider fails.
+/// If the specification is invalid, there is not exactly one instance that can list the type, or
+/// the provider fails.
 pub async fn query(request: QueryRequest<'_>) -> Result<Listing, Failure> {
-    let QueryRequest { conversations, providers, state, type_name, instance, list } = request;
-    Engine::new(&AsFrontEnd(conversations), providers).query(state, type_name, instance, list).await
+    let QueryRequest {
+        conversations,
+        providers,
+        state,
+        type_name,
+        instance,
+        list,
+    } = request;
+    Engine::new(&AsFrontEnd(conversations), providers)
+        .query(state, type_name, instance, list)
+        .await
 }
 
 /// Converts foreign records into records, which their providers upgrade. Writes nothing.
 ///
 /// # Errors
-/// If the specification is invalid or the state cannot be read. A problem with a single record is reported as its
-/// [`Fate`](crate::migrate::Fate).
+/// If the specification is invalid or the state cannot be read. A problem with a single record is
+/// reported as its [`Fate`](crate::migrate::Fate).
 pub async fn migrate(
     conversations: &dyn Conversations,
     providers: Arc<dyn Providers>,
     state: &dyn StateView,
     foreign: &[ForeignRecord],
 ) -> Result<Migration, Failure> {
-    Engine::new(&AsFrontEnd(conversations), providers).migrate(state, foreign).await
+    Engine::new(&AsFrontEnd(conversations), providers)
+        .migrate(state, foreign)
+        .await
 }
 
 impl Undo {
-    /// Prepares a rollback to the state before transaction `first`. Providers are configured from the current specification. Call
-    /// [`Undo::close`] at the end.
+    /// Prepares a rollback to the state before transaction `first`. Providers are configured from
+    /// the current specification. Call [`Undo::close`] at the end.
     ///
     /// # Errors
     /// If the specification or the history cannot be read.
@@ -175,12 +246,17 @@ impl Undo {
         state: &dyn StateView,
         first: TransactionId,
     ) -> Result<Self, Failure> {
-        Engine::new(&AsFrontEnd(today), providers).prepare_undo(state, first).await
+        Engine::new(&AsFrontEnd(today), providers)
+            .prepare_undo(state, first)
+            .await
     }
 }
 
 impl Conversations for Undo {
     fn begin(&self) -> Result<Box<dyn Specification>, Failure> {
-        Ok(Box::new(AsSpecification::new(self.replay.clone(), self.replay.settings().into())))
+        Ok(Box::new(AsSpecification::new(
+            self.replay.clone(),
+            self.replay.settings().into(),
+        )))
     }
 }

@@ -46,7 +46,8 @@ pub struct DriftRequest<'a> {
     pub interrupt: Interrupt,
 }
 
-/// The arguments of [`apply`](super::apply). The writer already holds the lock when the plan is checked, so nothing can change in between.
+/// The arguments of [`apply`](super::apply). The writer already holds the lock when the plan is
+/// checked, so nothing can change in between.
 pub struct ApplyRequest<'a> {
     /// The plan. It is checked against the state whether it is fresh or saved.
     pub plan: &'a Plan,
@@ -80,7 +81,8 @@ pub struct QueryRequest<'a> {
     pub type_name: &'a str,
     /// The provider instance to ask. It is needed if several have the type.
     pub instance: Option<&'a Address>,
-    /// The filter and the limit. If objects are requested, they are returned as configurations whenever the provider can derive one.
+    /// The filter and the limit. If objects are requested, they are returned as configurations
+    /// whenever the provider can derive one.
     pub list: ListRequest,
 }
 

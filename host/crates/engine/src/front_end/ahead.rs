@@ -24,25 +24,42 @@ pub struct EvaluatedAhead {
 }
 
 impl EvaluatedAhead {
-    /// Evaluates the first batch on a thread with `stack` bytes of stack. If that thread cannot run, the apply starts as usual.
+    /// Evaluates the first batch on a thread with `stack` bytes of stack. If that thread cannot
+    /// run, the apply starts as usual.
     pub fn new(front_end: impl FrontEnd + 'static, plan: &Plan, stack: usize) -> Self {
         let (front_end, purpose) = (Arc::new(front_end), plan.apply_purpose());
         let evaluate = {
             let (front_end, purpose) = (Arc::clone(&front_end), purpose.clone());
             move || -> Started {
                 let mut conversation = FrontEnd::start(&*front_end, &purpose)?;
-                Ok(Box::new(Prefetched { first: Some(conversation.advance()), conversation }))
+                Ok(Box::new(Prefetched {
+                    first: Some(conversation.advance()),
+                    conversation,
+                }))
             }
         };
-        let thread = thread::Builder::new().name("evaluation".to_owned()).stack_size(stack).spawn(evaluate);
-        Self { front_end, purpose, thread: Mutex::new(thread.ok()) }
+        let thread = thread::Builder::new()
+            .name("evaluation".to_owned())
+            .stack_size(stack)
+            .spawn(evaluate);
+        Self {
+            front_end,
+            purpose,
+            thread: Mutex::new(thread.ok()),
+        }
     }
 }
 
 impl FrontEnd for EvaluatedAhead {
     fn start(&self, purpose: &Purpose) -> Started {
-        let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take_if(|_| *purpose == self.purpose);
-        thread.and_then(|thread| thread.join().ok()).unwrap_or_else(|| self.front_end.start(purpose))
+        let thread = self
+            .thread
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .take_if(|_| *purpose == self.purpose);
+        thread
+            .and_then(|thread| thread.join().ok())
+            .unwrap_or_else(|| self.front_end.start(purpose))
     }
 }
 
@@ -62,7 +79,9 @@ impl Conversation for Prefetched {
     }
 
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
-        self.first.take().unwrap_or_else(|| self.conversation.advance())
+        self.first
+            .take()
+            .unwrap_or_else(|| self.conversation.advance())
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {

@@ -14,35 +14,69 @@ use crate::secrets::Secrets;
 use crate::secrets::marks;
 
 /// The answer for something that has no object yet.
-pub(crate) const UNKNOWN: Answer = Answer::Unknown { sensitive: false, ephemeral: false };
+pub(crate) const UNKNOWN: Answer = Answer::Unknown {
+    sensitive: false,
+    ephemeral: false,
+};
 
 /// The answers that have not been delivered yet, and the function calls that will produce more.
 pub(crate) struct Answers {
     ready: Vec<(QuestionId, Answer)>,
     pub(crate) functions: Functions,
     calls: Vec<Call>,
-    /// The secrets in all answers so far. Function arguments are not marked as sensitive, so a function's messages are redacted with these.
+    /// The secrets in all answers so far. Function arguments are not marked as sensitive, so a
+    /// function's messages are redacted with these.
     secrets: Secrets,
 }
 
 impl Answers {
     pub(crate) fn new(functions: Functions) -> Self {
-        Self { ready: Vec::new(), functions, calls: Vec::new(), secrets: Secrets::default() }
+        Self {
+            ready: Vec::new(),
+            functions,
+            calls: Vec::new(),
+            secrets: Secrets::default(),
+        }
     }
 
-    /// Handles a question about a function call. Returns a question about an attribute to the caller, with its owner and path.
+    /// Handles a question about a function call. Returns a question about an attribute to the
+    /// caller, with its owner and path.
     pub(crate) fn route(&mut self, question: Question) -> Option<(QuestionId, Address, Path)> {
         match question.kind {
             QuestionKind::Attribute { owner, path } => Some((question.id, owner, path)),
-            QuestionKind::Call { binding, function, arguments, at } => {
-                self.calls.extend(self.functions.ask(question.id, Call { binding, function, arguments, at }, &mut self.ready));
+            QuestionKind::Call {
+                binding,
+                function,
+                arguments,
+                at,
+            } => {
+                self.calls.extend(self.functions.ask(
+                    question.id,
+                    Call {
+                        binding,
+                        function,
+                        arguments,
+                        at,
+                    },
+                    &mut self.ready,
+                ));
                 None
             }
         }
     }
 
     pub(crate) fn push(&mut self, question: QuestionId, answer: Answer) {
-        if let Answer::Known { value, sensitive: true, .. } | Answer::Known { value, ephemeral: true, .. } = &answer {
+        if let Answer::Known {
+            value,
+            sensitive: true,
+            ..
+        }
+        | Answer::Known {
+            value,
+            ephemeral: true,
+            ..
+        } = &answer
+        {
             self.secrets.add(value);
         }
         self.ready.push((question, answer));
@@ -62,7 +96,12 @@ impl Answers {
     }
 
     /// Answers the questions that waited for a call, and makes its diagnostics safe to show.
-    pub(crate) fn finish_call(&mut self, call: &Call, result: Option<Value>, diagnostics: &mut Vec<Diagnostic>) {
+    pub(crate) fn finish_call(
+        &mut self,
+        call: &Call,
+        result: Option<Value>,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) {
         for diagnostic in diagnostics.iter_mut() {
             diagnostic.summary = self.secrets.redact(&diagnostic.summary);
             diagnostic.detail = self.secrets.redact(&diagnostic.detail);
@@ -74,28 +113,60 @@ impl Answers {
 }
 
 /// Answers from an object that was planned, applied, read or opened.
-pub(crate) fn from_object(subject: &Subject, object: &Value, sensitive: &[Path], path: &Path) -> Answer {
+pub(crate) fn from_object(
+    subject: &Subject,
+    object: &Value,
+    sensitive: &[Path],
+    path: &Path,
+) -> Answer {
     let sensitive = [sensitive, &subject.schema().sensitive_by_rule(object)].concat();
-    marked(subject, object.get(path).cloned().unwrap_or_default(), &sensitive, path)
+    marked(
+        subject,
+        object.get(path).cloned().unwrap_or_default(),
+        &sensitive,
+        path,
+    )
 }
 
-/// Answers from a record. Only the requested attribute is decoded, unless its sensitivity depends on others.
+/// Answers from a record. Only the requested attribute is decoded, unless its sensitivity depends
+/// on others.
 pub(crate) fn from_record(pool: &Pool, record: &Record, path: &Path) -> Result<Answer, Diagnostic> {
     let subject = Subject::of_record(pool, record)?;
     Ok(match &record.object {
-        Some(object) if !subject.schema().sensitive_rules.is_empty() => from_object(&subject, &subject.restore(object), &object.sensitive, path),
-        Some(object) => marked(&subject, record::attribute(&subject, object, path), &object.sensitive, path),
+        Some(object) if !subject.schema().sensitive_rules.is_empty() => {
+            from_object(&subject, &subject.restore(object), &object.sensitive, path)
+        }
+        Some(object) => marked(
+            &subject,
+            record::attribute(&subject, object, path),
+            &object.sensitive,
+            path,
+        ),
         None => marked(&subject, Value::Unknown, &[], path),
     })
 }
 
-/// Revises an answer from an object that was planned without its provider, which may have a default for whatever is not set.
+/// Revises an answer from an object that was planned without its provider, which may have a default
+/// for whatever is not set.
 pub(crate) fn provisional(answer: Answer, path: &Path) -> Answer {
     match answer {
-        Answer::Known { value: Value::Null, sensitive, ephemeral } => Answer::Unknown { sensitive, ephemeral },
-        Answer::Known { value, sensitive, ephemeral } if path.steps().is_empty() => {
-            Answer::Known { value: without_nulls(value), sensitive, ephemeral }
-        }
+        Answer::Known {
+            value: Value::Null,
+            sensitive,
+            ephemeral,
+        } => Answer::Unknown {
+            sensitive,
+            ephemeral,
+        },
+        Answer::Known {
+            value,
+            sensitive,
+            ephemeral,
+        } if path.steps().is_empty() => Answer::Known {
+            value: without_nulls(value),
+            sensitive,
+            ephemeral,
+        },
         answer => answer,
     }
 }
@@ -104,25 +175,51 @@ fn without_nulls(value: Value) -> Value {
     match value {
         Value::Null => Value::Unknown,
         Value::List(elements) => Value::List(elements.into_iter().map(without_nulls).collect()),
-        Value::Map(entries) => Value::Map(entries.into_iter().map(|(name, value)| (name, without_nulls(value))).collect()),
+        Value::Map(entries) => Value::Map(
+            entries
+                .into_iter()
+                .map(|(name, value)| (name, without_nulls(value)))
+                .collect(),
+        ),
         value => value,
     }
 }
 
-/// The closest that a survey can get to the object that a plan would give a body: the configured attributes, and the others from its
-/// record. Nested ones are not taken from the body, where they lack what the provider computes.
+/// The closest that a survey can get to the object that a plan would give a body: the configured
+/// attributes, and the others from its record. Nested ones are not taken from the body, where they
+/// lack what the provider computes.
 pub(crate) fn expected_object(subject: &Subject, body: &Body, record: Option<&Record>) -> Answer {
     let object = record.and_then(|record| record.object.as_ref());
-    let (recorded, shape) = (object.map_or(Value::Unknown, |object| subject.restore(object)), subject.shape());
-    let is_plain = |name: &str| shape.attribute(name).is_some_and(|one| !one.write_only && matches!(one.kind, AttributeKind::Type(_)));
+    let (recorded, shape) = (
+        object.map_or(Value::Unknown, |object| subject.restore(object)),
+        subject.shape(),
+    );
+    let is_plain = |name: &str| {
+        shape
+            .attribute(name)
+            .is_some_and(|one| !one.write_only && matches!(one.kind, AttributeKind::Type(_)))
+    };
     let member = |name: &Name| match body.config.attribute(name) {
-        set if is_plain(name) && !set.is_null() && (object.is_none() || set.is_wholly_known()) => set.clone(),
+        set if is_plain(name) && !set.is_null() && (object.is_none() || set.is_wholly_known()) => {
+            set.clone()
+        }
         _ if object.is_none() => Value::Unknown,
         _ => recorded.attribute(name).clone(),
     };
     let block = &subject.schema().block;
-    let expected = Value::object(block.attributes.keys().chain(block.blocks.keys()).map(|name| (name.clone(), member(name))));
-    from_object(subject, &expected, &marks::union([marks::recorded(record), &body.sensitive]), &Path::root())
+    let expected = Value::object(
+        block
+            .attributes
+            .keys()
+            .chain(block.blocks.keys())
+            .map(|name| (name.clone(), member(name))),
+    );
+    from_object(
+        subject,
+        &expected,
+        &marks::union([marks::recorded(record), &body.sensitive]),
+        &Path::root(),
+    )
 }
 
 fn marked(subject: &Subject, value: Value, sensitive: &[Path], path: &Path) -> Answer {
@@ -131,7 +228,14 @@ fn marked(subject: &Subject, value: Value, sensitive: &[Path], path: &Path) -> A
     let sensitive = holds_secret || subject.is_sensitive(path) || marks::touch(sensitive, path);
     let ephemeral = subject.kind == Kind::Ephemeral;
     match value {
-        Value::Unknown => Answer::Unknown { sensitive, ephemeral },
-        value => Answer::Known { value, sensitive, ephemeral },
+        Value::Unknown => Answer::Unknown {
+            sensitive,
+            ephemeral,
+        },
+        value => Answer::Known {
+            value,
+            sensitive,
+            ephemeral,
+        },
     }
 }

@@ -1,6 +1,8 @@
-//! The loop that advances a conversation, delivers its events, returns the answers and waits for more.
+//! The loop that advances a conversation, delivers its events, returns the answers and waits for
+//! more.
 //!
-//! Plans, applies, surveys and `pravo graph` all use this loop. They differ only in their [`Participant`].
+//! Plans, applies, surveys and `pravo graph` all use this loop. They differ only in their
+//! [`Participant`].
 
 use std::thread;
 
@@ -39,7 +41,8 @@ pub(crate) trait Participant: Send {
     /// Only a plan decides what is replaced.
     fn on_replace_trigger(&mut self, _trigger: ReplaceTrigger) {}
 
-    /// Called after each batch, even an empty one. Does everything that is possible without waiting.
+    /// Called after each batch, even an empty one. Does everything that is possible without
+    /// waiting.
     fn after_batch(&mut self) -> Result<(), Self::Error> {
         Ok(())
     }
@@ -47,8 +50,8 @@ pub(crate) trait Participant: Send {
     /// The answers that have become available since the last call.
     fn take_answers(&mut self) -> Vec<(QuestionId, Answer)>;
 
-    /// Called when neither side has anything new. Waits for progress, and returns `false` if there can be none. `done` means that
-    /// no further events will come.
+    /// Called when neither side has anything new. Waits for progress, and returns `false` if there
+    /// can be none. `done` means that no further events will come.
     async fn wait(&mut self, done: bool) -> Result<bool, Self::Error>;
 }
 
@@ -75,12 +78,17 @@ pub(crate) async fn converse<P: Participant>(
     let mut outdated = false;
     let mut relations = None;
     loop {
-        let Batch { events, more, done, .. } = match ahead.take().unwrap_or_else(|| conversation.advance()) {
+        let Batch {
+            events, more, done, ..
+        } = match ahead.take().unwrap_or_else(|| conversation.advance()) {
             Ok(batch) => batch,
             Err(errors) => return Ok(Ending::Invalid(errors)),
         };
         let was_empty = events.is_empty();
-        let (delivered, next) = overlap((P::CONCURRENT && more).then_some(&mut *conversation), || deliver(events, &mut relations, participant));
+        let (delivered, next) = overlap(
+            (P::CONCURRENT && more).then_some(&mut *conversation),
+            || deliver(events, &mut relations, participant),
+        );
         if let Some(unsupported) = delivered? {
             return Ok(Ending::Invalid(vec![unsupported]));
         }
@@ -99,25 +107,35 @@ pub(crate) async fn converse<P: Participant>(
         if done {
             return Ok(Ending::Complete);
         }
-        // A front end reports a cycle only instead of an empty batch, so it gets one more turn after a batch with events.
+        // A front end reports a cycle only instead of an empty batch, so it gets one more turn
+        // after a batch with events.
         if was_empty {
             return Ok(Ending::Stuck);
         }
     }
 }
 
-/// Passes a batch to the participant. Stops with a diagnostic at a kind of event that the engine does not handle, since ignoring one
-/// could lead to a wrong plan. `relations` are those of the next body, which may be in the next batch.
-fn deliver<P: Participant>(events: Vec<Event>, relations: &mut Option<Relations>, participant: &mut P) -> Result<Option<Diagnostic>, P::Error> {
+/// Passes a batch to the participant. Stops with a diagnostic at a kind of event that the engine
+/// does not handle, since ignoring one could lead to a wrong plan. `relations` are those of the
+/// next body, which may be in the next batch.
+fn deliver<P: Participant>(
+    events: Vec<Event>,
+    relations: &mut Option<Relations>,
+    participant: &mut P,
+) -> Result<Option<Diagnostic>, P::Error> {
     for event in events {
-        if relations.as_ref().is_some_and(|relations| !matches!(&event, Event::Body(body) if body.address == relations.resource)) {
+        if relations.as_ref().is_some_and(
+            |relations| !matches!(&event, Event::Body(body) if body.address == relations.resource),
+        ) {
             return Ok(Some(unexpected("relations without their body")));
         }
         match event {
             Event::Instance(instance) => participant.on_instance(*instance),
             Event::Relations(next) => *relations = Some(*next),
             Event::Body(mut body) => {
-                let related = relations.take().map(|relations| Related::merge(&mut body, relations));
+                let related = relations
+                    .take()
+                    .map(|relations| Related::merge(&mut body, relations));
                 participant.on_body(body, related);
             }
             Event::Rule(rule) => participant.on_rule(*rule),
@@ -126,26 +144,40 @@ fn deliver<P: Participant>(events: Vec<Event>, relations: &mut Option<Relations>
             Event::Question(question) => participant.on_question(question),
             Event::Group(group) => participant.on_group(group),
             Event::ReplaceTrigger(trigger) => participant.on_replace_trigger(trigger),
-            _ => return Ok(Some(unexpected("an event that the engine does not support"))),
+            _ => {
+                return Ok(Some(unexpected(
+                    "an event that the engine does not support",
+                )));
+            }
         }
     }
     participant.after_batch().map(|()| None)
 }
 
 fn unexpected(what: &str) -> Diagnostic {
-    Diagnostic::error("engine.event", format!("the specification produced {what}")).with_help("this is a bug in pravo; please report it")
+    Diagnostic::error("engine.event", format!("the specification produced {what}"))
+        .with_help("this is a bug in pravo; please report it")
 }
 
 /// The error for a body whose address an earlier one has.
 pub(crate) fn declared_twice(body: &Body) -> Diagnostic {
-    Diagnostic::error("specification.address", format!("{} is declared twice", body.address))
-        .at(body.span, "")
-        .with_help("an address can belong to only one resource: remove or rename one of the two")
+    Diagnostic::error(
+        "specification.address",
+        format!("{} is declared twice", body.address),
+    )
+    .at(body.span, "")
+    .with_help("an address can belong to only one resource: remove or rename one of the two")
 }
 
-/// Runs `work` while the conversation, if there is one, evaluates one batch. The results do not depend on which finishes first.
-pub(crate) fn overlap<'c, T: Send>(conversation: Option<&mut (dyn Conversation + 'c)>, work: impl FnOnce() -> T + Send) -> (T, Option<Advanced>) {
-    let Some(conversation) = conversation else { return (work(), None) };
+/// Runs `work` while the conversation, if there is one, evaluates one batch. The results do not
+/// depend on which finishes first.
+pub(crate) fn overlap<'c, T: Send>(
+    conversation: Option<&mut (dyn Conversation + 'c)>,
+    work: impl FnOnce() -> T + Send,
+) -> (T, Option<Advanced>) {
+    let Some(conversation) = conversation else {
+        return (work(), None);
+    };
     let runtime = Handle::current();
     thread::scope(|scope| {
         // The evaluation stays on this thread, which allocated its memory.
@@ -154,13 +186,27 @@ pub(crate) fn overlap<'c, T: Send>(conversation: Option<&mut (dyn Conversation +
             work()
         });
         let batch = conversation.advance();
-        (work.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), Some(batch))
+        (
+            work.join()
+                .unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+            Some(batch),
+        )
     })
 }
 
 /// Reads an output of a conversation that has ended.
-pub(crate) fn read_output(conversation: &mut dyn Conversation, path: Option<&str>) -> Result<Output, Failure> {
-    let missing = || Err(vec![Diagnostic::error("specification.output", "this specification has no outputs")]);
-    let output = conversation.outputs().map_or_else(missing, |outputs| outputs.output(path));
+pub(crate) fn read_output(
+    conversation: &mut dyn Conversation,
+    path: Option<&str>,
+) -> Result<Output, Failure> {
+    let missing = || {
+        Err(vec![Diagnostic::error(
+            "specification.output",
+            "this specification has no outputs",
+        )])
+    };
+    let output = conversation
+        .outputs()
+        .map_or_else(missing, |outputs| outputs.output(path));
     output.map_err(|diagnostics| Failure::new(diagnostics, conversation.sources().clone()))
 }

@@ -26,7 +26,8 @@ use crate::run::failure::Failure;
 
 /// Starts conversations with one specification, which all see the same files.
 ///
-/// A plan needs one conversation, or more if it has targets or has to open ephemerals. Its apply needs another.
+/// A plan needs one conversation, or more if it has targets or has to open ephemerals. Its apply
+/// needs another.
 pub trait FrontEnd: Send + Sync {
     /// Starts a conversation in which nothing has been answered yet.
     ///

@@ -1,7 +1,9 @@
-//! Provider configurations with current credentials, for commands that do not plan the specification: `destroy`, `drift` and `undo`.
+//! Provider configurations with current credentials, for commands that do not plan the
+//! specification: `destroy`, `drift` and `undo`.
 //!
-//! Questions about resources are answered from their records. The data sources and ephemerals that a configuration needs are read again,
-//! since a recorded token may have expired. The first survey finds out which ones those are, so there may be a second.
+//! Questions about resources are answered from their records. The data sources and ephemerals that
+//! a configuration needs are read again, since a recorded token may have expired. The first survey
+//! finds out which ones those are, so there may be a second.
 
 use std::collections::{HashMap, HashSet};
 
@@ -32,21 +34,33 @@ pub(crate) struct Configured<T> {
     pub(crate) rules: Vec<BlockRule>,
     /// The data sources and ephemerals that were fetched for the configurations.
     pub(crate) inputs: HashSet<Address>,
-    /// Why some of them could not be fetched. That is an error only for work that needs their provider.
+    /// Why some of them could not be fetched. That is an error only for work that needs their
+    /// provider.
     pub(crate) warnings: Vec<Diagnostic>,
 }
 
 impl<'a> Configuring<'a> {
     /// For a command that needs nothing but the provider instances.
-    pub(crate) fn new(front_end: &'a dyn FrontEnd, state: &'a dyn StateView, services: &'a Services) -> Self {
-        Self { front_end, state, services, purpose: inspection(), reads_data: true }
+    pub(crate) fn new(
+        front_end: &'a dyn FrontEnd,
+        state: &'a dyn StateView,
+        services: &'a Services,
+    ) -> Self {
+        Self {
+            front_end,
+            state,
+            services,
+            purpose: inspection(),
+            reads_data: true,
+        }
     }
 
     pub(crate) fn start(&self) -> Result<Box<dyn Conversation>, Failure> {
         self.front_end.start(&self.purpose)
     }
 
-    /// `specification` is a new conversation like the one from [`Configuring::start`]. It is replaced if a second one is needed.
+    /// `specification` is a new conversation like the one from [`Configuring::start`]. It is
+    /// replaced if a second one is needed.
     pub(crate) async fn run<T: Default + Send>(
         self,
         specification: &mut Box<dyn Conversation>,
@@ -61,14 +75,33 @@ impl<'a> Configuring<'a> {
         let Findings { rules, .. } = survey().run(specification.as_mut(), note).await?;
         let inputs = needs.inputs();
         if inputs.is_empty() {
-            return Ok(Configured { found, rules, inputs, warnings: Vec::new() });
+            return Ok(Configured {
+                found,
+                rules,
+                inputs,
+                warnings: Vec::new(),
+            });
         }
 
         let (mut found, mut errors) = (T::default(), Vec::new());
         *specification = self.start()?;
-        survey().fetching(self.services, &inputs, &mut errors).run(specification.as_mut(), |item| collect(&mut found, item)).await?;
-        let warnings = errors.into_iter().map(|error| Diagnostic { severity: Severity::Warning, ..error }).collect();
-        Ok(Configured { found, rules, inputs, warnings })
+        survey()
+            .fetching(self.services, &inputs, &mut errors)
+            .run(specification.as_mut(), |item| collect(&mut found, item))
+            .await?;
+        let warnings = errors
+            .into_iter()
+            .map(|error| Diagnostic {
+                severity: Severity::Warning,
+                ..error
+            })
+            .collect();
+        Ok(Configured {
+            found,
+            rules,
+            inputs,
+            warnings,
+        })
     }
 }
 
@@ -83,8 +116,11 @@ impl Needs {
     fn note(&mut self, found: &Found, reads_data: bool) {
         match found {
             Found::Instance(instance) => self.instances.push(instance.dependencies.clone()),
-            Found::Body(body) if body.kind == Kind::Ephemeral || reads_data && body.kind == Kind::Data => {
-                self.fetchable.insert(body.address.clone(), body.references.clone());
+            Found::Body(body)
+                if body.kind == Kind::Ephemeral || reads_data && body.kind == Kind::Data =>
+            {
+                self.fetchable
+                    .insert(body.address.clone(), body.references.clone());
             }
             Found::Body(_) => {}
         }
@@ -93,7 +129,11 @@ impl Needs {
     fn inputs(mut self) -> HashSet<Address> {
         let (mut inputs, mut junctions) = (HashSet::new(), HashSet::new());
         while let Some(dependencies) = self.instances.pop() {
-            for (address, references) in dependencies.unseen(&mut junctions).into_iter().filter_map(|address| self.fetchable.remove_entry(address)) {
+            for (address, references) in dependencies
+                .unseen(&mut junctions)
+                .into_iter()
+                .filter_map(|address| self.fetchable.remove_entry(address))
+            {
                 inputs.insert(address);
                 self.instances.push(references);
             }

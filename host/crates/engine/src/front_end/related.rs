@@ -15,15 +15,32 @@ pub(crate) struct Related {
 }
 
 impl Related {
-    /// Adds what a body comes after to its references, so that it is ordered, targeted and stored like any other dependency.
-    pub(super) fn merge(body: &mut Body, Relations { after, previous, may_fail, is_block, .. }: Relations) -> Self {
+    /// Adds what a body comes after to its references, so that it is ordered, targeted and stored
+    /// like any other dependency.
+    pub(super) fn merge(
+        body: &mut Body,
+        Relations {
+            after,
+            previous,
+            may_fail,
+            is_block,
+            ..
+        }: Relations,
+    ) -> Self {
         let deferring = (!after.is_empty()).then(|| body.references.union(&body.depends_on));
         body.references = body.references.union(&after.without(&body.address));
-        Self { deferring, previous, may_fail: may_fail && body.kind == Kind::Data, is_block }
+        Self {
+            deferring,
+            previous,
+            may_fail: may_fail && body.kind == Kind::Data,
+            is_block,
+        }
     }
 }
 
 /// Turns the errors of a read that may fail into warnings.
 pub(crate) fn tolerate(diagnostics: &mut [Diagnostic]) {
-    diagnostics.iter_mut().for_each(|diagnostic| diagnostic.severity = Severity::Warning);
+    diagnostics
+        .iter_mut()
+        .for_each(|diagnostic| diagnostic.severity = Severity::Warning);
 }

@@ -1,7 +1,9 @@
-//! A survey is a conversation without a plan. Its answers come from the records, or are all unknown.
+//! A survey is a conversation without a plan. Its answers come from the records, or are all
+//! unknown.
 //!
-//! It is used by `output`, `validate`, `drift` and `destroy`, and to resolve `--target`. Providers are started only for function calls and,
-//! on request, for data sources that have no record or for the data sources and ephemerals that providers are configured from.
+//! It is used by `output`, `validate`, `drift` and `destroy`, and to resolve `--target`. Providers
+//! are started only for function calls and, on request, for data sources that have no record or for
+//! the data sources and ephemerals that providers are configured from.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -9,7 +11,9 @@ use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::{BlockRule, Conversation};
-use pravo_model::specification::{Answer, Body, Instance, InstanceId, Kind, Move, Question, QuestionId};
+use pravo_model::specification::{
+    Answer, Body, Instance, InstanceId, Kind, Move, Question, QuestionId,
+};
 use pravo_model::state::{Record, StateView};
 use pravo_model::{Address, Path, Value};
 
@@ -24,7 +28,8 @@ use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::run::failure::{Failure, state_diagnostic};
 
-/// Where the values of computed attributes come from when a specification is evaluated without a plan.
+/// Where the values of computed attributes come from when a specification is evaluated without a
+/// plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Known {
     /// They come from the records, as in `output` and `console`.
@@ -59,7 +64,8 @@ pub(crate) struct Survey<'a> {
     instances: HashMap<InstanceId, Instance>,
     ephemerals: HashSet<Address>,
     declared: HashSet<Address>,
-    /// The bodies that came with relations. Their front end asks for whole objects, including the attributes that it has set itself.
+    /// The bodies that came with relations. Their front end asks for whole objects, including the
+    /// attributes that it has set itself.
     related: HashMap<Address, (Body, Related)>,
     /// Bodies that are fetched once there is a question about them.
     bodies: HashMap<Address, Body>,
@@ -72,8 +78,8 @@ pub(crate) struct Survey<'a> {
 /// Reads data sources and opens ephemerals.
 struct Fetcher<'a> {
     services: &'a Services,
-    /// The addresses to fetch even if they have a record, and a list for their errors. If this is `None`, data sources without a record are
-    /// fetched.
+    /// The addresses to fetch even if they have a record, and a list for their errors. If this is
+    /// `None`, data sources without a record are fetched.
     wanted: Option<(&'a HashSet<Address>, &'a mut Vec<Diagnostic>)>,
 }
 
@@ -100,7 +106,10 @@ impl<'a> Survey<'a> {
     /// Also answers from records that the state does not have yet.
     #[must_use]
     pub(crate) fn assuming(self, records: &'a HashMap<Address, Record>) -> Self {
-        Self { assumed: Some(records), ..self }
+        Self {
+            assumed: Some(records),
+            ..self
+        }
     }
 
     /// Answers from these objects instead of the records, if there are any.
@@ -109,39 +118,78 @@ impl<'a> Survey<'a> {
         Self { objects, ..self }
     }
 
-    /// Also reads data sources that have no record and whose values are requested, since they may decide whether a resource exists.
+    /// Also reads data sources that have no record and whose values are requested, since they may
+    /// decide whether a resource exists.
     #[must_use]
     pub(crate) fn reading(self, services: &'a Services) -> Self {
-        Self { fetcher: Some(Fetcher { services, wanted: None }), ..self }
+        Self {
+            fetcher: Some(Fetcher {
+                services,
+                wanted: None,
+            }),
+            ..self
+        }
     }
 
-    /// Also fetches these data sources and ephemerals. A failure goes to `errors`, and whatever depends on it stays unknown. The caller
-    /// closes the ephemerals.
+    /// Also fetches these data sources and ephemerals. A failure goes to `errors`, and whatever
+    /// depends on it stays unknown. The caller closes the ephemerals.
     #[must_use]
-    pub(crate) fn fetching(self, services: &'a Services, wanted: &'a HashSet<Address>, errors: &'a mut Vec<Diagnostic>) -> Self {
-        Self { fetcher: Some(Fetcher { services, wanted: Some((wanted, errors)) }), ..self }
+    pub(crate) fn fetching(
+        self,
+        services: &'a Services,
+        wanted: &'a HashSet<Address>,
+        errors: &'a mut Vec<Diagnostic>,
+    ) -> Self {
+        Self {
+            fetcher: Some(Fetcher {
+                services,
+                wanted: Some((wanted, errors)),
+            }),
+            ..self
+        }
     }
 
     /// Runs a conversation to its end. The conversation must have been started for inspection.
-    pub(crate) async fn run(self, specification: &mut dyn Conversation, found: impl FnMut(Found) + Send) -> Result<Findings, Failure> {
-        let mut surveyor = Surveyor { survey: self, found, findings: Findings::default() };
+    pub(crate) async fn run(
+        self,
+        specification: &mut dyn Conversation,
+        found: impl FnMut(Found) + Send,
+    ) -> Result<Findings, Failure> {
+        let mut surveyor = Surveyor {
+            survey: self,
+            found,
+            findings: Findings::default(),
+        };
         let Ok(ending) = converse(specification, &mut surveyor, None).await;
         let mut errors = surveyor.survey.errors;
         if let Ending::Invalid(invalid) = ending {
             errors.extend(invalid);
         }
-        if errors.is_empty() { Ok(surveyor.findings) } else { Err(Failure::new(errors, specification.sources().clone())) }
+        if errors.is_empty() {
+            Ok(surveyor.findings)
+        } else {
+            Err(Failure::new(errors, specification.sources().clone()))
+        }
     }
 
     fn recorded(&mut self, owner: &Address, path: &Path) -> Option<Answer> {
         if let Some(objects) = self.objects {
-            return objects.get(owner).map(|object| object.answer(self.pool, owner, path));
+            return objects
+                .get(owner)
+                .map(|object| object.answer(self.pool, owner, path));
         }
-        let is_fetched = self.fetcher.as_ref().and_then(|fetcher| fetcher.wanted.as_ref()).is_some_and(|(wanted, _)| wanted.contains(owner));
+        let is_fetched = self
+            .fetcher
+            .as_ref()
+            .and_then(|fetcher| fetcher.wanted.as_ref())
+            .is_some_and(|(wanted, _)| wanted.contains(owner));
         if self.known == Known::Nothing || is_fetched {
             return None;
         }
-        let moved = self.related.get(owner).and_then(|(body, _)| body.meta.from.as_ref());
+        let moved = self
+            .related
+            .get(owner)
+            .and_then(|(body, _)| body.meta.from.as_ref());
         let record = self.state.record(owner).and_then(|own| match (own, moved) {
             (None, Some(moved)) => self.state.record(&moved.from),
             (own, _) => Ok(own),
@@ -153,7 +201,10 @@ impl<'a> Survey<'a> {
                 return Some(Answer::Failed);
             }
         };
-        let precedes_plan = self.fetcher.as_ref().is_some_and(|fetcher| fetcher.wanted.is_none());
+        let precedes_plan = self
+            .fetcher
+            .as_ref()
+            .is_some_and(|fetcher| fetcher.wanted.is_none());
         if precedes_plan && let Some(expected) = self.expected(owner, path, Some(&record)) {
             return Some(expected);
         }
@@ -168,7 +219,10 @@ impl<'a> Survey<'a> {
 
     /// Answers a question about the whole object of a resource with the help of its body.
     fn expected(&self, owner: &Address, path: &Path, record: Option<&Record>) -> Option<Answer> {
-        let (body, _) = self.related.get(owner).filter(|(body, _)| body.kind == Kind::Resource && path.steps().is_empty())?;
+        let (body, _) = self
+            .related
+            .get(owner)
+            .filter(|(body, _)| body.kind == Kind::Resource && path.steps().is_empty())?;
         let binding = Arc::new(self.instances.get(&body.instance)?.binding.clone());
         let subject = Subject::new(self.pool, &binding, body.kind, &body.type_name, owner).ok()?;
         Some(answers::expected_object(&subject, body, record))
@@ -177,9 +231,16 @@ impl<'a> Survey<'a> {
     /// The move that a body's record has yet to make, if it is at one of its previous addresses.
     fn unapplied_move(&mut self, body: &Body, related: &Related) -> Option<Move> {
         let mut has_record = |address: &Address| {
-            self.state.record(address).map_err(|error| self.errors.push(state_diagnostic(&error))).is_ok_and(|record| record.is_some())
+            self.state
+                .record(address)
+                .map_err(|error| self.errors.push(state_diagnostic(&error)))
+                .is_ok_and(|record| record.is_some())
         };
-        related.previous.iter().find(|moved| moved.from != body.address && has_record(&moved.from)).cloned()
+        related
+            .previous
+            .iter()
+            .find(|moved| moved.from != body.address && has_record(&moved.from))
+            .cloned()
     }
 
     /// Opens or reads whatever questions are waiting for, if its inputs are known.
@@ -187,47 +248,95 @@ impl<'a> Survey<'a> {
         let Some(fetcher) = &self.fetcher else { return };
         let (mut left, mut errors) = (Vec::new(), Vec::new());
         for (question, owner, path) in std::mem::take(&mut self.waiting) {
-            let Some((body, instance)) = self.bodies.get(&owner).and_then(|body| Some((body, self.ready_instance(body)?))) else {
+            let Some((body, instance)) = self
+                .bodies
+                .get(&owner)
+                .and_then(|body| Some((body, self.ready_instance(body)?)))
+            else {
                 left.push((question, owner, path));
                 continue;
             };
             let mut diagnostics = Vec::new();
             let answer = match fetcher.fetch(body, instance, &mut diagnostics).await {
-                Ok((subject, value)) => answers::from_object(&subject, &value, &body.sensitive, &path),
-                Err(Failed) if fetcher.wanted.is_some() => Answer::Unknown { sensitive: false, ephemeral: body.kind == Kind::Ephemeral },
+                Ok((subject, value)) => {
+                    answers::from_object(&subject, &value, &body.sensitive, &path)
+                }
+                Err(Failed) if fetcher.wanted.is_some() => Answer::Unknown {
+                    sensitive: false,
+                    ephemeral: body.kind == Kind::Ephemeral,
+                },
                 Err(Failed) => Answer::Failed,
             };
             self.answers.push(question, answer);
-            if self.related.get(&owner).is_none_or(|(_, related)| !related.may_fail) {
-                errors.extend(diagnostics.into_iter().filter(|diagnostic| diagnostic.is_error() && diagnostic.code != DEFERRED));
+            if self
+                .related
+                .get(&owner)
+                .is_none_or(|(_, related)| !related.may_fail)
+            {
+                errors.extend(
+                    diagnostics
+                        .into_iter()
+                        .filter(|diagnostic| diagnostic.is_error() && diagnostic.code != DEFERRED),
+                );
             }
         }
-        match self.fetcher.as_mut().and_then(|fetcher| fetcher.wanted.as_mut()) {
+        match self
+            .fetcher
+            .as_mut()
+            .and_then(|fetcher| fetcher.wanted.as_mut())
+        {
             Some((_, tolerated)) => tolerated.extend(errors),
             None => self.errors.extend(errors),
         }
         self.waiting = left;
     }
 
-    /// The provider instance of a body, if the body can be fetched now. It cannot if it depends on a resource that has no object.
+    /// The provider instance of a body, if the body can be fetched now. It cannot if it depends on
+    /// a resource that has no object.
     fn ready_instance(&self, body: &Body) -> Option<&Instance> {
         let instance = self.instances.get(&body.instance)?;
-        let is_made = |address: &Address| self.state.record(address).ok().flatten().is_some_and(|record| record.object.is_some());
+        let is_made = |address: &Address| {
+            self.state
+                .record(address)
+                .ok()
+                .flatten()
+                .is_some_and(|record| record.object.is_some())
+        };
         // Other data sources count as available, because they are fetched too.
-        let is_there = |address: &Address| self.bodies.contains_key(address) || self.ephemerals.contains(address) || is_made(address);
-        let is_available = || match self.related.get(&body.address).and_then(|(_, related)| related.deferring.as_ref()) {
+        let is_there = |address: &Address| {
+            self.bodies.contains_key(address)
+                || self.ephemerals.contains(address)
+                || is_made(address)
+        };
+        let is_available = || match self
+            .related
+            .get(&body.address)
+            .and_then(|(_, related)| related.deferring.as_ref())
+        {
             Some(deferring) => deferring.iter().all(is_there),
-            None => body.references.iter().chain(body.depends_on.iter()).chain(instance.dependencies.iter()).all(is_there),
+            None => body
+                .references
+                .iter()
+                .chain(body.depends_on.iter())
+                .chain(instance.dependencies.iter())
+                .all(is_there),
         };
         let is_known = body.config.is_wholly_known() && instance.config.is_wholly_known();
         (is_known && (body.kind == Kind::Ephemeral || is_available())).then_some(instance)
     }
 
-    /// Answers the remaining questions with unknowns. This comes last, because only then is it known which owners are ephemeral.
+    /// Answers the remaining questions with unknowns. This comes last, because only then is it
+    /// known which owners are ephemeral.
     fn give_up_waiting(&mut self) {
         for (question, owner, path) in std::mem::take(&mut self.waiting) {
-            let unknown = Answer::Unknown { sensitive: false, ephemeral: self.ephemerals.contains(&owner) };
-            self.answers.push(question, self.expected(&owner, &path, None).unwrap_or(unknown));
+            let unknown = Answer::Unknown {
+                sensitive: false,
+                ephemeral: self.ephemerals.contains(&owner),
+            };
+            self.answers.push(
+                question,
+                self.expected(&owner, &path, None).unwrap_or(unknown),
+            );
         }
     }
 
@@ -236,7 +345,8 @@ impl<'a> Survey<'a> {
             let mut diagnostics = Vec::new();
             let result = functions::call(self.pool, &call, &mut diagnostics).await;
             self.answers.finish_call(&call, result, &mut diagnostics);
-            self.errors.extend(diagnostics.into_iter().filter(Diagnostic::is_error));
+            self.errors
+                .extend(diagnostics.into_iter().filter(Diagnostic::is_error));
         }
     }
 }
@@ -249,18 +359,33 @@ impl Fetcher<'_> {
         }
     }
 
-    async fn fetch(&self, body: &Body, instance: &Instance, diagnostics: &mut Vec<Diagnostic>) -> Result<(Subject, Value), Failed> {
+    async fn fetch(
+        &self,
+        body: &Body,
+        instance: &Instance,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<(Subject, Value), Failed> {
         let pool = &self.services.pool;
         let binding = Arc::new(instance.binding.clone());
-        let subject = Subject::new(pool, &binding, body.kind, &body.type_name, &body.address).map_err(|diagnostic| {
-            diagnostics.push(diagnostic);
-            Failed
-        })?;
+        let subject = Subject::new(pool, &binding, body.kind, &body.type_name, &body.address)
+            .map_err(|diagnostic| {
+                diagnostics.push(diagnostic);
+                Failed
+            })?;
         let subject = subject.hiding(body);
         let slot = crate::providers::instances::slot_of(pool, instance);
         let value = match body.kind {
-            Kind::Ephemeral => self.services.ephemerals.open(pool, &slot, &subject, &body.config, diagnostics).await?,
-            _ => self.services.read_data(&subject, &slot, &body.config, diagnostics).await?,
+            Kind::Ephemeral => {
+                self.services
+                    .ephemerals
+                    .open(pool, &slot, &subject, &body.config, diagnostics)
+                    .await?
+            }
+            _ => {
+                self.services
+                    .read_data(&subject, &slot, &body.config, diagnostics)
+                    .await?
+            }
         };
         Ok((subject, value))
     }
@@ -287,14 +412,23 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
             return survey.errors.push(declared_twice(&body));
         }
         if let Some(related) = related {
-            self.findings.previous.extend((!related.previous.is_empty()).then(|| (body.address.clone(), related.previous.clone())));
+            self.findings.previous.extend(
+                (!related.previous.is_empty())
+                    .then(|| (body.address.clone(), related.previous.clone())),
+            );
             body.meta.from = survey.unapplied_move(&body, &related).or(body.meta.from);
-            survey.related.insert(body.address.clone(), ((*body).clone(), related));
+            survey
+                .related
+                .insert(body.address.clone(), ((*body).clone(), related));
         }
         if body.kind == Kind::Ephemeral {
             survey.ephemerals.insert(body.address.clone());
         }
-        if survey.fetcher.as_ref().is_some_and(|fetcher| fetcher.is_wanted(&body)) {
+        if survey
+            .fetcher
+            .as_ref()
+            .is_some_and(|fetcher| fetcher.is_wanted(&body))
+        {
             survey.bodies.insert(body.address.clone(), (*body).clone());
         }
         (self.found)(Found::Body(body));
@@ -314,7 +448,9 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
 
     fn on_question(&mut self, question: Question) {
         let survey = &mut self.survey;
-        let Some((question, owner, path)) = survey.answers.route(question) else { return };
+        let Some((question, owner, path)) = survey.answers.route(question) else {
+            return;
+        };
         match survey.recorded(&owner, &path) {
             Some(answer) => survey.answers.push(question, answer),
             None => survey.waiting.push((question, owner, path)),

@@ -1,7 +1,7 @@
 //! Finds the differences between the records and the infrastructure.
 //!
-//! It changes nothing except the records, and those only if the drift is accepted. An accepted record loses its fingerprint, so that the next
-//! plan compares it with its configuration.
+//! It changes nothing except the records, and those only if the drift is accepted. An accepted
+//! record loses its fingerprint, so that the next plan compares it with its configuration.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -40,7 +40,11 @@ struct ReadJob {
 }
 
 /// The result of a read: the recorded object and the current one.
-type Compared = (ReadJob, Result<(Value, CurrentObject), Failed>, Vec<Diagnostic>);
+type Compared = (
+    ReadJob,
+    Result<(Value, CurrentObject), Failed>,
+    Vec<Diagnostic>,
+);
 
 /// The result of a drift check.
 #[derive(Clone, Debug, Default)]
@@ -68,13 +72,24 @@ struct DriftRun<'a> {
 }
 
 impl Engine<'_> {
-    /// Reads the object of every record and compares the two. With `accept`, the differences are recorded in a transaction that is logged
-    /// as `command`.
+    /// Reads the object of every record and compares the two. With `accept`, the differences are
+    /// recorded in a transaction that is logged as `command`.
     ///
     /// # Errors
-    /// If the specification or the state cannot be read, or the run is interrupted. No transaction is written then.
-    pub async fn drift(&self, state: &dyn StateView, accept: Option<Arc<dyn StateWriter>>, command: &str) -> Result<DriftReport, Failure> {
-        let request = DriftRun { engine: self, state, accept, command };
+    /// If the specification or the state cannot be read, or the run is interrupted. No transaction
+    /// is written then.
+    pub async fn drift(
+        &self,
+        state: &dyn StateView,
+        accept: Option<Arc<dyn StateWriter>>,
+        command: &str,
+    ) -> Result<DriftReport, Failure> {
+        let request = DriftRun {
+            engine: self,
+            state,
+            accept,
+            command,
+        };
         let begun = Timestamp::now();
         let (mut report, changes) = compare(&request).await?;
         if let Some(writer) = &request.accept {
@@ -87,7 +102,11 @@ impl Engine<'_> {
     }
 }
 
-async fn finish(request: &DriftRun<'_>, begun: Timestamp, report: &mut DriftReport) -> Result<(), Failure> {
+async fn finish(
+    request: &DriftRun<'_>,
+    begun: Timestamp,
+    report: &mut DriftReport,
+) -> Result<(), Failure> {
     let Some(writer) = &request.accept else {
         return Ok(());
     };
@@ -104,7 +123,10 @@ async fn finish(request: &DriftRun<'_>, begun: Timestamp, report: &mut DriftRepo
 }
 
 async fn compare(request: &DriftRun<'_>) -> Result<(DriftReport, Vec<Change>), Failure> {
-    request.engine.providers.set_project(request.state.project_id());
+    request
+        .engine
+        .providers
+        .set_project(request.state.project_id());
     let services = Services::new(&request.engine.providers, &request.engine.observer);
     services.pool.load_known_attributes(request.state)?;
     let compared = compare_all(request, &services).await;
@@ -114,26 +136,49 @@ async fn compare(request: &DriftRun<'_>) -> Result<(DriftReport, Vec<Change>), F
     Ok((report, changes))
 }
 
-async fn compare_all(request: &DriftRun<'_>, services: &Services) -> Result<(DriftReport, Vec<Change>), Failure> {
+async fn compare_all(
+    request: &DriftRun<'_>,
+    services: &Services,
+) -> Result<(DriftReport, Vec<Change>), Failure> {
     let pool = &services.pool;
     let configuring = Configuring::new(request.engine.front_end, request.state, services);
     let mut specification = configuring.start()?;
     let collect = |(instances, bodies): &mut (Vec<_>, HashMap<Address, Body>), found| match found {
         Found::Instance(instance) => instances.push(instance),
-        Found::Body(body) if body.kind == Kind::Data || !body.sensitive.is_empty() => _ = bodies.insert(body.address.clone(), *body),
+        Found::Body(body) if body.kind == Kind::Data || !body.sensitive.is_empty() => {
+            _ = bodies.insert(body.address.clone(), *body)
+        }
         Found::Body(_) => {}
     };
-    let Configured { found: (current, bodies), warnings, .. } = configuring.run(&mut specification, collect).await?;
+    let Configured {
+        found: (current, bodies),
+        warnings,
+        ..
+    } = configuring.run(&mut specification, collect).await?;
     let mut instances = Instances::new(request.state)?;
-    current.into_iter().for_each(|instance| instances.add(instance, None));
+    current
+        .into_iter()
+        .for_each(|instance| instances.add(instance, None));
     let parallelism = specification.settings().parallelism.max(1);
-    let mut report = DriftReport { sources: specification.sources().clone(), warnings, ..DriftReport::default() };
+    let mut report = DriftReport {
+        sources: specification.sources().clone(),
+        warnings,
+        ..DriftReport::default()
+    };
     let (mut changes, mut doubtful, mut confirmed) = (Vec::new(), Vec::new(), HashSet::new());
-    let mut waiting = reads(request, pool, &instances, &bodies, &mut report)?.into_iter().peekable();
+    let mut waiting = reads(request, pool, &instances, &bodies, &mut report)?
+        .into_iter()
+        .peekable();
     let mut reads: JoinSet<Compared> = JoinSet::new();
     loop {
-        while let Some(read) = waiting.next_if(|read| reads.len() < read.subject.concurrency(parallelism)) {
-            reads.spawn(run(Arc::clone(pool), Arc::clone(&request.engine.observer), read));
+        while let Some(read) =
+            waiting.next_if(|read| reads.len() < read.subject.concurrency(parallelism))
+        {
+            reads.spawn(run(
+                Arc::clone(pool),
+                Arc::clone(&request.engine.observer),
+                read,
+            ));
         }
         let interrupt = request.engine.interrupt.clone();
         let compared = tokio::select! {
@@ -145,32 +190,60 @@ async fn compare_all(request: &DriftRun<'_>, services: &Services) -> Result<(Dri
         };
         match compared {
             None => break,
-            Some(Err(error)) => report.errors.push(Diagnostic::error("engine.job", format!("a read failed with an internal error: {error}"))),
+            Some(Err(error)) => report.errors.push(Diagnostic::error(
+                "engine.job",
+                format!("a read failed with an internal error: {error}"),
+            )),
             Some(Ok(compared)) if is_doubtful(pool, &compared) => doubtful.push(compared),
             Some(Ok(compared)) => {
-                confirmed.extend((compared.1.is_ok() && compared.0.config.is_none()).then(|| compared.0.record.instance.clone()));
+                confirmed.extend(
+                    (compared.1.is_ok() && compared.0.config.is_none())
+                        .then(|| compared.0.record.instance.clone()),
+                );
                 note(compared, &mut report, &mut changes);
             }
         }
     }
     for compared in doubtful {
-        let exists = compared.1.as_ref().is_ok_and(|(_, current)| !current.value.is_null());
+        let exists = compared
+            .1
+            .as_ref()
+            .is_ok_and(|(_, current)| !current.value.is_null());
         match &compared.0.record {
-            record if confirmed.contains(&record.instance) || request.accept.is_none() && exists => note(compared, &mut report, &mut changes),
-            record => report.errors.push(Mismatch::not_found().about(&record.address)),
+            record
+                if confirmed.contains(&record.instance) || request.accept.is_none() && exists =>
+            {
+                note(compared, &mut report, &mut changes)
+            }
+            record => report
+                .errors
+                .push(Mismatch::not_found().about(&record.address)),
         }
     }
-    report.warnings.extend(stored::exposure_warning(&stored::exposed(pool.providers(), request.state)?));
+    report
+        .warnings
+        .extend(stored::exposure_warning(&stored::exposed(
+            pool.providers(),
+            request.state,
+        )?));
     // An instance that cannot be configured fails all of its reads with the same error.
     drop_repetitions(&mut report.errors);
-    report.drift.sort_by(|one, other| one.address.cmp(&other.address));
+    report
+        .drift
+        .sort_by(|one, other| one.address.cmp(&other.address));
     Ok((report, changes))
 }
 
-/// Whether an object is missing or different, and its record has no location to confirm that this is the right place to look.
+/// Whether an object is missing or different, and its record has no location to confirm that this
+/// is the right place to look.
 fn is_doubtful(pool: &Pool, (read, compared, _): &Compared) -> bool {
-    let differs = compared.as_ref().is_ok_and(|(recorded, current)| read.subject.has_drifted(recorded, &current.value));
-    differs && read.config.is_none() && location::is_missing(&read.record) && pool.site(&read.slot).location().is_some()
+    let differs = compared
+        .as_ref()
+        .is_ok_and(|(recorded, current)| read.subject.has_drifted(recorded, &current.value));
+    differs
+        && read.config.is_none()
+        && location::is_missing(&read.record)
+        && pool.site(&read.slot).location().is_some()
 }
 
 /// All the records to read.
@@ -182,14 +255,20 @@ fn reads(
     report: &mut DriftReport,
 ) -> Result<Vec<ReadJob>, Failure> {
     let mut reads = Vec::new();
-    for mut record in request.state.records()?.into_iter().filter(|record| record.object.is_some()) {
+    for mut record in request
+        .state
+        .records()?
+        .into_iter()
+        .filter(|record| record.object.is_some())
+    {
         let kind = record.head.kind;
         let body = bodies.get(&record.address);
         if let (Some(body), Some(object)) = (body, &mut record.object) {
             object.sensitive = marks::union([&object.sensitive, &body.sensitive]);
         }
         let body = body.filter(|body| body.kind == Kind::Data);
-        // A data source cannot be read if it was removed from the specification or its configuration is unknown.
+        // A data source cannot be read if it was removed from the specification or its
+        // configuration is unknown.
         if kind == Kind::Data && body.is_none_or(|body| !body.config.is_wholly_known()) {
             continue;
         }
@@ -203,16 +282,28 @@ fn reads(
         if let Some(provider) = instances.at(&record.instance) {
             provider.hide_secrets(pool, &mut subject);
         }
-        let known = body.and_then(|body| instances.get(body.instance)).filter(|known| known.instance.config.is_wholly_known());
+        let known = body
+            .and_then(|body| instances.get(body.instance))
+            .filter(|known| known.instance.config.is_wholly_known());
         let slot = match known {
             Some(known) => Some(instances::slot(pool, known)),
             None => instances.slot_for_record(pool, &record.instance, &record.binding),
         };
         match slot {
-            Some(slot) => reads.push(ReadJob { subject, slot, config: body.map(|body| body.config.clone()), record }),
+            Some(slot) => reads.push(ReadJob {
+                subject,
+                slot,
+                config: body.map(|body| body.config.clone()),
+                record,
+            }),
             None => {
-                let text = format!("{}: the configuration of its provider instance {} is not known", record.address, record.instance);
-                report.errors.push(Diagnostic::error("provider.instance", text));
+                let text = format!(
+                    "{}: the configuration of its provider instance {} is not known",
+                    record.address, record.instance
+                );
+                report
+                    .errors
+                    .push(Diagnostic::error("provider.instance", text));
             }
         }
     }
@@ -225,26 +316,59 @@ async fn run(pool: Arc<Pool>, observer: Arc<dyn Observer>, read: ReadJob) -> Com
     (read, compared, diagnostics)
 }
 
-async fn current(pool: &Pool, observer: &dyn Observer, read: &ReadJob, diagnostics: &mut Vec<Diagnostic>) -> Result<(Value, CurrentObject), Failed> {
+async fn current(
+    pool: &Pool,
+    observer: &dyn Observer,
+    read: &ReadJob,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Result<(Value, CurrentObject), Failed> {
     let subject = &read.subject;
     let object = read.record.object.as_ref().ok_or(Failed)?;
-    pool.check_location(&read.slot, &read.record, diagnostics).await?;
+    pool.check_location(&read.slot, &read.record, diagnostics)
+        .await?;
     let provider = pool.get(&read.slot, diagnostics).await?;
-    let mut calls = Calls { provider: &provider, subject, diagnostics };
+    let mut calls = Calls {
+        provider: &provider,
+        subject,
+        diagnostics,
+    };
     if let Some(config) = &read.config {
-        observer.event(RunEvent::Reading { address: subject.address().clone() });
+        observer.event(RunEvent::Reading {
+            address: subject.address().clone(),
+        });
         let value = calls.read_data(config).await?;
-        return Ok((subject.restore(object), CurrentObject { value, private: Vec::new() }));
+        return Ok((
+            subject.restore(object),
+            CurrentObject {
+                value,
+                private: Vec::new(),
+            },
+        ));
     }
     let recorded = calls.upgrade(object).await?;
-    observer.event(RunEvent::Refreshing { address: subject.address().clone(), id: subject.id(&recorded) });
-    let current = calls.read(CurrentObject { value: recorded.clone(), private: object.private.clone() }).await?;
+    observer.event(RunEvent::Refreshing {
+        address: subject.address().clone(),
+        id: subject.id(&recorded),
+    });
+    let current = calls
+        .read(CurrentObject {
+            value: recorded.clone(),
+            private: object.private.clone(),
+        })
+        .await?;
     Ok((recorded, current))
 }
 
 fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>) {
-    let (ReadJob { subject, record, .. }, compared, diagnostics) = compared;
-    let (errors, warnings): (Vec<_>, Vec<_>) = diagnostics.into_iter().partition(Diagnostic::is_error);
+    let (
+        ReadJob {
+            subject, record, ..
+        },
+        compared,
+        diagnostics,
+    ) = compared;
+    let (errors, warnings): (Vec<_>, Vec<_>) =
+        diagnostics.into_iter().partition(Diagnostic::is_error);
     report.errors.extend(errors);
     report.warnings.extend(warnings);
     let Ok((recorded, current)) = compared else {
@@ -255,10 +379,16 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
         let mut head = record.head.clone();
         head.read_at = Timestamp::now();
         // Volatile attributes may have changed, or the record may have gained a location.
-        let is_located = location::is_missing(&record) && location::split(&current.private).0.is_some();
-        let is_news = is_located || !subject.schema().volatile.is_empty() && recorded != current.value;
+        let is_located =
+            location::is_missing(&record) && location::split(&current.private).0.is_some();
+        let is_news =
+            is_located || !subject.schema().volatile.is_empty() && recorded != current.value;
         match is_news.then(|| record::store(&subject, &current, marks::recorded(Some(&record)))) {
-            Some(Ok(object)) => changes.push(Change::Put(Box::new(Record { object: Some(object), head, ..record }))),
+            Some(Ok(object)) => changes.push(Change::Put(Box::new(Record {
+                object: Some(object),
+                head,
+                ..record
+            }))),
             Some(Err(diagnostic)) => report.errors.push(diagnostic),
             None => changes.push(Change::Head(record.address.clone(), Box::new(head))),
         }
@@ -269,11 +399,18 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
         Ok(change) => changes.push(change),
         Err(diagnostic) => report.errors.push(diagnostic),
     }
-    report.drift.push(subject.drift(recorded, current.value, &sensitive));
+    report
+        .drift
+        .push(subject.drift(recorded, current.value, &sensitive));
 }
 
 /// The change to the record that accepts the drift.
-fn accepted(subject: &Subject, record: &Record, current: &CurrentObject, sensitive: &[pravo_model::Path]) -> Result<Change, Diagnostic> {
+fn accepted(
+    subject: &Subject,
+    record: &Record,
+    current: &CurrentObject,
+    sensitive: &[pravo_model::Path],
+) -> Result<Change, Diagnostic> {
     let mut new = record.clone();
     new.head.fingerprint = None;
     new.head.read_at = Timestamp::now();

@@ -1,4 +1,5 @@
-//! Evaluates a specification without a plan, for `output`, `validate` and other commands that only inspect it.
+//! Evaluates a specification without a plan, for `output`, `validate` and other commands that only
+//! inspect it.
 
 use std::collections::HashMap;
 use std::convert::Infallible;
@@ -35,7 +36,8 @@ pub enum Wanted {
     All,
 }
 
-/// An evaluation without a plan. Bodies are checked against their schemas, and providers are started only for function calls.
+/// An evaluation without a plan. Bodies are checked against their schemas, and providers are
+/// started only for function calls.
 #[must_use]
 pub struct Evaluation<'a> {
     pub(super) engine: Engine<'a>,
@@ -46,19 +48,35 @@ pub struct Evaluation<'a> {
 }
 
 impl<'a> Engine<'a> {
-    /// Prepares an evaluation that takes its answers from the records, or treats all of them as unknown.
-    pub fn evaluation(&self, state: &'a dyn StateView, known: Known, wanted: Wanted) -> Evaluation<'a> {
-        Evaluation { engine: self.clone(), state, known, objects: None, wanted }
+    /// Prepares an evaluation that takes its answers from the records, or treats all of them as
+    /// unknown.
+    pub fn evaluation(
+        &self,
+        state: &'a dyn StateView,
+        known: Known,
+        wanted: Wanted,
+    ) -> Evaluation<'a> {
+        Evaluation {
+            engine: self.clone(),
+            state,
+            known,
+            objects: None,
+            wanted,
+        }
     }
 }
 
 impl<'a> Evaluation<'a> {
     /// Takes the answers from these objects instead of the records.
     pub fn with_objects(self, objects: &'a KnownObjects) -> Self {
-        Self { objects: Some(objects), ..self }
+        Self {
+            objects: Some(objects),
+            ..self
+        }
     }
 
-    /// The provider instances, as far as the specification can be evaluated. Its errors are left for the plan to report.
+    /// The provider instances, as far as the specification can be evaluated. Its errors are left
+    /// for the plan to report.
     pub async fn instances(self) -> Vec<Instance> {
         self.instances_and_failure().await.0
     }
@@ -67,9 +85,18 @@ impl<'a> Evaluation<'a> {
     #[doc(hidden)]
     pub async fn instances_and_failure(self) -> (Vec<Instance>, Option<Failure>) {
         let mut instances = Vec::new();
-        let keep = |found| instances.extend(if let Found::Instance(instance) = found { Some(instance) } else { None });
+        let keep = |found| {
+            instances.extend(if let Found::Instance(instance) = found {
+                Some(instance)
+            } else {
+                None
+            })
+        };
         let failure = match self.start() {
-            Ok(mut specification) => self.run(specification.as_mut(), &self.new_pool(), keep).await.err(),
+            Ok(mut specification) => self
+                .run(specification.as_mut(), &self.new_pool(), keep)
+                .await
+                .err(),
             Err(failure) => Some(failure),
         };
         (instances, failure)
@@ -92,7 +119,8 @@ impl<'a> Evaluation<'a> {
         Pool::new(Arc::clone(&self.engine.providers))
     }
 
-    /// Runs a conversation that was started for [`Evaluation::purpose`]. Passes each instance and body to `keep`.
+    /// Runs a conversation that was started for [`Evaluation::purpose`]. Passes each instance and
+    /// body to `keep`.
     pub(crate) async fn run(
         &self,
         specification: &mut dyn Conversation,
@@ -111,37 +139,70 @@ impl<'a> Evaluation<'a> {
                     keep(Found::Instance(instance));
                 }
                 Found::Body(body) => {
-                    let Some((binding, configuration)) = instances.get(&body.instance) else { return };
+                    let Some((binding, configuration)) = instances.get(&body.instance) else {
+                        return;
+                    };
                     problems.extend(check(pool, binding, &body));
                     let id = graph.enter(&body.address, body.kind);
-                    graph.connect(id, body.references.union(&body.depends_on).union(configuration).without(&body.address));
+                    graph.connect(
+                        id,
+                        body.references
+                            .union(&body.depends_on)
+                            .union(configuration)
+                            .without(&body.address),
+                    );
                     keep(Found::Body(body));
                 }
             })
             .await?;
         locate(&mut problems, specification.locator());
         problems.extend(cycle_through(&graph, specification.locator()));
-        if problems.is_empty() { Ok(findings) } else { Err(Failure::new(problems, specification.sources().clone())) }
+        if problems.is_empty() {
+            Ok(findings)
+        } else {
+            Err(Failure::new(problems, specification.sources().clone()))
+        }
     }
 }
 
-fn check(pool: &Pool, binding: &Arc<pravo_model::provider::ProviderBinding>, body: &Body) -> Vec<Diagnostic> {
+fn check(
+    pool: &Pool,
+    binding: &Arc<pravo_model::provider::ProviderBinding>,
+    body: &Body,
+) -> Vec<Diagnostic> {
     match Subject::new(pool, binding, body.kind, &body.type_name, &body.address) {
-        Ok(subject) => check_config(subject.shape(), &body.config).iter().map(|problem| subject.reporter.misconfigured(problem)).collect(),
+        Ok(subject) => check_config(subject.shape(), &body.config)
+            .iter()
+            .map(|problem| subject.reporter.misconfigured(problem))
+            .collect(),
         Err(diagnostic) => vec![diagnostic],
     }
 }
 
-/// Passes every body of a specification to `each`. All answers are unknown: neither the state nor a provider is consulted.
+/// Passes every body of a specification to `each`. All answers are unknown: neither the state nor a
+/// provider is consulted.
 ///
 /// # Errors
 /// If the specification is invalid.
-pub fn for_each_body(front_end: &dyn FrontEnd, each: impl FnMut(Body) + Send) -> Result<(), Failure> {
+pub fn for_each_body(
+    front_end: &dyn FrontEnd,
+    each: impl FnMut(Body) + Send,
+) -> Result<(), Failure> {
     let mut specification = front_end.start(&inspection())?;
     // A collector never waits, so no runtime is needed.
-    let ending = converse(specification.as_mut(), &mut Collector { each, answers: Vec::new() }, None).now_or_never();
+    let ending = converse(
+        specification.as_mut(),
+        &mut Collector {
+            each,
+            answers: Vec::new(),
+        },
+        None,
+    )
+    .now_or_never();
     match ending {
-        Some(Ok(Ending::Invalid(errors))) => Err(Failure::new(errors, specification.sources().clone())),
+        Some(Ok(Ending::Invalid(errors))) => {
+            Err(Failure::new(errors, specification.sources().clone()))
+        }
         _ => Ok(()),
     }
 }

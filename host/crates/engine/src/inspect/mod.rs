@@ -1,4 +1,5 @@
-//! The commands that change no infrastructure and need no plan. Only `drift --accept` writes to the state.
+//! The commands that change no infrastructure and need no plan. Only `drift --accept` writes to the
+//! state.
 //!
 //! | Question | Module |
 //! |---|---|

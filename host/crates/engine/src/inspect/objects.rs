@@ -40,48 +40,125 @@ impl Engine<'_> {
     ///
     /// # Errors
     /// If the state cannot be read, or a record has a type that its provider lacks.
-    pub fn objects(&self, state: &dyn StateView, plan: Option<&Plan>) -> Result<KnownObjects, Failure> {
+    pub fn objects(
+        &self,
+        state: &dyn StateView,
+        plan: Option<&Plan>,
+    ) -> Result<KnownObjects, Failure> {
         let pool = Pool::new(Arc::clone(&self.providers));
-        let mut records: BTreeMap<Address, Record> = state.records()?.into_iter().map(|record| (record.address.clone(), record)).collect();
+        let mut records: BTreeMap<Address, Record> = state
+            .records()?
+            .into_iter()
+            .map(|record| (record.address.clone(), record))
+            .collect();
         let mut changes = Vec::new();
-        if let Some(Plan { content, document, .. }) = plan {
-            let moved: Vec<_> = content.moves.iter().filter_map(|(from, to)| Some((to.clone(), records.remove(from)?))).collect();
+        if let Some(Plan {
+            content, document, ..
+        }) = plan
+        {
+            let moved: Vec<_> = content
+                .moves
+                .iter()
+                .filter_map(|(from, to)| Some((to.clone(), records.remove(from)?)))
+                .collect();
             records.extend(moved);
-            content.removes.iter().for_each(|address| _ = records.remove(address));
-            records.extend(content.puts.iter().map(|record| (record.address.clone(), record.clone())));
-            changes.extend(document.changes.iter().filter(|change| change.deposed.is_none() && change.action != Action::NoOp));
-            changes.iter().for_each(|change| _ = records.remove(&change.address));
+            content
+                .removes
+                .iter()
+                .for_each(|address| _ = records.remove(address));
+            records.extend(
+                content
+                    .puts
+                    .iter()
+                    .map(|record| (record.address.clone(), record.clone())),
+            );
+            changes.extend(
+                document
+                    .changes
+                    .iter()
+                    .filter(|change| change.deposed.is_none() && change.action != Action::NoOp),
+            );
+            changes
+                .iter()
+                .for_each(|change| _ = records.remove(&change.address));
         }
-        let recorded = records.iter().filter_map(|(address, record)| Some((address, of_record(&pool, record).transpose()?)));
-        let planned = changes.iter().filter(|change| !change.after.is_null()).map(|change| (&change.address, of_change(&pool, change)));
-        recorded.chain(planned).map(|(address, object)| Ok((address.clone(), object.map_err(Failure::of)?))).collect()
+        let recorded = records
+            .iter()
+            .filter_map(|(address, record)| Some((address, of_record(&pool, record).transpose()?)));
+        let planned = changes
+            .iter()
+            .filter(|change| !change.after.is_null())
+            .map(|change| (&change.address, of_change(&pool, change)));
+        recorded
+            .chain(planned)
+            .map(|(address, object)| Ok((address.clone(), object.map_err(Failure::of)?)))
+            .collect()
     }
 }
 
 fn of_record(pool: &Pool, record: &Record) -> Result<Option<KnownObject>, Diagnostic> {
-    let Some(object) = &record.object else { return Ok(None) };
+    let Some(object) = &record.object else {
+        return Ok(None);
+    };
     let subject = Subject::of_record(pool, record)?;
-    Ok(Some(KnownObject::new(&subject, subject.restore(object), &object.sensitive)))
+    Ok(Some(KnownObject::new(
+        &subject,
+        subject.restore(object),
+        &object.sensitive,
+    )))
 }
 
 fn of_change(pool: &Pool, change: &ResourceChange) -> Result<KnownObject, Diagnostic> {
-    let subject = subject(pool, &change.address, &change.provider, change.kind, &change.type_name)?;
-    Ok(KnownObject::new(&subject, change.after.clone(), &change.sensitive))
+    let subject = subject(
+        pool,
+        &change.address,
+        &change.provider,
+        change.kind,
+        &change.type_name,
+    )?;
+    Ok(KnownObject::new(
+        &subject,
+        change.after.clone(),
+        &change.sensitive,
+    ))
 }
 
 /// The type of an object does not depend on its provider's grants.
-fn subject(pool: &Pool, address: &Address, package: &str, kind: Kind, type_name: &str) -> Result<Subject, Diagnostic> {
-    Subject::new(pool, &Arc::new(ProviderBinding { package: package.to_owned(), allow: String::new() }), kind, &type_name.into(), address)
+fn subject(
+    pool: &Pool,
+    address: &Address,
+    package: &str,
+    kind: Kind,
+    type_name: &str,
+) -> Result<Subject, Diagnostic> {
+    Subject::new(
+        pool,
+        &Arc::new(ProviderBinding {
+            package: package.to_owned(),
+            allow: String::new(),
+        }),
+        kind,
+        &type_name.into(),
+        address,
+    )
 }
 
 impl KnownObject {
     fn new(subject: &Subject, value: Value, marked: &[Path]) -> Self {
         let sensitive = marks::union([marked, &subject.sensitive(&value)]);
-        Self { kind: subject.kind, type_name: subject.type_name.to_string(), provider: subject.package().to_owned(), value, sensitive }
+        Self {
+            kind: subject.kind,
+            type_name: subject.type_name.to_string(),
+            provider: subject.package().to_owned(),
+            value,
+            sensitive,
+        }
     }
 
     pub(crate) fn answer(&self, pool: &Pool, address: &Address, path: &Path) -> Answer {
         let subject = subject(pool, address, &self.provider, self.kind, &self.type_name);
-        subject.map_or(UNKNOWN, |subject| answers::from_object(&subject, &self.value, &self.sensitive, path))
+        subject.map_or(UNKNOWN, |subject| {
+            answers::from_object(&subject, &self.value, &self.sensitive, path)
+        })
     }
 }

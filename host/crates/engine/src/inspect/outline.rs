@@ -1,7 +1,9 @@
-//! Compares two evaluations of one specification, to find out whether a tag supplies nothing but credentials.
+//! Compares two evaluations of one specification, to find out whether a tag supplies nothing but
+//! credentials.
 //!
-//! Unknown values compare as equal regardless of what they were computed from. So the caller marks the tag as ephemeral in the second
-//! evaluation. The mark shows where the tag is used, and the front end rejects it in any attribute that is stored.
+//! Unknown values compare as equal regardless of what they were computed from. So the caller marks
+//! the tag as ephemeral in the second evaluation. The mark shows where the tag is used, and the
+//! front end rejects it in any attribute that is stored.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -19,7 +21,8 @@ use crate::run::failure::Failure;
 /// Attributes that say who logs in to a server.
 const USERS: [&str; 2] = ["user", "username"];
 
-/// Attributes and blocks that choose a login. It may belong to another account, so they count only if the provider has a location.
+/// Attributes and blocks that choose a login. It may belong to another account, so they count only
+/// if the provider has a location.
 const LOGINS: [&str; 4] = ["assume_role", "auth_login", "client_id", "profile"];
 
 /// Everything in an evaluation that affects an apply.
@@ -57,13 +60,31 @@ impl Evaluation<'_> {
         // Two outlines must not differ only because time has passed.
         purpose.planned_at = None;
         let mut specification = self.engine.front_end.start(&purpose)?;
-        let actions = self.run(specification.as_mut(), &self.new_pool(), keep).await?.actions;
-        let published = (self.wanted != Wanted::Nothing).then(|| read_output(specification.as_mut(), Some(PUBLISH))).transpose()?;
-        let entry = |body: Body| (body.address.clone(), (instances.get(&body.instance).map(|instance| instance.address.clone()), comparable(body)));
+        let actions = self
+            .run(specification.as_mut(), &self.new_pool(), keep)
+            .await?
+            .actions;
+        let published = (self.wanted != Wanted::Nothing)
+            .then(|| read_output(specification.as_mut(), Some(PUBLISH)))
+            .transpose()?;
+        let entry = |body: Body| {
+            (
+                body.address.clone(),
+                (
+                    instances
+                        .get(&body.instance)
+                        .map(|instance| instance.address.clone()),
+                    comparable(body),
+                ),
+            )
+        };
         Ok(Outline {
             published,
             bodies: bodies.into_iter().chain(actions).map(entry).collect(),
-            instances: instances.into_values().map(|instance| (instance.address.clone(), instance)).collect(),
+            instances: instances
+                .into_values()
+                .map(|instance| (instance.address.clone(), instance))
+                .collect(),
         })
     }
 }
@@ -71,15 +92,27 @@ impl Evaluation<'_> {
 impl Outline {
     /// How another outline differs from this one, from which `plan` was made.
     pub fn compare(&self, other: &Self, plan: &Plan, providers: &dyn Providers) -> Difference {
-        if let Some(address) = self.bodies.keys().chain(other.bodies.keys()).find(|address| self.bodies.get(address) != other.bodies.get(address)) {
+        if let Some(address) = self
+            .bodies
+            .keys()
+            .chain(other.bodies.keys())
+            .find(|address| self.bodies.get(address) != other.bodies.get(address))
+        {
             return Difference::At(address.to_string());
         }
         if self.published != other.published {
             return Difference::At(PUBLISH.to_owned());
         }
         let mut difference = Difference::None;
-        for address in self.instances.keys().chain(other.instances.keys()).collect::<BTreeSet<_>>() {
-            let (Some(planned), Some(now)) = (self.instances.get(address), other.instances.get(address)) else {
+        for address in self
+            .instances
+            .keys()
+            .chain(other.instances.keys())
+            .collect::<BTreeSet<_>>()
+        {
+            let (Some(planned), Some(now)) =
+                (self.instances.get(address), other.instances.get(address))
+            else {
                 return Difference::At(address.to_string());
             };
             match compare_instances(planned, now, plan, providers) {
@@ -94,28 +127,64 @@ impl Outline {
 
 /// A body without the parts that vary from one evaluation to the next.
 fn comparable(mut body: Body) -> Body {
-    let nowhere = Span { file: FileId(0), start: 0, end: 0 };
-    body.meta.from.iter_mut().for_each(|moved| moved.span = nowhere);
-    Body { instance: InstanceId(0), span: nowhere, ..body }
+    let nowhere = Span {
+        file: FileId(0),
+        start: 0,
+        end: 0,
+    };
+    body.meta
+        .from
+        .iter_mut()
+        .for_each(|moved| moved.span = nowhere);
+    Body {
+        instance: InstanceId(0),
+        span: nowhere,
+        ..body
+    }
 }
 
-fn compare_instances(planned: &Instance, now: &Instance, plan: &Plan, providers: &dyn Providers) -> Difference {
+fn compare_instances(
+    planned: &Instance,
+    now: &Instance,
+    plan: &Plan,
+    providers: &dyn Providers,
+) -> Difference {
     let (address, binding) = (&planned.address, &planned.binding);
     if *binding != now.binding {
         return Difference::At(address.to_string());
     }
-    let mut reached: Vec<Path> = now.ephemeral.iter().filter(|path| !planned.ephemeral.contains(path)).cloned().collect();
+    let mut reached: Vec<Path> = now
+        .ephemeral
+        .iter()
+        .filter(|path| !planned.ephemeral.contains(path))
+        .cloned()
+        .collect();
     differences(&planned.config, &now.config, Path::root(), &mut reached);
     if reached.is_empty() {
         return Difference::None;
     }
 
-    let (then, here) = (providers.location(binding, &planned.config), providers.location(binding, &now.config));
-    let credentials = [&planned.config, &now.config].map(|config| providers.credentials_in(&binding.package, config)).concat();
+    let (then, here) = (
+        providers.location(binding, &planned.config),
+        providers.location(binding, &now.config),
+    );
+    let credentials = [&planned.config, &now.config]
+        .map(|config| providers.credentials_in(&binding.package, config))
+        .concat();
     let is_credential = |path: &Path| {
-        let mut names = path.steps().iter().filter_map(|step| if let PathStep::Attribute(name) = step { Some(name.as_str()) } else { None });
-        credentials.iter().any(|credential| credential.contains(path))
-            || names.clone().next().is_some_and(|first| here.is_some() && LOGINS.iter().any(|login| first.starts_with(login)))
+        let mut names = path.steps().iter().filter_map(|step| {
+            if let PathStep::Attribute(name) = step {
+                Some(name.as_str())
+            } else {
+                None
+            }
+        });
+        credentials
+            .iter()
+            .any(|credential| credential.contains(path))
+            || names.clone().next().is_some_and(|first| {
+                here.is_some() && LOGINS.iter().any(|login| first.starts_with(login))
+            })
             || names.next_back().is_some_and(|last| USERS.contains(&last))
     };
     if let Some(path) = reached.iter().find(|path| !is_credential(path)) {
@@ -123,26 +192,47 @@ fn compare_instances(planned: &Instance, now: &Instance, plan: &Plan, providers:
     }
 
     // The apply compares the account if the plan has one.
-    let has_account = plan.content.locations.get(address).is_some_and(|location| location.account.is_some());
-    let is_used = plan.content.targets.iter().any(|target| target.instance == *address);
+    let has_account = plan
+        .content
+        .locations
+        .get(address)
+        .is_some_and(|location| location.account.is_some());
+    let is_used = plan
+        .content
+        .targets
+        .iter()
+        .any(|target| target.instance == *address);
     let (then, here) = (then.unwrap_or_default(), here.unwrap_or_default());
-    if then.address != here.address || then.servers != here.servers || then.login != here.login && is_used && !has_account {
+    if then.address != here.address
+        || then.servers != here.servers
+        || then.login != here.login && is_used && !has_account
+    {
         return Difference::At(format!("the location of {address}"));
     }
     Difference::Credentials
 }
 
-/// Adds the paths at which two configurations differ. An attribute that only one of them sets differs as a whole.
+/// Adds the paths at which two configurations differ. An attribute that only one of them sets
+/// differs as a whole.
 fn differences(one: &Value, other: &Value, path: Path, found: &mut Vec<Path>) {
     match (one, other) {
         _ if one == other => {}
         (Value::Map(left), Value::Map(right)) => {
             for name in left.keys().chain(right.keys()).collect::<BTreeSet<_>>() {
-                differences(one.attribute(name), other.attribute(name), path.then(PathStep::Attribute(name.clone())), found);
+                differences(
+                    one.attribute(name),
+                    other.attribute(name),
+                    path.then(PathStep::Attribute(name.clone())),
+                    found,
+                );
             }
         }
         (Value::List(left), Value::List(right)) if left.len() == right.len() => {
-            (0..).zip(left.iter().zip(right)).for_each(|(index, (left, right))| differences(left, right, path.then(PathStep::Index(index)), found));
+            (0..)
+                .zip(left.iter().zip(right))
+                .for_each(|(index, (left, right))| {
+                    differences(left, right, path.then(PathStep::Index(index)), found)
+                });
         }
         _ => found.push(path),
     }

@@ -8,14 +8,18 @@ use crate::run::failure::Failure;
 use crate::secrets::ConfiguredSecrets;
 
 impl Evaluation<'_> {
-    /// Evaluates one field, or all of them. The front end does not know the sensitive rules of schemas, so the values that those rules
-    /// mark in bodies are searched for in the result.
+    /// Evaluates one field, or all of them. The front end does not know the sensitive rules of
+    /// schemas, so the values that those rules mark in bodies are searched for in the result.
     ///
     /// # Errors
     /// If the specification is invalid.
     pub async fn output(self, path: Option<&str>) -> Result<Output, Failure> {
-        let (mut specification, pool, mut secrets) = (self.start()?, self.new_pool(), ConfiguredSecrets::default());
-        self.run(specification.as_mut(), &pool, |found| secrets.add(pool.providers(), &found)).await?;
+        let (mut specification, pool, mut secrets) =
+            (self.start()?, self.new_pool(), ConfiguredSecrets::default());
+        self.run(specification.as_mut(), &pool, |found| {
+            secrets.add(pool.providers(), &found)
+        })
+        .await?;
         let mut output = read_output(specification.as_mut(), path)?;
         secrets.mark(&mut output);
         Ok(output)

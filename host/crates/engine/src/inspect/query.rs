@@ -43,59 +43,145 @@ pub struct Listing {
 }
 
 impl Engine<'_> {
-    /// Lists the objects of a resource type. `instance` is needed if several provider instances have that type. If `list` asks for the
-    /// objects, they are returned as configurations whenever the provider can derive one.
+    /// Lists the objects of a resource type. `instance` is needed if several provider instances
+    /// have that type. If `list` asks for the objects, they are returned as configurations whenever
+    /// the provider can derive one.
     ///
     /// # Errors
-    /// If the specification is invalid, there is not exactly one instance that can list the type, or the provider fails.
-    pub async fn query(&self, state: &dyn StateView, type_name: &str, instance: Option<&Address>, list: ListRequest) -> Result<Listing, Failure> {
-        let request = Query { engine: self, state, type_name, instance, list };
+    /// If the specification is invalid, there is not exactly one instance that can list the type,
+    /// or the provider fails.
+    pub async fn query(
+        &self,
+        state: &dyn StateView,
+        type_name: &str,
+        instance: Option<&Address>,
+        list: ListRequest,
+    ) -> Result<Listing, Failure> {
+        let request = Query {
+            engine: self,
+            state,
+            type_name,
+            instance,
+            list,
+        };
         let services = Services::new(&request.engine.providers, &(Arc::new(Silent) as _));
         let listing = run(&request, &services).await;
         let warnings = services.ephemerals.close().await;
-        listing.map(|listing| Listing { warnings: [listing.warnings, warnings].concat(), ..listing })
+        listing.map(|listing| Listing {
+            warnings: [listing.warnings, warnings].concat(),
+            ..listing
+        })
     }
 }
 
 async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failure> {
     let configuring = Configuring::new(request.engine.front_end, request.state, services);
     let mut specification = configuring.start()?;
-    let collect = |instances: &mut Vec<_>, found| instances.extend(if let Found::Instance(instance) = found { Some(instance) } else { None });
-    let Configured { found: instances, warnings: mut diagnostics, .. } = configuring.run(&mut specification, collect).await?;
+    let collect = |instances: &mut Vec<_>, found| {
+        instances.extend(if let Found::Instance(instance) = found {
+            Some(instance)
+        } else {
+            None
+        })
+    };
+    let Configured {
+        found: instances,
+        warnings: mut diagnostics,
+        ..
+    } = configuring.run(&mut specification, collect).await?;
     let failure = |diagnostics| Failure::new(diagnostics, specification.sources().clone());
-    let (instance, schema) = choose(request, instances).map_err(|error| failure([&[error], diagnostics.as_slice()].concat()))?;
-    let Ok(objects) = list(request, &services.pool, &instance, &schema, &mut diagnostics).await else { return Err(failure(diagnostics)) };
+    let (instance, schema) = choose(request, instances)
+        .map_err(|error| failure([&[error], diagnostics.as_slice()].concat()))?;
+    let Ok(objects) = list(
+        request,
+        &services.pool,
+        &instance,
+        &schema,
+        &mut diagnostics,
+    )
+    .await
+    else {
+        return Err(failure(diagnostics));
+    };
     let managed = managed(request, &instance, &schema)?;
     let objects = objects.into_iter().map(|object| {
         let address = managed.get(&object.identity).cloned();
         (object, address)
     });
-    Ok(Listing { instance: instance.address, schema, objects: objects.collect(), warnings: diagnostics })
+    Ok(Listing {
+        instance: instance.address,
+        schema,
+        objects: objects.collect(),
+        warnings: diagnostics,
+    })
 }
 
 /// The one instance that can list the type.
-fn choose(request: &Query<'_>, instances: Vec<Instance>) -> Result<(Instance, Arc<ProviderSchema>), Diagnostic> {
+fn choose(
+    request: &Query<'_>,
+    instances: Vec<Instance>,
+) -> Result<(Instance, Arc<ProviderSchema>), Diagnostic> {
     let type_name = request.type_name;
-    let refuse = |summary: String, help: &str| Err(Diagnostic::error("query.instance", summary).with_help(help));
+    let refuse = |summary: String, help: &str| {
+        Err(Diagnostic::error("query.instance", summary).with_help(help))
+    };
     let mut found = Vec::new();
-    for instance in instances.into_iter().filter(|instance| request.instance.is_none_or(|address| *address == instance.address)) {
-        let schema = request.engine.providers.schema(&instance.binding.package).map_err(crate::providers::instances::unavailable)?;
-        found.extend(schema.get(Kind::Resource, type_name).is_some().then_some((instance, schema)));
+    for instance in instances.into_iter().filter(|instance| {
+        request
+            .instance
+            .is_none_or(|address| *address == instance.address)
+    }) {
+        let schema = request
+            .engine
+            .providers
+            .schema(&instance.binding.package)
+            .map_err(crate::providers::instances::unavailable)?;
+        found.extend(
+            schema
+                .get(Kind::Resource, type_name)
+                .is_some()
+                .then_some((instance, schema)),
+        );
     }
     if found.len() > 1 {
-        let names: Vec<&str> = found.iter().map(|(instance, _)| instance.address.as_str()).collect();
-        return refuse(format!("several provider instances have {type_name}: {}", names.join(", ")), "choose one with --provider");
+        let names: Vec<&str> = found
+            .iter()
+            .map(|(instance, _)| instance.address.as_str())
+            .collect();
+        return refuse(
+            format!(
+                "several provider instances have {type_name}: {}",
+                names.join(", ")
+            ),
+            "choose one with --provider",
+        );
     }
     let Some((instance, schema)) = found.pop() else {
-        let at = request.instance.map(|address| format!(" at {address}")).unwrap_or_default();
-        return refuse(format!("no provider instance{at} has the resource type {type_name}"), "pravo provider docs PACKAGE lists the types");
+        let at = request
+            .instance
+            .map(|address| format!(" at {address}"))
+            .unwrap_or_default();
+        return refuse(
+            format!("no provider instance{at} has the resource type {type_name}"),
+            "pravo provider docs PACKAGE lists the types",
+        );
     };
     if !schema.lists.contains_key(type_name) {
-        let help = "try a newer version of the provider, or use $import if you know the object's id";
-        return refuse(format!("{} {} cannot list {type_name}", instance.binding.package, schema.version), help);
+        let help =
+            "try a newer version of the provider, or use $import if you know the object's id";
+        return refuse(
+            format!(
+                "{} {} cannot list {type_name}",
+                instance.binding.package, schema.version
+            ),
+            help,
+        );
     }
     if !instance.config.is_wholly_known() {
-        return refuse(format!("the configuration of {} is not known yet", instance.address), "apply the resources that it depends on first");
+        return refuse(
+            format!("the configuration of {} is not known yet", instance.address),
+            "apply the resources that it depends on first",
+        );
     }
     Ok((instance, schema))
 }
@@ -108,17 +194,39 @@ async fn list(
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Result<Vec<ListedObject>, Failed> {
     let (type_name, package) = (request.type_name, &instance.binding.package);
-    let problems = schema.lists.get(type_name).map(|filter| check_config((&filter.block).into(), &request.list.config)).unwrap_or_default();
+    let problems = schema
+        .lists
+        .get(type_name)
+        .map(|filter| check_config((&filter.block).into(), &request.list.config))
+        .unwrap_or_default();
     if !problems.is_empty() {
-        diagnostics
-            .extend(problems.iter().map(|problem| Diagnostic::error("query.filter", format!("the filter of {type_name}: {}", problem.message))));
+        diagnostics.extend(problems.iter().map(|problem| {
+            Diagnostic::error(
+                "query.filter",
+                format!("the filter of {type_name}: {}", problem.message),
+            )
+        }));
         return Err(Failed);
     }
     let slot = crate::providers::instances::slot_of(pool, instance);
     let provider = pool.get(&slot, diagnostics).await?;
-    let mut objects = slot.reporter.required(package, Phase::Read, "listed", provider.list(type_name, &request.list).await, diagnostics)?;
+    let mut objects = slot.reporter.required(
+        package,
+        Phase::Read,
+        "listed",
+        provider.list(type_name, &request.list).await,
+        diagnostics,
+    )?;
     for object in objects.iter_mut().filter(|object| !object.value.is_null()) {
-        if let Some(config) = slot.reporter.optional(Phase::Read, provider.generate_config(type_name, &object.value).await, diagnostics)?.flatten() {
+        if let Some(config) = slot
+            .reporter
+            .optional(
+                Phase::Read,
+                provider.generate_config(type_name, &object.value).await,
+                diagnostics,
+            )?
+            .flatten()
+        {
             object.value = config;
         }
     }
@@ -126,18 +234,35 @@ async fn list(
 }
 
 /// The addresses of the type's records, by their identities.
-fn managed(request: &Query<'_>, instance: &Instance, schema: &ProviderSchema) -> Result<HashMap<Value, Address>, StateError> {
-    let identity = schema.get(Kind::Resource, request.type_name).and_then(|resource| resource.identity_schema.as_ref());
-    let Some(kind) = identity.map(|identity| identity.block.value_type()) else { return Ok(HashMap::new()) };
+fn managed(
+    request: &Query<'_>,
+    instance: &Instance,
+    schema: &ProviderSchema,
+) -> Result<HashMap<Value, Address>, StateError> {
+    let identity = schema
+        .get(Kind::Resource, request.type_name)
+        .and_then(|resource| resource.identity_schema.as_ref());
+    let Some(kind) = identity.map(|identity| identity.block.value_type()) else {
+        return Ok(HashMap::new());
+    };
     let entry = |record: Record| {
         Some((
-            json::decode_bytes(&Private::decode(crate::records::location::split(&record.object?.private).1).identity?.json, &kind).ok()?,
+            json::decode_bytes(
+                &Private::decode(crate::records::location::split(&record.object?.private).1)
+                    .identity?
+                    .json,
+                &kind,
+            )
+            .ok()?,
             record.address,
         ))
     };
     let records = request.state.records()?.into_iter();
     Ok(records
-        .filter(|record| record.type_name == request.type_name && record.binding.package == instance.binding.package)
+        .filter(|record| {
+            record.type_name == request.type_name
+                && record.binding.package == instance.binding.package
+        })
         .filter_map(entry)
         .collect())
 }

@@ -1,4 +1,5 @@
-//! Validation by the providers themselves. They are started but not configured, so no credentials are needed.
+//! Validation by the providers themselves. They are started but not configured, so no credentials
+//! are needed.
 
 use futures::{StreamExt, stream};
 use pravo_diag::Diagnostic;
@@ -27,21 +28,30 @@ pub struct Validation {
 }
 
 impl Evaluation<'_> {
-    /// Evaluates the specification, and has the providers check their configurations and every resource and action.
+    /// Evaluates the specification, and has the providers check their configurations and every
+    /// resource and action.
     ///
     /// # Errors
     /// If the specification is invalid or a provider rejects it.
     pub async fn validate(self) -> Result<Validation, Failure> {
         let mut conversation = self.start()?;
         let warnings = self.run_validation(conversation.as_mut()).await?;
-        Ok(Validation { conversation, warnings })
+        Ok(Validation {
+            conversation,
+            warnings,
+        })
     }
 
     /// Returns the warnings.
-    pub(crate) async fn run_validation(&self, specification: &mut dyn Conversation) -> Result<Vec<Diagnostic>, Failure> {
+    pub(crate) async fn run_validation(
+        &self,
+        specification: &mut dyn Conversation,
+    ) -> Result<Vec<Diagnostic>, Failure> {
         let pool = self.new_pool();
         let (mut instances, mut ids, mut bodies) = (Instances::default(), Vec::new(), Vec::new());
-        let Findings { actions, warnings, .. } = self
+        let Findings {
+            actions, warnings, ..
+        } = self
             .run(specification, &pool, |found| match found {
                 Found::Instance(instance) => {
                     ids.push(instance.id);
@@ -58,12 +68,23 @@ impl Evaluation<'_> {
         bodies.extend(actions.into_iter().map(|action| (Box::new(action), true)));
         bodies.retain(|(body, _)| !body.config.is_unknown());
         bodies.sort_by(|(left, _), (right, _)| left.address.cmp(&right.address));
-        // The closure takes an index, because with a reference the compiler could not prove that this future is `Send`.
+        // The closure takes an index, because with a reference the compiler could not prove that
+        // this future is `Send`.
         let checks = (0..bodies.len()).filter_map(|index| {
             let (body, is_action) = bodies.get(index)?;
-            Some(check_body(&pool, instances.get(body.instance)?, body, *is_action))
+            Some(check_body(
+                &pool,
+                instances.get(body.instance)?,
+                body,
+                *is_action,
+            ))
         });
-        diagnostics.extend(stream::iter(checks).buffered(specification.settings().parallelism.max(1)).concat().await);
+        diagnostics.extend(
+            stream::iter(checks)
+                .buffered(specification.settings().parallelism.max(1))
+                .concat()
+                .await,
+        );
 
         locate(&mut diagnostics, specification.locator());
         if diagnostics.iter().any(Diagnostic::is_error) {
@@ -73,30 +94,74 @@ impl Evaluation<'_> {
     }
 }
 
-async fn check_instance(pool: &Pool, provider: &ProviderInstance, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
-    let Instance { binding, config, address, .. } = &provider.instance;
+async fn check_instance(
+    pool: &Pool,
+    provider: &ProviderInstance,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Result<(), Failed> {
+    let Instance {
+        binding,
+        config,
+        address,
+        ..
+    } = &provider.instance;
     // An instance without any settings takes them all from the environment of a real run.
     if *config == Value::object::<&str>([]) {
         return Ok(());
     }
-    let started = pool.get(&pool.slot(binding, None, address, &[]), diagnostics).await?;
+    let started = pool
+        .get(&pool.slot(binding, None, address, &[]), diagnostics)
+        .await?;
     let called = match pool.providers().schema(&binding.package) {
-        Ok(schema) => started.validate(Checked::Provider, &Shape::from(&schema.provider).complete(config)).await,
+        Ok(schema) => {
+            started
+                .validate(
+                    Checked::Provider,
+                    &Shape::from(&schema.provider).complete(config),
+                )
+                .await
+        }
         Err(failure) => Err(failure),
     };
-    instances::slot(pool, provider).reporter.optional(Phase::Validate, called, diagnostics).map(drop)
+    instances::slot(pool, provider)
+        .reporter
+        .optional(Phase::Validate, called, diagnostics)
+        .map(drop)
 }
 
-async fn check_body(pool: &Pool, provider: &ProviderInstance, body: &Body, is_action: bool) -> Vec<Diagnostic> {
-    let subject = if is_action { Subject::of_action(pool, &provider.binding, body) } else { provider.subject(pool, body) };
+async fn check_body(
+    pool: &Pool,
+    provider: &ProviderInstance,
+    body: &Body,
+    is_action: bool,
+) -> Vec<Diagnostic> {
+    let subject = if is_action {
+        Subject::of_action(pool, &provider.binding, body)
+    } else {
+        provider.subject(pool, body)
+    };
     let subject = match subject {
         Ok(subject) => subject,
         Err(error) => return vec![error],
     };
     let mut diagnostics = Vec::new();
-    if let Ok(started) = pool.get(&pool.slot(&provider.binding, None, &provider.instance.address, &[]), &mut diagnostics).await {
-        let mut calls = Calls { provider: &started, subject: &subject, diagnostics: &mut diagnostics };
-        let _ = if is_action { calls.validate_action(&body.config).await } else { calls.validate(&body.config).await.map(drop) };
+    if let Ok(started) = pool
+        .get(
+            &pool.slot(&provider.binding, None, &provider.instance.address, &[]),
+            &mut diagnostics,
+        )
+        .await
+    {
+        let mut calls = Calls {
+            provider: &started,
+            subject: &subject,
+            diagnostics: &mut diagnostics,
+        };
+        let _ = if is_action {
+            calls.validate_action(&body.config).await
+        } else {
+            calls.validate(&body.config).await.map(drop)
+        };
     }
     diagnostics
 }

@@ -17,9 +17,16 @@ use crate::records::record;
 
 /// A record with the objects exactly as the other program wrote them.
 pub(super) fn verbatim(place: Place<'_>, foreign: &ForeignRecord, objects: &Objects) -> Record {
-    let Place { address, body, instance: known } = place;
+    let Place {
+        address,
+        body,
+        instance: known,
+    } = place;
     let marked = |mut object: Object| {
-        object.sensitive.extend(body.into_iter().flat_map(|body| body.sensitive.iter().cloned()));
+        object.sensitive.extend(
+            body.into_iter()
+                .flat_map(|body| body.sensitive.iter().cloned()),
+        );
         object
     };
     Record {
@@ -28,32 +35,65 @@ pub(super) fn verbatim(place: Place<'_>, foreign: &ForeignRecord, objects: &Obje
         head: Head {
             fingerprint: None,
             read_at: Timestamp(0),
-            status: if objects.tainted { Status::Tainted } else { Status::Ready },
+            status: if objects.tainted {
+                Status::Tainted
+            } else {
+                Status::Ready
+            },
             kind: foreign.kind,
             has_deposed: !objects.deposed.is_empty(),
-            dependencies: body.map_or_else(|| known.instance.dependencies.clone(), |body| known.dependencies(body)).without(address),
+            dependencies: body
+                .map_or_else(
+                    || known.instance.dependencies.clone(),
+                    |body| known.dependencies(body),
+                )
+                .without(address),
         },
         binding: (*known.binding).clone(),
         instance: known.instance.address.clone(),
         object: objects.current.clone().map(marked),
         deposed: objects.deposed.clone(),
-        create_before_destroy: body.is_some_and(|body| body.meta.create_before_destroy) || objects.create_before_destroy,
+        create_before_destroy: body.is_some_and(|body| body.meta.create_before_destroy)
+            || objects.create_before_destroy,
         transaction: TransactionId(0),
     }
 }
 
 /// The record with all its objects in the provider's current schema.
-pub(super) async fn upgraded(pool: &Pool, known: &ProviderInstance, mut record: Record, diagnostics: &mut Vec<Diagnostic>) -> Result<Record, Failed> {
+pub(super) async fn upgraded(
+    pool: &Pool,
+    known: &ProviderInstance,
+    mut record: Record,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Result<Record, Failed> {
     let subject = noted(Subject::of_record(pool, &record), diagnostics)?;
-    let keeps_identity = pool.providers().schema(&known.binding.package).is_ok_and(|schema| schema.is_terraform());
-    let objects: Vec<&mut Object> = record.object.iter_mut().chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object)).collect();
+    let keeps_identity = pool
+        .providers()
+        .schema(&known.binding.package)
+        .is_ok_and(|schema| schema.is_terraform());
+    let objects: Vec<&mut Object> = record
+        .object
+        .iter_mut()
+        .chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object))
+        .collect();
     for object in objects {
         let value = value(pool, known, &subject, object, diagnostics).await?;
-        let mut sensitive: Vec<Path> = object.sensitive.iter().map(|path| fitted(path, &value)).collect();
+        let mut sensitive: Vec<Path> = object
+            .sensitive
+            .iter()
+            .map(|path| fitted(path, &value))
+            .collect();
         sensitive.sort();
         sensitive.dedup();
-        let private = if keeps_identity { object.private.clone() } else { Private::decode(&object.private).bytes };
-        *object = noted(record::store(&subject, &CurrentObject { value, private }, &sensitive), diagnostics)?;
+        let private = if keeps_identity {
+            object.private.clone()
+        } else {
+            Private::decode(&object.private).bytes
+        };
+        *object = noted(
+            record::store(&subject, &CurrentObject { value, private }, &sensitive),
+            diagnostics,
+        )?;
     }
     Ok(record)
 }
@@ -69,9 +109,27 @@ async fn value(
         return Ok(subject.restore(object));
     }
     // Only an upgrade from an older schema may need the provider's client, and with it credentials.
-    let config = Some(&known.instance.config).filter(|config| object.schema_version < subject.schema().version && config.is_wholly_known());
-    let provider = pool.get(&pool.slot(&known.binding, config.cloned(), &known.instance.address, &known.instance.sensitive), diagnostics).await?;
-    Calls { provider: &provider, subject, diagnostics }.upgrade(object).await
+    let config = Some(&known.instance.config).filter(|config| {
+        object.schema_version < subject.schema().version && config.is_wholly_known()
+    });
+    let provider = pool
+        .get(
+            &pool.slot(
+                &known.binding,
+                config.cloned(),
+                &known.instance.address,
+                &known.instance.sensitive,
+            ),
+            diagnostics,
+        )
+        .await?;
+    Calls {
+        provider: &provider,
+        subject,
+        diagnostics,
+    }
+    .upgrade(object)
+    .await
 }
 
 fn noted<T>(result: Result<T, Diagnostic>, diagnostics: &mut Vec<Diagnostic>) -> Result<T, Failed> {
@@ -81,9 +139,15 @@ fn noted<T>(result: Result<T, Diagnostic>, diagnostics: &mut Vec<Diagnostic>) ->
     })
 }
 
-/// Shortens a sensitive path to the part that exists in a value, but keeps at least its attribute. An upgrade may have changed the value's shape.
+/// Shortens a sensitive path to the part that exists in a value, but keeps at least its attribute.
+/// An upgrade may have changed the value's shape.
 fn fitted(path: &Path, mut value: &Value) -> Path {
-    let mut descend = |step: &&PathStep| value.get(&Path(vec![(*step).clone()])).map(|inner| value = inner).is_some();
+    let mut descend = |step: &&PathStep| {
+        value
+            .get(&Path(vec![(*step).clone()]))
+            .map(|inner| value = inner)
+            .is_some()
+    };
     let length = path.steps().iter().take_while(&mut descend).count().max(1);
     Path(path.steps().iter().take(length).cloned().collect())
 }

@@ -1,4 +1,5 @@
-//! The dependencies that a foreign state records. They refer to resource blocks, and therefore to all instances of those blocks.
+//! The dependencies that a foreign state records. They refer to resource blocks, and therefore to
+//! all instances of those blocks.
 
 use std::collections::HashMap;
 
@@ -11,7 +12,8 @@ use super::placement::Placement;
 
 pub(super) struct Edges<'f> {
     blocks: HashMap<&'f str, Block>,
-    /// The strongly connected component of each node, computed from both the foreign edges and those of the specification.
+    /// The strongly connected component of each node, computed from both the foreign edges and
+    /// those of the specification.
     components: HashMap<NodeIndex, usize>,
 }
 
@@ -24,35 +26,73 @@ impl<'f> Edges<'f> {
     pub fn new(placement: &Placement<'f>) -> Self {
         let mut members: HashMap<&str, Vec<Address>> = HashMap::new();
         for (foreign, place) in placement.placed() {
-            members.entry(&foreign.block).or_default().push(place.address.clone());
+            members
+                .entry(&foreign.block)
+                .or_default()
+                .push(place.address.clone());
         }
         let mut graph = DiGraph::<(), ()>::new();
-        let block = |(name, addresses): (_, Vec<Address>)| (name, Block { node: graph.add_node(()), instances: addresses.into_iter().collect() });
+        let block = |(name, addresses): (_, Vec<Address>)| {
+            (
+                name,
+                Block {
+                    node: graph.add_node(()),
+                    instances: addresses.into_iter().collect(),
+                },
+            )
+        };
         let blocks: HashMap<&str, Block> = members.into_iter().map(block).collect();
         for (foreign, _) in placement.placed() {
-            graph.extend_with_edges(foreign_edges(&blocks, foreign).map(|(from, to)| (from.node, to.node)));
+            graph.extend_with_edges(
+                foreign_edges(&blocks, foreign).map(|(from, to)| (from.node, to.node)),
+            );
         }
         add_specified(&mut graph, &blocks, placement);
         let components = petgraph::algo::kosaraju_scc(&graph).into_iter().enumerate();
-        Self { blocks, components: components.flat_map(|(number, nodes)| nodes.into_iter().map(move |node| (node, number))).collect() }
+        Self {
+            blocks,
+            components: components
+                .flat_map(|(number, nodes)| nodes.into_iter().map(move |node| (node, number)))
+                .collect(),
+        }
     }
 
-    /// The dependencies of a record, except those that would close a cycle, since nothing on a cycle could be destroyed.
+    /// The dependencies of a record, except those that would close a cycle, since nothing on a
+    /// cycle could be destroyed.
     pub fn of(&self, foreign: &ForeignRecord) -> Dependencies {
-        let acyclic = foreign_edges(&self.blocks, foreign).filter(|(from, to)| self.components.get(&from.node) != self.components.get(&to.node));
-        acyclic.fold(Dependencies::default(), |all, (_, to)| all.union(&to.instances))
+        let acyclic = foreign_edges(&self.blocks, foreign)
+            .filter(|(from, to)| self.components.get(&from.node) != self.components.get(&to.node));
+        acyclic.fold(Dependencies::default(), |all, (_, to)| {
+            all.union(&to.instances)
+        })
     }
 }
 
-fn foreign_edges<'b>(blocks: &'b HashMap<&str, Block>, foreign: &'b ForeignRecord) -> impl Iterator<Item = (&'b Block, &'b Block)> {
-    let names = foreign.objects.iter().flat_map(|objects| &objects.dependencies);
-    names.filter_map(|name| blocks.get(foreign.block.as_str()).zip(blocks.get(name.as_str())))
+fn foreign_edges<'b>(
+    blocks: &'b HashMap<&str, Block>,
+    foreign: &'b ForeignRecord,
+) -> impl Iterator<Item = (&'b Block, &'b Block)> {
+    let names = foreign
+        .objects
+        .iter()
+        .flat_map(|objects| &objects.dependencies);
+    names.filter_map(|name| {
+        blocks
+            .get(foreign.block.as_str())
+            .zip(blocks.get(name.as_str()))
+    })
 }
 
 /// Adds the edges of the specification. A resource that is in no block gets a node of its own.
-fn add_specified(graph: &mut DiGraph<(), ()>, blocks: &HashMap<&str, Block>, placement: &Placement<'_>) {
-    let mut nodes: HashMap<&Address, NodeIndex> =
-        blocks.values().flat_map(|block| block.instances.iter().map(|address| (address, block.node))).collect();
+fn add_specified(
+    graph: &mut DiGraph<(), ()>,
+    blocks: &HashMap<&str, Block>,
+    placement: &Placement<'_>,
+) {
+    let mut nodes: HashMap<&Address, NodeIndex> = blocks
+        .values()
+        .flat_map(|block| block.instances.iter().map(|address| (address, block.node)))
+        .collect();
     // A record that is about to move stands for its resource.
     for (foreign, place) in placement.placed() {
         if let Some((body, block)) = place.body.zip(blocks.get(foreign.block.as_str())) {
@@ -62,13 +102,27 @@ fn add_specified(graph: &mut DiGraph<(), ()>, blocks: &HashMap<&str, Block>, pla
     let mut junctions = HashMap::new();
     let mut pending: Vec<(NodeIndex, &Dependencies)> = Vec::new();
     for body in placement.bodies.values() {
-        let node = *nodes.entry(&body.address).or_insert_with(|| graph.add_node(()));
-        let of_instance = placement.instances.get(body.instance).map(|known| &known.instance.dependencies);
-        pending.extend([&body.references, &body.depends_on].into_iter().chain(of_instance).map(|set| (node, set)));
+        let node = *nodes
+            .entry(&body.address)
+            .or_insert_with(|| graph.add_node(()));
+        let of_instance = placement
+            .instances
+            .get(body.instance)
+            .map(|known| &known.instance.dependencies);
+        pending.extend(
+            [&body.references, &body.depends_on]
+                .into_iter()
+                .chain(of_instance)
+                .map(|set| (node, set)),
+        );
     }
     while let Some((from, set)) = pending.pop() {
         match set.parts() {
-            Parts::Addresses(addresses) => graph.extend_with_edges(addresses.iter().filter_map(|address| Some((from, *nodes.get(address)?)))),
+            Parts::Addresses(addresses) => graph.extend_with_edges(
+                addresses
+                    .iter()
+                    .filter_map(|address| Some((from, *nodes.get(address)?))),
+            ),
             Parts::Junction(junction) => {
                 let to = *junctions.entry(junction.id()).or_insert_with(|| {
                     let node = graph.add_node(());

@@ -1,4 +1,5 @@
-//! What the state already holds: the results of earlier migrations, and records that are in the way.
+//! What the state already holds: the results of earlier migrations, and records that are in the
+//! way.
 
 use std::collections::{HashMap, HashSet};
 
@@ -11,45 +12,98 @@ use super::{Fate, ForeignRecord, refusal};
 use crate::run::failure::Failure;
 
 pub(super) struct Existing {
-    /// For each address with a record or an open intent, its object now and as it was imported, since an apply may have replaced it since.
+    /// For each address with a record or an open intent, its object now and as it was imported,
+    /// since an apply may have replaced it since.
     objects: HashMap<Address, Vec<ObjectKey>>,
-    /// The addresses to which no foreign record is assigned, by the attributes of their objects. A record may have moved to one of them.
+    /// The addresses to which no foreign record is assigned, by the attributes of their objects. A
+    /// record may have moved to one of them.
     elsewhere: HashMap<blake3::Hash, Address>,
 }
 
 impl Existing {
     pub fn read(state: &dyn StateView, placement: &Placement<'_>) -> Result<Self, Failure> {
-        let mut objects: HashMap<_, _> = state.intents()?.into_iter().map(|intent| (intent.address, Vec::new())).collect();
-        objects.extend(state.records()?.iter().map(|record| (record.address.clone(), vec![ObjectKey::of(record)])));
-        for transaction in state.transactions()?.iter().filter(|transaction| transaction.imported > 0) {
-            for entry in state.history(TransactionId(transaction.id.saturating_sub(1)), TransactionId(transaction.id))? {
-                objects.entry(entry.address).and_modify(|keys| keys.extend(entry.record.as_ref().map(ObjectKey::of)));
+        let mut objects: HashMap<_, _> = state
+            .intents()?
+            .into_iter()
+            .map(|intent| (intent.address, Vec::new()))
+            .collect();
+        objects.extend(
+            state
+                .records()?
+                .iter()
+                .map(|record| (record.address.clone(), vec![ObjectKey::of(record)])),
+        );
+        for transaction in state
+            .transactions()?
+            .iter()
+            .filter(|transaction| transaction.imported > 0)
+        {
+            for entry in state.history(
+                TransactionId(transaction.id.saturating_sub(1)),
+                TransactionId(transaction.id),
+            )? {
+                objects
+                    .entry(entry.address)
+                    .and_modify(|keys| keys.extend(entry.record.as_ref().map(ObjectKey::of)));
             }
         }
-        let claimed: HashSet<&Address> = placement.placed().flat_map(|(_, place)| record_addresses(placement, place)).collect();
-        let unclaimed = objects.iter().filter(|(address, _)| !claimed.contains(address));
-        let elsewhere = unclaimed.flat_map(|(address, keys)| keys.iter().map(|key| (key.attributes, address.clone()))).collect();
+        let claimed: HashSet<&Address> = placement
+            .placed()
+            .flat_map(|(_, place)| record_addresses(placement, place))
+            .collect();
+        let unclaimed = objects
+            .iter()
+            .filter(|(address, _)| !claimed.contains(address));
+        let elsewhere = unclaimed
+            .flat_map(|(address, keys)| keys.iter().map(|key| (key.attributes, address.clone())))
+            .collect();
         Ok(Self { objects, elsewhere })
     }
 
     /// The reason not to write a new record, if there is one.
-    pub fn fate(&self, placement: &Placement<'_>, foreign: &ForeignRecord, place: Place<'_>, record: &Record) -> Option<Fate> {
+    pub fn fate(
+        &self,
+        placement: &Placement<'_>,
+        foreign: &ForeignRecord,
+        place: Place<'_>,
+        record: &Record,
+    ) -> Option<Fate> {
         let key = ObjectKey::of(record);
-        let occupants = || record_addresses(placement, place).filter_map(|address| self.objects.get_key_value(address));
-        let here = occupants().find(|(_, keys)| keys.iter().any(|known| known.is_same_object(&key))).map(|(address, _)| address);
+        let occupants = || {
+            record_addresses(placement, place)
+                .filter_map(|address| self.objects.get_key_value(address))
+        };
+        let here = occupants()
+            .find(|(_, keys)| keys.iter().any(|known| known.is_same_object(&key)))
+            .map(|(address, _)| address);
         if let Some(address) = here.or_else(|| self.elsewhere.get(&key.attributes)) {
             return Some(Fate::Present(address.clone()));
         }
-        let refusal = refusal("state.address", foreign, &format!("{} already has a record for a different object", occupants().next()?.0));
+        let refusal = refusal(
+            "state.address",
+            foreign,
+            &format!(
+                "{} already has a record for a different object",
+                occupants().next()?.0
+            ),
+        );
         Some(Fate::Refused(
-            refusal.at_known(place.body.map(|body| body.span)).with_help("pravo state rm removes that record without deleting its object"),
+            refusal
+                .at_known(place.body.map(|body| body.span))
+                .with_help("pravo state rm removes that record without deleting its object"),
         ))
     }
 }
 
 /// Where the record for a place may be: there, or at either end of a move.
-fn record_addresses<'p>(placement: &'p Placement<'_>, place: Place<'p>) -> impl Iterator<Item = &'p Address> {
-    let of_body = place.body.into_iter().flat_map(|body| placement.earlier_addresses(body).chain([&body.address]));
+fn record_addresses<'p>(
+    placement: &'p Placement<'_>,
+    place: Place<'p>,
+) -> impl Iterator<Item = &'p Address> {
+    let of_body = place
+        .body
+        .into_iter()
+        .flat_map(|body| placement.earlier_addresses(body).chain([&body.address]));
     [place.address].into_iter().chain(of_body)
 }
 
@@ -68,13 +122,29 @@ impl ObjectKey {
             id: String,
         }
 
-        let object = record.object.as_ref().or(record.deposed.first().map(|deposed| &deposed.object));
-        let attributes = object.map(|object| object.attributes.as_slice()).unwrap_or_default();
+        let object = record
+            .object
+            .as_ref()
+            .or(record.deposed.first().map(|deposed| &deposed.object));
+        let attributes = object
+            .map(|object| object.attributes.as_slice())
+            .unwrap_or_default();
         let kind = u8::from(record.head.kind == Kind::Data);
-        let hash = |bytes: &[u8]| blake3::Hasher::new().update(record.type_name.as_bytes()).update(&[kind]).update(bytes).finalize();
+        let hash = |bytes: &[u8]| {
+            blake3::Hasher::new()
+                .update(record.type_name.as_bytes())
+                .update(&[kind])
+                .update(bytes)
+                .finalize()
+        };
         // Types without an ID of their own, such as `random_password`, have a placeholder.
-        let id = serde_json::from_slice(attributes).ok().filter(|Identified { id }| !matches!(id.as_str(), "" | "-" | "none"));
-        Self { attributes: hash(attributes), id: id.map(|Identified { id }| hash(id.as_bytes())) }
+        let id = serde_json::from_slice(attributes)
+            .ok()
+            .filter(|Identified { id }| !matches!(id.as_str(), "" | "-" | "none"));
+        Self {
+            attributes: hash(attributes),
+            id: id.map(|Identified { id }| hash(id.as_bytes())),
+        }
     }
 
     fn is_same_object(&self, other: &Self) -> bool {

@@ -19,12 +19,14 @@ use crate::run::failure::Failure;
 pub struct Exported {
     /// Its objects have no location.
     pub record: Record,
-    /// Its resource in the specification. That has another address if a move has not been applied yet.
+    /// Its resource in the specification. That has another address if a move has not been applied
+    /// yet.
     pub body: Option<Body>,
 }
 
 impl Engine<'_> {
-    /// Evaluates the specification against the records, and pairs them with their resources. Writes nothing.
+    /// Evaluates the specification against the records, and pairs them with their resources. Writes
+    /// nothing.
     ///
     /// # Errors
     /// If the specification is invalid, the state cannot be read, or it is not known what exists.
@@ -32,29 +34,59 @@ impl Engine<'_> {
     pub async fn export(&self, state: &dyn StateView) -> Result<Vec<Exported>, Failure> {
         let (pool, records) = (Pool::new(Arc::clone(&self.providers)), state.records()?);
         require_certain(state, &records)?;
-        let (Placement { mut bodies, .. }, outcome) = Placement::survey(self.front_end, &pool, state, &HashMap::new()).await?;
+        let (Placement { mut bodies, .. }, outcome) =
+            Placement::survey(self.front_end, &pool, state, &HashMap::new()).await?;
         outcome?;
         // The survey names the address that a record has yet to move from.
         let recorded: HashSet<&Address> = records.iter().map(|record| &record.address).collect();
-        let waiting = bodies.values().filter(|body| !recorded.contains(&body.address));
-        let moves: HashMap<Address, Address> =
-            waiting.filter_map(|body| Some((body.meta.from.as_ref()?.from.clone(), body.address.clone()))).collect();
+        let waiting = bodies
+            .values()
+            .filter(|body| !recorded.contains(&body.address));
+        let moves: HashMap<Address, Address> = waiting
+            .filter_map(|body| Some((body.meta.from.as_ref()?.from.clone(), body.address.clone())))
+            .collect();
         let export = |mut record: Record| {
             location::forget(&mut record);
-            Exported { body: bodies.remove(&record.address).or_else(|| bodies.remove(moves.get(&record.address)?)), record }
+            Exported {
+                body: bodies
+                    .remove(&record.address)
+                    .or_else(|| bodies.remove(moves.get(&record.address)?)),
+                record,
+            }
         };
         Ok(records.into_iter().map(export).collect())
     }
 }
 
 fn require_certain(state: &dyn StateView, records: &[Record]) -> Result<(), Failure> {
-    let uncertain = records.iter().filter(|record| record.head.status == Status::Uncertain).map(|record| record.address.clone());
-    let mut doubtful: Vec<Address> = state.intents()?.into_iter().map(|intent| intent.address).chain(uncertain).collect();
+    let uncertain = records
+        .iter()
+        .filter(|record| record.head.status == Status::Uncertain)
+        .map(|record| record.address.clone());
+    let mut doubtful: Vec<Address> = state
+        .intents()?
+        .into_iter()
+        .map(|intent| intent.address)
+        .chain(uncertain)
+        .collect();
     doubtful.sort();
     doubtful.dedup();
     let error = |address| {
-        Diagnostic::error("tfstate.uncertain", format!("the state cannot be exported: the outcome of the last change to {address} is not known"))
-            .with_help("wait for the apply that is running, or run pravo plan to see how to settle it")
+        Diagnostic::error(
+            "tfstate.uncertain",
+            format!(
+                "the state cannot be exported: the outcome of the last change to {address} is not \
+                 known"
+            ),
+        )
+        .with_help("wait for the apply that is running, or run pravo plan to see how to settle it")
     };
-    if doubtful.is_empty() { Ok(()) } else { Err(Failure::new(doubtful.iter().map(error).collect(), SourceMap::new())) }
+    if doubtful.is_empty() {
+        Ok(())
+    } else {
+        Err(Failure::new(
+            doubtful.iter().map(error).collect(),
+            SourceMap::new(),
+        ))
+    }
 }

@@ -1,11 +1,12 @@
 //! Imports the state of another program, and prepares the records for one.
 //!
-//! An object is recorded only at an address where the specification has a resource of its type. Anywhere else, the next apply would delete
-//! it. No record is overwritten, so a migration can be repeated until everything is imported. Nothing is read from the infrastructure: the
-//! new records have no fingerprints, so the next plan compares them.
+//! An object is recorded only at an address where the specification has a resource of its type.
+//! Anywhere else, the next apply would delete it. No record is overwritten, so a migration can be
+//! repeated until everything is imported. Nothing is read from the infrastructure: the new records
+//! have no fingerprints, so the next plan compares them.
 //!
-//! If the specification is the other program's own, the next plan has to be the same in both. Then every object is recorded at its own
-//! address, even if it is about to be moved or deleted.
+//! If the specification is the other program's own, the next plan has to be the same in both. Then
+//! every object is recorded at its own address, even if it is about to be moved or deleted.
 
 mod convert;
 mod edges;
@@ -115,12 +116,18 @@ impl Engine<'_> {
     /// Converts foreign records into records, which their providers upgrade. Writes nothing.
     ///
     /// # Errors
-    /// If the specification is invalid or the state cannot be read. A problem with a single record is reported as its [`Fate`].
-    pub async fn migrate(&self, state: &dyn StateView, foreign: &[ForeignRecord]) -> Result<Migration, Failure> {
+    /// If the specification is invalid or the state cannot be read. A problem with a single record
+    /// is reported as its [`Fate`].
+    pub async fn migrate(
+        &self,
+        state: &dyn StateView,
+        foreign: &[ForeignRecord],
+    ) -> Result<Migration, Failure> {
         self.migrate_with(state, foreign, None).await
     }
 
-    /// Like [`Engine::migrate`]. If there are `providers`, each record gets the first of its addresses, whether or not a resource is there.
+    /// Like [`Engine::migrate`]. If there are `providers`, each record gets the first of its
+    /// addresses, whether or not a resource is there.
     #[doc(hidden)]
     pub async fn migrate_with(
         &self,
@@ -131,44 +138,78 @@ impl Engine<'_> {
         let pool = Pool::new(Arc::clone(&self.providers));
         let placement = Placement::find(self.front_end, &pool, state, foreign, providers).await?;
         let (existing, edges) = (Existing::read(state, &placement)?, Edges::new(&placement));
-        let mut migration = Migration { sources: placement.sources.clone(), ..Migration::default() };
-        let conversions: Vec<_> = foreign.iter().map(|one| convert(&pool, &placement, one)).collect();
-        let mut conversions = futures::stream::iter(conversions).buffered(PARALLELISM).zip(futures::stream::iter(foreign));
+        let mut migration = Migration {
+            sources: placement.sources.clone(),
+            ..Migration::default()
+        };
+        let conversions: Vec<_> = foreign
+            .iter()
+            .map(|one| convert(&pool, &placement, one))
+            .collect();
+        let mut conversions = futures::stream::iter(conversions)
+            .buffered(PARALLELISM)
+            .zip(futures::stream::iter(foreign));
         while let Some((converted, one)) = conversions.next().await {
             let fate = match converted {
-                Ok((place, mut record, warnings)) => existing.fate(&placement, one, place, &record).unwrap_or_else(|| {
-                    record.head.dependencies = record.head.dependencies.union(&edges.of(one));
-                    migration.changes.push(Change::Put(Box::new(record)));
-                    migration.diagnostics.extend(warnings);
-                    migration.undeclared.extend(place.body.is_none().then(|| one.name.clone()));
-                    Fate::Imported(place.address.clone())
-                }),
+                Ok((place, mut record, warnings)) => existing
+                    .fate(&placement, one, place, &record)
+                    .unwrap_or_else(|| {
+                        record.head.dependencies = record.head.dependencies.union(&edges.of(one));
+                        migration.changes.push(Change::Put(Box::new(record)));
+                        migration.diagnostics.extend(warnings);
+                        migration
+                            .undeclared
+                            .extend(place.body.is_none().then(|| one.name.clone()));
+                        Fate::Imported(place.address.clone())
+                    }),
                 Err(fate) => fate,
             };
             migration.fates.push(fate);
         }
         if !migration.changes.is_empty() {
-            migration
-                .changes
-                .extend(placement.instances.changed(&pool).into_iter().map(|(address, record)| Change::PutInstance(address, Box::new(record))));
+            migration.changes.extend(
+                placement
+                    .instances
+                    .changed(&pool)
+                    .into_iter()
+                    .map(|(address, record)| Change::PutInstance(address, Box::new(record))),
+            );
         }
         Ok(migration)
     }
 }
 
 /// The record that a foreign one would become, with its place and its provider's warnings.
-async fn convert<'p>(pool: &Pool, placement: &'p Placement<'_>, foreign: &'p ForeignRecord) -> Result<(Place<'p>, Record, Vec<Diagnostic>), Fate> {
+async fn convert<'p>(
+    pool: &Pool,
+    placement: &'p Placement<'_>,
+    foreign: &'p ForeignRecord,
+) -> Result<(Place<'p>, Record, Vec<Diagnostic>), Fate> {
     let objects = foreign.objects.as_ref().map_err(|reason| {
-        let help = "rewrite the state with terraform apply -refresh-only, or import the object with $import";
+        let help = "rewrite the state with terraform apply -refresh-only, or import the object \
+                    with $import";
         Fate::Refused(refusal("tfstate.malformed", foreign, reason).with_help(help))
     })?;
     let place = placement.of(foreign)?;
     let mut diagnostics = Vec::new();
-    match convert::upgraded(pool, place.instance, convert::verbatim(place, foreign, objects), &mut diagnostics).await {
+    match convert::upgraded(
+        pool,
+        place.instance,
+        convert::verbatim(place, foreign, objects),
+        &mut diagnostics,
+    )
+    .await
+    {
         Ok(record) => Ok((place, record, diagnostics)),
         Err(_) => {
-            let error = diagnostics.into_iter().find(Diagnostic::is_error).unwrap_or_else(|| Diagnostic::error("tfstate", "its provider failed"));
-            Err(Fate::Refused(Diagnostic { summary: refusal(&error.code, foreign, &error.summary).summary, ..error }))
+            let error = diagnostics
+                .into_iter()
+                .find(Diagnostic::is_error)
+                .unwrap_or_else(|| Diagnostic::error("tfstate", "its provider failed"));
+            Err(Fate::Refused(Diagnostic {
+                summary: refusal(&error.code, foreign, &error.summary).summary,
+                ..error
+            }))
         }
     }
 }

@@ -23,7 +23,8 @@ pub(super) struct Placement<'f> {
     pub sources: SourceMap,
     /// Present if every record keeps its own address.
     providers: Option<&'f ForeignProviders>,
-    /// Where the record of a body may be according to `moved` blocks, the most recent address first.
+    /// Where the record of a body may be according to `moved` blocks, the most recent address
+    /// first.
     previous: HashMap<Address, Vec<Move>>,
     /// The addresses of bodies by their earlier ones.
     moved: HashMap<Address, Vec<Address>>,
@@ -35,14 +36,15 @@ pub(super) struct Placement<'f> {
 #[derive(Clone, Copy)]
 pub(super) struct Place<'p> {
     pub address: &'p Address,
-    /// The resource that the record belongs to. It has another address if the next plan will move the record.
+    /// The resource that the record belongs to. It has another address if the next plan will move
+    /// the record.
     pub body: Option<&'p Body>,
     pub instance: &'p ProviderInstance,
 }
 
 impl<'f> Placement<'f> {
-    /// Which resources exist may depend on the attributes of others. So the specification is evaluated again, with the records that have been
-    /// placed so far, until no more can be placed.
+    /// Which resources exist may depend on the attributes of others. So the specification is
+    /// evaluated again, with the records that have been placed so far, until no more can be placed.
     pub async fn find(
         front_end: &dyn FrontEnd,
         pool: &Arc<Pool>,
@@ -53,10 +55,19 @@ impl<'f> Placement<'f> {
         let mut assumed = HashMap::new();
         loop {
             let (placement, outcome) = Self::survey(front_end, pool, state, &assumed).await?;
-            let mut placement = Self { providers, ..placement };
+            let mut placement = Self {
+                providers,
+                ..placement
+            };
             for one in foreign {
-                let addresses = if providers.is_some() { Vec::from_iter(one.places.first().cloned()) } else { placement.candidates(one) };
-                addresses.into_iter().for_each(|address| placement.claims.entry(address).or_default().push(one));
+                let addresses = if providers.is_some() {
+                    Vec::from_iter(one.places.first().cloned())
+                } else {
+                    placement.candidates(one)
+                };
+                addresses
+                    .into_iter()
+                    .for_each(|address| placement.claims.entry(address).or_default().push(one));
             }
             let before = assumed.len();
             assumed.extend(foreign.iter().filter_map(|one| placement.assumption(one)));
@@ -66,7 +77,8 @@ impl<'f> Placement<'f> {
         }
     }
 
-    /// Evaluates the specification once. Its errors are returned separately, because they may go away with more records.
+    /// Evaluates the specification once. Its errors are returned separately, because they may go
+    /// away with more records.
     pub async fn survey(
         front_end: &dyn FrontEnd,
         pool: &Arc<Pool>,
@@ -74,17 +86,34 @@ impl<'f> Placement<'f> {
         assumed: &HashMap<Address, Record>,
     ) -> Result<(Self, Result<(), Failure>), Failure> {
         let mut specification = front_end.start(&Purpose::inspect(Demand::Nothing))?;
-        let mut placement = Self { instances: Instances::new(state)?, ..Self::default() };
+        let mut placement = Self {
+            instances: Instances::new(state)?,
+            ..Self::default()
+        };
         let survey = Survey::new(state, pool, Known::Records).assuming(assumed);
-        let outcome = survey.run(specification.as_mut(), |found| placement.add(found)).await;
+        let outcome = survey
+            .run(specification.as_mut(), |found| placement.add(found))
+            .await;
         let outcome = outcome.map(|findings| placement.previous = findings.previous);
         let mut moved: HashMap<Address, Vec<Address>> = HashMap::new();
         for body in placement.bodies.values() {
             let earlier = BTreeSet::from_iter(placement.earlier_addresses(body));
-            earlier.into_iter().for_each(|from| moved.entry(from.clone()).or_default().push(body.address.clone()));
+            earlier.into_iter().for_each(|from| {
+                moved
+                    .entry(from.clone())
+                    .or_default()
+                    .push(body.address.clone())
+            });
         }
         moved.values_mut().for_each(|addresses| addresses.sort());
-        Ok((Self { sources: specification.sources().clone(), moved, ..placement }, outcome))
+        Ok((
+            Self {
+                sources: specification.sources().clone(),
+                moved,
+                ..placement
+            },
+            outcome,
+        ))
     }
 
     fn add(&mut self, found: Found) {
@@ -96,76 +125,168 @@ impl<'f> Placement<'f> {
 
     /// Where the record of a body may still be.
     pub fn earlier_addresses<'a>(&'a self, body: &'a Body) -> impl Iterator<Item = &'a Address> {
-        body.meta.from.iter().chain(self.previous.get(&body.address).into_iter().flatten()).map(|moved| &moved.from)
+        body.meta
+            .from
+            .iter()
+            .chain(self.previous.get(&body.address).into_iter().flatten())
+            .map(|moved| &moved.from)
     }
 
-    /// The resources of a record's type that have moved from an address, followed by the one that is there.
-    fn resources_for<'a>(&'a self, foreign: &'a ForeignRecord, place: &'a Address) -> impl Iterator<Item = &'a Body> {
-        let addresses = self.moved.get(place).into_iter().flatten().filter(move |to| *to != place).chain([place]);
-        addresses.filter_map(|address| self.bodies.get(address)).filter(|body| body.kind == foreign.kind && *body.type_name == *foreign.type_name)
+    /// The resources of a record's type that have moved from an address, followed by the one that
+    /// is there.
+    fn resources_for<'a>(
+        &'a self,
+        foreign: &'a ForeignRecord,
+        place: &'a Address,
+    ) -> impl Iterator<Item = &'a Body> {
+        let addresses = self
+            .moved
+            .get(place)
+            .into_iter()
+            .flatten()
+            .filter(move |to| *to != place)
+            .chain([place]);
+        addresses
+            .filter_map(|address| self.bodies.get(address))
+            .filter(|body| body.kind == foreign.kind && *body.type_name == *foreign.type_name)
     }
 
     /// The resources for the first of a record's possible addresses that has any.
     fn candidates(&self, foreign: &ForeignRecord) -> Vec<Address> {
-        let at = |place| Vec::from_iter(self.resources_for(foreign, place).map(|body| body.address.clone()));
-        foreign.places.iter().map(at).find(|addresses| !addresses.is_empty()).unwrap_or_default()
+        let at = |place| {
+            Vec::from_iter(
+                self.resources_for(foreign, place)
+                    .map(|body| body.address.clone()),
+            )
+        };
+        foreign
+            .places
+            .iter()
+            .map(at)
+            .find(|addresses| !addresses.is_empty())
+            .unwrap_or_default()
     }
 
     pub fn of<'a>(&'a self, foreign: &'a ForeignRecord) -> Result<Place<'a>, Fate> {
-        self.providers.map_or_else(|| self.with_resource(foreign), |providers| self.at_own_address(foreign, providers))
+        self.providers.map_or_else(
+            || self.with_resource(foreign),
+            |providers| self.at_own_address(foreign, providers),
+        )
     }
 
     /// The resource for a foreign record, if each matches only the other.
     fn with_resource(&self, foreign: &ForeignRecord) -> Result<Place<'_>, Fate> {
         let candidates = self.candidates(foreign);
-        let body = candidates.first().and_then(|address| self.bodies.get(address)).ok_or(Fate::Unplaced)?;
-        let ambiguous =
-            |reason: String, help: String| Fate::Refused(refusal("tfstate.ambiguous", foreign, &reason).at(body.span, "").with_help(help));
+        let body = candidates
+            .first()
+            .and_then(|address| self.bodies.get(address))
+            .ok_or(Fate::Unplaced)?;
+        let ambiguous = |reason: String, help: String| {
+            Fate::Refused(
+                refusal("tfstate.ambiguous", foreign, &reason)
+                    .at(body.span, "")
+                    .with_help(help),
+            )
+        };
         if let [one, other, ..] = candidates.as_slice() {
-            return Err(ambiguous(format!("both {one} and {other} match it"), "remove the $from of one of them".to_owned()));
+            return Err(ambiguous(
+                format!("both {one} and {other} match it"),
+                "remove the $from of one of them".to_owned(),
+            ));
         }
         if let Some(rival) = self.rival(foreign, &body.address) {
-            let help = foreign.places.first().map(|typed| format!("give it a resource of its own with $from: {:?}", typed.as_str()));
-            return Err(ambiguous(format!("{} also matches {}", rival.name, body.address), help.unwrap_or_default()));
+            let help = foreign.places.first().map(|typed| {
+                format!(
+                    "give it a resource of its own with $from: {:?}",
+                    typed.as_str()
+                )
+            });
+            return Err(ambiguous(
+                format!("{} also matches {}", rival.name, body.address),
+                help.unwrap_or_default(),
+            ));
         }
-        Ok(Place { address: &body.address, body: Some(body), instance: self.instances.get(body.instance).ok_or(Fate::Unplaced)? })
+        Ok(Place {
+            address: &body.address,
+            body: Some(body),
+            instance: self.instances.get(body.instance).ok_or(Fate::Unplaced)?,
+        })
     }
 
     /// Moves and deletions are left to the next plan, as they would be in the other program.
-    fn at_own_address<'a>(&'a self, foreign: &'a ForeignRecord, providers: &ForeignProviders) -> Result<Place<'a>, Fate> {
+    fn at_own_address<'a>(
+        &'a self,
+        foreign: &'a ForeignRecord,
+        providers: &ForeignProviders,
+    ) -> Result<Place<'a>, Fate> {
         let address = foreign.places.first().ok_or(Fate::Unplaced)?;
         if let Some(rival) = self.rival(foreign, address) {
-            let error = refusal("tfstate.ambiguous", foreign, &format!("{} would have the same address, {address}", rival.name));
-            return Err(Fate::Refused(error.with_help("rename one of them with terraform state mv")));
+            let error = refusal(
+                "tfstate.ambiguous",
+                foreign,
+                &format!("{} would have the same address, {address}", rival.name),
+            );
+            return Err(Fate::Refused(
+                error.with_help("rename one of them with terraform state mv"),
+            ));
         }
         let body = self.resources_for(foreign, address).last();
         let instance = match (body, providers.get(&foreign.name)) {
             (Some(body), _) => self.instances.get(body.instance),
             (None, _) if foreign.kind != Kind::Resource => return Err(Fate::Unplaced),
-            (None, Some(provider)) => self.instances.at(&provider.instance).filter(|known| known.binding.package == provider.package),
+            (None, Some(provider)) => self
+                .instances
+                .at(&provider.instance)
+                .filter(|known| known.binding.package == provider.package),
             (None, None) => None,
         };
         let missing = || {
-            let provider = providers.get(&foreign.name).map_or("its provider", |provider| &provider.name);
-            let error = refusal("tfstate.provider", foreign, &format!("its block is gone, and so is the configuration of {provider}"));
-            Fate::Refused(error.with_help("pravo needs it to destroy the object: add a provider block, or first run terraform apply"))
+            let provider = providers
+                .get(&foreign.name)
+                .map_or("its provider", |provider| &provider.name);
+            let error = refusal(
+                "tfstate.provider",
+                foreign,
+                &format!("its block is gone, and so is the configuration of {provider}"),
+            );
+            Fate::Refused(error.with_help(
+                "pravo needs it to destroy the object: add a provider block, or first run \
+                 terraform apply",
+            ))
         };
-        Ok(Place { address, body, instance: instance.ok_or_else(missing)? })
+        Ok(Place {
+            address,
+            body,
+            instance: instance.ok_or_else(missing)?,
+        })
     }
 
     fn rival(&self, foreign: &ForeignRecord, address: &Address) -> Option<&'f ForeignRecord> {
-        self.claims.get(address)?.iter().copied().find(|rival| !std::ptr::eq(*rival, foreign))
+        self.claims
+            .get(address)?
+            .iter()
+            .copied()
+            .find(|rival| !std::ptr::eq(*rival, foreign))
     }
 
     /// The foreign records that have a place.
     pub fn placed(&self) -> impl Iterator<Item = (&'f ForeignRecord, Place<'_>)> {
-        self.claims.values().flatten().filter_map(|foreign| Some((*foreign, self.of(foreign).ok()?)))
+        self.claims
+            .values()
+            .flatten()
+            .filter_map(|foreign| Some((*foreign, self.of(foreign).ok()?)))
     }
 
-    /// The record that answers questions about a resource in the next evaluation. One at the resource's own address takes precedence.
+    /// The record that answers questions about a resource in the next evaluation. One at the
+    /// resource's own address takes precedence.
     fn assumption(&self, foreign: &ForeignRecord) -> Option<(Address, Record)> {
         let place = self.of(foreign).ok()?;
-        let resource = place.body.map(|body| &body.address).filter(|resource| *resource == place.address || !self.claims.contains_key(*resource))?;
-        Some((resource.clone(), convert::verbatim(place, foreign, foreign.objects.as_ref().ok()?)))
+        let resource = place.body.map(|body| &body.address).filter(|resource| {
+            *resource == place.address || !self.claims.contains_key(*resource)
+        })?;
+        Some((
+            resource.clone(),
+            convert::verbatim(place, foreign, foreign.objects.as_ref().ok()?),
+        ))
     }
 }

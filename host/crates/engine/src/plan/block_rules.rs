@@ -1,4 +1,5 @@
-//! Rules for all addresses of a block: records that are forgotten, and objects that must not be created or destroyed.
+//! Rules for all addresses of a block: records that are forgotten, and objects that must not be
+//! created or destroyed.
 //!
 //! The patterns share a trie, so looking up an address costs the same however many rules there are.
 
@@ -14,7 +15,8 @@ use crate::providers::diagnostics::some_of;
 #[derive(Default)]
 pub(super) struct BlockRules {
     effects: Vec<Effect>,
-    /// The steps of the trie, by the place that they start from. The root is place 0, and each step leads to a new one.
+    /// The steps of the trie, by the place that they start from. The root is place 0, and each step
+    /// leads to a new one.
     steps: HashMap<(usize, PatternStep), usize>,
     /// The indexes of the effects whose patterns end at a place.
     ends: HashMap<usize, Vec<usize>>,
@@ -41,13 +43,25 @@ impl BlockRules {
 
     /// Whether a record that has no body is forgotten.
     pub(super) fn forgets(&self, address: &Address) -> bool {
-        self.matching(address).any(|(_, effect)| matches!(effect, Effect::Forget(_)))
+        self.matching(address)
+            .any(|(_, effect)| matches!(effect, Effect::Forget(_)))
     }
 
     /// One error for each rule that some of the changes break.
-    pub(super) fn refusals<'a>(&self, changes: impl IntoIterator<Item = Touched<'a>>) -> Vec<Diagnostic> {
+    pub(super) fn refusals<'a>(
+        &self,
+        changes: impl IntoIterator<Item = Touched<'a>>,
+    ) -> Vec<Diagnostic> {
         let mut broken = BTreeMap::<usize, (&Diagnostic, Vec<Address>)>::new();
-        for Touched { address, stored_address, creates, destroys } in changes.into_iter().filter(|change| change.creates || change.destroys) {
+        for Touched {
+            address,
+            stored_address,
+            creates,
+            destroys,
+        } in changes
+            .into_iter()
+            .filter(|change| change.creates || change.destroys)
+        {
             let of_new = self.matching(address).map(|rule| (rule, creates));
             let of_old = self.matching(stored_address).map(|rule| (rule, false));
             for ((index, effect), creates) in of_new.chain(of_old) {
@@ -64,7 +78,10 @@ impl BlockRules {
         }
         let refusal = |(error, addresses): (&Diagnostic, Vec<Address>)| Diagnostic {
             summary: format!("{}: {}", some_of(&addresses), error.summary),
-            path: addresses.first().map(Address::to_string).unwrap_or_default(),
+            path: addresses
+                .first()
+                .map(Address::to_string)
+                .unwrap_or_default(),
             ..error.clone()
         };
         let mut refusals = Vec::from_iter(broken.into_values().map(refusal));
@@ -74,8 +91,15 @@ impl BlockRules {
     }
 
     fn matching(&self, address: &Address) -> impl Iterator<Item = (usize, &Effect)> {
-        let places = if self.effects.is_empty() { Vec::new() } else { self.places(address.segments()) };
-        let indexes = places.into_iter().filter_map(|place| self.ends.get(&place)).flatten();
+        let places = if self.effects.is_empty() {
+            Vec::new()
+        } else {
+            self.places(address.segments())
+        };
+        let indexes = places
+            .into_iter()
+            .filter_map(|place| self.ends.get(&place))
+            .flatten();
         indexes.filter_map(|&index| Some((index, self.effects.get(index)?)))
     }
 
@@ -85,7 +109,11 @@ impl BlockRules {
         let mut reached = current.clone();
         for segment in segments {
             let steps = [PatternStep::Exact(segment), PatternStep::OptionalKey];
-            let next = current.iter().flat_map(|&place| steps.iter().filter_map(move |step| self.next(place, step.clone())));
+            let next = current.iter().flat_map(|&place| {
+                steps
+                    .iter()
+                    .filter_map(move |step| self.next(place, step.clone()))
+            });
             current = self.skipping_keys(next.collect());
             reached.extend(&current);
         }
@@ -94,7 +122,11 @@ impl BlockRules {
 
     /// Adds the places that can be reached without a segment.
     fn skipping_keys(&self, places: Vec<usize>) -> Vec<usize> {
-        let onward = |place| std::iter::successors(Some(place), |&place| self.next(place, PatternStep::OptionalKey));
+        let onward = |place| {
+            std::iter::successors(Some(place), |&place| {
+                self.next(place, PatternStep::OptionalKey)
+            })
+        };
         let mut places = Vec::from_iter(places.into_iter().flat_map(onward));
         places.sort_unstable();
         places.dedup();
@@ -115,14 +147,48 @@ mod tests {
 
     #[test]
     fn the_index_agrees_with_the_patterns() {
-        let step = |name: char| if name == '?' { PatternStep::OptionalKey } else { PatternStep::Exact(Segment::Field(name.to_string())) };
-        let patterns = ["a", "a?", "a?b", "a?b?c", "ab", "a??c", "?b", "b?", "a?bc?"].map(|text| AddressPattern(text.chars().map(step).collect()));
+        let step = |name: char| {
+            if name == '?' {
+                PatternStep::OptionalKey
+            } else {
+                PatternStep::Exact(Segment::Field(name.to_string()))
+            }
+        };
+        let patterns = ["a", "a?", "a?b", "a?b?c", "ab", "a??c", "?b", "b?", "a?bc?"]
+            .map(|text| AddressPattern(text.chars().map(step).collect()));
         let mut rules = BlockRules::default();
-        patterns.iter().for_each(|block| rules.add(BlockRule { block: block.clone(), effect: Effect::Forget(Span::new(FileId(0), 0, 0)) }));
-        for text in ["a", "b", "c", "ab", "a.b", "a[0].b", "a.b.b", "a.x.b[1].c", "a.b.c", "a.c", "a.x.y.c", "a.x.y.z.c", "c.b[0]"] {
+        patterns.iter().for_each(|block| {
+            rules.add(BlockRule {
+                block: block.clone(),
+                effect: Effect::Forget(Span::new(FileId(0), 0, 0)),
+            })
+        });
+        for text in [
+            "a",
+            "b",
+            "c",
+            "ab",
+            "a.b",
+            "a[0].b",
+            "a.b.b",
+            "a.x.b[1].c",
+            "a.b.c",
+            "a.c",
+            "a.x.y.c",
+            "a.x.y.z.c",
+            "c.b[0]",
+        ] {
             let address: Address = text.parse().unwrap();
-            let found = std::collections::BTreeSet::from_iter(rules.matching(&address).map(|(index, _)| index));
-            assert_eq!(found, (0..patterns.len()).filter(|index| patterns[*index].matches(&address)).collect(), "{text}");
+            let found = std::collections::BTreeSet::from_iter(
+                rules.matching(&address).map(|(index, _)| index),
+            );
+            assert_eq!(
+                found,
+                (0..patterns.len())
+                    .filter(|index| patterns[*index].matches(&address))
+                    .collect(),
+                "{text}"
+            );
         }
     }
 }

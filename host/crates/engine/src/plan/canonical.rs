@@ -1,4 +1,5 @@
-//! Provider instances that reach the same objects, such as two for one cluster with different default namespaces.
+//! Provider instances that reach the same objects, such as two for one cluster with different
+//! default namespaces.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -26,29 +27,53 @@ impl CanonicalInstances {
         let mut canonical = Self::default();
         for id in graph.ids() {
             if let Some(NodeOutcome::Visited(visited)) = &mut graph.node_mut(id).outcome {
-                visited.canonical_instance = canonical.of(dispatcher, &visited.subject, &visited.instance_address);
+                visited.canonical_instance =
+                    canonical.of(dispatcher, &visited.subject, &visited.instance_address);
             }
         }
         canonical
     }
 
     /// For a type that does not identify its objects, each instance stands for itself.
-    pub(super) fn of(&mut self, dispatcher: &Dispatcher<'_>, subject: &Subject, instance: &Address) -> Address {
+    pub(super) fn of(
+        &mut self,
+        dispatcher: &Dispatcher<'_>,
+        subject: &Subject,
+        instance: &Address,
+    ) -> Address {
         if !subject.features().identifies_objects {
             return instance.clone();
         }
         let instance = self.by_instance.entry(instance.clone()).or_insert_with(|| {
             let site = site(dispatcher, instance, &subject.binding);
-            site.map_or(instance, |site| self.by_site.entry(site).or_insert_with(|| instance.clone())).clone()
+            site.map_or(instance, |site| {
+                self.by_site.entry(site).or_insert_with(|| instance.clone())
+            })
+            .clone()
         });
         instance.clone()
     }
 }
 
-fn site(dispatcher: &Dispatcher<'_>, instance: &Address, binding: &ProviderBinding) -> Option<Site> {
-    let slot = dispatcher.instances.slot_for_record(&dispatcher.pool, instance, binding)?;
-    let location = dispatcher.pool.site(&slot).location().filter(|location| !location.address.is_empty())?;
+fn site(
+    dispatcher: &Dispatcher<'_>,
+    instance: &Address,
+    binding: &ProviderBinding,
+) -> Option<Site> {
+    let slot = dispatcher
+        .instances
+        .slot_for_record(&dispatcher.pool, instance, binding)?;
+    let location = dispatcher
+        .pool
+        .site(&slot)
+        .location()
+        .filter(|location| !location.address.is_empty())?;
     let mut address = location.address.clone();
-    address.extend(location.servers.iter().flat_map(|servers| servers.settings.clone()));
+    address.extend(
+        location
+            .servers
+            .iter()
+            .flat_map(|servers| servers.settings.clone()),
+    );
     Some((binding.package.clone(), address, location.login.clone()))
 }

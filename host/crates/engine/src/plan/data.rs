@@ -31,14 +31,16 @@ pub struct Violation {
     pub diagnostic: Diagnostic,
 }
 
-/// A plan. The part that the apply uses is opaque, and comes only from planning or from [`Plan::decode`].
+/// A plan. The part that the apply uses is opaque, and comes only from planning or from
+/// [`Plan::decode`].
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
     /// What is shown.
     pub document: PlanDocument,
     /// Policy violations. The apply rejects a plan that has any. They are not saved in plan files.
     pub violations: Vec<Violation>,
-    /// Errors for addresses that cannot be planned, such as uncertain ones. The rest may be applied, but the command fails.
+    /// Errors for addresses that cannot be planned, such as uncertain ones. The rest may be
+    /// applied, but the command fails.
     pub blocked: Vec<Diagnostic>,
     /// The sources that warnings and `blocked` point into. Not saved in plan files.
     pub sources: SourceMap,
@@ -58,7 +60,13 @@ impl Plan {
     /// A plan that changes nothing but published values.
     #[doc(hidden)]
     pub fn of_publication(publication: Publication) -> Self {
-        Self { content: Content { publication: Some(publication), ..Content::default() }, ..Self::default() }
+        Self {
+            content: Content {
+                publication: Some(publication),
+                ..Content::default()
+            },
+            ..Self::default()
+        }
     }
 
     /// Whether there is nothing to change, move, import, invoke or publish.
@@ -66,7 +74,8 @@ impl Plan {
         !self.document.has_changes() && self.published().is_empty()
     }
 
-    /// What it publishes. `None` if it leaves the published values alone, or comes from a file in format 1.
+    /// What it publishes. `None` if it leaves the published values alone, or comes from a file in
+    /// format 1.
     #[doc(hidden)]
     pub fn publication(&self) -> Option<&Publication> {
         self.content.publication.as_ref()
@@ -75,7 +84,9 @@ impl Plan {
     /// The published values that change.
     #[doc(hidden)]
     pub fn published(&self) -> &[PublishedChange] {
-        self.publication().map(Publication::changes).unwrap_or_default()
+        self.publication()
+            .map(Publication::changes)
+            .unwrap_or_default()
     }
 
     /// The state and the stage that it is for. `None` for a file in format 1.
@@ -90,19 +101,22 @@ impl Plan {
         self.content.provenance = Some(provenance);
     }
 
-    /// The tags whose values the specification puts into sensitive attributes or credentials, as they were given. Not saved in plan files.
+    /// The tags whose values the specification puts into sensitive attributes or credentials, as
+    /// they were given. Not saved in plan files.
     #[doc(hidden)]
     pub fn secret_tags(&self) -> &[String] {
         &self.content.secret_tags
     }
 
-    /// Lets the apply have different values for these tags. The caller has checked that they supply only credentials.
+    /// Lets the apply have different values for these tags. The caller has checked that they supply
+    /// only credentials.
     #[doc(hidden)]
     pub fn allow_other_credentials(&mut self, tags: Vec<String>) {
         self.content.credential_tags = tags;
     }
 
-    /// Whether an apply has anything to write, which includes edges, fingerprints, refreshed records and drift.
+    /// Whether an apply has anything to write, which includes edges, fingerprints, refreshed
+    /// records and drift.
     pub fn records_something(&self) -> bool {
         let content = &self.content;
         !(content.steps.is_empty()
@@ -117,7 +131,11 @@ impl Plan {
 
     /// What the conversation of its apply is for.
     pub(crate) fn apply_purpose(&self) -> Purpose {
-        self.in_apply(if self.content.destroy { Purpose::inspect(Demand::Meta) } else { Purpose::provision(Demand::Meta) })
+        self.in_apply(if self.content.destroy {
+            Purpose::inspect(Demand::Meta)
+        } else {
+            Purpose::provision(Demand::Meta)
+        })
     }
 
     /// The purpose of a survey during its apply.
@@ -143,7 +161,8 @@ impl Plan {
         self.content.destroy
     }
 
-    /// The tags that it was made with, as they were given. The apply of a saved plan needs the same ones.
+    /// The tags that it was made with, as they were given. The apply of a saved plan needs the same
+    /// ones.
     pub fn tags(&self) -> &[String] {
         &self.content.tags
     }
@@ -152,13 +171,21 @@ impl Plan {
     pub fn judge(&mut self, policies: &[Arc<dyn Policy>]) {
         for (index, policy) in policies.iter().enumerate() {
             let judged = policy.judge(&self.document);
-            self.violations.extend(judged.into_iter().map(|diagnostic| Violation { policy: index, diagnostic }));
+            self.violations
+                .extend(judged.into_iter().map(|diagnostic| Violation {
+                    policy: index,
+                    diagnostic,
+                }));
         }
     }
 
     /// The addresses that change, each with its future dependencies.
     pub fn dependencies(&self) -> impl Iterator<Item = (&Address, &Dependencies)> {
-        self.content.targets.iter().filter(|target| target.action != Action::NoOp).map(|target| (&target.address, &target.dependencies))
+        self.content
+            .targets
+            .iter()
+            .filter(|target| target.action != Action::NoOp)
+            .map(|target| (&target.address, &target.dependencies))
     }
 
     /// The inputs that it was made from.
@@ -212,7 +239,8 @@ pub(crate) struct Content {
     /// Whether this is a further round of an apply.
     #[serde(default)]
     pub(crate) follows: bool,
-    /// Provider instances that point to a different location than their records. Their last configurations stay as they are.
+    /// Provider instances that point to a different location than their records. Their last
+    /// configurations stay as they are.
     #[serde(default)]
     pub(crate) displaced: Vec<Address>,
     /// The types that this plan has seen become due as time passes.
@@ -225,13 +253,15 @@ pub(crate) struct Content {
     /// Where the provider instances with steps pointed.
     #[serde(default)]
     pub(crate) locations: BTreeMap<Address, Location>,
-    /// The targets that pass local files to their providers, by index, each with a hash of those files.
+    /// The targets that pass local files to their providers, by index, each with a hash of those
+    /// files.
     #[serde(default)]
     pub(crate) input_files: Vec<(usize, [u8; 32])>,
     /// When the first round was started. `None` in the plan files of earlier versions.
     #[serde(default)]
     pub(crate) planned_at: Option<Timestamp>,
-    /// In an undo, the records that are dropped once every step has succeeded. The plan of an undo is never saved.
+    /// In an undo, the records that are dropped once every step has succeeded. The plan of an undo
+    /// is never saved.
     #[serde(skip)]
     pub(crate) forgets_last: Vec<Address>,
     #[serde(skip)]
@@ -241,10 +271,12 @@ pub(crate) struct Content {
     pub(crate) credential_tags: Vec<String>,
 }
 
-/// The provider instances that a plan deletes through, grouped by where the apply gets their configurations.
+/// The provider instances that a plan deletes through, grouped by where the apply gets their
+/// configurations.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct DeletionInstances {
-    /// From the specification, for configurations that read nothing. Those that the evaluation may reach late are also surveyed.
+    /// From the specification, for configurations that read nothing. Those that the evaluation may
+    /// reach late are also surveyed.
     pub(crate) constant: BTreeSet<Address>,
     /// From a survey of the specification before the first step.
     pub(crate) surveyed: BTreeSet<Address>,
@@ -257,17 +289,39 @@ pub(crate) struct DeletionInstances {
 impl Content {
     /// The provenance of a plan that was read from a file.
     pub(crate) fn saved(&self) -> Option<&Provenance> {
-        self.provenance.as_ref().filter(|provenance| provenance.is_saved)
+        self.provenance
+            .as_ref()
+            .filter(|provenance| provenance.is_saved)
     }
 
     /// All sets of addresses that something depends on.
     pub(crate) fn dependencies_mut(&mut self) -> Vec<&mut Dependencies> {
-        let puts = self.puts.iter_mut().map(|record| &mut record.head.dependencies);
-        let heads = self.heads.iter_mut().map(|(_, head)| &mut head.dependencies);
-        let instances = self.instances.iter_mut().map(|(_, instance)| &mut instance.dependencies);
-        let targets = self.targets.iter_mut().map(|target| &mut Arc::make_mut(target).dependencies);
-        let dependents = self.basis.dependents.iter_mut().map(|(_, dependencies)| dependencies);
-        puts.chain(heads).chain(instances).chain(targets).chain(dependents).collect()
+        let puts = self
+            .puts
+            .iter_mut()
+            .map(|record| &mut record.head.dependencies);
+        let heads = self
+            .heads
+            .iter_mut()
+            .map(|(_, head)| &mut head.dependencies);
+        let instances = self
+            .instances
+            .iter_mut()
+            .map(|(_, instance)| &mut instance.dependencies);
+        let targets = self
+            .targets
+            .iter_mut()
+            .map(|target| &mut Arc::make_mut(target).dependencies);
+        let dependents = self
+            .basis
+            .dependents
+            .iter_mut()
+            .map(|(_, dependencies)| dependencies);
+        puts.chain(heads)
+            .chain(instances)
+            .chain(targets)
+            .chain(dependents)
+            .collect()
     }
 }
 
@@ -284,7 +338,8 @@ pub(crate) struct EncryptedObjects {
 pub(crate) struct Basis {
     /// Stamps of the records that were read or will be written.
     pub(crate) records: Vec<(Address, [u8; 16])>,
-    /// The transaction that wrote each of `records`. It distinguishes an object from a later one with the same values. Older plan files lack it.
+    /// The transaction that wrote each of `records`. It distinguishes an object from a later one
+    /// with the same values. Older plan files lack it.
     #[serde(default)]
     pub(crate) written_in: Vec<TransactionId>,
     /// Addresses without a record that will have one.
@@ -313,7 +368,8 @@ pub(crate) struct StepTarget {
     pub(crate) dependencies: Dependencies,
     /// The provider's private bytes, from the plan or from the object that is deleted.
     pub(crate) private: Vec<u8>,
-    /// A digest of the request to the provider, if it contained no unknowns. The apply does not repeat an identical request.
+    /// A digest of the request to the provider, if it contained no unknowns. The apply does not
+    /// repeat an identical request.
     pub(crate) planned_from: Option<[u8; 16]>,
     /// The marks of `after`.
     #[serde(default)]
@@ -321,7 +377,8 @@ pub(crate) struct StepTarget {
     /// Whether `after` was planned without the provider, which may yet fill in defaults.
     #[serde(default)]
     pub(crate) is_provisional: bool,
-    /// The resources that this change replaces through `replace_triggered_by`. They are tainted together with its result.
+    /// The resources that this change replaces through `replace_triggered_by`. They are tainted
+    /// together with its result.
     #[serde(default)]
     pub(crate) replaces: Vec<Address>,
 }
@@ -330,10 +387,17 @@ impl StepTarget {
     /// A hash of the local files that its provider would read now to create or update it.
     pub(crate) fn input_files(&self, providers: &dyn Providers) -> Option<[u8; 32]> {
         let is_written = self.kind == Kind::Resource && !self.after.is_null();
-        is_written.then(|| providers.input_digest(&self.binding, &self.type_name, &self.after)).flatten()
+        is_written
+            .then(|| providers.input_digest(&self.binding, &self.type_name, &self.after))
+            .flatten()
     }
 
-    pub(crate) fn new(subject: &Subject, instance: &Address, action: Action, reason: Reason) -> Self {
+    pub(crate) fn new(
+        subject: &Subject,
+        instance: &Address,
+        action: Action,
+        reason: Reason,
+    ) -> Self {
         Self {
             address: subject.address().clone(),
             kind: subject.kind,

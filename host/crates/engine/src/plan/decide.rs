@@ -1,4 +1,5 @@
-//! Decides what happens to a resource, as a pure function of its body, its record and its dependencies.
+//! Decides what happens to a resource, as a pure function of its body, its record and its
+//! dependencies.
 
 use pravo_model::plan::Reason;
 use pravo_model::specification::Body;
@@ -32,7 +33,8 @@ pub(super) struct Facts<'a> {
     pub(super) dependency_changes: bool,
     /// Whether creating an object of its type twice does no harm.
     pub(super) repeatable: bool,
-    /// Whether objects of its type change as time passes. If so, every plan reads them unless they have their own refresh age.
+    /// Whether objects of its type change as time passes. If so, every plan reads them unless they
+    /// have their own refresh age.
     pub(super) expires: bool,
     /// Whether `--replace` names it.
     pub(super) requested: bool,
@@ -62,25 +64,50 @@ pub(super) struct Visit {
     pub(super) read: bool,
     /// Whether it is replaced, regardless of what its provider says.
     pub(super) replace: bool,
-    /// Whether an earlier round has planned it, in which case it is planned again only if its object has changed.
+    /// Whether an earlier round has planned it, in which case it is planned again only if its
+    /// object has changed.
     pub(super) is_settled: bool,
 }
 
 impl Rules<'_> {
     /// Decides a resource. `load` returns its record, and is not called if nothing changed.
-    pub(super) fn decide<E>(&self, facts: Facts<'_>, load: impl FnOnce() -> Result<Option<Record>, E>) -> Result<Decision, E> {
-        let Facts { body, head, intents, requested, .. } = facts;
+    pub(super) fn decide<E>(
+        &self,
+        facts: Facts<'_>,
+        load: impl FnOnce() -> Result<Option<Record>, E>,
+    ) -> Result<Decision, E> {
+        let Facts {
+            body,
+            head,
+            intents,
+            requested,
+            ..
+        } = facts;
         let is_settled = self.round.has_planned(&body.address);
         let recorded = head.and_then(|head| head.fingerprint);
-        // A record that an earlier round left without a fingerprint, or whose body never has one, would otherwise be applied in each round.
-        let is_done = is_settled && (recorded.is_none() || is_never_known(body, facts.dependency_changes));
+        // A record that an earlier round left without a fingerprint, or whose body never has one,
+        // would otherwise be applied in each round.
+        let is_done =
+            is_settled && (recorded.is_none() || is_never_known(body, facts.dependency_changes));
         let differs = (facts.fingerprint.is_none() || recorded != facts.fingerprint) && !is_done;
-        let causes = [(requested, Reason::Requested), (facts.triggered, Reason::Dependency), (differs, Reason::Configuration)];
-        let cause =
-            causes.into_iter().chain([(facts.dependency_changes, Reason::Dependency)]).find_map(|(applies, reason)| applies.then_some(reason));
-        let reached = cause.is_some() || !intents.is_empty() || head.is_none_or(|head| head.status != Status::Ready);
-        let may_have_expired = facts.expires && body.meta.refresh.is_none() && self.options.refresh != Refresh::Off;
-        let is_aged = |head: &Head| (reached || !is_settled) && (may_have_expired || self.is_due(body, head.read_at, reached));
+        let causes = [
+            (requested, Reason::Requested),
+            (facts.triggered, Reason::Dependency),
+            (differs, Reason::Configuration),
+        ];
+        let cause = causes
+            .into_iter()
+            .chain([(facts.dependency_changes, Reason::Dependency)])
+            .find_map(|(applies, reason)| applies.then_some(reason));
+        let reached = cause.is_some()
+            || !intents.is_empty()
+            || head.is_none_or(|head| head.status != Status::Ready);
+        let may_have_expired =
+            facts.expires && body.meta.refresh.is_none() && self.options.refresh != Refresh::Off;
+        let is_aged = |head: &Head| {
+            (reached || !is_settled)
+                && (may_have_expired || self.is_due(body, head.read_at, reached))
+        };
         let due = head.is_some_and(|head| facts.relocates || is_unverified(head) || is_aged(head));
         if !reached && !due {
             return Ok(Decision::Unchanged);
@@ -88,10 +115,23 @@ impl Rules<'_> {
 
         let (record, cause, read) = match recover(&body.address, load()?, intents) {
             Recovery::Intact(record) => (record, cause, due),
-            // Only a read could show what an interrupted create left behind, and an object of a different type is not read.
-            Recovery::Unverified(record) if *record.type_name != *body.type_name && intents.iter().any(is_create) => {
-                let head = Head { status: Status::Uncertain, ..record.head };
-                return Ok(self.decide_uncertain(facts, Record { object: None, head, ..record }));
+            // Only a read could show what an interrupted create left behind, and an object of a
+            // different type is not read.
+            Recovery::Unverified(record)
+                if *record.type_name != *body.type_name && intents.iter().any(is_create) =>
+            {
+                let head = Head {
+                    status: Status::Uncertain,
+                    ..record.head
+                };
+                return Ok(self.decide_uncertain(
+                    facts,
+                    Record {
+                        object: None,
+                        head,
+                        ..record
+                    },
+                ));
             }
             Recovery::Unverified(record) => (Some(record), Some(Reason::Configuration), true),
             Recovery::Uncertain(record) => return Ok(self.decide_uncertain(facts, record)),
@@ -101,24 +141,50 @@ impl Rules<'_> {
             Some(record) if record.head.status == Status::Tainted => Some(Reason::Tainted),
             Some(_) => cause,
         };
-        Ok(Decision::Visit(Visit { record, reason, read, replace: requested || facts.triggered, is_settled }))
+        Ok(Decision::Visit(Visit {
+            record,
+            reason,
+            read,
+            replace: requested || facts.triggered,
+            is_settled,
+        }))
     }
 
-    fn decide_uncertain(&self, Facts { body, repeatable, stored_address, .. }: Facts<'_>, record: Record) -> Decision {
-        let reason = if self.options.retries(&body.address) || self.options.retries(stored_address) {
+    fn decide_uncertain(
+        &self,
+        Facts {
+            body,
+            repeatable,
+            stored_address,
+            ..
+        }: Facts<'_>,
+        record: Record,
+    ) -> Decision {
+        let reason = if self.options.retries(&body.address) || self.options.retries(stored_address)
+        {
             Reason::Retry
-        } else if ImportKey::of(&body.meta).is_some() || repeatable && *record.type_name == *body.type_name {
+        } else if ImportKey::of(&body.meta).is_some()
+            || repeatable && *record.type_name == *body.type_name
+        {
             Reason::New
         } else {
             return Decision::Uncertain(record);
         };
-        Decision::Visit(Visit { record: Some(record), reason: Some(reason), ..Visit::default() })
+        Decision::Visit(Visit {
+            record: Some(record),
+            reason: Some(reason),
+            ..Visit::default()
+        })
     }
 
     /// Whether a record that is skipped has gone unread for longer than the user might expect.
     pub(super) fn is_long_unread(&self, body: &Body, head: &Head) -> bool {
-        let is_meant = self.options.refresh == Refresh::Off || body.meta.refresh.unwrap_or(self.default_age) == RefreshAge::Never;
-        !is_meant && self.round.remaining.is_none() && u128::from(self.options.now.0.saturating_sub(head.read_at.0)) > LONG_UNREAD.as_millis()
+        let is_meant = self.options.refresh == Refresh::Off
+            || body.meta.refresh.unwrap_or(self.default_age) == RefreshAge::Never;
+        !is_meant
+            && self.round.remaining.is_none()
+            && u128::from(self.options.now.0.saturating_sub(head.read_at.0))
+                > LONG_UNREAD.as_millis()
     }
 
     /// Whether a record has to be read, according to its age and `-refresh`.
@@ -126,7 +192,9 @@ impl Rules<'_> {
         let expired = match body.meta.refresh.unwrap_or(self.default_age) {
             RefreshAge::Always => true,
             RefreshAge::Never => false,
-            RefreshAge::After(age) => u128::from(self.options.now.0.saturating_sub(read_at.0)) > age.as_millis(),
+            RefreshAge::After(age) => {
+                u128::from(self.options.now.0.saturating_sub(read_at.0)) > age.as_millis()
+            }
         };
         match self.options.refresh {
             Refresh::Off => false,
@@ -137,7 +205,8 @@ impl Rules<'_> {
     }
 }
 
-/// Whether a body has unknowns that neither a change nor an ephemeral explains, as one that reads the clock does in every plan.
+/// Whether a body has unknowns that neither a change nor an ephemeral explains, as one that reads
+/// the clock does in every plan.
 pub(super) fn is_never_known(body: &Body, dependency_changes: bool) -> bool {
     !dependency_changes && body.ephemeral.is_empty() && !body.config.is_wholly_known()
 }

@@ -1,4 +1,5 @@
-//! A plan that deletes everything in the state. The specification only supplies meta fields and the providers' configurations.
+//! A plan that deletes everything in the state. The specification only supplies meta fields and the
+//! providers' configurations.
 
 use std::collections::HashMap;
 
@@ -28,45 +29,81 @@ pub(super) async fn destroy(
     specification: &mut Box<dyn Conversation>,
 ) -> Result<(), Failure> {
     let (front_end, options) = (request.engine.front_end, &request.options);
-    let configuring =
-        Configuring { front_end, state: request.state, services, purpose: request.first_purpose(), reads_data: options.refresh != Refresh::Off };
+    let configuring = Configuring {
+        front_end,
+        state: request.state,
+        services,
+        purpose: request.first_purpose(),
+        reads_data: options.refresh != Refresh::Off,
+    };
     let collect = |(surveyed, secrets): &mut (Surveyed, ConfiguredSecrets), found| {
         secrets.add(services.pool.providers(), &found);
         surveyed.add_for_destroy(services.pool.providers(), found);
     };
-    let Configured { found: (surveyed, secrets), rules, inputs, warnings } = configuring.run(specification, collect).await?;
+    let Configured {
+        found: (surveyed, secrets),
+        rules,
+        inputs,
+        warnings,
+    } = configuring.run(specification, collect).await?;
     planner.secrets = Some(secrets);
-    rules.into_iter().for_each(|rule| planner.dispatcher.block_rules.add(rule));
+    rules
+        .into_iter()
+        .for_each(|rule| planner.dispatcher.block_rules.add(rule));
     if options.is_limited() {
-        planner.dispatcher.scope = Some(surveyed.scope(&planner.draft.prior, options, specification.locator())?);
+        planner.dispatcher.scope =
+            Some(surveyed.scope(&planner.draft.prior, options, specification.locator())?);
     }
     planner.dispatcher.provider_inputs.extend(inputs);
     planner.draft.report.warnings.clone_from(&warnings);
-    plan_deletions(planner, &surveyed).await.map_err(|mut failure| {
-        // They may explain why a provider has no configuration.
-        failure.diagnostics.extend(warnings);
-        failure
-    })
+    plan_deletions(planner, &surveyed)
+        .await
+        .map_err(|mut failure| {
+            // They may explain why a provider has no configuration.
+            failure.diagnostics.extend(warnings);
+            failure
+        })
 }
 
 /// No object is read before `prevent_destroy` is checked.
 async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Result<(), Failure> {
-    let mut bodies: Vec<(&Address, &Body)> = surveyed.bodies.values().map(|body| (surveyed.recorded_at(&planner.draft.prior, body), body)).collect();
+    let mut bodies: Vec<(&Address, &Body)> = surveyed
+        .bodies
+        .values()
+        .map(|body| (surveyed.recorded_at(&planner.draft.prior, body), body))
+        .collect();
     bodies.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
     check_prevent_destroy(planner, &bodies)?;
 
-    surveyed.instances.values().for_each(|instance| planner.add_instance(instance.clone()));
+    surveyed
+        .instances
+        .values()
+        .for_each(|instance| planner.add_instance(instance.clone()));
 
     for &(address, body) in &bodies {
-        let Planner { draft, dispatcher, .. } = planner;
+        let Planner {
+            draft, dispatcher, ..
+        } = planner;
         let id = draft.graph.enter(address, body.kind);
         let node = draft.graph.node_mut(id);
         (node.walked, node.kind) = (true, body.kind);
-        let schema = surveyed.schema(dispatcher.pool.providers(), body).filter(|_| body.kind == Kind::Resource);
-        if let Some(features) = schema.as_ref().and_then(|schema| schema.features(&body.type_name)) {
-            draft.unplanned.add(id, &body.type_name, features, &body.config);
+        let schema = surveyed
+            .schema(dispatcher.pool.providers(), body)
+            .filter(|_| body.kind == Kind::Resource);
+        if let Some(features) = schema
+            .as_ref()
+            .and_then(|schema| schema.features(&body.type_name))
+        {
+            draft
+                .unplanned
+                .add(id, &body.type_name, features, &body.config);
         }
-        if let Some(head) = draft.prior.unclaimed.get(address).filter(|head| head.kind == Kind::Resource) {
+        if let Some(head) = draft
+            .prior
+            .unclaimed
+            .get(address)
+            .filter(|head| head.kind == Kind::Resource)
+        {
             let is_due = dispatcher.rules.is_due(body, head.read_at, true);
             draft.report.counts.within_age += u64::from(!is_due && dispatcher.in_scope(address));
             planner.plan_deletion(address, is_due, Some(body));
@@ -74,32 +111,59 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
     }
     planner.plan_orphans();
     planner.wait_for_all().await?;
-    planner.draft.report.errors.extend(check_unapplied_moves(&planner.draft, &bodies));
-    planner.draft.report.errors.extend(check_relocated(&planner.draft.graph, planner.dispatcher.rules.round));
+    planner
+        .draft
+        .report
+        .errors
+        .extend(check_unapplied_moves(&planner.draft, &bodies));
+    planner.draft.report.errors.extend(check_relocated(
+        &planner.draft.graph,
+        planner.dispatcher.rules.round,
+    ));
     planner.draft.report.check()
 }
 
-/// Refuses to delete an object that may have moved to a resource which protects it, or which has other deletion settings.
+/// Refuses to delete an object that may have moved to a resource which protects it, or which has
+/// other deletion settings.
 fn check_unapplied_moves(draft: &Draft<'_>, bodies: &[(&Address, &Body)]) -> Option<Diagnostic> {
     let bodies: HashMap<&Address, &Body> = bodies.iter().copied().collect();
     let (old, new) = possible_moves(draft, &draft.unplanned).find(|(old, new)| {
-        let settings = |object: &Value| deletion_settings::configured(old.subject.features(), object);
-        bodies.get(&new.address).is_some_and(|body| body.meta.prevent_destroy || settings(&body.config) != settings(&old.before))
+        let settings =
+            |object: &Value| deletion_settings::configured(old.subject.features(), object);
+        bodies.get(&new.address).is_some_and(|body| {
+            body.meta.prevent_destroy || settings(&body.config) != settings(&old.before)
+        })
     })?;
-    let text = format!("destroy refused: {} may have moved to {}, which asks for it to be deleted differently", old.subject.address(), new.address);
-    Some(Diagnostic::error("plan.unapplied_move", text).with_help("run pravo apply first, so that the records move to their new addresses"))
+    let text = format!(
+        "destroy refused: {} may have moved to {}, which asks for it to be deleted differently",
+        old.subject.address(),
+        new.address
+    );
+    Some(
+        Diagnostic::error("plan.unapplied_move", text)
+            .with_help("run pravo apply first, so that the records move to their new addresses"),
+    )
 }
 
-fn check_prevent_destroy(planner: &Planner<'_>, bodies: &[(&Address, &Body)]) -> Result<(), Failure> {
-    let is_destroyed = |address: &Address| planner.draft.prior.unclaimed.contains_key(address) && planner.dispatcher.in_scope(address);
-    let protected = bodies.iter().filter(|(recorded, body)| body.meta.prevent_destroy && is_destroyed(recorded));
+fn check_prevent_destroy(
+    planner: &Planner<'_>,
+    bodies: &[(&Address, &Body)],
+) -> Result<(), Failure> {
+    let is_destroyed = |address: &Address| {
+        planner.draft.prior.unclaimed.contains_key(address) && planner.dispatcher.in_scope(address)
+    };
+    let protected = bodies
+        .iter()
+        .filter(|(recorded, body)| body.meta.prevent_destroy && is_destroyed(recorded));
     let mut protected: Vec<&Address> = protected.map(|(_, body)| &body.address).collect();
     if protected.is_empty() {
         return Ok(());
     }
     protected.sort();
     let names = Vec::from_iter(protected.into_iter().map(Address::as_str)).join(", ");
-    let text =
-        format!("destroy refused: $lifecycle.prevent_destroy is set on {names}; remove the setting from the specification to destroy the resource");
+    let text = format!(
+        "destroy refused: $lifecycle.prevent_destroy is set on {names}; remove the setting from \
+         the specification to destroy the resource"
+    );
     Err(Failure::of(Diagnostic::error("plan.prevent_destroy", text)))
 }

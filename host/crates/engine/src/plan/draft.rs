@@ -39,7 +39,10 @@ impl<'a> Draft<'a> {
     /// The outcome for a record that nothing reached. Only its edges may have changed.
     pub(super) fn unchanged(&mut self, id: NodeId) -> NodeOutcome {
         let node = self.graph.node_mut(id);
-        node.head_changed |= node.head.as_ref().is_some_and(|head| head.dependencies != node.edges);
+        node.head_changed |= node
+            .head
+            .as_ref()
+            .is_some_and(|head| head.dependencies != node.edges);
         NodeOutcome::Recorded
     }
 
@@ -53,7 +56,13 @@ impl<'a> Draft<'a> {
 
     /// Has the apply close the intents that a killed run left for a node.
     pub(super) fn close_intents(&mut self, id: NodeId) {
-        let intents = self.prior.intents_of(self.graph.node(id)).iter().filter(|intent| intent.action != IntentAction::DeleteDeposed);
-        self.content.closes.extend(intents.map(|intent| (intent.address.clone(), intent.deposed.clone())));
+        let intents = self
+            .prior
+            .intents_of(self.graph.node(id))
+            .iter()
+            .filter(|intent| intent.action != IntentAction::DeleteDeposed);
+        self.content
+            .closes
+            .extend(intents.map(|intent| (intent.address.clone(), intent.deposed.clone())));
     }
 }

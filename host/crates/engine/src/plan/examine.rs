@@ -1,4 +1,5 @@
-//! The provider calls for one resource during a plan: upgrade, convert or import, and then read, validate and plan.
+//! The provider calls for one resource during a plan: upgrade, convert or import, and then read,
+//! validate and plan.
 
 use std::sync::Arc;
 
@@ -29,7 +30,8 @@ pub(super) struct ResourceJob {
     pub(super) body: Box<Body>,
     pub(super) visit: Visit,
     pub(super) source: Source,
-    /// Whether the record switches to the body's provider instance before any change, because its own instance can no longer reach the object.
+    /// Whether the record switches to the body's provider instance before any change, because its
+    /// own instance can no longer reach the object.
     pub(super) rebinds: bool,
     pub(super) consent: Consent,
 }
@@ -40,7 +42,8 @@ pub(super) enum Source {
     Nothing,
     Record,
     Import(ImportKey),
-    /// A record of a different type that the provider converts, with the paths that its old schema hid.
+    /// A record of a different type that the provider converts, with the paths that its old schema
+    /// hid.
     Converted(Vec<Path>),
     /// There is none, because the recorded object is of a different type and is destroyed.
     Retyped {
@@ -78,8 +81,8 @@ pub(super) enum Disposal {
 }
 
 impl Disposal {
-    /// Asks the provider about the deletion of `object`, or of `adjusted` if the deletion settings have changed. Also returns the private
-    /// bytes for the delete.
+    /// Asks the provider about the deletion of `object`, or of `adjusted` if the deletion settings
+    /// have changed. Also returns the private bytes for the delete.
     async fn plan(
         calls: &mut Calls<'_>,
         object: &CurrentObject,
@@ -91,7 +94,9 @@ impl Disposal {
             true => calls.plan_destroy(&object.value, &object.private).await?,
             false => Some(object.private.clone()),
         };
-        Ok(private.map_or((Self::Keep, Vec::new()), |private| (adjusted.map_or(Self::Delete, Self::DeleteAs), private)))
+        Ok(private.map_or((Self::Keep, Vec::new()), |private| {
+            (adjusted.map_or(Self::Delete, Self::DeleteAs), private)
+        }))
     }
 }
 
@@ -116,7 +121,12 @@ pub(super) struct ExaminedDeletion {
 
 impl ResourceJob {
     /// `key` is the plan's key, for digests.
-    pub(super) async fn resource(&mut self, services: &Services, key: &[u8; 32], diagnostics: &mut Vec<Diagnostic>) -> Result<Examined, Failed> {
+    pub(super) async fn resource(
+        &mut self,
+        services: &Services,
+        key: &[u8; 32],
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Examined, Failed> {
         let mut examined = self.examine(services, key, diagnostics).await?;
         if let Some(id) = self.object_to_adopt(&examined, diagnostics) {
             services.forget_read(self.subject.address());
@@ -124,7 +134,10 @@ impl ResourceJob {
             examined = self.examine(services, key, diagnostics).await?;
         }
         // A replacement does not overwrite anything.
-        let is_update = examined.plan.as_ref().is_some_and(|plan| plan.verdict != Verdict::Replace);
+        let is_update = examined
+            .plan
+            .as_ref()
+            .is_some_and(|plan| plan.verdict != Verdict::Replace);
         match consent::take_warning(diagnostics, consent::conflicts_path(&self.subject)) {
             Some(warning) if is_update && !self.consent.force_conflicts => {
                 let help = "to overwrite these fields in this run, pass --force-conflicts";
@@ -136,30 +149,75 @@ impl ResourceJob {
     }
 
     /// With `--adopt`, the ID of the existing object that stands in the way of a create.
-    fn object_to_adopt(&self, examined: &Examined, diagnostics: &mut Vec<Diagnostic>) -> Option<String> {
-        let may_adopt = self.consent.adopt && matches!(self.source, Source::Nothing | Source::Record);
-        let plan = examined.plan.as_ref().filter(|plan| may_adopt && plan.verdict == Verdict::Create)?;
+    fn object_to_adopt(
+        &self,
+        examined: &Examined,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Option<String> {
+        let may_adopt =
+            self.consent.adopt && matches!(self.source, Source::Nothing | Source::Record);
+        let plan = examined
+            .plan
+            .as_ref()
+            .filter(|plan| may_adopt && plan.verdict == Verdict::Create)?;
         let id = self.subject.primary_identity(&plan.planned)?;
-        let paths = [consent::existence_path(&self.subject), consent::preexisting_path(&self.subject)];
-        paths.into_iter().find_map(|path| consent::take_warning(diagnostics, path)).map(|_| id)
+        let paths = [
+            consent::existence_path(&self.subject),
+            consent::preexisting_path(&self.subject),
+        ];
+        paths
+            .into_iter()
+            .find_map(|path| consent::take_warning(diagnostics, path))
+            .map(|_| id)
     }
 
-    async fn examine(&self, services: &Services, key: &[u8; 32], diagnostics: &mut Vec<Diagnostic>) -> Result<Examined, Failed> {
-        let Some(slot) = &self.slot else { return Ok(self.without_provider()) };
-        if let Some(record) = self.visit.record.as_ref().filter(|record| self.is_of_same_provider(record)) {
-            services.pool.check_location(slot, record, diagnostics).await?;
+    async fn examine(
+        &self,
+        services: &Services,
+        key: &[u8; 32],
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Examined, Failed> {
+        let Some(slot) = &self.slot else {
+            return Ok(self.without_provider());
+        };
+        if let Some(record) = self
+            .visit
+            .record
+            .as_ref()
+            .filter(|record| self.is_of_same_provider(record))
+        {
+            services
+                .pool
+                .check_location(slot, record, diagnostics)
+                .await?;
         }
         let provider = services.pool.get(slot, diagnostics).await?;
-        let mut calls = Calls { provider: &provider, subject: &self.subject, diagnostics };
+        let mut calls = Calls {
+            provider: &provider,
+            subject: &self.subject,
+            diagnostics,
+        };
         let recorded = self.recorded(&mut calls).await?;
         let current = self.current(services, &mut calls, &recorded).await?;
         let prior = current.as_ref().unwrap_or(&recorded);
-        // A record may already say that its object has expired, in which case a read finds no difference.
-        let needs_plan = || self.subject.schema().expires || self.subject.needs_plan(&recorded.value, &prior.value);
-        let reason = self.visit.reason.or_else(|| needs_plan().then_some(Reason::Drift));
-        let is_as_planned = self.visit.is_settled && self.visit.reason.is_none() && !self.subject.has_drifted(&recorded.value, &prior.value);
+        // A record may already say that its object has expired, in which case a read finds no
+        // difference.
+        let needs_plan = || {
+            self.subject.schema().expires || self.subject.needs_plan(&recorded.value, &prior.value)
+        };
+        let reason = self
+            .visit
+            .reason
+            .or_else(|| needs_plan().then_some(Reason::Drift));
+        let is_as_planned = self.visit.is_settled
+            && self.visit.reason.is_none()
+            && !self.subject.has_drifted(&recorded.value, &prior.value);
         if is_as_planned || reason.is_none() && !self.subject.is_terraform() {
-            return Ok(Examined { recorded: recorded.value, current, ..Examined::default() });
+            return Ok(Examined {
+                recorded: recorded.value,
+                current,
+                ..Examined::default()
+            });
         }
 
         let config = calls.validate(&self.body.config).await?;
@@ -172,19 +230,39 @@ impl ResourceJob {
             tainted: reason == Some(Reason::Tainted) && !prior.value.is_null(),
         };
         let plan = calls.plan(&input).await?;
-        // Terraform plans after every read, so its providers may find out only here that an object is due.
+        // Terraform plans after every read, so its providers may find out only here that an object
+        // is due.
         if reason.is_none() && plan.verdict == Verdict::NoOp {
-            return Ok(Examined { recorded: recorded.value, current, ..Examined::default() });
+            return Ok(Examined {
+                recorded: recorded.value,
+                current,
+                ..Examined::default()
+            });
         }
         let mut disposal = Disposal::Delete;
         // Terraform's providers do not expect to be asked about the deletion in a replacement.
-        if plan.verdict == Verdict::Replace && !prior.value.is_null() && !self.subject.is_terraform() {
-            (disposal, _) =
-                Disposal::plan(&mut calls, prior, deletion_settings::for_replacement(&self.subject, prior, &config, &plan.planned)).await?;
+        if plan.verdict == Verdict::Replace
+            && !prior.value.is_null()
+            && !self.subject.is_terraform()
+        {
+            (disposal, _) = Disposal::plan(
+                &mut calls,
+                prior,
+                deletion_settings::for_replacement(&self.subject, prior, &config, &plan.planned),
+            )
+            .await?;
         }
         let shape = self.subject.shape();
         // Its input files may change before the apply, so the provider has to be asked again then.
-        let reads_files = services.pool.providers().input_digest(&self.subject.binding, &self.subject.type_name, &self.body.config).is_some();
+        let reads_files = services
+            .pool
+            .providers()
+            .input_digest(
+                &self.subject.binding,
+                &self.subject.type_name,
+                &self.body.config,
+            )
+            .is_some();
         Ok(Examined {
             planned_from: input.digest(key, shape).filter(|_| !reads_files),
             ignored: input.ignores_something(shape),
@@ -196,8 +274,19 @@ impl ResourceJob {
         })
     }
 
-    pub(super) async fn data(&self, services: &Services, diagnostics: &mut Vec<Diagnostic>) -> Result<Value, Failed> {
-        services.read_data(&self.subject, self.slot.as_ref().ok_or(Failed)?, &self.body.config, diagnostics).await
+    pub(super) async fn data(
+        &self,
+        services: &Services,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Value, Failed> {
+        services
+            .read_data(
+                &self.subject,
+                self.slot.as_ref().ok_or(Failed)?,
+                &self.body.config,
+                diagnostics,
+            )
+            .await
     }
 
     fn is_of_same_provider(&self, record: &Record) -> bool {
@@ -206,15 +295,38 @@ impl ResourceJob {
 
     async fn recorded(&self, calls: &mut Calls<'_>) -> Result<CurrentObject, Failed> {
         match (&self.source, &self.visit.record) {
-            (Source::Record, Some(Record { object: Some(object), .. })) => {
-                Ok(CurrentObject { value: calls.upgrade(object).await?, private: object.private.clone() })
-            }
-            (Source::Converted(_), Some(record @ Record { object: Some(object), .. })) => calls.convert(record, object).await,
-            _ => Ok(CurrentObject { value: Value::Null, private: Vec::new() }),
+            (
+                Source::Record,
+                Some(Record {
+                    object: Some(object),
+                    ..
+                }),
+            ) => Ok(CurrentObject {
+                value: calls.upgrade(object).await?,
+                private: object.private.clone(),
+            }),
+            (
+                Source::Converted(_),
+                Some(
+                    record @ Record {
+                        object: Some(object),
+                        ..
+                    },
+                ),
+            ) => calls.convert(record, object).await,
+            _ => Ok(CurrentObject {
+                value: Value::Null,
+                private: Vec::new(),
+            }),
         }
     }
 
-    async fn current(&self, services: &Services, calls: &mut Calls<'_>, recorded: &CurrentObject) -> Result<Option<CurrentObject>, Failed> {
+    async fn current(
+        &self,
+        services: &Services,
+        calls: &mut Calls<'_>,
+        recorded: &CurrentObject,
+    ) -> Result<Option<CurrentObject>, Failed> {
         let address = self.subject.address();
         if let Some(cached) = services.cached_read(address) {
             return Ok(Some(cached));
@@ -222,7 +334,10 @@ impl ResourceJob {
         let current = match &self.source {
             Source::Import(key) => calls.import(key).await?,
             _ if self.visit.read && !recorded.value.is_null() => {
-                services.observer.event(RunEvent::Refreshing { address: address.clone(), id: self.subject.id(&recorded.value) });
+                services.observer.event(RunEvent::Refreshing {
+                    address: address.clone(),
+                    id: self.subject.id(&recorded.value),
+                });
                 calls.read(recorded.clone()).await?
             }
             Source::Converted(_) => recorded.clone(),
@@ -235,36 +350,85 @@ impl ResourceJob {
     /// The plan for a new object in which everything that the provider computes is unknown.
     fn without_provider(&self) -> Examined {
         let shape = self.subject.shape();
-        let planned = without_write_only(shape, &placeholder(shape, &shape.complete(&self.body.config)));
-        let plan = Some(ResourcePlan { verdict: Verdict::Create, planned, private: Vec::new(), replace_paths: Vec::new() });
-        Examined { reason: self.visit.reason, plan, ..Examined::default() }
+        let planned = without_write_only(
+            shape,
+            &placeholder(shape, &shape.complete(&self.body.config)),
+        );
+        let plan = Some(ResourcePlan {
+            verdict: Verdict::Create,
+            planned,
+            private: Vec::new(),
+            replace_paths: Vec::new(),
+        });
+        Examined {
+            reason: self.visit.reason,
+            plan,
+            ..Examined::default()
+        }
     }
 }
 
 impl DeletionJob {
-    /// Upgrades the object, reads it if that is due, and plans the deletion if its type asks for that.
-    pub(super) async fn examine(&self, services: &Services, diagnostics: &mut Vec<Diagnostic>) -> Result<ExaminedDeletion, Failed> {
-        let Self { subject, slot, record, read, config } = self;
-        services.pool.check_location(slot, record, diagnostics).await?;
-        let Some(object) = &record.object else { return Ok(ExaminedDeletion::default()) };
+    /// Upgrades the object, reads it if that is due, and plans the deletion if its type asks for
+    /// that.
+    pub(super) async fn examine(
+        &self,
+        services: &Services,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<ExaminedDeletion, Failed> {
+        let Self {
+            subject,
+            slot,
+            record,
+            read,
+            config,
+        } = self;
+        services
+            .pool
+            .check_location(slot, record, diagnostics)
+            .await?;
+        let Some(object) = &record.object else {
+            return Ok(ExaminedDeletion::default());
+        };
         let is_current = object.schema_version == subject.schema().version;
         if is_current && !read && !subject.schema().plans_destroy && config.is_none() {
-            return Ok(ExaminedDeletion { recorded: subject.restore(object), private: object.private.clone(), ..ExaminedDeletion::default() });
+            return Ok(ExaminedDeletion {
+                recorded: subject.restore(object),
+                private: object.private.clone(),
+                ..ExaminedDeletion::default()
+            });
         }
         let provider = services.pool.get(slot, diagnostics).await?;
-        let mut calls = Calls { provider: &provider, subject, diagnostics };
+        let mut calls = Calls {
+            provider: &provider,
+            subject,
+            diagnostics,
+        };
         let recorded = calls.upgrade(object).await?;
-        let mut current = CurrentObject { value: recorded.clone(), private: object.private.clone() };
+        let mut current = CurrentObject {
+            value: recorded.clone(),
+            private: object.private.clone(),
+        };
         if *read {
-            services.observer.event(RunEvent::Refreshing { address: subject.address().clone(), id: subject.id(&recorded) });
+            services.observer.event(RunEvent::Refreshing {
+                address: subject.address().clone(),
+                id: subject.id(&recorded),
+            });
             current = calls.read(current).await?;
         }
         let (disposal, private) = if current.value.is_null() {
             (Disposal::Delete, current.private.clone())
         } else {
-            let adjusted = config.as_ref().map_or(Ok(None), |config| deletion_settings::for_destroy(subject, &current, config));
+            let adjusted = config.as_ref().map_or(Ok(None), |config| {
+                deletion_settings::for_destroy(subject, &current, config)
+            });
             Disposal::plan(&mut calls, &current, adjusted).await?
         };
-        Ok(ExaminedDeletion { recorded, current: read.then_some(current), private, disposal })
+        Ok(ExaminedDeletion {
+            recorded,
+            current: read.then_some(current),
+            private,
+            disposal,
+        })
     }
 }

@@ -4,7 +4,9 @@ use std::collections::HashMap;
 
 use pravo_diag::Diagnostic;
 use pravo_model::dependencies::Parts;
-use pravo_model::plan::{Action, Drift, GraphCounts, Invocation, PlanDocument, Reason, ResourceChange, Summary};
+use pravo_model::plan::{
+    Action, Drift, GraphCounts, Invocation, PlanDocument, Reason, ResourceChange, Summary,
+};
 use pravo_model::specification::{Kind, Trigger};
 use pravo_model::{Address, Dependencies, Junction, JunctionId, Path, Value};
 use serde::{Deserialize, Serialize};
@@ -12,7 +14,8 @@ use serde::{Deserialize, Serialize};
 use super::data::{Content, Plan, Task};
 use crate::plan::stored_value;
 
-/// Format 2 has its own first line so that earlier releases, which would skip its checks, refuse it.
+/// Format 2 has its own first line so that earlier releases, which would skip its checks, refuse
+/// it.
 const MAGIC: &[u8] = b"pravo plan 5\n";
 
 /// Format 1 has no provenance, published values or locations.
@@ -98,8 +101,13 @@ impl Junctions {
     }
 }
 
-/// Puts the large sets of addresses back into the content. Returns `None` if an index is out of range.
-fn put_back(content: &mut Content, junctions: Vec<[Half; 2]>, shared: Vec<(usize, usize)>) -> Option<()> {
+/// Puts the large sets of addresses back into the content. Returns `None` if an index is out of
+/// range.
+fn put_back(
+    content: &mut Content,
+    junctions: Vec<[Half; 2]>,
+    shared: Vec<(usize, usize)>,
+) -> Option<()> {
     let mut read: Vec<Dependencies> = Vec::with_capacity(junctions.len());
     for [left, right] in junctions {
         let half = |half| match half {
@@ -164,51 +172,131 @@ struct InvocationFields {
 
 impl From<ResourceChange> for StoredChange {
     fn from(change: ResourceChange) -> Self {
-        let ResourceChange { address, previous, kind, type_name, provider, action, reason, import, deposed, before, after, replace_paths, sensitive } =
-            change;
-        Self { address, previous, kind, type_name, provider, action, reason, import, deposed, before, after, replace_paths, sensitive }
+        let ResourceChange {
+            address,
+            previous,
+            kind,
+            type_name,
+            provider,
+            action,
+            reason,
+            import,
+            deposed,
+            before,
+            after,
+            replace_paths,
+            sensitive,
+        } = change;
+        Self {
+            address,
+            previous,
+            kind,
+            type_name,
+            provider,
+            action,
+            reason,
+            import,
+            deposed,
+            before,
+            after,
+            replace_paths,
+            sensitive,
+        }
     }
 }
 
 impl From<StoredChange> for ResourceChange {
     fn from(change: StoredChange) -> Self {
-        let StoredChange { address, previous, kind, type_name, provider, action, reason, import, deposed, before, after, replace_paths, sensitive } =
-            change;
-        Self { address, previous, kind, type_name, provider, action, reason, import, deposed, before, after, replace_paths, sensitive }
+        let StoredChange {
+            address,
+            previous,
+            kind,
+            type_name,
+            provider,
+            action,
+            reason,
+            import,
+            deposed,
+            before,
+            after,
+            replace_paths,
+            sensitive,
+        } = change;
+        Self {
+            address,
+            previous,
+            kind,
+            type_name,
+            provider,
+            action,
+            reason,
+            import,
+            deposed,
+            before,
+            after,
+            replace_paths,
+            sensitive,
+        }
     }
 }
 
 impl Plan {
-    /// Encodes a plan file. It may contain secrets, so the caller must make it unreadable to others (mode 0600).
+    /// Encodes a plan file. It may contain secrets, so the caller must make it unreadable to others
+    /// (mode 0600).
     ///
     /// # Errors
     /// If a value is nested too deeply to be written.
     pub fn encode(&self) -> Result<Vec<u8>, PlanFileError> {
         let document = self.document.clone();
-        let drift = document.drift.into_iter().map(|Drift { address, kind, type_name, before, after, sensitive }| StoredDrift {
-            address,
-            kind,
-            type_name,
-            before,
-            after,
-            sensitive,
-        });
+        let drift = document.drift.into_iter().map(
+            |Drift {
+                 address,
+                 kind,
+                 type_name,
+                 before,
+                 after,
+                 sensitive,
+             }| StoredDrift {
+                address,
+                kind,
+                type_name,
+                before,
+                after,
+                sensitive,
+            },
+        );
         let (mut junctions, mut content) = (Junctions::default(), self.content.clone());
         let shared = junctions.take(&mut content);
         let file = File {
-            changes: document.changes.into_iter().map(StoredChange::from).collect(),
+            changes: document
+                .changes
+                .into_iter()
+                .map(StoredChange::from)
+                .collect(),
             drift: drift.collect(),
-            invocations: document.invocations.into_iter().map(StoredInvocation).collect(),
+            invocations: document
+                .invocations
+                .into_iter()
+                .map(StoredInvocation)
+                .collect(),
             graph: document.graph,
             summary: document.summary,
             blocked: self.blocked.clone(),
             held_back: document.held_back,
-            warnings: document.warnings.into_iter().map(|warning| Diagnostic { labels: Vec::new(), ..warning }).collect(),
+            warnings: document
+                .warnings
+                .into_iter()
+                .map(|warning| Diagnostic {
+                    labels: Vec::new(),
+                    ..warning
+                })
+                .collect(),
             junctions: junctions.written,
             shared,
             content,
         };
-        let content = rmp_serde::to_vec_named(&file).map_err(|error| PlanFileError::Damaged(error.to_string()))?;
+        let content = rmp_serde::to_vec_named(&file)
+            .map_err(|error| PlanFileError::Damaged(error.to_string()))?;
         Ok([MAGIC, blake3::hash(&content).as_bytes(), &content].concat())
     }
 
@@ -222,38 +310,77 @@ impl Plan {
     /// # Errors
     /// If it is not a plan file of this version, or is damaged.
     pub fn decode(bytes: &[u8]) -> Result<Self, PlanFileError> {
-        let bytes = bytes.strip_prefix(MAGIC).or_else(|| bytes.strip_prefix(MAGIC_1)).ok_or(PlanFileError::Foreign)?;
-        let (hash, content) = bytes.split_first_chunk().ok_or_else(|| PlanFileError::Damaged("it is truncated".to_owned()))?;
+        let bytes = bytes
+            .strip_prefix(MAGIC)
+            .or_else(|| bytes.strip_prefix(MAGIC_1))
+            .ok_or(PlanFileError::Foreign)?;
+        let (hash, content) = bytes
+            .split_first_chunk()
+            .ok_or_else(|| PlanFileError::Damaged("it is truncated".to_owned()))?;
         if blake3::hash(content) != *hash {
-            return Err(PlanFileError::Damaged("its checksum does not match".to_owned()));
+            return Err(PlanFileError::Damaged(
+                "its checksum does not match".to_owned(),
+            ));
         }
-        let mut file: File = rmp_serde::from_slice(content).map_err(|error| PlanFileError::Damaged(error.to_string()))?;
+        let mut file: File = rmp_serde::from_slice(content)
+            .map_err(|error| PlanFileError::Damaged(error.to_string()))?;
         let steps = file.content.steps.len();
         let fits = |index: &usize| *index < steps;
         let has_target = |task: &Task| task.target < file.content.targets.len();
-        if !file.content.steps.iter().all(|step| step.task.iter().all(has_target) && step.needs.iter().all(fits)) {
-            return Err(PlanFileError::Damaged("a step refers to something that does not exist".to_owned()));
+        if !file
+            .content
+            .steps
+            .iter()
+            .all(|step| step.task.iter().all(has_target) && step.needs.iter().all(fits))
+        {
+            return Err(PlanFileError::Damaged(
+                "a step refers to something that does not exist".to_owned(),
+            ));
         }
-        put_back(&mut file.content, file.junctions, file.shared)
-            .ok_or_else(|| PlanFileError::Damaged("a dependency refers to something that does not exist".to_owned()))?;
-        file.content.provenance.iter_mut().for_each(|provenance| provenance.is_saved = true);
-        let drift = file.drift.into_iter().map(|StoredDrift { address, kind, type_name, before, after, sensitive }| Drift {
-            address,
-            kind,
-            type_name,
-            before,
-            after,
-            sensitive,
-        });
+        put_back(&mut file.content, file.junctions, file.shared).ok_or_else(|| {
+            PlanFileError::Damaged(
+                "a dependency refers to something that does not exist".to_owned(),
+            )
+        })?;
+        file.content
+            .provenance
+            .iter_mut()
+            .for_each(|provenance| provenance.is_saved = true);
+        let drift = file.drift.into_iter().map(
+            |StoredDrift {
+                 address,
+                 kind,
+                 type_name,
+                 before,
+                 after,
+                 sensitive,
+             }| Drift {
+                address,
+                kind,
+                type_name,
+                before,
+                after,
+                sensitive,
+            },
+        );
         let document = PlanDocument {
             changes: file.changes.into_iter().map(ResourceChange::from).collect(),
             drift: drift.collect(),
-            invocations: file.invocations.into_iter().map(|stored| stored.0).collect(),
+            invocations: file
+                .invocations
+                .into_iter()
+                .map(|stored| stored.0)
+                .collect(),
             graph: file.graph,
             summary: file.summary,
             held_back: file.held_back,
             warnings: file.warnings,
         };
-        Ok(Self { document, blocked: file.blocked, content: file.content, ..Self::default() })
+        Ok(Self {
+            document,
+            blocked: file.blocked,
+            content: file.content,
+            ..Self::default()
+        })
     }
 }

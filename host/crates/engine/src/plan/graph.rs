@@ -1,6 +1,7 @@
 //! The dependency graph of a plan. It releases each node once all its dependencies are decided.
 //!
-//! Shared sets of dependencies are vertices of their own, so N nodes that depend on the same M cost N + M notifications.
+//! Shared sets of dependencies are vertices of their own, so N nodes that depend on the same M cost
+//! N + M notifications.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -37,7 +38,11 @@ pub(crate) struct Graph {
 
 impl Graph {
     pub(crate) fn with_capacity(addresses: usize) -> Self {
-        Self { nodes: Vec::with_capacity(addresses), index: HashMap::with_capacity(addresses), shared: SharedDependencies::default() }
+        Self {
+            nodes: Vec::with_capacity(addresses),
+            index: HashMap::with_capacity(addresses),
+            shared: SharedDependencies::default(),
+        }
     }
 
     /// The node of an address, which is created if it does not exist yet.
@@ -56,19 +61,28 @@ impl Graph {
         self.index.get(address).copied()
     }
 
-    #[expect(clippy::indexing_slicing, reason = "ids come from this graph only, and nodes are never removed")]
+    #[expect(
+        clippy::indexing_slicing,
+        reason = "ids come from this graph only, and nodes are never removed"
+    )]
     pub(crate) fn node(&self, id: NodeId) -> &Node {
         &self.nodes[id.0 as usize]
     }
 
-    #[expect(clippy::indexing_slicing, reason = "ids come from this graph only, and nodes are never removed")]
+    #[expect(
+        clippy::indexing_slicing,
+        reason = "ids come from this graph only, and nodes are never removed"
+    )]
     pub(crate) fn node_mut(&mut self, id: NodeId) -> &mut Node {
         &mut self.nodes[id.0 as usize]
     }
 
     /// Every node, in the order in which they were added.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (NodeId, &Node)> {
-        self.nodes.iter().enumerate().map(|(index, node)| (NodeId(index as u32), node))
+        self.nodes
+            .iter()
+            .enumerate()
+            .map(|(index, node)| (NodeId(index as u32), node))
     }
 
     /// The ids of all nodes.
@@ -126,8 +140,16 @@ impl Graph {
         }
         let number = self.shared.junctions.len();
         self.shared.numbers.insert(junction.id(), number);
-        self.shared.junctions.push(JunctionVertex { junction: Arc::clone(junction), waits: Waits::default(), waiters: Vec::new() });
-        let waits = junction.halves().iter().map(|half| self.wait(Vertex::Junction(number), half)).fold(Waits::default(), Waits::with);
+        self.shared.junctions.push(JunctionVertex {
+            junction: Arc::clone(junction),
+            waits: Waits::default(),
+            waiters: Vec::new(),
+        });
+        let waits = junction
+            .halves()
+            .iter()
+            .map(|half| self.wait(Vertex::Junction(number), half))
+            .fold(Waits::default(), Waits::with);
         if let Some(vertex) = self.shared.junctions.get_mut(number) {
             vertex.waits = waits;
         }
@@ -138,7 +160,10 @@ impl Graph {
     pub(crate) fn release_waiters(&mut self, id: NodeId) -> Vec<NodeId> {
         let node = self.node_mut(id);
         let upstream = node.as_upstream();
-        let mut released: Vec<(Vertex, Upstream)> = std::mem::take(&mut node.waiters).into_iter().map(|waiter| (waiter, upstream)).collect();
+        let mut released: Vec<(Vertex, Upstream)> = std::mem::take(&mut node.waiters)
+            .into_iter()
+            .map(|waiter| (waiter, upstream))
+            .collect();
         let mut ready = Vec::new();
         let mut next = 0;
         while let Some((waiter, upstream)) = released.get(next).copied() {
@@ -155,7 +180,11 @@ impl Graph {
                         && vertex.waits.release(upstream)
                     {
                         let upstream = vertex.waits.upstream;
-                        released.extend(std::mem::take(&mut vertex.waiters).into_iter().map(|waiter| (waiter, upstream)));
+                        released.extend(
+                            std::mem::take(&mut vertex.waiters)
+                                .into_iter()
+                                .map(|waiter| (waiter, upstream)),
+                        );
                     }
                 }
             }
@@ -167,13 +196,28 @@ impl Graph {
     pub(crate) fn next(&self, vertex: Vertex) -> Vec<Vertex> {
         let sets = match vertex {
             Vertex::Node(id) => std::slice::from_ref(&self.node(id).dependencies),
-            Vertex::Junction(number) => self.shared.junctions.get(number).map_or(&[][..], |vertex| vertex.junction.halves()),
+            Vertex::Junction(number) => self
+                .shared
+                .junctions
+                .get(number)
+                .map_or(&[][..], |vertex| vertex.junction.halves()),
         };
         let mut next = Vec::new();
         for set in sets {
             match set.parts() {
-                Parts::Addresses(addresses) => next.extend(addresses.iter().filter_map(|address| self.find(address)).map(Vertex::Node)),
-                Parts::Junction(junction) => next.extend(self.shared.numbers.get(&junction.id()).copied().map(Vertex::Junction)),
+                Parts::Addresses(addresses) => next.extend(
+                    addresses
+                        .iter()
+                        .filter_map(|address| self.find(address))
+                        .map(Vertex::Node),
+                ),
+                Parts::Junction(junction) => next.extend(
+                    self.shared
+                        .numbers
+                        .get(&junction.id())
+                        .copied()
+                        .map(Vertex::Junction),
+                ),
             }
         }
         next
@@ -183,12 +227,17 @@ impl Graph {
     pub(crate) fn settle_edges(&mut self, id: NodeId) {
         let node = self.node(id);
         let dependencies = node.dependencies.clone();
-        let edges = if node.waits.upstream.ephemeral { self.without_ephemerals(&dependencies) } else { dependencies };
+        let edges = if node.waits.upstream.ephemeral {
+            self.without_ephemerals(&dependencies)
+        } else {
+            dependencies
+        };
         self.node_mut(id).edges = edges;
     }
 
     fn is_ephemeral(&self, address: &Address) -> bool {
-        self.find(address).is_some_and(|id| self.node(id).kind == Kind::Ephemeral)
+        self.find(address)
+            .is_some_and(|id| self.node(id).kind == Kind::Ephemeral)
     }
 
     /// Replaces each ephemeral in a set by its own dependencies.
@@ -202,12 +251,18 @@ impl Graph {
         }
         let mut without_ephemerals = dependencies.clone();
         let mut more = Vec::new();
-        let mut ephemerals: Vec<Address> = dependencies.iter().filter(|address| self.is_ephemeral(address)).cloned().collect();
+        let mut ephemerals: Vec<Address> = dependencies
+            .iter()
+            .filter(|address| self.is_ephemeral(address))
+            .cloned()
+            .collect();
         let mut next = 0;
         while let Some(ephemeral) = ephemerals.get(next).cloned() {
             next += 1;
             without_ephemerals = without_ephemerals.without(&ephemeral);
-            let Some(id) = self.find(&ephemeral) else { continue };
+            let Some(id) = self.find(&ephemeral) else {
+                continue;
+            };
             for address in self.node(id).dependencies.iter() {
                 if !self.is_ephemeral(address) {
                     more.push(address.clone());
@@ -218,7 +273,9 @@ impl Graph {
         }
         let without_ephemerals = without_ephemerals.union(&more.into_iter().collect());
         if let Some(id) = junction {
-            self.shared.without_ephemerals.insert(id, without_ephemerals.clone());
+            self.shared
+                .without_ephemerals
+                .insert(id, without_ephemerals.clone());
         }
         without_ephemerals
     }

@@ -1,8 +1,9 @@
 //! Moves that need no `$from`, because the type identifies its objects.
 //!
-//! Only the provider can tell which object a body describes. So the specification is first planned as written. If one address then gains an
-//! object that another loses, the plan is discarded and computed again with the record at the new address. That can make further identities
-//! known, so it repeats until no more moves are found.
+//! Only the provider can tell which object a body describes. So the specification is first planned
+//! as written. If one address then gains an object that another loses, the plan is discarded and
+//! computed again with the record at the new address. That can make further identities known, so it
+//! repeats until no more moves are found.
 
 use std::collections::{HashMap, HashSet};
 
@@ -26,40 +27,78 @@ type Object = (Address, String, Vec<Value>);
 pub(super) struct ImpliedMoves {
     /// From the new address of a record to the one at which it is stored.
     pub(super) origins: HashMap<Address, Address>,
-    /// The resources that were given the record of their object. They do not get another, so the passes come to an end.
+    /// The resources that were given the record of their object. They do not get another, so the
+    /// passes come to an end.
     matched: HashSet<Address>,
 }
 
 impl ImpliedMoves {
     /// Adds the moves that a finished pass reveals. Returns the addresses whose records change.
-    pub(super) fn extend(&mut self, draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<Vec<Address>, Diagnostic> {
+    pub(super) fn extend(
+        &mut self,
+        draft: &mut Draft<'_>,
+        dispatcher: &Dispatcher<'_>,
+    ) -> Result<Vec<Address>, Diagnostic> {
         let sources = self.find(draft, dispatcher)?;
-        let (graph, givers): (_, HashSet<NodeId>) = (&draft.graph, sources.values().copied().collect());
-        let mut moves: Vec<(NodeId, NodeId)> = sources.iter().map(|(new, old)| (*new, *old)).collect();
-        // A resource may receive a record while its own is not wanted anywhere. That one takes the address which the chain of moves has
-        // vacated, and is deleted or replaced there.
-        for &first in sources.keys().filter(|new| graph.node(**new).head.is_some() && !givers.contains(new)) {
-            let vacated = std::iter::successors(Some(first), |new| sources.get(new).copied()).last();
+        let (graph, givers): (_, HashSet<NodeId>) =
+            (&draft.graph, sources.values().copied().collect());
+        let mut moves: Vec<(NodeId, NodeId)> =
+            sources.iter().map(|(new, old)| (*new, *old)).collect();
+        // A resource may receive a record while its own is not wanted anywhere. That one takes the
+        // address which the chain of moves has vacated, and is deleted or replaced there.
+        for &first in sources
+            .keys()
+            .filter(|new| graph.node(**new).head.is_some() && !givers.contains(new))
+        {
+            let vacated =
+                std::iter::successors(Some(first), |new| sources.get(new).copied()).last();
             moves.extend(vacated.map(|vacated| (vacated, first)));
         }
         for (_, old) in &moves {
             self.origins.remove(&graph.node(*old).address);
         }
-        self.origins.extend(moves.iter().map(|(new, old)| (graph.node(*new).address.clone(), graph.node(*old).stored_address().clone())));
+        self.origins.extend(moves.iter().map(|(new, old)| {
+            (
+                graph.node(*new).address.clone(),
+                graph.node(*old).stored_address().clone(),
+            )
+        }));
         self.origins.retain(|new, old| new != old);
-        self.matched.extend(sources.keys().map(|new| graph.node(*new).address.clone()));
-        Ok(moves.iter().flat_map(|(new, old)| [new, old]).map(|id| graph.node(*id).address.clone()).collect())
+        self.matched
+            .extend(sources.keys().map(|new| graph.node(*new).address.clone()));
+        Ok(moves
+            .iter()
+            .flat_map(|(new, old)| [new, old])
+            .map(|id| graph.node(*id).address.clone())
+            .collect())
     }
 
     /// For each resource that gains an object, the resource that loses it.
-    fn find(&self, draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<HashMap<NodeId, NodeId>, Diagnostic> {
+    fn find(
+        &self,
+        draft: &mut Draft<'_>,
+        dispatcher: &Dispatcher<'_>,
+    ) -> Result<HashMap<NodeId, NodeId>, Diagnostic> {
         let mut canonical = CanonicalInstances::default();
         let mut arriving: HashMap<Object, NodeId> = HashMap::new();
-        for (id, node) in draft.graph.iter().filter(|(_, node)| !self.matched.contains(&node.address)) {
-            if let Some(new) = node.visited().filter(|new| new.subject.features().identifies_objects && gains_object(new))
+        for (id, node) in draft
+            .graph
+            .iter()
+            .filter(|(_, node)| !self.matched.contains(&node.address))
+        {
+            if let Some(new) = node
+                .visited()
+                .filter(|new| new.subject.features().identifies_objects && gains_object(new))
                 && let Some(identity) = new.subject.identity(&new.after)
             {
-                arriving.insert((canonical.of(dispatcher, &new.subject, &new.instance_address), new.subject.type_name.to_string(), identity), id);
+                arriving.insert(
+                    (
+                        canonical.of(dispatcher, &new.subject, &new.instance_address),
+                        new.subject.type_name.to_string(),
+                        identity,
+                    ),
+                    id,
+                );
             }
         }
         let mut sources = HashMap::new();
@@ -68,16 +107,25 @@ impl ImpliedMoves {
             if arriving.is_empty() || !loses_object(node, dispatcher) {
                 continue;
             }
-            let (Recovery::Intact(Some(record)) | Recovery::Unverified(record)) =
-                recover(&node.address, draft.prior.load(node)?, draft.prior.intents_of(node))
-            else {
+            let (Recovery::Intact(Some(record)) | Recovery::Unverified(record)) = recover(
+                &node.address,
+                draft.prior.load(node)?,
+                draft.prior.intents_of(node),
+            ) else {
                 continue;
             };
             // A provider that is no longer installed has no object in common with one that is.
-            let Ok(subject) = Subject::of_record(&dispatcher.pool, &record) else { continue };
+            let Ok(subject) = Subject::of_record(&dispatcher.pool, &record) else {
+                continue;
+            };
             let read = node.visited().and_then(|old| subject.identity(&old.before));
-            if let Some(identity) = read.or_else(|| subject.identity(&record::current(&subject, Some(&record))))
-                && let Some(new) = arriving.remove(&(canonical.of(dispatcher, &subject, &record.instance), record.type_name, identity))
+            if let Some(identity) =
+                read.or_else(|| subject.identity(&record::current(&subject, Some(&record))))
+                && let Some(new) = arriving.remove(&(
+                    canonical.of(dispatcher, &subject, &record.instance),
+                    record.type_name,
+                    identity,
+                ))
                 && new != id
             {
                 sources.insert(new, id);
@@ -93,10 +141,20 @@ fn gains_object(new: &Visited) -> bool {
 
 fn loses_object(node: &Node, dispatcher: &Dispatcher<'_>) -> bool {
     match &node.outcome {
-        Some(NodeOutcome::Visited(old)) => (old.deletes() || old.keeps_object) && !old.subject.is_same_object(&old.before, &old.after),
+        Some(NodeOutcome::Visited(old)) => {
+            (old.deletes() || old.keeps_object)
+                && !old.subject.is_same_object(&old.before, &old.after)
+        }
         // It was removed from the specification, but is outside the targets.
         Some(NodeOutcome::Recorded) => {
-            !node.walked && node.kind == Kind::Resource && !dispatcher.rules.options.departures.keep.contains(&node.address)
+            !node.walked
+                && node.kind == Kind::Resource
+                && !dispatcher
+                    .rules
+                    .options
+                    .departures
+                    .keep
+                    .contains(&node.address)
         }
         _ => false,
     }

@@ -29,7 +29,10 @@ pub(super) struct Import {
 impl Import {
     pub(super) fn of(body: &Body, subject: &Subject) -> Option<Self> {
         let id = ImportKey::of(&body.meta)?.text();
-        let may_be_secret = subject.shape().attributes().any(|(_, attribute)| attribute.sensitive && attribute.computed);
+        let may_be_secret = subject
+            .shape()
+            .attributes()
+            .any(|(_, attribute)| attribute.sensitive && attribute.computed);
         Some(Self {
             address: body.address.clone(),
             type_name: Arc::clone(&body.type_name),
@@ -42,29 +45,50 @@ impl Import {
 }
 
 /// Warns about objects that more than one address imports, even if an earlier run did the import.
-pub(super) fn warn_of_duplicates(mut imports: Vec<Import>, instances: &Instances, report: &mut Report) {
+pub(super) fn warn_of_duplicates(
+    mut imports: Vec<Import>,
+    instances: &Instances,
+    report: &mut Report,
+) {
     imports.sort_by(|a, b| a.address.cmp(&b.address));
     let mut adopted: HashMap<(&str, &str), Vec<&Import>> = HashMap::new();
     for import in &imports {
         let same = adopted.entry((&import.type_name, &import.id)).or_default();
-        match same.iter().find(|other| are_alike(instances, other.instance, import.instance)) {
+        match same
+            .iter()
+            .find(|other| are_alike(instances, other.instance, import.instance))
+        {
             Some(first) => {
-                let object = if import.may_be_secret { "an object".to_owned() } else { format!("{:?}", import.id) };
-                let text = format!("{}: $import imports {object}, and so does {}", import.address, first.address);
-                let help = "an object can have only one address: remove one of the two, or make it an alias of the other";
-                report.warnings.push(Diagnostic::warning("import.twice", text).at(import.span, "").with_help(help));
+                let object = if import.may_be_secret {
+                    "an object".to_owned()
+                } else {
+                    format!("{:?}", import.id)
+                };
+                let text = format!(
+                    "{}: $import imports {object}, and so does {}",
+                    import.address, first.address
+                );
+                let help = "an object can have only one address: remove one of the two, or make \
+                            it an alias of the other";
+                report.warnings.push(
+                    Diagnostic::warning("import.twice", text)
+                        .at(import.span, "")
+                        .with_help(help),
+                );
             }
             None => same.push(import),
         }
     }
 }
 
-/// `pravo import` imports an object and does nothing else. The record gets no fingerprint, so the next run plans whatever its configuration
-/// requires.
+/// `pravo import` imports an object and does nothing else. The record gets no fingerprint, so the
+/// next run plans whatever its configuration requires.
 pub(super) fn only_adopt(graph: &mut Graph) {
     for id in graph.ids() {
         let node = graph.node_mut(id);
-        let Some(NodeOutcome::Visited(visited)) = &mut node.outcome else { continue };
+        let Some(NodeOutcome::Visited(visited)) = &mut node.outcome else {
+            continue;
+        };
         if visited.action == Action::NoOp {
             continue;
         }
@@ -77,8 +101,13 @@ pub(super) fn only_adopt(graph: &mut Graph) {
     }
 }
 
-/// Whether an id means the same object to two provider instances, because they have the same configuration.
+/// Whether an id means the same object to two provider instances, because they have the same
+/// configuration.
 fn are_alike(instances: &Instances, one: InstanceId, other: InstanceId) -> bool {
-    let identity = |id| instances.get(id).map(|provider| (&provider.binding.package, &provider.instance.config));
+    let identity = |id| {
+        instances
+            .get(id)
+            .map(|provider| (&provider.binding.package, &provider.instance.config))
+    };
     one == other || identity(one) == identity(other)
 }

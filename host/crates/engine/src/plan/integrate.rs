@@ -40,78 +40,166 @@ impl Integrator<'_> {
         match result {
             JobResult::Resource(job, examined) => self.integrate_resource(*job, examined),
             JobResult::Data(job, value) => self.integrate_data(*job, value),
-            JobResult::Open(subject, value) => Ok(NodeOutcome::Ephemeral(Box::new((value, subject)))),
+            JobResult::Open(subject, value) => {
+                Ok(NodeOutcome::Ephemeral(Box::new((value, subject))))
+            }
             JobResult::Destroy(job, examined) => self.integrate_destroy(*job, examined),
             // These belong to no node.
             JobResult::Action | JobResult::Call(..) => Ok(NodeOutcome::Failed),
         }
     }
 
-    fn integrate_resource(&mut self, job: ResourceJob, examined: Examined) -> Result<NodeOutcome, Diagnostic> {
-        let ResourceJob { subject, slot, body, visit, source, rebinds, .. } = job;
-        let Examined { recorded, current, reason, plan, planned_from, ignored, disposal } = examined;
+    fn integrate_resource(
+        &mut self,
+        job: ResourceJob,
+        examined: Examined,
+    ) -> Result<NodeOutcome, Diagnostic> {
+        let ResourceJob {
+            subject,
+            slot,
+            body,
+            visit,
+            source,
+            rebinds,
+            ..
+        } = job;
+        let Examined {
+            recorded,
+            current,
+            reason,
+            plan,
+            planned_from,
+            ignored,
+            disposal,
+        } = examined;
         let record = visit.record.as_ref();
-        let mut visited = Visited { reason, planned_from, is_provisional: slot.is_none(), ..self.visited(subject, &body) };
-        let (before, by_old_schema): (&Value, &[Path]) = match (&source, current.as_ref().map_or(&recorded, |current| &current.value)) {
-            (Source::Retyped { value, sensitive }, _) | (Source::Converted(sensitive), value) => (value, sensitive),
+        let mut visited = Visited {
+            reason,
+            planned_from,
+            is_provisional: slot.is_none(),
+            ..self.visited(subject, &body)
+        };
+        let (before, by_old_schema): (&Value, &[Path]) = match (
+            &source,
+            current.as_ref().map_or(&recorded, |current| &current.value),
+        ) {
+            (Source::Retyped { value, sensitive }, _) | (Source::Converted(sensitive), value) => {
+                (value, sensitive)
+            }
             (_, value) => (value, &[]),
         };
         visited.before = before.clone();
-        let listed = if matches!(source, Source::Import(_)) { marks::listed_by(&visited.subject, &body, before) } else { Vec::new() };
-        let inherited = marks::union([&marks::after_read(record, &recorded, before), by_old_schema, &listed]);
+        let listed = if matches!(source, Source::Import(_)) {
+            marks::listed_by(&visited.subject, &body, before)
+        } else {
+            Vec::new()
+        };
+        let inherited = marks::union([
+            &marks::after_read(record, &recorded, before),
+            by_old_schema,
+            &listed,
+        ]);
         visited.sensitive_before = marks::of_object(&visited.subject, &body, before, &inherited);
         match plan {
-            Some(plan) if matches!(disposal, Disposal::Keep) => self.create_beside(&mut visited, plan)?,
+            Some(plan) if matches!(disposal, Disposal::Keep) => {
+                self.create_beside(&mut visited, plan)?
+            }
             Some(plan) => self.take_plan(&mut visited, &body, &source, record, plan)?,
             None => visited.after = before.clone(),
         }
-        visited.sensitive_after =
-            marks::of_object(&visited.subject, &body, &visited.after, &marks::retained(&visited.sensitive_before, before, &visited.after));
+        visited.sensitive_after = marks::of_object(
+            &visited.subject,
+            &body,
+            &visited.after,
+            &marks::retained(&visited.sensitive_before, before, &visited.after),
+        );
 
         if let Source::Import(key) = &source {
-            let is_secret = visited.subject.clone().hiding_value(before, &visited.sensitive_before).reporter.is_secret_id(&key.text());
-            visited.import = Some(if is_secret { REDACTED.to_owned() } else { key.text() });
+            let is_secret = visited
+                .subject
+                .clone()
+                .hiding_value(before, &visited.sensitive_before)
+                .reporter
+                .is_secret_id(&key.text());
+            visited.import = Some(if is_secret {
+                REDACTED.to_owned()
+            } else {
+                key.text()
+            });
             // A saved plan leaves these values out, so an update has to record them.
-            if visited.action == Action::NoOp && has_rules(&visited.subject) && !visited.sensitive_before.is_empty() {
+            if visited.action == Action::NoOp
+                && has_rules(&visited.subject)
+                && !visited.sensitive_before.is_empty()
+            {
                 (visited.action, visited.planned_from) = (Action::Update, None);
             }
         } else if current.is_some() {
             self.note_read(&visited, recorded.clone());
         }
-        // Nothing but time can explain a change of a resource whose configuration and object are as recorded.
+        // Nothing but time can explain a change of a resource whose configuration and object are as
+        // recorded.
         if visit.reason.is_none()
             && visited.action != Action::NoOp
             && visited.subject.is_terraform()
             && crate::providers::old_sdk::equivalent(&recorded, before)
         {
-            self.report.renewing.insert((visited.subject.package().to_owned(), body.type_name.to_string()));
+            self.report.renewing.insert((
+                visited.subject.package().to_owned(),
+                body.type_name.to_string(),
+            ));
         }
         let object = match (&disposal, &current) {
             (Disposal::Keep, _) => None,
             (Disposal::DeleteAs(object), _) | (_, Some(object)) => stored(&visited, object)?,
             (_, None) => match record.and_then(|record| record.object.clone()) {
-                // The apply and later plans answer questions from the record, and cannot upgrade it.
-                Some(old) if source == Source::Record && old.schema_version < visited.subject.schema().version => {
-                    stored(&visited, &CurrentObject { value: recorded, private: old.private })?
+                // The apply and later plans answer questions from the record, and cannot upgrade
+                // it.
+                Some(old)
+                    if source == Source::Record
+                        && old.schema_version < visited.subject.schema().version =>
+                {
+                    stored(
+                        &visited,
+                        &CurrentObject {
+                            value: recorded,
+                            private: old.private,
+                        },
+                    )?
                 }
-                object => object.map(|object| Object { sensitive: visited.sensitive_before.clone(), ..object }),
+                object => object.map(|object| Object {
+                    sensitive: visited.sensitive_before.clone(),
+                    ..object
+                }),
             },
         };
-        // An object that is to be changed or replaced stays with the instance that created it until then.
-        let rebinds = rebinds || visited.action == Action::NoOp || matches!(source, Source::Import(_) | Source::Converted(_));
+        // An object that is to be changed or replaced stays with the instance that created it until
+        // then.
+        let rebinds = rebinds
+            || visited.action == Action::NoOp
+            || matches!(source, Source::Import(_) | Source::Converted(_));
         match record {
             Some(record) if rebinds && matches!(source, Source::Retyped { .. }) => {
-                visited.write = self.write(Some(record), Record { instance: visited.instance_address.clone(), ..record.clone() }, object);
+                visited.write = self.write(
+                    Some(record),
+                    Record {
+                        instance: visited.instance_address.clone(),
+                        ..record.clone()
+                    },
+                    object,
+                );
             }
-            _ if rebinds => visited.write = self.write(record, self.rebound(&visited, &body, record), object),
+            _ if rebinds => {
+                visited.write = self.write(record, self.rebound(&visited, &body, record), object)
+            }
             Some(record) if current.is_some() || !matches!(disposal, Disposal::Delete) => {
                 visited.write = self.write(Some(record), record.clone(), object)
             }
             _ => {}
         }
         if visited.action == Action::NoOp && reason.is_some() {
-            let fingerprints =
-                self.instances.get(body.instance).and_then(|provider| provider.fingerprints(self.pool, self.key, visited.subject.shape(), &body));
+            let fingerprints = self.instances.get(body.instance).and_then(|provider| {
+                provider.fingerprints(self.pool, self.key, visited.subject.shape(), &body)
+            });
             self.node.fingerprint = fingerprints.map(|fingerprints| fingerprints.select(ignored));
         }
         if reason.is_none() && record.is_some_and(|record| record.head.fingerprint.is_none()) {
@@ -132,43 +220,84 @@ impl Integrator<'_> {
     ) -> Result<(), Diagnostic> {
         let is_retyped = matches!(source, Source::Retyped { .. });
         let same_instance = record.is_none_or(|record| record.instance == visited.instance_address);
-        visited.destroys_first = is_retyped || same_instance && visited.subject.is_same_object(&visited.before, &plan.planned);
+        visited.destroys_first = is_retyped
+            || same_instance
+                && visited
+                    .subject
+                    .is_same_object(&visited.before, &plan.planned);
         visited.action = match plan.verdict {
             Verdict::NoOp => Action::NoOp,
             Verdict::Create if is_retyped => Action::DeleteThenCreate,
             Verdict::Create => Action::Create,
             Verdict::Update => Action::Update,
-            Verdict::Replace if body.meta.create_before_destroy && !visited.destroys_first => Action::CreateThenDelete,
+            Verdict::Replace if body.meta.create_before_destroy && !visited.destroys_first => {
+                Action::CreateThenDelete
+            }
             Verdict::Replace => Action::DeleteThenCreate,
         };
-        visited.replaces_type = record.filter(|_| is_retyped).map(|record| record.type_name.clone());
+        visited.replaces_type = record
+            .filter(|_| is_retyped)
+            .map(|record| record.type_name.clone());
         if visited.action.is_replace() && body.meta.prevent_destroy {
-            let text = format!("{}: replacement requires destroying the resource, but $lifecycle.prevent_destroy is set", body.address);
+            let text = format!(
+                "{}: replacement requires destroying the resource, but $lifecycle.prevent_destroy \
+                 is set",
+                body.address
+            );
             return Err(Diagnostic::error("plan.prevent_destroy", text));
         }
-        if plan.verdict == Verdict::Replace && body.meta.create_before_destroy && visited.destroys_first {
+        if plan.verdict == Verdict::Replace
+            && body.meta.create_before_destroy
+            && visited.destroys_first
+        {
             self.report.warnings.push(destroyed_first(&visited.subject));
         }
-        (visited.after, visited.private, visited.replace_paths) = (plan.planned, plan.private, plan.replace_paths);
+        (visited.after, visited.private, visited.replace_paths) =
+            (plan.planned, plan.private, plan.replace_paths);
         Ok(())
     }
 
     /// Turns the replacement of an object that is kept into a plain create.
-    fn create_beside(&mut self, visited: &mut Visited, plan: ResourcePlan) -> Result<(), Diagnostic> {
+    fn create_beside(
+        &mut self,
+        visited: &mut Visited,
+        plan: ResourcePlan,
+    ) -> Result<(), Diagnostic> {
         let subject = &visited.subject;
-        if subject.identity(&plan.planned).is_none() || subject.is_same_object(&visited.before, &plan.planned) {
+        if subject.identity(&plan.planned).is_none()
+            || subject.is_same_object(&visited.before, &plan.planned)
+        {
             return Err(kept_in_replacement(subject));
         }
-        let (address, old) = (subject.address(), subject.id(&visited.before).unwrap_or_else(|| "the old object".to_owned()));
-        let text = format!("{address}: {old} is marked to be kept, so it stays in place and is no longer managed");
-        self.report.warnings.push(Diagnostic::warning("plan.kept", text).with_path(address.to_string()));
-        (visited.action, visited.after, visited.private) = (Action::Create, plan.planned, plan.private);
+        let (address, old) = (
+            subject.address(),
+            subject
+                .id(&visited.before)
+                .unwrap_or_else(|| "the old object".to_owned()),
+        );
+        let text = format!(
+            "{address}: {old} is marked to be kept, so it stays in place and is no longer managed"
+        );
+        self.report
+            .warnings
+            .push(Diagnostic::warning("plan.kept", text).with_path(address.to_string()));
+        (visited.action, visited.after, visited.private) =
+            (Action::Create, plan.planned, plan.private);
         (visited.planned_from, visited.keeps_object) = (None, true);
         Ok(())
     }
 
-    fn integrate_data(&mut self, job: ResourceJob, value: Value) -> Result<NodeOutcome, Diagnostic> {
-        let ResourceJob { subject, body, visit, .. } = job;
+    fn integrate_data(
+        &mut self,
+        job: ResourceJob,
+        value: Value,
+    ) -> Result<NodeOutcome, Diagnostic> {
+        let ResourceJob {
+            subject,
+            body,
+            visit,
+            ..
+        } = job;
         let record = visit.record.as_ref();
         let mut visited = Visited {
             before: record::current(&subject, record),
@@ -180,31 +309,66 @@ impl Integrator<'_> {
         if visit.reason.is_none() && visited.before == value {
             return Ok(self.outcome(visited));
         }
-        visited.sensitive_after =
-            marks::of_object(&visited.subject, &body, &value, &marks::retained(&visited.sensitive_before, &visited.before, &value));
+        visited.sensitive_after = marks::of_object(
+            &visited.subject,
+            &body,
+            &value,
+            &marks::retained(&visited.sensitive_before, &visited.before, &value),
+        );
         if visit.reason.is_none() {
             visited.reason = Some(Reason::Drift);
         }
         if visit.reason.is_none() && visited.subject.has_drifted(&visited.before, &value) {
             let marks = marks::union([&visited.sensitive_before, &visited.sensitive_after]);
-            self.report.drift.push(visited.subject.drift(visited.before.clone(), value.clone(), &marks));
+            self.report.drift.push(visited.subject.drift(
+                visited.before.clone(),
+                value.clone(),
+                &marks,
+            ));
         }
-        let current = CurrentObject { value, private: Vec::new() };
-        let object = Some(record::store(&visited.subject, &current, &visited.sensitive_after)?);
+        let current = CurrentObject {
+            value,
+            private: Vec::new(),
+        };
+        let object = Some(record::store(
+            &visited.subject,
+            &current,
+            &visited.sensitive_after,
+        )?);
         visited.write = self.write(record, self.rebound(&visited, &body, record), object);
         visited.after = current.value;
         Ok(self.outcome(visited))
     }
 
-    fn integrate_destroy(&mut self, job: DeletionJob, examined: ExaminedDeletion) -> Result<NodeOutcome, Diagnostic> {
+    fn integrate_destroy(
+        &mut self,
+        job: DeletionJob,
+        examined: ExaminedDeletion,
+    ) -> Result<NodeOutcome, Diagnostic> {
         let (subject, record) = (job.subject, &job.record);
-        let ExaminedDeletion { recorded, current, private, disposal } = examined;
-        let reason = if self.options.destroy { Reason::Destroy } else { Reason::LeftSpecification };
-        let before = current.as_ref().map_or(&recorded, |current| &current.value).clone();
+        let ExaminedDeletion {
+            recorded,
+            current,
+            private,
+            disposal,
+        } = examined;
+        let reason = if self.options.destroy {
+            Reason::Destroy
+        } else {
+            Reason::LeftSpecification
+        };
+        let before = current
+            .as_ref()
+            .map_or(&recorded, |current| &current.value)
+            .clone();
         let mut visited = Visited {
             // Deposed objects have steps of their own.
             reason: record.object.is_some().then_some(reason),
-            action: if before.is_null() { Action::NoOp } else { Action::Delete },
+            action: if before.is_null() {
+                Action::NoOp
+            } else {
+                Action::Delete
+            },
             sensitive_before: marks::of_drift(&subject, record, &recorded, &before),
             before,
             private,
@@ -220,24 +384,37 @@ impl Integrator<'_> {
                 visited.write = self.write(Some(record), record.clone(), None);
             }
             (Disposal::DeleteAs(object), _) => {
-                visited.write = self.write(Some(record), record.clone(), stored(&visited, &object)?);
+                visited.write =
+                    self.write(Some(record), record.clone(), stored(&visited, &object)?);
                 visited.before = object.value;
             }
-            (Disposal::Delete, Some(object)) => visited.write = self.write(Some(record), record.clone(), stored(&visited, &object)?),
+            (Disposal::Delete, Some(object)) => {
+                visited.write = self.write(Some(record), record.clone(), stored(&visited, &object)?)
+            }
             (Disposal::Delete, None) => {}
         }
         Ok(visited.into())
     }
 
     fn visited(&self, subject: Subject, body: &Body) -> Visited {
-        let instance = self.instances.get(body.instance).map_or(&body.address, |provider| &provider.instance.address);
-        Visited { triggers: body.meta.triggers.clone(), ..Visited::new(subject, instance.clone()) }
+        let instance = self
+            .instances
+            .get(body.instance)
+            .map_or(&body.address, |provider| &provider.instance.address);
+        Visited {
+            triggers: body.meta.triggers.clone(),
+            ..Visited::new(subject, instance.clone())
+        }
     }
 
     /// A visit that found no difference is not kept in memory.
     fn outcome(&mut self, visited: Visited) -> NodeOutcome {
         self.node.head_changed |= visited.action == Action::NoOp;
-        if visited.reason.is_none() && visited.write == RecordWrite::Keep { NodeOutcome::Recorded } else { visited.into() }
+        if visited.reason.is_none() && visited.write == RecordWrite::Keep {
+            NodeOutcome::Recorded
+        } else {
+            visited.into()
+        }
     }
 
     /// Sets the time of the last read.
@@ -252,13 +429,18 @@ impl Integrator<'_> {
         let was_unverified = self.node.head.as_ref().is_some_and(record::is_unverified);
         self.touch();
         let has_drifted = visited.subject.has_drifted(&recorded, &visited.before);
-        // Some types are "found" in any location, but empty. So only an object that matches its record proves its location.
+        // Some types are "found" in any location, but empty. So only an object that matches its
+        // record proves its location.
         self.node.lacks_location &= has_drifted;
         if self.was_interrupted || !has_drifted {
             return;
         }
         if !was_unverified {
-            self.report.drift.push(visited.subject.drift(recorded, visited.before.clone(), &visited.sensitive_before));
+            self.report.drift.push(visited.subject.drift(
+                recorded,
+                visited.before.clone(),
+                &visited.sensitive_before,
+            ));
         } else if visited.before.is_null() {
             self.report.lost.push(self.node.address.clone());
         }
@@ -266,13 +448,30 @@ impl Integrator<'_> {
 
     /// The record, or a new one, with the type and the provider instance that its body has now.
     fn rebound(&self, visited: &Visited, body: &Body, record: Option<&Record>) -> Record {
-        let (type_name, binding, instance) = (body.type_name.to_string(), (*visited.subject.binding).clone(), visited.instance_address.clone());
+        let (type_name, binding, instance) = (
+            body.type_name.to_string(),
+            (*visited.subject.binding).clone(),
+            visited.instance_address.clone(),
+        );
         if let Some(record) = record {
-            return Record { type_name, binding, instance, ..record.clone() };
+            return Record {
+                type_name,
+                binding,
+                instance,
+                ..record.clone()
+            };
         }
         let dependencies = self.node.edges.clone();
-        let head = Head { fingerprint: None, read_at: self.options.now, status: Status::Ready, kind: body.kind, has_deposed: false, dependencies };
-        let (address, create_before_destroy) = (body.address.clone(), body.meta.create_before_destroy);
+        let head = Head {
+            fingerprint: None,
+            read_at: self.options.now,
+            status: Status::Ready,
+            kind: body.kind,
+            has_deposed: false,
+            dependencies,
+        };
+        let (address, create_before_destroy) =
+            (body.address.clone(), body.meta.create_before_destroy);
         Record {
             address,
             type_name,
@@ -295,7 +494,11 @@ impl Integrator<'_> {
         if old == Some(&new) && !self.was_interrupted && !self.node.is_relocated {
             return RecordWrite::Keep;
         }
-        new.head.read_at = self.node.head.as_ref().map_or(new.head.read_at, |head| head.read_at);
+        new.head.read_at = self
+            .node
+            .head
+            .as_ref()
+            .map_or(new.head.read_at, |head| head.read_at);
         // Only a plan that changes nothing brings the fingerprint back.
         new.head.fingerprint = None;
         if new.head.status == Status::Uncertain {
@@ -307,12 +510,20 @@ impl Integrator<'_> {
 
 /// An object that was read, encoded for the state. `None` if it is gone.
 fn stored(visited: &Visited, current: &CurrentObject) -> Result<Option<Object>, Diagnostic> {
-    (!current.value.is_null()).then(|| record::store(&visited.subject, current, &visited.sensitive_before)).transpose()
+    (!current.value.is_null())
+        .then(|| record::store(&visited.subject, current, &visited.sensitive_before))
+        .transpose()
 }
 
 fn destroyed_first(subject: &Subject) -> Diagnostic {
     let (address, identity) = (subject.address(), subject.schema().identity.join(", "));
-    Diagnostic::warning("plan.same_identity", format!("{address} is destroyed first, despite create_before_destroy"))
-        .with_detail(format!("The old and the new object have the same {identity}: destroying the old one afterwards would destroy the new one."))
-        .with_path(format!("{address}.$lifecycle.create_before_destroy"))
+    Diagnostic::warning(
+        "plan.same_identity",
+        format!("{address} is destroyed first, despite create_before_destroy"),
+    )
+    .with_detail(format!(
+        "The old and the new object have the same {identity}: destroying the old one afterwards \
+         would destroy the new one."
+    ))
+    .with_path(format!("{address}.$lifecycle.create_before_destroy"))
 }

@@ -1,4 +1,5 @@
-//! The provider calls of a plan, which run concurrently with the evaluation, as many at a time as the parallelism allows.
+//! The provider calls of a plan, which run concurrently with the evaluation, as many at a time as
+//! the parallelism allows.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -26,9 +27,17 @@ const RESULTS_PER_WAKE: usize = 64;
 pub(super) enum Job {
     Resource(Box<ResourceJob>),
     Data(Box<ResourceJob>),
-    Open { subject: Subject, slot: Arc<Slot>, body: Box<Body> },
+    Open {
+        subject: Subject,
+        slot: Arc<Slot>,
+        body: Box<Body>,
+    },
     Destroy(Box<DeletionJob>),
-    Action { subject: Subject, slot: Arc<Slot>, config: Value },
+    Action {
+        subject: Subject,
+        slot: Arc<Slot>,
+        config: Value,
+    },
     Call(Call),
 }
 
@@ -60,8 +69,9 @@ pub(super) struct Finished {
 
 /// Queued and running jobs.
 ///
-/// A worker that has finished a job takes the next one itself. So jobs go on while the planner is busy, and the planner does not have to
-/// be woken for each of them, which would take longer than a call to a component.
+/// A worker that has finished a job takes the next one itself. So jobs go on while the planner is
+/// busy, and the planner does not have to be woken for each of them, which would take longer than a
+/// call to a component.
 pub(super) struct Jobs {
     shared: Arc<Shared>,
     workers: JoinSet<()>,
@@ -86,9 +96,24 @@ struct Board {
 }
 
 impl Jobs {
-    pub(super) fn new(services: Arc<Services>, interrupt: Interrupt, key: [u8; 32], parallelism: usize) -> Self {
-        let shared = Shared { services, interrupt, key, parallelism: parallelism.max(1), board: Mutex::default(), has_results: Notify::new() };
-        Self { shared: Arc::new(shared), workers: JoinSet::new() }
+    pub(super) fn new(
+        services: Arc<Services>,
+        interrupt: Interrupt,
+        key: [u8; 32],
+        parallelism: usize,
+    ) -> Self {
+        let shared = Shared {
+            services,
+            interrupt,
+            key,
+            parallelism: parallelism.max(1),
+            board: Mutex::default(),
+            has_results: Notify::new(),
+        };
+        Self {
+            shared: Arc::new(shared),
+            workers: JoinSet::new(),
+        }
     }
 
     pub(super) fn push(&mut self, node: Option<NodeId>, job: Job) {
@@ -150,7 +175,11 @@ impl Shared {
     }
 
     fn may_start(&self, board: &Board) -> bool {
-        board.queue.front().is_some_and(|(_, job)| board.running < job.concurrency(self.parallelism)) && self.interrupt.level() == 0
+        board
+            .queue
+            .front()
+            .is_some_and(|(_, job)| board.running < job.concurrency(self.parallelism))
+            && self.interrupt.level() == 0
     }
 
     fn take_job(&self, board: &mut Board) -> Option<Queued> {
@@ -169,7 +198,11 @@ impl Shared {
             let result = run(&self.services, &self.key, job, &mut diagnostics).await;
             let mut board = self.board();
             board.running -= 1;
-            board.finished.push_back(Finished { node, result, diagnostics });
+            board.finished.push_back(Finished {
+                node,
+                result,
+                diagnostics,
+            });
             next = self.take_job(&mut board);
             // While jobs are waiting for a turn, no result could start anything sooner.
             let is_saturated = !board.queue.is_empty() && !self.may_start(&board);
@@ -180,18 +213,50 @@ impl Shared {
     }
 }
 
-async fn run(services: &Services, key: &[u8; 32], job: Job, diagnostics: &mut Vec<Diagnostic>) -> Result<JobResult, Failed> {
+async fn run(
+    services: &Services,
+    key: &[u8; 32],
+    job: Job,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Result<JobResult, Failed> {
     match job {
-        Job::Resource(mut job) => job.resource(services, key, diagnostics).await.map(|examined| JobResult::Resource(job, examined)),
-        Job::Data(job) => job.data(services, diagnostics).await.map(|value| JobResult::Data(job, value)),
-        Job::Open { subject, slot, body } => {
-            let value = services.ephemerals.open(&services.pool, &slot, &subject, &body.config, diagnostics).await?;
+        Job::Resource(mut job) => job
+            .resource(services, key, diagnostics)
+            .await
+            .map(|examined| JobResult::Resource(job, examined)),
+        Job::Data(job) => job
+            .data(services, diagnostics)
+            .await
+            .map(|value| JobResult::Data(job, value)),
+        Job::Open {
+            subject,
+            slot,
+            body,
+        } => {
+            let value = services
+                .ephemerals
+                .open(&services.pool, &slot, &subject, &body.config, diagnostics)
+                .await?;
             Ok(JobResult::Open(subject, value))
         }
-        Job::Destroy(job) => job.examine(services, diagnostics).await.map(|examined| JobResult::Destroy(job, examined)),
-        Job::Action { subject, slot, config } => {
+        Job::Destroy(job) => job
+            .examine(services, diagnostics)
+            .await
+            .map(|examined| JobResult::Destroy(job, examined)),
+        Job::Action {
+            subject,
+            slot,
+            config,
+        } => {
             let provider = services.pool.get(&slot, diagnostics).await?;
-            Calls { provider: &provider, subject: &subject, diagnostics }.plan_action(&config).await.map(|()| JobResult::Action)
+            Calls {
+                provider: &provider,
+                subject: &subject,
+                diagnostics,
+            }
+            .plan_action(&config)
+            .await
+            .map(|()| JobResult::Action)
         }
         Job::Call(call) => {
             let result = functions::call(&services.pool, &call, diagnostics).await;
@@ -201,6 +266,9 @@ async fn run(services: &Services, key: &[u8; 32], job: Job, diagnostics: &mut Ve
 }
 
 fn panicked(error: JoinError) -> Failure {
-    let diagnostic = Diagnostic::error("engine.job", format!("a provider call failed with an internal error: {error}"));
+    let diagnostic = Diagnostic::error(
+        "engine.job",
+        format!("a provider call failed with an internal error: {error}"),
+    );
     Failure::of(diagnostic.with_help("this is a bug in pravo; please report it"))
 }

@@ -1,9 +1,11 @@
 //! Computes a plan.
 //!
-//! The `planner` holds the conversation and builds a `draft`, whose `graph` has a node for each address. A node goes through these stages:
+//! The `planner` holds the conversation and builds a `draft`, whose `graph` has a node for each
+//! address. A node goes through these stages:
 //!
 //! 1. `moves` finds its record, and it waits for its dependencies.
-//! 2. `dispatch` settles it at once if `decide` finds it unchanged. Otherwise it queues one of the `jobs`.
+//! 2. `dispatch` settles it at once if `decide` finds it unchanged. Otherwise it queues one of the
+//!    `jobs`.
 //! 3. `examine` calls the provider.
 //! 4. `integrate` derives the change.
 //!
@@ -122,13 +124,20 @@ struct Publishing<'a> {
 impl<'a> Engine<'a> {
     /// Prepares a plan. Planning writes nothing.
     pub fn plan(&self, state: &'a dyn StateView, options: PlanOptions) -> PlanRun<'a> {
-        PlanRun { engine: self.clone(), state, planned_at: options.now, options, round: Round::default(), publishing: None }
+        PlanRun {
+            engine: self.clone(),
+            state,
+            planned_at: options.now,
+            options,
+            round: Round::default(),
+            publishing: None,
+        }
     }
 }
 
 impl<'a> PlanRun<'a> {
-    /// `--relocate`: looks for the objects of these provider instances, resources or groups at the location that their providers point
-    /// to now, regardless of the location in their records.
+    /// `--relocate`: looks for the objects of these provider instances, resources or groups at the
+    /// location that their providers point to now, regardless of the location in their records.
     pub fn relocating(mut self, addresses: &'a [Address]) -> Self {
         self.round.relocate = addresses;
         self
@@ -140,27 +149,46 @@ impl<'a> PlanRun<'a> {
         self
     }
 
-    /// Includes the changes to published values, provided that the plan covers the whole specification. `publishes` is whether the
-    /// specification has a [`PUBLISH`] field, and `published` is what the state holds.
+    /// Includes the changes to published values, provided that the plan covers the whole
+    /// specification. `publishes` is whether the specification has a [`PUBLISH`] field, and
+    /// `published` is what the state holds.
     pub fn publishing(self, publishes: bool, published: Option<&'a Output>) -> Self {
         let options = &self.options;
-        let is_whole = !options.is_limited() && options.invoke.is_empty() && options.import.is_none();
-        Self { publishing: is_whole.then_some(Publishing { evaluates: publishes && !options.destroy, published }), ..self }
+        let is_whole =
+            !options.is_limited() && options.invoke.is_empty() && options.import.is_none();
+        Self {
+            publishing: is_whole.then_some(Publishing {
+                evaluates: publishes && !options.destroy,
+                published,
+            }),
+            ..self
+        }
     }
 
     /// Plans only the work that the previous round of an apply has left.
     pub(crate) fn following(self, remaining: &'a Remaining, planned_at: Timestamp) -> Self {
-        Self { round: Round { relocate: &remaining.relocate, consent: remaining.consent, remaining: Some(remaining) }, planned_at, ..self }
+        Self {
+            round: Round {
+                relocate: &remaining.relocate,
+                consent: remaining.consent,
+                remaining: Some(remaining),
+            },
+            planned_at,
+            ..self
+        }
     }
 
     /// Computes the plan.
     ///
     /// # Errors
-    /// If the specification is invalid, a provider rejects it, `prevent_destroy` forbids a change, the state cannot be read, or a value to
-    /// publish is incomplete.
+    /// If the specification is invalid, a provider rejects it, `prevent_destroy` forbids a change,
+    /// the state cannot be read, or a value to publish is incomplete.
     pub async fn run(self) -> Result<Plan, Failure> {
         if self.options.destroy && !self.options.invoke.is_empty() {
-            return Err(Failure::of(Diagnostic::error("plan.action", "--invoke only runs actions, so it cannot be combined with a destroy")));
+            return Err(Failure::of(Diagnostic::error(
+                "plan.action",
+                "--invoke only runs actions, so it cannot be combined with a destroy",
+            )));
         }
         self.engine.providers.set_project(self.state.project_id());
         let services = Services::new(&self.engine.providers, &self.engine.observer);
@@ -171,17 +199,24 @@ impl<'a> PlanRun<'a> {
         plan.traffic = services.pool.traffic();
         plan.document.warnings.extend(warnings);
         if self.round.remaining.is_none() {
-            plan.document.warnings.extend(stored::exposure_warning(&stored::exposed(&*self.engine.providers, self.state)?));
+            plan.document
+                .warnings
+                .extend(stored::exposure_warning(&stored::exposed(
+                    &*self.engine.providers,
+                    self.state,
+                )?));
         }
         plan.judge(self.engine.policies);
         Ok(plan)
     }
 
     fn publishes(&self) -> bool {
-        self.publishing.is_some_and(|publishing| publishing.evaluates)
+        self.publishing
+            .is_some_and(|publishing| publishing.evaluates)
     }
 
-    /// Whether a survey has to resolve `--target` and `--exclude` first. A further round reuses the scope of the first.
+    /// Whether a survey has to resolve `--target` and `--exclude` first. A further round reuses the
+    /// scope of the first.
     fn needs_scope(&self) -> bool {
         self.options.is_limited() && self.round.remaining.is_none()
     }
@@ -189,12 +224,16 @@ impl<'a> PlanRun<'a> {
     fn demand(&self) -> Demand {
         match &self.options {
             options if options.destroy => Demand::Meta,
-            options if options.is_limited() => Demand::Part { targets: options.targets.clone(), excludes: options.excludes.clone() },
+            options if options.is_limited() => Demand::Part {
+                targets: options.targets.clone(),
+                excludes: options.excludes.clone(),
+            },
             _ => Demand::All,
         }
     }
 
-    /// The purpose of the first conversation. If that is a survey for the scope, another conversation follows.
+    /// The purpose of the first conversation. If that is a survey for the scope, another
+    /// conversation follows.
     fn first_purpose(&self) -> Purpose {
         if self.options.destroy || self.needs_scope() {
             return as_of(self.planned_at, Purpose::inspect(self.demand()));
@@ -204,57 +243,108 @@ impl<'a> PlanRun<'a> {
 
     fn provisioning(&self) -> Purpose {
         let purpose = as_of(self.planned_at, Purpose::provision(self.demand()));
-        if self.publishes() { purpose.with_output(Some(PUBLISH)) } else { purpose }
+        if self.publishes() {
+            purpose.with_output(Some(PUBLISH))
+        } else {
+            purpose
+        }
     }
 }
 
 async fn planned(request: &PlanRun<'_>, services: &Arc<Services>) -> Result<Plan, Failure> {
     let publishes = request.publishes();
     // What one pass leaves to the next.
-    let (mut needed, mut due, mut implied, mut scope) = (BTreeSet::new(), HashSet::new(), ImpliedMoves::default(), None);
+    let (mut needed, mut due, mut implied, mut scope) = (
+        BTreeSet::new(),
+        HashSet::new(),
+        ImpliedMoves::default(),
+        None,
+    );
     loop {
         let mut specification = request.engine.front_end.start(&request.first_purpose())?;
         let settings = specification.settings();
         // The state is read while the first batch is evaluated.
         let is_whole = !request.options.is_limited() && !request.options.destroy;
-        let (planner, ahead) = overlap(is_whole.then_some(specification.as_mut()), || Planner::new(request, services, settings));
+        let (planner, ahead) = overlap(is_whole.then_some(specification.as_mut()), || {
+            Planner::new(request, services, settings)
+        });
         let mut planner = planner?;
-        (planner.dispatcher.ephemerals.addresses, planner.dispatcher.reuse.due) = (needed, due);
+        (
+            planner.dispatcher.ephemerals.addresses,
+            planner.dispatcher.reuse.due,
+        ) = (needed, due);
         planner.draft.prior.readdress(&implied.origins);
-        planner.secrets = (publishes || !request.options.tags.is_empty()).then(ConfiguredSecrets::default);
-        let invocations = match decide_all(request, services, &mut planner, &mut specification, ahead, &mut scope).await {
+        planner.secrets =
+            (publishes || !request.options.tags.is_empty()).then(ConfiguredSecrets::default);
+        let invocations = match decide_all(
+            request,
+            services,
+            &mut planner,
+            &mut specification,
+            ahead,
+            &mut scope,
+        )
+        .await
+        {
             Ok(invocations) => invocations,
             Err(Halt::Failed(failure)) => return Err(located(failure, specification.as_ref())),
             Err(Halt::Restart) => {
                 planner.dispatcher.jobs.abandon().await?;
-                (needed, due) = (planner.dispatcher.ephemerals.addresses, planner.dispatcher.reuse.due);
+                (needed, due) = (
+                    planner.dispatcher.ephemerals.addresses,
+                    planner.dispatcher.reuse.due,
+                );
                 continue;
             }
         };
         // `pravo import` changes no other record.
         if request.options.import.is_none() {
-            let moved = implied.extend(&mut planner.draft, &planner.dispatcher).map_err(Failure::of)?;
+            let moved = implied
+                .extend(&mut planner.draft, &planner.dispatcher)
+                .map_err(Failure::of)?;
             if !moved.is_empty() {
-                moved.iter().for_each(|address| services.forget_read(address));
-                (needed, due) = (planner.dispatcher.ephemerals.addresses, planner.dispatcher.reuse.due);
+                moved
+                    .iter()
+                    .for_each(|address| services.forget_read(address));
+                (needed, due) = (
+                    planner.dispatcher.ephemerals.addresses,
+                    planner.dispatcher.reuse.due,
+                );
                 continue;
             }
         }
         let secrets = planner.secrets.take().unwrap_or_default();
-        let values = publishes.then(|| values_to_publish(specification.as_mut(), &secrets)).transpose()?;
+        let values = publishes
+            .then(|| values_to_publish(specification.as_mut(), &secrets))
+            .transpose()?;
         // Only now has the evaluation read all its files.
         let inputs = specification.inputs().hashes();
-        let mut plan = finish::finish(planner, invocations).map_err(|failure| located(failure, specification.as_ref()))?;
+        let mut plan = finish::finish(planner, invocations)
+            .map_err(|failure| located(failure, specification.as_ref()))?;
         locate(&mut plan.document.warnings, specification.locator());
         locate(&mut plan.blocked, specification.locator());
         (plan.content.inputs, plan.content.planned_at) = (inputs, Some(request.planned_at));
-        plan.targets = resolve_aliases(&request.options.targets, &Edges::new(), specification.locator());
+        plan.targets = resolve_aliases(
+            &request.options.targets,
+            &Edges::new(),
+            specification.locator(),
+        );
         plan.content.tags.clone_from(&request.options.tags);
         let is_secret = |tag: &&String| {
-            tag.split_once('=').is_some_and(|(_, value)| secrets.overlap(value) || withheld::may_be_withheld(specification.sources(), value))
+            tag.split_once('=').is_some_and(|(_, value)| {
+                secrets.overlap(value) || withheld::may_be_withheld(specification.sources(), value)
+            })
         };
-        plan.content.secret_tags = request.options.tags.iter().filter(is_secret).cloned().collect();
-        plan.content.publication = request.publishing.map(|publishing| Publication::between(publishing.published, values.as_ref()));
+        plan.content.secret_tags = request
+            .options
+            .tags
+            .iter()
+            .filter(is_secret)
+            .cloned()
+            .collect();
+        plan.content.publication = request
+            .publishing
+            .map(|publishing| Publication::between(publishing.published, values.as_ref()));
         plan.sources = specification.sources().clone();
         tracing::debug!(graph = %plan.document.graph, changes = plan.document.changes.len(), "planned");
         // Freeing a large evaluation takes a while, and nothing has to wait for it.
@@ -263,14 +353,17 @@ async fn planned(request: &PlanRun<'_>, services: &Arc<Services>) -> Result<Plan
     }
 }
 
-fn values_to_publish(specification: &mut dyn Conversation, secrets: &ConfiguredSecrets) -> Result<Output, Failure> {
+fn values_to_publish(
+    specification: &mut dyn Conversation,
+    secrets: &ConfiguredSecrets,
+) -> Result<Output, Failure> {
     let mut values = read_output(specification, Some(PUBLISH))?;
     secrets.mark(&mut values);
     Ok(values)
 }
 
-/// Decides every address in the specification and the state. Returns the actions to invoke. `scope` is surveyed only once, while
-/// the records still have the addresses that the operator knows.
+/// Decides every address in the specification and the state. Returns the actions to invoke. `scope`
+/// is surveyed only once, while the records still have the addresses that the operator knows.
 async fn decide_all(
     request: &PlanRun<'_>,
     services: &Services,
@@ -287,18 +380,25 @@ async fn decide_all(
     if request.needs_scope() {
         if scope.is_none() {
             let surveyed = Surveyed::read(request, services, specification.as_mut()).await?;
-            *scope = Some(surveyed.scope(&planner.draft.prior, options, specification.locator())?);
+            *scope =
+                Some(surveyed.scope(&planner.draft.prior, options, specification.locator())?);
         }
         planner.dispatcher.scope.clone_from(scope);
         *specification = request.engine.front_end.start(&request.provisioning())?;
     }
     // Kept records are decided first, since bodies may wait for them.
-    options.departures.keep.iter().for_each(|address| planner.plan_deletion(address, false, None));
+    options
+        .departures
+        .keep
+        .iter()
+        .for_each(|address| planner.plan_deletion(address, false, None));
     planner.run(specification.as_mut(), ahead).await?;
     named::check_forgotten(&mut planner.draft, &options.departures);
     planner.dispatcher.check_retyped(&mut planner.draft);
     planner.plan_orphans();
-    let invocations = planner.dispatcher.plan_invocations(&mut planner.draft, specification.locator());
+    let invocations = planner
+        .dispatcher
+        .plan_invocations(&mut planner.draft, specification.locator());
     if planner.dispatcher.must_restart() {
         return Err(Halt::Restart);
     }
@@ -307,8 +407,16 @@ async fn decide_all(
     if planner.dispatcher.must_restart() {
         return Err(Halt::Restart);
     }
-    planner.draft.report.errors.extend(named::check_options(&planner.draft.graph, options, specification.locator()));
-    planner.draft.report.errors.extend(named::check_relocated(&planner.draft.graph, request.round));
+    planner.draft.report.errors.extend(named::check_options(
+        &planner.draft.graph,
+        options,
+        specification.locator(),
+    ));
+    planner
+        .draft
+        .report
+        .errors
+        .extend(named::check_relocated(&planner.draft.graph, request.round));
     planner.draft.report.check()?;
     Ok(invocations)
 }

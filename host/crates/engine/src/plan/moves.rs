@@ -1,6 +1,7 @@
 //! Moves records to the new addresses that `$from` or the previous addresses of a body specify.
 //!
-//! The old address must no longer be in the specification, so a record never takes the place of another. Only `implied_moves` has that.
+//! The old address must no longer be in the specification, so a record never takes the place of
+//! another. Only `implied_moves` has that.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashMap};
@@ -27,8 +28,15 @@ pub(super) struct Moves {
 }
 
 impl Moves {
-    /// Gives a node the head of its record, from its own address or from the one that it moves from. That move ends up in the body.
-    pub(super) fn claim(&mut self, draft: &mut Draft<'_>, id: NodeId, body: &mut Body, previous: Vec<Move>) -> Result<(), Diagnostic> {
+    /// Gives a node the head of its record, from its own address or from the one that it moves
+    /// from. That move ends up in the body.
+    pub(super) fn claim(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        body: &mut Body,
+        previous: Vec<Move>,
+    ) -> Result<(), Diagnostic> {
         // A data source is read again at its new address, so there is no move to review.
         if body.kind == Kind::Resource && !previous.is_empty() {
             self.choose(draft, id, body, previous)?;
@@ -43,11 +51,18 @@ impl Moves {
             (node.head, node.previous) = (own, Some(origin.clone()));
             return Ok(());
         }
-        let Some(Move { from, group, span, .. }) = &body.meta.from else {
+        let Some(Move {
+            from, group, span, ..
+        }) = &body.meta.from
+        else {
             graph.node_mut(id).head = own;
             return Ok(());
         };
-        let refuse = |text: String, help: &str| Err(Diagnostic::error("move.refused", text).at(*span, "").with_help(help));
+        let refuse = |text: String, help: &str| {
+            Err(Diagnostic::error("move.refused", text)
+                .at(*span, "")
+                .with_help(help))
+        };
         let Wording { one, several, .. } = Wording::of(graph.node(id));
         if let Some(other) = self.records.get(from).filter(|other| *other != address) {
             return refuse(
@@ -55,15 +70,30 @@ impl Moves {
                 &format!("a record can have only one address: remove one of the two {several}"),
             );
         }
-        if graph.find(from).is_some_and(|old| old != id && graph.node(old).walked && graph.node(old).head.is_some()) {
+        if graph.find(from).is_some_and(|old| {
+            old != id && graph.node(old).walked && graph.node(old).head.is_some()
+        }) {
             return Err(still_there("move.refused", graph.node(id), from).at(*span, ""));
         }
         let node = graph.node_mut(id);
-        let old = if prior.origins.contains_key(from) { None } else { prior.unclaimed.remove(from) };
+        let old = if prior.origins.contains_key(from) {
+            None
+        } else {
+            prior.unclaimed.remove(from)
+        };
         match (own, old) {
             (Some(_), Some(_)) => {
-                let help = format!("pravo state rm {address} forgets one of them, without deleting its object; or remove {one}");
-                return refuse(format!("{address}: {one} names {from}, but the state has records at both addresses"), &help);
+                let help = format!(
+                    "pravo state rm {address} forgets one of them, without deleting its object; \
+                     or remove {one}"
+                );
+                return refuse(
+                    format!(
+                        "{address}: {one} names {from}, but the state has records at both \
+                         addresses"
+                    ),
+                    &help,
+                );
             }
             (Some(own), None) => node.head = Some(own),
             (None, Some(old)) => {
@@ -76,29 +106,72 @@ impl Moves {
         Ok(())
     }
 
-    /// Finds the previous address that has a record. If there were two, one object would be destroyed.
-    fn choose(&mut self, draft: &Draft<'_>, id: NodeId, body: &mut Body, mut previous: Vec<Move>) -> Result<(), Diagnostic> {
+    /// Finds the previous address that has a record. If there were two, one object would be
+    /// destroyed.
+    fn choose(
+        &mut self,
+        draft: &Draft<'_>,
+        id: NodeId,
+        body: &mut Body,
+        mut previous: Vec<Move>,
+    ) -> Result<(), Diagnostic> {
         previous.retain(|moved| moved.from != body.address);
-        let has_record = |from: &Address| draft.prior.unclaimed.contains_key(from) || self.records.contains_key(from);
-        let mut recorded = previous.iter().chain(&body.meta.from).filter(|moved| has_record(&moved.from));
+        let has_record = |from: &Address| {
+            draft.prior.unclaimed.contains_key(from) || self.records.contains_key(from)
+        };
+        let mut recorded = previous
+            .iter()
+            .chain(&body.meta.from)
+            .filter(|moved| has_record(&moved.from));
         if let Some(first) = recorded.next().cloned() {
             if let Some(second) = recorded.find(|second| second.from != first.from) {
-                let text = format!("{} and {} cannot both move to {}", first.from, second.from, body.address);
-                let move_of_second = if draft.graph.node(id).is_block { "a moved block" } else { "it from $from" };
-                let help = format!("pravo state rm '{}' forgets one of them, without deleting its object; or remove {move_of_second}", second.from);
-                return Err(Diagnostic::error("move.refused", text).at(second.span, "").with_help(help));
+                let text = format!(
+                    "{} and {} cannot both move to {}",
+                    first.from, second.from, body.address
+                );
+                let move_of_second = if draft.graph.node(id).is_block {
+                    "a moved block"
+                } else {
+                    "it from $from"
+                };
+                let help = format!(
+                    "pravo state rm '{}' forgets one of them, without deleting its object; or \
+                     remove {move_of_second}",
+                    second.from
+                );
+                return Err(Diagnostic::error("move.refused", text)
+                    .at(second.span, "")
+                    .with_help(help));
             }
-            let instance = first.instance.clone().or_else(|| body.meta.from.as_ref()?.instance.clone());
+            let instance = first
+                .instance
+                .clone()
+                .or_else(|| body.meta.from.as_ref()?.instance.clone());
             body.meta.from = Some(Move { instance, ..first });
         }
-        let is_chosen = |moved: &Move| body.meta.from.as_ref().is_some_and(|chosen| chosen.from == moved.from);
-        self.vacated.extend(previous.into_iter().filter(|moved| !is_chosen(moved)).map(|moved| (id, moved)));
+        let is_chosen = |moved: &Move| {
+            body.meta
+                .from
+                .as_ref()
+                .is_some_and(|chosen| chosen.from == moved.from)
+        };
+        self.vacated.extend(
+            previous
+                .into_iter()
+                .filter(|moved| !is_chosen(moved))
+                .map(|moved| (id, moved)),
+        );
         Ok(())
     }
 
-    /// The moves as the state performs them, one after the other. A record whose new address is still taken waits at a temporary one.
+    /// The moves as the state performs them, one after the other. A record whose new address is
+    /// still taken waits at a temporary one.
     pub(super) fn in_sequence(&self, prior: &Prior<'_>) -> Vec<(Address, Address)> {
-        let mut moves: Vec<(&Address, &Address)> = self.records.iter().filter(|(from, _)| !prior.begun.contains(*from)).collect();
+        let mut moves: Vec<(&Address, &Address)> = self
+            .records
+            .iter()
+            .filter(|(from, _)| !prior.begun.contains(*from))
+            .collect();
         moves.sort_by_key(|(from, _)| from.as_str());
         let (mut first, mut last) = (Vec::new(), Vec::new());
         for (from, to) in moves {
@@ -114,43 +187,92 @@ impl Moves {
         first
     }
 
-    /// Runs once every body is known. Rejects groups whose old address is still in use, and warns about moves that find no record even though
-    /// one of the same type was removed from the specification.
+    /// Runs once every body is known. Rejects groups whose old address is still in use, and warns
+    /// about moves that find no record even though one of the same type was removed from the
+    /// specification.
     pub(super) fn check(&mut self, draft: &mut Draft<'_>) {
-        let is_declared = |address| draft.graph.find(address).is_some_and(|id| draft.graph.node(id).walked);
-        if let Some((id, moved)) = self.vacated.iter().find(|(_, moved)| is_declared(&moved.from)) {
-            draft.report.errors.push(still_there("move.refused", draft.graph.node(*id), &moved.from).at(moved.span, ""));
+        let is_declared = |address| {
+            draft
+                .graph
+                .find(address)
+                .is_some_and(|id| draft.graph.node(id).walked)
+        };
+        if let Some((id, moved)) = self
+            .vacated
+            .iter()
+            .find(|(_, moved)| is_declared(&moved.from))
+        {
+            draft.report.errors.push(
+                still_there("move.refused", draft.graph.node(*id), &moved.from).at(moved.span, ""),
+            );
         }
         let orphans = Orphans::default();
         let groups = std::mem::take(&mut self.groups);
-        let prefixes = Prefixes::from_iter(groups.iter().flat_map(|group| [&group.address, &group.from.from]));
+        let prefixes = Prefixes::from_iter(
+            groups
+                .iter()
+                .flat_map(|group| [&group.address, &group.from.from]),
+        );
         let members = prefixes.group(draft.graph.iter().map(|(id, node)| (&node.address, id)));
         let records = prefixes.matched(draft.prior.unclaimed.keys().chain(self.records.keys()));
         for group in groups {
             check_group_name(draft, &group, members.of(&group.address), &orphans);
-            let mut old = members.of(&group.from.from).iter().map(|id| draft.graph.node(*id));
-            if let Some(node) = old.find(|node| node.walked && !group.address.contains(&node.address))
+            let mut old = members
+                .of(&group.from.from)
+                .iter()
+                .map(|id| draft.graph.node(*id));
+            if let Some(node) =
+                old.find(|node| node.walked && !group.address.contains(&node.address))
                 && (records.has(&group.from.from) || node.head.is_some())
             {
-                draft.report.errors.push(FROM.still_there("move.refused", &group.address, &node.address).at(group.from.span, ""));
+                draft.report.errors.push(
+                    FROM.still_there("move.refused", &group.address, &node.address)
+                        .at(group.from.span, ""),
+                );
             }
         }
         for (id, from, span) in std::mem::take(&mut self.without_record) {
             if let Some(candidate) = orphans.of_same_type(draft, id) {
-                let text = format!("{}: $from names {from}, which has no record", draft.graph.node(id).address);
-                let help = format!("{candidate} was removed from the specification and has the same type; did you mean that one?");
-                draft.report.warnings.push(Diagnostic::warning("move.absent", text).at(span, "").with_help(help));
+                let text = format!(
+                    "{}: $from names {from}, which has no record",
+                    draft.graph.node(id).address
+                );
+                let help = format!(
+                    "{candidate} was removed from the specification and has the same type; did \
+                     you mean that one?"
+                );
+                draft.report.warnings.push(
+                    Diagnostic::warning("move.absent", text)
+                        .at(span, "")
+                        .with_help(help),
+                );
             }
         }
     }
 }
 
-/// Carries the fingerprint over if the provider instance moves with the same group and nothing else has changed. `at` returns the
-/// fingerprints for a different address of the instance.
-pub(super) fn move_with_instance(node: &mut Node, body: &Body, now: Fingerprints, at: impl FnOnce(&Address) -> Option<Fingerprints>) {
-    let before = body.meta.from.as_ref().and_then(|from| from.instance.as_ref()).filter(|_| node.previous.is_some()).and_then(at);
-    let (Some(before), Some(head)) = (before, &mut node.head) else { return };
-    if let Some(ignored) = [false, true].into_iter().find(|ignored| head.fingerprint == Some(before.select(*ignored))) {
+/// Carries the fingerprint over if the provider instance moves with the same group and nothing else
+/// has changed. `at` returns the fingerprints for a different address of the instance.
+pub(super) fn move_with_instance(
+    node: &mut Node,
+    body: &Body,
+    now: Fingerprints,
+    at: impl FnOnce(&Address) -> Option<Fingerprints>,
+) {
+    let before = body
+        .meta
+        .from
+        .as_ref()
+        .and_then(|from| from.instance.as_ref())
+        .filter(|_| node.previous.is_some())
+        .and_then(at);
+    let (Some(before), Some(head)) = (before, &mut node.head) else {
+        return;
+    };
+    if let Some(ignored) = [false, true]
+        .into_iter()
+        .find(|ignored| head.fingerprint == Some(before.select(*ignored)))
+    {
         head.fingerprint = Some(now.select(ignored));
         node.moved_instance.clone_from(&node.instance);
         node.head_changed = true;
@@ -160,20 +282,33 @@ pub(super) fn move_with_instance(node: &mut Node, body: &Body, now: Fingerprints
 /// Warns about a group whose `$from` matches no records, if there is a record that it might mean.
 fn check_group_name(draft: &mut Draft<'_>, group: &Group, members: &[NodeId], orphans: &Orphans) {
     let (address, from) = (&group.address, &group.from.from);
-    if draft.prior.unclaimed.is_empty() || members.iter().any(|id| draft.graph.node(*id).head.is_some()) {
+    if draft.prior.unclaimed.is_empty()
+        || members
+            .iter()
+            .any(|id| draft.graph.node(*id).head.is_some())
+    {
         return;
     }
-    if let Some((id, candidate)) = members.iter().find_map(|&id| Some((id, orphans.of_same_type(draft, id)?))) {
+    if let Some((id, candidate)) = members
+        .iter()
+        .find_map(|&id| Some((id, orphans.of_same_type(draft, id)?)))
+    {
         let text = format!("{address}: $from names {from}, which has no records below it");
         let help = format!(
-            "{candidate} was removed from the specification and has the same type as {}; did you mean its group?",
+            "{candidate} was removed from the specification and has the same type as {}; did you \
+             mean its group?",
             draft.graph.node(id).address
         );
-        draft.report.warnings.push(Diagnostic::warning("move.absent", text).at(group.from.span, "").with_help(help));
+        draft.report.warnings.push(
+            Diagnostic::warning("move.absent", text)
+                .at(group.from.span, "")
+                .with_help(help),
+        );
     }
 }
 
-/// The first record of each type that was removed from the specification. Records are decoded once, and only if a move is suspect.
+/// The first record of each type that was removed from the specification. Records are decoded once,
+/// and only if a move is suspect.
 #[derive(Default)]
 struct Orphans(OnceCell<HashMap<String, Address>>);
 
@@ -182,8 +317,13 @@ impl Orphans {
         let type_name = &draft.graph.node(id).visited()?.subject.type_name;
         let first_by_type = self.0.get_or_init(|| {
             let addresses: BTreeSet<_> = draft.prior.unclaimed.keys().collect();
-            let records = addresses.into_iter().rev().filter_map(|address| draft.prior.view.record(address).ok().flatten());
-            records.map(|record| (record.type_name, record.address)).collect()
+            let records = addresses
+                .into_iter()
+                .rev()
+                .filter_map(|address| draft.prior.view.record(address).ok().flatten());
+            records
+                .map(|record| (record.type_name, record.address))
+                .collect()
         });
         first_by_type.get(&**type_name)
     }
@@ -196,8 +336,16 @@ struct Wording {
     declaration: &'static str,
 }
 
-const FROM: Wording = Wording { one: "$from", several: "$from fields", declaration: "struct" };
-const MOVED: Wording = Wording { one: "the moved block", several: "moved blocks", declaration: "block" };
+const FROM: Wording = Wording {
+    one: "$from",
+    several: "$from fields",
+    declaration: "struct",
+};
+const MOVED: Wording = Wording {
+    one: "the moved block",
+    several: "moved blocks",
+    declaration: "block",
+};
 
 impl Wording {
     fn of(node: &Node) -> Self {
@@ -205,9 +353,17 @@ impl Wording {
     }
 
     fn still_there(&self, code: &str, new: &Address, old: &Address) -> Diagnostic {
-        let Self { one, declaration, .. } = self;
-        Diagnostic::error(code, format!("{new}: {one} names {old}, which is still in the specification"))
-            .with_help(format!("remove the {declaration} at the old address, or remove {one} to create a second object"))
+        let Self {
+            one, declaration, ..
+        } = self;
+        Diagnostic::error(
+            code,
+            format!("{new}: {one} names {old}, which is still in the specification"),
+        )
+        .with_help(format!(
+            "remove the {declaration} at the old address, or remove {one} to create a second \
+             object"
+        ))
     }
 }
 
@@ -217,16 +373,27 @@ fn still_there(code: &str, new: &Node, old: &Address) -> Diagnostic {
 
 /// The error for a record whose type the provider cannot convert to that of its new address.
 pub(super) fn not_convertible(node: &Node, body: &Body, recorded_type: &str) -> Diagnostic {
-    let Body { address, type_name, .. } = body;
+    let Body {
+        address, type_name, ..
+    } = body;
     let error = match node.previous.as_ref().zip(body.meta.from.as_ref()) {
-        Some((old, moved)) => {
-            Diagnostic::error("move.refused", format!("{old} is a {recorded_type}, so its record cannot move to {address}, a {type_name}"))
-                .at(moved.span, "")
-                .with_help(format!("remove {} to destroy the old object and create a new one", Wording::of(node).one))
-        }
-        None => Diagnostic::error("move.refused", format!("{address} is a {type_name}, but a {recorded_type} has moved there"))
-            .at(body.span, "")
-            .with_help("move the record to another address with pravo state mv"),
+        Some((old, moved)) => Diagnostic::error(
+            "move.refused",
+            format!(
+                "{old} is a {recorded_type}, so its record cannot move to {address}, a {type_name}"
+            ),
+        )
+        .at(moved.span, "")
+        .with_help(format!(
+            "remove {} to destroy the old object and create a new one",
+            Wording::of(node).one
+        )),
+        None => Diagnostic::error(
+            "move.refused",
+            format!("{address} is a {type_name}, but a {recorded_type} has moved there"),
+        )
+        .at(body.span, "")
+        .with_help("move the record to another address with pravo state mv"),
     };
     error.with_path(address.to_string())
 }

@@ -1,4 +1,5 @@
-//! The ephemerals that a plan has to open. This only becomes known when a resource that reads one is reached.
+//! The ephemerals that a plan has to open. This only becomes known when a resource that reads one
+//! is reached.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +11,8 @@ use super::graph::Graph;
 #[derive(Default)]
 pub(super) struct NeededEphemerals {
     pub(super) addresses: BTreeSet<Address>,
-    /// Whether this conversation added one. It was answered as unknown, so the conversation has to start over.
+    /// Whether this conversation added one. It was answered as unknown, so the conversation has to
+    /// start over.
     pub(super) grew: bool,
 }
 
@@ -19,7 +21,11 @@ impl NeededEphemerals {
     pub(super) fn add(&mut self, graph: &Graph, dependencies: &Dependencies) {
         let mut open = vec![dependencies];
         while let Some(next) = open.pop() {
-            for node in next.iter().filter_map(|address| graph.find(address)).map(|id| graph.node(id)) {
+            for node in next
+                .iter()
+                .filter_map(|address| graph.find(address))
+                .map(|id| graph.node(id))
+            {
                 if node.kind == Kind::Ephemeral && self.addresses.insert(node.address.clone()) {
                     self.grew = true;
                     open.push(&node.dependencies);

@@ -1,6 +1,7 @@
 //! The nodes of a plan: every address in the specification or the state.
 //!
-//! There is one for every address, so nodes are kept small. Data that only a visited node needs is boxed.
+//! There is one for every address, so nodes are kept small. Data that only a visited node needs is
+//! boxed.
 
 use pravo_model::plan::{Action, Reason};
 use pravo_model::specification::{Body, Kind, QuestionId, Trigger};
@@ -20,7 +21,8 @@ pub(crate) struct Node {
     /// Whether it is in the specification.
     pub(crate) walked: bool,
     pub(crate) is_action: bool,
-    /// Whether its body comes from one of Terraform's blocks, in which case moves are written as `moved` blocks.
+    /// Whether its body comes from one of Terraform's blocks, in which case moves are written as
+    /// `moved` blocks.
     pub(crate) is_block: bool,
     /// Whether it is a data source whose failure is only a warning.
     pub(crate) may_fail: bool,
@@ -28,7 +30,8 @@ pub(crate) struct Node {
     pub(crate) repeatable: bool,
     /// Whether objects of its type change as time passes.
     pub(crate) expires: bool,
-    /// Whether its record has no location even though its provider has locations, and no read has confirmed one.
+    /// Whether its record has no location even though its provider has locations, and no read has
+    /// confirmed one.
     pub(crate) lacks_location: bool,
     /// Whether `--relocate` has given its record a new location, which has yet to be written.
     pub(crate) is_relocated: bool,
@@ -44,7 +47,8 @@ pub(crate) struct Node {
     pub(crate) previous: Option<Address>,
     /// What its body reads or lists in `$depends_on`, and what its provider's configuration reads.
     pub(crate) dependencies: Dependencies,
-    /// The dependencies with each ephemeral replaced by its own. These are stored, and order the steps.
+    /// The dependencies with each ephemeral replaced by its own. These are stored, and order the
+    /// steps.
     pub(crate) edges: Dependencies,
     pub(crate) fingerprint: Option<Fingerprint>,
     pub(crate) waits: Waits,
@@ -63,7 +67,8 @@ pub(crate) enum NodeOutcome {
     Recorded,
     /// It has no object, and gets none in this plan.
     Absent,
-    /// Its record is removed without a provider call, as for a data source that was removed or an uncertain create that is abandoned.
+    /// Its record is removed without a provider call, as for a data source that was removed or an
+    /// uncertain create that is abandoned.
     Forgotten,
     /// Its record is removed because the specification says so, and its object is kept.
     Released,
@@ -88,7 +93,8 @@ pub(crate) enum Hold {
     ForProvider,
     /// A provider has asked for other changes to be applied first.
     Deferred,
-    /// The operator has to act, because it is in a different location or depends on something that cannot be planned.
+    /// The operator has to act, because it is in a different location or depends on something that
+    /// cannot be planned.
     Indefinitely,
     /// Its creation was interrupted, and the object may exist.
     Uncertain,
@@ -117,7 +123,8 @@ pub(crate) struct Visited {
     pub(crate) subject: Subject,
     /// The address of its provider instance.
     pub(crate) instance_address: Address,
-    /// The instance that stands for all those that reach the same objects. See [`super::canonical`].
+    /// The instance that stands for all those that reach the same objects. See
+    /// [`super::canonical`].
     pub(crate) canonical_instance: Address,
     /// The reason, if it counts as reached.
     pub(crate) reason: Option<Reason>,
@@ -134,7 +141,8 @@ pub(crate) struct Visited {
     pub(crate) sensitive_before: Vec<Path>,
     /// The marks of `after`.
     pub(crate) sensitive_after: Vec<Path>,
-    /// Whether a replacement cannot create first, because the old object is of a different type or is the same real object as the new one.
+    /// Whether a replacement cannot create first, because the old object is of a different type or
+    /// is the same real object as the new one.
     pub(crate) destroys_first: bool,
     /// The type of the old object, if it differs.
     pub(crate) replaces_type: Option<String>,
@@ -171,7 +179,11 @@ impl Visited {
 
     /// The object of the same canonical instance and type that has this identity.
     pub(crate) fn key(&self, identity: Vec<Value>) -> ObjectKey<'_> {
-        (self.canonical_instance.clone(), &self.subject.type_name, identity)
+        (
+            self.canonical_instance.clone(),
+            &self.subject.type_name,
+            identity,
+        )
     }
 
     /// A visit that found nothing to do.
@@ -259,24 +271,38 @@ impl Node {
 
     /// Whether something waits for it even though it is not in the specification.
     pub(crate) fn is_dangling(&self) -> bool {
-        !self.walked && self.outcome.is_none() && !(self.waiters.is_empty() && self.questions.is_empty())
+        !self.walked
+            && self.outcome.is_none()
+            && !(self.waiters.is_empty() && self.questions.is_empty())
     }
 
     /// What this node contributes to the [`Upstream`] of its dependents.
     pub(super) fn as_upstream(&self) -> Upstream {
         match &self.outcome {
-            Some(NodeOutcome::Failed) => Upstream { failed: true, ..Upstream::default() },
-            Some(NodeOutcome::Blocked(why)) => Upstream { blocked: Some(Hold::Indefinitely.min(*why)), ..Upstream::default() },
-            Some(NodeOutcome::Ephemeral(..) | NodeOutcome::Action(_)) => {
-                Upstream { ephemeral: true, changes: self.waits.upstream.changes, ..Upstream::default() }
-            }
-            _ => Upstream { changes: self.has_action(), ..Upstream::default() },
+            Some(NodeOutcome::Failed) => Upstream {
+                failed: true,
+                ..Upstream::default()
+            },
+            Some(NodeOutcome::Blocked(why)) => Upstream {
+                blocked: Some(Hold::Indefinitely.min(*why)),
+                ..Upstream::default()
+            },
+            Some(NodeOutcome::Ephemeral(..) | NodeOutcome::Action(_)) => Upstream {
+                ephemeral: true,
+                changes: self.waits.upstream.changes,
+                ..Upstream::default()
+            },
+            _ => Upstream {
+                changes: self.has_action(),
+                ..Upstream::default()
+            },
         }
     }
 
     /// Whether it changes.
     pub(crate) fn has_action(&self) -> bool {
-        self.visited().is_some_and(|visited| visited.action != Action::NoOp)
+        self.visited()
+            .is_some_and(|visited| visited.action != Action::NoOp)
     }
 }
 
@@ -315,7 +341,10 @@ pub(crate) struct Waits {
 
 impl Waits {
     pub(super) fn with(self, other: Self) -> Self {
-        Self { open: self.open + other.open, upstream: self.upstream.with(other.upstream) }
+        Self {
+            open: self.open + other.open,
+            upstream: self.upstream.with(other.upstream),
+        }
     }
 
     /// Notes that one more is decided. Returns whether it was the last.

@@ -1,7 +1,8 @@
-//! The plan's side of the conversation: bodies become nodes, and decided nodes answer the questions.
+//! The plan's side of the conversation: bodies become nodes, and decided nodes answer the
+//! questions.
 //!
-//! A body is decided once all its dependencies are. One that matches its record is dropped immediately, so memory use depends on the number
-//! of changes.
+//! A body is decided once all its dependencies are. One that matches its record is dropped
+//! immediately, so memory use depends on the number of changes.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -9,7 +10,9 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, Severity};
 use pravo_model::front_end::{BlockRule, Conversation, ReplaceTrigger};
 use pravo_model::settings::EngineSettings;
-use pravo_model::specification::{Answer, Body, Group, Instance, InstanceId, Kind, Move, Question, QuestionId};
+use pravo_model::specification::{
+    Answer, Body, Group, Instance, InstanceId, Kind, Move, Question, QuestionId,
+};
 use pravo_model::{Address, Path};
 
 use super::decide::Rules;
@@ -77,7 +80,9 @@ impl Participant for Planner<'_> {
     const CONCURRENT: bool = true;
 
     fn on_instance(&mut self, instance: Instance) {
-        self.dispatcher.late_instances.extend(self.has_answered.then(|| instance.address.clone()));
+        self.dispatcher
+            .late_instances
+            .extend(self.has_answered.then(|| instance.address.clone()));
         self.add_instance(instance);
     }
 
@@ -98,10 +103,16 @@ impl Participant for Planner<'_> {
     }
 
     fn on_question(&mut self, question: Question) {
-        let Some((question, owner, path)) = self.answers.route(question) else { return };
+        let Some((question, owner, path)) = self.answers.route(question) else {
+            return;
+        };
         let id = self.draft.graph.enter(&owner, Kind::Resource);
         let node = self.draft.graph.node_mut(id);
-        if node.outcome.is_some() { self.answer(id, question, &path) } else { node.questions.push((question, path)) }
+        if node.outcome.is_some() {
+            self.answer(id, question, &path)
+        } else {
+            node.questions.push((question, path))
+        }
     }
 
     fn on_group(&mut self, group: Group) {
@@ -113,7 +124,10 @@ impl Participant for Planner<'_> {
     }
 
     fn after_batch(&mut self) -> Result<(), Halt> {
-        self.answers.take_calls().into_iter().for_each(|call| self.dispatcher.jobs.push(None, Job::Call(call)));
+        self.answers
+            .take_calls()
+            .into_iter()
+            .for_each(|call| self.dispatcher.jobs.push(None, Job::Call(call)));
         loop {
             while let Some(id) = self.ready.pop_front() {
                 self.fingerprint(id);
@@ -123,7 +137,9 @@ impl Participant for Planner<'_> {
             if self.dispatcher.must_restart() {
                 return Err(Halt::Restart);
             }
-            let Some(finished) = self.dispatcher.jobs.try_next()? else { return Ok(()) };
+            let Some(finished) = self.dispatcher.jobs.try_next()? else {
+                return Ok(());
+            };
             self.integrate(finished);
         }
     }
@@ -135,19 +151,32 @@ impl Participant for Planner<'_> {
     }
 
     async fn wait(&mut self, done: bool) -> Result<bool, Halt> {
-        let Some(finished) = self.dispatcher.jobs.next().await? else { return Ok(done && self.release_dangling()) };
+        let Some(finished) = self.dispatcher.jobs.next().await? else {
+            return Ok(done && self.release_dangling());
+        };
         self.integrate(finished);
         Ok(true)
     }
 }
 
 impl<'a> Planner<'a> {
-    pub(super) fn new(request: &'a PlanRun<'a>, services: &Arc<Services>, settings: EngineSettings) -> Result<Self, Failure> {
+    pub(super) fn new(
+        request: &'a PlanRun<'a>,
+        services: &Arc<Services>,
+        settings: EngineSettings,
+    ) -> Result<Self, Failure> {
         let (key, round) = (request.state.key(), request.round);
         let (draft, instances) = (Draft::new(request.state)?, Instances::new(request.state)?);
         let dispatcher = Dispatcher {
-            rules: Rules { options: &request.options, round, default_age: settings.refresh },
-            scope: round.remaining.map_or_else(|| (!request.options.invoke.is_empty()).then(Scope::default), |remaining| remaining.scope.clone()),
+            rules: Rules {
+                options: &request.options,
+                round,
+                default_age: settings.refresh,
+            },
+            scope: round.remaining.map_or_else(
+                || (!request.options.invoke.is_empty()).then(Scope::default),
+                |remaining| remaining.scope.clone(),
+            ),
             to_replace: request.options.replace.iter().collect(),
             pool: Arc::clone(&services.pool),
             reuse: Reuse::new(&instances, &draft.prior),
@@ -160,7 +189,12 @@ impl<'a> Planner<'a> {
             late_instances: Default::default(),
             provider_inputs: Default::default(),
             retyped: Vec::new(),
-            jobs: Jobs::new(Arc::clone(services), request.engine.interrupt.clone(), plan_key(&key), settings.parallelism),
+            jobs: Jobs::new(
+                Arc::clone(services),
+                request.engine.interrupt.clone(),
+                plan_key(&key),
+                settings.parallelism,
+            ),
         };
         let answers = Answers::new(Functions::new(plan_key(&key), &[]));
         let renewing = renewal::observed(request.state)?;
@@ -180,22 +214,38 @@ impl<'a> Planner<'a> {
     }
 
     /// Decides every body of the specification.
-    pub(super) async fn run(&mut self, specification: &mut dyn Conversation, ahead: Option<Advanced>) -> Result<(), Halt> {
+    pub(super) async fn run(
+        &mut self,
+        specification: &mut dyn Conversation,
+        ahead: Option<Advanced>,
+    ) -> Result<(), Halt> {
         match converse(specification, self, ahead).await? {
             Ending::Invalid(errors) => self.draft.report.errors.extend(errors),
-            Ending::Complete if self.draft.graph.iter().all(|(_, node)| node.outcome.is_some() || !node.walked) => {}
+            Ending::Complete
+                if self
+                    .draft
+                    .graph
+                    .iter()
+                    .all(|(_, node)| node.outcome.is_some() || !node.walked) => {}
             Ending::Complete | Ending::Stuck => {
                 self.draft.report.check()?;
                 for (address, dependencies) in specification.locator().waits() {
                     let id = self.draft.graph.enter(&address, Kind::Resource);
                     self.draft.graph.connect(id, dependencies);
                 }
-                self.draft.report.errors.push(super::cycle::explain(&self.draft.graph, specification.locator()));
+                self.draft.report.errors.push(super::cycle::explain(
+                    &self.draft.graph,
+                    specification.locator(),
+                ));
             }
         }
         self.draft.report.check()?;
         self.moves.check(&mut self.draft);
-        warn_of_duplicates(std::mem::take(&mut self.imports), &self.dispatcher.instances, &mut self.draft.report);
+        warn_of_duplicates(
+            std::mem::take(&mut self.imports),
+            &self.dispatcher.instances,
+            &mut self.draft.report,
+        );
         Ok(())
     }
 
@@ -203,16 +253,27 @@ impl<'a> Planner<'a> {
     pub(super) fn plan_orphans(&mut self) {
         let mut orphans: Vec<Address> = self.draft.prior.unclaimed.keys().cloned().collect();
         orphans.sort_by(|a, b| a.as_str().cmp(b.as_str()));
-        orphans.iter().for_each(|address| self.plan_deletion(address, false, None));
+        orphans
+            .iter()
+            .for_each(|address| self.plan_deletion(address, false, None));
     }
 
-    /// Plans the deletion of one record, unless the options keep or forget it. In a destroy, it may still have a body.
+    /// Plans the deletion of one record, unless the options keep or forget it. In a destroy, it may
+    /// still have a body.
     pub(super) fn plan_deletion(&mut self, address: &Address, read: bool, body: Option<&Body>) {
-        let Some(head) = self.draft.prior.unclaimed.remove(address) else { return };
+        let Some(head) = self.draft.prior.unclaimed.remove(address) else {
+            return;
+        };
         let id = self.draft.graph.enter(address, head.kind);
         let node = self.draft.graph.node_mut(id);
-        (node.kind, node.head, node.previous) = (head.kind, Some(head), self.draft.prior.origins.get(address).cloned());
-        let dispatched = self.dispatcher.dispatch_deletion(&mut self.draft, id, address, read, body);
+        (node.kind, node.head, node.previous) = (
+            head.kind,
+            Some(head),
+            self.draft.prior.origins.get(address).cloned(),
+        );
+        let dispatched =
+            self.dispatcher
+                .dispatch_deletion(&mut self.draft, id, address, read, body);
         self.conclude(id, dispatched);
     }
 
@@ -225,9 +286,13 @@ impl<'a> Planner<'a> {
     }
 
     pub(super) fn add_instance(&mut self, instance: Instance) {
-        self.dispatcher.reuse.add_inputs(&self.draft.graph, &instance.dependencies);
+        self.dispatcher
+            .reuse
+            .add_inputs(&self.draft.graph, &instance.dependencies);
         let providers = self.dispatcher.pool.providers();
-        self.secrets.iter_mut().for_each(|secrets| secrets.add_instance(providers, &instance));
+        self.secrets
+            .iter_mut()
+            .for_each(|secrets| secrets.add_instance(providers, &instance));
         if let Ok(schema) = providers.schema(&instance.binding.package) {
             let reporter = Reporter::new(&instance.address);
             self.draft.report.warnings.extend(warnings(
@@ -240,17 +305,29 @@ impl<'a> Planner<'a> {
         match instances::fingerprint(&self.key, providers, &instance) {
             Ok(fingerprint) => self.dispatcher.instances.add(instance, fingerprint),
             Err(failure) => {
-                self.draft.report.errors.push(unavailable(failure).at(instance.span, ""));
+                self.draft
+                    .report
+                    .errors
+                    .push(unavailable(failure).at(instance.span, ""));
                 self.dispatcher.instances.add(instance, None);
             }
         }
     }
 
     fn add_body(&mut self, mut body: Box<Body>, related: Option<Related>, is_action: bool) {
-        if let Some((_, import)) = self.dispatcher.rules.options.import.as_ref().filter(|(address, _)| *address == body.address) {
+        if let Some((_, import)) = self
+            .dispatcher
+            .rules
+            .options
+            .import
+            .as_ref()
+            .filter(|(address, _)| *address == body.address)
+        {
             body.meta.import = Some(import.clone());
         }
-        self.secrets.iter_mut().for_each(|secrets| secrets.add_body(&body));
+        self.secrets
+            .iter_mut()
+            .for_each(|secrets| secrets.add_body(&body));
         let id = self.draft.graph.enter(&body.address, body.kind);
         let node = self.draft.graph.node_mut(id);
         if node.walked {
@@ -259,8 +336,11 @@ impl<'a> Planner<'a> {
         (node.walked, node.kind, node.is_action) = (true, body.kind, is_action);
         let mut previous = Vec::new();
         if let Some(related) = related {
-            (node.is_block, node.may_fail, previous) = (related.is_block, related.may_fail, related.previous);
-            self.dispatcher.deferring.extend(related.deferring.map(|deferring| (id, deferring)));
+            (node.is_block, node.may_fail, previous) =
+                (related.is_block, related.may_fail, related.previous);
+            self.dispatcher
+                .deferring
+                .extend(related.deferring.map(|deferring| (id, deferring)));
         }
         let enqueued = self.enqueue(id, body, previous);
         self.conclude(id, enqueued);
@@ -269,7 +349,11 @@ impl<'a> Planner<'a> {
     /// Matches a body with its record, and keeps it until its dependencies are decided.
     fn enqueue(&mut self, id: NodeId, mut body: Box<Body>, previous: Vec<Move>) -> Dispatched {
         let Some(provider) = self.dispatcher.instances.get(body.instance).cloned() else {
-            return Err(Diagnostic::error("engine.instance", format!("{}: its provider instance was not announced", body.address)).at(body.span, ""));
+            return Err(Diagnostic::error(
+                "engine.instance",
+                format!("{}: its provider instance was not announced", body.address),
+            )
+            .at(body.span, ""));
         };
         let subject = if self.draft.graph.node(id).is_action {
             Subject::of_action(&self.dispatcher.pool, &provider.binding, &body)?
@@ -278,38 +362,66 @@ impl<'a> Planner<'a> {
         };
         if subject.deprecates() {
             let name = format!("the type {}", body.type_name);
-            self.draft.report.warnings.extend(warnings(&Reporter::new(&body.address), &name, &subject.schema().block, &body.config));
+            self.draft.report.warnings.extend(warnings(
+                &Reporter::new(&body.address),
+                &name,
+                &subject.schema().block,
+                &body.config,
+            ));
         }
         if body.kind != Kind::Ephemeral {
             self.moves.claim(&mut self.draft, id, &mut body, previous)?;
         }
         if !self.dispatcher.in_scope(&body.address) {
-            self.draft.unplanned.add(id, &body.type_name, subject.features(), &body.config);
+            self.draft
+                .unplanned
+                .add(id, &body.type_name, subject.features(), &body.config);
         }
         self.imports.extend(Import::of(&body, &subject));
         self.draft.graph.connect(id, provider.dependencies(&body));
-        self.dispatcher.reuse.add_body(&self.draft.graph, &body.address);
+        self.dispatcher
+            .reuse
+            .add_body(&self.draft.graph, &body.address);
         let node = self.draft.graph.node_mut(id);
-        node.expires =
-            subject.expires(&body.config) || self.renewing.iter().any(|(package, name)| **name == *body.type_name && package == subject.package());
-        (node.body, node.repeatable, node.instance) = (Some(body), subject.schema().repeatable, Some(provider.instance.address.clone()));
+        node.expires = subject.expires(&body.config)
+            || self
+                .renewing
+                .iter()
+                .any(|(package, name)| **name == *body.type_name && package == subject.package());
+        (node.body, node.repeatable, node.instance) = (
+            Some(body),
+            subject.schema().repeatable,
+            Some(provider.instance.address.clone()),
+        );
         if node.waits.open == 0 {
             self.ready.push_back(id);
         }
         Ok(None)
     }
 
-    /// Computes the fingerprint of a node whose dependencies are decided. One of them may have written a file that is part of the fingerprint.
+    /// Computes the fingerprint of a node whose dependencies are decided. One of them may have
+    /// written a file that is part of the fingerprint.
     fn fingerprint(&mut self, id: NodeId) {
         let node = self.draft.graph.node_mut(id);
         let Some(body) = node.body.take() else { return };
         let (pool, key) = (&self.dispatcher.pool, &self.key);
-        if let Some(provider) = self.dispatcher.instances.get(body.instance).filter(|_| body.kind != Kind::Ephemeral)
-            && let Some(subject) = self.types.get(&(body.instance, body.kind, Arc::clone(&body.type_name)))
+        if let Some(provider) = self
+            .dispatcher
+            .instances
+            .get(body.instance)
+            .filter(|_| body.kind != Kind::Ephemeral)
+            && let Some(subject) =
+                self.types
+                    .get(&(body.instance, body.kind, Arc::clone(&body.type_name)))
             && let Some(fingerprints) = provider.fingerprints(pool, key, subject.shape(), &body)
         {
-            move_with_instance(node, &body, fingerprints, |instance| provider.fingerprints_at(instance, pool, key, subject.shape(), &body));
-            let ignored = node.head.as_ref().is_some_and(|head| head.fingerprint == Some(fingerprints.ignoring));
+            move_with_instance(node, &body, fingerprints, |instance| {
+                provider.fingerprints_at(instance, pool, key, subject.shape(), &body)
+            });
+            let ignored = node
+                .head
+                .as_ref()
+                .is_some_and(|head| head.fingerprint == Some(fingerprints.ignoring));
             node.fingerprint = Some(fingerprints.select(ignored));
         }
         node.body = Some(body);
@@ -321,54 +433,97 @@ impl<'a> Planner<'a> {
         if let Some(subject) = self.types.get(&key) {
             return Ok(subject.clone());
         }
-        let subject = Subject::new(&self.dispatcher.pool, &provider.binding, body.kind, &body.type_name, &body.address)?;
+        let subject = Subject::new(
+            &self.dispatcher.pool,
+            &provider.binding,
+            body.kind,
+            &body.type_name,
+            &body.address,
+        )?;
         self.types.insert(key, subject.clone());
         Ok(subject)
     }
 
-    fn integrate(&mut self, Finished { node, result, mut diagnostics }: Finished) {
-        let Draft { graph, prior, report, .. } = &mut self.draft;
+    fn integrate(
+        &mut self,
+        Finished {
+            node,
+            result,
+            mut diagnostics,
+        }: Finished,
+    ) {
+        let Draft {
+            graph,
+            prior,
+            report,
+            ..
+        } = &mut self.draft;
         let Some(id) = node else {
             if let Ok(JobResult::Call(call, result)) = result {
                 self.answers.finish_call(&call, result, &mut diagnostics);
             }
             return report.add(diagnostics);
         };
-        let (node, options, instances) = (graph.node_mut(id), self.dispatcher.rules.options, &self.dispatcher.instances);
+        let (node, options, instances) = (
+            graph.node_mut(id),
+            self.dispatcher.rules.options,
+            &self.dispatcher.instances,
+        );
         let was_interrupted = !prior.intents_of(node).is_empty();
         let outcome = match result {
-            Ok(result) => {
-                Integrator { node, was_interrupted, report, options, instances, pool: &self.dispatcher.pool, key: &self.key }.integrate(result)
+            Ok(result) => Integrator {
+                node,
+                was_interrupted,
+                report,
+                options,
+                instances,
+                pool: &self.dispatcher.pool,
+                key: &self.key,
             }
-            Err(Failed) => Ok(match diagnostics.iter_mut().find(|diagnostic| diagnostic.code == DEFERRED) {
-                Some(deferral) => {
-                    deferral.severity = Severity::Warning;
-                    NodeOutcome::Blocked(Hold::Deferred)
-                }
-                None if node.may_fail => {
-                    tolerate(&mut diagnostics);
-                    NodeOutcome::Unread
-                }
-                None => match diagnostics.last().and_then(Mismatch::of_error) {
-                    Some(mismatch) => {
-                        diagnostics.pop();
-                        report.displaced.push((id, mismatch));
-                        NodeOutcome::Blocked(Hold::Indefinitely)
+            .integrate(result),
+            Err(Failed) => Ok(
+                match diagnostics
+                    .iter_mut()
+                    .find(|diagnostic| diagnostic.code == DEFERRED)
+                {
+                    Some(deferral) => {
+                        deferral.severity = Severity::Warning;
+                        NodeOutcome::Blocked(Hold::Deferred)
                     }
-                    None => NodeOutcome::Failed,
+                    None if node.may_fail => {
+                        tolerate(&mut diagnostics);
+                        NodeOutcome::Unread
+                    }
+                    None => match diagnostics.last().and_then(Mismatch::of_error) {
+                        Some(mismatch) => {
+                            diagnostics.pop();
+                            report.displaced.push((id, mismatch));
+                            NodeOutcome::Blocked(Hold::Indefinitely)
+                        }
+                        None => NodeOutcome::Failed,
+                    },
                 },
-            }),
+            ),
         };
-        if matches!(outcome, Ok(NodeOutcome::Failed)) && options.refresh != Refresh::All && reads_skipped_resource(graph, id) {
-            for error in diagnostics.iter_mut().filter(|error| error.is_error() && error.help.is_empty()) {
-                error.help = "if a resource that it reads has changed outside of pravo, plan with -refresh=all".to_owned();
+        if matches!(outcome, Ok(NodeOutcome::Failed))
+            && options.refresh != Refresh::All
+            && reads_skipped_resource(graph, id)
+        {
+            for error in diagnostics
+                .iter_mut()
+                .filter(|error| error.is_error() && error.help.is_empty())
+            {
+                error.help = "if a resource that it reads has changed outside of pravo, plan with \
+                              -refresh=all"
+                    .to_owned();
             }
         }
         report.add(diagnostics);
         self.conclude(id, outcome.map(Some));
     }
 
-    /// Settles a node that is decided or has failed: answers the questions about it, and releases what waited for it.
+    /// Settles a node that is decided or has failed: answers the questions about it, and releases
+    /// what waited for it.
     fn conclude(&mut self, id: NodeId, dispatched: Dispatched) {
         let outcome = dispatched.unwrap_or_else(|error| {
             self.draft.report.errors.push(error);
@@ -388,38 +543,69 @@ impl<'a> Planner<'a> {
     fn answer(&mut self, id: NodeId, question: QuestionId, path: &Path) {
         let node = self.draft.graph.node(id);
         let answer = match &node.outcome {
-            Some(NodeOutcome::Visited(visited)) => match answers::from_object(&visited.subject, &visited.after, &visited.sensitive_after, path) {
+            Some(NodeOutcome::Visited(visited)) => match answers::from_object(
+                &visited.subject,
+                &visited.after,
+                &visited.sensitive_after,
+                path,
+            ) {
                 answer if visited.is_provisional => answers::provisional(answer, path),
                 answer => answer,
             },
-            Some(NodeOutcome::Ephemeral(opened)) => answers::from_object(&opened.1, &opened.0, &[], path),
-            // Anything that reads a held resource is held back too. The record still determines which resources exist.
+            Some(NodeOutcome::Ephemeral(opened)) => {
+                answers::from_object(&opened.1, &opened.0, &[], path)
+            }
+            // Anything that reads a held resource is held back too. The record still determines
+            // which resources exist.
             Some(NodeOutcome::Recorded | NodeOutcome::Blocked(_)) => {
                 let record = self.draft.prior.load(node);
-                let answer =
-                    record.and_then(|record| record.map_or(Ok(UNKNOWN), |record| answers::from_record(&self.dispatcher.pool, &record, path)));
+                let answer = record.and_then(|record| {
+                    record.map_or(Ok(UNKNOWN), |record| {
+                        answers::from_record(&self.dispatcher.pool, &record, path)
+                    })
+                });
                 answer.unwrap_or_else(|error| {
                     self.draft.report.errors.push(error);
                     Answer::Failed
                 })
             }
-            Some(NodeOutcome::Absent | NodeOutcome::Forgotten | NodeOutcome::Released | NodeOutcome::Action(_)) => UNKNOWN,
+            Some(
+                NodeOutcome::Absent
+                | NodeOutcome::Forgotten
+                | NodeOutcome::Released
+                | NodeOutcome::Action(_),
+            ) => UNKNOWN,
             Some(NodeOutcome::Failed | NodeOutcome::Unread) | None => Answer::Failed,
         };
         self.answers.push(question, answer);
     }
 
-    /// Settles the nodes that something waits for but that are not in the specification. Returns whether there were any.
+    /// Settles the nodes that something waits for but that are not in the specification. Returns
+    /// whether there were any.
     fn release_dangling(&mut self) -> bool {
-        let dangling: Vec<NodeId> = self.draft.graph.ids().filter(|id| self.draft.graph.node(*id).is_dangling()).collect();
-        dangling.iter().for_each(|id| self.conclude(*id, Ok(Some(NodeOutcome::Absent))));
+        let dangling: Vec<NodeId> = self
+            .draft
+            .graph
+            .ids()
+            .filter(|id| self.draft.graph.node(*id).is_dangling())
+            .collect();
+        dangling
+            .iter()
+            .for_each(|id| self.conclude(*id, Ok(Some(NodeOutcome::Absent))));
         !dangling.is_empty()
     }
 }
 
 /// Whether a node is a data source that depends on a resource that was not refreshed.
 fn reads_skipped_resource(graph: &Graph, id: NodeId) -> bool {
-    let mut dependencies = graph.node(id).dependencies.iter().filter_map(|address| graph.find(address)).map(|other| graph.node(other));
+    let mut dependencies = graph
+        .node(id)
+        .dependencies
+        .iter()
+        .filter_map(|address| graph.find(address))
+        .map(|other| graph.node(other));
     graph.node(id).kind == Kind::Data
-        && dependencies.any(|other| other.kind == Kind::Resource && matches!(other.outcome, Some(NodeOutcome::Recorded)))
+        && dependencies.any(|other| {
+            other.kind == Kind::Resource && matches!(other.outcome, Some(NodeOutcome::Recorded))
+        })
 }

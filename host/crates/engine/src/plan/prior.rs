@@ -5,7 +5,9 @@ use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::state::{Head, Intent, IntentAction, Record, StateError, StateView, Status, TransactionId};
+use pravo_model::state::{
+    Head, Intent, IntentAction, Record, StateError, StateView, Status, TransactionId,
+};
 
 use super::node::Node;
 use crate::records::record;
@@ -14,9 +16,11 @@ use crate::run::failure::state_diagnostic;
 /// Heads and open intents, which are read up front, and records, which are read on demand.
 pub(super) struct Prior<'a> {
     pub(super) view: &'a dyn StateView,
-    /// Heads that no node has taken yet. Those that remain at the end were removed from the specification.
+    /// Heads that no node has taken yet. Those that remain at the end were removed from the
+    /// specification.
     pub(super) unclaimed: HashMap<Address, Head>,
-    /// The stored addresses of the records that `unclaimed` has under other addresses, by those addresses.
+    /// The stored addresses of the records that `unclaimed` has under other addresses, by those
+    /// addresses.
     pub(super) origins: HashMap<Address, Address>,
     /// The values of `origins`.
     vacated: HashSet<Address>,
@@ -24,7 +28,8 @@ pub(super) struct Prior<'a> {
     pub(super) begun: HashSet<Address>,
     /// The open intents of runs that were killed.
     pub(super) intents: HashMap<Address, Vec<Intent>>,
-    /// The stamps of the loaded records, and the transactions that wrote them. The plan is stale once one of them changes.
+    /// The stamps of the loaded records, and the transactions that wrote them. The plan is stale
+    /// once one of them changes.
     pub(super) stamps: HashMap<Address, ([u8; 16], TransactionId)>,
 }
 
@@ -32,39 +37,75 @@ impl<'a> Prior<'a> {
     pub(super) fn read(view: &'a dyn StateView) -> Result<Self, StateError> {
         let unclaimed = view.heads()?.into_iter().collect();
         let (origins, vacated) = Default::default();
-        let mut prior = Self { view, unclaimed, origins, vacated, begun: HashSet::new(), intents: HashMap::new(), stamps: HashMap::new() };
+        let mut prior = Self {
+            view,
+            unclaimed,
+            origins,
+            vacated,
+            begun: HashSet::new(),
+            intents: HashMap::new(),
+            stamps: HashMap::new(),
+        };
         for intent in view.abandoned()? {
-            if let (IntentAction::Create, Entry::Vacant(entry), Some(record)) =
-                (intent.action, prior.unclaimed.entry(intent.address.clone()), &intent.record)
-            {
-                entry.insert(Head { status: Status::Uncertain, fingerprint: None, ..record.head.clone() });
+            if let (IntentAction::Create, Entry::Vacant(entry), Some(record)) = (
+                intent.action,
+                prior.unclaimed.entry(intent.address.clone()),
+                &intent.record,
+            ) {
+                entry.insert(Head {
+                    status: Status::Uncertain,
+                    fingerprint: None,
+                    ..record.head.clone()
+                });
                 prior.begun.insert(intent.address.clone());
             }
-            prior.intents.entry(intent.address.clone()).or_default().push(intent);
+            prior
+                .intents
+                .entry(intent.address.clone())
+                .or_default()
+                .push(intent);
         }
         Ok(prior)
     }
 
-    /// Offers records at new addresses, all at once, so they may swap. `origins` maps the new addresses to the stored ones.
+    /// Offers records at new addresses, all at once, so they may swap. `origins` maps the new
+    /// addresses to the stored ones.
     pub(super) fn readdress(&mut self, origins: &HashMap<Address, Address>) {
-        let heads: Vec<_> = origins.iter().filter_map(|(new, old)| Some((new.clone(), self.unclaimed.remove(old)?))).collect();
+        let heads: Vec<_> = origins
+            .iter()
+            .filter_map(|(new, old)| Some((new.clone(), self.unclaimed.remove(old)?)))
+            .collect();
         self.unclaimed.extend(heads);
         (self.origins, self.vacated) = (origins.clone(), origins.values().cloned().collect());
     }
 
     pub(super) fn intents_of(&self, node: &Node) -> &[Intent] {
         let has_lost_record = node.previous.is_none() && self.vacated.contains(&node.address);
-        self.intents.get(node.stored_address()).filter(|_| !has_lost_record).map_or(&[], Vec::as_slice)
+        self.intents
+            .get(node.stored_address())
+            .filter(|_| !has_lost_record)
+            .map_or(&[], Vec::as_slice)
     }
 
     /// The record of a node, under the address that it has after its move.
     pub(super) fn load(&mut self, node: &Node) -> Result<Option<Record>, Diagnostic> {
         let stored = node.stored_address();
-        let Some(head) = node.head.as_ref().filter(|_| !self.begun.contains(stored)) else { return Ok(None) };
-        let record = self.view.record_of(stored, head).map_err(|error| state_diagnostic(&error))?;
+        let Some(head) = node.head.as_ref().filter(|_| !self.begun.contains(stored)) else {
+            return Ok(None);
+        };
+        let record = self
+            .view
+            .record_of(stored, head)
+            .map_err(|error| state_diagnostic(&error))?;
         Ok(record.map(|record| {
-            self.stamps.entry(stored.clone()).or_insert_with(|| (record::stamp(&record), record.transaction));
-            Record { address: node.address.clone(), instance: node.moved_instance.clone().unwrap_or(record.instance), ..record }
+            self.stamps
+                .entry(stored.clone())
+                .or_insert_with(|| (record::stamp(&record), record.transaction));
+            Record {
+                address: node.address.clone(),
+                instance: node.moved_instance.clone().unwrap_or(record.instance),
+                ..record
+            }
         }))
     }
 }

@@ -1,7 +1,9 @@
-//! Where a plan comes from. A saved plan applies only to the state that it was made from, and only once.
+//! Where a plan comes from. A saved plan applies only to the state that it was made from, and only
+//! once.
 //!
-//! A state is identified by its random key together with its place, because a copy has the same key. A state without a transaction has no
-//! lasting key yet, so it is identified by its place and by being empty.
+//! A state is identified by its random key together with its place, because a copy has the same
+//! key. A state without a transaction has no lasting key yet, so it is identified by its place and
+//! by being empty.
 
 use std::collections::VecDeque;
 
@@ -89,7 +91,11 @@ impl Provenance {
     /// # Errors
     /// If the state cannot be read.
     pub fn new(id: u128, state: &dyn StateView, place: Place) -> Result<Self, StateError> {
-        let version = state.last_transaction()?.map(|last| Version { identity: state.project_id(), transaction: last.id, begun: last.begun });
+        let version = state.last_transaction()?.map(|last| Version {
+            identity: state.project_id(),
+            transaction: last.id,
+            begun: last.begun,
+        });
         Ok(Self {
             state: place.name().to_owned(),
             tags: Vec::new(),
@@ -108,37 +114,81 @@ impl Provenance {
     pub fn check_state(&self, state: &dyn StateView, place: &Place) -> Result<(), Failure> {
         let (planned, here) = (&self.state, place.name());
         let (summary, detail) = match (&self.version, state.last_transaction()?) {
-            (Some(_), None) => (format!("the plan was made from the state {planned}, but there is no state at {here}"), ""),
-            (Some(version), Some(_)) if version.identity != state.project_id() && self.place.is_same(place) => {
-                (format!("the plan was made from a different state than the one that is at {here} now"), "")
+            (Some(_), None) => (
+                format!(
+                    "the plan was made from the state {planned}, but there is no state at {here}"
+                ),
+                "",
+            ),
+            (Some(version), Some(_))
+                if version.identity != state.project_id() && self.place.is_same(place) =>
+            {
+                (
+                    format!(
+                        "the plan was made from a different state than the one that is at {here} \
+                         now"
+                    ),
+                    "",
+                )
             }
             (Some(version), Some(_)) if version.identity == state.project_id() => {
                 if self.place.is_same(place) || has_moved(state, version)? {
                     return Ok(());
                 }
-                let detail = "This state has the same identity: it is a copy, or the same state at a different address.";
-                (format!("the plan was made from the state {planned}, not from {here}"), detail)
+                let detail = "This state has the same identity: it is a copy, or the same state \
+                              at a different address.";
+                (
+                    format!("the plan was made from the state {planned}, not from {here}"),
+                    detail,
+                )
             }
             (None, _) if self.place.is_same(place) => return Ok(()),
-            _ => (format!("the plan was made from the state {planned}, not from {here}"), ""),
+            _ => (
+                format!("the plan was made from the state {planned}, not from {here}"),
+                "",
+            ),
         };
         let help = "select the state as the plan job did, or create a new plan for this one";
-        Err(Failure::of(Diagnostic::error("plan.state", summary).with_detail(detail).with_help(help)))
+        Err(Failure::of(
+            Diagnostic::error("plan.state", summary)
+                .with_detail(detail)
+                .with_help(help),
+        ))
     }
 
     /// The reason why the plan is stale regardless of its records, if there is one.
-    pub(crate) fn staleness(&self, state: &dyn StateView, publishes: bool) -> Result<Option<Diagnostic>, StateError> {
-        let Some(applied) = AppliedPlans::read(state)? else { return Ok(Some(stale("the state's list of applied plans cannot be read"))) };
+    pub(crate) fn staleness(
+        &self,
+        state: &dyn StateView,
+        publishes: bool,
+    ) -> Result<Option<Diagnostic>, StateError> {
+        let Some(applied) = AppliedPlans::read(state)? else {
+            return Ok(Some(stale(
+                "the state's list of applied plans cannot be read",
+            )));
+        };
         if let Some((_, transaction)) = applied.plans.iter().find(|(id, _)| *id == self.id) {
-            let help = "a saved plan is applied only once, even if that apply failed or was undone; create a new plan";
-            return Ok(Some(stale(&format!("it was already applied, in transaction {transaction}")).with_help(help)));
+            let help = "a saved plan is applied only once, even if that apply failed or was \
+                        undone; create a new plan";
+            return Ok(Some(
+                stale(&format!(
+                    "it was already applied, in transaction {transaction}"
+                ))
+                .with_help(help),
+            ));
         }
         let why = match (&self.version, state.last_transaction()?) {
             (None, Some(_)) => "there was no state when it was made, and there is one now",
-            (Some(version), last) if last.as_ref().is_none_or(|last| version.is_missing_from(last)) => {
+            (Some(version), last)
+                if last
+                    .as_ref()
+                    .is_none_or(|last| version.is_missing_from(last)) =>
+            {
                 "the state has been replaced by an earlier version of itself"
             }
-            (Some(version), _) if version.transaction < applied.forgotten => "too many other saved plans have been applied since it was made",
+            (Some(version), _) if version.transaction < applied.forgotten => {
+                "too many other saved plans have been applied since it was made"
+            }
             _ if publishes && self.published != published(state)? => "the published values changed",
             _ => return Ok(None),
         };
@@ -147,11 +197,18 @@ impl Provenance {
 
     /// The last transaction before the plan; 0 if there was no state.
     pub(crate) fn transaction(&self) -> u64 {
-        self.version.as_ref().map_or(0, |version| version.transaction)
+        self.version
+            .as_ref()
+            .map_or(0, |version| version.transaction)
     }
 
-    /// Records that a transaction applies this plan. This has to be durable before the plan has any effect.
-    pub(crate) fn mark_applied(&self, state: &dyn StateView, transaction: u64) -> Result<Annotation, StateError> {
+    /// Records that a transaction applies this plan. This has to be durable before the plan has any
+    /// effect.
+    pub(crate) fn mark_applied(
+        &self,
+        state: &dyn StateView,
+        transaction: u64,
+    ) -> Result<Annotation, StateError> {
         let mut applied = AppliedPlans::read(state)?.unwrap_or_default();
         applied.add(self.id.clone(), transaction);
         Ok((APPLIED.to_owned(), serde_json::to_vec(&applied).ok()))
@@ -167,22 +224,34 @@ impl Version {
 impl AppliedPlans {
     /// `None` if the annotation is damaged.
     fn read(state: &dyn StateView) -> Result<Option<Self>, StateError> {
-        Ok(state.annotation(APPLIED)?.map_or_else(|| Some(Self::default()), |bytes| serde_json::from_slice(&bytes).ok()))
+        Ok(state.annotation(APPLIED)?.map_or_else(
+            || Some(Self::default()),
+            |bytes| serde_json::from_slice(&bytes).ok(),
+        ))
     }
 
     fn add(&mut self, id: String, transaction: u64) {
         self.plans.push_back((id, transaction));
         let excess = self.plans.len().saturating_sub(REMEMBERED);
-        self.forgotten = self.plans.drain(..excess).map(|(_, transaction)| transaction).fold(self.forgotten, u64::max);
+        self.forgotten = self
+            .plans
+            .drain(..excess)
+            .map(|(_, transaction)| transaction)
+            .fold(self.forgotten, u64::max);
     }
 }
 
 fn has_moved(state: &dyn StateView, since: &Version) -> Result<bool, StateError> {
-    Ok(state.transactions()?.iter().any(|transaction| transaction.id > since.transaction && transaction.command == MOVE))
+    Ok(state
+        .transactions()?
+        .iter()
+        .any(|transaction| transaction.id > since.transaction && transaction.command == MOVE))
 }
 
 fn published(state: &dyn StateView) -> Result<Option<[u8; 16]>, StateError> {
-    Ok(state.annotation(PUBLISHED)?.map(|bytes| digest(&state.key(), &[&bytes], [])))
+    Ok(state
+        .annotation(PUBLISHED)?
+        .map(|bytes| digest(&state.key(), &[&bytes], [])))
 }
 
 #[cfg(test)]

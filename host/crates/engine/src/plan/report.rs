@@ -34,7 +34,8 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// Adds the diagnostics of one job. Both passes of a replacement produce the same warnings, so duplicates are dropped.
+    /// Adds the diagnostics of one job. Both passes of a replacement produce the same warnings, so
+    /// duplicates are dropped.
     pub(super) fn add(&mut self, diagnostics: Vec<Diagnostic>) {
         let mut warnings = Vec::new();
         for diagnostic in diagnostics {
@@ -47,23 +48,50 @@ impl Report {
         self.warnings.extend(warnings);
     }
 
-    /// Adds the warnings about what was lost, and about records that have not been read for a long time.
+    /// Adds the warnings about what was lost, and about records that have not been read for a long
+    /// time.
     pub(super) fn summarize(&mut self) {
         self.lost.sort();
         if !self.lost.is_empty() {
-            let warning = Diagnostic::warning("plan.lost", format!("a deletion by pravo has also removed {}", some_of(&self.lost)))
-                .with_detail("These objects were refreshed because of that deletion, and no longer exist. Their data is not restored.");
+            let warning = Diagnostic::warning(
+                "plan.lost",
+                format!(
+                    "a deletion by pravo has also removed {}",
+                    some_of(&self.lost)
+                ),
+            )
+            .with_detail(
+                "These objects were refreshed because of that deletion, and no longer exist. \
+                 Their data is not restored.",
+            );
             self.warnings.push(warning);
         }
         if self.long_unread > 0 {
-            let subject = if self.long_unread == 1 { "1 record has".to_owned() } else { format!("{} records have", self.long_unread) };
-            let warning = Diagnostic::warning("plan.unread", format!("{subject} not been read for more than a week"));
-            self.warnings.push(warning.with_help("pravo apply -refresh=all refreshes everything and records the time; pravo drift only compares"));
+            let subject = if self.long_unread == 1 {
+                "1 record has".to_owned()
+            } else {
+                format!("{} records have", self.long_unread)
+            };
+            let warning = Diagnostic::warning(
+                "plan.unread",
+                format!("{subject} not been read for more than a week"),
+            );
+            self.warnings.push(warning.with_help(
+                "pravo apply -refresh=all refreshes everything and records the time; pravo drift \
+                 only compares",
+            ));
         }
     }
 
     /// Fails if there are errors.
     pub(super) fn check(&mut self) -> Result<(), Failure> {
-        if self.errors.is_empty() { Ok(()) } else { Err(Failure::new(std::mem::take(&mut self.errors), SourceMap::new())) }
+        if self.errors.is_empty() {
+            Ok(())
+        } else {
+            Err(Failure::new(
+                std::mem::take(&mut self.errors),
+                SourceMap::new(),
+            ))
+        }
     }
 }

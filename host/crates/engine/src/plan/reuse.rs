@@ -1,9 +1,10 @@
 //! Decides when a data source is answered from its record instead of being read.
 //!
-//! The fingerprint shows that its arguments and its provider's version, configuration and location are as recorded. For a pure data source,
-//! that is enough. Any other needs a refresh age. Two exceptions depend on what reads the data source, which is known only later: one that
-//! a provider is configured from is always read, and an age does not count if something that depends on it changes. If such a data source
-//! has already been answered from its record, the plan starts over.
+//! The fingerprint shows that its arguments and its provider's version, configuration and location
+//! are as recorded. For a pure data source, that is enough. Any other needs a refresh age. Two
+//! exceptions depend on what reads the data source, which is known only later: one that a provider
+//! is configured from is always read, and an age does not count if something that depends on it
+//! changes. If such a data source has already been answered from its record, the plan starts over.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -44,26 +45,55 @@ pub(super) struct Reuse {
 }
 
 impl Reuse {
-    /// Starts from what the providers were configured from at the last apply, so that a plan rarely has to start over.
+    /// Starts from what the providers were configured from at the last apply, so that a plan rarely
+    /// has to start over.
     pub(super) fn new(instances: &Instances, prior: &Prior<'_>) -> Self {
         let mut inputs = Closure::default();
-        inputs.extend(instances.all_stored_dependencies(), |address| Some(&prior.unclaimed.get(address)?.dependencies));
-        Self { due: HashSet::new(), grew: false, reused: HashMap::new(), inputs, purity: HashMap::new() }
+        inputs.extend(instances.all_stored_dependencies(), |address| {
+            Some(&prior.unclaimed.get(address)?.dependencies)
+        });
+        Self {
+            due: HashSet::new(),
+            grew: false,
+            reused: HashMap::new(),
+            inputs,
+            purity: HashMap::new(),
+        }
     }
 
     /// Decides a data source whose fingerprint matches `head`. Returns `None` if it has to be read.
-    pub(super) fn decide(&mut self, rules: Rules<'_>, providers: &dyn Providers, instance: &Instance, body: &Body, head: &Head) -> Option<Reused> {
-        // A further round plans what had to wait for other changes, and those may affect the result.
+    pub(super) fn decide(
+        &mut self,
+        rules: Rules<'_>,
+        providers: &dyn Providers,
+        instance: &Instance,
+        body: &Body,
+        head: &Head,
+    ) -> Option<Reused> {
+        // A further round plans what had to wait for other changes, and those may affect the
+        // result.
         let reads_all = rules.options.refresh == Refresh::All || rules.round.remaining.is_some();
-        let is_required = self.due.contains(&body.address) || self.inputs.addresses.contains(&body.address);
+        let is_required =
+            self.due.contains(&body.address) || self.inputs.addresses.contains(&body.address);
         let is_expired = body.meta.refresh.is_some() && rules.is_due(body, head.read_at, false);
         let is_trusted = head.read_at > UNVERIFIED && body.ephemeral.is_empty();
-        if reads_all || is_required || is_expired || !is_trusted || !has_lasting_settings(providers, instance) {
+        if reads_all
+            || is_required
+            || is_expired
+            || !is_trusted
+            || !has_lasting_settings(providers, instance)
+        {
             return None;
         }
         let is_pure = || providers.is_pure(&instance.binding, &instance.config, &body.type_name);
         let reused = match body.meta.refresh {
-            _ if *self.purity.entry((instance.id, Arc::clone(&body.type_name))).or_insert_with(is_pure) => Reused::Pure,
+            _ if *self
+                .purity
+                .entry((instance.id, Arc::clone(&body.type_name)))
+                .or_insert_with(is_pure) =>
+            {
+                Reused::Pure
+            }
             Some(RefreshAge::Never) => Reused::Pinned,
             Some(RefreshAge::After(_)) => Reused::Recent,
             Some(RefreshAge::Always) | None => return None,
@@ -72,10 +102,19 @@ impl Reuse {
         Some(reused)
     }
 
-    /// Notes that a provider is configured from these addresses, and so from all that they depend on.
+    /// Notes that a provider is configured from these addresses, and so from all that they depend
+    /// on.
     pub(super) fn add_inputs(&mut self, graph: &Graph, dependencies: &Dependencies) {
-        let added = self.inputs.extend([dependencies], |address| dependencies_in(graph, address));
-        self.read_next_time(added.into_iter().filter(|address| self.reused.contains_key(*address)).cloned().collect());
+        let added = self
+            .inputs
+            .extend([dependencies], |address| dependencies_in(graph, address));
+        self.read_next_time(
+            added
+                .into_iter()
+                .filter(|address| self.reused.contains_key(*address))
+                .cloned()
+                .collect(),
+        );
     }
 
     /// Notes the dependencies of a body, which may arrive after the configuration that reads it.
@@ -87,17 +126,33 @@ impl Reuse {
         }
     }
 
-    /// Makes sure that no change is based on an answer that may be out of date. Every node must be decided.
+    /// Makes sure that no change is based on an answer that may be out of date. Every node must be
+    /// decided.
     pub(super) fn check_changes(&mut self, graph: &Graph) {
-        let mut recent = Vec::from_iter(self.reused.iter().filter(|(_, reused)| **reused == Reused::Recent).map(|(address, _)| address.clone()));
+        let mut recent = Vec::from_iter(
+            self.reused
+                .iter()
+                .filter(|(_, reused)| **reused == Reused::Recent)
+                .map(|(address, _)| address.clone()),
+        );
         if recent.is_empty() {
             return;
         }
-        let changing = || graph.iter().map(|(_, node)| node).filter(|node| node.has_action() || node.hold().is_some());
+        let changing = || {
+            graph
+                .iter()
+                .map(|(_, node)| node)
+                .filter(|node| node.has_action() || node.hold().is_some())
+        };
         // A resource that has left the specification no longer shows which answer removed it.
-        if !changing().any(|node| node.visited().is_some_and(|visited| visited.action == Action::Delete)) {
+        if !changing().any(|node| {
+            node.visited()
+                .is_some_and(|visited| visited.action == Action::Delete)
+        }) {
             let mut used = Closure::default();
-            used.extend(changing().map(|node| &node.dependencies), |address| dependencies_in(graph, address));
+            used.extend(changing().map(|node| &node.dependencies), |address| {
+                dependencies_in(graph, address)
+            });
             recent.retain(|address| used.addresses.contains(address));
         }
         self.read_next_time(recent);
@@ -109,12 +164,15 @@ impl Reuse {
     }
 }
 
-/// Whether the fingerprint covers every setting of a provider except its credentials. It leaves out ephemeral values.
+/// Whether the fingerprint covers every setting of a provider except its credentials. It leaves out
+/// ephemeral values.
 fn has_lasting_settings(providers: &dyn Providers, instance: &Instance) -> bool {
-    instance
-        .ephemeral
-        .iter()
-        .all(|path| providers.credentials(&instance.binding.package).iter().any(|credential| path.steps().starts_with(credential.steps())))
+    instance.ephemeral.iter().all(|path| {
+        providers
+            .credentials(&instance.binding.package)
+            .iter()
+            .any(|credential| path.steps().starts_with(credential.steps()))
+    })
 }
 
 fn dependencies_in<'g>(graph: &'g Graph, address: &Address) -> Option<&'g Dependencies> {

@@ -1,8 +1,8 @@
 //! What a plan leaves to the next round of the same apply.
 //!
-//! A further round is not a whole new plan. It plans the resources that waited, reads the records that a deletion may have affected, and
-//! follows the consequences. What the first round has done is not compared again, so a provider that always finds a difference cannot keep an
-//! apply going.
+//! A further round is not a whole new plan. It plans the resources that waited, reads the records
+//! that a deletion may have affected, and follows the consequences. What the first round has done
+//! is not compared again, so a provider that always finds a difference cannot keep an apply going.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,8 @@ use crate::run::options::{PlanOptions, Refresh};
 /// The options of a plan in addition to its [`PlanOptions`].
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Round<'a> {
-    /// Provider instances, resources and groups whose objects are now looked for at the location that their provider points to.
+    /// Provider instances, resources and groups whose objects are now looked for at the location
+    /// that their provider points to.
     pub(crate) relocate: &'a [Address],
     pub(crate) consent: Consent,
     /// What the previous round left; `None` in the first.
@@ -25,12 +26,17 @@ pub(crate) struct Round<'a> {
 
 impl Round<'_> {
     pub(super) fn relocates(&self, address: &Address, instance: &Address) -> bool {
-        !self.has_planned(address) && self.relocate.iter().any(|named| named.contains(instance) || named.contains(address))
+        !self.has_planned(address)
+            && self
+                .relocate
+                .iter()
+                .any(|named| named.contains(instance) || named.contains(address))
     }
 
     /// Whether an earlier round has dealt with an address.
     pub(super) fn has_planned(&self, address: &Address) -> bool {
-        self.remaining.is_some_and(|remaining| !remaining.waiting.contains(address))
+        self.remaining
+            .is_some_and(|remaining| !remaining.waiting.contains(address))
     }
 }
 
@@ -54,15 +60,31 @@ pub(crate) struct Remaining {
 }
 
 impl Remaining {
-    pub(super) fn new(waiting: BTreeSet<Address>, held: BTreeSet<Address>, scope: Option<Scope>, options: &PlanOptions, round: Round<'_>) -> Self {
+    pub(super) fn new(
+        waiting: BTreeSet<Address>,
+        held: BTreeSet<Address>,
+        scope: Option<Scope>,
+        options: &PlanOptions,
+        round: Round<'_>,
+    ) -> Self {
         // An option that names a resource takes effect once, in the round that plans it.
-        let unused = |named: &[Address]| named.iter().filter(|address| waiting.contains(*address)).cloned().collect();
+        let unused = |named: &[Address]| {
+            named
+                .iter()
+                .filter(|address| waiting.contains(*address))
+                .cloned()
+                .collect()
+        };
         Self {
             relocate: round.relocate.to_vec(),
             targets: options.targets.clone(),
             excludes: options.excludes.clone(),
             replace: unused(&options.replace),
-            retry: waiting.iter().filter(|address| options.retries(address)).cloned().collect(),
+            retry: waiting
+                .iter()
+                .filter(|address| options.retries(address))
+                .cloned()
+                .collect(),
             keep: options.departures.keep.clone(),
             refresh: options.refresh,
             consent: round.consent,
@@ -74,14 +96,36 @@ impl Remaining {
 
     /// Whether the next round may plan an address.
     pub(crate) fn covers(&self, address: &Address) -> bool {
-        self.scope.as_ref().is_none_or(|scope| scope.holds(address)) && !self.held.contains(address) && !self.keep.contains(address)
+        self.scope.as_ref().is_none_or(|scope| scope.holds(address))
+            && !self.held.contains(address)
+            && !self.keep.contains(address)
     }
 
     /// The options of the next round.
     pub(crate) fn options(&self) -> PlanOptions {
-        let Self { targets, excludes, replace, retry, keep, refresh, .. } = self;
-        let (targets, excludes, replace, retry) = (targets.clone(), excludes.clone(), replace.clone(), retry.clone());
-        let mut options = PlanOptions { refresh: *refresh, targets, excludes, replace, retry, ..PlanOptions::default() };
+        let Self {
+            targets,
+            excludes,
+            replace,
+            retry,
+            keep,
+            refresh,
+            ..
+        } = self;
+        let (targets, excludes, replace, retry) = (
+            targets.clone(),
+            excludes.clone(),
+            replace.clone(),
+            retry.clone(),
+        );
+        let mut options = PlanOptions {
+            refresh: *refresh,
+            targets,
+            excludes,
+            replace,
+            retry,
+            ..PlanOptions::default()
+        };
         options.departures.keep.clone_from(keep);
         options
     }

@@ -1,5 +1,5 @@
-//! The addresses that a plan covers. `--target` also selects dependencies, and `--exclude` also excludes dependents. In a destroy, it is the
-//! other way round.
+//! The addresses that a plan covers. `--target` also selects dependencies, and `--exclude` also
+//! excludes dependents. In a destroy, it is the other way round.
 
 use std::collections::{HashMap, HashSet};
 
@@ -35,13 +35,20 @@ pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<D
     let names = || named.targets.iter().chain(named.excludes);
     let prefixes = Prefixes::from_iter(names());
     let matched = prefixes.matched(edges.keys());
-    let unknown: Vec<Diagnostic> = names().filter(|name| !matched.has(name)).map(names_nothing).collect();
+    let unknown: Vec<Diagnostic> = names()
+        .filter(|name| !matched.has(name))
+        .map(names_nothing)
+        .collect();
     if !unknown.is_empty() {
         return Err(unknown);
     }
     let below = |names: &[Address]| -> Vec<Address> {
         let prefixes = Prefixes::from_iter(names);
-        edges.keys().filter(|address| prefixes.cover(address)).cloned().collect()
+        edges
+            .keys()
+            .filter(|address| prefixes.cover(address))
+            .cloned()
+            .collect()
     };
     let targets = below(named.targets);
     let mut held: HashSet<Address> = if targets.is_empty() {
@@ -50,12 +57,26 @@ pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<D
         with_dependents(&targets, edges)
     } else {
         // A deletion also selects the resources that it has to wait for.
-        let left: Vec<Address> = targets.iter().filter(|address| named.left.contains(address)).cloned().collect();
-        with_dependencies(targets.into_iter().chain(with_dependents(&left, edges)).collect(), edges)
+        let left: Vec<Address> = targets
+            .iter()
+            .filter(|address| named.left.contains(address))
+            .cloned()
+            .collect();
+        with_dependencies(
+            targets
+                .into_iter()
+                .chain(with_dependents(&left, edges))
+                .collect(),
+            edges,
+        )
     };
     if !named.excludes.is_empty() {
         let excluded = below(named.excludes);
-        let excluded = if named.destroy { with_dependencies(excluded, edges) } else { with_dependents(&excluded, edges) };
+        let excluded = if named.destroy {
+            with_dependencies(excluded, edges)
+        } else {
+            with_dependents(&excluded, edges)
+        };
         held.retain(|address| !excluded.contains(address));
         if !named.destroy {
             // Anything that an excluded resource still uses is not deleted.
@@ -68,8 +89,11 @@ pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<D
 
 /// The error for an address that is neither in the specification nor in the state.
 pub(crate) fn names_nothing(address: &Address) -> Diagnostic {
-    Diagnostic::error("plan.address", format!("{address} does not match any address in the specification or the state"))
-        .with_help("pravo state list shows the addresses in the state")
+    Diagnostic::error(
+        "plan.address",
+        format!("{address} does not match any address in the specification or the state"),
+    )
+    .with_help("pravo state list shows the addresses in the state")
 }
 
 /// A vertex of the reversed graph.
@@ -85,7 +109,11 @@ fn with_dependencies(start: Vec<Address>, edges: &Edges) -> HashSet<Address> {
     let mut found: HashSet<Address> = start.iter().cloned().collect();
     let mut open = start;
     while let Some(next) = open.pop() {
-        for other in edges.get(&next).into_iter().flat_map(|dependencies| dependencies.unseen(&mut gone_through)) {
+        for other in edges
+            .get(&next)
+            .into_iter()
+            .flat_map(|dependencies| dependencies.unseen(&mut gone_through))
+        {
             if found.insert(other.clone()) {
                 open.push(other.clone());
             }
@@ -96,7 +124,10 @@ fn with_dependencies(start: Vec<Address>, edges: &Edges) -> HashSet<Address> {
 
 /// Everything that depends on some addresses, themselves included.
 fn with_dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
-    dependents(start, edges).into_iter().chain(start.iter().cloned()).collect()
+    dependents(start, edges)
+        .into_iter()
+        .chain(start.iter().cloned())
+        .collect()
 }
 
 /// Everything that depends on some addresses, directly or not.
@@ -106,7 +137,9 @@ pub(crate) fn dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
         let mut open = vec![(Vertex::Address(address), dependencies)];
         while let Some((from, dependencies)) = open.pop() {
             match dependencies.parts() {
-                Parts::Addresses(addresses) => addresses.iter().for_each(|to| backwards.entry(Vertex::Address(to)).or_default().push(from)),
+                Parts::Addresses(addresses) => addresses
+                    .iter()
+                    .for_each(|to| backwards.entry(Vertex::Address(to)).or_default().push(from)),
                 Parts::Junction(junction) => {
                     let junction_vertex = Vertex::Junction(junction.id());
                     let leads = backwards.entry(junction_vertex).or_default();
@@ -121,7 +154,14 @@ pub(crate) fn dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
     let mut found = HashSet::new();
     let mut open: Vec<Vertex<'_>> = start.iter().map(Vertex::Address).collect();
     while let Some(next) = open.pop() {
-        open.extend(backwards.get(&next).into_iter().flatten().copied().filter(|other| found.insert(*other)));
+        open.extend(
+            backwards
+                .get(&next)
+                .into_iter()
+                .flatten()
+                .copied()
+                .filter(|other| found.insert(*other)),
+        );
     }
     let addresses = found.into_iter().filter_map(|vertex| match vertex {
         Vertex::Address(address) => Some(address.clone()),
@@ -137,14 +177,34 @@ mod tests {
     fn check(targets: &[&str], excludes: &[&str], destroy: bool, expected: &[&str]) {
         let address = |text: &str| text.parse::<Address>().unwrap();
         // c -> b -> a, g.x on its own, and user -> gone, which was removed from the specification.
-        let edges: Edges = [("a", vec![]), ("b", vec!["a"]), ("c", vec!["b"]), ("g.x", vec![]), ("gone", vec![]), ("user", vec!["gone"])]
-            .into_iter()
-            .map(|(name, dependencies)| (address(name), dependencies.into_iter().map(address).collect()))
-            .collect();
+        let edges: Edges = [
+            ("a", vec![]),
+            ("b", vec!["a"]),
+            ("c", vec!["b"]),
+            ("g.x", vec![]),
+            ("gone", vec![]),
+            ("user", vec!["gone"]),
+        ]
+        .into_iter()
+        .map(|(name, dependencies)| {
+            (
+                address(name),
+                dependencies.into_iter().map(address).collect(),
+            )
+        })
+        .collect();
         let parse = |names: &[&str]| names.iter().map(|name| address(name)).collect::<Vec<_>>();
         let (targets, excludes) = (parse(targets), parse(excludes));
         let left = address("gone");
-        let scope = scope(&edges, &Selection { targets: &targets, excludes: &excludes, destroy, left: [&left].into() });
+        let scope = scope(
+            &edges,
+            &Selection {
+                targets: &targets,
+                excludes: &excludes,
+                destroy,
+                left: [&left].into(),
+            },
+        );
         let mut held: Vec<String> = match scope {
             Ok(scope) => scope.0.iter().map(Address::to_string).collect(),
             Err(errors) => errors.into_iter().map(|error| error.summary).collect(),
@@ -161,7 +221,12 @@ mod tests {
         check(&[], &["b"], true, &["c", "g.x", "gone", "user"]);
         check(&["g"], &[], false, &["g.x"]);
         check(&["c", "g"], &["a"], false, &["g.x"]);
-        check(&["d"], &[], false, &["d does not match any address in the specification or the state"]);
+        check(
+            &["d"],
+            &[],
+            false,
+            &["d does not match any address in the specification or the state"],
+        );
     }
 
     #[test]

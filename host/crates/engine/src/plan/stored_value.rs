@@ -36,7 +36,12 @@ impl<'v> From<&'v Value> for BorrowedValue<'v> {
             Value::Number(number) => Self::Number(number.to_string()),
             Value::String(text) => Self::String(text),
             Value::List(elements) => Self::List(elements.iter().map(Self::from).collect()),
-            Value::Map(entries) => Self::Map(entries.iter().map(|(key, value)| (key.as_str(), Self::from(value))).collect()),
+            Value::Map(entries) => Self::Map(
+                entries
+                    .iter()
+                    .map(|(key, value)| (key.as_str(), Self::from(value)))
+                    .collect(),
+            ),
         }
     }
 }
@@ -48,8 +53,18 @@ fn restore(read: OwnedValue) -> Result<Value, pravo_model::number::NumberError> 
         OwnedValue::Bool(truth) => Value::Bool(truth),
         OwnedValue::Number(text) => Value::Number(text.parse()?),
         OwnedValue::String(text) => Value::String(text),
-        OwnedValue::List(elements) => Value::List(elements.into_iter().map(restore).collect::<Result<_, _>>()?),
-        OwnedValue::Map(entries) => Value::Map(entries.into_iter().map(|(key, value)| Ok((key.into(), restore(value)?))).collect::<Result<_, _>>()?),
+        OwnedValue::List(elements) => Value::List(
+            elements
+                .into_iter()
+                .map(restore)
+                .collect::<Result<_, _>>()?,
+        ),
+        OwnedValue::Map(entries) => Value::Map(
+            entries
+                .into_iter()
+                .map(|(key, value)| Ok((key.into(), restore(value)?)))
+                .collect::<Result<_, _>>()?,
+        ),
     })
 }
 

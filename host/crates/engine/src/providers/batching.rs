@@ -1,7 +1,7 @@
 //! Combines concurrent reads and plans of a `bulk` type into a single provider call.
 //!
-//! Each request gets its own reply. A failed call fails every request in it, which is why a type has to opt in. Requests for other types pass
-//! through one at a time.
+//! Each request gets its own reply. A failed call fails every request in it, which is why a type
+//! has to opt in. Requests for other types pass through one at a time.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -13,8 +13,8 @@ use pravo_model::provider::*;
 use pravo_model::schema::ProviderSchema;
 use tokio::sync::oneshot;
 
-/// How long the first request of a batch waits for others, and how often it waits again while more keep arriving. The timer rounds up to
-/// the next millisecond.
+/// How long the first request of a batch waits for others, and how often it waits again while more
+/// keep arriving. The timer rounds up to the next millisecond.
 const GATHER: Duration = Duration::from_millis(2);
 const GATHER_ROUNDS: usize = 50;
 
@@ -25,7 +25,8 @@ const GATHER_SMALL: Duration = Duration::from_micros(500);
 /// The number of requests that count as one call towards the parallelism.
 pub(crate) const PER_CALL: usize = 100;
 
-/// The approximate size of the values in one call. The response may be several times larger, and has to fit within the transfer limit.
+/// The approximate size of the values in one call. The response may be several times larger, and
+/// has to fit within the transfer limit.
 const CALL_BYTES: usize = 2 << 20;
 
 trait EncodedSize {
@@ -38,7 +39,10 @@ impl EncodedSize for Value {
         8 + match self {
             Value::String(text) => text.len(),
             Value::List(elements) => elements.iter().map(Value::bytes).sum(),
-            Value::Map(entries) => entries.iter().map(|(name, value)| name.len() + value.bytes()).sum(),
+            Value::Map(entries) => entries
+                .iter()
+                .map(|(name, value)| name.len() + value.bytes())
+                .sum(),
             _ => 0,
         }
     }
@@ -66,10 +70,13 @@ struct Batcher<Q, A> {
 
 impl<Q: Clone + EncodedSize, A> Batcher<Q, A> {
     fn new() -> Self {
-        Self { waiting: Mutex::new(HashMap::new()) }
+        Self {
+            waiting: Mutex::new(HashMap::new()),
+        }
     }
 
-    /// Sends a request together with any others that arrive shortly after it. The first of them makes the call.
+    /// Sends a request together with any others that arrive shortly after it. The first of them
+    /// makes the call.
     async fn ask<F>(&self, type_name: &str, request: &Q, call: impl Fn(Vec<Q>) -> F) -> Called<A>
     where
         F: Future<Output = Result<Vec<Reply<A>>, ProviderFailure>>,
@@ -82,17 +89,29 @@ impl<Q: Clone + EncodedSize, A> Batcher<Q, A> {
             list.len() == 1
         };
         if is_first {
-            // If this future is dropped before it makes the call, the other requests must not wait forever.
-            let guard = BatchGuard { batcher: self, type_name };
+            // If this future is dropped before it makes the call, the other requests must not wait
+            // forever.
+            let guard = BatchGuard {
+                batcher: self,
+                type_name,
+            };
             guard.fill().await;
             let list = guard.take();
             // From here on, a list under this name belongs to the next batch.
             std::mem::forget(guard);
-            futures::future::join_all(split(list).into_iter().map(|part| deliver(type_name, part, &call))).await;
+            futures::future::join_all(
+                split(list)
+                    .into_iter()
+                    .map(|part| deliver(type_name, part, &call)),
+            )
+            .await;
         }
-        receiver
-            .await
-            .unwrap_or_else(|_| Err(failure(FailureKind::Cancelled, format!("{type_name}: the batch that contained this request was cancelled"))))
+        receiver.await.unwrap_or_else(|_| {
+            Err(failure(
+                FailureKind::Cancelled,
+                format!("{type_name}: the batch that contained this request was cancelled"),
+            ))
+        })
     }
 }
 
@@ -121,8 +140,13 @@ where
     let answers: Vec<Called<A>> = match call(requests).await {
         Ok(replies) if replies.len() == count => replies.into_iter().map(Ok).collect(),
         Ok(replies) => {
-            let message = format!("{type_name}: the provider was asked for {count} objects but returned {}", replies.len());
-            (0..count).map(|_| Err(failure(FailureKind::Invalid, message.clone()))).collect()
+            let message = format!(
+                "{type_name}: the provider was asked for {count} objects but returned {}",
+                replies.len()
+            );
+            (0..count)
+                .map(|_| Err(failure(FailureKind::Invalid, message.clone())))
+                .collect()
         }
         Err(failed) => (0..count).map(|_| Err(failed.clone())).collect(),
     };
@@ -132,7 +156,8 @@ where
     }
 }
 
-/// Owns the batch on behalf of its first request. The batch is either taken once or dropped with the guard.
+/// Owns the batch on behalf of its first request. The batch is either taken once or dropped with
+/// the guard.
 struct BatchGuard<'g, Q, A> {
     batcher: &'g Batcher<Q, A>,
     type_name: &'g str,
@@ -141,10 +166,22 @@ struct BatchGuard<'g, Q, A> {
 impl<Q, A> BatchGuard<'_, Q, A> {
     /// Waits until the list stops growing.
     async fn fill(&self) {
-        let length = || self.batcher.waiting.lock().unwrap_or_else(PoisonError::into_inner).get(self.type_name).map(Vec::len);
+        let length = || {
+            self.batcher
+                .waiting
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .get(self.type_name)
+                .map(Vec::len)
+        };
         for _ in 0..GATHER_ROUNDS {
             let before = length();
-            tokio::time::sleep(if before < Some(SMALL_BATCH) { GATHER_SMALL } else { GATHER }).await;
+            tokio::time::sleep(if before < Some(SMALL_BATCH) {
+                GATHER_SMALL
+            } else {
+                GATHER
+            })
+            .await;
             if length() == before {
                 break;
             }
@@ -152,7 +189,12 @@ impl<Q, A> BatchGuard<'_, Q, A> {
     }
 
     fn take(&self) -> Requests<Q, A> {
-        self.batcher.waiting.lock().unwrap_or_else(PoisonError::into_inner).remove(self.type_name).unwrap_or_default()
+        self.batcher
+            .waiting
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .remove(self.type_name)
+            .unwrap_or_default()
     }
 }
 
@@ -163,7 +205,11 @@ impl<Q, A> Drop for BatchGuard<'_, Q, A> {
 }
 
 fn failure(kind: FailureKind, message: String) -> ProviderFailure {
-    ProviderFailure { kind, message, detail: String::new() }
+    ProviderFailure {
+        kind,
+        message,
+        detail: String::new(),
+    }
 }
 
 /// A provider that has `bulk` types.
@@ -176,15 +222,26 @@ pub(crate) struct Bulk {
 
 impl Bulk {
     /// Adds batching to a provider. Returns it unchanged if it has no `bulk` types.
-    pub(crate) fn wrap(provider: Arc<dyn Provider>, schema: &Arc<ProviderSchema>) -> Arc<dyn Provider> {
+    pub(crate) fn wrap(
+        provider: Arc<dyn Provider>,
+        schema: &Arc<ProviderSchema>,
+    ) -> Arc<dyn Provider> {
         if !schema.resources.values().any(|resource| resource.bulk) {
             return provider;
         }
-        Arc::new(Self { provider, schema: Arc::clone(schema), reads: Batcher::new(), plans: Batcher::new() })
+        Arc::new(Self {
+            provider,
+            schema: Arc::clone(schema),
+            reads: Batcher::new(),
+            plans: Batcher::new(),
+        })
     }
 
     fn is_bulk(&self, type_name: &str) -> bool {
-        self.schema.resources.get(type_name).is_some_and(|resource| resource.bulk)
+        self.schema
+            .resources
+            .get(type_name)
+            .is_some_and(|resource| resource.bulk)
     }
 }
 
@@ -194,20 +251,32 @@ impl Provider for Bulk {
         self.provider.traffic()
     }
 
-    async fn read(&self, type_name: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
+    async fn read(
+        &self,
+        type_name: &str,
+        objects: &[CurrentObject],
+    ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         match objects {
             [object] if self.is_bulk(type_name) => {
-                let call = |objects: Vec<CurrentObject>| async move { self.provider.read(type_name, &objects).await };
+                let call = |objects: Vec<CurrentObject>| async move {
+                    self.provider.read(type_name, &objects).await
+                };
                 Ok(vec![self.reads.ask(type_name, object, call).await?])
             }
             objects => self.provider.read(type_name, objects).await,
         }
     }
 
-    async fn plan(&self, type_name: &str, requests: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
+    async fn plan(
+        &self,
+        type_name: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         match requests {
             [request] if self.is_bulk(type_name) => {
-                let call = |requests: Vec<PlanRequest>| async move { self.provider.plan(type_name, &requests).await };
+                let call = |requests: Vec<PlanRequest>| async move {
+                    self.provider.plan(type_name, &requests).await
+                };
                 Ok(vec![self.plans.ask(type_name, request, call).await?])
             }
             requests => self.provider.plan(type_name, requests).await,
@@ -230,7 +299,12 @@ impl Provider for Bulk {
         self.provider.upgrade(stored).await
     }
 
-    async fn apply(&self, type_name: &str, request: &ApplyRequest, progress: Progress) -> Called<CurrentObject> {
+    async fn apply(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        progress: Progress,
+    ) -> Called<CurrentObject> {
         self.provider.apply(type_name, request, progress).await
     }
 

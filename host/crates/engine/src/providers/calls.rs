@@ -1,7 +1,10 @@
 //! Provider calls and the checks on their results. Plan and apply both use these.
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{Called, CurrentObject, MoveRequest, PlanRequest, PlannedObject, Reply, StoredObject, Subject as Checked};
+use pravo_model::provider::{
+    Called, CurrentObject, MoveRequest, PlanRequest, PlannedObject, Reply, StoredObject,
+    Subject as Checked,
+};
 use pravo_model::specification::{IgnoreChanges, Meta};
 use pravo_model::state::{Object, Record};
 use pravo_model::{Path, Value, json};
@@ -34,7 +37,10 @@ pub(crate) enum ImportKey {
 
 impl ImportKey {
     pub(crate) fn of(meta: &Meta) -> Option<Self> {
-        meta.import.clone().map(Self::Id).or_else(|| meta.import_identity.clone().map(Self::Identity))
+        meta.import
+            .clone()
+            .map(Self::Id)
+            .or_else(|| meta.import_identity.clone().map(Self::Identity))
     }
 
     /// The id, or the identity as `name=value,…`.
@@ -44,7 +50,12 @@ impl ImportKey {
             Self::Identity(identity) => {
                 let parts = identity.as_map().into_iter().flatten();
                 parts
-                    .map(|(name, value)| format!("{name}={}", value.as_str().map_or_else(|| brief(value), str::to_owned)))
+                    .map(|(name, value)| {
+                        format!(
+                            "{name}={}",
+                            value.as_str().map_or_else(|| brief(value), str::to_owned)
+                        )
+                    })
                     .collect::<Vec<_>>()
                     .join(",")
             }
@@ -68,11 +79,12 @@ pub(crate) struct PlanInput<'a> {
 impl PlanInput<'_> {
     /// Whether `ignore_changes` hides a difference between the body and the object.
     pub(crate) fn ignores_something(&self, shape: Shape<'_>) -> bool {
-        *self.ignore != IgnoreChanges::None && *ignore_changes(shape, self.ignore, self.prior, self.config) != *self.config
+        *self.ignore != IgnoreChanges::None
+            && *ignore_changes(shape, self.ignore, self.prior, self.config) != *self.config
     }
 
-    /// A keyed hash of everything that determines the provider's plan, used to recognise an identical request. `None` if there are unknown or
-    /// write-only values, which are not kept.
+    /// A keyed hash of everything that determines the provider's plan, used to recognise an
+    /// identical request. `None` if there are unknown or write-only values, which are not kept.
     pub(crate) fn digest(&self, key: &[u8; 32], shape: Shape<'_>) -> Option<[u8; 16]> {
         let is_told = self.config.is_wholly_known() && write_only_set(shape, self.config).is_none();
         is_told.then(|| digest(key, &[self.private], [self.prior, self.config]))
@@ -104,49 +116,112 @@ impl Calls<'_> {
     }
 
     fn bug(&mut self, what: &str, problems: &[Problem]) -> Failed {
-        self.fail(self.subject.reporter.bug(self.subject.package(), what, problems))
+        self.fail(
+            self.subject
+                .reporter
+                .bug(self.subject.package(), what, problems),
+        )
     }
 
     /// Checks that an object with these stored private bytes lives where the provider points.
     pub(crate) fn admit(&mut self, stored: &[u8]) -> Result<Admitted, Failed> {
         self.provider.site.admit(stored).map_err(|mismatch| {
-            self.diagnostics.push(mismatch.about(self.subject.address()));
+            self.diagnostics
+                .push(mismatch.about(self.subject.address()));
             Failed
         })
     }
 
     /// Extracts the result of a call, which must have one unless the provider defers it.
-    pub(crate) fn result<T>(&mut self, phase: Phase, what: &str, called: Called<T>) -> Result<T, Failed> {
-        if let Some(reason) = called.as_ref().ok().and_then(Reply::deferral).filter(|_| self.provider.may_defer()) {
-            self.diagnostics.push(self.subject.reporter.deferred(reason));
+    pub(crate) fn result<T>(
+        &mut self,
+        phase: Phase,
+        what: &str,
+        called: Called<T>,
+    ) -> Result<T, Failed> {
+        if let Some(reason) = called
+            .as_ref()
+            .ok()
+            .and_then(Reply::deferral)
+            .filter(|_| self.provider.may_defer())
+        {
+            self.diagnostics
+                .push(self.subject.reporter.deferred(reason));
             return Err(Failed);
         }
-        self.subject.reporter.required(self.subject.package(), phase, what, called, self.diagnostics)
+        self.subject.reporter.required(
+            self.subject.package(),
+            phase,
+            what,
+            called,
+            self.diagnostics,
+        )
     }
 
     /// Converts the object of a record that has a different type.
-    pub(crate) async fn convert(&mut self, record: &Record, object: &Object) -> Result<CurrentObject, Failed> {
-        let stored = StoredObject { type_name: record.type_name.clone(), version: object.schema_version, json: object.attributes.clone() };
-        // A location from a different provider cannot be compared, because providers name its parts differently.
-        let admitted = self.admit(if record.binding.package == self.subject.package() { &object.private } else { &[] })?;
-        let source = MoveRequest { package: record.binding.package.clone(), stored, private: location::split(&object.private).1.to_vec() };
-        let called = self.subject.scope(self.provider.move_state(&self.subject.type_name, &source)).await;
+    pub(crate) async fn convert(
+        &mut self,
+        record: &Record,
+        object: &Object,
+    ) -> Result<CurrentObject, Failed> {
+        let stored = StoredObject {
+            type_name: record.type_name.clone(),
+            version: object.schema_version,
+            json: object.attributes.clone(),
+        };
+        // A location from a different provider cannot be compared, because providers name its parts
+        // differently.
+        let admitted = self.admit(if record.binding.package == self.subject.package() {
+            &object.private
+        } else {
+            &[]
+        })?;
+        let source = MoveRequest {
+            package: record.binding.package.clone(),
+            stored,
+            private: location::split(&object.private).1.to_vec(),
+        };
+        let called = self
+            .subject
+            .scope(self.provider.move_state(&self.subject.type_name, &source))
+            .await;
         let moved = self.result(Phase::Move, "converted a record", called)?;
         if moved.value.is_null() {
             return Err(self.bug("the provider converted a record to null", &[]));
         }
-        self.check_known(&moved.value, "converted a record to an object that does not match its schema")?;
-        Ok(CurrentObject { private: admitted.locate(moved.private), ..moved })
+        self.check_known(
+            &moved.value,
+            "converted a record to an object that does not match its schema",
+        )?;
+        Ok(CurrentObject {
+            private: admitted.locate(moved.private),
+            ..moved
+        })
     }
 
     pub(crate) async fn validate_action(&mut self, config: &Value) -> Result<(), Failed> {
-        let called = self.provider.validate_action(&self.subject.type_name, &self.subject.shape().complete(config)).await;
-        self.subject.reporter.optional(Phase::Action, called, self.diagnostics).map(drop)
+        let called = self
+            .provider
+            .validate_action(
+                &self.subject.type_name,
+                &self.subject.shape().complete(config),
+            )
+            .await;
+        self.subject
+            .reporter
+            .optional(Phase::Action, called, self.diagnostics)
+            .map(drop)
     }
 
     /// Validates and plans an action.
     pub(crate) async fn plan_action(&mut self, config: &Value) -> Result<(), Failed> {
-        let called = self.subject.scope(self.provider.plan_action(&self.subject.type_name, &self.subject.shape().complete(config))).await;
+        let called = self
+            .subject
+            .scope(self.provider.plan_action(
+                &self.subject.type_name,
+                &self.subject.shape().complete(config),
+            ))
+            .await;
         self.result(Phase::Action, "planned an action", called)
     }
 
@@ -156,10 +231,14 @@ impl Calls<'_> {
         if object.schema_version > current {
             let address = self.subject.address();
             let text = format!(
-                "{address}: the record was written by a newer version of the provider (its schema version is {}, but this provider supports up to {current})",
+                "{address}: the record was written by a newer version of the provider (its schema \
+                 version is {}, but this provider supports up to {current})",
                 object.schema_version
             );
-            self.diagnostics.push(Diagnostic::error("provider.older", text).with_help("update $version to the newer provider and run pravo init"));
+            self.diagnostics.push(
+                Diagnostic::error("provider.older", text)
+                    .with_help("update $version to the newer provider and run pravo init"),
+            );
             return Err(Failed);
         }
         if object.schema_version == current
@@ -168,50 +247,102 @@ impl Calls<'_> {
         {
             return Ok(value);
         }
-        let stored = StoredObject { type_name: self.subject.type_name.to_string(), version: object.schema_version, json: object.attributes.clone() };
+        let stored = StoredObject {
+            type_name: self.subject.type_name.to_string(),
+            version: object.schema_version,
+            json: object.attributes.clone(),
+        };
         let called = self.provider.upgrade(&stored).await;
         let value = self.result(Phase::Upgrade, "upgraded a record", called)?;
-        self.check_known(&value, "upgraded a record to an object that does not match its schema")?;
+        self.check_known(
+            &value,
+            "upgraded a record to an object that does not match its schema",
+        )?;
         Ok(value)
     }
 
     fn check_known(&mut self, value: &Value, what: &str) -> Result<(), Failed> {
         let mut problems = Vec::new();
         if !conforms(value, self.subject.value_type()) {
-            problems.push(Problem::new(&Path::root(), "its type does not match the schema"));
+            problems.push(Problem::new(
+                &Path::root(),
+                "its type does not match the schema",
+            ));
         }
         if !value.is_wholly_known() {
             problems.push(Problem::new(&Path::root(), "it contains unknown values"));
         }
         if let Some(name) = write_only_set(self.subject.shape(), value) {
-            problems.push(Problem::new(&Path::attribute(name), "a write-only attribute must be null"));
+            problems.push(Problem::new(
+                &Path::attribute(name),
+                "a write-only attribute must be null",
+            ));
         }
-        if problems.is_empty() { Ok(()) } else { Err(self.bug(&format!("the provider {what}"), &problems)) }
+        if problems.is_empty() {
+            Ok(())
+        } else {
+            Err(self.bug(&format!("the provider {what}"), &problems))
+        }
     }
 
     /// Reads the object. The result is null if it is gone.
     pub(crate) async fn read(&mut self, object: CurrentObject) -> Result<CurrentObject, Failed> {
         let admitted = self.admit(&object.private)?;
-        let object = CurrentObject { private: admitted.private.clone(), ..object };
-        let called = self.subject.scope(self.provider.read(&self.subject.type_name, std::slice::from_ref(&object))).await;
+        let object = CurrentObject {
+            private: admitted.private.clone(),
+            ..object
+        };
+        let called = self
+            .subject
+            .scope(
+                self.provider
+                    .read(&self.subject.type_name, std::slice::from_ref(&object)),
+            )
+            .await;
         let called = called.map(only);
         let read = self.result(Phase::Read, "read an object", called)?;
         self.check_known(&read.value, "read an object that does not match its schema")?;
-        Ok(CurrentObject { private: admitted.locate(read.private), ..read })
+        Ok(CurrentObject {
+            private: admitted.locate(read.private),
+            ..read
+        })
     }
 
     /// Finds an existing object and reads it.
     pub(crate) async fn import(&mut self, key: &ImportKey) -> Result<CurrentObject, Failed> {
         let (by, called) = match key {
-            ImportKey::Id(id) => ("id", self.subject.scope(self.provider.import(&self.subject.type_name, id)).await),
-            ImportKey::Identity(identity) => ("identity", self.subject.scope(self.provider.import_identity(&self.subject.type_name, identity)).await),
+            ImportKey::Id(id) => (
+                "id",
+                self.subject
+                    .scope(self.provider.import(&self.subject.type_name, id))
+                    .await,
+            ),
+            ImportKey::Identity(identity) => (
+                "identity",
+                self.subject
+                    .scope(
+                        self.provider
+                            .import_identity(&self.subject.type_name, identity),
+                    )
+                    .await,
+            ),
         };
         let found = self.result(Phase::Import, "imported an object", called)?;
-        let found = CurrentObject { private: self.admit(&[])?.locate(found.private), ..found };
-        let read = if found.value.is_null() { found } else { self.read(found).await? };
+        let found = CurrentObject {
+            private: self.admit(&[])?.locate(found.private),
+            ..found
+        };
+        let read = if found.value.is_null() {
+            found
+        } else {
+            self.read(found).await?
+        };
         if read.value.is_null() {
             let address = self.subject.address();
-            let text = format!("{address}: there is no object with the {by} {:?} to import", key.text());
+            let text = format!(
+                "{address}: there is no object with the {by} {:?} to import",
+                key.text()
+            );
             self.diagnostics.push(
                 Diagnostic::error("import.absent", text)
                     .with_detail("pravo cannot import non-existent remote objects.")
@@ -227,25 +358,43 @@ impl Calls<'_> {
     pub(crate) async fn validate(&mut self, config: &Value) -> Result<Value, Failed> {
         let problems = check_config(self.subject.shape(), config);
         if !problems.is_empty() {
-            self.diagnostics.extend(problems.iter().map(|problem| self.subject.reporter.misconfigured(problem)));
+            self.diagnostics.extend(
+                problems
+                    .iter()
+                    .map(|problem| self.subject.reporter.misconfigured(problem)),
+            );
             return Err(Failed);
         }
         let complete = self.subject.shape().complete(config);
         let checked = Checked::Body(self.subject.kind, &self.subject.type_name);
         let called = self.provider.validate(checked, &complete).await;
-        self.subject.reporter.optional(Phase::Validate, called, self.diagnostics)?;
+        self.subject
+            .reporter
+            .optional(Phase::Validate, called, self.diagnostics)?;
         Ok(complete)
     }
 
     /// Plans a resource.
     pub(crate) async fn plan(&mut self, input: &PlanInput<'_>) -> Result<ResourcePlan, Failed> {
         let shape = self.subject.shape();
-        // A type with volatile attributes plans an update by a dry run against its service. The service rejecting that update may be the very
-        // reason for `--replace`, so it is skipped.
-        let skips_update = input.replace && !input.prior.is_null() && !self.subject.schema().volatile.is_empty();
+        // A type with volatile attributes plans an update by a dry run against its service. The
+        // service rejecting that update may be the very reason for `--replace`, so it is skipped.
+        let skips_update =
+            input.replace && !input.prior.is_null() && !self.subject.schema().volatile.is_empty();
         if input.tainted || skips_update {
-            let planned = self.plan_once(&Value::Null, input.config, if skips_update { input.private } else { &[] }).await?;
-            return Ok(ResourcePlan { verdict: Verdict::Replace, planned: planned.planned, private: planned.private, replace_paths: Vec::new() });
+            let planned = self
+                .plan_once(
+                    &Value::Null,
+                    input.config,
+                    if skips_update { input.private } else { &[] },
+                )
+                .await?;
+            return Ok(ResourcePlan {
+                verdict: Verdict::Replace,
+                planned: planned.planned,
+                private: planned.private,
+                replace_paths: Vec::new(),
+            });
         }
         let config = ignore_changes(shape, input.ignore, input.prior, input.config);
         let mut first = self.plan_once(input.prior, &config, input.private).await?;
@@ -258,11 +407,21 @@ impl Calls<'_> {
         } else {
             let problems = assert_plan_valid(shape, input.prior, &config, &first.planned);
             if !problems.is_empty() {
-                return Err(self.bug("the provider planned something that contradicts the configuration", &problems));
+                return Err(self.bug(
+                    "the provider planned something that contradicts the configuration",
+                    &problems,
+                ));
             }
         }
-        let replace_paths = requires_replace(shape, input.prior, &first.planned, &first.requires_replace)
-            .map_err(|path| self.bug("the provider reported an attribute that does not exist", &[Problem::new(&path, "it forces a replacement")]))?;
+        let replace_paths =
+            requires_replace(shape, input.prior, &first.planned, &first.requires_replace).map_err(
+                |path| {
+                    self.bug(
+                        "the provider reported an attribute that does not exist",
+                        &[Problem::new(&path, "it forces a replacement")],
+                    )
+                },
+            )?;
         let verdict = match input.prior {
             Value::Null => Verdict::Create,
             _ if input.replace || !replace_paths.is_empty() => Verdict::Replace,
@@ -270,53 +429,115 @@ impl Calls<'_> {
             _ => Verdict::Update,
         };
         if verdict != Verdict::Replace {
-            return Ok(ResourcePlan { verdict, planned: first.planned, private: first.private, replace_paths });
+            return Ok(ResourcePlan {
+                verdict,
+                planned: first.planned,
+                private: first.private,
+                replace_paths,
+            });
         }
-        // The second pass plans the new object. Nothing is carried over from the old one, and nothing is ignored.
-        let second = self.plan_once(&Value::Null, input.config, &first.private).await?;
-        Ok(ResourcePlan { verdict, planned: second.planned, private: second.private, replace_paths })
+        // The second pass plans the new object. Nothing is carried over from the old one, and
+        // nothing is ignored.
+        let second = self
+            .plan_once(&Value::Null, input.config, &first.private)
+            .await?;
+        Ok(ResourcePlan {
+            verdict,
+            planned: second.planned,
+            private: second.private,
+            replace_paths,
+        })
     }
 
-    async fn plan_once(&mut self, prior: &Value, config: &Value, private: &[u8]) -> Result<PlannedObject, Failed> {
+    async fn plan_once(
+        &mut self,
+        prior: &Value,
+        config: &Value,
+        private: &[u8],
+    ) -> Result<PlannedObject, Failed> {
         let shape = self.subject.shape();
-        let request =
-            PlanRequest { prior: prior.clone(), config: config.clone(), proposed: proposed_new(shape, prior, config), private: private.to_vec() };
+        let request = PlanRequest {
+            prior: prior.clone(),
+            config: config.clone(),
+            proposed: proposed_new(shape, prior, config),
+            private: private.to_vec(),
+        };
         let planned = self.planned(request).await?;
         let mut problems = Vec::new();
         if planned.planned.is_null() || !conforms(&planned.planned, self.subject.value_type()) {
-            problems.push(Problem::new(&Path::root(), "its type does not match the schema"));
+            problems.push(Problem::new(
+                &Path::root(),
+                "its type does not match the schema",
+            ));
         }
         if let Some(name) = write_only_set(shape, &planned.planned) {
-            problems.push(Problem::new(&Path::attribute(name), "a write-only attribute must be null in a plan"));
+            problems.push(Problem::new(
+                &Path::attribute(name),
+                "a write-only attribute must be null in a plan",
+            ));
         }
-        if problems.is_empty() { Ok(planned) } else { Err(self.bug("the provider planned an object that does not match its schema", &problems)) }
+        if problems.is_empty() {
+            Ok(planned)
+        } else {
+            Err(self.bug(
+                "the provider planned an object that does not match its schema",
+                &problems,
+            ))
+        }
     }
 
     async fn planned(&mut self, request: PlanRequest) -> Result<PlannedObject, Failed> {
         let admitted = self.admit(&request.private)?;
-        let request = PlanRequest { private: admitted.private.clone(), ..request };
-        let called = self.subject.scope(self.provider.plan(&self.subject.type_name, std::slice::from_ref(&request))).await;
+        let request = PlanRequest {
+            private: admitted.private.clone(),
+            ..request
+        };
+        let called = self
+            .subject
+            .scope(
+                self.provider
+                    .plan(&self.subject.type_name, std::slice::from_ref(&request)),
+            )
+            .await;
         let called = called.map(only);
         let planned = self.result(Phase::Plan, "planned an object", called)?;
-        Ok(PlannedObject { private: admitted.locate(planned.private), ..planned })
+        Ok(PlannedObject {
+            private: admitted.locate(planned.private),
+            ..planned
+        })
     }
 
-    /// Asks the provider whether an object may be deleted, for types that want to be asked. Returns the private bytes for the delete, or
-    /// `None` if the object is to be kept.
-    pub(crate) async fn plan_destroy(&mut self, prior: &Value, private: &[u8]) -> Result<Option<Vec<u8>>, Failed> {
-        let request = PlanRequest { prior: prior.clone(), config: Value::Null, proposed: Value::Null, private: private.to_vec() };
+    /// Asks the provider whether an object may be deleted, for types that want to be asked. Returns
+    /// the private bytes for the delete, or `None` if the object is to be kept.
+    pub(crate) async fn plan_destroy(
+        &mut self,
+        prior: &Value,
+        private: &[u8],
+    ) -> Result<Option<Vec<u8>>, Failed> {
+        let request = PlanRequest {
+            prior: prior.clone(),
+            config: Value::Null,
+            proposed: Value::Null,
+            private: private.to_vec(),
+        };
         let planned = self.planned(request).await?;
         match planned.planned {
             Value::Null => Ok(Some(planned.private)),
             _ if self.subject.features().may_keep => Ok(None),
-            _ => Err(self.bug("the provider planned an object when it was asked to plan a deletion", &[])),
+            _ => Err(self.bug(
+                "the provider planned an object when it was asked to plan a deletion",
+                &[],
+            )),
         }
     }
 
     /// Reads a data source.
     pub(crate) async fn read_data(&mut self, config: &Value) -> Result<Value, Failed> {
         let complete = self.validate(config).await?;
-        let called = self.subject.scope(self.provider.read_data(&self.subject.type_name, &complete)).await;
+        let called = self
+            .subject
+            .scope(self.provider.read_data(&self.subject.type_name, &complete))
+            .await;
         let value = self.result(Phase::Read, "read a data source", called)?;
         if value.is_null() {
             return Err(self.bug("the provider read a data source as null", &[]));
@@ -326,8 +547,12 @@ impl Calls<'_> {
     }
 }
 
-/// The single reply to a single request. It is empty if the provider returned a different number of replies.
+/// The single reply to a single request. It is empty if the provider returned a different number of
+/// replies.
 fn only<T>(mut replies: Vec<Reply<T>>) -> Reply<T> {
     let reply = replies.pop();
-    reply.filter(|_| replies.is_empty()).unwrap_or(Reply { value: None, diagnostics: Vec::new() })
+    reply.filter(|_| replies.is_empty()).unwrap_or(Reply {
+        value: None,
+        diagnostics: Vec::new(),
+    })
 }

@@ -1,7 +1,7 @@
 //! Changes that take something over from another tool or person.
 //!
-//! A provider plans such a change and reports it as a warning at an agreed attribute. The warning becomes an error unless the operator
-//! has allowed that kind of change for this run.
+//! A provider plans such a change and reports it as a warning at an agreed attribute. The warning
+//! becomes an error unless the operator has allowed that kind of change for this run.
 
 use pravo_diag::Diagnostic;
 use pravo_model::{Path, Value};
@@ -21,32 +21,59 @@ pub struct Consent {
 
 /// The path of the warning that the object of a create already exists.
 pub(crate) fn existence_path(subject: &Subject) -> Option<String> {
-    let attribute = subject.schema().identity.first().filter(|_| subject.features().identifies_objects)?;
+    let attribute = subject
+        .schema()
+        .identity
+        .first()
+        .filter(|_| subject.features().identifies_objects)?;
     Some(subject.reporter.path(&Path::attribute(attribute.clone())))
 }
 
-/// The path of the warning that the object of a create already exists, and that the create takes it over.
+/// The path of the warning that the object of a create already exists, and that the create takes it
+/// over.
 pub(crate) fn preexisting_path(subject: &Subject) -> Option<String> {
-    Some(subject.reporter.path(&Path::attribute(subject.features().preexisting.clone()?)))
+    Some(
+        subject
+            .reporter
+            .path(&Path::attribute(subject.features().preexisting.clone()?)),
+    )
 }
 
 /// The path of the warning that a change overwrites what others have set.
 pub(crate) fn conflicts_path(subject: &Subject) -> Option<String> {
-    Some(subject.reporter.path(&Path::attribute(subject.features().conflicts.clone()?)))
+    Some(
+        subject
+            .reporter
+            .path(&Path::attribute(subject.features().conflicts.clone()?)),
+    )
 }
 
 /// Removes the warnings at a path, and returns the first of them.
-pub(crate) fn take_warning(diagnostics: &mut Vec<Diagnostic>, path: Option<String>) -> Option<Diagnostic> {
+pub(crate) fn take_warning(
+    diagnostics: &mut Vec<Diagnostic>,
+    path: Option<String>,
+) -> Option<Diagnostic> {
     let path = path?;
-    diagnostics.extract_if(.., |diagnostic| !diagnostic.is_error() && diagnostic.path == path).reduce(|first, _| first)
+    diagnostics
+        .extract_if(.., |diagnostic| {
+            !diagnostic.is_error() && diagnostic.path == path
+        })
+        .reduce(|first, _| first)
 }
 
 /// What a planned object takes over from others.
 pub(crate) fn conflicts<'v>(subject: &Subject, planned: &'v Value) -> &'v [Value] {
-    subject.features().conflicts.as_ref().and_then(|name| planned.attribute(name).as_list()).unwrap_or_default()
+    subject
+        .features()
+        .conflicts
+        .as_ref()
+        .and_then(|name| planned.attribute(name).as_list())
+        .unwrap_or_default()
 }
 
 /// Turns a provider's warning into an error about the whole resource.
 pub(crate) fn refusal(subject: &Subject, warning: Diagnostic) -> Diagnostic {
-    Diagnostic::error("plan.rejected", warning.summary).with_detail(warning.detail).with_path(subject.address().to_string())
+    Diagnostic::error("plan.rejected", warning.summary)
+        .with_detail(warning.detail)
+        .with_path(subject.address().to_string())
 }

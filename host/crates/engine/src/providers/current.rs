@@ -1,4 +1,5 @@
-//! Tells a provider in this process which address a call is for. Real providers must not depend on that, so it is not part of any request.
+//! Tells a provider in this process which address a call is for. Real providers must not depend on
+//! that, so it is not part of any request.
 
 use pravo_model::Address;
 
@@ -8,8 +9,9 @@ tokio::task_local! {
     static ADDRESS: Address;
 }
 
-/// The address that the provider call in progress is for. It is set for the calls that read, plan, change, import, convert, open or invoke
-/// something. A call for a `bulk` type may be for other addresses too.
+/// The address that the provider call in progress is for. It is set for the calls that read, plan,
+/// change, import, convert, open or invoke something. A call for a `bulk` type may be for other
+/// addresses too.
 pub fn current_address() -> Option<Address> {
     ADDRESS.try_with(Address::clone).ok()
 }

@@ -15,7 +15,8 @@ pub(crate) const DEFERRED: &str = "provider.deferred";
 /// The code of the error for a call that lacked a grant.
 pub(crate) const DENIED: &str = "provider.denied";
 
-/// Builds the diagnostics for one address, with its secrets removed. They have a path, which [`locate`] later turns into a position.
+/// Builds the diagnostics for one address, with its secrets removed. They have a path, which
+/// [`locate`] later turns into a position.
 #[derive(Clone)]
 pub(crate) struct Reporter {
     pub(crate) address: Address,
@@ -23,7 +24,8 @@ pub(crate) struct Reporter {
     sensitive: Vec<Path>,
 }
 
-/// The operation that a provider is asked for. It is the first part of the codes of its diagnostics.
+/// The operation that a provider is asked for. It is the first part of the codes of its
+/// diagnostics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {
     Configure,
@@ -61,11 +63,17 @@ pub(crate) struct Failed;
 
 /// Adds a source position to each diagnostic that has a path but no position.
 pub(crate) fn locate(diagnostics: &mut [Diagnostic], locator: &dyn Locator) {
-    for diagnostic in diagnostics.iter_mut().filter(|diagnostic| diagnostic.labels.is_empty() && !diagnostic.path.is_empty()) {
+    for diagnostic in diagnostics
+        .iter_mut()
+        .filter(|diagnostic| diagnostic.labels.is_empty() && !diagnostic.path.is_empty())
+    {
         if let Some(written) = locator.written_path(&diagnostic.path) {
             diagnostic.path = written;
         }
-        let place = locator.locate(&diagnostic.path).map(|span| Label { span, message: String::new() });
+        let place = locator.locate(&diagnostic.path).map(|span| Label {
+            span,
+            message: String::new(),
+        });
         diagnostic.labels.extend(place);
     }
 }
@@ -74,17 +82,28 @@ pub(crate) fn locate(diagnostics: &mut [Diagnostic], locator: &dyn Locator) {
 pub(crate) fn some_of(addresses: &[Address]) -> String {
     const MOST_NAMED: usize = 5;
     let named = Vec::from_iter(addresses.iter().take(MOST_NAMED).map(Address::as_str)).join(", ");
-    if addresses.len() > MOST_NAMED { format!("{named} and {} more", addresses.len() - MOST_NAMED) } else { named }
+    if addresses.len() > MOST_NAMED {
+        format!("{named} and {} more", addresses.len() - MOST_NAMED)
+    } else {
+        named
+    }
 }
 
 impl Reporter {
     pub(crate) fn new(address: &Address) -> Self {
-        Self { address: address.clone(), secrets: Secrets::default(), sensitive: Vec::new() }
+        Self {
+            address: address.clone(),
+            secrets: Secrets::default(),
+            sensitive: Vec::new(),
+        }
     }
 
     /// Keeps parts of a value out of all messages.
     pub(crate) fn hide(&mut self, value: &Value, sensitive: &[Path]) {
-        sensitive.iter().filter_map(|path| value.get(path)).for_each(|secret| self.secrets.add(secret));
+        sensitive
+            .iter()
+            .filter_map(|path| value.get(path))
+            .for_each(|secret| self.secrets.add(secret));
         self.sensitive.extend_from_slice(sensitive);
     }
 
@@ -105,15 +124,24 @@ impl Reporter {
 
     /// The error for a provider that cannot respond until other changes are applied.
     pub(crate) fn deferred(&self, reason: &str) -> Diagnostic {
-        let diagnostic = Diagnostic::error(DEFERRED, format!("{} is deferred by its provider", self.address)).with_detail(self.redact(reason));
-        self.locate(diagnostic.with_help("pravo apply plans it again once the other changes are applied"), &Path::root())
+        let diagnostic = Diagnostic::error(
+            DEFERRED,
+            format!("{} is deferred by its provider", self.address),
+        )
+        .with_detail(self.redact(reason));
+        self.locate(
+            diagnostic.with_help("pravo apply plans it again once the other changes are applied"),
+            &Path::root(),
+        )
     }
 
     /// The CUE path of an attribute.
     pub(crate) fn path(&self, path: &Path) -> String {
         match path.steps().first() {
             None => self.address.to_string(),
-            Some(pravo_model::PathStep::Attribute(_) | pravo_model::PathStep::Key(_)) => format!("{}.{path}", self.address),
+            Some(pravo_model::PathStep::Attribute(_) | pravo_model::PathStep::Key(_)) => {
+                format!("{}.{path}", self.address)
+            }
             Some(_) => format!("{}{path}", self.address),
         }
     }
@@ -125,16 +153,28 @@ impl Reporter {
     /// Converts a diagnostic from the provider.
     pub(crate) fn convert(&self, phase: Phase, reported: ProviderDiagnostic) -> Diagnostic {
         if reported.is_doubt() {
-            return self.failed(&ProviderFailure { kind: FailureKind::Denied, message: reported.summary, detail: reported.detail });
+            return self.failed(&ProviderFailure {
+                kind: FailureKind::Denied,
+                message: reported.summary,
+                detail: reported.detail,
+            });
         }
-        let summary = if reported.summary.is_empty() { "the provider gave no reason".to_owned() } else { self.redact(&reported.summary) };
+        let summary = if reported.summary.is_empty() {
+            "the provider gave no reason".to_owned()
+        } else {
+            self.redact(&reported.summary)
+        };
         let diagnostic = if reported.error {
             Diagnostic::error(format!("{}.rejected", phase.name()), summary)
         } else {
             Diagnostic::warning(format!("{}.warning", phase.name()), summary)
         };
         let about_import = phase == Phase::Import && reported.path.steps().is_empty();
-        let path = if about_import { Path::attribute("$import") } else { reported.path };
+        let path = if about_import {
+            Path::attribute("$import")
+        } else {
+            reported.path
+        };
         self.locate(diagnostic.with_detail(self.redact(&reported.detail)), &path)
     }
 
@@ -149,38 +189,66 @@ impl Reporter {
             FailureKind::Invalid => "provider.invalid",
             FailureKind::Cancelled => "provider.cancelled",
         };
-        let diagnostic =
-            Diagnostic::error(code, format!("{}: {}", self.address, self.redact(&failure.message))).with_detail(self.redact(&failure.detail));
+        let diagnostic = Diagnostic::error(
+            code,
+            format!("{}: {}", self.address, self.redact(&failure.message)),
+        )
+        .with_detail(self.redact(&failure.detail));
         self.locate(diagnostic, &Path::root())
     }
 
     /// The warning for using something that is deprecated.
     pub(crate) fn deprecated(&self, path: &Path, what: &str, reason: &str) -> Diagnostic {
-        self.locate(Diagnostic::warning("plan.deprecated", format!("{}: {what}", self.address)).with_detail(reason), path)
+        self.locate(
+            Diagnostic::warning("plan.deprecated", format!("{}: {what}", self.address))
+                .with_detail(reason),
+            path,
+        )
     }
 
     /// The error for a body that does not match its schema.
     pub(crate) fn misconfigured(&self, problem: &Problem) -> Diagnostic {
-        self.locate(Diagnostic::error("validate.invalid", format!("{}: {}", self.address, problem.message)), &problem.path)
+        self.locate(
+            Diagnostic::error(
+                "validate.invalid",
+                format!("{}: {}", self.address, problem.message),
+            ),
+            &problem.path,
+        )
     }
 
     /// The error for a provider that violated the protocol.
     pub(crate) fn bug(&self, package: &str, what: &str, problems: &[Problem]) -> Diagnostic {
         let line = |Problem { path, message }: &Problem| match path.steps() {
             [] => self.redact(message),
-            _ if marks::touch(&self.sensitive, path) => format!("{path}: (details are hidden because the value is sensitive)"),
+            _ if marks::touch(&self.sensitive, path) => {
+                format!("{path}: (details are hidden because the value is sensitive)")
+            }
             _ => format!("{path}: {}", self.redact(message)),
         };
         let lines: Vec<String> = problems.iter().map(line).collect();
-        let path = problems.first().map_or_else(Path::root, |problem| problem.path.clone());
-        let diagnostic = Diagnostic::error("provider.contradiction", format!("{}: {what}", self.address))
-            .with_detail(lines.join("\n"))
-            .with_help(format!("this is a bug in the provider {package}; please report it to its authors"));
+        let path = problems
+            .first()
+            .map_or_else(Path::root, |problem| problem.path.clone());
+        let diagnostic = Diagnostic::error(
+            "provider.contradiction",
+            format!("{}: {what}", self.address),
+        )
+        .with_detail(lines.join("\n"))
+        .with_help(format!(
+            "this is a bug in the provider {package}; please report it to its authors"
+        ));
         self.locate(diagnostic, &path)
     }
 
-    /// Adds the diagnostics of a reply to `diagnostics` and returns its value. Fails if any of them is an error.
-    pub(crate) fn optional<T>(&self, phase: Phase, called: Called<T>, diagnostics: &mut Vec<Diagnostic>) -> Result<Option<T>, Failed> {
+    /// Adds the diagnostics of a reply to `diagnostics` and returns its value. Fails if any of them
+    /// is an error.
+    pub(crate) fn optional<T>(
+        &self,
+        phase: Phase,
+        called: Called<T>,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Option<T>, Failed> {
         match called {
             Err(failure) => {
                 diagnostics.push(self.failed(&failure));
@@ -188,7 +256,12 @@ impl Reporter {
             }
             Ok(reply) => {
                 let failed = reply.has_errors();
-                diagnostics.extend(reply.diagnostics.into_iter().map(|reported| self.convert(phase, reported)));
+                diagnostics.extend(
+                    reply
+                        .diagnostics
+                        .into_iter()
+                        .map(|reported| self.convert(phase, reported)),
+                );
                 if failed { Err(Failed) } else { Ok(reply.value) }
             }
         }
@@ -206,7 +279,11 @@ impl Reporter {
         match self.optional(phase, called, diagnostics)? {
             Some(value) => Ok(value),
             None => {
-                diagnostics.push(self.bug(package, &format!("the provider {what} without a result"), &[]));
+                diagnostics.push(self.bug(
+                    package,
+                    &format!("the provider {what} without a result"),
+                    &[],
+                ));
                 Err(Failed)
             }
         }

@@ -56,23 +56,55 @@ impl Ephemerals {
         config: &Value,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<Value, Failed> {
-        if let Some(open) = self.opened.lock().await.iter().find(|open| open.subject.address() == subject.address() && open.config == *config) {
+        if let Some(open) = self
+            .opened
+            .lock()
+            .await
+            .iter()
+            .find(|open| open.subject.address() == subject.address() && open.config == *config)
+        {
             return Ok(open.value.clone());
         }
         let provider = pool.get(slot, diagnostics).await?;
-        let mut calls = Calls { provider: &provider, subject, diagnostics };
+        let mut calls = Calls {
+            provider: &provider,
+            subject,
+            diagnostics,
+        };
         let complete = calls.validate(config).await?;
-        let called = subject.scope(provider.open(&subject.type_name, &complete)).await;
+        let called = subject
+            .scope(provider.open(&subject.type_name, &complete))
+            .await;
         let open = calls.result(Phase::Ephemeral, "opened an ephemeral", called)?;
-        let subject = subject.clone().hiding_value(&open.value, &[pravo_model::Path::root()]);
-        let lease = Arc::new(Mutex::new(Lease { private: open.private.clone(), diagnostics: Vec::new() }));
-        let renewal = open.renew_after.map(|after| tokio::spawn(renew(Arc::clone(&provider), subject.clone(), Arc::clone(&lease), after)));
+        let subject = subject
+            .clone()
+            .hiding_value(&open.value, &[pravo_model::Path::root()]);
+        let lease = Arc::new(Mutex::new(Lease {
+            private: open.private.clone(),
+            diagnostics: Vec::new(),
+        }));
+        let renewal = open.renew_after.map(|after| {
+            tokio::spawn(renew(
+                Arc::clone(&provider),
+                subject.clone(),
+                Arc::clone(&lease),
+                after,
+            ))
+        });
         let checked = check(&subject, &complete, &open, diagnostics);
-        self.opened.lock().await.push(Opened { config: config.clone(), value: open.value.clone(), subject, provider, lease, renewal });
+        self.opened.lock().await.push(Opened {
+            config: config.clone(),
+            value: open.value.clone(),
+            subject,
+            provider,
+            lease,
+            renewal,
+        });
         checked.map(|()| open.value)
     }
 
-    /// Closes everything. Failures are only warnings, since nothing depends on the ephemerals any more.
+    /// Closes everything. Failures are only warnings, since nothing depends on the ephemerals any
+    /// more.
     pub(crate) async fn close(&self) -> Vec<Diagnostic> {
         let mut warnings = Vec::new();
         let opened = std::mem::take(&mut *self.opened.lock().await);
@@ -84,15 +116,27 @@ impl Ephemerals {
     }
 }
 
-fn check(subject: &Subject, config: &Value, open: &OpenedEphemeral, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
+fn check(
+    subject: &Subject,
+    config: &Value,
+    open: &OpenedEphemeral,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Result<(), Failed> {
     let mut problems = assert_plan_valid(subject.shape(), &Value::Null, config, &open.value);
     if !open.value.is_wholly_known() || !conforms(&open.value, subject.value_type()) {
-        problems.push(Problem::new(&pravo_model::Path::root(), "it contains unknown values, or its type does not match the schema"));
+        problems.push(Problem::new(
+            &pravo_model::Path::root(),
+            "it contains unknown values, or its type does not match the schema",
+        ));
     }
     if problems.is_empty() {
         return Ok(());
     }
-    diagnostics.push(subject.reporter.bug(subject.package(), "the provider opened an ephemeral that contradicts its configuration", &problems));
+    diagnostics.push(subject.reporter.bug(
+        subject.package(),
+        "the provider opened an ephemeral that contradicts its configuration",
+        &problems,
+    ));
     Err(Failed)
 }
 
@@ -103,7 +147,11 @@ async fn renew(provider: Arc<Running>, subject: Subject, lease: Arc<Mutex<Lease>
         tokio::time::sleep(Duration::from_millis(after).max(MIN_RENEWAL)).await;
         let mut lease = lease.lock().await;
         let called = provider.renew(&subject.type_name, &lease.private).await;
-        if let Ok(Some(renewed)) = subject.reporter.optional(Phase::Ephemeral, called, &mut lease.diagnostics) {
+        if let Ok(Some(renewed)) =
+            subject
+                .reporter
+                .optional(Phase::Ephemeral, called, &mut lease.diagnostics)
+        {
             lease.private = renewed.private;
             next = renewed.renew_after;
         }
@@ -117,12 +165,28 @@ async fn close(opened: Opened, diagnostics: &mut Vec<Diagnostic>) {
     let mut lease = opened.lease.lock().await;
     let reporter = &opened.subject.reporter;
     let mut reported = std::mem::take(&mut lease.diagnostics);
-    match tokio::time::timeout(CLOSE_WITHIN, opened.provider.close(&opened.subject.type_name, &lease.private)).await {
+    match tokio::time::timeout(
+        CLOSE_WITHIN,
+        opened
+            .provider
+            .close(&opened.subject.type_name, &lease.private),
+    )
+    .await
+    {
         Ok(called) => {
             let _ = reporter.optional(Phase::Ephemeral, called, &mut reported);
         }
-        Err(_) => reported
-            .push(Diagnostic::error("ephemeral.close", format!("{}: it was not closed within {} s", reporter.address, CLOSE_WITHIN.as_secs()))),
+        Err(_) => reported.push(Diagnostic::error(
+            "ephemeral.close",
+            format!(
+                "{}: it was not closed within {} s",
+                reporter.address,
+                CLOSE_WITHIN.as_secs()
+            ),
+        )),
     }
-    diagnostics.extend(reported.into_iter().map(|diagnostic| Diagnostic { severity: pravo_diag::Severity::Warning, ..diagnostic }));
+    diagnostics.extend(reported.into_iter().map(|diagnostic| Diagnostic {
+        severity: pravo_diag::Severity::Warning,
+        ..diagnostic
+    }));
 }

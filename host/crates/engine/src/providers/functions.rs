@@ -1,4 +1,5 @@
-//! Calls provider functions. A run makes one call for each set of arguments, and the apply must get the same results as the plan.
+//! Calls provider functions. A run makes one call for each set of arguments, and the apply must get
+//! the same results as the plan.
 
 use std::collections::HashMap;
 use std::hash::{Hash, Hasher};
@@ -25,7 +26,8 @@ pub(crate) struct Call {
 
 impl PartialEq for Call {
     fn eq(&self, other: &Self) -> bool {
-        (&self.binding, &self.function, &self.arguments) == (&other.binding, &other.function, &other.arguments)
+        (&self.binding, &self.function, &self.arguments)
+            == (&other.binding, &other.function, &other.arguments)
     }
 }
 
@@ -38,15 +40,30 @@ impl Hash for Call {
 }
 
 impl Call {
-    /// Points a diagnostic at the call or one of its arguments. The path in a provider's diagnostic starts with the index of the argument.
+    /// Points a diagnostic at the call or one of its arguments. The path in a provider's diagnostic
+    /// starts with the index of the argument.
     fn locate(&self, diagnostic: Diagnostic, parameters: &[Parameter], about: &Path) -> Diagnostic {
         let (argument, rest) = match about.steps() {
-            [PathStep::Index(index), rest @ ..] => (usize::try_from(*index).ok().and_then(|index| parameters.get(index)), rest),
+            [PathStep::Index(index), rest @ ..] => (
+                usize::try_from(*index)
+                    .ok()
+                    .and_then(|index| parameters.get(index)),
+                rest,
+            ),
             rest => (None, rest),
         };
-        let below =
-            Path(argument.map(|parameter| PathStep::Attribute(parameter.name.as_str().into())).into_iter().chain(rest.iter().cloned()).collect());
-        let path = if below.steps().is_empty() { self.at.path.clone() } else { format!("{}.{below}", self.at.path) };
+        let below = Path(
+            argument
+                .map(|parameter| PathStep::Attribute(parameter.name.as_str().into()))
+                .into_iter()
+                .chain(rest.iter().cloned())
+                .collect(),
+        );
+        let path = if below.steps().is_empty() {
+            self.at.path.clone()
+        } else {
+            format!("{}.{below}", self.at.path)
+        };
         let diagnostic = diagnostic.with_path(path);
         diagnostic.at_known(self.at.span)
     }
@@ -70,41 +87,73 @@ pub(crate) struct Functions {
 impl Functions {
     /// `expected` is empty in a plan.
     pub(crate) fn new(key: [u8; 32], expected: &[([u8; 16], [u8; 16])]) -> Self {
-        Self { key, calls: HashMap::new(), expected: expected.iter().copied().collect(), digests: Vec::new() }
+        Self {
+            key,
+            calls: HashMap::new(),
+            expected: expected.iter().copied().collect(),
+            digests: Vec::new(),
+        }
     }
 
-    /// Answers a question if the result of its call is known. Returns the call if it has to be made now.
-    pub(crate) fn ask(&mut self, question: QuestionId, call: Call, answers: &mut Vec<(QuestionId, Answer)>) -> Option<Call> {
+    /// Answers a question if the result of its call is known. Returns the call if it has to be made
+    /// now.
+    pub(crate) fn ask(
+        &mut self,
+        question: QuestionId,
+        call: Call,
+        answers: &mut Vec<(QuestionId, Answer)>,
+    ) -> Option<Call> {
         match self.calls.get_mut(&call) {
             Some(State::Done(result)) => answers.push((question, answer(result.as_ref()))),
             Some(State::Called(questions)) => questions.push(question),
             None => {
-                self.calls.insert(call.clone(), State::Called(vec![question]));
+                self.calls
+                    .insert(call.clone(), State::Called(vec![question]));
                 return Some(call);
             }
         }
         None
     }
 
-    /// Records the result of a call. Returns the answers to the waiting questions, and an error if the plan had a different result.
-    pub(crate) fn done(&mut self, call: &Call, result: Option<Value>) -> (Vec<(QuestionId, Answer)>, Option<Diagnostic>) {
+    /// Records the result of a call. Returns the answers to the waiting questions, and an error if
+    /// the plan had a different result.
+    pub(crate) fn done(
+        &mut self,
+        call: &Call,
+        result: Option<Value>,
+    ) -> (Vec<(QuestionId, Answer)>, Option<Diagnostic>) {
         let mut contradiction = None;
         let mut result = result;
         if let Some(value) = &result {
-            let made = digest(&self.key, &[call.binding.package.as_bytes(), call.function.as_bytes()], &call.arguments);
+            let made = digest(
+                &self.key,
+                &[call.binding.package.as_bytes(), call.function.as_bytes()],
+                &call.arguments,
+            );
             let gave = digest(&self.key, &[], [value]);
-            if self.expected.get(&made).is_some_and(|expected| *expected != gave) {
+            if self
+                .expected
+                .get(&made)
+                .is_some_and(|expected| *expected != gave)
+            {
                 let text = format!(
-                    "the function {} of {} returned a different result than in the plan for the same arguments",
+                    "the function {} of {} returned a different result than in the plan for the \
+                     same arguments",
                     call.function, call.binding.package
                 );
-                contradiction = Some(Diagnostic::error("provider.impure", text).with_help("this is a bug in the provider; create a new plan"));
+                contradiction = Some(
+                    Diagnostic::error("provider.impure", text)
+                        .with_help("this is a bug in the provider; create a new plan"),
+                );
                 result = None;
             }
             self.digests.push((made, gave));
         }
         let answers = match self.calls.insert(call.clone(), State::Done(result.clone())) {
-            Some(State::Called(questions)) => questions.into_iter().map(|question| (question, answer(result.as_ref()))).collect(),
+            Some(State::Called(questions)) => questions
+                .into_iter()
+                .map(|question| (question, answer(result.as_ref())))
+                .collect(),
             _ => Vec::new(),
         };
         (answers, contradiction)
@@ -120,47 +169,80 @@ impl Functions {
 
 fn answer(result: Option<&Value>) -> Answer {
     match result {
-        Some(value) => Answer::Known { value: value.clone(), sensitive: false, ephemeral: false },
+        Some(value) => Answer::Known {
+            value: value.clone(),
+            sensitive: false,
+            ephemeral: false,
+        },
         None => Answer::Failed,
     }
 }
 
 /// Calls a function.
-pub(crate) async fn call(pool: &Pool, call: &Call, diagnostics: &mut Vec<Diagnostic>) -> Option<Value> {
+pub(crate) async fn call(
+    pool: &Pool,
+    call: &Call,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Option<Value> {
     let name = format!("{} of {}", call.function, call.binding.package);
-    let rejected = |text: String, detail: String| Diagnostic::error("function.rejected", text).with_detail(detail);
+    let rejected = |text: String, detail: String| {
+        Diagnostic::error("function.rejected", text).with_detail(detail)
+    };
     let schema = match pool.providers().schema(&call.binding.package) {
         Ok(schema) => schema,
         Err(failure) => {
-            diagnostics.push(call.locate(rejected(failure.message, failure.detail), &[], &Path::root()));
+            diagnostics.push(call.locate(
+                rejected(failure.message, failure.detail),
+                &[],
+                &Path::root(),
+            ));
             return None;
         }
     };
     let Some(function) = schema.functions.get(&call.function) else {
-        diagnostics.push(call.locate(rejected(format!("there is no function {name}"), String::new()), &[], &Path::root()));
+        diagnostics.push(call.locate(
+            rejected(format!("there is no function {name}"), String::new()),
+            &[],
+            &Path::root(),
+        ));
         return None;
     };
     let place = |diagnostic, about: &Path| call.locate(diagnostic, &function.parameters, about);
     for ((parameter, argument), index) in function.parameters.iter().zip(&call.arguments).zip(0..) {
         if argument.is_null() && !parameter.allow_null {
             let text = format!("the function {name}: {} must not be null", parameter.name);
-            diagnostics.push(place(rejected(text, String::new()), &Path(vec![PathStep::Index(index)])));
+            diagnostics.push(place(
+                rejected(text, String::new()),
+                &Path(vec![PathStep::Index(index)]),
+            ));
             return None;
         }
     }
     let provider = pool.for_functions(&call.binding, diagnostics).await.ok()?;
-    let reply = match provider.call_function(&call.function, &call.arguments).await {
+    let reply = match provider
+        .call_function(&call.function, &call.arguments)
+        .await
+    {
         Ok(reply) => reply,
         Err(failure) => {
-            diagnostics.push(place(rejected(format!("the function {name}: {}", failure.message), failure.detail), &Path::root()));
+            diagnostics.push(place(
+                rejected(
+                    format!("the function {name}: {}", failure.message),
+                    failure.detail,
+                ),
+                &Path::root(),
+            ));
             return None;
         }
     };
     let failed = reply.has_errors();
     for reported in reply.diagnostics {
         let text = format!("the function {name}: {}", reported.summary);
-        let diagnostic =
-            if reported.error { rejected(text, reported.detail) } else { Diagnostic::warning("function.warning", text).with_detail(reported.detail) };
+        let diagnostic = if reported.error {
+            rejected(text, reported.detail)
+        } else {
+            Diagnostic::warning("function.warning", text).with_detail(reported.detail)
+        };
         diagnostics.push(place(diagnostic, &reported.path));
     }
     let fits = |value: &Value| conforms(value, &function.result) && value.is_wholly_known();
@@ -168,7 +250,10 @@ pub(crate) async fn call(pool: &Pool, call: &Call, diagnostics: &mut Vec<Diagnos
         _ if failed => None,
         Some(value) if fits(&value) => Some(value),
         _ => {
-            let text = format!("the function {name} returned a result that is not of type {}", function.result);
+            let text = format!(
+                "the function {name} returned a result that is not of type {}",
+                function.result
+            );
             diagnostics.push(place(rejected(text, String::new()), &Path::root()));
             None
         }

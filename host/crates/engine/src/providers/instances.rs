@@ -29,21 +29,45 @@ pub(crate) struct ProviderInstance {
 impl ProviderInstance {
     /// The subject for a body of this instance, with the secrets of both hidden.
     pub(crate) fn subject(&self, pool: &Pool, body: &Body) -> Result<Subject, Diagnostic> {
-        let mut subject = Subject::new(pool, &self.binding, body.kind, &body.type_name, &body.address)?.hiding(body);
+        let mut subject = Subject::new(
+            pool,
+            &self.binding,
+            body.kind,
+            &body.type_name,
+            &body.address,
+        )?
+        .hiding(body);
         self.hide_secrets(pool, &mut subject);
         Ok(subject)
     }
 
     /// Keeps the secrets of the configuration out of a subject's messages and shown attributes.
     pub(crate) fn hide_secrets(&self, pool: &Pool, subject: &mut Subject) {
-        let Instance { binding, config, sensitive, .. } = &self.instance;
-        // An unmarked credential as short as "test" or "root" is a placeholder, and would be found in ordinary words.
-        let is_secret = |path: &Path| sensitive.contains(path) || config.get(path).and_then(Value::as_str).is_none_or(|text| text.len() >= FRAGMENT);
-        let secrets = self
-            .secrets
-            .get_or_init(|| stored::secrets(pool.providers(), &binding.package, config, sensitive).into_iter().filter(is_secret).collect());
+        let Instance {
+            binding,
+            config,
+            sensitive,
+            ..
+        } = &self.instance;
+        // An unmarked credential as short as "test" or "root" is a placeholder, and would be found
+        // in ordinary words.
+        let is_secret = |path: &Path| {
+            sensitive.contains(path)
+                || config
+                    .get(path)
+                    .and_then(Value::as_str)
+                    .is_none_or(|text| text.len() >= FRAGMENT)
+        };
+        let secrets = self.secrets.get_or_init(|| {
+            stored::secrets(pool.providers(), &binding.package, config, sensitive)
+                .into_iter()
+                .filter(is_secret)
+                .collect()
+        });
         subject.reporter.hide(config, secrets);
-        subject.reporter.hide(&self.instance.config, &self.instance.ephemeral);
+        subject
+            .reporter
+            .hide(&self.instance.config, &self.instance.ephemeral);
     }
 
     fn can_serve(&self, binding: &ProviderBinding) -> bool {
@@ -52,17 +76,40 @@ impl ProviderInstance {
 
     /// What a body of this instance depends on directly.
     pub(crate) fn dependencies(&self, body: &Body) -> Dependencies {
-        body.references.union(&body.depends_on).union(&self.instance.dependencies).without(&body.address)
+        body.references
+            .union(&body.depends_on)
+            .union(&self.instance.dependencies)
+            .without(&body.address)
     }
 
     /// The fingerprints of a body of this instance, or `None` while either contains unknowns.
-    pub(crate) fn fingerprints(&self, pool: &Pool, key: &[u8; 32], shape: Shape<'_>, body: &Body) -> Option<Fingerprints> {
+    pub(crate) fn fingerprints(
+        &self,
+        pool: &Pool,
+        key: &[u8; 32],
+        shape: Shape<'_>,
+        body: &Body,
+    ) -> Option<Fingerprints> {
         self.fingerprints_at(&self.instance.address, pool, key, shape, body)
     }
 
     /// Like [`ProviderInstance::fingerprints`], but as if the instance had a different address.
-    pub(crate) fn fingerprints_at(&self, instance: &Address, pool: &Pool, key: &[u8; 32], shape: Shape<'_>, body: &Body) -> Option<Fingerprints> {
-        let Body { kind, type_name, config, ephemeral, sensitive, .. } = body;
+    pub(crate) fn fingerprints_at(
+        &self,
+        instance: &Address,
+        pool: &Pool,
+        key: &[u8; 32],
+        shape: Shape<'_>,
+        body: &Body,
+    ) -> Option<Fingerprints> {
+        let Body {
+            kind,
+            type_name,
+            config,
+            ephemeral,
+            sensitive,
+            ..
+        } = body;
         let input = fingerprint::Input {
             kind: *kind,
             type_name,
@@ -73,7 +120,12 @@ impl ProviderInstance {
             ephemeral,
             sensitive,
             // A data source that reads files is not pure, so it is read again anyway.
-            files: (*kind == Kind::Resource).then(|| pool.providers().input_digest(&self.binding, type_name, config)).flatten(),
+            files: (*kind == Kind::Resource)
+                .then(|| {
+                    pool.providers()
+                        .input_digest(&self.binding, type_name, config)
+                })
+                .flatten(),
         };
         let exact = fingerprint::fingerprint(key, &input)?;
         Some(Fingerprints::new(key, exact, &body.meta.ignore_changes))
@@ -92,14 +144,27 @@ pub(crate) struct Instances {
 impl Instances {
     /// Starts with the instances that are stored in the state.
     pub(crate) fn new(state: &dyn StateView) -> Result<Self, StateError> {
-        Ok(Self { stored: state.instances()?.into_iter().collect(), is_encrypted: state.is_encrypted(), ..Self::default() })
+        Ok(Self {
+            stored: state.instances()?.into_iter().collect(),
+            is_encrypted: state.is_encrypted(),
+            ..Self::default()
+        })
     }
 
     /// Adds an instance from the specification.
     pub(crate) fn add(&mut self, instance: Instance, fingerprint: Option<Vec<u8>>) {
-        self.by_address.insert(instance.address.clone(), instance.id);
+        self.by_address
+            .insert(instance.address.clone(), instance.id);
         let binding = Arc::new(instance.binding.clone());
-        self.by_id.insert(instance.id, Arc::new(ProviderInstance { instance, binding, fingerprint, secrets: OnceLock::new() }));
+        self.by_id.insert(
+            instance.id,
+            Arc::new(ProviderInstance {
+                instance,
+                binding,
+                fingerprint,
+                secrets: OnceLock::new(),
+            }),
+        );
     }
 
     pub(crate) fn get(&self, id: InstanceId) -> Option<&Arc<ProviderInstance>> {
@@ -118,12 +183,17 @@ impl Instances {
 
     /// Whether the state has a configuration of an instance for this provider.
     pub(crate) fn has_stored(&self, address: &Address, binding: &ProviderBinding) -> bool {
-        self.stored.get(address).is_some_and(|record| record.binding.package == binding.package)
+        self.stored
+            .get(address)
+            .is_some_and(|record| record.binding.package == binding.package)
     }
 
     /// What the last configuration of an instance read.
     pub(crate) fn stored_dependencies(&self, address: &Address) -> impl Iterator<Item = &Address> {
-        self.stored.get(address).into_iter().flat_map(|record| record.dependencies.iter())
+        self.stored
+            .get(address)
+            .into_iter()
+            .flat_map(|record| record.dependencies.iter())
     }
 
     /// What the last configurations of all instances read.
@@ -132,23 +202,55 @@ impl Instances {
     }
 
     /// The slot of an instance's last configuration, if the state has all of it.
-    pub(crate) fn stored_slot(&self, pool: &Pool, address: &Address, binding: &ProviderBinding) -> Option<Arc<Slot>> {
-        let record = self.stored.get(address).filter(|record| record.binding.package == binding.package)?;
-        Some(pool.slot(&record.binding, Some(stored::restore(pool.providers(), record)?), address, &record.sensitive))
+    pub(crate) fn stored_slot(
+        &self,
+        pool: &Pool,
+        address: &Address,
+        binding: &ProviderBinding,
+    ) -> Option<Arc<Slot>> {
+        let record = self
+            .stored
+            .get(address)
+            .filter(|record| record.binding.package == binding.package)?;
+        Some(pool.slot(
+            &record.binding,
+            Some(stored::restore(pool.providers(), record)?),
+            address,
+            &record.sensitive,
+        ))
     }
 
-    /// The slot of an instance of the specification, if it belongs to this provider and its configuration is known.
-    pub(crate) fn current_slot(&self, pool: &Pool, address: &Address, binding: &ProviderBinding) -> Option<Arc<Slot>> {
-        self.at(address).filter(|provider| provider.can_serve(binding)).map(|provider| slot(pool, provider))
+    /// The slot of an instance of the specification, if it belongs to this provider and its
+    /// configuration is known.
+    pub(crate) fn current_slot(
+        &self,
+        pool: &Pool,
+        address: &Address,
+        binding: &ProviderBinding,
+    ) -> Option<Arc<Slot>> {
+        self.at(address)
+            .filter(|provider| provider.can_serve(binding))
+            .map(|provider| slot(pool, provider))
     }
 
-    /// The slot for accessing a record's object: that of its instance in the specification, or else that of the instance's last
-    /// configuration. If neither exists, the specification's only instance of the provider is used.
-    pub(crate) fn slot_for_record(&self, pool: &Pool, address: &Address, binding: &ProviderBinding) -> Option<Arc<Slot>> {
+    /// The slot for accessing a record's object: that of its instance in the specification, or else
+    /// that of the instance's last configuration. If neither exists, the specification's only
+    /// instance of the provider is used.
+    pub(crate) fn slot_for_record(
+        &self,
+        pool: &Pool,
+        address: &Address,
+        binding: &ProviderBinding,
+    ) -> Option<Arc<Slot>> {
         if self.has(address) {
-            return self.current_slot(pool, address, binding).or_else(|| self.stored_slot(pool, address, binding));
+            return self
+                .current_slot(pool, address, binding)
+                .or_else(|| self.stored_slot(pool, address, binding));
         }
-        let mut candidates = self.by_id.values().filter(|provider| provider.binding.package == binding.package);
+        let mut candidates = self
+            .by_id
+            .values()
+            .filter(|provider| provider.binding.package == binding.package);
         let only = candidates.next().filter(|_| candidates.next().is_none())?;
         only.can_serve(binding).then(|| slot(pool, only))
     }
@@ -156,18 +258,32 @@ impl Instances {
     /// The instances of the specification whose providers have started and have a location.
     pub(crate) fn started(&self, pool: &Pool) -> HashMap<Address, Arc<Running>> {
         let has_started = pool.has_started();
-        let known = self.by_id.values().filter(|provider| has_started && provider.instance.config.is_wholly_known());
-        let running = known.filter_map(|provider| Some((provider.instance.address.clone(), slot(pool, provider).running()?)));
-        running.filter(|(_, provider)| provider.site.location().is_some()).collect()
+        let known = self
+            .by_id
+            .values()
+            .filter(|provider| has_started && provider.instance.config.is_wholly_known());
+        let running = known.filter_map(|provider| {
+            Some((
+                provider.instance.address.clone(),
+                slot(pool, provider).running()?,
+            ))
+        });
+        running
+            .filter(|(_, provider)| provider.site.location().is_some())
+            .collect()
     }
 
-    /// The configurations that differ from the stored ones. Those that are still unknown are left out.
+    /// The configurations that differ from the stored ones. Those that are still unknown are left
+    /// out.
     pub(crate) fn changed(&self, pool: &Pool) -> Vec<(Address, InstanceRecord)> {
         let mut changed: Vec<(Address, InstanceRecord)> = self
             .by_id
             .values()
             .filter_map(|provider| {
-                Some((provider.instance.address.clone(), stored::record(pool.providers(), &provider.instance, self.is_encrypted)?))
+                Some((
+                    provider.instance.address.clone(),
+                    stored::record(pool.providers(), &provider.instance, self.is_encrypted)?,
+                ))
             })
             .filter(|(address, record)| self.stored.get(address) != Some(record))
             .collect();
@@ -177,7 +293,12 @@ impl Instances {
 
     /// Addresses of instances that only the state knows.
     pub(crate) fn left(&self) -> Vec<Address> {
-        let mut left: Vec<Address> = self.stored.keys().filter(|address| !self.by_address.contains_key(*address)).cloned().collect();
+        let mut left: Vec<Address> = self
+            .stored
+            .keys()
+            .filter(|address| !self.by_address.contains_key(*address))
+            .cloned()
+            .collect();
         left.sort_by(|a, b| a.as_str().cmp(b.as_str()));
         left
     }
@@ -190,32 +311,82 @@ pub(crate) fn slot(pool: &Pool, provider: &ProviderInstance) -> Arc<Slot> {
 
 /// The slot of an instance as the specification announced it.
 pub(crate) fn slot_of(pool: &Pool, instance: &Instance) -> Arc<Slot> {
-    let Instance { binding, config, address, sensitive, ephemeral, .. } = instance;
-    pool.slot(binding, Some(config.clone()), address, &[sensitive.as_slice(), ephemeral].concat())
+    let Instance {
+        binding,
+        config,
+        address,
+        sensitive,
+        ephemeral,
+        ..
+    } = instance;
+    pool.slot(
+        binding,
+        Some(config.clone()),
+        address,
+        &[sensitive.as_slice(), ephemeral].concat(),
+    )
 }
 
-/// An instance's contribution to the fingerprints of its bodies. `None` if its configuration is still unknown.
-pub(crate) fn fingerprint(key: &[u8; 32], providers: &dyn Providers, instance: &Instance) -> Result<Option<Vec<u8>>, ProviderFailure> {
+/// An instance's contribution to the fingerprints of its bodies. `None` if its configuration is
+/// still unknown.
+pub(crate) fn fingerprint(
+    key: &[u8; 32],
+    providers: &dyn Providers,
+    instance: &Instance,
+) -> Result<Option<Vec<u8>>, ProviderFailure> {
     let package = &instance.binding.package;
     let (code, schema) = (providers.hash(package)?, providers.schema(package)?);
     let shape = Shape::from(&schema.provider);
-    // Credentials rotate while the objects stay the same. One that is unknown still makes the fingerprint unknown.
+    // Credentials rotate while the objects stay the same. One that is unknown still makes the
+    // fingerprint unknown.
     let mut left_out = providers.credentials(package);
-    left_out.retain(|path| instance.config.get(path).is_some_and(Value::is_wholly_known));
+    left_out.retain(|path| {
+        instance
+            .config
+            .get(path)
+            .is_some_and(Value::is_wholly_known)
+    });
     left_out.extend_from_slice(&instance.ephemeral);
     let selectors = providers.selectors(&instance.binding);
-    let selectors = selectors.iter().flat_map(|(name, value)| fingerprint::digest(key, &[name.as_bytes(), value.as_bytes()], []));
-    let Some(provider) = fingerprint::provider(key, &code, shape, &instance.config, &left_out) else { return Ok(None) };
+    let selectors = selectors.iter().flat_map(|(name, value)| {
+        fingerprint::digest(key, &[name.as_bytes(), value.as_bytes()], [])
+    });
+    let Some(provider) = fingerprint::provider(key, &code, shape, &instance.config, &left_out)
+    else {
+        return Ok(None);
+    };
     // A plan without changes opens no ephemerals.
     let mut lasting = instance.config.clone();
-    instance.ephemeral.iter().for_each(|path| clear(&mut lasting, path.steps()));
-    let location = providers.location(&instance.binding, &lasting).map(|location| {
-        let servers = location.servers.unwrap_or_default();
-        let hosts: Vec<String> = servers.granted.iter().map(ToString::to_string).collect();
-        let settings = location.address.iter().chain(&servers.settings).flat_map(|(name, value)| [name, value]);
-        fingerprint::digest(key, &settings.chain(&hosts).map(String::as_bytes).collect::<Vec<_>>(), [])
-    });
-    Ok(Some(provider.into_iter().chain(selectors).chain(location.into_iter().flatten()).collect()))
+    instance
+        .ephemeral
+        .iter()
+        .for_each(|path| clear(&mut lasting, path.steps()));
+    let location = providers
+        .location(&instance.binding, &lasting)
+        .map(|location| {
+            let servers = location.servers.unwrap_or_default();
+            let hosts: Vec<String> = servers.granted.iter().map(ToString::to_string).collect();
+            let settings = location
+                .address
+                .iter()
+                .chain(&servers.settings)
+                .flat_map(|(name, value)| [name, value]);
+            fingerprint::digest(
+                key,
+                &settings
+                    .chain(&hosts)
+                    .map(String::as_bytes)
+                    .collect::<Vec<_>>(),
+                [],
+            )
+        });
+    Ok(Some(
+        provider
+            .into_iter()
+            .chain(selectors)
+            .chain(location.into_iter().flatten())
+            .collect(),
+    ))
 }
 
 /// The error for an instance whose provider is not available.

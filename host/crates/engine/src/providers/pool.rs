@@ -101,7 +101,12 @@ pub(crate) struct BodyType {
 
 impl BodyType {
     pub(crate) fn new(block: &Block) -> Self {
-        Self { value: block.value_type(), deprecates: deprecates(block), has_secrets: holds_secrets(block.into(), true), renewal: Renewal::of(block) }
+        Self {
+            value: block.value_type(),
+            deprecates: deprecates(block),
+            has_secrets: holds_secrets(block.into(), true),
+            renewal: Renewal::of(block),
+        }
     }
 }
 
@@ -125,10 +130,16 @@ impl std::hash::Hash for SchemaId {
 
 impl Pool {
     pub(crate) fn new(providers: Arc<dyn Providers>) -> Arc<Self> {
-        Arc::new(Self { providers, slots: Mutex::default(), types: Mutex::default(), known_attributes: OnceLock::new() })
+        Arc::new(Self {
+            providers,
+            slots: Mutex::default(),
+            types: Mutex::default(),
+            known_attributes: OnceLock::new(),
+        })
     }
 
-    /// Loads the attributes that the types had at the last apply. A run that compares objects with their records does this first.
+    /// Loads the attributes that the types had at the last apply. A run that compares objects with
+    /// their records does this first.
     pub(crate) fn load_known_attributes(&self, state: &dyn StateView) -> Result<(), StateError> {
         let known = KnownAttributes::read(state)?;
         self.known_attributes.get_or_init(|| Arc::new(known));
@@ -145,7 +156,12 @@ impl Pool {
     }
 
     /// The facts about a type, computed once. `None` if the schema does not have the type.
-    pub(crate) fn body_type(&self, schema: &Arc<ProviderSchema>, kind: Kind, type_name: &Arc<str>) -> Option<Arc<BodyType>> {
+    pub(crate) fn body_type(
+        &self,
+        schema: &Arc<ProviderSchema>,
+        kind: Kind,
+        type_name: &Arc<str>,
+    ) -> Option<Arc<BodyType>> {
         let key = (SchemaId(Arc::clone(schema)), kind, Arc::clone(type_name));
         let mut types = self.types.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(found) = types.get(&key) {
@@ -158,7 +174,13 @@ impl Pool {
     }
 
     /// The slot for a configuration. This does not start anything.
-    pub(crate) fn slot(&self, binding: &ProviderBinding, config: Option<Value>, address: &Address, sensitive: &[Path]) -> Arc<Slot> {
+    pub(crate) fn slot(
+        &self,
+        binding: &ProviderBinding,
+        config: Option<Value>,
+        address: &Address,
+        sensitive: &[Path],
+    ) -> Arc<Slot> {
         // An attribute that is null and one that is left out are the same.
         let complete = |config: &Value| match self.providers.schema(&binding.package) {
             Ok(schema) => Shape::from(&schema.provider).complete(config),
@@ -169,7 +191,14 @@ impl Pool {
         let slot = slots.entry(key).or_insert_with(|| {
             let mut reporter = Reporter::new(address);
             if let (Some(config), Ok(schema)) = (&config, self.providers.schema(&binding.package)) {
-                reporter.hide(config, &[sensitive, &sensitive_paths((&schema.provider).into(), config)].concat());
+                reporter.hide(
+                    config,
+                    &[
+                        sensitive,
+                        &sensitive_paths((&schema.provider).into(), config),
+                    ]
+                    .concat(),
+                );
             }
             Arc::new(Slot {
                 reporter,
@@ -181,18 +210,31 @@ impl Pool {
                 started: OnceCell::new(),
             })
         });
-        slot.instances.lock().unwrap_or_else(PoisonError::into_inner).insert(address.clone());
+        slot.instances
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(address.clone());
         Arc::clone(slot)
     }
 
     /// Where the provider of a slot points, as far as that is known without starting it.
     pub(crate) fn site<'s>(&self, slot: &'s Slot) -> &'s Site {
-        slot.site
-            .get_or_init(|| slot.config.as_ref().map(|config| Site::new(&*self.providers, &slot.binding, config, &slot.hidden)).unwrap_or_default())
+        slot.site.get_or_init(|| {
+            slot.config
+                .as_ref()
+                .map(|config| Site::new(&*self.providers, &slot.binding, config, &slot.hidden))
+                .unwrap_or_default()
+        })
     }
 
-    /// Checks that the objects of a record live where a provider points. The provider is started only if its account has to be compared.
-    pub(crate) async fn check_location(&self, slot: &Slot, record: &Record, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
+    /// Checks that the objects of a record live where a provider points. The provider is started
+    /// only if its account has to be compared.
+    pub(crate) async fn check_location(
+        &self,
+        slot: &Slot,
+        record: &Record,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<(), Failed> {
         for recorded in location::of_record(record) {
             if let Some(mismatch) = self.mismatch(slot, &recorded, diagnostics).await? {
                 diagnostics.push(mismatch.about(&record.address));
@@ -217,19 +259,34 @@ impl Pool {
     }
 
     /// The provider of a slot, started and configured.
-    pub(crate) async fn get(&self, slot: &Slot, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<Running>, Failed> {
-        let started = slot.started.get_or_init(|| self.start(slot, diagnostics)).await;
+    pub(crate) async fn get(
+        &self,
+        slot: &Slot,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Arc<Running>, Failed> {
+        let started = slot
+            .started
+            .get_or_init(|| self.start(slot, diagnostics))
+            .await;
         started.as_ref().map(Arc::clone).map_err(|errors| {
             diagnostics.extend(errors.iter().cloned());
             Failed
         })
     }
 
-    /// A provider for function calls, which need no configuration. It is any running one, or else a new unconfigured one.
-    pub(crate) async fn for_functions(&self, binding: &ProviderBinding, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<Running>, Failed> {
+    /// A provider for function calls, which need no configuration. It is any running one, or else a
+    /// new unconfigured one.
+    pub(crate) async fn for_functions(
+        &self,
+        binding: &ProviderBinding,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Arc<Running>, Failed> {
         let started = {
             let slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
-            slots.values().filter(|slot| slot.binding == *binding).find_map(|slot| slot.running())
+            slots
+                .values()
+                .filter(|slot| slot.binding == *binding)
+                .find_map(|slot| slot.running())
         };
         if let Some(provider) = started {
             return Ok(provider);
@@ -252,54 +309,118 @@ impl Pool {
         }
     }
 
-    async fn start_configured(&self, slot: &Slot, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<Running>, Failed> {
+    async fn start_configured(
+        &self,
+        slot: &Slot,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Arc<Running>, Failed> {
         let reporter = &slot.reporter;
         let failed = |failure, diagnostics: &mut Vec<Diagnostic>| {
             diagnostics.push(reporter.failed(&failure));
             Failed
         };
         tracing::debug!(package = %slot.binding.package, configured = slot.config.is_some(), "starting a provider");
-        let schema = self.providers.schema(&slot.binding.package).map_err(|failure| failed(failure, diagnostics))?;
-        let provider = self.providers.start(&slot.binding).await.map_err(|failure| failed(failure, diagnostics))?;
-        let serial = || provider.applies_serially().then(|| Arc::new(Semaphore::new(1)));
-        let running = |site| Arc::new(Running { provider: Bulk::wrap(Arc::clone(&provider), &schema), site, serial: serial() });
+        let schema = self
+            .providers
+            .schema(&slot.binding.package)
+            .map_err(|failure| failed(failure, diagnostics))?;
+        let provider = self
+            .providers
+            .start(&slot.binding)
+            .await
+            .map_err(|failure| failed(failure, diagnostics))?;
+        let serial = || {
+            provider
+                .applies_serially()
+                .then(|| Arc::new(Semaphore::new(1)))
+        };
+        let running = |site| {
+            Arc::new(Running {
+                provider: Bulk::wrap(Arc::clone(&provider), &schema),
+                site,
+                serial: serial(),
+            })
+        };
         let Some(config) = &slot.config else {
             return Ok(running(Site::default()));
         };
         let shape = Shape::from(&schema.provider);
         let problems = check_config(shape, config);
         if !problems.is_empty() {
-            diagnostics.extend(problems.iter().map(|problem| reporter.misconfigured(problem)));
+            diagnostics.extend(
+                problems
+                    .iter()
+                    .map(|problem| reporter.misconfigured(problem)),
+            );
             return Err(Failed);
         }
         let config = shape.complete(config);
-        reporter.optional(Phase::Configure, provider.validate(Subject::Provider, &config).await, diagnostics)?;
-        reporter.optional(Phase::Configure, provider.configure(&config).await, diagnostics)?;
+        reporter.optional(
+            Phase::Configure,
+            provider.validate(Subject::Provider, &config).await,
+            diagnostics,
+        )?;
+        reporter.optional(
+            Phase::Configure,
+            provider.configure(&config).await,
+            diagnostics,
+        )?;
         let site = self.site(slot);
         if site.location().is_none() {
             return Ok(running(Site::default()));
         }
         // Failing to determine the account matters only for records that have one.
         let mut errors = Vec::new();
-        let account = reporter.optional(Phase::Configure, provider.account().await, &mut errors).map(Option::flatten);
-        let reason = || errors.iter().find(|error| error.is_error()).map(|error| error.summary.clone()).unwrap_or_default();
-        Ok(running(site.with_account(account.map_err(|Failed| reason()))))
+        let account = reporter
+            .optional(Phase::Configure, provider.account().await, &mut errors)
+            .map(Option::flatten);
+        let reason = || {
+            errors
+                .iter()
+                .find(|error| error.is_error())
+                .map(|error| error.summary.clone())
+                .unwrap_or_default()
+        };
+        Ok(running(
+            site.with_account(account.map_err(|Failed| reason())),
+        ))
     }
 
     /// The traffic of the instances whose providers have been configured.
     pub(crate) fn traffic(&self) -> BTreeMap<Address, InstanceTraffic> {
         let mut all = BTreeMap::new();
-        for slot in self.slots.lock().unwrap_or_else(PoisonError::into_inner).values().filter(|slot| slot.config.is_some()) {
-            let Some(running) = slot.running() else { continue };
-            let traffic = InstanceTraffic { package: slot.binding.package.clone(), traffic: running.traffic() };
-            all.extend(slot.instances.lock().unwrap_or_else(PoisonError::into_inner).iter().map(|address| (address.clone(), traffic.clone())));
+        for slot in self
+            .slots
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .values()
+            .filter(|slot| slot.config.is_some())
+        {
+            let Some(running) = slot.running() else {
+                continue;
+            };
+            let traffic = InstanceTraffic {
+                package: slot.binding.package.clone(),
+                traffic: running.traffic(),
+            };
+            all.extend(
+                slot.instances
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .iter()
+                    .map(|address| (address.clone(), traffic.clone())),
+            );
         }
         all
     }
 
     /// Whether any provider has started.
     pub(crate) fn has_started(&self) -> bool {
-        self.slots.lock().unwrap_or_else(PoisonError::into_inner).values().any(|slot| slot.running().is_some())
+        self.slots
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .values()
+            .any(|slot| slot.running().is_some())
     }
 
     /// Asks every running provider to finish its current work soon.

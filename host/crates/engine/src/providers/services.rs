@@ -14,7 +14,8 @@ use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;
 use crate::run::observer::{Observer, RunEvent};
 
-/// Providers, open ephemerals and completed reads. A conversation that restarts does not repeat any read.
+/// Providers, open ephemerals and completed reads. A conversation that restarts does not repeat any
+/// read.
 pub(crate) struct Services {
     pub(crate) pool: Arc<Pool>,
     pub(crate) observer: Arc<dyn Observer>,
@@ -36,27 +37,54 @@ impl Services {
     }
 
     pub(crate) fn cached_read(&self, address: &Address) -> Option<CurrentObject> {
-        self.reads.lock().unwrap_or_else(PoisonError::into_inner).get(address).cloned()
+        self.reads
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(address)
+            .cloned()
     }
 
     pub(crate) fn cache_read(&self, address: &Address, object: CurrentObject) {
-        self.reads.lock().unwrap_or_else(PoisonError::into_inner).insert(address.clone(), object);
+        self.reads
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(address.clone(), object);
     }
 
     /// Drops a read, because the address stands for another object from now on.
     pub(crate) fn forget_read(&self, address: &Address) {
-        self.reads.lock().unwrap_or_else(PoisonError::into_inner).remove(address);
+        self.reads
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .remove(address);
     }
 
     /// Reads a data source, unless this run has already read it with the same configuration.
-    pub(crate) async fn read_data(&self, subject: &Subject, slot: &Slot, config: &Value, diagnostics: &mut Vec<Diagnostic>) -> Result<Value, Failed> {
+    pub(crate) async fn read_data(
+        &self,
+        subject: &Subject,
+        slot: &Slot,
+        config: &Value,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Value, Failed> {
         let results = || self.results.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, value)) = results().get(subject.address()).filter(|(earlier, _)| earlier == config) {
+        if let Some((_, value)) = results()
+            .get(subject.address())
+            .filter(|(earlier, _)| earlier == config)
+        {
             return Ok(value.clone());
         }
         let provider = self.pool.get(slot, diagnostics).await?;
-        self.observer.event(RunEvent::Reading { address: subject.address().clone() });
-        let value = Calls { provider: &provider, subject, diagnostics }.read_data(config).await?;
+        self.observer.event(RunEvent::Reading {
+            address: subject.address().clone(),
+        });
+        let value = Calls {
+            provider: &provider,
+            subject,
+            diagnostics,
+        }
+        .read_data(config)
+        .await?;
         results().insert(subject.address().clone(), (config.clone(), value.clone()));
         Ok(value)
     }

@@ -1,4 +1,5 @@
-//! A resource, data source or ephemeral together with its schema, which every provider call about it needs.
+//! A resource, data source or ephemeral together with its schema, which every provider call about
+//! it needs.
 
 use std::collections::HashMap;
 use std::path::{Component, PathBuf};
@@ -39,14 +40,29 @@ impl Subject {
     ///
     /// # Errors
     /// If the provider or the type is unknown.
-    pub(crate) fn new(pool: &Pool, binding: &Arc<ProviderBinding>, kind: Kind, type_name: &Arc<str>, address: &Address) -> Result<Self, Diagnostic> {
+    pub(crate) fn new(
+        pool: &Pool,
+        binding: &Arc<ProviderBinding>,
+        kind: Kind,
+        type_name: &Arc<str>,
+        address: &Address,
+    ) -> Result<Self, Diagnostic> {
         let reporter = Reporter::new(address);
-        let schema = pool.providers().schema(&binding.package).map_err(|failure| reporter.failed(&failure))?;
+        let schema = pool
+            .providers()
+            .schema(&binding.package)
+            .map_err(|failure| reporter.failed(&failure))?;
         let Some(body_type) = pool.body_type(&schema, kind, type_name) else {
-            let text = format!("{address}: the provider {} has no type {type_name}", binding.package);
+            let text = format!(
+                "{address}: the provider {} has no type {type_name}",
+                binding.package
+            );
             return Err(Diagnostic::error("provider.type", text)
                 .with_path(address.to_string())
-                .with_help("remove the record with pravo state rm, or use a version of the provider that has the type"));
+                .with_help(
+                    "remove the record with pravo state rm, or use a version of the provider that \
+                     has the type",
+                ));
         };
         Ok(Self {
             reporter,
@@ -63,17 +79,39 @@ impl Subject {
 
     /// The subject for a record, with the type that it was stored as.
     pub(crate) fn of_record(pool: &Pool, record: &Record) -> Result<Self, Diagnostic> {
-        Self::new(pool, &Arc::new(record.binding.clone()), record.head.kind, &record.type_name.as_str().into(), &record.address)
+        Self::new(
+            pool,
+            &Arc::new(record.binding.clone()),
+            record.head.kind,
+            &record.type_name.as_str().into(),
+            &record.address,
+        )
     }
 
     /// An action, with the secrets of its body hidden.
-    pub(crate) fn of_action(pool: &Pool, binding: &Arc<ProviderBinding>, body: &Body) -> Result<Self, Diagnostic> {
+    pub(crate) fn of_action(
+        pool: &Pool,
+        binding: &Arc<ProviderBinding>,
+        body: &Body,
+    ) -> Result<Self, Diagnostic> {
         let reporter = Reporter::new(&body.address);
-        let schema = pool.providers().schema(&binding.package).map_err(|failure| reporter.failed(&failure))?;
+        let schema = pool
+            .providers()
+            .schema(&binding.package)
+            .map_err(|failure| reporter.failed(&failure))?;
         let Some(action) = schema.actions.get(&*body.type_name) else {
-            return Err(Diagnostic::error("provider.type", format!("{}: the provider has no action {}", body.address, body.type_name)));
+            return Err(Diagnostic::error(
+                "provider.type",
+                format!(
+                    "{}: the provider has no action {}",
+                    body.address, body.type_name
+                ),
+            ));
         };
-        let (type_name, body_type) = (Arc::clone(&body.type_name), Arc::new(BodyType::new(&action.block)));
+        let (type_name, body_type) = (
+            Arc::clone(&body.type_name),
+            Arc::new(BodyType::new(&action.block)),
+        );
         Ok(Self {
             reporter,
             kind: body.kind,
@@ -90,12 +128,18 @@ impl Subject {
 
     /// Keeps the secrets of a body out of all messages.
     pub(crate) fn hiding(self, body: &Body) -> Self {
-        self.hiding_value(&body.config, &marks::union([&body.sensitive, &body.ephemeral]))
+        self.hiding_value(
+            &body.config,
+            &marks::union([&body.sensitive, &body.ephemeral]),
+        )
     }
 
-    /// Keeps the secrets of a record's objects out of all messages, and notes whether the record has to be upgraded.
+    /// Keeps the secrets of a record's objects out of all messages, and notes whether the record
+    /// has to be upgraded.
     pub(crate) fn hiding_record(mut self, record: Option<&Record>) -> Self {
-        self.is_upgraded = record.and_then(|record| record.object.as_ref()).is_some_and(|object| object.schema_version < self.schema().version);
+        self.is_upgraded = record
+            .and_then(|record| record.object.as_ref())
+            .is_some_and(|object| object.schema_version < self.schema().version);
         let objects = record.into_iter().flat_map(Record::objects);
         for object in objects {
             if self.has_secrets() || !object.sensitive.is_empty() {
@@ -108,7 +152,8 @@ impl Subject {
 
     /// Keeps the marked parts of a value, and those that the schema marks, out of all messages.
     pub(crate) fn hiding_value(mut self, value: &Value, marks: &[Path]) -> Self {
-        self.reporter.hide(value, &marks::union([marks, &self.sensitive(value)]));
+        self.reporter
+            .hide(value, &marks::union([marks, &self.sensitive(value)]));
         self
     }
 
@@ -119,38 +164,58 @@ impl Subject {
 
     /// Whether the provider converts records of other types.
     pub(crate) fn converts_records(&self) -> bool {
-        self.schema.terraform.as_ref().is_some_and(|features| features.moves)
+        self.schema
+            .terraform
+            .as_ref()
+            .is_some_and(|features| features.moves)
     }
 
-    /// The attributes that identify the real object, if the type declares any and they are known. Paths are normalised.
+    /// The attributes that identify the real object, if the type declares any and they are known.
+    /// Paths are normalised.
     pub(crate) fn identity(&self, object: &Value) -> Option<Vec<Value>> {
         let part = |name: &String| match object.attribute(name) {
             Value::String(path) if self.schema().is_path(name) => {
-                let components = std::path::Path::new(path).components().filter(|component| *component != Component::CurDir);
+                let components = std::path::Path::new(path)
+                    .components()
+                    .filter(|component| *component != Component::CurDir);
                 Value::string(components.collect::<PathBuf>().to_string_lossy())
             }
             other => other.clone(),
         };
         let identity: Vec<Value> = self.schema().identity.iter().map(part).collect();
-        (identity.iter().all(|part| part.is_wholly_known()) && identity.iter().any(|part| !part.is_null())).then_some(identity)
+        (identity.iter().all(|part| part.is_wholly_known())
+            && identity.iter().any(|part| !part.is_null()))
+        .then_some(identity)
     }
 
-    /// The first part of the identity, if it is a string. Imports and containers refer to an object by it.
+    /// The first part of the identity, if it is a string. Imports and containers refer to an object
+    /// by it.
     pub(crate) fn primary_identity(&self, object: &Value) -> Option<String> {
         self.identity(object)?.first()?.as_str().map(str::to_owned)
     }
 
     /// Whether two values are known to describe one real object.
     pub(crate) fn is_same_object(&self, left: &Value, right: &Value) -> bool {
-        self.identity(left).is_some_and(|left| Some(left) == self.identity(right))
+        self.identity(left)
+            .is_some_and(|left| Some(left) == self.identity(right))
     }
 
-    /// Decodes a stored object without its provider. Attributes that no longer fit the schema are null.
+    /// Decodes a stored object without its provider. Attributes that no longer fit the schema are
+    /// null.
     pub(crate) fn restore(&self, object: &Object) -> Value {
-        let Type::Object(kinds) = self.value_type() else { return Value::Null };
-        let stored: HashMap<String, &RawValue> = serde_json::from_slice(&object.attributes).unwrap_or_default();
-        let decode = |name: &str, kind| json::decode_bytes(stored.get(name)?.get().as_bytes(), kind).ok();
-        Value::Map(kinds.iter().map(|(name, kind)| (name.clone(), decode(name, kind).unwrap_or_default())).collect())
+        let Type::Object(kinds) = self.value_type() else {
+            return Value::Null;
+        };
+        let stored: HashMap<String, &RawValue> =
+            serde_json::from_slice(&object.attributes).unwrap_or_default();
+        let decode =
+            |name: &str, kind| json::decode_bytes(stored.get(name)?.get().as_bytes(), kind).ok();
+        Value::Map(
+            kinds
+                .iter()
+                .map(|(name, kind)| (name.clone(), decode(name, kind).unwrap_or_default()))
+                .collect(),
+        )
     }
 
     pub(crate) fn address(&self) -> &Address {
@@ -164,22 +229,34 @@ impl Subject {
 
     /// The schema of the type.
     pub(crate) fn schema(&self) -> &ResourceSchema {
-        static NONE: std::sync::LazyLock<ResourceSchema> = std::sync::LazyLock::new(ResourceSchema::default);
+        static NONE: std::sync::LazyLock<ResourceSchema> =
+            std::sync::LazyLock::new(ResourceSchema::default);
         // The constructor has checked that the type exists, so the default is never used.
-        let schema = if self.is_action { self.schema.actions.get(&*self.type_name) } else { self.schema.get(self.kind, &self.type_name) };
+        let schema = if self.is_action {
+            self.schema.actions.get(&*self.type_name)
+        } else {
+            self.schema.get(self.kind, &self.type_name)
+        };
         schema.unwrap_or(&NONE)
     }
 
     /// The optional behaviour that the type asks for.
     pub(crate) fn features(&self) -> &ResourceFeatures {
-        static NONE: std::sync::LazyLock<ResourceFeatures> = std::sync::LazyLock::new(ResourceFeatures::default);
-        self.schema.features(&self.type_name).filter(|_| self.kind == Kind::Resource).unwrap_or(&NONE)
+        static NONE: std::sync::LazyLock<ResourceFeatures> =
+            std::sync::LazyLock::new(ResourceFeatures::default);
+        self.schema
+            .features(&self.type_name)
+            .filter(|_| self.kind == Kind::Resource)
+            .unwrap_or(&NONE)
     }
 
     /// Whether a planned object is the result of a dry run against the service.
     pub(crate) fn has_forecast(&self, planned: &Value) -> bool {
         let volatile = &self.schema().volatile;
-        !volatile.is_empty() && volatile.iter().all(|name| !planned.attribute(name).is_unknown())
+        !volatile.is_empty()
+            && volatile
+                .iter()
+                .all(|name| !planned.attribute(name).is_unknown())
     }
 
     /// The attributes and blocks of the type.
@@ -192,28 +269,39 @@ impl Subject {
         &self.body_type.value
     }
 
-    /// Whether the type or anything in it is deprecated, and pravo has to warn about that. Binary providers issue their own warnings.
+    /// Whether the type or anything in it is deprecated, and pravo has to warn about that. Binary
+    /// providers issue their own warnings.
     pub(crate) fn deprecates(&self) -> bool {
         self.body_type.deprecates && !self.is_terraform()
     }
 
-    /// How many reads and plans of this type may be in progress. Those of a bulk type share their calls.
+    /// How many reads and plans of this type may be in progress. Those of a bulk type share their
+    /// calls.
     pub(crate) fn concurrency(&self, parallelism: usize) -> usize {
-        if self.schema().bulk { parallelism.saturating_mul(crate::providers::batching::PER_CALL) } else { parallelism }
+        if self.schema().bulk {
+            parallelism.saturating_mul(crate::providers::batching::PER_CALL)
+        } else {
+            parallelism
+        }
     }
 
     pub(crate) fn is_terraform(&self) -> bool {
         self.schema.is_terraform()
     }
 
-    /// Whether an object with this configuration becomes due as time passes, according to the schema.
+    /// Whether an object with this configuration becomes due as time passes, according to the
+    /// schema.
     pub(crate) fn expires(&self, config: &Value) -> bool {
         self.schema().expires || self.is_terraform() && self.body_type.renewal.applies(config)
     }
 
     /// The id of an object, if it has one that may be shown.
     pub(crate) fn id(&self, value: &Value) -> Option<String> {
-        if self.shape().attribute("id").is_none_or(|attribute| attribute.sensitive) {
+        if self
+            .shape()
+            .attribute("id")
+            .is_none_or(|attribute| attribute.sensitive)
+        {
             return None;
         }
         let id = match value.attribute("id") {
@@ -226,14 +314,24 @@ impl Subject {
 
     /// Paths of an object that the schema marks as sensitive.
     pub(crate) fn sensitive(&self, value: &Value) -> Vec<Path> {
-        if self.has_secrets() { [sensitive_paths(self.shape(), value), self.schema().sensitive_by_rule(value)].concat() } else { Vec::new() }
+        if self.has_secrets() {
+            [
+                sensitive_paths(self.shape(), value),
+                self.schema().sensitive_by_rule(value),
+            ]
+            .concat()
+        } else {
+            Vec::new()
+        }
     }
 
-    /// Whether the schema marks the attribute at a path as sensitive, or any attribute that encloses it or is nested in it.
+    /// Whether the schema marks the attribute at a path as sensitive, or any attribute that
+    /// encloses it or is nested in it.
     pub(crate) fn is_sensitive(&self, path: &Path) -> bool {
         let mut shape = Some(self.shape());
         for step in path.steps() {
-            let (PathStep::Attribute(name) | PathStep::Key(name), Some(current)) = (step, shape) else {
+            let (PathStep::Attribute(name) | PathStep::Key(name), Some(current)) = (step, shape)
+            else {
                 continue;
             };
             if let Some(attribute) = current.attribute(name) {

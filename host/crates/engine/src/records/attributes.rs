@@ -1,7 +1,8 @@
 //! The attributes that the types of Terraform's providers had at the last apply.
 //!
-//! These providers add attributes without a new schema version, and a record leaves out what is null. Without this list, an attribute that
-//! an upgrade added would look like one that somebody set outside of pravo.
+//! These providers add attributes without a new schema version, and a record leaves out what is
+//! null. Without this list, an attribute that an upgrade added would look like one that somebody
+//! set outside of pravo.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::OnceLock;
@@ -17,7 +18,8 @@ use crate::shape::Shape;
 
 const ANNOTATION: &str = "known attributes 1";
 
-/// How many levels of attributes are listed. Some schemas repeat their blocks to a depth at which they have hundreds of thousands.
+/// How many levels of attributes are listed. Some schemas repeat their blocks to a depth at which
+/// they have hundreds of thousands.
 const DEPTH: usize = 3;
 
 /// An attribute or block of a schema.
@@ -36,27 +38,54 @@ pub(crate) fn of(shape: Shape<'_>) -> Vec<Declared> {
 }
 
 fn add_shape(shape: Shape<'_>, prefix: &str, depth: usize, found: &mut Vec<Declared>) {
-    let Some(depth) = depth.checked_sub(1) else { return };
+    let Some(depth) = depth.checked_sub(1) else {
+        return;
+    };
     for (name, attribute) in shape.attributes() {
-        let declared = |path| Declared { path, is_computed: attribute.computed, is_read_only: attribute.computed && !attribute.optional };
+        let declared = |path| Declared {
+            path,
+            is_computed: attribute.computed,
+            is_read_only: attribute.computed && !attribute.optional,
+        };
         found.push(declared(format!("{prefix}{name}")));
         match &attribute.kind {
-            AttributeKind::Nested(_, inner) => add_shape(inner.into(), &format!("{prefix}{name}."), depth, found),
-            AttributeKind::Type(kind) => found.extend(paths_in(kind, &format!("{prefix}{name}"), depth).into_iter().map(declared)),
+            AttributeKind::Nested(_, inner) => {
+                add_shape(inner.into(), &format!("{prefix}{name}."), depth, found)
+            }
+            AttributeKind::Type(kind) => found.extend(
+                paths_in(kind, &format!("{prefix}{name}"), depth)
+                    .into_iter()
+                    .map(declared),
+            ),
         }
     }
     for (name, nested) in shape.blocks() {
-        found.push(Declared { path: format!("{prefix}{name}"), is_computed: false, is_read_only: false });
-        add_shape((&nested.block).into(), &format!("{prefix}{name}."), depth, found);
+        found.push(Declared {
+            path: format!("{prefix}{name}"),
+            is_computed: false,
+            is_read_only: false,
+        });
+        add_shape(
+            (&nested.block).into(),
+            &format!("{prefix}{name}."),
+            depth,
+            found,
+        );
     }
 }
 
 fn paths_in(kind: &Type, path: &str, depth: usize) -> Vec<String> {
     match kind {
-        Type::List(element) | Type::Set(element) | Type::Map(element) => paths_in(element, path, depth),
+        Type::List(element) | Type::Set(element) | Type::Map(element) => {
+            paths_in(element, path, depth)
+        }
         Type::Object(kinds) if depth > 0 => {
-            let paths = kinds.iter().map(|(name, kind)| (format!("{path}.{name}"), kind));
-            paths.flat_map(|(path, kind)| paths_in(kind, &path, depth - 1).into_iter().chain([path])).collect()
+            let paths = kinds
+                .iter()
+                .map(|(name, kind)| (format!("{path}.{name}"), kind));
+            paths
+                .flat_map(|(path, kind)| paths_in(kind, &path, depth - 1).into_iter().chain([path]))
+                .collect()
         }
         _ => Vec::new(),
     }
@@ -67,9 +96,15 @@ pub(crate) fn all_at(kind: &Type, value: &Value, path: &str, test: fn(&Value) ->
     let (name, rest) = path.split_once('.').unwrap_or((path, ""));
     match (kind, value) {
         _ if path.is_empty() => test(value),
-        (Type::Object(kinds), _) => kinds.get(name).is_none_or(|kind| all_at(kind, value.attribute(name), rest, test)),
-        (Type::List(kind) | Type::Set(kind), Value::List(elements)) => elements.iter().all(|element| all_at(kind, element, path, test)),
-        (Type::Map(kind), Value::Map(entries)) => entries.values().all(|element| all_at(kind, element, path, test)),
+        (Type::Object(kinds), _) => kinds
+            .get(name)
+            .is_none_or(|kind| all_at(kind, value.attribute(name), rest, test)),
+        (Type::List(kind) | Type::Set(kind), Value::List(elements)) => elements
+            .iter()
+            .all(|element| all_at(kind, element, path, test)),
+        (Type::Map(kind), Value::Map(entries)) => entries
+            .values()
+            .all(|element| all_at(kind, element, path, test)),
         _ => true,
     }
 }
@@ -91,35 +126,87 @@ pub(crate) struct KnownAttributes {
 
 impl KnownAttributes {
     pub(crate) fn read(state: &dyn StateView) -> Result<Self, StateError> {
-        Ok(Self { stored: state.annotation(ANNOTATION)?, packages: OnceLock::new() })
+        Ok(Self {
+            stored: state.annotation(ANNOTATION)?,
+            packages: OnceLock::new(),
+        })
     }
 
     fn packages(&self) -> &BTreeMap<String, Types> {
-        self.packages.get_or_init(|| self.stored.as_ref().and_then(|stored| serde_json::from_slice(stored).ok()).unwrap_or_default())
+        self.packages.get_or_init(|| {
+            self.stored
+                .as_ref()
+                .and_then(|stored| serde_json::from_slice(stored).ok())
+                .unwrap_or_default()
+        })
     }
 
     /// `None` if the type is not listed.
-    pub(crate) fn of(&self, package: &str, kind: Kind, type_name: &str) -> Option<&BTreeSet<String>> {
+    pub(crate) fn of(
+        &self,
+        package: &str,
+        kind: Kind,
+        type_name: &str,
+    ) -> Option<&BTreeSet<String>> {
         let types = self.packages().get(package)?;
-        if kind == Kind::Data { types.data_sources.get(type_name) } else { types.resources.get(type_name) }
+        if kind == Kind::Data {
+            types.data_sources.get(type_name)
+        } else {
+            types.resources.get(type_name)
+        }
     }
 
-    /// The annotation with the current attributes of the listed types and of those in `written`. `None` if it would stay the same.
-    pub(crate) fn updated<'a>(&self, providers: &dyn Providers, written: impl Iterator<Item = (&'a str, Kind, &'a str)>) -> Option<Annotation> {
+    /// The annotation with the current attributes of the listed types and of those in `written`.
+    /// `None` if it would stay the same.
+    pub(crate) fn updated<'a>(
+        &self,
+        providers: &dyn Providers,
+        written: impl Iterator<Item = (&'a str, Kind, &'a str)>,
+    ) -> Option<Annotation> {
         let mut used: HashSet<(&str, Kind, &str)> = written.collect();
         for (package, types) in self.packages() {
-            used.extend(types.resources.keys().map(|name| (package.as_str(), Kind::Resource, name.as_str())));
-            used.extend(types.data_sources.keys().map(|name| (package.as_str(), Kind::Data, name.as_str())));
+            used.extend(
+                types
+                    .resources
+                    .keys()
+                    .map(|name| (package.as_str(), Kind::Resource, name.as_str())),
+            );
+            used.extend(
+                types
+                    .data_sources
+                    .keys()
+                    .map(|name| (package.as_str(), Kind::Data, name.as_str())),
+            );
         }
         let mut packages: BTreeMap<&str, Types> = BTreeMap::new();
         for (package, kind, type_name) in used {
-            let Some(schema) = providers.schema(package).ok().filter(|schema| schema.is_terraform()) else { continue };
-            let Some(resource) = schema.get(kind, type_name) else { continue };
+            let Some(schema) = providers
+                .schema(package)
+                .ok()
+                .filter(|schema| schema.is_terraform())
+            else {
+                continue;
+            };
+            let Some(resource) = schema.get(kind, type_name) else {
+                continue;
+            };
             let types = packages.entry(package).or_default();
-            let listed = if kind == Kind::Data { &mut types.data_sources } else { &mut types.resources };
-            listed.insert(type_name.to_owned(), of((&resource.block).into()).into_iter().map(|declared| declared.path).collect());
+            let listed = if kind == Kind::Data {
+                &mut types.data_sources
+            } else {
+                &mut types.resources
+            };
+            listed.insert(
+                type_name.to_owned(),
+                of((&resource.block).into())
+                    .into_iter()
+                    .map(|declared| declared.path)
+                    .collect(),
+            );
         }
-        let stored = serde_json::to_vec(&packages).ok().filter(|_| !packages.is_empty());
+        let stored = serde_json::to_vec(&packages)
+            .ok()
+            .filter(|_| !packages.is_empty());
         (stored != self.stored).then(|| (ANNOTATION.to_owned(), stored))
     }
 }
@@ -131,7 +218,10 @@ mod tests {
     #[test]
     fn format_1_is_read() {
         let stored = br#"{"example/a":{"resources":{"a_b":["id","rule.port"]},"data_sources":{"a_b":["name"]}}}"#;
-        let known = KnownAttributes { stored: Some(stored.to_vec()), ..KnownAttributes::default() };
+        let known = KnownAttributes {
+            stored: Some(stored.to_vec()),
+            ..KnownAttributes::default()
+        };
         let of = |kind| Vec::from_iter(known.of("example/a", kind, "a_b").into_iter().flatten());
         assert_eq!(of(Kind::Resource), ["id", "rule.port"]);
         assert_eq!(of(Kind::Data), ["name"]);

@@ -1,8 +1,9 @@
 //! The fingerprint of a body, which a plan compares with the record instead of asking a provider.
 //!
-//! Equal bodies of one type have equal fingerprints if they use the same provider instance with the same configuration. Null and unset
-//! attributes are treated alike. Meta fields, write-only values and ephemeral values are left out, and a body with unknowns has no
-//! fingerprint. The hash is keyed with the state's own key, so a fingerprint reveals nothing about a secret.
+//! Equal bodies of one type have equal fingerprints if they use the same provider instance with the
+//! same configuration. Null and unset attributes are treated alike. Meta fields, write-only values
+//! and ephemeral values are left out, and a body with unknowns has no fingerprint. The hash is
+//! keyed with the state's own key, so a fingerprint reveals nothing about a secret.
 
 use pravo_model::schema::{AttributeKind, Nesting};
 use pravo_model::specification::{IgnoreChanges, Kind};
@@ -18,7 +19,8 @@ pub(crate) struct Input<'a> {
     pub(crate) type_name: &'a str,
     /// The result of [`provider`].
     pub(crate) provider: &'a [u8],
-    /// The address of the provider instance. Different instances of a provider may create and find different objects.
+    /// The address of the provider instance. Different instances of a provider may create and find
+    /// different objects.
     pub(crate) instance: &'a str,
     pub(crate) shape: Shape<'a>,
     pub(crate) config: &'a Value,
@@ -42,7 +44,11 @@ pub(crate) fn fingerprint(key: &[u8; 32], input: &Input<'_>) -> Option<Fingerpri
     writer.bytes(input.provider);
     writer.text(input.instance);
     writer.lasting(input.shape, input.config, input.ephemeral)?;
-    for mark in input.sensitive.iter().filter(|mark| !marks::touch(input.ephemeral, mark)) {
+    for mark in input
+        .sensitive
+        .iter()
+        .filter(|mark| !marks::touch(input.ephemeral, mark))
+    {
         writer.text(&mark.to_string());
     }
     input.files.iter().for_each(|files| writer.bytes(files));
@@ -54,18 +60,27 @@ pub(crate) fn fingerprint(key: &[u8; 32], input: &Input<'_>) -> Option<Fingerpri
 pub(crate) struct Fingerprints {
     /// Used if the object matches its configuration.
     pub(crate) exact: Fingerprint,
-    /// Used if the object differs in attributes that `ignore_changes` lists. It stops matching when that list changes.
+    /// Used if the object differs in attributes that `ignore_changes` lists. It stops matching when
+    /// that list changes.
     pub(crate) ignoring: Fingerprint,
 }
 
 impl Fingerprints {
     pub(crate) fn new(key: &[u8; 32], exact: Fingerprint, ignore: &IgnoreChanges) -> Self {
         let names = match ignore {
-            IgnoreChanges::None => return Self { exact, ignoring: exact },
+            IgnoreChanges::None => {
+                return Self {
+                    exact,
+                    ignoring: exact,
+                };
+            }
             IgnoreChanges::All => "*".to_owned(),
             IgnoreChanges::Names(names) => names.join("\n"),
         };
-        Self { exact, ignoring: Fingerprint(digest(key, &[&exact.0, names.as_bytes()], [])) }
+        Self {
+            exact,
+            ignoring: Fingerprint(digest(key, &[&exact.0, names.as_bytes()], [])),
+        }
     }
 
     /// The one to record, depending on whether a difference was ignored.
@@ -74,11 +89,21 @@ impl Fingerprints {
     }
 }
 
-/// A provider's contribution to fingerprints: the hash of its code and a hash of the instance's configuration, since a different region means
-/// different objects. It is computed once for each instance. `None` if the configuration contains unknowns.
-pub(crate) fn provider(key: &[u8; 32], code: &str, shape: Shape<'_>, config: &Value, ephemeral: &[Path]) -> Option<Vec<u8>> {
+/// A provider's contribution to fingerprints: the hash of its code and a hash of the instance's
+/// configuration, since a different region means different objects. It is computed once for each
+/// instance. `None` if the configuration contains unknowns.
+pub(crate) fn provider(
+    key: &[u8; 32],
+    code: &str,
+    shape: Shape<'_>,
+    config: &Value,
+    ephemeral: &[Path],
+) -> Option<Vec<u8>> {
     let mut buffer = Vec::new();
-    Writer { buffer: &mut buffer }.lasting(shape, config, ephemeral)?;
+    Writer {
+        buffer: &mut buffer,
+    }
+    .lasting(shape, config, ephemeral)?;
     let mut provider = code.as_bytes().to_vec();
     if buffer != NOTHING_SET {
         provider.extend(short_hash(key, &buffer));
@@ -91,20 +116,30 @@ const NOTHING_SET: &[u8] = b"{}";
 
 fn short_hash(key: &[u8; 32], bytes: &[u8]) -> [u8; 16] {
     let mut short = [0; 16];
-    short.iter_mut().zip(blake3::keyed_hash(key, bytes).as_bytes()).for_each(|(to, from)| *to = *from);
+    short
+        .iter_mut()
+        .zip(blake3::keyed_hash(key, bytes).as_bytes())
+        .for_each(|(to, from)| *to = *from);
     short
 }
 
-/// A key for a plan, which reveals nothing about the state's key. If the state does not exist yet, it will later have a different key from
-/// the one that the plan was made with.
+/// A key for a plan, which reveals nothing about the state's key. If the state does not exist yet,
+/// it will later have a different key from the one that the plan was made with.
 pub(crate) fn plan_key(key: &[u8; 32]) -> [u8; 32] {
     blake3::derive_key("pravo plan", key)
 }
 
-/// A keyed hash of values, which may contain unknowns. It is used to compare values without storing them.
-pub(crate) fn digest<'v>(key: &[u8; 32], parts: &[&[u8]], values: impl IntoIterator<Item = &'v Value>) -> [u8; 16] {
+/// A keyed hash of values, which may contain unknowns. It is used to compare values without storing
+/// them.
+pub(crate) fn digest<'v>(
+    key: &[u8; 32],
+    parts: &[&[u8]],
+    values: impl IntoIterator<Item = &'v Value>,
+) -> [u8; 16] {
     let mut buffer = Vec::new();
-    let mut writer = Writer { buffer: &mut buffer };
+    let mut writer = Writer {
+        buffer: &mut buffer,
+    };
     parts.iter().for_each(|part| writer.bytes(part));
     values.into_iter().for_each(|value| writer.any(value));
     short_hash(key, &buffer)
@@ -118,7 +153,8 @@ struct Writer<'b> {
 impl Writer<'_> {
     fn tag(&mut self, tag: u8, length: usize) {
         self.buffer.push(tag);
-        self.buffer.extend_from_slice(&(length as u64).to_le_bytes());
+        self.buffer
+            .extend_from_slice(&(length as u64).to_le_bytes());
     }
 
     fn text(&mut self, text: &str) {
@@ -136,7 +172,9 @@ impl Writer<'_> {
             return self.object(shape, value);
         }
         let mut value = value.clone();
-        ephemeral.iter().for_each(|path| clear(&mut value, path.steps()));
+        ephemeral
+            .iter()
+            .for_each(|path| clear(&mut value, path.steps()));
         self.object(shape, &value)
     }
 
@@ -155,7 +193,9 @@ impl Writer<'_> {
                 }
                 self.text(name);
                 match &attribute.kind {
-                    AttributeKind::Nested(nesting, attributes) => self.nested(*nesting, attributes.into(), value)?,
+                    AttributeKind::Nested(nesting, attributes) => {
+                        self.nested(*nesting, attributes.into(), value)?
+                    }
                     AttributeKind::Type(kind) => self.typed(kind, value)?,
                 }
             } else if let Some(nested) = shape.block(name) {
@@ -178,7 +218,9 @@ impl Writer<'_> {
             (Nesting::Single | Nesting::Group, value) => self.object(shape, value),
             (Nesting::List | Nesting::Set, Value::List(elements)) => {
                 self.tag(b'[', elements.len());
-                elements.iter().try_for_each(|element| self.object(shape, element))
+                elements
+                    .iter()
+                    .try_for_each(|element| self.object(shape, element))
             }
             (Nesting::Map, Value::Map(entries)) => {
                 self.tag(b'<', entries.len());
@@ -205,14 +247,22 @@ impl Writer<'_> {
             }
             (Type::List(kind) | Type::Set(kind), Value::List(elements)) => {
                 self.tag(b'[', elements.len());
-                elements.iter().try_for_each(|element| self.typed(kind, element))
+                elements
+                    .iter()
+                    .try_for_each(|element| self.typed(kind, element))
             }
-            (Type::Map(kind), Value::Map(entries)) => self.map(entries, |writer, value| writer.typed(kind, value)),
+            (Type::Map(kind), Value::Map(entries)) => {
+                self.map(entries, |writer, value| writer.typed(kind, value))
+            }
             (_, value) => self.known(value),
         }
     }
 
-    fn map(&mut self, entries: &Entries, mut element: impl FnMut(&mut Self, &Value) -> Option<()>) -> Option<()> {
+    fn map(
+        &mut self,
+        entries: &Entries,
+        mut element: impl FnMut(&mut Self, &Value) -> Option<()>,
+    ) -> Option<()> {
         self.tag(b'<', entries.len());
         entries.iter().try_for_each(|(key, value)| {
             self.text(key);
@@ -262,7 +312,9 @@ impl Writer<'_> {
 fn is_empty(value: &Value) -> bool {
     match value {
         Value::List(elements) => elements.is_empty(),
-        Value::Map(_) | Value::Unknown | Value::Bool(_) | Value::Number(_) | Value::String(_) => false,
+        Value::Map(_) | Value::Unknown | Value::Bool(_) | Value::Number(_) | Value::String(_) => {
+            false
+        }
         Value::Null => true,
     }
 }
@@ -277,10 +329,25 @@ mod tests {
             ("a", optional(Type::String)),
             ("b", optional(Type::Map(Box::new(Type::String)))),
             ("w", write_only(Type::String)),
-            ("o", optional(Type::Object([("k".into(), Type::Bool)].into()))),
+            (
+                "o",
+                optional(Type::Object([("k".into(), Type::Bool)].into())),
+            ),
         ]);
-        sample.attributes.insert("n".into(), nested(Nesting::Single, [("p", optional(Type::String)), ("w", write_only(Type::String))]));
-        sample.blocks.insert("disk".into(), block(Nesting::List, schema([("size", optional(Type::Number))])));
+        sample.attributes.insert(
+            "n".into(),
+            nested(
+                Nesting::Single,
+                [
+                    ("p", optional(Type::String)),
+                    ("w", write_only(Type::String)),
+                ],
+            ),
+        );
+        sample.blocks.insert(
+            "disk".into(),
+            block(Nesting::List, schema([("size", optional(Type::Number))])),
+        );
         let shape = Shape::from(&sample);
         let input = Input {
             kind: Kind::Resource,
@@ -308,10 +375,18 @@ mod tests {
         ] {
             assert_eq!(of(same.clone(), &[]), plain, "{same:?}");
         }
-        let inner = |extra: Value| of(object([("n", object([("p", "x".into()), ("w", extra)]))]), &[]);
+        let inner = |extra: Value| {
+            of(
+                object([("n", object([("p", "x".into()), ("w", extra)]))]),
+                &[],
+            )
+        };
         assert_eq!(inner("1".into()), inner("2".into()));
         let with_object = |k: Value| of(object([("o", object([("k", k)]))]), &[]);
-        assert_eq!(with_object(Value::Null), of(object([("o", object::<&str>([]))]), &[]));
+        assert_eq!(
+            with_object(Value::Null),
+            of(object([("o", object::<&str>([]))]), &[])
+        );
     }
 
     #[test]
@@ -325,19 +400,35 @@ mod tests {
             object([("b", object::<&str>([]))]),
             object([("disk", Value::List(vec![object::<&str>([])]))]),
         ];
-        let all: std::collections::HashSet<_> = bodies.iter().map(|body| of(body.clone(), &[]).unwrap()).collect();
+        let all: std::collections::HashSet<_> = bodies
+            .iter()
+            .map(|body| of(body.clone(), &[]).unwrap())
+            .collect();
         assert_eq!(all.len(), bodies.len());
     }
 
     #[test]
     fn a_provider_is_told_by_its_code_and_by_what_is_set() {
-        let sample = schema([("region", optional(Type::String)), ("token", optional(Type::String))]);
+        let sample = schema([
+            ("region", optional(Type::String)),
+            ("token", optional(Type::String)),
+        ]);
         let token = [Path::attribute("token")];
         let of = |config: Value| provider(&[7; 32], "code", (&sample).into(), &config, &token);
-        assert_eq!(of(object([("region", Value::Null)])).as_deref(), Some(b"code".as_slice()), "nothing is set");
+        assert_eq!(
+            of(object([("region", Value::Null)])).as_deref(),
+            Some(b"code".as_slice()),
+            "nothing is set"
+        );
         let here = of(object([("region", "here".into())]));
         assert!(here.is_some() && here != of(object([("region", "there".into())])));
-        assert_eq!(of(object([("region", "here".into()), ("token", "secret".into())])), here);
+        assert_eq!(
+            of(object([
+                ("region", "here".into()),
+                ("token", "secret".into())
+            ])),
+            here
+        );
         assert_eq!(of(object([("region", Value::Unknown)])), None);
     }
 
@@ -345,7 +436,13 @@ mod tests {
     fn unknowns_have_no_fingerprint_and_ephemerals_are_in_none() {
         assert_eq!(of(object([("a", Value::Unknown)]), &[]), None);
         let path = [Path::attribute("a")];
-        assert_eq!(of(object([("a", Value::Unknown)]), &path), of(object([("a", "x".into())]), &path));
-        assert_eq!(of(object([("a", "x".into())]), &path), of(object::<&str>([]), &[]));
+        assert_eq!(
+            of(object([("a", Value::Unknown)]), &path),
+            of(object([("a", "x".into())]), &path)
+        );
+        assert_eq!(
+            of(object([("a", "x".into())]), &path),
+            of(object::<&str>([]), &[])
+        );
     }
 }

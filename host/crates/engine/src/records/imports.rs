@@ -1,5 +1,6 @@
-//! Keeps the objects that an apply imports, so that an undo can restore them. This is only for types that identify their objects: they
-//! import a configuration, whereas other types import a state whose configuration is unknown.
+//! Keeps the objects that an apply imports, so that an undo can restore them. This is only for
+//! types that identify their objects: they import a configuration, whereas other types import a
+//! state whose configuration is unknown.
 
 use std::collections::HashSet;
 
@@ -16,21 +17,56 @@ pub(crate) fn is_restorable(pool: &Pool, record: &Record) -> bool {
     Subject::of_record(pool, record).is_ok_and(|subject| subject.features().identifies_objects)
 }
 
-/// `None` for a transaction of `pravo import`, whose records are as they were imported, and for those of earlier versions.
-pub(crate) fn read(state: &dyn StateView, address: &Address, transaction: TransactionId) -> Result<Option<Object>, StateError> {
+/// `None` for a transaction of `pravo import`, whose records are as they were imported, and for
+/// those of earlier versions.
+pub(crate) fn read(
+    state: &dyn StateView,
+    address: &Address,
+    transaction: TransactionId,
+) -> Result<Option<Object>, StateError> {
     let name = ImportedObject::annotation_name(address, transaction);
-    Ok(state.annotation(&name)?.and_then(|bytes| ImportedObject::from_annotation(&name, &bytes)).map(|imported| imported.object))
+    Ok(state
+        .annotation(&name)?
+        .and_then(|bytes| ImportedObject::from_annotation(&name, &bytes))
+        .map(|imported| imported.object))
 }
 
 pub(crate) fn annotation(record: &Record, transaction: TransactionId) -> Option<Annotation> {
-    let object = Object { private: Vec::new(), ..record.object.clone()? };
-    Some(ImportedObject { address: record.address.clone(), transaction, object }.to_annotation())
+    let object = Object {
+        private: Vec::new(),
+        ..record.object.clone()?
+    };
+    Some(
+        ImportedObject {
+            address: record.address.clone(),
+            transaction,
+            object,
+        }
+        .to_annotation(),
+    )
 }
 
-/// The records among `puts` whose objects have to be kept: first those that are complete, and then those whose secrets a saved plan has
-/// left out.
-pub(crate) fn to_keep<'r>(content: &Content, puts: &'r [Record], pool: &Pool) -> (Vec<&'r Record>, Vec<&'r Record>) {
-    let imported: HashSet<_> = content.imports.iter().map(|(address, _)| address).filter(|_| !content.adopts_only).collect();
-    let records = puts.iter().filter(|record| imported.contains(&record.address) && is_restorable(pool, record));
-    records.partition(|record| content.saved().is_none() || record.object.as_ref().is_some_and(|object| object.sensitive.is_empty()))
+/// The records among `puts` whose objects have to be kept: first those that are complete, and then
+/// those whose secrets a saved plan has left out.
+pub(crate) fn to_keep<'r>(
+    content: &Content,
+    puts: &'r [Record],
+    pool: &Pool,
+) -> (Vec<&'r Record>, Vec<&'r Record>) {
+    let imported: HashSet<_> = content
+        .imports
+        .iter()
+        .map(|(address, _)| address)
+        .filter(|_| !content.adopts_only)
+        .collect();
+    let records = puts
+        .iter()
+        .filter(|record| imported.contains(&record.address) && is_restorable(pool, record));
+    records.partition(|record| {
+        content.saved().is_none()
+            || record
+                .object
+                .as_ref()
+                .is_some_and(|object| object.sensitive.is_empty())
+    })
 }

@@ -1,7 +1,8 @@
 //! What an apply records about itself for a later undo.
 //!
-//! The history shows that a record appeared or disappeared, but not why. So each apply stores, before its first change, which addresses it is
-//! going to create, import and forget. The history shows whether it got that far.
+//! The history shows that a record appeared or disappeared, but not why. So each apply stores,
+//! before its first change, which addresses it is going to create, import and forget. The history
+//! shows whether it got that far.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +13,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::plan::Plan;
 
-/// Ledger format 1: JSON in an annotation per transaction. Addresses are those that the records have after the transaction's moves.
+/// Ledger format 1: JSON in an annotation per transaction. Addresses are those that the records
+/// have after the transaction's moves.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Ledger {
@@ -29,28 +31,55 @@ pub(crate) struct Ledger {
     pub(crate) affected: BTreeSet<Address>,
 }
 
-/// The store drops an annotation whose name ends with a transaction's number when it prunes that transaction.
+/// The store drops an annotation whose name ends with a transaction's number when it prunes that
+/// transaction.
 fn annotation_name(transaction: TransactionId) -> String {
     format!("ledger 1 of transaction {transaction}")
 }
 
 impl Ledger {
-    /// `None` if the transaction has no readable ledger, as is the case for those of earlier versions.
-    pub(crate) fn read(state: &dyn StateView, transaction: TransactionId) -> Result<Option<Self>, StateError> {
-        Ok(state.annotation(&annotation_name(transaction))?.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
+    /// `None` if the transaction has no readable ledger, as is the case for those of earlier
+    /// versions.
+    pub(crate) fn read(
+        state: &dyn StateView,
+        transaction: TransactionId,
+    ) -> Result<Option<Self>, StateError> {
+        Ok(state
+            .annotation(&annotation_name(transaction))?
+            .and_then(|bytes| serde_json::from_slice(&bytes).ok()))
     }
 
-    /// The annotation that adds a plan to its transaction's ledger. `None` if the plan can neither add nor remove an object's record.
-    pub(crate) fn annotation(plan: &Plan, state: &dyn StateView, transaction: TransactionId) -> Result<Option<Annotation>, StateError> {
+    /// The annotation that adds a plan to its transaction's ledger. `None` if the plan can neither
+    /// add nor remove an object's record.
+    pub(crate) fn annotation(
+        plan: &Plan,
+        state: &dyn StateView,
+        transaction: TransactionId,
+    ) -> Result<Option<Annotation>, StateError> {
         let content = &plan.content;
-        let with = |action| plan.document.changes.iter().filter(move |change| change.action == action).map(|change| change.address.clone());
-        let only_updates = content.targets.iter().all(|target| matches!(target.action, Action::NoOp | Action::Read | Action::Update));
-        if only_updates && content.imports.is_empty() && content.removes.is_empty() && content.forgets_last.is_empty() {
+        let with = |action| {
+            plan.document
+                .changes
+                .iter()
+                .filter(move |change| change.action == action)
+                .map(|change| change.address.clone())
+        };
+        let only_updates = content
+            .targets
+            .iter()
+            .all(|target| matches!(target.action, Action::NoOp | Action::Read | Action::Update));
+        if only_updates
+            && content.imports.is_empty()
+            && content.removes.is_empty()
+            && content.forgets_last.is_empty()
+        {
             return Ok(None);
         }
         let mut ledger = Self::read(state, transaction)?.unwrap_or_default();
         ledger.created.extend(with(Action::Create));
-        ledger.imported.extend(content.imports.iter().map(|(address, _)| address.clone()));
+        ledger
+            .imported
+            .extend(content.imports.iter().map(|(address, _)| address.clone()));
         ledger.forgotten.extend(with(Action::Forget));
         Ok(ledger.encode(transaction))
     }
@@ -67,7 +96,9 @@ impl Ledger {
     }
 
     fn encode(&self, transaction: TransactionId) -> Option<Annotation> {
-        serde_json::to_vec(self).ok().map(|bytes| (annotation_name(transaction), Some(bytes)))
+        serde_json::to_vec(self)
+            .ok()
+            .map(|bytes| (annotation_name(transaction), Some(bytes)))
     }
 }
 
@@ -79,10 +110,21 @@ mod tests {
     fn format_1_is_read_and_written() {
         let stored = r#"{"created":["web.\"a-b\""],"imported":["db"],"forgotten":["old[0]"]}"#;
         let set = |address: &str| [address.parse().unwrap()].into();
-        let ledger = Ledger { created: set(r#"web."a-b""#), imported: set("db"), forgotten: set("old[0]"), ..Ledger::default() };
+        let ledger = Ledger {
+            created: set(r#"web."a-b""#),
+            imported: set("db"),
+            forgotten: set("old[0]"),
+            ..Ledger::default()
+        };
         assert_eq!(serde_json::from_str::<Ledger>(stored).unwrap(), ledger);
         assert_eq!(serde_json::to_string(&ledger).unwrap(), stored);
-        assert_eq!(serde_json::from_str::<Ledger>("{}").unwrap(), Ledger::default());
-        assert_eq!(annotation_name(TransactionId(7)), "ledger 1 of transaction 7");
+        assert_eq!(
+            serde_json::from_str::<Ledger>("{}").unwrap(),
+            Ledger::default()
+        );
+        assert_eq!(
+            annotation_name(TransactionId(7)),
+            "ledger 1 of transaction 7"
+        );
     }
 }

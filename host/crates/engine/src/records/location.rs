@@ -1,9 +1,10 @@
-//! Every object is stored with the location in which it was created or last read, and is never handed to a provider that points to a
-//! different one.
+//! Every object is stored with the location in which it was created or last read, and is never
+//! handed to a provider that points to a different one.
 //!
-//! The location is kept in front of the provider's private bytes. These already travel with an object through reads, plans, intents,
-//! replacements and moves between states, so no other part has to know about it. [`Site::admit`] is the only way to get the provider's
-//! own bytes back for a call.
+//! The location is kept in front of the provider's private bytes. These already travel with an
+//! object through reads, plans, intents, replacements and moves between states, so no other part
+//! has to know about it. [`Site::admit`] is the only way to get the provider's own bytes back for a
+//! call.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,16 +16,20 @@ use pravo_model::{Address, Location, Path, Servers, Value};
 
 use crate::shape::clear;
 
-/// The code of the error for an object in another location. A plan holds the resource back instead of failing.
+/// The code of the error for an object in another location. A plan holds the resource back instead
+/// of failing.
 pub(crate) const DISPLACED: &str = "plan.location";
 
-/// The code of the error for an object whose provider cannot tell its account. A plan holds the resource back, and the command fails.
+/// The code of the error for an object whose provider cannot tell its account. A plan holds the
+/// resource back, and the command fails.
 const UNKNOWN_ACCOUNT: &str = "plan.account";
 
-/// Marks private bytes that have a location. It is followed by one line of JSON, and then by the provider's own bytes.
+/// Marks private bytes that have a location. It is followed by one line of JSON, and then by the
+/// provider's own bytes.
 const MARK: &[u8] = b"\0pravo location 1\0";
 
-/// The prefix of a setting that is stored as a hash, because it comes from a sensitive or ephemeral value.
+/// The prefix of a setting that is stored as a hash, because it comes from a sensitive or ephemeral
+/// value.
 const CONCEALED: &str = "(sensitive value) ";
 
 /// Where a provider with one configuration points.
@@ -61,13 +66,20 @@ pub(crate) enum Mismatch {
 }
 
 impl Site {
-    /// Determines as much as possible without starting the provider. Settings that depend on the `hidden` parts of the configuration are
-    /// stored as hashes.
-    pub(crate) fn new(providers: &dyn Providers, binding: &ProviderBinding, config: &Value, hidden: &[Path]) -> Self {
+    /// Determines as much as possible without starting the provider. Settings that depend on the
+    /// `hidden` parts of the configuration are stored as hashes.
+    pub(crate) fn new(
+        providers: &dyn Providers,
+        binding: &ProviderBinding,
+        config: &Value,
+        hidden: &[Path],
+    ) -> Self {
         let mut location = providers.location(binding, config);
         if let Some(location) = location.as_mut().filter(|_| !hidden.is_empty()) {
             let mut public = config.clone();
-            hidden.iter().for_each(|path| clear(&mut public, path.steps()));
+            hidden
+                .iter()
+                .for_each(|path| clear(&mut public, path.steps()));
             let public = providers.location(binding, &public).unwrap_or_default();
             conceal_others(&mut location.address, &public.address);
             conceal_others(&mut location.login, &public.login);
@@ -77,7 +89,10 @@ impl Site {
                 servers.granted.retain(|host| public.granted.contains(host));
             }
         }
-        Self { location, probe: Probe::NotYet }
+        Self {
+            location,
+            probe: Probe::NotYet,
+        }
     }
 
     /// The site with the running provider's answer about its account.
@@ -100,21 +115,34 @@ impl Site {
 
     /// Compares a recorded location with this one, as far as this one is known yet.
     pub(crate) fn check(&self, recorded: &Location) -> Result<(), Mismatch> {
-        let Some(current) = &self.location else { return Ok(()) };
+        let Some(current) = &self.location else {
+            return Ok(());
+        };
         let mut lines = differences(&recorded.address, &current.address);
-        if let (Some(then), Some(now), true) = (&recorded.servers, &current.servers, lines.is_empty()) {
+        if let (Some(then), Some(now), true) =
+            (&recorded.servers, &current.servers, lines.is_empty())
+        {
             lines = server_differences(then, now);
         }
         match (&recorded.account, &current.account, &self.probe) {
-            (Some(then), Some(now), _) => lines.extend((then != now).then(|| format!("account: {then:?} -> {now:?}"))),
-            (Some(_), None, Probe::Failed(reason)) if lines.is_empty() => return Err(Mismatch::UnknownAccount(reason.clone())),
+            (Some(then), Some(now), _) => {
+                lines.extend((then != now).then(|| format!("account: {then:?} -> {now:?}")))
+            }
+            (Some(_), None, Probe::Failed(reason)) if lines.is_empty() => {
+                return Err(Mismatch::UnknownAccount(reason.clone()));
+            }
             (Some(_), None, Probe::Failed(_) | Probe::NotYet) => {}
             _ => lines.extend(differences(&recorded.login, &current.login)),
         }
-        if lines.is_empty() { Ok(()) } else { Err(Mismatch::Different(lines.join("\n"))) }
+        if lines.is_empty() {
+            Ok(())
+        } else {
+            Err(Mismatch::Different(lines.join("\n")))
+        }
     }
 
-    /// Checks that an object with these stored private bytes lives here. One without a location is admitted anywhere.
+    /// Checks that an object with these stored private bytes lives here. One without a location is
+    /// admitted anywhere.
     pub(crate) fn admit(&self, stored: &[u8]) -> Result<Admitted, Mismatch> {
         let (recorded, private) = split(stored);
         let mut location = self.location.clone();
@@ -123,7 +151,10 @@ impl Site {
             // A user who is not allowed to look up the account must not erase it for everyone else.
             location.account = location.account.take().or(recorded.account);
         }
-        Ok(Admitted { private: private.to_vec(), location })
+        Ok(Admitted {
+            private: private.to_vec(),
+            location,
+        })
     }
 }
 
@@ -135,20 +166,34 @@ impl Admitted {
 }
 
 impl Mismatch {
-    /// The mismatch for a record without a location, if its object and all others of its instance are missing or different.
+    /// The mismatch for a record without a location, if its object and all others of its instance
+    /// are missing or different.
     pub(crate) fn not_found() -> Self {
-        Self::Different("The state has no location for these objects, and none of them was found here as recorded.".to_owned())
+        Self::Different(
+            "The state has no location for these objects, and none of them was found here as \
+             recorded."
+                .to_owned(),
+        )
     }
 
     /// The error for one resource.
     pub(crate) fn about(self, address: &Address) -> Diagnostic {
         let error = match self {
-            Self::Different(lines) => {
-                Diagnostic::error(DISPLACED, format!("{address} is in a different location from the one that its provider points to now"))
-                    .with_detail(lines)
-                    .with_help("point the provider to the original location, or run pravo plan to see how to confirm the new one")
+            Self::Different(lines) => Diagnostic::error(
+                DISPLACED,
+                format!(
+                    "{address} is in a different location from the one that its provider points \
+                     to now"
+                ),
+            )
+            .with_detail(lines)
+            .with_help(
+                "point the provider to the original location, or run pravo plan to see how to \
+                 confirm the new one",
+            ),
+            Self::UnknownAccount(reason) => {
+                unknown_account(&format!("the provider of {address}"), reason)
             }
-            Self::UnknownAccount(reason) => unknown_account(&format!("the provider of {address}"), reason),
         };
         error.with_path(address.to_string())
     }
@@ -163,11 +208,18 @@ impl Mismatch {
     }
 }
 
-/// The error for a provider that could not be asked for its account. Nothing suggests that it has moved, so `--relocate` is not offered.
+/// The error for a provider that could not be asked for its account. Nothing suggests that it has
+/// moved, so `--relocate` is not offered.
 pub(crate) fn unknown_account(provider: &str, reason: String) -> Diagnostic {
-    Diagnostic::error(UNKNOWN_ACCOUNT, format!("pravo cannot tell which account {provider} points to"))
-        .with_detail(reason)
-        .with_help("make the service reachable with these credentials; until then, its objects are neither read nor changed")
+    Diagnostic::error(
+        UNKNOWN_ACCOUNT,
+        format!("pravo cannot tell which account {provider} points to"),
+    )
+    .with_detail(reason)
+    .with_help(
+        "make the service reachable with these credentials; until then, its objects are neither \
+         read nor changed",
+    )
 }
 
 fn join(location: Option<&Location>, private: Vec<u8>) -> Vec<u8> {
@@ -175,14 +227,21 @@ fn join(location: Option<&Location>, private: Vec<u8>) -> Vec<u8> {
     if location.is_none() && !private.starts_with(MARK) {
         return private;
     }
-    [MARK, &serde_json::to_vec(&location).unwrap_or_default(), b"\n", &private].concat()
+    [
+        MARK,
+        &serde_json::to_vec(&location).unwrap_or_default(),
+        b"\n",
+        &private,
+    ]
+    .concat()
 }
 
 /// The location in stored private bytes, and the provider's own bytes.
 pub(crate) fn split(stored: &[u8]) -> (Option<Location>, &[u8]) {
     let marked = || {
         let rest = stored.strip_prefix(MARK)?;
-        let (json, private) = rest.split_at_checked(rest.iter().position(|byte| *byte == b'\n')? + 1)?;
+        let (json, private) =
+            rest.split_at_checked(rest.iter().position(|byte| *byte == b'\n')? + 1)?;
         Some((serde_json::from_slice(json).ok()?, private))
     };
     marked().unwrap_or((None, stored))
@@ -190,12 +249,18 @@ pub(crate) fn split(stored: &[u8]) -> (Option<Location>, &[u8]) {
 
 /// The locations of a record's objects, deposed ones included.
 pub(crate) fn of_record(record: &Record) -> impl Iterator<Item = Location> {
-    record.objects().filter_map(|object| split(&object.private).0)
+    record
+        .objects()
+        .filter_map(|object| split(&object.private).0)
 }
 
-/// Whether a record has an object from before locations were stored, or from another program's state.
+/// Whether a record has an object from before locations were stored, or from another program's
+/// state.
 pub(crate) fn is_missing(record: &Record) -> bool {
-    record.object.as_ref().is_some_and(|object| split(&object.private).0.is_none())
+    record
+        .object
+        .as_ref()
+        .is_some_and(|object| split(&object.private).0.is_none())
 }
 
 /// Removes the locations from a record, so that its objects are admitted anywhere.
@@ -203,41 +268,73 @@ pub(crate) fn forget(record: &mut Record) {
     relocate(record, &Site::default());
 }
 
-/// Sets the location of a record's objects to that of a site. The account is filled in by their next read.
+/// Sets the location of a record's objects to that of a site. The account is filled in by their
+/// next read.
 pub(crate) fn relocate(record: &mut Record, site: &Site) {
-    for object in record.object.iter_mut().chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object)) {
+    for object in record
+        .object
+        .iter_mut()
+        .chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object))
+    {
         object.private = join(site.location(), split(&object.private).1.to_vec());
     }
 }
 
 fn conceal(value: &str) -> String {
-    format!("{CONCEALED}{:.16}", blake3::Hash::from(blake3::derive_key("pravo location", value.as_bytes())).to_hex())
+    format!(
+        "{CONCEALED}{:.16}",
+        blake3::Hash::from(blake3::derive_key("pravo location", value.as_bytes())).to_hex()
+    )
 }
 
 /// Conceals the settings that do not have the same value in `public`.
 fn conceal_others(settings: &mut BTreeMap<String, String>, public: &BTreeMap<String, String>) {
-    settings.iter_mut().filter(|(name, value)| public.get(*name) != Some(value)).for_each(|(_, value)| *value = conceal(value));
+    settings
+        .iter_mut()
+        .filter(|(name, value)| public.get(*name) != Some(value))
+        .for_each(|(_, value)| *value = conceal(value));
 }
 
-/// The settings that differ, or else the granted hosts that were replaced. Only adding grants, or only narrowing them, moves nothing.
+/// The settings that differ, or else the granted hosts that were replaced. Only adding grants, or
+/// only narrowing them, moves nothing.
 fn server_differences(recorded: &Servers, current: &Servers) -> Vec<String> {
     let beyond = |one: &Servers, other: &Servers| {
-        let hosts = one.granted.iter().filter(|host| !other.granted.iter().any(|grant| grant.includes(host)));
+        let hosts = one
+            .granted
+            .iter()
+            .filter(|host| !other.granted.iter().any(|grant| grant.includes(host)));
         hosts.map(Host::to_string).collect::<Vec<_>>().join(", ")
     };
-    let (mut lines, removed, added) = (differences(&recorded.settings, &current.settings), beyond(recorded, current), beyond(current, recorded));
+    let (mut lines, removed, added) = (
+        differences(&recorded.settings, &current.settings),
+        beyond(recorded, current),
+        beyond(current, recorded),
+    );
     if lines.is_empty() && !removed.is_empty() && !added.is_empty() {
         lines.push(format!("granted hosts: {removed:?} -> {added:?}"));
     }
     lines
 }
 
-fn differences(recorded: &BTreeMap<String, String>, current: &BTreeMap<String, String>) -> Vec<String> {
+fn differences(
+    recorded: &BTreeMap<String, String>,
+    current: &BTreeMap<String, String>,
+) -> Vec<String> {
     let difference = |name: &String| match (recorded.get(name), current.get(name)) {
-        (Some(then), Some(now)) if then == now || conceal(then) == *now || *then == conceal(now) => None,
+        (Some(then), Some(now))
+            if then == now || conceal(then) == *now || *then == conceal(now) =>
+        {
+            None
+        }
         (then, now) => Some(format!("{name}: {} -> {}", shown(then), shown(now))),
     };
-    recorded.keys().chain(current.keys()).collect::<BTreeSet<_>>().into_iter().filter_map(difference).collect()
+    recorded
+        .keys()
+        .chain(current.keys())
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .filter_map(difference)
+        .collect()
 }
 
 fn shown(setting: Option<&String>) -> String {
@@ -256,7 +353,10 @@ mod tests {
         let mut location = Location::default();
         location.address.insert("region".into(), region.into());
         location.login.insert("profile".into(), profile.into());
-        Site { location: Some(location), probe: Probe::NotYet }
+        Site {
+            location: Some(location),
+            probe: Probe::NotYet,
+        }
     }
 
     fn stored(site: &Site) -> Vec<u8> {
@@ -273,50 +373,108 @@ mod tests {
 
     #[test]
     fn the_account_decides_if_it_is_known_and_the_login_otherwise() {
-        let at = |profile, account: Option<&str>| site("a", profile).with_account(Ok(account.map(str::to_owned)));
-        assert_eq!(verdict(&at("me", Some("1")), &at("you", Some("1"))), "own\nbytes");
-        assert_eq!(verdict(&at("me", Some("1")), &at("me", Some("2"))), r#"account: "1" -> "2""#);
-        assert_eq!(verdict(&at("me", None), &at("you", Some("1"))), r#"profile: "me" -> "you""#);
-        assert_eq!(verdict(&at("me", Some("1")), &at("you", None)), r#"profile: "me" -> "you""#);
-        assert_eq!(verdict(&at("me", Some("1")), &site("b", "me")), r#"region: "a" -> "b""#);
+        let at = |profile, account: Option<&str>| {
+            site("a", profile).with_account(Ok(account.map(str::to_owned)))
+        };
+        assert_eq!(
+            verdict(&at("me", Some("1")), &at("you", Some("1"))),
+            "own\nbytes"
+        );
+        assert_eq!(
+            verdict(&at("me", Some("1")), &at("me", Some("2"))),
+            r#"account: "1" -> "2""#
+        );
+        assert_eq!(
+            verdict(&at("me", None), &at("you", Some("1"))),
+            r#"profile: "me" -> "you""#
+        );
+        assert_eq!(
+            verdict(&at("me", Some("1")), &at("you", None)),
+            r#"profile: "me" -> "you""#
+        );
+        assert_eq!(
+            verdict(&at("me", Some("1")), &site("b", "me")),
+            r#"region: "a" -> "b""#
+        );
         let failed = site("a", "me").with_account(Err("timeout".into()));
         assert_eq!(verdict(&at("me", Some("1")), &failed), "unknown: timeout");
     }
 
     #[test]
     fn format_1_is_read_and_written() {
-        let (fixture, site) = (include_bytes!("../../../../../tests/fixtures/format-1.location"), site("a", "me").with_account(Ok(Some("1".into()))));
-        assert_eq!(split(fixture), (site.location.clone(), b"own\nbytes".as_slice()));
+        let (fixture, site) = (
+            include_bytes!("../../../../../tests/fixtures/format-1.location"),
+            site("a", "me").with_account(Ok(Some("1".into()))),
+        );
+        assert_eq!(
+            split(fixture),
+            (site.location.clone(), b"own\nbytes".as_slice())
+        );
         assert_eq!(stored(&site), fixture);
     }
 
     fn component(forge: &str, granted: &str) -> Site {
-        let (mut site, granted) = (site("a", "me"), granted.split(' ').map(|host| host.parse().unwrap()).collect());
-        site.location.as_mut().unwrap().servers = Some(Servers { settings: [("forge".into(), forge.into())].into(), granted });
+        let (mut site, granted) = (
+            site("a", "me"),
+            granted
+                .split(' ')
+                .map(|host| host.parse().unwrap())
+                .collect(),
+        );
+        site.location.as_mut().unwrap().servers = Some(Servers {
+            settings: [("forge".into(), forge.into())].into(),
+            granted,
+        });
         site
     }
 
     #[test]
     fn servers_are_read_and_written() {
-        let (fixture, site) = (include_bytes!("../../../../../tests/fixtures/format-1-servers.location"), component("x/git", "x:443"));
-        assert_eq!(split(fixture), (site.location.clone(), b"own\nbytes".as_slice()));
+        let (fixture, site) = (
+            include_bytes!("../../../../../tests/fixtures/format-1-servers.location"),
+            component("x/git", "x:443"),
+        );
+        assert_eq!(
+            split(fixture),
+            (site.location.clone(), b"own\nbytes".as_slice())
+        );
         assert_eq!(stored(&site), fixture);
     }
 
     #[test]
     fn servers_count_if_both_locations_have_them() {
         let then = component("x", "x *.y.z");
-        assert_eq!(verdict(&then, &component("w", "w x *.y.z")), r#"forge: "x" -> "w""#);
-        assert_eq!(verdict(&then, &component("x", "x w")), r#"granted hosts: "*.y.z" -> "w""#);
-        for now in [component("x", "x"), component("x", "x:443 a.y.z"), component("x", "w x *.y.z"), site("a", "me")] {
-            assert_eq!([verdict(&then, &now), verdict(&now, &then)], ["own\nbytes"; 2]);
+        assert_eq!(
+            verdict(&then, &component("w", "w x *.y.z")),
+            r#"forge: "x" -> "w""#
+        );
+        assert_eq!(
+            verdict(&then, &component("x", "x w")),
+            r#"granted hosts: "*.y.z" -> "w""#
+        );
+        for now in [
+            component("x", "x"),
+            component("x", "x:443 a.y.z"),
+            component("x", "w x *.y.z"),
+            site("a", "me"),
+        ] {
+            assert_eq!(
+                [verdict(&then, &now), verdict(&now, &then)],
+                ["own\nbytes"; 2]
+            );
         }
     }
 
     #[test]
     fn a_concealed_setting_equals_its_plain_form() {
-        assert_eq!(verdict(&site(&conceal("a"), "me"), &site("a", "me")), "own\nbytes");
-        assert_eq!(verdict(&site(&conceal("a"), "me"), &site("b", "me")), r#"region: (sensitive value) -> "b""#);
+        assert_eq!(
+            verdict(&site(&conceal("a"), "me"), &site("a", "me")),
+            "own\nbytes"
+        );
+        assert_eq!(
+            verdict(&site(&conceal("a"), "me"), &site("b", "me")),
+            r#"region: (sensitive value) -> "b""#
+        );
     }
 
     #[test]

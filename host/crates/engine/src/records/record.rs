@@ -1,7 +1,8 @@
 //! Encodes objects for the state, and decodes them without a provider.
 //!
-//! Reading one attribute of a record decodes only that attribute. Upgrading a record from an older schema is the provider's job. Here, such a
-//! record is read as far as it matches the current schema.
+//! Reading one attribute of a record decodes only that attribute. Upgrading a record from an older
+//! schema is the provider's job. Here, such a record is read as far as it matches the current
+//! schema.
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::CurrentObject;
@@ -14,8 +15,9 @@ use serde_json::value::RawValue;
 use crate::providers::subject::Subject;
 use pravo_model::json;
 
-/// The `read_at` of a record whose object a deletion may have affected. The next plan reads it regardless of its refresh age. (Zero marks a
-/// record that is not known to have been read in its location, such as one from another program's state.)
+/// The `read_at` of a record whose object a deletion may have affected. The next plan reads it
+/// regardless of its refresh age. (Zero marks a record that is not known to have been read in its
+/// location, such as one from another program's state.)
 pub(crate) const UNVERIFIED: Timestamp = Timestamp(1);
 
 pub(crate) fn is_unverified(head: &Head) -> bool {
@@ -26,20 +28,37 @@ pub(crate) fn is_unverified(head: &Head) -> bool {
 ///
 /// # Errors
 /// If the value does not match the schema, which is a provider bug.
-pub(crate) fn store(subject: &Subject, object: &CurrentObject, sensitive: &[Path]) -> Result<Object, Diagnostic> {
-    let attributes = json::encode_bytes(&object.value, subject.value_type())
-        .map_err(|error| subject.reporter.bug(subject.package(), &format!("its object cannot be stored: {error}"), &[]))?;
-    Ok(Object { attributes, schema_version: subject.schema().version, private: object.private.clone(), sensitive: sensitive.to_vec() })
+pub(crate) fn store(
+    subject: &Subject,
+    object: &CurrentObject,
+    sensitive: &[Path],
+) -> Result<Object, Diagnostic> {
+    let attributes = json::encode_bytes(&object.value, subject.value_type()).map_err(|error| {
+        subject.reporter.bug(
+            subject.package(),
+            &format!("its object cannot be stored: {error}"),
+            &[],
+        )
+    })?;
+    Ok(Object {
+        attributes,
+        schema_version: subject.schema().version,
+        private: object.private.clone(),
+        sensitive: sensitive.to_vec(),
+    })
 }
 
 /// The current object of a record, decoded by [`Subject::restore`]. It is null if there is none.
 pub(crate) fn current(subject: &Subject, record: Option<&Record>) -> Value {
-    record.and_then(|record| record.object.as_ref()).map_or(Value::Null, |object| subject.restore(object))
+    record
+        .and_then(|record| record.object.as_ref())
+        .map_or(Value::Null, |object| subject.restore(object))
 }
 
 /// One attribute of a stored object, or a part of it. It is null if it does not exist.
 pub(crate) fn attribute(subject: &Subject, object: &Object, path: &Path) -> Value {
-    let Some((PathStep::Attribute(name) | PathStep::Key(name), rest)) = path.steps().split_first() else {
+    let Some((PathStep::Attribute(name) | PathStep::Key(name), rest)) = path.steps().split_first()
+    else {
         return subject.restore(object);
     };
     let shape = subject.shape();
@@ -52,11 +71,14 @@ pub(crate) fn attribute(subject: &Subject, object: &Object, path: &Path) -> Valu
         (None, None) => return Value::Null,
     };
     let raw = entry(&object.attributes, name);
-    let value = raw.and_then(|raw| json::decode_bytes(raw.get().as_bytes(), &kind).ok()).unwrap_or_default();
+    let value = raw
+        .and_then(|raw| json::decode_bytes(raw.get().as_bytes(), &kind).ok())
+        .unwrap_or_default();
     value.get(&Path(rest.to_vec())).cloned().unwrap_or_default()
 }
 
-/// Finds one entry of a JSON object. Earlier entries are skipped, and later ones are not read at all.
+/// Finds one entry of a JSON object. Earlier entries are skipped, and later ones are not read at
+/// all.
 fn entry<'a>(json: &'a [u8], name: &str) -> Option<&'a RawValue> {
     struct Only<'n, 'de>(&'n str, &'n mut Option<&'de RawValue>);
 
@@ -89,8 +111,8 @@ fn entry<'a>(json: &'a [u8], name: &str) -> Option<&'a RawValue> {
     found
 }
 
-/// A hash of everything in a record that a plan may depend on. It leaves out the fingerprint, the edges and the times, but includes whether
-/// the record is unverified.
+/// A hash of everything in a record that a plan may depend on. It leaves out the fingerprint, the
+/// edges and the times, but includes whether the record is unverified.
 pub(crate) fn stamp(record: &Record) -> [u8; 16] {
     let mut hasher = blake3::Hasher::new();
     let mut part = |bytes: &[u8]| {
@@ -106,12 +128,18 @@ pub(crate) fn stamp(record: &Record) -> [u8; 16] {
         part(&object.schema_version.to_le_bytes());
     }
     part(&[u8::from(record.object.is_some())]);
-    record.deposed.iter().for_each(|deposed| part(deposed.key.as_bytes()));
+    record
+        .deposed
+        .iter()
+        .for_each(|deposed| part(deposed.key.as_bytes()));
     if is_unverified(&record.head) {
         part(b"unverified");
     }
     let mut short = [0; 16];
-    short.iter_mut().zip(hasher.finalize().as_bytes()).for_each(|(to, from)| *to = *from);
+    short
+        .iter_mut()
+        .zip(hasher.finalize().as_bytes())
+        .for_each(|(to, from)| *to = *from);
     short
 }
 

@@ -1,7 +1,9 @@
-//! Types whose objects become due as time passes, such as certificates and leases. Every plan reads them.
+//! Types whose objects become due as time passes, such as certificates and leases. Every plan reads
+//! them.
 //!
-//! Components declare this in their schema. Binary providers cannot, so their types are recognised by the attributes that control renewal, or
-//! by having once planned a change when neither the configuration nor the object had changed.
+//! Components declare this in their schema. Binary providers cannot, so their types are recognised
+//! by the attributes that control renewal, or by having once planned a change when neither the
+//! configuration nor the object had changed.
 
 use std::collections::BTreeSet;
 
@@ -22,35 +24,56 @@ pub(crate) struct Renewal {
 
 impl Renewal {
     pub(crate) fn of(block: &Block) -> Self {
-        let configurable = block.attributes.iter().filter(|(_, attribute)| attribute.optional || !attribute.computed).map(|(name, _)| name);
-        let switches = configurable.chain(block.blocks.keys()).filter(|name| is_switch(name)).cloned().collect();
+        let configurable = block
+            .attributes
+            .iter()
+            .filter(|(_, attribute)| attribute.optional || !attribute.computed)
+            .map(|(name, _)| name);
+        let switches = configurable
+            .chain(block.blocks.keys())
+            .filter(|name| is_switch(name))
+            .cloned()
+            .collect();
         let is_opt_in = block.attributes.contains_key("auto_renew");
-        Self { always: !is_opt_in && block.attributes.keys().any(|name| tracks_a_deadline(name)), switches }
+        Self {
+            always: !is_opt_in && block.attributes.keys().any(|name| tracks_a_deadline(name)),
+            switches,
+        }
     }
 
     /// Whether an object with this configuration becomes due.
     pub(crate) fn applies(&self, config: &Value) -> bool {
-        self.always || self.switches.iter().any(|name| !config.attribute(name).is_zero())
+        self.always
+            || self
+                .switches
+                .iter()
+                .any(|name| !config.attribute(name).is_zero())
     }
 }
 
-/// Names such as `auto_renew`, `early_renewal_duration` and `rotate_before_days`. A plain `rotation_period` does not count, because the
-/// service handles that itself.
+/// Names such as `auto_renew`, `early_renewal_duration` and `rotate_before_days`. A plain
+/// `rotation_period` does not count, because the service handles that itself.
 fn is_switch(name: &str) -> bool {
     let has = |wanted: &[&str]| name.split('_').any(|word| wanted.contains(&word));
-    has(&["renew", "renewal"]) || has(&["rotate", "rotation"]) && has(&["before", "early", "configuration"])
+    has(&["renew", "renewal"])
+        || has(&["rotate", "rotation"]) && has(&["before", "early", "configuration"])
 }
 
-/// Names such as `min_days_remaining`, which have a default, and attributes in which a provider tracks a deadline itself.
+/// Names such as `min_days_remaining`, which have a default, and attributes in which a provider
+/// tracks a deadline itself.
 fn tracks_a_deadline(name: &str) -> bool {
-    name.starts_with("min_") && name.ends_with("_remaining") || ["ready_for_renewal", "rotation_rfc3339", "lease_started"].contains(&name)
+    name.starts_with("min_") && name.ends_with("_remaining")
+        || ["ready_for_renewal", "rotation_rfc3339", "lease_started"].contains(&name)
 }
 
 /// The types that were seen to renew, as provider package and type name.
 pub(crate) type Observed = BTreeSet<(String, String)>;
 
 pub(crate) fn observed(state: &dyn StateView) -> Result<Observed, StateError> {
-    Ok(state.annotation(OBSERVED)?.and_then(|list| serde_json::from_slice(&list).ok()).unwrap_or_default())
+    Ok(state
+        .annotation(OBSERVED)?
+        .and_then(|list| serde_json::from_slice(&list).ok())
+        .unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -61,23 +84,38 @@ mod tests {
 
     fn renews(configurable: &[&str], read_only: &[&str], set: &[&str]) -> bool {
         let mut block = schema([("id", computed(Type::String))]);
-        block.attributes.extend(configurable.iter().map(|name| ((*name).into(), optional(Type::String))));
-        block.attributes.extend(read_only.iter().map(|name| ((*name).into(), computed(Type::String))));
-        Renewal::of(&block).applies(&Value::object(set.iter().map(|name| (*name, Value::from("1")))))
+        block.attributes.extend(
+            configurable
+                .iter()
+                .map(|name| ((*name).into(), optional(Type::String))),
+        );
+        block.attributes.extend(
+            read_only
+                .iter()
+                .map(|name| ((*name).into(), computed(Type::String))),
+        );
+        Renewal::of(&block).applies(&Value::object(
+            set.iter().map(|name| (*name, Value::from("1"))),
+        ))
     }
 
     #[test]
     fn a_deadline_with_a_default_always_counts() {
         assert!(renews(&["min_days_remaining"], &[], &[]));
-        assert!(renews(&["early_renewal_hours"], &["ready_for_renewal"], &[]));
+        assert!(renews(
+            &["early_renewal_hours"],
+            &["ready_for_renewal"],
+            &[]
+        ));
         assert!(renews(&["rotation_days", "rotation_rfc3339"], &[], &[]));
     }
 
     #[test]
     fn a_switch_counts_only_if_it_is_set() {
-        for (configurable, switch) in
-            [(&["auto_renew", "min_seconds_remaining"][..], "auto_renew"), (&["early_renewal_duration"], "early_renewal_duration")]
-        {
+        for (configurable, switch) in [
+            (&["auto_renew", "min_seconds_remaining"][..], "auto_renew"),
+            (&["early_renewal_duration"], "early_renewal_duration"),
+        ] {
             assert!(!renews(configurable, &["pending_renewal"], &[]));
             assert!(renews(configurable, &["pending_renewal"], &[switch]));
         }
@@ -85,6 +123,10 @@ mod tests {
 
     #[test]
     fn what_the_service_rotates_does_not_count() {
-        assert!(!renews(&["rotation_period", "enable_key_rotation"], &[], &["rotation_period", "enable_key_rotation"]));
+        assert!(!renews(
+            &["rotation_period", "enable_key_rotation"],
+            &[],
+            &["rotation_period", "enable_key_rotation"]
+        ));
     }
 }

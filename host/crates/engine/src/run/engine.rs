@@ -9,8 +9,8 @@ use super::interrupt::Interrupt;
 use super::observer::{Observer, Silent};
 use crate::front_end::FrontEnd;
 
-/// What every run needs. Each command is a method, defined next to its implementation: `plan`, `apply`, `drift`, `evaluation`, `query`,
-/// `migrate` and `prepare_undo`.
+/// What every run needs. Each command is a method, defined next to its implementation: `plan`,
+/// `apply`, `drift`, `evaluation`, `query`, `migrate` and `prepare_undo`.
 #[derive(Clone)]
 pub struct Engine<'a> {
     pub(crate) front_end: &'a dyn FrontEnd,
@@ -23,7 +23,13 @@ pub struct Engine<'a> {
 impl<'a> Engine<'a> {
     /// An engine that has no policies, reports no events and is never interrupted.
     pub fn new(front_end: &'a dyn FrontEnd, providers: Arc<dyn Providers>) -> Self {
-        Self { front_end, providers, policies: &[], observer: Arc::new(Silent), interrupt: Interrupt::new() }
+        Self {
+            front_end,
+            providers,
+            policies: &[],
+            observer: Arc::new(Silent),
+            interrupt: Interrupt::new(),
+        }
     }
 
     /// Checks every plan against these policies, including the plans of further rounds of an apply.

@@ -9,7 +9,8 @@ use pravo_model::state::{StateError, StateErrorKind};
 
 use crate::providers::diagnostics::{DENIED, some_of};
 
-/// A run that was rejected or cannot continue. A plan has changed nothing. Whatever an apply has already done is reported in its own result.
+/// A run that was rejected or cannot continue. A plan has changed nothing. Whatever an apply has
+/// already done is reported in its own result.
 #[derive(Clone, Debug, Default)]
 pub struct Failure {
     /// The reasons, including at least one error.
@@ -24,7 +25,11 @@ impl Failure {
     /// Builds one from diagnostics, keeping their order and dropping duplicates.
     pub fn new(mut diagnostics: Vec<Diagnostic>, sources: SourceMap) -> Self {
         drop_repetitions(&mut diagnostics);
-        Self { diagnostics, sources, interrupted: false }
+        Self {
+            diagnostics,
+            sources,
+            interrupted: false,
+        }
     }
 
     /// Builds one from a single diagnostic that has no source position.
@@ -34,8 +39,12 @@ impl Failure {
 
     /// The failure for a run that the operator interrupted.
     pub fn interrupted() -> Self {
-        let diagnostic = Diagnostic::error("engine.interrupted", "interrupted: nothing was changed");
-        Self { interrupted: true, ..Self::of(diagnostic) }
+        let diagnostic =
+            Diagnostic::error("engine.interrupted", "interrupted: nothing was changed");
+        Self {
+            interrupted: true,
+            ..Self::of(diagnostic)
+        }
     }
 }
 
@@ -48,16 +57,36 @@ pub(crate) fn drop_repetitions(diagnostics: &mut Vec<Diagnostic>) {
 
 /// A request that the gateway refuses fails all calls in its process. They share one error.
 fn merge_denials(diagnostics: &mut Vec<Diagnostic>) {
-    let reason = |error: &Diagnostic| Some(error.summary.strip_prefix(&error.path).filter(|_| error.code == DENIED)?.to_owned());
+    let reason = |error: &Diagnostic| {
+        Some(
+            error
+                .summary
+                .strip_prefix(&error.path)
+                .filter(|_| error.code == DENIED)?
+                .to_owned(),
+        )
+    };
     let mut others = HashMap::<String, Vec<Address>>::new();
-    diagnostics.retain(|error| match reason(error).map(|reason| others.entry(reason)) {
-        Some(Entry::Occupied(mut first)) => error.path.parse().map(|address| first.get_mut().push(address)).is_err(),
-        Some(Entry::Vacant(first)) => first.insert(Vec::new()).is_empty(),
-        None => true,
-    });
+    diagnostics.retain(
+        |error| match reason(error).map(|reason| others.entry(reason)) {
+            Some(Entry::Occupied(mut first)) => error
+                .path
+                .parse()
+                .map(|address| first.get_mut().push(address))
+                .is_err(),
+            Some(Entry::Vacant(first)) => first.insert(Vec::new()).is_empty(),
+            None => true,
+        },
+    );
     for error in diagnostics {
-        if let Some(others) = reason(error).and_then(|reason| others.remove(&reason)).filter(|others| !others.is_empty()) {
-            let line = format!("This also stopped {}, and any of them may have caused it.", some_of(&others));
+        if let Some(others) = reason(error)
+            .and_then(|reason| others.remove(&reason))
+            .filter(|others| !others.is_empty())
+        {
+            let line = format!(
+                "This also stopped {}, and any of them may have caused it.",
+                some_of(&others)
+            );
             error.detail = format!("{line}\n{}", error.detail).trim_end().to_owned();
         }
     }
@@ -86,10 +115,33 @@ mod tests {
 
     #[test]
     fn calls_that_one_refusal_has_stopped_share_an_error() {
-        let denied =
-            |address: &str, request: &str| Diagnostic::error(DENIED, format!("{address}: stopped at {request}")).with_path(address.to_owned());
-        let failure = Failure::new(vec![denied("a", "PUT"), denied("b", "POST"), denied("c", "PUT"), denied("d", "PUT")], SourceMap::new());
-        let shown: Vec<_> = failure.diagnostics.iter().map(|error| (error.summary.as_str(), error.detail.as_str())).collect();
-        assert_eq!(shown, [("a: stopped at PUT", "This also stopped c, d, and any of them may have caused it."), ("b: stopped at POST", "")]);
+        let denied = |address: &str, request: &str| {
+            Diagnostic::error(DENIED, format!("{address}: stopped at {request}"))
+                .with_path(address.to_owned())
+        };
+        let failure = Failure::new(
+            vec![
+                denied("a", "PUT"),
+                denied("b", "POST"),
+                denied("c", "PUT"),
+                denied("d", "PUT"),
+            ],
+            SourceMap::new(),
+        );
+        let shown: Vec<_> = failure
+            .diagnostics
+            .iter()
+            .map(|error| (error.summary.as_str(), error.detail.as_str()))
+            .collect();
+        assert_eq!(
+            shown,
+            [
+                (
+                    "a: stopped at PUT",
+                    "This also stopped c, d, and any of them may have caused it."
+                ),
+                ("b: stopped at POST", "")
+            ]
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! Interrupting a run.
 //!
-//! After the first interrupt, nothing new is started and the run waits for work in progress. A second one shortens that wait.
+//! After the first interrupt, nothing new is started and the run waits for work in progress. A
+//! second one shortens that wait.
 
 use std::sync::Arc;
 

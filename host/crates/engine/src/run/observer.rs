@@ -1,6 +1,7 @@
 //! The events that a run reports while it is in progress, in the order in which they happen.
 //!
-//! The engine prints nothing. Each line of output can be produced from a single event, and the caller decides on wording, colours and streams.
+//! The engine prints nothing. Each line of output can be produced from a single event, and the
+//! caller decides on wording, colours and streams.
 
 use std::time::Duration;
 
@@ -55,7 +56,8 @@ pub enum RunEvent {
         /// Its id, if it has one that may be shown.
         id: Option<String>,
     },
-    /// An operation is still running. This is sent every ten seconds: `pet: Still creating... [10s elapsed]`.
+    /// An operation is still running. This is sent every ten seconds:
+    /// `pet: Still creating... [10s elapsed]`.
     Still {
         /// The resource.
         address: Address,
@@ -65,9 +67,10 @@ pub enum RunEvent {
         #[serde(serialize_with = "milliseconds")]
         elapsed: Duration,
     },
-    /// An operation is done and durable. After [`Operation::CreateReplacement`] nothing is printed. Instead, [`Operation::DeletePrevious`]
-    /// completes the replacement (`Replacement complete after 0s [id=…]`), with the time since the replacement began and the id of the new
-    /// object.
+    /// An operation is done and durable. After [`Operation::CreateReplacement`] nothing is printed.
+    /// Instead, [`Operation::DeletePrevious`] completes the replacement
+    /// (`Replacement complete after 0s [id=…]`), with the time since the replacement began and the
+    /// id of the new object.
     Completed {
         /// The resource.
         address: Address,
@@ -100,12 +103,14 @@ pub enum RunEvent {
         /// What failed.
         because: Address,
     },
-    /// A warning from a provider or the engine during an apply. The warnings of a plan are in its document.
+    /// A warning from a provider or the engine during an apply. The warnings of a plan are in its
+    /// document.
     Warning {
         /// The warning.
         diagnostic: Box<Diagnostic>,
     },
-    /// The operator interrupted the run. Nothing new is started, and the run waits for work in progress.
+    /// The operator interrupted the run. Nothing new is started, and the run waits for work in
+    /// progress.
     Stopping,
 }
 
@@ -128,7 +133,10 @@ pub enum InvocationEvent {
     },
 }
 
-fn milliseconds<S: serde::Serializer>(elapsed: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
+fn milliseconds<S: serde::Serializer>(
+    elapsed: &Duration,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
     serializer.serialize_u64(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))
 }
 

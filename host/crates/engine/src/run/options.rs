@@ -100,6 +100,7 @@ impl Departures {
     }
 
     pub(crate) fn forgotten(&self) -> &Prefixes {
-        self.forgotten.get_or_init(|| self.forget.iter().map(|(named, _)| named).collect())
+        self.forgotten
+            .get_or_init(|| self.forget.iter().map(|(named, _)| named).collect())
     }
 }

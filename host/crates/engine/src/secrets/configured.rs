@@ -1,4 +1,5 @@
-//! The values that a specification puts into sensitive attributes. The front end does not mark them, so they are recognised by value.
+//! The values that a specification puts into sensitive attributes. The front end does not mark
+//! them, so they are recognised by value.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -17,7 +18,8 @@ pub(crate) struct ConfiguredSecrets {
     schemas: HashMap<InstanceId, Arc<ProviderSchema>>,
     /// The values that the sensitive rules of schemas mark.
     by_rule: HashSet<Value>,
-    /// Those values, plus the credentials of providers and whatever schemas declare sensitive or write-only.
+    /// Those values, plus the credentials of providers and whatever schemas declare sensitive or
+    /// write-only.
     all: Secrets,
 }
 
@@ -30,20 +32,49 @@ impl ConfiguredSecrets {
     }
 
     pub(crate) fn add_instance(&mut self, providers: &dyn Providers, instance: &Instance) {
-        let Instance { id, binding, config, .. } = instance;
-        self.schemas.extend(providers.schema(&binding.package).map(|schema| (*id, schema)));
-        let paths = crate::providers::instances::stored::secrets(providers, &binding.package, config, &[]);
-        paths.iter().filter_map(|path| config.get(path)).for_each(|value| self.all.add(value));
+        let Instance {
+            id,
+            binding,
+            config,
+            ..
+        } = instance;
+        self.schemas.extend(
+            providers
+                .schema(&binding.package)
+                .map(|schema| (*id, schema)),
+        );
+        let paths =
+            crate::providers::instances::stored::secrets(providers, &binding.package, config, &[]);
+        paths
+            .iter()
+            .filter_map(|path| config.get(path))
+            .for_each(|value| self.all.add(value));
     }
 
     pub(crate) fn add_body(&mut self, body: &Body) {
-        let Some(schema) = self.schemas.get(&body.instance).and_then(|schema| schema.get(body.kind, &body.type_name)) else { return };
-        let at = |paths: Vec<Path>| paths.into_iter().filter_map(|path| body.config.get(&path)).filter(|value| !value.is_unknown());
+        let Some(schema) = self
+            .schemas
+            .get(&body.instance)
+            .and_then(|schema| schema.get(body.kind, &body.type_name))
+        else {
+            return;
+        };
+        let at = |paths: Vec<Path>| {
+            paths
+                .into_iter()
+                .filter_map(|path| body.config.get(&path))
+                .filter(|value| !value.is_unknown())
+        };
         for value in at(schema.sensitive_by_rule(&body.config)) {
             self.all.add(value);
             self.by_rule.insert(value.clone());
         }
-        at([sensitive_paths((&schema.block).into(), &body.config), body.sensitive.clone()].concat()).for_each(|value| self.all.add(value));
+        at([
+            sensitive_paths((&schema.block).into(), &body.config),
+            body.sensitive.clone(),
+        ]
+        .concat())
+        .for_each(|value| self.all.add(value));
     }
 
     /// Marks the parts of an output that a sensitive rule marks in some body.
@@ -56,8 +87,12 @@ impl ConfiguredSecrets {
     fn find(&self, value: &Value, path: Path, marks: &mut Vec<Path>) {
         match value {
             _ if self.by_rule.contains(value) => marks.push(path),
-            Value::Map(entries) => entries.iter().for_each(|(name, inner)| self.find(inner, path.then(PathStep::Attribute(name.clone())), marks)),
-            Value::List(elements) => (0..).zip(elements).for_each(|(index, inner)| self.find(inner, path.then(PathStep::Index(index)), marks)),
+            Value::Map(entries) => entries.iter().for_each(|(name, inner)| {
+                self.find(inner, path.then(PathStep::Attribute(name.clone())), marks)
+            }),
+            Value::List(elements) => (0..).zip(elements).for_each(|(index, inner)| {
+                self.find(inner, path.then(PathStep::Index(index)), marks)
+            }),
             _ => {}
         }
     }

@@ -1,6 +1,8 @@
-//! Recognises a secret in a string that a provider derived from it, even if the provider converted YAML to JSON or split up a URL.
+//! Recognises a secret in a string that a provider derived from it, even if the provider converted
+//! YAML to JSON or split up a URL.
 //!
-//! Both sides are compared as *skeletons*, which have no escapes, quotes, whitespace, or separators between keys and values.
+//! Both sides are compared as *skeletons*, which have no escapes, quotes, whitespace, or separators
+//! between keys and values.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -13,7 +15,8 @@ const SHORTEST_ENTRY: usize = 6;
 /// What to look for. A search is linear in the length of the text.
 #[derive(Default)]
 pub(crate) struct Copies {
-    /// Secrets that are too short to distinguish from parts of ordinary words. A copy must match one exactly.
+    /// Secrets that are too short to distinguish from parts of ordinary words. A copy must match
+    /// one exactly.
     short: HashSet<Vec<u8>>,
     /// A copy contains one of these.
     long: HashMap<Vec<u8>, Secrecy>,
@@ -24,32 +27,50 @@ pub(crate) struct Copies {
 impl Copies {
     /// `public` holds strings that are shown anyway. Nothing in them counts as a secret.
     pub(crate) fn of(secrets: &Secrets, public: &[&str]) -> Self {
-        let public: HashSet<Vec<u8>> = public.iter().flat_map(|text| words(text).chain([*text])).map(|text| skeleton(&unescaped(text))).collect();
+        let public: HashSet<Vec<u8>> = public
+            .iter()
+            .flat_map(|text| words(text).chain([*text]))
+            .map(|text| skeleton(&unescaped(text)))
+            .collect();
         let mut copies = Self::default();
         for secret in secrets.0.iter().collect::<HashSet<_>>() {
             let whole = unescaped(secret);
             copies.add_secret(&whole, secret.len(), &public);
-            // Percent signs are decoded later, since decoding could create separators that split a URL in the wrong place.
+            // Percent signs are decoded later, since decoding could create separators that split a
+            // URL in the wrong place.
             copies.add_parts(&parts(&without_backslashes(secret)), &public);
         }
         copies
     }
 
-    /// Whether the value of an attribute holds a secret. An id, a name or a host is searched only for parts that are certain to be secret.
+    /// Whether the value of an attribute holds a secret. An id, a name or a host is searched only
+    /// for parts that are certain to be secret.
     pub(crate) fn occur_in(&self, attribute: &str, text: &str) -> bool {
-        let least = if secrecy_of(attribute) == Secrecy::Ordinary { Secrecy::Certain } else { Secrecy::Possible };
+        let least = if secrecy_of(attribute) == Secrecy::Ordinary {
+            Secrecy::Certain
+        } else {
+            Secrecy::Possible
+        };
         let text = skeleton(&unescaped(text));
         let starts_at = |at: usize| {
             let rest = text.get(at..).unwrap_or_default();
-            let lengths = rest.first_chunk().and_then(|start| self.lengths.get(start)).into_iter().flatten();
-            lengths.filter_map(|length| self.long.get(rest.get(..*length)?)).any(|secrecy| *secrecy >= least)
+            let lengths = rest
+                .first_chunk()
+                .and_then(|start| self.lengths.get(start))
+                .into_iter()
+                .flatten();
+            lengths
+                .filter_map(|length| self.long.get(rest.get(..*length)?))
+                .any(|secrecy| *secrecy >= least)
         };
         self.short.contains(&text) || (0..text.len()).any(starts_at)
     }
 
     fn add_parts(&mut self, parts: &[Part<'_>], public: &HashSet<Vec<u8>>) {
-        let ordinary =
-            parts.iter().filter(|part| part.secrecy == Secrecy::Ordinary).flat_map(|part| words(part.value).next().into_iter().chain([part.value]));
+        let ordinary = parts
+            .iter()
+            .filter(|part| part.secrecy == Secrecy::Ordinary)
+            .flat_map(|part| words(part.value).next().into_iter().chain([part.value]));
         let ordinary: HashSet<&str> = ordinary.collect();
         for part in parts {
             let text = unescaped(part.value);
@@ -57,14 +78,24 @@ impl Copies {
             if value.is_empty() || public.contains(&value) {
                 continue;
             }
-            // A value that follows its key shows that the document was copied, whichever of its values is the secret.
+            // A value that follows its key shows that the document was copied, whichever of its
+            // values is the secret.
             let entry = [skeleton(part.key).as_slice(), &value].concat();
-            if !part.key.is_empty() && entry.len() >= if part.secrecy == Secrecy::Certain { SHORTEST_ENTRY } else { FRAGMENT } {
+            if !part.key.is_empty()
+                && entry.len()
+                    >= if part.secrecy == Secrecy::Certain {
+                        SHORTEST_ENTRY
+                    } else {
+                        FRAGMENT
+                    }
+            {
                 self.add_long(entry, part.secrecy.max(Secrecy::Possible));
             }
             match part.secrecy {
                 Secrecy::Certain => self.add_secret(&text, text.len(), public),
-                Secrecy::Possible if value.len() >= FRAGMENT && !ordinary.contains(part.value) => self.add_long(value, Secrecy::Possible),
+                Secrecy::Possible if value.len() >= FRAGMENT && !ordinary.contains(part.value) => {
+                    self.add_long(value, Secrecy::Possible)
+                }
                 Secrecy::Possible | Secrecy::Ordinary => {}
             }
         }
@@ -85,30 +116,44 @@ impl Copies {
 
     fn add_long(&mut self, mut pattern: Vec<u8>, secrecy: Secrecy) {
         pattern.truncate(LONGEST);
-        let Some(start) = pattern.first_chunk() else { return };
-        self.lengths.entry(*start).or_default().insert(pattern.len());
+        let Some(start) = pattern.first_chunk() else {
+            return;
+        };
+        self.lengths
+            .entry(*start)
+            .or_default()
+            .insert(pattern.len());
         let known = self.long.entry(pattern).or_insert(secrecy);
         *known = secrecy.max(*known);
     }
 }
 
 fn skeleton(text: &str) -> Vec<u8> {
-    text.bytes().filter(|byte| !byte.is_ascii_whitespace() && !b"\"':=+".contains(byte)).collect()
+    text.bytes()
+        .filter(|byte| !byte.is_ascii_whitespace() && !b"\"':=+".contains(byte))
+        .collect()
 }
 
-/// A secret may itself look like an escape, and is then escaped once more than its original. So percent signs are decoded twice.
+/// A secret may itself look like an escape, and is then escaped once more than its original. So
+/// percent signs are decoded twice.
 fn unescaped(text: &str) -> String {
     let decoded = percent_decoded(&percent_decoded(without_backslashes(text).as_bytes()));
     without_backslashes(&String::from_utf8_lossy(&decoded))
 }
 
-/// Resolves the escapes of JSON and YAML. Several backslashes count as one, as in a document within a document.
+/// Resolves the escapes of JSON and YAML. Several backslashes count as one, as in a document within
+/// a document.
 fn without_backslashes(text: &str) -> String {
     let mut pieces = text.split('\\');
     let mut plain = pieces.next().unwrap_or_default().to_owned();
     let mut units = Vec::new();
     for piece in pieces {
-        let unit = piece.strip_prefix('u').and_then(|rest| Some((u16::from_str_radix(rest.get(..4)?, 16).ok()?, rest.get(4..)?)));
+        let unit = piece.strip_prefix('u').and_then(|rest| {
+            Some((
+                u16::from_str_radix(rest.get(..4)?, 16).ok()?,
+                rest.get(4..)?,
+            ))
+        });
         let (unit, rest) = match (unit, piece.split_at_checked(1)) {
             (Some((unit, rest)), _) => (Some(unit), rest),
             (None, Some(("n" | "r", rest))) => (Some(u16::from(b'\n')), rest),
@@ -130,7 +175,12 @@ fn percent_decoded(text: &[u8]) -> Vec<u8> {
     let mut pieces = text.split(|byte| *byte == b'%');
     let mut plain = pieces.next().unwrap_or_default().to_vec();
     for piece in pieces {
-        let decoded = piece.split_at_checked(2).and_then(|(digits, rest)| Some((u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok()?, rest)));
+        let decoded = piece.split_at_checked(2).and_then(|(digits, rest)| {
+            Some((
+                u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok()?,
+                rest,
+            ))
+        });
         let (byte, rest) = decoded.unwrap_or((b'%', piece));
         plain.push(byte);
         plain.extend_from_slice(rest);
@@ -167,7 +217,11 @@ mod tests {
             "-----BEGIN PRIVATE KEY-----\ncorrect-\nhorse\n-----END PRIVATE KEY-----",
         ];
         for text in texts {
-            assert!(is_copy(text, "id", "x/correct-horse/y") && !is_copy(text, "notes", "a correct answer"), "{text}");
+            assert!(
+                is_copy(text, "id", "x/correct-horse/y")
+                    && !is_copy(text, "notes", "a correct answer"),
+                "{text}"
+            );
         }
     }
 
@@ -178,9 +232,15 @@ mod tests {
             ("password: abcd\n", "abcd"),
             ("name: hunter2\n", r#"{"name":"hunter2"}"#),
             ("value: correct horse battery\n", "correct horse battery"),
-            ("password: 'a<b&c''d\\e'\n", r#"{"password":"a\u003cb\u0026c'd\\e"}"#),
+            (
+                "password: 'a<b&c''d\\e'\n",
+                r#"{"password":"a\u003cb\u0026c'd\\e"}"#,
+            ),
             (r#"{"token":"p\u00e4ss \ud83d\udd11 word"}"#, "päss 🔑 word"),
-            (r#"{"password":"p@ss/w:rd?"}"#, "mysql://root:p%40ss%2Fw%3Ard%3F@db"),
+            (
+                r#"{"password":"p@ss/w:rd?"}"#,
+                "mysql://root:p%40ss%2Fw%3Ard%3F@db",
+            ),
             ("redis://app:abc1@cache", "rediss://app:abc1@cache:6380"),
             ("args: [--licence, Xq7vK2mZp9]", "started with Xq7vK2mZp9"),
             ("Bearer Xq7vK2mZp9", "Xq7vK2mZp9"),
@@ -192,7 +252,8 @@ mod tests {
 
     #[test]
     fn ids_names_and_hosts_stay_visible() {
-        let url = "postgres://application:correct-horse@primary-database-host:5432/orders_2024?sslmode=verify-full";
+        let url = "postgres://application:correct-horse@primary-database-host:5432/orders_2024?\
+                   sslmode=verify-full";
         let yaml = "fullnameOverride: shop-frontend-2024\nplace: eu-central-1a\nsecretName: shop-credentials\nupstream: db1.example.com\n\
                     serviceAccountAnnotations:\n  role: arn:aws:iam::123456789012:role/shop\nauth:\n  token: true\npassword: correct-horse\n";
         let cases = [
@@ -208,7 +269,11 @@ mod tests {
             (yaml, "anything", "arn:aws:iam::123456789012:role/shop"),
             (yaml, "anything", "true"),
             ("password: root", "anything", "/var/root"),
-            ("-----BEGIN PRIVATE KEY-----\nMC4CAQAw\nModulus12345\n-----END PRIVATE KEY-----", "anything", "MIIBModulus12345"),
+            (
+                "-----BEGIN PRIVATE KEY-----\nMC4CAQAw\nModulus12345\n-----END PRIVATE KEY-----",
+                "anything",
+                "MIIBModulus12345",
+            ),
         ];
         for (secret, attribute, text) in cases {
             assert!(!is_copy(secret, attribute, text), "{text}");

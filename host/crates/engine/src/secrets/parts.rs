@@ -1,14 +1,27 @@
-//! Finds what may be the secret in a longer sensitive string: YAML, JSON, a URL, a connection string, a script.
+//! Finds what may be the secret in a longer sensitive string: YAML, JSON, a URL, a connection
+//! string, a script.
 //!
-//! A string is sensitive as a whole if any secret went into it, and nothing records which part that was. So its parts are judged by their
-//! keys and by what they look like. No format is parsed. Every `key: value` and `key=value` counts wherever it appears, which also covers a
-//! document inside a document.
+//! A string is sensitive as a whole if any secret went into it, and nothing records which part that
+//! was. So its parts are judged by their keys and by what they look like. No format is parsed.
+//! Every `key: value` and `key=value` counts wherever it appears, which also covers a document
+//! inside a document.
 
 /// This much of a part is enough to recognise it.
 pub(super) const LONGEST: usize = 256;
 
 /// Suffixes of keys whose values are secret.
-const SECRET_ENDINGS: &[&str] = &["password", "passwd", "passphrase", "pwd", "secret", "secretid", "token", "apikey", "credential", "credentials"];
+const SECRET_ENDINGS: &[&str] = &[
+    "password",
+    "passwd",
+    "passphrase",
+    "pwd",
+    "secret",
+    "secretid",
+    "token",
+    "apikey",
+    "credential",
+    "credentials",
+];
 const SECRET_WORDS: &[&str] = &["pass", "pw", "pin", "sig", "signature", "authorization"];
 
 /// The last words of keys and attributes that say what or where something is.
@@ -77,7 +90,8 @@ pub(super) struct Part<'t> {
     pub(super) secrecy: Secrecy,
 }
 
-/// The parts of a string that has no escapes. They overlap: it is not known where a value ends, so each likely end produces a part.
+/// The parts of a string that has no escapes. They overlap: it is not known where a value ends, so
+/// each likely end produces a part.
 pub(super) fn parts(text: &str) -> Vec<Part<'_>> {
     let mut found = Vec::new();
     let mut pieces = text.split("-----BEGIN ");
@@ -87,7 +101,11 @@ pub(super) fn parts(text: &str) -> Vec<Part<'_>> {
         let (kind, value) = block.split_once("-----").unwrap_or(("", block));
         // A private key contains its public key, so its individual lines are not secrets.
         if !kind.contains("CERTIFICATE") && !kind.contains("PUBLIC") {
-            found.push(Part { key: "", value, secrecy: Secrecy::Certain });
+            found.push(Part {
+                key: "",
+                value,
+                secrecy: Secrecy::Certain,
+            });
         }
         plain_parts(rest, &mut found);
     }
@@ -96,9 +114,13 @@ pub(super) fn parts(text: &str) -> Vec<Part<'_>> {
 
 fn plain_parts<'t>(text: &'t str, found: &mut Vec<Part<'t>>) {
     for (at, separator) in text.match_indices([':', '=']) {
-        let (before, after) = (text.get(..at).unwrap_or_default(), text.get(at + 1..).unwrap_or_default());
+        let (before, after) = (
+            text.get(..at).unwrap_or_default(),
+            text.get(at + 1..).unwrap_or_default(),
+        );
         // The colons in a URL, an ARN or a time do not follow a key.
-        if separator == "=" || before.ends_with(is_quote) || after.starts_with(char::is_whitespace) {
+        if separator == "=" || before.ends_with(is_quote) || after.starts_with(char::is_whitespace)
+        {
             entry(key_before(before), after, found);
         }
     }
@@ -106,12 +128,18 @@ fn plain_parts<'t>(text: &'t str, found: &mut Vec<Part<'t>>) {
         user_information(word, found);
     }
     let random = words(text).filter(|word| looks_random(word) && !is_host(word));
-    found.extend(random.map(|value| Part { key: "", value, secrecy: Secrecy::Possible }));
+    found.extend(random.map(|value| Part {
+        key: "",
+        value,
+        secrecy: Secrecy::Possible,
+    }));
 }
 
 fn key_before(text: &str) -> &str {
     let text = text.trim_end_matches(' ').trim_end_matches(is_quote);
-    text.rsplit(|c: char| !c.is_alphanumeric() && !matches!(c, '_' | '-' | '.')).next().unwrap_or_default()
+    text.rsplit(|c: char| !c.is_alphanumeric() && !matches!(c, '_' | '-' | '.'))
+        .next()
+        .unwrap_or_default()
 }
 
 /// Adds a key, and the value at the start of `rest`.
@@ -119,20 +147,48 @@ fn entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<Part<'t>>) {
     if key.is_empty() {
         return;
     }
-    found.push(Part { key: "", value: key, secrecy: Secrecy::Ordinary });
-    let rest = rest.get(..rest.floor_char_boundary(LONGEST)).unwrap_or_default().trim_start_matches([' ', '\t']);
+    found.push(Part {
+        key: "",
+        value: key,
+        secrecy: Secrecy::Ordinary,
+    });
+    let rest = rest
+        .get(..rest.floor_char_boundary(LONGEST))
+        .unwrap_or_default()
+        .trim_start_matches([' ', '\t']);
     // The value of a YAML block starts on the next line.
-    let block = rest.split_once('\n').filter(|(header, _)| matches!(header.trim_end_matches(['-', '+', '\r']), "|" | ">"));
+    let block = rest
+        .split_once('\n')
+        .filter(|(header, _)| matches!(header.trim_end_matches(['-', '+', '\r']), "|" | ">"));
     let rest = block.map_or(rest, |(_, lines)| lines.trim_start());
     if rest.starts_with(['{', '[']) {
         return;
     }
-    let (line, secrecy) = (rest.trim_start_matches(is_quote).lines().next().unwrap_or_default(), secrecy_of(key));
-    let is_url = line.split([' ', ';', '&', ',', '"']).next().is_some_and(|first| first.contains("://"));
+    let (line, secrecy) = (
+        rest.trim_start_matches(is_quote)
+            .lines()
+            .next()
+            .unwrap_or_default(),
+        secrecy_of(key),
+    );
+    let is_url = line
+        .split([' ', ';', '&', ',', '"'])
+        .next()
+        .is_some_and(|first| first.contains("://"));
     let ends: [&[char]; 6] = [&['"', '\''], &[' ', '\t'], &[';'], &['&'], &[',', '}'], &[]];
-    for value in ends.iter().filter_map(|end| line.split(*end).next()).map(|value| value.trim_end().trim_end_matches(is_quote)) {
-        let is_plain = matches!(value, "" | "true" | "false" | "null") || is_url || secrecy == Secrecy::Possible && is_host(value);
-        found.push(Part { key, value, secrecy: if is_plain { Secrecy::Ordinary } else { secrecy } });
+    for value in ends
+        .iter()
+        .filter_map(|end| line.split(*end).next())
+        .map(|value| value.trim_end().trim_end_matches(is_quote))
+    {
+        let is_plain = matches!(value, "" | "true" | "false" | "null")
+            || is_url
+            || secrecy == Secrecy::Possible && is_host(value);
+        found.push(Part {
+            key,
+            value,
+            secrecy: if is_plain { Secrecy::Ordinary } else { secrecy },
+        });
     }
 }
 
@@ -140,23 +196,55 @@ fn entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<Part<'t>>) {
 fn user_information<'t>(word: &'t str, found: &mut Vec<Part<'t>>) {
     let authority = word.split_once("://").map_or(word, |(_, rest)| rest);
     // An `@` may also appear in the password or after the host.
-    for (credentials, host) in [authority.split_once('@'), authority.rsplit_once('@')].into_iter().flatten() {
-        let Some((user, password)) = credentials.split_once(':') else { continue };
-        found.push(Part { key: user, value: password, secrecy: Secrecy::Certain });
-        found.extend([user].into_iter().chain(words(host).next()).map(|value| Part { key: "", value, secrecy: Secrecy::Ordinary }));
+    for (credentials, host) in [authority.split_once('@'), authority.rsplit_once('@')]
+        .into_iter()
+        .flatten()
+    {
+        let Some((user, password)) = credentials.split_once(':') else {
+            continue;
+        };
+        found.push(Part {
+            key: user,
+            value: password,
+            secrecy: Secrecy::Certain,
+        });
+        found.extend(
+            [user]
+                .into_iter()
+                .chain(words(host).next())
+                .map(|value| Part {
+                    key: "",
+                    value,
+                    secrecy: Secrecy::Ordinary,
+                }),
+        );
     }
 }
 
 /// What the name of a key or an attribute says about its value.
 pub(super) fn secrecy_of(key: &str) -> Secrecy {
-    let letters: String = key.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
+    let letters: String = key
+        .chars()
+        .filter(|c| c.is_alphanumeric())
+        .flat_map(char::to_lowercase)
+        .collect();
     let last = last_word(key).to_lowercase();
     let is_public = letters.contains("certificate") || letters.contains("public");
     // A bare `key` is just as often the name of a tag.
     let is_key = last == "key" && letters != "key" && !is_public;
-    if is_key || SECRET_WORDS.contains(&last.as_str()) || SECRET_ENDINGS.iter().any(|ending| letters.ends_with(ending)) {
+    if is_key
+        || SECRET_WORDS.contains(&last.as_str())
+        || SECRET_ENDINGS
+            .iter()
+            .any(|ending| letters.ends_with(ending))
+    {
         Secrecy::Certain
-    } else if is_public || ORDINARY_WORDS.contains(&last.as_str()) || last.strip_suffix('s').is_some_and(|one| ORDINARY_WORDS.contains(&one)) {
+    } else if is_public
+        || ORDINARY_WORDS.contains(&last.as_str())
+        || last
+            .strip_suffix('s')
+            .is_some_and(|one| ORDINARY_WORDS.contains(&one))
+    {
         Secrecy::Ordinary
     } else {
         Secrecy::Possible
@@ -166,23 +254,37 @@ pub(super) fn secrecy_of(key: &str) -> Secrecy {
 /// The last word of `snake_case`, `kebab-case` or `camelCase`.
 fn last_word(key: &str) -> &str {
     let word = key.rsplit(['_', '-', '.']).next().unwrap_or(key);
-    let hump = word.as_bytes().windows(2).rposition(|pair| matches!(pair, [b'a'..=b'z', b'A'..=b'Z']));
+    let hump = word
+        .as_bytes()
+        .windows(2)
+        .rposition(|pair| matches!(pair, [b'a'..=b'z', b'A'..=b'Z']));
     hump.and_then(|at| word.get(at + 1..)).unwrap_or(word)
 }
 
 pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|c: char| c.is_whitespace() || is_quote(c) || ",;:=&?@/()[]{}<>".contains(c)).filter(|word| !word.is_empty())
+    text.split(|c: char| c.is_whitespace() || is_quote(c) || ",;:=&?@/()[]{}<>".contains(c))
+        .filter(|word| !word.is_empty())
 }
 
 fn looks_random(word: &str) -> bool {
-    word.len() >= 16 || word.contains(|c: char| c.is_ascii_digit()) && word.contains(char::is_alphabetic)
+    word.len() >= 16
+        || word.contains(|c: char| c.is_ascii_digit()) && word.contains(char::is_alphabetic)
 }
 
 /// Whether a string is a domain name or an IPv4 address, perhaps with a port.
 fn is_host(text: &str) -> bool {
-    let host = text.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).map_or(text, |(host, _)| host);
-    let is_domain = host.rsplit_once('.').is_some_and(|(_, top)| !top.is_empty() && top.bytes().all(|byte| byte.is_ascii_lowercase()));
-    is_domain && host.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.')) || host.parse::<std::net::Ipv4Addr>().is_ok()
+    let host = text
+        .rsplit_once(':')
+        .filter(|(_, port)| port.parse::<u16>().is_ok())
+        .map_or(text, |(host, _)| host);
+    let is_domain = host.rsplit_once('.').is_some_and(|(_, top)| {
+        !top.is_empty() && top.bytes().all(|byte| byte.is_ascii_lowercase())
+    });
+    is_domain
+        && host
+            .bytes()
+            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.'))
+        || host.parse::<std::net::Ipv4Addr>().is_ok()
 }
 
 fn is_quote(c: char) -> bool {

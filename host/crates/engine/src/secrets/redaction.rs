@@ -1,6 +1,7 @@
 //! Removes secrets from the messages of providers, which do not know which values are sensitive.
 //!
-//! A message may quote only part of a sensitive value, such as the directory of a path, so fragments are removed too.
+//! A message may quote only part of a sensitive value, such as the directory of a path, so
+//! fragments are removed too.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -41,7 +42,8 @@ impl Secrets {
         self.0.iter().any(|secret| quotes(text, secret))
     }
 
-    /// Removes secrets and their fragments from a message, whether they are plain or escaped. It takes linear time in the length of both.
+    /// Removes secrets and their fragments from a message, whether they are plain or escaped. It
+    /// takes linear time in the length of both.
     pub(crate) fn redact(&self, message: &str) -> String {
         if self.0.is_empty() {
             return message.to_owned();
@@ -53,7 +55,9 @@ impl Secrets {
             message.hide(&percent_encoded(secret));
             // The components of a path or a URL may be quoted on their own.
             if !secret.contains(char::is_whitespace) {
-                secret.split(['/', ':', '@']).for_each(|component| message.hide(component));
+                secret
+                    .split(['/', ':', '@'])
+                    .for_each(|component| message.hide(component));
             }
         }
         message.finish()
@@ -70,16 +74,26 @@ pub(crate) fn quotes(text: &str, secret: &str) -> bool {
     text == secret || secret.len() >= FRAGMENT && text.contains(secret)
 }
 
-/// The part of a PEM block between its first and last lines. Those two only name the kind of key, which ordinary messages do too.
+/// The part of a PEM block between its first and last lines. Those two only name the kind of key,
+/// which ordinary messages do too.
 fn without_armor(secret: &str) -> &str {
-    let inner =
-        secret.trim().strip_prefix("-----BEGIN ").and_then(|rest| rest.strip_suffix("-----")?.split_once("-----")?.1.rsplit_once("-----END "));
+    let inner = secret.trim().strip_prefix("-----BEGIN ").and_then(|rest| {
+        rest.strip_suffix("-----")?
+            .split_once("-----")?
+            .1
+            .rsplit_once("-----END ")
+    });
     inner.map_or(secret, |(inner, _)| inner.trim())
 }
 
 fn percent_encoded(text: &str) -> String {
-    let encode =
-        |byte: u8| if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") };
+    let encode = |byte: u8| {
+        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
+            char::from(byte).to_string()
+        } else {
+            format!("%{byte:02X}")
+        }
+    };
     text.bytes().map(encode).collect()
 }
 
@@ -93,16 +107,28 @@ struct Message<'t> {
 impl<'t> Message<'t> {
     fn new(text: &'t str) -> Self {
         let mut offsets: HashMap<&[u8], Vec<usize>> = HashMap::new();
-        for (offset, window) in (MIN_LENGTH..=FRAGMENT).flat_map(|length| text.as_bytes().windows(length).enumerate()) {
+        for (offset, window) in
+            (MIN_LENGTH..=FRAGMENT).flat_map(|length| text.as_bytes().windows(length).enumerate())
+        {
             offsets.entry(window).or_default().push(offset);
         }
-        Self { text, offsets, hidden: vec![false; text.len()] }
+        Self {
+            text,
+            offsets,
+            hidden: vec![false; text.len()],
+        }
     }
 
     fn hide(&mut self, secret: &str) {
-        for window in secret.as_bytes().windows(secret.len().clamp(MIN_LENGTH, FRAGMENT)) {
+        for window in secret
+            .as_bytes()
+            .windows(secret.len().clamp(MIN_LENGTH, FRAGMENT))
+        {
             for offset in self.offsets.remove(window).unwrap_or_default() {
-                self.hidden.get_mut(offset..offset + window.len()).unwrap_or_default().fill(true);
+                self.hidden
+                    .get_mut(offset..offset + window.len())
+                    .unwrap_or_default()
+                    .fill(true);
             }
         }
     }
@@ -135,9 +161,18 @@ mod tests {
 
     #[test]
     fn secrets_are_removed_whole_in_part_and_escaped() {
-        assert_eq!(redacted("hunter2", "hunter2: no such file; a hunter has none"), "*: no such file; a hunter has none");
-        assert_eq!(redacted("/etc/s3cr3t/y", "allow {path: \"/etc/s3cr3t\"}"), "allow {path: \"*\"}");
-        assert_eq!(redacted("https://app:s3cr3t@host", "bad password s3cr3t"), "bad password *");
+        assert_eq!(
+            redacted("hunter2", "hunter2: no such file; a hunter has none"),
+            "*: no such file; a hunter has none"
+        );
+        assert_eq!(
+            redacted("/etc/s3cr3t/y", "allow {path: \"/etc/s3cr3t\"}"),
+            "allow {path: \"*\"}"
+        );
+        assert_eq!(
+            redacted("https://app:s3cr3t@host", "bad password s3cr3t"),
+            "bad password *"
+        );
         assert_eq!(redacted("a\"b\nc", r#"got "a\"b\nc""#), "got \"*\"");
         assert_eq!(redacted("a&b#c!", "GET /?key=a%26b%23c%21"), "GET /?key=*");
         assert_eq!(redacted("пароль-длинный", "не пароль-дл…"), "не *…");
@@ -147,9 +182,15 @@ mod tests {
     fn ordinary_words_stay() {
         assert_eq!(redacted("a", "a path"), "a path");
         assert_eq!(
-            redacted("-----BEGIN PRIVATE KEY-----\nMC4CAQAw\n-----END PRIVATE KEY-----\n", "MC4CAQAw is no EC PRIVATE KEY"),
+            redacted(
+                "-----BEGIN PRIVATE KEY-----\nMC4CAQAw\n-----END PRIVATE KEY-----\n",
+                "MC4CAQAw is no EC PRIVATE KEY"
+            ),
             "* is no EC PRIVATE KEY"
         );
-        assert_eq!(redacted("this file is private", "no such file"), "no such file");
+        assert_eq!(
+            redacted("this file is private", "no such file"),
+            "no such file"
+        );
     }
 }

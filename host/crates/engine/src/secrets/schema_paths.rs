@@ -29,31 +29,53 @@ fn sensitive(shape: Shape<'_>, value: &Value, path: &Path, paths: &mut Vec<Path>
         match &attribute.kind {
             _ if value.is_null() => {}
             _ if attribute.sensitive || attribute.write_only => paths.push(path()),
-            AttributeKind::Nested(nesting, attributes) => below(*nesting, attributes.into(), value, &path(), paths),
+            AttributeKind::Nested(nesting, attributes) => {
+                below(*nesting, attributes.into(), value, &path(), paths)
+            }
             AttributeKind::Type(_) => {}
         }
     }
     for (name, nested) in shape.blocks() {
         let path = path.then(PathStep::Attribute(name.clone()));
-        below(nested.nesting, (&nested.block).into(), value.attribute(name), &path, paths);
+        below(
+            nested.nesting,
+            (&nested.block).into(),
+            value.attribute(name),
+            &path,
+            paths,
+        );
     }
 }
 
 fn below(nesting: Nesting, shape: Shape<'_>, value: &Value, path: &Path, paths: &mut Vec<Path>) {
     match (nesting, value) {
         // Set elements have no positions, so one sensitive part hides the whole set.
-        (Nesting::Set, value) if elements(nesting, value).iter().any(|element| !sensitive_paths(shape, element).is_empty()) => {
+        (Nesting::Set, value)
+            if elements(nesting, value)
+                .iter()
+                .any(|element| !sensitive_paths(shape, element).is_empty()) =>
+        {
             paths.push(path.clone())
         }
         (Nesting::Single | Nesting::Group, value) => sensitive(shape, value, path, paths),
         (Nesting::List, Value::List(elements)) => {
             for (index, element) in elements.iter().enumerate() {
-                sensitive(shape, element, &path.then(PathStep::Index(index as u64)), paths);
+                sensitive(
+                    shape,
+                    element,
+                    &path.then(PathStep::Index(index as u64)),
+                    paths,
+                );
             }
         }
         (Nesting::Map, Value::Map(entries)) => {
             for (key, element) in entries {
-                sensitive(shape, element, &path.then(PathStep::Key(key.clone())), paths);
+                sensitive(
+                    shape,
+                    element,
+                    &path.then(PathStep::Key(key.clone())),
+                    paths,
+                );
             }
         }
         _ => {}

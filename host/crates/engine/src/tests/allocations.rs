@@ -12,7 +12,8 @@ thread_local! {
 
 struct Counting;
 
-// SAFETY: every call goes to `System` unchanged. The counter has no destructor, so it neither allocates nor panics.
+// SAFETY: every call goes to `System` unchanged. The counter has no destructor, so it neither
+// allocates nor panics.
 #[allow(unsafe_code)]
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {

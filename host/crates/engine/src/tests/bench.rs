@@ -21,13 +21,27 @@ impl Observer for Lines {
     fn event(&self, event: RunEvent) {
         let id = |id: &Option<String>| id.as_ref().map(|id| format!(" [{id}]")).unwrap_or_default();
         let line = match event {
-            RunEvent::Refreshing { address, id: one } => format!("{address}: refreshing{}", id(&one)),
-            RunEvent::Started { address, operation, id: one } => format!("{address}: {operation:?}...{}", id(&one)),
-            RunEvent::Completed { address, operation, id: one, .. } => format!("{address}: {operation:?} complete{}", id(&one)),
+            RunEvent::Refreshing { address, id: one } => {
+                format!("{address}: refreshing{}", id(&one))
+            }
+            RunEvent::Started {
+                address,
+                operation,
+                id: one,
+            } => format!("{address}: {operation:?}...{}", id(&one)),
+            RunEvent::Completed {
+                address,
+                operation,
+                id: one,
+                ..
+            } => format!("{address}: {operation:?} complete{}", id(&one)),
             RunEvent::Skipped { address, because } => format!("{address}: skipped for {because}"),
             RunEvent::Warning { diagnostic } => format!("Warning: {}", diagnostic.summary),
             RunEvent::Stopping => "stopping".to_owned(),
-            RunEvent::Reading { .. } | RunEvent::Still { .. } | RunEvent::Progress { .. } | RunEvent::Failed { .. } => {
+            RunEvent::Reading { .. }
+            | RunEvent::Still { .. }
+            | RunEvent::Progress { .. }
+            | RunEvent::Failed { .. } => {
                 return;
             }
         };
@@ -46,7 +60,10 @@ pub(super) struct Operator {
 impl Reviewer for Operator {
     async fn approve(&self, round: usize, plan: &Plan) -> bool {
         let changes = shown(plan).into_iter().take(plan.document.changes.len());
-        self.shown.lock().unwrap().extend(changes.map(|change| format!("round {round}: {change}")));
+        self.shown
+            .lock()
+            .unwrap()
+            .extend(changes.map(|change| format!("round {round}: {change}")));
         !self.declines && plan.violations.is_empty()
     }
 }
@@ -81,8 +98,13 @@ impl FrontEnd for Bench {
 impl Bench {
     pub(super) fn new<'a>(structs: impl IntoIterator<Item = (&'a str, Struct)>) -> Self {
         let mut script = Script::default();
-        script.instances.insert("$fake".to_owned(), [("region".to_owned(), "here".into())].into());
-        structs.into_iter().for_each(|(address, body)| script.set(address, body));
+        script.instances.insert(
+            "$fake".to_owned(),
+            [("region".to_owned(), "here".into())].into(),
+        );
+        structs
+            .into_iter()
+            .for_each(|(address, body)| script.set(address, body));
         Self {
             front_end: None,
             purposes: Mutex::default(),
@@ -101,11 +123,18 @@ impl Bench {
 
     pub(super) fn engine(&self) -> Engine<'_> {
         let engine = Engine::new(self, Arc::new(Fakes(self.world.clone())));
-        engine.with_policies(&self.policies).with_observer(self.lines.clone()).with_interrupt(self.interrupt.clone())
+        engine
+            .with_policies(&self.policies)
+            .with_observer(self.lines.clone())
+            .with_interrupt(self.interrupt.clone())
     }
 
     pub(super) fn fault(&self, call: &str, fault: Fault) {
-        self.world.lock().unwrap().faults.insert(call.to_owned(), fault);
+        self.world
+            .lock()
+            .unwrap()
+            .faults
+            .insert(call.to_owned(), fault);
     }
 
     pub(super) fn no_faults(&self) {
@@ -123,12 +152,28 @@ impl Bench {
 
     pub(super) async fn plan(&mut self) -> Result<Plan, Failure> {
         self.now += 1000;
-        let options = PlanOptions { now: Timestamp(self.now), ..self.options.clone() };
-        self.engine().plan(&self.state.view(), options).relocating(&self.relocate).run().await
+        let options = PlanOptions {
+            now: Timestamp(self.now),
+            ..self.options.clone()
+        };
+        self.engine()
+            .plan(&self.state.view(), options)
+            .relocating(&self.relocate)
+            .run()
+            .await
     }
 
     pub(super) async fn apply_plan(&mut self, plan: &Plan) -> Result<Applied, Failure> {
-        self.engine().apply(plan, &self.state, self.state.writer(), "apply", &self.options.lock).run_in_rounds(&self.operator).await
+        self.engine()
+            .apply(
+                plan,
+                &self.state,
+                self.state.writer(),
+                "apply",
+                &self.options.lock,
+            )
+            .run_in_rounds(&self.operator)
+            .await
     }
 
     /// The changes of further rounds since this was last called.
@@ -138,20 +183,39 @@ impl Bench {
 
     /// The summaries of a plan's warnings.
     pub(super) async fn warnings(&mut self) -> Vec<String> {
-        self.plan().await.unwrap().document.warnings.into_iter().map(|warning| warning.summary).collect()
+        self.plan()
+            .await
+            .unwrap()
+            .document
+            .warnings
+            .into_iter()
+            .map(|warning| warning.summary)
+            .collect()
     }
 
     /// The calls that change an object.
     pub(super) fn writes(&self) -> Vec<String> {
-        self.calls().into_iter().filter(|call| ["create ", "update ", "delete "].iter().any(|verb| call.starts_with(verb))).collect()
+        self.calls()
+            .into_iter()
+            .filter(|call| {
+                ["create ", "update ", "delete "]
+                    .iter()
+                    .any(|verb| call.starts_with(verb))
+            })
+            .collect()
     }
 
     pub(super) fn configure(&mut self, instance: &str, attribute: &str, value: impl Into<Expr>) {
         self.script.version += 1;
-        self.script.instances.entry(instance.to_owned()).or_default().insert(attribute.to_owned(), value.into());
+        self.script
+            .instances
+            .entry(instance.to_owned())
+            .or_default()
+            .insert(attribute.to_owned(), value.into());
     }
 
-    /// Plans and applies. The plan goes through a plan file, so that every test covers the file format.
+    /// Plans and applies. The plan goes through a plan file, so that every test covers the file
+    /// format.
     pub(super) async fn apply(&mut self) -> Result<Applied, Failure> {
         let plan = self.plan().await?;
         let file = Plan::decode(&plan.encode().unwrap()).unwrap();
@@ -163,7 +227,12 @@ impl Bench {
     /// Runs an apply that must complete. Returns `added changed destroyed imported`.
     pub(super) async fn applied(&mut self) -> String {
         let applied = self.apply().await.unwrap();
-        assert!(applied.is_complete(), "{:?} {:?}", applied.errors, applied.skipped);
+        assert!(
+            applied.is_complete(),
+            "{:?} {:?}",
+            applied.errors,
+            applied.skipped
+        );
         counts(&applied)
     }
 
@@ -171,13 +240,23 @@ impl Bench {
     pub(super) async fn planned(&mut self) -> Vec<String> {
         match self.plan().await {
             Ok(plan) => shown(&plan),
-            Err(failure) => failure.diagnostics.into_iter().map(|diagnostic| format!("Error: {}", diagnostic.summary)).collect(),
+            Err(failure) => failure
+                .diagnostics
+                .into_iter()
+                .map(|diagnostic| format!("Error: {}", diagnostic.summary))
+                .collect(),
         }
     }
 
     pub(super) fn edges(&self) -> Vec<String> {
         let view = self.state.view();
-        let edges = view.records.values().flat_map(|record| record.head.dependencies.iter().map(|other| format!("{} -> {other}", record.address)));
+        let edges = view.records.values().flat_map(|record| {
+            record
+                .head
+                .dependencies
+                .iter()
+                .map(|other| format!("{} -> {other}", record.address))
+        });
         edges.collect()
     }
 
@@ -188,14 +267,25 @@ impl Bench {
 
 pub(super) fn counts(applied: &Applied) -> String {
     let counts = &applied.transaction;
-    format!("+{} ~{} -{} ={}", counts.added, counts.changed, counts.destroyed, counts.imported)
+    format!(
+        "+{} ~{} -{} ={}",
+        counts.added, counts.changed, counts.destroyed, counts.imported
+    )
 }
 
 pub(super) fn shown(plan: &Plan) -> Vec<String> {
     let document = &plan.document;
     let mut lines = Vec::new();
     for drift in &document.drift {
-        lines.push(format!("{} {} outside", drift.address, if drift.after.is_null() { "deleted" } else { "changed" }));
+        lines.push(format!(
+            "{} {} outside",
+            drift.address,
+            if drift.after.is_null() {
+                "deleted"
+            } else {
+                "changed"
+            }
+        ));
     }
     for change in &document.changes {
         let sign = match change.action {
@@ -209,16 +299,36 @@ pub(super) fn shown(plan: &Plan) -> Vec<String> {
             Action::DeleteDeposed => "- deposed",
             Action::Forget => ".",
         };
-        let previous = change.previous.as_ref().map(|previous| format!(" from {previous}")).unwrap_or_default();
-        let import = change.import.as_ref().map(|id| format!(" import {id}")).unwrap_or_default();
+        let previous = change
+            .previous
+            .as_ref()
+            .map(|previous| format!(" from {previous}"))
+            .unwrap_or_default();
+        let import = change
+            .import
+            .as_ref()
+            .map(|id| format!(" import {id}"))
+            .unwrap_or_default();
         lines.push(format!("{sign} {}{previous}{import}", change.address));
     }
-    lines.extend(plan.blocked.iter().map(|diagnostic| format!("Blocked: {}", diagnostic.summary)));
+    lines.extend(
+        plan.blocked
+            .iter()
+            .map(|diagnostic| format!("Blocked: {}", diagnostic.summary)),
+    );
     let is_unexplained = plan.blocked.is_empty() && !document.held_back.is_empty();
-    lines.extend(is_unexplained.then(|| format!("Held back: {}", crate::providers::diagnostics::some_of(&document.held_back))));
+    lines.extend(is_unexplained.then(|| {
+        format!(
+            "Held back: {}",
+            crate::providers::diagnostics::some_of(&document.held_back)
+        )
+    }));
     let summary = document.summary;
     if summary != Default::default() {
-        lines.push(format!("+{} ~{} -{} ={}", summary.add, summary.change, summary.destroy, summary.import));
+        lines.push(format!(
+            "+{} ~{} -{} ={}",
+            summary.add, summary.change, summary.destroy, summary.import
+        ));
     }
     lines.push(document.graph.to_string());
     lines

@@ -14,7 +14,13 @@ const SKIPPED: &str = "planned 0 of 4, 4 unchanged and skipped, 4 not read.";
 async fn mounted() -> Bench {
     let mut bench = Bench::new([
         ("mount", thing().with("name", "m")),
-        ("secret", thing().with("name", "m/secret").after("mount").meta(|meta| meta.refresh = Some(RefreshAge::Never))),
+        (
+            "secret",
+            thing()
+                .with("name", "m/secret")
+                .after("mount")
+                .meta(|meta| meta.refresh = Some(RefreshAge::Never)),
+        ),
         ("loose", thing().with("name", "m/loose")),
         ("bystander", thing().with("name", "other")),
     ]);
@@ -30,7 +36,11 @@ async fn what_went_with_a_replaced_parent_is_created_in_a_second_round() {
     assert_eq!(bench.applied().await, "+3 ~0 -1 =0");
     assert_eq!(bench.rounds(), ["round 2: + loose", "round 2: + secret"]);
     assert!(!bench.calls().contains(&"read other".to_owned()));
-    assert_eq!(bench.state.view().transactions.len(), 2, "both rounds are one transaction");
+    assert_eq!(
+        bench.state.view().transactions.len(),
+        2,
+        "both rounds are one transaction"
+    );
     bench.options.replace.clear();
     assert_eq!(bench.planned().await, [SKIPPED]);
 }
@@ -40,11 +50,17 @@ async fn a_declined_round_leaves_the_loss_to_the_next_plan() {
     let mut bench = mounted().await;
     bench.operator.declines = true;
     let applied = bench.apply().await.unwrap();
-    assert_eq!((counts(&applied).as_str(), applied.skipped), ("+1 ~0 -1 =0", vec![address("loose"), address("secret")]));
+    assert_eq!(
+        (counts(&applied).as_str(), applied.skipped),
+        ("+1 ~0 -1 =0", vec![address("loose"), address("secret")])
+    );
     bench.options.replace.clear();
     bench.options.refresh = Refresh::Off;
     assert_eq!(bench.planned().await[..2], ["+ loose", "+ secret"]);
-    assert_eq!(bench.warnings().await, ["a deletion by pravo has also removed loose, secret"]);
+    assert_eq!(
+        bench.warnings().await,
+        ["a deletion by pravo has also removed loose, secret"]
+    );
 }
 
 #[tokio::test]
@@ -58,8 +74,20 @@ async fn a_kill_after_any_commit_does_not_hide_the_loss() {
         bench.options.replace.clear();
         bench.options.retry = ["mount", "secret", "loose"].map(address).into();
         bench.applied().await;
-        let names: Vec<_> = bench.world.lock().unwrap().objects.values().map(|object| object.attribute("name").clone()).collect();
-        assert!(["m", "m/secret", "m/loose"].iter().all(|name| names.contains(&(*name).into())), "after {commits} commits: {names:?}");
+        let names: Vec<_> = bench
+            .world
+            .lock()
+            .unwrap()
+            .objects
+            .values()
+            .map(|object| object.attribute("name").clone())
+            .collect();
+        assert!(
+            ["m", "m/secret", "m/loose"]
+                .iter()
+                .all(|name| names.contains(&(*name).into())),
+            "after {commits} commits: {names:?}"
+        );
     }
 }
 
@@ -68,7 +96,10 @@ async fn what_a_target_leaves_out_is_read_by_the_next_plan() {
     let mut bench = mounted().await;
     bench.options.targets = vec![address("mount")];
     assert_eq!(bench.applied().await, "+1 ~0 -1 =0");
-    assert_eq!(bench.lines().last().unwrap(), "Warning: a deletion may have affected loose, secret, which this apply did not refresh");
+    assert_eq!(
+        bench.lines().last().unwrap(),
+        "Warning: a deletion may have affected loose, secret, which this apply did not refresh"
+    );
     (bench.options.targets, bench.options.replace) = Default::default();
     assert_eq!(bench.applied().await, "+2 ~0 -0 =0");
 }
@@ -81,21 +112,39 @@ async fn a_saved_plan_cannot_clear_the_obligation_to_read() {
     let saved = bench.plan().await.unwrap();
     (bench.options.replace, bench.options.targets) = (replace.clone(), replace);
     bench.applied().await;
-    assert_eq!(bench.apply_plan(&saved).await.unwrap_err().diagnostics[0].summary, "the plan is stale: the record of loose changed");
+    assert_eq!(
+        bench.apply_plan(&saved).await.unwrap_err().diagnostics[0].summary,
+        "the plan is stale: the record of loose changed"
+    );
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_rename_without_from_warns_and_deletes_first() {
-    let mut bench = Bench::new([("old", thing().with("name", "same")), ("user", thing().with("name", "user").with("note", of("old", "id")))]);
+    let mut bench = Bench::new([
+        ("old", thing().with("name", "same")),
+        (
+            "user",
+            thing().with("name", "user").with("note", of("old", "id")),
+        ),
+    ]);
     bench.applied().await;
     bench.script.remove("old");
     bench.script.set("new", thing().with("name", "same"));
-    bench.script.set("user", thing().with("name", "user").with("note", of("new", "id")));
-    assert_eq!(bench.warnings().await, ["new looks like old under a new name"]);
+    bench.script.set(
+        "user",
+        thing().with("name", "user").with("note", of("new", "id")),
+    );
+    assert_eq!(
+        bench.warnings().await,
+        ["new looks like old under a new name"]
+    );
     bench.fault("delete same", Fault::Slow);
     bench.calls();
     bench.applied().await;
-    assert_eq!(bench.writes(), ["delete same", "create same", "update user"]);
+    assert_eq!(
+        bench.writes(),
+        ["delete same", "create same", "update user"]
+    );
 }
 
 #[tokio::test]
@@ -103,19 +152,32 @@ async fn only_creations_that_could_be_the_same_object_wait_for_a_deletion() {
     let mut bench = Bench::new([("old", thing().with("name", "x").with("note", "1"))]);
     bench.applied().await;
     bench.script.remove("old");
-    bench.script.set("namesake", thing().with("name", "x").with("note", "2"));
+    bench
+        .script
+        .set("namesake", thing().with("name", "x").with("note", "2"));
     bench.script.set("unnamed", thing().with("size", 1));
     bench.script.set("another", thing().with("name", "y"));
     bench.fault("delete x", Fault::Reject);
-    assert_eq!(bench.apply().await.unwrap().skipped, [address("namesake"), address("unnamed")]);
+    assert_eq!(
+        bench.apply().await.unwrap().skipped,
+        [address("namesake"), address("unnamed")]
+    );
 }
 
 #[tokio::test]
 async fn the_new_object_of_create_before_destroy_is_read_afterwards() {
-    let mut bench = Bench::new([("a", thing().with("name", "a").meta(|meta| meta.create_before_destroy = true))]);
+    let mut bench = Bench::new([(
+        "a",
+        thing()
+            .with("name", "a")
+            .meta(|meta| meta.create_before_destroy = true),
+    )]);
     bench.applied().await;
     bench.options.replace = vec![address("a")];
-    assert_eq!(bench.warnings().await, ["a is created before it is destroyed, and keeps its name"]);
+    assert_eq!(
+        bench.warnings().await,
+        ["a is created before it is destroyed, and keeps its name"]
+    );
     let plan = bench.plan().await.unwrap();
     bench.calls();
     assert!(bench.apply_plan(&plan).await.unwrap().is_complete());
@@ -126,8 +188,13 @@ async fn the_new_object_of_create_before_destroy_is_read_afterwards() {
 #[tokio::test]
 async fn what_names_an_affected_object_is_affected_too() {
     let mut bench = mounted().await;
-    bench.script.set("reader", thing().with("name", "reader").with("note", "m-secret-id"));
-    bench.script.set("inner", thing().with("name", "m-secret-id").after("secret"));
+    bench.script.set(
+        "reader",
+        thing().with("name", "reader").with("note", "m-secret-id"),
+    );
+    bench
+        .script
+        .set("inner", thing().with("name", "m-secret-id").after("secret"));
     let replace = std::mem::take(&mut bench.options.replace);
     bench.applied().await;
     bench.options.replace = replace;
@@ -138,23 +205,48 @@ async fn what_names_an_affected_object_is_affected_too() {
 
 #[tokio::test]
 async fn a_namesake_is_deleted_first_even_if_other_attributes_differ() {
-    let mut bench = Bench::new([("old", thing().with("name", "same")), ("user", thing().with("name", "user").with("note", of("old", "id")))]);
+    let mut bench = Bench::new([
+        ("old", thing().with("name", "same")),
+        (
+            "user",
+            thing().with("name", "user").with("note", of("old", "id")),
+        ),
+    ]);
     bench.applied().await;
     bench.script.remove("old");
-    bench.script.set("new", thing().with("name", "same").with("size", 2));
-    bench.script.set("user", thing().with("name", "user").with("note", of("new", "id")));
+    bench
+        .script
+        .set("new", thing().with("name", "same").with("size", 2));
+    bench.script.set(
+        "user",
+        thing().with("name", "user").with("note", of("new", "id")),
+    );
     bench.calls();
     bench.applied().await;
-    assert_eq!(bench.writes(), ["delete same", "create same", "update user"]);
+    assert_eq!(
+        bench.writes(),
+        ["delete same", "create same", "update user"]
+    );
 }
 
 #[tokio::test]
 async fn a_replaced_object_gives_up_its_name_before_another_takes_it() {
-    let mut bench = Bench::new([("old", thing().with("name", "same")), ("user", thing().with("name", "user").with("note", of("old", "id")))]);
+    let mut bench = Bench::new([
+        ("old", thing().with("name", "same")),
+        (
+            "user",
+            thing().with("name", "user").with("note", of("old", "id")),
+        ),
+    ]);
     bench.applied().await;
-    bench.script.set("old", thing().with("name", "different").with("size", 2));
+    bench
+        .script
+        .set("old", thing().with("name", "different").with("size", 2));
     bench.script.set("new", thing().with("name", "same"));
-    bench.script.set("user", thing().with("name", "user").with("note", of("new", "id")));
+    bench.script.set(
+        "user",
+        thing().with("name", "user").with("note", of("new", "id")),
+    );
     bench.calls();
     bench.applied().await;
     assert_eq!(bench.writes()[0], "delete same");

@@ -13,13 +13,21 @@ async fn hides_note(bench: &mut Bench, note: &str) -> bool {
     }
     bench.options.refresh = Refresh::All;
     let plan = bench.plan().await.unwrap();
-    let [drift] = plan.document.drift.as_slice() else { panic!("{:?}", plan.document.drift) };
+    let [drift] = plan.document.drift.as_slice() else {
+        panic!("{:?}", plan.document.drift)
+    };
     drift.sensitive.contains(&Path::attribute("note"))
 }
 
 #[tokio::test]
 async fn a_part_of_a_sensitive_text_is_hidden_and_its_host_is_not() {
-    let mut bench = Bench::new([("a", thing().with("name", "a").with("password", "postgres://app:correct-horse@db.example.com/orders"))]);
+    let mut bench = Bench::new([(
+        "a",
+        thing().with("name", "a").with(
+            "password",
+            "postgres://app:correct-horse@db.example.com/orders",
+        ),
+    )]);
     bench.applied().await;
     assert!(hides_note(&mut bench, r#"{"password":"correct-horse"}"#).await);
     assert!(!hides_note(&mut bench, "db.example.com").await);
@@ -28,7 +36,10 @@ async fn a_part_of_a_sensitive_text_is_hidden_and_its_host_is_not() {
 #[tokio::test]
 async fn a_secret_of_the_provider_is_hidden() {
     let mut bench = Bench::new([("a", thing().with("name", "a"))]);
-    bench.script.instances.insert("$fake".into(), [("token".to_owned(), "correct-horse".into())].into());
+    bench.script.instances.insert(
+        "$fake".into(),
+        [("token".to_owned(), "correct-horse".into())].into(),
+    );
     bench.applied().await;
     assert!(hides_note(&mut bench, "https://example.com/?access=correct-horse").await);
     assert!(!hides_note(&mut bench, "https://example.com/").await);

@@ -18,11 +18,31 @@ async fn everything_is_deleted_in_order() {
     bench.applied().await;
     bench.lines();
     bench.options.destroy = true;
-    assert_eq!(bench.planned().await, ["- a", "- b", "- c", "+0 ~0 -3 =0", "planned 4 of 4, 3 refreshed."]);
+    assert_eq!(
+        bench.planned().await,
+        [
+            "- a",
+            "- b",
+            "- c",
+            "+0 ~0 -3 =0",
+            "planned 4 of 4, 3 refreshed."
+        ]
+    );
     bench.lines();
     assert_eq!(bench.applied().await, "+0 ~0 -3 =0");
-    let deleted: Vec<String> = bench.lines().into_iter().filter(|line| line.contains("Delete...")).collect();
-    assert_eq!(deleted, ["c: Delete... [id-3]", "b: Delete... [id-2]", "a: Delete... [id-1]"]);
+    let deleted: Vec<String> = bench
+        .lines()
+        .into_iter()
+        .filter(|line| line.contains("Delete..."))
+        .collect();
+    assert_eq!(
+        deleted,
+        [
+            "c: Delete... [id-3]",
+            "b: Delete... [id-2]",
+            "a: Delete... [id-1]"
+        ]
+    );
     assert_eq!(bench.records(), [""; 0]);
 }
 
@@ -33,7 +53,14 @@ async fn types_that_want_to_be_asked_are_asked() {
     bench.applied().await;
     bench.script.remove("c");
     bench.calls();
-    assert_eq!(bench.planned().await, ["- c", "+0 ~0 -1 =0", "planned 1 of 4, 3 unchanged and skipped, 1 refreshed, 2 not read."]);
+    assert_eq!(
+        bench.planned().await,
+        [
+            "- c",
+            "+0 ~0 -1 =0",
+            "planned 1 of 4, 3 unchanged and skipped, 1 refreshed, 2 not read."
+        ]
+    );
     assert!(bench.calls().contains(&"plan-destroy c".to_owned()));
 }
 
@@ -43,7 +70,16 @@ async fn what_is_gone_needs_no_delete() {
     bench.applied().await;
     bench.world.lock().unwrap().objects.remove("id-3");
     bench.options.destroy = true;
-    assert_eq!(bench.planned().await, ["c deleted outside", "- a", "- b", "+0 ~0 -2 =0", "planned 4 of 4, 3 refreshed."]);
+    assert_eq!(
+        bench.planned().await,
+        [
+            "c deleted outside",
+            "- a",
+            "- b",
+            "+0 ~0 -2 =0",
+            "planned 4 of 4, 3 refreshed."
+        ]
+    );
     assert_eq!(bench.applied().await, "+0 ~0 -2 =0");
     assert_eq!(bench.records(), [""; 0]);
 }
@@ -52,7 +88,15 @@ async fn what_is_gone_needs_no_delete() {
 async fn targets_take_dependencies_along() {
     let mut bench = chain();
     bench.options.targets = vec![address("b")];
-    assert_eq!(bench.planned().await, ["+ a", "+ b", "+2 ~0 -0 =0", "planned 2 of 4, 2 unchanged and skipped."]);
+    assert_eq!(
+        bench.planned().await,
+        [
+            "+ a",
+            "+ b",
+            "+2 ~0 -0 =0",
+            "planned 2 of 4, 2 unchanged and skipped."
+        ]
+    );
     assert!(bench.plan().await.unwrap().is_partial());
     assert_eq!(bench.applied().await, "+2 ~0 -0 =0");
     bench.options.targets.clear();
@@ -60,13 +104,23 @@ async fn targets_take_dependencies_along() {
     bench.options.excludes = vec![address("b")];
     bench.script.set("a", thing().with("name", "A"));
     bench.script.set("c", thing().with("name", "C").after("b"));
-    assert_eq!(bench.planned().await, ["~ a", "+0 ~1 -0 =0", "planned 1 of 4, 3 unchanged and skipped, 2 refreshed, 2 not read."]);
+    assert_eq!(
+        bench.planned().await,
+        [
+            "~ a",
+            "+0 ~1 -0 =0",
+            "planned 1 of 4, 3 unchanged and skipped, 2 refreshed, 2 not read."
+        ]
+    );
     bench.options.excludes.clear();
     bench.options.destroy = true;
     bench.options.targets = vec![address("b")];
     assert_eq!(bench.planned().await[..3], ["- b", "- c", "+0 ~0 -2 =0"]);
     bench.options.targets = vec![address("zzz")];
-    assert_eq!(bench.planned().await, ["Error: zzz does not match any address in the specification or the state"]);
+    assert_eq!(
+        bench.planned().await,
+        ["Error: zzz does not match any address in the specification or the state"]
+    );
 }
 
 #[tokio::test]
@@ -74,7 +128,15 @@ async fn another_name_means_the_original() {
     let mut bench = chain();
     bench.script.aliases.insert("alias".into(), "b".into());
     bench.options.targets = vec![address("alias")];
-    assert_eq!(bench.planned().await, ["+ a", "+ b", "+2 ~0 -0 =0", "planned 2 of 4, 2 unchanged and skipped."]);
+    assert_eq!(
+        bench.planned().await,
+        [
+            "+ a",
+            "+ b",
+            "+2 ~0 -0 =0",
+            "planned 2 of 4, 2 unchanged and skipped."
+        ]
+    );
     bench.options.targets.clear();
     bench.options.replace = vec![address("alias")];
     assert_eq!(bench.planned().await, ["Error: alias is an alias of b"]);

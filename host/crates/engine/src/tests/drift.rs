@@ -12,10 +12,21 @@ async fn with_parent() -> Bench {
     let mut bench = Bench::new([("parent", thing().with("name", "parent"))]);
     bench.world.lock().unwrap().is_terraform = true;
     bench.applied().await;
-    (0..20).for_each(|index| bench.script.set(&format!("other{index}"), thing().with("name", format!("other{index}"))));
+    (0..20).for_each(|index| {
+        bench.script.set(
+            &format!("other{index}"),
+            thing().with("name", format!("other{index}")),
+        )
+    });
     bench.applied().await;
     for name in ["a", "b"] {
-        bench.script.set(name, thing().with("name", name).with("password", of("parent", "id")).after("other0"));
+        bench.script.set(
+            name,
+            thing()
+                .with("name", name)
+                .with("password", of("parent", "id"))
+                .after("other0"),
+        );
     }
     bench.calls();
     bench
@@ -28,10 +39,22 @@ fn tamper(bench: &Bench, name: &str, value: &str) {
 }
 
 async fn drifted(bench: &mut Bench) -> Vec<String> {
-    let found = bench.engine().drift(&bench.state.view(), None, "drift").await.unwrap().drift;
+    let found = bench
+        .engine()
+        .drift(&bench.state.view(), None, "drift")
+        .await
+        .unwrap()
+        .drift;
     bench.options.refresh = Refresh::All;
     assert_eq!(bench.plan().await.unwrap().document.drift, found);
-    let names = found.iter().flat_map(|drift| drift.after.as_map().unwrap().iter().filter(|(name, value)| drift.before.attribute(name) != *value));
+    let names = found.iter().flat_map(|drift| {
+        drift
+            .after
+            .as_map()
+            .unwrap()
+            .iter()
+            .filter(|(name, value)| drift.before.attribute(name) != *value)
+    });
     names.map(|(name, _)| name.to_string()).collect()
 }
 
@@ -39,9 +62,16 @@ async fn drifted(bench: &mut Bench) -> Vec<String> {
 async fn only_an_object_that_steps_name_is_read_and_only_twice() {
     let mut bench = with_parent().await;
     bench.applied().await;
-    let reads: Vec<String> = bench.calls().into_iter().filter(|call| call.starts_with("read")).collect();
+    let reads: Vec<String> = bench
+        .calls()
+        .into_iter()
+        .filter(|call| call.starts_with("read"))
+        .collect();
     assert_eq!(reads, ["read parent", "read parent"]);
-    assert_eq!(bench.planned().await, ["planned 0 of 23, 23 unchanged and skipped, 23 not read."]);
+    assert_eq!(
+        bench.planned().await,
+        ["planned 0 of 23, 23 unchanged and skipped, 23 not read."]
+    );
     assert!(drifted(&mut bench).await.is_empty());
 }
 
@@ -74,8 +104,16 @@ async fn an_attribute_that_an_upgrade_adds_is_not_drift_but_one_that_was_null_is
     bench.applied().await;
     {
         let mut world = bench.world.lock().unwrap();
-        let other = world.objects.values_mut().find(|object| object.attribute("name").as_str() == Some("other1")).unwrap();
+        let other = world
+            .objects
+            .values_mut()
+            .find(|object| object.attribute("name").as_str() == Some("other1"))
+            .unwrap();
         *other = set(other, "region", "there".into());
     }
-    assert_eq!(drifted(&mut bench).await, ["region"], "after the apply, the attribute is no longer new");
+    assert_eq!(
+        drifted(&mut bench).await,
+        ["region"],
+        "after the apply, the attribute is no longer new"
+    );
 }

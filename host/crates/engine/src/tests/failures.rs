@@ -10,7 +10,10 @@ use super::scripted::{Expr, of, thing};
 fn three() -> Bench {
     Bench::new([
         ("a", thing().with("name", "a").with("size", 1)),
-        ("b", thing().with("name", Expr::Text("b".into(), Box::new(of("a", "id"))))),
+        (
+            "b",
+            thing().with("name", Expr::Text("b".into(), Box::new(of("a", "id")))),
+        ),
         ("c", thing().with("name", "c")),
     ])
 }
@@ -18,9 +21,23 @@ fn three() -> Bench {
 async fn fails(bench: &mut Bench) -> (String, Vec<String>) {
     let applied = bench.apply().await.unwrap();
     assert!(!applied.is_complete());
-    let mut lines: Vec<String> = applied.errors.iter().map(|error| error.summary.clone()).collect();
-    lines.extend(applied.failed.iter().map(|address| format!("failed {address}")));
-    lines.extend(applied.skipped.iter().map(|address| format!("skipped {address}")));
+    let mut lines: Vec<String> = applied
+        .errors
+        .iter()
+        .map(|error| error.summary.clone())
+        .collect();
+    lines.extend(
+        applied
+            .failed
+            .iter()
+            .map(|address| format!("failed {address}")),
+    );
+    lines.extend(
+        applied
+            .skipped
+            .iter()
+            .map(|address| format!("skipped {address}")),
+    );
     (counts(&applied), lines)
 }
 
@@ -45,7 +62,15 @@ async fn a_failed_create_that_left_something_is_replaced() {
     assert_eq!(done, "+1 ~0 -0 =0");
     assert_eq!(bench.state.view().records["a"].head.status, Status::Tainted);
     bench.no_faults();
-    assert_eq!(bench.planned().await, ["-/+ a", "+ b", "+2 ~0 -1 =0", "planned 2 of 3, 1 unchanged and skipped, 1 refreshed, 1 not read."]);
+    assert_eq!(
+        bench.planned().await,
+        [
+            "-/+ a",
+            "+ b",
+            "+2 ~0 -1 =0",
+            "planned 2 of 3, 1 unchanged and skipped, 1 refreshed, 1 not read."
+        ]
+    );
     assert_eq!(bench.applied().await, "+2 ~0 -1 =0");
     assert_eq!(bench.state.view().records["a"].head.status, Status::Ready);
 }
@@ -54,9 +79,19 @@ async fn a_failed_create_that_left_something_is_replaced() {
 async fn a_create_that_only_the_host_doubts_is_read_again_and_not_replaced() {
     let mut bench = three();
     bench.fault("create a", Fault::Doubted);
-    assert_eq!(fails(&mut bench).await.1, ["a: refused", "failed a", "skipped b"]);
+    assert_eq!(
+        fails(&mut bench).await.1,
+        ["a: refused", "failed a", "skipped b"]
+    );
     bench.no_faults();
-    assert_eq!(bench.planned().await, ["+ b", "+1 ~0 -0 =0", "planned 2 of 3, 1 unchanged and skipped, 1 refreshed, 1 not read."]);
+    assert_eq!(
+        bench.planned().await,
+        [
+            "+ b",
+            "+1 ~0 -0 =0",
+            "planned 2 of 3, 1 unchanged and skipped, 1 refreshed, 1 not read."
+        ]
+    );
 }
 
 #[tokio::test]
@@ -64,7 +99,10 @@ async fn a_result_that_contradicts_the_plan_is_recorded_and_tainted() {
     let mut bench = three();
     bench.fault("create a", Fault::Contradict);
     let (_, lines) = fails(&mut bench).await;
-    assert_eq!(lines[0], "a: the provider returned an object that differs from its plan");
+    assert_eq!(
+        lines[0],
+        "a: the provider returned an object that differs from its plan"
+    );
     assert_eq!(bench.state.view().records["a"].head.status, Status::Tainted);
 }
 
@@ -76,13 +114,22 @@ async fn a_failed_update_is_tried_again() {
     for fault in [Fault::Reject, Fault::Partial] {
         bench.fault("update c", fault);
         let (done, lines) = fails(&mut bench).await;
-        assert_eq!((done.as_str(), lines[0].as_str()), ("+0 ~0 -0 =0", "update rejected"));
+        assert_eq!(
+            (done.as_str(), lines[0].as_str()),
+            ("+0 ~0 -0 =0", "update rejected")
+        );
         assert_eq!(bench.state.view().records["c"].head.status, Status::Ready);
     }
     bench.no_faults();
-    assert_eq!(bench.planned().await.last().unwrap(), "planned 1 of 3, 2 unchanged and skipped, 1 refreshed, 2 not read.");
+    assert_eq!(
+        bench.planned().await.last().unwrap(),
+        "planned 1 of 3, 2 unchanged and skipped, 1 refreshed, 2 not read."
+    );
     bench.applied().await;
-    assert_eq!(bench.planned().await, ["planned 0 of 3, 3 unchanged and skipped, 3 not read."]);
+    assert_eq!(
+        bench.planned().await,
+        ["planned 0 of 3, 3 unchanged and skipped, 3 not read."]
+    );
 }
 
 #[tokio::test]
@@ -100,7 +147,12 @@ async fn a_failed_delete_keeps_the_record() {
 
 #[tokio::test]
 async fn a_failed_replacement_that_creates_first_keeps_the_previous_object() {
-    let first = |size: i64| thing().with("name", "a").with("size", size).meta(|meta| meta.create_before_destroy = true);
+    let first = |size: i64| {
+        thing()
+            .with("name", "a")
+            .with("size", size)
+            .meta(|meta| meta.create_before_destroy = true)
+    };
     let mut bench = Bench::new([("a", first(1))]);
     bench.applied().await;
     bench.script.set("a", first(2));
@@ -114,9 +166,19 @@ async fn a_failed_replacement_that_creates_first_keeps_the_previous_object() {
     assert_eq!(done, "+1 ~0 -0 =0");
     assert_eq!(bench.state.view().records["a"].deposed.len(), 1);
     bench.no_faults();
-    assert_eq!(bench.planned().await, ["- deposed a", "+0 ~0 -1 =0", "planned 0 of 1, 1 unchanged and skipped, 1 refreshed."]);
+    assert_eq!(
+        bench.planned().await,
+        [
+            "- deposed a",
+            "+0 ~0 -1 =0",
+            "planned 0 of 1, 1 unchanged and skipped, 1 refreshed."
+        ]
+    );
     assert_eq!(bench.applied().await, "+0 ~0 -1 =0");
-    assert_eq!(bench.planned().await, ["planned 0 of 1, 1 unchanged and skipped, 1 not read."]);
+    assert_eq!(
+        bench.planned().await,
+        ["planned 0 of 1, 1 unchanged and skipped, 1 not read."]
+    );
     assert_eq!(bench.world.lock().unwrap().objects.len(), 1);
 }
 
@@ -130,10 +192,16 @@ async fn a_plan_reports_every_error() {
     assert_eq!(errors, ["Error: plan rejected", "Error: validate rejected"]);
     bench.fault("plan a", Fault::Contradict);
     bench.script.remove("c");
-    assert_eq!(bench.planned().await, ["Error: a: the provider planned something that contradicts the configuration"]);
+    assert_eq!(
+        bench.planned().await,
+        ["Error: a: the provider planned something that contradicts the configuration"]
+    );
     bench.script.set("c", thing().with("nmae", "x"));
     bench.no_faults();
-    assert_eq!(bench.planned().await, ["Error: c: there is no attribute \"nmae\""]);
+    assert_eq!(
+        bench.planned().await,
+        ["Error: c: there is no attribute \"nmae\""]
+    );
 }
 
 #[tokio::test]
@@ -143,8 +211,16 @@ async fn a_full_disk_stops_the_run_and_loses_nothing_silently() {
     // The ledger, the findings and the first intents still fit.
     bench.state.0.lock().unwrap().full_after = Some(commits + 3);
     let (_, lines) = fails(&mut bench).await;
-    assert!(lines.iter().any(|line| line == "no space left"), "{lines:?}");
-    assert!(lines.iter().any(|line| line.contains("could not be recorded")), "{lines:?}");
+    assert!(
+        lines.iter().any(|line| line == "no space left"),
+        "{lines:?}"
+    );
+    assert!(
+        lines
+            .iter()
+            .any(|line| line.contains("could not be recorded")),
+        "{lines:?}"
+    );
 }
 
 #[tokio::test]
@@ -181,6 +257,7 @@ async fn a_second_interrupt_shortens_the_wait() {
     });
     let applied = bench.apply_plan(&plan).await.unwrap();
     assert!(applied.interrupted);
-    assert!(applied.errors.iter().any(|error| error.summary == "a: interrupted before the provider responded; run pravo plan to see its status"));
+    assert!(applied.errors.iter().any(|error| error.summary
+        == "a: interrupted before the provider responded; run pravo plan to see its status"));
     assert_eq!(bench.state.view().intents.len(), 1);
 }

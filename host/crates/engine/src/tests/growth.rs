@@ -1,7 +1,8 @@
-//! The work of each command grows no faster than the specification, in the real evaluator and engine.
+//! The work of each command grows no faster than the specification, in the real evaluator and
+//! engine.
 //!
-//! Allocations serve as the count of operations, since nearly every step makes some. A loop that makes none shows only in
-//! `tests/bench/matrix.py`.
+//! Allocations serve as the count of operations, since nearly every step makes some. A loop that
+//! makes none shows only in `tests/bench/matrix.py`.
 
 use pravo_model::front_end::{Conversation, Purpose};
 
@@ -16,27 +17,52 @@ const FACTOR: usize = 8;
 /// Allows for sorting and for trees.
 const MOST_GROWTH: f64 = 1.15 * FACTOR as f64;
 
-const COMMANDS: [&str; 6] = ["validate", "plan", "apply", "plan without changes", "output", "plan of a destroy"];
+const COMMANDS: [&str; 6] = [
+    "validate",
+    "plan",
+    "apply",
+    "plan without changes",
+    "output",
+    "plan of a destroy",
+];
 
 /// In a shape, `EACH` is a comprehension clause that counts `i` up to the size.
 fn bench(shape: &str, size: usize) -> Bench {
-    let text = shape.replace("EACH", &format!("for i in list.Range(0, {size}, 1)")).replace("THING", "$fake.#Resource.thing");
-    let whole = Whole::new(&format!("_imports: strings.Join([], \"\")\nfirst: $fake.#Resource.thing\n{text}"));
+    let text = shape
+        .replace("EACH", &format!("for i in list.Range(0, {size}, 1)"))
+        .replace("THING", "$fake.#Resource.thing");
+    let whole = Whole::new(&format!(
+        "_imports: strings.Join([], \"\")\nfirst: $fake.#Resource.thing\n{text}"
+    ));
     let mut bench = Bench::new([]);
-    bench.front_end = Some(Box::new(move |purpose: &Purpose| Ok(Box::new(Stepwise::new(whole.start(purpose)?)) as Box<dyn Conversation>)));
+    bench.front_end = Some(Box::new(move |purpose: &Purpose| {
+        Ok(Box::new(Stepwise::new(whole.start(purpose)?)) as Box<dyn Conversation>)
+    }));
     bench
 }
 
 /// The allocations of each of the [`COMMANDS`].
 async fn costs(mut bench: Bench) -> [u64; 6] {
-    let (valid, validate) = counted(bench.engine().evaluation(&bench.state.view(), Known::Nothing, Wanted::All).validate()).await;
+    let (valid, validate) = counted(
+        bench
+            .engine()
+            .evaluation(&bench.state.view(), Known::Nothing, Wanted::All)
+            .validate(),
+    )
+    .await;
     valid.unwrap();
     let (planned, plan) = counted(bench.plan()).await;
     let (applied, apply) = counted(bench.apply_plan(&planned.unwrap())).await;
     assert!(applied.unwrap().is_complete());
     let (planned, unchanged) = counted(bench.plan()).await;
     assert!(planned.unwrap().document.changes.is_empty());
-    let (value, output) = counted(bench.engine().evaluation(&bench.state.view(), Known::Records, Wanted::All).output(None)).await;
+    let (value, output) = counted(
+        bench
+            .engine()
+            .evaluation(&bench.state.view(), Known::Records, Wanted::All)
+            .output(None),
+    )
+    .await;
     assert!(value.unwrap().value.is_wholly_known());
     bench.options.destroy = true;
     let (planned, destroy) = counted(bench.plan()).await;
@@ -45,9 +71,23 @@ async fn costs(mut bench: Bench) -> [u64; 6] {
 }
 
 async fn check(shape: &str) {
-    let [one, small, large] = [costs(bench(shape, 1)).await, costs(bench(shape, 1 + SMALL)).await, costs(bench(shape, 1 + FACTOR * SMALL)).await];
-    let growths = (0..COMMANDS.len()).map(|at| (COMMANDS[at], (large[at] - one[at]) as f64 / (small[at] - one[at]) as f64)).collect::<Vec<_>>();
-    assert!(growths.iter().all(|(_, growth)| *growth <= MOST_GROWTH), "{FACTOR} times the size: {growths:.1?}");
+    let [one, small, large] = [
+        costs(bench(shape, 1)).await,
+        costs(bench(shape, 1 + SMALL)).await,
+        costs(bench(shape, 1 + FACTOR * SMALL)).await,
+    ];
+    let growths = (0..COMMANDS.len())
+        .map(|at| {
+            (
+                COMMANDS[at],
+                (large[at] - one[at]) as f64 / (small[at] - one[at]) as f64,
+            )
+        })
+        .collect::<Vec<_>>();
+    assert!(
+        growths.iter().all(|(_, growth)| *growth <= MOST_GROWTH),
+        "{FACTOR} times the size: {growths:.1?}"
+    );
 }
 
 #[tokio::test]
@@ -57,7 +97,11 @@ async fn a_wide_struct() {
 
 #[tokio::test]
 async fn a_list_of_modules() {
-    check("#Module: {$own: fake.#Provider, a: $own.#Resource.thing, b: $own.#Resource.thing & {name: a.id}}\nall: [EACH {#Module}]").await;
+    check(
+        "#Module: {$own: fake.#Provider, a: $own.#Resource.thing, b: $own.#Resource.thing & \
+         {name: a.id}}\nall: [EACH {#Module}]",
+    )
+    .await;
 }
 
 #[tokio::test]

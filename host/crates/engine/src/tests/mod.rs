@@ -1,4 +1,5 @@
-//! Plan and apply against fakes: a scripted specification, an in-memory provider, an in-memory state.
+//! Plan and apply against fakes: a scripted specification, an in-memory provider, an in-memory
+//! state.
 
 mod allocations;
 mod bench;

@@ -1,4 +1,5 @@
-//! Orderings that come from no direct edge: through data sources, and between objects with the same identity.
+//! Orderings that come from no direct edge: through data sources, and between objects with the same
+//! identity.
 
 use super::bench::Bench;
 use super::provider::Fault;
@@ -16,7 +17,11 @@ fn creating_first(body: Struct) -> Struct {
 async fn changes(bench: &mut Bench) -> Vec<String> {
     bench.calls();
     bench.apply().await.unwrap();
-    bench.calls().into_iter().filter(|call| call.starts_with("create") || call.starts_with("delete")).collect()
+    bench
+        .calls()
+        .into_iter()
+        .filter(|call| call.starts_with("create") || call.starts_with("delete"))
+        .collect()
 }
 
 async fn chain() -> Bench {
@@ -46,7 +51,10 @@ async fn replacements_and_a_destroy_are_ordered_through_data_sources() {
     let mut bench = chain().await;
     bench.script.set("a", named("a", 2));
     bench.script.set("c", named("c", 2).after("e"));
-    assert_eq!(changes(&mut bench).await, ["delete c", "delete a", "create a", "create c"]);
+    assert_eq!(
+        changes(&mut bench).await,
+        ["delete c", "delete a", "create a", "create c"]
+    );
     assert_eq!(bench.edges(), ["c -> e", "d -> a", "e -> d"]);
     bench.options.destroy = true;
     assert_eq!(changes(&mut bench).await, ["delete c", "delete a"]);
@@ -61,10 +69,16 @@ async fn identified_by_name<const N: usize>(structs: [(&str, Struct); N]) -> Ben
 
 #[tokio::test]
 async fn one_identity_is_destroyed_first_even_below_a_replacement_that_creates_first() {
-    let mut bench = identified_by_name([("a", named("a", 1)), ("b", named("b1", 1).after("a"))]).await;
+    let mut bench =
+        identified_by_name([("a", named("a", 1)), ("b", named("b1", 1).after("a"))]).await;
     bench.script.set("a", named("a", 2));
-    bench.script.set("b", creating_first(named("b2", 2).after("a")));
-    assert_eq!(changes(&mut bench).await, ["delete a", "create a", "create b2", "delete b1"]);
+    bench
+        .script
+        .set("b", creating_first(named("b2", 2).after("a")));
+    assert_eq!(
+        changes(&mut bench).await,
+        ["delete a", "create a", "create b2", "delete b1"]
+    );
 }
 
 #[tokio::test]
@@ -82,7 +96,10 @@ async fn replacements_that_swap_their_identities_destroy_first() {
     let mut bench = identified_by_name([("a", named("x", 1)), ("b", named("y", 1))]).await;
     bench.script.set("a", creating_first(named("y", 2)));
     bench.script.set("b", creating_first(named("x", 2)));
-    assert_eq!(changes(&mut bench).await, ["delete x", "delete y", "create y", "create x"]);
+    assert_eq!(
+        changes(&mut bench).await,
+        ["delete x", "delete y", "create y", "create x"]
+    );
 }
 
 #[tokio::test]
@@ -90,13 +107,26 @@ async fn a_deletion_does_not_wait_for_an_update_that_waits_for_it() {
     let mut bench = Bench::new([
         ("base", thing().with("name", "base")),
         ("middle", thing().with("name", "middle").after("base")),
-        ("user", thing().with("name", "user").with("note", of("middle", "id"))),
+        (
+            "user",
+            thing()
+                .with("name", "user")
+                .with("note", of("middle", "id")),
+        ),
     ]);
     bench.applied().await;
     bench.script.remove("middle");
-    bench.script.set("base", thing().with("name", "base").with("size", 2));
-    bench.script.set("user", thing().with("name", "user").with("note", of("base", "id")));
+    bench
+        .script
+        .set("base", thing().with("name", "base").with("size", 2));
+    bench.script.set(
+        "user",
+        thing().with("name", "user").with("note", of("base", "id")),
+    );
     bench.calls();
     bench.applied().await;
-    assert_eq!(bench.writes(), ["delete middle", "delete base", "create base", "update user"]);
+    assert_eq!(
+        bench.writes(),
+        ["delete middle", "delete base", "create base", "update user"]
+    );
 }

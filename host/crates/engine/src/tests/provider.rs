@@ -5,7 +5,9 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use pravo_model::provider::*;
-use pravo_model::schema::{FunctionSchema, Parameter, ProviderSchema, ResourceFeatures, ResourceSchema};
+use pravo_model::schema::{
+    FunctionSchema, Parameter, ProviderSchema, ResourceFeatures, ResourceSchema,
+};
 use pravo_model::{Location, Path, Type, Value};
 
 use crate::testing::{both, computed, optional, required, schema, write_only};
@@ -72,7 +74,9 @@ impl World {
     /// Switches to a version of the provider that has one more attribute.
     pub(super) fn upgrade(&mut self) {
         self.has_regions = true;
-        self.objects.values_mut().for_each(|object| *object = set(object, "region", Value::Null));
+        self.objects
+            .values_mut()
+            .for_each(|object| *object = set(object, "region", Value::Null));
     }
 }
 
@@ -92,7 +96,11 @@ fn fake_schema(world: &World) -> ProviderSchema {
         ("secret", write_only(Type::String)),
         ("password", password),
     ]);
-    thing.attributes.extend(world.has_regions.then(|| ("region".into(), both(Type::String))));
+    thing.attributes.extend(
+        world
+            .has_regions
+            .then(|| ("region".into(), both(Type::String))),
+    );
     let resource = |block| ResourceSchema {
         block,
         plans_destroy: world.asks_destroy,
@@ -101,18 +109,36 @@ fn fake_schema(world: &World) -> ProviderSchema {
         identity: world.identity.clone(),
         ..ResourceSchema::default()
     };
-    let look = schema([("key", required(Type::String)), ("found", computed(Type::String))]);
-    let token = schema([("key", optional(Type::String)), ("value", computed(Type::String))]);
+    let look = schema([
+        ("key", required(Type::String)),
+        ("found", computed(Type::String)),
+    ]);
+    let token = schema([
+        ("key", optional(Type::String)),
+        ("value", computed(Type::String)),
+    ]);
     let function = FunctionSchema {
-        parameters: vec![Parameter { name: "text".into(), kind: Type::String, allow_null: false, description: String::new() }],
+        parameters: vec![Parameter {
+            name: "text".into(),
+            kind: Type::String,
+            allow_null: false,
+            description: String::new(),
+        }],
         result: Type::String,
         description: String::new(),
     };
     let mut provider = ProviderSchema {
         format: 1,
         version: "1.0.0".into(),
-        provider: schema([("region", optional(Type::String)), ("token", optional(Type::String))]),
-        resources: [("thing".to_owned(), resource(thing.clone())), ("other".to_owned(), resource(thing))].into(),
+        provider: schema([
+            ("region", optional(Type::String)),
+            ("token", optional(Type::String)),
+        ]),
+        resources: [
+            ("thing".to_owned(), resource(thing.clone())),
+            ("other".to_owned(), resource(thing)),
+        ]
+        .into(),
         data_sources: [("look".to_owned(), resource(look))].into(),
         ephemerals: [("token".to_owned(), resource(token))].into(),
         functions: [("upper".to_owned(), function)].into(),
@@ -133,12 +159,24 @@ pub(super) fn set(object: &Value, name: &str, value: Value) -> Value {
 }
 
 fn rejected<T>(what: &str) -> Called<T> {
-    let said = ProviderDiagnostic { error: true, summary: format!("{what} rejected"), detail: String::new(), path: Path::root() };
-    Ok(Reply { value: None, diagnostics: vec![said] })
+    let said = ProviderDiagnostic {
+        error: true,
+        summary: format!("{what} rejected"),
+        detail: String::new(),
+        path: Path::root(),
+    };
+    Ok(Reply {
+        value: None,
+        diagnostics: vec![said],
+    })
 }
 
 fn crashed(what: &str) -> ProviderFailure {
-    ProviderFailure { kind: FailureKind::Crashed, message: format!("{what} crashed"), detail: String::new() }
+    ProviderFailure {
+        kind: FailureKind::Crashed,
+        message: format!("{what} crashed"),
+        detail: String::new(),
+    }
 }
 
 impl Fakes {
@@ -157,17 +195,40 @@ impl Fakes {
             Some(Fault::Crash) => return Err(crashed("read")),
             _ => {}
         }
-        let id = object.value.attribute("id").as_str().unwrap_or("?").to_owned();
-        let by_name = |world: &World| world.objects.values().find(|value| name_of(value) == name).cloned();
+        let id = object
+            .value
+            .attribute("id")
+            .as_str()
+            .unwrap_or("?")
+            .to_owned();
+        let by_name = |world: &World| {
+            world
+                .objects
+                .values()
+                .find(|value| name_of(value) == name)
+                .cloned()
+        };
         let world = self.0.lock().unwrap();
-        let value = world.objects.get(&id).cloned().or_else(|| if id == "?" { by_name(&world) } else { None }).unwrap_or_default();
-        Ok(Reply::of(CurrentObject { value, private: object.private.clone() }))
+        let value = world
+            .objects
+            .get(&id)
+            .cloned()
+            .or_else(|| if id == "?" { by_name(&world) } else { None })
+            .unwrap_or_default();
+        Ok(Reply::of(CurrentObject {
+            value,
+            private: object.private.clone(),
+        }))
     }
 
     fn plan_one(&self, request: &PlanRequest) -> Called<PlannedObject> {
         if request.proposed.is_null() {
             self.log("plan-destroy", &name_of(&request.prior));
-            return Ok(Reply::of(PlannedObject { planned: Value::Null, requires_replace: vec![], private: b"destroy".to_vec() }));
+            return Ok(Reply::of(PlannedObject {
+                planned: Value::Null,
+                requires_replace: vec![],
+                private: b"destroy".to_vec(),
+            }));
         }
         let fault = self.log("plan", &name_of(&request.config));
         if fault == Some(Fault::Reject) {
@@ -190,14 +251,33 @@ impl Fakes {
         if fault == Some(Fault::Renew) {
             planned = set(&planned, "note", "renewed".into());
         }
-        let name = self.0.lock().unwrap().features.identifies_objects.then_some("name");
-        let requires_replace = name.into_iter().chain(["size"]).map(Path::attribute).collect();
-        Ok(Reply::of(PlannedObject { planned, requires_replace, private: b"planned".to_vec() }))
+        let name = self
+            .0
+            .lock()
+            .unwrap()
+            .features
+            .identifies_objects
+            .then_some("name");
+        let requires_replace = name
+            .into_iter()
+            .chain(["size"])
+            .map(Path::attribute)
+            .collect();
+        Ok(Reply::of(PlannedObject {
+            planned,
+            requires_replace,
+            private: b"planned".to_vec(),
+        }))
     }
 }
 
 fn name_of(value: &Value) -> String {
-    value.attribute("name").as_str().or_else(|| value.attribute("key").as_str()).unwrap_or("?").to_owned()
+    value
+        .attribute("name")
+        .as_str()
+        .or_else(|| value.attribute("key").as_str())
+        .unwrap_or("?")
+        .to_owned()
 }
 
 #[async_trait]
@@ -218,27 +298,49 @@ impl Provider for Fakes {
     async fn configure(&self, config: &Value) -> Called<()> {
         assert!(config.is_wholly_known());
         self.0.lock().unwrap().configured.push(config.clone());
-        if config.attribute("region").as_str() == Some("nowhere") { rejected("configure") } else { Ok(Reply::of(())) }
+        if config.attribute("region").as_str() == Some("nowhere") {
+            rejected("configure")
+        } else {
+            Ok(Reply::of(()))
+        }
     }
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
         self.0.lock().unwrap().upgrades += 1;
         let schema = fake_schema(&self.0.lock().unwrap());
         let block = &schema.resources[&stored.type_name].block;
-        Ok(Reply::of(pravo_model::json::decode_bytes(&stored.json, &block.value_type()).unwrap()))
+        Ok(Reply::of(
+            pravo_model::json::decode_bytes(&stored.json, &block.value_type()).unwrap(),
+        ))
     }
 
-    async fn read(&self, _: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
+    async fn read(
+        &self,
+        _: &str,
+        objects: &[CurrentObject],
+    ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         self.0.lock().unwrap().lists.push(objects.len());
         objects.iter().map(|object| self.read_one(object)).collect()
     }
 
-    async fn plan(&self, _: &str, requests: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
+    async fn plan(
+        &self,
+        _: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         self.0.lock().unwrap().lists.push(requests.len());
-        requests.iter().map(|request| self.plan_one(request)).collect()
+        requests
+            .iter()
+            .map(|request| self.plan_one(request))
+            .collect()
     }
 
-    async fn apply(&self, _: &str, request: &ApplyRequest, progress: Progress) -> Called<CurrentObject> {
+    async fn apply(
+        &self,
+        _: &str,
+        request: &ApplyRequest,
+        progress: Progress,
+    ) -> Called<CurrentObject> {
         let (operation, name) = match (&request.prior, &request.planned) {
             (Value::Null, planned) => ("create", name_of(planned)),
             (prior, Value::Null) => ("delete", name_of(prior)),
@@ -248,7 +350,13 @@ impl Provider for Fakes {
         match fault {
             Some(Fault::Reject) => return rejected(operation),
             Some(Fault::Echo) => {
-                return Ok(Reply { value: Some(CurrentObject { value: request.planned.clone(), private: vec![] }), ..rejected(operation)? });
+                return Ok(Reply {
+                    value: Some(CurrentObject {
+                        value: request.planned.clone(),
+                        private: vec![],
+                    }),
+                    ..rejected(operation)?
+                });
             }
             Some(Fault::Hang) => std::future::pending::<()>().await,
             Some(Fault::Slow) => tokio::time::sleep(std::time::Duration::from_millis(30)).await,
@@ -265,11 +373,16 @@ impl Provider for Fakes {
         };
         if request.planned.is_null() {
             // An object whose name is a path below this one is deleted with it.
-            world.objects.retain(|other, object| *other != id && !name_of(object).starts_with(&format!("{name}/")));
+            world.objects.retain(|other, object| {
+                *other != id && !name_of(object).starts_with(&format!("{name}/"))
+            });
             return if fault == Some(Fault::Crash) {
                 Err(crashed("delete"))
             } else {
-                Ok(Reply::of(CurrentObject { value: Value::Null, private: vec![] }))
+                Ok(Reply::of(CurrentObject {
+                    value: Value::Null,
+                    private: vec![],
+                }))
             };
         }
         let mut value = set(&request.planned, "id", id.clone().into());
@@ -277,14 +390,28 @@ impl Provider for Fakes {
             value = set(&value, "name", "else".into());
         }
         world.objects.insert(id, value.clone());
-        if let Some(parent) = value.attribute("password").as_str().filter(|_| world.is_terraform).and_then(|id| world.objects.get_mut(id)) {
+        if let Some(parent) = value
+            .attribute("password")
+            .as_str()
+            .filter(|_| world.is_terraform)
+            .and_then(|id| world.objects.get_mut(id))
+        {
             *parent = set(parent, "note", format!("attached to {name}").into());
         }
-        let object = CurrentObject { value, private: b"made".to_vec() };
+        let object = CurrentObject {
+            value,
+            private: b"made".to_vec(),
+        };
         match fault {
             Some(Fault::Crash) => Err(crashed(operation)),
-            Some(Fault::Doubted) => Ok(Reply::of(object).doubted(ProviderFailure { message: "refused".into(), ..crashed(operation) })),
-            Some(Fault::Partial) => Ok(Reply { value: Some(object), ..rejected(operation)? }),
+            Some(Fault::Doubted) => Ok(Reply::of(object).doubted(ProviderFailure {
+                message: "refused".into(),
+                ..crashed(operation)
+            })),
+            Some(Fault::Partial) => Ok(Reply {
+                value: Some(object),
+                ..rejected(operation)?
+            }),
             _ => Ok(Reply::of(object)),
         }
     }
@@ -293,7 +420,10 @@ impl Provider for Fakes {
         self.log("import", id);
         let schema = fake_schema(&self.0.lock().unwrap());
         let empty = crate::shape::Shape::from(&schema.resources["thing"].block).empty();
-        Ok(Reply::of(CurrentObject { value: set(&empty, "id", id.into()), private: vec![] }))
+        Ok(Reply::of(CurrentObject {
+            value: set(&empty, "id", id.into()),
+            private: vec![],
+        }))
     }
 
     async fn read_data(&self, _: &str, config: &Value) -> Called<Value> {
@@ -302,19 +432,31 @@ impl Provider for Fakes {
             return rejected("read-data");
         }
         let generation = self.0.lock().unwrap().generation.clone();
-        Ok(Reply::of(set(config, "found", format!("found {name}{generation}").into())))
+        Ok(Reply::of(set(
+            config,
+            "found",
+            format!("found {name}{generation}").into(),
+        )))
     }
 
     async fn open(&self, _: &str, config: &Value) -> Called<OpenedEphemeral> {
         self.log("open", &name_of(config));
-        Ok(Reply::of(OpenedEphemeral { value: set(config, "value", "hush".into()), private: b"open".to_vec(), renew_after: Some(5) }))
+        Ok(Reply::of(OpenedEphemeral {
+            value: set(config, "value", "hush".into()),
+            private: b"open".to_vec(),
+            renew_after: Some(5),
+        }))
     }
 
     async fn renew(&self, _: &str, private: &[u8]) -> Called<OpenedEphemeral> {
         if self.log("renew", "token") == Some(Fault::Reject) {
             return rejected("renew");
         }
-        Ok(Reply::of(OpenedEphemeral { value: Value::Null, private: private.to_vec(), renew_after: Some(5) }))
+        Ok(Reply::of(OpenedEphemeral {
+            value: Value::Null,
+            private: private.to_vec(),
+            renew_after: Some(5),
+        }))
     }
 
     async fn close(&self, _: &str, _: &[u8]) -> Called<()> {
@@ -332,7 +474,11 @@ impl Provider for Fakes {
 
     async fn account(&self) -> Called<Option<String>> {
         let world = self.0.lock().unwrap();
-        if world.faults.contains_key("account") { rejected("account") } else { Ok(Reply::of(world.account.clone())) }
+        if world.faults.contains_key("account") {
+            rejected("account")
+        } else {
+            Ok(Reply::of(world.account.clone()))
+        }
     }
 
     fn has_legacy_types(&self, _: &str) -> bool {
@@ -356,12 +502,21 @@ impl Providers for Fakes {
 
     fn location(&self, _: &ProviderBinding, config: &Value) -> Option<Location> {
         let mut location = Location::default();
-        location.address.extend(config.attribute("region").as_str().map(|region| ("region".to_owned(), region.to_owned())));
+        location.address.extend(
+            config
+                .attribute("region")
+                .as_str()
+                .map(|region| ("region".to_owned(), region.to_owned())),
+        );
         self.0.lock().unwrap().has_locations.then_some(location)
     }
 
     fn input_digest(&self, _: &ProviderBinding, _: &str, config: &Value) -> Option<[u8; 32]> {
-        self.0.lock().unwrap().files.filter(|_| !config.attribute("note").is_null())
+        self.0
+            .lock()
+            .unwrap()
+            .files
+            .filter(|_| !config.attribute("note").is_null())
     }
 
     fn credentials(&self, _: &str) -> Vec<Path> {

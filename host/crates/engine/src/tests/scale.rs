@@ -9,7 +9,9 @@ use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::front_end::{Batch, Conversation, Event, Purpose};
 use pravo_model::provider::ProviderBinding;
 use pravo_model::settings::EngineSettings;
-use pravo_model::specification::{Answer, Body, Instance, InstanceId, Kind, Meta, Question, QuestionId, QuestionKind};
+use pravo_model::specification::{
+    Answer, Body, Instance, InstanceId, Kind, Meta, Question, QuestionId, QuestionKind,
+};
 use pravo_model::{Dependencies, Path, Value};
 
 use super::bench::Bench;
@@ -20,7 +22,11 @@ fn chains(count: usize) -> Bench {
     let mut bench = Bench::new([]);
     for index in 0..count {
         let body = thing().with("name", format!("n{index}"));
-        let body = if index.is_multiple_of(10) { body } else { body.with("note", of(&format!("r{}", index - 1), "id")) };
+        let body = if index.is_multiple_of(10) {
+            body
+        } else {
+            body.with("note", of(&format!("r{}", index - 1), "id"))
+        };
         bench.script.set(&format!("r{index}"), body);
     }
     bench.script.settings.parallelism = 64;
@@ -36,10 +42,17 @@ async fn unchanged(count: usize) -> (u64, usize, u64) {
     let before = bench.state.view();
     let reads = before.reads.load(Ordering::Relaxed);
     let plan = bench.plan().await.unwrap();
-    assert_eq!(plan.document.graph.to_string(), format!("planned 0 of {count}, {count} unchanged and skipped, {count} not read."));
+    assert_eq!(
+        plan.document.graph.to_string(),
+        format!("planned 0 of {count}, {count} unchanged and skipped, {count} not read.")
+    );
     let planned = bench.state.view().reads.load(Ordering::Relaxed) - reads;
     bench.apply_plan(&plan).await.unwrap();
-    (planned, bench.calls().len(), bench.state.view().changes - before.changes)
+    (
+        planned,
+        bench.calls().len(),
+        bench.state.view().changes - before.changes,
+    )
 }
 
 #[tokio::test]
@@ -56,7 +69,12 @@ async fn one_that_all_read_is_asked_for_once() {
     for count in [50, 500] {
         let mut bench = Bench::new([("root", thing().with("name", "root"))]);
         for index in 0..count {
-            bench.script.set(&format!("r{index}"), thing().with("name", format!("n{index}")).with("note", of("root", "id")));
+            bench.script.set(
+                &format!("r{index}"),
+                thing()
+                    .with("name", format!("n{index}"))
+                    .with("note", of("root", "id")),
+            );
         }
         bench.applied().await;
         let reads = bench.state.view().reads.load(Ordering::Relaxed);
@@ -67,7 +85,8 @@ async fn one_that_all_read_is_asked_for_once() {
     }
 }
 
-/// Chains of ten, produced in linear time. A body is emitted as soon as the id that it reads is known.
+/// Chains of ten, produced in linear time. A body is emitted as soon as the id that it reads is
+/// known.
 struct Chains {
     count: usize,
     settings: EngineSettings,
@@ -82,11 +101,22 @@ impl Chains {
         let mut settings = EngineSettings::default();
         settings.parallelism = 64;
         let ready = (0..count).step_by(10).map(|index| (index, None)).collect();
-        Self { count, settings, sources: SourceMap::new(), ready, started: false, bodies: 0 }
+        Self {
+            count,
+            settings,
+            sources: SourceMap::new(),
+            ready,
+            started: false,
+            bodies: 0,
+        }
     }
 
     fn body(&self, index: usize, note: Option<Value>) -> Body {
-        let name = |index: usize| format!("group{}.resource{index}", index / 1000).parse().unwrap();
+        let name = |index: usize| {
+            format!("group{}.resource{index}", index / 1000)
+                .parse()
+                .unwrap()
+        };
         let mut config = vec![("name", Value::from(format!("n{index}")))];
         config.extend(note.map(|note| ("note", note)));
         Body {
@@ -98,7 +128,10 @@ impl Chains {
             sensitive: Vec::new(),
             ephemeral: Vec::new(),
             meta: Meta::default(),
-            references: (!index.is_multiple_of(10)).then(|| name(index - 1)).into_iter().collect(),
+            references: (!index.is_multiple_of(10))
+                .then(|| name(index - 1))
+                .into_iter()
+                .collect(),
             depends_on: Dependencies::default(),
             reads_failed: false,
             span: span(),
@@ -122,7 +155,10 @@ impl Conversation for Chains {
             events.push(Event::Instance(Box::new(Instance {
                 id: InstanceId(0),
                 address: address("$fake"),
-                binding: ProviderBinding { package: PACKAGE.to_owned(), allow: String::new() },
+                binding: ProviderBinding {
+                    package: PACKAGE.to_owned(),
+                    allow: String::new(),
+                },
                 config: Value::object::<&str>([]),
                 ephemeral: Vec::new(),
                 sensitive: Vec::new(),
@@ -137,12 +173,22 @@ impl Conversation for Chains {
             self.bodies += 1;
             let body = self.body(index, note);
             if index % 10 != 9 {
-                let kind = QuestionKind::Attribute { owner: body.address.clone(), path: Path::attribute("id") };
-                events.push(Event::Question(Question { id: QuestionId(index as u32), kind }));
+                let kind = QuestionKind::Attribute {
+                    owner: body.address.clone(),
+                    path: Path::attribute("id"),
+                };
+                events.push(Event::Question(Question {
+                    id: QuestionId(index as u32),
+                    kind,
+                }));
             }
             events.push(Event::Body(Box::new(body)));
         }
-        Ok(Batch::new(events, !self.ready.is_empty(), self.bodies == self.count))
+        Ok(Batch::new(
+            events,
+            !self.ready.is_empty(),
+            self.bodies == self.count,
+        ))
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
@@ -154,13 +200,19 @@ impl Conversation for Chains {
     }
 }
 
-/// Times a full apply and a plan without changes. Run it by hand with `COUNT`, since the other tests do not use the clock.
+/// Times a full apply and a plan without changes. Run it by hand with `COUNT`, since the other
+/// tests do not use the clock.
 #[tokio::test]
 #[ignore = "measures time: run with COUNT=100000 --ignored --nocapture"]
 async fn timing() {
-    let count: usize = std::env::var("COUNT").ok().and_then(|count| count.parse().ok()).unwrap_or(10_000);
+    let count: usize = std::env::var("COUNT")
+        .ok()
+        .and_then(|count| count.parse().ok())
+        .unwrap_or(10_000);
     let mut bench = Bench::new([]);
-    bench.front_end = Some(Box::new(move |_: &Purpose| Ok(Box::new(Chains::new(count)) as Box<dyn Conversation>)));
+    bench.front_end = Some(Box::new(move |_: &Purpose| {
+        Ok(Box::new(Chains::new(count)) as Box<dyn Conversation>)
+    }));
     let began = Instant::now();
     let plan = bench.plan().await.unwrap();
     eprintln!("plan of creates {:?}", began.elapsed());
@@ -174,5 +226,9 @@ async fn timing() {
     drop(view);
     let began = Instant::now();
     let plan = bench.plan().await.unwrap();
-    eprintln!("plan without changes {:?}: {}", began.elapsed(), plan.document.graph);
+    eprintln!(
+        "plan without changes {:?}: {}",
+        began.elapsed(),
+        plan.document.graph
+    );
 }

@@ -7,7 +7,10 @@ use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
 use pravo_model::front_end::{Batch, Conversation, Event, Inputs, Locator, ReplaceTrigger};
 use pravo_model::provider::ProviderBinding;
 use pravo_model::settings::EngineSettings;
-use pravo_model::specification::{Answer, Body, CallSite, Group, Input, Instance, InstanceId, Kind, Meta, Move, Question, QuestionId, QuestionKind};
+use pravo_model::specification::{
+    Answer, Body, CallSite, Group, Input, Instance, InstanceId, Kind, Meta, Move, Question,
+    QuestionId, QuestionKind,
+};
 use pravo_model::{Address, Dependencies, Entries, Path, Value};
 
 pub(super) const PACKAGE: &str = "pravo.dev/providers/test/fake";
@@ -31,7 +34,9 @@ impl Expr {
             Expr::Value(_) => Vec::new(),
             Expr::Of(owner, _) => vec![address(owner)],
             Expr::Text(_, inner) => inner.owners(),
-            Expr::Call(_, parts) | Expr::Joined(parts) => parts.iter().flat_map(Expr::owners).collect(),
+            Expr::Call(_, parts) | Expr::Joined(parts) => {
+                parts.iter().flat_map(Expr::owners).collect()
+            }
         }
     }
 }
@@ -166,7 +171,12 @@ impl Scripted {
     pub(super) fn new(script: Script) -> Self {
         let mut sources = SourceMap::new();
         sources.add("main.cue", "scripted\n");
-        let instance_ids = script.instances.keys().enumerate().map(|(i, name)| (name.clone(), InstanceId(i as u32))).collect();
+        let instance_ids = script
+            .instances
+            .keys()
+            .enumerate()
+            .map(|(i, name)| (name.clone(), InstanceId(i as u32)))
+            .collect();
         Self {
             script,
             sources,
@@ -193,36 +203,69 @@ impl Scripted {
     }
 
     /// `None` while an answer is missing, and `Some(None)` if one failed.
-    fn evaluate(&mut self, expr: &Expr, events: &mut Vec<Event>, references: &mut BTreeSet<String>) -> Option<Option<Evaluated>> {
-        let known = |value: Value| Some(Some(Evaluated { value, ephemeral: false, sensitive: false }));
+    fn evaluate(
+        &mut self,
+        expr: &Expr,
+        events: &mut Vec<Event>,
+        references: &mut BTreeSet<String>,
+    ) -> Option<Option<Evaluated>> {
+        let known = |value: Value| {
+            Some(Some(Evaluated {
+                value,
+                ephemeral: false,
+                sensitive: false,
+            }))
+        };
         match expr {
             Expr::Value(value) => known(value.clone()),
-            Expr::Text(prefix, inner) => Some(self.evaluate(inner, events, references)?.map(|inner| Evaluated {
-                value: match inner.value {
-                    Value::String(text) => Value::String(format!("{prefix}{text}")),
-                    Value::Number(number) => Value::String(format!("{prefix}{number}")),
-                    other => other,
+            Expr::Text(prefix, inner) => Some(self.evaluate(inner, events, references)?.map(
+                |inner| Evaluated {
+                    value: match inner.value {
+                        Value::String(text) => Value::String(format!("{prefix}{text}")),
+                        Value::Number(number) => Value::String(format!("{prefix}{number}")),
+                        other => other,
+                    },
+                    ..inner
                 },
-                ..inner
-            })),
+            )),
             Expr::Of(owner, attribute) => {
                 references.insert(owner.clone());
-                if let Some(configured) = self.script.structs.get(owner).and_then(|body| body.attributes.get(attribute)).cloned() {
+                if let Some(configured) = self
+                    .script
+                    .structs
+                    .get(owner)
+                    .and_then(|body| body.attributes.get(attribute))
+                    .cloned()
+                {
                     return self.evaluate(&configured, events, &mut BTreeSet::new());
                 }
-                let kind = QuestionKind::Attribute { owner: address(owner), path: Path::attribute(attribute.clone()) };
-                self.ask(format!("{owner}.{attribute}"), kind, events).map(evaluated)
+                let kind = QuestionKind::Attribute {
+                    owner: address(owner),
+                    path: Path::attribute(attribute.clone()),
+                };
+                self.ask(format!("{owner}.{attribute}"), kind, events)
+                    .map(evaluated)
             }
             Expr::Joined(parts) => {
                 // All questions are asked at once.
-                let parts: Vec<_> = parts.iter().map(|part| self.evaluate(part, events, references)).collect();
+                let parts: Vec<_> = parts
+                    .iter()
+                    .map(|part| self.evaluate(part, events, references))
+                    .collect();
                 let (mut text, mut ephemeral, mut sensitive) = (Some(String::new()), false, false);
                 for part in parts {
                     let Some(part) = part? else { return Some(None) };
-                    (ephemeral, sensitive) = (ephemeral || part.ephemeral, sensitive || part.sensitive);
-                    text = text.zip(part.value.as_str()).map(|(text, part)| format!("{text}{part}"));
+                    (ephemeral, sensitive) =
+                        (ephemeral || part.ephemeral, sensitive || part.sensitive);
+                    text = text
+                        .zip(part.value.as_str())
+                        .map(|(text, part)| format!("{text}{part}"));
                 }
-                Some(Some(Evaluated { value: text.map_or(Value::Unknown, Value::String), ephemeral, sensitive }))
+                Some(Some(Evaluated {
+                    value: text.map_or(Value::Unknown, Value::String),
+                    ephemeral,
+                    sensitive,
+                }))
             }
             Expr::Call(function, arguments) => {
                 let mut values = Vec::new();
@@ -235,10 +278,22 @@ impl Scripted {
                 if values.iter().any(|value| !value.is_wholly_known()) {
                     return known(Value::Unknown);
                 }
-                let binding = ProviderBinding { package: PACKAGE.to_owned(), allow: String::new() };
+                let binding = ProviderBinding {
+                    package: PACKAGE.to_owned(),
+                    allow: String::new(),
+                };
                 let key = format!("{function}{values:?}");
-                self.ask(key, QuestionKind::Call { binding, function: function.clone(), arguments: values, at: CallSite::default() }, events)
-                    .map(evaluated)
+                self.ask(
+                    key,
+                    QuestionKind::Call {
+                        binding,
+                        function: function.clone(),
+                        arguments: values,
+                        at: CallSite::default(),
+                    },
+                    events,
+                )
+                .map(evaluated)
             }
         }
     }
@@ -270,7 +325,12 @@ impl Scripted {
         match (failed, waits) {
             (true, _) => Some(None),
             (_, true) => None,
-            _ => Some(Some((Value::Map(entries), ephemeral, sensitive, references))),
+            _ => Some(Some((
+                Value::Map(entries),
+                ephemeral,
+                sensitive,
+                references,
+            ))),
         }
     }
 
@@ -279,16 +339,24 @@ impl Scripted {
             if self.announced.contains(&name) {
                 continue;
             }
-            if let Some(Some((config, ephemeral, sensitive, references))) = self.object(&config, events) {
+            if let Some(Some((config, ephemeral, sensitive, references))) =
+                self.object(&config, events)
+            {
                 self.announced.insert(name.clone());
                 events.push(Event::Instance(Box::new(Instance {
                     id: self.instance_ids[&name],
                     address: address(&name),
-                    binding: ProviderBinding { package: PACKAGE.to_owned(), allow: String::new() },
+                    binding: ProviderBinding {
+                        package: PACKAGE.to_owned(),
+                        allow: String::new(),
+                    },
                     config,
                     ephemeral,
                     sensitive,
-                    dependencies: references.iter().map(|reference| address(reference)).collect(),
+                    dependencies: references
+                        .iter()
+                        .map(|reference| address(reference))
+                        .collect(),
                     span: span(),
                 })));
             }
@@ -296,7 +364,13 @@ impl Scripted {
     }
 
     fn bodies(&mut self, events: &mut Vec<Event>) {
-        let pending: Vec<String> = self.script.structs.keys().filter(|name| !self.emitted.contains(*name)).cloned().collect();
+        let pending: Vec<String> = self
+            .script
+            .structs
+            .keys()
+            .filter(|name| !self.emitted.contains(*name))
+            .cloned()
+            .collect();
         for name in pending {
             if self.script.batch > 0 && events.len() >= self.script.batch {
                 return;
@@ -305,7 +379,9 @@ impl Scripted {
             if !self.announced.contains(&body.instance) {
                 continue;
             }
-            let Some(Some((config, ephemeral, sensitive, references))) = self.object(&body.attributes, events) else {
+            let Some(Some((config, ephemeral, sensitive, references))) =
+                self.object(&body.attributes, events)
+            else {
                 continue;
             };
             self.emitted.insert(name.clone());
@@ -318,7 +394,10 @@ impl Scripted {
                 sensitive,
                 ephemeral,
                 meta: body.meta,
-                references: references.iter().map(|reference| address(reference)).collect(),
+                references: references
+                    .iter()
+                    .map(|reference| address(reference))
+                    .collect(),
                 depends_on: body.depends_on.iter().map(|name| address(name)).collect(),
                 reads_failed: false,
                 span: span(),
@@ -329,8 +408,23 @@ impl Scripted {
 
 fn evaluated(answer: Answer) -> Option<Evaluated> {
     match answer {
-        Answer::Known { value, sensitive, ephemeral } => Some(Evaluated { value, ephemeral, sensitive }),
-        Answer::Unknown { sensitive, ephemeral } => Some(Evaluated { value: Value::Unknown, ephemeral, sensitive }),
+        Answer::Known {
+            value,
+            sensitive,
+            ephemeral,
+        } => Some(Evaluated {
+            value,
+            ephemeral,
+            sensitive,
+        }),
+        Answer::Unknown {
+            sensitive,
+            ephemeral,
+        } => Some(Evaluated {
+            value: Value::Unknown,
+            ephemeral,
+            sensitive,
+        }),
         Answer::Failed => None,
     }
 }
@@ -345,12 +439,25 @@ impl Conversation for Scripted {
     }
 
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
-        let mut events: Vec<Event> = self.script.triggers.drain(..).map(Event::ReplaceTrigger).collect();
+        let mut events: Vec<Event> = self
+            .script
+            .triggers
+            .drain(..)
+            .map(Event::ReplaceTrigger)
+            .collect();
         if !self.groups_told {
             self.groups_told = true;
             for (new, old) in &self.script.groups {
-                let from = Move { from: address(old), group: true, instance: None, span: span() };
-                events.push(Event::Group(Group { address: address(new), from }));
+                let from = Move {
+                    from: address(old),
+                    group: true,
+                    instance: None,
+                    span: span(),
+                };
+                events.push(Event::Group(Group {
+                    address: address(new),
+                    from,
+                }));
             }
         }
         if self.dirty {
@@ -364,7 +471,10 @@ impl Conversation for Scripted {
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
-        assert!(self.answers.insert(question, answer).is_none(), "a question is answered once");
+        assert!(
+            self.answers.insert(question, answer).is_none(),
+            "a question is answered once"
+        );
         self.dirty = true;
     }
 
@@ -383,17 +493,35 @@ impl Locator for Scripted {
     }
 
     fn originals(&self, alias: &Address) -> Vec<Address> {
-        self.script.aliases.get(alias.as_str()).map(|original| address(original)).into_iter().collect()
+        self.script
+            .aliases
+            .get(alias.as_str())
+            .map(|original| address(original))
+            .into_iter()
+            .collect()
     }
 
     fn waits(&self) -> Vec<(Address, Dependencies)> {
-        let open = self.script.structs.iter().filter(|(name, _)| !self.emitted.contains(*name));
-        open.map(|(name, body)| (address(name), body.attributes.values().flat_map(Expr::owners).collect())).collect()
+        let open = self
+            .script
+            .structs
+            .iter()
+            .filter(|(name, _)| !self.emitted.contains(*name));
+        open.map(|(name, body)| {
+            (
+                address(name),
+                body.attributes.values().flat_map(Expr::owners).collect(),
+            )
+        })
+        .collect()
     }
 }
 
 impl Inputs for Scripted {
     fn hashes(&self) -> Vec<Input> {
-        vec![Input { name: "main.cue".to_owned(), hash: self.script.version.to_string() }]
+        vec![Input {
+            name: "main.cue".to_owned(),
+            hash: self.script.version.to_string(),
+        }]
     }
 }

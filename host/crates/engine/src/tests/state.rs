@@ -50,7 +50,10 @@ impl StateStore for MemoryState {
 impl StateLock for MemoryState {
     fn write(self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError> {
         let transaction = self.writer().transaction;
-        Ok(Box::new(Writer { state: *self, transaction }))
+        Ok(Box::new(Writer {
+            state: *self,
+            transaction,
+        }))
     }
 }
 
@@ -72,7 +75,11 @@ impl StateView for Contents {
     }
 
     fn heads(&self) -> Result<Vec<(Address, Head)>, StateError> {
-        Ok(self.records.values().map(|record| (record.address.clone(), record.head.clone())).collect())
+        Ok(self
+            .records
+            .values()
+            .map(|record| (record.address.clone(), record.head.clone()))
+            .collect())
     }
 
     fn record(&self, address: &Address) -> Result<Option<Record>, StateError> {
@@ -88,10 +95,24 @@ impl StateView for Contents {
         Ok(self.records.values().cloned().collect())
     }
 
-    fn dependents(&self, addresses: &[Address]) -> Result<Vec<(Address, Dependencies)>, StateError> {
+    fn dependents(
+        &self,
+        addresses: &[Address],
+    ) -> Result<Vec<(Address, Dependencies)>, StateError> {
         let addresses: HashSet<&Address> = addresses.iter().collect();
-        let leads = |record: &&Record| record.head.dependencies.iter().any(|address| addresses.contains(address));
-        Ok(self.records.values().filter(leads).map(|record| (record.address.clone(), record.head.dependencies.clone())).collect())
+        let leads = |record: &&Record| {
+            record
+                .head
+                .dependencies
+                .iter()
+                .any(|address| addresses.contains(address))
+        };
+        Ok(self
+            .records
+            .values()
+            .filter(leads)
+            .map(|record| (record.address.clone(), record.head.dependencies.clone()))
+            .collect())
     }
 
     fn intents(&self) -> Result<Vec<Intent>, StateError> {
@@ -103,7 +124,11 @@ impl StateView for Contents {
     }
 
     fn instances(&self) -> Result<Vec<(Address, InstanceRecord)>, StateError> {
-        Ok(self.instances.iter().map(|(address, record)| (address.parse().unwrap(), record.clone())).collect())
+        Ok(self
+            .instances
+            .iter()
+            .map(|(address, record)| (address.parse().unwrap(), record.clone()))
+            .collect())
     }
 
     fn transactions(&self) -> Result<Vec<TransactionRecord>, StateError> {
@@ -114,7 +139,11 @@ impl StateView for Contents {
         Ok(Vec::new())
     }
 
-    fn moves(&self, _: TransactionId, _: TransactionId) -> Result<Vec<(Address, Address)>, StateError> {
+    fn moves(
+        &self,
+        _: TransactionId,
+        _: TransactionId,
+    ) -> Result<Vec<(Address, Address)>, StateError> {
         Ok(Vec::new())
     }
 
@@ -132,7 +161,10 @@ impl MemoryState {
     pub(super) fn writer(&self) -> Arc<Writer> {
         let mut contents = self.0.lock().unwrap();
         contents.next += 1;
-        Arc::new(Writer { state: self.clone(), transaction: TransactionId(contents.next) })
+        Arc::new(Writer {
+            state: self.clone(),
+            transaction: TransactionId(contents.next),
+        })
     }
 }
 
@@ -140,22 +172,42 @@ impl Contents {
     fn write(&mut self, change: Change, transaction: TransactionId) {
         match change {
             Change::Put(record) => {
-                assert!(record.head.has_deposed != record.deposed.is_empty(), "the head tells of deposed objects");
-                self.records.insert(record.address.to_string(), Record { transaction, ..*record });
+                assert!(
+                    record.head.has_deposed != record.deposed.is_empty(),
+                    "the head tells of deposed objects"
+                );
+                self.records.insert(
+                    record.address.to_string(),
+                    Record {
+                        transaction,
+                        ..*record
+                    },
+                );
             }
             Change::Remove(address) => _ = self.records.remove(address.as_str()),
             Change::Move { from, to } => {
-                let mut record = self.records.remove(from.as_str()).expect("a record that moves exists");
+                let mut record = self
+                    .records
+                    .remove(from.as_str())
+                    .expect("a record that moves exists");
                 record.address = to.clone();
                 assert!(self.records.insert(to.to_string(), record).is_none());
                 for record in self.records.values_mut() {
                     record.head.dependencies = record.head.dependencies.renamed(&from, &to);
                 }
             }
-            Change::Head(address, head) => self.records.get_mut(address.as_str()).into_iter().for_each(|record| record.head = (*head).clone()),
+            Change::Head(address, head) => self
+                .records
+                .get_mut(address.as_str())
+                .into_iter()
+                .for_each(|record| record.head = (*head).clone()),
             Change::Open(intent) => self.intents.push(*intent),
-            Change::Close(address, key) => self.intents.retain(|intent| intent.address != address || intent.deposed != key),
-            Change::PutInstance(address, record) => _ = self.instances.insert(address.to_string(), *record),
+            Change::Close(address, key) => self
+                .intents
+                .retain(|intent| intent.address != address || intent.deposed != key),
+            Change::PutInstance(address, record) => {
+                _ = self.instances.insert(address.to_string(), *record)
+            }
             Change::RemoveInstance(address) => _ = self.instances.remove(address.as_str()),
         }
     }
@@ -170,17 +222,34 @@ impl StateWriter for Writer {
     async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
         let mut contents = self.state.0.lock().unwrap();
         contents.commits += 1;
-        if contents.full_after.is_some_and(|full| contents.commits > full) {
-            return Err(StateError { kind: StateErrorKind::System, message: "no space left".to_owned(), help: String::new() });
+        if contents
+            .full_after
+            .is_some_and(|full| contents.commits > full)
+        {
+            return Err(StateError {
+                kind: StateErrorKind::System,
+                message: "no space left".to_owned(),
+                help: String::new(),
+            });
         }
         contents.changes += changes.len() as u64;
-        changes.into_iter().for_each(|change| contents.write(change, self.transaction));
+        changes
+            .into_iter()
+            .for_each(|change| contents.write(change, self.transaction));
         Ok(())
     }
 
-    async fn commit_annotated(&self, changes: Vec<Change>, annotations: Vec<Annotation>) -> Result<(), StateError> {
+    async fn commit_annotated(
+        &self,
+        changes: Vec<Change>,
+        annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
         self.commit(changes).await?;
-        self.state.0.lock().unwrap().annotations.extend(annotations.into_iter().filter_map(|(name, value)| Some((name, value?))));
+        self.state.0.lock().unwrap().annotations.extend(
+            annotations
+                .into_iter()
+                .filter_map(|(name, value)| Some((name, value?))),
+        );
         Ok(())
     }
 

@@ -1,6 +1,7 @@
 //! A conversation with as many turns as possible: each takes in one answer and gives out one event.
 //!
-//! Real turns carry about a hundred, which hides work that every turn repeats until there are tens of thousands of resources.
+//! Real turns carry about a hundred, which hides work that every turn repeats until there are tens
+//! of thousands of resources.
 
 use std::collections::VecDeque;
 
@@ -17,7 +18,11 @@ pub(super) struct Stepwise {
 
 impl Stepwise {
     pub(super) fn new(inner: Box<dyn Conversation>) -> Self {
-        Self { inner, events: VecDeque::new(), answers: VecDeque::new() }
+        Self {
+            inner,
+            events: VecDeque::new(),
+            answers: VecDeque::new(),
+        }
     }
 }
 
@@ -30,17 +35,24 @@ impl Conversation for Stepwise {
         self.inner.sources()
     }
 
-    /// Never announces more, so the engine finishes a job between two events and uses no second thread.
+    /// Never announces more, so the engine finishes a job between two events and uses no second
+    /// thread.
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
         loop {
             if let Some((question, answer)) = self.answers.pop_front() {
                 self.inner.answer(question, answer);
             }
-            let Batch { events, more, done, .. } = self.inner.advance()?;
+            let Batch {
+                events, more, done, ..
+            } = self.inner.advance()?;
             self.events.extend(events);
             if !self.events.is_empty() || !more && self.answers.is_empty() {
                 let event = self.events.pop_front();
-                return Ok(Batch::new(Vec::from_iter(event), false, done && self.events.is_empty()));
+                return Ok(Batch::new(
+                    Vec::from_iter(event),
+                    false,
+                    done && self.events.is_empty(),
+                ));
             }
         }
     }

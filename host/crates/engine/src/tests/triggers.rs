@@ -8,11 +8,24 @@ use super::provider::Fault;
 use super::scripted::{address, thing};
 
 async fn triggered_by(attribute: Path) -> Bench {
-    let server = thing().with("name", "server").after("config").meta(|meta| meta.create_before_destroy = true);
-    let mut bench = Bench::new([("config", thing().with("name", "config")), ("server", server)]);
-    bench.script.triggers = vec![ReplaceTrigger::new(address("server"), address("config"), attribute)];
+    let server = thing()
+        .with("name", "server")
+        .after("config")
+        .meta(|meta| meta.create_before_destroy = true);
+    let mut bench = Bench::new([
+        ("config", thing().with("name", "config")),
+        ("server", server),
+    ]);
+    bench.script.triggers = vec![ReplaceTrigger::new(
+        address("server"),
+        address("config"),
+        attribute,
+    )];
     assert_eq!(bench.applied().await, "+2 ~0 -0 =0");
-    bench.script.set("config", thing().with("name", "config").with("note", "changed"));
+    bench.script.set(
+        "config",
+        thing().with("name", "config").with("note", "changed"),
+    );
     bench
 }
 
@@ -22,13 +35,19 @@ async fn a_change_of_the_source_replaces_the_resource_once() {
         let mut bench = triggered_by(attribute).await;
         assert_eq!(bench.planned().await[..2], ["~ config", "+/- server"]);
         assert_eq!(bench.applied().await, "+1 ~1 -1 =0");
-        assert_eq!(bench.planned().await, ["planned 0 of 2, 2 unchanged and skipped, 2 not read."]);
+        assert_eq!(
+            bench.planned().await,
+            ["planned 0 of 2, 2 unchanged and skipped, 2 not read."]
+        );
     }
 }
 
 #[tokio::test]
 async fn a_change_of_another_attribute_does_not() {
-    assert_eq!(triggered_by(Path::attribute("size")).await.applied().await, "+0 ~1 -0 =0");
+    assert_eq!(
+        triggered_by(Path::attribute("size")).await.applied().await,
+        "+0 ~1 -0 =0"
+    );
 }
 
 #[tokio::test]

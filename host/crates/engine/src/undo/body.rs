@@ -10,12 +10,27 @@ use crate::providers::subject::Subject;
 use crate::shape::{Shape, each};
 
 /// Returns the body and the object, or the reason why there is no such body.
-pub(super) fn of_record(pool: &Pool, instances: &[Instance], old: &Record) -> Result<(Body, Value), String> {
+pub(super) fn of_record(
+    pool: &Pool,
+    instances: &[Instance],
+    old: &Record,
+) -> Result<(Body, Value), String> {
     let subject = Subject::of_record(pool, old).map_err(|error| error.summary)?;
-    let instance = instances.iter().find(|instance| instance.address == old.instance && instance.binding.package == old.binding.package);
-    let instance = instance.ok_or_else(|| format!("its provider instance {} is not in the specification, or not known yet", old.instance))?;
-    let object = old.object.as_ref().filter(|object| object.schema_version == subject.schema().version);
-    let object = object.ok_or("it was recorded with a different version of its provider's schema")?;
+    let instance = instances.iter().find(|instance| {
+        instance.address == old.instance && instance.binding.package == old.binding.package
+    });
+    let instance = instance.ok_or_else(|| {
+        format!(
+            "its provider instance {} is not in the specification, or not known yet",
+            old.instance
+        )
+    })?;
+    let object = old
+        .object
+        .as_ref()
+        .filter(|object| object.schema_version == subject.schema().version);
+    let object =
+        object.ok_or("it was recorded with a different version of its provider's schema")?;
     let mut value = subject.restore(object);
     let body = Body {
         address: old.address.clone(),
@@ -25,7 +40,10 @@ pub(super) fn of_record(pool: &Pool, instances: &[Instance], old: &Record) -> Re
         config: configuration(subject.shape(), &value),
         sensitive: object.sensitive.clone(),
         ephemeral: Vec::new(),
-        meta: Meta { create_before_destroy: old.create_before_destroy, ..Meta::default() },
+        meta: Meta {
+            create_before_destroy: old.create_before_destroy,
+            ..Meta::default()
+        },
         references: Dependencies::default(),
         depends_on: old.head.dependencies.clone(),
         reads_failed: false,
@@ -47,25 +65,40 @@ pub(super) fn set(body: &mut Body, object: &mut Value, name: &Name, value: &Valu
     }
 }
 
-/// The attributes that can be configured. A record does not say which ones were, so this leaves out those that providers fill in themselves
-/// and reject as input: a computed `id`, deprecated duplicates, and the empty strings that old SDKs store for "not set".
+/// The attributes that can be configured. A record does not say which ones were, so this leaves out
+/// those that providers fill in themselves and reject as input: a computed `id`, deprecated
+/// duplicates, and the empty strings that old SDKs store for "not set".
 fn configuration(shape: Shape<'_>, object: &Value) -> Value {
     if object.is_null() {
         return Value::Null;
     }
     let attributes = shape.attributes().filter_map(|(name, attribute)| {
         let value = object.attribute(name);
-        let is_filled_in =
-            attribute.computed && (!attribute.optional || name == "id" || attribute.deprecated.is_some() || value.as_str() == Some(""));
+        let is_filled_in = attribute.computed
+            && (!attribute.optional
+                || name == "id"
+                || attribute.deprecated.is_some()
+                || value.as_str() == Some(""));
         let value = match &attribute.kind {
             _ if is_filled_in => return None,
             AttributeKind::Type(_) => value.clone(),
-            AttributeKind::Nested(nesting, inner) => each(*nesting, value, |one| configuration(inner.into(), one)),
+            AttributeKind::Nested(nesting, inner) => {
+                each(*nesting, value, |one| configuration(inner.into(), one))
+            }
         };
         Some((name.clone(), value))
     });
-    let blocks = shape
-        .blocks()
-        .map(|(name, nested)| (name.clone(), each(nested.nesting, object.attribute(name), |one| configuration((&nested.block).into(), one))));
-    Value::object(attributes.chain(blocks).filter(|(_, value)| !value.is_null()))
+    let blocks = shape.blocks().map(|(name, nested)| {
+        (
+            name.clone(),
+            each(nested.nesting, object.attribute(name), |one| {
+                configuration((&nested.block).into(), one)
+            }),
+        )
+    });
+    Value::object(
+        attributes
+            .chain(blocks)
+            .filter(|(_, value)| !value.is_null()),
+    )
 }

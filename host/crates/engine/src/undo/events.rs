@@ -37,7 +37,10 @@ struct Turnover {
 
 impl Turnover {
     fn read(state: &dyn StateView, transaction: TransactionId) -> Result<Self, StateError> {
-        let (before, mut turnover) = (TransactionId(transaction.0.saturating_sub(1)), Self::default());
+        let (before, mut turnover) = (
+            TransactionId(transaction.0.saturating_sub(1)),
+            Self::default(),
+        );
         for entry in state.history(before, transaction)? {
             let old = state.record_at(&entry.address, before)?;
             turnover.deposed += old.as_ref().map_or(0, |old| old.deposed.len() as u64);
@@ -51,8 +54,8 @@ impl Turnover {
         Ok(turnover)
     }
 
-    /// For a transaction without a ledger, the reason for all its gains and the reason for all its losses, if its command or its counts allow
-    /// only one.
+    /// For a transaction without a ledger, the reason for all its gains and the reason for all its
+    /// losses, if its command or its counts allow only one.
     fn reasons(&self, run: &TransactionRecord) -> (Event, Event) {
         match run.command.as_str() {
             "state rm" => return (Event::Appeared, Event::Forgotten),
@@ -61,42 +64,75 @@ impl Turnover {
             "drift --accept" | "state recover" => return (Event::Appeared, Event::Destroyed),
             _ => {}
         }
-        let [gained, lost, changed] = [&self.gained, &self.lost, &self.changed].map(|addresses| addresses.len() as u64);
-        // A replacement counts as one addition and one destruction, and a failed create may leave an object.
-        let most_gained = run.added.saturating_add(run.imported).saturating_add(run.failed);
-        let most_replaced = most_gained.saturating_sub(gained).min(changed) + run.imported.min(run.added);
+        let [gained, lost, changed] =
+            [&self.gained, &self.lost, &self.changed].map(|addresses| addresses.len() as u64);
+        // A replacement counts as one addition and one destruction, and a failed create may leave
+        // an object.
+        let most_gained = run
+            .added
+            .saturating_add(run.imported)
+            .saturating_add(run.failed);
+        let most_replaced =
+            most_gained.saturating_sub(gained).min(changed) + run.imported.min(run.added);
         let gain = match (run.imported, run.added.saturating_add(run.failed)) {
-            (0, _) if gained <= most_gained && run.destroyed <= lost + changed + self.deposed => Event::Created,
+            (0, _) if gained <= most_gained && run.destroyed <= lost + changed + self.deposed => {
+                Event::Created
+            }
             (imported, 0) if gained <= imported => Event::Imported,
             _ => Event::Appeared,
         };
-        let are_all_destroyed = (lost + self.deposed).saturating_add(most_replaced) <= run.destroyed;
-        (gain, if are_all_destroyed { Event::Destroyed } else { Event::Disappeared })
+        let are_all_destroyed =
+            (lost + self.deposed).saturating_add(most_replaced) <= run.destroyed;
+        (
+            gain,
+            if are_all_destroyed {
+                Event::Destroyed
+            } else {
+                Event::Disappeared
+            },
+        )
     }
 }
 
 /// The events of all transactions after one, in order, by the current address of each record.
-pub(super) fn since(state: &dyn StateView, after: TransactionId) -> Result<HashMap<Address, Vec<Event>>, StateError> {
+pub(super) fn since(
+    state: &dyn StateView,
+    after: TransactionId,
+) -> Result<HashMap<Address, Vec<Event>>, StateError> {
     let mut events: HashMap<Address, Vec<Event>> = HashMap::new();
-    // Creates that have no result in their own transaction. If that transaction was interrupted, a later one records the object.
+    // Creates that have no result in their own transaction. If that transaction was interrupted, a
+    // later one records the object.
     let mut unfinished: HashSet<Address> = HashSet::new();
-    for run in state.transactions()?.into_iter().filter(|run| run.id > after.0) {
+    for run in state
+        .transactions()?
+        .into_iter()
+        .filter(|run| run.id > after.0)
+    {
         let id = TransactionId(run.id);
         let (turnover, ledger) = (Turnover::read(state, id)?, Ledger::read(state, id)?);
         let mut add = |address: Address, event| events.entry(address).or_default().push(event);
         let Some(ledger) = ledger else {
             let (gain, loss) = turnover.reasons(&run);
-            let only_records_results = run.ended.is_some() && gain == Event::Appeared && run.imported == 0;
+            let only_records_results =
+                run.ended.is_some() && gain == Event::Appeared && run.imported == 0;
             for address in turnover.gained {
                 let was_begun = unfinished.remove(&address) && only_records_results;
                 add(address, if was_begun { Event::Created } else { gain });
             }
-            turnover.lost.into_iter().for_each(|address| add(address, loss));
+            turnover
+                .lost
+                .into_iter()
+                .for_each(|address| add(address, loss));
             continue;
         };
         let moved: HashMap<Address, Address> = state.moves(id, NOW)?.into_iter().collect();
         let [created, imported, forgotten] = [ledger.created, ledger.imported, ledger.forgotten]
-            .map(|addresses| addresses.into_iter().map(|then| moved.get(&then).cloned().unwrap_or(then)).collect::<HashSet<_>>());
+            .map(|addresses| {
+                addresses
+                    .into_iter()
+                    .map(|then| moved.get(&then).cloned().unwrap_or(then))
+                    .collect::<HashSet<_>>()
+            });
         unfinished.extend(created);
         for address in turnover.changed {
             unfinished.remove(&address);
@@ -114,7 +150,11 @@ pub(super) fn since(state: &dyn StateView, after: TransactionId) -> Result<HashM
             add(address, event);
         }
         for address in turnover.lost {
-            let event = if forgotten.contains(&address) { Event::Forgotten } else { Event::Destroyed };
+            let event = if forgotten.contains(&address) {
+                Event::Forgotten
+            } else {
+                Event::Destroyed
+            };
             add(address, event);
         }
     }
@@ -126,23 +166,61 @@ mod tests {
     use super::Event::{Appeared, Created, Destroyed, Disappeared, Imported};
     use super::*;
 
-    /// `seen` is gained, lost, changed and deposed; `counted` is added, destroyed, imported and failed.
+    /// `seen` is gained, lost, changed and deposed; `counted` is added, destroyed, imported and
+    /// failed.
     fn reasons(seen: [usize; 4], counted: [u64; 4]) -> (Event, Event) {
-        let ([gained, lost, changed, deposed], [added, destroyed, imported, failed]) = (seen, counted);
+        let ([gained, lost, changed, deposed], [added, destroyed, imported, failed]) =
+            (seen, counted);
         let some = |count| vec!["a".parse().unwrap(); count];
-        let turnover = Turnover { gained: some(gained), lost: some(lost), changed: some(changed), deposed: deposed as u64 };
-        turnover.reasons(&TransactionRecord { command: "apply".to_owned(), added, destroyed, imported, failed, ..TransactionRecord::default() })
+        let turnover = Turnover {
+            gained: some(gained),
+            lost: some(lost),
+            changed: some(changed),
+            deposed: deposed as u64,
+        };
+        turnover.reasons(&TransactionRecord {
+            command: "apply".to_owned(),
+            added,
+            destroyed,
+            imported,
+            failed,
+            ..TransactionRecord::default()
+        })
     }
 
     #[test]
     fn counts_decide_only_if_they_leave_one_reason() {
         assert_eq!(reasons([1, 1, 0, 0], [1, 1, 0, 0]), (Created, Destroyed));
-        assert_eq!(reasons([1, 1, 1, 0], [2, 2, 0, 0]), (Created, Destroyed), "with a replacement");
+        assert_eq!(
+            reasons([1, 1, 1, 0], [2, 2, 0, 0]),
+            (Created, Destroyed),
+            "with a replacement"
+        );
         assert_eq!(reasons([2, 0, 0, 0], [0, 0, 2, 0]).0, Imported);
-        assert_eq!(reasons([2, 0, 0, 0], [1, 0, 1, 0]).0, Appeared, "one of the two was imported");
-        assert_eq!(reasons([0, 2, 0, 0], [0, 1, 0, 0]).1, Disappeared, "one of the two was forgotten");
-        assert_eq!(reasons([0, 1, 1, 0], [1, 1, 0, 0]).1, Disappeared, "the replacement explains the destruction");
-        assert_eq!(reasons([0, 1, 1, 1], [0, 1, 0, 0]).1, Disappeared, "the deposed object explains it");
-        assert_eq!(reasons([1, 1, 0, 0], [0, 0, 0, 0]), (Appeared, Disappeared), "a run that was cut off has no counts");
+        assert_eq!(
+            reasons([2, 0, 0, 0], [1, 0, 1, 0]).0,
+            Appeared,
+            "one of the two was imported"
+        );
+        assert_eq!(
+            reasons([0, 2, 0, 0], [0, 1, 0, 0]).1,
+            Disappeared,
+            "one of the two was forgotten"
+        );
+        assert_eq!(
+            reasons([0, 1, 1, 0], [1, 1, 0, 0]).1,
+            Disappeared,
+            "the replacement explains the destruction"
+        );
+        assert_eq!(
+            reasons([0, 1, 1, 1], [0, 1, 0, 0]).1,
+            Disappeared,
+            "the deposed object explains it"
+        );
+        assert_eq!(
+            reasons([1, 1, 0, 0], [0, 0, 0, 0]),
+            (Appeared, Disappeared),
+            "a run that was cut off has no counts"
+        );
     }
 }

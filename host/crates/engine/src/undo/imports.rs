@@ -1,4 +1,5 @@
-//! Undoes the import of an object that pravo may have changed since: it is restored to what it was, and then forgotten.
+//! Undoes the import of an object that pravo may have changed since: it is restored to what it was,
+//! and then forgotten.
 
 use std::collections::{HashMap, HashSet};
 
@@ -27,22 +28,42 @@ impl Imports {
     /// Leaves out the imports by an apply of an earlier version, which did not keep the objects.
     pub(super) fn since(state: &dyn StateView, after: TransactionId) -> Result<Self, StateError> {
         let mut found = HashMap::new();
-        for run in state.transactions()?.into_iter().filter(|run| run.id > after.0) {
+        for run in state
+            .transactions()?
+            .into_iter()
+            .filter(|run| run.id > after.0)
+        {
             let transaction = TransactionId(run.id);
-            let imported = Ledger::read(state, transaction)?.unwrap_or_default().imported;
+            let imported = Ledger::read(state, transaction)?
+                .unwrap_or_default()
+                .imported;
             if imported.is_empty() {
                 continue;
             }
-            let only_imported = run.ended.is_some() && [run.added, run.changed, run.destroyed, run.failed] == [0; 4];
-            let moved: HashMap<Address, Address> = state.moves(transaction, NOW)?.into_iter().collect();
+            let only_imported = run.ended.is_some()
+                && [run.added, run.changed, run.destroyed, run.failed] == [0; 4];
+            let moved: HashMap<Address, Address> =
+                state.moves(transaction, NOW)?.into_iter().collect();
             // The ledger is written first, so it may list imports that never happened.
             let written = state.history(TransactionId(run.id.saturating_sub(1)), transaction)?;
-            let written: HashSet<Address> = written.into_iter().map(|entry| entry.address).collect();
+            let written: HashSet<Address> =
+                written.into_iter().map(|entry| entry.address).collect();
             for then in imported {
                 let object = imports::read(state, &then, transaction)?;
                 let address = moved.get(&then).cloned().unwrap_or(then);
-                match (written.contains(&address), object.is_some() || only_imported) {
-                    (true, true) => _ = found.insert(address, Import { transaction, object }),
+                match (
+                    written.contains(&address),
+                    object.is_some() || only_imported,
+                ) {
+                    (true, true) => {
+                        _ = found.insert(
+                            address,
+                            Import {
+                                transaction,
+                                object,
+                            },
+                        )
+                    }
                     (true, false) => _ = found.remove(&address),
                     (false, _) => {}
                 }
@@ -52,16 +73,36 @@ impl Imports {
     }
 
     /// The record of an address as it was imported, if the history still has all of it.
-    pub(super) fn take(&mut self, state: &dyn StateView, address: &Address) -> Result<Option<Record>, StateError> {
-        let Some(Import { transaction, object }) = self.0.remove(address) else { return Ok(None) };
+    pub(super) fn take(
+        &mut self,
+        state: &dyn StateView,
+        address: &Address,
+    ) -> Result<Option<Record>, StateError> {
+        let Some(Import {
+            transaction,
+            object,
+        }) = self.0.remove(address)
+        else {
+            return Ok(None);
+        };
         let record = living(state.record_at(address, transaction)?);
-        Ok(record.map(|record| Record { object: object.or(record.object), ..record }).filter(|record| !is_purged(record)))
+        Ok(record
+            .map(|record| Record {
+                object: object.or(record.object),
+                ..record
+            })
+            .filter(|record| !is_purged(record)))
     }
 }
 
 impl Undo {
-    /// Forgets an object, after restoring it if it is gone or its configuration has changed since its import. `None` if it cannot be restored.
-    pub(super) fn undo_import(&mut self, imported: &Record, current: Option<&Record>) -> Option<()> {
+    /// Forgets an object, after restoring it if it is gone or its configuration has changed since
+    /// its import. `None` if it cannot be restored.
+    pub(super) fn undo_import(
+        &mut self,
+        imported: &Record,
+        current: Option<&Record>,
+    ) -> Option<()> {
         let subject = Subject::of_record(&self.services.pool, imported).ok()?;
         let before = record::current(&subject, Some(imported));
         let (mut body, mut object) = self.earlier_body(imported, current).ok()?;
@@ -72,7 +113,11 @@ impl Undo {
                 return Some(());
             }
             if let Some((configured, live)) = &subject.features().mirrored {
-                let restored = with_overwritten(body.config.attribute(configured), config.attribute(configured), before.attribute(live));
+                let restored = with_overwritten(
+                    body.config.attribute(configured),
+                    config.attribute(configured),
+                    before.attribute(live),
+                );
                 super::body::set(&mut body, &mut object, configured, &restored);
             }
         }
@@ -86,7 +131,11 @@ impl Undo {
             reason: Reason::LeftSpecification,
             import: None,
             deposed: None,
-            sensitive: marks::union([&subject.sensitive(&before), &body.sensitive, marks::recorded(current)]),
+            sensitive: marks::union([
+                &subject.sensitive(&before),
+                &body.sensitive,
+                marks::recorded(current),
+            ]),
             before,
             after: Value::Null,
             replace_paths: Vec::new(),
@@ -96,19 +145,33 @@ impl Undo {
     }
 }
 
-/// Adds to an `earlier` configuration the fields that only the `current` one sets, with the values that they had in the `live` object. Leaving
-/// out such a field would reset it, although somebody else may have set it, as an autoscaler does. Lists stay as they are.
+/// Adds to an `earlier` configuration the fields that only the `current` one sets, with the values
+/// that they had in the `live` object. Leaving out such a field would reset it, although somebody
+/// else may have set it, as an autoscaler does. Lists stay as they are.
 fn with_overwritten(earlier: &Value, current: &Value, live: &Value) -> Value {
     match (earlier, current, live) {
         (Value::Null | Value::Map(_), Value::Map(fields), Value::Map(_)) => {
-            let restored = fields.iter().map(|(name, field)| (name.clone(), with_overwritten(earlier.attribute(name), field, live.attribute(name))));
+            let restored = fields.iter().map(|(name, field)| {
+                (
+                    name.clone(),
+                    with_overwritten(earlier.attribute(name), field, live.attribute(name)),
+                )
+            });
             let mut all = earlier.as_map().cloned().unwrap_or_default();
             for (name, value) in restored.filter(|(_, value)| !value.is_null()) {
                 all.insert(name, value);
             }
-            if all.is_empty() { earlier.clone() } else { Value::Map(all) }
+            if all.is_empty() {
+                earlier.clone()
+            } else {
+                Value::Map(all)
+            }
         }
-        (Value::Null, _, Value::Bool(_) | Value::Number(_) | Value::String(_)) if current != live => live.clone(),
+        (Value::Null, _, Value::Bool(_) | Value::Number(_) | Value::String(_))
+            if current != live =>
+        {
+            live.clone()
+        }
         _ => earlier.clone(),
     }
 }

@@ -1,4 +1,5 @@
-//! What the current specification says about deleting objects. An undo follows it, even though it restores earlier configurations.
+//! What the current specification says about deleting objects. An undo follows it, even though it
+//! restores earlier configurations.
 
 use std::collections::{HashMap, HashSet};
 
@@ -29,60 +30,123 @@ pub(super) struct Protection {
 impl Protection {
     pub(super) fn add(&mut self, providers: &dyn Providers, found: &Found) {
         match found {
-            Found::Instance(instance) => _ = self.packages.insert(instance.id, instance.binding.package.clone()),
+            Found::Instance(instance) => {
+                _ = self
+                    .packages
+                    .insert(instance.id, instance.binding.package.clone())
+            }
             Found::Body(body) => {
                 if body.meta.prevent_destroy {
                     // The move may not have been applied yet.
-                    self.protected.extend(body.meta.from.iter().map(|moved| &moved.from).chain([&body.address]).cloned());
+                    self.protected.extend(
+                        body.meta
+                            .from
+                            .iter()
+                            .map(|moved| &moved.from)
+                            .chain([&body.address])
+                            .cloned(),
+                    );
                 }
-                let schema = self.packages.get(&body.instance).and_then(|package| providers.schema(package).ok());
-                let settings = schema.and_then(|schema| Some(configured_deletion_settings(schema.features(&body.type_name)?, &body.config)));
-                self.settings.extend(settings.filter(|settings| !settings.is_empty()).map(|settings| (body.address.clone(), settings)));
+                let schema = self
+                    .packages
+                    .get(&body.instance)
+                    .and_then(|package| providers.schema(package).ok());
+                let settings = schema.and_then(|schema| {
+                    Some(configured_deletion_settings(
+                        schema.features(&body.type_name)?,
+                        &body.config,
+                    ))
+                });
+                self.settings.extend(
+                    settings
+                        .filter(|settings| !settings.is_empty())
+                        .map(|settings| (body.address.clone(), settings)),
+                );
             }
         }
     }
 
-    /// Protects the object of a current record if its create only found it. Returns whether that is so.
+    /// Protects the object of a current record if its create only found it. Returns whether that is
+    /// so.
     pub(super) fn add_record(&mut self, pool: &Pool, current: &Record) -> bool {
         let flag = Subject::of_record(pool, current).ok().and_then(|subject| {
             let path = Path::attribute(subject.features().preexisting.clone()?);
             Some(record::attribute(&subject, current.object.as_ref()?, &path))
         });
         let is_preexisting = flag == Some(Value::Bool(true));
-        self.preexisting.extend(is_preexisting.then(|| current.address.clone()));
+        self.preexisting
+            .extend(is_preexisting.then(|| current.address.clone()));
         is_preexisting
     }
 
-    /// Gives an earlier body and its object the deletion settings that are set now, in the specification or else in the `current` record.
-    pub(super) fn keep_settings(&self, pool: &Pool, current: Option<&Record>, body: &mut Body, object: &mut Value) {
-        let Some(subject) =
-            current.filter(|current| *current.type_name == *body.type_name).and_then(|current| Subject::of_record(pool, current).ok())
+    /// Gives an earlier body and its object the deletion settings that are set now, in the
+    /// specification or else in the `current` record.
+    pub(super) fn keep_settings(
+        &self,
+        pool: &Pool,
+        current: Option<&Record>,
+        body: &mut Body,
+        object: &mut Value,
+    ) {
+        let Some(subject) = current
+            .filter(|current| *current.type_name == *body.type_name)
+            .and_then(|current| Subject::of_record(pool, current).ok())
         else {
             return;
         };
         if subject.features().deletion_settings.is_empty() {
             return;
         }
-        let recorded = configured_deletion_settings(subject.features(), &record::current(&subject, current));
-        let specified = self.settings.get(&body.address).into_iter().flatten().filter(|(_, value)| value.is_wholly_known()).cloned();
+        let recorded =
+            configured_deletion_settings(subject.features(), &record::current(&subject, current));
+        let specified = self
+            .settings
+            .get(&body.address)
+            .into_iter()
+            .flatten()
+            .filter(|(_, value)| value.is_wholly_known())
+            .cloned();
         for (name, value) in recorded.into_iter().chain(specified) {
             super::body::set(body, object, &name, &value);
         }
     }
 
-    /// Refuses a change that deletes a protected object, or that deletes one differently than the specification says.
+    /// Refuses a change that deletes a protected object, or that deletes one differently than the
+    /// specification says.
     pub(super) fn check(&self, change: &ResourceChange) -> Result<(), Diagnostic> {
         let address = &change.address;
-        if self.protected.contains(address) && (change.action == Action::Delete || change.action.is_replace()) {
-            return Err(Diagnostic::error("plan.prevent_destroy", format!("undo refused: $lifecycle.prevent_destroy is set on {address}")));
+        if self.protected.contains(address)
+            && (change.action == Action::Delete || change.action.is_replace())
+        {
+            return Err(Diagnostic::error(
+                "plan.prevent_destroy",
+                format!("undo refused: $lifecycle.prevent_destroy is set on {address}"),
+            ));
         }
         if self.preexisting.contains(address) && change.action.is_replace() {
-            let text = format!("undo refused: it would replace {address}, whose object was there before its resource took it over");
-            return Err(Diagnostic::error("undo.preexisting", text).with_help("apply the earlier specification instead"));
+            let text = format!(
+                "undo refused: it would replace {address}, whose object was there before its \
+                 resource took it over"
+            );
+            return Err(Diagnostic::error("undo.preexisting", text)
+                .with_help("apply the earlier specification instead"));
         }
-        let settings = self.settings.get(address).filter(|_| change.action == Action::Delete);
-        let Some((name, _)) = settings.into_iter().flatten().find(|(name, value)| change.before.attribute(name) != value) else { return Ok(()) };
-        let text = format!("undo refused: it would delete {address} without the setting {name}, which has not been applied yet");
-        Err(Diagnostic::error("plan.deletion_setting", text).with_help("apply the setting first, or remove it from the specification"))
+        let settings = self
+            .settings
+            .get(address)
+            .filter(|_| change.action == Action::Delete);
+        let Some((name, _)) = settings
+            .into_iter()
+            .flatten()
+            .find(|(name, value)| change.before.attribute(name) != value)
+        else {
+            return Ok(());
+        };
+        let text = format!(
+            "undo refused: it would delete {address} without the setting {name}, which has not \
+             been applied yet"
+        );
+        Err(Diagnostic::error("plan.deletion_setting", text)
+            .with_help("apply the setting first, or remove it from the specification"))
     }
 }

@@ -16,46 +16,90 @@ pub(super) enum Remedy {
 }
 
 /// `existed` and `exists` say whether the address had an object before the events, and has one now.
-pub(super) fn choose(address: &Address, existed: bool, events: &[Event], exists: bool) -> (Remedy, Option<Diagnostic>) {
+pub(super) fn choose(
+    address: &Address,
+    existed: bool,
+    events: &[Event],
+    exists: bool,
+) -> (Remedy, Option<Diagnostic>) {
     let has = |event| events.contains(&event);
-    let leave = |why, help| (Remedy::Leave, Some(irreversible(address, why).with_help(help)));
-    let dropped = || irreversible(address, "its record was dropped, and its object may still exist").with_help("use $import to manage it again");
+    let leave = |why, help| {
+        (
+            Remedy::Leave,
+            Some(irreversible(address, why).with_help(help)),
+        )
+    };
+    let dropped = || {
+        irreversible(
+            address,
+            "its record was dropped, and its object may still exist",
+        )
+        .with_help("use $import to manage it again")
+    };
     // Gains and losses alternate, unless a move has merged the histories of two records.
     if exists != (existed ^ (events.len() % 2 == 1)) {
-        return leave("another record has moved to its address", "pravo state diff shows what changed");
+        return leave(
+            "another record has moved to its address",
+            "pravo state diff shows what changed",
+        );
     }
     match (existed, exists) {
-        _ if has(Event::Transferred) => leave("its record has moved between roots", "pravo state mv --to-root moves it back"),
+        _ if has(Event::Transferred) => leave(
+            "its record has moved between roots",
+            "pravo state mv --to-root moves it back",
+        ),
         (_, true) if has(Event::Appeared) => leave(
             "the history does not say whether its object was created or imported",
             "pravo destroy --target deletes the object, and pravo state rm forgets it",
         ),
-        (true, true) if events.last() == Some(&Event::Created) && (has(Event::Forgotten) || has(Event::Disappeared)) => leave(
-            "the object that was created at its address stays, and the earlier one has no record but may still exist",
-            "delete the new object with pravo destroy --target, then use $import for the earlier one",
-        ),
+        (true, true)
+            if events.last() == Some(&Event::Created)
+                && (has(Event::Forgotten) || has(Event::Disappeared)) =>
+        {
+            leave(
+                "the object that was created at its address stays, and the earlier one has no \
+                 record but may still exist",
+                "delete the new object with pravo destroy --target, then use $import for the \
+                 earlier one",
+            )
+        }
         (true, true) if has(Event::Forgotten) || has(Event::Disappeared) => leave(
             "the object that was imported at its address stays, and may not be the earlier one",
-            "if it is a different object, forget it with pravo state rm, then use $import for the earlier one",
+            "if it is a different object, forget it with pravo state rm, then use $import for the \
+             earlier one",
         ),
         (true, _) | (_, false) if has(Event::Forgotten) => (Remedy::Leave, Some(dropped())),
         (true, _) | (_, false) if has(Event::Disappeared) => leave(
             "the history does not say whether its object was destroyed or forgotten",
-            "check whether the object exists: if so, use $import; if not, apply the earlier specification to create it",
+            "check whether the object exists: if so, use $import; if not, apply the earlier \
+             specification to create it",
         ),
         (true, true) if has(Event::Imported) => leave(
             "its object is gone, and another one was imported in its place",
             "forget that one with pravo state rm, then apply the earlier specification",
         ),
         (true, _) => (Remedy::Restore, None),
-        (false, true) => (if has(Event::Imported) { Remedy::Forget } else { Remedy::Destroy }, has(Event::Forgotten).then(dropped)),
-        (false, false) => (Remedy::Leave, has(Event::Imported).then(|| irreversible(address, "it was imported, and its object is gone"))),
+        (false, true) => (
+            if has(Event::Imported) {
+                Remedy::Forget
+            } else {
+                Remedy::Destroy
+            },
+            has(Event::Forgotten).then(dropped),
+        ),
+        (false, false) => (
+            Remedy::Leave,
+            has(Event::Imported)
+                .then(|| irreversible(address, "it was imported, and its object is gone")),
+        ),
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Event::{Appeared, Created, Destroyed, Disappeared, Forgotten, Imported, Transferred};
+    use super::Event::{
+        Appeared, Created, Destroyed, Disappeared, Forgotten, Imported, Transferred,
+    };
     use super::Remedy::{Destroy, Forget, Leave, Restore};
     use super::*;
 
@@ -81,7 +125,11 @@ mod tests {
         ];
         for (existed, events, exists, remedy, warns) in cases {
             let (chosen, warning) = choose(&"a".parse().unwrap(), existed, events, exists);
-            assert_eq!((chosen, warning.is_some()), (remedy, warns), "{existed} {events:?} {exists}");
+            assert_eq!(
+                (chosen, warning.is_some()),
+                (remedy, warns),
+                "{existed} {events:?} {exists}"
+            );
         }
     }
 }

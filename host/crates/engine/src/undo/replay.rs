@@ -1,4 +1,5 @@
-//! A specification that is built from records. It returns all its instances and bodies at once, and asks nothing.
+//! A specification that is built from records. It returns all its instances and bodies at once, and
+//! asks nothing.
 
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::front_end::{Batch, BlockRule, Conversation, Event};
@@ -17,7 +18,13 @@ pub(crate) struct Replay {
 impl Replay {
     /// An empty replay with the settings and sources of the current specification.
     pub(super) fn new(current: &dyn Conversation) -> Self {
-        Self { settings: current.settings(), sources: current.sources().clone(), rules: Vec::new(), instances: Vec::new(), bodies: Vec::new() }
+        Self {
+            settings: current.settings(),
+            sources: current.sources().clone(),
+            rules: Vec::new(),
+            instances: Vec::new(),
+            bodies: Vec::new(),
+        }
     }
 }
 
@@ -31,13 +38,26 @@ impl Conversation for Replay {
     }
 
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
-        let instances = self.instances.drain(..).map(|instance| Event::Instance(Box::new(instance)));
+        let instances = self
+            .instances
+            .drain(..)
+            .map(|instance| Event::Instance(Box::new(instance)));
         let rules = self.rules.drain(..).map(|rule| Event::Rule(Box::new(rule)));
-        let events = rules.chain(instances).chain(self.bodies.drain(..).map(|body| Event::Body(Box::new(body)))).collect();
+        let events = rules
+            .chain(instances)
+            .chain(
+                self.bodies
+                    .drain(..)
+                    .map(|body| Event::Body(Box::new(body))),
+            )
+            .collect();
         Ok(Batch::new(events, false, true))
     }
 
     fn answer(&mut self, question: QuestionId, _: Answer) {
-        debug_assert!(false, "{question:?} was answered, but a replay asks no questions");
+        debug_assert!(
+            false,
+            "{question:?} was answered, but a replay asks no questions"
+        );
     }
 }

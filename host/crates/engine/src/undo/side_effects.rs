@@ -1,4 +1,5 @@
-//! Finds the records that only changed as a side effect of other resources' changes. Undoing those changes restores them too.
+//! Finds the records that only changed as a side effect of other resources' changes. Undoing those
+//! changes restores them too.
 
 use std::collections::HashSet;
 
@@ -9,17 +10,34 @@ use super::{NOW, is_same_object};
 use crate::records::ledger::Ledger;
 
 /// The current addresses of such records, for all transactions after one.
-pub(super) fn since(state: &dyn StateView, after: TransactionId) -> Result<HashSet<Address>, StateError> {
+pub(super) fn since(
+    state: &dyn StateView,
+    after: TransactionId,
+) -> Result<HashSet<Address>, StateError> {
     let mut transactions = Vec::new();
-    for id in state.transactions()?.into_iter().filter(|run| run.id > after.0).map(|run| TransactionId(run.id)) {
+    for id in state
+        .transactions()?
+        .into_iter()
+        .filter(|run| run.id > after.0)
+        .map(|run| TransactionId(run.id))
+    {
         let mut affected = Ledger::read(state, id)?.unwrap_or_default().affected;
         if !affected.is_empty() {
-            let moved: Vec<Address> = state.moves(id, NOW)?.into_iter().filter(|(from, _)| affected.remove(from)).map(|(_, to)| to).collect();
+            let moved: Vec<Address> = state
+                .moves(id, NOW)?
+                .into_iter()
+                .filter(|(from, _)| affected.remove(from))
+                .map(|(_, to)| to)
+                .collect();
             affected.extend(moved);
         }
         transactions.push((id, affected));
     }
-    let mut found: HashSet<Address> = transactions.iter().flat_map(|(_, affected)| affected).cloned().collect();
+    let mut found: HashSet<Address> = transactions
+        .iter()
+        .flat_map(|(_, affected)| affected)
+        .cloned()
+        .collect();
     for (id, affected) in transactions {
         if found.is_empty() {
             break;
@@ -28,7 +46,10 @@ pub(super) fn since(state: &dyn StateView, after: TransactionId) -> Result<HashS
         for entry in state.history(before, id)? {
             if found.contains(&entry.address) && !affected.contains(&entry.address) {
                 let old = state.record_at(&entry.address, before)?;
-                if !old.zip(entry.record).is_some_and(|(old, new)| is_same_object(old, new)) {
+                if !old
+                    .zip(entry.record)
+                    .is_some_and(|(old, new)| is_same_object(old, new))
+                {
                     found.remove(&entry.address);
                 }
             }

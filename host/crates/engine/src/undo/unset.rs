@@ -1,7 +1,8 @@
 //! Takes out of a restored configuration what nobody has set.
 //!
-//! Providers that use Terraform's old SDK store an attribute that is not set as `""`, `0` or `false`, and reject many of those as input.
-//! The current specification shows which ones were written.
+//! Providers that use Terraform's old SDK store an attribute that is not set as `""`, `0` or
+//! `false`, and reject many of those as input. The current specification shows which ones were
+//! written.
 
 use pravo_model::schema::Block;
 use pravo_model::specification::Body;
@@ -11,41 +12,105 @@ use pravo_model::{Name, Type, Value};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 
-/// `earlier` is the object to restore, `written` the configuration that the specification has now, and `current` its record. An attribute
-/// that the undo changes is kept.
-pub(super) fn leave_out(pool: &Pool, body: &mut Body, earlier: &Value, written: &Value, current: &Record) {
-    let Some((subject, object)) = Subject::of_record(pool, current).ok().zip(current.object.as_ref()) else { return };
+/// `earlier` is the object to restore, `written` the configuration that the specification has now,
+/// and `current` its record. An attribute that the undo changes is kept.
+pub(super) fn leave_out(
+    pool: &Pool,
+    body: &mut Body,
+    earlier: &Value,
+    written: &Value,
+    current: &Record,
+) {
+    let Some((subject, object)) = Subject::of_record(pool, current)
+        .ok()
+        .zip(current.object.as_ref())
+    else {
+        return;
+    };
     let (current, ty) = (subject.restore(object), subject.schema().block.value_type());
     let restored = members(&body.config, &ty).filter_map(|(name, value, ty)| {
-        let (is_unchanged, written) = (current.attribute(name) == earlier.attribute(name), part(written, name));
-        let is_computed = subject.shape().attribute(name).is_some_and(|attribute| attribute.computed);
+        let (is_unchanged, written) = (
+            current.attribute(name) == earlier.attribute(name),
+            part(written, name),
+        );
+        let is_computed = subject
+            .shape()
+            .attribute(name)
+            .is_some_and(|attribute| attribute.computed);
         let is_unset = is_unchanged && written.is_null() && (is_computed || value.is_zero());
-        (!is_unset).then(|| (name.clone(), nested(value, ty, inner(Some(&subject.schema().block), name), &[written], is_unchanged)))
+        (!is_unset).then(|| {
+            (
+                name.clone(),
+                nested(
+                    value,
+                    ty,
+                    inner(Some(&subject.schema().block), name),
+                    &[written],
+                    is_unchanged,
+                ),
+            )
+        })
     });
     body.config = Value::object(restored);
 }
 
-/// Leaves out the empty attributes of the objects in a value, unless one of the `written` values has them. In a value that changes, only an
-/// empty string counts as not set. `block` is their schema, if they are blocks.
-fn nested(value: &Value, ty: &Type, block: Option<&Block>, written: &[&Value], is_unchanged: bool) -> Value {
+/// Leaves out the empty attributes of the objects in a value, unless one of the `written` values
+/// has them. In a value that changes, only an empty string counts as not set. `block` is their
+/// schema, if they are blocks.
+fn nested(
+    value: &Value,
+    ty: &Type,
+    block: Option<&Block>,
+    written: &[&Value],
+    is_unchanged: bool,
+) -> Value {
     match (value, ty) {
-        (Value::List(elements), Type::List(element) | Type::Set(element)) if matches!(**element, Type::Object(_)) => {
-            let written =
-                Vec::from_iter(written.iter().flat_map(|list| if let Value::List(all) = list { &all[..] } else { std::slice::from_ref(*list) }));
-            let mut elements = Vec::from_iter(elements.iter().map(|one| nested(one, element, block, &written, is_unchanged)));
+        (Value::List(elements), Type::List(element) | Type::Set(element))
+            if matches!(**element, Type::Object(_)) =>
+        {
+            let written = Vec::from_iter(written.iter().flat_map(|list| {
+                if let Value::List(all) = list {
+                    &all[..]
+                } else {
+                    std::slice::from_ref(*list)
+                }
+            }));
+            let mut elements = Vec::from_iter(
+                elements
+                    .iter()
+                    .map(|one| nested(one, element, block, &written, is_unchanged)),
+            );
             if matches!(ty, Type::Set(_)) {
                 elements.sort();
                 elements.dedup();
             }
             Value::List(elements)
         }
-        (Value::Map(_), Type::Object(_)) => Value::object(members(value, ty).map(|(name, value, ty)| {
-            let written = Vec::from_iter(written.iter().map(|object| part(object, name)));
-            let looks_unset = value.as_str() == Some("") || is_unchanged && value.is_zero() && matches!(value, Value::Bool(_) | Value::Number(_));
-            let is_required = block.and_then(|block| block.attributes.get(name)).is_some_and(|attribute| attribute.required);
-            let is_unset = looks_unset && !is_required && written.iter().all(|written| *written != value && !written.is_unknown());
-            (name.clone(), if is_unset { Value::Null } else { nested(value, ty, inner(block, name), &written, is_unchanged) })
-        })),
+        (Value::Map(_), Type::Object(_)) => {
+            Value::object(members(value, ty).map(|(name, value, ty)| {
+                let written = Vec::from_iter(written.iter().map(|object| part(object, name)));
+                let looks_unset = value.as_str() == Some("")
+                    || is_unchanged
+                        && value.is_zero()
+                        && matches!(value, Value::Bool(_) | Value::Number(_));
+                let is_required = block
+                    .and_then(|block| block.attributes.get(name))
+                    .is_some_and(|attribute| attribute.required);
+                let is_unset = looks_unset
+                    && !is_required
+                    && written
+                        .iter()
+                        .all(|written| *written != value && !written.is_unknown());
+                (
+                    name.clone(),
+                    if is_unset {
+                        Value::Null
+                    } else {
+                        nested(value, ty, inner(block, name), &written, is_unchanged)
+                    },
+                )
+            }))
+        }
         _ => value.clone(),
     }
 }
@@ -54,13 +119,28 @@ fn inner<'a>(block: Option<&'a Block>, name: &str) -> Option<&'a Block> {
     Some(&block?.blocks.get(name)?.block)
 }
 
-fn members<'a>(object: &'a Value, ty: &'a Type) -> impl Iterator<Item = (&'a Name, &'a Value, &'a Type)> {
-    let attributes = if let Type::Object(attributes) = ty { Some(attributes) } else { None };
-    attributes.into_iter().flatten().map(|(name, ty)| (name, object.attribute(name), ty)).filter(|(_, value, _)| !value.is_null())
+fn members<'a>(
+    object: &'a Value,
+    ty: &'a Type,
+) -> impl Iterator<Item = (&'a Name, &'a Value, &'a Type)> {
+    let attributes = if let Type::Object(attributes) = ty {
+        Some(attributes)
+    } else {
+        None
+    };
+    attributes
+        .into_iter()
+        .flatten()
+        .map(|(name, ty)| (name, object.attribute(name), ty))
+        .filter(|(_, value, _)| !value.is_null())
 }
 
 fn part<'a>(object: &'a Value, name: &str) -> &'a Value {
-    if object.is_unknown() { object } else { object.attribute(name) }
+    if object.is_unknown() {
+        object
+    } else {
+        object.attribute(name)
+    }
 }
 
 #[cfg(test)]
@@ -69,15 +149,38 @@ mod tests {
 
     #[test]
     fn an_empty_attribute_stays_only_if_it_was_written() {
-        let attributes = [("ipv4", Type::String), ("ipv6", Type::String), ("port", Type::Number), ("code", Type::Number)];
-        let ty = Type::List(Type::Object(attributes.clone().map(|(name, ty)| (name.into(), ty)).into()).into());
-        let rule = |values: [Value; 4]| Value::List(vec![Value::object(attributes.iter().map(|(name, _)| Name::from(*name)).zip(values))]);
+        let attributes = [
+            ("ipv4", Type::String),
+            ("ipv6", Type::String),
+            ("port", Type::Number),
+            ("code", Type::Number),
+        ];
+        let ty = Type::List(
+            Type::Object(
+                attributes
+                    .clone()
+                    .map(|(name, ty)| (name.into(), ty))
+                    .into(),
+            )
+            .into(),
+        );
+        let rule = |values: [Value; 4]| {
+            Value::List(vec![Value::object(
+                attributes
+                    .iter()
+                    .map(|(name, _)| Name::from(*name))
+                    .zip(values),
+            )])
+        };
         let (range, zero) = (Value::string("10.0.0.0/8"), Value::integer(0));
         let stored = rule([range.clone(), Value::string(""), zero.clone(), zero.clone()]);
         let written = rule([range.clone(), Value::Null, zero.clone(), Value::Null]);
 
         assert_eq!(nested(&stored, &ty, None, &[&written], true), written);
-        assert_eq!(nested(&stored, &ty, None, &[&written], false), rule([range, Value::Null, zero.clone(), zero]));
+        assert_eq!(
+            nested(&stored, &ty, None, &[&written], false),
+            rule([range, Value::Null, zero.clone(), zero])
+        );
         assert_eq!(nested(&stored, &ty, None, &[&Value::Unknown], true), stored);
     }
 }

@@ -12,7 +12,9 @@ use crate::value::{Marks, Refinement, Value};
 impl Run<'_> {
     pub(super) fn traversal(&mut self, root: &Expression, steps: &[Step]) -> Value {
         let (value, taken) = match &root.kind {
-            ExpressionKind::Variable(name) => self.variable(&Reference::new(name, root.span, steps)),
+            ExpressionKind::Variable(name) => {
+                self.variable(&Reference::new(name, root.span, steps))
+            }
             _ => (self.value(root), 0),
         };
         self.follow(value, steps.get(taken..).unwrap_or_default())
@@ -21,20 +23,39 @@ impl Run<'_> {
     /// The value, and how many steps it stands for.
     fn variable(&mut self, reference: &Reference<'_>) -> (Value, usize) {
         // The search only counts if names are very long, or very many.
-        if self.budget().spend(reference.root.len() * (1 + self.locals.len()) / 256).is_err() {
+        if self
+            .budget()
+            .spend(reference.root.len() * (1 + self.locals.len()) / 256)
+            .is_err()
+        {
             return (Value::untyped(), 0);
         }
-        match self.locals.iter().rfind(|(local, _)| **local == *reference.root) {
+        match self
+            .locals
+            .iter()
+            .rfind(|(local, _)| **local == *reference.root)
+        {
             Some((_, value)) => (value.clone(), 0),
-            None => self.scope.resolve(reference).unwrap_or_else(|error| (self.report(|| error), 0)),
+            None => self
+                .scope
+                .resolve(reference)
+                .unwrap_or_else(|error| (self.report(|| error), 0)),
         }
     }
 
     fn follow(&mut self, mut value: Value, steps: &[Step]) -> Value {
         for step in steps {
             let budget = self.budget();
-            let is_paid = if value.is_known() { Ok(()) } else { budget.scan(&value) };
-            if is_paid.and(budget.scan_text(step.name().unwrap_or_default())).and(budget.admit(&value)).is_err() {
+            let is_paid = if value.is_known() {
+                Ok(())
+            } else {
+                budget.scan(&value)
+            };
+            if is_paid
+                .and(budget.scan_text(step.name().unwrap_or_default()))
+                .and(budget.admit(&value))
+                .is_err()
+            {
                 return Value::untyped();
             }
             let part = match &step.kind {
@@ -52,12 +73,25 @@ impl Run<'_> {
 
     fn attribute(&mut self, value: &Value, name: &str, span: Span) -> Value {
         match value.ty() {
-            _ if value.is_null() => self.fail("hcl.null", format!("cannot read the attribute `{name}` of null"), span),
+            _ if value.is_null() => self.fail(
+                "hcl.null",
+                format!("cannot read the attribute `{name}` of null"),
+                span,
+            ),
             Type::Dynamic => Value::untyped(),
             Type::Map(_) | Type::Object(_) => self.entry(value, name, Marks::NONE, span),
             ty => self.report(|| {
-                let help = if ty.is_sequence() { format!("`[*].{name}` gives that attribute of each element") } else { String::new() };
-                Diagnostic::error("hcl.attribute", format!("{} has no attributes", ty.describe())).at(span, "").with_help(help)
+                let help = if ty.is_sequence() {
+                    format!("`[*].{name}` gives that attribute of each element")
+                } else {
+                    String::new()
+                };
+                Diagnostic::error(
+                    "hcl.attribute",
+                    format!("{} has no attributes", ty.describe()),
+                )
+                .at(span, "")
+                .with_help(help)
             }),
         }
     }
@@ -68,53 +102,109 @@ impl Run<'_> {
             (None, Type::Object(types)) => types.get(key).cloned().map(Value::unknown),
             (None, ty) => ty.element().cloned().map(Value::unknown),
         };
-        let (code, lacks) =
-            if matches!(value.ty(), Type::Map(_)) { ("hcl.key", "the map has no key") } else { ("hcl.attribute", "the object has no attribute") };
+        let (code, lacks) = if matches!(value.ty(), Type::Map(_)) {
+            ("hcl.key", "the map has no key")
+        } else {
+            ("hcl.attribute", "the object has no attribute")
+        };
         match found {
             Some(found) => found,
-            None if (key_marks | self.around).any() => self.fail(code, format!("{lacks} of this name"), span),
+            None if (key_marks | self.around).any() => {
+                self.fail(code, format!("{lacks} of this name"), span)
+            }
             None => self.report(|| {
-                let names = value.as_mapping().filter(|_| !value.marks().any()).into_iter().flatten().map(|(name, _)| &**name);
-                let help = nearest(key, names).map(|near| format!("did you mean {}?", quoted(near))).unwrap_or_default();
-                Diagnostic::error(code, format!("{lacks} {}", quoted(key))).at(span, "").with_help(help)
+                let names = value
+                    .as_mapping()
+                    .filter(|_| !value.marks().any())
+                    .into_iter()
+                    .flatten()
+                    .map(|(name, _)| &**name);
+                let help = nearest(key, names)
+                    .map(|near| format!("did you mean {}?", quoted(near)))
+                    .unwrap_or_default();
+                Diagnostic::error(code, format!("{lacks} {}", quoted(key)))
+                    .at(span, "")
+                    .with_help(help)
             }),
         }
     }
 
     fn index(&mut self, value: &Value, key: &Value, span: Span) -> Value {
-        let any_element = || value.ty().element().cloned().map_or_else(Value::untyped, Value::unknown);
+        let any_element = || {
+            value
+                .ty()
+                .element()
+                .cloned()
+                .map_or_else(Value::untyped, Value::unknown)
+        };
         match value.ty() {
             _ if value.is_null() => self.fail("hcl.null", "null cannot be indexed", span),
             _ if key.is_null() => self.fail("hcl.null", "an index must not be null", span),
-            _ if value.is_untyped() || key.is_untyped() || self.budget().scan(key).is_err() => Value::untyped(),
-            Type::List(_) | Type::Tuple(_) => match self.require(key, Type::Number, "the index", span) {
-                index if index.is_known() && (value.is_known() || value.ty().element().is_none()) => self.element(value, &index, span),
-                _ => any_element(),
-            },
-            Type::Map(_) | Type::Object(_) => match self.require(key, Type::String, "the key", span).as_str() {
-                // Unlike an attribute, an index into an unknown object has no type.
-                Some(name) => Some(self.entry(value, name, key.marks(), span)).filter(|_| value.is_known()).unwrap_or_else(any_element),
-                None => any_element(),
-            },
+            _ if value.is_untyped() || key.is_untyped() || self.budget().scan(key).is_err() => {
+                Value::untyped()
+            }
+            Type::List(_) | Type::Tuple(_) => {
+                match self.require(key, Type::Number, "the index", span) {
+                    index
+                        if index.is_known()
+                            && (value.is_known() || value.ty().element().is_none()) =>
+                    {
+                        self.element(value, &index, span)
+                    }
+                    _ => any_element(),
+                }
+            }
+            Type::Map(_) | Type::Object(_) => {
+                match self.require(key, Type::String, "the key", span).as_str() {
+                    // Unlike an attribute, an index into an unknown object has no type.
+                    Some(name) => Some(self.entry(value, name, key.marks(), span))
+                        .filter(|_| value.is_known())
+                        .unwrap_or_else(any_element),
+                    None => any_element(),
+                }
+            }
             Type::Set(_) => self.report(|| {
-                Diagnostic::error("hcl.index", "a set cannot be indexed").at(span, "").with_help("use `for`, or convert it with `tolist`")
+                Diagnostic::error("hcl.index", "a set cannot be indexed")
+                    .at(span, "")
+                    .with_help("use `for`, or convert it with `tolist`")
             }),
-            ty => self.fail("hcl.index", format!("{} cannot be indexed", ty.describe()), span),
+            ty => self.fail(
+                "hcl.index",
+                format!("{} cannot be indexed", ty.describe()),
+                span,
+            ),
         }
     }
 
     fn element(&mut self, value: &Value, index: &Value, span: Span) -> Value {
-        let position = index.as_number().and_then(|index| usize::try_from(index.to_i64()?).ok());
+        let position = index
+            .as_number()
+            .and_then(|index| usize::try_from(index.to_i64()?).ok());
         let (found, length) = match (value.as_sequence(), value.ty()) {
-            (Some(elements), _) => (position.and_then(|at| elements.get(at)).cloned(), elements.len()),
-            (None, ty) => (position.and_then(|at| ty.parts().nth(at)).cloned().map(Value::unknown), ty.parts().count()),
+            (Some(elements), _) => (
+                position.and_then(|at| elements.get(at)).cloned(),
+                elements.len(),
+            ),
+            (None, ty) => (
+                position
+                    .and_then(|at| ty.parts().nth(at))
+                    .cloned()
+                    .map(Value::unknown),
+                ty.parts().count(),
+            ),
         };
         found.unwrap_or_else(|| {
             let reason = match position {
                 Some(position) => format!("it is {position}, and the length is {length}"),
                 None => "it must be a whole number from 0".to_owned(),
             };
-            self.fail_with("hcl.index", "the index is out of range", Failure::new(reason), value.marks() | index.marks(), span)
+            self.fail_with(
+                "hcl.index",
+                "the index is out of range",
+                Failure::new(reason),
+                value.marks() | index.marks(),
+                span,
+            )
         })
     }
 
@@ -122,27 +212,56 @@ impl Run<'_> {
     fn splat(&mut self, value: &Value, steps: &[Step], span: Span) -> Value {
         let ty = value.ty();
         match (value.as_sequence(), ty) {
-            _ if value.is_null() && ty.is_sequence() => {
-                self.fail("hcl.null", format!("`*` cannot be applied to {} that is null", ty.describe()), span)
-            }
+            _ if value.is_null() && ty.is_sequence() => self.fail(
+                "hcl.null",
+                format!("`*` cannot be applied to {} that is null", ty.describe()),
+                span,
+            ),
             _ if value.is_null() => Value::tuple(Vec::new()),
-            (Some(elements), Type::Tuple(_)) => Value::tuple(self.follow_each(elements, value.marks(), steps)),
+            (Some(elements), Type::Tuple(_)) => {
+                Value::tuple(self.follow_each(elements, value.marks(), steps))
+            }
             (Some([]) | None, Type::List(element) | Type::Set(element)) => {
-                let element = self.follow(Value::unknown(Type::clone(element)), steps).ty().clone();
-                Value::refined(Type::list(element), Refinement { not_null: true, ..value.bounds() })
+                let element = self
+                    .follow(Value::unknown(Type::clone(element)), steps)
+                    .ty()
+                    .clone();
+                Value::refined(
+                    Type::list(element),
+                    Refinement {
+                        not_null: true,
+                        ..value.bounds()
+                    },
+                )
             }
             (Some(elements), _) => {
                 let results = self.follow_each(elements, value.marks(), steps);
-                let element = results.first().map(Value::ty).filter(|first| results.iter().all(|result| result.ty() == *first)).cloned();
+                let element = results
+                    .first()
+                    .map(Value::ty)
+                    .filter(|first| results.iter().all(|result| result.ty() == *first))
+                    .cloned();
                 Value::sequence(&element.map_or(Type::Dynamic, Type::list), results)
             }
             (None, Type::Tuple(types)) => {
                 let elements: Vec<Value> = types.iter().cloned().map(Value::unknown).collect();
-                Value::unknown_not_null(Value::tuple(self.follow_each(&elements, value.marks(), steps)).ty().clone())
+                Value::unknown_not_null(
+                    Value::tuple(self.follow_each(&elements, value.marks(), steps))
+                        .ty()
+                        .clone(),
+                )
             }
             (None, _) => {
-                let result = Value::tuple(self.follow_each(&[value.clone().unmarked()], value.marks(), steps));
-                if value.bounds().not_null { result } else { Value::untyped() }
+                let result = Value::tuple(self.follow_each(
+                    &[value.clone().unmarked()],
+                    value.marks(),
+                    steps,
+                ));
+                if value.bounds().not_null {
+                    result
+                } else {
+                    Value::untyped()
+                }
             }
         }
     }
@@ -151,7 +270,8 @@ impl Run<'_> {
         let (outer, mut size) = (self.around, 0);
         self.around |= marks;
         let results = elements.iter().map_while(|element| {
-            Some(self.follow(element.clone(), steps)).filter(|result| self.budget().scan(result).is_ok() && self.grow(&mut size, result))
+            Some(self.follow(element.clone(), steps))
+                .filter(|result| self.budget().scan(result).is_ok() && self.grow(&mut size, result))
         });
         let results = results.collect();
         self.around = outer;

@@ -22,23 +22,42 @@ impl Run<'_> {
         let collection = self.value(&each.collection);
         let ty = collection.ty();
         if collection.is_null() || ty.is_primitive() {
-            return self.fail("hcl.type", format!("`for` cannot iterate over {}", collection.describe()), each.collection.span);
+            return self.fail(
+                "hcl.type",
+                format!("`for` cannot iterate over {}", collection.describe()),
+                each.collection.span,
+            );
         }
-        let mut results = Results { marks: collection.marks(), is_unknown: !collection.is_known(), ..Results::default() };
+        let mut results = Results {
+            marks: collection.marks(),
+            is_unknown: !collection.is_known(),
+            ..Results::default()
+        };
         let outer = self.around;
         self.around |= collection.marks();
         for (key, value) in collection.items() {
-            self.binding(each, key, value.clone(), |run| run.iterate(each, &mut results));
+            self.binding(each, key, value.clone(), |run| {
+                run.iterate(each, &mut results)
+            });
             if self.budget().is_stopped() {
                 break;
             }
         }
         // A condition that cannot be right for any element is an error even if there is none.
         if collection.is_known() && collection.items().next().is_none() {
-            self.binding(each, Value::untyped(), Value::untyped(), |run| drop(run.condition(each)));
+            self.binding(each, Value::untyped(), Value::untyped(), |run| {
+                drop(run.condition(each))
+            });
         }
         self.around = outer;
-        let entry = |(key, mut group): (Name, Vec<Value>)| (key, group.pop_if(|_| !each.groups).unwrap_or_else(|| Value::tuple(group)));
+        let entry = |(key, mut group): (Name, Vec<Value>)| {
+            (
+                key,
+                group
+                    .pop_if(|_| !each.groups)
+                    .unwrap_or_else(|| Value::tuple(group)),
+            )
+        };
         match each.key {
             _ if results.is_unknown => Value::untyped(),
             Some(_) => Value::object(results.groups.into_iter().map(entry).collect()),
@@ -49,14 +68,18 @@ impl Run<'_> {
 
     fn binding(&mut self, each: &For, key: Value, value: Value, inside: impl FnOnce(&mut Self)) {
         let outer = self.locals.len();
-        self.locals.extend(each.key_name.clone().map(|name| (name, key)));
+        self.locals
+            .extend(each.key_name.clone().map(|name| (name, key)));
         self.locals.push((each.value_name.clone(), value));
         inside(self);
         self.locals.truncate(outer);
     }
 
     fn condition(&mut self, each: &For) -> Value {
-        each.condition.as_ref().map_or_else(|| true.into(), |condition| self.required(condition, Type::Bool, "the condition"))
+        each.condition.as_ref().map_or_else(
+            || true.into(),
+            |condition| self.required(condition, Type::Bool, "the condition"),
+        )
     }
 
     fn iterate(&mut self, each: &For, results: &mut Results) {
@@ -87,7 +110,16 @@ impl Run<'_> {
         if each.groups || group.is_empty() {
             return group.push(value);
         }
-        let failure = Failure::new(format!("it is {}; `...` after the value would group them", quoted(name)));
-        self.fail_with("hcl.key", "two elements have the same key", failure, key.marks(), expression.span);
+        let failure = Failure::new(format!(
+            "it is {}; `...` after the value would group them",
+            quoted(name)
+        ));
+        self.fail_with(
+            "hcl.key",
+            "two elements have the same key",
+            failure,
+            key.marks(),
+            expression.span,
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! `condition ? a : b`. Both branches are evaluated, because the result has the type that they have in common, and the marks of both.
+//! `condition ? a : b`. Both branches are evaluated, because the result has the type that they have
+//! in common, and the marks of both.
 
 use pravo_diag::Diagnostic;
 
@@ -14,13 +15,22 @@ impl Run<'_> {
             known => self.require(&known, Type::Bool, "the condition", choice.condition.span),
         };
         let taken = condition.as_bool();
-        let [then, otherwise] = [(true, &choice.then), (false, &choice.otherwise)]
-            .map(|(when, branch)| if taken == Some(when) { self.value(branch) } else { self.attempt(branch).0 });
+        let [then, otherwise] =
+            [(true, &choice.then), (false, &choice.otherwise)].map(|(when, branch)| {
+                if taken == Some(when) {
+                    self.value(branch)
+                } else {
+                    self.attempt(branch).0
+                }
+            });
         let Some(ty) = self.common_type(&then, &otherwise) else {
             return self.report(|| {
-                Diagnostic::error("hcl.type", "the two results of the conditional have no type in common")
-                    .at(choice.then.span, then.describe())
-                    .at(choice.otherwise.span, otherwise.describe())
+                Diagnostic::error(
+                    "hcl.type",
+                    "the two results of the conditional have no type in common",
+                )
+                .at(choice.then.span, then.describe())
+                .at(choice.otherwise.span, otherwise.describe())
             });
         };
         let marks = condition.marks() | then.marks() | otherwise.marks();
@@ -30,7 +40,13 @@ impl Run<'_> {
             None => return either(&then, &otherwise, ty).marked(marks),
         };
         let converted = convert(&result, &ty, self.budget()).unwrap_or_else(|failure| {
-            self.fail_with("hcl.type", "this does not fit the other result of the conditional", failure, result.all_marks(), span);
+            self.fail_with(
+                "hcl.type",
+                "this does not fit the other result of the conditional",
+                failure,
+                result.all_marks(),
+                span,
+            );
             Value::unknown(ty)
         });
         converted.marked(marks)
@@ -41,7 +57,12 @@ impl Run<'_> {
             (Type::Dynamic, other) if a.is_null() => Some(other.clone()),
             (other, Type::Dynamic) if b.is_null() => Some(other.clone()),
             (Type::Dynamic, _) | (_, Type::Dynamic) => Some(Type::Dynamic),
-            (first, second) => self.budget().scan(a).and(self.budget().scan(b)).ok().and_then(|()| unify(&[first, second], self.budget())),
+            (first, second) => self
+                .budget()
+                .scan(a)
+                .and(self.budget().scan(b))
+                .ok()
+                .and_then(|()| unify(&[first, second], self.budget())),
         }
     }
 }

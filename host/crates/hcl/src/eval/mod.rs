@@ -1,7 +1,8 @@
 //! The evaluator.
 //!
-//! An error does not end an evaluation. The expression that failed gives an unknown value, because the type of a conditional depends even
-//! on a branch that is not taken and fails. Only the first error is reported. No message quotes a marked value.
+//! An error does not end an evaluation. The expression that failed gives an unknown value, because
+//! the type of a conditional depends even on a branch that is not taken and fails. Only the first
+//! error is reported. No message quotes a marked value.
 
 mod access;
 mod call;
@@ -41,16 +42,28 @@ pub(crate) enum Place {
 
 impl<'h> Evaluator<'h> {
     pub fn new(host: &'h dyn Host, limits: Limits) -> Self {
-        Self { host, budget: Budget::new(limits), caches: Caches::default() }
+        Self {
+            host,
+            budget: Budget::new(limits),
+            caches: Caches::default(),
+        }
     }
 
-    pub fn evaluate(&self, expression: &Expression, scope: &dyn Scope) -> Result<Value, Diagnostic> {
+    pub fn evaluate(
+        &self,
+        expression: &Expression,
+        scope: &dyn Scope,
+    ) -> Result<Value, Diagnostic> {
         self.conclude(self.run(expression, scope, Place::Module), expression.span)
     }
 
-    /// Evaluates without references and functions, as for a default or a `.tfvars` file. Strings in JSON are not templates here.
+    /// Evaluates without references and functions, as for a default or a `.tfvars` file. Strings in
+    /// JSON are not templates here.
     pub fn constant(&self, expression: &Expression) -> Result<Value, Diagnostic> {
-        self.conclude(self.run(expression, &Entries::new(), Place::Constant), expression.span)
+        self.conclude(
+            self.run(expression, &Entries::new(), Place::Constant),
+            expression.span,
+        )
     }
 
     /// Converts a value to a type. An error points to `span`.
@@ -59,10 +72,20 @@ impl<'h> Evaluator<'h> {
     }
 
     /// Adds the defaults of a constraint to a value, and converts it. An error points to `span`.
-    pub fn constrain(&self, value: &Value, constraint: &Constraint, span: Span) -> Result<Value, Diagnostic> {
-        let result = with_stack(|| constraint.apply(value, &self.budget)).and_then(|value| self.budget.admit(&value).map(|()| value));
+    pub fn constrain(
+        &self,
+        value: &Value,
+        constraint: &Constraint,
+        span: Span,
+    ) -> Result<Value, Diagnostic> {
+        let result = with_stack(|| constraint.apply(value, &self.budget))
+            .and_then(|value| self.budget.admit(&value).map(|()| value));
         let subject = "this value does not have the right type";
-        self.conclude(result.map_err(|failure| diagnose("hcl.type", subject, failure, value.all_marks(), span)), span)
+        self.conclude(
+            result
+                .map_err(|failure| diagnose("hcl.type", subject, failure, value.all_marks(), span)),
+            span,
+        )
     }
 
     /// The type to which values of all the types can be converted, if there is one.
@@ -75,12 +98,19 @@ impl<'h> Evaluator<'h> {
         self.budget.spent()
     }
 
-    pub(crate) fn run(&self, expression: &Expression, scope: &dyn Scope, place: Place) -> Result<Value, Diagnostic> {
+    pub(crate) fn run(
+        &self,
+        expression: &Expression,
+        scope: &dyn Scope,
+        place: Place,
+    ) -> Result<Value, Diagnostic> {
         if place != Place::Constant {
             let uses = Uses::of(expression);
             // If this is too much, the first step of the evaluation stops it.
             if self.budget.spend(uses.size).is_ok() {
-                uses.references.iter().try_for_each(|reference| scope.resolve(reference).map(drop))?;
+                uses.references
+                    .iter()
+                    .try_for_each(|reference| scope.resolve(reference).map(drop))?;
             }
         }
         let mut run = Run {
@@ -107,7 +137,9 @@ impl<'h> Evaluator<'h> {
         if !self.budget.is_stopped() {
             return result;
         }
-        let place = result.err().and_then(|error| error.labels.first().map(|label| label.span));
+        let place = result
+            .err()
+            .and_then(|error| error.labels.first().map(|label| label.span));
         let error = self.budget.explain_stop(place.unwrap_or(span));
         self.budget.resume();
         Err(error)
@@ -117,8 +149,12 @@ impl<'h> Evaluator<'h> {
 /// `marks` are those of the values that the failure is about.
 fn diagnose(code: &str, subject: &str, failure: Failure, marks: Marks, span: Span) -> Diagnostic {
     match failure.cause {
-        _ if marks.any() => Diagnostic::error(code, subject).at(span, "").with_detail("The reason is not shown, because it could reveal a secret."),
-        Some(cause) if cause.labels.iter().any(|label| label.span != span) => cause.at(span, "in this template"),
+        _ if marks.any() => Diagnostic::error(code, subject)
+            .at(span, "")
+            .with_detail("The reason is not shown, because it could reveal a secret."),
+        Some(cause) if cause.labels.iter().any(|label| label.span != span) => {
+            cause.at(span, "in this template")
+        }
         Some(cause) => *cause,
         None => Diagnostic::error(code, format!("{subject}: {}", failure.message)).at(span, ""),
     }
@@ -170,14 +206,18 @@ impl<'r> Run<'r> {
             ExpressionKind::JsonObject(items) => self.object(items, false),
             ExpressionKind::Template(parts) => self.template(parts),
             ExpressionKind::Repetition(each) => self.repetition(each),
-            ExpressionKind::Interpolation(inner) | ExpressionKind::Parentheses(inner) => self.value(inner),
+            ExpressionKind::Interpolation(inner) | ExpressionKind::Parentheses(inner) => {
+                self.value(inner)
+            }
             ExpressionKind::Call(call) => self.call(call, expression.span),
             ExpressionKind::Negate(operand) => self.negate(operand),
             ExpressionKind::Not(operand) => self.not(operand),
             ExpressionKind::Operation(first, rest) => self.operation(first, rest),
             ExpressionKind::Conditional(choice) => self.conditional(choice),
             ExpressionKind::For(each) => self.comprehension(each),
-            ExpressionKind::JsonString(string) if self.place == Place::Constant => Value::string(string.text()),
+            ExpressionKind::JsonString(string) if self.place == Place::Constant => {
+                Value::string(string.text())
+            }
             ExpressionKind::JsonString(string) => match string.template() {
                 Ok(template) => self.value(template),
                 Err(error) => self.report(|| error),
@@ -209,19 +249,33 @@ impl<'r> Run<'r> {
     }
 
     /// Reports a failure of an operation on values that have `marks`.
-    fn fail_with(&mut self, code: &str, subject: &str, failure: Failure, marks: Marks, span: Span) -> Value {
+    fn fail_with(
+        &mut self,
+        code: &str,
+        subject: &str,
+        failure: Failure,
+        marks: Marks,
+        span: Span,
+    ) -> Value {
         let marks = marks | self.around;
         self.report(|| diagnose(code, subject, failure, marks, span))
     }
 
-    /// Converts a value that must not be null. After an error, the result is an unknown of the type.
+    /// Converts a value that must not be null. After an error, the result is an unknown of the
+    /// type.
     fn require(&mut self, value: &Value, ty: Type, role: &str, span: Span) -> Value {
         if value.is_null() {
             self.fail("hcl.null", format!("{role} must not be null"), span);
         } else {
             match convert(value, &ty, self.budget()) {
                 Ok(converted) => return converted,
-                Err(failure) => drop(self.fail_with("hcl.type", &format!("{role} is not valid"), failure, value.marks(), span)),
+                Err(failure) => drop(self.fail_with(
+                    "hcl.type",
+                    &format!("{role} is not valid"),
+                    failure,
+                    value.marks(),
+                    span,
+                )),
             }
         }
         Value::unknown(ty).marked(value.marks())

@@ -20,7 +20,13 @@ fn truth(known: Option<bool>) -> Value {
 impl Run<'_> {
     pub(super) fn negate(&mut self, operand: &Expression) -> Value {
         let operand = self.required(operand, Type::Number, OPERAND);
-        operand.as_number().map_or_else(|| Value::unknown_not_null(Type::Number), |number| number.negated().into()).marked(operand.marks())
+        operand
+            .as_number()
+            .map_or_else(
+                || Value::unknown_not_null(Type::Number),
+                |number| number.negated().into(),
+            )
+            .marked(operand.marks())
     }
 
     pub(super) fn not(&mut self, operand: &Expression) -> Value {
@@ -28,7 +34,11 @@ impl Run<'_> {
         truth(operand.as_bool().map(|value| !value)).marked(operand.marks())
     }
 
-    pub(super) fn operation(&mut self, first: &Expression, rest: &[(Operator, Expression)]) -> Value {
+    pub(super) fn operation(
+        &mut self,
+        first: &Expression,
+        rest: &[(Operator, Expression)],
+    ) -> Value {
         let (mut left, mut span) = (self.value(first), first.span);
         for (operator, right) in rest {
             left = match operator {
@@ -51,46 +61,91 @@ impl Run<'_> {
         left
     }
 
-    /// An operand that is `decisive` is the result, and on the left it drops the errors of the other. That is so since Terraform 1.12, and
-    /// modules rely on it. The marks of both operands still count, as they did before.
+    /// An operand that is `decisive` is the result, and on the left it drops the errors of the
+    /// other. That is so since Terraform 1.12, and modules rely on it. The marks of both operands
+    /// still count, as they did before.
     fn logic(&mut self, decisive: bool, left: &Value, span: Span, right: &Expression) -> Value {
         let left = self.require(left, Type::Bool, OPERAND, span);
         if left.as_bool() == Some(decisive) {
             return left.marked(self.attempt(right).0.marks());
         }
         let right = self.required(right, Type::Bool, OPERAND);
-        truth(right.as_bool().filter(|right| *right == decisive || left.is_known())).marked(left.marks() | right.marks())
+        truth(
+            right
+                .as_bool()
+                .filter(|right| *right == decisive || left.is_known()),
+        )
+        .marked(left.marks() | right.marks())
     }
 
     fn equality(&mut self, wanted: bool, left: &Value, right: &Expression) -> Value {
         let right = self.value(right);
-        let is_paid = left.is_null() || right.is_null() || self.budget().scan(left).and_then(|()| self.budget().scan(&right)).is_ok();
-        truth(is_paid.then(|| left.equals(&right)).flatten().map(|equal| equal == wanted)).marked(left.all_marks() | right.all_marks())
+        let is_paid = left.is_null()
+            || right.is_null()
+            || self
+                .budget()
+                .scan(left)
+                .and_then(|()| self.budget().scan(&right))
+                .is_ok();
+        truth(
+            is_paid
+                .then(|| left.equals(&right))
+                .flatten()
+                .map(|equal| equal == wanted),
+        )
+        .marked(left.all_marks() | right.all_marks())
     }
 
     fn numbers(&mut self, left: &Value, span: Span, right: &Expression) -> (Value, Value) {
-        (self.require(left, Type::Number, OPERAND, span), self.required(right, Type::Number, OPERAND))
+        (
+            self.require(left, Type::Number, OPERAND, span),
+            self.required(right, Type::Number, OPERAND),
+        )
     }
 
-    fn comparison(&mut self, holds: fn(Ordering) -> bool, left: &Value, span: Span, right: &Expression) -> Value {
+    fn comparison(
+        &mut self,
+        holds: fn(Ordering) -> bool,
+        left: &Value,
+        span: Span,
+        right: &Expression,
+    ) -> Value {
         let (left, right) = self.numbers(left, span, right);
         let order = match (left.as_number(), right.as_number()) {
             (Some(left), Some(right)) => Some(left.compare(right)),
             _ if left.bounds().is_below(&right.bounds()) => Some(Ordering::Less),
-            _ => right.bounds().is_below(&left.bounds()).then_some(Ordering::Greater),
+            _ => right
+                .bounds()
+                .is_below(&left.bounds())
+                .then_some(Ordering::Greater),
         };
         truth(order.map(holds)).marked(left.marks() | right.marks())
     }
 
-    fn arithmetic(&mut self, compute: fn(&Number, &Number) -> Result<Number>, left: &Value, span: Span, right: &Expression) -> Value {
+    fn arithmetic(
+        &mut self,
+        compute: fn(&Number, &Number) -> Result<Number>,
+        left: &Value,
+        span: Span,
+        right: &Expression,
+    ) -> Value {
         let whole = span.to(right.span);
         let (left, right) = self.numbers(left, span, right);
         let marks = left.marks() | right.marks();
-        let result =
-            left.as_number().zip(right.as_number()).map(|(a, b)| self.budget().spend(left.size() + right.size()).and_then(|()| compute(a, b)));
+        let result = left.as_number().zip(right.as_number()).map(|(a, b)| {
+            self.budget()
+                .spend(left.size() + right.size())
+                .and_then(|()| compute(a, b))
+        });
         match result {
             Some(Ok(number)) => return Value::from(number).marked(marks),
-            Some(Err(failure)) => drop(self.fail_with("hcl.arithmetic", "this cannot be computed", failure, marks, whole)),
+            Some(Err(failure)) => drop(self.fail_with(
+                "hcl.arithmetic",
+                "this cannot be computed",
+                failure,
+                marks,
+                whole,
+            )),
             None => {}
         }
         Value::unknown_not_null(Type::Number).marked(marks)

@@ -10,32 +10,53 @@ use crate::value::{Data, Entries, Marks, Value};
 impl Run<'_> {
     pub(super) fn values(&mut self, expressions: &[Expression]) -> Vec<Value> {
         let mut size = 0;
-        expressions.iter().map_while(|expression| Some(self.value(expression)).filter(|value| self.grow(&mut size, value))).collect()
+        expressions
+            .iter()
+            .map_while(|expression| {
+                Some(self.value(expression)).filter(|value| self.grow(&mut size, value))
+            })
+            .collect()
     }
 
     pub(super) fn object(&mut self, items: &[Item], may_repeat: bool) -> Value {
-        let (mut entries, mut marks, mut is_known, mut size) = (Entries::new(), Marks::NONE, true, 0);
+        let (mut entries, mut marks, mut is_known, mut size) =
+            (Entries::new(), Marks::NONE, true, 0);
         for item in items {
             let (key, value) = (self.key(&item.key), self.value(&item.value));
             marks |= key.marks();
-            if self.budget().scan(&key).is_err() || !self.grow(&mut size, &key) || !self.grow(&mut size, &value) {
+            if self.budget().scan(&key).is_err()
+                || !self.grow(&mut size, &key)
+                || !self.grow(&mut size, &value)
+            {
                 break;
             }
             match key.data() {
-                Data::String(name) if may_repeat || !entries.contains_key(name) => drop(entries.insert(name.clone(), value)),
-                Data::String(_) => drop(self.fail("hcl.key", "the object has this key already", item.key.span)),
+                Data::String(name) if may_repeat || !entries.contains_key(name) => {
+                    drop(entries.insert(name.clone(), value))
+                }
+                Data::String(_) => {
+                    drop(self.fail("hcl.key", "the object has this key already", item.key.span))
+                }
                 _ => is_known = false,
             }
         }
-        if is_known { Value::object(entries) } else { Value::untyped() }.marked(marks)
+        if is_known {
+            Value::object(entries)
+        } else {
+            Value::untyped()
+        }
+        .marked(marks)
     }
 
     fn key(&mut self, key: &Expression) -> Value {
         match &key.kind {
             ExpressionKind::Variable(name) => Value::string(name),
             ExpressionKind::Traversal(..) if key.as_reference().is_some() => self.report(|| {
-                let help = "put it in parentheses if it is a reference, or in quotes if it is a name";
-                Diagnostic::error("hcl.key", "this key is ambiguous").at(key.span, "").with_help(help)
+                let help =
+                    "put it in parentheses if it is a reference, or in quotes if it is a name";
+                Diagnostic::error("hcl.key", "this key is ambiguous")
+                    .at(key.span, "")
+                    .with_help(help)
             }),
             _ => self.required(key, Type::String, "a key"),
         }

@@ -22,26 +22,47 @@ impl Run<'_> {
             let value = self.value(part);
             self.append(&mut joined, &value, part.span);
         }
-        if joined.is_unknown { Value::starting_with(&joined.text) } else { Value::string(joined.text) }.marked(joined.marks)
+        if joined.is_unknown {
+            Value::starting_with(&joined.text)
+        } else {
+            Value::string(joined.text)
+        }
+        .marked(joined.marks)
     }
 
     pub(super) fn repetition(&mut self, each: &For) -> Value {
         let parts = self.comprehension(each);
-        let mut joined = Joined { marks: parts.marks(), is_unknown: !parts.is_known(), ..Joined::default() };
+        let mut joined = Joined {
+            marks: parts.marks(),
+            is_unknown: !parts.is_known(),
+            ..Joined::default()
+        };
         for part in parts.as_sequence().unwrap_or_default() {
             self.append(&mut joined, part, each.value.span);
         }
-        if joined.is_unknown { Value::unknown(Type::String) } else { Value::string(joined.text) }.marked(joined.marks)
+        if joined.is_unknown {
+            Value::unknown(Type::String)
+        } else {
+            Value::string(joined.text)
+        }
+        .marked(joined.marks)
     }
 
     fn append(&mut self, joined: &mut Joined, part: &Value, span: Span) {
         joined.marks |= part.marks();
-        let part = if part.is_known() { self.require(part, Type::String, "a value in a template", span) } else { part.clone() };
+        let part = if part.is_known() {
+            self.require(part, Type::String, "a value in a template", span)
+        } else {
+            part.clone()
+        };
         let budget = self.budget();
-        match part
-            .as_str()
-            .filter(|text| !joined.is_unknown && budget.spend(part.size()).and(budget.fit_text(joined.text.len() + text.len())).is_ok())
-        {
+        match part.as_str().filter(|text| {
+            !joined.is_unknown
+                && budget
+                    .spend(part.size())
+                    .and(budget.fit_text(joined.text.len() + text.len()))
+                    .is_ok()
+        }) {
             Some(text) => joined.text.push_str(text),
             None => joined.is_unknown = true,
         }

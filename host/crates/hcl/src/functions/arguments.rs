@@ -31,7 +31,9 @@ impl Arguments<'_> {
     }
 
     pub(super) fn value(&self, index: usize) -> Result<&Value> {
-        self.values.get(index).ok_or_else(|| Failure::new("an argument is missing"))
+        self.values
+            .get(index)
+            .ok_or_else(|| Failure::new("an argument is missing"))
     }
 
     /// The arguments from `index` on.
@@ -44,19 +46,31 @@ impl Arguments<'_> {
     }
 
     pub(super) fn expected(&self, index: usize, what: &str) -> Failure {
-        invalid(index, format!("expected {what}, found {}", self.values.get(index).map_or("nothing", Value::describe)))
+        invalid(
+            index,
+            format!(
+                "expected {what}, found {}",
+                self.values.get(index).map_or("nothing", Value::describe)
+            ),
+        )
     }
 
     pub(super) fn text(&self, index: usize) -> Result<&str> {
-        self.value(index)?.as_str().ok_or_else(|| self.expected(index, "a string"))
+        self.value(index)?
+            .as_str()
+            .ok_or_else(|| self.expected(index, "a string"))
     }
 
     pub(super) fn number(&self, index: usize) -> Result<&Number> {
-        self.value(index)?.as_number().ok_or_else(|| self.expected(index, "a number"))
+        self.value(index)?
+            .as_number()
+            .ok_or_else(|| self.expected(index, "a number"))
     }
 
     pub(super) fn integer(&self, index: usize) -> Result<i64> {
-        self.number(index)?.to_i64().ok_or_else(|| invalid(index, "it must be a whole number that fits in 64 bits"))
+        self.number(index)?
+            .to_i64()
+            .ok_or_else(|| invalid(index, "it must be a whole number that fits in 64 bits"))
     }
 
     pub(super) fn count(&self, index: usize) -> Result<usize> {
@@ -65,12 +79,16 @@ impl Arguments<'_> {
 
     /// Of a list, set or tuple.
     pub(super) fn elements(&self, index: usize) -> Result<&[Value]> {
-        self.value(index)?.as_sequence().ok_or_else(|| self.expected(index, "a list, a set or a tuple"))
+        self.value(index)?
+            .as_sequence()
+            .ok_or_else(|| self.expected(index, "a list, a set or a tuple"))
     }
 
     /// The type of a list or tuple.
     pub(super) fn ordered_type(&self, index: usize) -> Result<&Type> {
-        Some(self.ty(index)?).filter(|ty| matches!(ty, Type::List(_) | Type::Tuple(_))).ok_or_else(|| self.expected(index, "a list or a tuple"))
+        Some(self.ty(index)?)
+            .filter(|ty| matches!(ty, Type::List(_) | Type::Tuple(_)))
+            .ok_or_else(|| self.expected(index, "a list or a tuple"))
     }
 
     /// Of a list or tuple.
@@ -79,11 +97,20 @@ impl Arguments<'_> {
     }
 
     pub(super) fn texts(&self, index: usize) -> Result<Vec<&str>> {
-        self.elements(index)?.iter().map(|element| element.as_str().ok_or_else(|| invalid(index, "an element is null"))).collect()
+        self.elements(index)?
+            .iter()
+            .map(|element| {
+                element
+                    .as_str()
+                    .ok_or_else(|| invalid(index, "an element is null"))
+            })
+            .collect()
     }
 
     pub(super) fn entries(&self, index: usize) -> Result<&Entries> {
-        self.value(index)?.as_mapping().ok_or_else(|| self.expected(index, "a map or an object"))
+        self.value(index)?
+            .as_mapping()
+            .ok_or_else(|| self.expected(index, "a map or an object"))
     }
 
     pub(super) fn converted(&self, index: usize, ty: &Type) -> Result<Value> {
@@ -91,7 +118,8 @@ impl Arguments<'_> {
     }
 
     pub(super) fn unified<'t>(&self, types: impl IntoIterator<Item = &'t Type>) -> Result<Type> {
-        unify(&types.into_iter().collect::<Vec<_>>(), self.budget()).ok_or_else(|| Failure::new("the values have no type in common"))
+        unify(&types.into_iter().collect::<Vec<_>>(), self.budget())
+            .ok_or_else(|| Failure::new("the values have no type in common"))
     }
 }
 

@@ -20,11 +20,21 @@ use crate::value::Value;
 const LONGEST_KEY: usize = 8 << 10;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("base64sha256", &[STRING], Kind::String, |a| Ok(to_base64(&Sha256::digest(a.text(0)?)))),
-    function("base64sha512", &[STRING], Kind::String, |a| Ok(to_base64(&Sha512::digest(a.text(0)?)))),
+    function("base64sha256", &[STRING], Kind::String, |a| {
+        Ok(to_base64(&Sha256::digest(a.text(0)?)))
+    }),
+    function("base64sha512", &[STRING], Kind::String, |a| {
+        Ok(to_base64(&Sha512::digest(a.text(0)?)))
+    }),
     function("bcrypt", &[STRING], Kind::String, hash_password).rest(NUMBER),
-    function("filebase64sha256", &[STRING], Kind::String, |a| Ok(to_base64(&Sha256::digest(contents(a, HASHED_BYTES)?)))).reaching(Reach::Files),
-    function("filebase64sha512", &[STRING], Kind::String, |a| Ok(to_base64(&Sha512::digest(contents(a, HASHED_BYTES)?)))).reaching(Reach::Files),
+    function("filebase64sha256", &[STRING], Kind::String, |a| {
+        Ok(to_base64(&Sha256::digest(contents(a, HASHED_BYTES)?)))
+    })
+    .reaching(Reach::Files),
+    function("filebase64sha512", &[STRING], Kind::String, |a| {
+        Ok(to_base64(&Sha512::digest(contents(a, HASHED_BYTES)?)))
+    })
+    .reaching(Reach::Files),
     function("filemd5", &[STRING], Kind::String, of_file::<Md5>).reaching(Reach::Files),
     function("filesha1", &[STRING], Kind::String, of_file::<Sha1>).reaching(Reach::Files),
     function("filesha256", &[STRING], Kind::String, of_file::<Sha256>).reaching(Reach::Files),
@@ -35,7 +45,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
     function("sha256", &[STRING], Kind::String, of_text::<Sha256>),
     function("sha512", &[STRING], Kind::String, of_text::<Sha512>),
     function("uuid", &[], Kind::String, |a| {
-        Ok(a.host().random().map_or_else(|| Value::unknown(Type::String), |bytes| uuid(u128::from_be_bytes(bytes), 4)))
+        Ok(a.host().random().map_or_else(
+            || Value::unknown(Type::String),
+            |bytes| uuid(u128::from_be_bytes(bytes), 4),
+        ))
     }),
     function("uuidv5", &[STRING, STRING], Kind::String, named_uuid),
 ];
@@ -45,11 +58,16 @@ fn of_text<D: Digest>(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn of_file<D: Digest>(a: &Arguments<'_>) -> Result<Value> {
-    Ok(Value::string(hex::encode(D::digest(contents(a, HASHED_BYTES)?))))
+    Ok(Value::string(hex::encode(D::digest(contents(
+        a,
+        HASHED_BYTES,
+    )?))))
 }
 
 fn hash_password(a: &Arguments<'_>) -> Result<Value> {
-    let Some(salt) = a.host().random() else { return Ok(Value::unknown(Type::String)) };
+    let Some(salt) = a.host().random() else {
+        return Ok(Value::unknown(Type::String));
+    };
     let cost = match a.rest(1) {
         [] => 10,
         [_] => match a.integer(1)? {
@@ -59,31 +77,59 @@ fn hash_password(a: &Arguments<'_>) -> Result<Value> {
         },
         _ => return fail("it takes at most 2 arguments"),
     };
-    let password = Some(a.text(0)?).filter(|password| password.len() <= 72).ok_or_else(|| invalid(0, "it is longer than 72 bytes"))?;
+    let password = Some(a.text(0)?)
+        .filter(|password| password.len() <= 72)
+        .ok_or_else(|| invalid(0, "it is longer than 72 bytes"))?;
     a.budget().spend(500_usize.saturating_mul(1 << cost))?;
-    let hash = bcrypt::hash_with_salt(password, cost, salt).map_err(|error| Failure::new(error.to_string()))?;
-    Ok(Value::string(hash.format_for_version(bcrypt::Version::TwoA)))
+    let hash = bcrypt::hash_with_salt(password, cost, salt)
+        .map_err(|error| Failure::new(error.to_string()))?;
+    Ok(Value::string(
+        hash.format_for_version(bcrypt::Version::TwoA),
+    ))
 }
 
 fn decrypt(a: &Arguments<'_>) -> Result<Value> {
     let ciphertext = from_base64(a.text(0)?)?;
-    let pem = Some(a.text(1)?.trim()).filter(|pem| pem.len() <= LONGEST_KEY).ok_or_else(|| invalid(1, "the key is too long"))?;
+    let pem = Some(a.text(1)?.trim())
+        .filter(|pem| pem.len() <= LONGEST_KEY)
+        .ok_or_else(|| invalid(1, "the key is too long"))?;
     a.budget().spend(pem.len().pow(2) / 32)?;
-    let key = RsaPrivateKey::from_pkcs1_pem(pem).ok().or_else(|| RsaPrivateKey::from_pkcs8_pem(pem).ok());
-    let key = key.ok_or_else(|| invalid(1, "it is not an RSA private key in PKCS #1 or PKCS #8"))?;
-    from_utf8(&key.decrypt(Pkcs1v15Encrypt, &ciphertext).map_err(|_| invalid(0, "it cannot be decrypted with this key"))?)
+    let key = RsaPrivateKey::from_pkcs1_pem(pem)
+        .ok()
+        .or_else(|| RsaPrivateKey::from_pkcs8_pem(pem).ok());
+    let key =
+        key.ok_or_else(|| invalid(1, "it is not an RSA private key in PKCS #1 or PKCS #8"))?;
+    from_utf8(
+        &key.decrypt(Pkcs1v15Encrypt, &ciphertext)
+            .map_err(|_| invalid(0, "it cannot be decrypted with this key"))?,
+    )
 }
 
 fn uuid(bits: u128, version: u128) -> Value {
     let bits = (bits & !(0xf << 76 | 0b11 << 62)) | version << 76 | 0b10 << 62;
     let field = |shift: u32| (bits >> shift) as u16;
-    Value::string(format!("{:08x}-{:04x}-{:04x}-{:04x}-{:012x}", bits >> 96, field(80), field(64), field(48), bits & 0xffff_ffff_ffff))
+    Value::string(format!(
+        "{:08x}-{:04x}-{:04x}-{:04x}-{:012x}",
+        bits >> 96,
+        field(80),
+        field(64),
+        field(48),
+        bits & 0xffff_ffff_ffff
+    ))
 }
 
 fn parse_uuid(text: &str) -> Option<u128> {
-    let bare = text.strip_prefix("urn:uuid:").or_else(|| text.strip_prefix('{')?.strip_suffix('}')).unwrap_or(text);
+    let bare = text
+        .strip_prefix("urn:uuid:")
+        .or_else(|| text.strip_prefix('{')?.strip_suffix('}'))
+        .unwrap_or(text);
     let is_grouped = bare.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
-    let bytes = hex::decode(if is_grouped { bare.replace('-', "") } else { text.to_owned() }).ok()?;
+    let bytes = hex::decode(if is_grouped {
+        bare.replace('-', "")
+    } else {
+        text.to_owned()
+    })
+    .ok()?;
     bytes.try_into().ok().map(u128::from_be_bytes)
 }
 
@@ -93,8 +139,21 @@ fn named_uuid(a: &Arguments<'_>) -> Result<Value> {
         "url" => 0x6ba7b811_9dad_11d1_80b4_00c04fd430c8,
         "oid" => 0x6ba7b812_9dad_11d1_80b4_00c04fd430c8,
         "x500" => 0x6ba7b814_9dad_11d1_80b4_00c04fd430c8,
-        other => parse_uuid(other).ok_or_else(|| invalid(0, "the namespace must be \"dns\", \"url\", \"oid\", \"x500\" or a UUID"))?,
+        other => parse_uuid(other).ok_or_else(|| {
+            invalid(
+                0,
+                "the namespace must be \"dns\", \"url\", \"oid\", \"x500\" or a UUID",
+            )
+        })?,
     };
-    let hash = Sha1::new().chain_update(namespace.to_be_bytes()).chain_update(a.text(1)?).finalize();
-    Ok(uuid(hash.iter().take(16).fold(0, |bits, byte| bits << 8 | u128::from(*byte)), 5))
+    let hash = Sha1::new()
+        .chain_update(namespace.to_be_bytes())
+        .chain_update(a.text(1)?)
+        .finalize();
+    Ok(uuid(
+        hash.iter()
+            .take(16)
+            .fold(0, |bits, byte| bits << 8 | u128::from(*byte)),
+        5,
+    ))
 }

@@ -17,18 +17,44 @@ use crate::failure::{Failure, Result, quoted};
 use crate::types::Type;
 use crate::value::{Name, Value, normalized};
 
-const BASE64: GeneralPurpose = GeneralPurpose::new(&base64::alphabet::STANDARD, PAD.with_decode_allow_trailing_bits(true));
-const ESCAPED_IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~').remove(b' ');
+const BASE64: GeneralPurpose = GeneralPurpose::new(
+    &base64::alphabet::STANDARD,
+    PAD.with_decode_allow_trailing_bits(true),
+);
+const ESCAPED_IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'-')
+    .remove(b'_')
+    .remove(b'.')
+    .remove(b'~')
+    .remove(b' ');
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("base64decode", &[STRING], Kind::String, |a| from_utf8(&from_base64(a.text(0)?)?)),
-    function("base64encode", &[STRING], Kind::String, |a| Ok(to_base64(a.text(0)?.as_bytes()))),
+    function("base64decode", &[STRING], Kind::String, |a| {
+        from_utf8(&from_base64(a.text(0)?)?)
+    }),
+    function("base64encode", &[STRING], Kind::String, |a| {
+        Ok(to_base64(a.text(0)?.as_bytes()))
+    }),
     function("base64gzip", &[STRING], Kind::String, compress),
     function("csvdecode", &[STRING], Kind::Any, decode_csv),
-    function("textdecodebase64", &[STRING, STRING], Kind::String, decode_text),
-    function("textencodebase64", &[STRING, STRING], Kind::String, encode_text),
+    function(
+        "textdecodebase64",
+        &[STRING, STRING],
+        Kind::String,
+        decode_text,
+    ),
+    function(
+        "textencodebase64",
+        &[STRING, STRING],
+        Kind::String,
+        encode_text,
+    ),
     function("urlencode", &[STRING], Kind::String, |a| {
-        Ok(Value::string(utf8_percent_encode(a.text(0)?, ESCAPED_IN_QUERY).to_string().replace(' ', "+")))
+        Ok(Value::string(
+            utf8_percent_encode(a.text(0)?, ESCAPED_IN_QUERY)
+                .to_string()
+                .replace(' ', "+"),
+        ))
     }),
 ];
 
@@ -38,28 +64,44 @@ pub(super) fn to_base64(bytes: &[u8]) -> Value {
 
 /// For a first argument. Line breaks are ignored.
 pub(super) fn from_base64(text: &str) -> Result<Vec<u8>> {
-    BASE64.decode(text.replace(['\r', '\n'], "")).map_err(|_| invalid(0, "it is not valid Base64"))
+    BASE64
+        .decode(text.replace(['\r', '\n'], ""))
+        .map_err(|_| invalid(0, "it is not valid Base64"))
 }
 
 pub(super) fn from_utf8(bytes: &[u8]) -> Result<Value> {
-    str::from_utf8(bytes).map(Value::string).map_err(|_| Failure::new("the result is not valid UTF-8"))
+    str::from_utf8(bytes)
+        .map(Value::string)
+        .map_err(|_| Failure::new("the result is not valid UTF-8"))
 }
 
 fn compress(a: &Arguments<'_>) -> Result<Value> {
     let bytes = a.text(0)?.as_bytes();
     a.budget().spend(1000 + bytes.len())?;
-    gzip(bytes).map(|bytes| to_base64(&bytes)).map_err(|error| Failure::new(error.to_string()))
+    gzip(bytes)
+        .map(|bytes| to_base64(&bytes))
+        .map_err(|error| Failure::new(error.to_string()))
 }
 
-/// The framing is Terraform's: no time or system in the header, and a flush before an empty last block. The compressed bytes inside can differ.
+/// The framing is Terraform's: no time or system in the header, and a flush before an empty last
+/// block. The compressed bytes inside can differ.
 fn gzip(bytes: &[u8]) -> std::io::Result<Vec<u8>> {
     const HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
     const LAST_BLOCK: [u8; 5] = [1, 0, 0, 0xff, 0xff];
-    let (mut encoder, mut checksum) = (DeflateEncoder::new(HEADER.to_vec(), Compression::default()), Crc::new());
+    let (mut encoder, mut checksum) = (
+        DeflateEncoder::new(HEADER.to_vec(), Compression::default()),
+        Crc::new(),
+    );
     encoder.write_all(bytes)?;
     encoder.flush()?;
     checksum.update(bytes);
-    Ok([encoder.get_ref().as_slice(), &LAST_BLOCK, &checksum.sum().to_le_bytes(), &checksum.amount().to_le_bytes()].concat())
+    Ok([
+        encoder.get_ref().as_slice(),
+        &LAST_BLOCK,
+        &checksum.sum().to_le_bytes(),
+        &checksum.amount().to_le_bytes(),
+    ]
+    .concat())
 }
 
 enum Charset {
@@ -71,34 +113,52 @@ enum Charset {
 }
 
 impl Charset {
-    /// `encoding_rs` follows the web, where `latin1` and other aliases mean something else than at IANA. So only its main names count.
+    /// `encoding_rs` follows the web, where `latin1` and other aliases mean something else than at
+    /// IANA. So only its main names count.
     fn named(name: &str) -> Result<Self> {
         match name.to_ascii_lowercase().as_str() {
             "us-ascii" | "us" | "csascii" | "iso646-us" | "ansi_x3.4-1968" => Ok(Self::Bytes(0x80)),
-            "iso-8859-1" | "iso_8859-1" | "iso_8859-1:1987" | "latin1" | "l1" | "cp819" | "ibm819" | "csisolatin1" => Ok(Self::Bytes(0x100)),
+            "iso-8859-1" | "iso_8859-1" | "iso_8859-1:1987" | "latin1" | "l1" | "cp819"
+            | "ibm819" | "csisolatin1" => Ok(Self::Bytes(0x100)),
             "utf-16" => Ok(Self::MarkedUtf16),
             _ => Encoding::for_label_no_replacement(name.as_bytes())
                 .filter(|encoding| encoding.name().eq_ignore_ascii_case(name))
                 .map(Self::Other)
-                .ok_or_else(|| invalid(1, format!("the encoding {} is not supported", quoted(name)))),
+                .ok_or_else(|| {
+                    invalid(1, format!("the encoding {} is not supported", quoted(name)))
+                }),
         }
     }
 
     fn encode(&self, text: &str) -> Option<Vec<u8>> {
         match *self {
-            Self::Bytes(limit) => text.chars().map(|c| u8::try_from(c).ok().filter(|_| u32::from(c) < limit)).collect(),
+            Self::Bytes(limit) => text
+                .chars()
+                .map(|c| u8::try_from(c).ok().filter(|_| u32::from(c) < limit))
+                .collect(),
             Self::MarkedUtf16 => Self::Other(UTF_16BE).encode(&format!("\u{feff}{text}")),
-            Self::Other(encoding) if encoding == UTF_16BE => Some(text.encode_utf16().flat_map(u16::to_be_bytes).collect()),
-            Self::Other(encoding) if encoding == UTF_16LE => Some(text.encode_utf16().flat_map(u16::to_le_bytes).collect()),
-            Self::Other(encoding) => Some(encoding.encode(text)).filter(|(.., failed)| !failed).map(|(bytes, ..)| bytes.into_owned()),
+            Self::Other(encoding) if encoding == UTF_16BE => {
+                Some(text.encode_utf16().flat_map(u16::to_be_bytes).collect())
+            }
+            Self::Other(encoding) if encoding == UTF_16LE => {
+                Some(text.encode_utf16().flat_map(u16::to_le_bytes).collect())
+            }
+            Self::Other(encoding) => Some(encoding.encode(text))
+                .filter(|(.., failed)| !failed)
+                .map(|(bytes, ..)| bytes.into_owned()),
         }
     }
 
     fn decode(&self, bytes: &[u8]) -> Option<String> {
         match *self {
-            Self::Bytes(limit) => bytes.iter().map(|byte| (u32::from(*byte) < limit).then_some(char::from(*byte))).collect(),
+            Self::Bytes(limit) => bytes
+                .iter()
+                .map(|byte| (u32::from(*byte) < limit).then_some(char::from(*byte)))
+                .collect(),
             Self::MarkedUtf16 => Some(UTF_16BE.decode(bytes).0.into_owned()),
-            Self::Other(encoding) => Some(encoding.decode_without_bom_handling(bytes).0.into_owned()),
+            Self::Other(encoding) => {
+                Some(encoding.decode_without_bom_handling(bytes).0.into_owned())
+            }
         }
         .filter(|text: &String| !text.contains(char::REPLACEMENT_CHARACTER))
     }
@@ -106,32 +166,64 @@ impl Charset {
 
 fn encode_text(a: &Arguments<'_>) -> Result<Value> {
     let bytes = Charset::named(a.text(1)?)?.encode(a.text(0)?);
-    bytes.as_deref().map(to_base64).ok_or_else(|| invalid(0, "it has a character that the encoding lacks"))
+    bytes
+        .as_deref()
+        .map(to_base64)
+        .ok_or_else(|| invalid(0, "it has a character that the encoding lacks"))
 }
 
 fn decode_text(a: &Arguments<'_>) -> Result<Value> {
     let text = Charset::named(a.text(1)?)?.decode(&from_base64(a.text(0)?)?);
-    text.map(Value::string).ok_or_else(|| invalid(0, "it is not valid in the encoding"))
+    text.map(Value::string)
+        .ok_or_else(|| invalid(0, "it is not valid in the encoding"))
 }
 
 fn cells(row: &cue::Value) -> impl Iterator<Item = &str> {
-    parts(row).iter().filter_map(|cell| if let cue::Value::String(text) = cell { Some(&**text) } else { None })
+    parts(row).iter().filter_map(|cell| {
+        if let cue::Value::String(text) = cell {
+            Some(&**text)
+        } else {
+            None
+        }
+    })
 }
 
 fn parts(list: &cue::Value) -> &[cue::Value] {
-    if let cue::Value::List(parts) = list { parts } else { &[] }
+    if let cue::Value::List(parts) = list {
+        parts
+    } else {
+        &[]
+    }
 }
 
 fn decode_csv(a: &Arguments<'_>) -> Result<Value> {
     let text = a.text(0)?;
     a.budget().fit(text.matches([',', '\n']).count())?;
-    let tables = cue::data::decode(cue::data::Format::Csv, text.as_bytes()).map_err(|error| invalid(0, error.to_string()))?;
-    let (header, rows) = tables.first().and_then(|table| parts(table).split_first()).ok_or_else(|| invalid(0, "it has no header"))?;
+    let tables = cue::data::decode(cue::data::Format::Csv, text.as_bytes())
+        .map_err(|error| invalid(0, error.to_string()))?;
+    let (header, rows) = tables
+        .first()
+        .and_then(|table| parts(table).split_first())
+        .ok_or_else(|| invalid(0, "it has no header"))?;
     let names: Vec<Name> = cells(header).map(normalized).collect();
     if names.iter().collect::<BTreeSet<_>>().len() < names.len() {
         return Err(invalid(0, "two columns have the same name"));
     }
     let ty = Type::object(names.iter().map(|name| (name.clone(), Type::String)));
-    a.budget().fit(ty.size_and_depth().0.saturating_mul(rows.len()))?;
-    Ok(Value::list(ty, rows.iter().map(|row| Value::object(names.iter().cloned().zip(cells(row).map(Value::string)).collect())).collect()))
+    a.budget()
+        .fit(ty.size_and_depth().0.saturating_mul(rows.len()))?;
+    Ok(Value::list(
+        ty,
+        rows.iter()
+            .map(|row| {
+                Value::object(
+                    names
+                        .iter()
+                        .cloned()
+                        .zip(cells(row).map(Value::string))
+                        .collect(),
+                )
+            })
+            .collect(),
+    ))
 }

@@ -14,28 +14,51 @@ const REQUEST: usize = 100;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     function("abspath", &[STRING], Kind::String, absolute),
-    function("basename", &[STRING], Kind::String, |a| Ok(Value::string(base_name(a.text(0)?)))),
-    function("dirname", &[STRING], Kind::String, |a| Ok(Value::string(directory_name(a.text(0)?)))),
-    function("file", &[STRING], Kind::String, |a| text(a).map(Value::string)).reaching(Reach::Files),
-    function("filebase64", &[STRING], Kind::String, |a| Ok(to_base64(&contents(a, a.budget().text_bytes())?))).reaching(Reach::Files),
+    function("basename", &[STRING], Kind::String, |a| {
+        Ok(Value::string(base_name(a.text(0)?)))
+    }),
+    function("dirname", &[STRING], Kind::String, |a| {
+        Ok(Value::string(directory_name(a.text(0)?)))
+    }),
+    function("file", &[STRING], Kind::String, |a| {
+        text(a).map(Value::string)
+    })
+    .reaching(Reach::Files),
+    function("filebase64", &[STRING], Kind::String, |a| {
+        Ok(to_base64(&contents(a, a.budget().text_bytes())?))
+    })
+    .reaching(Reach::Files),
     function("fileexists", &[STRING], Kind::Bool, exists).reaching(Reach::Files),
-    function("pathexpand", &[STRING], Kind::String, |a| expanded(a).map(Value::string)),
+    function("pathexpand", &[STRING], Kind::String, |a| {
+        expanded(a).map(Value::string)
+    }),
 ];
 
-/// What the host answered about the first argument. A refusal stops the evaluation, and does not quote the path, which may be secret.
+/// What the host answered about the first argument. A refusal stops the evaluation, and does not
+/// quote the path, which may be secret.
 pub(super) fn answer<T>(a: &Arguments<'_>, result: std::result::Result<T, FileError>) -> Result<T> {
     a.budget().spend(REQUEST)?;
     result.or_else(|error| match error {
-        FileError::Missing => Err(invalid(0, format!("there is no file {}", quoted(a.text(0)?)))),
-        FileError::Failed(reason) => Err(invalid(0, format!("cannot read {}: {reason}", quoted(a.text(0)?)))),
-        FileError::Refused(reason) => a.budget().stop("hcl.refused", format!("this path cannot be used: {reason}")),
+        FileError::Missing => Err(invalid(
+            0,
+            format!("there is no file {}", quoted(a.text(0)?)),
+        )),
+        FileError::Failed(reason) => Err(invalid(
+            0,
+            format!("cannot read {}: {reason}", quoted(a.text(0)?)),
+        )),
+        FileError::Refused(reason) => a
+            .budget()
+            .stop("hcl.refused", format!("this path cannot be used: {reason}")),
     })
 }
 
 fn expanded(a: &Arguments<'_>) -> Result<String> {
     match a.text(0)?.strip_prefix('~') {
         None => Ok(a.text(0)?.to_owned()),
-        Some(rest) if rest.is_empty() || rest.starts_with('/') => Ok(clean_path(&(answer(a, a.host().home_directory())? + rest))),
+        Some(rest) if rest.is_empty() || rest.starts_with('/') => {
+            Ok(clean_path(&(answer(a, a.host().home_directory())? + rest)))
+        }
         Some(_) => Err(invalid(0, "`~` cannot stand for the home of another user")),
     }
 }
@@ -47,7 +70,11 @@ pub(super) fn path(a: &Arguments<'_>) -> Result<String> {
 
 fn absolute(a: &Arguments<'_>) -> Result<Value> {
     let path = a.text(0)?;
-    let base = if path.starts_with('/') { String::new() } else { answer(a, a.host().working_directory())? };
+    let base = if path.starts_with('/') {
+        String::new()
+    } else {
+        answer(a, a.host().working_directory())?
+    };
     Ok(Value::string(clean_path(&format!("{base}/{path}"))))
 }
 
@@ -57,7 +84,12 @@ pub(super) fn contents(a: &Arguments<'_>, limit: usize) -> Result<Vec<u8>> {
 }
 
 pub(super) fn text(a: &Arguments<'_>) -> Result<String> {
-    String::from_utf8(contents(a, a.budget().text_bytes())?).map_err(|_| invalid(0, "the file is not valid UTF-8; `filebase64` reads any file"))
+    String::from_utf8(contents(a, a.budget().text_bytes())?).map_err(|_| {
+        invalid(
+            0,
+            "the file is not valid UTF-8; `filebase64` reads any file",
+        )
+    })
 }
 
 /// `None` if nothing is there.
@@ -70,7 +102,9 @@ pub(super) fn kind(a: &Arguments<'_>, path: &str) -> Result<Option<FileKind>> {
 
 fn exists(a: &Arguments<'_>) -> Result<Value> {
     match kind(a, &path(a)?)? {
-        Some(FileKind::Directory | FileKind::Other) => Err(invalid(0, "it exists, but is not a regular file")),
+        Some(FileKind::Directory | FileKind::Other) => {
+            Err(invalid(0, "it exists, but is not a regular file"))
+        }
         kind => Ok(kind.is_some().into()),
     }
 }

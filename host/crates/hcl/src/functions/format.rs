@@ -16,7 +16,13 @@ const OPERAND: Parameter = ANY.nullable().known(Extent::Nothing);
 
 pub(super) const FUNCTIONS: &[Function] = &[
     function("format", &[STRING], Kind::String, format).rest(OPERAND),
-    function("formatlist", &[STRING], Kind::List(&Kind::String), format_list).rest(OPERAND),
+    function(
+        "formatlist",
+        &[STRING],
+        Kind::List(&Kind::String),
+        format_list,
+    )
+    .rest(OPERAND),
 ];
 
 fn format(a: &Arguments<'_>) -> Result<Value> {
@@ -26,7 +32,9 @@ fn format(a: &Arguments<'_>) -> Result<Value> {
     } else if operands.iter().all(Value::is_wholly_known) {
         render(layout, &operands.iter().collect::<Vec<_>>(), a.budget())
     } else {
-        Ok(Value::starting_with(layout.split('%').next().unwrap_or_default()))
+        Ok(Value::starting_with(
+            layout.split('%').next().unwrap_or_default(),
+        ))
     }
 }
 
@@ -42,18 +50,35 @@ fn format_list(a: &Arguments<'_>) -> Result<Value> {
         .filter_map(|(index, operand)| Some((index, operand.as_sequence()?.len())));
     let rows = lengths.next().map_or(1, |(_, length)| length);
     if let Some((index, length)) = lengths.find(|(_, length)| *length != rows) {
-        return Err(invalid(index, format!("it has {length} elements, but an earlier argument has {rows}")));
+        return Err(invalid(
+            index,
+            format!("it has {length} elements, but an earlier argument has {rows}"),
+        ));
     }
-    if operands.iter().any(|operand| operand.ty().is_sequence() && !operand.has_known_length()) {
+    if operands
+        .iter()
+        .any(|operand| operand.ty().is_sequence() && !operand.has_known_length())
+    {
         return Ok(Value::unknown(Type::list(Type::String)));
     }
     let (mut texts, mut size) = (Vec::new(), 0);
     for row in 0..rows {
-        let cells: Vec<&Value> =
-            operands.iter().map(|operand| operand.as_sequence().and_then(|elements| elements.get(row)).unwrap_or(operand)).collect();
+        let cells: Vec<&Value> = operands
+            .iter()
+            .map(|operand| {
+                operand
+                    .as_sequence()
+                    .and_then(|elements| elements.get(row))
+                    .unwrap_or(operand)
+            })
+            .collect();
         let is_known = cells.iter().all(|cell| cell.is_wholly_known());
         a.budget().spend(a.value(0)?.size() + cells.len())?;
-        let text = if is_known { render(layout, &cells, a.budget())? } else { Value::unknown_not_null(Type::String) };
+        let text = if is_known {
+            render(layout, &cells, a.budget())?
+        } else {
+            Value::unknown_not_null(Type::String)
+        };
         size += text.size();
         a.budget().fit(size)?;
         texts.push(text);
@@ -71,13 +96,20 @@ fn render(layout: &str, operands: &[&Value], budget: &Budget) -> Result<Value> {
             continue;
         }
         rest = after;
-        let verb = Verb::read(&mut rest).ok_or_else(|| invalid(0, "what follows a `%` is not a verb"))?;
+        let verb =
+            Verb::read(&mut rest).ok_or_else(|| invalid(0, "what follows a `%` is not a verb"))?;
         let index = verb.operand.unwrap_or(next);
-        let operand = operands.get(index).ok_or_else(|| Failure::new(format!("the format needs value number {}", index + 1)))?;
+        let operand = operands
+            .get(index)
+            .ok_or_else(|| Failure::new(format!("the format needs value number {}", index + 1)))?;
         let padding = verb.width.saturating_add(verb.precision.unwrap_or(0));
         budget.fit_text(out.len().saturating_add(padding))?;
         budget.spend(operand.size() + padding / UNIT_BYTES)?;
-        out.push_str(&verb.apply(operand, budget).map_err(|failure| failure.within(format!("%{}", verb.letter)).in_argument(index + 1))?);
+        out.push_str(&verb.apply(operand, budget).map_err(|failure| {
+            failure
+                .within(format!("%{}", verb.letter))
+                .in_argument(index + 1)
+        })?);
         (next, used) = (index + 1, used.max(index + 1));
     }
     if used < operands.len() {
@@ -111,7 +143,13 @@ fn take_number(rest: &mut &str) -> Option<usize> {
 impl<'l> Verb<'l> {
     fn read(rest: &mut &'l str) -> Option<Self> {
         let flags = take_while(rest, |c| "0#-+ ".contains(c));
-        let mut verb = Self { flags, width: take_number(rest)?, precision: None, operand: None, letter: '%' };
+        let mut verb = Self {
+            flags,
+            width: take_number(rest)?,
+            precision: None,
+            operand: None,
+            letter: '%',
+        };
         if let Some(after) = rest.strip_prefix('.') {
             *rest = after;
             verb.precision = Some(take_number(rest)?);
@@ -141,12 +179,25 @@ impl<'l> Verb<'l> {
         let operand = convert(operand, &ty, budget)?;
         match (self.letter, operand.data()) {
             ('v', Data::String(text)) if !self.has('#') => Ok(self.pad(text)),
-            ('v', Data::Number(number)) if !self.has('#') => Ok(self.pad(&number.format(Notation::General, None))),
+            ('v', Data::Number(number)) if !self.has('#') => {
+                Ok(self.pad(&number.format(Notation::General, None)))
+            }
             ('v', _) => Ok(self.pad(&json::encode(&operand, budget)?)),
             (_, Data::Bool(value)) => Ok(value.to_string()),
             (_, Data::String(text)) => {
-                let text: String = text.graphemes(true).take(self.precision.filter(|count| *count > 0).unwrap_or(usize::MAX)).collect();
-                Ok(self.pad(&if self.letter == 'q' { json::encode(&Value::string(text), budget)? } else { text }))
+                let text: String = text
+                    .graphemes(true)
+                    .take(
+                        self.precision
+                            .filter(|count| *count > 0)
+                            .unwrap_or(usize::MAX),
+                    )
+                    .collect();
+                Ok(self.pad(&if self.letter == 'q' {
+                    json::encode(&Value::string(text), budget)?
+                } else {
+                    text
+                }))
             }
             ('b' | 'd' | 'o' | 'x' | 'X', Data::Number(number)) => self.integer(number),
             (_, Data::Number(number)) => Ok(self.float(number)),
@@ -155,12 +206,22 @@ impl<'l> Verb<'l> {
     }
 
     fn pad(&self, text: &str) -> String {
-        let padding = if self.has('0') { "0" } else { " " }.repeat(self.width.saturating_sub(text.graphemes(true).take(self.width).count()));
-        if self.has('-') { [text, &padding].concat() } else { padding + text }
+        let padding = if self.has('0') { "0" } else { " " }.repeat(
+            self.width
+                .saturating_sub(text.graphemes(true).take(self.width).count()),
+        );
+        if self.has('-') {
+            [text, &padding].concat()
+        } else {
+            padding + text
+        }
     }
 
     fn integer(&self, number: &Number) -> Result<String> {
-        let (sign, magnitude) = number.to_integer().ok_or_else(|| Failure::new("the number is not whole"))?.into_parts();
+        let (sign, magnitude) = number
+            .to_integer()
+            .ok_or_else(|| Failure::new("the number is not whole"))?
+            .into_parts();
         let (radix, prefix) = match self.letter {
             'b' => (2, "0b"),
             'o' => (8, "0"),
@@ -172,7 +233,12 @@ impl<'l> Verb<'l> {
         }
         let digits = magnitude.to_str_radix(radix);
         let digits = "0".repeat(self.precision.unwrap_or(0).saturating_sub(digits.len())) + &digits;
-        Ok(self.pad_number(sign == Sign::Minus, if self.has('#') { prefix } else { "" }, &digits, self.precision.is_none()))
+        Ok(self.pad_number(
+            sign == Sign::Minus,
+            if self.has('#') { prefix } else { "" },
+            &digits,
+            self.precision.is_none(),
+        ))
     }
 
     fn float(&self, number: &Number) -> String {
@@ -181,13 +247,32 @@ impl<'l> Verb<'l> {
             'e' | 'E' => number.format(Notation::Scientific, self.precision.or(Some(6))),
             _ => number.format(Notation::General, self.precision),
         };
-        let sign = if text.starts_with('+') && !self.has('+') && !self.has(' ') { "+" } else { "" };
-        self.pad_number(text.starts_with('-'), sign, text.trim_start_matches(['+', '-']), !number.is_infinite())
+        let sign = if text.starts_with('+') && !self.has('+') && !self.has(' ') {
+            "+"
+        } else {
+            ""
+        };
+        self.pad_number(
+            text.starts_with('-'),
+            sign,
+            text.trim_start_matches(['+', '-']),
+            !number.is_infinite(),
+        )
     }
 
     /// Zeros go between the prefix and the digits.
-    fn pad_number(&self, is_negative: bool, prefix: &str, digits: &str, takes_zeros: bool) -> String {
-        let sign = if is_negative { Some('-') } else { ['+', ' '].into_iter().find(|flag| self.has(*flag)) };
+    fn pad_number(
+        &self,
+        is_negative: bool,
+        prefix: &str,
+        digits: &str,
+        takes_zeros: bool,
+    ) -> String {
+        let sign = if is_negative {
+            Some('-')
+        } else {
+            ['+', ' '].into_iter().find(|flag| self.has(*flag))
+        };
         let head: String = sign.into_iter().chain(prefix.chars()).collect();
         let missing = self.width.saturating_sub(head.len() + digits.len());
         let text = match (self.has('-'), self.has('0') && takes_zeros) {
@@ -195,6 +280,10 @@ impl<'l> Verb<'l> {
             (false, true) => head + &"0".repeat(missing) + digits,
             (false, false) => " ".repeat(missing) + &head + digits,
         };
-        if self.letter.is_ascii_uppercase() && digits != "Inf" { text.to_ascii_uppercase() } else { text }
+        if self.letter.is_ascii_uppercase() && digits != "Inf" {
+            text.to_ascii_uppercase()
+        } else {
+            text
+        }
     }
 }

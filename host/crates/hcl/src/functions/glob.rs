@@ -17,7 +17,13 @@ use crate::value::Value;
 /// Links can make a tree endless.
 const DEEPEST: usize = 64;
 
-pub(super) const FUNCTIONS: &[Function] = &[function("fileset", &[STRING, STRING], Kind::Set(&Kind::String), file_set).reaching(Reach::Files)];
+pub(super) const FUNCTIONS: &[Function] = &[function(
+    "fileset",
+    &[STRING, STRING],
+    Kind::Set(&Kind::String),
+    file_set,
+)
+.reaching(Reach::Files)];
 
 /// What stands between two slashes.
 enum Segment {
@@ -32,9 +38,13 @@ impl Segment {
         match text {
             "**" => Ok(Self::Descendants),
             _ if !text.contains(['*', '?', '[', '{', '\\']) => Ok(Self::Name(text.to_owned())),
-            _ => {
-                patterns::compile(a, &translate(text).ok_or_else(|| invalid(1, "a bracket, brace or escape is not complete"))?, 1).map(Self::Pattern)
-            }
+            _ => patterns::compile(
+                a,
+                &translate(text)
+                    .ok_or_else(|| invalid(1, "a bracket, brace or escape is not complete"))?,
+                1,
+            )
+            .map(Self::Pattern),
         }
     }
 }
@@ -67,36 +77,60 @@ fn translate(segment: &str) -> Option<String> {
 }
 
 fn file_set(a: &Arguments<'_>) -> Result<Value> {
-    let (base, pattern) = (clean_path(a.text(0)?), clean_path(a.text(1)?.trim_start_matches('/')));
-    let segments: Vec<Segment> = pattern.split('/').map(|segment| Segment::parse(a, segment)).collect::<Result<_>>()?;
+    let (base, pattern) = (
+        clean_path(a.text(0)?),
+        clean_path(a.text(1)?.trim_start_matches('/')),
+    );
+    let segments: Vec<Segment> = pattern
+        .split('/')
+        .map(|segment| Segment::parse(a, segment))
+        .collect::<Result<_>>()?;
     let whole = |path: &str| clean_path(&format!("{base}/{path}"));
     let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
     // A path below the base, what is there, and how many segments it has matched.
     let mut pending = vec![(".".to_owned(), files::kind(a, &base)?, 0)];
     while let Some((path, kind, matched)) = pending.pop() {
         if path.matches('/').count() > DEEPEST {
-            return a.budget().exceed(format!("directories are nested deeper than {DEEPEST} levels"));
+            return a.budget().exceed(format!(
+                "directories are nested deeper than {DEEPEST} levels"
+            ));
         }
         let below = |name: &str| clean_path(&format!("{path}/{name}"));
         let children = || {
             let children = files::answer(a, a.host().list(&whole(&path)))?;
-            a.budget().spend(children.len() * (UNIT_BYTES + path.len() / UNIT_BYTES)).map(|()| children)
+            a.budget()
+                .spend(children.len() * (UNIT_BYTES + path.len() / UNIT_BYTES))
+                .map(|()| children)
         };
         match (segments.get(matched), kind) {
             (None, Some(FileKind::File)) => found.push(Value::string(&path)),
-            (Some(segment), Some(FileKind::Directory)) if seen.insert((path.clone(), matched)) => match segment {
-                Segment::Name(name) => pending.push((below(name), files::kind(a, &whole(&below(name)))?, matched + 1)),
-                Segment::Pattern(pattern) => {
-                    let matching = children()?.into_iter().filter(|(name, _)| pattern.regex.is_match(name));
-                    pending.extend(matching.map(|(name, kind)| (below(&name), Some(kind), matched + 1)));
+            (Some(segment), Some(FileKind::Directory)) if seen.insert((path.clone(), matched)) => {
+                match segment {
+                    Segment::Name(name) => pending.push((
+                        below(name),
+                        files::kind(a, &whole(&below(name)))?,
+                        matched + 1,
+                    )),
+                    Segment::Pattern(pattern) => {
+                        let matching = children()?
+                            .into_iter()
+                            .filter(|(name, _)| pattern.regex.is_match(name));
+                        pending.extend(
+                            matching.map(|(name, kind)| (below(&name), Some(kind), matched + 1)),
+                        );
+                    }
+                    Segment::Descendants => {
+                        pending.push((path.clone(), kind, matched + 1));
+                        pending.extend(children()?.into_iter().map(|(name, kind)| {
+                            (
+                                below(&name),
+                                Some(kind),
+                                matched + usize::from(kind != FileKind::Directory),
+                            )
+                        }));
+                    }
                 }
-                Segment::Descendants => {
-                    pending.push((path.clone(), kind, matched + 1));
-                    pending.extend(
-                        children()?.into_iter().map(|(name, kind)| (below(&name), Some(kind), matched + usize::from(kind != FileKind::Directory))),
-                    );
-                }
-            },
+            }
             _ => {}
         }
     }

@@ -12,8 +12,19 @@ use crate::types::Type;
 use crate::value::{Data, Value, normalized};
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("jsondecode", &[STRING.known(Extent::Nothing)], Kind::Any, decode).nullable(),
-    function("jsonencode", &[ANY.nullable().known(Extent::Nothing)], Kind::String, encode_or_predict),
+    function(
+        "jsondecode",
+        &[STRING.known(Extent::Nothing)],
+        Kind::Any,
+        decode,
+    )
+    .nullable(),
+    function(
+        "jsonencode",
+        &[ANY.nullable().known(Extent::Nothing)],
+        Kind::String,
+        encode_or_predict,
+    ),
 ];
 
 fn encode_or_predict(a: &Arguments<'_>) -> Result<Value> {
@@ -72,7 +83,9 @@ fn write_string(out: &mut String, text: &str) {
             '"' | '\\' | '\n' | '\r' | '\t' => out.extend(c.escape_default()),
             '\u{8}' => out.push_str("\\b"),
             '\u{c}' => out.push_str("\\f"),
-            ..' ' | '<' | '>' | '&' | '\u{2028}' | '\u{2029}' => drop(write!(out, "\\u{:04x}", u32::from(c))),
+            ..' ' | '<' | '>' | '&' | '\u{2028}' | '\u{2029}' => {
+                drop(write!(out, "\\u{:04x}", u32::from(c)))
+            }
             _ => out.push(c),
         }
     }
@@ -80,13 +93,22 @@ fn write_string(out: &mut String, text: &str) {
 }
 
 fn decode(a: &Arguments<'_>) -> Result<Value> {
-    let Some(text) = a.value(0)?.as_str() else { return predict(&a.value(0)?.bounds().prefix) };
+    let Some(text) = a.value(0)?.as_str() else {
+        return predict(&a.value(0)?.bounds().prefix);
+    };
     // The tree is built before its size is known, and an element can take as little as two bytes.
     a.budget().spend(text.len() / 2)?;
     match json::parse(text, Origin::File(a.span.file)) {
         Ok(node) => decoded(&node, 0, a.budget()),
         Err(error) if error.code == "hcl.limit" => a.budget().exceed(error.summary),
-        Err(error) => Err(invalid(0, format!("{} at byte {}", error.summary, error.labels.first().map_or(0, |label| label.span.start)))),
+        Err(error) => Err(invalid(
+            0,
+            format!(
+                "{} at byte {}",
+                error.summary,
+                error.labels.first().map_or(0, |label| label.span.start)
+            ),
+        )),
     }
 }
 
@@ -106,9 +128,19 @@ fn decoded(node: &Node, depth: usize, budget: &Budget) -> Result<Value> {
     Ok(match &node.kind {
         NodeKind::Scalar(value) => value.clone(),
         NodeKind::String(text) => Value::string(text),
-        NodeKind::Array(elements) => Value::tuple(elements.iter().map(|element| decoded(element, depth + 1, budget)).collect::<Result<_>>()?),
+        NodeKind::Array(elements) => Value::tuple(
+            elements
+                .iter()
+                .map(|element| decoded(element, depth + 1, budget))
+                .collect::<Result<_>>()?,
+        ),
         NodeKind::Object(properties) => {
-            let entries = properties.iter().map(|property| Ok((normalized(&property.key), decoded(&property.value, depth + 1, budget)?)));
+            let entries = properties.iter().map(|property| {
+                Ok((
+                    normalized(&property.key),
+                    decoded(&property.value, depth + 1, budget)?,
+                ))
+            });
             Value::object(entries.collect::<Result<_>>()?)
         }
     })

@@ -1,4 +1,5 @@
-//! The built-in functions, except `try` and `can`, which are in `eval/call.rs`. Each file has a table of its own.
+//! The built-in functions, except `try` and `can`, which are in `eval/call.rs`. Each file has a
+//! table of its own.
 
 mod arguments;
 mod conversions;
@@ -54,8 +55,14 @@ const TABLES: &[&[Function]] = &[
     yaml_encode::FUNCTIONS,
 ];
 
-static BY_NAME: LazyLock<HashMap<&str, &Function>> =
-    LazyLock::new(|| TABLES.iter().copied().flatten().map(|function| (function.name, function)).collect());
+static BY_NAME: LazyLock<HashMap<&str, &Function>> = LazyLock::new(|| {
+    TABLES
+        .iter()
+        .copied()
+        .flatten()
+        .map(|function| (function.name, function))
+        .collect()
+});
 
 pub(crate) fn named(name: &str) -> Option<&'static Function> {
     BY_NAME.get(name).copied()

@@ -14,7 +14,12 @@ use crate::value::Value;
 pub(super) const FUNCTIONS: &[Function] = &[
     function("cidrhost", &[STRING, NUMBER], Kind::String, host),
     function("cidrnetmask", &[STRING], Kind::String, netmask),
-    function("cidrsubnet", &[STRING, NUMBER, NUMBER], Kind::String, subnet),
+    function(
+        "cidrsubnet",
+        &[STRING, NUMBER, NUMBER],
+        Kind::String,
+        subnet,
+    ),
     function("cidrsubnets", &[STRING], Kind::List(&Kind::String), subnets).rest(NUMBER),
 ];
 
@@ -36,15 +41,37 @@ impl Network {
         let (bits, address) = if address.contains(':') {
             (128, address.parse::<Ipv6Addr>().ok()?.to_bits())
         } else {
-            (32, u32::from_be_bytes(address.split('.').map(decimal).collect::<Option<Vec<_>>>()?.try_into().ok()?).into())
+            (
+                32,
+                u32::from_be_bytes(
+                    address
+                        .split('.')
+                        .map(decimal)
+                        .collect::<Option<Vec<_>>>()?
+                        .try_into()
+                        .ok()?,
+                )
+                .into(),
+            )
         };
-        let length = decimal(length).map(u32::from).filter(|length| *length <= bits)?;
-        Some(Self { bits, length, first: BigInt::from(address) >> (bits - length) << (bits - length) })
+        let length = decimal(length)
+            .map(u32::from)
+            .filter(|length| *length <= bits)?;
+        Some(Self {
+            bits,
+            length,
+            first: BigInt::from(address) >> (bits - length) << (bits - length),
+        })
     }
 
     fn of(a: &Arguments<'_>) -> Result<Self> {
         let text = a.text(0)?;
-        Self::parse(text).ok_or_else(|| invalid(0, format!("{} is not a network like \"10.0.0.0/16\"", quoted(text))))
+        Self::parse(text).ok_or_else(|| {
+            invalid(
+                0,
+                format!("{} is not a network like \"10.0.0.0/16\"", quoted(text)),
+            )
+        })
     }
 
     /// How many addresses a network with a prefix of `length` has.
@@ -54,36 +81,65 @@ impl Network {
 
     /// The length of the prefix after adding the argument at `index`.
     fn extended(&self, a: &Arguments<'_>, index: usize) -> Result<u32> {
-        let length = u32::try_from(a.integer(index)?.saturating_add(self.length.into())).ok().filter(|length| *length <= self.bits);
-        length.ok_or_else(|| invalid(index, format!("a prefix of {} bits can be extended by at most {}", self.length, self.bits - self.length)))
+        let length = u32::try_from(a.integer(index)?.saturating_add(self.length.into()))
+            .ok()
+            .filter(|length| *length <= self.bits);
+        length.ok_or_else(|| {
+            invalid(
+                index,
+                format!(
+                    "a prefix of {} bits can be extended by at most {}",
+                    self.length,
+                    self.bits - self.length
+                ),
+            )
+        })
     }
 
     /// `None` if the network is not that large.
     fn address(&self, offset: &BigInt) -> Option<IpAddr> {
-        let address = (!offset.is_negative() && *offset < self.size(self.length)).then(|| &self.first + offset)?;
-        Some(if self.bits == 32 { Ipv4Addr::from_bits(address.to_u32()?).into() } else { Ipv6Addr::from_bits(address.to_u128()?).to_canonical() })
+        let address = (!offset.is_negative() && *offset < self.size(self.length))
+            .then(|| &self.first + offset)?;
+        Some(if self.bits == 32 {
+            Ipv4Addr::from_bits(address.to_u32()?).into()
+        } else {
+            Ipv6Addr::from_bits(address.to_u128()?).to_canonical()
+        })
     }
 
     fn subnet(&self, offset: &BigInt, length: u32) -> Option<Value> {
-        self.address(offset).map(|address| Value::string(format!("{address}/{length}")))
+        self.address(offset)
+            .map(|address| Value::string(format!("{address}/{length}")))
     }
 }
 
 fn whole(a: &Arguments<'_>, index: usize) -> Result<BigInt> {
-    a.number(index)?.to_integer().ok_or_else(|| invalid(index, "it must be a whole number"))
+    a.number(index)?
+        .to_integer()
+        .ok_or_else(|| invalid(index, "it must be a whole number"))
 }
 
 /// A negative number counts from the end.
 fn host(a: &Arguments<'_>) -> Result<Value> {
     let (network, number) = (Network::of(a)?, whole(a, 1)?);
     let size = network.size(network.length);
-    let address = network.address(&if number.is_negative() { &size + number } else { number });
-    address.map(|address| Value::string(address.to_string())).ok_or_else(|| invalid(1, format!("the network has only {size} addresses")))
+    let address = network.address(&if number.is_negative() {
+        &size + number
+    } else {
+        number
+    });
+    address
+        .map(|address| Value::string(address.to_string()))
+        .ok_or_else(|| invalid(1, format!("the network has only {size} addresses")))
 }
 
 fn netmask(a: &Arguments<'_>) -> Result<Value> {
     match Network::of(a)? {
-        Network { bits: 32, length, .. } => Ok(Value::string(Ipv4Addr::from_bits(u32::MAX.unbounded_shl(32 - length)).to_string())),
+        Network {
+            bits: 32, length, ..
+        } => Ok(Value::string(
+            Ipv4Addr::from_bits(u32::MAX.unbounded_shl(32 - length)).to_string(),
+        )),
         _ => Err(invalid(0, "only an IPv4 network has a netmask")),
     }
 }
@@ -91,8 +147,15 @@ fn netmask(a: &Arguments<'_>) -> Result<Value> {
 fn subnet(a: &Arguments<'_>) -> Result<Value> {
     let network = Network::of(a)?;
     let length = network.extended(a, 1)?;
-    let missing = || invalid(2, format!("there is no subnet of this number with a prefix of {length} bits"));
-    network.subnet(&(whole(a, 2)? * network.size(length)), length).ok_or_else(missing)
+    let missing = || {
+        invalid(
+            2,
+            format!("there is no subnet of this number with a prefix of {length} bits"),
+        )
+    };
+    network
+        .subnet(&(whole(a, 2)? * network.size(length)), length)
+        .ok_or_else(missing)
 }
 
 /// Each subnet starts at the first multiple of its size that is free.
@@ -104,12 +167,20 @@ fn subnets(a: &Arguments<'_>) -> Result<Value> {
             return Err(invalid(index, "it must be from 1 to 32"));
         }
         if network.first == BigInt::ZERO {
-            return Err(invalid(0, "a network that starts at the address zero cannot be divided; `cidrsubnet` can do that"));
+            return Err(invalid(
+                0,
+                "a network that starts at the address zero cannot be divided; `cidrsubnet` can do \
+                 that",
+            ));
         }
         let length = network.extended(a, index)?;
         let size = network.size(length);
         let start = (free + &size - 1) / &size * &size;
-        subnets.push(network.subnet(&start, length).ok_or_else(|| invalid(index, "the network has no room left for this subnet"))?);
+        subnets.push(
+            network
+                .subnet(&start, length)
+                .ok_or_else(|| invalid(index, "the network has no room left for this subnet"))?,
+        );
         free = start + size;
     }
     Ok(Value::list(Type::String, subnets))

@@ -12,16 +12,34 @@ use crate::value::Value;
 const LONGEST_RANGE: usize = 1024;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("abs", &[NUMBER], Kind::Number, |a| Ok(a.number(0)?.abs().into())),
-    function("ceil", &[NUMBER], Kind::Number, |a| Ok(a.number(0)?.ceil().into())),
-    function("floor", &[NUMBER], Kind::Number, |a| Ok(a.number(0)?.floor().into())),
-    function("log", &[NUMBER, NUMBER], Kind::Number, |a| in_floats(a, |number, base| libm::log(number) / libm::log(base))),
-    function("max", &[NUMBER], Kind::Number, |a| extreme(numbers(a).max_by(|a, b| a.compare(b)))).rest(NUMBER),
-    function("min", &[NUMBER], Kind::Number, |a| extreme(numbers(a).min_by(|a, b| a.compare(b)))).rest(NUMBER),
+    function("abs", &[NUMBER], Kind::Number, |a| {
+        Ok(a.number(0)?.abs().into())
+    }),
+    function("ceil", &[NUMBER], Kind::Number, |a| {
+        Ok(a.number(0)?.ceil().into())
+    }),
+    function("floor", &[NUMBER], Kind::Number, |a| {
+        Ok(a.number(0)?.floor().into())
+    }),
+    function("log", &[NUMBER, NUMBER], Kind::Number, |a| {
+        in_floats(a, |number, base| libm::log(number) / libm::log(base))
+    }),
+    function("max", &[NUMBER], Kind::Number, |a| {
+        extreme(numbers(a).max_by(|a, b| a.compare(b)))
+    })
+    .rest(NUMBER),
+    function("min", &[NUMBER], Kind::Number, |a| {
+        extreme(numbers(a).min_by(|a, b| a.compare(b)))
+    })
+    .rest(NUMBER),
     function("parseint", &[ANY, NUMBER], Kind::Number, parse_integer),
-    function("pow", &[NUMBER, NUMBER], Kind::Number, |a| in_floats(a, power)),
+    function("pow", &[NUMBER, NUMBER], Kind::Number, |a| {
+        in_floats(a, power)
+    }),
     function("range", &[NUMBER], Kind::List(&Kind::Number), range).rest(NUMBER),
-    function("signum", &[NUMBER], Kind::Number, |a| Ok(Number::from(a.integer(0)?.signum()).into())),
+    function("signum", &[NUMBER], Kind::Number, |a| {
+        Ok(Number::from(a.integer(0)?.signum()).into())
+    }),
     function("sum", &[ANY.known(Extent::All)], Kind::Number, sum),
 ];
 
@@ -30,22 +48,36 @@ fn numbers<'a>(a: &'a Arguments<'_>) -> impl Iterator<Item = &'a Number> {
 }
 
 fn extreme(found: Option<&Number>) -> Result<Value> {
-    found.cloned().map(Value::from).ok_or_else(|| Failure::new("there is no number"))
+    found
+        .cloned()
+        .map(Value::from)
+        .ok_or_else(|| Failure::new("there is no number"))
 }
 
 fn in_floats(a: &Arguments<'_>, compute: fn(f64, f64) -> f64) -> Result<Value> {
     let result = compute(a.number(0)?.to_f64(), a.number(1)?.to_f64());
-    Number::from_f64(result).map(Value::from).ok_or_else(|| Failure::new("the result is not a real number"))
+    Number::from_f64(result)
+        .map(Value::from)
+        .ok_or_else(|| Failure::new("the result is not a real number"))
 }
 
-/// Squares and multiplies, which rounds as Terraform does. A correctly rounded power would differ in the last digit.
+/// Squares and multiplies, which rounds as Terraform does. A correctly rounded power would differ
+/// in the last digit.
 fn power(base: f64, exponent: f64) -> f64 {
     if exponent.abs() == 0.5 {
-        return if exponent < 0.0 { 1.0 / base.sqrt() } else { base.sqrt() };
+        return if exponent < 0.0 {
+            1.0 / base.sqrt()
+        } else {
+            base.sqrt()
+        };
     }
     let whole = (exponent.abs() - 0.5).ceil().max(0.0);
     let fraction = exponent.abs() - whole;
-    let mut result = if fraction == 0.0 { 1.0 } else { libm::exp(fraction * libm::log(base)) };
+    let mut result = if fraction == 0.0 {
+        1.0
+    } else {
+        libm::exp(fraction * libm::log(base))
+    };
     let (mut square, mut bits) = (base, whole as u64);
     while bits > 0 {
         result *= if bits & 1 == 1 { square } else { 1.0 };
@@ -60,13 +92,42 @@ fn power(base: f64, exponent: f64) -> f64 {
 
 fn parse_integer(a: &Arguments<'_>) -> Result<Value> {
     let text = a.text(0)?;
-    let base = u32::try_from(a.integer(1)?).ok().filter(|base| (2..=62).contains(base)).ok_or_else(|| invalid(1, "the base must be from 2 to 62"))?;
+    let base = u32::try_from(a.integer(1)?)
+        .ok()
+        .filter(|base| (2..=62).contains(base))
+        .ok_or_else(|| invalid(1, "the base must be from 2 to 62"))?;
     // Above base 36, the capital letters follow the small ones.
-    let digit = |c: char| c.to_digit(36).map(|digit| (digit + if base > 36 && c.is_ascii_uppercase() { 26 } else { 0 }) as u8);
-    let digits: Option<Vec<u8>> = text.strip_prefix(['-', '+']).unwrap_or(text).chars().map(digit).collect();
-    let sign = if text.starts_with('-') { Sign::Minus } else { Sign::Plus };
-    let integer = digits.filter(|digits| (1..=LONGEST_TEXT).contains(&digits.len())).and_then(|digits| BigInt::from_radix_be(sign, &digits, base));
-    Ok(Number::from_integer(integer.ok_or_else(|| invalid(0, format!("{} is not an integer in base {base}", quoted(text))))?)?.into())
+    let digit = |c: char| {
+        c.to_digit(36).map(|digit| {
+            (digit
+                + if base > 36 && c.is_ascii_uppercase() {
+                    26
+                } else {
+                    0
+                }) as u8
+        })
+    };
+    let digits: Option<Vec<u8>> = text
+        .strip_prefix(['-', '+'])
+        .unwrap_or(text)
+        .chars()
+        .map(digit)
+        .collect();
+    let sign = if text.starts_with('-') {
+        Sign::Minus
+    } else {
+        Sign::Plus
+    };
+    let integer = digits
+        .filter(|digits| (1..=LONGEST_TEXT).contains(&digits.len()))
+        .and_then(|digits| BigInt::from_radix_be(sign, &digits, base));
+    Ok(Number::from_integer(integer.ok_or_else(|| {
+        invalid(
+            0,
+            format!("{} is not an integer in base {base}", quoted(text)),
+        )
+    })?)?
+    .into())
 }
 
 fn range(a: &Arguments<'_>) -> Result<Value> {
@@ -77,8 +138,20 @@ fn range(a: &Arguments<'_>) -> Result<Value> {
         [start, end, step] => (*start, *end, Some(Number::clone(step))),
         _ => return fail("it takes at most 3 arguments"),
     };
-    let step = step.unwrap_or_else(|| Number::from(if end.compare(start).is_lt() { -1_i64 } else { 1 }));
-    let to_go = |number: &Number| if step.is_negative() { number.compare(end) } else { end.compare(number) };
+    let step = step.unwrap_or_else(|| {
+        Number::from(if end.compare(start).is_lt() {
+            -1_i64
+        } else {
+            1
+        })
+    });
+    let to_go = |number: &Number| {
+        if step.is_negative() {
+            number.compare(end)
+        } else {
+            end.compare(number)
+        }
+    };
     if to_go(start).is_lt() {
         return Err(invalid(2, "the step leads away from the end"));
     }
@@ -96,7 +169,13 @@ fn range(a: &Arguments<'_>) -> Result<Value> {
 
 fn sum(a: &Arguments<'_>) -> Result<Value> {
     let list = a.converted(0, &Type::list(Type::Number))?;
-    let mut numbers = list.items().map(|(_, element)| element.as_number().ok_or_else(|| invalid(0, "an element is null")));
+    let mut numbers = list.items().map(|(_, element)| {
+        element
+            .as_number()
+            .ok_or_else(|| invalid(0, "an element is null"))
+    });
     let first = numbers.next().ok_or_else(|| invalid(0, "it is empty"))??;
-    numbers.try_fold(first.clone(), |sum, number| sum.add(number?)).map(Value::from)
+    numbers
+        .try_fold(first.clone(), |sum, number| sum.add(number?))
+        .map(Value::from)
 }

@@ -19,7 +19,12 @@ const LONGEST_PATTERN: usize = 64 << 10;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     generic("regex", &[STRING, STRING], match_type, first_match),
-    generic("regexall", &[STRING, STRING], |a| match_type(a).map(Type::list), all_matches),
+    generic(
+        "regexall",
+        &[STRING, STRING],
+        |a| match_type(a).map(Type::list),
+        all_matches,
+    ),
     function("replace", &[STRING, STRING, STRING], Kind::String, replace),
 ];
 
@@ -30,13 +35,22 @@ pub(super) fn compile(a: &Arguments<'_>, source: &str, index: usize) -> Result<R
         return Ok(pattern.clone());
     }
     if source.len() > LONGEST_PATTERN {
-        return a.budget().exceed(format!("a pattern is longer than {LONGEST_PATTERN} bytes"));
+        return a
+            .budget()
+            .exceed(format!("a pattern is longer than {LONGEST_PATTERN} bytes"));
     }
     let compiled = regular_expression(source);
-    a.budget().spend(1000 + compiled.as_ref().map_or(WORST_COMPILATION, Pattern::compilation) / UNIT_BYTES)?;
-    let pattern = Rc::new(
-        compiled.map_err(|(builtin::Failure::Eval(why) | builtin::Failure::Limit(why) | builtin::Failure::Incomplete(why))| invalid(index, why))?,
-    );
+    a.budget().spend(
+        1000 + compiled
+            .as_ref()
+            .map_or(WORST_COMPILATION, Pattern::compilation)
+            / UNIT_BYTES,
+    )?;
+    let pattern = Rc::new(compiled.map_err(
+        |(builtin::Failure::Eval(why)
+         | builtin::Failure::Limit(why)
+         | builtin::Failure::Incomplete(why))| invalid(index, why),
+    )?);
     if cache.len() == CACHED_PATTERNS {
         cache.clear();
     }
@@ -45,12 +59,17 @@ pub(super) fn compile(a: &Arguments<'_>, source: &str, index: usize) -> Result<R
 }
 
 /// The matches in a text. Each search may have to read all the rest of it.
-fn matches<'t>(a: &'t Arguments<'_>, pattern: &'t Pattern, text: &'t str) -> Result<impl Iterator<Item = Result<Captures<'t>>>> {
+fn matches<'t>(
+    a: &'t Arguments<'_>,
+    pattern: &'t Pattern,
+    text: &'t str,
+) -> Result<impl Iterator<Item = Result<Captures<'t>>>> {
     a.budget().spend(pattern.effort(text.len()) / UNIT_BYTES)?;
-    Ok(pattern
-        .regex
-        .captures_iter(text)
-        .map(move |found| a.budget().spend(found.len() + (text.len() - found.get_match().end()) / 256).map(|()| found)))
+    Ok(pattern.regex.captures_iter(text).map(move |found| {
+        a.budget()
+            .spend(found.len() + (text.len() - found.get_match().end()) / 256)
+            .map(|()| found)
+    }))
 }
 
 /// What the groups of a pattern make of a match.
@@ -75,14 +94,21 @@ impl Shape {
         match self {
             Self::Whole => Type::String,
             Self::Positional(groups) => Type::Tuple(vec![Type::String; *groups].into()),
-            Self::Named(names) => Type::object(names.iter().map(|name| (name.clone(), Type::String))),
+            Self::Named(names) => {
+                Type::object(names.iter().map(|name| (name.clone(), Type::String)))
+            }
         }
     }
 
     fn value(&self, a: &Arguments<'_>, found: &Captures<'_>) -> Result<Value> {
         let bytes: usize = found.iter().flatten().map(|group| group.len()).sum();
         a.budget().fit_text(bytes)?;
-        let groups = found.iter().skip(1).map(|group| group.map_or_else(|| Value::null(Type::String), |group| Value::string(group.as_str())));
+        let groups = found.iter().skip(1).map(|group| {
+            group.map_or_else(
+                || Value::null(Type::String),
+                |group| Value::string(group.as_str()),
+            )
+        });
         Ok(match self {
             Self::Whole => Value::string(found.get_match().as_str()),
             Self::Positional(_) => Value::tuple(groups.collect()),
@@ -92,12 +118,16 @@ impl Shape {
 }
 
 fn match_type(a: &Arguments<'_>) -> Result<Type> {
-    a.value(0)?.as_str().map_or(Ok(Type::Dynamic), |source| Ok(Shape::of(&compile(a, source, 0)?.regex)?.ty()))
+    a.value(0)?.as_str().map_or(Ok(Type::Dynamic), |source| {
+        Ok(Shape::of(&compile(a, source, 0)?.regex)?.ty())
+    })
 }
 
 fn first_match(a: &Arguments<'_>) -> Result<Value> {
     let pattern = compile(a, a.text(0)?, 0)?;
-    let found = matches(a, &pattern, a.text(1)?)?.next().ok_or_else(|| Failure::new("the pattern does not match"))??;
+    let found = matches(a, &pattern, a.text(1)?)?
+        .next()
+        .ok_or_else(|| Failure::new("the pattern does not match"))??;
     Shape::of(&pattern.regex)?.value(a, &found)
 }
 
@@ -116,8 +146,12 @@ fn all_matches(a: &Arguments<'_>) -> Result<Value> {
 /// A search between slashes is a pattern.
 fn replace(a: &Arguments<'_>) -> Result<Value> {
     let (text, search, by) = (a.text(0)?, a.text(1)?, a.text(2)?);
-    let Some(source) = search.strip_prefix('/').and_then(|search| search.strip_suffix('/')) else {
-        a.budget().fit_text(text.matches(search).count().saturating_mul(by.len()))?;
+    let Some(source) = search
+        .strip_prefix('/')
+        .and_then(|search| search.strip_suffix('/'))
+    else {
+        a.budget()
+            .fit_text(text.matches(search).count().saturating_mul(by.len()))?;
         return Ok(Value::string(text.replace(search, by)));
     };
     let (pattern, references) = (compile(a, source, 1)?, by.matches('$').count());
@@ -126,10 +160,13 @@ fn replace(a: &Arguments<'_>) -> Result<Value> {
         let found = found?;
         let whole = found.get_match();
         a.budget().spend(references + by.len() / UNIT_BYTES)?;
-        a.budget().fit_text(result.len() + references.saturating_mul(whole.len()))?;
+        a.budget()
+            .fit_text(result.len() + references.saturating_mul(whole.len()))?;
         result.push_str(text.get(copied..whole.start()).unwrap_or_default());
         found.expand(by, &mut result);
         copied = whole.end();
     }
-    Ok(Value::string(result + text.get(copied..).unwrap_or_default()))
+    Ok(Value::string(
+        result + text.get(copied..).unwrap_or_default(),
+    ))
 }

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use unicode_segmentation::UnicodeSegmentation;
 
 use super::arguments::{Arguments, first_type, invalid};
-use super::signature::{ANY, CONTAINER, Extent, Function, Kind, LIST, NUMBER, Parameter, function, generic};
+use super::signature::{
+    ANY, CONTAINER, Extent, Function, Kind, LIST, NUMBER, Parameter, function, generic,
+};
 use crate::failure::{Result, fail};
 use crate::number::Number;
 use crate::types::Type;
@@ -17,14 +19,33 @@ const KNOWN_LIST: Parameter = LIST.known(Extent::All);
 
 pub(super) const FUNCTIONS: &[Function] = &[
     function("alltrue", &[BOOLS], Kind::Bool, all_true),
-    function("anytrue", &[BOOLS], Kind::Bool, |a| Ok(any(a.elements(0)?.iter().map(truth)))),
+    function("anytrue", &[BOOLS], Kind::Bool, |a| {
+        Ok(any(a.elements(0)?.iter().map(truth)))
+    }),
     function("coalesce", &[CANDIDATE], Kind::Any, coalesce).rest(CANDIDATE),
     function("coalescelist", &[CANDIDATE], Kind::Any, coalesce_list).rest(CANDIDATE),
-    function("contains", &[ANY, ANY], Kind::Bool, |a| Ok(any(matches(a, a.elements(0)?)?))),
-    generic("element", &[CONTAINER, NUMBER], element_type, |a| wrapped(a, a.ordered(0)?).cloned()).nullable().pays_itself(),
+    function("contains", &[ANY, ANY], Kind::Bool, |a| {
+        Ok(any(matches(a, a.elements(0)?)?))
+    }),
+    generic("element", &[CONTAINER, NUMBER], element_type, |a| {
+        wrapped(a, a.ordered(0)?).cloned()
+    })
+    .nullable()
+    .pays_itself(),
     function("index", &[ANY, ANY], Kind::Number, index),
-    function("length", &[CONTAINER.known(Extent::Nothing)], Kind::Number, length).pays_itself(),
-    generic("matchkeys", &[KNOWN_LIST, KNOWN_LIST, KNOWN_LIST], |a| a.unified([a.ty(1)?, a.ty(2)?]).and(first_type(a)), match_keys),
+    function(
+        "length",
+        &[CONTAINER.known(Extent::Nothing)],
+        Kind::Number,
+        length,
+    )
+    .pays_itself(),
+    generic(
+        "matchkeys",
+        &[KNOWN_LIST, KNOWN_LIST, KNOWN_LIST],
+        |a| a.unified([a.ty(1)?, a.ty(2)?]).and(first_type(a)),
+        match_keys,
+    ),
     generic("one", &[ANY], only_type, only).nullable(),
 ];
 
@@ -34,7 +55,12 @@ fn truth(value: &Value) -> Option<bool> {
 }
 
 fn all_true(a: &Arguments<'_>) -> Result<Value> {
-    let outcome = a.elements(0)?.iter().map(truth).find(|truth| *truth != Some(true)).unwrap_or(Some(true));
+    let outcome = a
+        .elements(0)?
+        .iter()
+        .map(truth)
+        .find(|truth| *truth != Some(true))
+        .unwrap_or(Some(true));
     Ok(outcome.map_or_else(|| Value::unknown(Type::Bool), Value::from))
 }
 
@@ -46,18 +72,32 @@ fn any(truths: impl Iterator<Item = Option<bool>>) -> Value {
             other => is_known &= other.is_some(),
         }
     }
-    if is_known { false.into() } else { Value::unknown(Type::Bool) }
+    if is_known {
+        false.into()
+    } else {
+        Value::unknown(Type::Bool)
+    }
 }
 
 /// Whether each element is equal to the second argument.
-fn matches<'a>(a: &'a Arguments<'_>, elements: &'a [Value]) -> Result<impl Iterator<Item = Option<bool>> + 'a> {
+fn matches<'a>(
+    a: &'a Arguments<'_>,
+    elements: &'a [Value],
+) -> Result<impl Iterator<Item = Option<bool>> + 'a> {
     let wanted = a.value(1)?;
-    a.budget().spend(if wanted.is_wholly_known() { 0 } else { elements.len().saturating_mul(wanted.size()) })?;
+    a.budget().spend(if wanted.is_wholly_known() {
+        0
+    } else {
+        elements.len().saturating_mul(wanted.size())
+    })?;
     Ok(elements.iter().map(|element| element.equals(wanted)))
 }
 
 fn index(a: &Arguments<'_>) -> Result<Value> {
-    match matches(a, a.ordered(0)?)?.enumerate().find(|(_, equal)| *equal != Some(false)) {
+    match matches(a, a.ordered(0)?)?
+        .enumerate()
+        .find(|(_, equal)| *equal != Some(false))
+    {
         Some((index, Some(_))) => Ok(index.into()),
         Some((_, None)) => Ok(Value::unknown(Type::Number)),
         None => Err(invalid(1, "it is not in the list")),
@@ -77,20 +117,34 @@ fn coalesce(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn coalesce_list(a: &Arguments<'_>) -> Result<Value> {
-    (0..a.values.iter().take_while(|value| value.is_known()).count()).try_for_each(|index| a.ordered_type(index).map(drop))?;
-    match a.values.iter().find(|value| !value.is_known() || value.as_sequence().is_some_and(|elements| !elements.is_empty())) {
+    (0..a.values.iter().take_while(|value| value.is_known()).count())
+        .try_for_each(|index| a.ordered_type(index).map(drop))?;
+    match a.values.iter().find(|value| {
+        !value.is_known()
+            || value
+                .as_sequence()
+                .is_some_and(|elements| !elements.is_empty())
+    }) {
         Some(value) if value.is_known() => Ok(value.clone()),
         Some(_) => Ok(Value::untyped()),
         None => fail("all arguments are null or empty"),
     }
 }
 
-/// The index wraps around. As in Terraform 1.11, it can be negative for a list, but not for a tuple.
+/// The index wraps around. As in Terraform 1.11, it can be negative for a list, but not for a
+/// tuple.
 fn wrapped<'t, T>(a: &Arguments<'_>, all: &'t [T]) -> Result<&'t T> {
     let index = a.integer(1)?;
-    let position = if matches!(a.ty(0)?, Type::Tuple(_)) { index.checked_rem(all.len() as i64) } else { index.checked_rem_euclid(all.len() as i64) };
+    let position = if matches!(a.ty(0)?, Type::Tuple(_)) {
+        index.checked_rem(all.len() as i64)
+    } else {
+        index.checked_rem_euclid(all.len() as i64)
+    };
     let position = position.ok_or_else(|| invalid(0, "it is empty"))?;
-    usize::try_from(position).ok().and_then(|position| all.get(position)).ok_or_else(|| invalid(1, "an index into a tuple must not be negative"))
+    usize::try_from(position)
+        .ok()
+        .and_then(|position| all.get(position))
+        .ok_or_else(|| invalid(1, "an index into a tuple must not be negative"))
 }
 
 fn element_type(a: &Arguments<'_>) -> Result<Type> {
@@ -102,14 +156,26 @@ fn element_type(a: &Arguments<'_>) -> Result<Type> {
 
 fn length(a: &Arguments<'_>) -> Result<Value> {
     let value = a.value(0)?;
-    let between = |min: usize, max: Option<Number>| Value::refined(Type::Number, Refinement { min: Some(min.into()), max, ..Refinement::not_null() });
+    let between = |min: usize, max: Option<Number>| {
+        Value::refined(
+            Type::Number,
+            Refinement {
+                min: Some(min.into()),
+                max,
+                ..Refinement::not_null()
+            },
+        )
+    };
     let known = value.bounds();
     Ok(match (value.ty(), value.as_str()) {
         (_, Some(text)) => text.graphemes(true).count().into(),
         (Type::String, None) => between(known.prefix.graphemes(true).count(), None),
         (Type::Tuple(types), _) => types.len().into(),
         (Type::Object(types), _) => types.len().into(),
-        (Type::List(_) | Type::Set(_) | Type::Map(_), _) => between(known.min_length, Some(known.max_length.map_or(i64::MAX.into(), Number::from))),
+        (Type::List(_) | Type::Set(_) | Type::Map(_), _) => between(
+            known.min_length,
+            Some(known.max_length.map_or(i64::MAX.into(), Number::from)),
+        ),
         (Type::Dynamic, _) => Value::unknown(Type::Number),
         (Type::Bool | Type::Number, _) => return Err(a.expected(0, "a string or a collection")),
     })
@@ -122,14 +188,22 @@ fn match_keys(a: &Arguments<'_>) -> Result<Value> {
         return Err(invalid(1, "there must be as many keys as values"));
     }
     let wanted: BTreeSet<_> = wanted.items().map(|(_, key)| key.identity()).collect();
-    let found = values.iter().zip(keys.items()).filter(|(_, (_, key))| wanted.contains(&key.identity()));
-    Ok(Value::sequence(a.ty(0)?, found.map(|(value, _)| value.clone()).collect()))
+    let found = values
+        .iter()
+        .zip(keys.items())
+        .filter(|(_, (_, key))| wanted.contains(&key.identity()));
+    Ok(Value::sequence(
+        a.ty(0)?,
+        found.map(|(value, _)| value.clone()).collect(),
+    ))
 }
 
 fn only_type(a: &Arguments<'_>) -> Result<Type> {
     match a.ty(0)? {
         Type::List(element) | Type::Set(element) => Ok(Type::clone(element)),
-        Type::Tuple(types) if types.len() <= 1 => Ok(types.first().cloned().unwrap_or(Type::Dynamic)),
+        Type::Tuple(types) if types.len() <= 1 => {
+            Ok(types.first().cloned().unwrap_or(Type::Dynamic))
+        }
         Type::Tuple(_) => Err(invalid(0, "it has more than one element")),
         _ => Err(a.expected(0, "a list, a set or a tuple")),
     }

@@ -3,43 +3,97 @@
 use std::collections::BTreeSet;
 
 use super::arguments::{Arguments, first_type, invalid};
-use super::signature::{CONTAINER, Extent, Function, Kind, LIST, NUMBER, STRINGS, function, generic};
+use super::signature::{
+    CONTAINER, Extent, Function, Kind, LIST, NUMBER, STRINGS, function, generic,
+};
 use crate::failure::Result;
 use crate::types::{Type, convert};
 use crate::value::{Marks, Refinement, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    generic("chunklist", &[LIST.unmarked(Extent::Top), NUMBER], |a| first_type(a).map(Type::list), chunks),
-    function("compact", &[STRINGS.known(Extent::All)], Kind::List(&Kind::String), compact),
+    generic(
+        "chunklist",
+        &[LIST.unmarked(Extent::Top), NUMBER],
+        |a| first_type(a).map(Type::list),
+        chunks,
+    ),
+    function(
+        "compact",
+        &[STRINGS.known(Extent::All)],
+        Kind::List(&Kind::String),
+        compact,
+    ),
     generic("concat", &[CONTAINER], concatenated_type, concatenate).rest(CONTAINER),
     generic("distinct", &[LIST.known(Extent::All)], first_type, distinct),
     function("flatten", &[CONTAINER], Kind::Any, flatten),
     generic("reverse", &[CONTAINER], reversed_type, reverse),
     generic("slice", &[CONTAINER, NUMBER, NUMBER], slice_type, slice),
-    function("sort", &[STRINGS.known(Extent::Nothing)], Kind::List(&Kind::String), sort),
+    function(
+        "sort",
+        &[STRINGS.known(Extent::Nothing)],
+        Kind::List(&Kind::String),
+        sort,
+    ),
 ];
 
 fn chunks(a: &Arguments<'_>) -> Result<Value> {
-    let (ty, size) = (a.ty(0)?, Some(a.count(1)?).filter(|size| *size > 0).unwrap_or(usize::MAX));
-    Ok(Value::list(ty.clone(), a.elements(0)?.chunks(size).map(|chunk| Value::sequence(ty, chunk.to_vec())).collect()))
+    let (ty, size) = (
+        a.ty(0)?,
+        Some(a.count(1)?)
+            .filter(|size| *size > 0)
+            .unwrap_or(usize::MAX),
+    );
+    Ok(Value::list(
+        ty.clone(),
+        a.elements(0)?
+            .chunks(size)
+            .map(|chunk| Value::sequence(ty, chunk.to_vec()))
+            .collect(),
+    ))
 }
 
 fn compact(a: &Arguments<'_>) -> Result<Value> {
-    Ok(Value::strings(a.elements(0)?.iter().filter_map(Value::as_str).filter(|text| !text.is_empty())))
+    Ok(Value::strings(
+        a.elements(0)?
+            .iter()
+            .filter_map(Value::as_str)
+            .filter(|text| !text.is_empty()),
+    ))
 }
 
 /// The type of the result, if all arguments are lists that have one in common.
 fn common_list(a: &Arguments<'_>) -> Result<Option<Type>> {
-    let types: Vec<&Type> = (0..a.values.len()).map(|index| a.ordered_type(index)).collect::<Result<_>>()?;
-    Ok(if types.iter().all(|ty| matches!(ty, Type::List(_))) { a.unified(types).ok() } else { None })
+    let types: Vec<&Type> = (0..a.values.len())
+        .map(|index| a.ordered_type(index))
+        .collect::<Result<_>>()?;
+    Ok(if types.iter().all(|ty| matches!(ty, Type::List(_))) {
+        a.unified(types).ok()
+    } else {
+        None
+    })
 }
 
 fn concatenated_type(a: &Arguments<'_>) -> Result<Type> {
     let types = |value: &Value| match value.as_sequence() {
-        Some(elements) => Some(elements.iter().map(|element| element.ty().clone()).collect::<Vec<_>>()),
-        None => value.ty().element().is_none().then(|| value.ty().parts().cloned().collect()),
+        Some(elements) => Some(
+            elements
+                .iter()
+                .map(|element| element.ty().clone())
+                .collect::<Vec<_>>(),
+        ),
+        None => value
+            .ty()
+            .element()
+            .is_none()
+            .then(|| value.ty().parts().cloned().collect()),
     };
-    let tuple = || a.values.iter().map(types).collect::<Option<Vec<_>>>().map_or(Type::Dynamic, |types| Type::Tuple(types.concat().into()));
+    let tuple = || {
+        a.values
+            .iter()
+            .map(types)
+            .collect::<Option<Vec<_>>>()
+            .map_or(Type::Dynamic, |types| Type::Tuple(types.concat().into()))
+    };
     Ok(common_list(a)?.unwrap_or_else(tuple))
 }
 
@@ -58,14 +112,26 @@ fn concatenate(a: &Arguments<'_>) -> Result<Value> {
 
 fn distinct(a: &Arguments<'_>) -> Result<Value> {
     let mut seen = BTreeSet::new();
-    Ok(Value::sequence(a.ty(0)?, a.elements(0)?.iter().filter(|element| seen.insert(element.identity())).cloned().collect()))
+    Ok(Value::sequence(
+        a.ty(0)?,
+        a.elements(0)?
+            .iter()
+            .filter(|element| seen.insert(element.identity()))
+            .cloned()
+            .collect(),
+    ))
 }
 
 fn flatten(a: &Arguments<'_>) -> Result<Value> {
     a.elements(0)?;
     let (mut leaves, mut marks) = (Vec::new(), Marks::NONE);
     let is_known = collect_leaves(a.value(0)?, &mut leaves, &mut marks);
-    Ok(if is_known { Value::tuple(leaves) } else { Value::untyped() }.marked(marks))
+    Ok(if is_known {
+        Value::tuple(leaves)
+    } else {
+        Value::untyped()
+    }
+    .marked(marks))
 }
 
 /// Returns whether it is known how many there are.
@@ -76,7 +142,11 @@ fn collect_leaves(value: &Value, leaves: &mut Vec<Value>, marks: &mut Marks) -> 
     }
     *marks |= value.marks();
     let elements = value.as_sequence().unwrap_or_default();
-    elements.iter().fold(value.has_known_length(), |is_known, element| collect_leaves(element, leaves, marks) && is_known)
+    elements
+        .iter()
+        .fold(value.has_known_length(), |is_known, element| {
+            collect_leaves(element, leaves, marks) && is_known
+        })
 }
 
 fn reversed_type(a: &Arguments<'_>) -> Result<Type> {
@@ -88,18 +158,29 @@ fn reversed_type(a: &Arguments<'_>) -> Result<Type> {
 }
 
 fn reverse(a: &Arguments<'_>) -> Result<Value> {
-    Ok(Value::sequence(&reversed_type(a)?, a.elements(0)?.iter().rev().cloned().collect()))
+    Ok(Value::sequence(
+        &reversed_type(a)?,
+        a.elements(0)?.iter().rev().cloned().collect(),
+    ))
 }
 
 fn cut<'t, T>(a: &Arguments<'_>, all: &'t [T]) -> Result<&'t [T]> {
     let (start, end) = (a.count(1)?, a.count(2)?);
-    let head = all.get(..end).ok_or_else(|| invalid(2, format!("the end is {end}, but the length is {}", all.len())))?;
-    head.get(start..).ok_or_else(|| invalid(1, "the start is after the end"))
+    let head = all.get(..end).ok_or_else(|| {
+        invalid(
+            2,
+            format!("the end is {end}, but the length is {}", all.len()),
+        )
+    })?;
+    head.get(start..)
+        .ok_or_else(|| invalid(1, "the start is after the end"))
 }
 
 fn slice_type(a: &Arguments<'_>) -> Result<Type> {
     match a.ordered_type(0)? {
-        Type::Tuple(types) if a.rest(1).iter().all(Value::is_known) => Ok(Type::Tuple(cut(a, types)?.into())),
+        Type::Tuple(types) if a.rest(1).iter().all(Value::is_known) => {
+            Ok(Type::Tuple(cut(a, types)?.into()))
+        }
         Type::Tuple(_) => Ok(Type::Dynamic),
         list => Ok(list.clone()),
     }
@@ -112,7 +193,13 @@ fn slice(a: &Arguments<'_>) -> Result<Value> {
 fn sort(a: &Arguments<'_>) -> Result<Value> {
     let list = a.value(0)?;
     if !list.is_wholly_known() {
-        return Ok(Value::refined(list.ty().clone(), Refinement { not_null: true, ..list.bounds() }));
+        return Ok(Value::refined(
+            list.ty().clone(),
+            Refinement {
+                not_null: true,
+                ..list.bounds()
+            },
+        ));
     }
     let mut texts = a.texts(0)?;
     texts.sort_unstable();

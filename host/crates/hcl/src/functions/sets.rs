@@ -13,21 +13,41 @@ const KNOWN_SET: Parameter = SET.known(Extent::All);
 const FACTOR: Parameter = CONTAINER.known(Extent::Nothing);
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    generic("setintersection", &[KNOWN_SET], common_type, |a| filter(a, true)).rest(KNOWN_SET),
+    generic("setintersection", &[KNOWN_SET], common_type, |a| {
+        filter(a, true)
+    })
+    .rest(KNOWN_SET),
     function("setproduct", &[FACTOR, FACTOR], Kind::Any, product).rest(FACTOR),
-    generic("setsubtract", &[KNOWN_SET, KNOWN_SET], common_type, |a| filter(a, false)),
+    generic("setsubtract", &[KNOWN_SET, KNOWN_SET], common_type, |a| {
+        filter(a, false)
+    }),
     generic("setunion", &[SET], common_type, union).rest(SET),
 ];
 
 /// `[]` says nothing about the type of the elements.
 fn common_type(a: &Arguments<'_>) -> Result<Type> {
-    let is_blank = |set: &Value| set.ty().element() == Some(&Type::Dynamic) && set.as_sequence().is_some_and(<[_]>::is_empty);
-    a.unified(a.values.iter().filter(|set| !is_blank(set)).filter_map(|set| set.ty().element())).map(Type::set)
+    let is_blank = |set: &Value| {
+        set.ty().element() == Some(&Type::Dynamic) && set.as_sequence().is_some_and(<[_]>::is_empty)
+    };
+    a.unified(
+        a.values
+            .iter()
+            .filter(|set| !is_blank(set))
+            .filter_map(|set| set.ty().element()),
+    )
+    .map(Type::set)
 }
 
 /// The elements of each argument, in the common type.
 fn members(a: &Arguments<'_>, ty: &Type) -> Result<Vec<Vec<Value>>> {
-    (0..a.values.len()).map(|index| Ok(a.converted(index, ty)?.as_sequence().unwrap_or_default().to_vec())).collect()
+    (0..a.values.len())
+        .map(|index| {
+            Ok(a.converted(index, ty)?
+                .as_sequence()
+                .unwrap_or_default()
+                .to_vec())
+        })
+        .collect()
 }
 
 fn set_of(a: &Arguments<'_>, elements: Vec<Value>, ty: &Type) -> Result<Value> {
@@ -54,7 +74,8 @@ fn filter(a: &Arguments<'_>, is_in_others: bool) -> Result<Value> {
 fn factor_type(a: &Arguments<'_>, index: usize) -> Result<Type> {
     let ty = a.ty(index)?;
     if ty.is_sequence() {
-        a.unified(ty.parts()).map_err(|failure| failure.in_argument(index))
+        a.unified(ty.parts())
+            .map_err(|failure| failure.in_argument(index))
     } else {
         Err(a.expected(index, "a list, a set or a tuple"))
     }
@@ -62,8 +83,21 @@ fn factor_type(a: &Arguments<'_>, index: usize) -> Result<Type> {
 
 /// The product is a list, unless a factor is a set.
 fn product_type(a: &Arguments<'_>) -> Result<Type> {
-    let row = Type::Tuple((0..a.values.len()).map(|index| factor_type(a, index)).collect::<Result<_>>()?);
-    Ok(if a.values.iter().any(|factor| matches!(factor.ty(), Type::Set(_))) { Type::set(row) } else { Type::list(row) })
+    let row = Type::Tuple(
+        (0..a.values.len())
+            .map(|index| factor_type(a, index))
+            .collect::<Result<_>>()?,
+    );
+    Ok(
+        if a.values
+            .iter()
+            .any(|factor| matches!(factor.ty(), Type::Set(_)))
+        {
+            Type::set(row)
+        } else {
+            Type::list(row)
+        },
+    )
 }
 
 fn product(a: &Arguments<'_>) -> Result<Value> {
@@ -71,19 +105,45 @@ fn product(a: &Arguments<'_>) -> Result<Value> {
         return Ok(Value::untyped());
     }
     let ty = product_type(a)?;
-    let factors: Vec<Value> = (0..a.values.len()).map(|index| a.converted(index, &Type::list(factor_type(a, index)?))).collect::<Result<_>>()?;
+    let factors: Vec<Value> = (0..a.values.len())
+        .map(|index| a.converted(index, &Type::list(factor_type(a, index)?)))
+        .collect::<Result<_>>()?;
     if !factors.iter().all(Value::is_known) {
-        let max_length = factors.iter().try_fold(1_usize, |product, factor| product.checked_mul(factor.bounds().max_length?));
-        let min_length = factors.iter().all(|factor| factor.bounds().min_length > 0).into();
-        return Ok(Value::refined(ty, Refinement { min_length, max_length, ..Refinement::default() }));
+        let max_length = factors.iter().try_fold(1_usize, |product, factor| {
+            product.checked_mul(factor.bounds().max_length?)
+        });
+        let min_length = factors
+            .iter()
+            .all(|factor| factor.bounds().min_length > 0)
+            .into();
+        return Ok(Value::refined(
+            ty,
+            Refinement {
+                min_length,
+                max_length,
+                ..Refinement::default()
+            },
+        ));
     }
     let factors: Vec<&[Value]> = factors.iter().filter_map(Value::as_sequence).collect();
-    let count = factors.iter().fold(1_usize, |count, factor| count.saturating_mul(factor.len()));
-    let share = |factor: &&[Value]| factor.iter().map(Value::size).sum::<usize>().saturating_mul(count / factor.len().max(1));
-    a.budget().fit(factors.iter().map(share).fold(count, usize::saturating_add))?;
+    let count = factors
+        .iter()
+        .fold(1_usize, |count, factor| count.saturating_mul(factor.len()));
+    let share = |factor: &&[Value]| {
+        factor
+            .iter()
+            .map(Value::size)
+            .sum::<usize>()
+            .saturating_mul(count / factor.len().max(1))
+    };
+    a.budget()
+        .fit(factors.iter().map(share).fold(count, usize::saturating_add))?;
     let rows: Vec<Value> = (0..count).map(|index| row(&factors, index)).collect();
     let element = rows.first().map(|row| row.ty().clone());
-    Ok(Value::sequence(&element.map_or_else(|| ty.clone(), |element| ty.with_element(element)), rows))
+    Ok(Value::sequence(
+        &element.map_or_else(|| ty.clone(), |element| ty.with_element(element)),
+        rows,
+    ))
 }
 
 /// The last factor changes fastest.

@@ -1,7 +1,8 @@
 //! What is done for every function, so that its code sees only plain values.
 //!
-//! Unless a parameter says otherwise, its argument is converted to its type and must not be null, all its marks move to the result, and
-//! the result is unknown if the argument is. An unknown result is not null, unless the function says that it may be.
+//! Unless a parameter says otherwise, its argument is converted to its type and must not be null,
+//! all its marks move to the result, and the result is unknown if the argument is. An unknown
+//! result is not null, unless the function says that it may be.
 
 use pravo_diag::Span;
 
@@ -63,15 +64,26 @@ pub(super) const STRINGS: Parameter = Parameter::of(Kind::List(&Kind::String));
 /// A collection whose elements keep their marks.
 pub(super) const CONTAINER: Parameter = ANY.unmarked(Extent::Top);
 /// Any value, as it is.
-pub(super) const RAW: Parameter = ANY.nullable().known(Extent::Nothing).unmarked(Extent::Nothing);
+pub(super) const RAW: Parameter = ANY
+    .nullable()
+    .known(Extent::Nothing)
+    .unmarked(Extent::Nothing);
 
 impl Parameter {
     pub(super) const fn of(kind: Kind) -> Self {
-        Self { kind, nullable: false, known: Extent::Top, unmarked: Extent::All }
+        Self {
+            kind,
+            nullable: false,
+            known: Extent::Top,
+            unmarked: Extent::All,
+        }
     }
 
     pub(super) const fn nullable(self) -> Self {
-        Self { nullable: true, ..self }
+        Self {
+            nullable: true,
+            ..self
+        }
     }
 
     /// What must be known for the code to run.
@@ -136,29 +148,60 @@ pub(crate) struct Function {
     reach: Reach,
 }
 
-pub(super) const fn function(name: &'static str, parameters: &'static [Parameter], returns: Kind, code: Code<Value>) -> Function {
-    Function { name, parameters, rest: None, returns: Returns::Fixed(returns), code, nullable: false, pays_itself: false, reach: Reach::Values }
+pub(super) const fn function(
+    name: &'static str,
+    parameters: &'static [Parameter],
+    returns: Kind,
+    code: Code<Value>,
+) -> Function {
+    Function {
+        name,
+        parameters,
+        rest: None,
+        returns: Returns::Fixed(returns),
+        code,
+        nullable: false,
+        pays_itself: false,
+        reach: Reach::Values,
+    }
 }
 
 /// A function whose type depends on its arguments.
-pub(super) const fn generic(name: &'static str, parameters: &'static [Parameter], returns: Code<Type>, code: Code<Value>) -> Function {
-    Function { returns: Returns::Computed(returns), ..function(name, parameters, Kind::Any, code) }
+pub(super) const fn generic(
+    name: &'static str,
+    parameters: &'static [Parameter],
+    returns: Code<Type>,
+    code: Code<Value>,
+) -> Function {
+    Function {
+        returns: Returns::Computed(returns),
+        ..function(name, parameters, Kind::Any, code)
+    }
 }
 
 impl Function {
     /// It takes any number of further arguments.
     pub(super) const fn rest(self, rest: Parameter) -> Self {
-        Self { rest: Some(rest), ..self }
+        Self {
+            rest: Some(rest),
+            ..self
+        }
     }
 
     /// An unknown result is not known not to be null.
     pub(super) const fn nullable(self) -> Self {
-        Self { nullable: true, ..self }
+        Self {
+            nullable: true,
+            ..self
+        }
     }
 
     /// It does not walk over its arguments, so it is not charged for their size.
     pub(super) const fn pays_itself(self) -> Self {
-        Self { pays_itself: true, ..self }
+        Self {
+            pays_itself: true,
+            ..self
+        }
     }
 
     pub(super) const fn reaching(self, reach: Reach) -> Self {
@@ -169,19 +212,43 @@ impl Function {
         self.reach
     }
 
-    pub(crate) fn call(&self, given: Vec<Value>, evaluator: &Evaluator<'_>, span: Span) -> Result<Value> {
+    pub(crate) fn call(
+        &self,
+        given: Vec<Value>,
+        evaluator: &Evaluator<'_>,
+        span: Span,
+    ) -> Result<Value> {
         self.check_count(given.len())?;
-        let pay = |value: &Value| evaluator.budget.spend(if self.pays_itself && !value.ty().is_primitive() { 1 } else { value.size() });
-        let (mut values, mut marks, mut waits, mut is_untyped) = (Vec::new(), Marks::NONE, false, false);
-        for (index, (argument, parameter)) in given.iter().zip(self.parameters.iter().chain(self.rest.iter().cycle())).enumerate() {
+        let pay = |value: &Value| {
+            evaluator
+                .budget
+                .spend(if self.pays_itself && !value.ty().is_primitive() {
+                    1
+                } else {
+                    value.size()
+                })
+        };
+        let (mut values, mut marks, mut waits, mut is_untyped) =
+            (Vec::new(), Marks::NONE, false, false);
+        for (index, (argument, parameter)) in given
+            .iter()
+            .zip(self.parameters.iter().chain(self.rest.iter().cycle()))
+            .enumerate()
+        {
             pay(argument)?;
-            let argument = parameter.prepare(argument, &mut marks, &evaluator.budget).map_err(|failure| failure.in_argument(index))?;
+            let argument = parameter
+                .prepare(argument, &mut marks, &evaluator.budget)
+                .map_err(|failure| failure.in_argument(index))?;
             if parameter.waits_for(&argument) {
                 (waits, is_untyped) = (true, is_untyped || argument.is_untyped());
             }
             values.push(argument);
         }
-        let arguments = Arguments { values, evaluator, span };
+        let arguments = Arguments {
+            values,
+            evaluator,
+            span,
+        };
         let result = match self.returns {
             _ if !waits => (self.code)(&arguments)?,
             _ if is_untyped => Value::untyped(),
@@ -192,7 +259,14 @@ impl Function {
         if result.is_known() || self.nullable {
             return Ok(result.marked(marks));
         }
-        Ok(Value::refined(result.ty().clone(), Refinement { not_null: true, ..result.bounds() }).marked(marks | result.marks()))
+        Ok(Value::refined(
+            result.ty().clone(),
+            Refinement {
+                not_null: true,
+                ..result.bounds()
+            },
+        )
+        .marked(marks | result.marks()))
     }
 
     fn check_count(&self, given: usize) -> Result<()> {
@@ -200,7 +274,12 @@ impl Function {
         if given == needed || (given > needed && self.rest.is_some()) {
             return Ok(());
         }
-        let (at_least, plural) = (if self.rest.is_some() { "at least " } else { "" }, if needed == 1 { "" } else { "s" });
-        fail(format!("it takes {at_least}{needed} argument{plural}, not {given}"))
+        let (at_least, plural) = (
+            if self.rest.is_some() { "at least " } else { "" },
+            if needed == 1 { "" } else { "s" },
+        );
+        fail(format!(
+            "it takes {at_least}{needed} argument{plural}, not {given}"
+        ))
     }
 }

@@ -14,22 +14,50 @@ use crate::value::Value;
 const KNOWN_STRINGS: Parameter = STRINGS.known(Extent::All);
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("chomp", &[STRING], Kind::String, |a| Ok(Value::string(a.text(0)?.trim_end_matches(['\r', '\n'])))),
-    function("endswith", &[STRING, STRING], Kind::Bool, |a| Ok(a.text(0)?.ends_with(a.text(1)?).into())),
+    function("chomp", &[STRING], Kind::String, |a| {
+        Ok(Value::string(a.text(0)?.trim_end_matches(['\r', '\n'])))
+    }),
+    function("endswith", &[STRING, STRING], Kind::Bool, |a| {
+        Ok(a.text(0)?.ends_with(a.text(1)?).into())
+    }),
     function("indent", &[NUMBER, STRING], Kind::String, indent),
     function("join", &[STRING, KNOWN_STRINGS], Kind::String, join).rest(KNOWN_STRINGS),
-    function("lower", &[STRING], Kind::String, |a| collected(a.text(0)?.chars().map(lower_case))),
+    function("lower", &[STRING], Kind::String, |a| {
+        collected(a.text(0)?.chars().map(lower_case))
+    }),
     function("split", &[STRING, STRING], Kind::List(&Kind::String), split),
-    function("startswith", &[STRING.known(Extent::Nothing), STRING], Kind::Bool, starts_with),
-    function("strcontains", &[STRING, STRING], Kind::Bool, |a| Ok(a.text(0)?.contains(a.text(1)?).into())).nullable(),
-    function("strrev", &[STRING], Kind::String, |a| collected(graphemes(a.text(0)?).into_iter().rev())),
+    function(
+        "startswith",
+        &[STRING.known(Extent::Nothing), STRING],
+        Kind::Bool,
+        starts_with,
+    ),
+    function("strcontains", &[STRING, STRING], Kind::Bool, |a| {
+        Ok(a.text(0)?.contains(a.text(1)?).into())
+    })
+    .nullable(),
+    function("strrev", &[STRING], Kind::String, |a| {
+        collected(graphemes(a.text(0)?).into_iter().rev())
+    }),
     function("substr", &[STRING, NUMBER, NUMBER], Kind::String, substring),
     function("title", &[STRING], Kind::String, title),
     function("trim", &[STRING, STRING], Kind::String, trim),
-    function("trimprefix", &[STRING, STRING], Kind::String, |a| Ok(Value::string(a.text(0)?.strip_prefix(a.text(1)?).unwrap_or(a.text(0)?)))),
-    function("trimspace", &[STRING], Kind::String, |a| Ok(Value::string(a.text(0)?.trim()))),
-    function("trimsuffix", &[STRING, STRING], Kind::String, |a| Ok(Value::string(a.text(0)?.strip_suffix(a.text(1)?).unwrap_or(a.text(0)?)))),
-    function("upper", &[STRING], Kind::String, |a| collected(a.text(0)?.chars().map(upper_case))),
+    function("trimprefix", &[STRING, STRING], Kind::String, |a| {
+        Ok(Value::string(
+            a.text(0)?.strip_prefix(a.text(1)?).unwrap_or(a.text(0)?),
+        ))
+    }),
+    function("trimspace", &[STRING], Kind::String, |a| {
+        Ok(Value::string(a.text(0)?.trim()))
+    }),
+    function("trimsuffix", &[STRING, STRING], Kind::String, |a| {
+        Ok(Value::string(
+            a.text(0)?.strip_suffix(a.text(1)?).unwrap_or(a.text(0)?),
+        ))
+    }),
+    function("upper", &[STRING], Kind::String, |a| {
+        collected(a.text(0)?.chars().map(upper_case))
+    }),
 ];
 
 fn collected<T>(parts: impl Iterator<Item = T>) -> Result<Value>
@@ -51,18 +79,33 @@ fn indent(a: &Arguments<'_>) -> Result<Value> {
         return a.value(1).cloned();
     }
     a.budget().fit_text(breaks.saturating_mul(spaces))?;
-    Ok(Value::string(text.replace('\n', &format!("\n{}", " ".repeat(spaces)))))
+    Ok(Value::string(
+        text.replace('\n', &format!("\n{}", " ".repeat(spaces))),
+    ))
 }
 
 fn join(a: &Arguments<'_>) -> Result<Value> {
-    let (separator, texts) = (a.text(0)?, (1..a.values.len()).map(|index| a.texts(index)).collect::<Result<Vec<_>>>()?.concat());
-    a.budget().fit_text(separator.len().saturating_mul(texts.len().saturating_sub(1)))?;
+    let (separator, texts) = (
+        a.text(0)?,
+        (1..a.values.len())
+            .map(|index| a.texts(index))
+            .collect::<Result<Vec<_>>>()?
+            .concat(),
+    );
+    a.budget().fit_text(
+        separator
+            .len()
+            .saturating_mul(texts.len().saturating_sub(1)),
+    )?;
     Ok(Value::string(texts.join(separator)))
 }
 
 fn split(a: &Arguments<'_>) -> Result<Value> {
     let (separator, text) = (a.text(0)?, a.text(1)?);
-    let parts = || text.split(separator).filter(|part| !separator.is_empty() || !part.is_empty());
+    let parts = || {
+        text.split(separator)
+            .filter(|part| !separator.is_empty() || !part.is_empty())
+    };
     a.budget().fit(parts().count())?;
     Ok(Value::strings(parts()))
 }
@@ -79,19 +122,38 @@ fn starts_with(a: &Arguments<'_>) -> Result<Value> {
 
 fn substring(a: &Arguments<'_>) -> Result<Value> {
     let (text, offset, length) = (a.text(0)?, a.integer(1)?, a.integer(2)?);
-    let start = usize::try_from(offset).unwrap_or_else(|_| text.graphemes(true).count().saturating_sub(offset.unsigned_abs() as usize));
+    let start = usize::try_from(offset).unwrap_or_else(|_| {
+        text.graphemes(true)
+            .count()
+            .saturating_sub(offset.unsigned_abs() as usize)
+    });
     // With an offset from the end, a length of zero also means the rest.
-    let length = usize::try_from(length).ok().filter(|length| *length > 0 || offset >= 0).unwrap_or(usize::MAX);
+    let length = usize::try_from(length)
+        .ok()
+        .filter(|length| *length > 0 || offset >= 0)
+        .unwrap_or(usize::MAX);
     collected(text.graphemes(true).skip(start).take(length))
 }
 
 fn title(a: &Arguments<'_>) -> Result<Value> {
     let text = a.text(0)?;
-    let separates = |c: char| if c.is_ascii() { !c.is_ascii_alphanumeric() && c != '_' } else { c.is_whitespace() };
-    collected(text.chars().zip([' '].into_iter().chain(text.chars())).map(|(c, before)| if separates(before) { title_case(c) } else { c }))
+    let separates = |c: char| {
+        if c.is_ascii() {
+            !c.is_ascii_alphanumeric() && c != '_'
+        } else {
+            c.is_whitespace()
+        }
+    };
+    collected(
+        text.chars()
+            .zip([' '].into_iter().chain(text.chars()))
+            .map(|(c, before)| if separates(before) { title_case(c) } else { c }),
+    )
 }
 
 fn trim(a: &Arguments<'_>) -> Result<Value> {
     let unwanted: BTreeSet<char> = a.text(1)?.chars().collect();
-    Ok(Value::string(a.text(0)?.trim_matches(|c| unwanted.contains(&c))))
+    Ok(Value::string(
+        a.text(0)?.trim_matches(|c| unwanted.contains(&c)),
+    ))
 }

@@ -15,7 +15,11 @@ use crate::types::{Type, convert};
 use crate::value::Value;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("templatefile", &[STRING, ANY], Kind::Any, |a| render(a, &*load(a)?, Place::TemplateFile)).nullable().reaching(Reach::Templates),
+    function("templatefile", &[STRING, ANY], Kind::Any, |a| {
+        render(a, &*load(a)?, Place::TemplateFile)
+    })
+    .nullable()
+    .reaching(Reach::Templates),
     function("templatestring", &[ANY, ANY], Kind::String, render_string).reaching(Reach::Templates),
 ];
 
@@ -23,7 +27,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
 fn inside<T>(a: &Arguments<'_>, result: std::result::Result<T, Diagnostic>) -> Result<T> {
     result.or_else(|error| match error.code.as_str() {
         "hcl.limit" => a.budget().exceed(error.summary),
-        _ => Err(Failure { cause: Some(error.into()), ..Failure::new("the template has an error") }),
+        _ => Err(Failure {
+            cause: Some(error.into()),
+            ..Failure::new("the template has an error")
+        }),
     })
 }
 
@@ -34,7 +41,10 @@ fn load(a: &Arguments<'_>) -> Result<Rc<Expression>> {
     }
     let text: Arc<str> = files::text(a)?.into();
     a.budget().spend(text.len())?;
-    let template = Rc::new(inside(a, parse_template(a.host().add_source(&path, text.clone()), &text))?);
+    let template = Rc::new(inside(
+        a,
+        parse_template(a.host().add_source(&path, text.clone()), &text),
+    )?);
     cache.borrow_mut().insert(path, template.clone());
     Ok(template)
 }
@@ -42,7 +52,10 @@ fn load(a: &Arguments<'_>) -> Result<Rc<Expression>> {
 fn render(a: &Arguments<'_>, template: &Expression, place: Place) -> Result<Value> {
     let variables = a.entries(1)?;
     if let Some(name) = variables.keys().find(|name| !is_identifier(name)) {
-        return Err(invalid(1, format!("{} cannot be the name of a variable", quoted(name))));
+        return Err(invalid(
+            1,
+            format!("{} cannot be the name of a variable", quoted(name)),
+        ));
     }
     match inside(a, a.evaluator.run(template, variables, place))? {
         result if result.is_null() => fail("the result of the template is null"),
@@ -53,6 +66,13 @@ fn render(a: &Arguments<'_>, template: &Expression, place: Place) -> Result<Valu
 fn render_string(a: &Arguments<'_>) -> Result<Value> {
     let text = a.text(0)?;
     a.budget().spend(text.len())?;
-    let template = inside(a, Parser::new(text, Origin::Derived(a.span)).and_then(|mut parser| parser.whole_template()))?;
-    convert(&render(a, &template, Place::TemplateString)?, &Type::String, a.budget())
+    let template = inside(
+        a,
+        Parser::new(text, Origin::Derived(a.span)).and_then(|mut parser| parser.whole_template()),
+    )?;
+    convert(
+        &render(a, &template, Place::TemplateString)?,
+        &Type::String,
+        a.budget(),
+    )
 }

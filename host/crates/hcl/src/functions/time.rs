@@ -16,37 +16,70 @@ type Time = DateTime<FixedOffset>;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     function("formatdate", &[STRING, STRING], Kind::String, format_date),
-    function("plantimestamp", &[], Kind::String, |a| Ok(stamp(a.host().plan_time()))),
+    function("plantimestamp", &[], Kind::String, |a| {
+        Ok(stamp(a.host().plan_time()))
+    }),
     function("timeadd", &[STRING, STRING], Kind::String, add),
-    function("timecmp", &[STRING, STRING], Kind::Number, |a| Ok(Number::from(time(a, 0)?.cmp(&time(a, 1)?) as i64).into())),
-    function("timestamp", &[], Kind::String, |a| Ok(stamp(a.host().now()))),
+    function("timecmp", &[STRING, STRING], Kind::Number, |a| {
+        Ok(Number::from(time(a, 0)?.cmp(&time(a, 1)?) as i64).into())
+    }),
+    function("timestamp", &[], Kind::String, |a| {
+        Ok(stamp(a.host().now()))
+    }),
 ];
 
 fn stamp(time: Option<SystemTime>) -> Value {
-    time.map_or_else(|| Value::unknown(Type::String), |time| rfc3339(&DateTime::<Utc>::from(time).fixed_offset()))
+    time.map_or_else(
+        || Value::unknown(Type::String),
+        |time| rfc3339(&DateTime::<Utc>::from(time).fixed_offset()),
+    )
 }
 
 pub(super) fn rfc3339(time: &Time) -> Value {
-    Value::string(format!("{:04}{}{}", time.year(), time.format("-%m-%dT%H:%M:%S"), zone(time, "Z", "%:z")))
+    Value::string(format!(
+        "{:04}{}{}",
+        time.year(),
+        time.format("-%m-%dT%H:%M:%S"),
+        zone(time, "Z", "%:z")
+    ))
 }
 
 /// Small letters, a space for the `T` and leap seconds are not accepted.
 fn time(a: &Arguments<'_>, index: usize) -> Result<Time> {
     let text = a.text(index)?;
-    let time = DateTime::parse_from_rfc3339(text)
-        .ok()
-        .filter(|time| text.is_ascii() && !text.contains(['t', 'z', ' ']) && time.nanosecond() < 1_000_000_000);
-    time.ok_or_else(|| invalid(index, format!("{} is not a time like \"2006-01-02T15:04:05Z\"", quoted(text))))
+    let time = DateTime::parse_from_rfc3339(text).ok().filter(|time| {
+        text.is_ascii() && !text.contains(['t', 'z', ' ']) && time.nanosecond() < 1_000_000_000
+    });
+    time.ok_or_else(|| {
+        invalid(
+            index,
+            format!(
+                "{} is not a time like \"2006-01-02T15:04:05Z\"",
+                quoted(text)
+            ),
+        )
+    })
 }
 
 fn add(a: &Arguments<'_>) -> Result<Value> {
     let (start, text) = (time(a, 0)?, a.text(1)?);
-    let end = parse_duration(text).ok().and_then(|nanoseconds| start.checked_add_signed(TimeDelta::nanoseconds(nanoseconds)));
-    end.map(|end| rfc3339(&end)).ok_or_else(|| invalid(1, format!("{} is not a duration like \"1h30m\"", quoted(text))))
+    let end = parse_duration(text)
+        .ok()
+        .and_then(|nanoseconds| start.checked_add_signed(TimeDelta::nanoseconds(nanoseconds)));
+    end.map(|end| rfc3339(&end)).ok_or_else(|| {
+        invalid(
+            1,
+            format!("{} is not a duration like \"1h30m\"", quoted(text)),
+        )
+    })
 }
 
 fn zone(time: &Time, utc: &str, layout: &str) -> String {
-    if time.offset().local_minus_utc() == 0 { utc.to_owned() } else { time.format(layout).to_string() }
+    if time.offset().local_minus_utc() == 0 {
+        utc.to_owned()
+    } else {
+        time.format(layout).to_string()
+    }
 }
 
 fn format_date(a: &Arguments<'_>) -> Result<Value> {
@@ -59,21 +92,30 @@ fn format_date(a: &Arguments<'_>) -> Result<Value> {
         }
         let run;
         (run, rest) = rest.split_at(rest.find(|c| c != first).unwrap_or(rest.len()));
-        out += &if first.is_ascii_alphabetic() { field(run, &time)? } else { run.to_owned() };
+        out += &if first.is_ascii_alphabetic() {
+            field(run, &time)?
+        } else {
+            run.to_owned()
+        };
     }
     Ok(Value::string(out))
 }
 
-/// Copies what follows a quote, and returns what follows the closing one. Two quotes stand for one, inside and outside.
+/// Copies what follows a quote, and returns what follows the closing one. Two quotes stand for one,
+/// inside and outside.
 fn literal<'t>(mut rest: &'t str, out: &mut String) -> Result<&'t str> {
     if let Some(after) = rest.strip_prefix('\'') {
         out.push('\'');
         return Ok(after);
     }
     loop {
-        let (text, after) = rest.split_once('\'').ok_or_else(|| invalid(0, "a quote is not closed"))?;
+        let (text, after) = rest
+            .split_once('\'')
+            .ok_or_else(|| invalid(0, "a quote is not closed"))?;
         out.push_str(text);
-        let Some(after) = after.strip_prefix('\'') else { return Ok(after) };
+        let Some(after) = after.strip_prefix('\'') else {
+            return Ok(after);
+        };
         out.push('\'');
         rest = after;
     }
@@ -105,7 +147,15 @@ fn field(letters: &str, time: &Time) -> Result<String> {
         "ZZZZ" => "%z",
         "ZZZ" => return Ok(zone(time, "UTC", "%z")),
         "Z" => return Ok(zone(time, "Z", "%:z")),
-        _ => return Err(invalid(0, format!("{} is not a field of a date; other letters must be in single quotes", quoted(letters)))),
+        _ => {
+            return Err(invalid(
+                0,
+                format!(
+                    "{} is not a field of a date; other letters must be in single quotes",
+                    quoted(letters)
+                ),
+            ));
+        }
     };
     Ok(time.format(layout).to_string())
 }

@@ -1,4 +1,5 @@
-//! `yamlencode`. Its bytes end up in objects, so quoting, folding and indentation are exactly Terraform's.
+//! `yamlencode`. Its bytes end up in objects, so quoting, folding and indentation are exactly
+//! Terraform's.
 
 use std::fmt::Write;
 
@@ -13,11 +14,21 @@ const WIDTH: usize = 80;
 /// A key with more bytes is introduced by `?`.
 const LONGEST_SIMPLE_KEY: usize = 128;
 
-pub(super) const FUNCTIONS: &[Function] = &[function("yamlencode", &[ANY.nullable().known(Extent::All)], Kind::String, encode).nullable()];
+pub(super) const FUNCTIONS: &[Function] = &[function(
+    "yamlencode",
+    &[ANY.nullable().known(Extent::All)],
+    Kind::String,
+    encode,
+)
+.nullable()];
 
 fn encode(a: &Arguments<'_>) -> Result<Value> {
     let value = a.value(0)?;
-    let mut writer = Writer { out: String::new(), column: 0, budget: a.budget() };
+    let mut writer = Writer {
+        out: String::new(),
+        column: 0,
+        budget: a.budget(),
+    };
     writer.node(value, if value.as_str().is_some() { 2 } else { 0 })?;
     writer.start_line(0)?;
     if matches!(value.data(), Data::Null | Data::Bool(_) | Data::Number(_)) {
@@ -35,7 +46,9 @@ fn is_printable(c: char) -> bool {
 }
 
 fn fits_a_block(text: &str) -> bool {
-    text.contains('\n') && text.chars().all(is_printable) && !text.split(is_break).any(|line| line.ends_with(' '))
+    text.contains('\n')
+        && text.chars().all(is_printable)
+        && !text.split(is_break).any(|line| line.ends_with(' '))
 }
 
 struct Writer<'b> {
@@ -101,7 +114,11 @@ impl Writer<'_> {
         if value.items().next().is_none() {
             return self.after(": ", value, indent);
         }
-        let indent = if value.ty().is_sequence() { indent } else { indent + 2 };
+        let indent = if value.ty().is_sequence() {
+            indent
+        } else {
+            indent + 2
+        };
         self.put(':');
         self.start_line(indent)?;
         self.node(value, indent)
@@ -111,7 +128,11 @@ impl Writer<'_> {
         if !fits_a_block(text) {
             return self.quoted(text, Some(indent));
         }
-        self.write(if text.starts_with(|c| c == ' ' || is_break(c)) { "|2" } else { "|" });
+        self.write(if text.starts_with(|c| c == ' ' || is_break(c)) {
+            "|2"
+        } else {
+            "|"
+        });
         self.write(match text.strip_suffix(is_break) {
             None => "-\n",
             Some(rest) if rest.is_empty() || rest.ends_with(is_break) => "+\n",
@@ -132,7 +153,9 @@ impl Writer<'_> {
         let (mut characters, mut previous) = (text.chars().peekable(), ' ');
         while let Some(c) = characters.next() {
             match (indent, characters.peek()) {
-                (Some(indent), Some(next)) if c == ' ' && previous != ' ' && self.column > WIDTH => {
+                (Some(indent), Some(next))
+                    if c == ' ' && previous != ' ' && self.column > WIDTH =>
+                {
                     self.start_line(indent)?;
                     self.write(if *next == ' ' { "\\" } else { "" });
                 }
@@ -149,7 +172,13 @@ impl Writer<'_> {
 fn escape(c: char) -> String {
     const NAMED: &str = "\0\u{7}\u{8}\t\n\u{b}\u{c}\r\u{1b}\"\\\u{85}\u{2028}\u{2029}";
     let mut out = String::from("\\");
-    let _ = match (NAMED.chars().zip("0abtnvfre\"\\NLP".chars()).find(|(named, _)| *named == c), u32::from(c)) {
+    let _ = match (
+        NAMED
+            .chars()
+            .zip("0abtnvfre\"\\NLP".chars())
+            .find(|(named, _)| *named == c),
+        u32::from(c),
+    ) {
         (Some((_, letter)), _) => write!(out, "{letter}"),
         (None, code @ ..0x100) => write!(out, "x{code:02X}"),
         (None, code @ ..0x10000) => write!(out, "u{code:04X}"),

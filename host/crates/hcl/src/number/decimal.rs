@@ -23,7 +23,10 @@ struct Decimal {
 /// The digits of `mantissa × 2^exponent`, and how many of them come after the point.
 fn expand(mantissa: &BigUint, exponent: i64) -> (String, i64) {
     match u32::try_from(-exponent) {
-        Ok(places) => ((mantissa * BigUint::from(5_u8).pow(places)).to_string(), -exponent),
+        Ok(places) => (
+            (mantissa * BigUint::from(5_u8).pow(places)).to_string(),
+            -exponent,
+        ),
         Err(_) => ((mantissa << exponent.unsigned_abs()).to_string(), 0),
     }
 }
@@ -31,8 +34,15 @@ fn expand(mantissa: &BigUint, exponent: i64) -> (String, i64) {
 impl Decimal {
     fn new(digits: &str, places: i64) -> Self {
         let digits = digits.trim_start_matches('0');
-        let point = if digits.is_empty() { 1 } else { digits.len() as i64 - places };
-        Self { digits: digits.trim_end_matches('0').into(), point }
+        let point = if digits.is_empty() {
+            1
+        } else {
+            digits.len() as i64 - places
+        };
+        Self {
+            digits: digits.trim_end_matches('0').into(),
+            point,
+        }
     }
 
     fn exact(number: &Number) -> Self {
@@ -40,23 +50,32 @@ impl Decimal {
         Self::new(&digits, places)
     }
 
-    /// The fewest digits that are nearer to the number than to its neighbours of the same precision.
+    /// The fewest digits that are nearer to the number than to its neighbours of the same
+    /// precision.
     fn shortest(number: &Number) -> Self {
         if number.is_integer() && number.magnitude() <= number.precision as i64 {
             return Self::exact(number);
         }
-        // With one bit more than the precision, adding or subtracting one leads halfway to a neighbour.
+        // With one bit more than the precision, adding or subtracting one leads halfway to a
+        // neighbour.
         let shift = number.precision + 1 - number.mantissa.bits();
         let (middle, exponent) = (&number.mantissa << shift, number.exponent - shift as i64);
         let (upper, places) = expand(&(&middle + 1_u8), exponent);
-        let padded = |mantissa: &BigUint| format!("{:0>1$}", expand(mantissa, exponent).0, upper.len());
+        let padded =
+            |mantissa: &BigUint| format!("{:0>1$}", expand(mantissa, exponent).0, upper.len());
         let (lower, own) = (padded(&(&middle - 1_u8)), padded(&middle));
         let length = |digits: &str| digits.trim_end_matches('0').len();
         let (lower_length, upper_length, ties_to_it) = (length(&lower), length(&upper), shift > 1);
-        let (decimal, zeros) = (Self::new(&own, places), own.len() - own.trim_start_matches('0').len());
-        for (count, ((low, digit), high)) in (1..).zip(lower.bytes().zip(own.bytes()).zip(upper.bytes())) {
+        let (decimal, zeros) = (
+            Self::new(&own, places),
+            own.len() - own.trim_start_matches('0').len(),
+        );
+        for (count, ((low, digit), high)) in
+            (1..).zip(lower.bytes().zip(own.bytes()).zip(upper.bytes()))
+        {
             let may_go_down = low != digit || (ties_to_it && count == lower_length);
-            let may_go_up = digit != high && (ties_to_it || digit + 1 < high || count < upper_length);
+            let may_go_up =
+                digit != high && (ties_to_it || digit + 1 < high || count < upper_length);
             match (may_go_down, may_go_up) {
                 (true, true) => return decimal.round(count as i64 - zeros as i64),
                 (false, false) => {}
@@ -68,10 +87,15 @@ impl Decimal {
 
     /// Rounds to `count` digits, and to an even one in a tie.
     fn round(self, count: i64) -> Self {
-        let Ok(count) = usize::try_from(count) else { return Self::new("", 0) };
+        let Ok(count) = usize::try_from(count) else {
+            return Self::new("", 0);
+        };
         let up = match self.digits.get(count..) {
             None | Some([]) => return self,
-            Some([b'5']) => self.digit(count as i64 - 1).to_digit(10).is_some_and(|digit| digit % 2 == 1),
+            Some([b'5']) => self
+                .digit(count as i64 - 1)
+                .to_digit(10)
+                .is_some_and(|digit| digit % 2 == 1),
             Some([next, ..]) => *next >= b'5',
         };
         self.cut(count, up)
@@ -79,10 +103,19 @@ impl Decimal {
 
     fn cut(mut self, count: usize, up: bool) -> Self {
         self.digits.truncate(count);
-        while self.digits.pop_if(|last| *last == if up { b'9' } else { b'0' }).is_some() {}
+        while self
+            .digits
+            .pop_if(|last| *last == if up { b'9' } else { b'0' })
+            .is_some()
+        {}
         match self.digits.last_mut() {
             Some(last) => *last += u8::from(up),
-            None if up => return Self { digits: vec![b'1'], point: self.point + 1 },
+            None if up => {
+                return Self {
+                    digits: vec![b'1'],
+                    point: self.point + 1,
+                };
+            }
             None => {}
         }
         self
@@ -93,13 +126,19 @@ impl Decimal {
     }
 
     fn digit(&self, index: i64) -> char {
-        usize::try_from(index).ok().and_then(|index| self.digits.get(index)).map_or('0', |digit| char::from(*digit))
+        usize::try_from(index)
+            .ok()
+            .and_then(|index| self.digits.get(index))
+            .map_or('0', |digit| char::from(*digit))
     }
 
     /// The digits with a point in front of the one at `point`.
     fn around(&self, point: i64, places: i64) -> String {
         let whole = ((point - 1).min(0)..point).map(|index| self.digit(index));
-        whole.chain((places > 0).then_some('.')).chain((point..point + places).map(|index| self.digit(index))).collect()
+        whole
+            .chain((places > 0).then_some('.'))
+            .chain((point..point + places).map(|index| self.digit(index)))
+            .collect()
     }
 
     fn fixed(&self, places: Option<i64>) -> String {
@@ -107,11 +146,19 @@ impl Decimal {
     }
 
     fn scientific(&self, places: Option<i64>) -> String {
-        format!("{}e{:+03}", self.around(1, places.unwrap_or(self.length() - 1)), self.point - 1)
+        format!(
+            "{}e{:+03}",
+            self.around(1, places.unwrap_or(self.length() - 1)),
+            self.point - 1
+        )
     }
 
     fn general(&self, most_whole_digits: i64) -> String {
-        if (-3..=most_whole_digits).contains(&self.point) { self.fixed(None) } else { self.scientific(None) }
+        if (-3..=most_whole_digits).contains(&self.point) {
+            self.fixed(None)
+        } else {
+            self.scientific(None)
+        }
     }
 }
 
@@ -122,7 +169,11 @@ impl Number {
             return if self.negative { "-Inf" } else { "+Inf" }.to_owned();
         }
         let precision = precision.map(|precision| precision as i64);
-        let decimal = if precision.is_some() { Decimal::exact(self) } else { Decimal::shortest(self) };
+        let decimal = if precision.is_some() {
+            Decimal::exact(self)
+        } else {
+            Decimal::shortest(self)
+        };
         let point = decimal.point;
         let digits = match (notation, precision) {
             (Notation::Fixed, None) => decimal.fixed(None),
@@ -132,7 +183,11 @@ impl Number {
             (Notation::General, None) => decimal.general(6),
             (Notation::General, Some(count)) => decimal.round(count.max(1)).general(count.max(1)),
         };
-        if self.negative { format!("-{digits}") } else { digits }
+        if self.negative {
+            format!("-{digits}")
+        } else {
+            digits
+        }
     }
 }
 

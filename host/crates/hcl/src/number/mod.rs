@@ -1,7 +1,8 @@
 //! Numbers: binary floating point, in which each number has its own precision.
 //!
-//! Literals have 512 bits, counts 64, and the results of `pow` and `log` 53. A result has the higher precision of its operands. Decimals
-//! would be simpler, but then `"${1.1 * 1.1}"` or `ceil(100 * 0.07)` could differ from what Terraform has stored, and replace an object.
+//! Literals have 512 bits, counts 64, and the results of `pow` and `log` 53. A result has the
+//! higher precision of its operands. Decimals would be simpler, but then `"${1.1 * 1.1}"` or
+//! `ceil(100 * 0.07)` could differ from what Terraform has stored, and replace an object.
 
 mod decimal;
 
@@ -17,7 +18,8 @@ pub(crate) use decimal::Notation;
 const LITERAL_BITS: u64 = 512;
 const COUNT_BITS: u64 = 64;
 
-/// Numbers lie between 2 to the power of minus this and plus this, about 1e±1233, which bounds the cost of computing and printing.
+/// Numbers lie between 2 to the power of minus this and plus this, about 1e±1233, which bounds the
+/// cost of computing and printing.
 const RANGE: i64 = 4096;
 
 /// The most characters in the text of a number.
@@ -48,22 +50,49 @@ impl Number {
             Some(zeros) => (mantissa >> zeros, exponent + zeros as i64),
             None => (mantissa, 0),
         };
-        Self { negative, infinite: false, mantissa, exponent, precision }
+        Self {
+            negative,
+            infinite: false,
+            mantissa,
+            exponent,
+            precision,
+        }
     }
 
-    fn quotient(negative: bool, dividend: &BigUint, divisor: &BigUint, exponent: i64, precision: u64) -> Self {
+    fn quotient(
+        negative: bool,
+        dividend: &BigUint,
+        divisor: &BigUint,
+        exponent: i64,
+        precision: u64,
+    ) -> Self {
         let shift = (precision + 2 + divisor.bits()).saturating_sub(dividend.bits());
         let (quotient, rest) = (dividend << shift).div_rem(divisor);
         // One more bit for the rest keeps an inexact quotient from looking like a tie.
-        Self::rounded(negative, (quotient << 1_u8) + u8::from(!rest.is_zero()), exponent - shift as i64 - 1, precision)
+        Self::rounded(
+            negative,
+            (quotient << 1_u8) + u8::from(!rest.is_zero()),
+            exponent - shift as i64 - 1,
+            precision,
+        )
     }
 
     fn in_range(self) -> Result<Self> {
-        if self.magnitude().abs() > RANGE { Err(out_of_range()) } else { Ok(self) }
+        if self.magnitude().abs() > RANGE {
+            Err(out_of_range())
+        } else {
+            Ok(self)
+        }
     }
 
     pub(crate) fn infinity(negative: bool) -> Self {
-        Self { negative, infinite: true, mantissa: BigUint::one(), exponent: 0, precision: COUNT_BITS }
+        Self {
+            negative,
+            infinite: true,
+            mantissa: BigUint::one(),
+            exponent: 0,
+            precision: COUNT_BITS,
+        }
     }
 
     /// Reads a number as a conversion from a string does.
@@ -74,9 +103,15 @@ impl Number {
         if matches!(unsigned, "Inf" | "inf") {
             return Some(Self::infinity(negative));
         }
-        let (digits, power) = unsigned.split_once(['e', 'E', 'p', 'P']).unwrap_or((unsigned, "0"));
+        let (digits, power) = unsigned
+            .split_once(['e', 'E', 'p', 'P'])
+            .unwrap_or((unsigned, "0"));
         let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
-        if !whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit()) {
+        if !whole
+            .bytes()
+            .chain(fraction.bytes())
+            .all(|byte| byte.is_ascii_digit())
+        {
             return None;
         }
         let mantissa: BigUint = [whole, fraction].concat().parse().ok()?;
@@ -86,7 +121,11 @@ impl Number {
             return None;
         }
         let twos = power - fraction.len() as i64;
-        let fives = if unsigned.contains(['p', 'P']) { twos - power } else { twos };
+        let fives = if unsigned.contains(['p', 'P']) {
+            twos - power
+        } else {
+            twos
+        };
         let scale = BigUint::from(5_u8).pow(u32::try_from(fives.abs()).ok()?);
         let number = match fives {
             0.. => Self::rounded(negative, mantissa * scale, twos, LITERAL_BITS),
@@ -101,7 +140,12 @@ impl Number {
         match value {
             _ if value.is_nan() => None,
             _ if value.is_infinite() => Some(Self::infinity(sign < 0)),
-            _ => Some(Self::rounded(sign < 0, mantissa.into(), exponent.into(), f64::MANTISSA_DIGITS.into())),
+            _ => Some(Self::rounded(
+                sign < 0,
+                mantissa.into(),
+                exponent.into(),
+                f64::MANTISSA_DIGITS.into(),
+            )),
         }
     }
 
@@ -113,8 +157,20 @@ impl Number {
 
     /// The nearest `f64`.
     pub fn to_f64(&self) -> f64 {
-        let short = Self::rounded(false, self.mantissa.clone(), self.exponent, f64::MANTISSA_DIGITS.into());
-        let size = if self.infinite { f64::INFINITY } else { libm::ldexp(short.mantissa.to_f64().unwrap_or_default(), short.exponent as i32) };
+        let short = Self::rounded(
+            false,
+            self.mantissa.clone(),
+            self.exponent,
+            f64::MANTISSA_DIGITS.into(),
+        );
+        let size = if self.infinite {
+            f64::INFINITY
+        } else {
+            libm::ldexp(
+                short.mantissa.to_f64().unwrap_or_default(),
+                short.exponent as i32,
+            )
+        };
         if self.negative { -size } else { size }
     }
 
@@ -155,15 +211,28 @@ impl Number {
 
     /// The number as a multiple of `2^exponent`, which is not above its own exponent.
     fn scaled(&self, exponent: i64) -> BigInt {
-        BigInt::from_biguint(if self.negative { Sign::Minus } else { Sign::Plus }, &self.mantissa << (self.exponent - exponent).unsigned_abs())
+        BigInt::from_biguint(
+            if self.negative {
+                Sign::Minus
+            } else {
+                Sign::Plus
+            },
+            &self.mantissa << (self.exponent - exponent).unsigned_abs(),
+        )
     }
 
     pub(crate) fn negated(&self) -> Self {
-        Self { negative: !self.negative, ..self.clone() }
+        Self {
+            negative: !self.negative,
+            ..self.clone()
+        }
     }
 
     pub(crate) fn abs(&self) -> Self {
-        Self { negative: false, ..self.clone() }
+        Self {
+            negative: false,
+            ..self.clone()
+        }
     }
 
     pub(crate) fn floor(&self) -> Self {
@@ -176,15 +245,25 @@ impl Number {
 
     fn whole(&self, away_from_zero: bool) -> Self {
         if self.exponent >= 0 {
-            return Self { negative: self.is_negative(), ..self.clone() };
+            return Self {
+                negative: self.is_negative(),
+                ..self.clone()
+            };
         }
         let mantissa = (&self.mantissa >> self.exponent.unsigned_abs()) + u8::from(away_from_zero);
-        Self::rounded(self.negative && !mantissa.is_zero(), mantissa, 0, self.precision)
+        Self::rounded(
+            self.negative && !mantissa.is_zero(),
+            mantissa,
+            0,
+            self.precision,
+        )
     }
 
     pub(crate) fn add(&self, other: &Self) -> Result<Self> {
         match (self.infinite, other.infinite) {
-            (true, true) if self.negative != other.negative => return fail("the sum of opposite infinities is not a number"),
+            (true, true) if self.negative != other.negative => {
+                return fail("the sum of opposite infinities is not a number");
+            }
             (true, _) => return Ok(self.clone()),
             (_, true) => return Ok(other.clone()),
             _ => {}
@@ -192,7 +271,13 @@ impl Number {
         let exponent = self.exponent.min(other.exponent);
         let (sign, mantissa) = (self.scaled(exponent) + other.scaled(exponent)).into_parts();
         let negative = sign == Sign::Minus || (self.negative && other.negative);
-        Self::rounded(negative, mantissa, exponent, self.precision.max(other.precision)).in_range()
+        Self::rounded(
+            negative,
+            mantissa,
+            exponent,
+            self.precision.max(other.precision),
+        )
+        .in_range()
     }
 
     pub(crate) fn subtract(&self, other: &Self) -> Result<Self> {
@@ -203,14 +288,34 @@ impl Number {
     pub(crate) fn multiply(&self, other: &Self) -> Result<Self> {
         let negative = self.negative != other.negative;
         if self.infinite || other.infinite {
-            return if self.is_zero() || other.is_zero() { fail("zero times infinity is not a number") } else { Ok(Self::infinity(negative)) };
+            return if self.is_zero() || other.is_zero() {
+                fail("zero times infinity is not a number")
+            } else {
+                Ok(Self::infinity(negative))
+            };
         }
-        let product = Self::rounded(negative, &self.mantissa * &other.mantissa, self.exponent + other.exponent, LITERAL_BITS);
-        Self { precision: product.mantissa.bits().max(self.precision).max(other.precision), ..product }.in_range()
+        let product = Self::rounded(
+            negative,
+            &self.mantissa * &other.mantissa,
+            self.exponent + other.exponent,
+            LITERAL_BITS,
+        );
+        Self {
+            precision: product
+                .mantissa
+                .bits()
+                .max(self.precision)
+                .max(other.precision),
+            ..product
+        }
+        .in_range()
     }
 
     pub(crate) fn divide(&self, other: &Self) -> Result<Self> {
-        let (negative, precision) = (self.negative != other.negative, self.precision.max(other.precision));
+        let (negative, precision) = (
+            self.negative != other.negative,
+            self.precision.max(other.precision),
+        );
         if (self.is_zero() && other.is_zero()) || (self.infinite && other.infinite) {
             fail("zero cannot be divided by zero, nor infinity by infinity")
         } else if self.infinite || other.is_zero() {
@@ -218,7 +323,14 @@ impl Number {
         } else if other.infinite {
             Ok(Self::rounded(negative, BigUint::zero(), 0, precision))
         } else {
-            Self::quotient(negative, &self.mantissa, &other.mantissa, self.exponent - other.exponent, precision).in_range()
+            Self::quotient(
+                negative,
+                &self.mantissa,
+                &other.mantissa,
+                self.exponent - other.exponent,
+                precision,
+            )
+            .in_range()
         }
     }
 
@@ -230,7 +342,14 @@ impl Number {
         if other.is_zero() {
             return Ok(self.clone());
         }
-        let as_precise = |number: Self| Self::rounded(number.negative, number.mantissa, number.exponent, self.precision);
+        let as_precise = |number: Self| {
+            Self::rounded(
+                number.negative,
+                number.mantissa,
+                number.exponent,
+                self.precision,
+            )
+        };
         let times = as_precise(self.divide(other)?.whole(false));
         self.subtract(&as_precise(other.multiply(&times)?))
     }
@@ -238,7 +357,9 @@ impl Number {
     pub fn compare(&self, other: &Self) -> Ordering {
         let rank = |number: &Self| i8::from(number.infinite) * if number.negative { -1 } else { 1 };
         let exponent = self.exponent.min(other.exponent);
-        rank(self).cmp(&rank(other)).then_with(|| self.scaled(exponent).cmp(&other.scaled(exponent)))
+        rank(self)
+            .cmp(&rank(other))
+            .then_with(|| self.scaled(exponent).cmp(&other.scaled(exponent)))
     }
 }
 

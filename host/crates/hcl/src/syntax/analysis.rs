@@ -17,9 +17,16 @@ pub struct Reference<'e> {
 
 impl<'e> Reference<'e> {
     pub(crate) fn new(root: &'e str, span: Span, steps: &'e [Step]) -> Self {
-        let constant = steps.iter().take_while(|step| step.name().is_some() || step.key().is_some()).count();
+        let constant = steps
+            .iter()
+            .take_while(|step| step.name().is_some() || step.key().is_some())
+            .count();
         let steps = steps.get(..constant).unwrap_or_default();
-        Self { root, steps, span: steps.last().map_or(span, |last| span.to(last.span)) }
+        Self {
+            root,
+            steps,
+            span: steps.last().map_or(span, |last| span.to(last.span)),
+        }
     }
 
     /// The name in the step at `index`, if that is an attribute.
@@ -30,17 +37,30 @@ impl<'e> Reference<'e> {
 
 impl Step {
     pub fn name(&self) -> Option<&str> {
-        if let StepKind::Attribute(name) = &self.kind { Some(name) } else { None }
+        if let StepKind::Attribute(name) = &self.kind {
+            Some(name)
+        } else {
+            None
+        }
     }
 
     /// The index, if it is a literal.
     pub fn key(&self) -> Option<&Value> {
-        if let StepKind::Index(Expression { kind: ExpressionKind::Literal(key), .. }) = &self.kind { Some(key) } else { None }
+        if let StepKind::Index(Expression {
+            kind: ExpressionKind::Literal(key),
+            ..
+        }) = &self.kind
+        {
+            Some(key)
+        } else {
+            None
+        }
     }
 }
 
 impl Expression {
-    /// The references to the scope, in the order of the source. That includes those in branches that will not be taken.
+    /// The references to the scope, in the order of the source. That includes those in branches
+    /// that will not be taken.
     pub fn references(&self) -> Vec<Reference<'_>> {
         Uses::of(self).references
     }
@@ -50,25 +70,39 @@ impl Expression {
         Uses::of(self).calls
     }
 
-    /// The expression for an argument that is read and not evaluated. In JSON, it is what the string says in the native syntax.
+    /// The expression for an argument that is read and not evaluated. In JSON, it is what the
+    /// string says in the native syntax.
     pub(crate) fn as_written(&self) -> Result<&Self, Diagnostic> {
-        if let ExpressionKind::JsonString(string) = &self.kind { string.expression() } else { Ok(self) }
+        if let ExpressionKind::JsonString(string) = &self.kind {
+            string.expression()
+        } else {
+            Ok(self)
+        }
     }
 
     /// A bare name, as in `ignore_changes = all`.
     pub fn as_keyword(&self) -> Option<&str> {
-        self.as_reference().filter(|reference| reference.steps.is_empty()).map(|reference| reference.root)
+        self.as_reference()
+            .filter(|reference| reference.steps.is_empty())
+            .map(|reference| reference.root)
     }
 
     /// A reference and nothing more, as in `depends_on` or `moved`.
     pub fn as_reference(&self) -> Option<Reference<'_>> {
-        self.as_traversal().filter(|(_, rest)| rest.is_empty()).map(|(reference, _)| reference)
+        self.as_traversal()
+            .filter(|(_, rest)| rest.is_empty())
+            .map(|(reference, _)| reference)
     }
 
-    /// A reference and the steps after it, whose indexes may be expressions, as in `replace_triggered_by` or `import`.
+    /// A reference and the steps after it, whose indexes may be expressions, as in
+    /// `replace_triggered_by` or `import`.
     pub fn as_traversal(&self) -> Option<(Reference<'_>, &[Step])> {
         let written = self.as_written().ok()?;
-        let (root, steps) = if let ExpressionKind::Traversal(root, steps) = &written.kind { (&**root, steps.as_slice()) } else { (written, &[][..]) };
+        let (root, steps) = if let ExpressionKind::Traversal(root, steps) = &written.kind {
+            (&**root, steps.as_slice())
+        } else {
+            (written, &[][..])
+        };
         let name = match &root.kind {
             ExpressionKind::Variable(name) => &**name,
             // A provider has this name: `provider = null.other`.
@@ -81,12 +115,20 @@ impl Expression {
 
     /// The elements of a tuple that is written out.
     pub fn as_list(&self) -> Option<&[Self]> {
-        if let ExpressionKind::Tuple(elements) = &self.kind { Some(elements) } else { None }
+        if let ExpressionKind::Tuple(elements) = &self.kind {
+            Some(elements)
+        } else {
+            None
+        }
     }
 
     /// The items of an object that is written out, as in `providers`.
     pub fn as_map(&self) -> Option<&[Item]> {
-        if let ExpressionKind::Object(items) | ExpressionKind::JsonObject(items) = &self.kind { Some(items) } else { None }
+        if let ExpressionKind::Object(items) | ExpressionKind::JsonObject(items) = &self.kind {
+            Some(items)
+        } else {
+            None
+        }
     }
 }
 
@@ -123,7 +165,12 @@ impl<'e> Uses<'e> {
             ExpressionKind::Tuple(parts) | ExpressionKind::Template(parts) => self.all(parts),
             ExpressionKind::Object(items) | ExpressionKind::JsonObject(items) => {
                 for Item { key, value } in items {
-                    self.all([key].into_iter().filter(|key| !matches!(key.kind, ExpressionKind::Variable(_))).chain([value]));
+                    self.all(
+                        [key]
+                            .into_iter()
+                            .filter(|key| !matches!(key.kind, ExpressionKind::Variable(_)))
+                            .chain([value]),
+                    );
                 }
             }
             ExpressionKind::Interpolation(inner)
@@ -136,15 +183,23 @@ impl<'e> Uses<'e> {
                 self.calls.push(call);
                 self.all(&call.arguments);
             }
-            ExpressionKind::Operation(first, rest) => self.all([&**first].into_iter().chain(rest.iter().map(|(_, operand)| operand))),
-            ExpressionKind::Conditional(choice) => self.all([&choice.condition, &choice.then, &choice.otherwise]),
+            ExpressionKind::Operation(first, rest) => self.all(
+                [&**first]
+                    .into_iter()
+                    .chain(rest.iter().map(|(_, operand)| operand)),
+            ),
+            ExpressionKind::Conditional(choice) => {
+                self.all([&choice.condition, &choice.then, &choice.otherwise])
+            }
             ExpressionKind::For(each) | ExpressionKind::Repetition(each) => self.each(each),
             ExpressionKind::JsonString(string) => self.all(string.template().ok()),
         });
     }
 
     fn all(&mut self, expressions: impl IntoIterator<Item = &'e Expression>) {
-        expressions.into_iter().for_each(|expression| self.visit(expression));
+        expressions
+            .into_iter()
+            .for_each(|expression| self.visit(expression));
     }
 
     fn variable(&mut self, name: &'e str, span: Span, steps: &'e [Step]) {
@@ -166,7 +221,12 @@ impl<'e> Uses<'e> {
     fn each(&mut self, each: &'e For) {
         self.visit(&each.collection);
         let outer = self.bound.len();
-        self.bound.extend(each.key_name.as_deref().into_iter().chain([&*each.value_name]));
+        self.bound.extend(
+            each.key_name
+                .as_deref()
+                .into_iter()
+                .chain([&*each.value_name]),
+        );
         self.all(each.key.iter().chain([&each.value]).chain(&each.condition));
         self.bound.truncate(outer);
     }

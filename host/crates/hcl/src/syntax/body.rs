@@ -51,17 +51,32 @@ pub struct Label {
 }
 
 impl Body {
-    /// The attributes and blocks. `labels` gives the number of labels for each kind of block that the caller expects.
+    /// The attributes and blocks. `labels` gives the number of labels for each kind of block that
+    /// the caller expects.
     ///
-    /// In JSON, that is what makes a property a block. In the native syntax, other blocks are returned too, for the caller to refuse.
-    pub fn content(&self, labels: impl Fn(&str) -> Option<usize>) -> Result<Arc<Content>, Diagnostic> {
+    /// In JSON, that is what makes a property a block. In the native syntax, other blocks are
+    /// returned too, for the caller to refuse.
+    pub fn content(
+        &self,
+        labels: impl Fn(&str) -> Option<usize>,
+    ) -> Result<Arc<Content>, Diagnostic> {
         let content = match &self.form {
             Form::Native(content) => content,
             Form::Json(node) => return json_body::content(node, &labels).map(Arc::new),
         };
-        for Block { kind, labels: given, .. } in &content.blocks {
+        for Block {
+            kind,
+            labels: given,
+            ..
+        } in &content.blocks
+        {
             if let Some(count) = labels(&kind.text).filter(|count| *count != given.len()) {
-                let message = format!("the block `{}` takes {count} label{}, not {}", kind.text, if count == 1 { "" } else { "s" }, given.len());
+                let message = format!(
+                    "the block `{}` takes {count} label{}, not {}",
+                    kind.text,
+                    if count == 1 { "" } else { "s" },
+                    given.len()
+                );
                 return Err(syntax_error(given.get(count).unwrap_or(kind).span, message));
             }
         }
@@ -72,7 +87,8 @@ impl Body {
     pub fn attributes(&self) -> Result<Vec<Attribute>, Diagnostic> {
         let content = self.content(|_| None)?;
         match content.blocks.first() {
-            Some(block) => Err(syntax_error(block.kind.span, "a block is not allowed here").with_help("an attribute has `=` after its name")),
+            Some(block) => Err(syntax_error(block.kind.span, "a block is not allowed here")
+                .with_help("an attribute has `=` after its name")),
             None => Ok(content.attributes.clone()),
         }
     }
@@ -83,7 +99,11 @@ impl Content {
         let mut seen = HashMap::new();
         for Attribute { name, .. } in &self.attributes {
             if let Some(first) = seen.insert(&name.text, name.span) {
-                return Err(syntax_error(name.span, format!("the attribute `{}` is set twice", name.text)).at(first, "first set here"));
+                return Err(syntax_error(
+                    name.span,
+                    format!("the attribute `{}` is set twice", name.text),
+                )
+                .at(first, "first set here"));
             }
         }
         Ok(self)
@@ -93,11 +113,18 @@ impl Content {
 impl Parser<'_> {
     pub(super) fn file(&mut self) -> Parsed<Body> {
         let content = self.with_lines(true, Self::lines)?;
-        if self.rest().is_empty() { Ok(self.body(0, content)) } else { Err(self.expected("an attribute or a block")) }
+        if self.rest().is_empty() {
+            Ok(self.body(0, content))
+        } else {
+            Err(self.expected("an attribute or a block"))
+        }
     }
 
     fn body(&self, start: usize, content: Content) -> Body {
-        Body { span: self.span_from(start), form: Form::Native(content.into()) }
+        Body {
+            span: self.span_from(start),
+            form: Form::Native(content.into()),
+        }
     }
 
     /// Attributes and blocks, up to a closing brace or the end of the text.
@@ -107,9 +134,14 @@ impl Parser<'_> {
         while !self.rest().is_empty() && !self.rest().starts_with('}') {
             let name = self.name("an attribute or a block")?;
             if self.take("=") {
-                content.attributes.push(Attribute { name, value: self.expression()?.into() });
+                content.attributes.push(Attribute {
+                    name,
+                    value: self.expression()?.into(),
+                });
             } else {
-                content.blocks.push(self.nested(|parser| parser.block(name))?);
+                content
+                    .blocks
+                    .push(self.nested(|parser| parser.block(name))?);
             }
             if !self.skip_lines() && !self.rest().is_empty() {
                 return Err(self.expected("the end of the line"));
@@ -120,28 +152,49 @@ impl Parser<'_> {
 
     fn name(&mut self, what: &str) -> Parsed<Label> {
         let start = self.start();
-        Ok(Label { text: self.identifier(what)?, span: self.span_from(start) })
+        Ok(Label {
+            text: self.identifier(what)?,
+            span: self.span_from(start),
+        })
     }
 
     fn block(&mut self, kind: Label) -> Parsed<Block> {
         let mut labels = Vec::new();
         while !self.peek().starts_with('{') {
-            labels.push(self.label(if labels.is_empty() { "`=`, a label or `{`" } else { "a label or `{`" })?);
+            labels.push(self.label(if labels.is_empty() {
+                "`=`, a label or `{`"
+            } else {
+                "a label or `{`"
+            })?);
         }
         let (start, opening) = (self.at, self.here());
         self.advance(1);
-        let content = if self.skip_lines() || self.rest().starts_with('}') { self.lines()? } else { self.one_line()? };
+        let content = if self.skip_lines() || self.rest().starts_with('}') {
+            self.lines()?
+        } else {
+            self.one_line()?
+        };
         if !self.take("}") {
             return Err(self.expected("`}`").at(opening, "the block starts here"));
         }
-        Ok(Block { kind, labels, body: self.body(start, content) })
+        Ok(Block {
+            kind,
+            labels,
+            body: self.body(start, content),
+        })
     }
 
     /// The inside of a block on one line, which is one attribute.
     fn one_line(&mut self) -> Parsed<Content> {
         let name = self.name("an attribute or `}`")?;
         self.require("=")?;
-        Ok(Content { attributes: vec![Attribute { name, value: self.expression()?.into() }], blocks: Vec::new() })
+        Ok(Content {
+            attributes: vec![Attribute {
+                name,
+                value: self.expression()?.into(),
+            }],
+            blocks: Vec::new(),
+        })
     }
 
     fn label(&mut self, what: &str) -> Parsed<Label> {
@@ -150,8 +203,14 @@ impl Parser<'_> {
             return self.name(what);
         }
         match self.quoted(start)? {
-            ExpressionKind::Literal(text) => Ok(Label { text: text.as_str().unwrap_or_default().into(), span: self.span_from(start) }),
-            _ => Err(syntax_error(self.span_from(start), "a label cannot contain `${` or `%{`")),
+            ExpressionKind::Literal(text) => Ok(Label {
+                text: text.as_str().unwrap_or_default().into(),
+                span: self.span_from(start),
+            }),
+            _ => Err(syntax_error(
+                self.span_from(start),
+                "a label cannot contain `${` or `%{`",
+            )),
         }
     }
 }

@@ -11,9 +11,18 @@ const LEVELS: &[&[(&str, Operator)]] = &[
     &[("||", Operator::Or)],
     &[("&&", Operator::And)],
     &[("==", Operator::Equal), ("!=", Operator::NotEqual)],
-    &[("<=", Operator::LessOrEqual), (">=", Operator::GreaterOrEqual), ("<", Operator::Less), (">", Operator::Greater)],
+    &[
+        ("<=", Operator::LessOrEqual),
+        (">=", Operator::GreaterOrEqual),
+        ("<", Operator::Less),
+        (">", Operator::Greater),
+    ],
     &[("+", Operator::Add), ("-", Operator::Subtract)],
-    &[("*", Operator::Multiply), ("/", Operator::Divide), ("%", Operator::Remainder)],
+    &[
+        ("*", Operator::Multiply),
+        ("/", Operator::Divide),
+        ("%", Operator::Remainder),
+    ],
 ];
 
 /// `for key, value in collection`
@@ -25,18 +34,33 @@ pub(super) struct Iteration {
 
 impl Iteration {
     pub(super) fn giving(self, value: Expression) -> For {
-        For { key_name: self.key_name, value_name: self.value_name, collection: self.collection, key: None, value, groups: false, condition: None }
+        For {
+            key_name: self.key_name,
+            value_name: self.value_name,
+            collection: self.collection,
+            key: None,
+            value,
+            groups: false,
+            condition: None,
+        }
     }
 }
 
 impl Parser<'_> {
     pub(super) fn whole_expression(&mut self) -> Parsed<Expression> {
         let expression = self.expression()?;
-        if self.peek().is_empty() { Ok(expression) } else { Err(self.expected("the end of the expression")) }
+        if self.peek().is_empty() {
+            Ok(expression)
+        } else {
+            Err(self.expected("the end of the expression"))
+        }
     }
 
     pub(super) fn finish(&self, start: usize, kind: ExpressionKind) -> Expression {
-        Expression { kind, span: self.span_from(start) }
+        Expression {
+            kind,
+            span: self.span_from(start),
+        }
     }
 
     pub(super) fn expression(&mut self) -> Parsed<Expression> {
@@ -49,12 +73,24 @@ impl Parser<'_> {
             let then = parser.expression()?;
             parser.require(":")?;
             let otherwise = parser.expression()?;
-            Ok(parser.finish(start, ExpressionKind::Conditional(Conditional { condition, then, otherwise }.into())))
+            Ok(parser.finish(
+                start,
+                ExpressionKind::Conditional(
+                    Conditional {
+                        condition,
+                        then,
+                        otherwise,
+                    }
+                    .into(),
+                ),
+            ))
         })
     }
 
     fn operation(&mut self, levels: &[&[(&str, Operator)]]) -> Parsed<Expression> {
-        let Some((operators, higher)) = levels.split_first() else { return self.unary() };
+        let Some((operators, higher)) = levels.split_first() else {
+            return self.unary();
+        };
         let start = self.start();
         let first = self.operation(higher)?;
         let mut rest = Vec::new();
@@ -63,7 +99,11 @@ impl Parser<'_> {
         {
             rest.push((*operator, self.operation(higher)?));
         }
-        Ok(if rest.is_empty() { first } else { self.finish(start, ExpressionKind::Operation(first.into(), rest)) })
+        Ok(if rest.is_empty() {
+            first
+        } else {
+            self.finish(start, ExpressionKind::Operation(first.into(), rest))
+        })
     }
 
     fn unary(&mut self) -> Parsed<Expression> {
@@ -111,9 +151,16 @@ impl Parser<'_> {
 
     fn number(&mut self) -> Parsed<Number> {
         let (start, rest) = (self.at, self.rest());
-        let text = rest.get(..number_length(rest.as_bytes())).unwrap_or_default();
+        let text = rest
+            .get(..number_length(rest.as_bytes()))
+            .unwrap_or_default();
         self.advance(text.len());
-        Number::parse(text).ok_or_else(|| syntax_error(self.span_from(start), "this number is malformed, or out of range"))
+        Number::parse(text).ok_or_else(|| {
+            syntax_error(
+                self.span_from(start),
+                "this number is malformed, or out of range",
+            )
+        })
     }
 
     /// A keyword, a variable or a call.
@@ -134,7 +181,12 @@ impl Parser<'_> {
         while self.take("::") {
             name.extend(["::", &self.identifier("the name of a function")?]);
         }
-        let mut call = Call { name: name.into(), name_span: self.span_from(start), arguments: Vec::new(), expands: false };
+        let mut call = Call {
+            name: name.into(),
+            name_span: self.span_from(start),
+            arguments: Vec::new(),
+            expands: false,
+        };
         self.require("(")?;
         self.with_lines(false, |parser| {
             while !parser.take(")") {
@@ -151,7 +203,11 @@ impl Parser<'_> {
     }
 
     fn separator(&mut self, closing: &str) -> Parsed<()> {
-        if self.take(",") || self.rest().starts_with(closing) { Ok(()) } else { Err(self.expected(&format!("`,` or `{closing}`"))) }
+        if self.take(",") || self.rest().starts_with(closing) {
+            Ok(())
+        } else {
+            Err(self.expected(&format!("`,` or `{closing}`")))
+        }
     }
 
     fn tuple(&mut self) -> Parsed<ExpressionKind> {
@@ -191,28 +247,55 @@ impl Parser<'_> {
         if !self.take(":") {
             self.require("=")?;
         }
-        Ok(Item { key, value: self.expression()? })
+        Ok(Item {
+            key,
+            value: self.expression()?,
+        })
     }
 
     /// What follows the keyword `for`.
     pub(super) fn iteration(&mut self) -> Parsed<Iteration> {
         let first = self.identifier("the name of a variable after `for`")?;
-        let (key_name, value_name) = if self.take(",") { (Some(first), self.identifier("the name of a variable")?) } else { (None, first) };
+        let (key_name, value_name) = if self.take(",") {
+            (Some(first), self.identifier("the name of a variable")?)
+        } else {
+            (None, first)
+        };
         if !self.take_keyword("in") {
             return Err(self.expected("`in`"));
         }
-        Ok(Iteration { key_name, value_name, collection: self.expression()? })
+        Ok(Iteration {
+            key_name,
+            value_name,
+            collection: self.expression()?,
+        })
     }
 
     fn comprehension(&mut self, closing: &str) -> Parsed<ExpressionKind> {
         let iteration = self.iteration()?;
         self.require(":")?;
-        let key = if closing == "}" { Some(self.enclosed("=>")?) } else { None };
+        let key = if closing == "}" {
+            Some(self.enclosed("=>")?)
+        } else {
+            None
+        };
         let value = self.expression()?;
         let groups = key.is_some() && self.take("...");
-        let condition = if self.take_keyword("if") { Some(self.expression()?) } else { None };
+        let condition = if self.take_keyword("if") {
+            Some(self.expression()?)
+        } else {
+            None
+        };
         self.require(closing)?;
-        Ok(ExpressionKind::For(For { key, groups, condition, ..iteration.giving(value) }.into()))
+        Ok(ExpressionKind::For(
+            For {
+                key,
+                groups,
+                condition,
+                ..iteration.giving(value)
+            }
+            .into(),
+        ))
     }
 
     fn steps(&mut self) -> Parsed<Vec<Step>> {
@@ -220,7 +303,11 @@ impl Parser<'_> {
         loop {
             let start = self.start();
             let kind = if self.take_dot() {
-                if self.take("*") { StepKind::Splat(self.dotted_steps()?) } else { self.after_dot()? }
+                if self.take("*") {
+                    StepKind::Splat(self.dotted_steps()?)
+                } else {
+                    self.after_dot()?
+                }
             } else if self.take("[") {
                 if self.take("*") {
                     self.require("]")?;
@@ -231,7 +318,10 @@ impl Parser<'_> {
             } else {
                 return Ok(steps);
             };
-            steps.push(Step { kind, span: self.span_from(start) });
+            steps.push(Step {
+                kind,
+                span: self.span_from(start),
+            });
         }
     }
 
@@ -243,7 +333,10 @@ impl Parser<'_> {
             if !self.take_dot() {
                 return Ok(steps);
             }
-            steps.push(Step { kind: self.after_dot()?, span: self.span_from(start) });
+            steps.push(Step {
+                kind: self.after_dot()?,
+                span: self.span_from(start),
+            });
         }
     }
 
@@ -254,17 +347,26 @@ impl Parser<'_> {
     fn after_dot(&mut self) -> Parsed<StepKind> {
         let (start, rest) = (self.start(), self.rest());
         if !rest.starts_with(|c: char| c.is_ascii_digit()) {
-            return self.identifier("the name of an attribute").map(StepKind::Attribute);
+            return self
+                .identifier("the name of an attribute")
+                .map(StepKind::Attribute);
         }
         let index = self.number()?;
         if rest.bytes().take(self.at - start).any(|byte| byte == b'.') {
-            return Err(syntax_error(self.span_from(start), "two indexes cannot both follow a dot").with_help("use brackets, as in `[0][1]`"));
+            return Err(syntax_error(
+                self.span_from(start),
+                "two indexes cannot both follow a dot",
+            )
+            .with_help("use brackets, as in `[0][1]`"));
         }
-        Ok(StepKind::Index(self.finish(start, ExpressionKind::Literal(index.into()))))
+        Ok(StepKind::Index(
+            self.finish(start, ExpressionKind::Literal(index.into())),
+        ))
     }
 }
 
-/// The length of the digits, dots and exponents at the start, without dots at the end. So `0.e1` is one number, and `1...` is not.
+/// The length of the digits, dots and exponents at the start, without dots at the end. So `0.e1` is
+/// one number, and `1...` is not.
 fn number_length(bytes: &[u8]) -> usize {
     let (mut at, mut length) = (0, 0);
     loop {

@@ -1,4 +1,5 @@
-//! Parses JSON, for `.tf.json` files and `jsondecode`. Unlike `serde_json`, it keeps spans and repeated keys, and accepts a lone surrogate.
+//! Parses JSON, for `.tf.json` files and `jsondecode`. Unlike `serde_json`, it keeps spans and
+//! repeated keys, and accepts a lone surrogate.
 
 use std::sync::Arc;
 
@@ -34,9 +35,17 @@ pub(crate) struct Property {
 
 pub(crate) fn parse(text: &str, origin: Origin) -> Parsed<Node> {
     origin.check_size(text)?;
-    let mut reader = Reader { text, at: 0, origin };
+    let mut reader = Reader {
+        text,
+        at: 0,
+        origin,
+    };
     let node = reader.node(0)?;
-    if reader.peek().is_empty() { Ok(node) } else { Err(reader.expected("nothing more after the JSON value")) }
+    if reader.peek().is_empty() {
+        Ok(node)
+    } else {
+        Err(reader.expected("nothing more after the JSON value"))
+    }
 }
 
 struct Reader<'t> {
@@ -51,7 +60,11 @@ impl<'t> Reader<'t> {
     }
 
     fn peek(&mut self) -> &'t str {
-        self.at = self.text.len() - self.rest().trim_start_matches([' ', '\t', '\r', '\n']).len();
+        self.at = self.text.len()
+            - self
+                .rest()
+                .trim_start_matches([' ', '\t', '\r', '\n'])
+                .len();
         self.rest()
     }
 
@@ -62,11 +75,18 @@ impl<'t> Reader<'t> {
     }
 
     fn here(&self) -> Span {
-        self.origin.span(self.at, self.at + self.rest().chars().next().map_or(0, char::len_utf8))
+        self.origin.span(
+            self.at,
+            self.at + self.rest().chars().next().map_or(0, char::len_utf8),
+        )
     }
 
     fn expected(&self, what: &str) -> Diagnostic {
-        let found = if self.rest().starts_with('\u{feff}') { ", found a byte order mark" } else { "" };
+        let found = if self.rest().starts_with('\u{feff}') {
+            ", found a byte order mark"
+        } else {
+            ""
+        };
         syntax_error(self.here(), format!("expected {what}{found}"))
     }
 
@@ -84,10 +104,17 @@ impl<'t> Reader<'t> {
         } else {
             NodeKind::Scalar(self.scalar()?)
         };
-        Ok(Node { kind, span: self.origin.span(start, self.at) })
+        Ok(Node {
+            kind,
+            span: self.origin.span(start, self.at),
+        })
     }
 
-    fn separated<T>(&mut self, closing: &str, item: impl Fn(&mut Self) -> Parsed<T>) -> Parsed<Arc<[T]>> {
+    fn separated<T>(
+        &mut self,
+        closing: &str,
+        item: impl Fn(&mut Self) -> Parsed<T>,
+    ) -> Parsed<Arc<[T]>> {
         let mut items = Vec::new();
         while !self.take(closing) {
             if !items.is_empty() && !self.take(",") {
@@ -104,16 +131,30 @@ impl<'t> Reader<'t> {
         }
         let start = self.at - 1;
         let (key, key_span) = (self.string()?, self.origin.span(start, self.at));
-        if self.take(":") { Ok(Property { key, key_span, value: self.node(depth)? }) } else { Err(self.expected("`:`")) }
+        if self.take(":") {
+            Ok(Property {
+                key,
+                key_span,
+                value: self.node(depth)?,
+            })
+        } else {
+            Err(self.expected("`:`"))
+        }
     }
 
     fn scalar(&mut self) -> Parsed<Value> {
-        let word = self.rest().split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '+' | '-' | '.')).next().unwrap_or_default();
+        let word = self
+            .rest()
+            .split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '+' | '-' | '.'))
+            .next()
+            .unwrap_or_default();
         let value = match word {
             "true" => true.into(),
             "false" => false.into(),
             "null" => Value::null(Type::Dynamic),
-            _ if is_number(word) => Number::parse(word).ok_or_else(|| self.expected("a number that is in range"))?.into(),
+            _ if is_number(word) => Number::parse(word)
+                .ok_or_else(|| self.expected("a number that is in range"))?
+                .into(),
             _ => return Err(self.expected("a JSON value")),
         };
         self.at += word.len();
@@ -124,7 +165,12 @@ impl<'t> Reader<'t> {
     fn string(&mut self) -> Parsed<Arc<str>> {
         let mut text = String::new();
         loop {
-            let c = self.rest().chars().next().filter(|c| *c >= ' ').ok_or_else(|| self.expected("the end of the string"))?;
+            let c = self
+                .rest()
+                .chars()
+                .next()
+                .filter(|c| *c >= ' ')
+                .ok_or_else(|| self.expected("the end of the string"))?;
             if c == '\\' {
                 self.escape(&mut text)?;
                 continue;
@@ -157,7 +203,11 @@ impl<'t> Reader<'t> {
     }
 
     fn code_unit(&mut self) -> Option<u16> {
-        let digits = self.rest().strip_prefix("\\u")?.get(..4).filter(|digits| digits.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
+        let digits = self
+            .rest()
+            .strip_prefix("\\u")?
+            .get(..4)
+            .filter(|digits| digits.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
         self.at += 6;
         u16::from_str_radix(digits, 16).ok()
     }

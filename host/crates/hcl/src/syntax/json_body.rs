@@ -11,7 +11,8 @@ use super::{Attribute, Block, Body, Content, Expression, ExpressionKind, Item, L
 use crate::limits::with_stack;
 use crate::value::normalized;
 
-/// A string in JSON. Depending on where it stands, it is a template, a type or a reference in the native syntax, or only text.
+/// A string in JSON. Depending on where it stands, it is a template, a type or a reference in the
+/// native syntax, or only text.
 #[derive(Debug)]
 pub struct JsonString {
     text: Arc<str>,
@@ -26,11 +27,17 @@ impl JsonString {
     }
 
     pub(crate) fn template(&self) -> Parsed<&Expression> {
-        self.template.get_or_init(|| Parser::new(&self.text, self.origin)?.whole_template()).as_ref().map_err(Clone::clone)
+        self.template
+            .get_or_init(|| Parser::new(&self.text, self.origin)?.whole_template())
+            .as_ref()
+            .map_err(Clone::clone)
     }
 
     pub(super) fn expression(&self) -> Parsed<&Expression> {
-        self.expression.get_or_init(|| Parser::new(&self.text, self.origin)?.whole_expression()).as_ref().map_err(Clone::clone)
+        self.expression
+            .get_or_init(|| Parser::new(&self.text, self.origin)?.whole_expression())
+            .as_ref()
+            .map_err(Clone::clone)
     }
 }
 
@@ -39,22 +46,40 @@ pub(super) fn file(file: FileId, text: &str) -> Parsed<Body> {
 }
 
 fn body(node: &Node) -> Parsed<Body> {
-    properties(node).map(|_| Body { span: node.span, form: Form::Json(node.clone()) })
+    properties(node).map(|_| Body {
+        span: node.span,
+        form: Form::Json(node.clone()),
+    })
 }
 
 pub(super) fn content(node: &Node, labels: &dyn Fn(&str) -> Option<usize>) -> Parsed<Content> {
     let mut content = Content::default();
-    for property in properties(node)?.into_iter().filter(|property| &*property.key != "//") {
+    for property in properties(node)?
+        .into_iter()
+        .filter(|property| &*property.key != "//")
+    {
         match labels(&property.key) {
-            Some(count) => blocks(&label(property), &[], count, &property.value, &mut content.blocks)?,
-            None => content.attributes.push(Attribute { name: label(property), value: expression(&property.value).into() }),
+            Some(count) => blocks(
+                &label(property),
+                &[],
+                count,
+                &property.value,
+                &mut content.blocks,
+            )?,
+            None => content.attributes.push(Attribute {
+                name: label(property),
+                value: expression(&property.value).into(),
+            }),
         }
     }
     content.check_unique()
 }
 
 fn label(property: &Property) -> Label {
-    Label { text: normalized(&property.key), span: property.key_span }
+    Label {
+        text: normalized(&property.key),
+        span: property.key_span,
+    }
 }
 
 fn is_null(node: &Node) -> bool {
@@ -63,49 +88,105 @@ fn is_null(node: &Node) -> bool {
 
 /// The elements of an array, or anything else by itself.
 fn alternatives(node: &Node) -> &[Node] {
-    if let NodeKind::Array(elements) = &node.kind { elements } else { std::slice::from_ref(node) }
+    if let NodeKind::Array(elements) = &node.kind {
+        elements
+    } else {
+        std::slice::from_ref(node)
+    }
 }
 
 /// The properties of an object, or of all the objects in an array.
 fn properties(node: &Node) -> Parsed<Vec<&Property>> {
     let mut all = Vec::new();
     for object in alternatives(node) {
-        let NodeKind::Object(properties) = &object.kind else { return Err(syntax_error(object.span, "expected an object")) };
+        let NodeKind::Object(properties) = &object.kind else {
+            return Err(syntax_error(object.span, "expected an object"));
+        };
         all.extend(properties.iter());
     }
     Ok(all)
 }
 
-/// Each of the `count` labels of a block is a level of objects, and then comes its body or an array of bodies.
-fn blocks(kind: &Label, labels: &[Label], count: usize, node: &Node, found: &mut Vec<Block>) -> Parsed<()> {
+/// Each of the `count` labels of a block is a level of objects, and then comes its body or an array
+/// of bodies.
+fn blocks(
+    kind: &Label,
+    labels: &[Label],
+    count: usize,
+    node: &Node,
+    found: &mut Vec<Block>,
+) -> Parsed<()> {
     if labels.len() == count {
         for inside in alternatives(node).iter().filter(|_| !is_null(node)) {
-            found.push(Block { kind: kind.clone(), labels: labels.to_vec(), body: body(inside)? });
+            found.push(Block {
+                kind: kind.clone(),
+                labels: labels.to_vec(),
+                body: body(inside)?,
+            });
         }
         return Ok(());
     }
     let properties = properties(node)?;
     if properties.is_empty() {
-        return Err(syntax_error(node.span, format!("expected a property whose name is a label of the `{}` block", kind.text)));
+        return Err(syntax_error(
+            node.span,
+            format!(
+                "expected a property whose name is a label of the `{}` block",
+                kind.text
+            ),
+        ));
     }
-    properties.into_iter().try_for_each(|property| blocks(kind, &[labels, &[label(property)]].concat(), count, &property.value, found))
+    properties.into_iter().try_for_each(|property| {
+        blocks(
+            kind,
+            &[labels, &[label(property)]].concat(),
+            count,
+            &property.value,
+            found,
+        )
+    })
 }
 
 fn expression(node: &Node) -> Expression {
-    let item = |property: &Property| Item { key: string(&property.key, property.key_span), value: expression(&property.value) };
+    let item = |property: &Property| Item {
+        key: string(&property.key, property.key_span),
+        value: expression(&property.value),
+    };
     let kind = with_stack(|| match &node.kind {
         NodeKind::Scalar(value) => ExpressionKind::Literal(value.clone()),
         NodeKind::String(text) => string(text, node.span).kind,
-        NodeKind::Array(elements) => ExpressionKind::Tuple(elements.iter().map(expression).collect()),
-        NodeKind::Object(properties) => ExpressionKind::JsonObject(properties.iter().map(item).collect()),
+        NodeKind::Array(elements) => {
+            ExpressionKind::Tuple(elements.iter().map(expression).collect())
+        }
+        NodeKind::Object(properties) => {
+            ExpressionKind::JsonObject(properties.iter().map(item).collect())
+        }
     });
-    Expression { kind, span: node.span }
+    Expression {
+        kind,
+        span: node.span,
+    }
 }
 
 fn string(text: &Arc<str>, span: Span) -> Expression {
     // Every escape is longer than what it stands for.
     let has_escapes = text.len() + 2 < (span.end - span.start) as usize;
-    let origin = if has_escapes { Origin::Derived(span) } else { Origin::Verbatim(Span { start: span.start + 1, ..span }) };
-    let string = JsonString { text: text.clone(), origin, template: OnceLock::new(), expression: OnceLock::new() };
-    Expression { kind: ExpressionKind::JsonString(string.into()), span }
+    let origin = if has_escapes {
+        Origin::Derived(span)
+    } else {
+        Origin::Verbatim(Span {
+            start: span.start + 1,
+            ..span
+        })
+    };
+    let string = JsonString {
+        text: text.clone(),
+        origin,
+        template: OnceLock::new(),
+        expression: OnceLock::new(),
+    };
+    Expression {
+        kind: ExpressionKind::JsonString(string.into()),
+        span,
+    }
 }

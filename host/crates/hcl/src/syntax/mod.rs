@@ -1,7 +1,8 @@
 //! The native and the JSON syntax.
 //!
-//! A parser reads each byte a fixed number of times, and stops at the first error. A byte order mark is skipped in the native syntax and
-//! refused in JSON. CRLF ends a line as LF does, and is kept in heredocs and templates.
+//! A parser reads each byte a fixed number of times, and stops at the first error. A byte order
+//! mark is skipped in the native syntax and refused in JSON. CRLF ends a line as LF does, and is
+//! kept in heredocs and templates.
 
 mod analysis;
 mod body;
@@ -20,15 +21,25 @@ pub use body::{Attribute, Block, Body, Content, Label};
 pub use json_body::JsonString;
 pub use parser::is_identifier;
 pub(crate) use parser::{Origin, Parser};
-pub use tree::{Call, Conditional, Expression, ExpressionKind, For, Item, Operator, Step, StepKind};
+pub use tree::{
+    Call, Conditional, Expression, ExpressionKind, For, Item, Operator, Step, StepKind,
+};
 
 /// Parses a `.tf` or `.tfvars` file.
 pub fn parse(file: FileId, text: &str) -> Result<Body, Diagnostic> {
     let mut parser = Parser::new(text, Origin::File(file))?;
-    // A comment in the first line would hide the whole file, and a plan would destroy all that it declares.
-    if let Some(at) = text.trim_end().find('\r').filter(|_| !text.trim_end().contains('\n')) {
-        let error =
-            Diagnostic::error("hcl.syntax", "the lines of this file end with a carriage return alone").at(Origin::File(file).span(at, at + 1), "");
+    // A comment in the first line would hide the whole file, and a plan would destroy all that it
+    // declares.
+    if let Some(at) = text
+        .trim_end()
+        .find('\r')
+        .filter(|_| !text.trim_end().contains('\n'))
+    {
+        let error = Diagnostic::error(
+            "hcl.syntax",
+            "the lines of this file end with a carriage return alone",
+        )
+        .at(Origin::File(file).span(at, at + 1), "");
         return Err(error.with_help("save it with LF or CRLF line ends"));
     }
     parser.file()

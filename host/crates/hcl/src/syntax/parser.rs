@@ -1,7 +1,8 @@
-//! The position in a text of the native syntax, and its smallest pieces: spaces, comments, names and punctuation.
+//! The position in a text of the native syntax, and its smallest pieces: spaces, comments, names
+//! and punctuation.
 //!
-//! There is no separate lexer, because what a character means depends on whether it is in a template, and a line break on the brackets
-//! around it.
+//! There is no separate lexer, because what a character means depends on whether it is in a
+//! template, and a line break on the brackets around it.
 
 use pravo_diag::{Diagnostic, FileId, Span};
 
@@ -24,14 +25,22 @@ impl Origin {
     pub(super) fn span(self, start: usize, end: usize) -> Span {
         match self {
             Self::File(file) => Span::new(file, start as u32, end as u32),
-            Self::Verbatim(span) => Span::new(span.file, span.start + start as u32, span.start + end as u32),
+            Self::Verbatim(span) => Span::new(
+                span.file,
+                span.start + start as u32,
+                span.start + end as u32,
+            ),
             Self::Derived(span) => span,
         }
     }
 
     pub(super) fn check_size(self, text: &str) -> Parsed<()> {
         if text.len() > SOURCE_BYTES {
-            return Err(Diagnostic::error("hcl.limit", format!("the source is larger than {} MiB", SOURCE_BYTES >> 20)).at(self.span(0, 0), ""));
+            return Err(Diagnostic::error(
+                "hcl.limit",
+                format!("the source is larger than {} MiB", SOURCE_BYTES >> 20),
+            )
+            .at(self.span(0, 0), ""));
         }
         Ok(())
     }
@@ -42,7 +51,11 @@ pub(super) fn syntax_error(span: Span, message: impl Into<String>) -> Diagnostic
 }
 
 pub(super) fn too_deep(span: Span) -> Diagnostic {
-    Diagnostic::error("hcl.limit", format!("this is nested deeper than {SYNTAX_DEPTH} levels")).at(span, "")
+    Diagnostic::error(
+        "hcl.limit",
+        format!("this is nested deeper than {SYNTAX_DEPTH} levels"),
+    )
+    .at(span, "")
 }
 
 /// The identifier at the start of a text, which may be empty.
@@ -50,7 +63,9 @@ pub(super) fn leading_identifier(text: &str) -> &str {
     if !text.starts_with(|c| c == '_' || unicode_ident::is_xid_start(c)) {
         return "";
     }
-    text.split(|c| c != '-' && !unicode_ident::is_xid_continue(c)).next().unwrap_or_default()
+    text.split(|c| c != '-' && !unicode_ident::is_xid_continue(c))
+        .next()
+        .unwrap_or_default()
 }
 
 pub fn is_identifier(text: &str) -> bool {
@@ -64,7 +79,8 @@ pub(crate) struct Parser<'t> {
     /// The end of the last thing that was not a space or a comment.
     end: usize,
     depth: usize,
-    /// Whether a line break ends an item here, as in a body or an object, or is a space, as in brackets.
+    /// Whether a line break ends an item here, as in a body or an object, or is a space, as in
+    /// brackets.
     lines_matter: bool,
 }
 
@@ -72,7 +88,14 @@ impl<'t> Parser<'t> {
     pub(crate) fn new(text: &'t str, origin: Origin) -> Parsed<Self> {
         origin.check_size(text)?;
         let at = text.len() - text.strip_prefix('\u{feff}').unwrap_or(text).len();
-        Ok(Self { text, origin, at, end: at, depth: 0, lines_matter: false })
+        Ok(Self {
+            text,
+            origin,
+            at,
+            end: at,
+            depth: 0,
+            lines_matter: false,
+        })
     }
 
     pub(super) fn rest(&self) -> &'t str {
@@ -91,8 +114,16 @@ impl<'t> Parser<'t> {
 
     /// The span of the next word or character.
     pub(super) fn here(&self) -> Span {
-        let first = self.rest().chars().next().filter(|c| !matches!(c, '\r' | '\n')).map_or(0, char::len_utf8);
-        self.origin.span(self.at, self.at + leading_identifier(self.rest()).len().max(first))
+        let first = self
+            .rest()
+            .chars()
+            .next()
+            .filter(|c| !matches!(c, '\r' | '\n'))
+            .map_or(0, char::len_utf8);
+        self.origin.span(
+            self.at,
+            self.at + leading_identifier(self.rest()).len().max(first),
+        )
     }
 
     pub(super) fn expected(&self, what: &str) -> Diagnostic {
@@ -100,7 +131,9 @@ impl<'t> Parser<'t> {
             None => "the end of the text".to_owned(),
             _ if self.line_break().is_some() => "the end of the line".to_owned(),
             _ if self.rest().starts_with("/*") => "a comment that is not closed".to_owned(),
-            Some(c) if c.is_alphanumeric() => return syntax_error(self.here(), format!("expected {what}")),
+            Some(c) if c.is_alphanumeric() => {
+                return syntax_error(self.here(), format!("expected {what}"));
+            }
             Some(c) if c.is_ascii_graphic() => format!("`{c}`"),
             Some(c) => format!("the character U+{:04X}", u32::from(c)),
         };
@@ -109,7 +142,10 @@ impl<'t> Parser<'t> {
 
     /// The length of the line break that comes next.
     pub(super) fn line_break(&self) -> Option<usize> {
-        ["\n", "\r\n"].into_iter().find(|end| self.rest().starts_with(end)).map(str::len)
+        ["\n", "\r\n"]
+            .into_iter()
+            .find(|end| self.rest().starts_with(end))
+            .map(str::len)
     }
 
     /// Skips spaces and comments, and returns what follows them.
@@ -148,7 +184,11 @@ impl<'t> Parser<'t> {
     }
 
     pub(super) fn require(&mut self, symbol: &str) -> Parsed<()> {
-        if self.take(symbol) { Ok(()) } else { Err(self.expected(&format!("`{symbol}`"))) }
+        if self.take(symbol) {
+            Ok(())
+        } else {
+            Err(self.expected(&format!("`{symbol}`")))
+        }
     }
 
     pub(super) fn take_keyword(&mut self, keyword: &str) -> bool {
@@ -175,7 +215,11 @@ impl<'t> Parser<'t> {
         self.deeper_by(1, inside)
     }
 
-    pub(super) fn deeper_by<T>(&mut self, levels: usize, inside: impl FnOnce(&mut Self) -> Parsed<T>) -> Parsed<T> {
+    pub(super) fn deeper_by<T>(
+        &mut self,
+        levels: usize,
+        inside: impl FnOnce(&mut Self) -> Parsed<T>,
+    ) -> Parsed<T> {
         if self.depth + levels > SYNTAX_DEPTH {
             return Err(too_deep(self.here()));
         }
@@ -185,7 +229,11 @@ impl<'t> Parser<'t> {
         result
     }
 
-    pub(super) fn with_lines<T>(&mut self, matter: bool, inside: impl FnOnce(&mut Self) -> Parsed<T>) -> Parsed<T> {
+    pub(super) fn with_lines<T>(
+        &mut self,
+        matter: bool,
+        inside: impl FnOnce(&mut Self) -> Parsed<T>,
+    ) -> Parsed<T> {
         let outer = std::mem::replace(&mut self.lines_matter, matter);
         let result = inside(self);
         self.lines_matter = outer;

@@ -1,6 +1,7 @@
 //! Parses templates: quoted strings, heredocs and whole files.
 //!
-//! A template is first read as a flat list of pieces. Then `~` and `<<-` take spaces away, and last the directives are nested.
+//! A template is first read as a flat list of pieces. Then `~` and `<<-` take spaces away, and last
+//! the directives are nested.
 
 use pravo_diag::Span;
 
@@ -48,7 +49,10 @@ impl Parser<'_> {
         self.advance(is_indented.into());
         let marker = leading_identifier(self.rest());
         self.advance(marker.len());
-        let line_break = self.line_break().filter(|_| !marker.is_empty()).ok_or_else(|| self.expected("a name and a line break after `<<`"))?;
+        let line_break = self
+            .line_break()
+            .filter(|_| !marker.is_empty())
+            .ok_or_else(|| self.expected("a name and a line break after `<<`"))?;
         self.advance(line_break);
         let mut pieces = self.pieces(start, End::Marker(marker))?;
         if is_indented {
@@ -59,21 +63,29 @@ impl Parser<'_> {
 
     fn pieces(&mut self, opening: usize, end: End<'_>) -> Parsed<Pieces> {
         let opening = self.span_from(opening);
-        let (mut pieces, mut strips, mut starts_line, mut depth) = (Pieces::new(), false, true, 0_usize);
+        let (mut pieces, mut strips, mut starts_line, mut depth) =
+            (Pieces::new(), false, true, 0_usize);
         while !self.take_end(end, starts_line, opening)? {
             let start = self.at;
             let piece = if starts_sequence(self.rest()) {
-                if let (Some("~"), Some((Piece::Text(text), _))) = (self.rest().get(2..3), pieces.last_mut()) {
+                if let (Some("~"), Some((Piece::Text(text), _))) =
+                    (self.rest().get(2..3), pieces.last_mut())
+                {
                     text.truncate(text.trim_end().len());
                 }
                 let piece;
-                (piece, strips) = self.deeper_by(depth, |parser| parser.with_lines(false, Self::sequence))?;
+                (piece, strips) =
+                    self.deeper_by(depth, |parser| parser.with_lines(false, Self::sequence))?;
                 starts_line = false;
                 piece
             } else {
                 let text = self.text(end)?;
                 starts_line = text.ends_with('\n');
-                Piece::Text(if std::mem::take(&mut strips) { text.trim_start().to_owned() } else { text })
+                Piece::Text(if std::mem::take(&mut strips) {
+                    text.trim_start().to_owned()
+                } else {
+                    text
+                })
             };
             match piece {
                 Piece::If(_) | Piece::For(_) => depth += 1,
@@ -90,16 +102,25 @@ impl Parser<'_> {
         let length = match end {
             End::Text => rest.is_empty().then_some(0),
             End::Quote if rest.is_empty() || rest.starts_with(['\r', '\n']) => {
-                return Err(syntax_error(opening, "this string is not closed on its line").with_help("write `\\n`, or use a heredoc"));
+                return Err(
+                    syntax_error(opening, "this string is not closed on its line")
+                        .with_help("write `\\n`, or use a heredoc"),
+                );
             }
             End::Quote => rest.starts_with('"').then_some(1),
             End::Marker(marker) if rest.is_empty() => {
-                return Err(syntax_error(opening, "this heredoc is not closed").with_help(format!("it ends at a whole line with only `{marker}`")));
+                return Err(syntax_error(opening, "this heredoc is not closed")
+                    .with_help(format!("it ends at a whole line with only `{marker}`")));
             }
             End::Marker(marker) if starts_line => {
                 let is_blank = |c: char| c != '\n' && c.is_whitespace();
-                let after = rest.trim_start_matches(is_blank).strip_prefix(marker).map(|after| after.trim_start_matches(is_blank));
-                after.filter(|after| after.starts_with('\n')).map(|after| rest.len() - after.len())
+                let after = rest
+                    .trim_start_matches(is_blank)
+                    .strip_prefix(marker)
+                    .map(|after| after.trim_start_matches(is_blank));
+                after
+                    .filter(|after| after.starts_with('\n'))
+                    .map(|after| rest.len() - after.len())
             }
             End::Marker(_) => None,
         };
@@ -133,8 +154,13 @@ impl Parser<'_> {
     fn escape(&mut self) -> Parsed<char> {
         let rest = self.rest();
         let code = |length: usize| {
-            let digits = rest.get(2..length).filter(|digits| digits.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
-            Some((char::from_u32(u32::from_str_radix(digits, 16).ok()?)?, length))
+            let digits = rest
+                .get(2..length)
+                .filter(|digits| digits.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
+            Some((
+                char::from_u32(u32::from_str_radix(digits, 16).ok()?)?,
+                length,
+            ))
         };
         let escape = match rest.as_bytes().get(1) {
             Some(b'n') => Some(('\n', 2)),
@@ -146,7 +172,9 @@ impl Parser<'_> {
             _ => None,
         };
         let help = r#"the escapes are \n, \r, \t, \", \\, \uNNNN and \UNNNNNNNN"#;
-        let (c, length) = escape.ok_or_else(|| syntax_error(self.here(), "this is not a valid escape").with_help(help))?;
+        let (c, length) = escape.ok_or_else(|| {
+            syntax_error(self.here(), "this is not a valid escape").with_help(help)
+        })?;
         self.advance(length);
         Ok(c)
     }
@@ -156,7 +184,11 @@ impl Parser<'_> {
         let is_interpolation = self.rest().starts_with('$');
         self.advance(2);
         self.advance(self.rest().starts_with('~').into());
-        let piece = if is_interpolation { Piece::Interpolation(self.expression()?) } else { self.directive()? };
+        let piece = if is_interpolation {
+            Piece::Interpolation(self.expression()?)
+        } else {
+            self.directive()?
+        };
         let strips = self.take("~}");
         if !strips {
             self.require("}")?;
@@ -172,7 +204,12 @@ impl Parser<'_> {
             "endif" => Piece::EndIf,
             "for" => Piece::For(self.iteration()?),
             "endfor" => Piece::EndFor,
-            _ => return Err(syntax_error(self.span_from(start), "expected `if`, `else`, `endif`, `for` or `endfor`")),
+            _ => {
+                return Err(syntax_error(
+                    self.span_from(start),
+                    "expected `if`, `else`, `endif`, `for` or `endfor`",
+                ));
+            }
         })
     }
 }
@@ -181,16 +218,23 @@ fn starts_sequence(text: &str) -> bool {
     text.starts_with("${") || text.starts_with("%{")
 }
 
-/// Removes the indentation that all lines have, except those that are blank. A line whose start `~` has joined to the last is none.
+/// Removes the indentation that all lines have, except those that are blank. A line whose start `~`
+/// has joined to the last is none.
 fn unindent(pieces: &mut Pieces) {
     let (mut lines, mut least, mut starts_line) = (Vec::new(), usize::MAX, true);
     for (piece, _) in pieces {
         let Piece::Text(text) = piece else {
-            least = if std::mem::take(&mut starts_line) { 0 } else { least };
+            least = if std::mem::take(&mut starts_line) {
+                0
+            } else {
+                least
+            };
             continue;
         };
         let ends_line = text.ends_with('\n');
-        if std::mem::replace(&mut starts_line, ends_line) && !(ends_line && text.trim_start().is_empty()) {
+        if std::mem::replace(&mut starts_line, ends_line)
+            && !(ends_line && text.trim_start().is_empty())
+        {
             least = least.min(text.chars().take_while(|c| c.is_whitespace()).count());
             lines.push(text);
         }
@@ -208,7 +252,10 @@ fn assemble(mut pieces: Pieces) -> Parsed<ExpressionKind> {
     }
     match nest(&mut pieces.into_iter().peekable())? {
         (kind, None) => Ok(kind),
-        (_, Some((_, span))) => Err(syntax_error(span, "no directive is open that this could belong to")),
+        (_, Some((_, span))) => Err(syntax_error(
+            span,
+            "no directive is open that this could belong to",
+        )),
     }
 }
 
@@ -218,26 +265,43 @@ type Remaining = std::iter::Peekable<std::vec::IntoIter<(Piece, Span)>>;
 fn nest(pieces: &mut Remaining) -> Parsed<(ExpressionKind, Option<(Piece, Span)>)> {
     let (mut parts, mut is_plain) = (Vec::new(), true);
     let closing = loop {
-        let Some((piece, mut span)) = pieces.next() else { break None };
-        is_plain &= !matches!(piece, Piece::Interpolation(_) | Piece::If(_) | Piece::For(_));
+        let Some((piece, mut span)) = pieces.next() else {
+            break None;
+        };
+        is_plain &= !matches!(
+            piece,
+            Piece::Interpolation(_) | Piece::If(_) | Piece::For(_)
+        );
         parts.push(match piece {
             Piece::Text(mut text) => {
-                while let Some((Piece::Text(more), end)) = pieces.next_if(|(next, _)| matches!(next, Piece::Text(_))) {
+                while let Some((Piece::Text(more), end)) =
+                    pieces.next_if(|(next, _)| matches!(next, Piece::Text(_)))
+                {
                     text.push_str(&more);
                     span = span.to(end);
                 }
-                Expression { kind: ExpressionKind::Literal(Value::string(text)), span }
+                Expression {
+                    kind: ExpressionKind::Literal(Value::string(text)),
+                    span,
+                }
             }
             Piece::Interpolation(inner) => inner,
             Piece::If(condition) => choice(condition, span, pieces)?,
             Piece::For(iteration) => match branch(span, pieces)? {
-                (body, Piece::EndFor) => Expression { span: body.span, kind: ExpressionKind::Repetition(iteration.giving(body).into()) },
+                (body, Piece::EndFor) => Expression {
+                    span: body.span,
+                    kind: ExpressionKind::Repetition(iteration.giving(body).into()),
+                },
                 _ => return Err(syntax_error(span, "this `for` has no `endfor`")),
             },
             closing => break Some((closing, span)),
         });
     };
-    let kind = if is_plain { parts.pop().map_or_else(empty, |text| text.kind) } else { ExpressionKind::Template(parts) };
+    let kind = if is_plain {
+        parts.pop().map_or_else(empty, |text| text.kind)
+    } else {
+        ExpressionKind::Template(parts)
+    };
     Ok((kind, closing))
 }
 
@@ -247,7 +311,13 @@ fn empty() -> ExpressionKind {
 
 fn branch(opening: Span, pieces: &mut Remaining) -> Parsed<(Expression, Piece)> {
     match with_stack(|| nest(pieces))? {
-        (kind, Some((closing, end))) => Ok((Expression { kind, span: opening.to(end) }, closing)),
+        (kind, Some((closing, end))) => Ok((
+            Expression {
+                kind,
+                span: opening.to(end),
+            },
+            closing,
+        )),
         (_, None) => Err(syntax_error(opening, "this directive is not closed")),
     }
 }
@@ -256,10 +326,26 @@ fn choice(condition: Expression, opening: Span, pieces: &mut Remaining) -> Parse
     let (then, closing) = branch(opening, pieces)?;
     let (otherwise, closing) = match closing {
         Piece::Else => branch(opening, pieces)?,
-        closing => (Expression { kind: empty(), span: then.span }, closing),
+        closing => (
+            Expression {
+                kind: empty(),
+                span: then.span,
+            },
+            closing,
+        ),
     };
     match closing {
-        Piece::EndIf => Ok(Expression { span: otherwise.span, kind: ExpressionKind::Conditional(Conditional { condition, then, otherwise }.into()) }),
+        Piece::EndIf => Ok(Expression {
+            span: otherwise.span,
+            kind: ExpressionKind::Conditional(
+                Conditional {
+                    condition,
+                    then,
+                    otherwise,
+                }
+                .into(),
+            ),
+        }),
         _ => Err(syntax_error(opening, "this `if` has no `endif`")),
     }
 }

@@ -1,4 +1,5 @@
-//! The tree of an expression. Chains of operators and of steps are flat, so only nesting makes a tree deep.
+//! The tree of an expression. Chains of operators and of steps are flat, so only nesting makes a
+//! tree deep.
 
 use pravo_diag::Span;
 
@@ -18,7 +19,8 @@ pub enum ExpressionKind {
     Variable(Name),
     Tuple(Vec<Expression>),
     Object(Vec<Item>),
-    /// Parts whose values are joined to a string. A directive `if` is a conditional between two templates.
+    /// Parts whose values are joined to a string. A directive `if` is a conditional between two
+    /// templates.
     Template(Vec<Expression>),
     /// A template that is one interpolation. It has the value of that, of whatever type.
     Interpolation(Box<Expression>),

@@ -29,13 +29,16 @@ enum Parts {
 #[derive(Clone, Debug)]
 pub struct Field {
     pub constraint: Constraint,
-    /// The value of an optional attribute that is missing or null. It is null if no default is given.
+    /// The value of an optional attribute that is missing or null. It is null if no default is
+    /// given.
     pub default: Option<Value>,
 }
 
 type Parsed<T> = std::result::Result<T, Diagnostic>;
 
-const NAMES: [&str; 9] = ["any", "bool", "number", "string", "list", "set", "map", "tuple", "object"];
+const NAMES: [&str; 9] = [
+    "any", "bool", "number", "string", "list", "set", "map", "tuple", "object",
+];
 
 fn invalid(expression: &Expression, message: impl Into<String>) -> Diagnostic {
     Diagnostic::error("hcl.constraint", message).at(expression.span, "")
@@ -43,7 +46,10 @@ fn invalid(expression: &Expression, message: impl Into<String>) -> Diagnostic {
 
 impl From<Type> for Constraint {
     fn from(ty: Type) -> Self {
-        Self { ty, parts: Parts::None }
+        Self {
+            ty,
+            parts: Parts::None,
+        }
     }
 }
 
@@ -68,24 +74,41 @@ impl Constraint {
                 name => Err(misused(expression, name)),
             },
             ExpressionKind::Call(call) => match call.arguments.as_slice() {
-                [argument] if !call.expands => Self::construct(expression, &call.name, argument, evaluator),
+                [argument] if !call.expands => {
+                    Self::construct(expression, &call.name, argument, evaluator)
+                }
                 _ => Err(misused(expression, &call.name)),
             },
-            _ => Err(invalid(expression, "expected a type").with_help("types are written without quotes, as in `string` or `list(number)`")),
+            _ => Err(invalid(expression, "expected a type")
+                .with_help("types are written without quotes, as in `string` or `list(number)`")),
         })
     }
 
-    fn construct(whole: &Expression, name: &str, argument: &Expression, evaluator: &Evaluator<'_>) -> Parsed<Self> {
+    fn construct(
+        whole: &Expression,
+        name: &str,
+        argument: &Expression,
+        evaluator: &Evaluator<'_>,
+    ) -> Parsed<Self> {
         let collection = |ty: fn(Type) -> Type| {
-            Self::read(argument, evaluator).map(|element| Self { ty: ty(element.ty.clone()), parts: Parts::Element(element.into()) })
+            Self::read(argument, evaluator).map(|element| Self {
+                ty: ty(element.ty.clone()),
+                parts: Parts::Element(element.into()),
+            })
         };
         match (name, &argument.kind) {
             ("list", _) => collection(Type::list),
             ("set", _) => collection(Type::set),
             ("map", _) => collection(Type::map),
             ("tuple", ExpressionKind::Tuple(elements)) => {
-                let elements: Vec<Self> = elements.iter().map(|element| Self::read(element, evaluator)).collect::<Parsed<_>>()?;
-                Ok(Self { ty: Type::Tuple(elements.iter().map(|element| element.ty.clone()).collect()), parts: Parts::Tuple(elements) })
+                let elements: Vec<Self> = elements
+                    .iter()
+                    .map(|element| Self::read(element, evaluator))
+                    .collect::<Parsed<_>>()?;
+                Ok(Self {
+                    ty: Type::Tuple(elements.iter().map(|element| element.ty.clone()).collect()),
+                    parts: Parts::Tuple(elements),
+                })
             }
             ("object", ExpressionKind::Object(items)) => Self::object(items, evaluator),
             _ => Err(misused(whole, name)),
@@ -95,12 +118,27 @@ impl Constraint {
     fn object(items: &[Item], evaluator: &Evaluator<'_>) -> Parsed<Self> {
         let mut fields = BTreeMap::new();
         for Item { key, value } in items {
-            let name = key.as_keyword().ok_or_else(|| invalid(key, "expected the name of an attribute, without quotes"))?;
-            if fields.insert(Name::from(name), Field::read(value, evaluator)?).is_some() {
-                return Err(invalid(key, format!("the attribute `{name}` is declared twice")));
+            let name = key
+                .as_keyword()
+                .ok_or_else(|| invalid(key, "expected the name of an attribute, without quotes"))?;
+            if fields
+                .insert(Name::from(name), Field::read(value, evaluator)?)
+                .is_some()
+            {
+                return Err(invalid(
+                    key,
+                    format!("the attribute `{name}` is declared twice"),
+                ));
             }
         }
-        Ok(Self { ty: Type::object(fields.iter().map(|(name, field)| (name.clone(), field.constraint.ty.clone()))), parts: Parts::Object(fields) })
+        Ok(Self {
+            ty: Type::object(
+                fields
+                    .iter()
+                    .map(|(name, field)| (name.clone(), field.constraint.ty.clone())),
+            ),
+            parts: Parts::Object(fields),
+        })
     }
 
     /// The type of the values that result, in which no attribute is optional.
@@ -118,7 +156,11 @@ impl Constraint {
     }
 
     pub fn fields(&self) -> Option<&BTreeMap<Name, Field>> {
-        if let Parts::Object(fields) = &self.parts { Some(fields) } else { None }
+        if let Parts::Object(fields) = &self.parts {
+            Some(fields)
+        } else {
+            None
+        }
     }
 
     pub(crate) fn apply(&self, value: &Value, budget: &Budget) -> Result<Value> {
@@ -128,16 +170,31 @@ impl Constraint {
     /// Adds the optional attributes. What does not fit is left for the conversion to report.
     fn complete(&self, value: &Value, budget: &Budget) -> Result<Value> {
         budget.spend(1)?;
-        let part = |index, part: &Value| self.element(index).map_or_else(|| Ok(part.clone()), |element| element.complete(part, budget));
+        let part = |index, part: &Value| {
+            self.element(index).map_or_else(
+                || Ok(part.clone()),
+                |element| element.complete(part, budget),
+            )
+        };
         let completed = match (value.data(), &self.parts) {
             (_, Parts::None) => return Ok(value.clone()),
             (Data::Null, _) => Value::null(self.complete_type(value.ty(), budget)?),
-            (Data::Unknown(known), _) => Value::refined(self.complete_type(value.ty(), budget)?, Refinement::clone(known)),
+            (Data::Unknown(known), _) => Value::refined(
+                self.complete_type(value.ty(), budget)?,
+                Refinement::clone(known),
+            ),
             (Data::Sequence(elements), _) if self.ty.is_sequence() => {
-                let elements: Vec<Value> = elements.iter().enumerate().map(|(index, element)| part(index, element)).collect::<Result<_>>()?;
+                let elements: Vec<Value> = elements
+                    .iter()
+                    .enumerate()
+                    .map(|(index, element)| part(index, element))
+                    .collect::<Result<_>>()?;
                 match elements.first().map(|first| first.ty().clone()) {
                     None => Value::sequence(&self.complete_type(value.ty(), budget)?, elements),
-                    Some(ty) if value.ty().element().is_some() && elements.iter().all(|element| *element.ty() == ty) => {
+                    Some(ty)
+                        if value.ty().element().is_some()
+                            && elements.iter().all(|element| *element.ty() == ty) =>
+                    {
                         Value::sequence(&value.ty().with_element(ty), elements)
                     }
                     Some(_) => Value::tuple(elements),
@@ -145,14 +202,28 @@ impl Constraint {
             }
             (Data::Mapping(entries), Parts::Object(fields)) => {
                 budget.spend(fields.len())?;
-                let attributes =
-                    fields.iter().filter_map(|(name, field)| Some(field.complete(entries.get(name), budget)?.map(|value| (name.clone(), value))));
+                let attributes = fields.iter().filter_map(|(name, field)| {
+                    Some(
+                        field
+                            .complete(entries.get(name), budget)?
+                            .map(|value| (name.clone(), value)),
+                    )
+                });
                 Value::object(attributes.collect::<Result<Entries>>()?)
             }
-            (Data::Mapping(entries), Parts::Element(constraint)) if self.ty.is_mapping() => match value.ty().element() {
-                Some(element) if entries.is_empty() => Value::map(constraint.complete_type(element, budget)?, Entries::new()),
-                _ => Value::object(entries.iter().map(|(key, value)| Ok((key.clone(), part(0, value)?))).collect::<Result<_>>()?),
-            },
+            (Data::Mapping(entries), Parts::Element(constraint)) if self.ty.is_mapping() => {
+                match value.ty().element() {
+                    Some(element) if entries.is_empty() => {
+                        Value::map(constraint.complete_type(element, budget)?, Entries::new())
+                    }
+                    _ => Value::object(
+                        entries
+                            .iter()
+                            .map(|(key, value)| Ok((key.clone(), part(0, value)?)))
+                            .collect::<Result<_>>()?,
+                    ),
+                }
+            }
             _ => return Ok(value.clone()),
         };
         budget.admit(&completed)?;
@@ -161,25 +232,53 @@ impl Constraint {
 
     fn complete_type(&self, ty: &Type, budget: &Budget) -> Result<Type> {
         budget.spend(1)?;
-        let part = |index, part: &Type| self.element(index).map_or_else(|| Ok(part.clone()), |element| element.complete_type(part, budget));
+        let part = |index, part: &Type| {
+            self.element(index).map_or_else(
+                || Ok(part.clone()),
+                |element| element.complete_type(part, budget),
+            )
+        };
         Ok(match (ty, &self.parts) {
             (_, Parts::Object(fields)) if ty.is_mapping() => {
                 let mut attributes = Vec::new();
                 for (name, field) in fields {
                     // A map may lack an optional key, so its elements need not fit that attribute.
-                    let fits = |element: &&Type| field.default.is_none() || converted_type(element, &field.constraint.ty, budget).is_some();
-                    match if let Type::Object(given) = ty { given.get(name) } else { ty.element().filter(fits) } {
-                        Some(given) => attributes.push((name.clone(), field.constraint.complete_type(given, budget)?)),
-                        None if field.default.is_some() => attributes.push((name.clone(), field.constraint.ty.clone())),
+                    let fits = |element: &&Type| {
+                        field.default.is_none()
+                            || converted_type(element, &field.constraint.ty, budget).is_some()
+                    };
+                    match if let Type::Object(given) = ty {
+                        given.get(name)
+                    } else {
+                        ty.element().filter(fits)
+                    } {
+                        Some(given) => attributes
+                            .push((name.clone(), field.constraint.complete_type(given, budget)?)),
+                        None if field.default.is_some() => {
+                            attributes.push((name.clone(), field.constraint.ty.clone()))
+                        }
                         None => {}
                     }
                 }
                 budget.spend(fields.len())?;
                 Type::object(attributes)
             }
-            (Type::List(element) | Type::Set(element) | Type::Map(element), _) => ty.with_element(part(0, element)?),
-            (Type::Tuple(elements), _) => Type::Tuple(elements.iter().enumerate().map(|(index, ty)| part(index, ty)).collect::<Result<_>>()?),
-            (Type::Object(given), _) => Type::object(given.iter().map(|(name, ty)| Ok((name.clone(), part(0, ty)?))).collect::<Result<Vec<_>>>()?),
+            (Type::List(element) | Type::Set(element) | Type::Map(element), _) => {
+                ty.with_element(part(0, element)?)
+            }
+            (Type::Tuple(elements), _) => Type::Tuple(
+                elements
+                    .iter()
+                    .enumerate()
+                    .map(|(index, ty)| part(index, ty))
+                    .collect::<Result<_>>()?,
+            ),
+            (Type::Object(given), _) => Type::object(
+                given
+                    .iter()
+                    .map(|(name, ty)| Ok((name.clone(), part(0, ty)?)))
+                    .collect::<Result<Vec<_>>>()?,
+            ),
             _ => ty.clone(),
         })
     }
@@ -189,41 +288,78 @@ impl Field {
     fn read(expression: &Expression, evaluator: &Evaluator<'_>) -> Parsed<Self> {
         let arguments = match &expression.kind {
             ExpressionKind::Call(call) if &*call.name == "optional" => call.arguments.as_slice(),
-            _ => return Ok(Self { constraint: Constraint::read(expression, evaluator)?, default: None }),
+            _ => {
+                return Ok(Self {
+                    constraint: Constraint::read(expression, evaluator)?,
+                    default: None,
+                });
+            }
         };
-        let ([ty] | [ty, _]) = arguments else { return Err(invalid(expression, "`optional` takes a type, and perhaps a default")) };
+        let ([ty] | [ty, _]) = arguments else {
+            return Err(invalid(
+                expression,
+                "`optional` takes a type, and perhaps a default",
+            ));
+        };
         let constraint = Constraint::read(ty, evaluator)?;
         let default = match arguments.get(1) {
-            Some(default) => evaluator.constrain(&evaluator.constant(default)?, &constraint, default.span)?,
+            Some(default) => {
+                evaluator.constrain(&evaluator.constant(default)?, &constraint, default.span)?
+            }
             None => Value::null(constraint.ty.clone()),
         };
-        Ok(Self { constraint, default: Some(default) })
+        Ok(Self {
+            constraint,
+            default: Some(default),
+        })
     }
 
     /// `None` if the attribute is required and missing.
     fn complete(&self, given: Option<&Value>, budget: &Budget) -> Option<Result<Value>> {
-        let has_default = self.default.as_ref().is_some_and(|default| !default.is_null());
-        let Some(given) = given.filter(|given| !(has_default && given.is_null())) else { return self.default.clone().map(Ok) };
-        Some(self.constraint.complete(given, budget).map(|value| match value.data() {
-            Data::Unknown(_) if has_default => {
-                Value::refined(value.ty().clone(), Refinement { not_null: true, ..value.bounds() }).marked(value.marks())
+        let has_default = self
+            .default
+            .as_ref()
+            .is_some_and(|default| !default.is_null());
+        let Some(given) = given.filter(|given| !(has_default && given.is_null())) else {
+            return self.default.clone().map(Ok);
+        };
+        Some(self.constraint.complete(given, budget).map(|value| {
+            match value.data() {
+                Data::Unknown(_) if has_default => Value::refined(
+                    value.ty().clone(),
+                    Refinement {
+                        not_null: true,
+                        ..value.bounds()
+                    },
+                )
+                .marked(value.marks()),
+                _ => value,
             }
-            _ => value,
         }))
     }
 }
 
 fn misused(expression: &Expression, name: &str) -> Diagnostic {
     let example = match name {
-        "optional" => return invalid(expression, "only an attribute of an object can be `optional`"),
+        "optional" => {
+            return invalid(
+                expression,
+                "only an attribute of an object can be `optional`",
+            );
+        }
         "any" | "bool" | "number" | "string" => name.to_owned(),
         "list" | "set" | "map" => format!("{name}(string)"),
         "tuple" => "tuple([string, number])".to_owned(),
         "object" => "object({ name = string })".to_owned(),
         _ => {
-            let help = nearest(name, NAMES).map(|near| format!("did you mean `{near}`?")).unwrap_or_default();
+            let help = nearest(name, NAMES)
+                .map(|near| format!("did you mean `{near}`?"))
+                .unwrap_or_default();
             return invalid(expression, format!("there is no type `{name}`")).with_help(help);
         }
     };
-    invalid(expression, format!("the type `{name}` is written as in `{example}`"))
+    invalid(
+        expression,
+        format!("the type `{name}` is written as in `{example}`"),
+    )
 }

@@ -16,7 +16,8 @@ pub(crate) use unify::unify;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Type {
-    /// `any`. Only `null` and unknown values have this type. As the target of a conversion, it accepts every type.
+    /// `any`. Only `null` and unknown values have this type. As the target of a conversion, it
+    /// accepts every type.
     Dynamic,
     Bool,
     Number,
@@ -47,7 +48,11 @@ impl Type {
 
     /// The type of the elements of a list, set or map.
     pub fn element(&self) -> Option<&Self> {
-        if let Self::List(element) | Self::Set(element) | Self::Map(element) = self { Some(element) } else { None }
+        if let Self::List(element) | Self::Set(element) | Self::Map(element) = self {
+            Some(element)
+        } else {
+            None
+        }
     }
 
     /// The same kind of collection, with other elements.
@@ -61,9 +66,20 @@ impl Type {
 
     /// The types that are directly inside this one.
     pub(crate) fn parts(&self) -> impl Iterator<Item = &Self> {
-        let elements = if let Self::Tuple(elements) = self { Some(elements.iter()) } else { None };
-        let attributes = if let Self::Object(attributes) = self { Some(attributes.values()) } else { None };
-        self.element().into_iter().chain(elements.into_iter().flatten()).chain(attributes.into_iter().flatten())
+        let elements = if let Self::Tuple(elements) = self {
+            Some(elements.iter())
+        } else {
+            None
+        };
+        let attributes = if let Self::Object(attributes) = self {
+            Some(attributes.values())
+        } else {
+            None
+        };
+        self.element()
+            .into_iter()
+            .chain(elements.into_iter().flatten())
+            .chain(attributes.into_iter().flatten())
     }
 
     pub fn is_primitive(&self) -> bool {
@@ -83,8 +99,16 @@ impl Type {
     }
 
     pub(crate) fn size_and_depth(&self) -> (usize, usize) {
-        let names = if let Self::Object(attributes) = self { attributes.keys().map(|name| name.len() / UNIT_BYTES).sum() } else { 0 };
-        self.parts().map(Self::size_and_depth).fold((1 + names, 0), |(size, depth), part| (size + part.0, depth.max(part.1 + 1)))
+        let names = if let Self::Object(attributes) = self {
+            attributes.keys().map(|name| name.len() / UNIT_BYTES).sum()
+        } else {
+            0
+        };
+        self.parts()
+            .map(Self::size_and_depth)
+            .fold((1 + names, 0), |(size, depth), part| {
+                (size + part.0, depth.max(part.1 + 1))
+            })
     }
 
     /// The kind of type, for a message. It names no attributes, because they can come from secrets.
@@ -114,9 +138,25 @@ impl fmt::Display for Type {
             Self::List(element) => write!(f, "list({element})"),
             Self::Set(element) => write!(f, "set({element})"),
             Self::Map(element) => write!(f, "map({element})"),
-            Self::Tuple(elements) => write!(f, "tuple([{}])", elements.iter().map(Self::to_string).collect::<Vec<_>>().join(", ")),
+            Self::Tuple(elements) => write!(
+                f,
+                "tuple([{}])",
+                elements
+                    .iter()
+                    .map(Self::to_string)
+                    .collect::<Vec<_>>()
+                    .join(", ")
+            ),
             Self::Object(attributes) => {
-                write!(f, "object({{{}}})", attributes.iter().map(|(name, ty)| format!("{name} = {ty}")).collect::<Vec<_>>().join(", "))
+                write!(
+                    f,
+                    "object({{{}}})",
+                    attributes
+                        .iter()
+                        .map(|(name, ty)| format!("{name} = {ty}"))
+                        .collect::<Vec<_>>()
+                        .join(", ")
+                )
             }
         }
     }

@@ -1,6 +1,7 @@
 //! The one type to which several others can be converted.
 //!
-//! Only types are looked at, so a conversion to the result can still fail: a tuple of strings and a set of numbers unify to the set.
+//! Only types are looked at, so a conversion to the result can still fail: a tuple of strings and a
+//! set of numbers unify to the set.
 
 use std::mem::discriminant;
 
@@ -10,10 +11,24 @@ use crate::limits::Budget;
 /// `None` if there is no such type, or if the budget is used up.
 pub(crate) fn unify(types: &[&Type], budget: &Budget) -> Option<Type> {
     budget.spend(types.len()).ok()?;
-    let typed: Vec<&Type> = types.iter().copied().filter(|ty| **ty != Type::Dynamic).collect();
-    let Some(&first) = typed.first() else { return Some(Type::Dynamic) };
-    if !first.is_primitive() && typed.iter().all(|ty| discriminant(*ty) == discriminant(first)) {
-        return if typed.len() < types.len() { Some(Type::Dynamic) } else { of_one_kind(first, types, budget) };
+    let typed: Vec<&Type> = types
+        .iter()
+        .copied()
+        .filter(|ty| **ty != Type::Dynamic)
+        .collect();
+    let Some(&first) = typed.first() else {
+        return Some(Type::Dynamic);
+    };
+    if !first.is_primitive()
+        && typed
+            .iter()
+            .all(|ty| discriminant(*ty) == discriminant(first))
+    {
+        return if typed.len() < types.len() {
+            Some(Type::Dynamic)
+        } else {
+            of_one_kind(first, types, budget)
+        };
     }
     let has = |test: fn(&Type) -> bool| typed.iter().any(|ty| test(ty));
     if has(|ty| matches!(ty, Type::Object(_))) && has(|ty| matches!(ty, Type::Tuple(_))) {
@@ -35,19 +50,33 @@ fn of_one_kind(first: &Type, types: &[&Type], budget: &Budget) -> Option<Type> {
         return as_collection(types, budget);
     }
     let mut rows: Vec<_> = types.iter().map(|ty| ty.parts()).collect();
-    let columns = first.parts().map(|_| unify(&rows.iter_mut().filter_map(Iterator::next).collect::<Vec<_>>(), budget));
+    let columns = first.parts().map(|_| {
+        unify(
+            &rows
+                .iter_mut()
+                .filter_map(Iterator::next)
+                .collect::<Vec<_>>(),
+            budget,
+        )
+    });
     let parts: Vec<Type> = columns.collect::<Option<_>>()?;
     let unified = match first {
         Type::Object(attributes) => Type::object(attributes.keys().cloned().zip(parts)),
         _ => Type::Tuple(parts.into()),
     };
-    if accepts_all(&unified, types, budget) { Some(unified) } else { as_collection(types, budget) }
+    if accepts_all(&unified, types, budget) {
+        Some(unified)
+    } else {
+        as_collection(types, budget)
+    }
 }
 
-/// Unifies types of one kind to a collection of all their parts. Tuples become a list, and objects a map.
+/// Unifies types of one kind to a collection of all their parts. Tuples become a list, and objects
+/// a map.
 fn as_collection(types: &[&Type], budget: &Budget) -> Option<Type> {
     let parts: Vec<&Type> = types.iter().flat_map(|ty| ty.parts()).collect();
-    // `[]` and `{}` do not stand for collections of `any`, which would make the other side lose its type.
+    // `[]` and `{}` do not stand for collections of `any`, which would make the other side lose its
+    // type.
     let element = unify(&parts, budget).filter(|_| !parts.is_empty())?;
     let unified = match types.first()? {
         Type::Object(_) => Type::map(element),
@@ -58,9 +87,17 @@ fn as_collection(types: &[&Type], budget: &Budget) -> Option<Type> {
 
 /// Unifies lists with tuples, or maps with objects.
 fn with_collections(types: &[&Type], budget: &Budget) -> Option<Type> {
-    let (structures, mut others): (Vec<&Type>, Vec<&Type>) = types.iter().partition(|ty| matches!(ty, Type::Tuple(_) | Type::Object(_)));
+    let (structures, mut others): (Vec<&Type>, Vec<&Type>) = types
+        .iter()
+        .partition(|ty| matches!(ty, Type::Tuple(_) | Type::Object(_)));
     let is_mapping = structures.first()?.is_mapping();
-    if !others.iter().all(|ty| if is_mapping { matches!(ty, Type::Map(_)) } else { matches!(ty, Type::List(_)) }) {
+    if !others.iter().all(|ty| {
+        if is_mapping {
+            matches!(ty, Type::Map(_))
+        } else {
+            matches!(ty, Type::List(_))
+        }
+    }) {
         return None;
     }
     let collection = as_collection(&structures, budget)?;
@@ -73,7 +110,10 @@ fn most_general(types: &[&Type], budget: &Budget) -> Option<Type> {
     let mut candidates = types.to_vec();
     candidates.sort_by_cached_key(|ty| preference(ty));
     candidates.dedup();
-    candidates.into_iter().find(|candidate| accepts_all(candidate, types, budget)).cloned()
+    candidates
+        .into_iter()
+        .find(|candidate| accepts_all(candidate, types, budget))
+        .cloned()
 }
 
 /// Lower is better.
@@ -84,9 +124,13 @@ fn preference(ty: &Type) -> Vec<u8> {
         Type::Tuple(_) | Type::Object(_) => 2,
         Type::Dynamic => 3,
     };
-    std::iter::once(rank).chain(ty.parts().flat_map(preference)).collect()
+    std::iter::once(rank)
+        .chain(ty.parts().flat_map(preference))
+        .collect()
 }
 
 fn accepts_all(target: &Type, types: &[&Type], budget: &Budget) -> bool {
-    types.iter().all(|ty| converted_type(ty, target, budget).is_some())
+    types
+        .iter()
+        .all(|ty| converted_type(ty, target, budget).is_some())
 }

@@ -9,7 +9,8 @@ impl Value {
         match (&self.data, &other.data) {
             (Data::Unknown(_), Data::Unknown(_)) => None,
             (Data::Unknown(refinement), _) => {
-                let differs = refinement.excludes(other) || (!other.is_null() && !conforms(&other.ty, &self.ty));
+                let differs = refinement.excludes(other)
+                    || (!other.is_null() && !conforms(&other.ty, &self.ty));
                 differs.then_some(false)
             }
             (_, Data::Unknown(_)) => other.equals(self),
@@ -27,15 +28,33 @@ impl Value {
             (Data::Bool(a), Data::Bool(b)) => Some(a == b),
             (Data::Number(a), Data::Number(b)) => Some(a == b),
             (Data::String(a), Data::String(b)) => Some(a == b),
-            (Data::Sequence(_), Data::Sequence(_)) if matches!(self.ty, Type::Set(_)) && !(self.is_wholly_known() && other.is_wholly_known()) => None,
-            (Data::Sequence(a), Data::Sequence(b)) if a.len() == b.len() => {
-                a.iter().zip(b.iter()).map(|(a, b)| a.equals_of_same_type(b)).find(|equal| *equal != Some(true)).unwrap_or(Some(true))
+            (Data::Sequence(_), Data::Sequence(_))
+                if matches!(self.ty, Type::Set(_))
+                    && !(self.is_wholly_known() && other.is_wholly_known()) =>
+            {
+                None
             }
+            (Data::Sequence(a), Data::Sequence(b)) if a.len() == b.len() => a
+                .iter()
+                .zip(b.iter())
+                .map(|(a, b)| a.equals_of_same_type(b))
+                .find(|equal| *equal != Some(true))
+                .unwrap_or(Some(true)),
             (Data::Mapping(a), Data::Mapping(b)) if a.keys().eq(b.keys()) => {
-                let results: Vec<_> = a.values().zip(b.values()).map(|(a, b)| a.equals_of_same_type(b)).collect();
-                if results.contains(&Some(false)) { Some(false) } else { (!results.contains(&None)).then_some(true) }
+                let results: Vec<_> = a
+                    .values()
+                    .zip(b.values())
+                    .map(|(a, b)| a.equals_of_same_type(b))
+                    .collect();
+                if results.contains(&Some(false)) {
+                    Some(false)
+                } else {
+                    (!results.contains(&None)).then_some(true)
+                }
             }
-            (Data::Unknown(_) | Data::Null, _) | (_, Data::Unknown(_) | Data::Null) => self.equals(other),
+            (Data::Unknown(_) | Data::Null, _) | (_, Data::Unknown(_) | Data::Null) => {
+                self.equals(other)
+            }
             _ => Some(false),
         }
     }
@@ -54,9 +73,15 @@ impl Value {
 fn conforms(ty: &Type, pattern: &Type) -> bool {
     match (ty, pattern) {
         (_, Type::Dynamic) => true,
-        (Type::List(a), Type::List(b)) | (Type::Set(a), Type::Set(b)) | (Type::Map(a), Type::Map(b)) => conforms(a, b),
-        (Type::Tuple(a), Type::Tuple(b)) => a.len() == b.len() && a.iter().zip(b.iter()).all(|(a, b)| conforms(a, b)),
-        (Type::Object(a), Type::Object(b)) => a.keys().eq(b.keys()) && a.values().zip(b.values()).all(|(a, b)| conforms(a, b)),
+        (Type::List(a), Type::List(b))
+        | (Type::Set(a), Type::Set(b))
+        | (Type::Map(a), Type::Map(b)) => conforms(a, b),
+        (Type::Tuple(a), Type::Tuple(b)) => {
+            a.len() == b.len() && a.iter().zip(b.iter()).all(|(a, b)| conforms(a, b))
+        }
+        (Type::Object(a), Type::Object(b)) => {
+            a.keys().eq(b.keys()) && a.values().zip(b.values()).all(|(a, b)| conforms(a, b))
+        }
         _ => ty == pattern,
     }
 }

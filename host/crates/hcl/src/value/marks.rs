@@ -11,9 +11,18 @@ pub struct Marks {
 }
 
 impl Marks {
-    pub const NONE: Self = Self { sensitive: false, ephemeral: false };
-    pub const SENSITIVE: Self = Self { sensitive: true, ephemeral: false };
-    pub const EPHEMERAL: Self = Self { sensitive: false, ephemeral: true };
+    pub const NONE: Self = Self {
+        sensitive: false,
+        ephemeral: false,
+    };
+    pub const SENSITIVE: Self = Self {
+        sensitive: true,
+        ephemeral: false,
+    };
+    pub const EPHEMERAL: Self = Self {
+        sensitive: false,
+        ephemeral: true,
+    };
 
     pub fn any(self) -> bool {
         self != Self::NONE
@@ -24,7 +33,10 @@ impl BitOr for Marks {
     type Output = Self;
 
     fn bitor(self, other: Self) -> Self {
-        Self { sensitive: self.sensitive || other.sensitive, ephemeral: self.ephemeral || other.ephemeral }
+        Self {
+            sensitive: self.sensitive || other.sensitive,
+            ephemeral: self.ephemeral || other.ephemeral,
+        }
     }
 }
 

@@ -1,4 +1,5 @@
-//! Typed values, which may be null, unknown or marked at any depth. They are immutable and cheap to clone.
+//! Typed values, which may be null, unknown or marked at any depth. They are immutable and cheap to
+//! clone.
 
 mod equality;
 mod marks;
@@ -54,20 +55,36 @@ struct Summary {
 
 impl Summary {
     fn of(ty: &Type, data: &Data) -> Self {
-        let leaf = |(size, depth): (usize, usize)| Self { size: saturate(size), depth: depth.try_into().unwrap_or(u8::MAX), ..Self::default() };
+        let leaf = |(size, depth): (usize, usize)| Self {
+            size: saturate(size),
+            depth: depth.try_into().unwrap_or(u8::MAX),
+            ..Self::default()
+        };
         match data {
             Data::Number(number) => leaf((1 + number.digits() / UNIT_BYTES, 0)),
             Data::String(text) => leaf((1 + text.len() / UNIT_BYTES, 0)),
-            Data::Sequence(elements) if !elements.is_empty() => elements.iter().fold(leaf((1, 0)), |summary, element| summary.with("", element)),
-            Data::Mapping(entries) if !entries.is_empty() => entries.iter().fold(leaf((1, 0)), |summary, (key, value)| summary.with(key, value)),
-            Data::Unknown(_) => Self { has_unknown: true, ..leaf(ty.size_and_depth()) },
+            Data::Sequence(elements) if !elements.is_empty() => elements
+                .iter()
+                .fold(leaf((1, 0)), |summary, element| summary.with("", element)),
+            Data::Mapping(entries) if !entries.is_empty() => {
+                entries.iter().fold(leaf((1, 0)), |summary, (key, value)| {
+                    summary.with(key, value)
+                })
+            }
+            Data::Unknown(_) => Self {
+                has_unknown: true,
+                ..leaf(ty.size_and_depth())
+            },
             _ => leaf(ty.size_and_depth()),
         }
     }
 
     fn with(self, key: &str, part: &Value) -> Self {
         Self {
-            size: self.size.saturating_add(part.summary.size).saturating_add(saturate(key.len() / UNIT_BYTES)),
+            size: self
+                .size
+                .saturating_add(part.summary.size)
+                .saturating_add(saturate(key.len() / UNIT_BYTES)),
             depth: self.depth.max(part.summary.depth.saturating_add(1)),
             has_unknown: self.has_unknown || part.summary.has_unknown,
             inner_marks: self.inner_marks | part.all_marks(),
@@ -81,12 +98,21 @@ fn saturate(size: usize) -> u32 {
 
 /// A text in the form that strings and keys have.
 pub fn normalized(text: &str) -> Name {
-    if text.is_ascii() { text.into() } else { text.nfc().collect::<String>().into() }
+    if text.is_ascii() {
+        text.into()
+    } else {
+        text.nfc().collect::<String>().into()
+    }
 }
 
 impl Value {
     fn new(ty: Type, data: Data) -> Self {
-        Self { summary: Summary::of(&ty, &data), ty, data, marks: Marks::NONE }
+        Self {
+            summary: Summary::of(&ty, &data),
+            ty,
+            data,
+            marks: Marks::NONE,
+        }
     }
 
     pub fn null(ty: Type) -> Self {
@@ -98,12 +124,22 @@ impl Value {
     }
 
     pub fn tuple(elements: Vec<Self>) -> Self {
-        Self::new(Type::Tuple(elements.iter().map(|element| element.ty.clone()).collect()), Data::Sequence(elements.into()))
+        Self::new(
+            Type::Tuple(elements.iter().map(|element| element.ty.clone()).collect()),
+            Data::Sequence(elements.into()),
+        )
     }
 
     /// The keys must be [`normalized`].
     pub fn object(entries: Entries) -> Self {
-        Self::new(Type::object(entries.iter().map(|(key, value)| (key.clone(), value.ty.clone()))), Data::Mapping(entries.into()))
+        Self::new(
+            Type::object(
+                entries
+                    .iter()
+                    .map(|(key, value)| (key.clone(), value.ty.clone())),
+            ),
+            Data::Mapping(entries.into()),
+        )
     }
 
     /// The elements must have the type `element`.
@@ -156,33 +192,69 @@ impl Value {
     }
 
     pub fn as_bool(&self) -> Option<bool> {
-        if let Data::Bool(value) = self.data { Some(value) } else { None }
+        if let Data::Bool(value) = self.data {
+            Some(value)
+        } else {
+            None
+        }
     }
 
     pub fn as_number(&self) -> Option<&Number> {
-        if let Data::Number(number) = &self.data { Some(number) } else { None }
+        if let Data::Number(number) = &self.data {
+            Some(number)
+        } else {
+            None
+        }
     }
 
     pub fn as_str(&self) -> Option<&str> {
-        if let Data::String(text) = &self.data { Some(text) } else { None }
+        if let Data::String(text) = &self.data {
+            Some(text)
+        } else {
+            None
+        }
     }
 
     /// The elements of a list, set or tuple. They do not carry its marks.
     pub fn as_sequence(&self) -> Option<&[Self]> {
-        if let Data::Sequence(elements) = &self.data { Some(elements) } else { None }
+        if let Data::Sequence(elements) = &self.data {
+            Some(elements)
+        } else {
+            None
+        }
     }
 
     /// The entries of a map or object. They do not carry its marks.
     pub fn as_mapping(&self) -> Option<&Entries> {
-        if let Data::Mapping(entries) = &self.data { Some(entries) } else { None }
+        if let Data::Mapping(entries) = &self.data {
+            Some(entries)
+        } else {
+            None
+        }
     }
 
-    /// The keys and values that `for` and `for_each` iterate over. The key of a set's element is the element.
+    /// The keys and values that `for` and `for_each` iterate over. The key of a set's element is
+    /// the element.
     pub fn items(&self) -> impl Iterator<Item = (Self, &Self)> {
         let is_set = matches!(self.ty, Type::Set(_));
         let elements = self.as_sequence().into_iter().flatten().enumerate();
-        let entries = self.as_mapping().into_iter().flatten().map(|(key, value)| (Self::new(Type::String, Data::String(key.clone())), value));
-        elements.map(move |(index, element)| (if is_set { element.clone() } else { index.into() }, element)).chain(entries)
+        let entries = self
+            .as_mapping()
+            .into_iter()
+            .flatten()
+            .map(|(key, value)| (Self::new(Type::String, Data::String(key.clone())), value));
+        elements
+            .map(move |(index, element)| {
+                (
+                    if is_set {
+                        element.clone()
+                    } else {
+                        index.into()
+                    },
+                    element,
+                )
+            })
+            .chain(entries)
     }
 
     /// The marks of the value as a whole.
@@ -197,24 +269,40 @@ impl Value {
 
     /// Adds marks.
     pub fn marked(self, marks: Marks) -> Self {
-        Self { marks: self.marks | marks, ..self }
+        Self {
+            marks: self.marks | marks,
+            ..self
+        }
     }
 
     /// Removes the marks of the value as a whole.
     pub fn unmarked(self) -> Self {
-        Self { marks: Marks::NONE, ..self }
+        Self {
+            marks: Marks::NONE,
+            ..self
+        }
     }
 
     /// Removes the marks of the value and of all its parts.
     pub fn wholly_unmarked(&self) -> Self {
-        if self.summary.inner_marks.any() { self.map_parts(Self::wholly_unmarked) } else { self.clone() }.unmarked()
+        if self.summary.inner_marks.any() {
+            self.map_parts(Self::wholly_unmarked)
+        } else {
+            self.clone()
+        }
+        .unmarked()
     }
 
     /// Replaces each element or entry with one of the same type. A set must stay in order.
     pub(crate) fn map_parts(&self, change: impl Fn(&Self) -> Self) -> Self {
         let data = match &self.data {
             Data::Sequence(elements) => Data::Sequence(elements.iter().map(change).collect()),
-            Data::Mapping(entries) => Data::Mapping(Arc::new(entries.iter().map(|(key, value)| (key.clone(), change(value))).collect())),
+            Data::Mapping(entries) => Data::Mapping(Arc::new(
+                entries
+                    .iter()
+                    .map(|(key, value)| (key.clone(), change(value)))
+                    .collect(),
+            )),
             _ => return self.clone(),
         };
         Self::new(self.ty.clone(), data).marked(self.marks)
@@ -231,7 +319,11 @@ impl Value {
 
     /// What the value is, for a message.
     pub(crate) fn describe(&self) -> &'static str {
-        if self.is_null() { "null" } else { self.ty.describe() }
+        if self.is_null() {
+            "null"
+        } else {
+            self.ty.describe()
+        }
     }
 }
 
@@ -256,6 +348,10 @@ impl From<usize> for Value {
 /// Hides what is marked.
 impl fmt::Debug for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.marks.any() { write!(f, "{:?}", self.marks) } else { write!(f, "{:?} of {}", self.data, self.ty) }
+        if self.marks.any() {
+            write!(f, "{:?}", self.marks)
+        } else {
+            write!(f, "{:?} of {}", self.data, self.ty)
+        }
     }
 }

@@ -1,7 +1,8 @@
 //! The order of sets, which `for`, `tolist` and `jsonencode` make visible.
 //!
-//! Strings, numbers and bools are in ascending order. Other values are in the order of a text that stands for them, so objects with the
-//! numbers 9, 10 and 100 come in the order 100, 10, 9. Unknown elements follow the known ones, and null is last.
+//! Strings, numbers and bools are in ascending order. Other values are in the order of a text that
+//! stands for them, so objects with the numbers 9, 10 and 100 come in the order 100, 10, 9. Unknown
+//! elements follow the known ones, and null is last.
 
 use std::cmp::Ordering;
 use std::fmt::Write;
@@ -17,7 +18,11 @@ impl Value {
         let mut members: Vec<Member> = elements.iter().map(Member::new).collect();
         members.sort();
         members.dedup_by(|a, b| a == b && a.value.is_wholly_known());
-        Self::new(Type::set(element), Data::Sequence(members.into_iter().map(|member| member.value).collect())).marked(marks)
+        Self::new(
+            Type::set(element),
+            Data::Sequence(members.into_iter().map(|member| member.value).collect()),
+        )
+        .marked(marks)
     }
 
     /// A key that is the same for known values of one type if they are equal.
@@ -35,7 +40,11 @@ struct Member {
 
 impl Member {
     fn new(value: &Value) -> Self {
-        let mut member = Self { value: value.wholly_unmarked(), text: String::new(), digits: String::new() };
+        let mut member = Self {
+            value: value.wholly_unmarked(),
+            text: String::new(),
+            digits: String::new(),
+        };
         if matches!(value.data, Data::Sequence(_) | Data::Mapping(_)) {
             member.write(value);
         }
@@ -48,7 +57,8 @@ impl Member {
             Data::Unknown(_) => self.text.push('?'),
             Data::Bool(value) => self.text.push(if *value { 'T' } else { 'F' }),
             Data::Number(number) => {
-                self.text.push_str(&number.format(Notation::General, Some(10)));
+                self.text
+                    .push_str(&number.format(Notation::General, Some(10)));
                 let _ = write!(self.digits, "{number};");
             }
             Data::String(text) => self.write_quoted(text),
@@ -96,7 +106,11 @@ impl Ord for Member {
             (Data::Bool(a), Data::Bool(b)) => a.cmp(b),
             (Data::Number(a), Data::Number(b)) => a.compare(b),
             (Data::String(a), Data::String(b)) => a.cmp(b),
-            _ => (rank(self), &self.text, &self.digits).cmp(&(rank(other), &other.text, &other.digits)),
+            _ => (rank(self), &self.text, &self.digits).cmp(&(
+                rank(other),
+                &other.text,
+                &other.digits,
+            )),
         }
     }
 }

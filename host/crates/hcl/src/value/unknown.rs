@@ -1,4 +1,5 @@
-//! Unknown values, and what is known about them nevertheless. That lets `count = "a-${x}" != "" ? 1 : 0` be planned.
+//! Unknown values, and what is known about them nevertheless. That lets
+//! `count = "a-${x}" != "" ? 1 : 0` be planned.
 
 use unicode_segmentation::UnicodeSegmentation;
 
@@ -25,7 +26,10 @@ pub struct Refinement {
 
 impl Refinement {
     pub(crate) fn not_null() -> Self {
-        Self { not_null: true, ..Self::default() }
+        Self {
+            not_null: true,
+            ..Self::default()
+        }
     }
 
     /// What is true of both.
@@ -33,8 +37,14 @@ impl Refinement {
         Self {
             not_null: self.not_null && other.not_null,
             prefix: String::new(),
-            min: self.min.zip(other.min).map(|(a, b)| std::cmp::min_by(a, b, Number::compare)),
-            max: self.max.zip(other.max).map(|(a, b)| std::cmp::max_by(a, b, Number::compare)),
+            min: self
+                .min
+                .zip(other.min)
+                .map(|(a, b)| std::cmp::min_by(a, b, Number::compare)),
+            max: self
+                .max
+                .zip(other.max)
+                .map(|(a, b)| std::cmp::max_by(a, b, Number::compare)),
             min_length: self.min_length.min(other.min_length),
             max_length: self.max_length.zip(other.max_length).map(|(a, b)| a.max(b)),
         }
@@ -42,7 +52,10 @@ impl Refinement {
 
     /// Whether every number that this allows is less than every one that `other` allows.
     pub(crate) fn is_below(&self, other: &Self) -> bool {
-        self.max.as_ref().zip(other.min.as_ref()).is_some_and(|(max, min)| max.compare(min).is_lt())
+        self.max
+            .as_ref()
+            .zip(other.min.as_ref())
+            .is_some_and(|(max, min)| max.compare(min).is_lt())
     }
 
     /// Whether the unknown value cannot turn out to be `known`.
@@ -52,7 +65,12 @@ impl Refinement {
         match known.data() {
             Data::Null => self.not_null,
             Data::String(text) => !text.starts_with(&self.prefix),
-            _ => self.is_below(&other) || other.is_below(self) || is_shorter(self, &other) || is_shorter(&other, self),
+            _ => {
+                self.is_below(&other)
+                    || other.is_below(self)
+                    || is_shorter(self, &other)
+                    || is_shorter(&other, self)
+            }
         }
     }
 }
@@ -73,11 +91,23 @@ impl Value {
 
     /// An unknown value, or a known one if the refinement leaves no choice.
     pub(crate) fn refined(ty: Type, refinement: Refinement) -> Self {
-        let length = refinement.max_length.filter(|max| refinement.not_null && *max == refinement.min_length);
+        let length = refinement
+            .max_length
+            .filter(|max| refinement.not_null && *max == refinement.min_length);
         match (&ty, length, &refinement) {
             (Type::Dynamic, ..) => Self::untyped(),
-            (Type::Number, _, Refinement { not_null: true, min: Some(min), max: Some(max), .. }) if min == max => min.clone().into(),
-            (Type::List(element), Some(length), _) | (Type::Set(element), Some(length @ 0..=1), _) => {
+            (
+                Type::Number,
+                _,
+                Refinement {
+                    not_null: true,
+                    min: Some(min),
+                    max: Some(max),
+                    ..
+                },
+            ) if min == max => min.clone().into(),
+            (Type::List(element), Some(length), _)
+            | (Type::Set(element), Some(length @ 0..=1), _) => {
                 Self::sequence(&ty, vec![Self::unknown(Type::clone(element)); length])
             }
             (Type::Map(element), Some(0), _) => Self::map(Type::clone(element), Default::default()),
@@ -85,23 +115,50 @@ impl Value {
         }
     }
 
-    /// An unknown string that starts with `start`, except for a last character that could still combine with the next.
+    /// An unknown string that starts with `start`, except for a last character that could still
+    /// combine with the next.
     pub(crate) fn starting_with(start: &str) -> Self {
-        let start = normalized(start.get(..start.floor_char_boundary(LONGEST_PREFIX)).unwrap_or_default());
-        let open = start.graphemes(true).next_back().filter(|last| last.len() > 1 || !DELIMITERS.contains(last)).unwrap_or_default();
-        Self::refined(Type::String, Refinement { prefix: start.strip_suffix(open).unwrap_or_default().to_owned(), ..Refinement::not_null() })
+        let start = normalized(
+            start
+                .get(..start.floor_char_boundary(LONGEST_PREFIX))
+                .unwrap_or_default(),
+        );
+        let open = start
+            .graphemes(true)
+            .next_back()
+            .filter(|last| last.len() > 1 || !DELIMITERS.contains(last))
+            .unwrap_or_default();
+        Self::refined(
+            Type::String,
+            Refinement {
+                prefix: start.strip_suffix(open).unwrap_or_default().to_owned(),
+                ..Refinement::not_null()
+            },
+        )
     }
 
     /// What is known about an unknown value, or the same facts about a known number or collection.
     pub fn bounds(&self) -> Refinement {
-        let lengths = |min_length, max| Refinement { min_length, max_length: Some(max), ..Refinement::not_null() };
+        let lengths = |min_length, max| Refinement {
+            min_length,
+            max_length: Some(max),
+            ..Refinement::not_null()
+        };
         match &self.data {
             Data::Null => Refinement::default(),
             Data::Unknown(refinement) => Refinement::clone(refinement),
-            Data::Number(number) => Refinement { min: Some(Number::clone(number)), max: Some(Number::clone(number)), ..Refinement::not_null() },
+            Data::Number(number) => Refinement {
+                min: Some(Number::clone(number)),
+                max: Some(Number::clone(number)),
+                ..Refinement::not_null()
+            },
             Data::Sequence(elements) if !self.has_known_length() => lengths(1, elements.len()),
-            Data::Sequence(elements) if self.ty.element().is_some() => lengths(elements.len(), elements.len()),
-            Data::Mapping(entries) if self.ty.element().is_some() => lengths(entries.len(), entries.len()),
+            Data::Sequence(elements) if self.ty.element().is_some() => {
+                lengths(elements.len(), elements.len())
+            }
+            Data::Mapping(entries) if self.ty.element().is_some() => {
+                lengths(entries.len(), entries.len())
+            }
             _ => Refinement::not_null(),
         }
     }
@@ -109,7 +166,9 @@ impl Value {
     /// Unknown elements of a set may turn out to be equal to others.
     pub(crate) fn has_known_length(&self) -> bool {
         match (&self.ty, &self.data) {
-            (Type::Set(_), Data::Sequence(elements)) => elements.len() == 1 || self.is_wholly_known(),
+            (Type::Set(_), Data::Sequence(elements)) => {
+                elements.len() == 1 || self.is_wholly_known()
+            }
             _ => self.is_known(),
         }
     }

@@ -20,23 +20,44 @@ fn read(name: &str) -> String {
 #[test]
 fn results_are_those_of_terraform() {
     let listed = read("differences.txt");
-    let mut listed: BTreeSet<&str> = listed.lines().filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace).collect();
+    let mut listed: BTreeSet<&str> = listed
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+        .flat_map(str::split_whitespace)
+        .collect();
     let mut wrong = Vec::new();
-    for line in ["expressions.jsonl", "more.jsonl"].map(read).concat().lines() {
+    for line in ["expressions.jsonl", "more.jsonl"]
+        .map(read)
+        .concat()
+        .lines()
+    {
         let mut case: Map<String, Json> = serde_json::from_str(line).unwrap();
-        let [id, expression, constraint] = ["id", "expr", "convert_to"].map(|key| case.remove(key).map(|text| text.as_str().unwrap().to_owned()));
+        let [id, expression, constraint] = ["id", "expr", "convert_to"].map(|key| {
+            case.remove(key)
+                .map(|text| text.as_str().unwrap().to_owned())
+        });
         let (id, expression, expected) = (id.unwrap(), expression.unwrap(), Json::Object(case));
         let (found, note) = outcome(&expression, constraint.as_deref());
         match (found == expected, listed.remove(id.as_str())) {
             (true, true) => wrong.push(format!("{id} passes; remove it from differences.txt")),
-            (false, false) => {
-                wrong.push(format!("{id}: {expression} {}\n  expected {expected}\n  found    {found} {note}", constraint.unwrap_or_default()))
-            }
+            (false, false) => wrong.push(format!(
+                "{id}: {expression} {}\n  expected {expected}\n  found    {found} {note}",
+                constraint.unwrap_or_default()
+            )),
             _ => {}
         }
     }
-    wrong.extend(listed.iter().map(|id| format!("{id} is in differences.txt, but is not a case")));
-    assert!(wrong.is_empty(), "{} cases:\n{}", wrong.len(), wrong.join("\n"));
+    wrong.extend(
+        listed
+            .iter()
+            .map(|id| format!("{id} is in differences.txt, but is not a case")),
+    );
+    assert!(
+        wrong.is_empty(),
+        "{} cases:\n{}",
+        wrong.len(),
+        wrong.join("\n")
+    );
 }
 
 /// The result in the form of the data, and the message of an error.
@@ -50,7 +71,9 @@ fn outcome(expression: &str, constraint: Option<&str>) -> (Json, String) {
         Err(error) => return (json!({"error": true}), error.summary),
     };
     // The recordings are outputs, which can hold neither an ephemeral value nor an infinity.
-    let Some(recorded) = value_json(&value).filter(|_| !value.all_marks().ephemeral) else { return (json!({"error": true}), String::new()) };
+    let Some(recorded) = value_json(&value).filter(|_| !value.all_marks().ephemeral) else {
+        return (json!({"error": true}), String::new());
+    };
     let mut outcome = json!({"value": recorded, "type": type_json(value.ty())});
     if value.all_marks().sensitive {
         outcome["sensitive"] = sensitive_paths(&value, &[]).into();
@@ -63,8 +86,13 @@ fn evaluate(body: &syntax::Body, constraint: Option<&str>) -> Result<Value, Diag
     let evaluator = Evaluator::new(&world, Limits::default());
     let expression = &body.content(|_| None)?.blocks[0].body.attributes()?[0].value;
     let value = evaluator.evaluate(expression, &world)?;
-    let Some(constraint) = constraint else { return Ok(value) };
-    let constraint = Constraint::parse(&syntax::parse_expression(FileId(0), constraint)?, &evaluator)?;
+    let Some(constraint) = constraint else {
+        return Ok(value);
+    };
+    let constraint = Constraint::parse(
+        &syntax::parse_expression(FileId(0), constraint)?,
+        &evaluator,
+    )?;
     evaluator.constrain(&value, &constraint, expression.span)
 }
 
@@ -73,7 +101,9 @@ fn number_json(number: &Number) -> Option<Json> {
     let float = number.to_f64();
     let text = match number.to_i64() {
         Some(integer) => integer.to_string(),
-        None if !number.is_integer() && Number::from_f64(float)?.compare(number).is_eq() => float.to_string(),
+        None if !number.is_integer() && Number::from_f64(float)?.compare(number).is_eq() => {
+            float.to_string()
+        }
         None => number.to_string(),
     };
     serde_json::from_str(&text).ok()
@@ -86,24 +116,42 @@ fn value_json(value: &Value) -> Option<Json> {
         Data::Bool(value) => json!(value),
         Data::Number(number) => number_json(number)?,
         Data::String(text) => json!(**text),
-        Data::Sequence(elements) => Json::Array(elements.iter().map(value_json).collect::<Option<_>>()?),
-        Data::Mapping(entries) => {
-            Json::Object(entries.iter().map(|(key, value)| Some((key.to_string(), value_json(value)?))).collect::<Option<_>>()?)
+        Data::Sequence(elements) => {
+            Json::Array(elements.iter().map(value_json).collect::<Option<_>>()?)
         }
+        Data::Mapping(entries) => Json::Object(
+            entries
+                .iter()
+                .map(|(key, value)| Some((key.to_string(), value_json(value)?)))
+                .collect::<Option<_>>()?,
+        ),
     })
 }
 
 fn refinement_json(known: &Refinement) -> Map<String, Json> {
-    let bound = |bound: &Option<Number>| bound.as_ref().map(|number| json!([number_json(number), true]));
+    let bound = |bound: &Option<Number>| {
+        bound
+            .as_ref()
+            .map(|number| json!([number_json(number), true]))
+    };
     let facts = [
         ("not_null", known.not_null.then_some(json!(true))),
-        ("prefix", (!known.prefix.is_empty()).then_some(json!(known.prefix))),
+        (
+            "prefix",
+            (!known.prefix.is_empty()).then_some(json!(known.prefix)),
+        ),
         ("min", bound(&known.min)),
         ("max", bound(&known.max)),
-        ("min_length", (known.min_length > 0).then_some(json!(known.min_length))),
+        (
+            "min_length",
+            (known.min_length > 0).then_some(json!(known.min_length)),
+        ),
         ("max_length", known.max_length.map(Json::from)),
     ];
-    facts.into_iter().filter_map(|(name, fact)| Some((name.to_owned(), fact?))).collect()
+    facts
+        .into_iter()
+        .filter_map(|(name, fact)| Some((name.to_owned(), fact?)))
+        .collect()
 }
 
 fn type_json(ty: &Type) -> Json {
@@ -114,7 +162,13 @@ fn type_json(ty: &Type) -> Json {
         Type::Set(element) => json!(["set", type_json(element)]),
         Type::Map(element) => json!(["map", type_json(element)]),
         Type::Tuple(types) => json!(["tuple", types.iter().map(type_json).collect::<Vec<_>>()]),
-        Type::Object(types) => json!(["object", types.iter().map(|(name, ty)| (name.to_string(), type_json(ty))).collect::<Map<_, _>>()]),
+        Type::Object(types) => json!([
+            "object",
+            types
+                .iter()
+                .map(|(name, ty)| (name.to_string(), type_json(ty)))
+                .collect::<Map<_, _>>()
+        ]),
     }
 }
 
@@ -122,5 +176,13 @@ fn sensitive_paths(value: &Value, path: &[Json]) -> Vec<Json> {
     if value.marks().sensitive {
         return vec![path.into()];
     }
-    value.items().flat_map(|(key, part)| sensitive_paths(part, &[path, &[value_json(&key).unwrap_or_default()]].concat())).collect()
+    value
+        .items()
+        .flat_map(|(key, part)| {
+            sensitive_paths(
+                part,
+                &[path, &[value_json(&key).unwrap_or_default()]].concat(),
+            )
+        })
+        .collect()
 }

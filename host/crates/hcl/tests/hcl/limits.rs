@@ -7,7 +7,10 @@ use pravo_hcl::syntax::{parse, parse_expression, parse_json};
 
 use crate::support::World;
 
-const SMALL: Limits = Limits { work: 200_000, size: 20_000 };
+const SMALL: Limits = Limits {
+    work: 200_000,
+    size: 20_000,
+};
 
 const NESTINGS: [(&str, &str, &str); 12] = [
     ("(", "1", ")"),
@@ -30,12 +33,18 @@ fn nested((before, middle, after): (&str, &str, &str), depth: usize) -> String {
 
 /// `x` is the result of the step before.
 fn repeated(start: &str, step: &str, times: usize) -> String {
-    (0..times).fold(start.to_owned(), |inner, _| format!("[for x in {inner} : {step}]"))
+    (0..times).fold(start.to_owned(), |inner, _| {
+        format!("[for x in {inner} : {step}]")
+    })
 }
 
 fn assert_stopped(text: &str) {
     let result = World::default().evaluate_within(&format!("try({text}, 0)"), SMALL);
-    assert_eq!(result.map(drop).map_err(|error| error.code), Err("hcl.limit".to_owned()), "{text:.200}");
+    assert_eq!(
+        result.map(drop).map_err(|error| error.code),
+        Err("hcl.limit".to_owned()),
+        "{text:.200}"
+    );
 }
 
 #[test]
@@ -44,34 +53,74 @@ fn deep_syntax_is_refused() {
         assert_stopped(&nested(nesting, 10_000));
     }
     assert_stopped(&nested(("", "[]", "[*]"), 10_000));
-    assert_stopped(&format!("\"{}\"", nested(("%{ if true }", "", "%{ endif }"), 10_000)));
-    assert_eq!(parse(FileId(0), &nested(("a {\n", "", "}\n"), 10_000)).unwrap_err().code, "hcl.limit");
-    assert_eq!(parse_json(FileId(0), &nested(("{\"a\":", "1", "}"), 10_000)).unwrap_err().code, "hcl.limit");
+    assert_stopped(&format!(
+        "\"{}\"",
+        nested(("%{ if true }", "", "%{ endif }"), 10_000)
+    ));
+    assert_eq!(
+        parse(FileId(0), &nested(("a {\n", "", "}\n"), 10_000))
+            .unwrap_err()
+            .code,
+        "hcl.limit"
+    );
+    assert_eq!(
+        parse_json(FileId(0), &nested(("{\"a\":", "1", "}"), 10_000))
+            .unwrap_err()
+            .code,
+        "hcl.limit"
+    );
 }
 
 #[test]
 fn the_deepest_input_fits_on_a_small_stack() {
     let check = || {
         for nesting in NESTINGS {
-            let deepest = (0..=SYNTAX_DEPTH).rev().map(|depth| nested(nesting, depth)).find(|text| parse_expression(FileId(0), text).is_ok());
+            let deepest = (0..=SYNTAX_DEPTH)
+                .rev()
+                .map(|depth| nested(nesting, depth))
+                .find(|text| parse_expression(FileId(0), text).is_ok());
             World::default().evaluate(&deepest.unwrap()).unwrap();
         }
-        let [a, b] = ["1", "sensitive(\"a\")"].map(|leaf| nested(("[{ a = ", leaf, " }]"), VALUE_DEPTH / 2 - 1));
-        for usage in ["true ? A : B", "A == A", "toset([A, B])", "yamldecode(yamlencode(A))", "jsondecode(jsonencode(B))", "ephemeralasnull(A)"] {
-            World::default().evaluate(&usage.replace('A', &a).replace('B', &b)).unwrap();
+        let [a, b] = ["1", "sensitive(\"a\")"]
+            .map(|leaf| nested(("[{ a = ", leaf, " }]"), VALUE_DEPTH / 2 - 1));
+        for usage in [
+            "true ? A : B",
+            "A == A",
+            "toset([A, B])",
+            "yamldecode(yamlencode(A))",
+            "jsondecode(jsonencode(B))",
+            "ephemeralasnull(A)",
+        ] {
+            World::default()
+                .evaluate(&usage.replace('A', &a).replace('B', &b))
+                .unwrap();
         }
     };
-    std::thread::Builder::new().stack_size(512 << 10).spawn(check).unwrap().join().unwrap();
+    std::thread::Builder::new()
+        .stack_size(512 << 10)
+        .spawn(check)
+        .unwrap()
+        .join()
+        .unwrap();
 }
 
 #[test]
 fn values_that_grow_are_stopped() {
-    for step in ["[x, x]", "{ a = x, b = x }", "\"${x}${x}\"", "jsonencode(jsonencode(x))", "replace(x, \"\", x)", "replace(x, \"/.*/\", \"$0$0\")"] {
+    for step in [
+        "[x, x]",
+        "{ a = x, b = x }",
+        "\"${x}${x}\"",
+        "jsonencode(jsonencode(x))",
+        "replace(x, \"\", x)",
+        "replace(x, \"/.*/\", \"$0$0\")",
+    ] {
         assert_stopped(&repeated("[\"ab\"]", step, 60));
     }
     assert_stopped(&repeated("[1]", "[[x]]", 60));
     assert_stopped(&repeated("[[1]]", "concat(x, x)", 60));
-    let aliases: String = (0..60).map(|level| format!("- &a{} [*a{level}, *a{level}]\\n", level + 1)).collect();
+    let aliases: String = (0..60)
+        .map(|level| format!("- &a{} [*a{level}, *a{level}]\\n", level + 1))
+        .collect();
     for text in [
         "indent(1e15, \"\\n\")",
         "format(\"%999999999999s\", 1)",
@@ -90,10 +139,19 @@ fn values_that_grow_are_stopped() {
 
 #[test]
 fn long_computations_are_stopped() {
-    assert_stopped(&nested(("[for x in [1, 2, 3] : 1 if length(", "[]", ") > 9]"), 40));
+    assert_stopped(&nested(
+        ("[for x in [1, 2, 3] : 1 if length(", "[]", ") > 9]"),
+        40,
+    ));
     assert_stopped("[for x in range(1000) : length(regexall(\"a{${x}}\", \"\"))]");
-    let applying = World { is_applying: true, ..World::default() };
-    assert_eq!(applying.evaluate("bcrypt(\"a\", 31)").unwrap_err().code, "hcl.limit");
+    let applying = World {
+        is_applying: true,
+        ..World::default()
+    };
+    assert_eq!(
+        applying.evaluate("bcrypt(\"a\", 31)").unwrap_err().code,
+        "hcl.limit"
+    );
 }
 
 #[test]
@@ -107,7 +165,13 @@ fn an_evaluator_goes_on_after_a_value_that_is_too_large() {
 
 #[test]
 fn numbers_out_of_range_are_refused() {
-    for text in ["1e999999999", "1e-30000", "tonumber(\"1e9999\")", &repeated("[3]", "x * x", 60), &"9".repeat(100_000)] {
+    for text in [
+        "1e999999999",
+        "1e-30000",
+        "tonumber(\"1e9999\")",
+        &repeated("[3]", "x * x", 60),
+        &"9".repeat(100_000),
+    ] {
         assert!(World::default().evaluate(text).is_err(), "{text:.50}");
     }
 }
@@ -115,11 +179,16 @@ fn numbers_out_of_range_are_refused() {
 #[test]
 fn work_grows_like_the_input() {
     let work = |shape: &str, count: usize| {
-        let items: String = (0..count).map(|index| format!("k{index} = {{ a = {index} }}, ")).collect();
-        let text = format!("[for m in [{{ {items} }}] : {shape}]").replace("CHAIN", &" + 1".repeat(count));
+        let items: String = (0..count)
+            .map(|index| format!("k{index} = {{ a = {index} }}, "))
+            .collect();
+        let text =
+            format!("[for m in [{{ {items} }}] : {shape}]").replace("CHAIN", &" + 1".repeat(count));
         let world = World::default();
         let evaluator = Evaluator::new(&world, Limits::default());
-        evaluator.evaluate(&parse_expression(FileId(0), &text).unwrap(), &world).unwrap();
+        evaluator
+            .evaluate(&parse_expression(FileId(0), &text).unwrap(), &world)
+            .unwrap();
         evaluator.work()
     };
     for shape in [

@@ -35,17 +35,30 @@ impl World {
         Evaluator::new(self, limits).evaluate(&expression, self)
     }
 
-    fn access<T>(&self, path: &str, action: impl FnOnce(PathBuf) -> std::io::Result<T>) -> Result<T, FileError> {
+    fn access<T>(
+        &self,
+        path: &str,
+        action: impl FnOnce(PathBuf) -> std::io::Result<T>,
+    ) -> Result<T, FileError> {
         if path.starts_with('/') || path.starts_with("..") {
             return Err(FileError::Refused("it is outside the module".into()));
         }
-        action(data().join(path))
-            .map_err(|error| if error.kind() == ErrorKind::NotFound { FileError::Missing } else { FileError::Failed(error.to_string()) })
+        action(data().join(path)).map_err(|error| {
+            if error.kind() == ErrorKind::NotFound {
+                FileError::Missing
+            } else {
+                FileError::Failed(error.to_string())
+            }
+        })
     }
 }
 
 fn kind(path: PathBuf) -> std::io::Result<FileKind> {
-    Ok(if path.metadata()?.is_dir() { FileKind::Directory } else { FileKind::File })
+    Ok(if path.metadata()?.is_dir() {
+        FileKind::Directory
+    } else {
+        FileKind::File
+    })
 }
 
 impl Host for World {
@@ -58,8 +71,15 @@ impl Host for World {
     }
 
     fn list(&self, path: &str) -> Result<Vec<(String, FileKind)>, FileError> {
-        let describe = |entry: std::fs::DirEntry| Ok((entry.file_name().to_string_lossy().into_owned(), kind(entry.path())?));
-        self.access(path, |path| path.read_dir()?.map(|entry| describe(entry?)).collect())
+        let describe = |entry: std::fs::DirEntry| {
+            Ok((
+                entry.file_name().to_string_lossy().into_owned(),
+                kind(entry.path())?,
+            ))
+        };
+        self.access(path, |path| {
+            path.read_dir()?.map(|entry| describe(entry?)).collect()
+        })
     }
 
     fn working_directory(&self) -> Result<String, FileError> {
@@ -114,10 +134,17 @@ impl Scope for World {
             ("terraform", Some("workspace")) => Some(Value::string("default")),
             _ => None,
         };
-        value.map(|value| (value, 1)).ok_or_else(|| Diagnostic::error("test.reference", "this is not declared").at(reference.span, ""))
+        value.map(|value| (value, 1)).ok_or_else(|| {
+            Diagnostic::error("test.reference", "this is not declared").at(reference.span, "")
+        })
     }
 
     fn call(&self, name: &str, arguments: &[Value]) -> Option<Result<Value, String>> {
-        (name == "provider::test::first").then(|| arguments.first().cloned().ok_or_else(|| "there is none".to_owned()))
+        (name == "provider::test::first").then(|| {
+            arguments
+                .first()
+                .cloned()
+                .ok_or_else(|| "there is none".to_owned())
+        })
     }
 }

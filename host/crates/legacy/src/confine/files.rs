@@ -18,8 +18,24 @@ use crate::program::Program;
 
 /// The suffixes of variables that name a cache, and of variables that name something to read.
 const CACHE_ENDINGS: [&str; 3] = ["_CACHE", "_CACHE_DIR", "_CACHE_HOME"];
-const DIRECTORY_ENDINGS: [&str; 6] = ["DIR", "PATH", "CONFIG", "_CONFIG_HOME", "_DATA_HOME", "_PLUGINS"];
-const FILE_ENDINGS: [&str; 8] = ["FILE", "PATH", "PATHS", "CONFIG", "CREDENTIALS", "CERT", "BUNDLE", "KEYFILE_JSON"];
+const DIRECTORY_ENDINGS: [&str; 6] = [
+    "DIR",
+    "PATH",
+    "CONFIG",
+    "_CONFIG_HOME",
+    "_DATA_HOME",
+    "_PLUGINS",
+];
+const FILE_ENDINGS: [&str; 8] = [
+    "FILE",
+    "PATH",
+    "PATHS",
+    "CONFIG",
+    "CREDENTIALS",
+    "CERT",
+    "BUNDLE",
+    "KEYFILE_JSON",
+];
 
 /// Collects grants without changing anything on disk. Read access includes permission to execute.
 pub(super) struct Files<'a> {
@@ -31,7 +47,8 @@ pub(super) struct Files<'a> {
     /// Default directories to create before the process starts.
     pub(super) caches: Vec<PathBuf>,
     pub(super) has_shims: bool,
-    /// The grants that protected files have been taken out of, and the directories that were listed for that.
+    /// The grants that protected files have been taken out of, and the directories that were listed
+    /// for that.
     pub(super) narrowed: Vec<Narrowed>,
     pub(super) listings: Vec<Listing>,
 }
@@ -40,7 +57,10 @@ impl<'a> Files<'a> {
     /// What every binary without the gateway gets.
     pub(super) fn new(program: &'a Program) -> Self {
         let mut files = Self::of_system(program, SYSTEM_WRITE);
-        files.add_named_by(&matching(&program.environment, profile::CERTIFICATE_VARIABLES));
+        files.add_named_by(&matching(
+            &program.environment,
+            profile::CERTIFICATE_VARIABLES,
+        ));
         files
     }
 
@@ -60,7 +80,9 @@ impl<'a> Files<'a> {
         files.add_listed(SYSTEM_READ, Access::Read);
         files.add_listed(writable, Access::Write);
         if let Some(package) = program.executable.parent() {
-            files.grants.push((program.executable.clone(), Access::Read));
+            files
+                .grants
+                .push((program.executable.clone(), Access::Read));
             files.add_derived(package, Access::Read);
         }
         files
@@ -75,62 +97,99 @@ impl<'a> Files<'a> {
             // These are often links into a directory of dotfiles.
             self.add_listed(profile.settings, Access::Read);
             self.add_listed(profile.write, Access::Write);
-            self.watched.extend(self.grants.iter().skip(first).map(|(path, _)| path.clone()));
-            // The later profiles are those of other services, which most users of the package do not have.
+            self.watched
+                .extend(self.grants.iter().skip(first).map(|(path, _)| path.clone()));
+            // The later profiles are those of other services, which most users of the package do
+            // not have.
             if index == 0 || self.is_in_use(profile) {
-                let caches = profile.write.split_whitespace().filter(|path| path.starts_with("~/"));
-                self.caches.extend(caches.filter_map(|path| self.places.resolve(path)));
+                let caches = profile
+                    .write
+                    .split_whitespace()
+                    .filter(|path| path.starts_with("~/"));
+                self.caches
+                    .extend(caches.filter_map(|path| self.places.resolve(path)));
             }
-            profile.helpers.split_whitespace().for_each(|command| helpers.add(command));
+            profile
+                .helpers
+                .split_whitespace()
+                .for_each(|command| helpers.add(command));
             self.add_script_tools(profile, &mut helpers);
         }
         helper_words(settings).for_each(|command| helpers.add(command));
         self.add_helpers(helpers);
-        for file in credential_files(settings).filter_map(|path| self.places.resolve(path)).filter(|file| file.is_file()) {
+        for file in credential_files(settings)
+            .filter_map(|path| self.places.resolve(path))
+            .filter(|file| file.is_file())
+        {
             self.grants.push((file.clone(), Access::Read));
             self.watched.push(file);
         }
     }
 
-    /// Adds the package's defaults that have nothing to do with credentials: the root directory, and the programs that scripts use.
+    /// Adds the package's defaults that have nothing to do with credentials: the root directory,
+    /// and the programs that scripts use.
     pub(super) fn add_workspace(&mut self) {
         let mut helpers = Helpers::new(&self.program.environment);
         for profile in profile::profiles(&self.program.name) {
             for (paths, access) in [(profile.read, Access::Read), (profile.write, Access::Write)] {
-                paths.split_whitespace().filter(|path| *path == ".").for_each(|root| self.add_listed(root, access));
+                paths
+                    .split_whitespace()
+                    .filter(|path| *path == ".")
+                    .for_each(|root| self.add_listed(root, access));
             }
             self.add_script_tools(profile, &mut helpers);
         }
         self.add_helpers(helpers);
     }
 
-    /// Adds the files with which a process behind the gateway logs in to a server by itself, and verifies it.
+    /// Adds the files with which a process behind the gateway logs in to a server by itself, and
+    /// verifies it.
     pub(super) fn add_own_logins(&mut self, variables: &Variables) {
         let first = self.grants.len();
-        profile::profiles(&self.program.name).iter().for_each(|profile| self.add_listed(profile.read, Access::Read));
+        profile::profiles(&self.program.name)
+            .iter()
+            .for_each(|profile| self.add_listed(profile.read, Access::Read));
         self.add_named_by(variables);
-        self.add_named_by(&matching(&self.program.environment, profile::CERTIFICATE_VARIABLES));
+        self.add_named_by(&matching(
+            &self.program.environment,
+            profile::CERTIFICATE_VARIABLES,
+        ));
         // A variable may also name a socket, which would be a way around the gateway.
-        self.grants.extract_if(first.., |(_, access)| *access == Access::Write).for_each(drop);
+        self.grants
+            .extract_if(first.., |(_, access)| *access == Access::Write)
+            .for_each(drop);
     }
 
-    /// Adds the programs that a package's scripts may use, and their settings. A file that is closed to other users may hold a secret, so it
-    /// is left out.
+    /// Adds the programs that a package's scripts may use, and their settings. A file that is
+    /// closed to other users may hold a secret, so it is left out.
     fn add_script_tools(&mut self, profile: &Profile, helpers: &mut Helpers<'_>) {
         if !profile.runs_scripts {
             return;
         }
         helpers.add_search_path(&self.program.root);
-        let is_public = |path: &PathBuf| path.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.mode() & 0o004 != 0);
-        self.grants.extend(TOOL_SETTINGS.split_whitespace().map(PathBuf::from).filter(is_public).map(|path| (path, Access::Read)));
+        let is_public = |path: &PathBuf| {
+            path.metadata()
+                .is_ok_and(|metadata| metadata.is_file() && metadata.mode() & 0o004 != 0)
+        };
+        self.grants.extend(
+            TOOL_SETTINGS
+                .split_whitespace()
+                .map(PathBuf::from)
+                .filter(is_public)
+                .map(|path| (path, Access::Read)),
+        );
     }
 
     fn add_helpers(&mut self, helpers: Helpers<'_>) {
         self.has_shims = helpers.has_shims;
-        helpers.into_paths(&self.program.root).iter().for_each(|path| self.add_derived(path, Access::Read));
+        helpers
+            .into_paths(&self.program.root)
+            .iter()
+            .for_each(|path| self.add_derived(path, Access::Read));
     }
 
-    /// The files, sockets and directories that variables name, such as `AWS_CONFIG_FILE`, `DOCKER_HOST` and `SSL_CERT_DIR`.
+    /// The files, sockets and directories that variables name, such as `AWS_CONFIG_FILE`,
+    /// `DOCKER_HOST` and `SSL_CERT_DIR`.
     pub(super) fn add_named_by(&mut self, variables: &Variables) {
         for (name, value) in variables {
             let ends_in = |endings: &[&str]| endings.iter().any(|ending| name.ends_with(ending));
@@ -139,8 +198,11 @@ impl<'a> Files<'a> {
                 if names_a_file(name) {
                     self.watched.push(path.clone());
                 }
-                // The first two variables relocate directories that the profiles allow their tools to write to.
-                let is_cache = name == "AZURE_CONFIG_DIR" || name == "CLOUDSDK_CONFIG" || (ends_in(&CACHE_ENDINGS) && value.contains('/'));
+                // The first two variables relocate directories that the profiles allow their tools
+                // to write to.
+                let is_cache = name == "AZURE_CONFIG_DIR"
+                    || name == "CLOUDSDK_CONFIG"
+                    || (ends_in(&CACHE_ENDINGS) && value.contains('/'));
                 match path.metadata().map(|metadata| metadata.file_type()) {
                     Ok(kind) if kind.is_socket() => self.grants.push((path, Access::Write)),
                     Ok(kind) if kind.is_file() => self.grants.push((path, Access::Read)),
@@ -157,13 +219,24 @@ impl<'a> Files<'a> {
 
     /// The paths in the value of a variable.
     pub(super) fn paths_in(&self, value: &str) -> Vec<PathBuf> {
-        let list = Some(value.trim_start_matches("unix://")).filter(|list| !list.contains("://")).unwrap_or_default();
-        list.split(':').filter(|path| !path.is_empty()).filter_map(|path| self.places.resolve(path)).collect()
+        let list = Some(value.trim_start_matches("unix://"))
+            .filter(|list| !list.contains("://"))
+            .unwrap_or_default();
+        list.split(':')
+            .filter(|path| !path.is_empty())
+            .filter_map(|path| self.places.resolve(path))
+            .collect()
     }
 
-    /// Adds the input files that `pravo init` proposed. A path that it would no longer propose grants nothing.
+    /// Adds the input files that `pravo init` proposed. A path that it would no longer propose
+    /// grants nothing.
     pub(super) fn add_inputs(&mut self) {
-        for path in self.program.inputs.iter().filter_map(|input| self.places.resolve(input.as_str())) {
+        for path in self
+            .program
+            .inputs
+            .iter()
+            .filter_map(|input| self.places.resolve(input.as_str()))
+        {
             if is_safe_grant(&self.places, &path) {
                 self.grants.push((path.clone(), Access::Read));
             }
@@ -174,10 +247,23 @@ impl<'a> Files<'a> {
     /// Adds a grant of `$allow`, and returns its real path.
     pub(super) fn add_allowed(&mut self, grant: &FileGrant) -> Result<PathBuf> {
         let written = Path::new(grant.path.as_str());
-        let path = self.places.resolve(grant.path.as_str()).ok_or_else(|| refused(grant, "HOME is not set to an absolute path"))?;
+        let path = self
+            .places
+            .resolve(grant.path.as_str())
+            .ok_or_else(|| refused(grant, "HOME is not set to an absolute path"))?;
         let real = real(&path);
-        if written.is_relative() && !written.starts_with("..") && !written.starts_with("~") && !self.places.is_in_root(&real) {
-            return Err(refused(grant, &format!("a link leads out of the root directory, to {}; name that path in $allow", real.display())));
+        if written.is_relative()
+            && !written.starts_with("..")
+            && !written.starts_with("~")
+            && !self.places.is_in_root(&real)
+        {
+            return Err(refused(
+                grant,
+                &format!(
+                    "a link leads out of the root directory, to {}; name that path in $allow",
+                    real.display()
+                ),
+            ));
         }
         self.grants.push((real.clone(), grant.access));
         self.watched.push(path);
@@ -185,12 +271,24 @@ impl<'a> Files<'a> {
     }
 
     fn is_in_use(&self, profile: &Profile) -> bool {
-        profile.read.split_whitespace().filter_map(|path| self.places.resolve(path)).any(|path| path.exists())
-            || profile.helpers.split_whitespace().any(|command| !find_programs(&self.program.environment, command).is_empty())
+        profile
+            .read
+            .split_whitespace()
+            .filter_map(|path| self.places.resolve(path))
+            .any(|path| path.exists())
+            || profile
+                .helpers
+                .split_whitespace()
+                .any(|command| !find_programs(&self.program.environment, command).is_empty())
     }
 
     fn add_listed(&mut self, paths: &str, access: Access) {
-        self.grants.extend(paths.split_whitespace().filter_map(|path| self.places.resolve(path)).map(|path| (path, access)));
+        self.grants.extend(
+            paths
+                .split_whitespace()
+                .filter_map(|path| self.places.resolve(path))
+                .map(|path| (path, access)),
+        );
     }
 
     /// Adds a path that nobody approved by name, unless it contains the home or the root directory.

@@ -1,4 +1,5 @@
-//! The variables and files of a process behind the gateway. It gets no credentials, and nothing that leads to one.
+//! The variables and files of a process behind the gateway. It gets no credentials, and nothing
+//! that leads to one.
 
 use std::collections::HashSet;
 use std::io;
@@ -19,26 +20,46 @@ use crate::gateway::{GatewayOptions, Setup};
 use crate::program::Program;
 
 /// The variables that tell TLS libraries which file has the authorities to trust.
-const AUTHORITY_VARIABLES: &str =
-    "SSL_CERT_FILE AWS_CA_BUNDLE REQUESTS_CA_BUNDLE CURL_CA_BUNDLE GIT_SSL_CAINFO NODE_EXTRA_CA_CERTS GRPC_DEFAULT_SSL_ROOTS_FILE_PATH";
+const AUTHORITY_VARIABLES: &str = "SSL_CERT_FILE AWS_CA_BUNDLE REQUESTS_CA_BUNDLE CURL_CA_BUNDLE \
+                                   GIT_SSL_CAINFO NODE_EXTRA_CA_CERTS \
+                                   GRPC_DEFAULT_SSL_ROOTS_FILE_PATH";
 
-pub(super) fn variables(program: &Program, setup: &Setup, secrets: &Secrets, files: &Files<'_>) -> Variables {
+pub(super) fn variables(
+    program: &Program,
+    setup: &Setup,
+    secrets: &Secrets,
+    files: &Files<'_>,
+) -> Variables {
     let mut variables = matching(&program.environment, profile::SYSTEM_VARIABLES);
     if files.has_shims {
         variables.extend(select(&program.environment, is_manager_variable));
     }
     variables.extend(setup.redacted.variables.clone());
     // The operator's proxies and authorities are for the gateway's own connections.
-    let network = [profile::PROXY_VARIABLES, "NO_PROXY no_proxy", profile::CERTIFICATE_VARIABLES, AUTHORITY_VARIABLES];
-    variables.retain(|name, _| !network.iter().flat_map(|list| list.split_whitespace()).any(|listed| listed == name));
+    let network = [
+        profile::PROXY_VARIABLES,
+        "NO_PROXY no_proxy",
+        profile::CERTIFICATE_VARIABLES,
+        AUTHORITY_VARIABLES,
+    ];
+    variables.retain(|name, _| {
+        !network
+            .iter()
+            .flat_map(|list| list.split_whitespace())
+            .any(|listed| listed == name)
+    });
     if setup.keeps_credentials {
-        variables.extend(matching(&program.environment, profile::CERTIFICATE_VARIABLES));
+        variables.extend(matching(
+            &program.environment,
+            profile::CERTIFICATE_VARIABLES,
+        ));
     }
     secrets.redact(&mut variables, &program.environment);
     variables
 }
 
-/// Writes the gateway's certificate into the directory of a process, and returns the variables that make the process trust it.
+/// Writes the gateway's certificate into the directory of a process, and returns the variables that
+/// make the process trust it.
 pub(super) fn trust(setup: &Setup, private: &Path) -> io::Result<Vec<(&'static str, PathBuf)>> {
     // Such a process only sees the certificates of its own servers.
     if setup.keeps_credentials {
@@ -48,22 +69,47 @@ pub(super) fn trust(setup: &Setup, private: &Path) -> io::Result<Vec<(&'static s
     let file = directory.join("gateway.pem");
     std::fs::create_dir(&directory)?;
     std::fs::write(&file, setup.gateway.authority())?;
-    // Over plain TCP, the process sees the server's own certificate, so it still needs the system's authorities.
+    // Over plain TCP, the process sees the server's own certificate, so it still needs the system's
+    // authorities.
     let has_tcp = setup.grants.net.iter().any(|host| host.terms().tcp);
-    Ok(AUTHORITY_VARIABLES.split_whitespace().map(|name| (name, file.clone())).chain((!has_tcp).then_some(("SSL_CERT_DIR", directory))).collect())
+    Ok(AUTHORITY_VARIABLES
+        .split_whitespace()
+        .map(|name| (name, file.clone()))
+        .chain((!has_tcp).then_some(("SSL_CERT_DIR", directory)))
+        .collect())
 }
 
-/// The variables that move the caches and logins of Helm, Docker and others into the directory of a process.
+/// The variables that move the caches and logins of Helm, Docker and others into the directory of a
+/// process.
 pub(super) fn private_directories(private: &Path) -> [(&'static str, PathBuf); 4] {
-    [("XDG_CACHE_HOME", "cache"), ("XDG_CONFIG_HOME", "config"), ("XDG_DATA_HOME", "data"), ("DOCKER_CONFIG", "docker")]
-        .map(|(variable, name)| (variable, private.join(name)))
+    [
+        ("XDG_CACHE_HOME", "cache"),
+        ("XDG_CONFIG_HOME", "config"),
+        ("XDG_DATA_HOME", "data"),
+        ("DOCKER_CONFIG", "docker"),
+    ]
+    .map(|(variable, name)| (variable, private.join(name)))
 }
 
-pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &Allow, setup: &Setup, secrets: &Secrets) -> Result<Files<'a>> {
+pub(super) fn files<'a>(
+    program: &'a Program,
+    options: &GatewayOptions,
+    allow: &Allow,
+    setup: &Setup,
+    secrets: &Secrets,
+) -> Result<Files<'a>> {
     let mut files = Files::of_system(program, NULL_DEVICE);
     let system = std::mem::take(&mut files.grants);
-    system.iter().try_for_each(|(path, _)| check_system(&real(path), program, options, secrets))?;
-    let limited = |access| if options.is_reviewed { access } else { Access::Read };
+    system
+        .iter()
+        .try_for_each(|(path, _)| check_system(&real(path), program, options, secrets))?;
+    let limited = |access| {
+        if options.is_reviewed {
+            access
+        } else {
+            Access::Read
+        }
+    };
     if !is_revoked(allow.fs.as_ref()) {
         files.add_workspace();
         files.add_inputs();
@@ -71,16 +117,25 @@ pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &
             files.add_own_logins(&setup.redacted.variables);
         }
         let mut remainder = Remainder::default();
-        files.grants.iter().for_each(|(path, access)| remainder.add(&real(path), limited(*access), secrets));
-        (files.grants, files.narrowed, files.listings) = (remainder.grants, remainder.narrowed, remainder.listings);
+        files
+            .grants
+            .iter()
+            .for_each(|(path, access)| remainder.add(&real(path), limited(*access), secrets));
+        (files.grants, files.narrowed, files.listings) =
+            (remainder.grants, remainder.narrowed, remainder.listings);
     }
     for grant in allow.fs.iter().flatten() {
-        let grant = FileGrant { path: grant.path.clone(), access: limited(grant.access) };
+        let grant = FileGrant {
+            path: grant.path.clone(),
+            access: limited(grant.access),
+        };
         check(&grant, &files.add_allowed(&grant)?, secrets, &files.places)?;
     }
     drop_within_writable(&mut files.grants);
     if !options.is_reviewed {
-        files.grants.retain(|(path, _)| !system.iter().any(|(above, _)| path.starts_with(above)));
+        files
+            .grants
+            .retain(|(path, _)| !system.iter().any(|(above, _)| path.starts_with(above)));
         files.grants = unreviewed::readable(&files.grants, options.network.scope())?;
     }
     files.grants.extend(system);
@@ -88,29 +143,57 @@ pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &
 }
 
 /// Checks a real path that no provider can do without.
-fn check_system(granted: &Path, program: &Program, options: &GatewayOptions, secrets: &Secrets) -> Result<()> {
+fn check_system(
+    granted: &Path,
+    program: &Program,
+    options: &GatewayOptions,
+    secrets: &Secrets,
+) -> Result<()> {
     let exposed = match secrets.secret_within(granted) {
         Some(secret) => format!("the credentials in {}", secret.display()),
-        None if !options.is_reviewed && real(&program.root).starts_with(granted) => "the checkout with its .git".to_owned(),
+        None if !options.is_reviewed && real(&program.root).starts_with(granted) => {
+            "the checkout with its .git".to_owned()
+        }
         None => return Ok(()),
     };
-    Err(Error::gateway_refuses(format!("it can read {}, so move {exposed} elsewhere", granted.display())))
+    Err(Error::gateway_refuses(format!(
+        "it can read {}, so move {exposed} elsewhere",
+        granted.display()
+    )))
 }
 
-/// Drops the grants that a writable directory includes. Another process of the provider could turn their paths into links after they have
-/// been checked.
+/// Drops the grants that a writable directory includes. Another process of the provider could turn
+/// their paths into links after they have been checked.
 fn drop_within_writable(grants: &mut Vec<(PathBuf, Access)>) {
-    let writable: HashSet<_> = grants.iter().filter(|(_, access)| *access == Access::Write).map(|(path, _)| path.clone()).collect();
-    grants.retain(|(path, _)| !path.ancestors().skip(1).any(|above| writable.contains(above)));
+    let writable: HashSet<_> = grants
+        .iter()
+        .filter(|(_, access)| *access == Access::Write)
+        .map(|(path, _)| path.clone())
+        .collect();
+    grants.retain(|(path, _)| {
+        !path
+            .ancestors()
+            .skip(1)
+            .any(|above| writable.contains(above))
+    });
 }
 
 fn check(grant: &FileGrant, path: &Path, secrets: &Secrets, places: &Places) -> Result<()> {
     if let Some(protected) = secrets.exposed_by(path, grant.access) {
         let advice = "Grant a path that does not overlap with it, or move it";
-        return Err(refused(grant, &format!("behind the gateway it {}. {advice}", protected.rule(places))));
+        return Err(refused(
+            grant,
+            &format!("behind the gateway it {}. {advice}", protected.rule(places)),
+        ));
     }
-    if path.metadata().is_ok_and(|metadata| metadata.file_type().is_socket()) {
-        return Err(refused(grant, "a Unix socket would be a way around the gateway"));
+    if path
+        .metadata()
+        .is_ok_and(|metadata| metadata.file_type().is_socket())
+    {
+        return Err(refused(
+            grant,
+            "a Unix socket would be a way around the gateway",
+        ));
     }
     Ok(())
 }

@@ -5,14 +5,15 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use landlock::{
-    ABI, Access as _, AccessFs, AccessNet, CompatLevel, Compatible, NetPort, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetError, Scope,
-    path_beneath_rules,
+    ABI, Access as _, AccessFs, AccessNet, CompatLevel, Compatible, NetPort, Ruleset, RulesetAttr,
+    RulesetCreatedAttr, RulesetError, Scope, path_beneath_rules,
 };
 use pravo_model::capability::Access;
 
 use super::{Policy, Support};
 
-/// The newest interface whose rights the policy accounts for. An older kernel enforces the part that it knows.
+/// The newest interface whose rights the policy accounts for. An older kernel enforces the part
+/// that it knows.
 const KNOWN: ABI = ABI::V9;
 
 pub(super) fn support() -> Support {
@@ -33,24 +34,48 @@ fn probe() -> Support {
     }
 }
 
-/// Permanently restricts the calling thread and the processes that it starts. Also sets `no_new_privs`, even without Landlock.
-/// `ports` is `None` to leave all ports open.
-pub(super) fn restrict_thread(policy: &Policy, ports: Option<&BTreeSet<u16>>, private: &Path) -> Result<(), RulesetError> {
-    let mut ruleset = Ruleset::default().handle_access(AccessFs::from_all(KNOWN))?.scope(Scope::from_all(KNOWN))?;
+/// Permanently restricts the calling thread and the processes that it starts. Also sets
+/// `no_new_privs`, even without Landlock. `ports` is `None` to leave all ports open.
+pub(super) fn restrict_thread(
+    policy: &Policy,
+    ports: Option<&BTreeSet<u16>>,
+    private: &Path,
+) -> Result<(), RulesetError> {
+    let mut ruleset = Ruleset::default()
+        .handle_access(AccessFs::from_all(KNOWN))?
+        .scope(Scope::from_all(KNOWN))?;
     if ports.is_some() {
         ruleset = ruleset.handle_access(AccessNet::ConnectTcp)?;
     }
-    let paths = |wanted| policy.files.iter().filter(move |(_, access)| **access == wanted).map(|(path, _)| path.as_path());
+    let paths = |wanted| {
+        policy
+            .files
+            .iter()
+            .filter(move |(_, access)| **access == wanted)
+            .map(|(path, _)| path.as_path())
+    };
     // A device node would open the whole disk to root.
     let write = AccessFs::from_all(KNOWN) & !(AccessFs::MakeBlock | AccessFs::MakeChar);
     // A socket in a granted directory would be a way around the gateway.
-    let granted_write = if policy.gateway.is_some() { write & !AccessFs::ResolveUnix } else { write };
+    let granted_write = if policy.gateway.is_some() {
+        write & !AccessFs::ResolveUnix
+    } else {
+        write
+    };
     ruleset
         .create()?
-        .add_rules(path_beneath_rules(paths(Access::Read), AccessFs::from_read(KNOWN)))?
+        .add_rules(path_beneath_rules(
+            paths(Access::Read),
+            AccessFs::from_read(KNOWN),
+        ))?
         .add_rules(path_beneath_rules(paths(Access::Write), granted_write))?
         .add_rules(path_beneath_rules([private], write))?
-        .add_rules(ports.into_iter().flatten().map(|port| Ok::<_, RulesetError>(NetPort::new(*port, AccessNet::ConnectTcp))))?
+        .add_rules(
+            ports
+                .into_iter()
+                .flatten()
+                .map(|port| Ok::<_, RulesetError>(NetPort::new(*port, AccessNet::ConnectTcp))),
+        )?
         .restrict_self()
         .map(drop)
 }

@@ -1,6 +1,10 @@
-//! Confinement: which variables, files and ports a process gets, based on its package's defaults and its instance's `$allow`.
+//! Confinement: which variables, files and ports a process gets, based on its package's defaults
+//! and its instance's `$allow`.
 
-#![cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only Linux enforces files and ports"))]
+#![cfg_attr(
+    not(target_os = "linux"),
+    allow(dead_code, reason = "only Linux enforces files and ports")
+)]
 
 mod files;
 mod gateway;
@@ -60,9 +64,12 @@ fn restrict_thread(_: &Policy, _: &Path) -> Result<(), String> {
 /// Permanently restricts the calling thread and the processes that it starts.
 #[cfg(target_os = "linux")]
 fn restrict_thread(policy: &Policy, private: &Path) -> Result<(), String> {
-    landlock::restrict_thread(policy, policy.ports.as_ref(), private).map_err(|error| error.to_string())?;
+    landlock::restrict_thread(policy, policy.ports.as_ref(), private)
+        .map_err(|error| error.to_string())?;
     if policy.ports.is_some() && support() >= Support::Ports {
-        seccomp::restrict_thread().map_err(|error| format!("the system refuses a seccomp filter ({error}); {UNCONFINED} runs it without"))?;
+        seccomp::restrict_thread().map_err(|error| {
+            format!("the system refuses a seccomp filter ({error}); {UNCONFINED} runs it without")
+        })?;
     }
     Ok(())
 }
@@ -71,29 +78,59 @@ fn restrict_thread(policy: &Policy, private: &Path) -> Result<(), String> {
 #[doc(hidden)]
 pub fn confinement_in(environment: &Environment) -> String {
     let (system, confined, open) = match support() {
-        Support::Sockets => ("Linux with landlock", "environment, files, Unix sockets and TCP ports", "hosts or UDP"),
-        Support::Ports => ("Linux with landlock", "environment, files and TCP ports", "hosts, UDP or Unix sockets"),
-        Support::Files => ("Linux with landlock before 6.7", "environment and files", "ports or hosts"),
-        Support::None if cfg!(target_os = "linux") => ("Linux without landlock", "environment", "files, ports or hosts"),
+        Support::Sockets => (
+            "Linux with landlock",
+            "environment, files, Unix sockets and TCP ports",
+            "hosts or UDP",
+        ),
+        Support::Ports => (
+            "Linux with landlock",
+            "environment, files and TCP ports",
+            "hosts, UDP or Unix sockets",
+        ),
+        Support::Files => (
+            "Linux with landlock before 6.7",
+            "environment and files",
+            "ports or hosts",
+        ),
+        Support::None if cfg!(target_os = "linux") => (
+            "Linux without landlock",
+            "environment",
+            "files, ports or hosts",
+        ),
         Support::None => (std::env::consts::OS, "environment", "files, ports or hosts"),
     };
-    let exempt = environment.text(UNCONFINED).map(|names| format!(" {UNCONFINED} exempts {names}.")).unwrap_or_default();
-    format!("On this system ({system}) binary providers are confined in {confined}, but not in {open}.{exempt}")
+    let exempt = environment
+        .text(UNCONFINED)
+        .map(|names| format!(" {UNCONFINED} exempts {names}."))
+        .unwrap_or_default();
+    format!(
+        "On this system ({system}) binary providers are confined in {confined}, but not in \
+         {open}.{exempt}"
+    )
 }
 
-/// Advice for a provider error that the confinement may have caused. The kernel reports a denial only to the provider, so the provider's
-/// message is the only evidence.
+/// Advice for a provider error that the confinement may have caused. The kernel reports a denial
+/// only to the provider, so the provider's message is the only evidence.
 pub(crate) fn hint(error: &str) -> Option<&'static str> {
-    // These are the wordings of Go, shells and Python. A service's own "Permission denied on …" matches none of them.
-    let is_denial =
-        error.contains(": permission denied") || error.lines().any(|line| line.ends_with(": Permission denied")) || error.contains("[Errno 13]");
+    // These are the wordings of Go, shells and Python. A service's own "Permission denied on …"
+    // matches none of them.
+    let is_denial = error.contains(": permission denied")
+        || error
+            .lines()
+            .any(|line| line.ends_with(": Permission denied"))
+        || error.contains("[Errno 13]");
     if !is_denial || support() == Support::None {
         None
     } else if error.contains("dial tcp") {
-        Some("pravo confines this provider. To grant a port, write $allow: net: [\"HOST:PORT\"] on its instance and run pravo init.")
+        Some(
+            "pravo confines this provider. To grant a port, write $allow: net: [\"HOST:PORT\"] on \
+             its instance and run pravo init.",
+        )
     } else {
         Some(
-            "pravo confines this provider. To grant a path, write $allow: fs: [{path: \"DIRECTORY\", access: \"read\" or \"write\"}] on its instance and run pravo init.",
+            "pravo confines this provider. To grant a path, write $allow: fs: [{path: \
+             \"DIRECTORY\", access: \"read\" or \"write\"}] on its instance and run pravo init.",
         )
     }
 }
@@ -104,5 +141,9 @@ pub(crate) fn is_revoked<T>(list: Option<&BTreeSet<T>>) -> bool {
 }
 
 pub(crate) fn is_unconfined(environment: &Environment, package: &str) -> bool {
-    environment.text(UNCONFINED).is_some_and(|names| names.split(',').any(|name| name.trim().eq_ignore_ascii_case(package)))
+    environment.text(UNCONFINED).is_some_and(|names| {
+        names
+            .split(',')
+            .any(|name| name.trim().eq_ignore_ascii_case(package))
+    })
 }

@@ -1,7 +1,9 @@
-//! Takes the protected files out of the grants that a provider has by default, and out of its inputs.
+//! Takes the protected files out of the grants that a provider has by default, and out of its
+//! inputs.
 //!
-//! Landlock has no exceptions, so a directory that contains such a file is replaced by its other entries. The directory itself can then not
-//! be listed or get new entries, which the user has to be told.
+//! Landlock has no exceptions, so a directory that contains such a file is replaced by its other
+//! entries. The directory itself can then not be listed or get new entries, which the user has to
+//! be told.
 
 use std::path::{Path, PathBuf};
 
@@ -20,7 +22,11 @@ pub(super) struct Narrowed {
 
 impl Narrowed {
     pub(super) fn new(directory: &Path, access: Access, cause: Protected) -> Self {
-        Self { directory: directory.to_owned(), access, cause }
+        Self {
+            directory: directory.to_owned(),
+            access,
+            cause,
+        }
     }
 
     /// Whether the whole grant would have given this access to a real path.
@@ -36,18 +42,27 @@ impl Narrowed {
             (Access::Write, false) => "list, create or remove files directly in",
             (Access::Read, _) => "list",
         };
-        format!("this provider cannot {lost} {}, because of {}", places.describe(&self.directory), places.spell(&self.cause.path, ""))
+        format!(
+            "this provider cannot {lost} {}, because of {}",
+            places.describe(&self.directory),
+            places.spell(&self.cause.path, "")
+        )
     }
 
     /// The cause and the remedy.
     pub(super) fn explain(&self, places: &Places) -> String {
-        let (rule, directory, file) = (self.cause.rule(places), places.describe(&self.directory), places.spell(&self.cause.path, ""));
+        let (rule, directory, file) = (
+            self.cause.rule(places),
+            places.describe(&self.directory),
+            places.spell(&self.cause.path, ""),
+        );
         if self.is_within_cause() {
             return format!("Behind the gateway it {rule}. Keep the provider's files elsewhere.");
         }
         format!(
-            "Behind the gateway it {rule}. Landlock cannot leave one file out of a directory, so the directories above that file are \
-             granted entry by entry, and only existing files and subdirectories keep their access. Move {file} out of {directory}."
+            "Behind the gateway it {rule}. Landlock cannot leave one file out of a directory, so \
+             the directories above that file are granted entry by entry, and only existing files \
+             and subdirectories keep their access. Move {file} out of {directory}."
         )
     }
 
@@ -68,8 +83,14 @@ pub(super) struct Remainder {
 impl Remainder {
     /// Adds all that may be granted of a real path.
     pub(super) fn add(&mut self, path: &Path, access: Access, secrets: &Secrets) {
-        let is_new = !self.narrowed.iter().any(|known| known.would_permit(path, access));
-        if let Some(cause) = secrets.exposed_by(path, access).filter(|_| is_new && path.is_dir()) {
+        let is_new = !self
+            .narrowed
+            .iter()
+            .any(|known| known.would_permit(path, access));
+        if let Some(cause) = secrets
+            .exposed_by(path, access)
+            .filter(|_| is_new && path.is_dir())
+        {
             self.narrowed.push(Narrowed::new(path, access, cause));
         }
         self.add_around(path, access, secrets);
@@ -77,7 +98,9 @@ impl Remainder {
 
     /// This only descends along the paths of protected files, which bounds its depth.
     fn add_around(&mut self, path: &Path, access: Access, secrets: &Secrets) {
-        let Some(protected) = secrets.exposed_by(path, access) else { return self.grants.push((path.to_owned(), access)) };
+        let Some(protected) = secrets.exposed_by(path, access) else {
+            return self.grants.push((path.to_owned(), access));
+        };
         if path.starts_with(&protected.path) {
             if access == Access::Write {
                 self.add_around(path, Access::Read, secrets);
@@ -90,7 +113,8 @@ impl Remainder {
         self.listings.push(Listing::of(path));
         // The kernel judges a link by its target, which a grant for the link would open.
         let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
-        for entry in entries.filter(|entry| entry.file_type().is_ok_and(|kind| !kind.is_symlink())) {
+        for entry in entries.filter(|entry| entry.file_type().is_ok_and(|kind| !kind.is_symlink()))
+        {
             self.add_around(&entry.path(), access, secrets);
         }
     }

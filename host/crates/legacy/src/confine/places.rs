@@ -19,17 +19,30 @@ struct Base {
 
 impl Places {
     pub(crate) fn new(root: &Path, environment: &Environment) -> Self {
-        let base = |path: &Path| Base { written: path.to_owned(), real: real(path) };
-        Self { root: base(root), home: environment.text("HOME").map(Path::new).filter(|home| home.is_absolute()).map(base) }
+        let base = |path: &Path| Base {
+            written: path.to_owned(),
+            real: real(path),
+        };
+        Self {
+            root: base(root),
+            home: environment
+                .text("HOME")
+                .map(Path::new)
+                .filter(|home| home.is_absolute())
+                .map(base),
+        }
     }
 
-    /// The absolute form of a path, without following the links in it. Returns `None` for `~` if there is no home directory.
+    /// The absolute form of a path, without following the links in it. Returns `None` for `~` if
+    /// there is no home directory.
     pub(crate) fn resolve(&self, text: &str) -> Option<PathBuf> {
         let path = Path::new(text);
         if let Ok(below) = path.strip_prefix("~") {
             return Some(self.home.as_ref()?.real.join(below));
         }
-        let rebased = self.bases().find_map(|base| Some(base.real.join(path.strip_prefix(&base.written).ok()?)));
+        let rebased = self
+            .bases()
+            .find_map(|base| Some(base.real.join(path.strip_prefix(&base.written).ok()?)));
         Some(rebased.unwrap_or_else(|| self.root.real.join(path)))
     }
 
@@ -46,19 +59,38 @@ impl Places {
         self.bases().any(|base| base.real.starts_with(real))
     }
 
-    /// Writes a real path for a grant, so that it means the same on other machines. `written` is the string that it was resolved from.
+    /// Writes a real path for a grant, so that it means the same on other machines. `written` is
+    /// the string that it was resolved from.
     pub(crate) fn spell(&self, real: &Path, written: &str) -> String {
-        let steps_up = Path::new(written).components().filter(|step| *step == Component::ParentDir).count();
+        let steps_up = Path::new(written)
+            .components()
+            .filter(|step| *step == Component::ParentDir)
+            .count();
         let mut above = self.root.real.ancestors().take(steps_up + 1).enumerate();
-        let relative = above.find_map(|(up, base)| Some(Path::new(&"../".repeat(up)).join(real.strip_prefix(base).ok()?)));
-        let in_home = || Some(Path::new("~").join(real.strip_prefix(&self.home.as_ref()?.real).ok()?));
-        let spelled: PathBuf = relative.or_else(in_home).unwrap_or_else(|| real.to_owned()).components().collect();
-        if spelled.as_os_str().is_empty() { ".".to_owned() } else { spelled.to_string_lossy().into_owned() }
+        let relative = above.find_map(|(up, base)| {
+            Some(Path::new(&"../".repeat(up)).join(real.strip_prefix(base).ok()?))
+        });
+        let in_home =
+            || Some(Path::new("~").join(real.strip_prefix(&self.home.as_ref()?.real).ok()?));
+        let spelled: PathBuf = relative
+            .or_else(in_home)
+            .unwrap_or_else(|| real.to_owned())
+            .components()
+            .collect();
+        if spelled.as_os_str().is_empty() {
+            ".".to_owned()
+        } else {
+            spelled.to_string_lossy().into_owned()
+        }
     }
 
     /// Names a real directory in a sentence.
     pub(crate) fn describe(&self, real: &Path) -> String {
-        if real == self.root.real { "the root directory".to_owned() } else { self.spell(real, "") }
+        if real == self.root.real {
+            "the root directory".to_owned()
+        } else {
+            self.spell(real, "")
+        }
     }
 
     fn bases(&self) -> impl Iterator<Item = &Base> {
@@ -69,7 +101,14 @@ impl Places {
 /// Resolves the links in an absolute path, as far as the path exists.
 pub(crate) fn real(path: &Path) -> PathBuf {
     let path = pravo_files::follow_links(path).unwrap_or_else(|_| path.to_owned());
-    let existing = path.ancestors().find_map(|above| Some(above.canonicalize().ok()?.join(path.strip_prefix(above).ok()?)));
+    let existing = path.ancestors().find_map(|above| {
+        Some(
+            above
+                .canonicalize()
+                .ok()?
+                .join(path.strip_prefix(above).ok()?),
+        )
+    });
     normal(existing.as_deref().unwrap_or(&path))
 }
 

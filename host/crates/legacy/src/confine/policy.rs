@@ -20,7 +20,9 @@ use super::places::{Places, real};
 use super::secrets::Secrets;
 use super::variables::{Variables, granted, matching, read_settings, select};
 use super::watch::{Listing, Watch};
-use super::{Support, gateway, is_revoked, is_unconfined, ports, profile, restrict_thread, support};
+use super::{
+    Support, gateway, is_revoked, is_unconfined, ports, profile, restrict_thread, support,
+};
 use crate::error::{Error, Result};
 use crate::gateway::{GatewayOptions, Setup};
 use crate::program::Program;
@@ -52,32 +54,62 @@ pub(crate) struct Policy {
 }
 
 impl Policy {
-    /// The policy of a process that is about to start. This creates the directories that it may write to, because the kernel attaches a
-    /// rule to a directory, not to a name.
-    pub(crate) fn new(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> Result<Self> {
+    /// The policy of a process that is about to start. This creates the directories that it may
+    /// write to, because the kernel attaches a rule to a directory, not to a name.
+    pub(crate) fn new(
+        program: &Program,
+        allow: &Allow,
+        schema: &Block,
+        config: &Value,
+    ) -> Result<Self> {
         match &program.gateway {
-            Some(options) => Self::behind_gateway(program, options, allow, Setup::new(program, options, allow, schema, config)?),
+            Some(options) => Self::behind_gateway(
+                program,
+                options,
+                allow,
+                Setup::new(program, options, allow, schema, config)?,
+            ),
             None => Self::unprepared(program, allow, config),
         }?
         .prepared(allow)
     }
 
-    fn behind_gateway(program: &Program, options: &GatewayOptions, allow: &Allow, setup: Setup) -> Result<Self> {
-        let isolation = isolation::instance_isolation(&program.environment, &program.name, allow, &setup.grants, setup.is_reviewed)
-            .map_err(Error::gateway_refuses)?;
+    fn behind_gateway(
+        program: &Program,
+        options: &GatewayOptions,
+        allow: &Allow,
+        setup: Setup,
+    ) -> Result<Self> {
+        let isolation = isolation::instance_isolation(
+            &program.environment,
+            &program.name,
+            allow,
+            &setup.grants,
+            setup.is_reviewed,
+        )
+        .map_err(Error::gateway_refuses)?;
         let secrets = Secrets::of(program, options, &setup);
         let files = gateway::files(program, options, allow, &setup, &secrets)?;
         let variables = gateway::variables(program, &setup, &secrets, &files);
         let named_by_variables = named_files(&variables, &files);
         tracing::debug!(provider = program.name, variables = ?variables.keys(), ?isolation, files = ?files.grants, "confining a provider");
-        Ok(Self { named_by_variables, gateway: Some(setup), isolation: Some(isolation), secrets, ..Self::of(&program.environment, variables, files) })
+        Ok(Self {
+            named_by_variables,
+            gateway: Some(setup),
+            isolation: Some(isolation),
+            secrets,
+            ..Self::of(&program.environment, variables, files)
+        })
     }
 
     /// Computes a policy without changing anything on disk.
     pub(crate) fn unprepared(program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
         let (environment, mut files) = (&program.environment, Files::new(program));
         if is_unconfined(environment, &program.name) {
-            return Ok(Self { is_exempt: true, ..Self::of(environment, select(environment, |_| true), files) });
+            return Ok(Self {
+                is_exempt: true,
+                ..Self::of(environment, select(environment, |_| true), files)
+            });
         }
         let mut variables = granted(environment, &program.name, allow);
         let proxies = matching(environment, profile::PROXY_VARIABLES);
@@ -88,13 +120,22 @@ impl Policy {
             files.add_named_by(&variables);
             files.add_inputs();
         }
-        allow.fs.iter().flatten().try_for_each(|grant| files.add_allowed(grant).map(drop))?;
+        allow
+            .fs
+            .iter()
+            .flatten()
+            .try_for_each(|grant| files.add_allowed(grant).map(drop))?;
         let named_by_variables = named_files(&variables, &files);
 
         let mut ports: Option<BTreeSet<u16>> = match &allow.net {
             Some(hosts) => hosts.iter().map(|host| host.port()).collect(),
             None => profile::ports(&program.name).map(|usual| {
-                usual.into_iter().chain(ports::in_value("", config)).chain(named_ports(&variables)).chain(ports::in_text(&settings)).collect()
+                usual
+                    .into_iter()
+                    .chain(ports::in_value("", config))
+                    .chain(named_ports(&variables))
+                    .chain(ports::in_text(&settings))
+                    .collect()
             }),
         };
         if let Some(ports) = ports.as_mut().filter(|ports| !ports.is_empty()) {
@@ -102,25 +143,48 @@ impl Policy {
         }
 
         variables.extend(
-            [proxies, matching(environment, profile::SYSTEM_VARIABLES), matching(environment, profile::CERTIFICATE_VARIABLES)].into_iter().flatten(),
+            [
+                proxies,
+                matching(environment, profile::SYSTEM_VARIABLES),
+                matching(environment, profile::CERTIFICATE_VARIABLES),
+            ]
+            .into_iter()
+            .flatten(),
         );
         if files.has_shims {
             variables.extend(select(environment, is_manager_variable));
         }
         tracing::debug!(provider = program.name, variables = ?variables.keys(), ?ports, files = ?files.grants, "confining a provider");
-        Ok(Self { ports, named_by_variables, ..Self::of(environment, variables, files) })
+        Ok(Self {
+            ports,
+            named_by_variables,
+            ..Self::of(environment, variables, files)
+        })
     }
 
     fn of(environment: &Environment, variables: Variables, files: Files<'_>) -> Self {
-        let Files { places, mut grants, watched, caches, narrowed, listings, .. } = files;
+        let Files {
+            places,
+            mut grants,
+            watched,
+            caches,
+            narrowed,
+            listings,
+            ..
+        } = files;
         // If a path is granted twice, the wider grant comes last and wins.
         grants.sort_by_key(|(_, access)| *access);
         Self {
-            withheld: select(environment, |name| !variables.contains_key(name)).into_keys().collect(),
+            withheld: select(environment, |name| !variables.contains_key(name))
+                .into_keys()
+                .collect(),
             variables,
             named_by_variables: Vec::new(),
             places,
-            files: grants.into_iter().map(|(path, access)| (real(&path), access)).collect(),
+            files: grants
+                .into_iter()
+                .map(|(path, access)| (real(&path), access))
+                .collect(),
             ports: None,
             watched,
             listings,
@@ -139,9 +203,18 @@ impl Policy {
             self.watched.clear();
             self.caches.clear();
         }
-        for grant in allow.fs.iter().flatten().filter(|grant| grant.access == Access::Write && !self.is_exempt && self.is_reviewed()) {
-            if let Some(path) = self.places.resolve(grant.path.as_str()).filter(|path| !path.exists()) {
-                std::fs::create_dir_all(path).map_err(|error| refused(grant, &pravo_diag::reason(&error)))?;
+        for grant in
+            allow.fs.iter().flatten().filter(|grant| {
+                grant.access == Access::Write && !self.is_exempt && self.is_reviewed()
+            })
+        {
+            if let Some(path) = self
+                .places
+                .resolve(grant.path.as_str())
+                .filter(|path| !path.exists())
+            {
+                std::fs::create_dir_all(path)
+                    .map_err(|error| refused(grant, &pravo_diag::reason(&error)))?;
             }
         }
         for cache in &self.caches {
@@ -150,39 +223,75 @@ impl Policy {
                 tracing::debug!(cache = %cache.display(), %error, "cannot create a provider's cache");
             }
         }
-        let (watched, listings) = (std::mem::take(&mut self.watched), std::mem::take(&mut self.listings));
-        self.watch = Watch::new(watched.into_iter().filter(|path| !self.is_within_granted_directory(&real(path))), listings);
+        let (watched, listings) = (
+            std::mem::take(&mut self.watched),
+            std::mem::take(&mut self.listings),
+        );
+        self.watch = Watch::new(
+            watched
+                .into_iter()
+                .filter(|path| !self.is_within_granted_directory(&real(path))),
+            listings,
+        );
         Ok(self)
     }
 
-    /// Whether an existing directory above a path already grants everything that the path's own grant would.
+    /// Whether an existing directory above a path already grants everything that the path's own
+    /// grant would.
     fn is_within_granted_directory(&self, real: &Path) -> bool {
         let access = self.files.get(real).copied().unwrap_or(Access::Read);
-        real.ancestors().skip(1).any(|above| self.files.get(above).is_some_and(|granted| *granted >= access) && above.is_dir())
+        real.ancestors().skip(1).any(|above| {
+            self.files
+                .get(above)
+                .is_some_and(|granted| *granted >= access)
+                && above.is_dir()
+        })
     }
 
     /// Whether the grants cover a real path, which need not exist yet.
     pub(crate) fn permits(&self, real: &Path, access: Access) -> bool {
-        self.is_exempt || real.ancestors().any(|above| self.files.get(above).is_some_and(|granted| *granted >= access))
+        self.is_exempt
+            || real.ancestors().any(|above| {
+                self.files
+                    .get(above)
+                    .is_some_and(|granted| *granted >= access)
+            })
     }
 
     /// Why the gateway withholds this access to a real path, and what to do, if it does.
     pub(crate) fn why_withheld(&self, real: &Path, access: Access) -> Option<String> {
         let protected = self.secrets.exposed_by(real, access);
-        if let Some(protected) = protected.as_ref().filter(|protected| real.starts_with(&protected.path)) {
-            return Some(format!("Behind the gateway it {}.", protected.rule(&self.places)));
+        if let Some(protected) = protected
+            .as_ref()
+            .filter(|protected| real.starts_with(&protected.path))
+        {
+            return Some(format!(
+                "Behind the gateway it {}.",
+                protected.rule(&self.places)
+            ));
         }
         if access == Access::Write && !self.is_reviewed() {
-            return Some("In the plan of a pull request, a provider cannot write files.".to_owned());
+            return Some(
+                "In the plan of a pull request, a provider cannot write files.".to_owned(),
+            );
         }
         let cause = protected.map(|protected| Narrowed::new(real, access, protected));
-        let narrowed = cause.as_ref().or_else(|| self.narrowed.iter().find(|narrowed| narrowed.would_permit(real, access)));
+        let narrowed = cause.as_ref().or_else(|| {
+            self.narrowed
+                .iter()
+                .find(|narrowed| narrowed.would_permit(real, access))
+        });
         narrowed.map(|narrowed| narrowed.explain(&self.places))
     }
 
     /// A summary and an explanation for each directory that the process gets only in part.
     pub(crate) fn narrowed_grants(&self) -> impl Iterator<Item = (String, String)> {
-        self.narrowed.iter().map(|narrowed| (narrowed.summary(&self.places), narrowed.explain(&self.places)))
+        self.narrowed.iter().map(|narrowed| {
+            (
+                narrowed.summary(&self.places),
+                narrowed.explain(&self.places),
+            )
+        })
     }
 
     fn is_reviewed(&self) -> bool {
@@ -199,12 +308,28 @@ impl Policy {
         self.watch.has_changed()
     }
 
-    /// Starts a confined process that may write to `private`. The inner error is that of its program.
-    pub(crate) fn spawn(&self, mut command: Command, private: &Path) -> Result<io::Result<(Child, Option<Link>)>, String> {
+    /// Starts a confined process that may write to `private`. The inner error is that of its
+    /// program.
+    pub(crate) fn spawn(
+        &self,
+        mut command: Command,
+        private: &Path,
+    ) -> Result<io::Result<(Child, Option<Link>)>, String> {
         if let Some((setup, isolation)) = self.gateway.as_ref().zip(self.isolation.as_ref()) {
-            let cannot_write = |error| format!("cannot write to {}: {}", private.display(), pravo_diag::reason(&error));
-            command.envs(gateway::trust(setup, private).map_err(cannot_write)?).envs(gateway::private_directories(private));
-            return Ok(isolation::spawn(self, setup, isolation.mode, private, command)?.map(|(child, link)| (child, Some(link))));
+            let cannot_write = |error| {
+                format!(
+                    "cannot write to {}: {}",
+                    private.display(),
+                    pravo_diag::reason(&error)
+                )
+            };
+            command
+                .envs(gateway::trust(setup, private).map_err(cannot_write)?)
+                .envs(gateway::private_directories(private));
+            return Ok(
+                isolation::spawn(self, setup, isolation.mode, private, command)?
+                    .map(|(child, link)| (child, Some(link))),
+            );
         }
         let runtime = tokio::runtime::Handle::current();
         self.confined(private, || {
@@ -213,34 +338,68 @@ impl Policy {
         })
     }
 
-    /// Runs `spawn` on a separate, confined thread that may write to `private`. A child process inherits the confinement, and the rest of
-    /// pravo is unaffected.
-    pub(super) fn confined<T: Send>(&self, private: &Path, spawn: impl FnOnce() -> T + Send) -> Result<T, String> {
+    /// Runs `spawn` on a separate, confined thread that may write to `private`. A child process
+    /// inherits the confinement, and the rest of pravo is unaffected.
+    pub(super) fn confined<T: Send>(
+        &self,
+        private: &Path,
+        spawn: impl FnOnce() -> T + Send,
+    ) -> Result<T, String> {
         if self.is_exempt {
             return Ok(spawn());
         }
-        let restricted = || restrict_thread(self, private).map(|()| spawn()).map_err(|error| format!("it cannot be confined: {error}"));
+        let restricted = || {
+            restrict_thread(self, private)
+                .map(|()| spawn())
+                .map_err(|error| format!("it cannot be confined: {error}"))
+        };
         std::thread::scope(|scope| {
-            let thread = std::thread::Builder::new().spawn_scoped(scope, restricted).map_err(|error| pravo_diag::reason(&error))?;
-            thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+            let thread = std::thread::Builder::new()
+                .spawn_scoped(scope, restricted)
+                .map_err(|error| pravo_diag::reason(&error))?;
+            thread
+                .join()
+                .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
         })
     }
 }
 
-/// The contents of the package's settings files, both in their default locations and where its variables point.
+/// The contents of the package's settings files, both in their default locations and where its
+/// variables point.
 fn settings(package: &str, variables: &Variables, files: &Files<'_>) -> String {
-    let moved = ["AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "KUBECONFIG", "KUBE_CONFIG_PATH", "KUBE_CONFIG_PATHS"];
+    let moved = [
+        "AWS_CONFIG_FILE",
+        "AWS_SHARED_CREDENTIALS_FILE",
+        "KUBECONFIG",
+        "KUBE_CONFIG_PATH",
+        "KUBE_CONFIG_PATHS",
+    ];
     let mut lists: Vec<&str> = profile::words(package, |profile| profile.settings).collect();
-    lists.extend(moved.into_iter().filter_map(|name| variables.get(name)?.to_str()));
-    lists.into_iter().flat_map(|list| files.paths_in(list)).map(|path| read_settings(&path) + "\n").collect()
+    lists.extend(
+        moved
+            .into_iter()
+            .filter_map(|name| variables.get(name)?.to_str()),
+    );
+    lists
+        .into_iter()
+        .flat_map(|list| files.paths_in(list))
+        .map(|path| read_settings(&path) + "\n")
+        .collect()
 }
 
 fn named_files(variables: &Variables, files: &Files<'_>) -> Vec<(String, PathBuf)> {
     let named = variables.iter().filter(|(name, _)| names_a_file(name));
-    let paths = named.flat_map(|(name, value)| files.paths_in(&value.to_string_lossy()).into_iter().map(|path| (name.clone(), path)));
+    let paths = named.flat_map(|(name, value)| {
+        files
+            .paths_in(&value.to_string_lossy())
+            .into_iter()
+            .map(|path| (name.clone(), path))
+    });
     paths.filter(|(_, path)| path.is_file()).collect()
 }
 
 fn named_ports(variables: &Variables) -> impl Iterator<Item = u16> {
-    variables.iter().flat_map(|(name, value)| ports::in_setting(name, &value.to_string_lossy()))
+    variables
+        .iter()
+        .flat_map(|(name, value)| ports::in_setting(name, &value.to_string_lossy()))
 }

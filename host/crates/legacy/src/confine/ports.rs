@@ -14,17 +14,30 @@ pub(super) fn in_text(text: &str) -> impl Iterator<Item = u16> {
     })
 }
 
-/// The ports in a variable or an attribute. If its name ends in `port`, the whole value counts as one.
+/// The ports in a variable or an attribute. If its name ends in `port`, the whole value counts as
+/// one.
 pub(super) fn in_setting(name: &str, text: &str) -> Vec<u16> {
-    in_text(text).chain(text.parse().ok().filter(|_| name.to_lowercase().ends_with("port"))).collect()
+    in_text(text)
+        .chain(
+            text.parse()
+                .ok()
+                .filter(|_| name.to_lowercase().ends_with("port")),
+        )
+        .collect()
 }
 
 pub(super) fn in_value(name: &str, value: &Value) -> Vec<u16> {
     match value {
         Value::String(text) => in_setting(name, text),
         Value::Number(number) => in_setting(name, &number.to_string()),
-        Value::List(elements) => elements.iter().flat_map(|element| in_value(name, element)).collect(),
-        Value::Map(entries) => entries.iter().flat_map(|(name, value)| in_value(name, value)).collect(),
+        Value::List(elements) => elements
+            .iter()
+            .flat_map(|element| in_value(name, element))
+            .collect(),
+        Value::Map(entries) => entries
+            .iter()
+            .flat_map(|(name, value)| in_value(name, value))
+            .collect(),
         Value::Null | Value::Unknown | Value::Bool(_) => Vec::new(),
     }
 }

@@ -1,4 +1,5 @@
-//! The files and variables that the gateway takes credentials from, and which its process must not get.
+//! The files and variables that the gateway takes credentials from, and which its process must not
+//! get.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -19,7 +20,8 @@ pub(super) const NULL_DEVICE: &str = "/dev/null";
 /// A shorter value may occur in another variable by chance.
 const MIN_COPIED: usize = 16;
 
-/// Each path is listed as it is written and with its links resolved, because replacing a link is as good as replacing its target.
+/// Each path is listed as it is written and with its links resolved, because replacing a link is as
+/// good as replacing its target.
 #[derive(Default)]
 pub(super) struct Secrets {
     /// Files and directories that hold credentials.
@@ -56,49 +58,97 @@ impl Protected {
         let path = places.spell(&self.path, "");
         match self.kind {
             Kind::Credentials => format!("must not reach {path}, which credentials come from"),
-            Kind::Code => format!("must not change {path}, where a command for a credential may find code"),
-            Kind::Authority => format!("must not change {path}, whose certificates pravo relies on"),
+            Kind::Code => {
+                format!("must not change {path}, where a command for a credential may find code")
+            }
+            Kind::Authority => {
+                format!("must not change {path}, whose certificates pravo relies on")
+            }
         }
     }
 }
 
 impl Secrets {
-    /// The approvals count too, because they include the credentials of the provider's other instances, and because a process that is
-    /// not configured has no grants.
+    /// The approvals count too, because they include the credentials of the provider's other
+    /// instances, and because a process that is not configured has no grants.
     pub(super) fn of(program: &Program, options: &GatewayOptions, setup: &Setup) -> Self {
-        let (mut secrets, places) = (Self::default(), Places::new(&program.root, &program.environment));
-        let usual = profile::credential_locations(&program.name).filter(|_| !setup.keeps_credentials).filter_map(|path| places.resolve(path));
-        secrets.stores.extend(usual.chain(setup.redacted.secret_files.iter().map(|file| program.root.join(file))).flat_map(spellings));
+        let (mut secrets, places) = (
+            Self::default(),
+            Places::new(&program.root, &program.environment),
+        );
+        let usual = profile::credential_locations(&program.name)
+            .filter(|_| !setup.keeps_credentials)
+            .filter_map(|path| places.resolve(path));
+        secrets.stores.extend(
+            usual
+                .chain(
+                    setup
+                        .redacted
+                        .secret_files
+                        .iter()
+                        .map(|file| program.root.join(file)),
+                )
+                .flat_map(spellings),
+        );
         secrets.add_files(&setup.login_files);
-        for grants in [&setup.grants, &options.approved].into_iter().chain(&options.others) {
+        for grants in [&setup.grants, &options.approved]
+            .into_iter()
+            .chain(&options.others)
+        {
             secrets.add(grants, program);
         }
         // This is how users say that a client has no such file.
-        secrets.stores.retain(|store| real(store) != Path::new(NULL_DEVICE));
+        secrets
+            .stores
+            .retain(|store| real(store) != Path::new(NULL_DEVICE));
         secrets
     }
 
     fn add_files(&mut self, files: &CredentialFiles) {
-        self.stores.extend(files.secrets.iter().cloned().flat_map(spellings));
-        self.scripts.extend(files.scripts.iter().cloned().flat_map(spellings));
-        self.code.extend(files.directories.iter().cloned().flat_map(spellings));
-        self.authorities.extend(files.authorities.iter().cloned().flat_map(spellings));
+        self.stores
+            .extend(files.secrets.iter().cloned().flat_map(spellings));
+        self.scripts
+            .extend(files.scripts.iter().cloned().flat_map(spellings));
+        self.code
+            .extend(files.directories.iter().cloned().flat_map(spellings));
+        self.authorities
+            .extend(files.authorities.iter().cloned().flat_map(spellings));
     }
 
     fn add(&mut self, grants: &Grants, program: &Program) {
-        self.add_files(&CredentialFiles::of(grants, &program.root, &program.environment));
+        self.add_files(&CredentialFiles::of(
+            grants,
+            &program.root,
+            &program.environment,
+        ));
         for terms in grants.net.iter().map(|host| host.terms()) {
-            let variable = |source: &SecretSource| if let SecretSource::Env(name) = source { Some(name.as_str().to_owned()) } else { None };
-            self.variables.extend(terms.credential_sources().filter_map(variable));
+            let variable = |source: &SecretSource| {
+                if let SecretSource::Env(name) = source {
+                    Some(name.as_str().to_owned())
+                } else {
+                    None
+                }
+            };
+            self.variables
+                .extend(terms.credential_sources().filter_map(variable));
         }
     }
 
     /// Replaces the values of the variables that hold credentials, or a copy of one.
     pub(super) fn redact(&self, variables: &mut Variables, environment: &Environment) {
-        let values: Vec<_> = self.variables.iter().filter_map(|name| environment.text(name)).map(str::trim).collect();
+        let values: Vec<_> = self
+            .variables
+            .iter()
+            .filter_map(|name| environment.text(name))
+            .map(str::trim)
+            .collect();
         for (name, value) in variables.iter_mut() {
-            let is_copy = values.iter().any(|secret| secret.len() >= MIN_COPIED && value.to_string_lossy().contains(secret));
-            if is_copy || (self.variables.contains(name) && !placeholder::is_in(value.as_encoded_bytes())) {
+            let is_copy = values.iter().any(|secret| {
+                secret.len() >= MIN_COPIED && value.to_string_lossy().contains(secret)
+            });
+            if is_copy
+                || (self.variables.contains(name) && !placeholder::is_in(value.as_encoded_bytes()))
+            {
                 *value = MARK.into();
             }
         }
@@ -106,24 +156,56 @@ impl Secrets {
 
     /// A store of credentials at or below a real path.
     pub(super) fn secret_within(&self, real: &Path) -> Option<&Path> {
-        self.stores.iter().map(PathBuf::as_path).find(|store| store.starts_with(real))
+        self.stores
+            .iter()
+            .map(PathBuf::as_path)
+            .find(|store| store.starts_with(real))
     }
 
-    /// What a grant must not reach, but would. Credentials come first, so if the result is readable, so is all of the grant.
+    /// What a grant must not reach, but would. Credentials come first, so if the result is
+    /// readable, so is all of the grant.
     pub(super) fn exposed_by(&self, granted: &Path, access: Access) -> Option<Protected> {
         let (granted, is_write) = (real(granted), access == Access::Write);
         let overlaps = |path: &&PathBuf| path.starts_with(&granted) || granted.starts_with(path);
-        let protected = |kind| move |path: &PathBuf| Protected { path: path.clone(), kind };
+        let protected = |kind| {
+            move |path: &PathBuf| Protected {
+                path: path.clone(),
+                kind,
+            }
+        };
         // A script that is looked up in `PATH` is listed for each directory there.
-        let (scripts, absent): (Vec<_>, Vec<_>) = self.scripts.iter().filter(overlaps).partition(|script| script.exists());
-        let credentials = self.stores.iter().filter(overlaps).chain(scripts).map(protected(Kind::Credentials));
-        let code = self.code.iter().filter(overlaps).chain(absent).map(protected(Kind::Code));
-        let authorities = self.authorities.iter().filter(overlaps).map(protected(Kind::Authority));
-        credentials.chain(code.chain(authorities).filter(|_| is_write)).next()
+        let (scripts, absent): (Vec<_>, Vec<_>) = self
+            .scripts
+            .iter()
+            .filter(overlaps)
+            .partition(|script| script.exists());
+        let credentials = self
+            .stores
+            .iter()
+            .filter(overlaps)
+            .chain(scripts)
+            .map(protected(Kind::Credentials));
+        let code = self
+            .code
+            .iter()
+            .filter(overlaps)
+            .chain(absent)
+            .map(protected(Kind::Code));
+        let authorities = self
+            .authorities
+            .iter()
+            .filter(overlaps)
+            .map(protected(Kind::Authority));
+        credentials
+            .chain(code.chain(authorities).filter(|_| is_write))
+            .next()
     }
 }
 
 fn spellings(path: PathBuf) -> [PathBuf; 3] {
-    let link = path.parent().zip(path.file_name()).map(|(directory, name)| real(directory).join(name));
+    let link = path
+        .parent()
+        .zip(path.file_name())
+        .map(|(directory, name)| real(directory).join(name));
     [real(&path), normal(&path), link.unwrap_or(path)]
 }

@@ -26,14 +26,21 @@ impl Home {
         std::fs::write(self.path(name), text).unwrap();
     }
 
-    fn policy(&self, name: &str, variables: &[(&str, &str)], allow: &str, config: &Value) -> Result<Policy> {
+    fn policy(
+        &self,
+        name: &str,
+        variables: &[(&str, &str)],
+        allow: &str,
+        config: &Value,
+    ) -> Result<Policy> {
         let program = Program {
             name: name.to_owned(),
             version: String::new(),
             executable: self.path("root/provider"),
             root: self.path("root"),
             inputs: BTreeSet::new(),
-            environment: Environment::from_iter(variables.iter().copied()).with_variable("HOME", self.path("")),
+            environment: Environment::from_iter(variables.iter().copied())
+                .with_variable("HOME", self.path("")),
             gateway: None,
         };
         let allow = Allow::parse(allow).unwrap();
@@ -41,17 +48,38 @@ impl Home {
     }
 
     fn is_readable(&self, policy: &Policy, name: &str) -> bool {
-        policy.files.iter().any(|(path, _)| self.path(name).starts_with(path))
+        policy
+            .files
+            .iter()
+            .any(|(path, _)| self.path(name).starts_with(path))
     }
 }
 
 #[test]
 fn a_package_gets_its_own_variables() {
-    let variables = ["AWS_REGION", "GITHUB_TOKEN", "LANG", "PRAVO_KEY", "TF_TOKEN_host"].map(|name| (name, "x"));
-    let names =
-        |package, allow| Vec::from_iter(Home::new().policy(package, &variables, allow, &Value::Null).unwrap().variables.into_keys()).join(" ");
+    let variables = [
+        "AWS_REGION",
+        "GITHUB_TOKEN",
+        "LANG",
+        "PRAVO_KEY",
+        "TF_TOKEN_host",
+    ]
+    .map(|name| (name, "x"));
+    let names = |package, allow| {
+        Vec::from_iter(
+            Home::new()
+                .policy(package, &variables, allow, &Value::Null)
+                .unwrap()
+                .variables
+                .into_keys(),
+        )
+        .join(" ")
+    };
     assert_eq!(names("hashicorp/aws", ""), "AWS_REGION HOME LANG");
-    assert_eq!(names("hashicorp/aws", r#"{"env":["GITHUB_TOKEN"]}"#), "AWS_REGION GITHUB_TOKEN HOME LANG");
+    assert_eq!(
+        names("hashicorp/aws", r#"{"env":["GITHUB_TOKEN"]}"#),
+        "AWS_REGION GITHUB_TOKEN HOME LANG"
+    );
     assert_eq!(names("hashicorp/aws", r#"{"env":[]}"#), "HOME LANG");
     assert_eq!(names("any/pravo", ""), "HOME LANG");
     assert_eq!(names("any/tf-token", ""), "HOME LANG");
@@ -60,16 +88,37 @@ fn a_package_gets_its_own_variables() {
 #[test]
 fn credentials_and_their_helpers_are_readable_and_nothing_around_them() {
     let home = Home::new();
-    home.write(".aws/config", "\u{feff}[default]\r\ncredential_process = \"~/my tools/fetch\" --json\r\n");
-    ["my tools/fetch", "token", ".ssh/key"].iter().for_each(|name| home.write(name, ""));
-    let variables = [("AWS_WEB_IDENTITY_TOKEN_FILE", "~/token"), ("AWS_DATA_PATH", "~/")];
+    home.write(
+        ".aws/config",
+        "\u{feff}[default]\r\ncredential_process = \"~/my tools/fetch\" --json\r\n",
+    );
+    ["my tools/fetch", "token", ".ssh/key"]
+        .iter()
+        .for_each(|name| home.write(name, ""));
+    let variables = [
+        ("AWS_WEB_IDENTITY_TOKEN_FILE", "~/token"),
+        ("AWS_DATA_PATH", "~/"),
+    ];
     let readable = |package, allow| {
-        let policy = home.policy(package, &variables, allow, &Value::Null).unwrap();
+        let policy = home
+            .policy(package, &variables, allow, &Value::Null)
+            .unwrap();
         Vec::from_iter(
-            [".aws/config", "my tools/fetch", "token", ".ssh/key", "root/main.cue"].into_iter().filter(|name| home.is_readable(&policy, name)),
+            [
+                ".aws/config",
+                "my tools/fetch",
+                "token",
+                ".ssh/key",
+                "root/main.cue",
+            ]
+            .into_iter()
+            .filter(|name| home.is_readable(&policy, name)),
         )
     };
-    assert_eq!(readable("hashicorp/aws", ""), [".aws/config", "my tools/fetch", "token"]);
+    assert_eq!(
+        readable("hashicorp/aws", ""),
+        [".aws/config", "my tools/fetch", "token"]
+    );
     assert_eq!(readable("other/aws", ""), ["token"]);
     assert!(readable("hashicorp/aws", r#"{"fs":[]}"#).is_empty());
 }
@@ -78,19 +127,47 @@ fn credentials_and_their_helpers_are_readable_and_nothing_around_them() {
 fn a_link_does_not_widen_a_grant() {
     let home = Home::new();
     std::os::unix::fs::symlink(home.path(""), home.path("root/data")).unwrap();
-    let refused = home.policy("any/it", &[], r#"{"fs":[{"path":"data/new","access":"write"}]}"#, &Value::Null).err().unwrap();
+    let refused = home
+        .policy(
+            "any/it",
+            &[],
+            r#"{"fs":[{"path":"data/new","access":"write"}]}"#,
+            &Value::Null,
+        )
+        .err()
+        .unwrap();
     assert!(refused.message.contains("leads out of the root directory"));
     assert!(!home.path("new").exists());
 }
 
 #[test]
 fn ports_come_from_the_settings_unless_allow_names_them() {
-    let endpoints = Value::List(vec!["http://[::1]:4566/a".into(), "arn:aws:iam::123456789012:role/a".into()]);
-    let config = Value::object([("endpoints", endpoints), ("port", 5433.into()), ("retries", 25.into())]);
-    let variables = [("IT_ADDR", "db.example:8200"), ("OTHER_ADDR", "db.example:1"), ("https_proxy", "proxy.example:3128")];
-    let ports = |allow| Home::new().policy("any/it", &variables, allow, &config).unwrap().ports.map(Vec::from_iter);
+    let endpoints = Value::List(vec![
+        "http://[::1]:4566/a".into(),
+        "arn:aws:iam::123456789012:role/a".into(),
+    ]);
+    let config = Value::object([
+        ("endpoints", endpoints),
+        ("port", 5433.into()),
+        ("retries", 25.into()),
+    ]);
+    let variables = [
+        ("IT_ADDR", "db.example:8200"),
+        ("OTHER_ADDR", "db.example:1"),
+        ("https_proxy", "proxy.example:3128"),
+    ];
+    let ports = |allow| {
+        Home::new()
+            .policy("any/it", &variables, allow, &config)
+            .unwrap()
+            .ports
+            .map(Vec::from_iter)
+    };
     assert_eq!(ports(""), Some(vec![53, 80, 443, 3128, 4566, 5433, 8200]));
-    assert_eq!(ports(r#"{"net":["db.example:9"]}"#), Some(vec![9, 53, 3128]));
+    assert_eq!(
+        ports(r#"{"net":["db.example:9"]}"#),
+        Some(vec![9, 53, 3128])
+    );
     assert_eq!(ports(r#"{"net":[]}"#), Some(vec![]));
     assert_eq!(ports(r#"{"net":["db.example"]}"#), None);
 }
@@ -99,9 +176,22 @@ fn ports_come_from_the_settings_unless_allow_names_them() {
 fn a_policy_is_outdated_once_a_granted_path_appears_or_is_replaced() {
     let home = Home::new();
     let allow = r#"{"fs":[{"path":"build","access":"read"},{"path":"key","access":"read"}]}"#;
-    let policy = || home.policy("any/it", &[("IT_TOKEN_FILE", "~/token")], allow, &Value::Null).unwrap();
+    let policy = || {
+        home.policy(
+            "any/it",
+            &[("IT_TOKEN_FILE", "~/token")],
+            allow,
+            &Value::Null,
+        )
+        .unwrap()
+    };
     let replace = || std::fs::rename(home.path("root/main.cue"), home.path("root/key")).unwrap();
-    let changes: [&dyn Fn(); 4] = [&|| home.write("root/build/a", ""), &|| home.write("root/key", ""), &|| home.write("token", ""), &replace];
+    let changes: [&dyn Fn(); 4] = [
+        &|| home.write("root/build/a", ""),
+        &|| home.write("root/key", ""),
+        &|| home.write("token", ""),
+        &replace,
+    ];
     for change in changes {
         let before = policy();
         assert!(!before.is_outdated());
@@ -119,7 +209,18 @@ fn files_that_the_operators_settings_name_are_readable() {
     let home = Home::new();
     home.write("certs/client.key", "");
     home.write("certs/other.key", "");
-    home.write(".kube/config", &format!("users:\n- user:\n    client-key: {}\n", home.path("certs/client.key").display()));
-    let policy = home.policy("hashicorp/kubernetes", &[], "", &Value::Null).unwrap();
-    assert!(home.is_readable(&policy, "certs/client.key") && !home.is_readable(&policy, "certs/other.key"));
+    home.write(
+        ".kube/config",
+        &format!(
+            "users:\n- user:\n    client-key: {}\n",
+            home.path("certs/client.key").display()
+        ),
+    );
+    let policy = home
+        .policy("hashicorp/kubernetes", &[], "", &Value::Null)
+        .unwrap();
+    assert!(
+        home.is_readable(&policy, "certs/client.key")
+            && !home.is_readable(&policy, "certs/other.key")
+    );
 }

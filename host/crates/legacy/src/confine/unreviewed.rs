@@ -8,19 +8,36 @@ use pravo_model::capability::Access;
 use super::places::real;
 use crate::error::{Error, Result};
 
-/// The limits on the directories that are searched for Git's files, and on how deeply they are nested.
+/// The limits on the directories that are searched for Git's files, and on how deeply they are
+/// nested.
 const MAX_DIRECTORIES: usize = 200_000;
 const MAX_DEPTH: usize = 256;
 
-/// Makes grants read-only, and takes Git's files out of them. Landlock has no exceptions, so a directory that contains such a file is
-/// replaced by its other entries.
-pub(super) fn readable(grants: &[(PathBuf, Access)], scope: Scope) -> Result<Vec<(PathBuf, Access)>> {
-    let mut search = Search { scope: scope.with_all_but_git(), directories: 0, readable: Vec::new() };
+/// Makes grants read-only, and takes Git's files out of them. Landlock has no exceptions, so a
+/// directory that contains such a file is replaced by its other entries.
+pub(super) fn readable(
+    grants: &[(PathBuf, Access)],
+    scope: Scope,
+) -> Result<Vec<(PathBuf, Access)>> {
+    let mut search = Search {
+        scope: scope.with_all_but_git(),
+        directories: 0,
+        readable: Vec::new(),
+    };
     for granted in grants.iter().map(|(path, _)| real(path)) {
-        let too_large = || Error::unavailable(format!("cannot be granted {}: it is too large to be searched for .git", granted.display()));
+        let too_large = || {
+            Error::unavailable(format!(
+                "cannot be granted {}: it is too large to be searched for .git",
+                granted.display()
+            ))
+        };
         search.add(&granted, 0).ok_or_else(too_large)?;
     }
-    Ok(search.readable.into_iter().map(|path| (path, Access::Read)).collect())
+    Ok(search
+        .readable
+        .into_iter()
+        .map(|path| (path, Access::Read))
+        .collect())
 }
 
 struct Search {
@@ -30,9 +47,13 @@ struct Search {
 }
 
 impl Search {
-    /// Adds what can be read of a real path, and returns whether that is all of it. Returns `None` at a limit.
+    /// Adds what can be read of a real path, and returns whether that is all of it. Returns `None`
+    /// at a limit.
     fn add(&mut self, path: &Path, depth: usize) -> Option<bool> {
-        if path.file_name().is_some_and(|name| name.eq_ignore_ascii_case(".git")) {
+        if path
+            .file_name()
+            .is_some_and(|name| name.eq_ignore_ascii_case(".git"))
+        {
             return Some(false);
         }
         let is_directory = path.is_dir();
@@ -53,9 +74,17 @@ impl Search {
         if self.directories > MAX_DIRECTORIES || depth > MAX_DEPTH {
             return None;
         }
-        let Ok(entries) = std::fs::read_dir(directory).and_then(Iterator::collect::<std::io::Result<Vec<_>>>) else { return Some(false) };
+        let Ok(entries) =
+            std::fs::read_dir(directory).and_then(Iterator::collect::<std::io::Result<Vec<_>>>)
+        else {
+            return Some(false);
+        };
         // The kernel judges a link by its target, which a grant for the link would open.
-        let mut entries = entries.iter().filter(|entry| entry.file_type().is_ok_and(|kind| !kind.is_symlink()));
-        entries.try_fold(true, |is_whole, entry| Some(self.add(&entry.path(), depth + 1)? && is_whole))
+        let mut entries = entries
+            .iter()
+            .filter(|entry| entry.file_type().is_ok_and(|kind| !kind.is_symlink()));
+        entries.try_fold(true, |is_whole, entry| {
+            Some(self.add(&entry.path(), depth + 1)? && is_whole)
+        })
     }
 }

@@ -1,4 +1,5 @@
-//! The variables that a provider gets from the operator's environment, and the files and programs that they refer to.
+//! The variables that a provider gets from the operator's environment, and the files and programs
+//! that they refer to.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -17,25 +18,51 @@ pub(crate) type Variables = BTreeMap<String, OsString>;
 
 /// The variables whose names pass a test. Names that are not Unicode never do.
 pub(crate) fn select(environment: &Environment, is_selected: impl Fn(&str) -> bool) -> Variables {
-    let named = environment.variables().filter_map(|(name, value)| Some((name.to_str()?, value)));
-    named.filter(|(name, _)| is_selected(name)).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+    let named = environment
+        .variables()
+        .filter_map(|(name, value)| Some((name.to_str()?, value)));
+    named
+        .filter(|(name, _)| is_selected(name))
+        .map(|(name, value)| (name.to_owned(), value.to_owned()))
+        .collect()
 }
 
 /// The variables that match one of these patterns, which are separated by spaces.
 pub(crate) fn matching(environment: &Environment, patterns: &str) -> Variables {
-    select(environment, |name| patterns.split_whitespace().any(|pattern| profile::matches(pattern, name)))
+    select(environment, |name| {
+        patterns
+            .split_whitespace()
+            .any(|pattern| profile::matches(pattern, name))
+    })
 }
 
 /// The variables that a provider instance gets in addition to those that every process needs.
 pub(crate) fn granted(environment: &Environment, package: &str, allow: &Allow) -> Variables {
-    let mut patterns = if super::is_revoked(allow.env.as_ref()) { Vec::new() } else { profile::variables(package) };
-    patterns.extend(allow.env.iter().flatten().map(|variable| variable.as_str().to_owned()));
+    let mut patterns = if super::is_revoked(allow.env.as_ref()) {
+        Vec::new()
+    } else {
+        profile::variables(package)
+    };
+    patterns.extend(
+        allow
+            .env
+            .iter()
+            .flatten()
+            .map(|variable| variable.as_str().to_owned()),
+    );
     matching(environment, &patterns.join(" "))
 }
 
-/// Expands a leading `~/` as a provider would: only if `HOME` is set. Returns `None` if it is needed and is not set.
+/// Expands a leading `~/` as a provider would: only if `HOME` is set. Returns `None` if it is
+/// needed and is not set.
 pub(crate) fn expand_tilde(environment: &Environment, path: &str) -> Option<PathBuf> {
-    if path.starts_with("~/") { environment.text("HOME").map(|_| environment.expand_home(path)) } else { Some(path.into()) }
+    if path.starts_with("~/") {
+        environment
+            .text("HOME")
+            .map(|_| environment.expand_home(path))
+    } else {
+        Some(path.into())
+    }
 }
 
 pub(super) fn search_path(environment: &Environment) -> impl Iterator<Item = PathBuf> {
@@ -44,12 +71,21 @@ pub(super) fn search_path(environment: &Environment) -> impl Iterator<Item = Pat
 
 /// The files that a command name may refer to, in the order of `PATH`.
 pub(crate) fn find_programs(environment: &Environment, command: &str) -> Vec<PathBuf> {
-    let Some(command) = expand_tilde(environment, command) else { return Vec::new() };
-    search_path(environment).map(|directory| directory.join(&command)).filter(|file| file.is_absolute() && file.is_file()).collect()
+    let Some(command) = expand_tilde(environment, command) else {
+        return Vec::new();
+    };
+    search_path(environment)
+        .map(|directory| directory.join(&command))
+        .filter(|file| file.is_absolute() && file.is_file())
+        .collect()
 }
 
 /// The contents of a settings file, or an empty string if it cannot be read.
 pub(crate) fn read_settings(path: &Path) -> String {
     // A pipe can be read only once, and the provider needs to read it.
-    if path.is_file() { pravo_files::read_text(path, MAX_SETTINGS).unwrap_or_default() } else { String::new() }
+    if path.is_file() {
+        pravo_files::read_text(path, MAX_SETTINGS).unwrap_or_default()
+    } else {
+        String::new()
+    }
 }

@@ -1,6 +1,7 @@
 //! Detects that a granted file has been created or replaced.
 //!
-//! The kernel attaches a rule to the file that a path points to when the process starts. Only a new process can use a different file.
+//! The kernel attaches a rule to the file that a path points to when the process starts. Only a new
+//! process can use a different file.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -27,19 +28,31 @@ impl Listing {
 
 impl Watch {
     pub(super) fn new(paths: impl Iterator<Item = PathBuf>, listings: Vec<Listing>) -> Self {
-        Self { files: paths.map(|path| (path.clone(), identify(&path))).collect(), listings }
+        Self {
+            files: paths.map(|path| (path.clone(), identify(&path))).collect(),
+            listings,
+        }
     }
 
     pub(super) fn has_changed(&self) -> bool {
-        self.files.iter().any(|(path, before)| identify(path).is_some_and(|now| Some(now) != *before))
-            || self.listings.iter().any(|Listing(directory, before)| modified(directory) != *before)
+        self.files
+            .iter()
+            .any(|(path, before)| identify(path).is_some_and(|now| Some(now) != *before))
+            || self
+                .listings
+                .iter()
+                .any(|Listing(directory, before)| modified(directory) != *before)
     }
 }
 
 fn modified(path: &Path) -> Option<SystemTime> {
-    path.metadata().and_then(|metadata| metadata.modified()).ok()
+    path.metadata()
+        .and_then(|metadata| metadata.modified())
+        .ok()
 }
 
 fn identify(path: &Path) -> Option<FileId> {
-    path.metadata().ok().map(|metadata| (metadata.dev(), metadata.ino()))
+    path.metadata()
+        .ok()
+        .map(|metadata| (metadata.dev(), metadata.ino()))
 }

@@ -9,19 +9,31 @@ use pravo_net::egress::is_placeholder;
 use super::placeholder::{MARK, each_text};
 use crate::location::Settings;
 
-/// The credentials that are known without running a command or sending a request, each in all its spellings and with where it comes from.
+/// The credentials that are known without running a command or sending a request, each in all its
+/// spellings and with where it comes from.
 pub(super) struct Credentials(Vec<(String, String)>);
 
 impl Credentials {
-    pub(super) fn of(grants: &Grants, login: &Login, settings: &Settings<'_>, environment: &Environment) -> Self {
-        let mut sources: Vec<_> = grants.net.iter().flat_map(|host| secret_sources(host.terms())).collect();
+    pub(super) fn of(
+        grants: &Grants,
+        login: &Login,
+        settings: &Settings<'_>,
+        environment: &Environment,
+    ) -> Self {
+        let mut sources: Vec<_> = grants
+            .net
+            .iter()
+            .flat_map(|host| secret_sources(host.terms()))
+            .collect();
         let mut credentials = Self(Vec::new());
         match &login.secret {
             Secret::Bearer(source) => sources.push(source),
             // The other headers of a login name the account.
-            Secret::Headers(headers) => (headers.iter().map(|(name, value)| (name.to_ascii_lowercase(), value)))
-                .filter(|(name, _)| name == "authorization" || name.ends_with("key"))
-                .for_each(|(_, value)| credentials.add(value, "its login")),
+            Secret::Headers(headers) => (headers
+                .iter()
+                .map(|(name, value)| (name.to_ascii_lowercase(), value)))
+            .filter(|(name, _)| name == "authorization" || name.ends_with("key"))
+            .for_each(|(_, value)| credentials.add(value, "its login")),
             Secret::Vault(vault) => match &vault.token {
                 Some(VaultToken::Given(token)) => credentials.add(token, "its login"),
                 Some(VaultToken::Source(source)) => sources.push(source),
@@ -31,9 +43,14 @@ impl Credentials {
         }
         for source in sources {
             match source {
-                SecretSource::Env(name) => credentials.add(environment.text(name.as_str()).unwrap_or_default(), &source.to_string()),
+                SecretSource::Env(name) => credentials.add(
+                    environment.text(name.as_str()).unwrap_or_default(),
+                    &source.to_string(),
+                ),
                 // A pipe can only be read once.
-                SecretSource::File(path) if settings.path(path).is_some_and(|path| path.is_file()) => {
+                SecretSource::File(path)
+                    if settings.path(path).is_some_and(|path| path.is_file()) =>
+                {
                     credentials.add(&settings.read(path), &source.to_string());
                 }
                 SecretSource::File(_) | SecretSource::Command(_) => {}
@@ -45,41 +62,69 @@ impl Credentials {
     /// The value of a header may start with a scheme such as `Bearer`.
     fn add(&mut self, value: &str, origin: &str) {
         let value = value.trim();
-        let secrets = [value, value.split_once(' ').map_or("", |(_, secret)| secret)].into_iter();
+        let secrets = [
+            value,
+            value.split_once(' ').map_or("", |(_, secret)| secret),
+        ]
+        .into_iter();
         let real = secrets.filter(|secret| secret.len() >= MIN_HIDDEN && !is_placeholder(secret));
-        self.0.extend(real.flat_map(spellings).map(|spelling| (spelling, origin.to_owned())));
+        self.0.extend(
+            real.flat_map(spellings)
+                .map(|spelling| (spelling, origin.to_owned())),
+        );
     }
 
     fn origin_in(&self, text: &str) -> Option<&str> {
-        self.0.iter().find(|(secret, _)| text.contains(secret)).map(|(_, origin)| origin.as_str())
+        self.0
+            .iter()
+            .find(|(secret, _)| text.contains(secret))
+            .map(|(_, origin)| origin.as_str())
     }
 
-    /// Takes the copies out of a configuration, which can then still be validated. Returns why it must not be used, if there were any.
+    /// Takes the copies out of a configuration, which can then still be validated. Returns why it
+    /// must not be used, if there were any.
     pub(super) fn remove_from(&self, config: &mut Value) -> Option<String> {
         let (name, origin) = config.as_map()?.iter().find_map(|(name, value)| {
             let mut origin = None;
-            each_text(value, &mut |text| origin = origin.or_else(|| self.origin_in(text)));
+            each_text(value, &mut |text| {
+                origin = origin.or_else(|| self.origin_in(text))
+            });
             Some((name.as_str().to_owned(), origin?))
         })?;
         *config = self.concealed(config);
         Some(format!(
-            "the setting {name} contains the credential from {origin}, which the provider must not see; remove it from the setting, or write \
-             \"placeholder\" in its place and let the grant's credential add the header"
+            "the setting {name} contains the credential from {origin}, which the provider must \
+             not see; remove it from the setting, or write \"placeholder\" in its place and let \
+             the grant's credential add the header"
         ))
     }
 
     fn concealed(&self, value: &Value) -> Value {
-        let conceal = |text: &str| self.0.iter().fold(text.to_owned(), |text, (secret, _)| text.replace(secret, MARK));
+        let conceal = |text: &str| {
+            self.0.iter().fold(text.to_owned(), |text, (secret, _)| {
+                text.replace(secret, MARK)
+            })
+        };
         match value {
             Value::String(text) => Value::String(conceal(text)),
-            Value::List(elements) => Value::List(elements.iter().map(|element| self.concealed(element)).collect()),
-            Value::Map(entries) => Value::object(entries.iter().map(|(key, entry)| (conceal(key.as_str()), self.concealed(entry)))),
+            Value::List(elements) => Value::List(
+                elements
+                    .iter()
+                    .map(|element| self.concealed(element))
+                    .collect(),
+            ),
+            Value::Map(entries) => Value::object(
+                entries
+                    .iter()
+                    .map(|(key, entry)| (conceal(key.as_str()), self.concealed(entry))),
+            ),
             Value::Null | Value::Unknown | Value::Bool(_) | Value::Number(_) => value.clone(),
         }
     }
 }
 
-/// The sources of a credential, without those of its public parts, such as a certificate or the ID of a client.
+/// The sources of a credential, without those of its public parts, such as a certificate or the ID
+/// of a client.
 fn secret_sources(terms: &Terms) -> Vec<&SecretSource> {
     match (&terms.credential, &terms.extended) {
         (Some(Credential::Tls { key, .. }), _) => vec![key],

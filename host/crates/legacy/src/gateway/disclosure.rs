@@ -1,6 +1,8 @@
-//! Tells the gateway which values pravo gives to a provider, so that it does not mask a credential that the provider has anyway.
+//! Tells the gateway which values pravo gives to a provider, so that it does not mask a credential
+//! that the provider has anyway.
 //!
-//! What the provider has come up with itself does not count when it gets it back. Otherwise it could lift a mask with a list of guesses.
+//! What the provider has come up with itself does not count when it gets it back. Otherwise it
+//! could lift a mask with a list of guesses.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};
@@ -47,19 +49,30 @@ impl Disclosure {
 
     /// `None` if the text is too short to matter.
     fn origin(&self, text: &str, sender: Origin) -> Option<Origin> {
-        (text.len() >= MIN_HIDDEN).then(|| *lock(&self.origins).entry(self.hasher.hash_one(text)).or_insert(sender))
+        (text.len() >= MIN_HIDDEN).then(|| {
+            *lock(&self.origins)
+                .entry(self.hasher.hash_one(text))
+                .or_insert(sender)
+        })
     }
 
-    /// The warning that the provider has been given a credential, the first time that this is known.
+    /// The warning that the provider has been given a credential, the first time that this is
+    /// known.
     pub(crate) fn warning(&self, provider: &str, gate: &Gate) -> Option<ProviderDiagnostic> {
-        (gate.has_disclosed_credential() && !self.has_warned.swap(true, Ordering::Relaxed)).then(|| ProviderDiagnostic {
-            error: false,
-            summary: format!("the specification passes the credential that pravo logs in with to provider {provider}"),
-            detail: "The configuration or the record of one of this instance's objects, not necessarily this one, contains it, so the gateway \
-                     cannot hide it from the provider. To keep it hidden, log in with another credential."
-                .to_owned(),
-            path: pravo_model::Path::root(),
-        })
+        (gate.has_disclosed_credential() && !self.has_warned.swap(true, Ordering::Relaxed)).then(
+            || ProviderDiagnostic {
+                error: false,
+                summary: format!(
+                    "the specification passes the credential that pravo logs in with to provider \
+                     {provider}"
+                ),
+                detail: "The configuration or the record of one of this instance's objects, not \
+                         necessarily this one, contains it, so the gateway cannot hide it from \
+                         the provider. To keep it hidden, log in with another credential."
+                    .to_owned(),
+                path: pravo_model::Path::root(),
+            },
+        )
     }
 }
 
@@ -69,7 +82,11 @@ mod tests {
 
     #[test]
     fn a_text_belongs_to_whoever_sent_it_first() {
-        let (disclosure, configured, guessed) = (Disclosure::default(), "from the specification", "a guess of the provider");
+        let (disclosure, configured, guessed) = (
+            Disclosure::default(),
+            "from the specification",
+            "a guess of the provider",
+        );
         disclosure.give(&configured.into(), &Gate::default());
         disclosure.receive(&Value::List(vec![configured.into(), guessed.into()]));
         assert!(disclosure.origin(configured, Origin::Pravo) == Some(Origin::Pravo));

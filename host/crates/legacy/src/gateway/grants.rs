@@ -12,43 +12,89 @@ use crate::location::settings::text;
 /// What an instance needs to have approved, given what its provider needs by itself.
 pub(super) fn needs(own: Needs, allow: &Allow, config: &Value) -> Result<Needs, String> {
     check_wildcards(&own, allow)?;
-    let mut needs = combine(Needs { net: own.net.iter().map(|host| with_revocations(host, allow)).collect(), ..own }, allow);
-    needs.net.extend(needs.pins_for(config).map_err(|error| error.to_string())?);
-    // Most settings do not matter here, and some, such as ephemeral tokens, are never known to `init`.
-    if !config.is_wholly_known() && text(&Value::Unknown).is_some_and(|unknown| needs.to_string().contains(&unknown)) {
+    let mut needs = combine(
+        Needs {
+            net: own
+                .net
+                .iter()
+                .map(|host| with_revocations(host, allow))
+                .collect(),
+            ..own
+        },
+        allow,
+    );
+    needs
+        .net
+        .extend(needs.pins_for(config).map_err(|error| error.to_string())?);
+    // Most settings do not matter here, and some, such as ephemeral tokens, are never known to
+    // `init`.
+    if !config.is_wholly_known()
+        && text(&Value::Unknown).is_some_and(|unknown| needs.to_string().contains(&unknown))
+    {
         return Err("a setting that selects its host or its login is not known".to_owned());
     }
     Ok(needs)
 }
 
-/// Without its usual variables or files, a provider falls back to other credentials of the operator, so that is approved with the login.
+/// Without its usual variables or files, a provider falls back to other credentials of the
+/// operator, so that is approved with the login.
 fn with_revocations(host: &Host, allow: &Allow) -> Host {
     let mut terms = host.terms().clone();
     if let Some(ExtendedCredential::Provider(login)) = &mut terms.extended {
-        let revoked = [("$allow.env", is_revoked(allow.env.as_ref())), ("$allow.fs", is_revoked(allow.fs.as_ref()))];
-        login.settings.extend(revoked.into_iter().filter(|(_, is_revoked)| *is_revoked).map(|(name, _)| (name.to_owned(), "[]".to_owned())));
+        let revoked = [
+            ("$allow.env", is_revoked(allow.env.as_ref())),
+            ("$allow.fs", is_revoked(allow.fs.as_ref())),
+        ];
+        login.settings.extend(
+            revoked
+                .into_iter()
+                .filter(|(_, is_revoked)| *is_revoked)
+                .map(|(name, _)| (name.to_owned(), "[]".to_owned())),
+        );
     }
     host.with_terms(terms)
 }
 
-/// A well-known provider's own hosts count as its manifest. Any other provider has none, so its `$allow` may name any wildcard.
+/// A well-known provider's own hosts count as its manifest. Any other provider has none, so its
+/// `$allow` may name any wildcard.
 fn check_wildcards(own: &Needs, allow: &Allow) -> Result<(), String> {
-    let is_foreign = |host: &&Host| host.is_wildcard() && !own.net.iter().any(|service| service.includes(host));
-    match allow.net.iter().flatten().find(is_foreign).filter(|_| !own.is_empty()) {
-        Some(host) => Err(format!("$allow has the wildcard {host}, which is wider than the provider's own hosts; list each host instead")),
+    let is_foreign =
+        |host: &&Host| host.is_wildcard() && !own.net.iter().any(|service| service.includes(host));
+    match allow
+        .net
+        .iter()
+        .flatten()
+        .find(is_foreign)
+        .filter(|_| !own.is_empty())
+    {
+        Some(host) => Err(format!(
+            "$allow has the wildcard {host}, which is wider than the provider's own hosts; list \
+             each host instead"
+        )),
         None => Ok(()),
     }
 }
 
-/// As for a component, `net` replaces the provider's own hosts. Reads add to its own, which it cannot work without.
+/// As for a component, `net` replaces the provider's own hosts. Reads add to its own, which it
+/// cannot work without.
 fn combine(own: Needs, allow: &Allow) -> Needs {
     let asked = allow.asked();
     let net = match &allow.net {
-        // The hosts of Helm's charts are additions, because a cluster's address is rarely written in the specification.
-        Some(hosts) => hosts.iter().flat_map(|host| with_login(host, &own)).chain(unlisted_cluster(hosts, &own)).collect(),
+        // The hosts of Helm's charts are additions, because a cluster's address is rarely written
+        // in the specification.
+        Some(hosts) => hosts
+            .iter()
+            .flat_map(|host| with_login(host, &own))
+            .chain(unlisted_cluster(hosts, &own))
+            .collect(),
         None => own.net.clone(),
     };
-    Needs { net, reads: own.reads.into_iter().chain(asked.reads).collect(), clusters: own.clusters, ..asked }
+    Needs {
+        net,
+        reads: own.reads.into_iter().chain(asked.reads).collect(),
+        clusters: own.clusters,
+        ..asked
+    }
 }
 
 fn service_of(host: &Host) -> Option<Service> {
@@ -56,14 +102,32 @@ fn service_of(host: &Host) -> Option<Service> {
 }
 
 fn unlisted_cluster(hosts: &BTreeSet<Host>, own: &Needs) -> Option<Host> {
-    let is_listed = |cluster: &Host| hosts.iter().any(|host| host.includes(cluster) && !host.terms().tcp);
-    own.net.iter().find(|host| service_of(host) == Some(Service::Kubernetes) && !is_listed(host)).cloned()
+    let is_listed = |cluster: &Host| {
+        hosts
+            .iter()
+            .any(|host| host.includes(cluster) && !host.terms().tcp)
+    };
+    own.net
+        .iter()
+        .find(|host| service_of(host) == Some(Service::Kubernetes) && !is_listed(host))
+        .cloned()
 }
 
-/// Where `$allow` has a credential of its own for a well-known service, that service's rules for reads and its TLS settings still apply.
+/// Where `$allow` has a credential of its own for a well-known service, that service's rules for
+/// reads and its TLS settings still apply.
 pub(super) fn with_services(mut grants: Grants, own: &Needs) -> Grants {
-    for server in own.net.iter().filter(|host| service_of(host).is_some_and(|service| service != Service::Aws)) {
-        let Some(grant) = grants.grant_for(server).ok().filter(|grant| grant.terms().has_credential()) else { continue };
+    for server in own
+        .net
+        .iter()
+        .filter(|host| service_of(host).is_some_and(|service| service != Service::Aws))
+    {
+        let Some(grant) = grants
+            .grant_for(server)
+            .ok()
+            .filter(|grant| grant.terms().has_credential())
+        else {
+            continue;
+        };
         let mut terms = grant.terms().clone();
         (terms.credential, terms.extended) = (None, server.terms().extended.clone());
         grants.net.insert(grant.with_terms(terms));
@@ -71,7 +135,8 @@ pub(super) fn with_services(mut grants: Grants, own: &Needs) -> Grants {
     grants
 }
 
-/// The grants for a host in `$allow`. Where it overlaps with the provider's own hosts, and has no credential, it gets their terms.
+/// The grants for a host in `$allow`. Where it overlaps with the provider's own hosts, and has no
+/// credential, it gets their terms.
 fn with_login(host: &Host, own: &Needs) -> Vec<Host> {
     if host.terms().has_credential() || host.terms().tcp || host.is_template() {
         return vec![host.clone()];
@@ -84,15 +149,33 @@ fn with_login(host: &Host, own: &Needs) -> Vec<Host> {
     };
     let services = own.net.iter().filter(|service| !service.terms().tcp);
     // A host that is wider than one of the provider's own gets the login only for that one.
-    let within = services.clone().filter(|service| host.includes(service)).map(|service| merged(service, service));
-    let whole = services.filter(|service| service.includes(host)).max_by_key(|service| (!service.is_wildcard(), service.name().len()));
-    within.chain([whole.map_or_else(|| host.clone(), |service| merged(host, service))]).collect()
+    let within = services
+        .clone()
+        .filter(|service| host.includes(service))
+        .map(|service| merged(service, service));
+    let whole = services
+        .filter(|service| service.includes(host))
+        .max_by_key(|service| (!service.is_wildcard(), service.name().len()));
+    within
+        .chain([whole.map_or_else(|| host.clone(), |service| merged(host, service))])
+        .collect()
 }
 
 /// The grants of an instance, if the lock file approves all that it needs.
-pub(super) fn approved(needs: Needs, allow: &Allow, config: &Value, options: &GatewayOptions) -> Result<Grants, String> {
+pub(super) fn approved(
+    needs: Needs,
+    allow: &Allow,
+    config: &Value,
+    options: &GatewayOptions,
+) -> Result<Grants, String> {
     require_approval(&needs, options)?;
-    let grants = Grants { proxies: allow.proxies.clone().unwrap_or_else(|| options.approved.proxies.clone()), ..needs };
+    let grants = Grants {
+        proxies: allow
+            .proxies
+            .clone()
+            .unwrap_or_else(|| options.approved.proxies.clone()),
+        ..needs
+    };
     grants.configured(config).map_err(|error| error.to_string())
 }
 
@@ -101,27 +184,45 @@ pub(super) fn require_approval(needs: &Needs, options: &GatewayOptions) -> Resul
     if beyond.is_empty() {
         return Ok(());
     }
-    let advice = if options.is_reviewed { "run pravo init" } else { "review and merge the change of pravo.lock first" };
-    Err(format!("it needs what pravo.lock does not approve: {beyond}; {advice}"))
+    let advice = if options.is_reviewed {
+        "run pravo init"
+    } else {
+        "review and merge the change of pravo.lock first"
+    };
+    Err(format!(
+        "it needs what pravo.lock does not approve: {beyond}; {advice}"
+    ))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const OWN: &str = r#"{"net": [{"host": "*.cloud.example", "credential": {"provider": {"service": "aws"}}}]}"#;
+    const OWN: &str =
+        r#"{"net": [{"host": "*.cloud.example", "credential": {"provider": {"service": "aws"}}}]}"#;
 
     fn needed(own: &str, allow: &str, config: &Value) -> String {
-        needs(serde_json::from_str(own).unwrap(), &Allow::parse(allow).unwrap(), config).map_or_else(|error| error, |needs| needs.to_string())
+        needs(
+            serde_json::from_str(own).unwrap(),
+            &Allow::parse(allow).unwrap(),
+            config,
+        )
+        .map_or_else(|error| error, |needs| needs.to_string())
     }
 
     #[test]
     fn only_the_providers_own_hosts_get_its_login() {
         let with = |allow| needed(OWN, allow, &Value::Null);
         assert_eq!(with(""), "net *.cloud.example with your AWS credentials");
-        assert_eq!(with(r#"{"net": ["a.cloud.example", "other.example"]}"#), "net a.cloud.example with your AWS credentials, net other.example");
+        assert_eq!(
+            with(r#"{"net": ["a.cloud.example", "other.example"]}"#),
+            "net a.cloud.example with your AWS credentials, net other.example"
+        );
         assert_eq!(with(r#"{"net": []}"#), "nothing");
-        assert_eq!(with(r#"{"env": []}"#), r#"net *.cloud.example with your AWS credentials ($allow.env "[]")"#);
+        assert_eq!(
+            with(r#"{"env": []}"#),
+            r#"net *.cloud.example with your AWS credentials ($allow.env "[]")"#
+        );
     }
 
     #[test]
@@ -133,8 +234,17 @@ mod tests {
 
     #[test]
     fn a_host_can_come_from_a_setting() {
-        let with = |url: Value| needed("{}", r#"{"net": [{"host": {"setting": "url"}}]}"#, &Value::object([("url", url), ("token", Value::Unknown)]));
-        assert!(with("https://git.example".into()).contains("net git.example:443 (from the setting url)"));
+        let with = |url: Value| {
+            needed(
+                "{}",
+                r#"{"net": [{"host": {"setting": "url"}}]}"#,
+                &Value::object([("url", url), ("token", Value::Unknown)]),
+            )
+        };
+        assert!(
+            with("https://git.example".into())
+                .contains("net git.example:443 (from the setting url)")
+        );
         assert!(with(Value::Unknown).contains("the setting url is not known yet"));
     }
 }

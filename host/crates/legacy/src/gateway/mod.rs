@@ -1,8 +1,10 @@
-//! Runs a provider behind the gateway: with placeholders for its credentials, and with the gateway as its only way out.
+//! Runs a provider behind the gateway: with placeholders for its credentials, and with the gateway
+//! as its only way out.
 //!
-//! `services` knows each provider's hosts and credentials, and `grants` combines them with `$allow`. `pravo_net::gateway` serves the
-//! requests, and `confine` makes sure that they cannot go anywhere else. `copies` keeps credentials out of the other settings,
-//! `placeholder` keeps masks out of results, and `disclosure` knows when there is no point in masking.
+//! `services` knows each provider's hosts and credentials, and `grants` combines them with
+//! `$allow`. `pravo_net::gateway` serves the requests, and `confine` makes sure that they cannot go
+//! anywhere else. `copies` keeps credentials out of the other settings, `placeholder` keeps masks
+//! out of results, and `disclosure` knows when there is no point in masking.
 
 mod copies;
 mod disclosure;
@@ -42,7 +44,8 @@ pub struct GatewayOptions {
     pub approved: Grants,
     /// What it approves for the other providers, whose credentials this one must not get either.
     pub others: Vec<Grants>,
-    /// Whether the specification has been reviewed. If not, a process only starts if this machine can give every guarantee.
+    /// Whether the specification has been reviewed. If not, a process only starts if this machine
+    /// can give every guarantee.
     pub is_reviewed: bool,
 }
 
@@ -57,52 +60,138 @@ pub(crate) struct Setup {
     pub(crate) is_reviewed: bool,
     /// See [`keeps_credentials`]. Never set for unreviewed code, which cannot use TCP.
     pub(crate) keeps_credentials: bool,
-    /// Why the process must not be configured. It can still validate, and its gateway lets nothing through.
+    /// Why the process must not be configured. It can still validate, and its gateway lets nothing
+    /// through.
     pub(crate) obstacle: Option<Error>,
 }
 
 impl Setup {
-    pub(crate) fn new(program: &Program, options: &GatewayOptions, allow: &Allow, schema: &Block, config: &Value) -> Result<Self> {
-        unreviewed::check_settings(program, allow, schema, config).map_err(Error::gateway_refuses)?;
+    pub(crate) fn new(
+        program: &Program,
+        options: &GatewayOptions,
+        allow: &Allow,
+        schema: &Block,
+        config: &Value,
+    ) -> Result<Self> {
+        unreviewed::check_settings(program, allow, schema, config)
+            .map_err(Error::gateway_refuses)?;
         let (service, asked) = (services::of(&program.name), allow.asked());
         let instance = instance(program, allow, &asked, schema, config);
-        let access = if config.is_null() || !config.is_wholly_known() { Ok(Default::default()) } else { access(program, options, allow, &instance) };
-        let mut redacted = service.redact(&instance, granted(&program.environment, &program.name, allow));
+        let access = if config.is_null() || !config.is_wholly_known() {
+            Ok(Default::default())
+        } else {
+            access(program, options, allow, &instance)
+        };
+        let mut redacted = service.redact(
+            &instance,
+            granted(&program.environment, &program.name, allow),
+        );
         // Unreviewed code does not choose which files are read.
-        let (trusted, anonymous) = (if options.is_reviewed { &asked } else { &options.approved }, Login::default());
-        let credentials = Credentials::of(trusted, access.as_ref().map_or(&anonymous, |(_, login)| login), &instance.settings, &program.environment);
+        let (trusted, anonymous) = (
+            if options.is_reviewed {
+                &asked
+            } else {
+                &options.approved
+            },
+            Login::default(),
+        );
+        let credentials = Credentials::of(
+            trusted,
+            access.as_ref().map_or(&anonymous, |(_, login)| login),
+            &instance.settings,
+            &program.environment,
+        );
         let copy = credentials.remove_from(&mut redacted.config);
         let access = access.and_then(|access| copy.map_or(Ok(access), Err));
         let obstacle = access.as_ref().err().map(Error::gateway_refuses);
         let (grants, login) = access.unwrap_or_default();
         let login_files = CredentialFiles::of_login(&login, &program.root, &program.environment);
-        let egress = Egress::new(Arc::clone(&options.network), &program.name, grants.clone(), options.limits.clone()).with_login(login);
+        let egress = Egress::new(
+            Arc::clone(&options.network),
+            &program.name,
+            grants.clone(),
+            options.limits.clone(),
+        )
+        .with_login(login);
         let gateway = Gateway::new(egress).map_err(|error| program.cannot_start(&error.message))?;
         let keeps_credentials = options.is_reviewed && keeps_credentials(program, allow);
-        Ok(Self { redacted, gateway, login_files, grants, is_reviewed: options.is_reviewed, keeps_credentials, obstacle })
+        Ok(Self {
+            redacted,
+            gateway,
+            login_files,
+            grants,
+            is_reviewed: options.is_reviewed,
+            keeps_credentials,
+            obstacle,
+        })
     }
 }
 
 /// What an instance with this configuration needs to have approved.
-pub(crate) fn needs(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> Result<Needs, String> {
+pub(crate) fn needs(
+    program: &Program,
+    allow: &Allow,
+    schema: &Block,
+    config: &Value,
+) -> Result<Needs, String> {
     unreviewed::check_settings(program, allow, schema, config)?;
-    grants::needs(services::of(&program.name).needs(&instance(program, allow, &allow.asked(), schema, config))?, allow, config)
+    grants::needs(
+        services::of(&program.name).needs(&instance(
+            program,
+            allow,
+            &allow.asked(),
+            schema,
+            config,
+        ))?,
+        allow,
+        config,
+    )
 }
 
 /// The command that the login of an instance runs, if its approval does not show that.
-pub(crate) fn command_line(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> Option<Vec<String>> {
+pub(crate) fn command_line(
+    program: &Program,
+    allow: &Allow,
+    schema: &Block,
+    config: &Value,
+) -> Option<Vec<String>> {
     unreviewed::check_settings(program, allow, schema, config).ok()?;
-    services::of(&program.name).command_line(&instance(program, allow, &allow.asked(), schema, config))
+    services::of(&program.name).command_line(&instance(
+        program,
+        allow,
+        &allow.asked(),
+        schema,
+        config,
+    ))
 }
 
-/// The files that the login of an instance comes from, as far as its configuration is known and approved.
-pub(crate) fn login_files(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> CredentialFiles {
+/// The files that the login of an instance comes from, as far as its configuration is known and
+/// approved.
+pub(crate) fn login_files(
+    program: &Program,
+    allow: &Allow,
+    schema: &Block,
+    config: &Value,
+) -> CredentialFiles {
     let asked = allow.asked();
     let instance = instance(program, allow, &asked, schema, config);
-    let login = program.gateway.as_ref().and_then(|options| access(program, options, allow, &instance).ok()).unwrap_or_default().1;
+    let login = program
+        .gateway
+        .as_ref()
+        .and_then(|options| access(program, options, allow, &instance).ok())
+        .unwrap_or_default()
+        .1;
     let mut files = CredentialFiles::of_login(&login, &program.root, &program.environment);
-    let redacted = services::of(&program.name).redact(&instance, granted(&program.environment, &program.name, allow));
-    files.secrets.extend(redacted.secret_files.iter().map(|file| program.root.join(file)));
+    let redacted = services::of(&program.name).redact(
+        &instance,
+        granted(&program.environment, &program.name, allow),
+    );
+    files.secrets.extend(
+        redacted
+            .secret_files
+            .iter()
+            .map(|file| program.root.join(file)),
+    );
     files
 }
 
@@ -110,10 +199,18 @@ pub(crate) fn login_files(program: &Program, allow: &Allow, schema: &Block, conf
 #[doc(hidden)]
 pub fn describe_need(capability: &Capability) -> String {
     let is_tcp = matches!(capability, Capability::Net(host) if host.terms().tcp);
-    format!("{capability}{}", if is_tcp { " (the provider logs in by itself, and sees the password)" } else { "" })
+    format!(
+        "{capability}{}",
+        if is_tcp {
+            " (the provider logs in by itself, and sees the password)"
+        } else {
+            ""
+        }
+    )
 }
 
-/// Whether an instance has to log in by itself, and so keeps its credential files and its certificate authorities.
+/// Whether an instance has to log in by itself, and so keeps its credential files and its
+/// certificate authorities.
 pub(crate) fn keeps_credentials(program: &Program, allow: &Allow) -> bool {
     services::of(&program.name).keeps_credentials(&allow.asked())
 }
@@ -123,18 +220,48 @@ pub(crate) fn unsupported(program: &Program, kind: Kind, type_name: &str) -> Opt
     services::of(&program.name).unsupported(kind, type_name)
 }
 
-fn instance<'a>(program: &'a Program, allow: &Allow, asked: &'a Needs, schema: &'a Block, config: &'a Value) -> Instance<'a> {
-    Instance { settings: Settings::of_binary(&program.environment, &program.name, allow, &program.root, config), schema, asked }
+fn instance<'a>(
+    program: &'a Program,
+    allow: &Allow,
+    asked: &'a Needs,
+    schema: &'a Block,
+    config: &'a Value,
+) -> Instance<'a> {
+    Instance {
+        settings: Settings::of_binary(
+            &program.environment,
+            &program.name,
+            allow,
+            &program.root,
+            config,
+        ),
+        schema,
+        asked,
+    }
 }
 
 /// No credential is read before the hosts that it goes to are known to be approved.
-fn access(program: &Program, options: &GatewayOptions, allow: &Allow, instance: &Instance<'_>) -> Result<(Grants, Login), String> {
+fn access(
+    program: &Program,
+    options: &GatewayOptions,
+    allow: &Allow,
+    instance: &Instance<'_>,
+) -> Result<(Grants, Login), String> {
     let service = services::of(&program.name);
     let (config, own) = (instance.settings.config, service.needs(instance)?);
-    let grants = grants::approved(grants::needs(own.clone(), allow, config)?, allow, config, options)?;
+    let grants = grants::approved(
+        grants::needs(own.clone(), allow, config)?,
+        allow,
+        config,
+        options,
+    )?;
     // A recording is played back without credentials.
     let is_playing = options.network.cassette().is_some_and(Cassette::is_playing);
-    let login = if is_playing { Login::default() } else { service.login(instance)? };
+    let login = if is_playing {
+        Login::default()
+    } else {
+        service.login(instance)?
+    };
     unreviewed::check_login(program, options, &login)?;
     Ok((grants::with_services(grants, &own), login))
 }

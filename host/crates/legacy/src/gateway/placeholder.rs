@@ -1,4 +1,5 @@
-//! Keeps placeholders and masked credentials out of results. A presigned URL, for example, looks valid, but no service accepts it.
+//! Keeps placeholders and masked credentials out of results. A presigned URL, for example, looks
+//! valid, but no service accepts it.
 
 use pravo_model::Value;
 use pravo_net::egress::Mark;
@@ -17,7 +18,9 @@ pub(crate) fn is_in(bytes: &[u8]) -> bool {
 pub(super) fn each_text(value: &Value, visit: &mut impl FnMut(&str)) {
     match value {
         Value::String(text) => visit(text),
-        Value::List(elements) => elements.iter().for_each(|element| each_text(element, visit)),
+        Value::List(elements) => elements
+            .iter()
+            .for_each(|element| each_text(element, visit)),
         Value::Map(entries) => entries.iter().for_each(|(key, entry)| {
             visit(key.as_str());
             each_text(entry, visit);
@@ -28,41 +31,70 @@ pub(super) fn each_text(value: &Value, visit: &mut impl FnMut(&str)) {
 
 fn mark_in(value: &Value) -> Option<Mark> {
     let mut found = None;
-    each_text(value, &mut |text| found = found.max(Mark::find(text.as_bytes())));
+    each_text(value, &mut |text| {
+        found = found.max(Mark::find(text.as_bytes()))
+    });
     found
 }
 
 /// The error for an object that has a mark in its attributes.
 pub(crate) fn error_in(object: &Value) -> Option<Error> {
-    let marks: Vec<_> = object.as_map()?.iter().filter_map(|(name, value)| Some((name.as_str(), mark_in(value)?))).collect();
+    let marks: Vec<_> = object
+        .as_map()?
+        .iter()
+        .filter_map(|(name, value)| Some((name.as_str(), mark_in(value)?)))
+        .collect();
     let mark = marks.iter().map(|(_, mark)| *mark).max()?;
-    let names = marks.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", ");
+    let names = marks
+        .iter()
+        .map(|(name, _)| *name)
+        .collect::<Vec<_>>()
+        .join(", ");
     Some(match mark {
-        Mark::Mask => Error::invalid(format!("returned a masked credential in {names}")).with_detail(
-            "A response contained the credential that pravo logs in with, and the gateway hid it from the provider. \
-             Log in with a credential that this object does not contain, or use another instance, without the gateway.",
+        Mark::Mask => Error::invalid(format!("returned a masked credential in {names}"))
+            .with_detail(
+                "A response contained the credential that pravo logs in with, and the gateway hid \
+                 it from the provider. Log in with a credential that this object does not \
+                 contain, or use another instance, without the gateway.",
+            ),
+        Mark::Placeholder => Error::invalid(format!(
+            "returned a value for {names} that is derived from the placeholder for its credentials"
+        ))
+        .with_detail(
+            "Behind the gateway, a provider cannot presign URLs or pass on its own token. Use \
+             another instance, without the gateway.",
         ),
-        Mark::Placeholder => Error::invalid(format!("returned a value for {names} that is derived from the placeholder for its credentials"))
-            .with_detail("Behind the gateway, a provider cannot presign URLs or pass on its own token. Use another instance, without the gateway."),
     })
 }
 
-/// A value in which each part that has a mark is replaced by that part of the first fallback that has one to offer, or by null.
+/// A value in which each part that has a mark is replaced by that part of the first fallback that
+/// has one to offer, or by null.
 pub(crate) fn without_marks(value: &Value, fallbacks: &[&Value]) -> Value {
     if mark_in(value).is_none() {
         return value.clone();
     }
-    let is_usable = |fallback: &&Value| !fallback.is_null() && fallback.is_wholly_known() && mark_in(fallback).is_none();
+    let is_usable = |fallback: &&Value| {
+        !fallback.is_null() && fallback.is_wholly_known() && mark_in(fallback).is_none()
+    };
     match (value, fallbacks.iter().copied().find(is_usable)) {
-        (Value::Map(entries), _) if !entries.keys().any(|key| is_in(key.as_str().as_bytes())) => Value::object(entries.iter().map(|(key, entry)| {
-            let fallbacks: Vec<_> = fallbacks.iter().map(|fallback| fallback.attribute(key)).collect();
-            (key.clone(), without_marks(entry, &fallbacks))
-        })),
+        (Value::Map(entries), _) if !entries.keys().any(|key| is_in(key.as_str().as_bytes())) => {
+            Value::object(entries.iter().map(|(key, entry)| {
+                let fallbacks: Vec<_> = fallbacks
+                    .iter()
+                    .map(|fallback| fallback.attribute(key))
+                    .collect();
+                (key.clone(), without_marks(entry, &fallbacks))
+            }))
+        }
         (_, Some(fallback)) => fallback.clone(),
         // The elements of a set cannot be matched with those of a fallback.
-        (Value::List(elements), None) => {
-            Value::List(elements.iter().map(|element| without_marks(element, &[])).filter(|element| !element.is_null()).collect())
-        }
+        (Value::List(elements), None) => Value::List(
+            elements
+                .iter()
+                .map(|element| without_marks(element, &[]))
+                .filter(|element| !element.is_null())
+                .collect(),
+        ),
         (_, None) => Value::Null,
     }
 }
@@ -73,15 +105,50 @@ mod tests {
 
     #[test]
     fn a_marked_attribute_is_named_and_gets_its_planned_or_prior_value() {
-        let (masked, list) = (|| Value::string(format!("{MARK}***-vh")), |element| Value::List(vec![element]));
+        let (masked, list) = (
+            || Value::string(format!("{MARK}***-vh")),
+            |element| Value::List(vec![element]),
+        );
         let block = |name| list(Value::object([("id", "7".into()), ("name", name)]));
-        let object = Value::object([("a", masked()), ("b", masked()), ("c", masked()), ("d", block(masked())), ("e", "new".into())]);
-        let planned = Value::object([("a", "planned".into()), ("b", Value::Unknown), ("c", Value::Unknown), ("d", list(Value::Unknown))]);
-        let prior = Value::object([("a", "prior".into()), ("b", "prior".into()), ("e", "prior".into())]);
-        let kept = [("a", "planned".into()), ("b", "prior".into()), ("c", Value::Null), ("d", block(Value::Null)), ("e", "new".into())];
-        assert_eq!(without_marks(&object, &[&planned, &prior]), Value::object(kept));
-        assert_eq!(error_in(&object).unwrap().message, "returned a masked credential in a, b, c, d");
-        assert!(error_in(&Value::object([("url", MARK.into())])).unwrap().message.contains("for url that is derived from the placeholder"));
+        let object = Value::object([
+            ("a", masked()),
+            ("b", masked()),
+            ("c", masked()),
+            ("d", block(masked())),
+            ("e", "new".into()),
+        ]);
+        let planned = Value::object([
+            ("a", "planned".into()),
+            ("b", Value::Unknown),
+            ("c", Value::Unknown),
+            ("d", list(Value::Unknown)),
+        ]);
+        let prior = Value::object([
+            ("a", "prior".into()),
+            ("b", "prior".into()),
+            ("e", "prior".into()),
+        ]);
+        let kept = [
+            ("a", "planned".into()),
+            ("b", "prior".into()),
+            ("c", Value::Null),
+            ("d", block(Value::Null)),
+            ("e", "new".into()),
+        ];
+        assert_eq!(
+            without_marks(&object, &[&planned, &prior]),
+            Value::object(kept)
+        );
+        assert_eq!(
+            error_in(&object).unwrap().message,
+            "returned a masked credential in a, b, c, d"
+        );
+        assert!(
+            error_in(&Value::object([("url", MARK.into())]))
+                .unwrap()
+                .message
+                .contains("for url that is derived from the placeholder")
+        );
         assert!(error_in(&prior).is_none());
     }
 }

@@ -13,32 +13,85 @@ use super::grants::require_approval;
 use crate::inputs::Inputs;
 use crate::program::Program;
 
-/// Checks that the variables and files that an instance names are approved. pravo reads them to find the provider's hosts and location,
-/// which a plan shows. The error does not quote a path, because a variable in it may have been expanded.
-pub(crate) fn check_settings(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> Result<(), String> {
-    let Some(options) = program.gateway.as_ref().filter(|options| !options.is_reviewed) else { return Ok(()) };
+/// Checks that the variables and files that an instance names are approved. pravo reads them to
+/// find the provider's hosts and location, which a plan shows. The error does not quote a path,
+/// because a variable in it may have been expanded.
+pub(crate) fn check_settings(
+    program: &Program,
+    allow: &Allow,
+    schema: &Block,
+    config: &Value,
+) -> Result<(), String> {
+    let Some(options) = program
+        .gateway
+        .as_ref()
+        .filter(|options| !options.is_reviewed)
+    else {
+        return Ok(());
+    };
     require_approval(&allow.asked(), options)?;
     let (root, environment) = (&program.root, &program.environment);
-    let inputs = Inputs::new(&program.name, root, Arc::new(ProviderSchema { provider: schema.clone(), ..ProviderSchema::default() }), environment);
-    let of_logins: Vec<PathBuf> = CredentialFiles::of(&options.approved, root, environment).all().cloned().collect();
-    let granted = options.approved.fs.iter().map(|grant| &grant.path).chain(&program.inputs).cloned().collect();
+    let inputs = Inputs::new(
+        &program.name,
+        root,
+        Arc::new(ProviderSchema {
+            provider: schema.clone(),
+            ..ProviderSchema::default()
+        }),
+        environment,
+    );
+    let of_logins: Vec<PathBuf> = CredentialFiles::of(&options.approved, root, environment)
+        .all()
+        .cloned()
+        .collect();
+    let granted = options
+        .approved
+        .fs
+        .iter()
+        .map(|grant| &grant.path)
+        .chain(&program.inputs)
+        .cloned()
+        .collect();
     inputs
         .naming_others(config, &of_logins, &granted)
         .first()
-        .map_or(Ok(()), |attribute| Err(format!("{attribute} names a file that pravo.lock does not approve; review and merge that change first")))
+        .map_or(Ok(()), |attribute| {
+            Err(format!(
+                "{attribute} names a file that pravo.lock does not approve; review and merge that \
+                 change first"
+            ))
+        })
 }
 
-/// Checks that the change controls no command that a login runs, and no file that it reads. The files in an approval are exempt, because
-/// they have been compared with the target branch's.
-pub(super) fn check_login(program: &Program, options: &GatewayOptions, login: &Login) -> Result<(), String> {
+/// Checks that the change controls no command that a login runs, and no file that it reads. The
+/// files in an approval are exempt, because they have been compared with the target branch's.
+pub(super) fn check_login(
+    program: &Program,
+    options: &GatewayOptions,
+    login: &Login,
+) -> Result<(), String> {
     if options.is_reviewed {
         return Ok(());
     }
-    let (root, environment, checkout) = (&program.root, &program.environment, options.network.scope());
-    let (files, compared) = (CredentialFiles::of_login(login, root, environment), CredentialFiles::of(&options.approved, root, environment));
-    let secrets = files.secrets.iter().filter(|file| !compared.secrets.contains(file));
-    match secrets.chain(&files.scripts).chain(&files.directories).find(|path| path.exists() && checkout.check(path).is_ok()) {
-        Some(path) => Err(format!("its login uses {path:?}, which the change may have edited; keep that outside the checkout")),
+    let (root, environment, checkout) =
+        (&program.root, &program.environment, options.network.scope());
+    let (files, compared) = (
+        CredentialFiles::of_login(login, root, environment),
+        CredentialFiles::of(&options.approved, root, environment),
+    );
+    let secrets = files
+        .secrets
+        .iter()
+        .filter(|file| !compared.secrets.contains(file));
+    match secrets
+        .chain(&files.scripts)
+        .chain(&files.directories)
+        .find(|path| path.exists() && checkout.check(path).is_ok())
+    {
+        Some(path) => Err(format!(
+            "its login uses {path:?}, which the change may have edited; keep that outside the \
+             checkout"
+        )),
         None => Ok(()),
     }
 }

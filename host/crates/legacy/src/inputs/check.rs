@@ -1,5 +1,5 @@
-//! Rejects a configuration that names a file which the provider is not granted. Otherwise the provider might silently skip the file, or
-//! fail halfway through an apply.
+//! Rejects a configuration that names a file which the provider is not granted. Otherwise the
+//! provider might silently skip the file, or fail halfway through an apply.
 
 use std::path::{Path as FilePath, PathBuf};
 
@@ -28,42 +28,109 @@ pub(super) struct MissingGrant {
 /// The grants that a policy is missing for one path.
 pub(super) fn lacks(named: &Named, config: &Value, policy: &Policy) -> Vec<MissingGrant> {
     let is_sure = named.certainty == Certainty::Sure;
-    let lack = |real: &FilePath, access| MissingGrant { path: named.path.clone(), real: real.to_owned(), access, is_sure };
+    let lack = |real: &FilePath, access| MissingGrant {
+        path: named.path.clone(),
+        real: real.to_owned(),
+        access,
+        is_sure,
+    };
     let mut needed = match named.role {
-        Role::Output | Role::Cache if !is_sure || policy.permits(&named.real, Access::Write) => Vec::new(),
-        Role::Output => vec![lack(named.real.parent().unwrap_or(&named.real), Access::Write)],
+        Role::Output | Role::Cache if !is_sure || policy.permits(&named.real, Access::Write) => {
+            Vec::new()
+        }
+        Role::Output => vec![lack(
+            named.real.parent().unwrap_or(&named.real),
+            Access::Write,
+        )],
         Role::Cache => vec![lack(&named.real, Access::Write)],
         Role::Input | Role::Credential | Role::Command => vec![lack(&named.real, Access::Read)],
     };
-    let may_be_entered = || policy.permits(&named.real, Access::Read) || is_safe_grant(&policy.places, &named.real);
+    let may_be_entered =
+        || policy.permits(&named.real, Access::Read) || is_safe_grant(&policy.places, &named.real);
     if !named.is_written() && named.real.is_dir() && may_be_entered() {
         // The provider may have been told to leave a link alone.
         let is_sure = is_sure && config.attribute("excludes").is_null();
-        needed.extend(tree::links_out_of(&named.real).into_iter().map(|(path, real)| MissingGrant { path, real, access: Access::Read, is_sure }));
+        needed.extend(
+            tree::links_out_of(&named.real)
+                .into_iter()
+                .map(|(path, real)| MissingGrant {
+                    path,
+                    real,
+                    access: Access::Read,
+                    is_sure,
+                }),
+        );
     }
     needed.retain(|lack| !policy.permits(&lack.real, lack.access));
     needed
 }
 
-/// Errors for the files that are not granted, and warnings for what may only look like one and for variables that a script loses.
-pub(crate) fn check(inputs: &Inputs, owner: Owner<'_>, config: &Value, policy: &Policy) -> Vec<ProviderDiagnostic> {
+/// Errors for the files that are not granted, and warnings for what may only look like one and for
+/// variables that a script loses.
+pub(crate) fn check(
+    inputs: &Inputs,
+    owner: Owner<'_>,
+    config: &Value,
+    policy: &Policy,
+) -> Vec<ProviderDiagnostic> {
     let mut diagnostics = Vec::new();
-    for named in inputs.find(owner, config).iter().filter(|named| named.certainty != Certainty::Missing) {
+    for named in inputs
+        .find(owner, config)
+        .iter()
+        .filter(|named| named.certainty != Certainty::Missing)
+    {
         if policy.confines_files() {
-            diagnostics.extend(lacks(named, config, policy).iter().map(|lack| explain(named, lack, policy)));
+            diagnostics.extend(
+                lacks(named, config, policy)
+                    .iter()
+                    .map(|lack| explain(named, lack, policy)),
+            );
         }
-        let written = config.get(&named.attribute).and_then(Value::as_str).filter(|_| named.role == Role::Credential).unwrap_or_default();
-        let lost: Vec<&str> = written.split('$').skip(1).map(|part| split_variable(part).0).filter(|name| policy.withheld.contains(*name)).collect();
-        diagnostics.extend(lost_variables(true, "this path", &lost, named.attribute.clone()));
+        let written = config
+            .get(&named.attribute)
+            .and_then(Value::as_str)
+            .filter(|_| named.role == Role::Credential)
+            .unwrap_or_default();
+        let lost: Vec<&str> = written
+            .split('$')
+            .skip(1)
+            .map(|part| split_variable(part).0)
+            .filter(|name| policy.withheld.contains(*name))
+            .collect();
+        diagnostics.extend(lost_variables(
+            true,
+            "this path",
+            &lost,
+            named.attribute.clone(),
+        ));
     }
-    for rule in inputs.rules(owner).iter().filter(|rule| rule.role == Role::Command) {
-        let Some(name) = rule.steps.first() else { continue };
+    for rule in inputs
+        .rules(owner)
+        .iter()
+        .filter(|rule| rule.role == Role::Command)
+    {
+        let Some(name) = rule.steps.first() else {
+            continue;
+        };
         let lost = script::lost_variables(config.attribute(name), config, policy);
-        diagnostics.extend(lost_variables(false, "the program", &lost, Path::attribute(name.clone())));
+        diagnostics.extend(lost_variables(
+            false,
+            "the program",
+            &lost,
+            Path::attribute(name.clone()),
+        ));
     }
     if let (Owner::Provider, Some(isolation)) = (owner, &policy.isolation) {
-        diagnostics.extend(isolation.warning().map(|warning| diagnostic(false, &warning, &isolation.to_string(), Path::root())));
-        diagnostics.extend(policy.narrowed_grants().map(|(summary, detail)| diagnostic(false, &summary, &detail, Path::root())));
+        diagnostics.extend(
+            isolation
+                .warning()
+                .map(|warning| diagnostic(false, &warning, &isolation.to_string(), Path::root())),
+        );
+        diagnostics.extend(
+            policy
+                .narrowed_grants()
+                .map(|(summary, detail)| diagnostic(false, &summary, &detail, Path::root())),
+        );
     }
     diagnostics.truncate(MAX_DIAGNOSTICS);
     diagnostics
@@ -71,53 +138,104 @@ pub(crate) fn check(inputs: &Inputs, owner: Owner<'_>, config: &Value, policy: &
 
 /// Errors for the files that the provider's variables name, if `$allow` has removed access to them.
 pub(crate) fn check_variables(policy: &Policy) -> Vec<ProviderDiagnostic> {
-    let named = policy.named_by_variables.iter().filter(|_| policy.confines_files()).map(|(variable, path)| (variable, real(path)));
+    let named = policy
+        .named_by_variables
+        .iter()
+        .filter(|_| policy.confines_files())
+        .map(|(variable, path)| (variable, real(path)));
     let explain = |(variable, real): (&String, PathBuf)| {
         let path = policy.places.spell(&real, "");
         let detail = match policy.why_withheld(&real, Access::Read) {
             Some(reason) => format!("{reason} Unset {variable}."),
-            None => format!("It could fall back to other credentials. Unset {variable}, or grant the file:\n{}", grant(&path, Access::Read)),
+            None => format!(
+                "It could fall back to other credentials. Unset {variable}, or grant the file:\n{}",
+                grant(&path, Access::Read)
+            ),
         };
-        diagnostic(true, &format!("pravo does not let this provider read {path}, which {variable} names"), &detail, Path::root())
+        diagnostic(
+            true,
+            &format!("pravo does not let this provider read {path}, which {variable} names"),
+            &detail,
+            Path::root(),
+        )
     };
-    named.filter(|(_, real)| !policy.permits(real, Access::Read)).map(explain).collect()
+    named
+        .filter(|(_, real)| !policy.permits(real, Access::Read))
+        .map(explain)
+        .collect()
 }
 
 fn explain(named: &Named, lack: &MissingGrant, policy: &Policy) -> ProviderDiagnostic {
-    let verb = if lack.access == Access::Write { "write" } else { "read" };
+    let verb = if lack.access == Access::Write {
+        "write"
+    } else {
+        "read"
+    };
     let path = policy.places.spell(&lack.real, &named.text);
     let subject = if lack.path == named.path {
         named.text.clone()
     } else {
-        format!("{path}, where the link {} leads", policy.places.spell(&lack.path, &named.text))
+        format!(
+            "{path}, where the link {} leads",
+            policy.places.spell(&lack.path, &named.text)
+        )
     };
     let reason = match (lack.is_sure, named.role) {
         (false, _) => "That matters only if the provider opens it on this machine.",
         (true, Role::Credential) => "It could fall back to other credentials.",
         (true, _) => "It could skip the file, or fail halfway through an apply.",
     };
-    let remedy = if lack.access == Access::Read { "Run pravo init, which proposes grants for most input files, or grant it:" } else { "Grant it:" };
-    let detail = policy.why_withheld(&lack.real, lack.access).unwrap_or_else(|| format!("{reason} {remedy}\n{}", grant(&path, lack.access)));
-    diagnostic(lack.is_sure, &format!("pravo does not let this provider {verb} {subject}"), &detail, named.attribute.clone())
+    let remedy = if lack.access == Access::Read {
+        "Run pravo init, which proposes grants for most input files, or grant it:"
+    } else {
+        "Grant it:"
+    };
+    let detail = policy
+        .why_withheld(&lack.real, lack.access)
+        .unwrap_or_else(|| format!("{reason} {remedy}\n{}", grant(&path, lack.access)));
+    diagnostic(
+        lack.is_sure,
+        &format!("pravo does not let this provider {verb} {subject}"),
+        &detail,
+        named.attribute.clone(),
+    )
 }
 
 fn grant(path: &str, access: Access) -> String {
-    format!("write $allow: fs: [{{path: {}, access: \"{access}\"}}] on the provider's instance and run pravo init.", serde_json::Value::from(path))
+    format!(
+        "write $allow: fs: [{{path: {}, access: \"{access}\"}}] on the provider's instance and \
+         run pravo init.",
+        serde_json::Value::from(path)
+    )
 }
 
-fn lost_variables(error: bool, user: &str, names: &[&str], attribute: Path) -> Option<ProviderDiagnostic> {
+fn lost_variables(
+    error: bool,
+    user: &str,
+    names: &[&str],
+    attribute: Path,
+) -> Option<ProviderDiagnostic> {
     let (noun, pronoun) = match names {
         [] => return None,
         [_] => ("variable", "it"),
         _ => ("variables", "them"),
     };
-    let summary = format!("{user} uses the environment {noun} {}, which pravo withholds from this provider", names.join(", "));
+    let summary = format!(
+        "{user} uses the environment {noun} {}, which pravo withholds from this provider",
+        names.join(", ")
+    );
     let detail = format!(
-        "The result may differ from that in your shell. To pass {pronoun} on,\nwrite $allow: env: {names:?} on the provider's instance and run pravo init."
+        "The result may differ from that in your shell. To pass {pronoun} on,\nwrite $allow: env: \
+         {names:?} on the provider's instance and run pravo init."
     );
     Some(diagnostic(error, &summary, &detail, attribute))
 }
 
 fn diagnostic(error: bool, summary: &str, detail: &str, path: Path) -> ProviderDiagnostic {
-    ProviderDiagnostic { error, summary: one_line(summary, MAX_SUMMARY), detail: printable(detail, MAX_DETAIL), path }
+    ProviderDiagnostic {
+        error,
+        summary: one_line(summary, MAX_SUMMARY),
+        detail: printable(detail, MAX_DETAIL),
+        path,
+    }
 }

@@ -1,4 +1,5 @@
-//! Hashes of input files, by their contents and their names below the path that the configuration gives.
+//! Hashes of input files, by their contents and their names below the path that the configuration
+//! gives.
 
 use std::collections::HashMap;
 use std::fs::Metadata;
@@ -44,9 +45,16 @@ impl Stamp {
     /// Whether any later write would produce a different stamp.
     fn is_settled(&self) -> bool {
         let (seconds, nanoseconds) = self.changed;
-        let changed = Duration::from_secs(seconds.unsigned_abs()).saturating_add(Duration::from_nanos(nanoseconds.unsigned_abs()));
-        let tick = if nanoseconds == 0 { COARSE_TICK } else { FINE_TICK };
-        UNIX_EPOCH.elapsed().is_ok_and(|now| now.saturating_sub(changed) > tick)
+        let changed = Duration::from_secs(seconds.unsigned_abs())
+            .saturating_add(Duration::from_nanos(nanoseconds.unsigned_abs()));
+        let tick = if nanoseconds == 0 {
+            COARSE_TICK
+        } else {
+            FINE_TICK
+        };
+        UNIX_EPOCH
+            .elapsed()
+            .is_ok_and(|now| now.saturating_sub(changed) > tick)
     }
 }
 
@@ -54,22 +62,36 @@ impl Stamp {
 pub(super) struct Hashes {
     /// `None` for pravo's own files.
     contents: Mutex<HashMap<Stamp, Option<Hash>>>,
-    /// The hash of a tree that is too large. It differs on every run, so the tree always counts as changed.
+    /// The hash of a tree that is too large. It differs on every run, so the tree always counts as
+    /// changed.
     run: String,
 }
 
 impl Default for Hashes {
     fn default() -> Self {
-        Self { contents: Mutex::default(), run: format!("{:?} {}", SystemTime::now(), std::process::id()) }
+        Self {
+            contents: Mutex::default(),
+            run: format!("{:?} {}", SystemTime::now(), std::process::id()),
+        }
     }
 }
 
 impl Hashes {
     pub(super) fn digest(&self, named: &[Named]) -> Option<[u8; 32]> {
-        let is_input = |one: &&Named| matches!(one.role, Role::Input | Role::Command) && one.certainty != Certainty::Missing;
-        let mut inputs = named.iter().filter(is_input).filter(|input| !input.real.iter().any(tree::is_own_name)).peekable();
+        let is_input = |one: &&Named| {
+            matches!(one.role, Role::Input | Role::Command) && one.certainty != Certainty::Missing
+        };
+        let mut inputs = named
+            .iter()
+            .filter(is_input)
+            .filter(|input| !input.real.iter().any(tree::is_own_name))
+            .peekable();
         inputs.peek()?;
-        let left_out: Vec<&Path> = named.iter().filter(|one| one.is_written() || one.role == Role::Credential).map(|one| &*one.real).collect();
+        let left_out: Vec<&Path> = named
+            .iter()
+            .filter(|one| one.is_written() || one.role == Role::Credential)
+            .map(|one| &*one.real)
+            .collect();
         let (mut hasher, mut budget) = (Hasher::new(), MAX_BYTES);
         for input in inputs {
             hasher.update(self.of_tree(&input.real, &left_out, &mut budget).as_bytes());
@@ -77,34 +99,56 @@ impl Hashes {
         Some(hasher.finalize().into())
     }
 
-    /// Directories themselves do not count, since Git does not keep empty ones; nor does what cannot be read as a file.
+    /// Directories themselves do not count, since Git does not keep empty ones; nor does what
+    /// cannot be read as a file.
     fn of_tree(&self, top: &Path, left_out: &[&Path], budget: &mut u64) -> Hash {
         let mut hasher = Hasher::new();
         for (index, entry) in tree::walk(top).enumerate() {
             if index >= MAX_ENTRIES {
                 return blake3::hash(self.run.as_bytes());
             }
-            let Some(entry) = entry.ok().filter(|entry| entry.file_type().is_file() && !left_out.contains(&entry.path())) else { continue };
-            let Ok(metadata) = entry.metadata() else { continue };
-            let Some(contents) = self.of_file(entry.path(), Stamp::of(&metadata), budget) else { continue };
+            let Some(entry) = entry
+                .ok()
+                .filter(|entry| entry.file_type().is_file() && !left_out.contains(&entry.path()))
+            else {
+                continue;
+            };
+            let Ok(metadata) = entry.metadata() else {
+                continue;
+            };
+            let Some(contents) = self.of_file(entry.path(), Stamp::of(&metadata), budget) else {
+                continue;
+            };
             let name = entry.path().strip_prefix(top).unwrap_or(entry.path());
             let is_executable = metadata.mode() & 0o100 != 0;
-            hasher.update(name.as_os_str().as_bytes()).update(&[0, is_executable.into()]).update(contents.as_bytes());
+            hasher
+                .update(name.as_os_str().as_bytes())
+                .update(&[0, is_executable.into()])
+                .update(contents.as_bytes());
         }
         hasher.finalize()
     }
 
     fn of_file(&self, path: &Path, stamp: Stamp, budget: &mut u64) -> Option<Hash> {
         let Some(left) = budget.checked_sub(stamp.size) else {
-            return (!tree::is_own_file(path)).then(|| blake3::hash(format!("{} {:?}", stamp.size, stamp.modified).as_bytes()));
+            return (!tree::is_own_file(path))
+                .then(|| blake3::hash(format!("{} {:?}", stamp.size, stamp.modified).as_bytes()));
         };
         *budget = left;
         if let Some(known) = lock(&self.contents).get(&stamp) {
             return *known;
         }
         let is_settled = stamp.is_settled();
-        let hash =
-            if tree::is_own_file(path) { None } else { Some(Hasher::new().update_reader(tree::open(path).ok()?.take(stamp.size)).ok()?.finalize()) };
+        let hash = if tree::is_own_file(path) {
+            None
+        } else {
+            Some(
+                Hasher::new()
+                    .update_reader(tree::open(path).ok()?.take(stamp.size))
+                    .ok()?
+                    .finalize(),
+            )
+        };
         if is_settled {
             lock(&self.contents).insert(stamp, hash);
         }

@@ -10,18 +10,34 @@ use crate::words::is_among;
 const FILE: &str = "file files filename filenames filepath keyfile";
 const DIRECTORY: &str = "dir dirs directory directories folder";
 /// The last word in the name of something that may be a path.
-const PATH_LIKE: &str = "path paths source sources src chart context archive zip package script template";
+const PATH_LIKE: &str =
+    "path paths source sources src chart context archive zip package script template";
 /// Words anywhere in a name.
 const WRITTEN: &str = "output out dest destination target log cache";
 const REMOTE: &str = "remote s3 gcs bucket container mount guest url uri";
-const SECRET: &str = "credential credentials token password secret key keyfile keytab kubeconfig auth";
+const SECRET: &str =
+    "credential credentials token password secret key keyfile keytab kubeconfig auth";
 /// Parts of the names of a provider's settings that take either a path or the content.
 const PATH_OR_CONTENT: &str = "cert key credentials config bundle";
 
 /// Phrases in descriptions.
-const SAYS_LOCAL: [&str; 6] = ["local file", "local path", "local director", "local disk", "local filesystem", "path on disk"];
+const SAYS_LOCAL: [&str; 6] = [
+    "local file",
+    "local path",
+    "local director",
+    "local disk",
+    "local filesystem",
+    "path on disk",
+];
 const SAYS_PATH: [&str; 4] = ["path to", "path of", "file path", "paths to"];
-const SAYS_WRITTEN: [&str; 6] = ["be written", "to write", "be created", "to create", "be saved", "to save"];
+const SAYS_WRITTEN: [&str; 6] = [
+    "be written",
+    "to write",
+    "be created",
+    "to create",
+    "be saved",
+    "to save",
+];
 const SAYS_REMOTE: &str = "container remote repository bucket volume guest server instance node vm";
 
 type Judge = fn(&Description<'_>) -> Option<(Role, Evidence)>;
@@ -36,7 +52,10 @@ struct Description<'a> {
 
 impl Description<'_> {
     fn ends_in(&self, words: &str) -> bool {
-        self.name.rsplit('_').next().is_some_and(|last| is_among(last, words))
+        self.name
+            .rsplit('_')
+            .next()
+            .is_some_and(|last| is_among(last, words))
     }
 
     fn has_word(&self, words: &str) -> bool {
@@ -58,7 +77,8 @@ pub(super) fn of_provider(block: &Block) -> Vec<Rule> {
 
 fn judge_in_body(attribute: &Description<'_>) -> Option<(Role, Evidence)> {
     let is_path = attribute.ends_in(DIRECTORY) || attribute.ends_in("path paths");
-    let is_named_so = attribute.ends_in(FILE) || (is_path && attribute.has_word("file source src local"));
+    let is_named_so =
+        attribute.ends_in(FILE) || (is_path && attribute.has_word("file source src local"));
     let says_local = attribute.says(&SAYS_LOCAL);
     if attribute.has_word(REMOTE) {
         return None;
@@ -66,10 +86,15 @@ fn judge_in_body(attribute: &Description<'_>) -> Option<(Role, Evidence)> {
     if !(is_named_so || is_path || attribute.ends_in(PATH_LIKE) || attribute.says(&SAYS_PATH)) {
         return (!attribute.has_word(WRITTEN)).then_some((Role::Input, Evidence::Spelling));
     }
-    if attribute.has_word(WRITTEN) || (attribute.says(&SAYS_WRITTEN) && !attribute.has_word("source src")) {
+    if attribute.has_word(WRITTEN)
+        || (attribute.says(&SAYS_WRITTEN) && !attribute.has_word("source src"))
+    {
         return Some((Role::Output, Evidence::Weak));
     }
-    let says_remote = attribute.text.split(|c: char| !c.is_alphanumeric()).any(|word| is_among(word, SAYS_REMOTE));
+    let says_remote = attribute
+        .text
+        .split(|c: char| !c.is_alphanumeric())
+        .any(|word| is_among(word, SAYS_REMOTE));
     let evidence = match attribute.name {
         _ if says_local => Evidence::Exists,
         _ if says_remote => Evidence::Weak,
@@ -78,7 +103,14 @@ fn judge_in_body(attribute: &Description<'_>) -> Option<(Role, Evidence)> {
         "source" if !attribute.is_nested => Evidence::IsFile,
         _ => Evidence::Weak,
     };
-    Some((if attribute.has_word(SECRET) && !attribute.has_word("public") { Role::Credential } else { Role::Input }, evidence))
+    Some((
+        if attribute.has_word(SECRET) && !attribute.has_word("public") {
+            Role::Credential
+        } else {
+            Role::Input
+        },
+        evidence,
+    ))
 }
 
 /// A provider's own settings are about this machine, so an existing file is enough.
@@ -86,7 +118,13 @@ fn judge_in_provider(attribute: &Description<'_>) -> Option<(Role, Evidence)> {
     let may_be_file = attribute.ends_in(FILE)
         || attribute.ends_in("path paths")
         || attribute.says(&SAYS_PATH)
-        || PATH_OR_CONTENT.split(' ').any(|part| attribute.name.rsplit('_').next().is_some_and(|last| last.contains(part)));
+        || PATH_OR_CONTENT.split(' ').any(|part| {
+            attribute
+                .name
+                .rsplit('_')
+                .next()
+                .is_some_and(|last| last.contains(part))
+        });
     if attribute.has_word(WRITTEN) {
         None
     } else if attribute.ends_in("dir dirs directory") && !attribute.has_word(REMOTE) {
@@ -105,7 +143,11 @@ struct Search {
 
 impl Search {
     fn run(block: &Block, judge: Judge) -> Vec<Rule> {
-        let mut search = Self { judge, steps: Vec::new(), rules: Vec::new() };
+        let mut search = Self {
+            judge,
+            steps: Vec::new(),
+            rules: Vec::new(),
+        };
         search.block(block);
         search.rules
     }
@@ -113,22 +155,34 @@ impl Search {
     fn below(&mut self, name: &Name, nesting: Nesting, visit: impl FnOnce(&mut Self)) {
         let depth = self.steps.len();
         self.steps.push(name.clone());
-        self.steps.extend((nesting == Nesting::Map).then(|| ANY_KEY.into()));
+        self.steps
+            .extend((nesting == Nesting::Map).then(|| ANY_KEY.into()));
         visit(self);
         self.steps.truncate(depth);
     }
 
     fn block(&mut self, block: &Block) {
-        block.attributes.iter().for_each(|(name, attribute)| self.attribute(name, attribute));
-        block.blocks.iter().for_each(|(name, nested)| self.below(name, nested.nesting, |search| search.block(&nested.block)));
+        block
+            .attributes
+            .iter()
+            .for_each(|(name, attribute)| self.attribute(name, attribute));
+        block.blocks.iter().for_each(|(name, nested)| {
+            self.below(name, nested.nesting, |search| search.block(&nested.block))
+        });
     }
 
     fn attribute(&mut self, name: &Name, attribute: &Attribute) {
         match &attribute.kind {
             _ if !attribute.required && !attribute.optional => {}
-            AttributeKind::Type(kind) => self.below(name, Nesting::Single, |search| search.typed(name, &attribute.description, kind)),
+            AttributeKind::Type(kind) => self.below(name, Nesting::Single, |search| {
+                search.typed(name, &attribute.description, kind)
+            }),
             AttributeKind::Nested(nesting, attributes) => {
-                self.below(name, *nesting, |search| attributes.iter().for_each(|(name, attribute)| search.attribute(name, attribute)));
+                self.below(name, *nesting, |search| {
+                    attributes
+                        .iter()
+                        .for_each(|(name, attribute)| search.attribute(name, attribute))
+                });
             }
         }
     }
@@ -137,12 +191,24 @@ impl Search {
         match kind {
             Type::String => {
                 let is_nested = self.steps.iter().filter(|step| *step != ANY_KEY).count() > 1;
-                let judged = (self.judge)(&Description { name, text: description.to_lowercase(), is_nested });
-                self.rules.extend(judged.map(|(role, evidence)| Rule { steps: self.steps.clone(), role, evidence }));
+                let judged = (self.judge)(&Description {
+                    name,
+                    text: description.to_lowercase(),
+                    is_nested,
+                });
+                self.rules.extend(judged.map(|(role, evidence)| Rule {
+                    steps: self.steps.clone(),
+                    role,
+                    evidence,
+                }));
             }
             Type::List(element) | Type::Set(element) => self.typed(name, description, element),
-            Type::Map(element) => self.below(&ANY_KEY.into(), Nesting::Single, |search| search.typed(name, description, element)),
-            Type::Object(fields) => fields.iter().for_each(|(name, kind)| self.below(name, Nesting::Single, |search| search.typed(name, "", kind))),
+            Type::Map(element) => self.below(&ANY_KEY.into(), Nesting::Single, |search| {
+                search.typed(name, description, element)
+            }),
+            Type::Object(fields) => fields.iter().for_each(|(name, kind)| {
+                self.below(name, Nesting::Single, |search| search.typed(name, "", kind))
+            }),
             Type::Bool | Type::Number | Type::Dynamic | Type::Tuple(_) => {}
         }
     }

@@ -1,8 +1,9 @@
 //! The local files that a configuration tells a provider to use.
 //!
-//! Schemas do not say which strings are paths. pravo uses a table for well-known types, and the names and descriptions of attributes for
-//! all others. The same classification is used to propose grants in `pravo init`, to reject files that are not granted, and to compute the
-//! fingerprints of resources.
+//! Schemas do not say which strings are paths. pravo uses a table for well-known types, and the
+//! names and descriptions of attributes for all others. The same classification is used to propose
+//! grants in `pravo init`, to reject files that are not granted, and to compute the fingerprints of
+//! resources.
 
 mod check;
 mod digest;
@@ -54,7 +55,12 @@ pub struct Inputs {
 
 impl Inputs {
     /// Creates a finder for a package such as `hashicorp/aws` that runs in the directory `root`.
-    pub fn new(package: &str, root: &Path, schema: Arc<ProviderSchema>, environment: &Environment) -> Self {
+    pub fn new(
+        package: &str,
+        root: &Path,
+        schema: Arc<ProviderSchema>,
+        environment: &Environment,
+    ) -> Self {
         let root = std::path::absolute(root).unwrap_or_else(|_| root.to_owned());
         let places = Places::new(&root, environment);
         Self {
@@ -68,12 +74,15 @@ impl Inputs {
         }
     }
 
-    /// A hash of the contents of the files that a resource reads, the same in every clone. `None` if it names none.
+    /// A hash of the contents of the files that a resource reads, the same in every clone. `None`
+    /// if it names none.
     pub fn digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
-        self.hashes.digest(&self.find(Owner::Body(Kind::Resource, type_name), config))
+        self.hashes
+            .digest(&self.find(Owner::Body(Kind::Resource, type_name), config))
     }
 
-    /// Like [`Inputs::digest`], but `None` unless each file is below one of the `granted` paths or passes the test.
+    /// Like [`Inputs::digest`], but `None` unless each file is below one of the `granted` paths or
+    /// passes the test.
     pub fn digest_within(
         &self,
         type_name: &str,
@@ -83,50 +92,95 @@ impl Inputs {
     ) -> Option<[u8; 32]> {
         let named = self.find(Owner::Body(Kind::Resource, type_name), config);
         let is_read = |one: &&Named| !one.is_written() && one.certainty != Certainty::Missing;
-        let is_readable = named.iter().filter(is_read).all(|one| may_read(&one.real) || self.is_below(granted, &one.real));
+        let is_readable = named
+            .iter()
+            .filter(is_read)
+            .all(|one| may_read(&one.real) || self.is_below(granted, &one.real));
         is_readable.then(|| self.hashes.digest(&named)).flatten()
     }
 
-    /// Whether a provider's configuration names a file to read that does not exist. An apply may have to create it first.
+    /// Whether a provider's configuration names a file to read that does not exist. An apply may
+    /// have to create it first.
     pub fn names_missing_file(&self, config: &Value) -> bool {
-        self.find(Owner::Provider, config).iter().any(|one| one.certainty == Certainty::Sure && !one.is_written() && !one.path.exists())
+        self.find(Owner::Provider, config)
+            .iter()
+            .any(|one| one.certainty == Certainty::Sure && !one.is_written() && !one.path.exists())
     }
 
-    /// The attributes of a provider's configuration that name a file other than these, and not below a `granted` path.
-    pub(crate) fn naming_others(&self, config: &Value, files: &[PathBuf], granted: &BTreeSet<GrantPath>) -> Vec<pravo_model::Path> {
-        let is_other = |one: &Named| !self.is_below(granted, &one.real) && files.iter().all(|file| real(file) != one.real);
+    /// The attributes of a provider's configuration that name a file other than these, and not
+    /// below a `granted` path.
+    pub(crate) fn naming_others(
+        &self,
+        config: &Value,
+        files: &[PathBuf],
+        granted: &BTreeSet<GrantPath>,
+    ) -> Vec<pravo_model::Path> {
+        let is_other = |one: &Named| {
+            !self.is_below(granted, &one.real) && files.iter().all(|file| real(file) != one.real)
+        };
         let named = self.find(Owner::Provider, config).into_iter();
-        named.filter(|one| one.certainty == Certainty::Sure && !one.is_written() && is_other(one)).map(|one| one.attribute).collect()
+        named
+            .filter(|one| one.certainty == Certainty::Sure && !one.is_written() && is_other(one))
+            .map(|one| one.attribute)
+            .collect()
     }
 
     fn is_below(&self, granted: &BTreeSet<GrantPath>, path: &Path) -> bool {
-        granted.iter().filter_map(|grant| self.places.resolve(grant.as_str())).any(|grant| path.starts_with(real(&grant)))
+        granted
+            .iter()
+            .filter_map(|grant| self.places.resolve(grant.as_str()))
+            .any(|grant| path.starts_with(real(&grant)))
     }
 
     fn find(&self, owner: Owner<'_>, config: &Value) -> Vec<Named> {
-        self.rules(owner).iter().flat_map(|rule| rule.find(config, self)).collect()
+        self.rules(owner)
+            .iter()
+            .flat_map(|rule| rule.find(config, self))
+            .collect()
     }
 
     fn rules(&self, owner: Owner<'_>) -> Arc<[Rule]> {
-        let of_type = |name, block: Option<&Block>| known::of_type(name).or_else(|| block.map(guess::of_body)).unwrap_or_default().into();
+        let of_type = |name, block: Option<&Block>| {
+            known::of_type(name)
+                .or_else(|| block.map(guess::of_body))
+                .unwrap_or_default()
+                .into()
+        };
         match owner {
             Owner::Provider => {
                 let mut rules = known::of_provider(&self.package);
                 let guessed = guess::of_provider(&self.schema.provider).into_iter();
-                rules.extend(guessed.filter(|guess| rules.iter().all(|known| known.steps != guess.steps)).collect::<Vec<_>>());
+                rules.extend(
+                    guessed
+                        .filter(|guess| rules.iter().all(|known| known.steps != guess.steps))
+                        .collect::<Vec<_>>(),
+                );
                 rules.into()
             }
-            Owner::Action(name) => of_type(name, self.schema.actions.get(name).map(|action| &action.block)),
+            Owner::Action(name) => of_type(
+                name,
+                self.schema.actions.get(name).map(|action| &action.block),
+            ),
             Owner::Body(Kind::Resource, name) => {
                 let mut cached = lock(&self.of_resources);
                 if let Some(rules) = cached.get(name) {
                     return Arc::clone(rules);
                 }
-                let rules = of_type(name, self.schema.get(Kind::Resource, name).map(|schema| &schema.block));
+                let rules = of_type(
+                    name,
+                    self.schema
+                        .get(Kind::Resource, name)
+                        .map(|schema| &schema.block),
+                );
                 Arc::clone(cached.entry(name.to_owned()).or_insert(rules))
             }
-            Owner::Body(Kind::Data, name) if let Some(rules) = known::of_data_source(name) => rules.into(),
-            Owner::Body(kind, name) => of_type(name, self.schema.get(kind, name).map(|schema| &schema.block)),
+            Owner::Body(Kind::Data, name) if let Some(rules) = known::of_data_source(name) => {
+                rules.into()
+            }
+            Owner::Body(kind, name) => of_type(
+                name,
+                self.schema.get(kind, name).map(|schema| &schema.block),
+            ),
         }
     }
 }

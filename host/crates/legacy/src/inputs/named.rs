@@ -39,13 +39,15 @@ pub(super) enum Evidence {
     Exists,
     /// It is a regular file.
     IsFile,
-    /// Like `Exists`, but outside the root and home directories it could just as well be a path on another machine.
+    /// Like `Exists`, but outside the root and home directories it could just as well be a path on
+    /// another machine.
     Nested,
     /// The attribute seldom holds a local path, so even an existing file is only a hint.
     Weak,
     /// The value is always a glob, which counts as the directory before its first wildcard.
     Glob,
-    /// Nothing says that the attribute holds a path. Only a value that is written like one, or like a glob, is a hint.
+    /// Nothing says that the attribute holds a path. Only a value that is written like one, or like
+    /// a glob, is a hint.
     Spelling,
 }
 
@@ -90,43 +92,86 @@ impl Rule {
     pub(super) fn find(&self, config: &Value, inputs: &Inputs) -> Vec<Named> {
         let mut texts = Vec::new();
         self.collect(&self.steps, config, &Path::root(), &mut texts);
-        let directory = FilePath::new(working_directory(config).filter(|_| self.role == Role::Command).unwrap_or_default());
-        let named = texts.into_iter().enumerate().filter_map(|(index, (attribute, text))| {
-            if text.is_empty() || text.len() > MAX_PATH || text.contains(char::is_control) || text.contains("://") {
-                return None;
-            }
-            let (text, evidence) = match self.role {
-                Role::Credential => (expand_variables(text, inputs), self.evidence),
-                // After the interpreter and its script come arguments, which may mean anything.
-                Role::Command => (directory.join(text).to_str()?.to_owned(), if index < 2 { Evidence::IsFile } else { Evidence::Weak }),
-                _ if matches!(self.evidence, Evidence::Glob | Evidence::Spelling) => (self.evidence.fixed_part(text)?.to_owned(), self.evidence),
-                // Any attribute that may hold a path may hold a glob.
-                Role::Input if self.evidence != Evidence::Always && text.contains('*') => {
-                    (Evidence::Spelling.fixed_part(text)?.to_owned(), Evidence::Spelling)
+        let directory = FilePath::new(
+            working_directory(config)
+                .filter(|_| self.role == Role::Command)
+                .unwrap_or_default(),
+        );
+        let named = texts
+            .into_iter()
+            .enumerate()
+            .filter_map(|(index, (attribute, text))| {
+                if text.is_empty()
+                    || text.len() > MAX_PATH
+                    || text.contains(char::is_control)
+                    || text.contains("://")
+                {
+                    return None;
                 }
-                _ => (text.to_owned(), self.evidence),
-            };
-            let path = inputs.places.resolve(&text)?;
-            let certainty = evidence.weigh(&text, &path, inputs)?;
-            Some(Named { attribute, text, real: real(&path), path, role: self.role, certainty })
-        });
+                let (text, evidence) = match self.role {
+                    Role::Credential => (expand_variables(text, inputs), self.evidence),
+                    // After the interpreter and its script come arguments, which may mean anything.
+                    Role::Command => (
+                        directory.join(text).to_str()?.to_owned(),
+                        if index < 2 {
+                            Evidence::IsFile
+                        } else {
+                            Evidence::Weak
+                        },
+                    ),
+                    _ if matches!(self.evidence, Evidence::Glob | Evidence::Spelling) => {
+                        (self.evidence.fixed_part(text)?.to_owned(), self.evidence)
+                    }
+                    // Any attribute that may hold a path may hold a glob.
+                    Role::Input if self.evidence != Evidence::Always && text.contains('*') => (
+                        Evidence::Spelling.fixed_part(text)?.to_owned(),
+                        Evidence::Spelling,
+                    ),
+                    _ => (text.to_owned(), self.evidence),
+                };
+                let path = inputs.places.resolve(&text)?;
+                let certainty = evidence.weigh(&text, &path, inputs)?;
+                Some(Named {
+                    attribute,
+                    text,
+                    real: real(&path),
+                    path,
+                    role: self.role,
+                    certainty,
+                })
+            });
         named.collect()
     }
 
-    fn collect<'v>(&self, steps: &[Name], value: &'v Value, at: &Path, texts: &mut Vec<(Path, &'v str)>) {
+    fn collect<'v>(
+        &self,
+        steps: &[Name],
+        value: &'v Value,
+        at: &Path,
+        texts: &mut Vec<(Path, &'v str)>,
+    ) {
         match (value, steps.split_first()) {
             (Value::String(text), None) => texts.push((at.clone(), text)),
             (Value::List(elements), _) => {
-                (0..).zip(elements).for_each(|(index, element)| self.collect(steps, element, &at.then(PathStep::Index(index)), texts));
+                (0..).zip(elements).for_each(|(index, element)| {
+                    self.collect(steps, element, &at.then(PathStep::Index(index)), texts)
+                });
             }
             (Value::Map(entries), Some((step, rest))) if step == ANY_KEY => {
-                entries.iter().for_each(|(key, entry)| self.collect(rest, entry, &at.then(PathStep::Key(key.clone())), texts));
+                entries.iter().for_each(|(key, entry)| {
+                    self.collect(rest, entry, &at.then(PathStep::Key(key.clone())), texts)
+                });
             }
             (Value::Map(_), Some((step, rest))) => {
                 let inner = value.attribute(step);
                 let is_destination = || rest.is_empty() && self.names_destination(step, value);
                 if !inner.is_null() && !is_destination() {
-                    self.collect(rest, inner, &at.then(PathStep::Attribute(step.clone())), texts);
+                    self.collect(
+                        rest,
+                        inner,
+                        &at.then(PathStep::Attribute(step.clone())),
+                        texts,
+                    );
                 }
             }
             _ => {}
@@ -137,7 +182,9 @@ impl Rule {
     fn names_destination(&self, name: &str, object: &Value) -> bool {
         self.evidence != Evidence::Always
             && ["file", "filename", "file_name", "file_path", "path"].contains(&name)
-            && ["content", "contents", "content_base64"].iter().any(|content| !object.attribute(content).is_null())
+            && ["content", "contents", "content_base64"]
+                .iter()
+                .any(|content| !object.attribute(content).is_null())
     }
 }
 
@@ -148,9 +195,15 @@ fn is_dotted(text: &str) -> bool {
 impl Evidence {
     /// The path, or the directory that a glob searches; `None` if the spelling rules both out.
     fn fixed_part(self, text: &str) -> Option<&str> {
-        let directory = text.split_once(['*', '?', '[']).map(|(fixed, _)| fixed.rsplit_once('/').map_or("", |(directory, _)| directory));
+        let directory = text.split_once(['*', '?', '[']).map(|(fixed, _)| {
+            fixed
+                .rsplit_once('/')
+                .map_or("", |(directory, _)| directory)
+        });
         match directory {
-            Some("") => (self == Self::Glob).then_some(if text.starts_with('/') { "/" } else { "." }),
+            Some("") => {
+                (self == Self::Glob).then_some(if text.starts_with('/') { "/" } else { "." })
+            }
             Some(directory) => Some(directory),
             None => (self == Self::Glob || is_dotted(text) && text != "./").then_some(text),
         }
@@ -158,7 +211,8 @@ impl Evidence {
 
     fn weigh(self, text: &str, path: &FilePath, inputs: &Inputs) -> Option<Certainty> {
         let is_dotted = is_dotted(text);
-        let is_near = || FilePath::new(text).is_relative() || inputs.places.is_in_root_or_home(path);
+        let is_near =
+            || FilePath::new(text).is_relative() || inputs.places.is_in_root_or_home(path);
         match self {
             Self::Always | Self::Glob => Some(Certainty::Sure),
             Self::ExistsOrDotted if is_dotted => Some(Certainty::Sure),
@@ -168,7 +222,8 @@ impl Evidence {
             Self::Nested if is_near() => Some(Certainty::Sure),
             Self::Nested => path.is_file().then_some(Certainty::Unsure),
             Self::Spelling => is_near().then_some(Certainty::Unsure),
-            Self::Weak => ((path.is_file() || (is_dotted && text != "./")) && is_near()).then_some(Certainty::Unsure),
+            Self::Weak => ((path.is_file() || (is_dotted && text != "./")) && is_near())
+                .then_some(Certainty::Unsure),
         }
     }
 }
@@ -194,6 +249,13 @@ fn expand_variables(text: &str, inputs: &Inputs) -> String {
 
 /// The name at the start of what follows a `$`, and the rest.
 pub(super) fn split_variable(text: &str) -> (&str, &str) {
-    let braced = text.strip_prefix('{').and_then(|inner| inner.split_once('}'));
-    braced.unwrap_or_else(|| text.split_at(text.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(text.len())))
+    let braced = text
+        .strip_prefix('{')
+        .and_then(|inner| inner.split_once('}'));
+    braced.unwrap_or_else(|| {
+        text.split_at(
+            text.find(|c: char| !c.is_ascii_alphanumeric() && c != '_')
+                .unwrap_or(text.len()),
+        )
+    })
 }

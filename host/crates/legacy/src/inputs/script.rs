@@ -1,6 +1,7 @@
 //! Finds the operator's variables that a command mentions but that the provider does not get.
 //!
-//! No language is parsed. The search starts from the few names that are withheld, so a rough reading is enough.
+//! No language is parsed. The search starts from the few names that are withheld, so a rough
+//! reading is enough.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::io::Read as _;
@@ -12,7 +13,8 @@ use super::named::working_directory;
 use super::tree;
 use crate::confine::{Policy, is_variable_of};
 
-/// Limits on the number of scripts searched, the bytes read from each, and the words in each that are tried as names of other scripts.
+/// Limits on the number of scripts searched, the bytes read from each, and the words in each that
+/// are tried as names of other scripts.
 const MAX_SCRIPTS: usize = 64;
 const MAX_BYTES: u64 = 1 << 20;
 const MAX_WORDS: usize = 2_000;
@@ -22,7 +24,8 @@ const EXTENSIONS: &str = "sh bash zsh py rb js mjs cjs ts pl pm php lua ps1 awk 
 /// Variables that a shell sets by itself, or that pravo replaces.
 const REPLACED: &str = "_ PWD OLDPWD SHLVL SHELL HOSTNAME IFS PS1 TERM TMPDIR";
 
-/// Tools and libraries that read variables without the script naming them, and the packages that have the same ones.
+/// Tools and libraries that read variables without the script naming them, and the packages that
+/// have the same ones.
 const TOOLS: [(&str, &str); 7] = [
     ("aws boto3", "hashicorp/aws"),
     ("gcloud gsutil", "hashicorp/google"),
@@ -33,78 +36,167 @@ const TOOLS: [(&str, &str); 7] = [
     ("psql psycopg psycopg2", "cyrilgdn/postgresql"),
 ];
 
-/// Searches the words of a command, the scripts that they name, and those that the scripts name in turn.
-pub(super) fn lost_variables<'p>(command: &Value, config: &Value, policy: &'p Policy) -> Vec<&'p str> {
-    let Some(directory) = policy.places.resolve(working_directory(config).unwrap_or(".")) else { return Vec::new() };
-    let words: Vec<&str> = command.as_list().unwrap_or_default().iter().filter_map(Value::as_str).collect();
+/// Searches the words of a command, the scripts that they name, and those that the scripts name in
+/// turn.
+pub(super) fn lost_variables<'p>(
+    command: &Value,
+    config: &Value,
+    policy: &'p Policy,
+) -> Vec<&'p str> {
+    let Some(directory) = policy
+        .places
+        .resolve(working_directory(config).unwrap_or("."))
+    else {
+        return Vec::new();
+    };
+    let words: Vec<&str> = command
+        .as_list()
+        .unwrap_or_default()
+        .iter()
+        .filter_map(Value::as_str)
+        .collect();
     let line = words.join("\n");
-    let mut open: VecDeque<PathBuf> = words.iter().take(2).map(|word| directory.join(word)).collect();
-    open.extend(words.first().and_then(|command| on_search_path(command, policy)));
+    let mut open: VecDeque<PathBuf> = words
+        .iter()
+        .take(2)
+        .map(|word| directory.join(word))
+        .collect();
+    open.extend(
+        words
+            .first()
+            .and_then(|command| on_search_path(command, policy)),
+    );
     open.extend(scripts_in(&line, &[&directory]));
 
     let mut lost: BTreeSet<&str> = mentioned(&line, policy).collect();
     let mut seen = BTreeSet::new();
     while let Some(script) = open.pop_front().filter(|_| seen.len() < MAX_SCRIPTS) {
-        let Some(text) = script.canonicalize().ok().filter(|real| seen.insert(real.clone())).and_then(|real| code_of(&real)) else { continue };
+        let Some(text) = script
+            .canonicalize()
+            .ok()
+            .filter(|real| seen.insert(real.clone()))
+            .and_then(|real| code_of(&real))
+        else {
+            continue;
+        };
         lost.extend(mentioned(&text, policy));
-        open.extend(scripts_in(&text, &[&directory, script.parent().unwrap_or(&directory)]));
+        open.extend(scripts_in(
+            &text,
+            &[&directory, script.parent().unwrap_or(&directory)],
+        ));
     }
     lost.into_iter().collect()
 }
 
-/// The user's own command of this name. Those of the system and the shims of version managers are not searched.
+/// The user's own command of this name. Those of the system and the shims of version managers are
+/// not searched.
 fn on_search_path(command: &str, policy: &Policy) -> Option<PathBuf> {
-    let mut files = std::env::split_paths(policy.variables.get("PATH")?).map(|directory| directory.join(command));
-    files
-        .find(|file| file.is_file())
-        .filter(|file| !file.starts_with("/usr") && !file.starts_with("/bin") && !file.iter().any(|step| step == "shims"))
+    let mut files = std::env::split_paths(policy.variables.get("PATH")?)
+        .map(|directory| directory.join(command));
+    files.find(|file| file.is_file()).filter(|file| {
+        !file.starts_with("/usr")
+            && !file.starts_with("/bin")
+            && !file.iter().any(|step| step == "shims")
+    })
 }
 
 /// The text of a script without its comment lines; `None` for a compiled program.
 fn code_of(script: &Path) -> Option<String> {
     let mut bytes = Vec::new();
-    tree::open(script).ok()?.take(MAX_BYTES).read_to_end(&mut bytes).ok()?;
-    let is_code = |line: &&str| !line.trim_start().starts_with('#') && !line.trim_start().starts_with("//");
-    (!bytes.contains(&0)).then(|| String::from_utf8_lossy(&bytes).lines().filter(is_code).collect::<Vec<_>>().join("\n"))
+    tree::open(script)
+        .ok()?
+        .take(MAX_BYTES)
+        .read_to_end(&mut bytes)
+        .ok()?;
+    let is_code =
+        |line: &&str| !line.trim_start().starts_with('#') && !line.trim_start().starts_with("//");
+    (!bytes.contains(&0)).then(|| {
+        String::from_utf8_lossy(&bytes)
+            .lines()
+            .filter(is_code)
+            .collect::<Vec<_>>()
+            .join("\n")
+    })
 }
 
 /// The files that a script may run, source or import.
 fn scripts_in(text: &str, directories: &[&Path]) -> Vec<PathBuf> {
     let mut names = BTreeSet::new();
     for line in text.lines() {
-        let words = || line.split(|c: char| !c.is_alphanumeric() && !"_-./".contains(c)).filter(|word| !word.is_empty());
+        let words = || {
+            line.split(|c: char| !c.is_alphanumeric() && !"_-./".contains(c))
+                .filter(|word| !word.is_empty())
+        };
         let imports = line.contains("import") || line.contains("require") || text.contains("-m\n");
         for word in words().take(MAX_WORDS.saturating_sub(names.len())) {
-            let is_script = word.rsplit_once('.').is_some_and(|(_, extension)| EXTENSIONS.split(' ').any(|known| known == extension));
+            let is_script = word.rsplit_once('.').is_some_and(|(_, extension)| {
+                EXTENSIONS.split(' ').any(|known| known == extension)
+            });
             if is_script || word.starts_with("./") {
                 // A leading slash is often what follows `$(dirname "$0")`.
                 names.extend([word.to_owned(), word.trim_start_matches('/').to_owned()]);
             }
             if imports && !is_script {
-                let module = if word.contains('/') { word.to_owned() } else { word.trim_start_matches('.').replace('.', "/") };
-                names.extend([".py", "/__init__.py", "/__main__.py", ".js", ".rb"].map(|ending| format!("{module}{ending}")));
+                let module = if word.contains('/') {
+                    word.to_owned()
+                } else {
+                    word.trim_start_matches('.').replace('.', "/")
+                };
+                names.extend(
+                    [".py", "/__init__.py", "/__main__.py", ".js", ".rb"]
+                        .map(|ending| format!("{module}{ending}")),
+                );
             }
         }
     }
-    directories.iter().flat_map(|directory| names.iter().map(|name| directory.join(name))).filter(|file| file.is_file()).collect()
+    directories
+        .iter()
+        .flat_map(|directory| names.iter().map(|name| directory.join(name)))
+        .filter(|file| file.is_file())
+        .collect()
 }
 
 fn mentioned<'p>(text: &str, policy: &'p Policy) -> impl Iterator<Item = &'p str> {
-    let words: BTreeSet<&str> = text.split(|c: char| !is_name_character(c) && !"-/".contains(c)).collect();
-    let packages: Vec<&str> =
-        TOOLS.iter().filter(|(tools, _)| tools.split(' ').any(|tool| words.contains(tool))).map(|(_, package)| *package).collect();
-    let withheld = policy.withheld.iter().map(String::as_str).filter(|name| !REPLACED.split(' ').any(|replaced| replaced == *name));
-    withheld.filter(move |name| packages.iter().any(|package| is_variable_of(package, name)) || text.lines().any(|line| reads(line, name)))
+    let words: BTreeSet<&str> = text
+        .split(|c: char| !is_name_character(c) && !"-/".contains(c))
+        .collect();
+    let packages: Vec<&str> = TOOLS
+        .iter()
+        .filter(|(tools, _)| tools.split(' ').any(|tool| words.contains(tool)))
+        .map(|(_, package)| *package)
+        .collect();
+    let withheld = policy
+        .withheld
+        .iter()
+        .map(String::as_str)
+        .filter(|name| !REPLACED.split(' ').any(|replaced| replaced == *name));
+    withheld.filter(move |name| {
+        packages.iter().any(|package| is_variable_of(package, name))
+            || text.lines().any(|line| reads(line, name))
+    })
 }
 
-/// Whether a line has the name after a `$`, in quotes, or together with a word such as `environ`, `getenv` or `process.env`.
+/// Whether a line has the name after a `$`, in quotes, or together with a word such as `environ`,
+/// `getenv` or `process.env`.
 fn reads(line: &str, name: &str) -> bool {
     line.match_indices(name).any(|(start, _)| {
-        let (before, after) = (line.get(..start).unwrap_or_default(), line.get(start + name.len()..).unwrap_or_default());
+        let (before, after) = (
+            line.get(..start).unwrap_or_default(),
+            line.get(start + name.len()..).unwrap_or_default(),
+        );
         let is_word = !before.ends_with(is_name_character) && !after.starts_with(is_name_character);
-        let is_quoted = before.ends_with(['"', '\'']) && after.starts_with(['"', '\'']) && name.contains(|c: char| c.is_ascii_uppercase());
-        let is_expanded = before.trim_end_matches(['{', '#', '!']).ends_with('$') || before.contains("$((") || before.ends_with("-v ");
-        is_word && (is_expanded || is_quoted || [before, after].iter().any(|part| part.to_ascii_lowercase().contains("env")))
+        let is_quoted = before.ends_with(['"', '\''])
+            && after.starts_with(['"', '\''])
+            && name.contains(|c: char| c.is_ascii_uppercase());
+        let is_expanded = before.trim_end_matches(['{', '#', '!']).ends_with('$')
+            || before.contains("$((")
+            || before.ends_with("-v ");
+        is_word
+            && (is_expanded
+                || is_quoted
+                || [before, after]
+                    .iter()
+                    .any(|part| part.to_ascii_lowercase().contains("env")))
     })
 }
 

@@ -14,21 +14,31 @@ use crate::confine::places::real;
 /// The most entries of one directory tree that are looked at.
 pub(super) const MAX_ENTRIES: usize = 100_000;
 
-/// The first bytes of backups, plan files, encrypted files, unrecorded results and states, whatever their names are.
-const OWN_HEADERS: [&[u8]; 5] = [b"pravo backup ", b"pravo plan ", b"pravo encrypted ", b"pravo unrecorded ", STATE_HEADER];
+/// The first bytes of backups, plan files, encrypted files, unrecorded results and states, whatever
+/// their names are.
+const OWN_HEADERS: [&[u8]; 5] = [
+    b"pravo backup ",
+    b"pravo plan ",
+    b"pravo encrypted ",
+    b"pravo unrecorded ",
+    STATE_HEADER,
+];
 const STATE_HEADER: &[u8] = b"redb\x1a\x0a\xa9\x0d\x0a";
 const BESIDE_STATE: [&str; 4] = ["lock", "calls", "new", "pravo-new"];
 
 /// Whether a file or directory of this name is Git's or pravo's.
 pub(super) fn is_own_name(name: &OsStr) -> bool {
     let name = reserved::fold(name);
-    name == ".git" || name.starts_with(reserved::STATE_PREFIX) || reserved::IN_ROOT.contains(&name.as_str())
+    name == ".git"
+        || name.starts_with(reserved::STATE_PREFIX)
+        || reserved::IN_ROOT.contains(&name.as_str())
 }
 
 /// Whether pravo wrote this file under a name that the user chose.
 pub(super) fn is_own_file(path: &Path) -> bool {
     let is_beside_state = || {
-        path.extension().is_some_and(|extension| BESIDE_STATE.iter().any(|known| extension == *known))
+        path.extension()
+            .is_some_and(|extension| BESIDE_STATE.iter().any(|known| extension == *known))
             && header(&path.with_extension("")).starts_with(STATE_HEADER)
     };
     let first = header(path);
@@ -37,32 +47,65 @@ pub(super) fn is_own_file(path: &Path) -> bool {
 
 fn header(path: &Path) -> Vec<u8> {
     let mut header = Vec::new();
-    open(path).and_then(|file| file.take(32).read_to_end(&mut header)).map(|_| header).unwrap_or_default()
+    open(path)
+        .and_then(|file| file.take(32).read_to_end(&mut header))
+        .map(|_| header)
+        .unwrap_or_default()
 }
 
-/// Opens a regular file. Opening a pipe or a device could block, or take away what the provider is to read.
+/// Opens a regular file. Opening a pipe or a device could block, or take away what the provider is
+/// to read.
 pub(super) fn open(path: &Path) -> io::Result<File> {
     if !path.metadata()?.is_file() {
         return Err(io::ErrorKind::InvalidInput.into());
     }
-    Ok(rustix::fs::open(path, OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC, Mode::empty())?.into())
+    Ok(rustix::fs::open(
+        path,
+        OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC,
+        Mode::empty(),
+    )?
+    .into())
 }
 
-/// A path and everything below it, in a fixed order. Links are followed unless they form a loop. Names that belong to Git or pravo are
-/// skipped.
-pub(super) fn walk(path: &Path) -> impl Iterator<Item = walkdir::Result<walkdir::DirEntry>> + use<> {
-    WalkDir::new(path).follow_links(true).sort_by_file_name().into_iter().filter_entry(|entry| !is_own_name(entry.file_name()))
+/// A path and everything below it, in a fixed order. Links are followed unless they form a loop.
+/// Names that belong to Git or pravo are skipped.
+pub(super) fn walk(
+    path: &Path,
+) -> impl Iterator<Item = walkdir::Result<walkdir::DirEntry>> + use<> {
+    WalkDir::new(path)
+        .follow_links(true)
+        .sort_by_file_name()
+        .into_iter()
+        .filter_entry(|entry| !is_own_name(entry.file_name()))
 }
 
 /// The links inside a directory that lead out of it, with their targets.
 pub(super) fn links_out_of(directory: &Path) -> Vec<(PathBuf, PathBuf)> {
-    let entries = WalkDir::new(directory).min_depth(1).sort_by_file_name().into_iter().filter_entry(|entry| !is_own_name(entry.file_name()));
-    let links = entries.take(MAX_ENTRIES).flatten().filter(walkdir::DirEntry::path_is_symlink).map(walkdir::DirEntry::into_path);
-    links.map(|link| (link.clone(), real(&link))).filter(|(_, target)| target.exists() && !target.starts_with(directory)).collect()
+    let entries = WalkDir::new(directory)
+        .min_depth(1)
+        .sort_by_file_name()
+        .into_iter()
+        .filter_entry(|entry| !is_own_name(entry.file_name()));
+    let links = entries
+        .take(MAX_ENTRIES)
+        .flatten()
+        .filter(walkdir::DirEntry::path_is_symlink)
+        .map(walkdir::DirEntry::into_path);
+    links
+        .map(|link| (link.clone(), real(&link)))
+        .filter(|(_, target)| target.exists() && !target.starts_with(directory))
+        .collect()
 }
 
 /// Whether a grant for a real path might expose files of Git or pravo.
 pub(super) fn may_expose_own_files(real: &Path) -> bool {
-    let is_own = |entry: &walkdir::DirEntry| is_own_name(entry.file_name()) || (entry.file_type().is_file() && is_own_file(entry.path()));
-    real.iter().any(is_own_name) || WalkDir::new(real).into_iter().flatten().enumerate().any(|(index, entry)| index >= MAX_ENTRIES || is_own(&entry))
+    let is_own = |entry: &walkdir::DirEntry| {
+        is_own_name(entry.file_name()) || (entry.file_type().is_file() && is_own_file(entry.path()))
+    };
+    real.iter().any(is_own_name)
+        || WalkDir::new(real)
+            .into_iter()
+            .flatten()
+            .enumerate()
+            .any(|(index, entry)| index >= MAX_ENTRIES || is_own(&entry))
 }

@@ -26,22 +26,76 @@ struct Probe {
 }
 
 /// Returns `None` if the provider has no way to ask, or its login is not allowed to.
-pub(crate) async fn account(provider: &dyn Provider, program: &Program, allow: &Allow, config: &Value) -> Called<Option<String>> {
-    let probe = probe(&program.name, &Settings::of_binary(&program.environment, &program.name, allow, &program.root, config));
+pub(crate) async fn account(
+    provider: &dyn Provider,
+    program: &Program,
+    allow: &Allow,
+    config: &Value,
+) -> Called<Option<String>> {
+    let probe = probe(
+        &program.name,
+        &Settings::of_binary(
+            &program.environment,
+            &program.name,
+            allow,
+            &program.root,
+            config,
+        ),
+    );
     let schema = provider.schema().await?;
-    let offered = |probe: Probe| Some((*probe.data_sources.iter().find(|name| schema.get(Kind::Data, name).is_some())?, probe));
-    let Some((data_source, probe)) = probe.and_then(offered) else { return Ok(Reply::of(None)) };
-    let Ok(reply) = tokio::time::timeout(PROBE_TIMEOUT, provider.read_data(data_source, &probe.config)).await else {
-        return Ok(Reply::error(format!("{data_source} did not return the account within {} seconds", PROBE_TIMEOUT.as_secs())));
+    let offered = |probe: Probe| {
+        Some((
+            *probe
+                .data_sources
+                .iter()
+                .find(|name| schema.get(Kind::Data, name).is_some())?,
+            probe,
+        ))
     };
-    let Reply { value, mut diagnostics } = reply?;
+    let Some((data_source, probe)) = probe.and_then(offered) else {
+        return Ok(Reply::of(None));
+    };
+    let Ok(reply) = tokio::time::timeout(
+        PROBE_TIMEOUT,
+        provider.read_data(data_source, &probe.config),
+    )
+    .await
+    else {
+        return Ok(Reply::error(format!(
+            "{data_source} did not return the account within {} seconds",
+            PROBE_TIMEOUT.as_secs()
+        )));
+    };
+    let Reply {
+        value,
+        mut diagnostics,
+    } = reply?;
     // The user did not write this data source, so its warnings are of no use.
-    diagnostics.retain(|found| found.error && !probe.refusals.iter().any(|words| found.summary.contains(words) || found.detail.contains(words)));
+    diagnostics.retain(|found| {
+        found.error
+            && !probe
+                .refusals
+                .iter()
+                .any(|words| found.summary.contains(words) || found.detail.contains(words))
+    });
     if !diagnostics.is_empty() {
-        return Ok(Reply { value: None, diagnostics });
+        return Ok(Reply {
+            value: None,
+            diagnostics,
+        });
     }
-    let answer = value.as_ref().and_then(|value| probe.answer.iter().try_fold(value, |value, name| blocks(value.attribute(name)).first()));
-    Ok(Reply::of(answer.and_then(Value::as_str).filter(|account| is_plausible(account)).map(str::to_owned)))
+    let answer = value.as_ref().and_then(|value| {
+        probe
+            .answer
+            .iter()
+            .try_fold(value, |value, name| blocks(value.attribute(name)).first())
+    });
+    Ok(Reply::of(
+        answer
+            .and_then(Value::as_str)
+            .filter(|account| is_plausible(account))
+            .map(str::to_owned),
+    ))
 }
 
 fn is_plausible(account: &str) -> bool {
@@ -49,24 +103,46 @@ fn is_plausible(account: &str) -> bool {
 }
 
 fn probe(package: &str, settings: &Settings<'_>) -> Option<Probe> {
-    let plain = |data_sources, answer| Probe { data_sources, config: Value::Null, answer, refusals: &[] };
+    let plain = |data_sources, answer| Probe {
+        data_sources,
+        config: Value::Null,
+        answer,
+        refusals: &[],
+    };
     match without_registry(package) {
-        "hashicorp/aws" if aws::reaches_sts(settings) => Some(plain(&["aws_caller_identity"], &["account_id"])),
+        "hashicorp/aws" if aws::reaches_sts(settings) => {
+            Some(plain(&["aws_caller_identity"], &["account_id"]))
+        }
         "hashicorp/azurerm" => Some(plain(&["azurerm_client_config"], &["subscription_id"])),
         "hashicorp/azuread" => Some(plain(&["azuread_client_config"], &["tenant_id"])),
         "azure/azapi" => Some(plain(&["azapi_client_config"], &["subscription_id"])),
         // Without a server the provider would try localhost.
-        "hashicorp/kubernetes" if Client::Kubernetes.location(settings) != pravo_model::Location::default() => Some(Probe {
-            data_sources: &["kubernetes_namespace_v1", "kubernetes_namespace"],
-            config: Value::object([("metadata", Value::List(vec![Value::object([("name", Value::string("kube-system"))])]))]),
-            answer: &["metadata", "uid"],
-            refusals: &["forbidden", "Forbidden", "not found"],
-        }),
+        "hashicorp/kubernetes"
+            if Client::Kubernetes.location(settings) != pravo_model::Location::default() =>
+        {
+            Some(Probe {
+                data_sources: &["kubernetes_namespace_v1", "kubernetes_namespace"],
+                config: Value::object([(
+                    "metadata",
+                    Value::List(vec![Value::object([(
+                        "name",
+                        Value::string("kube-system"),
+                    )])]),
+                )]),
+                answer: &["metadata", "uid"],
+                refusals: &["forbidden", "Forbidden", "not found"],
+            })
+        }
         "hashicorp/vault" => Some(Probe {
             data_sources: &["vault_generic_secret"],
             config: Value::object([("path", Value::string("sys/seal-status"))]),
             answer: &["data", "cluster_id"],
-            refusals: &["Code: 403", "Code: 404", "no secret found", "unsupported path"],
+            refusals: &[
+                "Code: 403",
+                "Code: 404",
+                "no secret found",
+                "unsupported path",
+            ],
         }),
         _ => None,
     }

@@ -13,17 +13,26 @@ pub(crate) const ANY_SERVICE: &str = "";
 
 pub(super) fn location(settings: &Settings<'_>) -> Location {
     let files = SharedFiles::read(settings);
-    // It does not matter which service uses which server, so adding another override for the same server does not change the location.
+    // It does not matter which service uses which server, so adding another override for the same
+    // server does not change the location.
     let servers = server::origins(files.endpoints(settings).into_values());
-    let mut location = at([("region", files.region(settings)), ("endpoints", Some(servers))]);
-    location.login.extend(login(settings, &files).map(|(name, value)| (name.to_owned(), value)));
+    let mut location = at([
+        ("region", files.region(settings)),
+        ("endpoints", Some(servers)),
+    ]);
+    location
+        .login
+        .extend(login(settings, &files).map(|(name, value)| (name.to_owned(), value)));
     location
 }
 
-/// Whether a request for the caller's identity would only go to hosts that the provider contacts anyway.
+/// Whether a request for the caller's identity would only go to hosts that the provider contacts
+/// anyway.
 pub(super) fn reaches_sts(settings: &Settings<'_>) -> bool {
     let endpoints = SharedFiles::read(settings).endpoints(settings);
-    settings.flag("skip_credentials_validation", &[]) != Some(true) || endpoints.contains_key("sts") || endpoints.contains_key(ANY_SERVICE)
+    settings.flag("skip_credentials_validation", &[]) != Some(true)
+        || endpoints.contains_key("sts")
+        || endpoints.contains_key(ANY_SERVICE)
 }
 
 /// The shared configuration and credentials files.
@@ -40,7 +49,12 @@ impl SharedFiles {
 
     /// Reads these config files and credentials files.
     pub(crate) fn at(paths: &[Vec<String>; 2], settings: &Settings<'_>) -> Self {
-        let [config, credentials] = paths.each_ref().map(|paths| paths.iter().map(|path| settings.read(path) + "\n").collect::<String>());
+        let [config, credentials] = paths.each_ref().map(|paths| {
+            paths
+                .iter()
+                .map(|path| settings.read(path) + "\n")
+                .collect::<String>()
+        });
         let name = profile_name(settings).unwrap_or_else(|| "default".to_owned());
         let profile = go_sdk::profile(&config, &credentials, &name);
         Self { config, profile }
@@ -48,41 +62,89 @@ impl SharedFiles {
 
     /// The paths of the config files and of the credentials files, as they are written.
     pub(crate) fn paths(settings: &Settings<'_>) -> [Vec<String>; 2] {
-        [("shared_config_files", CONFIG_FILE), ("shared_credentials_files", CREDENTIALS_FILE)].map(|(attribute, (variable, usual))| {
-            settings.list(attribute).unwrap_or_else(|| Vec::from_iter(settings.variable(&[variable]).or_else(|| settings.usual(usual))))
+        [
+            ("shared_config_files", CONFIG_FILE),
+            ("shared_credentials_files", CREDENTIALS_FILE),
+        ]
+        .map(|(attribute, (variable, usual))| {
+            settings.list(attribute).unwrap_or_else(|| {
+                Vec::from_iter(
+                    settings
+                        .variable(&[variable])
+                        .or_else(|| settings.usual(usual)),
+                )
+            })
         })
     }
 
     pub(crate) fn region(&self, settings: &Settings<'_>) -> Option<String> {
-        settings.get("region", &["AWS_REGION", "AWS_DEFAULT_REGION"]).or_else(|| self.profile.get("region").cloned())
+        settings
+            .get("region", &["AWS_REGION", "AWS_DEFAULT_REGION"])
+            .or_else(|| self.profile.get("region").cloned())
     }
 
-    /// The endpoints in the profile's section `services`, unless the variable for all services overrides them.
-    pub(crate) fn services(&self, settings: &Settings<'_>) -> impl Iterator<Item = (String, String)> + use<> {
-        let name = self.profile.get("services").filter(|_| settings.variable(&["AWS_ENDPOINT_URL"]).is_none());
-        let section = name.map(|name| go_sdk::section(&self.config, &format!("services {name}"))).unwrap_or_default();
-        section.into_iter().filter_map(|(key, url)| Some((key.strip_suffix(".endpoint_url")?.to_owned(), url)))
+    /// The endpoints in the profile's section `services`, unless the variable for all services
+    /// overrides them.
+    pub(crate) fn services(
+        &self,
+        settings: &Settings<'_>,
+    ) -> impl Iterator<Item = (String, String)> + use<> {
+        let name = self
+            .profile
+            .get("services")
+            .filter(|_| settings.variable(&["AWS_ENDPOINT_URL"]).is_none());
+        let section = name
+            .map(|name| go_sdk::section(&self.config, &format!("services {name}")))
+            .unwrap_or_default();
+        section
+            .into_iter()
+            .filter_map(|(key, url)| Some((key.strip_suffix(".endpoint_url")?.to_owned(), url)))
     }
 
     /// The overridden endpoints by service. Later sources take precedence over earlier ones.
     pub(crate) fn endpoints(&self, settings: &Settings<'_>) -> BTreeMap<String, String> {
         let service = |name: &str| name.replace('_', "").to_lowercase();
         let mut found = BTreeMap::new();
-        let ignored =
-            settings.variable(&["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"]).or_else(|| self.profile.get("ignore_configured_endpoint_urls").cloned());
+        let ignored = settings
+            .variable(&["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"])
+            .or_else(|| self.profile.get("ignore_configured_endpoint_urls").cloned());
         if !ignored.is_some_and(|flag| is_true(&flag)) {
             let from_variable = settings.variable(&["AWS_ENDPOINT_URL"]);
-            found.extend(self.services(settings).map(|(name, url)| (service(&name), url)));
-            found.extend(from_variable.or_else(|| self.profile.get("endpoint_url").cloned()).map(|url| (ANY_SERVICE.to_owned(), url)));
-            let own = |name: &str| Some((service(name.strip_prefix("AWS_ENDPOINT_URL_")?), settings.variable(&[name])?));
+            found.extend(
+                self.services(settings)
+                    .map(|(name, url)| (service(&name), url)),
+            );
+            found.extend(
+                from_variable
+                    .or_else(|| self.profile.get("endpoint_url").cloned())
+                    .map(|url| (ANY_SERVICE.to_owned(), url)),
+            );
+            let own = |name: &str| {
+                Some((
+                    service(name.strip_prefix("AWS_ENDPOINT_URL_")?),
+                    settings.variable(&[name])?,
+                ))
+            };
             found.extend(settings.variable_names().filter_map(own));
         }
         for name in ["DYNAMODB", "IAM", "S3", "STS"] {
-            let older = [format!("AWS_ENDPOINT_URL_{name}"), format!("TF_AWS_{name}_ENDPOINT"), format!("AWS_{name}_ENDPOINT")];
+            let older = [
+                format!("AWS_ENDPOINT_URL_{name}"),
+                format!("TF_AWS_{name}_ENDPOINT"),
+                format!("AWS_{name}_ENDPOINT"),
+            ];
             let [current, older @ ..] = older.each_ref().map(String::as_str);
-            found.extend(settings.variable(&older).filter(|_| settings.variable(&[current]).is_none()).map(|url| (service(name), url)));
+            found.extend(
+                settings
+                    .variable(&older)
+                    .filter(|_| settings.variable(&[current]).is_none())
+                    .map(|url| (service(name), url)),
+            );
         }
-        let configured = blocks(settings.config.attribute("endpoints")).iter().filter_map(|block| block.as_map()).flat_map(|entries| entries.iter());
+        let configured = blocks(settings.config.attribute("endpoints"))
+            .iter()
+            .filter_map(|block| block.as_map())
+            .flat_map(|entries| entries.iter());
         found.extend(configured.filter_map(|(name, url)| Some((service(name), text(url)?))));
         found
     }
@@ -92,20 +154,51 @@ fn profile_name(settings: &Settings<'_>) -> Option<String> {
     settings.get("profile", &PROFILE_VARIABLES)
 }
 
-/// The account if the settings name one, or else the profile that has the credentials. Access keys do not reveal the account.
+/// The account if the settings name one, or else the profile that has the credentials. Access keys
+/// do not reveal the account.
 fn login(settings: &Settings<'_>, files: &SharedFiles) -> Option<(&'static str, String)> {
     let account = |arn: &str| Some(("account", arn.split(':').nth(4)?.to_owned()));
     // The last role of a chain is the one that acts.
-    let assumed = |block| blocks(settings.config.attribute(block)).iter().rev().find_map(|role| text(role.attribute("role_arn")));
+    let assumed = |block| {
+        blocks(settings.config.attribute(block))
+            .iter()
+            .rev()
+            .find_map(|role| text(role.attribute("role_arn")))
+    };
     if let Some(arn) = assumed("assume_role").or_else(|| assumed("assume_role_with_web_identity")) {
         return account(&arn);
     }
     let variables_count = settings.get("profile", &[]).is_none();
-    if settings.get("access_key", if variables_count { &["AWS_ACCESS_KEY_ID"] } else { &[] }).is_some() {
+    if settings
+        .get(
+            "access_key",
+            if variables_count {
+                &["AWS_ACCESS_KEY_ID"]
+            } else {
+                &[]
+            },
+        )
+        .is_some()
+    {
         return None;
     }
-    let web_role = settings.variable(&["AWS_WEB_IDENTITY_TOKEN_FILE"]).and(settings.variable(&["AWS_ROLE_ARN"])).filter(|_| variables_count);
-    let role = web_role.as_ref().or(files.profile.get("role_arn")).and_then(|arn| account(arn));
-    let named = || ["sso_account_id", "aws_account_id"].iter().find_map(|key| Some(("account", files.profile.get(*key)?.clone())));
-    role.or_else(named).or_else(|| Some(("profile", profile_name(settings).filter(|name| name != "default")?)))
+    let web_role = settings
+        .variable(&["AWS_WEB_IDENTITY_TOKEN_FILE"])
+        .and(settings.variable(&["AWS_ROLE_ARN"]))
+        .filter(|_| variables_count);
+    let role = web_role
+        .as_ref()
+        .or(files.profile.get("role_arn"))
+        .and_then(|arn| account(arn));
+    let named = || {
+        ["sso_account_id", "aws_account_id"]
+            .iter()
+            .find_map(|key| Some(("account", files.profile.get(*key)?.clone())))
+    };
+    role.or_else(named).or_else(|| {
+        Some((
+            "profile",
+            profile_name(settings).filter(|name| name != "default")?,
+        ))
+    })
 }

@@ -7,36 +7,82 @@ use super::settings::Settings;
 use super::{at, server};
 
 pub(super) fn google(settings: &Settings<'_>) -> Location {
-    let attributes = settings.config.as_map().into_iter().flat_map(|entries| entries.iter().map(|(name, _)| name.to_string()));
-    let variables = settings.variable_names().filter_map(|name| Some(name.strip_prefix("GOOGLE_")?.to_lowercase()));
-    let overrides = attributes.chain(variables).filter(|name| name.ends_with("_custom_endpoint"));
-    let endpoints = overrides.filter_map(|name| settings.get(&name, &[&format!("GOOGLE_{}", name.to_uppercase())]));
+    let attributes = settings
+        .config
+        .as_map()
+        .into_iter()
+        .flat_map(|entries| entries.iter().map(|(name, _)| name.to_string()));
+    let variables = settings
+        .variable_names()
+        .filter_map(|name| Some(name.strip_prefix("GOOGLE_")?.to_lowercase()));
+    let overrides = attributes
+        .chain(variables)
+        .filter(|name| name.ends_with("_custom_endpoint"));
+    let endpoints = overrides
+        .filter_map(|name| settings.get(&name, &[&format!("GOOGLE_{}", name.to_uppercase())]));
     at([
-        ("project", settings.get("project", &["GOOGLE_PROJECT", "GOOGLE_CLOUD_PROJECT", "GCLOUD_PROJECT", "CLOUDSDK_CORE_PROJECT"])),
-        ("region", settings.get("region", &["GOOGLE_REGION", "GCLOUD_REGION", "CLOUDSDK_COMPUTE_REGION"])),
-        ("universe", settings.get("universe_domain", &[]).filter(|domain| domain != "googleapis.com")),
+        (
+            "project",
+            settings.get(
+                "project",
+                &[
+                    "GOOGLE_PROJECT",
+                    "GOOGLE_CLOUD_PROJECT",
+                    "GCLOUD_PROJECT",
+                    "CLOUDSDK_CORE_PROJECT",
+                ],
+            ),
+        ),
+        (
+            "region",
+            settings.get(
+                "region",
+                &["GOOGLE_REGION", "GCLOUD_REGION", "CLOUDSDK_COMPUTE_REGION"],
+            ),
+        ),
+        (
+            "universe",
+            settings
+                .get("universe_domain", &[])
+                .filter(|domain| domain != "googleapis.com"),
+        ),
         ("endpoints", Some(server::origins(endpoints))),
     ])
 }
 
 /// A subscription belongs to one tenant, so the tenant adds nothing.
 pub(super) fn azure(settings: &Settings<'_>) -> Location {
-    let subscription = settings.get("subscription_id", &["ARM_SUBSCRIPTION_ID"]).or_else(|| default_of_the_cli(settings, "id"));
+    let subscription = settings
+        .get("subscription_id", &["ARM_SUBSCRIPTION_ID"])
+        .or_else(|| default_of_the_cli(settings, "id"));
     in_azure(settings, "subscription", subscription)
 }
 
 pub(super) fn entra(settings: &Settings<'_>) -> Location {
-    let tenant = settings.get("tenant_id", &["ARM_TENANT_ID"]).or_else(|| default_of_the_cli(settings, "tenantId"));
+    let tenant = settings
+        .get("tenant_id", &["ARM_TENANT_ID"])
+        .or_else(|| default_of_the_cli(settings, "tenantId"));
     in_azure(settings, "tenant", tenant)
 }
 
 fn in_azure(settings: &Settings<'_>, key: &str, id: Option<String>) -> Location {
-    let environment = settings.get("environment", &["ARM_ENVIRONMENT"]).map(|name| name.to_lowercase());
-    let metadata_host = settings.get("metadata_host", &["ARM_METADATA_HOSTNAME"]).map(|host| server::url(&host, "https"));
-    let manager = settings.within("endpoint").get("resource_manager_endpoint", &["ARM_RESOURCE_MANAGER_ENDPOINT"]);
+    let environment = settings
+        .get("environment", &["ARM_ENVIRONMENT"])
+        .map(|name| name.to_lowercase());
+    let metadata_host = settings
+        .get("metadata_host", &["ARM_METADATA_HOSTNAME"])
+        .map(|host| server::url(&host, "https"));
+    let manager = settings.within("endpoint").get(
+        "resource_manager_endpoint",
+        &["ARM_RESOURCE_MANAGER_ENDPOINT"],
+    );
     at([
         (key, id.map(|id| id.to_lowercase())),
-        ("environment", metadata_host.or(environment.filter(|name| !matches!(name.as_str(), "public" | "global")))),
+        (
+            "environment",
+            metadata_host
+                .or(environment.filter(|name| !matches!(name.as_str(), "public" | "global"))),
+        ),
         ("endpoints", Some(server::origins(manager))),
     ])
 }
@@ -46,8 +92,15 @@ fn default_of_the_cli(settings: &Settings<'_>, field: &str) -> Option<String> {
     if settings.flag("use_cli", &["ARM_USE_CLI"]) == Some(false) {
         return None;
     }
-    let directory = settings.variable(&["AZURE_CONFIG_DIR"]).or_else(|| settings.usual("~/.azure"))?;
-    let profile: Json = serde_json::from_str(&settings.read(&format!("{directory}/azureProfile.json"))).ok()?;
-    let chosen = profile.get("subscriptions")?.as_array()?.iter().find(|entry| entry.get("isDefault") == Some(&Json::Bool(true)))?;
+    let directory = settings
+        .variable(&["AZURE_CONFIG_DIR"])
+        .or_else(|| settings.usual("~/.azure"))?;
+    let profile: Json =
+        serde_json::from_str(&settings.read(&format!("{directory}/azureProfile.json"))).ok()?;
+    let chosen = profile
+        .get("subscriptions")?
+        .as_array()?
+        .iter()
+        .find(|entry| entry.get("isDefault") == Some(&Json::Bool(true)))?;
     chosen.get(field)?.as_str().map(str::to_owned)
 }

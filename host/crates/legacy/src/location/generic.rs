@@ -1,4 +1,5 @@
-//! The location of a provider that pravo does not know, from the words in the names of its attributes and variables.
+//! The location of a provider that pravo does not know, from the words in the names of its
+//! attributes and variables.
 
 use std::collections::BTreeMap;
 
@@ -12,15 +13,19 @@ use crate::confine::variable_prefix;
 use crate::words::{has_word, is_among, is_connection_string, is_secret_or_transient};
 
 /// Words for the address of a server.
-const SERVER: &str = "addr address addresses brokers dsn endpoint endpoints host hostname hosts server servers uri uris url urls";
+const SERVER: &str = "addr address addresses brokers dsn endpoint endpoints host hostname hosts \
+                      server servers uri uris url urls";
 /// Words for a part of a service.
-const SCOPE: &str = "account cluster database datacenter dbname domain environment location namespace org organisation organization owner \
-    partition port project region site subaccount subdomain subscription team tenancy tenant workspace zone";
+const SCOPE: &str = "account cluster database datacenter dbname domain environment location \
+                     namespace org organisation organization owner partition port project region \
+                     site subaccount subdomain subscription team tenancy tenant workspace zone";
 /// Words for a set of credentials, which each user names as they like.
 const LOGIN: &str = "cloud context profile";
 /// Words that make a name mean something else, as in `proxy_url` or `tls_server_name`.
-const UNRELATED: &str = "agent allowed billing ca callback cert default delay dir email file forbidden header headers ignore impersonate insecure \
-    labels limit log max mode path proxy quota redirect retries retry service skip ssl tags timeout tls type use user username version webhook";
+const UNRELATED: &str = "agent allowed billing ca callback cert default delay dir email file \
+                         forbidden header headers ignore impersonate insecure labels limit log \
+                         max mode path proxy quota redirect retries retry service skip ssl tags \
+                         timeout tls type use user username version webhook";
 
 #[derive(Clone, Copy, PartialEq)]
 enum Role {
@@ -38,9 +43,23 @@ struct Selector {
 
 pub(super) fn location(package: &str, schema: &Block, settings: &Settings<'_>) -> Option<Location> {
     let mut selectors = BTreeMap::new();
-    collect("", &schema.attributes, std::slice::from_ref(settings.config), &mut selectors);
-    for (name, nested) in schema.blocks.iter().filter(|(name, _)| *name != "provider_meta") {
-        collect_block(name, &nested.block, blocks(settings.config.attribute(name)), &mut selectors);
+    collect(
+        "",
+        &schema.attributes,
+        std::slice::from_ref(settings.config),
+        &mut selectors,
+    );
+    for (name, nested) in schema
+        .blocks
+        .iter()
+        .filter(|(name, _)| *name != "provider_meta")
+    {
+        collect_block(
+            name,
+            &nested.block,
+            blocks(settings.config.attribute(name)),
+            &mut selectors,
+        );
     }
     let cluster = cluster(schema, settings);
     if cluster.is_none() && selectors.is_empty() {
@@ -48,89 +67,181 @@ pub(super) fn location(package: &str, schema: &Block, settings: &Settings<'_>) -
     }
     add_variables(package, settings, &mut selectors);
     let mut location = cluster.unwrap_or_default();
-    for (key, selector) in selectors.into_iter().filter(|(_, selector)| !selector.values.is_empty()) {
-        let (is_login, value) = (selector.role == Role::Login || selector.values.iter().any(|value| is_local(value)), selector.shown());
-        if is_login { &mut location.login } else { &mut location.address }.insert(key, value);
+    for (key, selector) in selectors
+        .into_iter()
+        .filter(|(_, selector)| !selector.values.is_empty())
+    {
+        let (is_login, value) = (
+            selector.role == Role::Login || selector.values.iter().any(|value| is_local(value)),
+            selector.shown(),
+        );
+        if is_login {
+            &mut location.login
+        } else {
+            &mut location.address
+        }
+        .insert(key, value);
     }
     Some(location)
 }
 
-/// Many providers have copied the settings of `hashicorp/kubernetes`, at the top or as a block of that name.
+/// Many providers have copied the settings of `hashicorp/kubernetes`, at the top or as a block of
+/// that name.
 fn cluster(schema: &Block, settings: &Settings<'_>) -> Option<Location> {
-    let nested = match schema.attributes.get("kubernetes").map(|attribute| &attribute.kind) {
+    let nested = match schema
+        .attributes
+        .get("kubernetes")
+        .map(|attribute| &attribute.kind)
+    {
         Some(AttributeKind::Nested(_, attributes)) => Some(attributes),
-        _ => schema.blocks.get("kubernetes").map(|nested| &nested.block.attributes),
+        _ => schema
+            .blocks
+            .get("kubernetes")
+            .map(|nested| &nested.block.attributes),
     };
     if is_kubernetes(&schema.attributes) {
         return Some(Client::Kubernetes.location(settings));
     }
-    nested.is_some_and(is_kubernetes).then(|| Client::Kubernetes.location(&settings.within("kubernetes")))
+    nested
+        .is_some_and(is_kubernetes)
+        .then(|| Client::Kubernetes.location(&settings.within("kubernetes")))
 }
 
 fn is_kubernetes(attributes: &BTreeMap<Name, Attribute>) -> bool {
     attributes.contains_key("config_path") && attributes.contains_key("config_context")
 }
 
-fn collect_block(name: &str, block: &Block, objects: &[Value], found: &mut BTreeMap<String, Selector>) {
+fn collect_block(
+    name: &str,
+    block: &Block,
+    objects: &[Value],
+    found: &mut BTreeMap<String, Selector>,
+) {
     collect(&format!("{name}."), &block.attributes, objects, found);
     for (inner, nested) in &block.blocks {
-        collect_block(&format!("{name}.{inner}"), &nested.block, &members(objects, inner), found);
+        collect_block(
+            &format!("{name}.{inner}"),
+            &nested.block,
+            &members(objects, inner),
+            found,
+        );
     }
 }
 
-fn collect(prefix: &str, attributes: &BTreeMap<Name, Attribute>, objects: &[Value], found: &mut BTreeMap<String, Selector>) {
+fn collect(
+    prefix: &str,
+    attributes: &BTreeMap<Name, Attribute>,
+    objects: &[Value],
+    found: &mut BTreeMap<String, Selector>,
+) {
     let is_cluster = is_kubernetes(attributes);
-    for (name, attribute) in attributes.iter().filter(|(name, _)| !(is_cluster && (name.starts_with("config_") || *name == "host"))) {
+    for (name, attribute) in attributes
+        .iter()
+        .filter(|(name, _)| !(is_cluster && (name.starts_with("config_") || *name == "host")))
+    {
         let key = format!("{prefix}{name}");
         match (&attribute.kind, role(&key)) {
-            (AttributeKind::Nested(_, inner), _) => collect(&format!("{key}."), inner, &members(objects, name), found),
+            (AttributeKind::Nested(_, inner), _) => {
+                collect(&format!("{key}."), inner, &members(objects, name), found)
+            }
             _ if has_word(name, "header headers") => add_headers(&members(objects, name), found),
             (AttributeKind::Type(Type::Bool), _) | (_, None) => {}
             (AttributeKind::Type(_), Some(role)) => {
                 let mut values = Vec::new();
-                objects.iter().for_each(|object| texts(object.attribute(name), &mut values));
-                let selector = Selector { role, is_sensitive: attribute.sensitive, values: Vec::new() };
-                found.entry(canonical(&key)).or_insert(selector).values.extend(values);
+                objects
+                    .iter()
+                    .for_each(|object| texts(object.attribute(name), &mut values));
+                let selector = Selector {
+                    role,
+                    is_sensitive: attribute.sensitive,
+                    values: Vec::new(),
+                };
+                found
+                    .entry(canonical(&key))
+                    .or_insert(selector)
+                    .values
+                    .extend(values);
             }
         }
     }
 }
 
-/// A header such as `X-Tenant` or `X-Scope-OrgID` selects a part of the service. Headers are not shown.
+/// A header such as `X-Tenant` or `X-Scope-OrgID` selects a part of the service. Headers are not
+/// shown.
 fn add_headers(maps: &[Value], found: &mut BTreeMap<String, Selector>) {
-    for (name, value) in maps.iter().filter_map(Value::as_map).flat_map(|entries| entries.iter()) {
+    for (name, value) in maps
+        .iter()
+        .filter_map(Value::as_map)
+        .flat_map(|entries| entries.iter())
+    {
         let name = canonical(&name.replace('-', "_"));
-        if name.split('_').any(|word| is_among(word, SCOPE) || word == "orgid") && !is_secret_or_transient(&name) {
-            found.insert(format!("header {name}"), Selector { role: Role::Scope, is_sensitive: true, values: Vec::from_iter(text(value)) });
+        if name
+            .split('_')
+            .any(|word| is_among(word, SCOPE) || word == "orgid")
+            && !is_secret_or_transient(&name)
+        {
+            found.insert(
+                format!("header {name}"),
+                Selector {
+                    role: Role::Scope,
+                    is_sensitive: true,
+                    values: Vec::from_iter(text(value)),
+                },
+            );
         }
     }
 }
 
 /// The nested objects that these objects have under one name.
 fn members(objects: &[Value], name: &str) -> Vec<Value> {
-    objects.iter().flat_map(|object| blocks(object.attribute(name))).cloned().collect()
+    objects
+        .iter()
+        .flat_map(|object| blocks(object.attribute(name)))
+        .cloned()
+        .collect()
 }
 
 fn texts(value: &Value, found: &mut Vec<String>) {
     match value {
         Value::List(elements) => elements.iter().for_each(|element| texts(element, found)),
-        Value::Map(entries) => entries.iter().filter(|(name, _)| !is_secret_or_transient(name)).for_each(|(_, entry)| texts(entry, found)),
+        Value::Map(entries) => entries
+            .iter()
+            .filter(|(name, _)| !is_secret_or_transient(name))
+            .for_each(|(_, entry)| texts(entry, found)),
         plain => found.extend(text(plain)),
     }
 }
 
-/// A variable supplies the attribute that its name ends in, unless that attribute is set. For example, `ACME_ORG` and `AC_ME_ORG` supply
-/// `organization`. A variable that has the provider's prefix but matches no attribute counts under its own name.
-fn add_variables(package: &str, settings: &Settings<'_>, selectors: &mut BTreeMap<String, Selector>) {
+/// A variable supplies the attribute that its name ends in, unless that attribute is set. For
+/// example, `ACME_ORG` and `AC_ME_ORG` supply `organization`. A variable that has the provider's
+/// prefix but matches no attribute counts under its own name.
+fn add_variables(
+    package: &str,
+    settings: &Settings<'_>,
+    selectors: &mut BTreeMap<String, Selector>,
+) {
     let own = format!("{}_", variable_prefix(package));
     for name in settings.variable_names() {
         let unprefixed = name.strip_prefix(&own).map(canonical);
-        let mut endings = name.match_indices('_').filter_map(|(at, _)| name.get(at + 1..)).map(canonical);
+        let mut endings = name
+            .match_indices('_')
+            .filter_map(|(at, _)| name.get(at + 1..))
+            .map(canonical);
         // The words before the suffix may change its meaning, as in `ACME_PROXY_URL`.
-        let rest = name.split_once('_').and_then(|(_, rest)| role(&canonical(rest)));
-        let Some(key) = unprefixed.or_else(|| endings.find(|ending| selectors.contains_key(ending))) else { continue };
+        let rest = name
+            .split_once('_')
+            .and_then(|(_, rest)| role(&canonical(rest)));
+        let Some(key) =
+            unprefixed.or_else(|| endings.find(|ending| selectors.contains_key(ending)))
+        else {
+            continue;
+        };
         if let (Some(role), Some(value)) = (rest.and(role(&key)), settings.variable(&[name])) {
-            let selector = selectors.entry(key).or_insert(Selector { role, is_sensitive: false, values: Vec::new() });
+            let selector = selectors.entry(key).or_insert(Selector {
+                role,
+                is_sensitive: false,
+                values: Vec::new(),
+            });
             if selector.values.is_empty() {
                 selector.values.push(value);
             }
@@ -139,10 +250,15 @@ fn add_variables(package: &str, settings: &Settings<'_>, selectors: &mut BTreeMa
 }
 
 fn role(name: &str) -> Option<Role> {
-    let last = name.rsplit(['_', '.']).find(|word| !is_among(word, "id name slug")).unwrap_or(name);
-    // `service_url` and `default_region` select a location; `service_account` and `default_tags` do not.
+    let last = name
+        .rsplit(['_', '.'])
+        .find(|word| !is_among(word, "id name slug"))
+        .unwrap_or(name);
+    // `service_url` and `default_region` select a location; `service_account` and `default_tags` do
+    // not.
     let decides = is_among(last, SERVER) || is_among(last, "project region zone");
-    let is_unrelated = |word: &str| is_among(word, UNRELATED) && !(decides && is_among(word, "default service"));
+    let is_unrelated =
+        |word: &str| is_among(word, UNRELATED) && !(decides && is_among(word, "default service"));
     if is_secret_or_transient(name) || name.split(['_', '.']).any(is_unrelated) {
         None
     } else if has_word(name, SERVER) && !is_among(last, SCOPE) || is_connection_string(name) {
@@ -163,33 +279,62 @@ pub(super) fn canonical(name: &str) -> String {
         "uri" => "url",
         other => other,
     };
-    name.to_lowercase().split(['_', '.']).map(word).collect::<Vec<_>>().join("_")
+    name.to_lowercase()
+        .split(['_', '.'])
+        .map(word)
+        .collect::<Vec<_>>()
+        .join("_")
 }
 
 fn is_local(value: &str) -> bool {
-    ["/", "~/", "unix://", "file://", "npipe://"].iter().any(|start| value.starts_with(start))
+    ["/", "~/", "unix://", "file://", "npipe://"]
+        .iter()
+        .any(|start| value.starts_with(start))
 }
 
 impl Selector {
     fn shown(self) -> String {
-        let mut values: Vec<String> = self.values.iter().map(|value| normalised(self.role, value.trim())).collect();
+        let mut values: Vec<String> = self
+            .values
+            .iter()
+            .map(|value| normalised(self.role, value.trim()))
+            .collect();
         values.sort();
         values.dedup();
-        if self.is_sensitive { digest(&values.join(", ")) } else { values.join(", ") }
+        if self.is_sensitive {
+            digest(&values.join(", "))
+        } else {
+            values.join(", ")
+        }
     }
 }
 
 fn normalised(role: Role, value: &str) -> String {
-    let is_pairs = value.split_once('=').is_some_and(|(key, _)| key.chars().all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_'));
+    let is_pairs = value.split_once('=').is_some_and(|(key, _)| {
+        key.chars()
+            .all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_')
+    });
     if role == Role::Server && is_pairs {
         // A connection string: `host=db password=…` or `Server=db;Password=…`.
-        let pairs = value.split(if value.contains(';') { ';' } else { ' ' }).filter_map(|pair| pair.split_once('='));
-        let selects = |key: &str| is_among(key, SERVER) || is_among(key, SCOPE) || key == "data source" || key == "initial catalog";
-        let kept = pairs.map(|(key, value)| (key.trim().to_lowercase(), value.trim())).filter(|(key, _)| selects(key));
-        kept.map(|(key, value)| format!("{key}={value}")).collect::<Vec<_>>().join(" ")
+        let pairs = value
+            .split(if value.contains(';') { ';' } else { ' ' })
+            .filter_map(|pair| pair.split_once('='));
+        let selects = |key: &str| {
+            is_among(key, SERVER)
+                || is_among(key, SCOPE)
+                || key == "data source"
+                || key == "initial catalog"
+        };
+        let kept = pairs
+            .map(|(key, value)| (key.trim().to_lowercase(), value.trim()))
+            .filter(|(key, _)| selects(key));
+        kept.map(|(key, value)| format!("{key}={value}"))
+            .collect::<Vec<_>>()
+            .join(" ")
     } else if value.contains("://") || role == Role::Server && !is_local(value) {
         let url = server::url(value, "https");
-        url.strip_prefix("https://").map_or_else(|| url.clone(), str::to_owned)
+        url.strip_prefix("https://")
+            .map_or_else(|| url.clone(), str::to_owned)
     } else {
         value.to_owned()
     }

@@ -1,4 +1,5 @@
-//! The API server of the providers that are built on Kubernetes' Go client. They differ in how they choose their kubeconfigs.
+//! The API server of the providers that are built on Kubernetes' Go client. They differ in how they
+//! choose their kubeconfigs.
 
 use pravo_model::{Location, Value};
 use pravo_net::kubeconfig::lenient::{self, Outline};
@@ -19,26 +20,44 @@ pub(crate) enum Client {
 impl Client {
     /// The settings of the cluster, among those of the provider.
     pub(crate) fn settings<'a>(self, outer: &Settings<'a>) -> Settings<'a> {
-        if self == Self::Helm { outer.within("kubernetes") } else { outer.clone() }
+        if self == Self::Helm {
+            outer.within("kubernetes")
+        } else {
+            outer.clone()
+        }
     }
 
     /// The paths of the kubeconfigs, as they are written.
     pub(crate) fn kubeconfigs(self, outer: &Settings<'_>) -> Vec<String> {
         let settings = self.settings(outer);
         let first_of = |variables: &[&str]| {
-            let single = settings.get("config_path", variables).map(|path| vec![path]);
-            single.or_else(|| settings.list("config_paths")).or_else(|| paths_variable(&settings))
+            let single = settings
+                .get("config_path", variables)
+                .map(|path| vec![path]);
+            single
+                .or_else(|| settings.list("config_paths"))
+                .or_else(|| paths_variable(&settings))
         };
         match self {
-            // Before version 3 this is a list of blocks. Since then, the variable overrides the configuration and both attributes add up.
-            Self::Helm if !matches!(outer.config.attribute("kubernetes"), Value::List(_)) => paths_variable(&settings).unwrap_or_else(|| {
-                settings.get("config_path", &["KUBE_CONFIG_PATH"]).into_iter().chain(settings.list("config_paths").unwrap_or_default()).collect()
-            }),
-            Self::Kubernetes | Self::Helm => first_of(&["KUBE_CONFIG_PATH"]).unwrap_or_default(),
-            Self::Kubectl if settings.flag("load_config_file", &["KUBE_LOAD_CONFIG_FILE"]) == Some(false) => Vec::new(),
-            Self::Kubectl => {
-                first_of(&["KUBE_CONFIG", "KUBECONFIG", "KUBE_CONFIG_PATH"]).unwrap_or_else(|| Vec::from_iter(settings.usual(DEFAULT_KUBECONFIG)))
+            // Before version 3 this is a list of blocks. Since then, the variable overrides the
+            // configuration and both attributes add up.
+            Self::Helm if !matches!(outer.config.attribute("kubernetes"), Value::List(_)) => {
+                paths_variable(&settings).unwrap_or_else(|| {
+                    settings
+                        .get("config_path", &["KUBE_CONFIG_PATH"])
+                        .into_iter()
+                        .chain(settings.list("config_paths").unwrap_or_default())
+                        .collect()
+                })
             }
+            Self::Kubernetes | Self::Helm => first_of(&["KUBE_CONFIG_PATH"]).unwrap_or_default(),
+            Self::Kubectl
+                if settings.flag("load_config_file", &["KUBE_LOAD_CONFIG_FILE"]) == Some(false) =>
+            {
+                Vec::new()
+            }
+            Self::Kubectl => first_of(&["KUBE_CONFIG", "KUBECONFIG", "KUBE_CONFIG_PATH"])
+                .unwrap_or_else(|| Vec::from_iter(settings.usual(DEFAULT_KUBECONFIG))),
         }
     }
 
@@ -46,15 +65,23 @@ impl Client {
         let mut location = cluster(&self.settings(outer), &self.kubeconfigs(outer));
         if self == Self::Helm {
             // Helm finds only the releases that were stored with the same driver.
-            let driver = outer.get("helm_driver", &["HELM_DRIVER"]).map(|driver| driver.to_lowercase().trim_end_matches('s').to_owned());
-            location.address.extend(driver.filter(|driver| driver != "secret").map(|driver| ("driver".to_owned(), driver)));
+            let driver = outer
+                .get("helm_driver", &["HELM_DRIVER"])
+                .map(|driver| driver.to_lowercase().trim_end_matches('s').to_owned());
+            location.address.extend(
+                driver
+                    .filter(|driver| driver != "secret")
+                    .map(|driver| ("driver".to_owned(), driver)),
+            );
         }
         location
     }
 }
 
 fn paths_variable(settings: &Settings<'_>) -> Option<Vec<String>> {
-    settings.variable(&["KUBE_CONFIG_PATHS"]).map(|list| list.split(':').map(str::to_owned).collect())
+    settings
+        .variable(&["KUBE_CONFIG_PATHS"])
+        .map(|list| list.split(':').map(str::to_owned).collect())
 }
 
 fn cluster(settings: &Settings<'_>, kubeconfigs: &[String]) -> Location {
@@ -63,15 +90,22 @@ fn cluster(settings: &Settings<'_>, kubeconfigs: &[String]) -> Location {
         let mut files = Vec::new();
         for text in kubeconfigs.iter().map(|path| settings.read(path)) {
             let Some(file) = Outline::parse(&text) else {
-                // The provider may understand a file that pravo cannot parse. In that case, any change to the file may mean a different
-                // cluster.
-                location.login.insert("unreadable kubeconfig".to_owned(), digest(&text));
+                // The provider may understand a file that pravo cannot parse. In that case, any
+                // change to the file may mean a different cluster.
+                location
+                    .login
+                    .insert("unreadable kubeconfig".to_owned(), digest(&text));
                 return None;
             };
             files.push(file);
         }
-        let (context, cluster) = (settings.get("config_context", &["KUBE_CTX"]), settings.get("config_context_cluster", &["KUBE_CTX_CLUSTER"]));
-        lenient::server(&files, context.as_deref(), cluster.as_deref()).map(str::to_owned).or_else(|| in_cluster_server(settings))
+        let (context, cluster) = (
+            settings.get("config_context", &["KUBE_CTX"]),
+            settings.get("config_context_cluster", &["KUBE_CTX_CLUSTER"]),
+        );
+        lenient::server(&files, context.as_deref(), cluster.as_deref())
+            .map(str::to_owned)
+            .or_else(|| in_cluster_server(settings))
     });
     if let Some(server) = server {
         server::add(&mut location, "server", &server, "https");
@@ -80,6 +114,13 @@ fn cluster(settings: &Settings<'_>, kubeconfigs: &[String]) -> Location {
 }
 
 fn in_cluster_server(settings: &Settings<'_>) -> Option<String> {
-    let (host, port) = (settings.variable(&["KUBERNETES_SERVICE_HOST"])?, settings.variable(&["KUBERNETES_SERVICE_PORT"])?);
-    Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
+    let (host, port) = (
+        settings.variable(&["KUBERNETES_SERVICE_HOST"])?,
+        settings.variable(&["KUBERNETES_SERVICE_PORT"])?,
+    );
+    Some(if host.contains(':') {
+        format!("[{host}]:{port}")
+    } else {
+        format!("{host}:{port}")
+    })
 }

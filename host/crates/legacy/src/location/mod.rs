@@ -1,7 +1,9 @@
-//! Determines where the objects of a provider instance live, from its configuration, its variables and the files that they name.
+//! Determines where the objects of a provider instance live, from its configuration, its variables
+//! and the files that they name.
 //!
-//! A location is computed without starting or contacting anything, and contains no credentials. Its address is the same on every machine
-//! that reaches the same service. `docs/concepts/terraform-providers.md` lists what counts for each provider.
+//! A location is computed without starting or contacting anything, and contains no credentials. Its
+//! address is the same on every machine that reaches the same service.
+//! `docs/concepts/terraform-providers.md` lists what counts for each provider.
 
 mod account;
 pub(crate) mod aws;
@@ -28,15 +30,36 @@ use self::kubernetes::Client;
 pub(crate) use self::settings::Settings;
 use crate::confine::variables::matching;
 
-/// The location that an instance of a binary such as `hashicorp/aws` selects when it runs in the directory `root`.
-/// `None` if nothing in the `schema` of its configuration selects one.
-pub fn location(name: &str, allow: &Allow, root: &Path, schema: &Block, config: &Value, environment: &Environment) -> Option<Location> {
-    locate(name, schema, &Settings::of_binary(environment, name, allow, root, config))
+/// The location that an instance of a binary such as `hashicorp/aws` selects when it runs in the
+/// directory `root`. `None` if nothing in the `schema` of its configuration selects one.
+pub fn location(
+    name: &str,
+    allow: &Allow,
+    root: &Path,
+    schema: &Block,
+    config: &Value,
+    environment: &Environment,
+) -> Option<Location> {
+    locate(
+        name,
+        schema,
+        &Settings::of_binary(environment, name, allow, root, config),
+    )
 }
 
 /// Like [`location`], for a component. Only the names of its settings are used to classify them.
-pub fn component_location(name: &str, grants: &Grants, schema: &Block, config: &Value, environment: &Environment) -> Option<Location> {
-    let patterns: Vec<&str> = grants.env.iter().map(|variable| variable.as_str()).collect();
+pub fn component_location(
+    name: &str,
+    grants: &Grants,
+    schema: &Block,
+    config: &Value,
+    environment: &Environment,
+) -> Option<Location> {
+    let patterns: Vec<&str> = grants
+        .env
+        .iter()
+        .map(|variable| variable.as_str())
+        .collect();
     let variables = matching(environment, &patterns.join(" "));
     generic::location(name, schema, &Settings::without_files(variables, config))
 }
@@ -49,7 +72,9 @@ fn locate(name: &str, schema: &Block, settings: &Settings<'_>) -> Option<Locatio
         "hashicorp/azuread" => clouds::entra(settings),
         "hashicorp/kubernetes" => Client::Kubernetes.location(settings),
         "hashicorp/helm" => Client::Helm.location(settings),
-        "gavinbunney/kubectl" | "alekc/kubectl" | "hashicorp/kubectl" => Client::Kubectl.location(settings),
+        "gavinbunney/kubectl" | "alekc/kubectl" | "hashicorp/kubectl" => {
+            Client::Kubectl.location(settings)
+        }
         "hashicorp/vault" => services::vault(settings),
         "hashicorp/consul" => services::consul(settings),
         "hashicorp/nomad" => services::nomad(settings),
@@ -62,13 +87,20 @@ fn locate(name: &str, schema: &Block, settings: &Settings<'_>) -> Option<Locatio
 
 /// `hashicorp/aws` for `registry.opentofu.org/hashicorp/aws`.
 fn without_registry(name: &str) -> &str {
-    name.split_once('/').map(|(_, rest)| rest).filter(|rest| rest.contains('/')).unwrap_or(name)
+    name.split_once('/')
+        .map(|(_, rest)| rest)
+        .filter(|rest| rest.contains('/'))
+        .unwrap_or(name)
 }
 
 /// A location with those parts of an address that have a value.
 fn at<const N: usize>(parts: [(&str, Option<String>); N]) -> Location {
     let mut location = Location::default();
-    location.address.extend(parts.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value.filter(|value| !value.is_empty())?))));
+    location
+        .address
+        .extend(parts.into_iter().filter_map(|(name, value)| {
+            Some((name.to_owned(), value.filter(|value| !value.is_empty())?))
+        }));
     location
 }
 

@@ -10,65 +10,126 @@ use super::{at, server};
 pub(super) fn vault(settings: &Settings<'_>) -> Location {
     // Without a namespace of its own, the provider works in that of its login.
     let of_login = || {
-        let logins = settings.config.as_map()?.iter().filter(|(name, _)| name.starts_with("auth_login"));
-        let namespace = logins.map(|(name, _)| settings.within(name)).find_map(|login| login.get("namespace", &[]));
+        let logins = settings
+            .config
+            .as_map()?
+            .iter()
+            .filter(|(name, _)| name.starts_with("auth_login"));
+        let namespace = logins
+            .map(|(name, _)| settings.within(name))
+            .find_map(|login| login.get("namespace", &[]));
         namespace.filter(|_| settings.flag("set_namespace_from_token", &[]) != Some(false))
     };
-    let namespace = settings.get("namespace", &["VAULT_NAMESPACE"]).or_else(of_login).map(|name| name.trim_matches('/').to_owned());
+    let namespace = settings
+        .get("namespace", &["VAULT_NAMESPACE"])
+        .or_else(of_login)
+        .map(|name| name.trim_matches('/').to_owned());
     let address = vault_address(settings);
-    served(at([("namespace", namespace.filter(|name| name != "root"))]), address.as_deref().unwrap_or("127.0.0.1:8200"), "https")
+    served(
+        at([("namespace", namespace.filter(|name| name != "root"))]),
+        address.as_deref().unwrap_or("127.0.0.1:8200"),
+        "https",
+    )
 }
 
 /// Vault's client prefers an agent even to a configured address.
 pub(crate) fn vault_address(settings: &Settings<'_>) -> Option<String> {
-    settings.variable(&["VAULT_AGENT_ADDR"]).or_else(|| settings.get("address", &["VAULT_ADDR"]))
+    settings
+        .variable(&["VAULT_AGENT_ADDR"])
+        .or_else(|| settings.get("address", &["VAULT_ADDR"]))
 }
 
 pub(super) fn consul(settings: &Settings<'_>) -> Location {
-    let is_secure = settings.variable(&["CONSUL_HTTP_SSL"]).is_some_and(|flag| is_true(&flag));
+    let is_secure = settings
+        .variable(&["CONSUL_HTTP_SSL"])
+        .is_some_and(|flag| is_true(&flag));
     let scheme = settings.get("scheme", &["CONSUL_SCHEME", "CONSUL_HTTP_SCHEME"]);
     let address = settings.get("address", &["CONSUL_ADDRESS", "CONSUL_HTTP_ADDR"]);
     let location = at([
         ("datacenter", settings.get("datacenter", &[])),
-        ("namespace", settings.get("namespace", &["CONSUL_NAMESPACE"]).filter(|name| name != "default")),
-        ("partition", settings.get("partition", &["CONSUL_PARTITION"]).filter(|name| name != "default")),
+        (
+            "namespace",
+            settings
+                .get("namespace", &["CONSUL_NAMESPACE"])
+                .filter(|name| name != "default"),
+        ),
+        (
+            "partition",
+            settings
+                .get("partition", &["CONSUL_PARTITION"])
+                .filter(|name| name != "default"),
+        ),
     ]);
-    served(location, address.as_deref().unwrap_or("127.0.0.1:8500"), scheme.as_deref().unwrap_or(if is_secure { "https" } else { "http" }))
+    served(
+        location,
+        address.as_deref().unwrap_or("127.0.0.1:8500"),
+        scheme
+            .as_deref()
+            .unwrap_or(if is_secure { "https" } else { "http" }),
+    )
 }
 
 pub(super) fn nomad(settings: &Settings<'_>) -> Location {
     let address = settings.get("address", &["NOMAD_ADDR"]);
-    served(at([("region", settings.get("region", &["NOMAD_REGION"]))]), address.as_deref().unwrap_or("127.0.0.1:4646"), "http")
+    served(
+        at([("region", settings.get("region", &["NOMAD_REGION"]))]),
+        address.as_deref().unwrap_or("127.0.0.1:4646"),
+        "http",
+    )
 }
 
 /// The database counts because some objects, such as foreign servers, do not record theirs.
 pub(super) fn postgresql(settings: &Settings<'_>) -> Location {
     let (host, port) = postgresql_server(settings);
-    let database = settings.get("database", &["PGDATABASE"]).unwrap_or_else(|| "postgres".to_owned());
+    let database = settings
+        .get("database", &["PGDATABASE"])
+        .unwrap_or_else(|| "postgres".to_owned());
     let mut location = at([("port", Some(port)), ("database", Some(database))]);
     if host.starts_with('/') || host.contains('@') || host.contains("://") {
         server::add(&mut location, "host", &host, "postgres");
     } else {
-        location.address.insert("host".to_owned(), server::host(&host));
+        location
+            .address
+            .insert("host".to_owned(), server::host(&host));
     }
     location
 }
 
 /// The host and the port.
 pub(crate) fn postgresql_server(settings: &Settings<'_>) -> (String, String) {
-    let or = |name, variable, default: &str| settings.get(name, &[variable]).unwrap_or_else(|| default.to_owned());
-    (or("host", "PGHOST", "localhost"), or("port", "PGPORT", "5432"))
+    let or = |name, variable, default: &str| {
+        settings
+            .get(name, &[variable])
+            .unwrap_or_else(|| default.to_owned())
+    };
+    (
+        or("host", "PGHOST", "localhost"),
+        or("port", "PGPORT", "5432"),
+    )
 }
 
 pub(super) fn docker(settings: &Settings<'_>) -> Location {
-    let Some(context) = settings.get("context", &["DOCKER_CONTEXT"]).filter(|name| name != "default") else {
+    let Some(context) = settings
+        .get("context", &["DOCKER_CONTEXT"])
+        .filter(|name| name != "default")
+    else {
         let host = settings.get("host", &["DOCKER_HOST"]);
-        return served(Location::default(), host.as_deref().unwrap_or("unix:///var/run/docker.sock"), "tcp");
+        return served(
+            Location::default(),
+            host.as_deref().unwrap_or("unix:///var/run/docker.sock"),
+            "tcp",
+        );
     };
-    let file = settings.read(&format!("~/.docker/contexts/meta/{:x}/meta.json", Sha256::digest(&context)));
+    let file = settings.read(&format!(
+        "~/.docker/contexts/meta/{:x}/meta.json",
+        Sha256::digest(&context)
+    ));
     let described: Json = serde_json::from_str(&file).unwrap_or_default();
     let mut location = Location::default();
-    if let Some(host) = described.pointer("/Endpoints/docker/Host").and_then(Json::as_str) {
+    if let Some(host) = described
+        .pointer("/Endpoints/docker/Host")
+        .and_then(Json::as_str)
+    {
         return served(location, host, "tcp");
     }
     location.login.insert("context".to_owned(), context);
@@ -77,11 +138,28 @@ pub(super) fn docker(settings: &Settings<'_>) -> Location {
 
 pub(super) fn github(settings: &Settings<'_>) -> Location {
     let configured = settings.get("owner", &[]).map(|name| name.to_lowercase());
-    let preferred = settings.get("organization", &["GITHUB_ORGANIZATION", "GITHUB_OWNER"]).map(|name| name.to_lowercase());
-    // The variables override `owner`. The provider considers that a bug, so if the two disagree, both count.
-    let overridden = configured.clone().filter(|name| preferred.as_ref().is_some_and(|preferred| preferred != name));
-    let base = server::url(settings.get("base_url", &["GITHUB_BASE_URL"]).as_deref().unwrap_or("api.github.com"), "https");
-    at([("server", Some(base.trim_end_matches("/api/v3").to_owned())), ("owner", preferred.or(configured)), ("configured owner", overridden)])
+    let preferred = settings
+        .get("organization", &["GITHUB_ORGANIZATION", "GITHUB_OWNER"])
+        .map(|name| name.to_lowercase());
+    // The variables override `owner`. The provider considers that a bug, so if the two disagree,
+    // both count.
+    let overridden = configured.clone().filter(|name| {
+        preferred
+            .as_ref()
+            .is_some_and(|preferred| preferred != name)
+    });
+    let base = server::url(
+        settings
+            .get("base_url", &["GITHUB_BASE_URL"])
+            .as_deref()
+            .unwrap_or("api.github.com"),
+        "https",
+    );
+    at([
+        ("server", Some(base.trim_end_matches("/api/v3").to_owned())),
+        ("owner", preferred.or(configured)),
+        ("configured owner", overridden),
+    ])
 }
 
 fn served(mut location: Location, address: &str, default_scheme: &str) -> Location {

@@ -6,11 +6,14 @@ use pravo_files::Environment;
 use pravo_model::Value;
 use pravo_model::capability::Allow;
 
-use crate::confine::variables::{MAX_SETTINGS, Variables, expand_tilde, find_programs, granted, matching, read_settings, select};
+use crate::confine::variables::{
+    MAX_SETTINGS, Variables, expand_tilde, find_programs, granted, matching, read_settings, select,
+};
 use crate::confine::{is_revoked, is_unconfined};
 use crate::plugin::is_reattached_in;
 
-/// The placeholder for a setting that is not known yet, so that no variable or default is used in its place.
+/// The placeholder for a setting that is not known yet, so that no variable or default is used in
+/// its place.
 const UNKNOWN: &str = "(unknown)";
 
 #[derive(Clone)]
@@ -19,28 +22,56 @@ pub(crate) struct Settings<'a> {
     variables: Environment,
     /// All of the operator's variables, for what pravo looks up on the provider's behalf.
     environment: Environment,
-    /// The directory that relative paths are resolved against, or `None` if the provider reads no files.
+    /// The directory that relative paths are resolved against, or `None` if the provider reads no
+    /// files.
     root: Option<&'a Path>,
     /// Whether the provider may read its default files in the home directory.
     has_usual_files: bool,
 }
 
 impl<'a> Settings<'a> {
-    pub(crate) fn of_binary(environment: &Environment, name: &str, allow: &Allow, root: &'a Path, config: &'a Value) -> Self {
+    pub(crate) fn of_binary(
+        environment: &Environment,
+        name: &str,
+        allow: &Allow,
+        root: &'a Path,
+        config: &'a Value,
+    ) -> Self {
         let is_free = is_unconfined(environment, name) || is_reattached_in(name, environment);
-        let mut variables = if is_free { select(environment, |_| true) } else { granted(environment, name, allow) };
+        let mut variables = if is_free {
+            select(environment, |_| true)
+        } else {
+            granted(environment, name, allow)
+        };
         variables.extend(matching(environment, "HOME"));
         let has_usual_files = is_free || !is_revoked(allow.fs.as_ref());
-        Self { config, variables: Environment::from_iter(variables), environment: environment.clone(), root: Some(root), has_usual_files }
+        Self {
+            config,
+            variables: Environment::from_iter(variables),
+            environment: environment.clone(),
+            root: Some(root),
+            has_usual_files,
+        }
     }
 
     pub(crate) fn without_files(variables: Variables, config: &'a Value) -> Self {
-        Self { config, variables: Environment::from_iter(variables), environment: Environment::default(), root: None, has_usual_files: false }
+        Self {
+            config,
+            variables: Environment::from_iter(variables),
+            environment: Environment::default(),
+            root: None,
+            has_usual_files: false,
+        }
     }
 
     /// The same settings, with a nested block as the configuration.
     pub(crate) fn within(&self, block: &str) -> Self {
-        Self { config: blocks(self.config.attribute(block)).first().unwrap_or(&Value::Null), ..self.clone() }
+        Self {
+            config: blocks(self.config.attribute(block))
+                .first()
+                .unwrap_or(&Value::Null),
+            ..self.clone()
+        }
     }
 
     /// An attribute, or else the first of these variables that is set.
@@ -50,12 +81,17 @@ impl<'a> Settings<'a> {
 
     /// The first of these variables that is set.
     pub(crate) fn variable(&self, names: &[&str]) -> Option<String> {
-        names.iter().find_map(|name| self.variables.text(name)).map(str::to_owned)
+        names
+            .iter()
+            .find_map(|name| self.variables.text(name))
+            .map(str::to_owned)
     }
 
     /// The names of its variables, in sorted order.
     pub(crate) fn variable_names(&self) -> impl Iterator<Item = &str> {
-        self.variables.variables().filter_map(|(name, _)| name.to_str())
+        self.variables
+            .variables()
+            .filter_map(|(name, _)| name.to_str())
     }
 
     /// Like [`Settings::get`], for a boolean in Go's syntax.
@@ -65,7 +101,13 @@ impl<'a> Settings<'a> {
 
     /// The elements of an attribute that is a list; `None` if it has none.
     pub(crate) fn list(&self, attribute: &str) -> Option<Vec<String>> {
-        Some(blocks(self.config.attribute(attribute)).iter().filter_map(text).collect::<Vec<_>>()).filter(|list| !list.is_empty())
+        Some(
+            blocks(self.config.attribute(attribute))
+                .iter()
+                .filter_map(text)
+                .collect::<Vec<_>>(),
+        )
+        .filter(|list| !list.is_empty())
     }
 
     /// A path that the provider reads by default, unless `$allow` has removed its access.
@@ -79,17 +121,21 @@ impl<'a> Settings<'a> {
 
     /// The contents of a file, or an empty string if it cannot be read.
     pub(crate) fn read(&self, path: &str) -> String {
-        self.path(path).map(|path| read_settings(&path)).unwrap_or_default()
+        self.path(path)
+            .map(|path| read_settings(&path))
+            .unwrap_or_default()
     }
 
     /// Like [`Settings::path`], for a path that is needed.
     pub(crate) fn locate(&self, path: &str) -> Result<PathBuf, String> {
-        self.path(path).ok_or_else(|| format!("cannot find {path:?}, because HOME is not set"))
+        self.path(path)
+            .ok_or_else(|| format!("cannot find {path:?}, because HOME is not set"))
     }
 
     /// The contents of a file that is needed.
     pub(crate) fn read_file(&self, path: &str) -> Result<String, String> {
-        pravo_files::read_text(&self.locate(path)?, MAX_SETTINGS).map_err(|error| format!("cannot read {path:?}: {}", pravo_diag::reason(&error)))
+        pravo_files::read_text(&self.locate(path)?, MAX_SETTINGS)
+            .map_err(|error| format!("cannot read {path:?}: {}", pravo_diag::reason(&error)))
     }
 
     pub(crate) fn has_program(&self, name: &str) -> bool {
@@ -106,14 +152,21 @@ impl<'a> Settings<'a> {
     }
 
     /// Fails if one of these attributes, or the block itself, is not known yet.
-    pub(crate) fn require_known<'n>(&self, attributes: impl IntoIterator<Item = &'n str>) -> Result<(), String> {
-        let unknown = attributes.into_iter().find(|name| self.config.is_unknown() || !self.config.attribute(name).is_wholly_known());
+    pub(crate) fn require_known<'n>(
+        &self,
+        attributes: impl IntoIterator<Item = &'n str>,
+    ) -> Result<(), String> {
+        let unknown = attributes.into_iter().find(|name| {
+            self.config.is_unknown() || !self.config.attribute(name).is_wholly_known()
+        });
         unknown.map_or(Ok(()), |name| Err(format!("{name} depends on a resource")))
     }
 }
 
 pub(crate) fn is_true(text: &str) -> bool {
-    ["1", "t", "true"].iter().any(|word| word.eq_ignore_ascii_case(text))
+    ["1", "t", "true"]
+        .iter()
+        .any(|word| word.eq_ignore_ascii_case(text))
 }
 
 /// A primitive value as a string, or `None` if it is not set or is empty.
@@ -127,7 +180,8 @@ pub(crate) fn text(value: &Value) -> Option<String> {
     }
 }
 
-/// The elements of a list, or a single value as a list of one. Providers switch between blocks and nested attributes across versions.
+/// The elements of a list, or a single value as a list of one. Providers switch between blocks and
+/// nested attributes across versions.
 pub(crate) fn blocks(value: &Value) -> &[Value] {
     match value {
         Value::Null => &[],

@@ -39,7 +39,11 @@ impl<A> Events<'_, A> {
 
 impl Plugin {
     /// Makes a call that changes nothing. It fails as soon as the gateway refuses a request.
-    pub(crate) async fn call<Q: Message + 'static, A: Message + Default + 'static>(&self, method: Method<Q, A>, request: Q) -> Result<A> {
+    pub(crate) async fn call<Q: Message + 'static, A: Message + Default + 'static>(
+        &self,
+        method: Method<Q, A>,
+        request: Q,
+    ) -> Result<A> {
         self.unless_refused(self.call_to_end(method, request)).await
     }
 
@@ -52,14 +56,34 @@ impl Plugin {
         self.unless_refused(self.exchange(method, request)).await
     }
 
-    /// Makes a call that must not be abandoned. The caller has to look at [`Plugin::refusal`] afterwards.
-    pub(crate) async fn call_to_end<Q: Message + 'static, A: Message + Default + 'static>(&self, method: Method<Q, A>, request: Q) -> Result<A> {
+    /// Makes a call that must not be abandoned. The caller has to look at [`Plugin::refusal`]
+    /// afterwards.
+    pub(crate) async fn call_to_end<Q: Message + 'static, A: Message + Default + 'static>(
+        &self,
+        method: Method<Q, A>,
+        request: Q,
+    ) -> Result<A> {
         let name = method.name;
-        self.exchange(method, request).await?.ok_or_else(|| Error::invalid(format!("does not implement {name}")))
+        self.exchange(method, request)
+            .await?
+            .ok_or_else(|| Error::invalid(format!("does not implement {name}")))
     }
 
-    async fn exchange<Q: Message + 'static, A: Message + Default + 'static>(&self, method: Method<Q, A>, request: Q) -> Result<Option<A>> {
-        match self.client(method.name).await?.unary(Request::new(request), method.path(self.protocol), ProstCodec::default()).await {
+    async fn exchange<Q: Message + 'static, A: Message + Default + 'static>(
+        &self,
+        method: Method<Q, A>,
+        request: Q,
+    ) -> Result<Option<A>> {
+        match self
+            .client(method.name)
+            .await?
+            .unary(
+                Request::new(request),
+                method.path(self.protocol),
+                ProstCodec::default(),
+            )
+            .await
+        {
             Ok(response) => Ok(Some(response.into_inner())),
             Err(status) if status.code() == Code::Unimplemented => Ok(None),
             Err(status) => Err(self.failure(method.name, status).await),
@@ -71,8 +95,21 @@ impl Plugin {
         method: Method<Q, A>,
         request: Q,
     ) -> Result<Events<'_, A>> {
-        match self.client(method.name).await?.server_streaming(Request::new(request), method.path(self.protocol), ProstCodec::default()).await {
-            Ok(response) => Ok(Events { plugin: self, method: method.name, stream: response.into_inner() }),
+        match self
+            .client(method.name)
+            .await?
+            .server_streaming(
+                Request::new(request),
+                method.path(self.protocol),
+                ProstCodec::default(),
+            )
+            .await
+        {
+            Ok(response) => Ok(Events {
+                plugin: self,
+                method: method.name,
+                stream: response.into_inner(),
+            }),
             Err(status) => Err(self.failure(method.name, status).await),
         }
     }
@@ -80,24 +117,39 @@ impl Plugin {
     async fn client(&self, method: &str) -> Result<Grpc<Channel>> {
         tracing::trace!(method, "calling a provider");
         let mut client = Grpc::new(self.channel.clone()).max_decoding_message_size(MAX_MESSAGE);
-        client.ready().await.map_err(|error| Error::unavailable(format!("cannot be reached: {}", root_cause(&error))))?;
+        client.ready().await.map_err(|error| {
+            Error::unavailable(format!("cannot be reached: {}", root_cause(&error)))
+        })?;
         Ok(client)
     }
 
     async fn failure(&self, method: &str, status: Status) -> Error {
         if status.code() == Code::OutOfRange {
-            let message = format!("answered {method} with more than the limit of {} MiB", MAX_MESSAGE >> 20);
+            let message = format!(
+                "answered {method} with more than the limit of {} MiB",
+                MAX_MESSAGE >> 20
+            );
             return Error::new(FailureKind::Limit, message).with_detail(status.message());
         }
         // A status that comes from the server or from decoding has no source.
         let Some(cause) = status.source().map(root_cause) else {
-            return Error::invalid(format!("returned an invalid response to {method}: {}", status.message()));
+            return Error::invalid(format!(
+                "returned an invalid response to {method}: {}",
+                status.message()
+            ));
         };
         if let Some(process) = &self.process
             && let Ok(ended) = timeout(5 * GRACE, process.ended()).await
         {
-            return Error::new(FailureKind::Crashed, format!("crashed in {method} ({ended})")).with_detail(process.output.kept());
+            return Error::new(
+                FailureKind::Crashed,
+                format!("crashed in {method} ({ended})"),
+            )
+            .with_detail(process.output.kept());
         }
-        Error::new(FailureKind::Crashed, format!("broke the connection in {method}: {cause}"))
+        Error::new(
+            FailureKind::Crashed,
+            format!("broke the connection in {method}: {cause}"),
+        )
     }
 }

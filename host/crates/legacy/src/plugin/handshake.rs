@@ -1,4 +1,5 @@
-//! The line in which a plugin announces where it listens: `CORE|PROTOCOL|NETWORK|ADDRESS|TRANSPORT|CERTIFICATE`.
+//! The line in which a plugin announces where it listens:
+//! `CORE|PROTOCOL|NETWORK|ADDRESS|TRANSPORT|CERTIFICATE`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -23,7 +24,10 @@ impl Address {
         match (network, address.parse::<SocketAddr>()) {
             ("unix", _) => Ok(Self::Unix(address.into())),
             ("tcp", Ok(address)) if address.ip().is_loopback() => Ok(Self::Tcp(address)),
-            _ => Err(format!("it listens on {network} {address}, which is neither a Unix socket nor a loopback address")),
+            _ => Err(format!(
+                "it listens on {network} {address}, which is neither a Unix socket nor a loopback \
+                 address"
+            )),
         }
     }
 }
@@ -40,12 +44,24 @@ impl Handshake {
     pub(super) fn parse(line: &str) -> Result<Self, String> {
         let fields: Vec<&str> = line.trim().split('|').collect();
         let ["1", version, network, address, rest @ ..] = fields.as_slice() else {
-            return Err(format!("it is not a Terraform provider: it printed \"{}\" instead of a handshake", one_line(line, 200)));
+            return Err(format!(
+                "it is not a Terraform provider: it printed \"{}\" instead of a handshake",
+                one_line(line, 200)
+            ));
         };
         let protocol = protocol(version, rest.first().unwrap_or(&"netrpc"))?;
-        let certificate = rest.get(1).filter(|text| text.len() > MIN_CERTIFICATE).map(|text| STANDARD_NO_PAD.decode(text.trim_end_matches('=')));
-        let certificate = certificate.transpose().map_err(|_| "the certificate in its handshake is not base64")?;
-        Ok(Self { protocol, address: Address::parse(network, address)?, certificate })
+        let certificate = rest
+            .get(1)
+            .filter(|text| text.len() > MIN_CERTIFICATE)
+            .map(|text| STANDARD_NO_PAD.decode(text.trim_end_matches('=')));
+        let certificate = certificate
+            .transpose()
+            .map_err(|_| "the certificate in its handshake is not base64")?;
+        Ok(Self {
+            protocol,
+            address: Address::parse(network, address)?,
+            certificate,
+        })
     }
 }
 
@@ -54,7 +70,10 @@ pub(super) fn protocol(version: &str, transport: &str) -> Result<Protocol, Strin
         ("5", "grpc") => Ok(Protocol::V5),
         ("6", "grpc") => Ok(Protocol::V6),
         ("5" | "6", _) => Err(format!("it speaks {transport}, and pravo speaks gRPC")),
-        _ => Err(format!("it speaks plugin protocol {version}, and pravo speaks 5 and 6: choose another version of it with $version")),
+        _ => Err(format!(
+            "it speaks plugin protocol {version}, and pravo speaks 5 and 6: choose another \
+             version of it with $version"
+        )),
     }
 }
 
@@ -64,8 +83,20 @@ mod tests {
 
     #[test]
     fn optional_fields_and_line_ends_do_not_matter() {
-        for line in ["1|5|unix|/s|grpc", "1|5|unix|/s|grpc|\r\n", "1|5|unix|/s|grpc||true\n", "1|5|unix|/s|grpc|other"] {
-            assert_eq!(Handshake::parse(line), Ok(Handshake { protocol: Protocol::V5, address: Address::Unix("/s".into()), certificate: None }));
+        for line in [
+            "1|5|unix|/s|grpc",
+            "1|5|unix|/s|grpc|\r\n",
+            "1|5|unix|/s|grpc||true\n",
+            "1|5|unix|/s|grpc|other",
+        ] {
+            assert_eq!(
+                Handshake::parse(line),
+                Ok(Handshake {
+                    protocol: Protocol::V5,
+                    address: Address::Unix("/s".into()),
+                    certificate: None
+                })
+            );
         }
     }
 
@@ -79,7 +110,10 @@ mod tests {
             ("1|6|tcp|192.0.2.1:80|grpc", "loopback"),
             (&format!("1|6|unix|/s|grpc|{}", "?".repeat(60)), "base64"),
         ] {
-            assert!(Handshake::parse(line).unwrap_err().contains(cause), "{line}");
+            assert!(
+                Handshake::parse(line).unwrap_err().contains(cause),
+                "{line}"
+            );
         }
     }
 }

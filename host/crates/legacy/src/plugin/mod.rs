@@ -40,9 +40,13 @@ const START_TIMEOUT_VARIABLE: &str = "PRAVO_PLUGIN_START_TIMEOUT";
 /// Every plugin that this process has started.
 static STARTED: Mutex<Vec<Weak<Plugin>>> = Mutex::new(Vec::new());
 
-/// Stops the processes of all binaries gracefully. Any that are still running when the program exits are killed.
+/// Stops the processes of all binaries gracefully. Any that are still running when the program
+/// exits are killed.
 pub async fn shutdown() {
-    let running: Vec<Arc<Plugin>> = lock(&STARTED).drain(..).filter_map(|plugin| plugin.upgrade()).collect();
+    let running: Vec<Arc<Plugin>> = lock(&STARTED)
+        .drain(..)
+        .filter_map(|plugin| plugin.upgrade())
+        .collect();
     futures::future::join_all(running.iter().map(|plugin| plugin.shutdown())).await;
 }
 
@@ -57,17 +61,35 @@ pub(crate) struct Plugin {
 
 impl Plugin {
     pub(crate) async fn start(program: &Program, policy: &Policy) -> Result<Arc<Self>> {
-        let not_reattached = |reason| Error::unavailable(format!("cannot be reached through {}: {reason}", reattach::VARIABLE));
-        let plugin = Arc::new(match reattach::find(&program.name, &program.environment).map_err(not_reattached)? {
-            Some(_) if policy.gateway.is_some() => {
-                let reason = format!("cannot run behind the gateway, because {} names a process that pravo has not confined", reattach::VARIABLE);
-                return Err(Error::unavailable(reason));
-            }
-            Some(Handshake { protocol, address, .. }) => {
-                Self { protocol, channel: transport::connect(address, None).await.map_err(not_reattached)?, process: None, gate: None }
-            }
-            None => Self::launch(program, policy).await?,
-        });
+        let not_reattached = |reason| {
+            Error::unavailable(format!(
+                "cannot be reached through {}: {reason}",
+                reattach::VARIABLE
+            ))
+        };
+        let plugin = Arc::new(
+            match reattach::find(&program.name, &program.environment).map_err(not_reattached)? {
+                Some(_) if policy.gateway.is_some() => {
+                    let reason = format!(
+                        "cannot run behind the gateway, because {} names a process that pravo has \
+                         not confined",
+                        reattach::VARIABLE
+                    );
+                    return Err(Error::unavailable(reason));
+                }
+                Some(Handshake {
+                    protocol, address, ..
+                }) => Self {
+                    protocol,
+                    channel: transport::connect(address, None)
+                        .await
+                        .map_err(not_reattached)?,
+                    process: None,
+                    gate: None,
+                },
+                None => Self::launch(program, policy).await?,
+            },
+        );
         tokio::spawn(drain_stdio(plugin.channel.clone(), program.name.clone()));
         let mut started = lock(&STARTED);
         started.retain(|plugin| plugin.strong_count() > 0);
@@ -76,16 +98,36 @@ impl Plugin {
     }
 
     async fn launch(program: &Program, policy: &Policy) -> Result<Self> {
-        let wants_tls = program.environment.get("TF_DISABLE_PLUGIN_TLS").is_none_or(|value| value.is_empty());
-        let identity = wants_tls.then(Identity::generate).transpose().map_err(|reason| program.cannot_start(&reason))?;
+        let wants_tls = program
+            .environment
+            .get("TF_DISABLE_PLUGIN_TLS")
+            .is_none_or(|value| value.is_empty());
+        let identity = wants_tls
+            .then(Identity::generate)
+            .transpose()
+            .map_err(|reason| program.cannot_start(&reason))?;
         let (process, first_line) =
-            Process::spawn(program, policy, identity.as_ref().map(Identity::pem)).map_err(|reason| program.cannot_start(&reason))?;
-        let gate = policy.gateway.as_ref().map(|setup| Arc::clone(setup.gateway.gate()));
-        match while_starting(program, connect(&process, first_line, identity)).await.flatten() {
-            Ok((protocol, channel)) => Ok(Self { protocol, channel, process: Some(process), gate }),
+            Process::spawn(program, policy, identity.as_ref().map(Identity::pem))
+                .map_err(|reason| program.cannot_start(&reason))?;
+        let gate = policy
+            .gateway
+            .as_ref()
+            .map(|setup| Arc::clone(setup.gateway.gate()));
+        match while_starting(program, connect(&process, first_line, identity))
+            .await
+            .flatten()
+        {
+            Ok((protocol, channel)) => Ok(Self {
+                protocol,
+                channel,
+                process: Some(process),
+                gate,
+            }),
             Err(reason) => {
                 process.kill().await;
-                Err(program.cannot_start(&reason).with_detail(process.output.kept()))
+                Err(program
+                    .cannot_start(&reason)
+                    .with_detail(process.output.kept()))
             }
         }
     }
@@ -105,10 +147,14 @@ impl Plugin {
     }
 
     pub(crate) async fn shutdown(&self) {
-        let Some(process) = self.process.as_ref().filter(|process| !process.has_ended()) else { return };
+        let Some(process) = self.process.as_ref().filter(|process| !process.has_ended()) else {
+            return;
+        };
         let graceful = async {
             // The server ends before it answers.
-            let _ = GrpcControllerClient::new(self.channel.clone()).shutdown(goplugin::Empty {}).await;
+            let _ = GrpcControllerClient::new(self.channel.clone())
+                .shutdown(goplugin::Empty {})
+                .await;
             process.ended().await
         };
         if timeout(GRACE, graceful).await.is_err() {
@@ -117,35 +163,72 @@ impl Plugin {
     }
 }
 
-/// Limits the time that a step of the startup may take. Later calls have no limit, because the provider has its own timeouts.
-pub(crate) async fn while_starting<T>(program: &Program, step: impl Future<Output = T>) -> Result<T, String> {
+/// Limits the time that a step of the startup may take. Later calls have no limit, because the
+/// provider has its own timeouts.
+pub(crate) async fn while_starting<T>(
+    program: &Program,
+    step: impl Future<Output = T>,
+) -> Result<T, String> {
     let limit = match program.environment.text(START_TIMEOUT_VARIABLE) {
-        Some(text) => humantime::parse_duration(text).map_err(|_| format!("{START_TIMEOUT_VARIABLE} is {text:?}, not a duration such as 90s"))?,
+        Some(text) => humantime::parse_duration(text).map_err(|_| {
+            format!("{START_TIMEOUT_VARIABLE} is {text:?}, not a duration such as 90s")
+        })?,
         None => START_TIMEOUT,
     };
-    let late = |_| format!("it did not answer within {}; {START_TIMEOUT_VARIABLE} sets the limit", humantime::format_duration(limit));
+    let late = |_| {
+        format!(
+            "it did not answer within {}; {START_TIMEOUT_VARIABLE} sets the limit",
+            humantime::format_duration(limit)
+        )
+    };
     timeout(limit, step).await.map_err(late)
 }
 
-async fn connect(process: &Process, first_line: oneshot::Receiver<String>, identity: Option<Identity>) -> Result<(Protocol, Channel), String> {
+async fn connect(
+    process: &Process,
+    first_line: oneshot::Receiver<String>,
+    identity: Option<Identity>,
+) -> Result<(Protocol, Channel), String> {
     let Ok(line) = first_line.await else {
-        return Err(format!("it ended without a handshake ({}): it is not a Terraform provider, or it cannot run here", process.ended().await));
+        return Err(format!(
+            "it ended without a handshake ({}): it is not a Terraform provider, or it cannot run \
+             here",
+            process.ended().await
+        ));
     };
     let handshake = Handshake::parse(&line)?;
     process.check_address(&handshake.address)?;
     let tls = match (identity, handshake.certificate) {
-        (Some(identity), Some(certificate)) => Some(identity.connector(certificate).map_err(|error| error.to_string())?),
-        (Some(_), None) => return Err("its handshake has no certificate; TF_DISABLE_PLUGIN_TLS=1 runs providers without TLS".to_owned()),
+        (Some(identity), Some(certificate)) => Some(
+            identity
+                .connector(certificate)
+                .map_err(|error| error.to_string())?,
+        ),
+        (Some(_), None) => {
+            return Err(
+                "its handshake has no certificate; TF_DISABLE_PLUGIN_TLS=1 runs providers without \
+                 TLS"
+                .to_owned(),
+            );
+        }
         (None, _) => None,
     };
-    Ok((handshake.protocol, transport::connect(handshake.address, tls).await?))
+    Ok((
+        handshake.protocol,
+        transport::connect(handshake.address, tls).await?,
+    ))
 }
 
-/// After the handshake a plugin's standard streams come through this call, and it blocks if nobody reads them.
+/// After the handshake a plugin's standard streams come through this call, and it blocks if nobody
+/// reads them.
 async fn drain_stdio(channel: Channel, provider: String) {
-    let Ok(response) = GrpcStdioClient::new(channel).stream_stdio(()).await else { return };
+    let Ok(response) = GrpcStdioClient::new(channel).stream_stdio(()).await else {
+        return;
+    };
     let mut chunks = response.into_inner();
     while let Ok(Some(chunk)) = chunks.message().await {
-        String::from_utf8_lossy(&chunk.data).lines().for_each(|line| output::log(&provider, tracing::Level::DEBUG, line));
+        String::from_utf8_lossy(&chunk.data)
+            .lines()
+            .for_each(|line| output::log(&provider, tracing::Level::DEBUG, line));
     }
 }

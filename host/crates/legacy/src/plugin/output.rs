@@ -21,7 +21,8 @@ pub(super) struct Output {
     kept: Mutex<Kept>,
 }
 
-/// The first lines of a panic, else the last lines that are not part of the log. The log may hold secrets.
+/// The first lines of a panic, else the last lines that are not part of the log. The log may hold
+/// secrets.
 #[derive(Default)]
 struct Kept {
     lines: VecDeque<String>,
@@ -32,7 +33,10 @@ struct Kept {
 
 impl Output {
     pub(super) fn new(provider: &str) -> Self {
-        Self { provider: provider.to_owned(), kept: Mutex::default() }
+        Self {
+            provider: provider.to_owned(),
+            kept: Mutex::default(),
+        }
     }
 
     pub(super) async fn drain(&self, mut pipe: impl AsyncBufRead + Unpin) {
@@ -53,12 +57,16 @@ impl Output {
         if line.starts_with("{\"@") {
             lock(&self.kept).in_entry = false;
             if tracing::enabled!(target: TARGET, Level::ERROR) {
-                let (level, text) = structured(line).unwrap_or_else(|| (Level::DEBUG, line.to_owned()));
+                let (level, text) =
+                    structured(line).unwrap_or_else(|| (Level::DEBUG, line.to_owned()));
                 log(&self.provider, level, &text);
             }
             return;
         }
-        let level = line.split_once('[').and_then(|(_, rest)| rest.split_once(']')).and_then(|(word, _)| level_of(word));
+        let level = line
+            .split_once('[')
+            .and_then(|(_, rest)| rest.split_once(']'))
+            .and_then(|(word, _)| level_of(word));
         log(&self.provider, level.unwrap_or(Level::DEBUG), line);
         lock(&self.kept).add(line, level.is_some());
     }
@@ -66,8 +74,12 @@ impl Output {
 
 impl Kept {
     fn add(&mut self, line: &str, is_entry: bool) {
-        if !self.has_panicked && (line.starts_with("panic: ") || line.starts_with("fatal error: ")) {
-            *self = Self { has_panicked: true, ..Self::default() };
+        if !self.has_panicked && (line.starts_with("panic: ") || line.starts_with("fatal error: "))
+        {
+            *self = Self {
+                has_panicked: true,
+                ..Self::default()
+            };
         }
         if !self.has_panicked {
             self.in_entry |= is_entry;
@@ -79,7 +91,8 @@ impl Kept {
             }
         }
         if self.lines.len() < KEPT_LINES {
-            self.lines.push_back(line.chars().take(KEPT_WIDTH).collect());
+            self.lines
+                .push_back(line.chars().take(KEPT_WIDTH).collect());
         }
     }
 }
@@ -87,20 +100,31 @@ impl Kept {
 /// The next line with its line feed, or the next [`MAX_LINE`] bytes of it.
 pub(super) async fn read_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<String> {
     let mut line = Vec::new();
-    let length = pipe.take(MAX_LINE as u64).read_until(b'\n', &mut line).await.ok()?;
+    let length = pipe
+        .take(MAX_LINE as u64)
+        .read_until(b'\n', &mut line)
+        .await
+        .ok()?;
     (length > 0).then(|| String::from_utf8_lossy(&line).into_owned())
 }
 
 fn level_of(word: &str) -> Option<Level> {
     // `Level` also parses digits.
-    word.parse().ok().filter(|_| word.starts_with(char::is_alphabetic))
+    word.parse()
+        .ok()
+        .filter(|_| word.starts_with(char::is_alphabetic))
 }
 
 /// The level and the text of a line in hclog's JSON.
 fn structured(line: &str) -> Option<(Level, String)> {
     let entry: Map<String, Json> = serde_json::from_str(line).ok()?;
     let mut text = entry.get("@message")?.as_str()?.to_owned();
-    text.extend(entry.iter().filter(|(key, _)| !key.starts_with('@')).map(|(key, value)| format!(" {key}={value}")));
+    text.extend(
+        entry
+            .iter()
+            .filter(|(key, _)| !key.starts_with('@'))
+            .map(|(key, value)| format!(" {key}={value}")),
+    );
     Some((level_of(entry.get("@level")?.as_str()?)?, text))
 }
 
@@ -115,7 +139,8 @@ pub(super) fn log(provider: &str, level: Level, text: &str) {
     }
 }
 
-/// The log level that is passed to the SDKs. By default they log everything, which costs more than most calls do.
+/// The log level that is passed to the SDKs. By default they log everything, which costs more than
+/// most calls do.
 pub(super) fn wanted_level() -> &'static str {
     if tracing::enabled!(target: TARGET, Level::TRACE) {
         "TRACE"
@@ -141,12 +166,22 @@ mod tests {
     #[tokio::test]
     async fn the_log_is_no_part_of_a_report() {
         let long = format!("{{\"@message\":\"{}\"}}", "secret".repeat(MAX_LINE));
-        assert_eq!(kept(&format!("first\n2026/01/01 [DEBUG] body:\nsecret\n{long}\nindex [1] is wrong")).await, "first\nindex [1] is wrong");
+        assert_eq!(
+            kept(&format!(
+                "first\n2026/01/01 [DEBUG] body:\nsecret\n{long}\nindex [1] is wrong"
+            ))
+            .await,
+            "first\nindex [1] is wrong"
+        );
     }
 
     #[tokio::test]
     async fn the_start_of_a_panic_is_kept() {
-        let report = kept(&format!("noise\n[INFO] entry\npanic: why\n{}", "frame\n".repeat(1000))).await;
+        let report = kept(&format!(
+            "noise\n[INFO] entry\npanic: why\n{}",
+            "frame\n".repeat(1000)
+        ))
+        .await;
         assert!(report.starts_with("panic: why\nframe"));
         assert_eq!(report.lines().count(), KEPT_LINES);
     }

@@ -9,16 +9,22 @@ use rustix::io::Errno;
 
 pub(super) fn explain(executable: &Path, error: &io::Error) -> String {
     let mut head = Vec::new();
-    if let Err(error) = File::open(executable).and_then(|file| file.take(20).read_to_end(&mut head)) {
+    if let Err(error) = File::open(executable).and_then(|file| file.take(20).read_to_end(&mut head))
+    {
         return pravo_diag::reason(&error);
     }
     match (built_for(&head), Errno::from_io_error(error)) {
         (Some((os, arch)), _) if (os, arch) != (OS, ARCH) => {
-            format!("it is built for {}, and this is {OS} {ARCH}", format!("{os} {arch}").trim_end())
+            format!(
+                "it is built for {}, and this is {OS} {ARCH}",
+                format!("{os} {arch}").trim_end()
+            )
         }
         (_, Some(Errno::NOEXEC)) => "it is not a program, or it is damaged".to_owned(),
         (_, Some(Errno::NOENT)) => "its interpreter or dynamic loader is not installed".to_owned(),
-        (_, Some(Errno::ACCESS)) => "permission denied: it or its interpreter is not executable, or its file system is mounted noexec".to_owned(),
+        (_, Some(Errno::ACCESS)) => "permission denied: it or its interpreter is not executable, \
+                                     or its file system is mounted noexec"
+            .to_owned(),
         _ => pravo_diag::reason(error),
     }
 }

@@ -25,7 +25,8 @@ struct Addr {
     string: String,
 }
 
-/// Whether `TF_REATTACH_PROVIDERS` names a package such as `hashicorp/aws`. If so, it is not installed, locked or confined.
+/// Whether `TF_REATTACH_PROVIDERS` names a package such as `hashicorp/aws`. If so, it is not
+/// installed, locked or confined.
 #[doc(hidden)]
 pub fn is_reattached_in(name: &str, environment: &Environment) -> bool {
     matches!(find(name, environment), Ok(Some(_)))
@@ -39,17 +40,32 @@ fn find_entry(json: &str, name: &str) -> Result<Option<Handshake>, String> {
     if json.trim().is_empty() {
         return Ok(None);
     }
-    let entries: BTreeMap<String, Entry> =
-        serde_json::from_str(json).map_err(|error| format!("it is not what a provider's -debug prints: {error}"))?;
-    let Some((_, entry)) = entries.iter().find(|(source, _)| is_same(&source.to_lowercase(), name)) else { return Ok(None) };
-    let version = if entry.protocol_version == 0 { 5 } else { entry.protocol_version };
+    let entries: BTreeMap<String, Entry> = serde_json::from_str(json)
+        .map_err(|error| format!("it is not what a provider's -debug prints: {error}"))?;
+    let Some((_, entry)) = entries
+        .iter()
+        .find(|(source, _)| is_same(&source.to_lowercase(), name))
+    else {
+        return Ok(None);
+    };
+    let version = if entry.protocol_version == 0 {
+        5
+    } else {
+        entry.protocol_version
+    };
     let address = Address::parse(&entry.addr.network, &entry.addr.string)?;
-    Ok(Some(Handshake { protocol: protocol(&version.to_string(), &entry.protocol)?, address, certificate: None }))
+    Ok(Some(Handshake {
+        protocol: protocol(&version.to_string(), &entry.protocol)?,
+        address,
+        certificate: None,
+    }))
 }
 
 /// A source may leave out the namespace `hashicorp`, and a package's name may leave out the host.
 fn is_same(source: &str, name: &str) -> bool {
-    source == name || name.strip_prefix("hashicorp/") == Some(source) || source.split_once('/').is_some_and(|(_, rest)| rest == name)
+    source == name
+        || name.strip_prefix("hashicorp/") == Some(source)
+        || source.split_once('/').is_some_and(|(_, rest)| rest == name)
 }
 
 #[cfg(test)]
@@ -59,9 +75,19 @@ mod tests {
 
     #[test]
     fn a_source_is_found_in_each_of_its_forms() {
-        let json = |source: &str| format!(r#"{{"{source}":{{"Protocol":"grpc","Pid":1,"Test":true,"Addr":{{"Network":"unix","String":"/s"}}}}}}"#);
+        let json = |source: &str| {
+            format!(
+                r#"{{"{source}":{{"Protocol":"grpc","Pid":1,"Test":true,"Addr":{{"Network":"unix","String":"/s"}}}}}}"#
+            )
+        };
         for source in ["aws", "HashiCorp/aws", "example.com/hashicorp/aws"] {
-            assert_eq!(find_entry(&json(source), "hashicorp/aws").unwrap().unwrap().protocol, Protocol::V5);
+            assert_eq!(
+                find_entry(&json(source), "hashicorp/aws")
+                    .unwrap()
+                    .unwrap()
+                    .protocol,
+                Protocol::V5
+            );
         }
         assert_eq!(find_entry(&json("other/aws"), "hashicorp/aws"), Ok(None));
         assert!(find_entry("{", "hashicorp/aws").is_err());

@@ -1,6 +1,7 @@
 //! What the gateway means for the calls of a plugin.
 //!
-//! A provider may take a refused request to mean that an object is gone, so nothing that its process says afterwards is believed.
+//! A provider may take a refused request to mean that an object is gone, so nothing that its
+//! process says afterwards is believed.
 
 use pravo_model::provider::FailureKind;
 use pravo_net::gateway::WritePermit;
@@ -14,21 +15,38 @@ impl Plugin {
         self.process.as_ref()?.flush_refusals();
         let refusals = self.gate.as_ref()?.refusals();
         let (first, others) = refusals.split_first()?;
-        let detail: Vec<_> = others.iter().map(|other| format!("The gateway also refused {other}")).collect();
-        Some(Error::new(FailureKind::Denied, format!("was stopped by the gateway at {first}")).with_detail(detail.join("\n")))
+        let detail: Vec<_> = others
+            .iter()
+            .map(|other| format!("The gateway also refused {other}"))
+            .collect();
+        Some(
+            Error::new(
+                FailureKind::Denied,
+                format!("was stopped by the gateway at {first}"),
+            )
+            .with_detail(detail.join("\n")),
+        )
     }
 
-    /// Lets writes through the gateway until the result is dropped. Fails if the process has been refused before, so that no change
-    /// begins whose result would not be believed.
+    /// Lets writes through the gateway until the result is dropped. Fails if the process has been
+    /// refused before, so that no change begins whose result would not be believed.
     pub(crate) fn allow_writes(&self) -> Result<Option<WritePermit>> {
         match self.refusal() {
-            Some(refusal) => Err(Error { kind: FailureKind::Unavailable, ..refusal }),
+            Some(refusal) => Err(Error {
+                kind: FailureKind::Unavailable,
+                ..refusal
+            }),
             None => Ok(self.gate.as_ref().map(|gate| gate.allow_writes())),
         }
     }
 
-    pub(super) async fn unless_refused<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T> {
-        let Some(gate) = &self.gate else { return call.await };
+    pub(super) async fn unless_refused<T>(
+        &self,
+        call: impl Future<Output = Result<T>>,
+    ) -> Result<T> {
+        let Some(gate) = &self.gate else {
+            return call.await;
+        };
         let answer = tokio::select! {
             biased;
             () = gate.refused() => None,
@@ -36,7 +54,8 @@ impl Plugin {
         };
         match (self.refusal(), answer) {
             (None, Some(answer)) => answer,
-            (refusal, _) => Err(refusal.unwrap_or_else(|| Error::new(FailureKind::Denied, "was stopped by the gateway"))),
+            (refusal, _) => Err(refusal
+                .unwrap_or_else(|| Error::new(FailureKind::Denied, "was stopped by the gateway"))),
         }
     }
 }

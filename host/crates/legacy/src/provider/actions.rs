@@ -12,21 +12,52 @@ use crate::inputs::Owner;
 use crate::session::{ProcessHandle, Session};
 use crate::{proto, reply, rpc};
 
-pub(super) async fn validate(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<()>> {
+pub(super) async fn validate(
+    session: &Arc<Session>,
+    type_name: &str,
+    config: &Value,
+) -> Result<Reply<()>> {
     let request = request(session, type_name, config)?;
     let lease = session.lease().await?;
-    let validate = async { Ok(reply::done(lease.plugin.call(rpc::VALIDATE_ACTION, request).await?.diagnostics)) };
-    reply::unless_refused(session.check(&lease, Owner::Action(type_name), config), validate).await
+    let validate = async {
+        Ok(reply::done(
+            lease
+                .plugin
+                .call(rpc::VALIDATE_ACTION, request)
+                .await?
+                .diagnostics,
+        ))
+    };
+    reply::unless_refused(
+        session.check(&lease, Owner::Action(type_name), config),
+        validate,
+    )
+    .await
 }
 
-pub(super) async fn plan(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<()>> {
+pub(super) async fn plan(
+    session: &Arc<Session>,
+    type_name: &str,
+    config: &Value,
+) -> Result<Reply<()>> {
     let request = request(session, type_name, config)?;
     let lease = session.lease().await?;
-    reply::unless_refused(session.check(&lease, Owner::Action(type_name), config), validate_and_plan(&lease, request)).await
+    reply::unless_refused(
+        session.check(&lease, Owner::Action(type_name), config),
+        validate_and_plan(&lease, request),
+    )
+    .await
 }
 
-async fn validate_and_plan(lease: &ProcessHandle, request: proto::BodyRequest) -> Result<Reply<()>> {
-    let mut diagnostics = lease.plugin.call(rpc::VALIDATE_ACTION, request.clone()).await?.diagnostics;
+async fn validate_and_plan(
+    lease: &ProcessHandle,
+    request: proto::BodyRequest,
+) -> Result<Reply<()>> {
+    let mut diagnostics = lease
+        .plugin
+        .call(rpc::VALIDATE_ACTION, request.clone())
+        .await?
+        .diagnostics;
     if diagnostics.iter().any(reply::is_error) {
         return Ok(reply::done(diagnostics));
     }
@@ -35,7 +66,12 @@ async fn validate_and_plan(lease: &ProcessHandle, request: proto::BodyRequest) -
     reply::decoded(diagnostics, response.deferred, || Ok(()))
 }
 
-pub(super) async fn invoke(session: &Arc<Session>, type_name: &str, config: &Value, progress: Progress) -> Result<Reply<()>> {
+pub(super) async fn invoke(
+    session: &Arc<Session>,
+    type_name: &str,
+    config: &Value,
+    progress: Progress,
+) -> Result<Reply<()>> {
     let request = request(session, type_name, config)?;
     let lease = session.lease().await?;
     session.give(&lease, config);
@@ -46,12 +82,21 @@ pub(super) async fn invoke(session: &Arc<Session>, type_name: &str, config: &Val
             progress(&one_line(&report.message, MAX_SUMMARY));
         }
         if let Some(completed) = event.completed {
-            return lease.plugin.refusal().map_or_else(|| Ok(reply::done(completed.diagnostics)), Err);
+            return lease
+                .plugin
+                .refusal()
+                .map_or_else(|| Ok(reply::done(completed.diagnostics)), Err);
         }
     }
-    Err(Error::invalid(format!("ended the action {type_name} without saying whether it succeeded")))
+    Err(Error::invalid(format!(
+        "ended the action {type_name} without saying whether it succeeded"
+    )))
 }
 
 fn request(session: &Session, type_name: &str, config: &Value) -> Result<proto::BodyRequest> {
-    body_request(type_name, offered(session.schema.actions.get(type_name), "action", type_name)?, config)
+    body_request(
+        type_name,
+        offered(session.schema.actions.get(type_name), "action", type_name)?,
+        config,
+    )
 }

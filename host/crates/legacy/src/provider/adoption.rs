@@ -11,65 +11,132 @@ use crate::proto::{self, IdentityData, RawState};
 use crate::{reply, rpc, wire};
 
 impl Resource<'_> {
-    pub(super) async fn import(&self, id: &str, identity: Option<IdentityData>) -> Result<Reply<CurrentObject>> {
-        let request = proto::ImportRequest { type_name: self.name.to_owned(), id: id.to_owned(), client_capabilities: rpc::CAPABILITIES, identity };
+    pub(super) async fn import(
+        &self,
+        id: &str,
+        identity: Option<IdentityData>,
+    ) -> Result<Reply<CurrentObject>> {
+        let request = proto::ImportRequest {
+            type_name: self.name.to_owned(),
+            id: id.to_owned(),
+            client_capabilities: rpc::CAPABILITIES,
+            identity,
+        };
         self.give(&id.into());
         let mut response = self.lease.plugin.call(rpc::IMPORT, request).await?;
         // Some importers add related objects of other types. Those need an `$import` of their own.
-        response.resources.retain(|found| found.type_name == self.name);
+        response
+            .resources
+            .retain(|found| found.type_name == self.name);
         if response.resources.len() > 1 {
             return Ok(Reply::error(format!(
                 "the provider found {} objects to import, but a resource can manage only one",
                 response.resources.len()
             )));
         }
-        reply::decoded(response.diagnostics, response.deferred, || match response.resources.pop() {
-            Some(found) => Ok(CurrentObject {
-                value: self.decode_checked(found.state.as_ref(), &[])?,
-                private: self.pack(found.private, found.identity, self.types_in(found.state))?,
-            }),
-            None => Ok(CurrentObject { value: Value::Null, private: Vec::new() }),
+        reply::decoded(response.diagnostics, response.deferred, || {
+            match response.resources.pop() {
+                Some(found) => Ok(CurrentObject {
+                    value: self.decode_checked(found.state.as_ref(), &[])?,
+                    private: self.pack(
+                        found.private,
+                        found.identity,
+                        self.types_in(found.state),
+                    )?,
+                }),
+                None => Ok(CurrentObject {
+                    value: Value::Null,
+                    private: Vec::new(),
+                }),
+            }
         })
     }
 
     pub(super) async fn import_identity(&self, identity: &Value) -> Result<Reply<CurrentObject>> {
         let Some(schema) = &self.schema.identity_schema else {
-            return Ok(Reply::error(format!("{} is imported by id, not by identity", self.name)));
+            return Ok(Reply::error(format!(
+                "{} is imported by id, not by identity",
+                self.name
+            )));
         };
-        if let Some((name, _)) = schema.block.attributes.iter().find(|(name, attribute)| attribute.required && identity.attribute(name).is_null()) {
-            return Ok(Reply::error(format!("the identity of {} needs {name}", self.name)));
+        if let Some((name, _)) = schema
+            .block
+            .attributes
+            .iter()
+            .find(|(name, attribute)| attribute.required && identity.attribute(name).is_null())
+        {
+            return Ok(Reply::error(format!(
+                "the identity of {} needs {name}",
+                self.name
+            )));
         }
         self.give(identity);
-        self.import("", Some(IdentityData { data: wire::encode_body(identity, &schema.block)? })).await
+        self.import(
+            "",
+            Some(IdentityData {
+                data: wire::encode_body(identity, &schema.block)?,
+            }),
+        )
+        .await
     }
 
     pub(super) async fn move_state(&self, source: &MoveRequest) -> Result<Reply<CurrentObject>> {
-        if !self.session.schema.terraform.as_ref().is_some_and(|features| features.moves) {
-            return Ok(Reply::error(format!("the provider cannot convert {} to {}", source.stored.type_name, self.name)));
+        if !self
+            .session
+            .schema
+            .terraform
+            .as_ref()
+            .is_some_and(|features| features.moves)
+        {
+            return Ok(Reply::error(format!(
+                "the provider cannot convert {} to {}",
+                source.stored.type_name, self.name
+            )));
         }
         let private = Private::decode(&source.private);
         let request = proto::MoveRequest {
             source_provider_address: source_address(&source.package),
             source_type_name: source.stored.type_name.clone(),
             source_schema_version: source.stored.version.cast_signed(),
-            source_state: Some(RawState { json: source.stored.json.clone() }),
+            source_state: Some(RawState {
+                json: source.stored.json.clone(),
+            }),
             target_type_name: self.name.to_owned(),
             source_private: private.bytes,
-            source_identity_schema_version: private.identity.as_ref().map_or(0, |identity| identity.version.cast_signed()),
-            source_identity: private.identity.map(|identity| RawState { json: identity.json }),
+            source_identity_schema_version: private
+                .identity
+                .as_ref()
+                .map_or(0, |identity| identity.version.cast_signed()),
+            source_identity: private.identity.map(|identity| RawState {
+                json: identity.json,
+            }),
         };
         let response = self.lease.plugin.call(rpc::MOVE, request).await?;
         reply::decoded(response.diagnostics, None, || {
             Ok(CurrentObject {
                 value: self.decode_checked(response.target_state.as_ref(), &[])?,
-                private: self.pack(response.target_private, response.target_identity, self.types_in(response.target_state))?,
+                private: self.pack(
+                    response.target_private,
+                    response.target_identity,
+                    self.types_in(response.target_state),
+                )?,
             })
         })
     }
 
     pub(super) async fn list(&self, asked: &ListRequest) -> Result<Reply<Vec<ListedObject>>> {
-        let filter = offered(self.session.schema.lists.get(self.name), "list of", self.name)?;
-        let identity_type = offered(self.schema.identity_schema.as_ref(), "identity for", self.name)?.block.value_type();
+        let filter = offered(
+            self.session.schema.lists.get(self.name),
+            "list of",
+            self.name,
+        )?;
+        let identity_type = offered(
+            self.schema.identity_schema.as_ref(),
+            "identity for",
+            self.name,
+        )?
+        .block
+        .value_type();
         let request = proto::ListRequest {
             type_name: self.name.to_owned(),
             config: wire::encode_body(&asked.config, &filter.block)?,
@@ -95,8 +162,14 @@ impl Resource<'_> {
             if !is_remark {
                 objects.push(ListedObject {
                     name: one_line(&event.display_name, MAX_SUMMARY),
-                    identity: wire::decode(event.identity.and_then(|identity| identity.data).as_ref(), &identity_type, &[])?,
-                    value: event.resource_object.map_or(Ok(Value::Null), |object| self.decode_checked(Some(&object), &[]))?,
+                    identity: wire::decode(
+                        event.identity.and_then(|identity| identity.data).as_ref(),
+                        &identity_type,
+                        &[],
+                    )?,
+                    value: event.resource_object.map_or(Ok(Value::Null), |object| {
+                        self.decode_checked(Some(&object), &[])
+                    })?,
                 });
             }
         }
@@ -107,23 +180,50 @@ impl Resource<'_> {
         let request = proto::ValidateListRequest {
             type_name: list.type_name.clone(),
             config: list.config.clone(),
-            include_resource_object: wire::encode(&list.include_resource_object.into(), &Type::Bool)?,
+            include_resource_object: wire::encode(
+                &list.include_resource_object.into(),
+                &Type::Bool,
+            )?,
             limit: wire::encode(&list.limit.into(), &Type::Number)?,
         };
-        Ok(self.lease.plugin.call(rpc::VALIDATE_LIST, request).await?.diagnostics)
+        Ok(self
+            .lease
+            .plugin
+            .call(rpc::VALIDATE_LIST, request)
+            .await?
+            .diagnostics)
     }
 
     pub(super) async fn generate_config(&self, object: &Value) -> Result<Reply<Option<Value>>> {
-        if !self.session.schema.terraform.as_ref().is_some_and(|features| features.generates_config) {
+        if !self
+            .session
+            .schema
+            .terraform
+            .as_ref()
+            .is_some_and(|features| features.generates_config)
+        {
             return Ok(Reply::of(None));
         }
-        let request = proto::GenerateConfigRequest { type_name: self.name.to_owned(), state: self.encode(object)? };
-        let response = self.lease.plugin.call(rpc::GENERATE_CONFIG, request).await?;
+        let request = proto::GenerateConfigRequest {
+            type_name: self.name.to_owned(),
+            state: self.encode(object)?,
+        };
+        let response = self
+            .lease
+            .plugin
+            .call(rpc::GENERATE_CONFIG, request)
+            .await?;
         reply::decoded(response.diagnostics, None, || {
             let mut config = self.decode(response.value.as_ref(), &[object])?;
-            // The old SDK declares `id` optional and leaves it in, but refuses a configuration that sets it.
+            // The old SDK declares `id` optional and leaves it in, but refuses a configuration that
+            // sets it.
             if let Value::Map(entries) = &mut config
-                && self.schema.block.attributes.get("id").is_some_and(|id| id.computed)
+                && self
+                    .schema
+                    .block
+                    .attributes
+                    .get("id")
+                    .is_some_and(|id| id.computed)
             {
                 entries.insert("id".into(), Value::Null);
             }
@@ -134,6 +234,12 @@ impl Resource<'_> {
 
 /// A package as `HOST/NAMESPACE/TYPE`, which providers compare with the sources that they know.
 fn source_address(package: &str) -> String {
-    let name = package.strip_prefix("pravo.dev/providers/").unwrap_or(package);
-    if name.split('/').count() > 2 { name.to_owned() } else { format!("registry.terraform.io/{name}") }
+    let name = package
+        .strip_prefix("pravo.dev/providers/")
+        .unwrap_or(package);
+    if name.split('/').count() > 2 {
+        name.to_owned()
+    } else {
+        format!("registry.terraform.io/{name}")
+    }
 }

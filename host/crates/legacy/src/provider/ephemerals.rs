@@ -12,40 +12,90 @@ use crate::error::Result;
 use crate::session::{ProcessHandle, Session};
 use crate::{lock, proto, reply, rpc, wire};
 
-pub(super) async fn open(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<OpenedEphemeral>> {
-    let schema = offered(session.schema.get(Kind::Ephemeral, type_name), "ephemeral resource", type_name)?;
+pub(super) async fn open(
+    session: &Arc<Session>,
+    type_name: &str,
+    config: &Value,
+) -> Result<Reply<OpenedEphemeral>> {
+    let schema = offered(
+        session.schema.get(Kind::Ephemeral, type_name),
+        "ephemeral resource",
+        type_name,
+    )?;
     let lease = session.lease().await?;
     session.give(&lease, config);
-    let response = lease.plugin.call(rpc::OPEN, body_request(type_name, schema, config)?).await?;
+    let response = lease
+        .plugin
+        .call(rpc::OPEN, body_request(type_name, schema, config)?)
+        .await?;
     reply::decoded(response.diagnostics, response.deferred, || {
-        let value = wire::decode(response.result.as_ref(), &schema.block.value_type(), &[config])?;
+        let value = wire::decode(
+            response.result.as_ref(),
+            &schema.block.value_type(),
+            &[config],
+        )?;
         session.receive(&value);
         session.check_result(&value)?;
         lock(&session.ephemerals).push((request(type_name, &response.private), lease));
-        Ok(OpenedEphemeral { value, private: response.private, renew_after: response.renew_at.map(milliseconds_until) })
+        Ok(OpenedEphemeral {
+            value,
+            private: response.private,
+            renew_after: response.renew_at.map(milliseconds_until),
+        })
     })
 }
 
-pub(super) async fn renew(session: &Arc<Session>, type_name: &str, private: &[u8]) -> Result<Reply<OpenedEphemeral>> {
+pub(super) async fn renew(
+    session: &Arc<Session>,
+    type_name: &str,
+    private: &[u8],
+) -> Result<Reply<OpenedEphemeral>> {
     let lease = take_lease(session, type_name, private).await?;
-    let response = lease.plugin.call(rpc::RENEW, request(type_name, private)).await;
-    let private = response.as_ref().ok().and_then(|response| response.private.clone()).unwrap_or_else(|| private.to_vec());
+    let response = lease
+        .plugin
+        .call(rpc::RENEW, request(type_name, private))
+        .await;
+    let private = response
+        .as_ref()
+        .ok()
+        .and_then(|response| response.private.clone())
+        .unwrap_or_else(|| private.to_vec());
     lock(&session.ephemerals).push((request(type_name, &private), lease));
     let response = response?;
-    let renewed = OpenedEphemeral { value: Value::Null, private, renew_after: response.renew_at.map(milliseconds_until) };
+    let renewed = OpenedEphemeral {
+        value: Value::Null,
+        private,
+        renew_after: response.renew_at.map(milliseconds_until),
+    };
     reply::decoded(response.diagnostics, None, || Ok(renewed))
 }
 
-pub(super) async fn close(session: &Arc<Session>, type_name: &str, private: &[u8]) -> Result<Reply<()>> {
+pub(super) async fn close(
+    session: &Arc<Session>,
+    type_name: &str,
+    private: &[u8],
+) -> Result<Reply<()>> {
     let lease = take_lease(session, type_name, private).await?;
-    let response = lease.plugin.call_to_end(rpc::CLOSE, request(type_name, private)).await?;
-    lease.plugin.refusal().map_or_else(|| Ok(reply::done(response.diagnostics)), Err)
+    let response = lease
+        .plugin
+        .call_to_end(rpc::CLOSE, request(type_name, private))
+        .await?;
+    lease
+        .plugin
+        .refusal()
+        .map_or_else(|| Ok(reply::done(response.diagnostics)), Err)
 }
 
 /// The process that opened an ephemeral, or the current one if that has ended.
-async fn take_lease(session: &Arc<Session>, type_name: &str, private: &[u8]) -> Result<ProcessHandle> {
+async fn take_lease(
+    session: &Arc<Session>,
+    type_name: &str,
+    private: &[u8],
+) -> Result<ProcessHandle> {
     let wanted = request(type_name, private);
-    let opened = lock(&session.ephemerals).extract_if(.., |(open, _)| *open == wanted).next();
+    let opened = lock(&session.ephemerals)
+        .extract_if(.., |(open, _)| *open == wanted)
+        .next();
     match opened {
         Some((_, lease)) if !lease.plugin.has_ended() => Ok(lease),
         _ => session.lease().await,
@@ -53,10 +103,18 @@ async fn take_lease(session: &Arc<Session>, type_name: &str, private: &[u8]) -> 
 }
 
 fn request(type_name: &str, private: &[u8]) -> proto::EphemeralRequest {
-    proto::EphemeralRequest { type_name: type_name.to_owned(), private: private.to_vec() }
+    proto::EphemeralRequest {
+        type_name: type_name.to_owned(),
+        private: private.to_vec(),
+    }
 }
 
 fn milliseconds_until(time: proto::Timestamp) -> u64 {
-    let milliseconds = time.seconds.saturating_mul(1000).saturating_add(i64::from(time.nanos) / 1_000_000);
-    u64::try_from(milliseconds).unwrap_or_default().saturating_sub(Timestamp::now().0)
+    let milliseconds = time
+        .seconds
+        .saturating_mul(1000)
+        .saturating_add(i64::from(time.nanos) / 1_000_000);
+    u64::try_from(milliseconds)
+        .unwrap_or_default()
+        .saturating_sub(Timestamp::now().0)
 }

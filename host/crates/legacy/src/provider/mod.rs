@@ -33,7 +33,12 @@ pub(crate) struct BinaryProvider {
 impl BinaryProvider {
     pub(crate) fn new(sessions: Arc<Sessions>, schema: Arc<ProviderSchema>, allow: Allow) -> Self {
         let session = Mutex::new(sessions.get(&schema, &allow, &Value::Null));
-        Self { sessions, schema, allow, session }
+        Self {
+            sessions,
+            schema,
+            allow,
+            session,
+        }
     }
 
     fn session(&self) -> Arc<Session> {
@@ -42,11 +47,13 @@ impl BinaryProvider {
 
     /// Names the provider in a failure.
     async fn named<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T, ProviderFailure> {
-        call.await.map_err(|error| error.of(&self.sessions.program.name))
+        call.await
+            .map_err(|error| error.of(&self.sessions.program.name))
     }
 
     async fn resource<'a>(&'a self, type_name: &'a str) -> Result<Resource<'a>, ProviderFailure> {
-        self.named(Resource::new(self.session(), &self.schema, type_name)).await
+        self.named(Resource::new(self.session(), &self.schema, type_name))
+            .await
     }
 }
 
@@ -54,7 +61,11 @@ fn offered<'a, T>(schema: Option<&'a T>, what: &str, name: &str) -> Result<&'a T
     schema.ok_or_else(|| Error::unavailable(format!("has no {what} {name}")))
 }
 
-fn body_request(type_name: &str, schema: &ResourceSchema, config: &Value) -> Result<proto::BodyRequest> {
+fn body_request(
+    type_name: &str,
+    schema: &ResourceSchema,
+    config: &Value,
+) -> Result<proto::BodyRequest> {
     Ok(proto::BodyRequest {
         type_name: type_name.to_owned(),
         config: wire::encode_body(config, &schema.block)?,
@@ -70,8 +81,18 @@ impl Provider for BinaryProvider {
 
     async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()> {
         match subject {
-            Subject::Provider => self.named(self.sessions.get(&self.schema, &self.allow, config).validate_config()).await,
-            Subject::Body(kind, type_name) => self.named(queries::validate(&self.session(), kind, type_name, config)).await,
+            Subject::Provider => {
+                self.named(
+                    self.sessions
+                        .get(&self.schema, &self.allow, config)
+                        .validate_config(),
+                )
+                .await
+            }
+            Subject::Body(kind, type_name) => {
+                self.named(queries::validate(&self.session(), kind, type_name, config))
+                    .await
+            }
         }
     }
 
@@ -87,73 +108,117 @@ impl Provider for BinaryProvider {
     }
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
-        self.named(self.resource(&stored.type_name).await?.upgrade(stored)).await
+        self.named(self.resource(&stored.type_name).await?.upgrade(stored))
+            .await
     }
 
-    async fn read(&self, type_name: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
+    async fn read(
+        &self,
+        type_name: &str,
+        objects: &[CurrentObject],
+    ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         let resource = self.resource(type_name).await?;
-        self.named(try_join_all(objects.iter().map(|object| resource.read(object)))).await
+        self.named(try_join_all(
+            objects.iter().map(|object| resource.read(object)),
+        ))
+        .await
     }
 
-    async fn plan(&self, type_name: &str, requests: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
+    async fn plan(
+        &self,
+        type_name: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         let resource = self.resource(type_name).await?;
-        self.named(try_join_all(requests.iter().map(|request| resource.plan(request)))).await
+        self.named(try_join_all(
+            requests.iter().map(|request| resource.plan(request)),
+        ))
+        .await
     }
 
-    async fn apply(&self, type_name: &str, request: &ApplyRequest, _: Progress) -> Called<CurrentObject> {
-        self.named(self.resource(type_name).await?.apply(request)).await
+    async fn apply(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        _: Progress,
+    ) -> Called<CurrentObject> {
+        self.named(self.resource(type_name).await?.apply(request))
+            .await
     }
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {
-        self.named(self.resource(type_name).await?.import(id, None)).await
+        self.named(self.resource(type_name).await?.import(id, None))
+            .await
     }
 
     async fn import_identity(&self, type_name: &str, identity: &Value) -> Called<CurrentObject> {
-        self.named(self.resource(type_name).await?.import_identity(identity)).await
+        self.named(self.resource(type_name).await?.import_identity(identity))
+            .await
     }
 
     async fn move_state(&self, type_name: &str, source: &MoveRequest) -> Called<CurrentObject> {
-        self.named(self.resource(type_name).await?.move_state(source)).await
+        self.named(self.resource(type_name).await?.move_state(source))
+            .await
     }
 
     async fn list(&self, type_name: &str, request: &ListRequest) -> Called<Vec<ListedObject>> {
-        self.named(self.resource(type_name).await?.list(request)).await
+        self.named(self.resource(type_name).await?.list(request))
+            .await
     }
 
     async fn generate_config(&self, type_name: &str, object: &Value) -> Called<Option<Value>> {
-        self.named(self.resource(type_name).await?.generate_config(object)).await
+        self.named(self.resource(type_name).await?.generate_config(object))
+            .await
     }
 
     async fn read_data(&self, type_name: &str, config: &Value) -> Called<Value> {
-        self.named(queries::read_data(&self.session(), type_name, config)).await
+        self.named(queries::read_data(&self.session(), type_name, config))
+            .await
     }
 
     async fn call_function(&self, name: &str, arguments: &[Value]) -> Called<Value> {
-        self.named(queries::call_function(&self.session(), name, arguments)).await
+        self.named(queries::call_function(&self.session(), name, arguments))
+            .await
     }
 
     async fn open(&self, type_name: &str, config: &Value) -> Called<OpenedEphemeral> {
-        self.named(ephemerals::open(&self.session(), type_name, config)).await
+        self.named(ephemerals::open(&self.session(), type_name, config))
+            .await
     }
 
     async fn renew(&self, type_name: &str, private: &[u8]) -> Called<OpenedEphemeral> {
-        self.named(ephemerals::renew(&self.session(), type_name, private)).await
+        self.named(ephemerals::renew(&self.session(), type_name, private))
+            .await
     }
 
     async fn close(&self, type_name: &str, private: &[u8]) -> Called<()> {
-        self.named(ephemerals::close(&self.session(), type_name, private)).await
+        self.named(ephemerals::close(&self.session(), type_name, private))
+            .await
     }
 
     async fn validate_action(&self, type_name: &str, config: &Value) -> Called<()> {
-        self.named(actions::validate(&self.session(), type_name, config)).await
+        self.named(actions::validate(&self.session(), type_name, config))
+            .await
     }
 
     async fn plan_action(&self, type_name: &str, config: &Value) -> Called<()> {
-        self.named(actions::plan(&self.session(), type_name, config)).await
+        self.named(actions::plan(&self.session(), type_name, config))
+            .await
     }
 
-    async fn invoke_action(&self, type_name: &str, config: &Value, progress: Progress) -> Called<()> {
-        self.named(actions::invoke(&self.session(), type_name, config, progress)).await
+    async fn invoke_action(
+        &self,
+        type_name: &str,
+        config: &Value,
+        progress: Progress,
+    ) -> Called<()> {
+        self.named(actions::invoke(
+            &self.session(),
+            type_name,
+            config,
+            progress,
+        ))
+        .await
     }
 
     async fn stop(&self) {
@@ -165,11 +230,21 @@ impl Provider for BinaryProvider {
     }
 
     async fn account(&self) -> Called<Option<String>> {
-        crate::location::account(self, &self.sessions.program, &self.allow, &self.session().config).await
+        crate::location::account(
+            self,
+            &self.sessions.program,
+            &self.allow,
+            &self.session().config,
+        )
+        .await
     }
 
     fn traffic(&self) -> Option<Traffic> {
-        self.sessions.program.gateway.as_ref().map(|_| Observed::traffic(lock(&self.session().observed).iter().map(Arc::as_ref)))
+        self.sessions
+            .program
+            .gateway
+            .as_ref()
+            .map(|_| Observed::traffic(lock(&self.session().observed).iter().map(Arc::as_ref)))
     }
 
     fn has_legacy_types(&self, type_name: &str) -> bool {

@@ -13,37 +13,90 @@ use crate::{reply, rpc, wire};
 
 impl Resource<'_> {
     /// The private bytes that pravo stores: the provider's, the identity and the dynamic types.
-    pub(super) fn pack(&self, bytes: Vec<u8>, identity: Option<IdentityData>, dynamic_types: Types) -> Result<Vec<u8>> {
-        Ok(Private { bytes, identity: self.stored_identity(identity)?, dynamic_types }.encode())
+    pub(super) fn pack(
+        &self,
+        bytes: Vec<u8>,
+        identity: Option<IdentityData>,
+        dynamic_types: Types,
+    ) -> Result<Vec<u8>> {
+        Ok(Private {
+            bytes,
+            identity: self.stored_identity(identity)?,
+            dynamic_types,
+        }
+        .encode())
     }
 
-    pub(super) fn stored_identity(&self, identity: Option<IdentityData>) -> Result<Option<StoredIdentity>> {
-        let (Some(schema), Some(data)) = (&self.schema.identity_schema, identity.and_then(|identity| identity.data)) else { return Ok(None) };
+    pub(super) fn stored_identity(
+        &self,
+        identity: Option<IdentityData>,
+    ) -> Result<Option<StoredIdentity>> {
+        let (Some(schema), Some(data)) = (
+            &self.schema.identity_schema,
+            identity.and_then(|identity| identity.data),
+        ) else {
+            return Ok(None);
+        };
         let kind = schema.block.value_type();
         let value = wire::decode(Some(&data), &kind, &[])?;
-        // A planned identity that contains unknown values cannot be stored. The apply returns the final one.
-        Ok(json::encode_bytes(&value, &kind).ok().filter(|_| !value.is_null()).map(|json| StoredIdentity { version: schema.version, json }))
+        // A planned identity that contains unknown values cannot be stored. The apply returns the
+        // final one.
+        Ok(json::encode_bytes(&value, &kind)
+            .ok()
+            .filter(|_| !value.is_null())
+            .map(|json| StoredIdentity {
+                version: schema.version,
+                json,
+            }))
     }
 
     /// The inverse of [`Self::pack`], with the identity in the current version of its schema.
-    pub(super) async fn unpack(&self, private: &[u8]) -> Result<(Vec<u8>, Option<IdentityData>, Types)> {
-        let Private { bytes, identity, dynamic_types } = Private::decode(private);
-        let (Some(schema), Some(stored)) = (&self.schema.identity_schema, identity) else { return Ok((bytes, None, dynamic_types)) };
-        let unusable = |problem: String| Error::unavailable(format!("cannot use the stored identity: {problem}"));
+    pub(super) async fn unpack(
+        &self,
+        private: &[u8],
+    ) -> Result<(Vec<u8>, Option<IdentityData>, Types)> {
+        let Private {
+            bytes,
+            identity,
+            dynamic_types,
+        } = Private::decode(private);
+        let (Some(schema), Some(stored)) = (&self.schema.identity_schema, identity) else {
+            return Ok((bytes, None, dynamic_types));
+        };
+        let unusable = |problem: String| {
+            Error::unavailable(format!("cannot use the stored identity: {problem}"))
+        };
         let identity = match stored.version.cmp(&schema.version) {
             Ordering::Greater => {
-                return Err(unusable(format!("a newer version wrote it (schema {}, this one knows {})", stored.version, schema.version)));
+                return Err(unusable(format!(
+                    "a newer version wrote it (schema {}, this one knows {})",
+                    stored.version, schema.version
+                )));
             }
             Ordering::Equal => {
                 let kind = schema.block.value_type();
-                let mut raw = pravo_model::json::parse(&stored.json).map_err(|error| unusable(error.to_string()))?;
+                let mut raw = pravo_model::json::parse(&stored.json)
+                    .map_err(|error| unusable(error.to_string()))?;
                 wire::prune(&mut raw, &kind);
-                let value = json::decode(&raw, &kind).map_err(|error| unusable(error.to_string()))?;
-                Some(IdentityData { data: wire::encode(&value, &kind)? })
+                let value =
+                    json::decode(&raw, &kind).map_err(|error| unusable(error.to_string()))?;
+                Some(IdentityData {
+                    data: wire::encode(&value, &kind)?,
+                })
             }
             Ordering::Less => {
-                let response = self.lease.plugin.call(rpc::UPGRADE_IDENTITY, self.upgrade_request(stored.version, stored.json)).await?;
-                reply::require_success(&response.diagnostics, "cannot upgrade the stored identity")?;
+                let response = self
+                    .lease
+                    .plugin
+                    .call(
+                        rpc::UPGRADE_IDENTITY,
+                        self.upgrade_request(stored.version, stored.json),
+                    )
+                    .await?;
+                reply::require_success(
+                    &response.diagnostics,
+                    "cannot upgrade the stored identity",
+                )?;
                 response.identity
             }
         };
@@ -51,6 +104,8 @@ impl Resource<'_> {
     }
 
     pub(super) fn types_in(&self, answer: Option<DynamicValue>) -> Types {
-        answer.and_then(|answer| dynamic::types_in(&answer, &self.schema.block)).unwrap_or_default()
+        answer
+            .and_then(|answer| dynamic::types_in(&answer, &self.schema.block))
+            .unwrap_or_default()
     }
 }

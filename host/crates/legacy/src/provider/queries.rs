@@ -13,20 +13,46 @@ use crate::inputs::Owner;
 use crate::session::Session;
 use crate::{proto, reply, rpc, wire};
 
-pub(super) async fn validate(session: &Arc<Session>, kind: Kind, type_name: &str, config: &Value) -> Result<Reply<()>> {
+pub(super) async fn validate(
+    session: &Arc<Session>,
+    kind: Kind,
+    type_name: &str,
+    config: &Value,
+) -> Result<Reply<()>> {
     let method = match kind {
         Kind::Resource => rpc::VALIDATE_RESOURCE,
         Kind::Data => rpc::VALIDATE_DATA,
         Kind::Ephemeral => rpc::VALIDATE_EPHEMERAL,
     };
-    let request = body_request(type_name, offered(session.schema.get(kind, type_name), "type", type_name)?, config)?;
+    let request = body_request(
+        type_name,
+        offered(session.schema.get(kind, type_name), "type", type_name)?,
+        config,
+    )?;
     let lease = session.lease().await?;
-    let validate = async { Ok(reply::done(lease.plugin.call(method, request).await?.diagnostics)) };
-    reply::unless_refused(session.check(&lease, Owner::Body(kind, type_name), config), validate).await
+    let validate = async {
+        Ok(reply::done(
+            lease.plugin.call(method, request).await?.diagnostics,
+        ))
+    };
+    reply::unless_refused(
+        session.check(&lease, Owner::Body(kind, type_name), config),
+        validate,
+    )
+    .await
 }
 
-pub(super) async fn read_data(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<Value>> {
-    let block = &offered(session.schema.get(Kind::Data, type_name), "data source", type_name)?.block;
+pub(super) async fn read_data(
+    session: &Arc<Session>,
+    type_name: &str,
+    config: &Value,
+) -> Result<Reply<Value>> {
+    let block = &offered(
+        session.schema.get(Kind::Data, type_name),
+        "data source",
+        type_name,
+    )?
+    .block;
     let request = proto::ReadDataRequest {
         type_name: type_name.to_owned(),
         config: wire::encode_body(config, block)?,
@@ -46,24 +72,70 @@ pub(super) async fn read_data(session: &Arc<Session>, type_name: &str, config: &
     Ok(session.warned(&lease, reply))
 }
 
-pub(super) async fn call_function(session: &Arc<Session>, name: &str, arguments: &[Value]) -> Result<Reply<Value>> {
+pub(super) async fn call_function(
+    session: &Arc<Session>,
+    name: &str,
+    arguments: &[Value],
+) -> Result<Reply<Value>> {
     let function = offered(session.schema.functions.get(name), "function", name)?;
     let parameters = &function.parameters;
     if arguments.len() != parameters.len() {
-        return Err(Error::unavailable(format!("takes {} arguments for {name}, not {}", parameters.len(), arguments.len())));
+        return Err(Error::unavailable(format!(
+            "takes {} arguments for {name}, not {}",
+            parameters.len(),
+            arguments.len()
+        )));
     }
-    let is_variadic = session.schema.terraform.as_ref().is_some_and(|features| features.variadic.contains(name));
-    let mut typed: Vec<(&Value, &Type)> = arguments.iter().zip(parameters.iter().map(|parameter| &parameter.kind)).collect();
+    let is_variadic = session
+        .schema
+        .terraform
+        .as_ref()
+        .is_some_and(|features| features.variadic.contains(name));
+    let mut typed: Vec<(&Value, &Type)> = arguments
+        .iter()
+        .zip(parameters.iter().map(|parameter| &parameter.kind))
+        .collect();
     if let Some((rest, Type::List(element))) = typed.pop_if(|_| is_variadic) {
-        typed.extend(rest.as_list().unwrap_or_default().iter().map(|argument| (argument, &**element)));
+        typed.extend(
+            rest.as_list()
+                .unwrap_or_default()
+                .iter()
+                .map(|argument| (argument, &**element)),
+        );
     }
-    let arguments = typed.into_iter().filter_map(|(argument, kind)| wire::encode(argument, kind).transpose()).collect::<Result<_>>()?;
-    let response = session.lease().await?.plugin.call(rpc::CALL_FUNCTION, proto::FunctionRequest { name: name.to_owned(), arguments }).await?;
+    let arguments = typed
+        .into_iter()
+        .filter_map(|(argument, kind)| wire::encode(argument, kind).transpose())
+        .collect::<Result<_>>()?;
+    let response = session
+        .lease()
+        .await?
+        .plugin
+        .call(
+            rpc::CALL_FUNCTION,
+            proto::FunctionRequest {
+                name: name.to_owned(),
+                arguments,
+            },
+        )
+        .await?;
     let Some(error) = response.error else {
-        return wire::decode(response.result.as_ref(), &function.result, &[]).inspect(|result| session.receive(result)).map(Reply::of);
+        return wire::decode(response.result.as_ref(), &function.result, &[])
+            .inspect(|result| session.receive(result))
+            .map(Reply::of);
     };
-    let blamed = error.function_argument.and_then(|index| parameters.get(usize::try_from(index).ok()?).or(parameters.last()));
-    let mut reply = reply::new(None, vec![proto::Diagnostic { summary: error.text, ..proto::Diagnostic::default() }]);
+    let blamed = error.function_argument.and_then(|index| {
+        parameters
+            .get(usize::try_from(index).ok()?)
+            .or(parameters.last())
+    });
+    let mut reply = reply::new(
+        None,
+        vec![proto::Diagnostic {
+            summary: error.text,
+            ..proto::Diagnostic::default()
+        }],
+    );
     if let (Some(diagnostic), Some(parameter)) = (reply.diagnostics.first_mut(), blamed) {
         diagnostic.path = Path::attribute(parameter.name.as_str());
     }

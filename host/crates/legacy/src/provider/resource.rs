@@ -29,23 +29,43 @@ pub(super) struct Resource<'a> {
 }
 
 impl<'a> Resource<'a> {
-    pub(super) async fn new(session: Arc<Session>, schema: &'a ProviderSchema, name: &'a str) -> Result<Self> {
+    pub(super) async fn new(
+        session: Arc<Session>,
+        schema: &'a ProviderSchema,
+        name: &'a str,
+    ) -> Result<Self> {
         let schema = offered(schema.get(Kind::Resource, name), "resource type", name)?;
-        let kind = Arc::clone(lock(&session.types).entry(name.to_owned()).or_insert_with(|| Arc::new(schema.block.value_type())));
-        Ok(Self { lease: session.lease().await?, session, name, schema, kind })
+        let kind = Arc::clone(
+            lock(&session.types)
+                .entry(name.to_owned())
+                .or_insert_with(|| Arc::new(schema.block.value_type())),
+        );
+        Ok(Self {
+            lease: session.lease().await?,
+            session,
+            name,
+            schema,
+            kind,
+        })
     }
 
     pub(super) async fn upgrade(&self, stored: &StoredObject) -> Result<Reply<Value>> {
-        let unreadable = |error| Error::unavailable(format!("cannot use a record that is not JSON: {error}"));
+        let unreadable =
+            |error| Error::unavailable(format!("cannot use a record that is not JSON: {error}"));
         let mut raw = pravo_model::json::parse(&stored.json).map_err(unreadable)?;
         if stored.version == self.schema.version {
             wire::prune(&mut raw, &self.kind);
         }
         let spelled = json::decode(&raw, &self.kind).unwrap_or_default();
         self.give(&spelled);
-        let request = self.upgrade_request(stored.version, wire::normalize_json(raw).to_string().into_bytes());
+        let request = self.upgrade_request(
+            stored.version,
+            wire::normalize_json(raw).to_string().into_bytes(),
+        );
         let response = self.lease.plugin.call(rpc::UPGRADE, request).await?;
-        reply::decoded(response.diagnostics, None, || self.decode(response.value.as_ref(), &[&spelled]))
+        reply::decoded(response.diagnostics, None, || {
+            self.decode(response.value.as_ref(), &[&spelled])
+        })
     }
 
     pub(super) async fn read(&self, object: &CurrentObject) -> Result<Reply<CurrentObject>> {
@@ -64,22 +84,37 @@ impl<'a> Resource<'a> {
         let mut reply = reply::decoded(response.diagnostics, response.deferred, || {
             let mut value = self.decode(response.new_state.as_ref(), &[&object.value])?;
             marked = self.remove_marks(&mut value, &[&object.value]);
-            let (bytes, identity) = self.unmarked((response.private, response.new_identity), (private, identity));
-            Ok(CurrentObject { value, private: self.pack(bytes, identity, self.types_in(response.new_state))? })
+            let (bytes, identity) = self.unmarked(
+                (response.private, response.new_identity),
+                (private, identity),
+            );
+            Ok(CurrentObject {
+                value,
+                private: self.pack(bytes, identity, self.types_in(response.new_state))?,
+            })
         })?;
         // An error would also keep the object from being destroyed.
-        reply.diagnostics.extend(marked.map(|error| error.of(self.session.provider_name())).map(|failure| ProviderDiagnostic {
-            error: false,
-            summary: failure.message,
-            detail: format!("pravo keeps the recorded value, if there is one, and cannot tell whether it has changed. {}", failure.detail),
-            path: Path::root(),
-        }));
+        reply.diagnostics.extend(
+            marked
+                .map(|error| error.of(self.session.provider_name()))
+                .map(|failure| ProviderDiagnostic {
+                    error: false,
+                    summary: failure.message,
+                    detail: format!(
+                        "pravo keeps the recorded value, if there is one, and cannot tell whether \
+                         it has changed. {}",
+                        failure.detail
+                    ),
+                    path: Path::root(),
+                }),
+        );
         Ok(self.session.warned(&self.lease, reply))
     }
 
     pub(super) async fn plan(&self, asked: &PlanRequest) -> Result<Reply<PlannedObject>> {
         let (prior_private, identity, types) = self.unpack(&asked.private).await?;
-        // The second plan of a replacement carries the private bytes of the first, but it is for a different object.
+        // The second plan of a replacement carries the private bytes of the first, but it is for a
+        // different object.
         let identity = identity.filter(|_| !asked.prior.is_null());
         let mut unconfigured = types.clone();
         unconfigured.retain(|name, _| asked.config.attribute(name).is_null());
@@ -98,16 +133,30 @@ impl<'a> Resource<'a> {
         let response = self.lease.plugin.call(rpc::PLAN, request).await?;
         self.note_sdk(response.legacy_type_system);
         let reply = reply::decoded(response.diagnostics, response.deferred, || {
-            let planned = self.decode_checked(response.planned_state.as_ref(), &[&asked.prior, &asked.config])?;
-            let paths = response.requires_replace.into_iter().map(|path| respell_path(reply::path(path), &[&planned, &asked.prior]));
+            let planned = self.decode_checked(
+                response.planned_state.as_ref(),
+                &[&asked.prior, &asked.config],
+            )?;
+            let paths = response
+                .requires_replace
+                .into_iter()
+                .map(|path| respell_path(reply::path(path), &[&planned, &asked.prior]));
             let mut requires_replace: Vec<Path> = paths.collect();
             requires_replace.sort();
-            // The apply also receives the prior value, which may have a type for an attribute whose planned value is unknown.
-            let types = types.into_iter().chain(self.types_in(response.planned_state)).collect();
+            // The apply also receives the prior value, which may have a type for an attribute whose
+            // planned value is unknown.
+            let types = types
+                .into_iter()
+                .chain(self.types_in(response.planned_state))
+                .collect();
             Ok(PlannedObject {
                 planned,
                 requires_replace,
-                private: self.pack(response.planned_private, response.planned_identity.or(identity), types)?,
+                private: self.pack(
+                    response.planned_private,
+                    response.planned_identity.or(identity),
+                    types,
+                )?,
             })
         })?;
         Ok(self.session.warned(&self.lease, reply))
@@ -129,51 +178,100 @@ impl<'a> Resource<'a> {
         let permit = self.lease.plugin.allow_writes()?;
         let mut response = self.lease.plugin.call_to_end(rpc::APPLY, request).await?;
         drop(permit);
-        (response.private, response.new_identity) = self.unmarked((response.private, response.new_identity), (planned_private, identity));
-        let mut reply = self.session.warned(&self.lease, self.applied(asked, response)?);
-        let marked = reply.value.as_mut().and_then(|object| self.remove_marks(&mut object.value, &[&asked.planned, &asked.prior]));
+        (response.private, response.new_identity) = self.unmarked(
+            (response.private, response.new_identity),
+            (planned_private, identity),
+        );
+        let mut reply = self
+            .session
+            .warned(&self.lease, self.applied(asked, response)?);
+        let marked = reply.value.as_mut().and_then(|object| {
+            self.remove_marks(&mut object.value, &[&asked.planned, &asked.prior])
+        });
         Ok(match self.lease.plugin.refusal().or(marked) {
             Some(doubt) => reply.doubted(doubt.of(self.session.provider_name())),
             None => reply,
         })
     }
 
-    fn applied(&self, asked: &ApplyRequest, response: proto::ApplyResponse) -> Result<Reply<CurrentObject>> {
+    fn applied(
+        &self,
+        asked: &ApplyRequest,
+        response: proto::ApplyResponse,
+    ) -> Result<Reply<CurrentObject>> {
         self.note_sdk(response.legacy_type_system);
         let mut reply = reply::new(None, response.diagnostics);
-        if reply.has_errors() && response.new_state.as_ref().is_none_or(|state| *state == DynamicValue::default()) {
+        if reply.has_errors()
+            && response
+                .new_state
+                .as_ref()
+                .is_none_or(|state| *state == DynamicValue::default())
+        {
             return Ok(reply);
         }
-        let said = || reply.diagnostics.iter().map(|diagnostic| diagnostic.summary.as_str()).collect::<Vec<_>>().join("\n");
-        let value = self.decode(response.new_state.as_ref(), &[&asked.planned, &asked.prior]).map_err(|error| error.with_detail(said()))?;
+        let said = || {
+            reply
+                .diagnostics
+                .iter()
+                .map(|diagnostic| diagnostic.summary.as_str())
+                .collect::<Vec<_>>()
+                .join("\n")
+        };
+        let value = self
+            .decode(response.new_state.as_ref(), &[&asked.planned, &asked.prior])
+            .map_err(|error| error.with_detail(said()))?;
         // The object exists, so it is recorded even if its identity is broken.
-        let identity = self.stored_identity(response.new_identity).unwrap_or_else(|error| {
-            reply.diagnostics.extend(Reply::<()>::error(format!("for the identity, the provider {}", error.message)).diagnostics);
-            None
-        });
+        let identity = self
+            .stored_identity(response.new_identity)
+            .unwrap_or_else(|error| {
+                reply.diagnostics.extend(
+                    Reply::<()>::error(format!("for the identity, the provider {}", error.message))
+                        .diagnostics,
+                );
+                None
+            });
         reply.value = Some(CurrentObject {
             value,
-            private: Private { bytes: response.private, identity, dynamic_types: self.types_in(response.new_state) }.encode(),
+            private: Private {
+                bytes: response.private,
+                identity,
+                dynamic_types: self.types_in(response.new_state),
+            }
+            .encode(),
         });
         Ok(reply)
     }
 
-    /// Replaces the placeholders and masked credentials in an object that has to be recorded. Returns the error that names them.
+    /// Replaces the placeholders and masked credentials in an object that has to be recorded.
+    /// Returns the error that names them.
     fn remove_marks(&self, object: &mut Value, fallbacks: &[&Value]) -> Option<Error> {
         let error = self.session.check_result(object).err()?;
         *object = placeholder::without_marks(object, fallbacks);
         // This puts sets back in order.
-        if let Ok(normal) = self.encode(object).and_then(|encoded| self.decode(encoded.as_ref(), fallbacks)) {
+        if let Ok(normal) = self
+            .encode(object)
+            .and_then(|encoded| self.decode(encoded.as_ref(), fallbacks))
+        {
             *object = normal;
         }
         Some(error)
     }
 
-    /// The private bytes and the identity of a response, or those of its request in place of any that have a mark or are missing.
+    /// The private bytes and the identity of a response, or those of its request in place of any
+    /// that have a mark or are missing.
     fn unmarked(&self, (bytes, identity): Attachments, sent: Attachments) -> Attachments {
-        let is_marked = |bytes: &[u8]| self.session.is_behind_gateway() && placeholder::is_in(bytes);
-        let identity = identity.filter(|identity| !identity.data.as_ref().is_some_and(|data| is_marked(&data.msgpack) || is_marked(&data.json)));
-        (if is_marked(&bytes) { sent.0 } else { bytes }, identity.or(sent.1))
+        let is_marked =
+            |bytes: &[u8]| self.session.is_behind_gateway() && placeholder::is_in(bytes);
+        let identity = identity.filter(|identity| {
+            !identity
+                .data
+                .as_ref()
+                .is_some_and(|data| is_marked(&data.msgpack) || is_marked(&data.json))
+        });
+        (
+            if is_marked(&bytes) { sent.0 } else { bytes },
+            identity.or(sent.1),
+        )
     }
 
     pub(super) fn give(&self, value: &Value) {
@@ -199,12 +297,20 @@ impl<'a> Resource<'a> {
     }
 
     /// Decodes a result that must not contain a placeholder or a masked credential.
-    pub(super) fn decode_checked(&self, encoded: Option<&DynamicValue>, sent: &[&Value]) -> Result<Value> {
+    pub(super) fn decode_checked(
+        &self,
+        encoded: Option<&DynamicValue>,
+        sent: &[&Value],
+    ) -> Result<Value> {
         let object = self.decode(encoded, sent)?;
         self.session.check_result(&object).map(|()| object)
     }
 
     pub(super) fn upgrade_request(&self, version: u64, json: Vec<u8>) -> proto::UpgradeRequest {
-        proto::UpgradeRequest { type_name: self.name.to_owned(), version: version.cast_signed(), raw: Some(proto::RawState { json }) }
+        proto::UpgradeRequest {
+            type_name: self.name.to_owned(),
+            version: version.cast_signed(),
+            raw: Some(proto::RawState { json }),
+        }
     }
 }

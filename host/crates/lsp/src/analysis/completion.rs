@@ -1,7 +1,8 @@
 //! Completes labels, references, values and import paths.
 //!
-//! Outside strings, a made-up ending is added to the word at the cursor before the file is parsed. That turns an empty place or a keyword
-//! into an identifier, whose role in the tree says what can be written there.
+//! Outside strings, a made-up ending is added to the word at the cursor before the file is parsed.
+//! That turns an empty place or a keyword into an identifier, whose role in the tree says what can
+//! be written there.
 
 use std::ops::Range;
 use std::path::Path;
@@ -25,25 +26,59 @@ const ENDING: &str = "atCursor";
 /// The most types of a provider that are decoded for their documentation.
 const DESCRIBED_TYPES: usize = 64;
 
-const PREDECLARED_FUNCTIONS: [&str; 11] = ["and", "close", "div", "error", "len", "matchIf", "matchN", "mod", "or", "quo", "rem"];
+const PREDECLARED_FUNCTIONS: [&str; 11] = [
+    "and", "close", "div", "error", "len", "matchIf", "matchN", "mod", "or", "quo", "rem",
+];
 
 impl Snapshot {
-    pub(crate) fn completions(&self, context: &dyn Context, file: &Path, offset: usize) -> Completions {
-        let found = self.text(file).filter(|text| text.is_char_boundary(offset)).and_then(|text| match place(text, offset)? {
-            Place::Word(range) => Some(Completions { items: self.complete_word(context, file, &range)?, range }),
-            Place::String(range) => Some(Completions { items: self.complete_string(context, file, range.start - 1)?, range }),
-        });
-        found.unwrap_or(Completions { range: offset..offset, items: Vec::new() })
+    pub(crate) fn completions(
+        &self,
+        context: &dyn Context,
+        file: &Path,
+        offset: usize,
+    ) -> Completions {
+        let found = self
+            .text(file)
+            .filter(|text| text.is_char_boundary(offset))
+            .and_then(|text| match place(text, offset)? {
+                Place::Word(range) => Some(Completions {
+                    items: self.complete_word(context, file, &range)?,
+                    range,
+                }),
+                Place::String(range) => Some(Completions {
+                    items: self.complete_string(context, file, range.start - 1)?,
+                    range,
+                }),
+            });
+        found.unwrap_or(Completions {
+            range: offset..offset,
+            items: Vec::new(),
+        })
     }
 
-    fn complete_word(&self, context: &dyn Context, file: &Path, word: &Range<usize>) -> Option<Vec<Completion>> {
+    fn complete_word(
+        &self,
+        context: &dyn Context,
+        file: &Path,
+        word: &Range<usize>,
+    ) -> Option<Vec<Completion>> {
         let (before, after) = self.text(file)?.split_at_checked(word.end)?;
         let next = after.trim_start_matches([' ', '\t']);
-        let starts_field = next.split_once(':').is_some_and(|(label, _)| !label.is_empty() && label.chars().all(is_in_word));
-        let edited = self.edited(file, [before, ENDING, if starts_field { "," } else { "" }, after].concat(), word.start);
+        let starts_field = next
+            .split_once(':')
+            .is_some_and(|(label, _)| !label.is_empty() && label.chars().all(is_in_word));
+        let edited = self.edited(
+            file,
+            [before, ENDING, if starts_field { "," } else { "" }, after].concat(),
+            word.start,
+        );
         let node = edited.tree(file)?.name_at(word.end + 1)?;
         let packages = Packages::new();
-        let mut list = List { graph: Graph::new(&edited, context, &packages), cursor: node, items: Vec::new() };
+        let mut list = List {
+            graph: Graph::new(&edited, context, &packages),
+            cursor: node,
+            items: Vec::new(),
+        };
         match node.kind() {
             Kind::Select { operand, .. } => list.members(node.at(*operand)),
             Kind::Field(_) => list.labels(node.parent()?, ""),
@@ -54,15 +89,26 @@ impl Snapshot {
     }
 
     /// `start` is the offset of the opening quotation mark.
-    fn complete_string(&self, context: &dyn Context, file: &Path, start: usize) -> Option<Vec<Completion>> {
+    fn complete_string(
+        &self,
+        context: &dyn Context,
+        file: &Path,
+        start: usize,
+    ) -> Option<Vec<Completion>> {
         let node = self.tree(file)?.all().rfind(|node| match node.kind() {
             Kind::Literal(_) => node.range.start == start,
             Kind::Select { name, .. } => name.start == start,
-            Kind::Variable(variable) => matches!(variable.binding, Binding::Import(_)) && node.range.contains(&start),
+            Kind::Variable(variable) => {
+                matches!(variable.binding, Binding::Import(_)) && node.range.contains(&start)
+            }
             _ => false,
         })?;
         let packages = Packages::new();
-        let mut list = List { graph: Graph::new(self, context, &packages), cursor: node, items: Vec::new() };
+        let mut list = List {
+            graph: Graph::new(self, context, &packages),
+            cursor: node,
+            items: Vec::new(),
+        };
         match node.kind() {
             Kind::Select { operand, .. } => list.members(node.at(*operand)),
             Kind::Variable(_) => list.import_paths(),
@@ -84,38 +130,71 @@ pub(crate) fn is_in_word(c: char) -> bool {
 }
 
 fn place(text: &str, offset: usize) -> Option<Place> {
-    if let Some(token) = tokens(text).take_while(|token| token.range.start < offset).last().filter(|token| offset <= token.range.end) {
+    if let Some(token) = tokens(text)
+        .take_while(|token| token.range.start < offset)
+        .last()
+        .filter(|token| offset <= token.range.end)
+    {
         let (written, is_inside) = (text.get(token.range.clone())?, offset < token.range.end);
         match token.kind {
-            TokenKind::Comment | TokenKind::Attribute | TokenKind::Integer | TokenKind::Float => return None,
+            TokenKind::Comment | TokenKind::Attribute | TokenKind::Integer | TokenKind::Float => {
+                return None;
+            }
             TokenKind::Interpolation if is_inside => return None,
             TokenKind::String => {
-                let end = token.range.end - usize::from(is_terminated(written) || written.ends_with('\r'));
+                let end = token.range.end
+                    - usize::from(is_terminated(written) || written.ends_with('\r'));
                 let is_simple = written.starts_with('"') && !written.starts_with("\"\"\"");
-                return (is_simple && offset <= end).then_some(Place::String(token.range.start + 1..end));
+                return (is_simple && offset <= end)
+                    .then_some(Place::String(token.range.start + 1..end));
             }
             _ => {}
         }
     }
     let (before, after) = text.split_at_checked(offset)?;
-    Some(Place::Word(before.trim_end_matches(is_in_word).len()..text.len() - after.trim_start_matches(is_in_word).len()))
+    Some(Place::Word(
+        before.trim_end_matches(is_in_word).len()
+            ..text.len() - after.trim_start_matches(is_in_word).len(),
+    ))
 }
 
 /// Adapts an item to a place between quotation marks, if it can be written there.
 fn inside_quotes(item: Completion) -> Option<Completion> {
-    if let Some(inner) = item.text.strip_prefix('"').and_then(|text| text.strip_suffix('"')) {
-        return Some(Completion { label: inner.to_owned(), text: inner.to_owned(), ..item });
+    if let Some(inner) = item
+        .text
+        .strip_prefix('"')
+        .and_then(|text| text.strip_suffix('"'))
+    {
+        return Some(Completion {
+            label: inner.to_owned(),
+            text: inner.to_owned(),
+            ..item
+        });
     }
     (item.kind != NameKind::Value && literal::is_plain_label(&item.text)).then_some(item)
 }
 
 fn item(label: &str, text: String, facts: &Facts) -> Completion {
     let (kind, detail, documentation) = (facts.kind(), facts.detail(), facts.markdown());
-    Completion { label: label.to_owned(), text, kind, detail, documentation, is_deprecated: facts.deprecation.is_some() }
+    Completion {
+        label: label.to_owned(),
+        text,
+        kind,
+        detail,
+        documentation,
+        is_deprecated: facts.deprecation.is_some(),
+    }
 }
 
 fn plain_item(text: &str, kind: NameKind) -> Completion {
-    item(text, text.to_owned(), &Facts { kind: Some(kind), ..Facts::default() })
+    item(
+        text,
+        text.to_owned(),
+        &Facts {
+            kind: Some(kind),
+            ..Facts::default()
+        },
+    )
 }
 
 /// The items for one place.
@@ -133,8 +212,12 @@ impl<'a> List<'a> {
                 self.labels(parent, ": ");
                 let vertex = self.graph.home(parent);
                 if self.graph.shapes(vertex).is_empty() {
-                    let is_element = parent.parent().is_some_and(|around| matches!(around.kind(), Kind::Comprehension(_)));
-                    self.names_in_scope(scope, |kind| is_element || !matches!(kind, NameKind::Field | NameKind::Resource));
+                    let is_element = parent
+                        .parent()
+                        .is_some_and(|around| matches!(around.kind(), Kind::Comprehension(_)));
+                    self.names_in_scope(scope, |kind| {
+                        is_element || !matches!(kind, NameKind::Field | NameKind::Resource)
+                    });
                 }
                 return;
             }
@@ -146,8 +229,10 @@ impl<'a> List<'a> {
             _ => self.values(),
         }
         self.names_in_scope(scope, |_| true);
-        self.items.extend(PREDECLARED_TYPES.map(|name| plain_item(name, NameKind::Type)));
-        self.items.extend(PREDECLARED_FUNCTIONS.map(|name| plain_item(name, NameKind::Function)));
+        self.items
+            .extend(PREDECLARED_TYPES.map(|name| plain_item(name, NameKind::Type)));
+        self.items
+            .extend(PREDECLARED_FUNCTIONS.map(|name| plain_item(name, NameKind::Function)));
     }
 
     /// The fields that can still be set in the struct that a node is unified into.
@@ -158,17 +243,38 @@ impl<'a> List<'a> {
         for key in self.graph.keys(vertex) {
             let field = self.graph.child(vertex, key.clone());
             let declarations = self.graph.declarations(field);
-            let written: Vec<Node<'a>> = declarations.iter().copied().filter(|node| self.graph.home(*node) == field).collect();
-            is_group = is_group || vertex != self.graph.root && self.graph.shapes(field).iter().any(|shape| shape.body().is_some());
+            let written: Vec<Node<'a>> = declarations
+                .iter()
+                .copied()
+                .filter(|node| self.graph.home(*node) == field)
+                .collect();
+            is_group = is_group
+                || vertex != self.graph.root
+                    && self
+                        .graph
+                        .shapes(field)
+                        .iter()
+                        .any(|shape| shape.body().is_some());
             // `a: b: 1` leaves room for `a: c: 2`.
-            let is_set = written.iter().any(|node| *node == self.cursor || !is_shorthand(*node));
+            let is_set = written
+                .iter()
+                .any(|node| *node == self.cursor || !is_shorthand(*node));
             let is_own = declarations.iter().any(|node| self.graph.is_own(*node));
-            if is_set || key.name.ends_with(ENDING) || key.is_definition() || key.is_hidden() && !is_own {
+            if is_set
+                || key.name.ends_with(ENDING)
+                || key.is_definition()
+                || key.is_hidden() && !is_own
+            {
                 continue;
             }
             let facts = self.graph.describe(field);
             if facts.presence != Presence::ReadOnly {
-                let rank = (!written.is_empty(), facts.presence, facts.deprecation.is_some(), key.name.starts_with('$'));
+                let rank = (
+                    !written.is_empty(),
+                    facts.presence,
+                    facts.deprecation.is_some(),
+                    key.name.starts_with('$'),
+                );
                 found.push((rank, item(&key.name, key.written() + colon, &facts)));
             }
         }
@@ -178,33 +284,72 @@ impl<'a> List<'a> {
         if is_group && !self.graph.keys(vertex).contains(&from) {
             let group = self.graph.meta("#Group");
             let field = self.graph.child(group, from.clone());
-            self.items.push(item(&from.name, from.written() + colon, &self.graph.describe(field)));
+            self.items.push(item(
+                &from.name,
+                from.written() + colon,
+                &self.graph.describe(field),
+            ));
         }
     }
 
     /// The fields that can be selected from an operand.
     fn members(&mut self, operand: Node<'a>) {
-        let Some(vertex) = self.graph.meaning(operand) else { return };
+        let Some(vertex) = self.graph.meaning(operand) else {
+            return;
+        };
         let vertex = self.graph.canonical(vertex);
         let keys = self.graph.keys(vertex);
-        let holder = self.graph.shapes(vertex).into_iter().find_map(|shape| if let Shape::Holder(_, holder) = shape { Some(holder) } else { None });
+        let holder = self.graph.shapes(vertex).into_iter().find_map(|shape| {
+            if let Shape::Holder(_, holder) = shape {
+                Some(holder)
+            } else {
+                None
+            }
+        });
         if let Some(holder) = holder.filter(|_| keys.len() > DESCRIBED_TYPES) {
-            let facts = Facts { kind: Some(NameKind::Type), type_name: holder.noun().to_owned(), ..Facts::default() };
-            return self.items.extend(keys.iter().map(|key| item(&key.name, key.written(), &facts)));
+            let facts = Facts {
+                kind: Some(NameKind::Type),
+                type_name: holder.noun().to_owned(),
+                ..Facts::default()
+            };
+            return self.items.extend(
+                keys.iter()
+                    .map(|key| item(&key.name, key.written(), &facts)),
+            );
         }
         let mut found = Vec::new();
         for key in &keys {
             let field = self.graph.child(vertex, key.clone());
             if self.can_select(key, field) {
                 let facts = self.graph.describe(field);
-                found.push(((facts.deprecation.is_some(), key.name.starts_with('$')), item(&key.name, key.written(), &facts)));
+                found.push((
+                    (facts.deprecation.is_some(), key.name.starts_with('$')),
+                    item(&key.name, key.written(), &facts),
+                ));
             }
         }
-        let evaluated = self.graph.path(vertex).ok().filter(|_| !self.graph.is_sensitive(vertex));
-        for field in evaluated.map(|path| self.graph.context.fields(&path)).unwrap_or_default() {
+        let evaluated = self
+            .graph
+            .path(vertex)
+            .ok()
+            .filter(|_| !self.graph.is_sensitive(vertex));
+        for field in evaluated
+            .map(|path| self.graph.context.fields(&path))
+            .unwrap_or_default()
+        {
             let key = Key::regular(&field.name);
             if keys.binary_search(&key).is_err() {
-                found.push(((false, false), item(&key.name, key.written(), &Facts { type_name: field.kind, ..Facts::default() })));
+                found.push((
+                    (false, false),
+                    item(
+                        &key.name,
+                        key.written(),
+                        &Facts {
+                            type_name: field.kind,
+                            ..Facts::default()
+                        },
+                    ),
+                ));
             }
         }
         found.sort_by_key(|(rank, _)| *rank);
@@ -214,62 +359,129 @@ impl<'a> List<'a> {
     /// Leaves out the hidden fields of other packages, and meta fields that are not set.
     fn can_select(&mut self, key: &Key, field: Vertex) -> bool {
         let declarations = self.graph.declarations(field);
-        let is_optional = |node: &Node<'a>| node.field().is_some_and(|field| field.constraint.is_some());
-        let is_unset_meta = key.name.starts_with('$') && !declarations.is_empty() && declarations.iter().all(is_optional);
-        declarations.iter().any(|node| self.graph.is_own(*node)) || !(key.is_hidden() || is_unset_meta)
+        let is_optional =
+            |node: &Node<'a>| node.field().is_some_and(|field| field.constraint.is_some());
+        let is_unset_meta = key.name.starts_with('$')
+            && !declarations.is_empty()
+            && declarations.iter().all(is_optional);
+        declarations.iter().any(|node| self.graph.is_own(*node))
+            || !(key.is_hidden() || is_unset_meta)
     }
 
     /// Inner scopes come first. A field is not offered as its own value.
     fn names_in_scope(&mut self, scope: usize, is_wanted: impl Fn(NameKind) -> bool) {
         let tree = self.cursor.tree;
         let local = tree.scopes_from(scope).map(|scope| (tree, scope, true));
-        let package = self.graph.siblings(tree).filter_map(|tree| Some((tree, tree.scopes.first()?, false)));
+        let package = self
+            .graph
+            .siblings(tree)
+            .filter_map(|tree| Some((tree, tree.scopes.first()?, false)));
         let mut seen = Set::default();
         for (tree, scope, is_local) in local.chain(package) {
-            let mut names: Vec<_> = scope.names.iter().map(|(name, id)| (name, tree.node(*id))).collect();
+            let mut names: Vec<_> = scope
+                .names
+                .iter()
+                .map(|(name, id)| (name, tree.node(*id)))
+                .collect();
             names.sort_by_key(|(name, _)| *name);
             for (name, node) in names {
-                if (is_local || node.field().is_some()) && seen.insert(name) && self.cursor.parent() != Some(node) {
-                    let facts = self.graph.describe_name(node).filter(|facts| is_wanted(facts.kind()));
-                    self.items.extend(facts.map(|facts| item(name, name.to_string(), &facts)));
+                if (is_local || node.field().is_some())
+                    && seen.insert(name)
+                    && self.cursor.parent() != Some(node)
+                {
+                    let facts = self
+                        .graph
+                        .describe_name(node)
+                        .filter(|facts| is_wanted(facts.kind()));
+                    self.items
+                        .extend(facts.map(|facts| item(name, name.to_string(), &facts)));
                 }
             }
         }
     }
 
-    /// The members of an enumeration, `true` and `false`, or the attributes that `ignore_changes` can name.
+    /// The members of an enumeration, `true` and `false`, or the attributes that `ignore_changes`
+    /// can name.
     fn values(&mut self) {
         let vertex = self.graph.home(self.cursor);
         let mut values = self.ignorable(vertex).unwrap_or_default();
-        let parts = if self.graph.is_sensitive(vertex) { Vec::new() } else { self.graph.parts(vertex) };
+        let parts = if self.graph.is_sensitive(vertex) {
+            Vec::new()
+        } else {
+            self.graph.parts(vertex)
+        };
         for part in parts {
             match part {
-                Part::Shape(Shape::Type(Type::Bool)) => values.extend(["true", "false"].map(str::to_owned)),
-                Part::Leaf(leaf) if leaf.text() == "bool" => values.extend(["true", "false"].map(str::to_owned)),
-                Part::Leaf(leaf) if leaf != self.cursor && leaf.is_alternative() && !leaf.is_sensitive() && !leaf.text().contains('\n') => {
-                    values.extend(matches!(leaf.kind(), Kind::Literal(kind) if *kind != LiteralKind::Null).then(|| leaf.text().to_owned()));
+                Part::Shape(Shape::Type(Type::Bool)) => {
+                    values.extend(["true", "false"].map(str::to_owned))
+                }
+                Part::Leaf(leaf) if leaf.text() == "bool" => {
+                    values.extend(["true", "false"].map(str::to_owned))
+                }
+                Part::Leaf(leaf)
+                    if leaf != self.cursor
+                        && leaf.is_alternative()
+                        && !leaf.is_sensitive()
+                        && !leaf.text().contains('\n') =>
+                {
+                    values.extend(
+                        matches!(leaf.kind(), Kind::Literal(kind) if *kind != LiteralKind::Null)
+                            .then(|| leaf.text().to_owned()),
+                    );
                 }
                 _ => {}
             }
         }
         let mut seen = Set::default();
-        self.items.extend(values.iter().filter(|value| seen.insert(*value)).map(|value| plain_item(value, NameKind::Value)));
+        self.items.extend(
+            values
+                .iter()
+                .filter(|value| seen.insert(*value))
+                .map(|value| plain_item(value, NameKind::Value)),
+        );
     }
 
     fn ignorable(&mut self, element: Vertex) -> Option<Vec<String>> {
         let (mut vertex, _) = self.graph.parent(element)?;
         for name in ["ignore_changes", "$lifecycle"] {
-            (vertex, _) = self.graph.parent(vertex).filter(|(_, key)| *key == Some(Key::regular(name)))?;
+            (vertex, _) = self
+                .graph
+                .parent(vertex)
+                .filter(|(_, key)| *key == Some(Key::regular(name)))?;
         }
-        let body = self.graph.shapes(vertex).into_iter().find(|shape| shape.body().is_some())?;
-        let is_argument = |key: &Key| body.member(key).is_some_and(|member| member.facts.presence != Presence::ReadOnly);
-        Some(body.keys().into_iter().filter(is_argument).map(|key| literal::Form::STRING.quote(&key.name)).collect())
+        let body = self
+            .graph
+            .shapes(vertex)
+            .into_iter()
+            .find(|shape| shape.body().is_some())?;
+        let is_argument = |key: &Key| {
+            body.member(key)
+                .is_some_and(|member| member.facts.presence != Presence::ReadOnly)
+        };
+        Some(
+            body.keys()
+                .into_iter()
+                .filter(is_argument)
+                .map(|key| literal::Form::STRING.quote(&key.name))
+                .collect(),
+        )
     }
 
     fn import_paths(&mut self) {
-        let native = pravo_specification::package::NATIVE.iter().map(|package| package.path).chain(pravo_cue::packages::paths());
+        let native = pravo_specification::package::NATIVE
+            .iter()
+            .map(|package| package.path)
+            .chain(pravo_cue::packages::paths());
         let mut seen = Set::default();
-        let paths = self.graph.context.import_paths().into_iter().chain(native.map(str::to_owned)).filter(|path| seen.insert(path.clone()));
-        self.items.extend(paths.map(|path| plain_item(&literal::Form::STRING.quote(&path), NameKind::Module)));
+        let paths = self
+            .graph
+            .context
+            .import_paths()
+            .into_iter()
+            .chain(native.map(str::to_owned))
+            .filter(|path| seen.insert(path.clone()));
+        self.items.extend(
+            paths.map(|path| plain_item(&literal::Form::STRING.quote(&path), NameKind::Module)),
+        );
     }
 }

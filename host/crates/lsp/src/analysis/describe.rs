@@ -13,7 +13,8 @@ use super::tree::{Binding, Key, Kind, Node, Variable};
 /// The longest type that is shown.
 const TYPE_LENGTH: usize = 120;
 
-pub(super) const PREDECLARED_TYPES: [&str; 7] = ["bool", "bytes", "float", "int", "number", "string", "uint"];
+pub(super) const PREDECLARED_TYPES: [&str; 7] =
+    ["bool", "bytes", "float", "int", "number", "string", "uint"];
 
 impl Facts {
     pub(super) fn kind(&self) -> NameKind {
@@ -22,13 +23,27 @@ impl Facts {
 
     /// One line, such as `string (required, sensitive)`.
     pub(super) fn detail(&self) -> String {
-        let (type_name, traits) = (one_line(&self.type_name, TYPE_LENGTH), one_line(&self.traits.join(", "), TYPE_LENGTH));
-        if traits.is_empty() { type_name } else { format!("{type_name} ({traits})").trim_start().to_owned() }
+        let (type_name, traits) = (
+            one_line(&self.type_name, TYPE_LENGTH),
+            one_line(&self.traits.join(", "), TYPE_LENGTH),
+        );
+        if traits.is_empty() {
+            type_name
+        } else {
+            format!("{type_name} ({traits})").trim_start().to_owned()
+        }
     }
 
     pub(super) fn markdown(&self) -> String {
-        let deprecation = self.deprecation.as_ref().map(|reason| format!("**Deprecated.** {}", markdown::text(reason)));
-        markdown::paragraphs(deprecation.into_iter().chain([markdown::text(&self.documentation)]))
+        let deprecation = self
+            .deprecation
+            .as_ref()
+            .map(|reason| format!("**Deprecated.** {}", markdown::text(reason)));
+        markdown::paragraphs(
+            deprecation
+                .into_iter()
+                .chain([markdown::text(&self.documentation)]),
+        )
     }
 }
 
@@ -37,24 +52,42 @@ impl<'a> Graph<'a> {
     pub(super) fn describe_name(&mut self, node: Node<'a>) -> Option<Facts> {
         let declaration = self.binding(node).unwrap_or(node);
         let vertex = self.meaning(declaration);
-        let Kind::Variable(variable) = declaration.kind() else { return Some(self.describe(vertex?)) };
-        let facts = vertex.map(|vertex| self.describe(vertex)).unwrap_or_default();
+        let Kind::Variable(variable) = declaration.kind() else {
+            return Some(self.describe(vertex?));
+        };
+        let facts = vertex
+            .map(|vertex| self.describe(vertex))
+            .unwrap_or_default();
         Some(describe_variable(variable, facts))
     }
 
     pub(super) fn describe(&mut self, vertex: Vertex) -> Facts {
         let declarations = self.declarations(vertex);
         let is_in_sensitive = self.is_sensitive(vertex);
-        let mut facts = self.schema_facts(vertex).unwrap_or_else(|| self.describe_declared(vertex, &declarations, is_in_sensitive));
+        let mut facts = self
+            .schema_facts(vertex)
+            .unwrap_or_else(|| self.describe_declared(vertex, &declarations, is_in_sensitive));
         if is_in_sensitive && !facts.is_sensitive {
             facts.is_sensitive = true;
             facts.traits.push("sensitive".to_owned());
         }
         // The comment above `a: b: 1` is about `b`.
-        let documented = declarations.iter().filter(|node| !is_shorthand(**node)).filter_map(|node| node.field());
-        let mut comments: Vec<&str> = documented.map(|field| field.documentation.trim()).filter(|text| !text.is_empty()).take(8).collect();
+        let documented = declarations
+            .iter()
+            .filter(|node| !is_shorthand(**node))
+            .filter_map(|node| node.field());
+        let mut comments: Vec<&str> = documented
+            .map(|field| field.documentation.trim())
+            .filter(|text| !text.is_empty())
+            .take(8)
+            .collect();
         comments.dedup();
-        facts.documentation = markdown::paragraphs(comments.into_iter().map(str::to_owned).chain([facts.documentation]));
+        facts.documentation = markdown::paragraphs(
+            comments
+                .into_iter()
+                .map(str::to_owned)
+                .chain([facts.documentation]),
+        );
         facts
     }
 
@@ -70,17 +103,41 @@ impl<'a> Graph<'a> {
         false
     }
 
-    fn describe_declared(&mut self, vertex: Vertex, declarations: &[Node<'a>], is_sensitive: bool) -> Facts {
+    fn describe_declared(
+        &mut self,
+        vertex: Vertex,
+        declarations: &[Node<'a>],
+        is_sensitive: bool,
+    ) -> Facts {
         let parts = self.parts(vertex);
         let mut facts = parts.iter().find_map(describe_part).unwrap_or_else(|| {
             // A default is a value, so a sensitive field shows only its kind.
-            let written = declarations.iter().filter(|_| !is_sensitive).find_map(|node| written_type(*node));
-            Facts { type_name: written.or_else(|| parts.iter().find_map(kind_of)).unwrap_or_default().to_owned(), ..Facts::default() }
+            let written = declarations
+                .iter()
+                .filter(|_| !is_sensitive)
+                .find_map(|node| written_type(*node));
+            Facts {
+                type_name: written
+                    .or_else(|| parts.iter().find_map(kind_of))
+                    .unwrap_or_default()
+                    .to_owned(),
+                ..Facts::default()
+            }
         });
-        if self.parent(vertex).and_then(|(_, key)| key).as_ref().is_some_and(Key::is_definition) {
+        if self
+            .parent(vertex)
+            .and_then(|(_, key)| key)
+            .as_ref()
+            .is_some_and(Key::is_definition)
+        {
             facts.kind = Some(NameKind::Type);
         }
-        let has = |constraint| declarations.iter().filter_map(|node| node.field()).any(|field| field.constraint == Some(constraint));
+        let has = |constraint| {
+            declarations
+                .iter()
+                .filter_map(|node| node.field())
+                .any(|field| field.constraint == Some(constraint))
+        };
         let is_bare_type = |part: &Part<'a>| matches!(part, Part::Leaf(leaf) if PREDECLARED_TYPES.contains(&leaf.text()));
         if declarations.iter().any(|node| is_output(*node)) {
             (facts.presence, facts.traits) = (Presence::ReadOnly, vec!["output".to_owned()]);
@@ -91,7 +148,11 @@ impl<'a> Graph<'a> {
         } else if !parts.is_empty() && parts.iter().all(is_bare_type) {
             facts.presence = Presence::Required;
         }
-        facts.deprecation = declarations.iter().filter_map(|node| node.field()).any(|field| field.is_deprecated).then(String::new);
+        facts.deprecation = declarations
+            .iter()
+            .filter_map(|node| node.field())
+            .any(|field| field.is_deprecated)
+            .then(String::new);
         facts
     }
 }
@@ -102,30 +163,65 @@ fn describe_variable(variable: &Variable, facts: Facts) -> Facts {
         Binding::Label => (NameKind::Variable, "label or index".to_owned()),
         _ => (NameKind::Variable, facts.type_name.clone()),
     };
-    Facts { kind: Some(kind), type_name, documentation: markdown::paragraphs([variable.documentation.clone(), facts.documentation.clone()]), ..facts }
+    Facts {
+        kind: Some(kind),
+        type_name,
+        documentation: markdown::paragraphs([
+            variable.documentation.clone(),
+            facts.documentation.clone(),
+        ]),
+        ..facts
+    }
 }
 
 /// Describes a resource, a provider instance, a module or a function.
 pub(super) fn describe_part(part: &Part<'_>) -> Option<Facts> {
     let (kind, type_name, traits, documentation) = match part {
         Part::Function(function) => (NameKind::Function, signature(function), None, ""),
-        Part::Shape(Shape::Function(name, function)) => (NameKind::Function, name.to_string(), Some("function"), function.description.as_str()),
+        Part::Shape(Shape::Function(name, function)) => (
+            NameKind::Function,
+            name.to_string(),
+            Some("function"),
+            function.description.as_str(),
+        ),
         Part::Shape(shape) => {
             let body = shape.body()?;
             match &body.owner {
-                Some((holder, name)) => (NameKind::Resource, name.to_string(), Some(holder.noun()), body.description()),
-                None => (NameKind::Provider, body.provider.name.clone(), Some("provider"), body.description()),
+                Some((holder, name)) => (
+                    NameKind::Resource,
+                    name.to_string(),
+                    Some(holder.noun()),
+                    body.description(),
+                ),
+                None => (
+                    NameKind::Provider,
+                    body.provider.name.clone(),
+                    Some("provider"),
+                    body.description(),
+                ),
             }
         }
-        Part::Struct(node, _) if is_module(*node) => (NameKind::Module, "Terraform module".to_owned(), None, ""),
+        Part::Struct(node, _) if is_module(*node) => {
+            (NameKind::Module, "Terraform module".to_owned(), None, "")
+        }
         _ => return None,
     };
     let traits = traits.into_iter().map(str::to_owned).collect();
-    Some(Facts { kind: Some(kind), type_name, traits, documentation: documentation.to_owned(), ..Facts::default() })
+    Some(Facts {
+        kind: Some(kind),
+        type_name,
+        traits,
+        documentation: documentation.to_owned(),
+        ..Facts::default()
+    })
 }
 
 fn signature(function: &Function) -> String {
-    let parameters: Vec<String> = function.parameters.iter().map(|parameter| parameter.kinds.to_string()).collect();
+    let parameters: Vec<String> = function
+        .parameters
+        .iter()
+        .map(|parameter| parameter.kinds.to_string())
+        .collect();
     format!("function({}) {}", parameters.join(", "), function.result)
 }
 
@@ -134,26 +230,42 @@ fn is_module(node: Node<'_>) -> bool {
 }
 
 fn is_output(field: Node<'_>) -> bool {
-    field.parent().is_some_and(is_module) && field.field().is_some_and(|field| field.constraint.is_none())
+    field.parent().is_some_and(is_module)
+        && field
+            .field()
+            .is_some_and(|field| field.constraint.is_none())
 }
 
 /// Whether a field is the `a` of `a: b: 1`.
 pub(super) fn is_shorthand(node: Node<'_>) -> bool {
-    node.field().is_some_and(|field| matches!(node.at(field.value).kind(), Kind::Struct(body) if body.is_shorthand))
+    node.field().is_some_and(
+        |field| matches!(node.at(field.value).kind(), Kind::Struct(body) if body.is_shorthand),
+    )
 }
 
 /// The text of a field's value, if that is a type such as `*1 | int`, `[...string]` or `#Site`.
 fn written_type(field: Node<'_>) -> Option<&str> {
     let value = field.at(field.field()?.value);
     let is_type = |node: Node<'_>| match node.kind() {
-        Kind::Any(_) | Kind::List { rest: Some(_), fixed: 0, .. } => true,
-        _ => node.name().is_some_and(|(name, _)| Key::identifier(name).is_definition() || PREDECLARED_TYPES.contains(&name)),
+        Kind::Any(_)
+        | Kind::List {
+            rest: Some(_),
+            fixed: 0,
+            ..
+        } => true,
+        _ => node.name().is_some_and(|(name, _)| {
+            Key::identifier(name).is_definition() || PREDECLARED_TYPES.contains(&name)
+        }),
     };
     let shown = match value.kind() {
         Kind::All(operands) if value.text().contains('{') => value.at(*operands.first()?),
         _ => value,
     };
-    let first = if let Kind::All(operands) = shown.kind() { shown.at(*operands.first()?) } else { shown };
+    let first = if let Kind::All(operands) = shown.kind() {
+        shown.at(*operands.first()?)
+    } else {
+        shown
+    };
     Some(shown.text()).filter(|text| is_type(first) && !text.contains(['{', '\n']))
 }
 

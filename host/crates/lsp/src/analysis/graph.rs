@@ -1,7 +1,8 @@
 //! Works out which struct literals and schemas are unified into a field or an expression.
 //!
-//! This is CUE's evaluation without values: every alternative of a disjunction and every body of a comprehension applies. A [`Vertex`] is
-//! expanded when it is first needed, and only once. A reference copies the parts of its target, and a cycle sees those found so far.
+//! This is CUE's evaluation without values: every alternative of a disjunction and every body of a
+//! comprehension applies. A [`Vertex`] is expanded when it is first needed, and only once. A
+//! reference copies the parts of its target, and a cycle sees those found so far.
 
 use pravo_cue::builtin::{Function, Package};
 use pravo_cue::syntax::ast::LiteralKind;
@@ -26,10 +27,12 @@ const MAXIMUM_DEPTH: usize = 200;
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Vertex(usize);
 
-/// The innermost [`Frame`]. Without one, each struct literal stands for the vertex in which it is written.
+/// The innermost [`Frame`]. Without one, each struct literal stands for the vertex in which it is
+/// written.
 type Environment = Option<usize>;
 
-/// Says that a struct literal has been unified into another vertex, so references to its fields mean the fields of that vertex.
+/// Says that a struct literal has been unified into another vertex, so references to its fields
+/// mean the fields of that vertex.
 struct Frame<'a> {
     literal: Node<'a>,
     vertex: Vertex,
@@ -47,7 +50,8 @@ enum Origin<'a> {
 enum Step<'a> {
     Field(Key),
     Index(usize),
-    /// The value of a pattern or a computed label, or an element of a list whose index is not known.
+    /// The value of a pattern or a computed label, or an element of a list whose index is not
+    /// known.
     Template(Node<'a>),
     /// All fields or elements at once.
     Each,
@@ -83,7 +87,8 @@ struct Sources<'a> {
 #[derive(Default)]
 struct Content<'a> {
     parts: Vec<Part<'a>>,
-    /// The parts other than struct literals and leaves. There are few, however often a field is declared.
+    /// The parts other than struct literals and leaves. There are few, however often a field is
+    /// declared.
     typed: Vec<Part<'a>>,
     fields: Map<Key, Vec<(Node<'a>, Environment)>>,
     /// Patterns, and fields with computed labels.
@@ -114,26 +119,58 @@ pub(super) struct Graph<'a> {
 }
 
 impl<'a> Graph<'a> {
-    pub(super) fn new(snapshot: &'a Snapshot, context: &'a dyn Context, packages: &'a Packages) -> Self {
+    pub(super) fn new(
+        snapshot: &'a Snapshot,
+        context: &'a dyn Context,
+        packages: &'a Packages,
+    ) -> Self {
         let (vertices, files, homes) = Default::default();
         let (states, frames) = Default::default();
-        let mut graph = Self { context, root: Vertex(0), is_exhausted: false, packages, states, vertices, frames, files, homes, steps: 0, depth: 0 };
-        let (root, meta) = (graph.vertex(Origin::Package(String::new())), graph.vertex(Origin::Package(" meta".to_owned())));
+        let mut graph = Self {
+            context,
+            root: Vertex(0),
+            is_exhausted: false,
+            packages,
+            states,
+            vertices,
+            frames,
+            files,
+            homes,
+            steps: 0,
+            depth: 0,
+        };
+        let (root, meta) = (
+            graph.vertex(Origin::Package(String::new())),
+            graph.vertex(Origin::Package(" meta".to_owned())),
+        );
         graph.add_files(root, snapshot);
         graph.add_files(meta, &META);
         let fields = Conjunct::Vertex(graph.meta("#Root"));
-        graph.state(root).sources.get_or_insert_default().conjuncts.push(fields);
+        graph
+            .state(root)
+            .sources
+            .get_or_insert_default()
+            .conjuncts
+            .push(fields);
         graph
     }
 
-    #[expect(clippy::indexing_slicing, reason = "every vertex comes from this graph")]
+    #[expect(
+        clippy::indexing_slicing,
+        reason = "every vertex comes from this graph"
+    )]
     fn state(&mut self, vertex: Vertex) -> &mut State<'a> {
         &mut self.states[vertex.0]
     }
 
     fn vertex(&mut self, origin: Origin<'a>) -> Vertex {
         *self.vertices.entry(origin).or_insert_with_key(|origin| {
-            self.states.push(State { origin: origin.clone(), sources: None, content: None, canonical: None });
+            self.states.push(State {
+                origin: origin.clone(),
+                sources: None,
+                content: None,
+                canonical: None,
+            });
             Vertex(self.states.len() - 1)
         })
     }
@@ -159,7 +196,11 @@ impl<'a> Graph<'a> {
     fn add_files(&mut self, package: Vertex, snapshot: &'a Snapshot) {
         for tree in snapshot.trees() {
             self.files.entry(tree).or_insert((package, snapshot));
-            self.state(package).sources.get_or_insert_default().conjuncts.push(Conjunct::Expression(tree.node(0), None));
+            self.state(package)
+                .sources
+                .get_or_insert_default()
+                .conjuncts
+                .push(Conjunct::Expression(tree.node(0), None));
         }
     }
 
@@ -174,10 +215,15 @@ impl<'a> Graph<'a> {
             return package;
         }
         let mut sources = Sources::default();
-        let imported = Imported::load(self.context, path).and_then(|imported| self.packages.keep(imported));
+        let imported =
+            Imported::load(self.context, path).and_then(|imported| self.packages.keep(imported));
         sources.conjuncts.extend(match imported {
-            Some(Imported::Provider(provider)) => Some(Conjunct::Part(Part::Shape(Shape::Package(provider)))),
-            Some(Imported::Native(functions, _)) => Some(Conjunct::Part(Part::Functions(functions))),
+            Some(Imported::Provider(provider)) => {
+                Some(Conjunct::Part(Part::Shape(Shape::Package(provider))))
+            }
+            Some(Imported::Native(functions, _)) => {
+                Some(Conjunct::Part(Part::Functions(functions)))
+            }
             _ => None,
         });
         self.state(package).sources = Some(sources);
@@ -202,19 +248,26 @@ impl<'a> Graph<'a> {
 
     /// Whether a node is in the package that the request is about.
     pub(super) fn is_own(&self, node: Node<'a>) -> bool {
-        self.files.get(&std::ptr::from_ref(node.tree)).is_some_and(|(package, _)| *package == self.root)
+        self.files
+            .get(&std::ptr::from_ref(node.tree))
+            .is_some_and(|(package, _)| *package == self.root)
     }
 
-    /// The vertex that a field declares, or that an expression is unified into, at the place where it is written.
+    /// The vertex that a field declares, or that an expression is unified into, at the place where
+    /// it is written.
     pub(super) fn home(&mut self, node: Node<'a>) -> Vertex {
         if let Some(home) = self.homes.get(&node) {
             return *home;
         }
         let home = match node.parent() {
-            None if node.id == 0 => self.files.get(&std::ptr::from_ref(node.tree)).map_or(self.root, |(package, _)| *package),
+            None if node.id == 0 => self
+                .files
+                .get(&std::ptr::from_ref(node.tree))
+                .map_or(self.root, |(package, _)| *package),
             Some(parent) if !matches!(parent.kind(), Kind::Variable(_)) => {
                 let around = self.home(parent);
-                step_to(node, parent).map_or(around, |step| self.vertex(Origin::Child(around, step)))
+                step_to(node, parent)
+                    .map_or(around, |step| self.vertex(Origin::Child(around, step)))
             }
             _ => self.vertex(Origin::Operand(node, None)),
         };
@@ -224,15 +277,30 @@ impl<'a> Graph<'a> {
 
     /// The files whose top-level fields are in scope in a file.
     pub(super) fn siblings(&self, tree: &'a Tree) -> impl Iterator<Item = &'a Tree> + use<'a> {
-        let package = self.files.get(&std::ptr::from_ref(tree)).map(|(_, package)| *package);
-        package.into_iter().flat_map(Snapshot::trees).filter(|tree| tree.has_package_clause)
+        let package = self
+            .files
+            .get(&std::ptr::from_ref(tree))
+            .map(|(_, package)| *package);
+        package
+            .into_iter()
+            .flat_map(Snapshot::trees)
+            .filter(|tree| tree.has_package_clause)
     }
 
     /// The field or variable that an identifier refers to.
     pub(super) fn binding(&self, reference: Node<'a>) -> Option<Node<'a>> {
-        let Kind::Reference { name, scope } = reference.kind() else { return None };
-        let local = reference.tree.scopes_from(*scope).find_map(|scope| scope.names.get(name)).map(|id| reference.at(*id));
-        let top_level = |tree: &'a Tree| Some(tree.node(*tree.scopes.first()?.names.get(name)?)).filter(|node| node.field().is_some());
+        let Kind::Reference { name, scope } = reference.kind() else {
+            return None;
+        };
+        let local = reference
+            .tree
+            .scopes_from(*scope)
+            .find_map(|scope| scope.names.get(name))
+            .map(|id| reference.at(*id));
+        let top_level = |tree: &'a Tree| {
+            Some(tree.node(*tree.scopes.first()?.names.get(name)?))
+                .filter(|node| node.field().is_some())
+        };
         local.or_else(|| self.siblings(reference.tree).find_map(top_level))
     }
 
@@ -250,7 +318,9 @@ impl<'a> Graph<'a> {
                 return Some(self.vertex(Origin::Child(owner, step_to(node, literal)?)));
             }
             Kind::Variable(variable) => match &variable.binding {
-                Binding::Let(value) => return Some(self.vertex(Origin::Operand(node.at(*value), environment))),
+                Binding::Let(value) => {
+                    return Some(self.vertex(Origin::Operand(node.at(*value), environment)));
+                }
                 Binding::Alias(field) => return self.resolve(node.at(*field), environment),
                 Binding::Import(path) => return Some(self.import(path)),
                 Binding::Label => return None,
@@ -268,23 +338,41 @@ impl<'a> Graph<'a> {
     /// The vertex that a struct literal stands for.
     fn instance(&mut self, literal: Node<'a>, environment: Environment) -> Vertex {
         let frame = |environment: Environment| self.frames.get(environment?);
-        let found = std::iter::successors(frame(environment), |inner| frame(inner.outer)).find(|frame| frame.literal == literal);
-        found.map(|frame| frame.vertex).unwrap_or_else(|| self.home(literal))
+        let found = std::iter::successors(frame(environment), |inner| frame(inner.outer))
+            .find(|frame| frame.literal == literal);
+        found
+            .map(|frame| frame.vertex)
+            .unwrap_or_else(|| self.home(literal))
     }
 
-    /// Follows `a: b` and `let a = b`, in which `a` is just another name for `b`. `a: #B` is not, since it makes a new value.
+    /// Follows `a: b` and `let a = b`, in which `a` is just another name for `b`. `a: #B` is not,
+    /// since it makes a new value.
     pub(super) fn canonical(&mut self, vertex: Vertex) -> Vertex {
         if let Some(canonical) = self.state(vertex).canonical {
             return canonical;
         }
         self.state(vertex).canonical = Some(vertex);
-        let &[Conjunct::Expression(node, environment)] = self.sources(vertex).conjuncts.as_slice() else { return vertex };
-        if !matches!(node.kind(), Kind::Reference { .. } | Kind::Select { .. } | Kind::Element { .. }) {
+        let &[Conjunct::Expression(node, environment)] = self.sources(vertex).conjuncts.as_slice()
+        else {
+            return vertex;
+        };
+        if !matches!(
+            node.kind(),
+            Kind::Reference { .. } | Kind::Select { .. } | Kind::Element { .. }
+        ) {
             return vertex;
         }
-        let target = self.nested(|graph| graph.resolve(node, environment).map(|target| graph.canonical(target))).flatten();
+        let target = self
+            .nested(|graph| {
+                graph
+                    .resolve(node, environment)
+                    .map(|target| graph.canonical(target))
+            })
+            .flatten();
         let is_let = matches!(self.state(vertex).origin, Origin::Operand(..));
-        let canonical = target.filter(|target| is_let || self.path(*target).is_ok()).unwrap_or(vertex);
+        let canonical = target
+            .filter(|target| is_let || self.path(*target).is_ok())
+            .unwrap_or(vertex);
         self.state(vertex).canonical = Some(canonical);
         canonical
     }
@@ -296,7 +384,13 @@ impl<'a> Graph<'a> {
             let (parent, step) = match &self.state(vertex).origin {
                 Origin::Child(parent, step) => (*parent, step),
                 Origin::Package(_) => return Err(NoPath::Imported),
-                Origin::Operand(node, _) => return Err(if node.parent.is_some() { NoPath::Let } else { NoPath::Expression }),
+                Origin::Operand(node, _) => {
+                    return Err(if node.parent.is_some() {
+                        NoPath::Let
+                    } else {
+                        NoPath::Expression
+                    });
+                }
             };
             path.push(match step {
                 Step::Field(key) if key.is_definition() => return Err(NoPath::Definition),
@@ -318,7 +412,8 @@ impl<'a> Graph<'a> {
         Ok(path)
     }
 
-    /// The labels that declare a field, including those in definitions and patterns that apply to its parent.
+    /// The labels that declare a field, including those in definitions and patterns that apply to
+    /// its parent.
     pub(super) fn declarations(&mut self, vertex: Vertex) -> Vec<Node<'a>> {
         self.sources(vertex).declarations.clone()
     }
@@ -335,11 +430,25 @@ impl<'a> Graph<'a> {
 
     pub(super) fn parts(&mut self, vertex: Vertex) -> Vec<Part<'a>> {
         let parts = self.content(vertex).parts.clone();
-        if self.spend(parts.len()) { parts } else { Vec::new() }
+        if self.spend(parts.len()) {
+            parts
+        } else {
+            Vec::new()
+        }
     }
 
     pub(super) fn shapes(&mut self, vertex: Vertex) -> Vec<Shape<'a>> {
-        self.content(vertex).typed.iter().filter_map(|part| if let Part::Shape(shape) = part { Some(shape.clone()) } else { None }).collect()
+        self.content(vertex)
+            .typed
+            .iter()
+            .filter_map(|part| {
+                if let Part::Shape(shape) = part {
+                    Some(shape.clone())
+                } else {
+                    None
+                }
+            })
+            .collect()
     }
 
     /// The names of all fields, sorted.
@@ -349,7 +458,12 @@ impl<'a> Graph<'a> {
         for part in &content.typed {
             match part {
                 Part::Shape(shape) => keys.extend(shape.keys()),
-                Part::Functions(package) => keys.extend(package.functions.iter().map(|function| Key::regular(function.name))),
+                Part::Functions(package) => keys.extend(
+                    package
+                        .functions
+                        .iter()
+                        .map(|function| Key::regular(function.name)),
+                ),
                 _ => {}
             }
         }
@@ -362,8 +476,13 @@ impl<'a> Graph<'a> {
         if self.state(vertex).sources.is_none() {
             let sources = match self.state(vertex).origin.clone() {
                 Origin::Package(_) => Sources::default(),
-                Origin::Operand(node, environment) => Sources { conjuncts: vec![Conjunct::Expression(node, environment)], ..Sources::default() },
-                Origin::Child(parent, step) => self.nested(|graph| graph.sources_in(parent, &step)).unwrap_or_default(),
+                Origin::Operand(node, environment) => Sources {
+                    conjuncts: vec![Conjunct::Expression(node, environment)],
+                    ..Sources::default()
+                },
+                Origin::Child(parent, step) => self
+                    .nested(|graph| graph.sources_in(parent, &step))
+                    .unwrap_or_default(),
             };
             self.state(vertex).sources = Some(sources);
         }
@@ -378,42 +497,95 @@ impl<'a> Graph<'a> {
             _ => Vec::new(),
         };
         sources.declarations = fields.iter().map(|(field, _)| *field).collect();
-        let (is_declared, work) = (!fields.is_empty(), fields.len() + content.templates.len() + typed.len());
-        fields.extend(content.templates.iter().filter(|(template, _)| applies(*template, step, is_declared)));
+        let (is_declared, work) = (
+            !fields.is_empty(),
+            fields.len() + content.templates.len() + typed.len(),
+        );
+        fields.extend(
+            content
+                .templates
+                .iter()
+                .filter(|(template, _)| applies(*template, step, is_declared)),
+        );
         if !self.spend(work) {
             return Sources::default();
         }
-        sources.is_sensitive = fields.iter().filter_map(|(node, _)| node.field()).any(|field| field.is_sensitive);
-        let value = |(node, environment): (Node<'a>, Environment)| Some(Conjunct::Expression(node.at(node.field()?.value), environment));
-        sources.conjuncts.extend(fields.into_iter().filter_map(value));
+        sources.is_sensitive = fields
+            .iter()
+            .filter_map(|(node, _)| node.field())
+            .any(|field| field.is_sensitive);
+        let value = |(node, environment): (Node<'a>, Environment)| {
+            Some(Conjunct::Expression(
+                node.at(node.field()?.value),
+                environment,
+            ))
+        };
+        sources
+            .conjuncts
+            .extend(fields.into_iter().filter_map(value));
         if *step == Step::Each {
-            let mut keys: Vec<Key> = self.content(parent).fields.keys().filter(|key| key.is_regular).cloned().collect();
+            let mut keys: Vec<Key> = self
+                .content(parent)
+                .fields
+                .keys()
+                .filter(|key| key.is_regular)
+                .cloned()
+                .collect();
             keys.sort();
-            sources.conjuncts.extend(keys.into_iter().map(|key| Conjunct::Vertex(self.child(parent, key))));
+            sources.conjuncts.extend(
+                keys.into_iter()
+                    .map(|key| Conjunct::Vertex(self.child(parent, key))),
+            );
         }
-        typed.iter().for_each(|part| self.add_sources(&mut sources, part, step));
+        typed
+            .iter()
+            .for_each(|part| self.add_sources(&mut sources, part, step));
         sources
     }
 
     fn add_sources(&mut self, sources: &mut Sources<'a>, part: &Part<'a>, step: &Step<'a>) {
         match (part, step) {
             (Part::Shape(shape), Step::Field(key)) => {
-                let Some(member) = shape.member(key) else { return };
+                let Some(member) = shape.member(key) else {
+                    return;
+                };
                 sources.is_sensitive |= member.facts.is_sensitive;
                 sources.facts.get_or_insert(Box::new(member.facts));
-                sources.conjuncts.push(Conjunct::Part(Part::Shape(member.shape)));
-                sources.conjuncts.extend(shape.has_manifest(key).then(|| Conjunct::Vertex(self.meta("#Manifest"))));
+                sources
+                    .conjuncts
+                    .push(Conjunct::Part(Part::Shape(member.shape)));
+                sources.conjuncts.extend(
+                    shape
+                        .has_manifest(key)
+                        .then(|| Conjunct::Vertex(self.meta("#Manifest"))),
+                );
             }
             (Part::Shape(shape), _) => {
-                let index = if let Step::Index(index) = step { *index } else { 0 };
-                sources.conjuncts.extend(shape.element(index).map(|element| Conjunct::Part(Part::Shape(element))));
+                let index = if let Step::Index(index) = step {
+                    *index
+                } else {
+                    0
+                };
+                sources.conjuncts.extend(
+                    shape
+                        .element(index)
+                        .map(|element| Conjunct::Part(Part::Shape(element))),
+                );
             }
             (Part::Functions(package), Step::Field(key)) => {
-                let function = package.functions.iter().find(|function| function.name == key.name);
-                sources.conjuncts.extend(function.map(|function| Conjunct::Part(Part::Function(function))));
+                let function = package
+                    .functions
+                    .iter()
+                    .find(|function| function.name == key.name);
+                sources
+                    .conjuncts
+                    .extend(function.map(|function| Conjunct::Part(Part::Function(function))));
             }
             (Part::List(list, environment), _) => {
-                sources.conjuncts.extend(elements(*list, step).map(|element| Conjunct::Expression(element, *environment)));
+                sources.conjuncts.extend(
+                    elements(*list, step)
+                        .map(|element| Conjunct::Expression(element, *environment)),
+                );
             }
             _ => {}
         }
@@ -438,18 +610,34 @@ impl<'a> Graph<'a> {
         while self.spend(1) {
             match open.pop() {
                 Some(Conjunct::Part(part)) => {
-                    let meta = if let Part::Shape(shape) = &part { shape.meta() } else { None };
-                    references.extend(meta.map(|definition| Conjunct::Vertex(self.meta(definition))));
+                    let meta = if let Part::Shape(shape) = &part {
+                        shape.meta()
+                    } else {
+                        None
+                    };
+                    references
+                        .extend(meta.map(|definition| Conjunct::Vertex(self.meta(definition))));
                     self.add_part(vertex, part, &mut seen);
                 }
                 Some(Conjunct::Expression(node, environment)) => match node.kind() {
                     Kind::All(operands) | Kind::Any(operands) | Kind::Comprehension(operands) => {
-                        open.extend(operands.iter().rev().map(|id| Conjunct::Expression(node.at(*id), environment)));
+                        open.extend(
+                            operands
+                                .iter()
+                                .rev()
+                                .map(|id| Conjunct::Expression(node.at(*id), environment)),
+                        );
                     }
                     Kind::Struct(literal) => {
-                        let Some(inner) = self.add_part(vertex, Part::Struct(node, environment), &mut seen) else { continue };
+                        let Some(inner) =
+                            self.add_part(vertex, Part::Struct(node, environment), &mut seen)
+                        else {
+                            continue;
+                        };
                         let declarations = literal.declarations.iter().rev().map(|id| node.at(*id));
-                        let embedded = declarations.filter(|node| !matches!(node.kind(), Kind::Field(_) | Kind::Variable(_)));
+                        let embedded = declarations.filter(|node| {
+                            !matches!(node.kind(), Kind::Field(_) | Kind::Variable(_))
+                        });
                         open.extend(embedded.map(|node| Conjunct::Expression(node, inner)));
                     }
                     Kind::Reference { .. } | Kind::Select { .. } | Kind::Element { .. } => {
@@ -460,7 +648,9 @@ impl<'a> Graph<'a> {
                 },
                 Some(reference) => references.push_back(reference),
                 None => {
-                    let Some(reference) = references.pop_front() else { return };
+                    let Some(reference) = references.pop_front() else {
+                        return;
+                    };
                     for part in self.parts_of(reference) {
                         self.add_part(vertex, part, &mut seen);
                     }
@@ -481,9 +671,16 @@ impl<'a> Graph<'a> {
     }
 
     /// Returns the environment inside the part, unless the vertex has it already.
-    fn add_part(&mut self, vertex: Vertex, part: Part<'a>, seen: &mut Set<(usize, usize)>) -> Option<Environment> {
+    fn add_part(
+        &mut self,
+        vertex: Vertex,
+        part: Part<'a>,
+        seen: &mut Set<(usize, usize)>,
+    ) -> Option<Environment> {
         let identity = match &part {
-            Part::Struct(node, environment) | Part::List(node, environment) => (node.address(), environment.unwrap_or(usize::MAX)),
+            Part::Struct(node, environment) | Part::List(node, environment) => {
+                (node.address(), environment.unwrap_or(usize::MAX))
+            }
             Part::Leaf(node) => (node.address(), 0),
             Part::Shape(shape) => shape.identity(),
             Part::Functions(package) => (std::ptr::from_ref(*package).addr(), 0),
@@ -503,19 +700,29 @@ impl<'a> Graph<'a> {
     }
 
     fn add_fields(&mut self, vertex: Vertex, literal: Node<'a>, outer: Environment) -> Environment {
-        let Kind::Struct(body) = literal.kind() else { return outer };
+        let Kind::Struct(body) = literal.kind() else {
+            return outer;
+        };
         if !self.spend(body.declarations.len()) {
             return outer;
         }
         let is_elsewhere = outer.is_some() || self.home(literal) != vertex;
         let environment = is_elsewhere.then(|| {
-            self.frames.push(Frame { literal, vertex, outer });
+            self.frames.push(Frame {
+                literal,
+                vertex,
+                outer,
+            });
             self.frames.len() - 1
         });
         let content = self.content(vertex);
         for node in body.declarations.iter().map(|id| literal.at(*id)) {
             match node.field().map(|field| &field.label) {
-                Some(Label::Named(key)) => content.fields.entry(key.clone()).or_default().push((node, environment)),
+                Some(Label::Named(key)) => content
+                    .fields
+                    .entry(key.clone())
+                    .or_default()
+                    .push((node, environment)),
                 Some(_) => content.templates.push((node, environment)),
                 None => {}
             }
@@ -529,9 +736,18 @@ fn step_to<'a>(node: Node<'a>, parent: Node<'a>) -> Option<Step<'a>> {
     match (node.field().map(|field| &field.label), parent.kind()) {
         (Some(Label::Named(key)), _) => Some(Step::Field(key.clone())),
         (Some(_), _) => Some(Step::Template(node)),
-        (None, Kind::List { elements, fixed, .. }) => {
-            Some(elements.binary_search(&node.id).ok().filter(|index| index < fixed).map_or(Step::Template(node), Step::Index))
-        }
+        (
+            None,
+            Kind::List {
+                elements, fixed, ..
+            },
+        ) => Some(
+            elements
+                .binary_search(&node.id)
+                .ok()
+                .filter(|index| index < fixed)
+                .map_or(Step::Template(node), Step::Index),
+        ),
         (None, _) => None,
     }
 }
@@ -539,12 +755,19 @@ fn step_to<'a>(node: Node<'a>, parent: Node<'a>) -> Option<Step<'a>> {
 /// The elements of a list literal that may be at a step.
 fn elements<'a>(list: Node<'a>, step: &Step<'a>) -> impl Iterator<Item = Node<'a>> + use<'a> {
     let mut ids = Vec::new();
-    if let Kind::List { elements, fixed, rest } = list.kind() {
+    if let Kind::List {
+        elements,
+        fixed,
+        rest,
+    } = list.kind()
+    {
         match step {
             Step::Index(index) if index < fixed => ids.extend(elements.get(*index)),
             Step::Index(_) => ids.extend(elements.iter().skip(*fixed).chain(rest)),
             Step::Each => ids.extend(elements.iter().chain(rest)),
-            Step::Template(element) if element.parent() == Some(list) => ids.extend([&element.id].into_iter().chain(rest)),
+            Step::Template(element) if element.parent() == Some(list) => {
+                ids.extend([&element.id].into_iter().chain(rest))
+            }
             Step::Template(_) => ids.extend(rest),
             Step::Field(_) => {}
         }
@@ -552,17 +775,24 @@ fn elements<'a>(list: Node<'a>, step: &Step<'a>) -> impl Iterator<Item = Node<'a
     ids.into_iter().map(move |id| list.at(id))
 }
 
-/// Whether a pattern or a field with a computed label may apply at a step. A label that could be anything is taken to be none of the
-/// declared ones.
+/// Whether a pattern or a field with a computed label may apply at a step. A label that could be
+/// anything is taken to be none of the declared ones.
 fn applies<'a>(template: Node<'a>, step: &Step<'a>, is_declared: bool) -> bool {
     match (template.field().map(|field| &field.label), step) {
         (_, Step::Each) => true,
         (_, Step::Template(own)) if *own == template => true,
-        (Some(Label::Pattern(pattern)), Step::Template(_)) => matches_name(template.at(*pattern), None),
-        (Some(Label::Pattern(pattern)), Step::Field(key)) => key.is_regular && matches_name(template.at(*pattern), Some(&key.name)),
+        (Some(Label::Pattern(pattern)), Step::Template(_)) => {
+            matches_name(template.at(*pattern), None)
+        }
+        (Some(Label::Pattern(pattern)), Step::Field(key)) => {
+            key.is_regular && matches_name(template.at(*pattern), Some(&key.name))
+        }
         (Some(Label::Computed(start, end)), Step::Field(key)) => {
             let is_arbitrary = start.is_empty() && end.is_empty();
-            key.is_regular && !(is_declared && is_arbitrary) && key.name.starts_with(start) && key.name.ends_with(end)
+            key.is_regular
+                && !(is_declared && is_arbitrary)
+                && key.name.starts_with(start)
+                && key.name.ends_with(end)
         }
         _ => false,
     }
@@ -571,26 +801,36 @@ fn applies<'a>(template: Node<'a>, step: &Step<'a>, is_declared: bool) -> bool {
 /// Whether a pattern may match a name, or one that is not known.
 fn matches_name(pattern: Node<'_>, name: Option<&str>) -> bool {
     match (pattern.kind(), name) {
-        (Kind::All(operands), _) => operands.iter().all(|id| matches_name(pattern.at(*id), name)),
-        (Kind::Any(operands), _) => operands.iter().any(|id| matches_name(pattern.at(*id), name)),
+        (Kind::All(operands), _) => operands
+            .iter()
+            .all(|id| matches_name(pattern.at(*id), name)),
+        (Kind::Any(operands), _) => operands
+            .iter()
+            .any(|id| matches_name(pattern.at(*id), name)),
         (Kind::Literal(LiteralKind::String), Some(name)) => literal::label(pattern.text()) == name,
         (Kind::Other, Some(name)) => matches_bound(pattern.text(), name).unwrap_or(true),
         _ => true,
     }
 }
 
-/// Decides `!="a"`, and `=~` and `!~` with plain text that may be anchored. That covers most patterns without compiling any expression.
+/// Decides `!="a"`, and `=~` and `!~` with plain text that may be anchored. That covers most
+/// patterns without compiling any expression.
 fn matches_bound(bound: &str, name: &str) -> Option<bool> {
     let (operator, operand) = bound.split_at_checked(2)?;
     let operand = literal::plain_string(operand.trim())?;
     let unanchored = operand.strip_prefix('^').unwrap_or(&operand);
     let text = unanchored.strip_suffix('$').unwrap_or(unanchored);
-    let is_match = text.chars().all(|c| c.is_alphanumeric() || "_-".contains(c)).then(|| match (operand.starts_with('^'), operand.ends_with('$')) {
-        (true, true) => name == text,
-        (true, false) => name.starts_with(text),
-        (false, true) => name.ends_with(text),
-        (false, false) => name.contains(text),
-    });
+    let is_match = text
+        .chars()
+        .all(|c| c.is_alphanumeric() || "_-".contains(c))
+        .then(
+            || match (operand.starts_with('^'), operand.ends_with('$')) {
+                (true, true) => name == text,
+                (true, false) => name.starts_with(text),
+                (false, true) => name.ends_with(text),
+                (false, false) => name.contains(text),
+            },
+        );
     match operator {
         "!=" => Some(name != operand),
         "=~" => is_match,

@@ -23,21 +23,40 @@ impl Snapshot {
         });
         // A provider's settings may be credentials even if its schema does not say so.
         let is_shown = !facts.is_sensitive && facts.kind() != NameKind::Provider;
-        let value = path.filter(|_| is_shown).and_then(|path| context.value(&path));
+        let value = path
+            .filter(|_| is_shown)
+            .and_then(|path| context.value(&path));
         let is_declared = vertex.is_some_and(|vertex| !graph.declarations(vertex).is_empty());
         if !is_declared && facts.type_name.is_empty() && value.is_none() {
             return None;
         }
-        let label = if node.tree.slice(&range).ends_with('"') { Key::regular(name).written() } else { name.to_owned() };
-        let heading = if facts.type_name.is_empty() { label } else { format!("{label}: {}", one_line(&facts.type_name, 400)) };
+        let label = if node.tree.slice(&range).ends_with('"') {
+            Key::regular(name).written()
+        } else {
+            name.to_owned()
+        };
+        let heading = if facts.type_name.is_empty() {
+            label
+        } else {
+            format!("{label}: {}", one_line(&facts.type_name, 400))
+        };
         let paragraphs = [
             markdown::code(&heading),
             markdown::text(&facts.traits.join(", ")),
-            value.map(|value| format!("Value:\n{}", markdown::code(&value))).unwrap_or_default(),
-            if facts.may_replace { "Only a plan can tell whether a change replaces the object.".to_owned() } else { String::new() },
+            value
+                .map(|value| format!("Value:\n{}", markdown::code(&value)))
+                .unwrap_or_default(),
+            if facts.may_replace {
+                "Only a plan can tell whether a change replaces the object.".to_owned()
+            } else {
+                String::new()
+            },
             // Last, so that it cannot change how the other paragraphs are parsed.
             facts.markdown(),
         ];
-        Some(Hover { range, markdown: markdown::paragraphs(paragraphs) })
+        Some(Hover {
+            range,
+            markdown: markdown::paragraphs(paragraphs),
+        })
     }
 }

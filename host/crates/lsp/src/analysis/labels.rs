@@ -1,4 +1,5 @@
-//! Finds code that depends on the labels in a struct, so that another name or another field would have an effect.
+//! Finds code that depends on the labels in a struct, so that another name or another field would
+//! have an effect.
 
 use pravo_cue::Set;
 use pravo_model::Segment;
@@ -20,8 +21,13 @@ pub(crate) enum LabelReader {
 }
 
 impl Snapshot {
-    /// Finds code that may read the last label of a path. Code under a condition counts, whatever the tags are.
-    pub(crate) fn label_reader(&self, context: &dyn Context, path: &[Segment]) -> Option<LabelReader> {
+    /// Finds code that may read the last label of a path. Code under a condition counts, whatever
+    /// the tags are.
+    pub(crate) fn label_reader(
+        &self,
+        context: &dyn Context,
+        path: &[Segment],
+    ) -> Option<LabelReader> {
         let packages = Packages::new();
         let mut graph = Graph::new(self, context, &packages);
         let mut parent = graph.root;
@@ -32,25 +38,57 @@ impl Snapshot {
             }
         }
         // The variables of a label are the nodes between its field and the value.
-        let has_alias = |node: &Node<'_>| node.field().is_some_and(|field| (node.id..field.value).any(|id| is_label_variable(node.at(id))));
-        patterns(&mut graph, parent).into_iter().find(has_alias).map(|node| LabelReader::Pattern(location(node)))
+        let has_alias = |node: &Node<'_>| {
+            node.field().is_some_and(|field| {
+                (node.id..field.value).any(|id| is_label_variable(node.at(id)))
+            })
+        };
+        patterns(&mut graph, parent)
+            .into_iter()
+            .find(has_alias)
+            .map(|node| LabelReader::Pattern(location(node)))
     }
 
-    /// Finds code that would notice another field in the struct at a path: a pattern that matches any label, or a use of the whole struct.
-    pub(crate) fn member_reader(&self, context: &dyn Context, path: &[Segment]) -> Option<Location> {
+    /// Finds code that would notice another field in the struct at a path: a pattern that matches
+    /// any label, or a use of the whole struct.
+    pub(crate) fn member_reader(
+        &self,
+        context: &dyn Context,
+        path: &[Segment],
+    ) -> Option<Location> {
         let packages = Packages::new();
         let mut graph = Graph::new(self, context, &packages);
         let root = graph.root;
-        let vertex = path.iter().map_while(key).fold(root, |parent, key| graph.child(parent, key));
-        let matches_all = |node: &Node<'_>| node.field().is_some_and(|field| !node.tree.slice(&field.label_range).contains('"'));
+        let vertex = path
+            .iter()
+            .map_while(key)
+            .fold(root, |parent, key| graph.child(parent, key));
+        let matches_all = |node: &Node<'_>| {
+            node.field()
+                .is_some_and(|field| !node.tree.slice(&field.label_range).contains('"'))
+        };
         let pattern = patterns(&mut graph, vertex).into_iter().find(matches_all);
-        pattern.or_else(|| self.use_as_whole(&mut graph, vertex, &key(path.last()?)?, Reads::Members)).map(location)
+        pattern
+            .or_else(|| self.use_as_whole(&mut graph, vertex, &key(path.last()?)?, Reads::Members))
+            .map(location)
     }
 
     /// Looks in this package, and in the imported files that declare the field.
-    fn use_as_whole<'a>(&'a self, graph: &mut Graph<'a>, vertex: Vertex, key: &Key, reads: Reads) -> Option<Node<'a>> {
-        let imported = graph.declarations(vertex).into_iter().filter(|node| !graph.is_own(*node)).map(|node| node.tree);
-        self.trees().chain(imported).find_map(|tree| use_as_whole(tree, &key.name, reads))
+    fn use_as_whole<'a>(
+        &'a self,
+        graph: &mut Graph<'a>,
+        vertex: Vertex,
+        key: &Key,
+        reads: Reads,
+    ) -> Option<Node<'a>> {
+        let imported = graph
+            .declarations(vertex)
+            .into_iter()
+            .filter(|node| !graph.is_own(*node))
+            .map(|node| node.tree);
+        self.trees()
+            .chain(imported)
+            .find_map(|tree| use_as_whole(tree, &key.name, reads))
     }
 }
 
@@ -70,12 +108,21 @@ fn key(segment: &Segment) -> Option<Key> {
 }
 
 fn location(node: Node<'_>) -> Location {
-    Location { path: node.tree.path.clone(), range: node.range.clone() }
+    Location {
+        path: node.tree.path.clone(),
+        range: node.range.clone(),
+    }
 }
 
 /// The pattern constraints of a struct.
 fn patterns<'a>(graph: &mut Graph<'a>, vertex: Vertex) -> Vec<Node<'a>> {
-    let structs = graph.parts(vertex).into_iter().filter_map(|part| if let Part::Struct(node, _) = part { Some(node) } else { None });
+    let structs = graph.parts(vertex).into_iter().filter_map(|part| {
+        if let Part::Struct(node, _) = part {
+            Some(node)
+        } else {
+            None
+        }
+    });
     let (mut open, mut found) = (Vec::from_iter(structs), Vec::new());
     while let Some(node) = open.pop() {
         match node.kind() {
@@ -92,24 +139,36 @@ fn is_label_variable(node: Node<'_>) -> bool {
     matches!(node.kind(), Kind::Variable(variable) if matches!(variable.binding, Binding::Label))
 }
 
-/// A use of a name that does not just select one member. Names are not resolved, which errs on the safe side.
+/// A use of a name that does not just select one member. Names are not resolved, which errs on the
+/// safe side.
 fn use_as_whole<'a>(tree: &'a Tree, name: &str, reads: Reads) -> Option<Node<'a>> {
     let harmless_operand = |node: Node<'_>| match node.kind() {
         Kind::Select { operand, .. } => Some(*operand),
         Kind::Element { operand, .. } if reads == Reads::Members => Some(*operand),
         Kind::Variable(variable) => match variable.binding {
             // The key of a `for` clause is the node before its value.
-            Binding::Each(source) if reads == Reads::Labels && !is_label_variable(node.at(node.id - 1)) => Some(source),
+            Binding::Each(source)
+                if reads == Reads::Labels && !is_label_variable(node.at(node.id - 1)) =>
+            {
+                Some(source)
+            }
             _ => None,
         },
         _ => None,
     };
     let harmless: Set<Id> = tree.all().filter_map(harmless_operand).collect();
-    let is_use =
-        |node: &Node<'_>| matches!(node.kind(), Kind::Reference { .. } | Kind::Select { .. }) && node.name().is_some_and(|(used, _)| used == name);
-    let is_listed = |node: &Node<'_>| {
-        let field = std::iter::successors(node.parent(), |node| node.parent()).find(|node| node.field().is_some());
-        field.and_then(Node::name).is_some_and(|(label, _)| REFERENCE_LISTS.contains(&label))
+    let is_use = |node: &Node<'_>| {
+        matches!(node.kind(), Kind::Reference { .. } | Kind::Select { .. })
+            && node.name().is_some_and(|(used, _)| used == name)
     };
-    tree.all().filter(is_use).find(|node| !harmless.contains(&node.id) && !is_listed(node))
+    let is_listed = |node: &Node<'_>| {
+        let field = std::iter::successors(node.parent(), |node| node.parent())
+            .find(|node| node.field().is_some());
+        field
+            .and_then(Node::name)
+            .is_some_and(|(label, _)| REFERENCE_LISTS.contains(&label))
+    };
+    tree.all()
+        .filter(is_use)
+        .find(|node| !harmless.contains(&node.id) && !is_listed(node))
 }

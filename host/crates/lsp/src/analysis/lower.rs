@@ -4,7 +4,9 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use pravo_cue::syntax::ast::{self, BinaryOperator, Clause, Declaration, Expression, LiteralKind, SelectorName, UnaryOperator};
+use pravo_cue::syntax::ast::{
+    self, BinaryOperator, Clause, Declaration, Expression, LiteralKind, SelectorName, UnaryOperator,
+};
 use pravo_cue::syntax::{MAXIMUM_DEPTH, literal};
 use pravo_diag::Span;
 use pravo_specification::package::package_name;
@@ -15,10 +17,26 @@ use super::tree::{Binding, Field, Id, Key, Kind, Label, Scope, Struct, Syntax, T
 
 /// Parses a file, as far as that is possible. `cursor` is the offset of a word that is being typed.
 pub(super) fn lower(path: PathBuf, text: Arc<str>, cursor: Option<usize>) -> Tree {
-    let repair::Repaired { file, insertions, has_errors } = repair::parse(&text, cursor);
+    let repair::Repaired {
+        file,
+        insertions,
+        has_errors,
+    } = repair::parse(&text, cursor);
     let has_package_clause = file.package().is_some();
-    let tree = Tree { path, text, nodes: Vec::new(), scopes: vec![Scope::default()], has_package_clause, has_errors };
-    let mut lowering = Lowering { tree, insertions, scope: 0, depth: 0 };
+    let tree = Tree {
+        path,
+        text,
+        nodes: Vec::new(),
+        scopes: vec![Scope::default()],
+        has_package_clause,
+        has_errors,
+    };
+    let mut lowering = Lowering {
+        tree,
+        insertions,
+        scope: 0,
+        depth: 0,
+    };
     let root = lowering.add(file.span, None, Kind::Other);
     file.imports().for_each(|import| lowering.import(import));
     let body = lowering.declarations(root, &file.declarations, "");
@@ -40,7 +58,11 @@ impl Lowering {
     }
 
     fn add(&mut self, span: Span, parent: Option<Id>, kind: Kind) -> Id {
-        self.tree.nodes.push(Syntax { range: self.range(span), parent, kind });
+        self.tree.nodes.push(Syntax {
+            range: self.range(span),
+            parent,
+            kind,
+        });
         self.tree.nodes.len() - 1
     }
 
@@ -51,7 +73,10 @@ impl Lowering {
     }
 
     fn open_scope(&mut self) {
-        self.tree.scopes.push(Scope { parent: Some(self.scope), ..Scope::default() });
+        self.tree.scopes.push(Scope {
+            parent: Some(self.scope),
+            ..Scope::default()
+        });
         self.scope = self.tree.scopes.len() - 1;
     }
 
@@ -62,7 +87,15 @@ impl Lowering {
     }
 
     fn bind(&mut self, id: Id, name: &str, span: Span, binding: Binding, documentation: String) {
-        self.set(id, Kind::Variable(Box::new(Variable { name: name.into(), name_range: self.range(span), binding, documentation })));
+        self.set(
+            id,
+            Kind::Variable(Box::new(Variable {
+                name: name.into(),
+                name_range: self.range(span),
+                binding,
+                documentation,
+            })),
+        );
         self.declare(name, id);
     }
 
@@ -74,7 +107,10 @@ impl Lowering {
     fn import(&mut self, import: &ast::ImportSpec) {
         let path = literal::label(&import.path.text);
         let id = self.add(import.span, None, Kind::Other);
-        let (name, span) = import.name.as_ref().map_or_else(|| (import_name(&path), import.path.span), |name| (name.name.clone(), name.span));
+        let (name, span) = import.name.as_ref().map_or_else(
+            || (import_name(&path), import.path.span),
+            |name| (name.name.clone(), name.span),
+        );
         self.bind(id, &name, span, Binding::Import(path), String::new());
     }
 
@@ -87,10 +123,18 @@ impl Lowering {
                 Declaration::Let(binding) => {
                     let id = self.add(binding.span, None, Kind::Other);
                     let value = self.expression(&binding.value, Some(id));
-                    self.bind(id, &binding.name.name, binding.name.span, Binding::Let(value), documentation(&binding.comments));
+                    self.bind(
+                        id,
+                        &binding.name.name,
+                        binding.name.span,
+                        Binding::Let(value),
+                        documentation(&binding.comments),
+                    );
                     id
                 }
-                Declaration::Embedding(embedding) => self.expression(&embedding.value, Some(parent)),
+                Declaration::Embedding(embedding) => {
+                    self.expression(&embedding.value, Some(parent))
+                }
                 Declaration::Comprehension(comprehension) => {
                     let id = self.add(comprehension.span, Some(parent), Kind::Other);
                     let kind = self.comprehension(id, comprehension);
@@ -116,7 +160,10 @@ impl Lowering {
         }
         if let Some(alias) = &field.alias {
             self.variable(&alias.field, Binding::Alias(id));
-            alias.label.iter().for_each(|key| self.variable(key, Binding::Label));
+            alias
+                .label
+                .iter()
+                .for_each(|key| self.variable(key, Binding::Label));
         }
         let documentation = above.to_owned() + &documentation(&field.comments);
         let value = match &field.value {
@@ -140,8 +187,13 @@ impl Lowering {
             constraint: field.constraint,
             value,
             documentation,
-            is_sensitive: field.attributes.iter().any(|attribute| attribute.name() == "sensitive" || attribute.text == "@mark(sensitive)"),
-            is_deprecated: field.attributes.iter().any(|attribute| attribute.name() == "deprecated"),
+            is_sensitive: field.attributes.iter().any(|attribute| {
+                attribute.name() == "sensitive" || attribute.text == "@mark(sensitive)"
+            }),
+            is_deprecated: field
+                .attributes
+                .iter()
+                .any(|attribute| attribute.name() == "deprecated"),
         };
         self.set(id, Kind::Field(Box::new(lowered)));
         id
@@ -157,9 +209,20 @@ impl Lowering {
             ast::Label::Literal(text) => Label::Named(Key::regular(&literal::label(&text.text))),
             ast::Label::Interpolation(text) => {
                 self.operands(&text.expressions);
-                let plain = |piece: Option<&str>| piece.filter(|piece| !piece.contains(['\\', '"'])).unwrap_or_default().to_owned();
-                let start = text.pieces.first().and_then(|piece| piece.text.strip_prefix('"')?.strip_suffix("\\("));
-                let end = text.pieces.last().and_then(|piece| piece.text.strip_prefix(')')?.strip_suffix('"'));
+                let plain = |piece: Option<&str>| {
+                    piece
+                        .filter(|piece| !piece.contains(['\\', '"']))
+                        .unwrap_or_default()
+                        .to_owned()
+                };
+                let start = text
+                    .pieces
+                    .first()
+                    .and_then(|piece| piece.text.strip_prefix('"')?.strip_suffix("\\("));
+                let end = text
+                    .pieces
+                    .last()
+                    .and_then(|piece| piece.text.strip_prefix(')')?.strip_suffix('"'));
                 Label::Computed(plain(start), plain(end))
             }
             ast::Label::Parenthesised(inner) => {
@@ -184,14 +247,20 @@ impl Lowering {
     fn structure(&mut self, id: Id, structure: &ast::Struct, above: &str) -> Kind {
         let outer = self.scope;
         self.open_scope();
-        let lowered = Struct { is_shorthand: structure.open.is_none(), ..self.declarations(id, &structure.declarations, above) };
+        let lowered = Struct {
+            is_shorthand: structure.open.is_none(),
+            ..self.declarations(id, &structure.declarations, above)
+        };
         self.scope = outer;
         Kind::Struct(lowered)
     }
 
     fn comprehension(&mut self, id: Id, comprehension: &ast::Comprehension) -> Kind {
         let outer = self.scope;
-        comprehension.clauses.iter().for_each(|clause| self.clause(clause));
+        comprehension
+            .clauses
+            .iter()
+            .for_each(|clause| self.clause(clause));
         let mut bodies = vec![self.expression(&comprehension.value, Some(id))];
         self.scope = outer;
         if let Some(fallback) = &comprehension.fallback {
@@ -208,7 +277,10 @@ impl Lowering {
             Clause::For(clause) => {
                 let source = self.expression(&clause.source, None);
                 self.open_scope();
-                clause.key.iter().for_each(|key| self.variable(key, Binding::Label));
+                clause
+                    .key
+                    .iter()
+                    .for_each(|key| self.variable(key, Binding::Label));
                 return self.variable(&clause.value, Binding::Each(source));
             }
             Clause::If(clause) => return self.operands([&clause.condition]),
@@ -221,7 +293,13 @@ impl Lowering {
         let id = self.add(name.span, None, Kind::Other);
         let value = self.expression(value, Some(id));
         self.open_scope();
-        self.bind(id, &name.name, name.span, Binding::Let(value), String::new());
+        self.bind(
+            id,
+            &name.name,
+            name.span,
+            Binding::Let(value),
+            String::new(),
+        );
     }
 
     fn operands<'e>(&mut self, operands: impl IntoIterator<Item = &'e Expression>) {
@@ -230,8 +308,15 @@ impl Lowering {
         }
     }
 
-    fn parts<'e>(&mut self, parent: Id, parts: impl IntoIterator<Item = &'e Expression>) -> Vec<Id> {
-        parts.into_iter().map(|part| self.expression(part, Some(parent))).collect()
+    fn parts<'e>(
+        &mut self,
+        parent: Id,
+        parts: impl IntoIterator<Item = &'e Expression>,
+    ) -> Vec<Id> {
+        parts
+            .into_iter()
+            .map(|part| self.expression(part, Some(parent)))
+            .collect()
     }
 
     fn expression(&mut self, expression: &Expression, parent: Option<Id>) -> Id {
@@ -250,7 +335,10 @@ impl Lowering {
 
     fn kind(&mut self, id: Id, expression: &Expression) -> Kind {
         match expression {
-            Expression::Identifier(identifier) => Kind::Reference { name: identifier.name.as_str().into(), scope: self.scope },
+            Expression::Identifier(identifier) => Kind::Reference {
+                name: identifier.name.as_str().into(),
+                scope: self.scope,
+            },
             Expression::Literal(literal) => Kind::Literal(literal.kind),
             Expression::Struct(structure) => self.structure(id, structure, ""),
             Expression::List(list) => self.list(id, list),
@@ -261,10 +349,17 @@ impl Lowering {
             Expression::Alias(alias) => Kind::All(self.parts(id, [&alias.value])),
             Expression::Parenthesised(inner) => Kind::All(self.parts(id, [&inner.inner])),
             Expression::Postfix(postfix) => Kind::All(self.parts(id, [&postfix.operand])),
-            Expression::Unary(unary) if unary.operator == UnaryOperator::Default => Kind::All(self.parts(id, [&unary.operand])),
-            Expression::Binary(binary) if binary.operator == BinaryOperator::Unification => Kind::All(self.parts(id, binary.operands())),
-            Expression::Binary(binary) if binary.operator == BinaryOperator::Disjunction => Kind::Any(self.parts(id, binary.operands())),
-            Expression::Call(call) if matches!(&call.function, Expression::Identifier(function) if function.name == "close") => {
+            Expression::Unary(unary) if unary.operator == UnaryOperator::Default => {
+                Kind::All(self.parts(id, [&unary.operand]))
+            }
+            Expression::Binary(binary) if binary.operator == BinaryOperator::Unification => {
+                Kind::All(self.parts(id, binary.operands()))
+            }
+            Expression::Binary(binary) if binary.operator == BinaryOperator::Disjunction => {
+                Kind::Any(self.parts(id, binary.operands()))
+            }
+            Expression::Call(call) if matches!(&call.function, Expression::Identifier(function) if function.name == "close") =>
+            {
                 self.operands([&call.function]);
                 Kind::All(self.parts(id, &call.arguments))
             }
@@ -274,8 +369,14 @@ impl Lowering {
             }
             Expression::Unary(unary) => self.other([&unary.operand]),
             Expression::Binary(binary) => self.other(binary.operands()),
-            Expression::Call(call) => self.other(std::iter::once(&call.function).chain(&call.arguments)),
-            Expression::Slice(slice) => self.other(std::iter::once(&slice.operand).chain(&slice.low).chain(&slice.high)),
+            Expression::Call(call) => {
+                self.other(std::iter::once(&call.function).chain(&call.arguments))
+            }
+            Expression::Slice(slice) => self.other(
+                std::iter::once(&slice.operand)
+                    .chain(&slice.low)
+                    .chain(&slice.high),
+            ),
             Expression::Bottom(_) | Expression::Bad(_) => Kind::Other,
         }
     }
@@ -287,9 +388,18 @@ impl Lowering {
 
     fn list(&mut self, id: Id, list: &ast::List) -> Kind {
         let mut elements = self.parts(id, &list.elements);
-        let rest = elements.pop_if(|_| matches!(list.elements.last(), Some(Expression::Ellipsis(_))));
-        let fixed = list.elements.iter().position(|element| matches!(element, Expression::Comprehension(_))).unwrap_or(elements.len());
-        Kind::List { elements, fixed, rest }
+        let rest =
+            elements.pop_if(|_| matches!(list.elements.last(), Some(Expression::Ellipsis(_))));
+        let fixed = list
+            .elements
+            .iter()
+            .position(|element| matches!(element, Expression::Comprehension(_)))
+            .unwrap_or(elements.len());
+        Kind::List {
+            elements,
+            fixed,
+            rest,
+        }
     }
 
     fn selector(&mut self, selector: &ast::Selector) -> Kind {
@@ -297,19 +407,33 @@ impl Lowering {
             SelectorName::Identifier(name) => Key::identifier(&name.name),
             SelectorName::String(name) => Key::regular(&literal::label(&name.text)),
         };
-        Kind::Select { operand: self.expression(&selector.operand, None), key, name: self.range(selector.name.span()), is_index: false }
+        Kind::Select {
+            operand: self.expression(&selector.operand, None),
+            key,
+            name: self.range(selector.name.span()),
+            is_index: false,
+        }
     }
 
     fn index(&mut self, index: &ast::Index) -> Kind {
         let operand = self.expression(&index.operand, None);
         match &index.index {
-            Expression::Literal(name) if name.kind == LiteralKind::String => {
-                Kind::Select { operand, key: Key::regular(&literal::label(&name.text)), name: self.range(name.span), is_index: true }
-            }
-            Expression::Literal(number) => Kind::Element { operand, index: number.text.parse().ok() },
+            Expression::Literal(name) if name.kind == LiteralKind::String => Kind::Select {
+                operand,
+                key: Key::regular(&literal::label(&name.text)),
+                name: self.range(name.span),
+                is_index: true,
+            },
+            Expression::Literal(number) => Kind::Element {
+                operand,
+                index: number.text.parse().ok(),
+            },
             computed => {
                 self.operands([computed]);
-                Kind::Element { operand, index: None }
+                Kind::Element {
+                    operand,
+                    index: None,
+                }
             }
         }
     }
@@ -323,7 +447,14 @@ fn documentation(comments: &ast::Comments) -> String {
 fn import_name(path: &str) -> String {
     match path.split_once(':') {
         Some((_, qualifier)) => qualifier.to_owned(),
-        None if path.starts_with(PROVIDERS) || path.starts_with("pravo.dev/modules/") => package_name(path),
-        None => path.split('@').next().and_then(|path| path.rsplit('/').next()).unwrap_or(path).to_owned(),
+        None if path.starts_with(PROVIDERS) || path.starts_with("pravo.dev/modules/") => {
+            package_name(path)
+        }
+        None => path
+            .split('@')
+            .next()
+            .and_then(|path| path.rsplit('/').next())
+            .unwrap_or(path)
+            .to_owned(),
     }
 }

@@ -6,10 +6,15 @@ use pravo_model::text::turns_direction;
 const MAXIMUM_LENGTH: usize = 4_000;
 
 fn printable(text: &str) -> String {
-    text.trim().chars().filter(|c| matches!(c, '\n' | '\t') || !(c.is_control() || turns_direction(*c))).take(MAXIMUM_LENGTH).collect()
+    text.trim()
+        .chars()
+        .filter(|c| matches!(c, '\n' | '\t') || !(c.is_control() || turns_direction(*c)))
+        .take(MAXIMUM_LENGTH)
+        .collect()
 }
 
-/// Keeps emphasis, lists and inline code. Every `<` and `[` is escaped, so the result does not depend on how an editor parses the rest.
+/// Keeps emphasis, lists and inline code. Every `<` and `[` is escaped, so the result does not
+/// depend on how an editor parses the rest.
 pub(super) fn text(text: &str) -> String {
     let text = printable(text);
     let is_special = |c: char| matches!(c, '<' | '[' | '\\');
@@ -17,10 +22,18 @@ pub(super) fn text(text: &str) -> String {
     let mut pieces = text.split('`').enumerate().peekable();
     while let Some((index, piece)) = pieces.next() {
         // An escape would be visible in inline code, so such code becomes plain text.
-        if index % 2 == 1 && pieces.peek().is_some() && !piece.is_empty() && !piece.contains(is_special) {
+        if index % 2 == 1
+            && pieces.peek().is_some()
+            && !piece.is_empty()
+            && !piece.contains(is_special)
+        {
             out.extend(["`", piece, "`"]);
         } else {
-            out.extend(piece.chars().flat_map(|c| is_special(c).then_some('\\').into_iter().chain([c])));
+            out.extend(
+                piece
+                    .chars()
+                    .flat_map(|c| is_special(c).then_some('\\').into_iter().chain([c])),
+            );
         }
     }
     out
@@ -35,5 +48,9 @@ pub(super) fn code(code: &str) -> String {
 }
 
 pub(super) fn paragraphs(paragraphs: impl IntoIterator<Item = String>) -> String {
-    paragraphs.into_iter().filter(|paragraph| !paragraph.is_empty()).collect::<Vec<_>>().join("\n\n")
+    paragraphs
+        .into_iter()
+        .filter(|paragraph| !paragraph.is_empty())
+        .collect::<Vec<_>>()
+        .join("\n\n")
 }

@@ -1,6 +1,7 @@
 //! Answers an editor's questions about one package from its syntax, without evaluating it.
 //!
-//! A [`Snapshot`] holds the files, and has a method for each question. Everything else comes from a [`Context`].
+//! A [`Snapshot`] holds the files, and has a method for each question. Everything else comes from a
+//! [`Context`].
 //!
 //! | Question | Module |
 //! |---|---|

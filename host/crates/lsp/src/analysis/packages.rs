@@ -11,7 +11,8 @@ use super::shape::Provider;
 use super::{Context, Snapshot};
 
 /// The meta fields, with documentation for the editor.
-pub(super) static META: LazyLock<Snapshot> = LazyLock::new(|| Snapshot::new([("meta.cue".into(), include_str!("meta.cue").into())]));
+pub(super) static META: LazyLock<Snapshot> =
+    LazyLock::new(|| Snapshot::new([("meta.cue".into(), include_str!("meta.cue").into())]));
 
 pub(super) enum Imported {
     Files(Snapshot),
@@ -24,10 +25,16 @@ impl Imported {
     pub(super) fn load(context: &dyn Context, import_path: &str) -> Option<Self> {
         let path = import_path.split(':').next().unwrap_or(import_path);
         if let Some(name) = path.strip_prefix(PROVIDERS) {
-            return Some(Self::Provider(Provider { name: name.to_owned(), schema: context.schema(path)? }));
+            return Some(Self::Provider(Provider {
+                name: name.to_owned(),
+                schema: context.schema(path)?,
+            }));
         }
         match native(path) {
-            Some(package) => Some(Self::Native(package, Snapshot::new([(path.into(), package.source.into())]))),
+            Some(package) => Some(Self::Native(
+                package,
+                Snapshot::new([(path.into(), package.source.into())]),
+            )),
             None => context.package(import_path).map(Self::Files),
         }
     }
@@ -44,7 +51,12 @@ pub(super) struct Packages {
 
 impl Packages {
     pub(super) fn new() -> Self {
-        Self { slots: std::iter::repeat_with(OnceCell::new).take(MAXIMUM_PACKAGES).collect(), used: Cell::new(0) }
+        Self {
+            slots: std::iter::repeat_with(OnceCell::new)
+                .take(MAXIMUM_PACKAGES)
+                .collect(),
+            used: Cell::new(0),
+        }
     }
 
     /// Returns `None` if there are too many.

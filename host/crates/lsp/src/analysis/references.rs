@@ -19,13 +19,25 @@ enum Subject<'a> {
 
 impl Snapshot {
     /// The labels of all declarations of the name at a position. They may be in imported packages.
-    pub(crate) fn definition(&self, context: &dyn Context, file: &Path, offset: usize) -> Vec<Location> {
+    pub(crate) fn definition(
+        &self,
+        context: &dyn Context,
+        file: &Path,
+        offset: usize,
+    ) -> Vec<Location> {
         let packages = Packages::new();
         let mut graph = Graph::new(self, context, &packages);
-        let Some(node) = self.tree(file).and_then(|tree| tree.name_at(offset)) else { return Vec::new() };
+        let Some(node) = self.tree(file).and_then(|tree| tree.name_at(offset)) else {
+            return Vec::new();
+        };
         let mut locations: Vec<Location> = match graph.subject(node) {
-            Some(Subject::Field(vertex)) => graph.nearest_declarations(vertex).into_iter().filter_map(location).collect(),
-            Some(Subject::Variable(variable)) => imported_files(context, node).unwrap_or_else(|| location(variable).into_iter().collect()),
+            Some(Subject::Field(vertex)) => graph
+                .nearest_declarations(vertex)
+                .into_iter()
+                .filter_map(location)
+                .collect(),
+            Some(Subject::Variable(variable)) => imported_files(context, node)
+                .unwrap_or_else(|| location(variable).into_iter().collect()),
             None => Vec::new(),
         };
         locations.sort_by(|a, b| (&a.path, a.range.start).cmp(&(&b.path, b.range.start)));
@@ -34,24 +46,53 @@ impl Snapshot {
     }
 
     /// The declarations and uses, in this package, of the name at a position.
-    pub(crate) fn references(&self, context: &dyn Context, file: &Path, offset: usize) -> References {
+    pub(crate) fn references(
+        &self,
+        context: &dyn Context,
+        file: &Path,
+        offset: usize,
+    ) -> References {
         let packages = Packages::new();
         let mut graph = Graph::new(self, context, &packages);
         let node = self.tree(file).and_then(|tree| tree.name_at(offset));
-        let Some(((name, _), subject)) = node.and_then(|node| node.name().zip(graph.subject(node))) else { return References::default() };
+        let Some(((name, _), subject)) = node.and_then(|node| node.name().zip(graph.subject(node)))
+        else {
+            return References::default();
+        };
         let mut search = Search::new(&mut graph, subject);
         let mut occurrences = Vec::new();
-        for node in self.trees().flat_map(|tree| tree.all()).filter(|node| node.name().is_some_and(|(other, _)| other == name)) {
-            if let Some((is_shared, location)) = search.is_shared(&mut graph, node).zip(location(node)) {
-                occurrences.push(Occurrence { location, role: role(node), is_shared });
+        for node in self
+            .trees()
+            .flat_map(|tree| tree.all())
+            .filter(|node| node.name().is_some_and(|(other, _)| other == name))
+        {
+            if let Some((is_shared, location)) =
+                search.is_shared(&mut graph, node).zip(location(node))
+            {
+                occurrences.push(Occurrence {
+                    location,
+                    role: role(node),
+                    is_shared,
+                });
             }
         }
-        occurrences.sort_by(|a, b| (&a.location.path, a.location.range.start).cmp(&(&b.location.path, b.location.range.start)));
-        References { occurrences, is_partial: graph.is_exhausted || self.trees().any(|tree| tree.has_errors) }
+        occurrences.sort_by(|a, b| {
+            (&a.location.path, a.location.range.start)
+                .cmp(&(&b.location.path, b.location.range.start))
+        });
+        References {
+            occurrences,
+            is_partial: graph.is_exhausted || self.trees().any(|tree| tree.has_errors),
+        }
     }
 
     /// The field or variable that the name at a position declares or refers to.
-    pub(crate) fn target_at(&self, context: &dyn Context, file: &Path, offset: usize) -> Option<Target> {
+    pub(crate) fn target_at(
+        &self,
+        context: &dyn Context,
+        file: &Path,
+        offset: usize,
+    ) -> Option<Target> {
         let node = self.tree(file)?.name_at(offset)?;
         let (name, range) = node.name()?;
         let packages = Packages::new();
@@ -60,7 +101,12 @@ impl Snapshot {
             Subject::Field(vertex) => graph.declared_path(vertex),
             Subject::Variable(_) => Err(NoPath::Variable),
         };
-        Some(Target { name: name.to_owned(), range, kind: graph.describe_name(node)?.kind(), path })
+        Some(Target {
+            name: name.to_owned(),
+            range,
+            kind: graph.describe_name(node)?.kind(),
+            path,
+        })
     }
 }
 
@@ -78,7 +124,11 @@ impl<'a> Graph<'a> {
         loop {
             let declarations = self.declarations(vertex);
             match self.parent(vertex) {
-                Some((parent, _)) if declarations.is_empty() && self.schema_facts(vertex).is_some() => vertex = parent,
+                Some((parent, _))
+                    if declarations.is_empty() && self.schema_facts(vertex).is_some() =>
+                {
+                    vertex = parent
+                }
                 _ => return declarations,
             }
         }
@@ -86,11 +136,18 @@ impl<'a> Graph<'a> {
 
     fn declared_path(&mut self, vertex: Vertex) -> Result<Vec<Segment>, NoPath> {
         let declarations = self.declarations(vertex);
-        if self.schema_facts(vertex).is_some() || declarations.iter().any(|node| !node.tree.path.is_absolute()) {
+        if self.schema_facts(vertex).is_some()
+            || declarations
+                .iter()
+                .any(|node| !node.tree.path.is_absolute())
+        {
             return Err(NoPath::Schema);
         }
         let path = self.path(vertex)?;
-        if path.iter().any(|segment| matches!(segment, Segment::Index(_))) {
+        if path
+            .iter()
+            .any(|segment| matches!(segment, Segment::Index(_)))
+        {
             return Err(NoPath::List);
         }
         if declarations.iter().any(|node| self.home(*node) == vertex) {
@@ -103,7 +160,10 @@ impl<'a> Graph<'a> {
 
     /// The vertices in which the declarations of a field are written.
     fn homes_of(&mut self, vertex: Vertex) -> Set<Vertex> {
-        self.declarations(vertex).into_iter().map(|node| self.home(node)).collect()
+        self.declarations(vertex)
+            .into_iter()
+            .map(|node| self.home(node))
+            .collect()
     }
 }
 
@@ -116,17 +176,29 @@ struct Search<'a> {
 
 impl<'a> Search<'a> {
     fn new(graph: &mut Graph<'a>, subject: Subject<'a>) -> Self {
-        let homes = if let Subject::Field(vertex) = subject { graph.homes_of(vertex) } else { Set::default() };
-        Self { subject, homes, inherits: Map::default() }
+        let homes = if let Subject::Field(vertex) = subject {
+            graph.homes_of(vertex)
+        } else {
+            Set::default()
+        };
+        Self {
+            subject,
+            homes,
+            inherits: Map::default(),
+        }
     }
 
-    /// Whether a name also stands for other fields, or `None` if it does not stand for the subject at all.
+    /// Whether a name also stands for other fields, or `None` if it does not stand for the subject
+    /// at all.
     fn is_shared(&mut self, graph: &mut Graph<'a>, node: Node<'a>) -> Option<bool> {
         match (self.subject, graph.subject(node)?) {
             (subject, found) if subject == found => Some(false),
             (Subject::Field(subject), Subject::Field(found)) => {
-                let is_related =
-                    self.homes.contains(&found) || *self.inherits.entry(found).or_insert_with(|| graph.homes_of(found).contains(&subject));
+                let is_related = self.homes.contains(&found)
+                    || *self
+                        .inherits
+                        .entry(found)
+                        .or_insert_with(|| graph.homes_of(found).contains(&subject));
                 is_related.then_some(true)
             }
             _ => None,
@@ -146,13 +218,31 @@ fn role(node: Node<'_>) -> Role {
 /// Built-in and generated files have no location.
 fn location(node: Node<'_>) -> Option<Location> {
     let (_, range) = node.name().filter(|_| node.tree.path.is_absolute())?;
-    Some(Location { path: node.tree.path.clone(), range })
+    Some(Location {
+        path: node.tree.path.clone(),
+        range,
+    })
 }
 
 /// The files of the package that an import declaration names.
 fn imported_files(context: &dyn Context, node: Node<'_>) -> Option<Vec<Location>> {
-    let Kind::Variable(variable) = node.kind() else { return None };
-    let Binding::Import(path) = &variable.binding else { return None };
-    let Imported::Files(package) = Imported::load(context, path)? else { return None };
-    Some(package.trees().filter(|tree| tree.path.is_absolute()).map(|tree| Location { path: tree.path.clone(), range: 0..0 }).collect())
+    let Kind::Variable(variable) = node.kind() else {
+        return None;
+    };
+    let Binding::Import(path) = &variable.binding else {
+        return None;
+    };
+    let Imported::Files(package) = Imported::load(context, path)? else {
+        return None;
+    };
+    Some(
+        package
+            .trees()
+            .filter(|tree| tree.path.is_absolute())
+            .map(|tree| Location {
+                path: tree.path.clone(),
+                range: 0..0,
+            })
+            .collect(),
+    )
 }

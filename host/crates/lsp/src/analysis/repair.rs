@@ -1,7 +1,8 @@
 //! Parses a file that is being edited.
 //!
-//! The parser's own recovery is not enough: an unfinished line swallows the next one, an open brace swallows the rest of the file, and
-//! it gives up after ten errors. So a file with errors is parsed again, with what is missing inserted and with hopeless lines blanked.
+//! The parser's own recovery is not enough: an unfinished line swallows the next one, an open brace
+//! swallows the rest of the file, and it gives up after ten errors. So a file with errors is parsed
+//! again, with what is missing inserted and with hopeless lines blanked.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -23,14 +24,17 @@ pub(super) struct Repaired {
     pub(super) has_errors: bool,
 }
 
-/// The ranges of the repaired text that were inserted, in order, each with its offset in the original.
+/// The ranges of the repaired text that were inserted, in order, each with its offset in the
+/// original.
 #[derive(Default)]
 pub(super) struct Insertions(Vec<(Range<usize>, usize)>);
 
 impl Insertions {
     /// Converts an offset in the repaired text.
     pub(super) fn original(&self, offset: usize) -> usize {
-        let before = self.0.partition_point(|(inserted, _)| inserted.start <= offset);
+        let before = self
+            .0
+            .partition_point(|(inserted, _)| inserted.start <= offset);
         match before.checked_sub(1).and_then(|last| self.0.get(last)) {
             Some((inserted, original)) => original + offset.saturating_sub(inserted.end),
             None => offset,
@@ -41,7 +45,11 @@ impl Insertions {
 pub(super) fn parse(text: &Arc<str>, cursor: Option<usize>) -> Repaired {
     let Parsed { file, diagnostics } = parse_text(text.clone());
     if diagnostics.is_empty() {
-        return Repaired { file, insertions: Insertions::default(), has_errors: false };
+        return Repaired {
+            file,
+            insertions: Insertions::default(),
+            has_errors: false,
+        };
     }
     drop(file);
     let (mut text, insertions) = insert(text, missing(text, cursor));
@@ -50,15 +58,25 @@ pub(super) fn parse(text: &Arc<str>, cursor: Option<usize>) -> Repaired {
         if parsed.diagnostics.len() <= TOLERATED_ERRORS {
             break;
         }
-        for label in parsed.diagnostics.iter().filter_map(|diagnostic| diagnostic.labels.first()) {
+        for label in parsed
+            .diagnostics
+            .iter()
+            .filter_map(|diagnostic| diagnostic.labels.first())
+        {
             let line = line_around(&text, label.span.start as usize);
-            if !cursor.is_some_and(|cursor| (insertions.original(line.start)..=insertions.original(line.end)).contains(&cursor)) {
+            if !cursor.is_some_and(|cursor| {
+                (insertions.original(line.start)..=insertions.original(line.end)).contains(&cursor)
+            }) {
                 blank(&mut text, line);
             }
         }
         parsed = parse_text(text.as_str().into());
     }
-    Repaired { file: parsed.file, insertions, has_errors: true }
+    Repaired {
+        file: parsed.file,
+        insertions,
+        has_errors: true,
+    }
 }
 
 /// Parses a text as it is.
@@ -73,7 +91,8 @@ pub(super) struct Token {
     pub(super) range: Range<usize>,
 }
 
-/// The tokens of a text, without inserted commas. Each piece of an interpolation is a token, and all but the first start with `)`.
+/// The tokens of a text, without inserted commas. Each piece of an interpolation is a token, and
+/// all but the first start with `)`.
 pub(super) fn tokens(text: &str) -> impl Iterator<Item = Token> {
     let mut lexer = Lexer::new(text);
     // For each open parenthesis, whether it starts an interpolation.
@@ -89,7 +108,10 @@ pub(super) fn tokens(text: &str) -> impl Iterator<Item = Token> {
         if matches!(token.kind, T::LeftParenthesis | T::Interpolation) {
             parentheses.push(token.kind == T::Interpolation);
         }
-        (token.kind != T::EndOfFile).then_some(Token { kind: token.kind, range: token.start as usize..token.end as usize })
+        (token.kind != T::EndOfFile).then_some(Token {
+            kind: token.kind,
+            range: token.start as usize..token.end as usize,
+        })
     })
 }
 
@@ -100,15 +122,21 @@ pub(super) fn is_terminated(literal: &str) -> bool {
 
 fn line_around(text: &str, offset: usize) -> Range<usize> {
     let (before, after) = text.split_at_checked(offset).unwrap_or((text, ""));
-    before.rfind('\n').map_or(0, |at| at + 1)..before.len() + after.find('\n').unwrap_or(after.len())
+    before.rfind('\n').map_or(0, |at| at + 1)
+        ..before.len() + after.find('\n').unwrap_or(after.len())
 }
 
 /// Replaces a line with spaces, apart from the brackets that pair with those on other lines.
 fn blank(text: &mut String, line: Range<usize>) {
-    let Some(old) = text.get(line.clone()) else { return };
+    let Some(old) = text.get(line.clone()) else {
+        return;
+    };
     let mut kept: Vec<Token> = Vec::new();
     for token in tokens(old).filter(|token| closer(token.kind).is_some() || is_closer(token.kind)) {
-        if kept.pop_if(|open| closer(open.kind).is_some_and(|(kind, _)| kind == token.kind)).is_none() {
+        if kept
+            .pop_if(|open| closer(open.kind).is_some_and(|(kind, _)| kind == token.kind))
+            .is_none()
+        {
             kept.push(token);
         }
     }
@@ -135,7 +163,8 @@ fn is_closer(kind: T) -> bool {
 }
 
 fn insert(text: &str, missing: Vec<(usize, &str)>) -> (String, Insertions) {
-    let (mut repaired, mut insertions, mut copied) = (String::with_capacity(text.len()), Vec::new(), 0);
+    let (mut repaired, mut insertions, mut copied) =
+        (String::with_capacity(text.len()), Vec::new(), 0);
     for (offset, piece) in missing {
         repaired.push_str(text.get(copied..offset).unwrap_or_default());
         copied = copied.max(offset);
@@ -148,8 +177,11 @@ fn insert(text: &str, missing: Vec<(usize, &str)>) -> (String, Insertions) {
 
 /// What to insert where, in order.
 fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
-    let tokens: Vec<Token> = tokens(text).filter(|token| token.kind != T::Comment).collect();
-    let count = |is_counted: fn(T) -> bool| tokens.iter().filter(|token| is_counted(token.kind)).count();
+    let tokens: Vec<Token> = tokens(text)
+        .filter(|token| token.kind != T::Comment)
+        .collect();
+    let count =
+        |is_counted: fn(T) -> bool| tokens.iter().filter(|token| is_counted(token.kind)).count();
     let unclosed = count(|kind| closer(kind).is_some()).saturating_sub(count(is_closer));
     let mut scan = Scan {
         unclosed,
@@ -157,13 +189,23 @@ fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
         open: Vec::new(),
         missing: Vec::new(),
         indent: 0,
-        last: Token { kind: T::Comma, range: 0..0 },
+        last: Token {
+            kind: T::Comma,
+            range: 0..0,
+        },
         has_clause: false,
     };
     for token in tokens {
         if let Some(indent) = indentation(text, scan.last.range.end..token.range.start) {
             // An editor may not have indented the cursor's line yet.
-            scan.start_line(token.kind, if cursor == Some(token.range.start) { indent.max(scan.indent + 1) } else { indent });
+            scan.start_line(
+                token.kind,
+                if cursor == Some(token.range.start) {
+                    indent.max(scan.indent + 1)
+                } else {
+                    indent
+                },
+            );
         }
         let written = text.get(token.range.clone()).unwrap_or_default();
         scan.token(token, written);
@@ -175,7 +217,8 @@ fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
     scan.missing
 }
 
-/// The offsets of the brackets that are closed on a line with the same indentation, however the lines between them are indented.
+/// The offsets of the brackets that are closed on a line with the same indentation, however the
+/// lines between them are indented.
 fn paired(text: &str, tokens: &[Token]) -> Set<usize> {
     let (mut paired, mut open, mut indent, mut end) = (Set::default(), Vec::new(), 0, 0);
     for token in tokens {
@@ -183,7 +226,8 @@ fn paired(text: &str, tokens: &[Token]) -> Set<usize> {
         end = token.range.end;
         if let Some((closer, _)) = closer(token.kind) {
             open.push((closer, indent, token.range.start));
-        } else if let Some((_, opened, offset)) = open.pop_if(|(closer, ..)| *closer == token.kind) {
+        } else if let Some((_, opened, offset)) = open.pop_if(|(closer, ..)| *closer == token.kind)
+        {
             paired.extend((opened == indent).then_some(offset));
         }
     }
@@ -210,7 +254,8 @@ impl Open {
 
 struct Scan {
     paired: Set<usize>,
-    /// How many more brackets the file opens than it closes. Only that many are closed because of the indentation.
+    /// How many more brackets the file opens than it closes. Only that many are closed because of
+    /// the indentation.
     unclosed: usize,
     /// The open brackets and single-line interpolations.
     open: Vec<Open>,
@@ -227,18 +272,28 @@ impl Scan {
     }
 
     fn enter(&mut self, token: &Token) {
-        self.open.push(Open { kind: token.kind, indent: self.indent, is_paired: self.paired.contains(&token.range.start) });
+        self.open.push(Open {
+            kind: token.kind,
+            indent: self.indent,
+            is_paired: self.paired.contains(&token.range.start),
+        });
     }
 
     fn close(&mut self) {
-        let Some(Open { kind, .. }) = self.open.pop() else { return };
+        let Some(Open { kind, .. }) = self.open.pop() else {
+            return;
+        };
         self.finish_clause();
         self.append(closer(kind).map_or(")\"", |(_, text)| text));
-        self.unclosed = self.unclosed.saturating_sub(usize::from(kind != T::Interpolation));
+        self.unclosed = self
+            .unclosed
+            .saturating_sub(usize::from(kind != T::Interpolation));
     }
 
     fn finish_operand(&mut self) {
-        if matches!(self.last.kind, T::Period | T::Colon | T::Bind | T::In) || self.last.kind.binary().is_some() {
+        if matches!(self.last.kind, T::Period | T::Colon | T::Bind | T::In)
+            || self.last.kind.binary().is_some()
+        {
             self.append(" _");
             self.last.kind = T::Identifier;
         }
@@ -254,13 +309,20 @@ impl Scan {
         if indent <= self.indent || self.last.kind == T::Period {
             self.finish_operand();
         }
-        while self.open.last().is_some_and(|open| open.kind == T::Interpolation) {
+        while self
+            .open
+            .last()
+            .is_some_and(|open| open.kind == T::Interpolation)
+        {
             self.close();
         }
         if indent <= self.indent && !matches!(first, T::For | T::If | T::Let | T::LeftBrace) {
             self.finish_clause();
         }
-        let has_ended = |open: &Open| !open.is_paired && (indent < open.indent || indent == open.indent && !open.is_closed_by(first));
+        let has_ended = |open: &Open| {
+            !open.is_paired
+                && (indent < open.indent || indent == open.indent && !open.is_closed_by(first))
+        };
         while self.unclosed > 0 && self.open.last().is_some_and(has_ended) {
             self.close();
         }
@@ -268,8 +330,12 @@ impl Scan {
     }
 
     fn token(&mut self, token: Token, written: &str) {
-        let in_interpolation = self.open.last().is_some_and(|open| open.kind == T::Interpolation);
-        let is_resumed = matches!(token.kind, T::String | T::Interpolation) && written.starts_with(')');
+        let in_interpolation = self
+            .open
+            .last()
+            .is_some_and(|open| open.kind == T::Interpolation);
+        let is_resumed =
+            matches!(token.kind, T::String | T::Interpolation) && written.starts_with(')');
         if is_resumed || is_closer(token.kind) || token.kind == T::Comma {
             self.finish_operand();
         }
@@ -291,14 +357,21 @@ impl Scan {
                 self.append(")");
                 self.open.pop();
             }
-            T::String if !is_terminated(written) => self.missing.push((token.range.end - usize::from(written.ends_with('\r')), "\"")),
+            T::String if !is_terminated(written) => self
+                .missing
+                .push((token.range.end - usize::from(written.ends_with('\r')), "\"")),
             _ => {}
         }
         self.last = token;
     }
 
     fn closed_by(&mut self, kind: T) {
-        while self.unclosed > 0 && self.open.last().is_some_and(|open| !open.is_closed_by(kind)) {
+        while self.unclosed > 0
+            && self
+                .open
+                .last()
+                .is_some_and(|open| !open.is_closed_by(kind))
+        {
             self.close();
         }
         if kind == T::RightBrace {

@@ -1,4 +1,5 @@
-//! The answers of the analysis. All ranges are byte offsets into the text that the snapshot was given.
+//! The answers of the analysis. All ranges are byte offsets into the text that the snapshot was
+//! given.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -67,7 +68,8 @@ pub(crate) struct Hover {
 pub(crate) struct References {
     /// Ordered by file and offset.
     pub(crate) occurrences: Vec<Occurrence>,
-    /// Whether some may be missing, because a file has syntax errors or the analysis reached a limit.
+    /// Whether some may be missing, because a file has syntax errors or the analysis reached a
+    /// limit.
     pub(crate) is_partial: bool,
 }
 
@@ -76,7 +78,8 @@ pub(crate) struct Occurrence {
     /// The label, identifier, selector or index, with its quotes if it has any.
     pub(crate) location: Location,
     pub(crate) role: Role,
-    /// Whether it may also stand for another field, as a label in a definition does, or `s.name` in `for s in services`.
+    /// Whether it may also stand for another field, as a label in a definition does, or `s.name` in
+    /// `for s in services`.
     pub(crate) is_shared: bool,
 }
 
@@ -126,7 +129,8 @@ pub(crate) enum NoPath {
     Variable,
     /// It is a definition, or inside one.
     Definition,
-    /// It is below a computed label, or is reached through the variable of a comprehension or a computed index.
+    /// It is below a computed label, or is reached through the variable of a comprehension or a
+    /// computed index.
     Comprehension,
     /// It is inside a pattern constraint.
     Pattern,

@@ -1,9 +1,13 @@
-//! A provider's package as CUE sees it, read from the schema instead of from generated source. A type is decoded only when it is selected.
+//! A provider's package as CUE sees it, read from the schema instead of from generated source. A
+//! type is decoded only when it is selected.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use pravo_model::schema::{Attribute, AttributeDocs, AttributeKind, Block, Documented, FunctionSchema, Kind, NestedBlock, Nesting, ProviderSchema};
+use pravo_model::schema::{
+    Attribute, AttributeDocs, AttributeKind, Block, Documented, FunctionSchema, Kind, NestedBlock,
+    Nesting, ProviderSchema,
+};
 use pravo_model::{Name, Type};
 
 use super::NameKind;
@@ -30,14 +34,21 @@ pub(super) enum Holder {
 const HOLDERS: [(Holder, &str, &str); 5] = [
     (Holder::Types(Kind::Resource), "#Resource", "resource"),
     (Holder::Types(Kind::Data), "#Data", "data source"),
-    (Holder::Types(Kind::Ephemeral), "#Ephemeral", "ephemeral resource"),
+    (
+        Holder::Types(Kind::Ephemeral),
+        "#Ephemeral",
+        "ephemeral resource",
+    ),
     (Holder::Actions, "#Action", "action"),
     (Holder::Functions, "#Function", "function"),
 ];
 
 impl Holder {
     pub(super) fn noun(self) -> &'static str {
-        HOLDERS.iter().find(|(holder, ..)| *holder == self).map_or("", |(.., noun)| noun)
+        HOLDERS
+            .iter()
+            .find(|(holder, ..)| *holder == self)
+            .map_or("", |(.., noun)| noun)
     }
 
     fn names(self, schema: &ProviderSchema) -> Vec<&str> {
@@ -93,8 +104,9 @@ pub(super) struct Facts {
     pub(super) documentation: String,
     pub(super) deprecation: Option<String>,
     pub(super) is_sensitive: bool,
-    /// Whether it is an argument of a resource that the schema does not declare to force a replacement. It still may: Terraform's protocol
-    /// never says, and a component lists only the arguments for which every change does.
+    /// Whether it is an argument of a resource that the schema does not declare to force a
+    /// replacement. It still may: Terraform's protocol never says, and a component lists only the
+    /// arguments for which every change does.
     pub(super) may_replace: bool,
 }
 
@@ -117,7 +129,13 @@ impl<'a> Shape<'a> {
             Self::Object(object) => (address(object.attributes), 2),
             Self::Collection(_, object) => (address(object.attributes), 3),
             Self::Type(kind) => (address(*kind), 4),
-            Self::Holder(provider, holder) => (address(*provider), 5 + HOLDERS.iter().take_while(|(other, ..)| other != holder).count()),
+            Self::Holder(provider, holder) => (
+                address(*provider),
+                5 + HOLDERS
+                    .iter()
+                    .take_while(|(other, ..)| other != holder)
+                    .count(),
+            ),
         }
     }
 
@@ -143,32 +161,50 @@ impl<'a> Shape<'a> {
 
     /// Whether a field is the manifest of a Kubernetes object, which the schema leaves dynamic.
     pub(super) fn has_manifest(&self, key: &Key) -> bool {
-        key.name == "manifest" && self.body().is_some_and(|body| body.is_resource() && body.is_kubernetes())
+        key.name == "manifest"
+            && self
+                .body()
+                .is_some_and(|body| body.is_resource() && body.is_kubernetes())
     }
 
     pub(super) fn keys(&self) -> Vec<Key> {
         match self {
             Self::Package(_) => vec![Key::identifier("#Provider")],
-            Self::Holder(provider, holder) => holder.names(&provider.schema).into_iter().map(Key::regular).collect(),
-            Self::Function(_, function) => {
-                function.parameters.iter().map(|parameter| Key::regular(&argument(&parameter.name))).chain([Key::regular("result")]).collect()
-            }
+            Self::Holder(provider, holder) => holder
+                .names(&provider.schema)
+                .into_iter()
+                .map(Key::regular)
+                .collect(),
+            Self::Function(_, function) => function
+                .parameters
+                .iter()
+                .map(|parameter| Key::regular(&argument(&parameter.name)))
+                .chain([Key::regular("result")])
+                .collect(),
             Self::Object(object) => object.keys(),
             Self::Collection(nesting, object) if object.may_be_struct(*nesting) => object.keys(),
-            Self::Type(Type::Object(fields)) => fields.keys().map(|name| Key::regular(name)).collect(),
+            Self::Type(Type::Object(fields)) => {
+                fields.keys().map(|name| Key::regular(name)).collect()
+            }
             Self::Collection(..) | Self::Type(_) => Vec::new(),
         }
     }
 
     pub(super) fn member(&self, key: &Key) -> Option<Member<'a>> {
         match self {
-            Self::Package(provider) => (*key == Key::identifier("#Provider")).then(|| body(provider, None, &provider.schema.provider)),
+            Self::Package(provider) => (*key == Key::identifier("#Provider"))
+                .then(|| body(provider, None, &provider.schema.provider)),
             Self::Object(object) => object.member(key),
             _ if !key.is_regular => None,
             Self::Holder(provider, holder) => type_in(provider, *holder, &key.name),
             Self::Function(_, function) => parameter(function, &key.name),
-            Self::Collection(nesting, object) if object.may_be_struct(*nesting) => object.member(key),
-            Self::Collection(Nesting::Map, object) => Some(Member { shape: Self::Object(object.clone()), facts: typed("struct") }),
+            Self::Collection(nesting, object) if object.may_be_struct(*nesting) => {
+                object.member(key)
+            }
+            Self::Collection(Nesting::Map, object) => Some(Member {
+                shape: Self::Object(object.clone()),
+                facts: typed("struct"),
+            }),
             Self::Type(Type::Object(fields)) => fields.get(&key.name).map(value),
             Self::Type(Type::Map(element)) => Some(value(element)),
             Self::Collection(..) | Self::Type(_) => None,
@@ -179,7 +215,9 @@ impl<'a> Shape<'a> {
     pub(super) fn element(&self, index: usize) -> Option<Self> {
         match self {
             Self::Collection(_, object) => Some(Self::Object(object.clone())),
-            Self::Type(Type::List(element) | Type::Set(element) | Type::Map(element)) => Some(Self::Type(element)),
+            Self::Type(Type::List(element) | Type::Set(element) | Type::Map(element)) => {
+                Some(Self::Type(element))
+            }
             Self::Type(Type::Tuple(elements)) => elements.get(index).map(Self::Type),
             _ => None,
         }
@@ -187,19 +225,42 @@ impl<'a> Shape<'a> {
 }
 
 fn typed(type_name: impl ToString) -> Facts {
-    Facts { type_name: type_name.to_string(), ..Facts::default() }
+    Facts {
+        type_name: type_name.to_string(),
+        ..Facts::default()
+    }
 }
 
 fn value(kind: &Type) -> Member<'_> {
-    Member { shape: Shape::Type(kind), facts: typed(kind) }
+    Member {
+        shape: Shape::Type(kind),
+        facts: typed(kind),
+    }
 }
 
 fn body<'a>(provider: &'a Provider, owner: Option<(Holder, Name)>, block: &'a Block) -> Member<'a> {
-    let type_name = owner.as_ref().map_or_else(|| format!("provider {}", provider.name), |(holder, _)| holder.noun().to_owned());
-    let facts =
-        Facts { kind: Some(NameKind::Type), documentation: block.description.clone(), deprecation: block.deprecated.clone(), ..typed(type_name) };
-    let object = Object { provider, owner, path: String::new(), attributes: &block.attributes, block: Some(block), is_sensitive: false };
-    Member { shape: Shape::Object(object), facts }
+    let type_name = owner.as_ref().map_or_else(
+        || format!("provider {}", provider.name),
+        |(holder, _)| holder.noun().to_owned(),
+    );
+    let facts = Facts {
+        kind: Some(NameKind::Type),
+        documentation: block.description.clone(),
+        deprecation: block.deprecated.clone(),
+        ..typed(type_name)
+    };
+    let object = Object {
+        provider,
+        owner,
+        path: String::new(),
+        attributes: &block.attributes,
+        block: Some(block),
+        is_sensitive: false,
+    };
+    Member {
+        shape: Shape::Object(object),
+        facts,
+    }
 }
 
 fn type_in<'a>(provider: &'a Provider, holder: Holder, name: &Name) -> Option<Member<'a>> {
@@ -208,10 +269,21 @@ fn type_in<'a>(provider: &'a Provider, holder: Holder, name: &Name) -> Option<Me
         Holder::Actions => provider.schema.actions.get(name.as_str())?,
         Holder::Functions => {
             let function = provider.schema.functions.get(name.as_str())?;
-            let parameters: Vec<String> = function.parameters.iter().map(|parameter| format!("{}: {}", parameter.name, parameter.kind)).collect();
+            let parameters: Vec<String> = function
+                .parameters
+                .iter()
+                .map(|parameter| format!("{}: {}", parameter.name, parameter.kind))
+                .collect();
             let signature = format!("function({}) {}", parameters.join(", "), function.result);
-            let facts = Facts { kind: Some(NameKind::Function), documentation: function.description.clone(), ..typed(signature) };
-            return Some(Member { shape: Shape::Function(name.clone(), function), facts });
+            let facts = Facts {
+                kind: Some(NameKind::Function),
+                documentation: function.description.clone(),
+                ..typed(signature)
+            };
+            return Some(Member {
+                shape: Shape::Function(name.clone(), function),
+                facts,
+            });
         }
     };
     Some(body(provider, Some((holder, name.clone())), &found.block))
@@ -219,18 +291,49 @@ fn type_in<'a>(provider: &'a Provider, holder: Holder, name: &Name) -> Option<Me
 
 /// The field for a parameter of a function.
 fn argument(parameter: &str) -> String {
-    if parameter == "result" { "result_".to_owned() } else { parameter.to_owned() }
+    if parameter == "result" {
+        "result_".to_owned()
+    } else {
+        parameter.to_owned()
+    }
 }
 
 fn parameter<'a>(function: &'a FunctionSchema, name: &str) -> Option<Member<'a>> {
-    let (kind, presence, word, documentation) = match function.parameters.iter().find(|parameter| argument(&parameter.name) == name) {
-        Some(parameter) if parameter.allow_null => (&parameter.kind, Presence::Optional, "optional", parameter.description.as_str()),
-        Some(parameter) => (&parameter.kind, Presence::Required, "required", parameter.description.as_str()),
-        None if name == "result" => (&function.result, Presence::ReadOnly, "computed", "The result of the call."),
+    let (kind, presence, word, documentation) = match function
+        .parameters
+        .iter()
+        .find(|parameter| argument(&parameter.name) == name)
+    {
+        Some(parameter) if parameter.allow_null => (
+            &parameter.kind,
+            Presence::Optional,
+            "optional",
+            parameter.description.as_str(),
+        ),
+        Some(parameter) => (
+            &parameter.kind,
+            Presence::Required,
+            "required",
+            parameter.description.as_str(),
+        ),
+        None if name == "result" => (
+            &function.result,
+            Presence::ReadOnly,
+            "computed",
+            "The result of the call.",
+        ),
         None => return None,
     };
-    let facts = Facts { presence, traits: vec![word.to_owned()], documentation: documentation.to_owned(), ..typed(kind) };
-    Some(Member { shape: Shape::Type(kind), facts })
+    let facts = Facts {
+        presence,
+        traits: vec![word.to_owned()],
+        documentation: documentation.to_owned(),
+        ..typed(kind)
+    };
+    Some(Member {
+        shape: Shape::Type(kind),
+        facts,
+    })
 }
 
 impl<'a> Object<'a> {
@@ -243,18 +346,33 @@ impl<'a> Object<'a> {
     }
 
     fn is_kubernetes(&self) -> bool {
-        !self.provider.schema.is_terraform() && self.provider.schema.resources.contains_key(KUBERNETES_OBJECT)
+        !self.provider.schema.is_terraform()
+            && self
+                .provider
+                .schema
+                .resources
+                .contains_key(KUBERNETES_OBJECT)
     }
 
-    /// In the configuration of a Terraform provider, a list of one block can be written as a struct.
+    /// In the configuration of a Terraform provider, a list of one block can be written as a
+    /// struct.
     fn may_be_struct(&self, nesting: Nesting) -> bool {
         self.owner.is_none() && self.provider.schema.is_terraform() && nesting != Nesting::Map
     }
 
     fn keys(&self) -> Vec<Key> {
         let blocks = self.block.into_iter().flat_map(|block| block.blocks.keys());
-        let special = HOLDERS.iter().map(|(_, label, _)| *label).chain(["$object"]).map(Key::identifier);
-        self.attributes.keys().chain(blocks).map(|name| Key::regular(name)).chain(special.filter(|key| self.special(key).is_some())).collect()
+        let special = HOLDERS
+            .iter()
+            .map(|(_, label, _)| *label)
+            .chain(["$object"])
+            .map(Key::identifier);
+        self.attributes
+            .keys()
+            .chain(blocks)
+            .map(|name| Key::regular(name))
+            .chain(special.filter(|key| self.special(key).is_some()))
+            .collect()
     }
 
     fn member(&self, key: &Key) -> Option<Member<'a>> {
@@ -273,27 +391,67 @@ impl<'a> Object<'a> {
         let (shape, facts) = match (&self.owner, key.name.as_str()) {
             _ if !self.path.is_empty() => return None,
             (None, label) => {
-                let (holder, _, noun) = HOLDERS.iter().find(|(holder, name, _)| *name == label && !holder.names(schema).is_empty())?;
+                let (holder, _, noun) = HOLDERS
+                    .iter()
+                    .find(|(holder, name, _)| *name == label && !holder.names(schema).is_empty())?;
                 let documentation = format!("The {noun}s of {}.", self.provider.name);
-                (Shape::Holder(self.provider, *holder), Facts { kind: Some(NameKind::Type), documentation, ..typed(format!("{noun}s")) })
+                (
+                    Shape::Holder(self.provider, *holder),
+                    Facts {
+                        kind: Some(NameKind::Type),
+                        documentation,
+                        ..typed(format!("{noun}s"))
+                    },
+                )
             }
             (Some((Holder::Types(Kind::Resource | Kind::Data), _)), "$object") => {
-                let documentation = "The object's actual attributes, regardless of what the body sets.".to_owned();
+                let documentation =
+                    "The object's actual attributes, regardless of what the body sets.".to_owned();
                 let view = self.below("$object", self.attributes, self.block, false);
-                (Shape::Object(view), Facts { presence: Presence::ReadOnly, documentation, ..typed("struct") })
+                (
+                    Shape::Object(view),
+                    Facts {
+                        presence: Presence::ReadOnly,
+                        documentation,
+                        ..typed("struct")
+                    },
+                )
             }
             (Some((Holder::Types(Kind::Resource), name)), "$import") => {
-                let identity = &schema.get(Kind::Resource, name)?.identity_schema.as_ref()?.block;
-                let documentation = "The ID or the identity of an existing object to import.".to_owned();
-                (Shape::Object(self.below("$import", &identity.attributes, None, false)), Facts { documentation, ..typed("string | struct") })
+                let identity = &schema
+                    .get(Kind::Resource, name)?
+                    .identity_schema
+                    .as_ref()?
+                    .block;
+                let documentation =
+                    "The ID or the identity of an existing object to import.".to_owned();
+                (
+                    Shape::Object(self.below("$import", &identity.attributes, None, false)),
+                    Facts {
+                        documentation,
+                        ..typed("string | struct")
+                    },
+                )
             }
             _ => return None,
         };
         Some(Member { shape, facts })
     }
 
-    fn below(&self, name: &str, attributes: &'a BTreeMap<Name, Attribute>, block: Option<&'a Block>, is_sensitive: bool) -> Self {
-        Self { path: format!("{}{name}.", self.path), attributes, block, is_sensitive, ..self.clone() }
+    fn below(
+        &self,
+        name: &str,
+        attributes: &'a BTreeMap<Name, Attribute>,
+        block: Option<&'a Block>,
+        is_sensitive: bool,
+    ) -> Self {
+        Self {
+            path: format!("{}{name}.", self.path),
+            attributes,
+            block,
+            is_sensitive,
+            ..self.clone()
+        }
     }
 
     fn documented(&self, name: &str) -> Option<&'a AttributeDocs> {
@@ -302,14 +460,22 @@ impl<'a> Object<'a> {
             Some((Holder::Types(kind), name)) => Documented::Type(*kind, name),
             Some(_) => return None,
         };
-        self.provider.schema.docs(block)?.get(&format!("{}{name}", self.path))
+        self.provider
+            .schema
+            .docs(block)?
+            .get(&format!("{}{name}", self.path))
     }
 
     /// Adds what the schema says about a replacement.
     fn with_replacement(&self, name: &str, mut facts: Facts) -> Facts {
-        if self.is_resource() && facts.presence != Presence::ReadOnly && !self.path.starts_with('$') {
-            facts.may_replace = !self.documented(name).is_some_and(|docs| docs.forces_replacement);
-            facts.traits.extend((!facts.may_replace).then(|| "forces replacement".to_owned()));
+        if self.is_resource() && facts.presence != Presence::ReadOnly && !self.path.starts_with('$')
+        {
+            facts.may_replace = !self
+                .documented(name)
+                .is_some_and(|docs| docs.forces_replacement);
+            facts
+                .traits
+                .extend((!facts.may_replace).then(|| "forces replacement".to_owned()));
         }
         facts
     }
@@ -318,13 +484,20 @@ impl<'a> Object<'a> {
         let is_sensitive = self.is_sensitive || attribute.sensitive;
         let (shape, type_name) = match &attribute.kind {
             AttributeKind::Type(kind) => (Shape::Type(kind), kind.to_string()),
-            AttributeKind::Nested(nesting, inner) => nested(*nesting, self.below(name, inner, None, is_sensitive)),
+            AttributeKind::Nested(nesting, inner) => {
+                nested(*nesting, self.below(name, inner, None, is_sensitive))
+            }
         };
         // The environment may supply any setting of a Terraform provider.
-        let is_lenient = self.owner.is_none() && self.path.is_empty() && self.provider.schema.is_terraform();
+        let is_lenient =
+            self.owner.is_none() && self.path.is_empty() && self.provider.schema.is_terraform();
         let presence = match attribute {
             Attribute { required: true, .. } if !is_lenient => Presence::Required,
-            Attribute { required: false, optional: false, .. } => Presence::ReadOnly,
+            Attribute {
+                required: false,
+                optional: false,
+                ..
+            } => Presence::ReadOnly,
             _ => Presence::Optional,
         };
         let words = [
@@ -334,30 +507,60 @@ impl<'a> Object<'a> {
             (is_sensitive, "sensitive"),
             (attribute.write_only, "write-only"),
         ];
-        let default = self.documented(name).and_then(|docs| docs.default.as_ref()).filter(|_| !is_sensitive);
-        let words = words.into_iter().filter(|(applies, _)| *applies).map(|(_, word)| word.to_owned());
+        let default = self
+            .documented(name)
+            .and_then(|docs| docs.default.as_ref())
+            .filter(|_| !is_sensitive);
+        let words = words
+            .into_iter()
+            .filter(|(applies, _)| *applies)
+            .map(|(_, word)| word.to_owned());
         let facts = Facts {
             presence,
-            traits: words.chain(default.map(|value| format!("default {value}"))).collect(),
+            traits: words
+                .chain(default.map(|value| format!("default {value}")))
+                .collect(),
             documentation: attribute.description.clone(),
             deprecation: attribute.deprecated.clone(),
             is_sensitive,
             ..typed(type_name)
         };
-        Member { shape, facts: self.with_replacement(name, facts) }
+        Member {
+            shape,
+            facts: self.with_replacement(name, facts),
+        }
     }
 
     fn nested_block(&self, name: &str, nested_block: &'a NestedBlock) -> Member<'a> {
-        let NestedBlock { nesting, block, min_items, max_items } = nested_block;
-        let is_single = self.provider.schema.is_terraform() && *max_items == 1 && *nesting != Nesting::Map;
+        let NestedBlock {
+            nesting,
+            block,
+            min_items,
+            max_items,
+        } = nested_block;
+        let is_single =
+            self.provider.schema.is_terraform() && *max_items == 1 && *nesting != Nesting::Map;
         let inner = self.below(name, &block.attributes, Some(block), self.is_sensitive);
         let (shape, type_name) = nested(if is_single { Nesting::Single } else { *nesting }, inner);
-        let (presence, word) = if *min_items > 0 { (Presence::Required, "required") } else { (Presence::Optional, "optional") };
+        let (presence, word) = if *min_items > 0 {
+            (Presence::Required, "required")
+        } else {
+            (Presence::Optional, "optional")
+        };
         let mut traits = vec![word.to_owned()];
         traits.extend((*min_items > 1).then(|| format!("at least {min_items}")));
         traits.extend((*max_items > 0 && !is_single).then(|| format!("at most {max_items}")));
-        let facts = Facts { presence, traits, documentation: block.description.clone(), deprecation: block.deprecated.clone(), ..typed(type_name) };
-        Member { shape, facts: self.with_replacement(name, facts) }
+        let facts = Facts {
+            presence,
+            traits,
+            documentation: block.description.clone(),
+            deprecation: block.deprecated.clone(),
+            ..typed(type_name)
+        };
+        Member {
+            shape,
+            facts: self.with_replacement(name, facts),
+        }
     }
 }
 
@@ -368,5 +571,8 @@ fn nested(nesting: Nesting, object: Object<'_>) -> (Shape<'_>, String) {
         Nesting::Set => "set",
         Nesting::Map => "map",
     };
-    (Shape::Collection(nesting, object), format!("{collection} of structs"))
+    (
+        Shape::Collection(nesting, object),
+        format!("{collection} of structs"),
+    )
 }

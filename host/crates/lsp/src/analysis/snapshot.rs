@@ -27,19 +27,36 @@ impl Snapshot {
         snapshot
     }
 
-    /// Replaces the set of files. A file is parsed when it is first needed, and again only if its text has changed.
+    /// Replaces the set of files. A file is parsed when it is first needed, and again only if its
+    /// text has changed.
     pub(crate) fn update(&mut self, files: impl IntoIterator<Item = (PathBuf, Arc<str>)>) {
         let mut old = std::mem::take(&mut self.files);
         for (path, text) in files {
             let unchanged = old.remove(&path).filter(|file| file.text == text);
-            self.files.insert(path, unchanged.unwrap_or_else(|| Arc::new(File { text, cursor: None, tree: OnceLock::new() })));
+            self.files.insert(
+                path,
+                unchanged.unwrap_or_else(|| {
+                    Arc::new(File {
+                        text,
+                        cursor: None,
+                        tree: OnceLock::new(),
+                    })
+                }),
+            );
         }
     }
 
     /// A copy in which one file has another text, with a word at `cursor` that is being completed.
     pub(super) fn edited(&self, path: &Path, text: String, cursor: usize) -> Self {
         let mut edited = self.clone();
-        edited.files.insert(path.to_owned(), Arc::new(File { text: text.into(), cursor: Some(cursor), tree: OnceLock::new() }));
+        edited.files.insert(
+            path.to_owned(),
+            Arc::new(File {
+                text: text.into(),
+                cursor: Some(cursor),
+                tree: OnceLock::new(),
+            }),
+        );
         edited
     }
 
@@ -53,7 +70,10 @@ impl Snapshot {
 
     pub(super) fn tree(&self, path: &Path) -> Option<&Tree> {
         let file = self.files.get(path)?;
-        Some(file.tree.get_or_init(|| lower(path.to_owned(), file.text.clone(), file.cursor)))
+        Some(
+            file.tree
+                .get_or_init(|| lower(path.to_owned(), file.text.clone(), file.cursor)),
+        )
     }
 
     pub(super) fn trees(&self) -> impl Iterator<Item = &Tree> {

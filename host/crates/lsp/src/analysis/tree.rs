@@ -1,4 +1,5 @@
-//! The parts of a file's syntax that matter for names: declarations, references, scopes, and what is unified with what.
+//! The parts of a file's syntax that matter for names: declarations, references, scopes, and what
+//! is unified with what.
 
 use std::hash::{Hash, Hasher};
 use std::ops::{Deref, Range};
@@ -112,11 +113,17 @@ pub(super) struct Key {
 
 impl Key {
     pub(super) fn identifier(name: &str) -> Self {
-        Self { name: name.into(), is_regular: !name.starts_with(['_', '#']) }
+        Self {
+            name: name.into(),
+            is_regular: !name.starts_with(['_', '#']),
+        }
     }
 
     pub(super) fn regular(name: &str) -> Self {
-        Self { name: name.into(), is_regular: true }
+        Self {
+            name: name.into(),
+            is_regular: true,
+        }
     }
 
     pub(super) fn is_definition(&self) -> bool {
@@ -129,7 +136,11 @@ impl Key {
 
     /// The label or selector, in quotes if it needs them.
     pub(super) fn written(&self) -> String {
-        if self.is_regular { quote_label(&self.name) } else { self.name.to_string() }
+        if self.is_regular {
+            quote_label(&self.name)
+        } else {
+            self.name.to_string()
+        }
     }
 }
 
@@ -162,7 +173,11 @@ pub(super) struct Node<'a> {
 impl Tree {
     #[expect(clippy::indexing_slicing, reason = "every id comes from this tree")]
     pub(super) fn node(&self, id: Id) -> Node<'_> {
-        Node { tree: self, id, syntax: &self.nodes[id] }
+        Node {
+            tree: self,
+            id,
+            syntax: &self.nodes[id],
+        }
     }
 
     pub(super) fn all(&self) -> impl DoubleEndedIterator<Item = Node<'_>> {
@@ -171,12 +186,18 @@ impl Tree {
 
     /// A scope and those around it, innermost first.
     pub(super) fn scopes_from(&self, scope: usize) -> impl Iterator<Item = &Scope> {
-        std::iter::successors(self.scopes.get(scope), |scope| self.scopes.get(scope.parent?))
+        std::iter::successors(self.scopes.get(scope), |scope| {
+            self.scopes.get(scope.parent?)
+        })
     }
 
     /// The node whose name contains an offset, or ends there.
     pub(super) fn name_at(&self, offset: usize) -> Option<Node<'_>> {
-        let touches = |node: &Node<'_>| node.name().is_some_and(|(_, range)| range.start <= offset && offset <= range.end && !range.is_empty());
+        let touches = |node: &Node<'_>| {
+            node.name().is_some_and(|(_, range)| {
+                range.start <= offset && offset <= range.end && !range.is_empty()
+            })
+        };
         self.all().rfind(touches)
     }
 
@@ -204,7 +225,11 @@ impl<'a> Node<'a> {
     }
 
     pub(super) fn field(self) -> Option<&'a Field> {
-        if let Kind::Field(field) = self.kind() { Some(field) } else { None }
+        if let Kind::Field(field) = self.kind() {
+            Some(field)
+        } else {
+            None
+        }
     }
 
     /// The name that this node declares or uses, and where it is written.
@@ -223,13 +248,16 @@ impl<'a> Node<'a> {
 
     /// Whether it is in a field that is marked as sensitive.
     pub(super) fn is_sensitive(self) -> bool {
-        std::iter::successors(Some(self), |node| node.parent()).any(|node| node.field().is_some_and(|field| field.is_sensitive))
+        std::iter::successors(Some(self), |node| node.parent())
+            .any(|node| node.field().is_some_and(|field| field.is_sensitive))
     }
 
     /// Whether it is one of the alternatives of a disjunction.
     pub(super) fn is_alternative(self) -> bool {
         let mut around = std::iter::successors(self.parent(), |node| node.parent());
-        around.find(|node| !matches!(node.kind(), Kind::All(_))).is_some_and(|node| matches!(node.kind(), Kind::Any(_)))
+        around
+            .find(|node| !matches!(node.kind(), Kind::All(_)))
+            .is_some_and(|node| matches!(node.kind(), Kind::Any(_)))
     }
 
     pub(super) fn address(self) -> usize {

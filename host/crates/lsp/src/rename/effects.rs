@@ -5,25 +5,62 @@ use pravo_workspace::preview::Declarations;
 
 use super::BY_HAND;
 
-/// Fails unless everything is declared as before, and every record can reach its new address. `renamed` has the old and the new address.
-pub(super) fn check(before: &Declarations, after: &Declarations, renamed: Option<&(Address, Address)>) -> Result<(), String> {
-    let new_address = |address: &Address| renamed.and_then(|(old, new)| address.rebase(old, new)).unwrap_or_else(|| address.clone());
+/// Fails unless everything is declared as before, and every record can reach its new address.
+/// `renamed` has the old and the new address.
+pub(super) fn check(
+    before: &Declarations,
+    after: &Declarations,
+    renamed: Option<&(Address, Address)>,
+) -> Result<(), String> {
+    let new_address = |address: &Address| {
+        renamed
+            .and_then(|(old, new)| address.rebase(old, new))
+            .unwrap_or_else(|| address.clone())
+    };
     for (address, old) in before {
         let moved = new_address(address);
-        let new = after.get(&moved).ok_or_else(|| format!("{address} depends on its name, and would no longer exist; {BY_HAND}"))?;
-        if (&old.type_name, &old.config, old.instance.as_ref().map(new_address)) != (&new.type_name, &new.config, new.instance.clone()) {
-            return Err(format!("{address} depends on its name, and would change; {BY_HAND}"));
+        let new = after.get(&moved).ok_or_else(|| {
+            format!("{address} depends on its name, and would no longer exist; {BY_HAND}")
+        })?;
+        if (
+            &old.type_name,
+            &old.config,
+            old.instance.as_ref().map(new_address),
+        ) != (&new.type_name, &new.config, new.instance.clone())
+        {
+            return Err(format!(
+                "{address} depends on its name, and would change; {BY_HAND}"
+            ));
         }
         if !old.is_managed {
             continue;
         }
-        if let Some(lost) = old.previous.iter().chain([address]).find(|from| **from != moved && !new.previous.contains(from)) {
-            return Err(format!("a record at {lost} would not move to {moved}, because of a $from that cannot be edited; {BY_HAND}"));
+        if let Some(lost) = old
+            .previous
+            .iter()
+            .chain([address])
+            .find(|from| **from != moved && !new.previous.contains(from))
+        {
+            return Err(format!(
+                "a record at {lost} would not move to {moved}, because of a $from that cannot be \
+                 edited; {BY_HAND}"
+            ));
         }
-        let is_taken = |from: &&Address| renamed.is_some_and(|(_, name)| name.contains(from) && !name.contains(&moved));
+        let is_taken = |from: &&Address| {
+            renamed.is_some_and(|(_, name)| name.contains(from) && !name.contains(&moved))
+        };
         if let Some(taken) = new.previous.iter().find(is_taken) {
-            return Err(format!("the $from of {address} names {taken}; apply that move and remove it from $from first"));
+            return Err(format!(
+                "the $from of {address} names {taken}; apply that move and remove it from $from \
+                 first"
+            ));
         }
     }
-    if after.len() == before.len() { Ok(()) } else { Err(format!("more resources would be declared than before; {BY_HAND}")) }
+    if after.len() == before.len() {
+        Ok(())
+    } else {
+        Err(format!(
+            "more resources would be declared than before; {BY_HAND}"
+        ))
+    }
 }

@@ -1,4 +1,5 @@
-//! Finds the declarations that matter for a move: those of a field, and the `$from` fields above, at and below it.
+//! Finds the declarations that matter for a move: those of a field, and the `$from` fields above,
+//! at and below it.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -52,15 +53,34 @@ impl Fields {
         let mut found = Self::default();
         for (file, text) in snapshot.files() {
             let parsed = parse_text(text.clone()).file;
-            let conditions = parsed.leading_attributes().filter(|attribute| matches!(attribute.name(), "if" | "ignore")).count();
-            Search { target, file, text, found: &mut found }.declarations(&parsed.declarations, &Around { conditions, ..Around::default() });
+            let conditions = parsed
+                .leading_attributes()
+                .filter(|attribute| matches!(attribute.name(), "if" | "ignore"))
+                .count();
+            Search {
+                target,
+                file,
+                text,
+                found: &mut found,
+            }
+            .declarations(
+                &parsed.declarations,
+                &Around {
+                    conditions,
+                    ..Around::default()
+                },
+            );
         }
         found
     }
 
     /// Whether the field, or a part of it, is declared under a condition.
     pub(super) fn is_conditional(&self) -> bool {
-        self.has_comprehension || self.declarations.iter().all(|declaration| declaration.conditions > 0)
+        self.has_comprehension
+            || self
+                .declarations
+                .iter()
+                .all(|declaration| declaration.conditions > 0)
     }
 }
 
@@ -71,10 +91,18 @@ impl Search<'_> {
                 Declaration::Field(field) => self.field(field, around),
                 Declaration::Embedding(embedding) => self.value(&embedding.value, around),
                 Declaration::Comprehension(comprehension) => {
-                    self.found.has_comprehension |= around.address.as_ref().is_some_and(|address| self.target.contains(address));
-                    let around = Around { conditions: around.conditions + 1, ..around.clone() };
+                    self.found.has_comprehension |= around
+                        .address
+                        .as_ref()
+                        .is_some_and(|address| self.target.contains(address));
+                    let around = Around {
+                        conditions: around.conditions + 1,
+                        ..around.clone()
+                    };
                     self.value(&comprehension.value, &around);
-                    comprehension.fallback.iter().for_each(|fallback| self.declarations(&fallback.body.declarations, &around));
+                    comprehension.fallback.iter().for_each(|fallback| {
+                        self.declarations(&fallback.body.declarations, &around)
+                    });
                 }
                 _ => {}
             }
@@ -84,13 +112,24 @@ impl Search<'_> {
     fn value(&mut self, value: &Expression, around: &Around) {
         for inner in structs(value) {
             let shorthand = around.shorthand.clone().filter(|_| inner.open.is_none());
-            self.declarations(&inner.declarations, &Around { shorthand, ..around.clone() });
+            self.declarations(
+                &inner.declarations,
+                &Around {
+                    shorthand,
+                    ..around.clone()
+                },
+            );
         }
     }
 
     fn field(&mut self, field: &Field, around: &Around) {
-        let Some(segment) = segment(&field.label).filter(|_| field.constraint.is_none()) else { return };
-        let shorthand = around.shorthand.clone().map_or_else(|| (range(field.span), 1), |(outermost, labels)| (outermost, labels + 1));
+        let Some(segment) = segment(&field.label).filter(|_| field.constraint.is_none()) else {
+            return;
+        };
+        let shorthand = around.shorthand.clone().map_or_else(
+            || (range(field.span), 1),
+            |(outermost, labels)| (outermost, labels + 1),
+        );
         let written = |address: &Address| Written {
             file: self.file.clone(),
             text: self.text.clone(),
@@ -100,15 +139,28 @@ impl Search<'_> {
             shorthand: shorthand.clone(),
         };
         let address = match &around.address {
-            Some(owner) if segment == Segment::Field("$from".to_owned()) => return self.found.moves.push(written(owner)),
+            Some(owner) if segment == Segment::Field("$from".to_owned()) => {
+                return self.found.moves.push(written(owner));
+            }
             Some(parent) => Some(parent.below(&segment)),
             None => Address::from_segments(&[segment]).ok(),
         };
-        let Some(address) = address.filter(|address| address.contains(self.target) || self.target.contains(address)) else { return };
+        let Some(address) = address
+            .filter(|address| address.contains(self.target) || self.target.contains(address))
+        else {
+            return;
+        };
         if address == *self.target {
             self.found.declarations.push(written(&address));
         }
-        self.value(&field.value, &Around { address: Some(address), conditions: around.conditions, shorthand: Some(shorthand) });
+        self.value(
+            &field.value,
+            &Around {
+                address: Some(address),
+                conditions: around.conditions,
+                shorthand: Some(shorthand),
+            },
+        );
     }
 }
 
@@ -122,15 +174,23 @@ pub(super) fn structs(value: &Expression) -> Vec<&Struct> {
         Expression::Struct(inner) => vec![inner],
         Expression::Parenthesised(inner) => structs(&inner.inner),
         Expression::Alias(alias) => structs(&alias.value),
-        Expression::Binary(binary) if binary.operator == BinaryOperator::Unification => binary.operands().into_iter().flat_map(structs).collect(),
+        Expression::Binary(binary) if binary.operator == BinaryOperator::Unification => {
+            binary.operands().into_iter().flat_map(structs).collect()
+        }
         _ => Vec::new(),
     }
 }
 
 fn segment(label: &Label) -> Option<Segment> {
     match label.without_alias() {
-        Label::Identifier(identifier) if identifier.name.trim_start_matches('_').starts_with('#') => None,
-        Label::Identifier(identifier) if identifier.name.starts_with('_') => Some(Segment::Hidden(identifier.name.clone(), None)),
+        Label::Identifier(identifier)
+            if identifier.name.trim_start_matches('_').starts_with('#') =>
+        {
+            None
+        }
+        Label::Identifier(identifier) if identifier.name.starts_with('_') => {
+            Some(Segment::Hidden(identifier.name.clone(), None))
+        }
         Label::Identifier(identifier) => Some(Segment::Field(identifier.name.clone())),
         Label::Literal(text) => Some(Segment::Field(literal::label(&text.text))),
         _ => None,

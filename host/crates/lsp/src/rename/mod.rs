@@ -1,8 +1,9 @@
 //! Renames a field or a variable in such a way that the next plan destroys nothing.
 //!
-//! The edits come from the syntax: `name` replaces the label and its uses, and `moves` writes the `$from` fields. Two checks can refuse
-//! them. One looks at the syntax too, so it holds for any tags. The other, in `effects`, compares evaluations from before and after the
-//! edits, for each value of a tag that the code mentions.
+//! The edits come from the syntax: `name` replaces the label and its uses, and `moves` writes the
+//! `$from` fields. Two checks can refuse them. One looks at the syntax too, so it holds for any
+//! tags. The other, in `effects`, compares evaluations from before and after the edits, for each
+//! value of a tag that the code mentions.
 
 mod effects;
 mod fields;
@@ -41,11 +42,17 @@ impl Edits {
     fn add(&mut self, path: &Path, range: Range<usize>, text: String) {
         let edits = self.0.entry(path.to_owned()).or_default();
         // An insertion comes before a replacement that starts at the same offset.
-        edits.insert(edits.partition_point(|(other, _)| (other.start, other.end) <= (range.start, range.end)), (range, text));
+        edits.insert(
+            edits
+                .partition_point(|(other, _)| (other.start, other.end) <= (range.start, range.end)),
+            (range, text),
+        );
     }
 
     fn applied(&self, path: &Path, text: &Arc<str>) -> Arc<str> {
-        let Some(edits) = self.0.get(path) else { return text.clone() };
+        let Some(edits) = self.0.get(path) else {
+            return text.clone();
+        };
         let (mut edited, mut done) = (String::new(), 0);
         for (range, new) in edits {
             edited.extend([text.get(done..range.start).unwrap_or_default(), new]);
@@ -56,8 +63,15 @@ impl Edits {
 
     /// Where an offset that is not inside an edit ends up.
     fn shifted(&self, path: &Path, offset: usize) -> usize {
-        let before = self.0.get(path).into_iter().flatten().filter(|(range, _)| range.start < offset);
-        before.fold(offset, |offset, (range, new)| offset + new.len() - range.len())
+        let before = self
+            .0
+            .get(path)
+            .into_iter()
+            .flatten()
+            .filter(|(range, _)| range.start < offset);
+        before.fold(offset, |offset, (range, new)| {
+            offset + new.len() - range.len()
+        })
     }
 }
 
@@ -70,11 +84,20 @@ pub(crate) struct Rename<'v> {
 
 impl<'v> Rename<'v> {
     pub(crate) fn at(view: &'v View<'v>, offset: usize) -> Result<Self, Refusal> {
-        let target = view.snapshot().target_at(view, &view.path, offset).ok_or("there is no field or variable here that can be renamed")?;
+        let target = view
+            .snapshot()
+            .target_at(view, &view.path, offset)
+            .ok_or("there is no field or variable here that can be renamed")?;
         let references = view.snapshot().references(view, &view.path, offset);
-        let rename = Self { view, target, occurrences: references.occurrences };
+        let rename = Self {
+            view,
+            target,
+            occurrences: references.occurrences,
+        };
         if references.is_partial {
-            return Err(rename.refusal("not all of its uses can be found; fix any syntax errors in the package first"));
+            return Err(rename.refusal(
+                "not all of its uses can be found; fix any syntax errors in the package first",
+            ));
         }
         rename.check_target()?;
         Ok(rename)
@@ -82,13 +105,19 @@ impl<'v> Rename<'v> {
 
     /// The edits that give it a new name.
     pub(crate) fn to(&self, new_name: &str) -> Result<Edits, Refusal> {
-        let (name, mut edits) = (NewName::parse(&self.target, new_name).map_err(|why| self.refusal(&why))?, Edits::default());
+        let (name, mut edits) = (
+            NewName::parse(&self.target, new_name).map_err(|why| self.refusal(&why))?,
+            Edits::default(),
+        );
         if name.text == self.target.name {
             return Ok(edits);
         }
         for Occurrence { location, role, .. } in &self.occurrences {
             let text = name.written(*role, self.text_at(location)).ok_or_else(|| {
-                self.refusal(&format!("{} refers to it without quotes, so the new name has to be an identifier", self.place(location)))
+                self.refusal(&format!(
+                    "{} refers to it without quotes, so the new name has to be an identifier",
+                    self.place(location)
+                ))
             })?;
             edits.add(&location.path, location.range.clone(), text);
         }
@@ -106,25 +135,54 @@ impl<'v> Rename<'v> {
     fn check_target(&self) -> Result<(), Refusal> {
         let is_definition = self.target.name.trim_start_matches('_').starts_with('#');
         let why = match &self.target.path {
-            Err(NoPath::Variable) if self.occurrences.iter().any(|one| self.text_at(&one.location).starts_with('"')) => {
+            Err(NoPath::Variable)
+                if self
+                    .occurrences
+                    .iter()
+                    .any(|one| self.text_at(&one.location).starts_with('"')) =>
+            {
                 "its import has no name; give it one first".to_owned()
             }
             Err(NoPath::Variable) => return Ok(()),
             Err(NoPath::Definition) if is_definition => return self.check_owner(),
-            Err(NoPath::Definition) => format!("it is inside a definition, so it has an address in every use of that; {BY_HAND}"),
+            Err(NoPath::Definition) => format!(
+                "it is inside a definition, so it has an address in every use of that; {BY_HAND}"
+            ),
             Err(NoPath::Comprehension | NoPath::Pattern) => {
-                format!("it is inside a comprehension or a pattern, so it may have many addresses; {BY_HAND}")
+                format!(
+                    "it is inside a comprehension or a pattern, so it may have many addresses; \
+                     {BY_HAND}"
+                )
             }
-            Err(NoPath::List | NoPath::Let | NoPath::Expression) => format!("it is inside a list, a let or an expression; {BY_HAND}"),
+            Err(NoPath::List | NoPath::Let | NoPath::Expression) => {
+                format!("it is inside a list, a let or an expression; {BY_HAND}")
+            }
             Err(NoPath::Imported) => "it belongs to an imported package".to_owned(),
             Err(NoPath::Schema) => "a provider's schema or pravo itself declares it".to_owned(),
-            Err(NoPath::Undeclared) => format!("it is not written as a label in this package; {BY_HAND}"),
-            Ok(path) if path.iter().any(is_reserved) => "pravo gives this name a meaning, or other roots may read it".to_owned(),
-            Ok(path) => match (self.occurrences.iter().find(|one| one.is_shared), self.view.snapshot().label_reader(self.view, path)) {
-                (Some(shared), _) => format!("the name at {} also stands for other fields; {BY_HAND}", self.place(&shared.location)),
-                (_, Some(LabelReader::Pattern(at))) => format!("the pattern at {} uses its name as a value; {BY_HAND}", self.place(&at)),
+            Err(NoPath::Undeclared) => {
+                format!("it is not written as a label in this package; {BY_HAND}")
+            }
+            Ok(path) if path.iter().any(is_reserved) => {
+                "pravo gives this name a meaning, or other roots may read it".to_owned()
+            }
+            Ok(path) => match (
+                self.occurrences.iter().find(|one| one.is_shared),
+                self.view.snapshot().label_reader(self.view, path),
+            ) {
+                (Some(shared), _) => format!(
+                    "the name at {} also stands for other fields; {BY_HAND}",
+                    self.place(&shared.location)
+                ),
+                (_, Some(LabelReader::Pattern(at))) => format!(
+                    "the pattern at {} uses its name as a value; {BY_HAND}",
+                    self.place(&at)
+                ),
                 (_, Some(LabelReader::Struct(name, at))) => {
-                    format!("{} uses {name} as a whole, so the names of its fields may be used as values; {BY_HAND}", self.place(&at))
+                    format!(
+                        "{} uses {name} as a whole, so the names of its fields may be used as \
+                         values; {BY_HAND}",
+                        self.place(&at)
+                    )
                 }
                 (None, None) => return self.check_owner(),
             },
@@ -132,81 +190,177 @@ impl<'v> Rename<'v> {
         Err(self.refusal(&why))
     }
 
-    /// The files of a directory are also part of the roots below it, which this rename does not see.
+    /// The files of a directory are also part of the roots below it, which this rename does not
+    /// see.
     fn check_owner(&self) -> Result<(), Refusal> {
-        let PackageId::Directory(directory, package) = PackageId::of(&self.view.path, self.view.text.content()) else {
+        let PackageId::Directory(directory, package) =
+            PackageId::of(&self.view.path, self.view.text.content())
+        else {
             return Err(self.refusal("this file is not part of a root"));
         };
-        let above = self.occurrences.iter().map(|one| one.location.path.clone()).find(|path| path.parent() != Some(&directory) || path.is_symlink());
-        let below = module_of(&directory).map(|_| directories_of(&directory)).unwrap_or_default();
-        let mut below = below.iter().skip(1).flat_map(|below| below.read_dir()).flatten().flatten().map(|entry| entry.path());
+        let above = self
+            .occurrences
+            .iter()
+            .map(|one| one.location.path.clone())
+            .find(|path| path.parent() != Some(&directory) || path.is_symlink());
+        let below = module_of(&directory)
+            .map(|_| directories_of(&directory))
+            .unwrap_or_default();
+        let mut below = below
+            .iter()
+            .skip(1)
+            .flat_map(|below| below.read_dir())
+            .flatten()
+            .flatten()
+            .map(|entry| entry.path());
         let is_in_package = |path: &PathBuf| {
-            let text = path.extension().filter(|extension| *extension == "cue").and_then(|_| self.view.documents.content(path));
+            let text = path
+                .extension()
+                .filter(|extension| *extension == "cue")
+                .and_then(|_| self.view.documents.content(path));
             text.is_some_and(|text| matches!(PackageId::of(path, &text), PackageId::Directory(_, other) if other == package))
         };
         match above.or_else(|| below.find(is_in_package)) {
-            Some(path) => {
-                Err(self.refusal(&format!("{} is a link or is in another directory, so several roots may have it; {BY_HAND}", path.display())))
-            }
+            Some(path) => Err(self.refusal(&format!(
+                "{} is a link or is in another directory, so several roots may have it; {BY_HAND}",
+                path.display()
+            ))),
             None => Ok(()),
         }
     }
 
-    /// The new name must stand for the same field or variable in all of its places, and in no others.
+    /// The new name must stand for the same field or variable in all of its places, and in no
+    /// others.
     fn check_bindings(&self, edits: &Edits) -> Result<(), Refusal> {
-        let edited = Snapshot::new(self.view.snapshot().files().map(|(path, text)| (path.clone(), edits.applied(path, text))));
-        let shifted = |Occurrence { location, .. }: &Occurrence| (location.path.clone(), edits.shifted(&location.path, location.range.start));
+        let edited = Snapshot::new(
+            self.view
+                .snapshot()
+                .files()
+                .map(|(path, text)| (path.clone(), edits.applied(path, text))),
+        );
+        let shifted = |Occurrence { location, .. }: &Occurrence| {
+            (
+                location.path.clone(),
+                edits.shifted(&location.path, location.range.start),
+            )
+        };
         let expected = Vec::from_iter(self.occurrences.iter().map(shifted));
         let is_kept = expected.first().is_some_and(|(path, offset)| {
             let found = edited.references(self.view, path, *offset);
-            !found.is_partial && expected == Vec::from_iter(found.occurrences.into_iter().map(|one| (one.location.path, one.location.range.start)))
+            !found.is_partial
+                && expected
+                    == Vec::from_iter(
+                        found
+                            .occurrences
+                            .into_iter()
+                            .map(|one| (one.location.path, one.location.range.start)),
+                    )
         });
-        if is_kept { Ok(()) } else { Err(self.refusal("the new name is already in use here; choose another")) }
+        if is_kept {
+            Ok(())
+        } else {
+            Err(self.refusal("the new name is already in use here; choose another"))
+        }
     }
 
     /// Adds the `$from` fields, and checks that every object is kept as it is.
     fn keep_objects(&self, name: &NewName, edits: &mut Edits) -> Result<(), Refusal> {
         let stages = self.stages()?;
-        let addresses = self.target.path.as_deref().ok().and_then(|path| name.addresses(path));
+        let addresses = self
+            .target
+            .path
+            .as_deref()
+            .ok()
+            .and_then(|path| name.addresses(path));
         if let Some((old, new)) = &addresses {
             let fields = Fields::below(self.view.snapshot(), old);
             if self.needs_move(old, &stages, &fields)? {
-                moves::write(&fields, old, new, edits).map_err(|why| self.refusal(&format!("{why}; {BY_HAND}")))?;
+                moves::write(&fields, old, new, edits)
+                    .map_err(|why| self.refusal(&format!("{why}; {BY_HAND}")))?;
             }
         }
         for (index, (preview, before)) in stages.iter().enumerate() {
-            let after = self.evaluate(preview, edits).map_err(|error| format!("the root would have an error: {error}"));
-            let tags = if index == 0 { String::new() } else { format!("with the tags {}, ", shown_tags(preview, self.view.preview.as_ref())) };
-            after.and_then(|after| effects::check(before, &after, addresses.as_ref())).map_err(|why| self.refusal(&format!("{tags}{why}")))?;
+            let after = self
+                .evaluate(preview, edits)
+                .map_err(|error| format!("the root would have an error: {error}"));
+            let tags = if index == 0 {
+                String::new()
+            } else {
+                format!(
+                    "with the tags {}, ",
+                    shown_tags(preview, self.view.preview.as_ref())
+                )
+            };
+            after
+                .and_then(|after| effects::check(before, &after, addresses.as_ref()))
+                .map_err(|why| self.refusal(&format!("{tags}{why}")))?;
         }
         Ok(())
     }
 
-    /// What the root declares with the editor's tags, and then with each other set of tags that it mentions and that is valid.
+    /// What the root declares with the editor's tags, and then with each other set of tags that it
+    /// mentions and that is valid.
     fn stages(&self) -> Result<Vec<(Preview, Declarations)>, Refusal> {
-        let (own, unchanged) = (self.view.preview.clone().ok_or_else(|| self.refusal(NOT_A_ROOT))?, Edits::default());
-        let declarations = self.evaluate(&own, &unchanged).map_err(|error| self.refusal(&format!("the root has an error: {error}")))?;
-        let others = own.with_other_tags().map_err(|error| self.refusal(&describe(&error)))?;
+        let (own, unchanged) = (
+            self.view
+                .preview
+                .clone()
+                .ok_or_else(|| self.refusal(NOT_A_ROOT))?,
+            Edits::default(),
+        );
+        let declarations = self
+            .evaluate(&own, &unchanged)
+            .map_err(|error| self.refusal(&format!("the root has an error: {error}")))?;
+        let others = own
+            .with_other_tags()
+            .map_err(|error| self.refusal(&describe(&error)))?;
         if others.len() > MOST_STAGES {
-            return Err(self.refusal(&format!("the root mentions more than {MOST_STAGES} values of tags, which are too many to check; {BY_HAND}")));
+            return Err(self.refusal(&format!(
+                "the root mentions more than {MOST_STAGES} values of tags, which are too many to \
+                 check; {BY_HAND}"
+            )));
         }
-        let others = others.into_iter().filter_map(|other| self.evaluate(&other, &unchanged).ok().map(|declarations| (other, declarations)));
+        let others = others.into_iter().filter_map(|other| {
+            self.evaluate(&other, &unchanged)
+                .ok()
+                .map(|declarations| (other, declarations))
+        });
         Ok([(own, declarations)].into_iter().chain(others).collect())
     }
 
-    fn needs_move(&self, address: &Address, stages: &[(Preview, Declarations)], fields: &Fields) -> Result<bool, Refusal> {
-        let mut below = stages.iter().flat_map(|(_, declarations)| declarations).filter(|(other, _)| address.contains(other));
+    fn needs_move(
+        &self,
+        address: &Address,
+        stages: &[(Preview, Declarations)],
+        fields: &Fields,
+    ) -> Result<bool, Refusal> {
+        let mut below = stages
+            .iter()
+            .flat_map(|(_, declarations)| declarations)
+            .filter(|(other, _)| address.contains(other));
         if below.clone().any(|(other, _)| other == address) {
             return Ok(below.any(|(_, declaration)| declaration.is_managed));
         }
         if below.next().is_none() {
-            let why = "it has no resources with the tags that were tried, but may have some under its conditions; rename it by hand";
-            return if fields.is_conditional() { Err(self.refusal(why)) } else { Ok(false) };
+            let why = "it has no resources with the tags that were tried, but may have some under \
+                       its conditions; rename it by hand";
+            return if fields.is_conditional() {
+                Err(self.refusal(why))
+            } else {
+                Ok(false)
+            };
         }
         // A `$from` is a regular field of a group.
-        match self.target.path.as_deref().ok().and_then(|path| self.view.snapshot().member_reader(self.view, path)) {
+        match self
+            .target
+            .path
+            .as_deref()
+            .ok()
+            .and_then(|path| self.view.snapshot().member_reader(self.view, path))
+        {
             Some(at) => Err(self.refusal(&format!(
-                "{} would take its $from for a member; rename it by hand, and give each of its resources a $from",
+                "{} would take its $from for a member; rename it by hand, and give each of its \
+                 resources a $from",
                 self.place(&at)
             ))),
             None => Ok(true),
@@ -215,9 +369,18 @@ impl<'v> Rename<'v> {
 
     fn evaluate(&self, preview: &Preview, edits: &Edits) -> Result<Declarations, String> {
         let mut overlay = self.view.documents.overlay();
-        self.view.snapshot().files().for_each(|(path, text)| overlay.insert(path.clone(), edits.applied(path, text)));
-        let edited = Preview { loader: preview.loader.clone().with_overlay(overlay), ..preview.clone() };
-        edited.declarations().map_err(|error| describe(&error))?.ok_or_else(|| NOT_A_ROOT.to_owned())
+        self.view
+            .snapshot()
+            .files()
+            .for_each(|(path, text)| overlay.insert(path.clone(), edits.applied(path, text)));
+        let edited = Preview {
+            loader: preview.loader.clone().with_overlay(overlay),
+            ..preview.clone()
+        };
+        edited
+            .declarations()
+            .map_err(|error| describe(&error))?
+            .ok_or_else(|| NOT_A_ROOT.to_owned())
     }
 
     fn refusal(&self, why: &str) -> Refusal {
@@ -225,14 +388,21 @@ impl<'v> Rename<'v> {
     }
 
     fn text_at(&self, location: &Location) -> &str {
-        self.view.snapshot().text(&location.path).and_then(|text| text.get(location.range.clone())).unwrap_or_default()
+        self.view
+            .snapshot()
+            .text(&location.path)
+            .and_then(|text| text.get(location.range.clone()))
+            .unwrap_or_default()
     }
 
     /// A file's name and a line.
     fn place(&self, location: &Location) -> String {
         let name = location.path.file_name().unwrap_or_default().display();
         let text = self.view.documents.text(&location.path);
-        text.map_or_else(|| name.to_string(), |text| format!("{name}:{}", text.position(location.range.start).line + 1))
+        text.map_or_else(
+            || name.to_string(),
+            |text| format!("{name}:{}", text.position(location.range.start).line + 1),
+        )
     }
 }
 
@@ -240,18 +410,41 @@ impl<'v> Rename<'v> {
 fn describe(error: &Error) -> String {
     match error.diagnostics.first() {
         Some(first) if first.path.ends_with("$from") => {
-            format!("{} is not allowed; a closed definition accepts it if it embeds meta.#Group from pravo.dev/meta", first.path)
+            format!(
+                "{} is not allowed; a closed definition accepts it if it embeds meta.#Group from \
+                 pravo.dev/meta",
+                first.path
+            )
         }
-        Some(first) if first.code == "cue.eval" && !first.path.is_empty() => format!("{} is not valid", first.path),
+        Some(first) if first.code == "cue.eval" && !first.path.is_empty() => {
+            format!("{} is not valid", first.path)
+        }
         first => first.map(|first| first.summary.clone()).unwrap_or_default(),
     }
 }
 
 /// The tags of a preview that are not the editor's own, which may be secret.
 fn shown_tags(preview: &Preview, own: Option<&Preview>) -> String {
-    let is_own = |tag: &&String| own.is_some_and(|own| own.loader.parameters().tags.contains(tag) || !own.loader.parameters().tag_files.is_empty());
-    let shown = Vec::from_iter(preview.loader.parameters().tags.iter().filter(|tag| !is_own(tag)).map(String::as_str));
-    if shown.is_empty() { "of another stage".to_owned() } else { shown.join(" ") }
+    let is_own = |tag: &&String| {
+        own.is_some_and(|own| {
+            own.loader.parameters().tags.contains(tag)
+                || !own.loader.parameters().tag_files.is_empty()
+        })
+    };
+    let shown = Vec::from_iter(
+        preview
+            .loader
+            .parameters()
+            .tags
+            .iter()
+            .filter(|tag| !is_own(tag))
+            .map(String::as_str),
+    );
+    if shown.is_empty() {
+        "of another stage".to_owned()
+    } else {
+        shown.join(" ")
+    }
 }
 
 fn is_reserved(segment: &Segment) -> bool {

@@ -8,8 +8,9 @@ use pravo_model::{Address, Segment};
 use crate::analysis::{NoPath, Role, Target};
 
 /// Keywords, and predeclared names that a field or variable would hide.
-const RESERVED: &str = "package import for in if let try else otherwise fallback true false null self bool int float string bytes number uint rune \
-    len close and or div mod quo rem error matchN matchIf";
+const RESERVED: &str = "package import for in if let try else otherwise fallback true false null \
+                        self bool int float string bytes number uint rune len close and or div \
+                        mod quo rem error matchN matchIf";
 
 pub(super) struct NewName {
     pub(super) text: String,
@@ -24,14 +25,28 @@ impl NewName {
         if text.is_empty() || text.chars().any(char::is_control) {
             return Err("the new name is empty or has a control character".to_owned());
         }
-        let is_identifier = is_identifier(&text) && !text.starts_with("__") && RESERVED.split_whitespace().all(|word| word != text);
-        let prefix = |name: &str| ["_#", "#", "_", "$"].into_iter().find(|prefix| name.starts_with(prefix));
+        let is_identifier = is_identifier(&text)
+            && !text.starts_with("__")
+            && RESERVED.split_whitespace().all(|word| word != text);
+        let prefix = |name: &str| {
+            ["_#", "#", "_", "$"]
+                .into_iter()
+                .find(|prefix| name.starts_with(prefix))
+        };
         let is_regular = matches!(target.path.as_deref(), Ok([.., Segment::Field(_)]));
         let is_quoted = is_regular && target.name.starts_with(['_', '#']);
         match prefix(&target.name) {
-            _ if !is_regular && !is_identifier => Err(format!("{text} is not an identifier, or is reserved")),
-            _ if is_quoted => Ok(Self { is_identifier: is_identifier && prefix(&text).is_none(), text }),
-            old if old == prefix(&text) || target.path == Err(NoPath::Variable) => Ok(Self { text, is_identifier }),
+            _ if !is_regular && !is_identifier => {
+                Err(format!("{text} is not an identifier, or is reserved"))
+            }
+            _ if is_quoted => Ok(Self {
+                is_identifier: is_identifier && prefix(&text).is_none(),
+                text,
+            }),
+            old if old == prefix(&text) || target.path == Err(NoPath::Variable) => Ok(Self {
+                text,
+                is_identifier,
+            }),
             Some(old) => Err(format!("the new name has to start with {old} too")),
             None => Err("a name that starts with _, # or $ has another meaning".to_owned()),
         }
@@ -50,7 +65,13 @@ impl NewName {
     /// The address of a path before and after its last label gets this name.
     pub(super) fn addresses(&self, path: &[Segment]) -> Option<(Address, Address)> {
         let (last, parents) = path.split_last()?;
-        let renamed = if matches!(last, Segment::Hidden(..)) { Segment::Hidden(self.text.clone(), None) } else { Segment::Field(self.text.clone()) };
-        Address::from_segments(path).ok().zip(Address::from_segments(&[parents, &[renamed]].concat()).ok())
+        let renamed = if matches!(last, Segment::Hidden(..)) {
+            Segment::Hidden(self.text.clone(), None)
+        } else {
+            Segment::Field(self.text.clone())
+        };
+        Address::from_segments(path)
+            .ok()
+            .zip(Address::from_segments(&[parents, &[renamed]].concat()).ok())
     }
 }

@@ -1,7 +1,8 @@
 //! The requests that the server answers.
 //!
-//! To add one, write a function like those in `names`, list it in [`answer`], and announce it in [`capabilities`]. `Workspace::view` gives
-//! it the document, the snapshot of its package and its loader.
+//! To add one, write a function like those in `names`, list it in [`answer`], and announce it in
+//! [`capabilities`]. `Workspace::view` gives it the document, the snapshot of its package and its
+//! loader.
 
 mod edits;
 mod names;
@@ -16,10 +17,15 @@ use crate::text::Encoding;
 
 pub(crate) type Answer<T> = Result<T, ResponseError>;
 
-type Handler<R> = fn(&mut Workspace, <R as lsp::Request>::Params) -> Answer<<R as lsp::Request>::Result>;
+type Handler<R> =
+    fn(&mut Workspace, <R as lsp::Request>::Params) -> Answer<<R as lsp::Request>::Result>;
 
 pub(crate) fn error(code: ErrorCode, message: impl Into<String>) -> ResponseError {
-    ResponseError { code: code as i32, message: message.into(), data: None }
+    ResponseError {
+        code: code as i32,
+        message: message.into(),
+        data: None,
+    }
 }
 
 pub(crate) fn capabilities(encoding: Encoding) -> Value {
@@ -39,23 +45,51 @@ pub(crate) fn capabilities(encoding: Encoding) -> Value {
     })
 }
 
-pub(crate) fn answer(workspace: &mut Workspace, Request { method, params, .. }: Request) -> Answer<Value> {
+pub(crate) fn answer(
+    workspace: &mut Workspace,
+    Request { method, params, .. }: Request,
+) -> Answer<Value> {
     match method.as_str() {
-        "textDocument/completion" => call::<lsp::CompletionRequest>(names::completion, workspace, params),
+        "textDocument/completion" => {
+            call::<lsp::CompletionRequest>(names::completion, workspace, params)
+        }
         "textDocument/hover" => call::<lsp::HoverRequest>(names::hover, workspace, params),
-        "textDocument/definition" => call::<lsp::DefinitionRequest>(names::definition, workspace, params),
-        "textDocument/references" => call::<lsp::ReferencesRequest>(names::references, workspace, params),
-        "textDocument/prepareRename" => call::<lsp::PrepareRenameRequest>(rename::prepare, workspace, params),
+        "textDocument/definition" => {
+            call::<lsp::DefinitionRequest>(names::definition, workspace, params)
+        }
+        "textDocument/references" => {
+            call::<lsp::ReferencesRequest>(names::references, workspace, params)
+        }
+        "textDocument/prepareRename" => {
+            call::<lsp::PrepareRenameRequest>(rename::prepare, workspace, params)
+        }
         "textDocument/rename" => call::<lsp::RenameRequest>(rename::rename, workspace, params),
-        "textDocument/documentSymbol" => call::<lsp::DocumentSymbolRequest>(names::document_symbols, workspace, params),
-        "workspace/symbol" => call::<lsp::WorkspaceSymbolRequest>(names::workspace_symbols, workspace, params),
-        "textDocument/codeAction" => call::<lsp::CodeActionRequest>(edits::code_actions, workspace, params),
-        "textDocument/formatting" => call::<lsp::DocumentFormattingRequest>(edits::formatting, workspace, params),
-        _ => Err(error(ErrorCode::MethodNotFound, format!("pravo does not support {method}"))),
+        "textDocument/documentSymbol" => {
+            call::<lsp::DocumentSymbolRequest>(names::document_symbols, workspace, params)
+        }
+        "workspace/symbol" => {
+            call::<lsp::WorkspaceSymbolRequest>(names::workspace_symbols, workspace, params)
+        }
+        "textDocument/codeAction" => {
+            call::<lsp::CodeActionRequest>(edits::code_actions, workspace, params)
+        }
+        "textDocument/formatting" => {
+            call::<lsp::DocumentFormattingRequest>(edits::formatting, workspace, params)
+        }
+        _ => Err(error(
+            ErrorCode::MethodNotFound,
+            format!("pravo does not support {method}"),
+        )),
     }
 }
 
-fn call<R: lsp::Request>(handler: Handler<R>, workspace: &mut Workspace, params: Value) -> Answer<Value> {
-    let params = serde_json::from_value(params).map_err(|why| error(ErrorCode::InvalidParams, why.to_string()))?;
-    serde_json::to_value(handler(workspace, params)?).map_err(|why| error(ErrorCode::InternalError, why.to_string()))
+fn call<R: lsp::Request>(
+    handler: Handler<R>,
+    workspace: &mut Workspace,
+    params: Value,
+) -> Answer<Value> {
+    let params = serde_json::from_value(params)
+        .map_err(|why| error(ErrorCode::InvalidParams, why.to_string()))?;
+    serde_json::to_value(handler(workspace, params)?)
+        .map_err(|why| error(ErrorCode::InternalError, why.to_string()))
 }

@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gen_lsp_types::{
-    self as lsp, BaseSymbolInformation, CompletionItem, CompletionItemKind, CompletionItemTag, CompletionParams, CompletionResponse,
-    DefinitionParams, DefinitionResponse, DocumentSymbol, DocumentSymbolParams, DocumentSymbolResponse, HoverParams, MarkupContent, MarkupKind,
-    ReferenceParams, SymbolInformation, SymbolKind, TextDocumentPositionParams, TextEdit, Uri, WorkspaceSymbolParams, WorkspaceSymbolResponse,
+    self as lsp, BaseSymbolInformation, CompletionItem, CompletionItemKind, CompletionItemTag,
+    CompletionParams, CompletionResponse, DefinitionParams, DefinitionResponse, DocumentSymbol,
+    DocumentSymbolParams, DocumentSymbolResponse, HoverParams, MarkupContent, MarkupKind,
+    ReferenceParams, SymbolInformation, SymbolKind, TextDocumentPositionParams, TextEdit, Uri,
+    WorkspaceSymbolParams, WorkspaceSymbolResponse,
 };
 
 use super::Answer;
@@ -18,58 +20,120 @@ use crate::text::Text;
 const MOST_SYMBOLS: usize = 1_000;
 
 /// The document and the offset that a request is about.
-pub(super) fn cursor<'w>(workspace: &'w mut Workspace, at: &TextDocumentPositionParams) -> Option<(View<'w>, usize)> {
+pub(super) fn cursor<'w>(
+    workspace: &'w mut Workspace,
+    at: &TextDocumentPositionParams,
+) -> Option<(View<'w>, usize)> {
     let view = workspace.view(&at.text_document.uri)?;
     let offset = view.text.offset(at.position);
     Some((view, offset))
 }
 
 fn markdown(value: String) -> MarkupContent {
-    MarkupContent { kind: MarkupKind::Markdown, value }
+    MarkupContent {
+        kind: MarkupKind::Markdown,
+        value,
+    }
 }
 
-pub(super) fn completion(workspace: &mut Workspace, params: CompletionParams) -> Answer<Option<CompletionResponse>> {
-    let Some((view, offset)) = cursor(workspace, &params.text_document_position_params) else { return Ok(None) };
+pub(super) fn completion(
+    workspace: &mut Workspace,
+    params: CompletionParams,
+) -> Answer<Option<CompletionResponse>> {
+    let Some((view, offset)) = cursor(workspace, &params.text_document_position_params) else {
+        return Ok(None);
+    };
     let completions = view.snapshot().completions(&view, &view.path, offset);
     let range = view.text.range(completions.range);
     let item = |(index, completion): (usize, Completion)| CompletionItem {
         label: completion.label,
         kind: Some(kinds(completion.kind).0),
-        tags: completion.is_deprecated.then(|| vec![CompletionItemTag::Deprecated]),
+        tags: completion
+            .is_deprecated
+            .then(|| vec![CompletionItemTag::Deprecated]),
         detail: Some(completion.detail).filter(|detail| !detail.is_empty()),
-        documentation: Some(completion.documentation).filter(|text| !text.is_empty()).map(|text| markdown(text).into()),
+        documentation: Some(completion.documentation)
+            .filter(|text| !text.is_empty())
+            .map(|text| markdown(text).into()),
         sort_text: Some(format!("{index:05}")),
-        text_edit: Some(TextEdit { range, new_text: completion.text }.into()),
+        text_edit: Some(
+            TextEdit {
+                range,
+                new_text: completion.text,
+            }
+            .into(),
+        ),
         ..CompletionItem::default()
     };
-    Ok(Some(CompletionResponse::CompletionItemList(completions.items.into_iter().enumerate().map(item).collect())))
+    Ok(Some(CompletionResponse::CompletionItemList(
+        completions
+            .items
+            .into_iter()
+            .enumerate()
+            .map(item)
+            .collect(),
+    )))
 }
 
 pub(super) fn hover(workspace: &mut Workspace, params: HoverParams) -> Answer<Option<lsp::Hover>> {
-    let Some((view, offset)) = cursor(workspace, &params.text_document_position_params) else { return Ok(None) };
+    let Some((view, offset)) = cursor(workspace, &params.text_document_position_params) else {
+        return Ok(None);
+    };
     let hover = view.snapshot().hover(&view, &view.path, offset);
-    Ok(hover.map(|hover| lsp::Hover { contents: markdown(hover.markdown).into(), range: Some(view.text.range(hover.range)) }))
+    Ok(hover.map(|hover| lsp::Hover {
+        contents: markdown(hover.markdown).into(),
+        range: Some(view.text.range(hover.range)),
+    }))
 }
 
-pub(super) fn definition(workspace: &mut Workspace, params: DefinitionParams) -> Answer<Option<DefinitionResponse>> {
-    let Some((view, offset)) = cursor(workspace, &params.text_document_position_params) else { return Ok(None) };
+pub(super) fn definition(
+    workspace: &mut Workspace,
+    params: DefinitionParams,
+) -> Answer<Option<DefinitionResponse>> {
+    let Some((view, offset)) = cursor(workspace, &params.text_document_position_params) else {
+        return Ok(None);
+    };
     let locations = view.locations(&view.snapshot().definition(&view, &view.path, offset));
     Ok(Some(lsp::Definition::LocationList(locations).into()))
 }
 
-pub(super) fn references(workspace: &mut Workspace, params: ReferenceParams) -> Answer<Option<Vec<lsp::Location>>> {
-    let Some((view, offset)) = cursor(workspace, &params.text_document_position_params) else { return Ok(None) };
-    let occurrences = view.snapshot().references(&view, &view.path, offset).occurrences.into_iter();
-    let wanted = occurrences.filter(|occurrence| params.context.include_declaration || occurrence.role != Role::Declaration);
-    Ok(Some(view.locations(&Vec::from_iter(wanted.map(|occurrence| occurrence.location)))))
+pub(super) fn references(
+    workspace: &mut Workspace,
+    params: ReferenceParams,
+) -> Answer<Option<Vec<lsp::Location>>> {
+    let Some((view, offset)) = cursor(workspace, &params.text_document_position_params) else {
+        return Ok(None);
+    };
+    let occurrences = view
+        .snapshot()
+        .references(&view, &view.path, offset)
+        .occurrences
+        .into_iter();
+    let wanted = occurrences.filter(|occurrence| {
+        params.context.include_declaration || occurrence.role != Role::Declaration
+    });
+    Ok(Some(view.locations(&Vec::from_iter(
+        wanted.map(|occurrence| occurrence.location),
+    ))))
 }
 
-pub(super) fn document_symbols(workspace: &mut Workspace, params: DocumentSymbolParams) -> Answer<Option<DocumentSymbolResponse>> {
-    let Some(view) = workspace.view(&params.text_document.uri) else { return Ok(None) };
-    Ok(Some(DocumentSymbolResponse::DocumentSymbolList(outline(view.snapshot().document_symbols(&view, &view.path), &view.text))))
+pub(super) fn document_symbols(
+    workspace: &mut Workspace,
+    params: DocumentSymbolParams,
+) -> Answer<Option<DocumentSymbolResponse>> {
+    let Some(view) = workspace.view(&params.text_document.uri) else {
+        return Ok(None);
+    };
+    Ok(Some(DocumentSymbolResponse::DocumentSymbolList(outline(
+        view.snapshot().document_symbols(&view, &view.path),
+        &view.text,
+    ))))
 }
 
-#[expect(deprecated, reason = "the struct has no default, so its deprecated field has to be named")]
+#[expect(
+    deprecated,
+    reason = "the struct has no default, so its deprecated field has to be named"
+)]
 fn outline(symbols: Vec<Symbol>, text: &Text) -> Vec<DocumentSymbol> {
     let convert = |symbol: Symbol| DocumentSymbol {
         name: symbol.name,
@@ -85,19 +149,43 @@ fn outline(symbols: Vec<Symbol>, text: &Text) -> Vec<DocumentSymbol> {
 }
 
 /// Searches the packages that have open files.
-pub(super) fn workspace_symbols(workspace: &mut Workspace, params: WorkspaceSymbolParams) -> Answer<Option<WorkspaceSymbolResponse>> {
-    let open = workspace.documents.open.iter().map(|(path, document)| (PackageId::of(path, document.text.content()), document.uri.clone()));
-    let mut search = Search { query: params.query.to_lowercase(), found: Vec::new() };
+pub(super) fn workspace_symbols(
+    workspace: &mut Workspace,
+    params: WorkspaceSymbolParams,
+) -> Answer<Option<WorkspaceSymbolResponse>> {
+    let open = workspace.documents.open.iter().map(|(path, document)| {
+        (
+            PackageId::of(path, document.text.content()),
+            document.uri.clone(),
+        )
+    });
+    let mut search = Search {
+        query: params.query.to_lowercase(),
+        found: Vec::new(),
+    };
     let mut seen = BTreeSet::new();
     for uri in BTreeMap::from_iter(open).into_values() {
-        let Some(view) = workspace.view(&uri) else { continue };
-        for (path, _) in view.snapshot().files().filter(|(path, _)| seen.insert((*path).clone())) {
+        let Some(view) = workspace.view(&uri) else {
+            continue;
+        };
+        for (path, _) in view
+            .snapshot()
+            .files()
+            .filter(|(path, _)| seen.insert((*path).clone()))
+        {
             if let Some((uri, text)) = view.documents.uri(path).zip(view.documents.text(path)) {
-                search.add(view.snapshot().document_symbols(&view, path), "", &uri, &text);
+                search.add(
+                    view.snapshot().document_symbols(&view, path),
+                    "",
+                    &uri,
+                    &text,
+                );
             }
         }
     }
-    Ok(Some(WorkspaceSymbolResponse::SymbolInformationList(search.found)))
+    Ok(Some(WorkspaceSymbolResponse::SymbolInformationList(
+        search.found,
+    )))
 }
 
 struct Search {
@@ -107,16 +195,39 @@ struct Search {
 }
 
 impl Search {
-    #[expect(deprecated, reason = "the struct has no default, so its deprecated field has to be named")]
+    #[expect(
+        deprecated,
+        reason = "the struct has no default, so its deprecated field has to be named"
+    )]
     fn add(&mut self, symbols: Vec<Symbol>, container: &str, uri: &Uri, text: &Text) {
-        for Symbol { name, kind, label, children, .. } in symbols {
+        for Symbol {
+            name,
+            kind,
+            label,
+            children,
+            ..
+        } in symbols
+        {
             let mut letters = name.chars().flat_map(char::to_lowercase);
-            if self.found.len() < MOST_SYMBOLS && self.query.chars().all(|wanted| letters.any(|letter| letter == wanted)) {
+            if self.found.len() < MOST_SYMBOLS
+                && self
+                    .query
+                    .chars()
+                    .all(|wanted| letters.any(|letter| letter == wanted))
+            {
                 let container_name = (!container.is_empty()).then(|| container.to_owned());
                 self.found.push(SymbolInformation {
                     deprecated: None,
-                    location: lsp::Location { uri: uri.clone(), range: text.range(label) },
-                    base_symbol_information: BaseSymbolInformation { name: name.clone(), kind: kinds(kind).1, tags: None, container_name },
+                    location: lsp::Location {
+                        uri: uri.clone(),
+                        range: text.range(label),
+                    },
+                    base_symbol_information: BaseSymbolInformation {
+                        name: name.clone(),
+                        kind: kinds(kind).1,
+                        tags: None,
+                        container_name,
+                    },
                 });
             }
             // The attributes of resources would crowd out everything else.

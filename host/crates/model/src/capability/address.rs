@@ -15,20 +15,32 @@ enum Scope {
 
 fn scope_v4(address: Ipv4Addr) -> Scope {
     match address.octets() {
-        [169, 254, ..] | [224..=239 | 255, ..] | [100, 100, 100, 200] | [168, 63, 129, 16] | [192, 0, 0, 192] => Scope::Forbidden,
-        [0 | 10 | 127 | 240.., ..] | [100, 64..=127, ..] | [172, 16..=31, ..] | [192, 168, ..] | [192, 0, 0, _] | [198, 18 | 19, ..] => {
-            Scope::Private
-        }
+        [169, 254, ..]
+        | [224..=239 | 255, ..]
+        | [100, 100, 100, 200]
+        | [168, 63, 129, 16]
+        | [192, 0, 0, 192] => Scope::Forbidden,
+        [0 | 10 | 127 | 240.., ..]
+        | [100, 64..=127, ..]
+        | [172, 16..=31, ..]
+        | [192, 168, ..]
+        | [192, 0, 0, _]
+        | [198, 18 | 19, ..] => Scope::Private,
         _ => Scope::Public,
     }
 }
 
 fn scope_v6(address: Ipv6Addr) -> Scope {
-    let embedded = |high: u16, low: u16| scope_v4(Ipv4Addr::from_bits(u32::from(high) << 16 | u32::from(low)));
+    let embedded =
+        |high: u16, low: u16| scope_v4(Ipv4Addr::from_bits(u32::from(high) << 16 | u32::from(low)));
     match address.segments() {
         // IPv4 within IPv6: compatible and mapped, NAT64, 6to4.
-        [0, 0, 0, 0, 0, 0 | 0xffff, high, low] | [0x64, 0xff9b, 0, 0, 0, 0, high, low] | [0x2002, high, low, ..] => embedded(high, low),
-        [0xfe80..=0xfebf | 0xff00.., ..] | [0xfd00, 0xec2, ..] | [0xfd20, 0xce, 0, 0, 0, 0, 0, 0x254] => Scope::Forbidden,
+        [0, 0, 0, 0, 0, 0 | 0xffff, high, low]
+        | [0x64, 0xff9b, 0, 0, 0, 0, high, low]
+        | [0x2002, high, low, ..] => embedded(high, low),
+        [0xfe80..=0xfebf | 0xff00.., ..]
+        | [0xfd00, 0xec2, ..]
+        | [0xfd20, 0xce, 0, 0, 0, 0, 0, 0x254] => Scope::Forbidden,
         // A Teredo tunnel can end anywhere.
         [0x2001, 0, ..] => Scope::Private,
         [0x2000..=0x3fff, ..] => Scope::Public,

@@ -7,19 +7,32 @@ use serde::{Deserialize, Serialize};
 use super::set::bounded;
 use super::{Capabilities, CapabilityError, FileGrant, Grants, Host, Needs, ReadRule, Variable};
 
-/// The `$allow` field of a provider instance. Each kind of capability that it sets replaces the manifest's needs of that kind, so it can
-/// widen them as well as narrow them. The other kinds are unchanged.
+/// The `$allow` field of a provider instance. Each kind of capability that it sets replaces the
+/// manifest's needs of that kind, so it can widen them as well as narrow them. The other kinds are
+/// unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Allow {
     /// Directories.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "bounded_option")]
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "bounded_option"
+    )]
     pub fs: Option<BTreeSet<FileGrant>>,
     /// Hosts.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "bounded_option")]
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "bounded_option"
+    )]
     pub net: Option<BTreeSet<Host>>,
     /// Environment variables.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "bounded_option")]
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "bounded_option"
+    )]
     pub env: Option<BTreeSet<Variable>>,
     /// The real time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -28,14 +41,24 @@ pub struct Allow {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub random: Option<bool>,
     /// Requests that count as reads.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "bounded_option")]
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "bounded_option"
+    )]
     pub reads: Option<BTreeSet<ReadRule>>,
     /// Proxies.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "bounded_option")]
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "bounded_option"
+    )]
     pub proxies: Option<BTreeSet<Host>>,
 }
 
-fn bounded_option<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Ord>(deserializer: D) -> Result<Option<BTreeSet<T>>, D::Error> {
+fn bounded_option<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Ord>(
+    deserializer: D,
+) -> Result<Option<BTreeSet<T>>, D::Error> {
     bounded(deserializer).map(Some)
 }
 
@@ -51,7 +74,11 @@ impl Allow {
         serde_json::from_str(json).map_err(|error| {
             // A position in the JSON means nothing to a user who wrote CUE.
             let reason = error.to_string();
-            CapabilityError::new("$allow", json, reason.split(" at line ").next().unwrap_or(&reason))
+            CapabilityError::new(
+                "$allow",
+                json,
+                reason.split(" at line ").next().unwrap_or(&reason),
+            )
         })
     }
 
@@ -78,7 +105,8 @@ impl Allow {
         }
     }
 
-    /// What an instance may do: the manifest's needs, overridden by this, and limited to what was approved.
+    /// What an instance may do: the manifest's needs, overridden by this, and limited to what was
+    /// approved.
     ///
     /// # Errors
     /// The capabilities that this requests but that were not approved.
@@ -88,7 +116,12 @@ impl Allow {
             return Err(beyond);
         }
         let mut net = self.net.clone().unwrap_or_else(|| needs.net.clone());
-        let pins: Vec<_> = approved.net.iter().filter(|pin| net.iter().any(|template| pin.is_pin_of(template))).cloned().collect();
+        let pins: Vec<_> = approved
+            .net
+            .iter()
+            .filter(|pin| net.iter().any(|template| pin.is_pin_of(template)))
+            .cloned()
+            .collect();
         net.extend(pins);
         let wanted = Capabilities {
             fs: self.fs.clone().unwrap_or_else(|| needs.fs.clone()),
@@ -99,10 +132,16 @@ impl Allow {
             reads: self.reads.clone().unwrap_or_else(|| needs.reads.clone()),
             kubeconfig: needs.kubeconfig,
             // No manifest declares these two. They come from the operator's environment.
-            proxies: self.proxies.clone().unwrap_or_else(|| approved.proxies.clone()),
+            proxies: self
+                .proxies
+                .clone()
+                .unwrap_or_else(|| approved.proxies.clone()),
             clusters: approved.clusters.clone(),
         };
-        Ok(wanted.iter().filter(|capability| approved.covers(capability)).collect())
+        Ok(wanted
+            .iter()
+            .filter(|capability| approved.covers(capability))
+            .collect())
     }
 }
 
@@ -117,20 +156,44 @@ mod tests {
     #[test]
     fn allow_replaces_kind_by_kind() {
         let needs = set(r#"{"fs":[{"path":".","access":"write"}],"clock":true}"#);
-        let approved = set(r#"{"fs":[{"path":".","access":"write"},{"path":"/etc/app","access":"write"}],"clock":true}"#);
+        let approved = set(
+            r#"{"fs":[{"path":".","access":"write"},{"path":"/etc/app","access":"write"}],"clock":true}"#,
+        );
         let effective = |json: &str| {
-            Allow::parse(json).unwrap().effective(&needs, &approved).map(|grants| grants.to_string()).map_err(|beyond| beyond.to_string())
+            Allow::parse(json)
+                .unwrap()
+                .effective(&needs, &approved)
+                .map(|grants| grants.to_string())
+                .map_err(|beyond| beyond.to_string())
         };
-        assert_eq!(effective(""), Ok("fs write on the root directory, clock".into()));
-        assert_eq!(effective(r#"{"fs":[{"path":"/etc/app","access":"read"}]}"#), Ok("fs read on /etc/app, clock".into()));
-        assert_eq!(effective(r#"{"fs":[],"clock":false}"#), Ok("nothing".into()));
-        assert_eq!(effective(r#"{"fs":[{"path":"/etc","access":"read"}],"net":["x"]}"#), Err("fs read on /etc, net x".into()));
+        assert_eq!(
+            effective(""),
+            Ok("fs write on the root directory, clock".into())
+        );
+        assert_eq!(
+            effective(r#"{"fs":[{"path":"/etc/app","access":"read"}]}"#),
+            Ok("fs read on /etc/app, clock".into())
+        );
+        assert_eq!(
+            effective(r#"{"fs":[],"clock":false}"#),
+            Ok("nothing".into())
+        );
+        assert_eq!(
+            effective(r#"{"fs":[{"path":"/etc","access":"read"}],"net":["x"]}"#),
+            Err("fs read on /etc, net x".into())
+        );
     }
 
     #[test]
     fn needs_that_were_not_approved_are_not_granted() {
         let needs = set(r#"{"fs":[{"path":".","access":"write"}],"random":true}"#);
-        assert_eq!(Allow::default().effective(&needs, &set(r#"{"random":true}"#)).unwrap().to_string(), "random");
+        assert_eq!(
+            Allow::default()
+                .effective(&needs, &set(r#"{"random":true}"#))
+                .unwrap()
+                .to_string(),
+            "random"
+        );
     }
 
     #[test]

@@ -1,14 +1,16 @@
 //! Decides from its name what an action of AWS does.
 //!
-//! AWS's own classifications do not help: IAM's access levels count `sqs:ReceiveMessage` and `sts:GetSessionToken` as reads, and few API
-//! models mark their read-only operations.
+//! AWS's own classifications do not help: IAM's access levels count `sqs:ReceiveMessage` and
+//! `sts:GetSessionToken` as reads, and few API models mark their read-only operations.
 
 use std::fmt;
 
-const READING_VERBS: &str = "AdminGet AdminList BatchCheck BatchDescribe BatchGet Check Describe Estimate Filter Get Head Is List Lookup Query Scan \
-    Search Simulate TransactGet Validate";
+const READING_VERBS: &str = "AdminGet AdminList BatchCheck BatchDescribe BatchGet Check Describe \
+                             Estimate Filter Get Head Is List Lookup Query Scan Search Simulate \
+                             TransactGet Validate";
 
-/// Actions that look like reads, but take a task, create something, send a message or run the customer's code.
+/// Actions that look like reads, but take a task, create something, send a message or run the
+/// customer's code.
 const WITH_EFFECTS: &[&str] = &[
     "aidevops:ValidateAwsAssociations",
     "appconfig:GetLatestConfiguration",
@@ -23,8 +25,9 @@ const WITH_EFFECTS: &[&str] = &[
     "tax:GetTaxRegistrationDocument",
 ];
 
-/// Actions that answer with keys, a password or a URL that logs in or uploads, besides those that [`Action::issues_credentials`] recognises
-/// by their names. Reading a secret that the customer has stored is not among them.
+/// Actions that answer with keys, a password or a URL that logs in or uploads, besides those that
+/// [`Action::issues_credentials`] recognises by their names. Reading a secret that the customer has
+/// stored is not among them.
 const ISSUING: &[&str] = &[
     "athena:GetSessionEndpoint",
     "auditmanager:GetEvidenceFileUploadUrl",
@@ -81,11 +84,16 @@ pub(super) struct Action {
 
 impl Action {
     pub(super) fn new(service: &str, name: &str) -> Self {
-        Self { service: service.to_owned(), name: name.to_owned() }
+        Self {
+            service: service.to_owned(),
+            name: name.to_owned(),
+        }
     }
 
     pub(super) fn parse(text: &str) -> Option<Self> {
-        text.split_once(':').map(|(service, name)| Self::new(service, name)).filter(Self::is_well_formed)
+        text.split_once(':')
+            .map(|(service, name)| Self::new(service, name))
+            .filter(Self::is_well_formed)
     }
 
     pub(super) fn name(&self) -> &str {
@@ -93,17 +101,22 @@ impl Action {
     }
 
     pub(super) fn is_well_formed(&self) -> bool {
-        super::aws::is_name(&self.service) && (1..=128).contains(&self.name.len()) && self.name.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        super::aws::is_name(&self.service)
+            && (1..=128).contains(&self.name.len())
+            && self.name.bytes().all(|byte| byte.is_ascii_alphanumeric())
     }
 
     /// Like IAM, this ignores case.
     pub(super) fn is(&self, other: &Self) -> bool {
-        self.service.eq_ignore_ascii_case(&other.service) && self.name.eq_ignore_ascii_case(&other.name)
+        self.service.eq_ignore_ascii_case(&other.service)
+            && self.name.eq_ignore_ascii_case(&other.name)
     }
 
     pub(super) fn has_reading_verb(&self) -> bool {
         let ends_word = |rest: &str| !rest.starts_with(|next: char| next.is_ascii_lowercase());
-        READING_VERBS.split(' ').any(|verb| self.name.strip_prefix(verb).is_some_and(ends_word))
+        READING_VERBS
+            .split(' ')
+            .any(|verb| self.name.strip_prefix(verb).is_some_and(ends_word))
     }
 
     pub(super) fn has_effects(&self) -> bool {
@@ -113,12 +126,20 @@ impl Action {
     /// The rule for names also covers actions that are newer than the lists.
     pub(super) fn issues_credentials(&self) -> bool {
         let name = self.name.to_ascii_lowercase();
-        let has = |verb: &str, nouns: [&str; 2]| name.starts_with(verb) && nouns.iter().any(|noun| name.contains(noun));
-        (has("get", ["token", "credentials"]) || has("assume", ["role", "root"]) || self.is_in(ISSUING)) && !self.is_in(NOT_ISSUING)
+        let has = |verb: &str, nouns: [&str; 2]| {
+            name.starts_with(verb) && nouns.iter().any(|noun| name.contains(noun))
+        };
+        (has("get", ["token", "credentials"])
+            || has("assume", ["role", "root"])
+            || self.is_in(ISSUING))
+            && !self.is_in(NOT_ISSUING)
     }
 
     fn is_in(&self, list: &[&str]) -> bool {
-        list.iter().any(|entry| entry.len() == self.service.len() + 1 + self.name.len() && entry.eq_ignore_ascii_case(&self.to_string()))
+        list.iter().any(|entry| {
+            entry.len() == self.service.len() + 1 + self.name.len()
+                && entry.eq_ignore_ascii_case(&self.to_string())
+        })
     }
 }
 
@@ -137,7 +158,10 @@ mod tests {
     fn the_lists_use_signing_names() {
         for entry in [WITH_EFFECTS, ISSUING, NOT_ISSUING].concat() {
             let action = Action::parse(entry).unwrap();
-            assert!(Api::signed_as(&action.service).any(|api| api.name() == action.service), "{entry}");
+            assert!(
+                Api::signed_as(&action.service).any(|api| api.name() == action.service),
+                "{entry}"
+            );
         }
     }
 }

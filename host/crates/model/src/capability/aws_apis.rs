@@ -1,4 +1,5 @@
-//! The protocols, host names and REST paths of AWS's APIs. `scripts/aws_apis.py` generates the table and describes its format.
+//! The protocols, host names and REST paths of AWS's APIs. `scripts/aws_apis.py` generates the
+//! table and describes its format.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -6,7 +7,13 @@ use std::sync::LazyLock;
 
 use super::aws_actions::Action;
 
-static APIS: LazyLock<Vec<Api>> = LazyLock::new(|| include_str!("aws_apis.txt").split("\n= ").skip(1).filter_map(Api::parse).collect());
+static APIS: LazyLock<Vec<Api>> = LazyLock::new(|| {
+    include_str!("aws_apis.txt")
+        .split("\n= ")
+        .skip(1)
+        .filter_map(Api::parse)
+        .collect()
+});
 
 /// One API. Several may share a signing name, even with different protocols.
 pub(super) struct Api {
@@ -41,7 +48,13 @@ impl Api {
     fn parse(section: &'static str) -> Option<Self> {
         let (header, routes) = section.split_once('\n').unwrap_or((section, ""));
         let mut fields = header.split(' ');
-        Some(Self { signing_names: fields.next()?, hosts: fields.next()?, target: fields.next()?, takes_forms: fields.next()? == "form", routes })
+        Some(Self {
+            signing_names: fields.next()?,
+            hosts: fields.next()?,
+            target: fields.next()?,
+            takes_forms: fields.next()? == "form",
+            routes,
+        })
     }
 
     pub(super) fn all() -> impl Iterator<Item = &'static Self> {
@@ -49,23 +62,35 @@ impl Api {
     }
 
     pub(super) fn signed_as(name: &str) -> impl Iterator<Item = &'static Self> {
-        Self::all().filter(move |api| api.signing_names.contains(name) && api.signing_names.split(',').any(|own| own == name))
+        Self::all().filter(move |api| {
+            api.signing_names.contains(name) && api.signing_names.split(',').any(|own| own == name)
+        })
     }
 
     /// The REST APIs that can hand out credentials, with only the paths that do.
     pub(super) fn issuing() -> impl Iterator<Item = &'static Self> {
-        static ISSUING: LazyLock<Vec<Api>> = LazyLock::new(|| Api::all().flat_map(Api::issuing_paths).collect());
+        static ISSUING: LazyLock<Vec<Api>> =
+            LazyLock::new(|| Api::all().flat_map(Api::issuing_paths).collect());
         ISSUING.iter()
     }
 
     fn issuing_paths(&self) -> impl Iterator<Item = Self> {
-        let issues = |entry: &str| entry.split_once('=').is_some_and(|(_, name)| Action::new(self.name(), name).issues_credentials());
-        self.routes.lines().filter(move |line| line.split(' ').skip(1).any(issues)).map(|routes| Self { routes, ..*self })
+        let issues = |entry: &str| {
+            entry
+                .split_once('=')
+                .is_some_and(|(_, name)| Action::new(self.name(), name).issues_credentials())
+        };
+        self.routes
+            .lines()
+            .filter(move |line| line.split(' ').skip(1).any(issues))
+            .map(|routes| Self { routes, ..*self })
     }
 
     /// The signing name that its actions are written with.
     pub(super) fn name(&self) -> &'static str {
-        self.signing_names.split_once(',').map_or(self.signing_names, |(first, _)| first)
+        self.signing_names
+            .split_once(',')
+            .map_or(self.signing_names, |(first, _)| first)
     }
 
     /// Takes a host name without its region and domain, such as `api.ecr`.
@@ -79,10 +104,19 @@ impl Api {
         self.target != "-" && self.target.rsplit('.').next() == target.rsplit('.').next()
     }
 
-    /// The most specific operations that match. There are several if it is unclear which the server would choose.
+    /// The most specific operations that match. There are several if it is unclear which the server
+    /// would choose.
     pub(super) fn routes(&self, resource: &Resource<'_>) -> Vec<Route> {
-        let matching: Vec<_> = self.routes.lines().flat_map(|line| Route::matching(line, resource)).collect();
-        matching.iter().filter(|route| !matching.iter().any(|other| other.overrides(route))).copied().collect()
+        let matching: Vec<_> = self
+            .routes
+            .lines()
+            .flat_map(|line| Route::matching(line, resource))
+            .collect();
+        matching
+            .iter()
+            .filter(|route| !matching.iter().any(|other| other.overrides(route)))
+            .copied()
+            .collect()
     }
 }
 
@@ -90,20 +124,35 @@ impl Route {
     fn matching(line: &'static str, resource: &Resource<'_>) -> Vec<Self> {
         let (pattern, operations) = line.split_once(' ').unwrap_or_default();
         let (path, conditions) = pattern.split_once('?').unwrap_or((pattern, ""));
-        if !matches_path(words(path, '/'), &resource.segments) || !words(conditions, '&').all(|condition| resource.meets(condition)) {
+        if !matches_path(words(path, '/'), &resource.segments)
+            || !words(conditions, '&').all(|condition| resource.meets(condition))
+        {
             return Vec::new();
         }
-        let operations = operations.split(' ').filter_map(|entry| entry.strip_prefix(resource.method)?.strip_prefix('='));
-        operations.map(|operation| Self { operation, path, conditions }).collect()
+        let operations = operations
+            .split(' ')
+            .filter_map(|entry| entry.strip_prefix(resource.method)?.strip_prefix('='));
+        operations
+            .map(|operation| Self {
+                operation,
+                path,
+                conditions,
+            })
+            .collect()
     }
 
     /// Orders paths as servers do: a literal segment comes before `*`, and that before `**`.
     pub(super) fn precedence(&self) -> Vec<u8> {
-        words(self.path, '/').map(|segment| u8::from(segment != "**") + u8::from(!segment.starts_with('*'))).collect()
+        words(self.path, '/')
+            .map(|segment| u8::from(segment != "**") + u8::from(!segment.starts_with('*')))
+            .collect()
     }
 
     fn overrides(&self, other: &Self) -> bool {
-        let includes = |one: &Self, other: &Self| words(other.conditions, '&').all(|wanted| words(one.conditions, '&').any(|own| own == wanted));
+        let includes = |one: &Self, other: &Self| {
+            words(other.conditions, '&')
+                .all(|wanted| words(one.conditions, '&').any(|own| own == wanted))
+        };
         match self.precedence().cmp(&other.precedence()) {
             Ordering::Greater => includes(self, other),
             Ordering::Equal => includes(self, other) && !includes(other, self),
@@ -115,9 +164,16 @@ impl Route {
 impl Resource<'_> {
     fn meets(&self, condition: &str) -> bool {
         match (condition.strip_prefix('@'), condition.split_once('=')) {
-            (Some(header), _) => self.headers.iter().any(|(name, _)| name.eq_ignore_ascii_case(header)),
+            (Some(header), _) => self
+                .headers
+                .iter()
+                .any(|(name, _)| name.eq_ignore_ascii_case(header)),
             (_, Some((wanted, expected))) => {
-                let mut values = self.parameters.iter().filter(|(name, _)| name == wanted).map(|(_, value)| value);
+                let mut values = self
+                    .parameters
+                    .iter()
+                    .filter(|(name, _)| name == wanted)
+                    .map(|(_, value)| value);
                 values.next().is_some_and(|value| value == expected) && values.next().is_none()
             }
             _ => self.parameters.iter().any(|(name, _)| name == condition),
@@ -129,12 +185,19 @@ fn words(text: &str, separator: char) -> impl Iterator<Item = &str> + Clone {
     text.split(separator).filter(|word| !word.is_empty())
 }
 
-fn matches_path<'p>(mut pattern: impl Iterator<Item = &'p str> + Clone, segments: &[Cow<'_, str>]) -> bool {
+fn matches_path<'p>(
+    mut pattern: impl Iterator<Item = &'p str> + Clone,
+    segments: &[Cow<'_, str>],
+) -> bool {
     match (pattern.next(), segments.split_first()) {
-        (Some("**"), Some((_, rest))) => {
-            rest.len().checked_sub(pattern.clone().count()).and_then(|start| rest.get(start..)).is_some_and(|end| matches_path(pattern, end))
+        (Some("**"), Some((_, rest))) => rest
+            .len()
+            .checked_sub(pattern.clone().count())
+            .and_then(|start| rest.get(start..))
+            .is_some_and(|end| matches_path(pattern, end)),
+        (Some(word), Some((segment, rest))) => {
+            (word == "*" || word == segment) && matches_path(pattern, rest)
         }
-        (Some(word), Some((segment, rest))) => (word == "*" || word == segment) && matches_path(pattern, rest),
         (word, segment) => word.is_none() && segment.is_none(),
     }
 }

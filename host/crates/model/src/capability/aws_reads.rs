@@ -1,8 +1,9 @@
 //! Finds out which action a request to AWS runs, and whether it only reads.
 //!
-//! The service decides the protocol, never the request: S3 ignores `X-Amz-Target`, so that header must not make a `DELETE` a read. The
-//! request does name its service, though, and a mock may serve all services on one host and route by anything. So a request is only
-//! understood if no server could find another action in it.
+//! The service decides the protocol, never the request: S3 ignores `X-Amz-Target`, so that header
+//! must not make a `DELETE` a read. The request does name its service, though, and a mock may serve
+//! all services on one host and route by anything. So a request is only understood if no server
+//! could find another action in it.
 
 use std::borrow::Cow;
 
@@ -26,7 +27,8 @@ pub(super) struct AwsRequest<'a> {
 
 /// What a request does.
 struct Meaning {
-    /// The actions that it may run, the most likely first. A path that is newer than the table has none.
+    /// The actions that it may run, the most likely first. A path that is newer than the table has
+    /// none.
     actions: Vec<Action>,
     /// Whether it reads, unless one of the actions is a known exception.
     looks_like_read: bool,
@@ -34,86 +36,182 @@ struct Meaning {
 
 impl<'a> AwsRequest<'a> {
     pub(super) fn new(request: &'a HttpRequest<'a>, signed: Signed) -> Self {
-        Self { request, apis: Api::signed_as(&signed.scope.service).collect(), signed }
+        Self {
+            request,
+            apis: Api::signed_as(&signed.scope.service).collect(),
+            signed,
+        }
     }
 
     pub(super) fn action(&self) -> Option<Action> {
         self.meaning()?.actions.into_iter().next()
     }
 
-    /// Checks that it is a read, or that its action is approved. The error holds the action that would have to be, if that is known.
+    /// Checks that it is a read, or that its action is approved. The error holds the action that
+    /// would have to be, if that is known.
     pub(super) fn check_read(&self, grants: &Grants) -> Result<(), Option<Action>> {
-        let Meaning { actions, looks_like_read } = self.meaning().ok_or(None)?;
+        let Meaning {
+            actions,
+            looks_like_read,
+        } = self.meaning().ok_or(None)?;
         if actions.is_empty() && !looks_like_read {
             return Err(None);
         }
-        let is_read = |action: &Action| looks_like_read && !action.has_effects() && !self.may_write_elsewhere();
-        actions.into_iter().find(|action| !is_read(action) && !self.is_approved(action, grants)).map_or(Ok(()), |action| Err(Some(action)))
+        let is_read = |action: &Action| {
+            looks_like_read && !action.has_effects() && !self.may_write_elsewhere()
+        };
+        actions
+            .into_iter()
+            .find(|action| !is_read(action) && !self.is_approved(action, grants))
+            .map_or(Ok(()), |action| Err(Some(action)))
     }
 
-    /// Checks that no server would answer it with credentials, unless that is approved. This also judges requests that are ambiguous.
+    /// Checks that no server would answer it with credentials, unless that is approved. This also
+    /// judges requests that are ambiguous.
     pub(super) fn check_credentials(&self, grants: &Grants) -> Result<(), Denial> {
         let service = &self.signed.scope.service;
-        // These two take their actions from a form, which could be compressed or encoded in another way.
-        if matches!(service.as_str(), "sts" | "redshift") && self.action().is_none() && self.request.body != Some(&[]) {
-            return Err(Denial::AwsScope(format!("{service} hands out credentials, and pravo cannot tell which action this request runs")));
+        // These two take their actions from a form, which could be compressed or encoded in another
+        // way.
+        if matches!(service.as_str(), "sts" | "redshift")
+            && self.action().is_none()
+            && self.request.body != Some(&[])
+        {
+            return Err(Denial::AwsScope(format!(
+                "{service} hands out credentials, and pravo cannot tell which action this request \
+                 runs"
+            )));
         }
-        match self.mentioned().into_iter().find(|action| action.issues_credentials() && !self.is_approved(action, grants)) {
-            Some(action) => Err(Denial::AwsCredentials(crate::text::one_line(&action.to_string(), 200))),
+        match self
+            .mentioned()
+            .into_iter()
+            .find(|action| action.issues_credentials() && !self.is_approved(action, grants))
+        {
+            Some(action) => Err(Denial::AwsCredentials(crate::text::one_line(
+                &action.to_string(),
+                200,
+            ))),
             None => Ok(()),
         }
     }
 
     fn is_approved(&self, action: &Action, grants: &Grants) -> bool {
-        grants.reads.iter().any(|rule| rule.approves(action, self.request))
+        grants
+            .reads
+            .iter()
+            .any(|rule| rule.approves(action, self.request))
     }
 
     /// Returns `None` if the request is ambiguous, or does not follow a protocol of its service.
     fn meaning(&self) -> Option<Meaning> {
-        let HttpRequest { method, path, query, body, .. } = *self.request;
-        let (in_query, in_body) = (self.actions_in(query.as_bytes()), self.actions_in(self.parsed_body()));
-        let targets: Vec<_> = self.request.raw_header(TARGET).map(String::from_utf8_lossy).collect();
+        let HttpRequest {
+            method,
+            path,
+            query,
+            body,
+            ..
+        } = *self.request;
+        let (in_query, in_body) = (
+            self.actions_in(query.as_bytes()),
+            self.actions_in(self.parsed_body()),
+        );
+        let targets: Vec<_> = self
+            .request
+            .raw_header(TARGET)
+            .map(String::from_utf8_lossy)
+            .collect();
         let has_no_input = self.request.has_safe_method() && body == Some(&[]);
-        let is_call = method == "POST" && query.is_empty() && body.is_some() && self.request.raw_header("content-encoding").next().is_none();
-        let (content_type, takes_forms) = (self.content_type(), self.apis.iter().any(|api| api.takes_forms));
-        match (in_query.as_slice(), in_body.as_slice(), targets.as_slice(), cbor_operation(path)) {
-            ([name], [], [], None) if has_no_input && (takes_forms || self.apis.is_empty()) => self.named(name, true),
-            ([], [name], [], None) if is_call && path == "/" && content_type == FORM => self.named_if(takes_forms, name),
-            ([], [], [target], None) if is_call && path == "/" && content_type.starts_with("application/x-amz-json-1.") => {
-                let (api, name) = target.rsplit_once('.').filter(|(api, _)| api.split(['.', '_']).all(is_word))?;
+        let is_call = method == "POST"
+            && query.is_empty()
+            && body.is_some()
+            && self.request.raw_header("content-encoding").next().is_none();
+        let (content_type, takes_forms) = (
+            self.content_type(),
+            self.apis.iter().any(|api| api.takes_forms),
+        );
+        match (
+            in_query.as_slice(),
+            in_body.as_slice(),
+            targets.as_slice(),
+            cbor_operation(path),
+        ) {
+            ([name], [], [], None) if has_no_input && (takes_forms || self.apis.is_empty()) => {
+                self.named(name, true)
+            }
+            ([], [name], [], None) if is_call && path == "/" && content_type == FORM => {
+                self.named_if(takes_forms, name)
+            }
+            ([], [], [target], None)
+                if is_call
+                    && path == "/"
+                    && content_type.starts_with("application/x-amz-json-1.") =>
+            {
+                let (api, name) = target
+                    .rsplit_once('.')
+                    .filter(|(api, _)| api.split(['.', '_']).all(is_word))?;
                 self.named_if(self.has_target(api), name)
             }
-            ([], [], [], Some((api, name))) if is_call && content_type == "application/cbor" => self.named_if(self.has_target(api), name),
-            ([], [], [], None) => Some(self.by_path(has_no_input, is_json_or_empty(&content_type) && method == "POST" && body.is_some())),
+            ([], [], [], Some((api, name))) if is_call && content_type == "application/cbor" => {
+                self.named_if(self.has_target(api), name)
+            }
+            ([], [], [], None) => Some(self.by_path(
+                has_no_input,
+                is_json_or_empty(&content_type) && method == "POST" && body.is_some(),
+            )),
             _ => None,
         }
     }
 
-    /// The action of a service that is newer than the table can be approved, but its name is not trusted.
+    /// The action of a service that is newer than the table can be approved, but its name is not
+    /// trusted.
     fn named_if(&self, has_protocol: bool, name: &str) -> Option<Meaning> {
-        self.named(name, has_protocol).filter(|_| has_protocol || self.apis.is_empty())
+        self.named(name, has_protocol)
+            .filter(|_| has_protocol || self.apis.is_empty())
     }
 
     fn named(&self, name: &str, is_trusted: bool) -> Option<Meaning> {
-        let action = Some(Action::new(&self.signed.scope.service, name)).filter(Action::is_well_formed)?;
-        Some(Meaning { looks_like_read: is_trusted && action.has_reading_verb(), actions: vec![action] })
+        let action =
+            Some(Action::new(&self.signed.scope.service, name)).filter(Action::is_well_formed)?;
+        Some(Meaning {
+            looks_like_read: is_trusted && action.has_reading_verb(),
+            actions: vec![action],
+        })
     }
 
     fn by_path(&self, has_no_input: bool, is_plain_post: bool) -> Meaning {
         let resource = self.resource(self.request.path, self.signed.has_bucket_in_host);
         let actions = routed(self.apis.iter().copied(), &resource);
-        let may_climb = resource.segments.iter().any(|segment| segment.split(['/', '\\']).any(|part| part == ".."));
-        let is_posted_read = is_plain_post && !may_climb && self.signed.host != HostKind::Customer && !actions.is_empty();
-        Meaning { looks_like_read: has_no_input || (is_posted_read && actions.iter().all(Action::has_reading_verb)), actions }
+        let may_climb = resource
+            .segments
+            .iter()
+            .any(|segment| segment.split(['/', '\\']).any(|part| part == ".."));
+        let is_posted_read = is_plain_post
+            && !may_climb
+            && self.signed.host != HostKind::Customer
+            && !actions.is_empty();
+        Meaning {
+            looks_like_read: has_no_input
+                || (is_posted_read && actions.iter().all(Action::has_reading_verb)),
+            actions,
+        }
     }
 
-    /// Whether a server that hosts several services could take this `POST` for another service's write.
+    /// Whether a server that hosts several services could take this `POST` for another service's
+    /// write.
     fn may_write_elsewhere(&self) -> bool {
         let is_write = |action: &Action| !action.has_reading_verb() || action.has_effects();
         let anywhere = || routed(Api::all(), &self.resource(self.request.path, false));
-        let is_rest_post = self.request.method == "POST" && self.request.path != "/" && cbor_operation(self.request.path).is_none();
-        let in_bucket = || routed(Api::signed_as("s3"), &self.resource(self.request.path, true));
-        is_rest_post && self.signed.host == HostKind::Other && anywhere().iter().chain(&in_bucket()).any(is_write)
+        let is_rest_post = self.request.method == "POST"
+            && self.request.path != "/"
+            && cbor_operation(self.request.path).is_none();
+        let in_bucket = || {
+            routed(
+                Api::signed_as("s3"),
+                &self.resource(self.request.path, true),
+            )
+        };
+        is_rest_post
+            && self.signed.host == HostKind::Other
+            && anywhere().iter().chain(&in_bucket()).any(is_write)
     }
 
     /// Every action that some server could find in the request.
@@ -121,41 +219,91 @@ impl<'a> AwsRequest<'a> {
         let HttpRequest { path, query, .. } = *self.request;
         let service = &self.signed.scope.service;
         let decoded = decode(path.as_bytes());
-        let named = [query.as_bytes(), self.parsed_body()].into_iter().flat_map(|form| self.actions_in(form));
-        let mut actions: Vec<_> = named.map(|name| Action::new(service, name.trim())).collect();
-        let targets: Vec<_> = self.request.raw_header(TARGET).map(String::from_utf8_lossy).collect();
-        let addressed = targets.iter().flat_map(|target| target.split(',')).map(|target| target.rsplit_once('.').unwrap_or(("", target)));
+        let named = [query.as_bytes(), self.parsed_body()]
+            .into_iter()
+            .flat_map(|form| self.actions_in(form));
+        let mut actions: Vec<_> = named
+            .map(|name| Action::new(service, name.trim()))
+            .collect();
+        let targets: Vec<_> = self
+            .request
+            .raw_header(TARGET)
+            .map(String::from_utf8_lossy)
+            .collect();
+        let addressed = targets
+            .iter()
+            .flat_map(|target| target.split(','))
+            .map(|target| target.rsplit_once('.').unwrap_or(("", target)));
         for (target, name) in addressed.chain(cbor_operation(&decoded)) {
-            let owner = self.apis.iter().copied().chain(Api::all()).find(|api| api.has_target(target.trim()));
-            actions.push(Action::new(owner.map_or(service.as_str(), |api| api.name()), name.trim()));
+            let owner = self
+                .apis
+                .iter()
+                .copied()
+                .chain(Api::all())
+                .find(|api| api.has_target(target.trim()));
+            actions.push(Action::new(
+                owner.map_or(service.as_str(), |api| api.name()),
+                name.trim(),
+            ));
         }
-        let apis: Vec<_> = if self.signed.host == HostKind::Other { Api::issuing().collect() } else { self.apis.clone() };
+        let apis: Vec<_> = if self.signed.host == HostKind::Other {
+            Api::issuing().collect()
+        } else {
+            self.apis.clone()
+        };
         for (path, has_bucket) in [(path, false), (&decoded, false), (path, true)] {
-            actions.extend(routed(apis.iter().copied().filter(|api| !has_bucket || api.name() == "s3"), &self.resource(path, has_bucket)));
+            actions.extend(routed(
+                apis.iter()
+                    .copied()
+                    .filter(|api| !has_bucket || api.name() == "s3"),
+                &self.resource(path, has_bucket),
+            ));
         }
         actions
     }
 
     fn resource<'r>(&'r self, path: &'r str, has_bucket_in_host: bool) -> Resource<'r> {
-        let segments = path.split('/').filter(|segment| !segment.is_empty()).map(|segment| decode(segment.as_bytes()));
+        let segments = path
+            .split('/')
+            .filter(|segment| !segment.is_empty())
+            .map(|segment| decode(segment.as_bytes()));
         Resource {
             method: self.request.method,
-            segments: has_bucket_in_host.then_some(Cow::Borrowed("bucket")).into_iter().chain(segments).collect(),
-            parameters: parameters(self.request.query.as_bytes()).map(|(name, value)| (name, decode(value))).collect(),
+            segments: has_bucket_in_host
+                .then_some(Cow::Borrowed("bucket"))
+                .into_iter()
+                .chain(segments)
+                .collect(),
+            parameters: parameters(self.request.query.as_bytes())
+                .map(|(name, value)| (name, decode(value)))
+                .collect(),
             headers: self.request.headers,
         }
     }
 
     /// The body, unless it is an upload, which no server looks into.
     fn parsed_body(&self) -> &[u8] {
-        self.request.body.filter(|_| !(self.request.method == "PUT" && self.signed.scope.is_s3())).unwrap_or_default()
+        self.request
+            .body
+            .filter(|_| !(self.request.method == "PUT" && self.signed.scope.is_s3()))
+            .unwrap_or_default()
     }
 
-    /// The values of the parameters that name an action. REST APIs use other spellings of these names for their own purposes.
+    /// The values of the parameters that name an action. REST APIs use other spellings of these
+    /// names for their own purposes.
     fn actions_in<'f>(&self, form: &'f [u8]) -> Vec<Cow<'f, str>> {
         let may_take_forms = self.apis.is_empty() || self.apis.iter().any(|api| api.takes_forms);
-        let is_action = |name: &str| name == "Action" || (may_take_forms && ["action", "operation"].iter().any(|own| own.eq_ignore_ascii_case(name)));
-        parameters(form).filter(|(name, _)| is_action(name)).map(|(_, value)| decode(value)).collect()
+        let is_action = |name: &str| {
+            name == "Action"
+                || (may_take_forms
+                    && ["action", "operation"]
+                        .iter()
+                        .any(|own| own.eq_ignore_ascii_case(name)))
+        };
+        parameters(form)
+            .filter(|(name, _)| is_action(name))
+            .map(|(_, value)| decode(value))
+            .collect()
     }
 
     fn has_target(&self, target: &str) -> bool {
@@ -163,20 +311,37 @@ impl<'a> AwsRequest<'a> {
     }
 
     fn content_type(&self) -> String {
-        self.request.header("content-type").collect::<Vec<_>>().join(",").replace(' ', "").trim_end_matches(";charset=utf-8").to_owned()
+        self.request
+            .header("content-type")
+            .collect::<Vec<_>>()
+            .join(",")
+            .replace(' ', "")
+            .trim_end_matches(";charset=utf-8")
+            .to_owned()
     }
 }
 
 /// The operations that these REST APIs would run, the most specific first.
 fn routed(apis: impl Iterator<Item = &'static Api>, resource: &Resource<'_>) -> Vec<Action> {
-    let mut routes: Vec<_> = apis.flat_map(|api| api.routes(resource).into_iter().map(move |route| (api, route))).collect();
+    let mut routes: Vec<_> = apis
+        .flat_map(|api| {
+            api.routes(resource)
+                .into_iter()
+                .map(move |route| (api, route))
+        })
+        .collect();
     routes.sort_by_cached_key(|(_, route)| std::cmp::Reverse(route.precedence()));
-    routes.into_iter().map(|(api, route)| Action::new(api.name(), route.operation)).collect()
+    routes
+        .into_iter()
+        .map(|(api, route)| Action::new(api.name(), route.operation))
+        .collect()
 }
 
 /// The API and the operation in `/service/API/operation/NAME`.
 fn cbor_operation(path: &str) -> Option<(&str, &str)> {
-    path.strip_prefix("/service/")?.split_once("/operation/").filter(|(api, _)| api.split(['.', '_']).all(is_word))
+    path.strip_prefix("/service/")?
+        .split_once("/operation/")
+        .filter(|(api, _)| api.split(['.', '_']).all(is_word))
 }
 
 /// The decoded names and the encoded values of a form. Some servers split it at semicolons too.
@@ -197,7 +362,10 @@ fn is_word(text: &str) -> bool {
 
 /// A form that is posted to S3 uploads an object.
 fn is_json_or_empty(content_type: &str) -> bool {
-    matches!(content_type, "" | "application/json" | "application/x-amz-json-1.1" | "application/xml")
+    matches!(
+        content_type,
+        "" | "application/json" | "application/x-amz-json-1.1" | "application/xml"
+    )
 }
 
 #[cfg(test)]

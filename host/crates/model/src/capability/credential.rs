@@ -1,4 +1,5 @@
-//! Where credentials come from. Nothing here holds a secret: all of it is shown at approval and written to the lock file.
+//! Where credentials come from. Nothing here holds a secret: all of it is shown at approval and
+//! written to the lock file.
 
 use std::fmt;
 
@@ -51,7 +52,8 @@ pub enum Credential {
         region: String,
         /// The service to sign for.
         service: String,
-        /// JSON in the format of a `credential_process`. The default is `AWS_ACCESS_KEY_ID` and the related variables.
+        /// JSON in the format of a `credential_process`. The default is `AWS_ACCESS_KEY_ID` and the
+        /// related variables.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         keys: Option<SecretSource>,
     },
@@ -61,7 +63,11 @@ impl Credential {
     /// The secret sources that it uses.
     pub fn sources(&self) -> Vec<&SecretSource> {
         match self {
-            Self::Bearer(source) | Self::Basic { password: source, .. } | Self::Header { value: source, .. } => vec![source],
+            Self::Bearer(source)
+            | Self::Basic {
+                password: source, ..
+            }
+            | Self::Header { value: source, .. } => vec![source],
             Self::Tls { certificate, key } => vec![certificate, key],
             Self::Aws { keys, .. } => keys.iter().collect(),
         }
@@ -81,10 +87,18 @@ pub struct ClusterSelector {
 }
 
 impl ClusterSelector {
-    /// Reads the attributes `kubeconfig` and `context` of a configuration. Returns `None` while either is unknown.
+    /// Reads the attributes `kubeconfig` and `context` of a configuration. Returns `None` while
+    /// either is unknown.
     pub fn of(config: &crate::Value) -> Option<Self> {
-        let text = |name| Some(config.attribute(name)).filter(|value| !value.is_unknown()).map(|value| value.as_str().map(str::to_owned));
-        Some(Self { kubeconfig: text("kubeconfig")?, context: text("context")? })
+        let text = |name| {
+            Some(config.attribute(name))
+                .filter(|value| !value.is_unknown())
+                .map(|value| value.as_str().map(str::to_owned))
+        };
+        Some(Self {
+            kubeconfig: text("kubeconfig")?,
+            context: text("context")?,
+        })
     }
 }
 
@@ -101,7 +115,8 @@ pub struct Cluster {
     /// The kubeconfig's proxy, without its password.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proxy: Option<String>,
-    /// The exec plugin's command, and a hash of its arguments and environment, which may hold secrets.
+    /// The exec plugin's command, and a hash of its arguments and environment, which may hold
+    /// secrets.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exec: Option<String>,
 }
@@ -122,10 +137,22 @@ impl fmt::Display for Credential {
             Self::Bearer(token) => write!(f, "a bearer token from {token}"),
             Self::Basic { user, password } => write!(f, "the password of {user:?} from {password}"),
             Self::Header { name, value } => write!(f, "the header {name:?} from {value}"),
-            Self::Tls { certificate, key } => write!(f, "a client certificate from {certificate} and its key from {key}"),
-            Self::Aws { region, service, keys } => {
-                let keys = keys.as_ref().map_or("the AWS_ variables".to_owned(), ToString::to_string);
-                write!(f, "an AWS signature for {service:?} in {region:?} with keys from {keys}")
+            Self::Tls { certificate, key } => write!(
+                f,
+                "a client certificate from {certificate} and its key from {key}"
+            ),
+            Self::Aws {
+                region,
+                service,
+                keys,
+            } => {
+                let keys = keys
+                    .as_ref()
+                    .map_or("the AWS_ variables".to_owned(), ToString::to_string);
+                write!(
+                    f,
+                    "an AWS signature for {service:?} in {region:?} with keys from {keys}"
+                )
             }
         }
     }
@@ -133,10 +160,25 @@ impl fmt::Display for Credential {
 
 impl fmt::Display for Cluster {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "cluster {} (private addresses; authority {}", self.server.escape_debug(), self.authority.escape_debug())?;
-        let ClusterSelector { kubeconfig, context } = &self.selector;
-        for (name, value) in [("proxy", &self.proxy), ("exec", &self.exec), ("kubeconfig", kubeconfig), ("context", context)] {
-            value.iter().try_for_each(|value| write!(f, "; {name} {}", value.escape_debug()))?;
+        write!(
+            f,
+            "cluster {} (private addresses; authority {}",
+            self.server.escape_debug(),
+            self.authority.escape_debug()
+        )?;
+        let ClusterSelector {
+            kubeconfig,
+            context,
+        } = &self.selector;
+        for (name, value) in [
+            ("proxy", &self.proxy),
+            ("exec", &self.exec),
+            ("kubeconfig", kubeconfig),
+            ("context", context),
+        ] {
+            value
+                .iter()
+                .try_for_each(|value| write!(f, "; {name} {}", value.escape_debug()))?;
         }
         f.write_str(")")
     }

@@ -1,4 +1,5 @@
-//! More kinds of credentials. Users write them like those of [`Credential`](super::Credential), which is released and cannot grow.
+//! More kinds of credentials. Users write them like those of [`Credential`](super::Credential),
+//! which is released and cannot grow.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -35,7 +36,12 @@ impl ExtendedCredential {
         let (kind, fields) = match kinds.as_slice() {
             [] => return Ok(None),
             [(kind, fields)] => (kind.as_str(), fields),
-            _ => return Err("a credential has one kind; to send several, grant the host once for each".to_owned()),
+            _ => {
+                return Err(
+                    "a credential has one kind; to send several, grant the host once for each"
+                        .to_owned(),
+                );
+            }
         };
         match kind {
             "aws" if fields.get("services").or(fields.get("regions")).is_none() => Ok(None),
@@ -44,7 +50,10 @@ impl ExtendedCredential {
                 let credential = Self::deserialize(written).map_err(|error| error.to_string())?;
                 credential.check().map(|()| Some(credential))
             }
-            _ => Err(format!("unknown kind of credential {kind:?}, expected bearer, basic, header, headers, tls, oauth2, jwt_bearer or aws")),
+            _ => Err(format!(
+                "unknown kind of credential {kind:?}, expected bearer, basic, header, headers, \
+                 tls, oauth2, jwt_bearer or aws"
+            )),
         }
     }
 
@@ -72,7 +81,8 @@ impl ExtendedCredential {
     /// Where pravo asks for tokens.
     pub fn token_url(&self) -> Option<&TokenUrl> {
         match self {
-            Self::Oauth2(ClientCredentials { token_url, .. }) | Self::JwtBearer(JwtBearer { token_url, .. }) => Some(token_url),
+            Self::Oauth2(ClientCredentials { token_url, .. })
+            | Self::JwtBearer(JwtBearer { token_url, .. }) => Some(token_url),
             Self::Headers(_) | Self::Aws(_) | Self::Provider(_) => None,
         }
     }
@@ -80,11 +90,17 @@ impl ExtendedCredential {
 
 fn check_headers(headers: &BTreeMap<String, SecretSource>) -> Result<(), String> {
     if !(1..=MAX_HEADERS).contains(&headers.len()) {
-        return Err(format!("headers must have between 1 and {MAX_HEADERS} entries"));
+        return Err(format!(
+            "headers must have between 1 and {MAX_HEADERS} entries"
+        ));
     }
     let mut seen = BTreeSet::new();
     for name in headers.keys() {
-        if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte)) {
+        if name.is_empty()
+            || !name
+                .bytes()
+                .all(|byte| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte))
+        {
             return Err(format!("{name:?} is not a valid header name"));
         }
         if !seen.insert(name.to_ascii_lowercase()) {
@@ -98,7 +114,10 @@ impl fmt::Display for ExtendedCredential {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Headers(headers) => {
-                let headers: Vec<_> = headers.iter().map(|(name, value)| format!("the header {name:?} from {value}")).collect();
+                let headers: Vec<_> = headers
+                    .iter()
+                    .map(|(name, value)| format!("the header {name:?} from {value}"))
+                    .collect();
                 f.write_str(&headers.join(" and "))
             }
             Self::Oauth2(grant) => grant.fmt(f),

@@ -10,7 +10,8 @@ use super::{Allow, CapabilityError};
 
 const GATEWAY: &str = "gateway";
 
-/// The whole `$allow` field of a provider instance. [`Allow`] is released and cannot grow, so it lacks `gateway`.
+/// The whole `$allow` field of a provider instance. [`Allow`] is released and cannot grow, so it
+/// lacks `gateway`.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct InstanceAllow {
@@ -30,11 +31,23 @@ impl InstanceAllow {
         let mut fields: Map<String, Value> = serde_json::from_str(json).unwrap_or_default();
         let allow = match fields.shift_remove(GATEWAY) {
             None => Self::from(Allow::parse(json)?),
-            Some(Value::Bool(gateway)) => Self { capabilities: Allow::parse(&Value::Object(fields).to_string())?, gateway },
+            Some(Value::Bool(gateway)) => Self {
+                capabilities: Allow::parse(&Value::Object(fields).to_string())?,
+                gateway,
+            },
             Some(_) => return Err(invalid("gateway must be true or false")),
         };
-        if allow.capabilities.net.iter().flatten().any(|host| host.terms().provider_login().is_some()) {
-            return Err(invalid("pravo adds a provider's own credentials by itself; grant the host without a credential"));
+        if allow
+            .capabilities
+            .net
+            .iter()
+            .flatten()
+            .any(|host| host.terms().provider_login().is_some())
+        {
+            return Err(invalid(
+                "pravo adds a provider's own credentials by itself; grant the host without a \
+                 credential",
+            ));
         }
         Ok(allow)
     }
@@ -53,7 +66,10 @@ impl InstanceAllow {
 
 impl From<Allow> for InstanceAllow {
     fn from(capabilities: Allow) -> Self {
-        Self { capabilities, gateway: false }
+        Self {
+            capabilities,
+            gateway: false,
+        }
     }
 }
 
@@ -83,15 +99,17 @@ impl fmt::Display for Service {
     }
 }
 
-/// The credentials that a Terraform provider would find by itself, and that the gateway uses on its behalf.
+/// The credentials that a Terraform provider would find by itself, and that the gateway uses on its
+/// behalf.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ProviderLogin {
     /// The service that they are for.
     pub service: Service,
-    /// The settings by which the specification chooses among the operator's credentials, such as a profile or a role. They are approved
-    /// with the host, so they hold no secret and nothing that differs between machines.
+    /// The settings by which the specification chooses among the operator's credentials, such as a
+    /// profile or a role. They are approved with the host, so they hold no secret and nothing that
+    /// differs between machines.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub settings: BTreeMap<String, String>,
 }
@@ -99,8 +117,16 @@ pub struct ProviderLogin {
 impl fmt::Display for ProviderLogin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "your {} credentials", self.service)?;
-        let settings: Vec<_> = self.settings.iter().map(|(name, value)| format!("{} {value:?}", name.escape_debug())).collect();
-        if settings.is_empty() { Ok(()) } else { write!(f, " ({})", settings.join(", ")) }
+        let settings: Vec<_> = self
+            .settings
+            .iter()
+            .map(|(name, value)| format!("{} {value:?}", name.escape_debug()))
+            .collect();
+        if settings.is_empty() {
+            Ok(())
+        } else {
+            write!(f, " ({})", settings.join(", "))
+        }
     }
 }
 
@@ -113,15 +139,26 @@ mod tests {
         let canonical = |json| InstanceAllow::parse(json).unwrap().canonical();
         assert_eq!(canonical(""), "");
         assert_eq!(canonical(r#"{"gateway":false}"#), "");
-        assert_eq!(canonical(r#"{"gateway":false,"net":["B","a"]}"#), r#"{"net":["a","b"]}"#);
+        assert_eq!(
+            canonical(r#"{"gateway":false,"net":["B","a"]}"#),
+            r#"{"net":["a","b"]}"#
+        );
         assert_eq!(canonical(r#"{"gateway":true}"#), r#"{"gateway":true}"#);
-        assert_eq!(canonical(r#"{"gateway":true,"net":["B","a"]}"#), r#"{"net":["a","b"],"gateway":true}"#);
+        assert_eq!(
+            canonical(r#"{"gateway":true,"net":["B","a"]}"#),
+            r#"{"net":["a","b"],"gateway":true}"#
+        );
     }
 
     #[test]
     fn what_could_be_misread_is_refused() {
         let own_login = r#"{"net":[{"host":"a","credential":{"provider":{"service":"aws"}}}]}"#;
-        for json in [r#"{"gateway":"true"}"#, r#"{"gateway":true,"gatewy":true}"#, "{", own_login] {
+        for json in [
+            r#"{"gateway":"true"}"#,
+            r#"{"gateway":true,"gatewy":true}"#,
+            "{",
+            own_login,
+        ] {
             assert!(InstanceAllow::parse(json).is_err(), "{json}");
         }
         // A caller that does not know the gateway must not run the provider without it.

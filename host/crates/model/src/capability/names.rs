@@ -24,7 +24,11 @@ pub struct CapabilityError {
 
 impl CapabilityError {
     pub(super) fn new(what: &'static str, text: &str, reason: impl Into<String>) -> Self {
-        Self { what, text: text.chars().take(80).collect(), reason: reason.into() }
+        Self {
+            what,
+            text: text.chars().take(80).collect(),
+            reason: reason.into(),
+        }
     }
 }
 
@@ -47,8 +51,8 @@ impl fmt::Display for Access {
     }
 }
 
-/// The path of a granted directory. It is absolute or relative to the root directory, which is `.`. It is normalised: there are no empty or
-/// `.` components, and `..` appears only at the start.
+/// The path of a granted directory. It is absolute or relative to the root directory, which is `.`.
+/// It is normalised: there are no empty or `.` components, and `..` appears only at the start.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct GrantPath(String);
@@ -64,28 +68,37 @@ impl GrantPath {
         &self.0
     }
 
-    /// Whether `other` is this directory or is inside it, judging by the strings alone. Relative and absolute paths never contain each other.
+    /// Whether `other` is this directory or is inside it, judging by the strings alone. Relative
+    /// and absolute paths never contain each other.
     pub fn contains(&self, other: &GrantPath) -> bool {
         match self.0.as_str() {
             "." => !other.0.starts_with('/') && other.0.split('/').next() != Some(".."),
             "/" => other.0.starts_with('/'),
             // A further `..` leaves the directory: `..` contains `../a`, but not `../..`.
             path => match other.0.strip_prefix(path) {
-                Some(rest) => rest.is_empty() || (rest.starts_with('/') && !rest.starts_with("/..")) || is_hidden_name(rest),
+                Some(rest) => {
+                    rest.is_empty()
+                        || (rest.starts_with('/') && !rest.starts_with("/.."))
+                        || is_hidden_name(rest)
+                }
                 None => false,
             },
         }
     }
 }
 
-/// Whether a character could disguise a path from the person who approves it, by moving the cursor or changing the text direction.
+/// Whether a character could disguise a path from the person who approves it, by moving the cursor
+/// or changing the text direction.
 fn is_misleading(c: char) -> bool {
     c.is_control() || turns_direction(c) || matches!(c, '\u{200e}' | '\u{200f}')
 }
 
-/// Whether the rest of a path starts with a name such as `..data`, which does not mean the parent directory.
+/// Whether the rest of a path starts with a name such as `..data`, which does not mean the parent
+/// directory.
 fn is_hidden_name(rest: &str) -> bool {
-    rest.strip_prefix('/').and_then(|rest| rest.split('/').next()).is_some_and(|name| name.len() > 2 && name.starts_with(".."))
+    rest.strip_prefix('/')
+        .and_then(|rest| rest.split('/').next())
+        .is_some_and(|name| name.len() > 2 && name.starts_with(".."))
 }
 
 impl FromStr for GrantPath {
@@ -94,13 +107,21 @@ impl FromStr for GrantPath {
     fn from_str(text: &str) -> Result<Self, CapabilityError> {
         let error = |reason: &str| CapabilityError::new("grant path", text, reason);
         if text.is_empty() || text.len() > MAX_TEXT || text.chars().any(is_misleading) {
-            return Err(error("it is empty, too long or contains control characters"));
+            return Err(error(
+                "it is empty, too long or contains control characters",
+            ));
         }
         let absolute = text.starts_with('/');
         let mut steps: Vec<&str> = Vec::new();
-        for step in text.split('/').filter(|step| !step.is_empty() && *step != ".") {
+        for step in text
+            .split('/')
+            .filter(|step| !step.is_empty() && *step != ".")
+        {
             if step == ".." && (absolute || steps.last().is_some_and(|last| *last != "..")) {
-                return Err(error("\"..\" is allowed only at the start of a relative path; name the directory directly"));
+                return Err(error(
+                    "\"..\" is allowed only at the start of a relative path; name the directory \
+                     directly",
+                ));
             }
             steps.push(step);
         }
@@ -129,7 +150,11 @@ impl From<GrantPath> for String {
 
 impl fmt::Display for GrantPath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.0 == "." { f.write_str("the root directory") } else { f.write_str(&self.0) }
+        if self.0 == "." {
+            f.write_str("the root directory")
+        } else {
+            f.write_str(&self.0)
+        }
     }
 }
 
@@ -166,7 +191,8 @@ impl FromStr for Variable {
     type Err = CapabilityError;
 
     fn from_str(text: &str) -> Result<Self, CapabilityError> {
-        let fits = text.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_') && !text.starts_with(|c: char| c.is_ascii_digit());
+        let fits = text.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_')
+            && !text.starts_with(|c: char| c.is_ascii_digit());
         if text.is_empty() || text.len() > 256 || !fits {
             return Err(CapabilityError::new(
                 "environment variable",
@@ -204,10 +230,20 @@ mod tests {
 
     #[test]
     fn paths_are_normalised() {
-        for (text, normal) in
-            [(".", "."), ("./", "."), ("./a//b/", "a/b"), ("/", "/"), ("/etc/./app", "/etc/app"), ("../a", "../a"), ("..data", "..data")]
-        {
-            assert_eq!(text.parse::<GrantPath>().unwrap().as_str(), normal, "{text:?}");
+        for (text, normal) in [
+            (".", "."),
+            ("./", "."),
+            ("./a//b/", "a/b"),
+            ("/", "/"),
+            ("/etc/./app", "/etc/app"),
+            ("../a", "../a"),
+            ("..data", "..data"),
+        ] {
+            assert_eq!(
+                text.parse::<GrantPath>().unwrap().as_str(),
+                normal,
+                "{text:?}"
+            );
         }
         for text in ["", "a/../b", "/..", "../a/..", "a\0b", "a\nb", "a\u{202e}b"] {
             assert!(text.parse::<GrantPath>().is_err(), "{text:?}");
@@ -216,13 +252,33 @@ mod tests {
 
     #[test]
     fn a_directory_contains_what_lies_below() {
-        let contains = |outer: &str, inner: &str| outer.parse::<GrantPath>().unwrap().contains(&inner.parse().unwrap());
-        for (outer, inner) in [(".", "."), (".", "a/b"), (".", "..data"), ("/", "/etc"), ("/etc", "/etc/app"), ("a", "a/..b"), ("..", "../a")] {
+        let contains = |outer: &str, inner: &str| {
+            outer
+                .parse::<GrantPath>()
+                .unwrap()
+                .contains(&inner.parse().unwrap())
+        };
+        for (outer, inner) in [
+            (".", "."),
+            (".", "a/b"),
+            (".", "..data"),
+            ("/", "/etc"),
+            ("/etc", "/etc/app"),
+            ("a", "a/..b"),
+            ("..", "../a"),
+        ] {
             assert!(contains(outer, inner), "{outer} contains {inner}");
         }
-        for (outer, inner) in
-            [(".", "/etc"), (".", ".."), (".", "../a"), ("/etc", "/etcetera"), ("/etc/app", "/etc"), ("..", "../.."), ("..", "../../a"), ("/", "a")]
-        {
+        for (outer, inner) in [
+            (".", "/etc"),
+            (".", ".."),
+            (".", "../a"),
+            ("/etc", "/etcetera"),
+            ("/etc/app", "/etc"),
+            ("..", "../.."),
+            ("..", "../../a"),
+            ("/", "a"),
+        ] {
             assert!(!contains(outer, inner), "{outer} does not contain {inner}");
         }
     }

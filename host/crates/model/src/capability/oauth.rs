@@ -1,4 +1,5 @@
-//! OAuth 2 grants, with which pravo obtains a token for a host. The token endpoint receives a secret, so it is part of the approval.
+//! OAuth 2 grants, with which pravo obtains a token for a host. The token endpoint receives a
+//! secret, so it is part of the approval.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -27,7 +28,14 @@ impl TokenUrl {
     fn origin<'a>(&'a self, grant: &'a Host) -> (&'a str, &'a Host) {
         match &self.origin {
             Some((scheme, host)) => (scheme, host),
-            None => (if grant.terms().plain_http { "http" } else { "https" }, grant),
+            None => (
+                if grant.terms().plain_http {
+                    "http"
+                } else {
+                    "https"
+                },
+                grant,
+            ),
         }
     }
 
@@ -49,30 +57,61 @@ impl TryFrom<String> for TokenUrl {
 
     fn try_from(text: String) -> Result<Self, CapabilityError> {
         // The text is not quoted, because it may contain a password.
-        let malformed = || CapabilityError::new("URL", "token_url", "write an https URL without a user name, or a path that starts with /");
-        if text.len() > MAX_URL || !text.bytes().all(|byte| byte.is_ascii_graphic() && !b"\\#".contains(&byte)) {
+        let malformed = || {
+            CapabilityError::new(
+                "URL",
+                "token_url",
+                "write an https URL without a user name, or a path that starts with /",
+            )
+        };
+        if text.len() > MAX_URL
+            || !text
+                .bytes()
+                .all(|byte| byte.is_ascii_graphic() && !b"\\#".contains(&byte))
+        {
             return Err(malformed());
         }
         if text.starts_with('/') {
-            return Ok(Self { origin: None, path: text });
+            return Ok(Self {
+                origin: None,
+                path: text,
+            });
         }
         let (scheme, rest) = text.split_once("://").ok_or_else(malformed)?;
-        let scheme = ["https", "http"].into_iter().find(|known| known.eq_ignore_ascii_case(scheme)).ok_or_else(malformed)?;
+        let scheme = ["https", "http"]
+            .into_iter()
+            .find(|known| known.eq_ignore_ascii_case(scheme))
+            .ok_or_else(malformed)?;
         let (host, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
-        let host = host.parse().ok().filter(|host: &Host| !host.is_wildcard()).ok_or_else(malformed)?;
-        Ok(Self { origin: Some((scheme.to_owned(), Box::new(host))), path: path.to_owned() })
+        let host = host
+            .parse()
+            .ok()
+            .filter(|host: &Host| !host.is_wildcard())
+            .ok_or_else(malformed)?;
+        Ok(Self {
+            origin: Some((scheme.to_owned(), Box::new(host))),
+            path: path.to_owned(),
+        })
     }
 }
 
 impl From<TokenUrl> for String {
     fn from(url: TokenUrl) -> Self {
-        url.origin.map(|(scheme, host)| format!("{scheme}://{host}")).unwrap_or_default() + &url.path
+        url.origin
+            .map(|(scheme, host)| format!("{scheme}://{host}"))
+            .unwrap_or_default()
+            + &url.path
     }
 }
 
 impl fmt::Display for TokenUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", String::from(self.clone()), if self.is_path() { " on that host" } else { "" })
+        write!(
+            f,
+            "{}{}",
+            String::from(self.clone()),
+            if self.is_path() { " on that host" } else { "" }
+        )
     }
 }
 
@@ -89,7 +128,11 @@ pub enum Parameter {
 
 impl Parameter {
     fn source(&self) -> Option<&SecretSource> {
-        if let Self::Source(source) = self { Some(source) } else { None }
+        if let Self::Source(source) = self {
+            Some(source)
+        } else {
+            None
+        }
     }
 }
 
@@ -98,7 +141,9 @@ impl<'de> Deserialize<'de> for Parameter {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         match serde_json::Value::deserialize(deserializer)? {
             serde_json::Value::String(text) => Ok(Self::Literal(text)),
-            source => SecretSource::deserialize(source).map(Self::Source).map_err(serde::de::Error::custom),
+            source => SecretSource::deserialize(source)
+                .map(Self::Source)
+                .map_err(serde::de::Error::custom),
         }
     }
 }
@@ -147,18 +192,36 @@ pub struct ClientCredentials {
 
 impl ClientCredentials {
     pub(super) fn check(&self) -> Result<(), String> {
-        check_reserved("parameters", &self.parameters, &["grant_type", "client_id", "client_secret", "scope"])
+        check_reserved(
+            "parameters",
+            &self.parameters,
+            &["grant_type", "client_id", "client_secret", "scope"],
+        )
     }
 
     pub(super) fn sources(&self) -> impl Iterator<Item = &SecretSource> {
-        self.parameters.values().chain([&self.client_id]).filter_map(Parameter::source).chain([&self.client_secret])
+        self.parameters
+            .values()
+            .chain([&self.client_id])
+            .filter_map(Parameter::source)
+            .chain([&self.client_secret])
     }
 }
 
 impl fmt::Display for ClientCredentials {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "an OAuth token from {} for the client {} and its secret from {}", self.token_url, self.client_id, self.client_secret)?;
-        write_details(f, &self.scopes, self.parameters.iter().map(|(name, value)| (name.as_str(), value)))
+        write!(
+            f,
+            "an OAuth token from {} for the client {} and its secret from {}",
+            self.token_url, self.client_id, self.client_secret
+        )?;
+        write_details(
+            f,
+            &self.scopes,
+            self.parameters
+                .iter()
+                .map(|(name, value)| (name.as_str(), value)),
+        )
     }
 }
 
@@ -188,39 +251,73 @@ pub struct JwtBearer {
 impl JwtBearer {
     pub(super) fn check(&self) -> Result<(), String> {
         check_reserved("claims", &self.claims, &["iat", "exp", "jti", "scope"])?;
-        check_reserved("parameters", &self.parameters, &["grant_type", "assertion", "scope"])
+        check_reserved(
+            "parameters",
+            &self.parameters,
+            &["grant_type", "assertion", "scope"],
+        )
     }
 
     fn details(&self) -> impl Iterator<Item = (&str, &Parameter)> {
-        let named = self.claims.iter().chain(&self.parameters).map(|(name, value)| (name.as_str(), value));
+        let named = self
+            .claims
+            .iter()
+            .chain(&self.parameters)
+            .map(|(name, value)| (name.as_str(), value));
         self.key_id.iter().map(|id| ("kid", id)).chain(named)
     }
 
     pub(super) fn sources(&self) -> impl Iterator<Item = &SecretSource> {
-        self.details().filter_map(|(_, value)| value.source()).chain([&self.key])
+        self.details()
+            .filter_map(|(_, value)| value.source())
+            .chain([&self.key])
     }
 }
 
 impl fmt::Display for JwtBearer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "an OAuth token from {} for a JWT signed with the key from {}", self.token_url, self.key)?;
+        write!(
+            f,
+            "an OAuth token from {} for a JWT signed with the key from {}",
+            self.token_url, self.key
+        )?;
         write_details(f, &self.scopes, self.details())
     }
 }
 
-fn check_reserved(field: &str, values: &BTreeMap<String, Parameter>, reserved: &[&str]) -> Result<(), String> {
+fn check_reserved(
+    field: &str,
+    values: &BTreeMap<String, Parameter>,
+    reserved: &[&str],
+) -> Result<(), String> {
     let found = reserved.iter().find(|name| values.contains_key(**name));
-    found.map_or(Ok(()), |name| Err(format!("{field} cannot contain {name}, which pravo sets itself")))
+    found.map_or(Ok(()), |name| {
+        Err(format!(
+            "{field} cannot contain {name}, which pravo sets itself"
+        ))
+    })
 }
 
-fn write_details<'a>(f: &mut fmt::Formatter<'_>, scopes: &[String], values: impl Iterator<Item = (&'a str, &'a Parameter)>) -> fmt::Result {
+fn write_details<'a>(
+    f: &mut fmt::Formatter<'_>,
+    scopes: &[String],
+    values: impl Iterator<Item = (&'a str, &'a Parameter)>,
+) -> fmt::Result {
     let scopes = (!scopes.is_empty()).then(|| format!("scopes {scopes:?}"));
-    let details: Vec<_> = scopes.into_iter().chain(values.map(|(name, value)| format!("{} {value}", name.escape_debug()))).collect();
-    if details.is_empty() { Ok(()) } else { write!(f, " ({})", details.join("; ")) }
+    let details: Vec<_> = scopes
+        .into_iter()
+        .chain(values.map(|(name, value)| format!("{} {value}", name.escape_debug())))
+        .collect();
+    if details.is_empty() {
+        Ok(())
+    } else {
+        write!(f, " ({})", details.join("; "))
+    }
 }
 
 impl Host {
-    /// The token endpoint of this grant's credential, as a grant without a credential. It may have the same addresses and authorities.
+    /// The token endpoint of this grant's credential, as a grant without a credential. It may have
+    /// the same addresses and authorities.
     #[doc(hidden)]
     pub fn token_server(&self) -> Option<Host> {
         let own = self.terms();
@@ -229,6 +326,11 @@ impl Host {
             ExtendedCredential::Provider(_) => (self, own.plain_http),
             credential => credential.token_url()?.server(self),
         };
-        Some(host.with_terms(Terms { private: own.private, authority: own.authority.clone(), plain_http, ..Terms::default() }))
+        Some(host.with_terms(Terms {
+            private: own.private,
+            authority: own.authority.clone(),
+            plain_http,
+            ..Terms::default()
+        }))
     }
 }

@@ -8,10 +8,11 @@ use serde::{Deserialize, Serialize};
 use super::aws_actions::Action;
 use super::{CapabilityError, Host, HttpRequest};
 
-/// A request that may be sent before the apply: `METHOD [host]/path[?name=value&…]`, or an action of AWS as `service:Action`.
+/// A request that may be sent before the apply: `METHOD [host]/path[?name=value&…]`, or an action
+/// of AWS as `service:Action`.
 ///
-/// In the path, `*` matches one segment and a final `**` matches any number. The query must match exactly: each parameter once, in any order,
-/// and no others. There, `*` matches any value.
+/// In the path, `*` matches one segment and a final `**` matches any number. The query must match
+/// exactly: each parameter once, in any order, and no others. There, `*` matches any value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct ReadRule(Rule);
@@ -32,7 +33,11 @@ struct Pattern {
 
 /// The parameters of a query, sorted and still encoded.
 fn parameters(query: &str) -> Vec<(&str, &str)> {
-    let mut pairs: Vec<_> = query.split('&').filter(|pair| !pair.is_empty()).map(|pair| pair.split_once('=').unwrap_or((pair, ""))).collect();
+    let mut pairs: Vec<_> = query
+        .split('&')
+        .filter(|pair| !pair.is_empty())
+        .map(|pair| pair.split_once('=').unwrap_or((pair, "")))
+        .collect();
     pairs.sort_unstable();
     pairs
 }
@@ -40,25 +45,37 @@ fn parameters(query: &str) -> Vec<(&str, &str)> {
 /// Whether every server treats this as a single segment, however it decodes paths.
 fn is_one_segment(segment: &str) -> bool {
     let lower = segment.to_ascii_lowercase();
-    !matches!(segment, "." | "..") && !["%2f", "%5c", "%2e", "%25", "%3f", "%23", "%00", ";", "\\"].iter().any(|part| lower.contains(part))
+    !matches!(segment, "." | "..")
+        && !["%2f", "%5c", "%2e", "%25", "%3f", "%23", "%00", ";", "\\"]
+            .iter()
+            .any(|part| lower.contains(part))
 }
 
 impl ReadRule {
-    /// Whether it allows a request. Path and query are as sent on the wire. They are not enough to match an action of AWS.
+    /// Whether it allows a request. Path and query are as sent on the wire. They are not enough to
+    /// match an action of AWS.
     pub fn matches(&self, method: &str, host: &Host, path: &str, query: &str) -> bool {
         matches!(&self.0, Rule::Request(pattern) if pattern.matches(method, host, path, query))
     }
 
     pub(super) fn aws_action(&self) -> Option<&Action> {
-        if let Rule::Aws(action) = &self.0 { Some(action) } else { None }
+        if let Rule::Aws(action) = &self.0 {
+            Some(action)
+        } else {
+            None
+        }
     }
 
-    /// Whether it approves an action of AWS by name. A rule for a request does so if it matches, and spells the action out in its query.
+    /// Whether it approves an action of AWS by name. A rule for a request does so if it matches,
+    /// and spells the action out in its query.
     pub(super) fn approves(&self, action: &Action, request: &HttpRequest<'_>) -> bool {
         match &self.0 {
             Rule::Aws(approved) => approved.is(action),
             Rule::Request(pattern) => {
-                pattern.query.iter().any(|(name, value)| name == "Action" && value == action.name())
+                pattern
+                    .query
+                    .iter()
+                    .any(|(name, value)| name == "Action" && value == action.name())
                     && pattern.matches(request.method, request.host, request.path, request.query)
             }
         }
@@ -67,7 +84,10 @@ impl ReadRule {
 
 impl Pattern {
     fn matches(&self, method: &str, host: &Host, path: &str, query: &str) -> bool {
-        self.method == method && self.host.as_ref().is_none_or(|own| own.includes(host)) && self.matches_path(path) && self.matches_query(query)
+        self.method == method
+            && self.host.as_ref().is_none_or(|own| own.includes(host))
+            && self.matches_path(path)
+            && self.matches_query(query)
     }
 
     fn matches_path(&self, path: &str) -> bool {
@@ -76,7 +96,10 @@ impl Pattern {
             if pattern == "**" {
                 return segments.all(is_one_segment);
             }
-            if !segments.next().is_some_and(|segment| segment == pattern || (pattern == "*" && !segment.is_empty() && is_one_segment(segment))) {
+            if !segments.next().is_some_and(|segment| {
+                segment == pattern
+                    || (pattern == "*" && !segment.is_empty() && is_one_segment(segment))
+            }) {
                 return false;
             }
         }
@@ -88,7 +111,12 @@ impl Pattern {
         // Some servers split parameters at semicolons too.
         !query.contains(';')
             && found.len() == self.query.len()
-            && found.iter().zip(&self.query).all(|((name, value), (own, pattern))| name == own && (pattern == "*" || value == pattern))
+            && found
+                .iter()
+                .zip(&self.query)
+                .all(|((name, value), (own, pattern))| {
+                    name == own && (pattern == "*" || value == pattern)
+                })
     }
 }
 
@@ -99,20 +127,28 @@ impl FromStr for ReadRule {
         if let Some(action) = Action::parse(text) {
             return Ok(Self(Rule::Aws(action)));
         }
-        let advice = "write METHOD [host]/path[?query], such as \"POST /v1/*/search?dry=true\", or one action of AWS, such as \"kms:Decrypt\"";
+        let advice = "write METHOD [host]/path[?query], such as \"POST /v1/*/search?dry=true\", \
+                      or one action of AWS, such as \"kms:Decrypt\"";
         let malformed = || CapabilityError::new("read", text, advice);
         let (method, target) = text.split_once(' ').ok_or_else(malformed)?;
         let (host, rest) = target.split_at(target.find('/').ok_or_else(malformed)?);
         let (path, query) = rest.split_once('?').unwrap_or((rest, ""));
         let is_method = !method.is_empty() && method.bytes().all(|b| b.is_ascii_uppercase());
-        if !is_method || text.len() > 2048 || !rest.bytes().all(|b| b.is_ascii_graphic()) || path.contains("**/") {
+        if !is_method
+            || text.len() > 2048
+            || !rest.bytes().all(|b| b.is_ascii_graphic())
+            || path.contains("**/")
+        {
             return Err(malformed());
         }
         Ok(Self(Rule::Request(Pattern {
             method: method.to_owned(),
             host: (!host.is_empty()).then(|| host.parse()).transpose()?,
             path: path.to_owned(),
-            query: parameters(query).into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+            query: parameters(query)
+                .into_iter()
+                .map(|(name, value)| (name.to_owned(), value.to_owned()))
+                .collect(),
         })))
     }
 }
@@ -142,8 +178,19 @@ impl fmt::Display for ReadRule {
 
 impl fmt::Display for Pattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}{}", self.method, self.host.as_ref().map(Host::to_string).unwrap_or_default(), self.path)?;
-        self.query.iter().enumerate().try_for_each(|(i, (name, value))| write!(f, "{}{name}={value}", if i == 0 { '?' } else { '&' }))
+        write!(
+            f,
+            "{} {}{}",
+            self.method,
+            self.host.as_ref().map(Host::to_string).unwrap_or_default(),
+            self.path
+        )?;
+        self.query
+            .iter()
+            .enumerate()
+            .try_for_each(|(i, (name, value))| {
+                write!(f, "{}{name}={value}", if i == 0 { '?' } else { '&' })
+            })
     }
 }
 
@@ -153,23 +200,38 @@ mod tests {
 
     fn matches(rule: &str, target: &str) -> bool {
         let (path, query) = target.split_once('?').unwrap_or((target, ""));
-        rule.parse::<ReadRule>().unwrap().matches("PATCH", &"a.b".parse().unwrap(), path, query)
+        rule.parse::<ReadRule>()
+            .unwrap()
+            .matches("PATCH", &"a.b".parse().unwrap(), path, query)
     }
 
     #[test]
     fn the_query_is_exact() {
         let rule = "PATCH /x?dryRun=All&by=*";
         assert!(matches(rule, "/x?dryRun=All&by=me") && matches(rule, "/x?by=&dryRun=All"));
-        for query in ["", "by=me", "dryRun=&by=me", "dryRun=All&dryRun=&by=me", "dryRun=All&by=me&x=1", "dryrun=All&by=me", "dryRun=All&by=;dryRun="]
-        {
+        for query in [
+            "",
+            "by=me",
+            "dryRun=&by=me",
+            "dryRun=All&dryRun=&by=me",
+            "dryRun=All&by=me&x=1",
+            "dryrun=All&by=me",
+            "dryRun=All&by=;dryRun=",
+        ] {
             assert!(!matches(rule, &format!("/x?{query}")), "{query}");
         }
     }
 
     #[test]
     fn a_star_is_one_segment() {
-        assert!(matches("PATCH /a/*", "/a/b:c") && matches("PATCH a.b/a/**", "/a/b/c") && matches("PATCH /**", "/"));
-        for path in ["/a", "/a/", "/a/b/c", "/a/b%2Fc", "/a/..", "/a/..;", "/a/%252f", "/b/c"] {
+        assert!(
+            matches("PATCH /a/*", "/a/b:c")
+                && matches("PATCH a.b/a/**", "/a/b/c")
+                && matches("PATCH /**", "/")
+        );
+        for path in [
+            "/a", "/a/", "/a/b/c", "/a/b%2Fc", "/a/..", "/a/..;", "/a/%252f", "/b/c",
+        ] {
             assert!(!matches("PATCH /a/*", path), "{path}");
         }
         assert!(!matches("POST /a", "/a") && !matches("PATCH c.d/a", "/a"));
@@ -177,7 +239,19 @@ mod tests {
 
     #[test]
     fn malformed_rules_are_refused() {
-        for text in ["", "POST", "post /a", "POST a", "POST /a b", "POST /**/a", "POST https://a/b", "s3:", ":Get", "s3:Get*", "*:GetObject"] {
+        for text in [
+            "",
+            "POST",
+            "post /a",
+            "POST a",
+            "POST /a b",
+            "POST /**/a",
+            "POST https://a/b",
+            "s3:",
+            ":Get",
+            "s3:Get*",
+            "*:GetObject",
+        ] {
             assert!(text.parse::<ReadRule>().is_err(), "{text}");
         }
     }

@@ -1,4 +1,5 @@
-//! Decides whether a component may send an HTTP request: to that host, with that method, and before the apply.
+//! Decides whether a component may send an HTTP request: to that host, with that method, and before
+//! the apply.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -9,19 +10,41 @@ use serde::de::IgnoredAny;
 use super::aws::Signed;
 use super::aws_reads::AwsRequest;
 use super::service_reads::Verdict;
-use super::{AwsScope, Credential, ExtendedCredential, Grants, Host, ProviderLogin, Service, Terms};
+use super::{
+    AwsScope, Credential, ExtendedCredential, Grants, Host, ProviderLogin, Service, Terms,
+};
 
 /// `CONNECT` opens a tunnel. The others echo the request, including its credential.
 const FORBIDDEN_METHODS: [&str; 3] = ["CONNECT", "TRACE", "TRACK"];
 
 /// Headers that control the connection, which belongs to the host.
-const CONNECTION_HEADERS: [&str; 7] = ["upgrade", "http2-settings", "te", "trailer", "transfer-encoding", "proxy-authorization", "proxy-connection"];
+const CONNECTION_HEADERS: [&str; 7] = [
+    "upgrade",
+    "http2-settings",
+    "te",
+    "trailer",
+    "transfer-encoding",
+    "proxy-authorization",
+    "proxy-connection",
+];
 
 /// Headers that make a server treat a request as having a different method or path.
-const OVERRIDE_HEADERS: [&str; 5] = ["x-http-method-override", "x-http-method", "x-method-override", "x-original-url", "x-rewrite-url"];
+const OVERRIDE_HEADERS: [&str; 5] = [
+    "x-http-method-override",
+    "x-http-method",
+    "x-method-override",
+    "x-original-url",
+    "x-rewrite-url",
+];
 
 /// Parameters that do the same.
-const OVERRIDE_PARAMETERS: [&str; 5] = ["_method", ".method", "_httpmethod", "$httpmethod", "x-http-method-override"];
+const OVERRIDE_PARAMETERS: [&str; 5] = [
+    "_method",
+    ".method",
+    "_httpmethod",
+    "$httpmethod",
+    "x-http-method-override",
+];
 
 /// Why a request is not sent.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -43,7 +66,10 @@ pub enum Denial {
     #[error("the header {0} controls the connection and is never allowed")]
     Header(&'static str),
     /// The request is not a read. The rule in this field would make it count as one.
-    #[error("only reads are sent before the apply; if this request changes nothing, declare it with reads: [\"{0}\"]")]
+    #[error(
+        "only reads are sent before the apply; if this request changes nothing, declare it with \
+         reads: [\"{0}\"]"
+    )]
     Write(String),
     /// This part of the request could change what it does.
     #[error("only reads are sent before the apply; {0} can turn a read into a write")]
@@ -52,13 +78,21 @@ pub enum Denial {
     #[doc(hidden)]
     #[error("{0}")]
     AwsScope(String),
-    /// AWS would answer this action with credentials. The action is also the rule that would allow it.
+    /// AWS would answer this action with credentials. The action is also the rule that would allow
+    /// it.
     #[doc(hidden)]
-    #[error("{0} hands out credentials; if the provider may have them, allow it with $allow: reads: [\"{0}\"]")]
+    #[error(
+        "{0} hands out credentials; if the provider may have them, allow it with $allow: reads: \
+         [\"{0}\"]"
+    )]
     AwsCredentials(String),
-    /// Another well-known service may answer this request with credentials. The rule in this field would allow it.
+    /// Another well-known service may answer this request with credentials. The rule in this field
+    /// would allow it.
     #[doc(hidden)]
-    #[error("it may hand out credentials; if the provider may have them before the apply, allow it with $allow: reads: [\"{0}\"]")]
+    #[error(
+        "it may hand out credentials; if the provider may have them before the apply, allow it \
+         with $allow: reads: [\"{0}\"]"
+    )]
     Credentials(String),
 }
 
@@ -67,21 +101,41 @@ fn tcp_term(host: &Host) -> &'static str {
 }
 
 fn suggested_grant(host: &Host) -> String {
-    let text = if matches!(host.port(), Some(80 | 443)) && !host.terms().tcp { host.name().to_owned() } else { host.to_string() };
-    let is_private = host.name() == "localhost" || host.address().is_some_and(|address| host.check_address(address, false).is_err());
-    let terms = format!("{}{}", if is_private { ", private: true" } else { "" }, tcp_term(host));
-    if terms.is_empty() { format!("{text:?}") } else { format!("{{host: {text:?}{terms}}}") }
+    let text = if matches!(host.port(), Some(80 | 443)) && !host.terms().tcp {
+        host.name().to_owned()
+    } else {
+        host.to_string()
+    };
+    let is_private = host.name() == "localhost"
+        || host
+            .address()
+            .is_some_and(|address| host.check_address(address, false).is_err());
+    let terms = format!(
+        "{}{}",
+        if is_private { ", private: true" } else { "" },
+        tcp_term(host)
+    );
+    if terms.is_empty() {
+        format!("{text:?}")
+    } else {
+        format!("{{host: {text:?}{terms}}}")
+    }
 }
 
 impl Grants {
-    /// The most specific grant that includes a host and port. If the host is an IP address, that address is checked too.
+    /// The most specific grant that includes a host and port. If the host is an IP address, that
+    /// address is checked too.
     ///
     /// # Errors
     /// If there is no such grant, or it does not allow the address.
     pub fn grant_for(&self, host: &Host) -> Result<&Host, Denial> {
         let applies = |terms: &Terms| terms.tcp == host.terms().tcp && terms.setting.is_none();
-        let including = self.net.iter().filter(|grant| grant.includes(host) && applies(grant.terms()));
-        let grant = including.max_by_key(|grant| (!grant.is_wildcard(), grant.name().len(), grant.port()));
+        let including = self
+            .net
+            .iter()
+            .filter(|grant| grant.includes(host) && applies(grant.terms()));
+        let grant =
+            including.max_by_key(|grant| (!grant.is_wildcard(), grant.name().len(), grant.port()));
         if let Some(address) = host.address() {
             host.check_address(address, grant.is_none_or(|grant| grant.terms().private))?;
         }
@@ -115,7 +169,10 @@ impl HttpRequest<'_> {
         if find(&FORBIDDEN_METHODS, self.method).is_some() {
             return Err(Denial::Method);
         }
-        self.headers.iter().find_map(|(name, _)| find(&CONNECTION_HEADERS, name)).map_or(Ok(()), |name| Err(Denial::Header(name)))
+        self.headers
+            .iter()
+            .find_map(|(name, _)| find(&CONNECTION_HEADERS, name))
+            .map_or(Ok(()), |name| Err(Denial::Header(name)))
     }
 
     /// Checks that it changes nothing, judging by its method or by a granted read rule.
@@ -123,29 +180,49 @@ impl HttpRequest<'_> {
     /// # Errors
     /// If it might write.
     pub fn check_read(&self, grants: &Grants) -> Result<(), Denial> {
-        let is_stated_for = |host: &Host| grants.reads.iter().any(|rule| rule.matches(self.method, host, self.path, self.query));
+        let is_stated_for = |host: &Host| {
+            grants
+                .reads
+                .iter()
+                .any(|rule| rule.matches(self.method, host, self.path, self.query))
+        };
         // The Host header selects one of the sites on a server.
         let is_stated = || {
             is_stated_for(self.host)
-                && self.header("host").all(|name| name.parse().is_ok_and(|host| is_stated_for(&host) || host.includes(self.host)))
+                && self.header("host").all(|name| {
+                    name.parse()
+                        .is_ok_and(|host| is_stated_for(&host) || host.includes(self.host))
+                })
         };
         let by_path = || format!("{} {}{}", self.method, self.path, masked_query(self.query));
         let verdict = self.verdict(grants);
         let missing_rule = match self.as_aws(grants)? {
             Some(request) => {
                 request.check_credentials(grants)?;
-                request.check_read(grants).err().map(|action| action.map_or_else(by_path, |action| action.to_string()))
+                request
+                    .check_read(grants)
+                    .err()
+                    .map(|action| action.map_or_else(by_path, |action| action.to_string()))
             }
             None => (verdict == Verdict::Write).then(by_path),
         };
         if let Some(rule) = missing_rule.filter(|_| !is_stated()) {
             return Err(Denial::Write(rule));
         }
-        let in_header = self.headers.iter().find_map(|(name, _)| find(&OVERRIDE_HEADERS, &name.replace('_', "-")));
-        let found = in_header.or_else(|| override_in_form(self.query.as_bytes())).or_else(|| self.override_in_body());
+        let in_header = self
+            .headers
+            .iter()
+            .find_map(|(name, _)| find(&OVERRIDE_HEADERS, &name.replace('_', "-")));
+        let found = in_header
+            .or_else(|| override_in_form(self.query.as_bytes()))
+            .or_else(|| self.override_in_body());
         found.map_or(Ok(()), |part| Err(Denial::Override(part)))?;
         // This comes last, so that it is the only objection to a request that gets it.
-        if verdict == Verdict::Credential && !is_stated() { Err(Denial::Credentials(by_path())) } else { Ok(()) }
+        if verdict == Verdict::Credential && !is_stated() {
+            Err(Denial::Credentials(by_path()))
+        } else {
+            Ok(())
+        }
     }
 
     /// The AWS service and region that it is signed for, if its host has an `aws` credential.
@@ -154,35 +231,60 @@ impl HttpRequest<'_> {
         Ok(self.signed(grants)?.map(|signed| signed.scope))
     }
 
-    /// The action that it runs, such as `ec2:DescribeVpcs`, if it is signed for AWS and the action is clear.
+    /// The action that it runs, such as `ec2:DescribeVpcs`, if it is signed for AWS and the action
+    /// is clear.
     #[doc(hidden)]
     pub fn aws_action(&self, grants: &Grants) -> Option<String> {
         Some(self.as_aws(grants).ok()??.action()?.to_string())
     }
 
-    /// Checks that AWS would not answer it with credentials, unless that is approved. [`HttpRequest::check_read`] includes this, and the
-    /// gateway also demands it during an apply.
+    /// Checks that AWS would not answer it with credentials, unless that is approved.
+    /// [`HttpRequest::check_read`] includes this, and the gateway also demands it during an apply.
     #[doc(hidden)]
     pub fn check_aws_credentials(&self, grants: &Grants) -> Result<(), Denial> {
-        self.as_aws(grants)?.map_or(Ok(()), |request| request.check_credentials(grants))
+        self.as_aws(grants)?
+            .map_or(Ok(()), |request| request.check_credentials(grants))
     }
 
     fn as_aws(&self, grants: &Grants) -> Result<Option<AwsRequest<'_>>, Denial> {
-        Ok(self.signed(grants)?.map(|signed| AwsRequest::new(self, signed)))
+        Ok(self
+            .signed(grants)?
+            .map(|signed| AwsRequest::new(self, signed)))
     }
 
     fn signed(&self, grants: &Grants) -> Result<Option<Signed>, Denial> {
-        let authorization = self.raw_header("authorization").next().and_then(|value| str::from_utf8(value).ok());
+        let authorization = self
+            .raw_header("authorization")
+            .next()
+            .and_then(|value| str::from_utf8(value).ok());
         let signed = |grant: &Host| {
             let scope = match (&grant.terms().credential, &grant.terms().extended) {
-                (Some(Credential::Aws { region, service, .. }), _) => Ok(AwsScope::new(service, region)),
-                (_, Some(ExtendedCredential::Aws(access))) => access.scope(self.host, authorization),
-                (_, Some(ExtendedCredential::Provider(ProviderLogin { service: Service::Aws, .. }))) => self.placeholder_scope(grant),
+                (
+                    Some(Credential::Aws {
+                        region, service, ..
+                    }),
+                    _,
+                ) => Ok(AwsScope::new(service, region)),
+                (_, Some(ExtendedCredential::Aws(access))) => {
+                    access.scope(self.host, authorization)
+                }
+                (
+                    _,
+                    Some(ExtendedCredential::Provider(ProviderLogin {
+                        service: Service::Aws,
+                        ..
+                    })),
+                ) => self.placeholder_scope(grant),
                 _ => return None,
             };
             Some(scope.map(|scope| Signed::new(scope, self.host, grant)))
         };
-        grants.grants_for(self.host).into_iter().flatten().find_map(signed).transpose()
+        grants
+            .grants_for(self.host)
+            .into_iter()
+            .flatten()
+            .find_map(signed)
+            .transpose()
     }
 
     pub(super) fn has_safe_method(&self) -> bool {
@@ -191,53 +293,91 @@ impl HttpRequest<'_> {
 
     /// The values of a header.
     pub(super) fn raw_header(&self, wanted: &'static str) -> impl Iterator<Item = &[u8]> {
-        self.headers.iter().filter(move |(name, _)| name.eq_ignore_ascii_case(wanted)).map(|(_, value)| value.as_slice())
+        self.headers
+            .iter()
+            .filter(move |(name, _)| name.eq_ignore_ascii_case(wanted))
+            .map(|(_, value)| value.as_slice())
     }
 
     /// The values of a header, in lower case.
     pub(super) fn header(&self, wanted: &'static str) -> impl Iterator<Item = String> {
-        self.raw_header(wanted).map(|value| String::from_utf8_lossy(value).to_lowercase())
+        self.raw_header(wanted)
+            .map(|value| String::from_utf8_lossy(value).to_lowercase())
     }
 
     /// Web frameworks read parameters from forms, and from the JSON of a `POST`.
     fn override_in_body(&self) -> Option<&'static str> {
         let types: String = self.header("content-type").collect();
-        let is_form = types.trim().is_empty() || types.contains("urlencoded") || types.contains("multipart/");
+        let is_form =
+            types.trim().is_empty() || types.contains("urlencoded") || types.contains("multipart/");
         let is_json = self.method == "POST" && types.contains("json");
-        let Some(body) = self.body.filter(|_| self.header("content-encoding").all(|encoding| encoding == "identity")) else {
-            return (is_form || is_json).then_some("a form or JSON that is compressed or in a file");
+        let Some(body) = self.body.filter(|_| {
+            self.header("content-encoding")
+                .all(|encoding| encoding == "identity")
+        }) else {
+            return (is_form || is_json)
+                .then_some("a form or JSON that is compressed or in a file");
         };
-        let in_form = is_form.then(|| override_in_form(body).or_else(|| override_in_multipart(body)));
-        in_form.flatten().or_else(|| is_json.then(|| override_in_json(body))?)
+        let in_form =
+            is_form.then(|| override_in_form(body).or_else(|| override_in_multipart(body)));
+        in_form
+            .flatten()
+            .or_else(|| is_json.then(|| override_in_json(body))?)
     }
 }
 
 fn find(names: &[&'static str], name: &str) -> Option<&'static str> {
-    names.iter().copied().find(|known| known.eq_ignore_ascii_case(name))
+    names
+        .iter()
+        .copied()
+        .find(|known| known.eq_ignore_ascii_case(name))
 }
 
 fn override_in_form(form: &[u8]) -> Option<&'static str> {
-    let mut names = form.split(|byte| b"&;".contains(byte)).filter_map(|pair| pair.split(|byte| *byte == b'=').next());
+    let mut names = form
+        .split(|byte| b"&;".contains(byte))
+        .filter_map(|pair| pair.split(|byte| *byte == b'=').next());
     // Parsers drop spaces and brackets around a name, and cut it off at a NUL.
     names.find_map(|name| {
         let name = percent_decode(name).decode_utf8_lossy();
-        find(&OVERRIDE_PARAMETERS, name.split([' ', '+', '[', ']', '\0']).find(|word| !word.is_empty())?)
+        find(
+            &OVERRIDE_PARAMETERS,
+            name.split([' ', '+', '[', ']', '\0'])
+                .find(|word| !word.is_empty())?,
+        )
     })
 }
 
 fn override_in_multipart(body: &[u8]) -> Option<&'static str> {
-    let text = String::from_utf8_lossy(body).to_ascii_lowercase().replace(['"', '\'', '\\', ' '], "");
-    OVERRIDE_PARAMETERS.into_iter().find(|name| text.contains(&format!("name={name}")))
+    let text = String::from_utf8_lossy(body)
+        .to_ascii_lowercase()
+        .replace(['"', '\'', '\\', ' '], "");
+    OVERRIDE_PARAMETERS
+        .into_iter()
+        .find(|name| text.contains(&format!("name={name}")))
 }
 
 fn override_in_json(body: &[u8]) -> Option<&'static str> {
-    serde_json::from_slice::<BTreeMap<String, IgnoredAny>>(body).ok()?.keys().find_map(|name| find(&OVERRIDE_PARAMETERS, name))
+    serde_json::from_slice::<BTreeMap<String, IgnoredAny>>(body)
+        .ok()?
+        .keys()
+        .find_map(|name| find(&OVERRIDE_PARAMETERS, name))
 }
 
 /// A query for logs and errors, with its `?` but without its values, which may be secret.
 pub fn masked_query(query: &str) -> String {
-    let masked = |pair: &str| pair.split_once('=').map_or("*".to_owned(), |(name, _)| format!("{name}=*"));
-    if query.is_empty() { String::new() } else { format!("?{}", query.split('&').map(masked).collect::<Vec<_>>().join("&")) }
+    let masked = |pair: &str| {
+        pair.split_once('=')
+            .map_or("*".to_owned(), |(name, _)| format!("{name}=*"))
+    };
+    if query.is_empty() {
+        String::new()
+    } else {
+        format!(
+            "?{}",
+            query.split('&').map(masked).collect::<Vec<_>>().join("&")
+        )
+    }
 }
 
 #[cfg(test)]
@@ -246,22 +386,53 @@ mod tests {
 
     fn search(header: (&str, &str), body: Option<&str>) -> Result<(), Denial> {
         let grants = serde_json::from_str(r#"{"reads": ["POST a.example/search"]}"#).unwrap();
-        let (host, headers) = (&"a.example:443".parse().unwrap(), &[(header.0.to_owned(), header.1.into())]);
-        HttpRequest { method: "POST", host, path: "/search", query: "", headers, body: body.map(str::as_bytes) }.check_read(&grants)
+        let (host, headers) = (
+            &"a.example:443".parse().unwrap(),
+            &[(header.0.to_owned(), header.1.into())],
+        );
+        HttpRequest {
+            method: "POST",
+            host,
+            path: "/search",
+            query: "",
+            headers,
+            body: body.map(str::as_bytes),
+        }
+        .check_read(&grants)
     }
 
     #[test]
     fn an_override_is_found_in_every_kind_of_body() {
         for (kind, body) in [
             ("application/x-www-form-urlencoded", "a=1&+%5Fmethod[]=PUT"),
-            ("multipart/form-data; boundary=b", "--b\r\nContent-Disposition: form-data; name=\"_method\"\r\n\r\nPUT\r\n--b--"),
+            (
+                "multipart/form-data; boundary=b",
+                "--b\r\nContent-Disposition: form-data; name=\"_method\"\r\n\r\nPUT\r\n--b--",
+            ),
             ("application/json", r#"{"\u005fmethod": "PUT"}"#),
         ] {
-            assert_eq!(search(("Content-Type", kind), Some(body)), Err(Denial::Override("_method")), "{kind}");
-            assert_eq!(search(("Content-Type", kind), Some(&body.replace("method", "other"))), Ok(()), "{kind}");
+            assert_eq!(
+                search(("Content-Type", kind), Some(body)),
+                Err(Denial::Override("_method")),
+                "{kind}"
+            );
+            assert_eq!(
+                search(
+                    ("Content-Type", kind),
+                    Some(&body.replace("method", "other"))
+                ),
+                Ok(()),
+                "{kind}"
+            );
             assert!(search(("Content-Type", kind), None).is_err(), "{kind}");
         }
-        assert_eq!(search(("content-type", "application/json"), Some(r#"{"filter": {"_method": "card"}}"#)), Ok(()));
+        assert_eq!(
+            search(
+                ("content-type", "application/json"),
+                Some(r#"{"filter": {"_method": "card"}}"#)
+            ),
+            Ok(())
+        );
         assert_eq!(search(("content-type", "image/png"), None), Ok(()));
     }
 
@@ -276,25 +447,69 @@ mod tests {
         let grants =
             serde_json::from_str(r#"{"net": ["other", {"host": "ec2", "credential": {"aws": {"region": "r", "service": "ec2"}}}]}"#).unwrap();
         let is_read = |host: &str, query| {
-            HttpRequest { method: "GET", host: &host.parse().unwrap(), path: "/", query, headers: &[], body: Some(&[]) }.check_read(&grants).is_ok()
+            HttpRequest {
+                method: "GET",
+                host: &host.parse().unwrap(),
+                path: "/",
+                query,
+                headers: &[],
+                body: Some(&[]),
+            }
+            .check_read(&grants)
+            .is_ok()
         };
-        assert!(is_read("ec2", "Action=DescribeVpcs") && is_read("ec2", "") && is_read("other", "Action=DeleteVpc"));
-        assert!(!is_read("ec2", "Action=DeleteVpc") && !is_read("ec2", "Action=DescribeVpcs&%41ction=DeleteVpc"));
+        assert!(
+            is_read("ec2", "Action=DescribeVpcs")
+                && is_read("ec2", "")
+                && is_read("other", "Action=DeleteVpc")
+        );
+        assert!(
+            !is_read("ec2", "Action=DeleteVpc")
+                && !is_read("ec2", "Action=DescribeVpcs&%41ction=DeleteVpc")
+        );
     }
 
     #[test]
     fn grants_for_tcp_and_for_http_are_separate() {
-        let grants: Grants = serde_json::from_str(r#"{"net": ["web", {"host": "db:443", "tcp": true}]}"#).unwrap();
-        assert!(grants.grant_for(&Host::tcp("db", 443).unwrap()).is_ok() && grants.grant_for(&"db:443".parse().unwrap()).is_err());
-        assert!(grants.grant_for(&Host::tcp("web", 443).unwrap()).unwrap_err().to_string().ends_with(r#"[{host: "web:443", tcp: true}]"#));
+        let grants: Grants =
+            serde_json::from_str(r#"{"net": ["web", {"host": "db:443", "tcp": true}]}"#).unwrap();
+        assert!(
+            grants.grant_for(&Host::tcp("db", 443).unwrap()).is_ok()
+                && grants.grant_for(&"db:443".parse().unwrap()).is_err()
+        );
+        assert!(
+            grants
+                .grant_for(&Host::tcp("web", 443).unwrap())
+                .unwrap_err()
+                .to_string()
+                .ends_with(r#"[{host: "web:443", tcp: true}]"#)
+        );
     }
 
     #[test]
     fn the_most_specific_grant_counts() {
-        let grants: Grants = serde_json::from_str(r#"{"net": ["*.a.b", "x.a.b", "x.a.b:443", {"host": "169.254.0.1", "private": true}]}"#).unwrap();
-        let grant = |host: &str| grants.grant_for(&host.parse().unwrap()).map(Host::to_string);
-        assert_eq!(["y.a.b:443", "x.a.b:80", "x.a.b:443"].map(|host| grant(host).unwrap()), ["*.a.b", "x.a.b", "x.a.b:443"]);
-        assert!(matches!(grant("169.254.0.1:80"), Err(Denial::ForbiddenAddress(_))));
-        assert!(grant("10.0.0.1:80").unwrap_err().to_string().ends_with(r#"[{host: "10.0.0.1", private: true}]"#));
+        let grants: Grants = serde_json::from_str(
+            r#"{"net": ["*.a.b", "x.a.b", "x.a.b:443", {"host": "169.254.0.1", "private": true}]}"#,
+        )
+        .unwrap();
+        let grant = |host: &str| {
+            grants
+                .grant_for(&host.parse().unwrap())
+                .map(Host::to_string)
+        };
+        assert_eq!(
+            ["y.a.b:443", "x.a.b:80", "x.a.b:443"].map(|host| grant(host).unwrap()),
+            ["*.a.b", "x.a.b", "x.a.b:443"]
+        );
+        assert!(matches!(
+            grant("169.254.0.1:80"),
+            Err(Denial::ForbiddenAddress(_))
+        ));
+        assert!(
+            grant("10.0.0.1:80")
+                .unwrap_err()
+                .to_string()
+                .ends_with(r#"[{host: "10.0.0.1", private: true}]"#)
+        );
     }
 }

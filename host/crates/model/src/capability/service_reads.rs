@@ -6,8 +6,20 @@ use serde::de::IgnoredAny;
 
 use super::{Grants, HttpRequest, Service};
 
-/// In Vault's secrets engines, these segments are followed by the name of what is issued or revealed.
-const VAULT_CREDENTIALS: [&str; 10] = ["creds", "sts", "static-creds", "static-cred", "token", "user_token", "key", "code", "export", "backup"];
+/// In Vault's secrets engines, these segments are followed by the name of what is issued or
+/// revealed.
+const VAULT_CREDENTIALS: [&str; 10] = [
+    "creds",
+    "sts",
+    "static-creds",
+    "static-cred",
+    "token",
+    "user_token",
+    "key",
+    "code",
+    "export",
+    "backup",
+];
 
 /// The subresources that connect to a container or a node.
 const KUBERNETES_CONNECTIONS: [&str; 4] = ["proxy", "exec", "attach", "portforward"];
@@ -27,7 +39,11 @@ impl Verdict {
     }
 
     fn credential_if(is_credential: bool) -> Self {
-        if is_credential { Self::Credential } else { Self::Read }
+        if is_credential {
+            Self::Credential
+        } else {
+            Self::Read
+        }
     }
 }
 
@@ -46,12 +62,19 @@ impl HttpRequest<'_> {
     /// The well-known service whose login is sent with it.
     #[doc(hidden)]
     pub fn service(&self, grants: &Grants) -> Option<Service> {
-        grants.grants_for(self.host).into_iter().flatten().find_map(|grant| grant.terms().provider_login()).map(|login| login.service)
+        grants
+            .grants_for(self.host)
+            .into_iter()
+            .flatten()
+            .find_map(|grant| grant.terms().provider_login())
+            .map(|login| login.service)
     }
 
     /// Judges it by the rules of its service, or else by its method.
     pub(super) fn verdict(&self, grants: &Grants) -> Verdict {
-        self.service(grants).and_then(|service| self.verdict_of(service)).unwrap_or_else(|| Verdict::read_if(self.has_safe_method()))
+        self.service(grants)
+            .and_then(|service| self.verdict_of(service))
+            .unwrap_or_else(|| Verdict::read_if(self.has_safe_method()))
     }
 
     /// `None` for AWS, which has rules of its own.
@@ -64,25 +87,40 @@ impl HttpRequest<'_> {
             Service::Kubernetes => Self::kubernetes,
             Service::Vault => Self::vault,
         };
-        // All of these servers decode a path before they route it, and some also resolve `..` and `//`.
+        // All of these servers decode a path before they route it, and some also resolve `..` and
+        // `//`.
         let path = percent_decode_str(self.path).decode_utf8_lossy();
         let segments: Vec<&str> = path.split_terminator('/').skip(1).collect();
-        let is_ambiguous = segments.iter().any(|segment| matches!(*segment, "" | "." | ".."));
-        // GitHub's provider writes the root of a repository as an empty segment, and none of its rules depends on the path of a `GET`.
-        Some(if is_ambiguous && service != Service::Github { Verdict::Write } else { judge(self, &segments) })
+        let is_ambiguous = segments
+            .iter()
+            .any(|segment| matches!(*segment, "" | "." | ".."));
+        // GitHub's provider writes the root of a repository as an empty segment, and none of its
+        // rules depends on the path of a `GET`.
+        Some(if is_ambiguous && service != Service::Github {
+            Verdict::Write
+        } else {
+            judge(self, &segments)
+        })
     }
 
     fn cloudflare(&self, path: &[&str]) -> Verdict {
         if !self.has_safe_method() {
             return Verdict::Write;
         }
-        Verdict::credential_if(matches!(path, [.., "cfd_tunnel" | "warp_connector", _, "token"]))
+        Verdict::credential_if(matches!(
+            path,
+            [.., "cfd_tunnel" | "warp_connector", _, "token"]
+        ))
     }
 
     fn datadog(&self, path: &[&str]) -> Verdict {
         if self.has_safe_method() {
             // Version 1 lists keys with their values. Version 2 shows the value of a single key.
-            let is_key = matches!(path, ["api", "v1", "api_key" | "application_key", ..] | ["api", "v2", .., "api_keys" | "application_keys", _]);
+            let is_key = matches!(
+                path,
+                ["api", "v1", "api_key" | "application_key", ..]
+                    | ["api", "v2", .., "api_keys" | "application_keys", _]
+            );
             return Verdict::credential_if(is_key);
         }
         let validates = matches!(
@@ -90,25 +128,42 @@ impl HttpRequest<'_> {
             ["api", "v1", "monitor", "validate"]
                 | ["api", "v1", "monitor", _, "validate"]
                 | ["api", "v2", "security_monitoring", "rules", "validation"]
-                | ["api", "v2", "security_monitoring", "configuration", "suppressions", "validation"]
+                | [
+                    "api",
+                    "v2",
+                    "security_monitoring",
+                    "configuration",
+                    "suppressions",
+                    "validation"
+                ]
         );
         Verdict::read_if(self.method == "POST" && validates)
     }
 
     fn github(&self, path: &[&str]) -> Verdict {
         Verdict::read_if(match path {
-            ["graphql"] | ["api", "graphql"] => self.query.is_empty() && self.method == "POST" && self.is_graphql_query(),
+            ["graphql"] | ["api", "graphql"] => {
+                self.query.is_empty() && self.method == "POST" && self.is_graphql_query()
+            }
             _ => self.has_safe_method(),
         })
     }
 
-    /// GraphQL has no escapes for keywords, so a document without the word has no mutation, however a server splits it into tokens.
+    /// GraphQL has no escapes for keywords, so a document without the word has no mutation, however
+    /// a server splits it into tokens.
     fn is_graphql_query(&self) -> bool {
-        let types: Vec<String> = self.header("content-type").map(|kind| kind.replace(' ', "")).collect();
+        let types: Vec<String> = self
+            .header("content-type")
+            .map(|kind| kind.replace(' ', ""))
+            .collect();
         let is_json = matches!(types.as_slice(), [kind] if kind == "application/json" || kind == "application/json;charset=utf-8");
-        let body = self.body.filter(|body| is_json && body.trim_ascii_start().starts_with(b"{"));
+        let body = self
+            .body
+            .filter(|body| is_json && body.trim_ascii_start().starts_with(b"{"));
         let request = body.and_then(|body| serde_json::from_slice::<GraphqlRequest>(body).ok());
-        request.is_some_and(|request| !request.query.contains("mutation") && !request.query.contains("subscription"))
+        request.is_some_and(|request| {
+            !request.query.contains("mutation") && !request.query.contains("subscription")
+        })
     }
 
     /// The path is relative to the cluster's URL.
@@ -116,7 +171,10 @@ impl HttpRequest<'_> {
         let resource = match path {
             ["api", _, "watch", resource @ ..] | ["apis", _, _, "watch", resource @ ..] => resource,
             ["api", _, resource @ ..] | ["apis", _, _, resource @ ..] => resource,
-            ["api" | "apis" | "openapi" | "version" | "healthz" | "livez" | "readyz", ..] => return Verdict::read_if(self.has_safe_method()),
+            [
+                "api" | "apis" | "openapi" | "version" | "healthz" | "livez" | "readyz",
+                ..,
+            ] => return Verdict::read_if(self.has_safe_method()),
             _ => return Verdict::Write,
         };
         let subresource = match resource {
@@ -126,25 +184,43 @@ impl HttpRequest<'_> {
         };
         let is_review = matches!(
             path,
-            ["apis", "authorization.k8s.io", _, "selfsubjectaccessreviews" | "selfsubjectrulesreviews"]
-                | ["apis", "authentication.k8s.io", _, "selfsubjectreviews"]
+            [
+                "apis",
+                "authorization.k8s.io",
+                _,
+                "selfsubjectaccessreviews" | "selfsubjectrulesreviews"
+            ] | ["apis", "authentication.k8s.io", _, "selfsubjectreviews"]
         );
         Verdict::read_if(match self.method {
             "POST" if is_review => true,
-            // A `DELETE` takes its options from the body, and subresources such as `token` may ignore a dry run.
-            "POST" | "PUT" | "PATCH" => self.is_dry_run() && subresource.is_none_or(|name| matches!(*name, "status" | "scale")),
-            _ => self.has_safe_method() && subresource.is_none_or(|name| !KUBERNETES_CONNECTIONS.contains(name)),
+            // A `DELETE` takes its options from the body, and subresources such as `token` may
+            // ignore a dry run.
+            "POST" | "PUT" | "PATCH" => {
+                self.is_dry_run()
+                    && subresource.is_none_or(|name| matches!(*name, "status" | "scale"))
+            }
+            _ => {
+                self.has_safe_method()
+                    && subresource.is_none_or(|name| !KUBERNETES_CONNECTIONS.contains(name))
+            }
         })
     }
 
     fn is_dry_run(&self) -> bool {
-        // Go drops a parameter that contains a semicolon, and the server rejects any other value than `All`.
-        !self.query.contains(';') && self.query.split('&').any(|parameter| parameter == "dryRun=All")
+        // Go drops a parameter that contains a semicolon, and the server rejects any other value
+        // than `All`.
+        !self.query.contains(';')
+            && self
+                .query
+                .split('&')
+                .any(|parameter| parameter == "dryRun=All")
     }
 
     fn vault(&self, path: &[&str]) -> Verdict {
         // The address of a server may have a path of its own.
-        let Some(path) = path.splitn(2, |segment| *segment == "v1").nth(1) else { return Verdict::Write };
+        let Some(path) = path.splitn(2, |segment| *segment == "v1").nth(1) else {
+            return Verdict::Write;
+        };
         let verdict = match self.method {
             "LIST" => Verdict::Read,
             "POST" | "PUT" => Verdict::read_if(is_vault_lookup(path)),
@@ -152,23 +228,41 @@ impl HttpRequest<'_> {
             _ => Verdict::Write,
         };
         // Wrapping stores the response, and creates a token that anybody can exchange for it.
-        if self.raw_header("x-vault-wrap-ttl").next().is_some() { Verdict::Write } else { verdict }
+        if self.raw_header("x-vault-wrap-ttl").next().is_some() {
+            Verdict::Write
+        } else {
+            verdict
+        }
     }
 }
 
-/// No secrets engine can be mounted below `auth`, `identity` or `sys`, so these paths cannot be those of a secret.
+/// No secrets engine can be mounted below `auth`, `identity` or `sys`, so these paths cannot be
+/// those of a secret.
 fn is_vault_lookup(path: &[&str]) -> bool {
     matches!(
         path,
-        ["auth", "token", "lookup" | "lookup-self" | "lookup-accessor"]
-            | ["auth", _, "role", _, "secret-id" | "secret-id-accessor", "lookup"]
-            | ["identity", "lookup", "entity" | "group"]
+        [
+            "auth",
+            "token",
+            "lookup" | "lookup-self" | "lookup-accessor"
+        ] | [
+            "auth",
+            _,
+            "role",
+            _,
+            "secret-id" | "secret-id-accessor",
+            "lookup"
+        ] | ["identity", "lookup", "entity" | "group"]
             | ["sys", "leases" | "wrapping", "lookup"]
-            | ["sys", "capabilities" | "capabilities-self" | "capabilities-accessor"]
+            | [
+                "sys",
+                "capabilities" | "capabilities-self" | "capabilities-accessor"
+            ]
     )
 }
 
-/// A mount can have any name and several segments, and a namespace can precede it, so every position in the path counts.
+/// A mount can have any name and several segments, and a namespace can precede it, so every
+/// position in the path counts.
 fn is_vault_credential(path: &[&str]) -> bool {
     let is_builtin_credential = |rest: &[&str]| {
         matches!(
@@ -185,10 +279,15 @@ fn is_vault_credential(path: &[&str]) -> bool {
         ["auth" | "identity" | "sys", ..] | [] => false,
         [.., "rotate-root"] | [.., "roleset" | "static-account", _, "key"] => true,
         [.., before, "token"] if !matches!(*before, "role" | "roles") => true,
-        [_, between @ .., _] => between.iter().any(|segment| VAULT_CREDENTIALS.contains(segment)),
+        [_, between @ .., _] => between
+            .iter()
+            .any(|segment| VAULT_CREDENTIALS.contains(segment)),
         [_] => false,
     };
-    is_engine_credential || (0..path.len()).filter_map(|start| path.get(start..)).any(is_builtin_credential)
+    is_engine_credential
+        || (0..path.len())
+            .filter_map(|start| path.get(start..))
+            .any(is_builtin_credential)
 }
 
 #[cfg(test)]
@@ -198,44 +297,82 @@ mod tests {
     fn verdict(service: Service, line: &str, header: (&str, &str), body: &str) -> Verdict {
         let (method, target) = line.split_once(' ').unwrap();
         let (path, query) = target.split_once('?').unwrap_or((target, ""));
-        let (host, headers) = (&"a.example:443".parse().unwrap(), &[(header.0.to_owned(), header.1.into())]);
-        HttpRequest { method, host, path, query, headers, body: Some(body.as_bytes()) }.verdict_of(service).unwrap()
+        let (host, headers) = (
+            &"a.example:443".parse().unwrap(),
+            &[(header.0.to_owned(), header.1.into())],
+        );
+        HttpRequest {
+            method,
+            host,
+            path,
+            query,
+            headers,
+            body: Some(body.as_bytes()),
+        }
+        .verdict_of(service)
+        .unwrap()
     }
 
     #[track_caller]
     fn assert_all(service: Service, expected: Verdict, lines: &str) {
         for line in lines.split(", ") {
-            assert_eq!(verdict(service, line.trim(), ("accept", "*/*"), ""), expected, "{line}");
+            assert_eq!(
+                verdict(service, line.trim(), ("accept", "*/*"), ""),
+                expected,
+                "{line}"
+            );
         }
     }
 
     #[test]
     fn vault_lists_and_looks_up_but_issues_nothing() {
-        let reads = "GET /v1/secret/data/app, LIST /v1/aws/creds/, GET /v1/secret/data/creds, GET /v1/creds/app, GET /v1/auth/token/lookup-self, \
-            GET /v1/sys/mounts/creds/tune, GET /v1/aws/roles/token, POST /v1/auth/token/lookup-accessor, PUT /v1/identity/lookup/entity, \
-            PUT /v1/auth/approle/role/a/secret-id-accessor/lookup, GET /vault/v1/sys/seal-status";
+        let reads = "GET /v1/secret/data/app, LIST /v1/aws/creds/, GET /v1/secret/data/creds, GET \
+                     /v1/creds/app, GET /v1/auth/token/lookup-self, GET \
+                     /v1/sys/mounts/creds/tune, GET /v1/aws/roles/token, POST \
+                     /v1/auth/token/lookup-accessor, PUT /v1/identity/lookup/entity, PUT \
+                     /v1/auth/approle/role/a/secret-id-accessor/lookup, GET \
+                     /vault/v1/sys/seal-status";
         assert_all(Service::Vault, Verdict::Read, reads);
-        let credentials = "GET /v1/db/creds/ro, GET /v1/team/data/creds/ro, HEAD /v1/aws/sts/a, GET /v1/db/%63reds%2Fro, GET /v1/db/creds/ro/, \
-            GET /v1/gcp/roleset/a/key, GET /v1/gcp/static-account/a/token, GET /v1/ad/rotate-root, GET /v1/identity/oidc/token/a, \
-            GET /v1/team/sys/raw/core, GET /v1/transit/export/signing-key/a";
+        let credentials = "GET /v1/db/creds/ro, GET /v1/team/data/creds/ro, HEAD /v1/aws/sts/a, \
+                           GET /v1/db/%63reds%2Fro, GET /v1/db/creds/ro/, GET \
+                           /v1/gcp/roleset/a/key, GET /v1/gcp/static-account/a/token, GET \
+                           /v1/ad/rotate-root, GET /v1/identity/oidc/token/a, GET \
+                           /v1/team/sys/raw/core, GET /v1/transit/export/signing-key/a";
         assert_all(Service::Vault, Verdict::Credential, credentials);
-        let writes = "PUT /v1/secret/auth/token/lookup, PUT /v1/secret/v1/auth/token/lookup, POST /v1/auth/token/create, DELETE /v1/secret/a, \
-            PUT /v1/auth/ldap/groups/role/a/secret-id/lookup, GET /v1/sys/%2e%2e/db/creds/ro, GET /v1//db/creds/ro, GET /ui";
+        let writes = "PUT /v1/secret/auth/token/lookup, PUT /v1/secret/v1/auth/token/lookup, POST \
+                      /v1/auth/token/create, DELETE /v1/secret/a, PUT \
+                      /v1/auth/ldap/groups/role/a/secret-id/lookup, GET \
+                      /v1/sys/%2e%2e/db/creds/ro, GET /v1//db/creds/ro, GET /ui";
         assert_all(Service::Vault, Verdict::Write, writes);
-        assert_eq!(verdict(Service::Vault, "GET /v1/secret/a", ("X-Vault-Wrap-TTL", "5m"), ""), Verdict::Write);
+        assert_eq!(
+            verdict(
+                Service::Vault,
+                "GET /v1/secret/a",
+                ("X-Vault-Wrap-TTL", "5m"),
+                ""
+            ),
+            Verdict::Write
+        );
     }
 
     #[test]
     fn kubernetes_runs_dry_but_connects_to_nothing() {
-        let reads = "GET /version, GET /apis, GET /openapi/v3/apis/apps/v1?hash=1, GET /api/v1/namespaces/proxy/services/proxy, \
-            GET /api/v1/namespaces/a/pods/b/log, PATCH /apis/apps/v1/namespaces/a/deployments/b?dryRun=All&force=true, \
-            POST /api/v1/namespaces?dryRun=All, POST /apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
+        let reads = "GET /version, GET /apis, GET /openapi/v3/apis/apps/v1?hash=1, GET \
+                     /api/v1/namespaces/proxy/services/proxy, GET \
+                     /api/v1/namespaces/a/pods/b/log, PATCH \
+                     /apis/apps/v1/namespaces/a/deployments/b?dryRun=All&force=true, POST \
+                     /api/v1/namespaces?dryRun=All, POST \
+                     /apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
         assert_all(Service::Kubernetes, Verdict::Read, reads);
-        let writes = "GET /api/v1/namespaces/a/pods/b/exec?command=rm, GET /api/v1/nodes/a/proxy/run, GET /api/v1/nodes/a%2Fproxy, \
-            GET /api/v1/watch/namespaces/a/services/b/proxy, GET /api/v1/proxy/nodes/a, GET /k8s/clusters/a/api/v1/nodes/a/proxy, \
-            POST /api/v1/namespaces/a/pods/b/proxy?dryRun=All, POST /api/v1/namespaces/a/serviceaccounts/b/token?dryRun=All, \
-            DELETE /api/v1/namespaces/a?dryRun=All, POST /api/v1/namespaces, POST /api/v1/namespaces?dryrun=All, POST /api/v1/namespaces?a=dryRun=All, \
-            POST /api/v1/namespaces?a=;&dryRun=All, POST /version?dryRun=All";
+        let writes = "GET /api/v1/namespaces/a/pods/b/exec?command=rm, GET \
+                      /api/v1/nodes/a/proxy/run, GET /api/v1/nodes/a%2Fproxy, GET \
+                      /api/v1/watch/namespaces/a/services/b/proxy, GET /api/v1/proxy/nodes/a, GET \
+                      /k8s/clusters/a/api/v1/nodes/a/proxy, POST \
+                      /api/v1/namespaces/a/pods/b/proxy?dryRun=All, POST \
+                      /api/v1/namespaces/a/serviceaccounts/b/token?dryRun=All, DELETE \
+                      /api/v1/namespaces/a?dryRun=All, POST /api/v1/namespaces, POST \
+                      /api/v1/namespaces?dryrun=All, POST /api/v1/namespaces?a=dryRun=All, POST \
+                      /api/v1/namespaces?a=;&dryRun=All, POST /version?dryRun=All";
         assert_all(Service::Kubernetes, Verdict::Write, writes);
     }
 
@@ -243,8 +380,18 @@ mod tests {
     fn only_a_graphql_query_is_a_read() {
         let post = |line, kind, body| verdict(Service::Github, line, ("Content-Type", kind), body);
         let query = r#"{"query": "query($a: String!) {search(query: $a) {clientMutationId}}", "variables": {"a": "mutation"}}"#;
-        assert_eq!(post("POST /graphql", "application/json", query), Verdict::Read);
-        assert_eq!(post("POST /api/graphql", "application/json; charset=UTF-8", query), Verdict::Read);
+        assert_eq!(
+            post("POST /graphql", "application/json", query),
+            Verdict::Read
+        );
+        assert_eq!(
+            post(
+                "POST /api/graphql",
+                "application/json; charset=UTF-8",
+                query
+            ),
+            Verdict::Read
+        );
         for body in [
             r#"{"query": "mutation {a}"}"#,
             r#"{"query": "query A {a} \u006dutation B {b}", "operationName": "B"}"#,
@@ -252,20 +399,51 @@ mod tests {
             r#"{"query": "{a}", "Query": "mutation {a}"}"#,
             r#"["{a}", {"query": "mutation {a}"}, null]"#,
         ] {
-            assert_eq!(post("POST /graphql", "application/json", body), Verdict::Write, "{body}");
+            assert_eq!(
+                post("POST /graphql", "application/json", body),
+                Verdict::Write,
+                "{body}"
+            );
         }
-        assert_eq!(post("POST /graphql", "application/x-www-form-urlencoded", query), Verdict::Write);
-        for line in ["POST /graphql?query=mutation", "GET /graphql?query=mutation", "POST /repos/a/graphql"] {
-            assert_eq!(post(line, "application/json", query), Verdict::Write, "{line}");
+        assert_eq!(
+            post("POST /graphql", "application/x-www-form-urlencoded", query),
+            Verdict::Write
+        );
+        for line in [
+            "POST /graphql?query=mutation",
+            "GET /graphql?query=mutation",
+            "POST /repos/a/graphql",
+        ] {
+            assert_eq!(
+                post(line, "application/json", query),
+                Verdict::Write,
+                "{line}"
+            );
         }
     }
 
     #[test]
     fn validation_is_a_read_and_keys_are_credentials() {
-        assert_all(Service::Datadog, Verdict::Read, "POST /api/v1/monitor/validate, POST /api/v1/monitor/1/validate, GET /api/v2/api_keys");
-        assert_all(Service::Datadog, Verdict::Credential, "GET /api/v1/api_key, GET /api/v2/current_user/application_keys/1");
-        assert_all(Service::Datadog, Verdict::Write, "POST /api/v1/monitor, PUT /api/v1/monitor/validate");
-        assert_all(Service::Cloudflare, Verdict::Credential, "GET /client/v4/accounts/1/cfd_tunnel/2/token");
+        assert_all(
+            Service::Datadog,
+            Verdict::Read,
+            "POST /api/v1/monitor/validate, POST /api/v1/monitor/1/validate, GET /api/v2/api_keys",
+        );
+        assert_all(
+            Service::Datadog,
+            Verdict::Credential,
+            "GET /api/v1/api_key, GET /api/v2/current_user/application_keys/1",
+        );
+        assert_all(
+            Service::Datadog,
+            Verdict::Write,
+            "POST /api/v1/monitor, PUT /api/v1/monitor/validate",
+        );
+        assert_all(
+            Service::Cloudflare,
+            Verdict::Credential,
+            "GET /client/v4/accounts/1/cfd_tunnel/2/token",
+        );
         assert_all(Service::Cloudflare, Verdict::Read, "GET /client/v4/zones");
     }
 }

@@ -15,13 +15,25 @@ const MAX_ENTRIES: usize = 256;
 #[serde(deny_unknown_fields)]
 pub struct Capabilities {
     /// Directories.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty", deserialize_with = "bounded")]
+    #[serde(
+        default,
+        skip_serializing_if = "BTreeSet::is_empty",
+        deserialize_with = "bounded"
+    )]
     pub fs: BTreeSet<FileGrant>,
     /// Hosts.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty", deserialize_with = "bounded")]
+    #[serde(
+        default,
+        skip_serializing_if = "BTreeSet::is_empty",
+        deserialize_with = "bounded"
+    )]
     pub net: BTreeSet<Host>,
     /// Environment variables.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty", deserialize_with = "bounded")]
+    #[serde(
+        default,
+        skip_serializing_if = "BTreeSet::is_empty",
+        deserialize_with = "bounded"
+    )]
     pub env: BTreeSet<Variable>,
     /// The real time.
     #[serde(default, skip_serializing_if = "is_false")]
@@ -30,16 +42,28 @@ pub struct Capabilities {
     #[serde(default, skip_serializing_if = "is_false")]
     pub random: bool,
     /// Requests that count as reads.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty", deserialize_with = "bounded")]
+    #[serde(
+        default,
+        skip_serializing_if = "BTreeSet::is_empty",
+        deserialize_with = "bounded"
+    )]
     pub reads: BTreeSet<ReadRule>,
     /// Proxies.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty", deserialize_with = "bounded")]
+    #[serde(
+        default,
+        skip_serializing_if = "BTreeSet::is_empty",
+        deserialize_with = "bounded"
+    )]
     pub proxies: BTreeSet<Host>,
     /// Whether pravo reads a kubeconfig for the provider.
     #[serde(default, skip_serializing_if = "is_false")]
     pub kubeconfig: bool,
     /// Kubernetes clusters.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty", deserialize_with = "bounded")]
+    #[serde(
+        default,
+        skip_serializing_if = "BTreeSet::is_empty",
+        deserialize_with = "bounded"
+    )]
     pub clusters: BTreeSet<Cluster>,
 }
 
@@ -49,7 +73,9 @@ pub type Needs = Capabilities;
 /// What the operator approved, or what one instance may do.
 pub type Grants = Capabilities;
 
-pub(super) fn bounded<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Ord>(deserializer: D) -> Result<BTreeSet<T>, D::Error> {
+pub(super) fn bounded<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Ord>(
+    deserializer: D,
+) -> Result<BTreeSet<T>, D::Error> {
     struct Entries<T>(std::marker::PhantomData<T>);
     impl<'de, T: Deserialize<'de> + Ord> serde::de::Visitor<'de> for Entries<T> {
         type Value = BTreeSet<T>;
@@ -58,11 +84,16 @@ pub(super) fn bounded<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Or
             f.write_str("a list of capabilities")
         }
 
-        fn visit_seq<A: serde::de::SeqAccess<'de>>(self, mut sequence: A) -> Result<BTreeSet<T>, A::Error> {
+        fn visit_seq<A: serde::de::SeqAccess<'de>>(
+            self,
+            mut sequence: A,
+        ) -> Result<BTreeSet<T>, A::Error> {
             let mut entries = BTreeSet::new();
             while let Some(entry) = sequence.next_element()? {
                 if entries.len() >= MAX_ENTRIES {
-                    return Err(serde::de::Error::custom(format!("a list of capabilities can have at most {MAX_ENTRIES} entries")));
+                    return Err(serde::de::Error::custom(format!(
+                        "a list of capabilities can have at most {MAX_ENTRIES} entries"
+                    )));
                 }
                 entries.insert(entry);
             }
@@ -88,8 +119,20 @@ impl Capabilities {
         let reads = self.reads.iter().cloned().map(Capability::Read);
         let proxies = self.proxies.iter().cloned().map(Capability::Proxy);
         let kubeconfig = self.kubeconfig.then_some(Capability::Kubeconfig);
-        let clusters = self.clusters.iter().cloned().map(Box::new).map(Capability::Cluster);
-        fs.chain(net).chain(env).chain(clock).chain(random).chain(reads).chain(proxies).chain(kubeconfig).chain(clusters)
+        let clusters = self
+            .clusters
+            .iter()
+            .cloned()
+            .map(Box::new)
+            .map(Capability::Cluster);
+        fs.chain(net)
+            .chain(env)
+            .chain(clock)
+            .chain(random)
+            .chain(reads)
+            .chain(proxies)
+            .chain(kubeconfig)
+            .chain(clusters)
     }
 
     /// Adds a capability.
@@ -125,7 +168,9 @@ impl Capabilities {
     /// The capabilities that `approved` does not cover, and that therefore still need approval.
     #[must_use]
     pub fn beyond(&self, approved: &Grants) -> Capabilities {
-        self.iter().filter(|capability| !approved.covers(capability)).collect()
+        self.iter()
+            .filter(|capability| !approved.covers(capability))
+            .collect()
     }
 
     /// Checks that a component's `needs` declare every wildcard among these hosts.
@@ -133,7 +178,9 @@ impl Capabilities {
     /// # Errors
     /// The first wildcard that they do not declare.
     pub fn check_wildcards(&self, needs: &Needs) -> Result<(), CapabilityError> {
-        let unstated = self.net.iter().find(|host| host.is_wildcard() && !needs.net.iter().any(|stated| stated.includes(host)));
+        let unstated = self.net.iter().find(|host| {
+            host.is_wildcard() && !needs.net.iter().any(|stated| stated.includes(host))
+        });
         unstated.map_or(Ok(()), |host| {
             Err(CapabilityError::new(
                 "host for this provider",
@@ -153,7 +200,9 @@ impl Capabilities {
 impl FromIterator<Capability> for Capabilities {
     fn from_iter<I: IntoIterator<Item = Capability>>(capabilities: I) -> Self {
         let mut set = Self::default();
-        capabilities.into_iter().for_each(|capability| set.insert(capability));
+        capabilities
+            .into_iter()
+            .for_each(|capability| set.insert(capability));
         set
     }
 }
@@ -182,11 +231,17 @@ mod tests {
 
     #[test]
     fn equal_sets_have_equal_texts() {
-        let one = set(r#"{"fs":[{"path":"./b/","access":"read"},{"path":"a","access":"write"}],"net":["B","a:1"],"clock":true}"#);
-        let other =
-            set(r#"{"clock":true,"net":["a:1","b"],"fs":[{"path":"a","access":"write"},{"path":"b","access":"read"},{"path":"b","access":"read"}]}"#);
+        let one = set(
+            r#"{"fs":[{"path":"./b/","access":"read"},{"path":"a","access":"write"}],"net":["B","a:1"],"clock":true}"#,
+        );
+        let other = set(
+            r#"{"clock":true,"net":["a:1","b"],"fs":[{"path":"a","access":"write"},{"path":"b","access":"read"},{"path":"b","access":"read"}]}"#,
+        );
         assert_eq!(one, other);
-        assert_eq!(one.to_string(), "fs write on a, fs read on b, net a:1, net b, clock");
+        assert_eq!(
+            one.to_string(),
+            "fs write on a, fs read on b, net a:1, net b, clock"
+        );
         assert_eq!(
             serde_json::to_string(&one).unwrap(),
             r#"{"fs":[{"path":"a","access":"write"},{"path":"b","access":"read"}],"net":["a:1","b"],"clock":true}"#
@@ -205,11 +260,16 @@ mod tests {
             "3",
             "{",
         ] {
-            assert!(serde_json::from_str::<Capabilities>(json).is_err(), "{json}");
+            assert!(
+                serde_json::from_str::<Capabilities>(json).is_err(),
+                "{json}"
+            );
             assert!(Allow::parse(json).is_err(), "{json}");
         }
         let many: Vec<String> = (0..300).map(|i| format!("\"H{i}\"")).collect();
-        let error = serde_json::from_str::<Capabilities>(&format!(r#"{{"net":[{}]}}"#, many.join(","))).unwrap_err();
+        let error =
+            serde_json::from_str::<Capabilities>(&format!(r#"{{"net":[{}]}}"#, many.join(",")))
+                .unwrap_err();
         assert!(error.to_string().contains("at most 256"), "{error}");
     }
 
@@ -219,8 +279,14 @@ mod tests {
         let asked = set(
             r#"{"fs":[{"path":"logs","access":"read"},{"path":"/etc","access":"read"}],"net":["a.b:443","c.d"],"env":["T"],"random":true,"clock":true}"#,
         );
-        assert_eq!(asked.beyond(&approved).to_string(), "fs read on /etc, net c.d, env T, clock");
+        assert_eq!(
+            asked.beyond(&approved).to_string(),
+            "fs read on /etc, net c.d, env T, clock"
+        );
         assert!(approved.beyond(&approved).is_empty());
-        assert_eq!(asked.union(&approved).beyond(&asked).to_string(), "fs write on the root directory, net a.b");
+        assert_eq!(
+            asked.union(&approved).beyond(&asked).to_string(),
+            "fs write on the root directory, net a.b"
+        );
     }
 }

@@ -1,7 +1,8 @@
 //! Hosts that a provider's configuration names.
 //!
-//! A grant with `host: {setting: "url"}` is a *template*, and allows nothing by itself. `pravo init` evaluates the setting, asks about the
-//! host that it names, and stores that in the lock file as a *pin*. When the provider is configured, the template becomes an ordinary grant
+//! A grant with `host: {setting: "url"}` is a *template*, and allows nothing by itself.
+//! `pravo init` evaluates the setting, asks about the host that it names, and stores that in the
+//! lock file as a *pin*. When the provider is configured, the template becomes an ordinary grant
 //! for the configured host, provided that it is pinned.
 
 use std::collections::BTreeSet;
@@ -21,7 +22,8 @@ const MAX_HOSTS: usize = 32;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HostSetting {
-    /// The attribute, with dots for nested ones. It holds a URL, a host with or without a port, or a list of those.
+    /// The attribute, with dots for nested ones. It holds a URL, a host with or without a port, or
+    /// a list of those.
     setting: String,
     /// The value to use if it is not set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -55,20 +57,43 @@ pub enum SettingError {
 impl HostSetting {
     /// The attributes that it reads, with dots for nested ones.
     pub fn attributes(&self) -> impl Iterator<Item = &str> {
-        [&self.setting].into_iter().chain(&self.port_setting).map(String::as_str)
+        [&self.setting]
+            .into_iter()
+            .chain(&self.port_setting)
+            .map(String::as_str)
     }
 
     /// The value that it assumes if one of its attributes is not set.
     pub fn default_of(&self, attribute: &str) -> Option<String> {
-        if attribute == self.setting { self.default.clone() } else { self.default_port.map(|port| port.to_string()) }
+        if attribute == self.setting {
+            self.default.clone()
+        } else {
+            self.default_port.map(|port| port.to_string())
+        }
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
-        let is_name = |name: &str| !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
-        if !self.attributes().all(|path| path.len() <= 256 && path.split('.').all(is_name)) {
-            return Err("a setting is the name of an attribute of the provider, such as \"url\" or \"server.address\"".to_owned());
+        let is_name = |name: &str| {
+            !name.is_empty()
+                && name
+                    .bytes()
+                    .all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte))
+        };
+        if !self
+            .attributes()
+            .all(|path| path.len() <= 256 && path.split('.').all(is_name))
+        {
+            return Err(
+                "a setting is the name of an attribute of the provider, such as \"url\" or \
+                 \"server.address\""
+                    .to_owned(),
+            );
         }
-        self.default.iter().try_for_each(|text| self.parse(text, None).map(drop).map_err(|reason| format!("its default is not valid: {reason}")))
+        self.default.iter().try_for_each(|text| {
+            self.parse(text, None)
+                .map(drop)
+                .map_err(|reason| format!("its default is not valid: {reason}"))
+        })
     }
 
     fn invalid(&self, reason: impl Into<String>) -> SettingError {
@@ -76,39 +101,65 @@ impl HostSetting {
     }
 
     fn configured_port(&self, config: &Value) -> Result<Option<NonZeroU16>, SettingError> {
-        let Some(path) = &self.port_setting else { return Ok(None) };
+        let Some(path) = &self.port_setting else {
+            return Ok(None);
+        };
         let port = match values(config, path)?.as_slice() {
             [] => return Ok(None),
-            [Value::Number(number)] => number.as_i64().and_then(|number| NonZeroU16::new(number.try_into().ok()?)),
+            [Value::Number(number)] => number
+                .as_i64()
+                .and_then(|number| NonZeroU16::new(number.try_into().ok()?)),
             [Value::String(digits)] => digits.parse().ok(),
             _ => None,
         };
-        port.map(Some).ok_or_else(|| self.invalid(format!("{path} must be a number from 1 to 65535")))
+        port.map(Some)
+            .ok_or_else(|| self.invalid(format!("{path} must be a number from 1 to 65535")))
     }
 
     /// The scheme in lower case, if there is one, and the host.
-    fn parse(&self, text: &str, configured_port: Option<NonZeroU16>) -> Result<(Option<String>, Host), &'static str> {
-        let (scheme, rest) = text.trim().split_once("://").map_or((None, text.trim()), |(scheme, rest)| (Some(scheme.to_ascii_lowercase()), rest));
+    fn parse(
+        &self,
+        text: &str,
+        configured_port: Option<NonZeroU16>,
+    ) -> Result<(Option<String>, Host), &'static str> {
+        let (scheme, rest) = text
+            .trim()
+            .split_once("://")
+            .map_or((None, text.trim()), |(scheme, rest)| {
+                (Some(scheme.to_ascii_lowercase()), rest)
+            });
         let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
         // If a password contains a slash, what looks like the host is a part of the login.
         if path.contains('@') {
-            return Err("it has an @ after the host; percent-encode it, and any / ? or # in a password");
+            return Err(
+                "it has an @ after the host; percent-encode it, and any / ? or # in a password",
+            );
         }
         let host = authority.rsplit('@').next().unwrap_or(authority);
-        let host = host.parse().or_else(|_| format!("[{host}]").parse()).ok().filter(|host: &Host| !host.is_wildcard());
+        let host = host
+            .parse()
+            .or_else(|_| format!("[{host}]").parse())
+            .ok()
+            .filter(|host: &Host| !host.is_wildcard());
         let host = host.ok_or("write a URL, a host name, or host:port")?;
         let usual_port = match scheme.as_deref() {
             Some("https") => Some(443),
             Some("http") => Some(80),
             _ => self.default_port.map(NonZeroU16::get),
         };
-        let port = host.port().or(configured_port.map(NonZeroU16::get)).or(usual_port);
+        let port = host
+            .port()
+            .or(configured_port.map(NonZeroU16::get))
+            .or(usual_port);
         Ok((scheme, host.with_port(port)))
     }
 
     /// The pins for a configuration, on the terms of the template.
     fn pins(&self, terms: &Terms, config: &Value) -> Result<Vec<Host>, SettingError> {
-        let (port, found) = (self.configured_port(config)?, values(config, &self.setting)?);
+        let (port, found) = (
+            self.configured_port(config)?,
+            values(config, &self.setting)?,
+        );
         if found.len() > MAX_HOSTS {
             return Err(self.invalid(format!("it lists more than {MAX_HOSTS} hosts")));
         }
@@ -116,12 +167,23 @@ impl HostSetting {
         let texts = texts.ok_or_else(|| self.invalid("it is not a string"))?;
         let default = self.default.as_deref().filter(|_| texts.is_empty());
         let pin = |text: &str| {
-            let (scheme, host) = self.parse(text, port).map_err(|reason| self.invalid(reason))?;
-            let is_plain = scheme.map_or(terms.plain_http && host.is_loopback(), |scheme| scheme == "http");
-            // Services that users host themselves mostly have private addresses, and the approval says so.
+            let (scheme, host) = self
+                .parse(text, port)
+                .map_err(|reason| self.invalid(reason))?;
+            let is_plain = scheme.map_or(terms.plain_http && host.is_loopback(), |scheme| {
+                scheme == "http"
+            });
+            // Services that users host themselves mostly have private addresses, and the approval
+            // says so.
             let private = terms.private || default.is_none() || host.is_loopback();
-            let pin = host.with_terms(Terms { private, plain_http: is_plain && terms.has_credential() && !terms.tcp, ..terms.clone() });
-            pin.address().map_or(Ok(()), |address| pin.check_address(address, true)).map_err(|denial| self.invalid(denial.to_string()))?;
+            let pin = host.with_terms(Terms {
+                private,
+                plain_http: is_plain && terms.has_credential() && !terms.tcp,
+                ..terms.clone()
+            });
+            pin.address()
+                .map_or(Ok(()), |address| pin.check_address(address, true))
+                .map_err(|denial| self.invalid(denial.to_string()))?;
             pin.check_terms().map_err(|reason| self.invalid(reason))?;
             Ok(pin)
         };
@@ -133,8 +195,18 @@ impl HostSetting {
 fn values<'v>(config: &'v Value, path: &str) -> Result<Vec<&'v Value>, SettingError> {
     let mut found = vec![config];
     for name in path.split('.') {
-        let member = |value: &'v Value| if value.is_unknown() { value } else { value.attribute(name) };
-        found = found.into_iter().map(member).flat_map(|value| value.as_list().unwrap_or(std::slice::from_ref(value))).collect();
+        let member = |value: &'v Value| {
+            if value.is_unknown() {
+                value
+            } else {
+                value.attribute(name)
+            }
+        };
+        found = found
+            .into_iter()
+            .map(member)
+            .flat_map(|value| value.as_list().unwrap_or(std::slice::from_ref(value)))
+            .collect();
     }
     if found.iter().any(|value| value.is_unknown()) {
         return Err(SettingError::Unknown(path.to_owned()));
@@ -163,7 +235,11 @@ impl Host {
 
     /// Whether it is a pin that this template can lead to.
     pub fn is_pin_of(&self, template: &Host) -> bool {
-        let common = |host: &Host| Terms { private: false, plain_http: false, ..host.terms().clone() };
+        let common = |host: &Host| Terms {
+            private: false,
+            plain_http: false,
+            ..host.terms().clone()
+        };
         self.is_pin() && template.is_template() && common(self) == common(template)
     }
 }
@@ -173,8 +249,15 @@ impl Grants {
     /// The pins that these templates need for a configuration.
     pub fn pins_for(&self, config: &Value) -> Result<BTreeSet<Host>, SettingError> {
         let mut pins = BTreeSet::new();
-        for terms in self.net.iter().filter(|host| host.is_template()).map(Host::terms) {
-            let Some(setting) = &terms.setting else { continue };
+        for terms in self
+            .net
+            .iter()
+            .filter(|host| host.is_template())
+            .map(Host::terms)
+        {
+            let Some(setting) = &terms.setting else {
+                continue;
+            };
             pins.extend(setting.pins(terms, config)?);
         }
         Ok(pins)
@@ -187,7 +270,10 @@ impl Grants {
             if !self.net.iter().any(|approved| approved.covers(pin)) {
                 return Err(SettingError::NotApproved(pin.clone()));
             }
-            grants.net.insert(pin.with_terms(Terms { setting: None, ..pin.terms().clone() }));
+            grants.net.insert(pin.with_terms(Terms {
+                setting: None,
+                ..pin.terms().clone()
+            }));
         }
         if !pins.is_empty() {
             grants.check_repeated_hosts()?;
@@ -203,12 +289,22 @@ mod tests {
     const TOKEN: &str = r#""credential": {"bearer": {"env": "T"}}"#;
 
     fn template(setting: &str, terms: &str) -> Grants {
-        serde_json::from_str(&format!(r#"{{"net": [{{"host": {{"setting": "url"{setting}}}, {terms}}}]}}"#)).unwrap()
+        serde_json::from_str(&format!(
+            r#"{{"net": [{{"host": {{"setting": "url"{setting}}}, {terms}}}]}}"#
+        ))
+        .unwrap()
     }
 
     fn pinned(grants: &Grants, config: &Value) -> String {
-        let shown = |pins: BTreeSet<Host>| pins.iter().map(Host::authority).collect::<Vec<_>>().join(" ");
-        grants.pins_for(config).map_or_else(|error| error.to_string(), shown)
+        let shown = |pins: BTreeSet<Host>| {
+            pins.iter()
+                .map(Host::authority)
+                .collect::<Vec<_>>()
+                .join(" ")
+        };
+        grants
+            .pins_for(config)
+            .map_or_else(|error| error.to_string(), shown)
     }
 
     fn url(value: impl Into<Value>) -> Value {
@@ -220,7 +316,10 @@ mod tests {
         let grants = template(r#", "default": "https://api.example.com""#, TOKEN);
         for (value, expected) in [
             ("HTTPS://Git.example/api/v1?a=b".into(), "git.example:443"),
-            ("https://me:secret@git.example:3000".into(), "git.example:3000"),
+            (
+                "https://me:secret@git.example:3000".into(),
+                "git.example:3000",
+            ),
             ("http://localhost:3000/".into(), "localhost:3000"),
             ("git.example".into(), "git.example"),
             ("::1".into(), "[::1]"),
@@ -243,26 +342,54 @@ mod tests {
             (Value::Unknown, "not known yet"),
         ] {
             let message = pinned(&template("", TOKEN), &url(value));
-            assert!(message.contains(reason) && !message.contains("secret"), "{message}");
+            assert!(
+                message.contains(reason) && !message.contains("secret"),
+                "{message}"
+            );
         }
     }
 
     #[test]
     fn the_port_may_have_its_own_setting() {
-        let grants = template(r#", "port_setting": "port", "default_port": 5432"#, r#""tcp": true"#);
-        let with_port = |port| Value::object([("url", "db".into()), ("port", Value::integer(port))]);
-        assert_eq!([url("postgres://me@db/app"), with_port(6432)].map(|config| pinned(&grants, &config)), ["db:5432", "db:6432"]);
+        let grants = template(
+            r#", "port_setting": "port", "default_port": 5432"#,
+            r#""tcp": true"#,
+        );
+        let with_port =
+            |port| Value::object([("url", "db".into()), ("port", Value::integer(port))]);
+        assert_eq!(
+            [url("postgres://me@db/app"), with_port(6432)].map(|config| pinned(&grants, &config)),
+            ["db:5432", "db:6432"]
+        );
         assert!(pinned(&grants, &with_port(70_000)).contains("port must be a number"));
     }
 
     #[test]
     fn only_the_configured_host_is_granted_and_only_if_it_is_pinned() {
         let mut grants = template("", TOKEN);
-        let reaches = |grants: &Grants, host: &str| grants.grant_for(&host.parse().unwrap()).is_ok();
-        assert!(matches!(grants.configured(&url("https://a")), Err(SettingError::NotApproved(_))));
-        grants.net.extend(grants.pins_for(&url(Value::List(vec!["https://a".into(), "https://b".into()]))).unwrap());
-        assert_eq!(serde_json::from_value::<Grants>(serde_json::to_value(&grants).unwrap()).unwrap(), grants);
+        let reaches =
+            |grants: &Grants, host: &str| grants.grant_for(&host.parse().unwrap()).is_ok();
+        assert!(matches!(
+            grants.configured(&url("https://a")),
+            Err(SettingError::NotApproved(_))
+        ));
+        grants.net.extend(
+            grants
+                .pins_for(&url(Value::List(vec![
+                    "https://a".into(),
+                    "https://b".into(),
+                ])))
+                .unwrap(),
+        );
+        assert_eq!(
+            serde_json::from_value::<Grants>(serde_json::to_value(&grants).unwrap()).unwrap(),
+            grants
+        );
         let configured = grants.configured(&url("https://a")).unwrap();
-        assert!(reaches(&configured, "a:443") && !reaches(&configured, "b:443") && !reaches(&grants, "a:443"));
+        assert!(
+            reaches(&configured, "a:443")
+                && !reaches(&configured, "b:443")
+                && !reaches(&grants, "a:443")
+        );
     }
 }

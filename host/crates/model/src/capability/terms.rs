@@ -28,9 +28,14 @@ pub struct Terms {
     pub rate: Option<NonZeroU32>,
     /// The credential, if it is of a kind that [`Credential`] lacks.
     #[doc(hidden)]
-    #[serde(rename = "credential", skip_deserializing, skip_serializing_if = "Option::is_none")]
+    #[serde(
+        rename = "credential",
+        skip_deserializing,
+        skip_serializing_if = "Option::is_none"
+    )]
     pub extended: Option<ExtendedCredential>,
-    /// Whether the credential may be sent without TLS. The host must be on the loopback interface, so this implies `private`.
+    /// Whether the credential may be sent without TLS. The host must be on the loopback interface,
+    /// so this implies `private`.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "super::is_false")]
     pub plain_http: bool,
@@ -53,7 +58,10 @@ impl Terms {
     /// Like [`Terms::sources`], without that of the authority.
     #[doc(hidden)]
     pub fn credential_sources(&self) -> impl Iterator<Item = &SecretSource> {
-        self.credential.iter().flat_map(Credential::sources).chain(self.extended.iter().flat_map(ExtendedCredential::sources))
+        self.credential
+            .iter()
+            .flat_map(Credential::sources)
+            .chain(self.extended.iter().flat_map(ExtendedCredential::sources))
     }
 
     /// Whether it has a credential of any kind.
@@ -65,17 +73,30 @@ impl Terms {
     /// The login of a Terraform provider, if that is its credential.
     #[doc(hidden)]
     pub fn provider_login(&self) -> Option<&ProviderLogin> {
-        if let Some(ExtendedCredential::Provider(login)) = &self.extended { Some(login) } else { None }
+        if let Some(ExtendedCredential::Provider(login)) = &self.extended {
+            Some(login)
+        } else {
+            None
+        }
     }
 
     /// Parses the fields of a grant other than `host`.
     pub(super) fn parse(mut fields: Map<String, Value>) -> Result<Self, String> {
-        let extended = fields.get("credential").map(ExtendedCredential::parse).transpose()?.flatten();
+        let extended = fields
+            .get("credential")
+            .map(ExtendedCredential::parse)
+            .transpose()?
+            .flatten();
         if extended.is_some() {
             fields.remove("credential");
         }
-        let terms: Self = serde_json::from_value(fields.into()).map_err(|error| error.to_string())?;
-        Ok(Self { extended, private: terms.private || terms.plain_http, ..terms })
+        let terms: Self =
+            serde_json::from_value(fields.into()).map_err(|error| error.to_string())?;
+        Ok(Self {
+            extended,
+            private: terms.private || terms.plain_http,
+            ..terms
+        })
     }
 
     /// Whether these terms allow everything that `other` does.
@@ -84,7 +105,8 @@ impl Terms {
             && (self.private || !other.private)
             && (self.plain_http || !other.plain_http)
             && (other.authority.is_none() || other.authority == self.authority)
-            && (!other.has_credential() || (self.has_credential_of(other) && other.authority == self.authority))
+            && (!other.has_credential()
+                || (self.has_credential_of(other) && other.authority == self.authority))
     }
 
     pub(super) fn has_credential_of(&self, other: &Self) -> bool {
@@ -96,11 +118,16 @@ impl Terms {
         let header = |name: &str| format!("the header {:?}", name.to_ascii_lowercase());
         match (&self.credential, &self.extended) {
             (None, None) => BTreeSet::new(),
-            // Next to a credential from `$allow`, it only brings its service's rules and TLS settings.
-            (_, Some(ExtendedCredential::Provider(_))) => ["the provider's login".to_owned()].into(),
+            // Next to a credential from `$allow`, it only brings its service's rules and TLS
+            // settings.
+            (_, Some(ExtendedCredential::Provider(_))) => {
+                ["the provider's login".to_owned()].into()
+            }
             (Some(Credential::Tls { .. }), _) => ["the client certificate".to_owned()].into(),
             (Some(Credential::Header { name, .. }), _) => [header(name)].into(),
-            (_, Some(ExtendedCredential::Headers(headers))) => headers.keys().map(|name| header(name)).collect(),
+            (_, Some(ExtendedCredential::Headers(headers))) => {
+                headers.keys().map(|name| header(name)).collect()
+            }
             _ => [header("authorization")].into(),
         }
     }
@@ -118,8 +145,16 @@ impl fmt::Display for Terms {
         if let Some(authority) = &self.authority {
             write!(f, " trusting the authority from {authority}")?;
         }
-        self.credential.iter().try_for_each(|credential| write!(f, " with {credential}"))?;
-        self.extended.iter().try_for_each(|credential| write!(f, " with {credential}"))?;
-        if self.plain_http { f.write_str(", also over plain HTTP") } else { Ok(()) }
+        self.credential
+            .iter()
+            .try_for_each(|credential| write!(f, " with {credential}"))?;
+        self.extended
+            .iter()
+            .try_for_each(|credential| write!(f, " with {credential}"))?;
+        if self.plain_http {
+            f.write_str(", also over plain HTTP")
+        } else {
+            Ok(())
+        }
     }
 }

@@ -3,7 +3,9 @@
 use pravo_diag::{Diagnostic, SourceMap, Span};
 
 use super::{Event, Progress, Settings, Specification};
-use crate::front_end::{self, Batch, Conversation, Inputs, Locator, Outputs, Purpose, ReplaceTrigger};
+use crate::front_end::{
+    self, Batch, Conversation, Inputs, Locator, Outputs, Purpose, ReplaceTrigger,
+};
 use crate::settings::EngineSettings;
 use crate::specification::{Answer, Body, Demand, Input, Output, QuestionId};
 use crate::{Address, Dependencies, Value};
@@ -17,7 +19,10 @@ impl AsConversation {
     ///
     /// # Errors
     /// If the specification rejects the path of an output. The diagnostics come with their sources.
-    pub fn new(mut specification: Box<dyn Specification>, purpose: &Purpose) -> Result<Self, (Vec<Diagnostic>, SourceMap)> {
+    pub fn new(
+        mut specification: Box<dyn Specification>,
+        purpose: &Purpose,
+    ) -> Result<Self, (Vec<Diagnostic>, SourceMap)> {
         if purpose.demand != Demand::All {
             specification.demand(purpose.demand.clone());
         }
@@ -25,7 +30,9 @@ impl AsConversation {
             specification.makes_nothing();
         }
         for path in &purpose.outputs {
-            specification.want_output(path.as_deref()).map_err(|errors| (errors, specification.sources().clone()))?;
+            specification
+                .want_output(path.as_deref())
+                .map_err(|errors| (errors, specification.sources().clone()))?;
         }
         Ok(Self(specification))
     }
@@ -38,8 +45,15 @@ impl AsConversation {
 
 impl Conversation for AsConversation {
     fn settings(&self) -> EngineSettings {
-        let Settings { refresh, parallelism, .. } = *self.0.settings();
-        EngineSettings { refresh, parallelism }
+        let Settings {
+            refresh,
+            parallelism,
+            ..
+        } = *self.0.settings();
+        EngineSettings {
+            refresh,
+            parallelism,
+        }
     }
 
     fn sources(&self) -> &SourceMap {
@@ -54,9 +68,21 @@ impl Conversation for AsConversation {
             Event::Group(group) => front_end::Event::Group(group),
             Event::Question(question) => front_end::Event::Question(question),
         });
-        let actions = self.0.take_actions().into_iter().map(|action| front_end::Event::Action(Box::new(action)));
-        let triggers = self.0.take_replace_triggers().into_iter().map(front_end::Event::ReplaceTrigger);
-        Ok(Batch { events: triggers.chain(events).chain(actions).collect(), more, done })
+        let actions = self
+            .0
+            .take_actions()
+            .into_iter()
+            .map(|action| front_end::Event::Action(Box::new(action)));
+        let triggers = self
+            .0
+            .take_replace_triggers()
+            .into_iter()
+            .map(front_end::Event::ReplaceTrigger);
+        Ok(Batch {
+            events: triggers.chain(events).chain(actions).collect(),
+            more,
+            done,
+        })
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
@@ -118,7 +144,8 @@ impl Outputs for AsConversation {
     }
 }
 
-/// Changes the purpose of a conversation that has started. It fails, and changes nothing, only if the path of an output is malformed.
+/// Changes the purpose of a conversation that has started. It fails, and changes nothing, only if
+/// the path of an output is malformed.
 type SetPurpose<C> = fn(&mut C, &Purpose) -> Result<(), Vec<Diagnostic>>;
 
 /// Offers a conversation to callers of the released trait.
@@ -139,16 +166,29 @@ impl<C: Conversation> AsSpecification<C> {
     /// Wraps a conversation that has no outputs and works the same for every purpose.
     pub fn new(conversation: C, settings: Settings) -> Self {
         let (purpose, prepared, actions, triggers) = Default::default();
-        Self { conversation, settings, purpose, set_purpose: |_, _| Ok(()), not_concrete: |_| Vec::new(), prepared, actions, triggers }
+        Self {
+            conversation,
+            settings,
+            purpose,
+            set_purpose: |_, _| Ok(()),
+            not_concrete: |_| Vec::new(),
+            prepared,
+            actions,
+            triggers,
+        }
     }
 
-    /// Wraps a conversation that was started for the default purpose. The released trait declares the purpose piece by piece, and
-    /// `set_purpose` is called after each.
+    /// Wraps a conversation that was started for the default purpose. The released trait declares
+    /// the purpose piece by piece, and `set_purpose` is called after each.
     pub fn with_outputs(conversation: C, settings: Settings, set_purpose: SetPurpose<C>) -> Self
     where
         C: Outputs,
     {
-        Self { set_purpose, not_concrete: C::not_concrete, ..Self::new(conversation, settings) }
+        Self {
+            set_purpose,
+            not_concrete: C::not_concrete,
+            ..Self::new(conversation, settings)
+        }
     }
 
     fn change_purpose(&mut self, purpose: Purpose) -> Result<(), Vec<Diagnostic>> {
@@ -172,22 +212,35 @@ impl<C: Conversation> Specification for AsSpecification<C> {
             return prepared;
         }
         let Batch { events, more, done } = self.conversation.advance()?;
-        let mut progress = Progress { events: Vec::with_capacity(events.len()), more, done };
+        let mut progress = Progress {
+            events: Vec::with_capacity(events.len()),
+            more,
+            done,
+        };
         for event in events {
             match event {
-                front_end::Event::Instance(instance) => progress.events.push(Event::Instance(instance)),
+                front_end::Event::Instance(instance) => {
+                    progress.events.push(Event::Instance(instance))
+                }
                 front_end::Event::Body(body) => progress.events.push(Event::Body(body)),
                 front_end::Event::Group(group) => progress.events.push(Event::Group(group)),
-                front_end::Event::Question(question) => progress.events.push(Event::Question(question)),
+                front_end::Event::Question(question) => {
+                    progress.events.push(Event::Question(question))
+                }
                 front_end::Event::Action(action) => self.actions.push(*action),
                 front_end::Event::ReplaceTrigger(trigger) => self.triggers.push(trigger),
                 // Dropping one of these could make a plan delete an object.
-                front_end::Event::Relations(_) | front_end::Event::Rule(_) | front_end::Event::Warning(_) => {
+                front_end::Event::Relations(_)
+                | front_end::Event::Rule(_)
+                | front_end::Event::Warning(_) => {
                     let error = Diagnostic::error(
                         "specification.unsupported",
-                        "the trait Specification cannot describe Terraform's modules or a list in $from",
+                        "the trait Specification cannot describe Terraform's modules or a list in \
+                         $from",
                     );
-                    return Err(vec![error.with_help("open the root with pravo_workspace::Loader")]);
+                    return Err(vec![
+                        error.with_help("open the root with pravo_workspace::Loader"),
+                    ]);
                 }
             }
         }
@@ -220,12 +273,18 @@ impl<C: Conversation> Specification for AsSpecification<C> {
 
     fn demand(&mut self, demand: Demand) {
         // This cannot fail, because the paths of the outputs have been accepted before.
-        let _ = self.change_purpose(Purpose { demand, ..self.purpose.clone() });
+        let _ = self.change_purpose(Purpose {
+            demand,
+            ..self.purpose.clone()
+        });
     }
 
     fn makes_nothing(&mut self) {
         // This cannot fail either.
-        let _ = self.change_purpose(Purpose { inspects_only: true, ..self.purpose.clone() });
+        let _ = self.change_purpose(Purpose {
+            inspects_only: true,
+            ..self.purpose.clone()
+        });
     }
 
     fn want_output(&mut self, path: Option<&str>) -> Result<(), Vec<Diagnostic>> {
@@ -233,7 +292,13 @@ impl<C: Conversation> Specification for AsSpecification<C> {
     }
 
     fn output(&mut self, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
-        self.conversation.outputs().map_or(Ok(Output { value: Value::Null, sensitive: Vec::new() }), |outputs| outputs.output(path))
+        self.conversation.outputs().map_or(
+            Ok(Output {
+                value: Value::Null,
+                sensitive: Vec::new(),
+            }),
+            |outputs| outputs.output(path),
+        )
     }
 
     fn not_concrete(&self) -> Vec<Diagnostic> {

@@ -1,6 +1,8 @@
-//! What exists only to keep the released API working. It is re-exported from [`crate::specification`].
+//! What exists only to keep the released API working. It is re-exported from
+//! [`crate::specification`].
 //!
-//! [`Specification`] is the released form of [`Conversation`](crate::front_end::Conversation). There is an adapter in each direction.
+//! [`Specification`] is the released form of [`Conversation`](crate::front_end::Conversation).
+//! There is an adapter in each direction.
 
 mod adapters;
 #[cfg(test)]
@@ -11,7 +13,9 @@ use pravo_diag::{Diagnostic, SourceMap, Span};
 pub use self::adapters::{AsConversation, AsSpecification};
 use crate::front_end::ReplaceTrigger;
 use crate::settings::{EngineSettings, Location, RootSettings};
-use crate::specification::{Answer, Body, Demand, Group, Input, Instance, Output, Question, QuestionId, VersionConstraint};
+use crate::specification::{
+    Answer, Body, Demand, Group, Input, Instance, Output, Question, QuestionId, VersionConstraint,
+};
 pub use crate::specification::{CallSite as CallPlace, VersionConstraint as VersionWish};
 use crate::{Address, Dependencies, RefreshAge};
 
@@ -36,15 +40,28 @@ impl Default for Settings {
 
 #[doc(hidden)]
 impl From<EngineSettings> for Settings {
-    fn from(EngineSettings { refresh, parallelism }: EngineSettings) -> Self {
-        Self { refresh, parallelism, state: "pravo.state".to_owned(), pravo: None }
+    fn from(
+        EngineSettings {
+            refresh,
+            parallelism,
+        }: EngineSettings,
+    ) -> Self {
+        Self {
+            refresh,
+            parallelism,
+            state: "pravo.state".to_owned(),
+            pravo: None,
+        }
     }
 }
 
 #[doc(hidden)]
 impl From<&RootSettings> for Settings {
     fn from(root: &RootSettings) -> Self {
-        let mut settings = Self { pravo: root.pravo.clone(), ..root.engine.into() };
+        let mut settings = Self {
+            pravo: root.pravo.clone(),
+            ..root.engine.into()
+        };
         if let Location::File(path) = &root.state.location {
             settings.state.clone_from(path);
         }
@@ -78,7 +95,8 @@ pub struct Progress {
 
 /// One evaluation of a specification.
 ///
-/// The engine calls [`Specification::advance`] until an answer is needed, answers each question once, and calls it again.
+/// The engine calls [`Specification::advance`] until an answer is needed, answers each question
+/// once, and calls it again.
 pub trait Specification: Send {
     /// The `$settings`.
     fn settings(&self) -> &Settings;
@@ -89,19 +107,22 @@ pub trait Specification: Send {
     /// Evaluates until a batch is full or an answer is needed.
     ///
     /// # Errors
-    /// If the specification is invalid, which includes a cycle through resources (`cycle: a -> b -> a`).
+    /// If the specification is invalid, which includes a cycle through resources
+    /// (`cycle: a -> b -> a`).
     fn advance(&mut self) -> Result<Progress, Vec<Diagnostic>>;
 
     /// Computes the result of the next [`Specification::advance`] ahead of time.
     fn prepare(&mut self) {}
 
-    /// The bodies of the actions that the last [`Specification::advance`] completed. They are never stored, so their kind is
-    /// [`Kind::Ephemeral`](crate::schema::Kind::Ephemeral). Their types are among the `actions` of the schema.
+    /// The bodies of the actions that the last [`Specification::advance`] completed. They are never
+    /// stored, so their kind is [`Kind::Ephemeral`](crate::schema::Kind::Ephemeral). Their types
+    /// are among the `actions` of the schema.
     fn take_actions(&mut self) -> Vec<Body> {
         Vec::new()
     }
 
-    /// The `replace_triggered_by` entries of the bodies that the last [`Specification::advance`] returned.
+    /// The `replace_triggered_by` entries of the bodies that the last [`Specification::advance`]
+    /// returned.
     #[doc(hidden)]
     fn take_replace_triggers(&mut self) -> Vec<ReplaceTrigger> {
         Vec::new()
@@ -112,7 +133,8 @@ pub trait Specification: Send {
         Vec::new()
     }
 
-    /// Errors about incomplete values that might be resources. A plan reports them, but [`Demand::Nothing`] skips them.
+    /// Errors about incomplete values that might be resources. A plan reports them, but
+    /// [`Demand::Nothing`] skips them.
     fn incomplete_resources(&self) -> Vec<Diagnostic> {
         Vec::new()
     }
@@ -120,44 +142,51 @@ pub trait Specification: Send {
     /// Answers a question.
     fn answer(&mut self, question: QuestionId, answer: Answer);
 
-    /// Sets how much has to be known. Call it before the first [`Specification::advance`]. The default is [`Demand::All`].
+    /// Sets how much has to be known. Call it before the first [`Specification::advance`]. The
+    /// default is [`Demand::All`].
     fn demand(&mut self, demand: Demand);
 
-    /// Declares that no object will be created or updated from the bodies. Call it before the first answer.
+    /// Declares that no object will be created or updated from the bodies. Call it before the first
+    /// answer.
     #[doc(hidden)]
     fn makes_nothing(&mut self) {}
 
-    /// Declares that a path will be read with [`Specification::output`], so that the evaluation asks for what it needs. `None` means
-    /// all plain fields. Call it before the first [`Specification::advance`].
+    /// Declares that a path will be read with [`Specification::output`], so that the evaluation
+    /// asks for what it needs. `None` means all plain fields. Call it before the first
+    /// [`Specification::advance`].
     ///
     /// # Errors
     /// If the path is malformed.
     fn want_output(&mut self, path: Option<&str>) -> Result<(), Vec<Diagnostic>>;
 
-    /// The value at a CUE path, as far as the answers determine it. `None` selects the whole specification, without definitions,
-    /// hidden fields and provider instances.
+    /// The value at a CUE path, as far as the answers determine it. `None` selects the whole
+    /// specification, without definitions, hidden fields and provider instances.
     ///
     /// # Errors
     /// If the path does not exist or its value is an error.
     fn output(&mut self, path: Option<&str>) -> Result<Output, Vec<Diagnostic>>;
 
-    /// Errors about plain fields that are neither concrete nor waiting for an apply. All fields must have been wanted.
+    /// Errors about plain fields that are neither concrete nor waiting for an apply. All fields
+    /// must have been wanted.
     fn not_concrete(&self) -> Vec<Diagnostic>;
 
-    /// The position of the value at a CUE path, or else of the closest enclosing value within the same resource or provider instance.
+    /// The position of the value at a CUE path, or else of the closest enclosing value within the
+    /// same resource or provider instance.
     fn locate(&self, path: &str) -> Option<Span>;
 
-    /// A path into a provider's value as the specification spells it, if the two can differ. For example, a block that occurs at most
-    /// once is a list for the provider and a struct in CUE.
+    /// A path into a provider's value as the specification spells it, if the two can differ. For
+    /// example, a block that occurs at most once is a list for the provider and a struct in CUE.
     fn written_path(&self, _path: &str) -> Option<String> {
         None
     }
 
-    /// The addresses that an alias refers to. This also works for a path below an alias, and for a struct or list that holds only
-    /// aliases. It is empty for any other address, and complete only once everything is evaluated.
+    /// The addresses that an alias refers to. This also works for a path below an alias, and for a
+    /// struct or list that holds only aliases. It is empty for any other address, and complete only
+    /// once everything is evaluated.
     fn originals(&self, address: &Address) -> Vec<Address>;
 
-    /// The incomplete bodies, each with the owners of the answers that it waits for. If the evaluation is stuck, they form the cycle.
+    /// The incomplete bodies, each with the owners of the answers that it waits for. If the
+    /// evaluation is stuck, they form the cycle.
     fn waits(&self) -> Vec<(Address, Dependencies)>;
 
     /// All loaded files and tags. A saved plan is stale if they differ.

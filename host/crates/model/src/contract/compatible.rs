@@ -1,4 +1,5 @@
-//! Checks that an object agrees with its plan. Unknown parts may become anything, but known parts must not change.
+//! Checks that an object agrees with its plan. Unknown parts may become anything, but known parts
+//! must not change.
 
 use crate::schema::{AttributeKind, Nesting, ResourceSchema};
 use crate::{Path, PathStep, Type, Value};
@@ -10,7 +11,11 @@ use crate::contract::validity::Problem;
 pub fn assert_object_compatible(shape: Shape<'_>, planned: &Value, actual: &Value) -> Vec<Problem> {
     let mut problems = Vec::new();
     if planned.is_null() != actual.is_null() {
-        let message = if actual.is_null() { "the object is absent, but was planned" } else { "the object is present, but was planned to be absent" };
+        let message = if actual.is_null() {
+            "the object is absent, but was planned"
+        } else {
+            "the object is present, but was planned to be absent"
+        };
         problems.push(Problem::new(&Path::root(), message));
     } else if !planned.is_null() {
         object(shape, planned, actual, &Path::root(), &mut problems);
@@ -18,14 +23,30 @@ pub fn assert_object_compatible(shape: Shape<'_>, planned: &Value, actual: &Valu
     problems
 }
 
-/// Like [`assert_object_compatible`], but ignores volatile attributes, whose planned values are only forecasts.
-pub fn assert_resource_compatible(schema: &ResourceSchema, planned: &Value, actual: &Value) -> Vec<Problem> {
+/// Like [`assert_object_compatible`], but ignores volatile attributes, whose planned values are
+/// only forecasts.
+pub fn assert_resource_compatible(
+    schema: &ResourceSchema,
+    planned: &Value,
+    actual: &Value,
+) -> Vec<Problem> {
     let mut problems = assert_object_compatible(Shape::from(&schema.block), planned, actual);
-    problems.retain(|problem| !schema.volatile.iter().any(|name| Path::attribute(name.clone()).contains(&problem.path)));
+    problems.retain(|problem| {
+        !schema
+            .volatile
+            .iter()
+            .any(|name| Path::attribute(name.clone()).contains(&problem.path))
+    });
     problems
 }
 
-fn object(shape: Shape<'_>, planned: &Value, actual: &Value, path: &Path, problems: &mut Vec<Problem>) {
+fn object(
+    shape: Shape<'_>,
+    planned: &Value,
+    actual: &Value,
+    path: &Path,
+    problems: &mut Vec<Problem>,
+) {
     if planned.is_unknown() {
         return;
     }
@@ -40,39 +61,84 @@ fn object(shape: Shape<'_>, planned: &Value, actual: &Value, path: &Path, proble
             let mut hidden = Vec::new();
             value(&attribute.value_type(), planned, actual, &path, &mut hidden);
             if !hidden.is_empty() {
-                problems.push(Problem::new(&path, "the value differs from the planned one (sensitive)"));
+                problems.push(Problem::new(
+                    &path,
+                    "the value differs from the planned one (sensitive)",
+                ));
             }
             continue;
         }
         match &attribute.kind {
             AttributeKind::Type(kind) => value(kind, planned, actual, &path, problems),
-            AttributeKind::Nested(nesting, attributes) => nested(*nesting, attributes.into(), planned, actual, &path, problems),
+            AttributeKind::Nested(nesting, attributes) => nested(
+                *nesting,
+                attributes.into(),
+                planned,
+                actual,
+                &path,
+                problems,
+            ),
         }
     }
     for (name, block) in shape.blocks() {
         let path = path.then(PathStep::Attribute(name.clone()));
         let (planned, actual) = (planned.attribute(name), actual.attribute(name));
         let is_collection = !matches!(block.nesting, Nesting::Single | Nesting::Group);
-        let is_unspecified = is_collection && (planned.is_null() || actual.is_null() || actual.is_unknown());
+        let is_unspecified =
+            is_collection && (planned.is_null() || actual.is_null() || actual.is_unknown());
         if planned != actual && !is_unspecified {
-            nested(block.nesting, (&block.block).into(), planned, actual, &path, problems);
+            nested(
+                block.nesting,
+                (&block.block).into(),
+                planned,
+                actual,
+                &path,
+                problems,
+            );
         }
     }
 }
 
-fn nested(nesting: Nesting, shape: Shape<'_>, planned: &Value, actual: &Value, path: &Path, problems: &mut Vec<Problem>) {
+fn nested(
+    nesting: Nesting,
+    shape: Shape<'_>,
+    planned: &Value,
+    actual: &Value,
+    path: &Path,
+    problems: &mut Vec<Problem>,
+) {
     match (nesting, planned, actual) {
         (_, Value::Unknown, _) | (_, Value::Null, Value::Null) => {}
-        (_, Value::Null, _) | (_, _, Value::Null) => problems.push(Problem::new(path, presence(planned, actual))),
-        (Nesting::Single | Nesting::Group, planned, actual) => object(shape, planned, actual, path, problems),
-        (Nesting::List, Value::List(planned), Value::List(actual)) if planned.len() == actual.len() => {
+        (_, Value::Null, _) | (_, _, Value::Null) => {
+            problems.push(Problem::new(path, presence(planned, actual)))
+        }
+        (Nesting::Single | Nesting::Group, planned, actual) => {
+            object(shape, planned, actual, path, problems)
+        }
+        (Nesting::List, Value::List(planned), Value::List(actual))
+            if planned.len() == actual.len() =>
+        {
             for (index, (planned, actual)) in planned.iter().zip(actual).enumerate() {
-                object(shape, planned, actual, &path.then(PathStep::Index(index as u64)), problems);
+                object(
+                    shape,
+                    planned,
+                    actual,
+                    &path.then(PathStep::Index(index as u64)),
+                    problems,
+                );
             }
         }
-        (Nesting::Map, Value::Map(planned), Value::Map(actual)) if planned.keys().eq(actual.keys()) => {
+        (Nesting::Map, Value::Map(planned), Value::Map(actual))
+            if planned.keys().eq(actual.keys()) =>
+        {
             for ((key, planned), actual) in planned.iter().zip(actual.values()) {
-                object(shape, planned, actual, &path.then(PathStep::Key(key.clone())), problems);
+                object(
+                    shape,
+                    planned,
+                    actual,
+                    &path.then(PathStep::Key(key.clone())),
+                    problems,
+                );
             }
         }
         (Nesting::Set, Value::List(planned), Value::List(actual)) => {
@@ -83,37 +149,79 @@ fn nested(nesting: Nesting, shape: Shape<'_>, planned: &Value, actual: &Value, p
             };
             set(planned, actual, path, problems, fits);
         }
-        _ => problems.push(Problem::new(path, "the number of elements or the keys differ from the planned ones")),
+        _ => problems.push(Problem::new(
+            path,
+            "the number of elements or the keys differ from the planned ones",
+        )),
     }
 }
 
 fn presence(planned: &Value, actual: &Value) -> String {
-    format!("it was planned as {}, but is {}", brief(planned), brief(actual))
+    format!(
+        "it was planned as {}, but is {}",
+        brief(planned),
+        brief(actual)
+    )
 }
 
 fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &mut Vec<Problem>) {
     match (kind, planned, actual) {
         (_, Value::Unknown, actual) if conforms(actual, kind) => {}
         (_, planned, actual) if planned == actual => {}
-        (Type::List(kind), Value::List(planned), Value::List(actual)) if planned.len() == actual.len() => {
+        (Type::List(kind), Value::List(planned), Value::List(actual))
+            if planned.len() == actual.len() =>
+        {
             for (index, (planned, actual)) in planned.iter().zip(actual).enumerate() {
-                value(kind, planned, actual, &path.then(PathStep::Index(index as u64)), problems);
+                value(
+                    kind,
+                    planned,
+                    actual,
+                    &path.then(PathStep::Index(index as u64)),
+                    problems,
+                );
             }
         }
-        (Type::Tuple(kinds), Value::List(planned), Value::List(actual)) if planned.len() == actual.len() => {
-            for (index, ((kind, planned), actual)) in kinds.iter().zip(planned).zip(actual).enumerate() {
-                value(kind, planned, actual, &path.then(PathStep::Index(index as u64)), problems);
+        (Type::Tuple(kinds), Value::List(planned), Value::List(actual))
+            if planned.len() == actual.len() =>
+        {
+            for (index, ((kind, planned), actual)) in
+                kinds.iter().zip(planned).zip(actual).enumerate()
+            {
+                value(
+                    kind,
+                    planned,
+                    actual,
+                    &path.then(PathStep::Index(index as u64)),
+                    problems,
+                );
             }
         }
-        (Type::Map(kind), Value::Map(planned), Value::Map(actual)) if planned.keys().eq(actual.keys()) => {
+        (Type::Map(kind), Value::Map(planned), Value::Map(actual))
+            if planned.keys().eq(actual.keys()) =>
+        {
             for ((key, planned), actual) in planned.iter().zip(actual.values()) {
-                value(kind, planned, actual, &path.then(PathStep::Key(key.clone())), problems);
+                value(
+                    kind,
+                    planned,
+                    actual,
+                    &path.then(PathStep::Key(key.clone())),
+                    problems,
+                );
             }
         }
         (Type::Object(kinds), Value::Map(planned), Value::Map(actual)) => {
             for (name, kind) in kinds {
-                let (planned, actual) = (planned.get(name).unwrap_or(&Value::Null), actual.get(name).unwrap_or(&Value::Null));
-                value(kind, planned, actual, &path.then(PathStep::Attribute(name.clone())), problems);
+                let (planned, actual) = (
+                    planned.get(name).unwrap_or(&Value::Null),
+                    actual.get(name).unwrap_or(&Value::Null),
+                );
+                value(
+                    kind,
+                    planned,
+                    actual,
+                    &path.then(PathStep::Attribute(name.clone())),
+                    problems,
+                );
             }
         }
         (Type::Set(kind), Value::List(planned), Value::List(actual)) => {
@@ -131,31 +239,63 @@ fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &m
                 value(&kind, planned, actual, path, problems);
             }
         }
-        // Its parts may be sensitive under rules that are not known here, so only the path is reported.
-        (Type::Dynamic, Value::Map(_), Value::Map(_)) => {
-            problems.push(Problem::new(&first_difference(planned, actual, path), "it differs from the plan"))
-        }
+        // Its parts may be sensitive under rules that are not known here, so only the path is
+        // reported.
+        (Type::Dynamic, Value::Map(_), Value::Map(_)) => problems.push(Problem::new(
+            &first_difference(planned, actual, path),
+            "it differs from the plan",
+        )),
         _ => problems.push(Problem::new(path, presence(planned, actual))),
     }
 }
 
 fn first_difference(planned: &Value, actual: &Value, path: &Path) -> Path {
-    let (Value::Map(left), Value::Map(right)) = (planned, actual) else { return path.clone() };
-    let key = left.keys().chain(right.keys()).find(|key| left.get(*key) != right.get(*key));
-    key.map_or_else(|| path.clone(), |key| first_difference(planned.attribute(key), actual.attribute(key), &path.then(PathStep::Key(key.clone()))))
+    let (Value::Map(left), Value::Map(right)) = (planned, actual) else {
+        return path.clone();
+    };
+    let key = left
+        .keys()
+        .chain(right.keys())
+        .find(|key| left.get(*key) != right.get(*key));
+    key.map_or_else(
+        || path.clone(),
+        |key| {
+            first_difference(
+                planned.attribute(key),
+                actual.attribute(key),
+                &path.then(PathStep::Key(key.clone())),
+            )
+        },
+    )
 }
 
-/// Every planned element must match an actual one, and vice versa. Unknown elements may turn out to equal others.
-fn set(planned: &[Value], actual: &[Value], path: &Path, problems: &mut Vec<Problem>, fits: impl Fn(&Value, &Value) -> bool) {
+/// Every planned element must match an actual one, and vice versa. Unknown elements may turn out to
+/// equal others.
+fn set(
+    planned: &[Value],
+    actual: &[Value],
+    path: &Path,
+    problems: &mut Vec<Problem>,
+    fits: impl Fn(&Value, &Value) -> bool,
+) {
     let has_unknown = planned.iter().any(Value::is_unknown);
     let missing = planned
         .iter()
         .filter(|element| !element.is_unknown())
-        .any(|planned| actual.binary_search(planned).is_err() && !actual.iter().any(|actual| fits(planned, actual)));
-    let extra =
-        !has_unknown && actual.iter().any(|actual| planned.binary_search(actual).is_err() && !planned.iter().any(|planned| fits(planned, actual)));
+        .any(|planned| {
+            actual.binary_search(planned).is_err()
+                && !actual.iter().any(|actual| fits(planned, actual))
+        });
+    let extra = !has_unknown
+        && actual.iter().any(|actual| {
+            planned.binary_search(actual).is_err()
+                && !planned.iter().any(|planned| fits(planned, actual))
+        });
     if missing || extra || actual.len() > planned.len() {
-        problems.push(Problem::new(path, "the elements of the set differ from the planned ones"));
+        problems.push(Problem::new(
+            path,
+            "the elements of the set differ from the planned ones",
+        ));
     }
 }
 
@@ -172,7 +312,10 @@ mod tests {
             ("set", both(Type::Set(Box::new(Type::String)))),
             ("any", both(Type::Dynamic)),
         ]);
-        sample.blocks.insert("disk".into(), block(Nesting::List, schema([("size", both(Type::Number))])));
+        sample.blocks.insert(
+            "disk".into(),
+            block(Nesting::List, schema([("size", both(Type::Number))])),
+        );
         sample
     }
 
@@ -181,7 +324,10 @@ mod tests {
         let shape = Shape::from(&sample);
         let complete = |entries: &[(&str, Value)]| shape.complete(&object(entries.iter().cloned()));
         let problems = assert_object_compatible(shape, &complete(planned), &complete(actual));
-        let paths: Vec<String> = problems.iter().map(|problem| problem.path.to_string()).collect();
+        let paths: Vec<String> = problems
+            .iter()
+            .map(|problem| problem.path.to_string())
+            .collect();
         assert_eq!(paths, wrong, "{problems:?}");
     }
 
@@ -190,11 +336,31 @@ mod tests {
         let list = |elements: &[Value]| Value::List(elements.to_vec());
         check(&[("name", Value::Unknown)], &[("name", "a".into())], &[]);
         check(&[("name", Value::Unknown)], &[], &[]);
-        check(&[("name", Value::Unknown)], &[("name", 1.into())], &["name"]);
-        check(&[("tags", object([("a", Value::Unknown)]))], &[("tags", object([("a", "x".into())]))], &[]);
-        check(&[("set", list(&["a".into(), Value::Unknown]))], &[("set", list(&["a".into()]))], &[]);
-        check(&[("any", object([("a", Value::Unknown)]))], &[("any", object([("a", 1.into())]))], &[]);
-        check(&[("disk", list(&[object([("size", Value::Unknown)])]))], &[("disk", list(&[object([("size", 4.into())])]))], &[]);
+        check(
+            &[("name", Value::Unknown)],
+            &[("name", 1.into())],
+            &["name"],
+        );
+        check(
+            &[("tags", object([("a", Value::Unknown)]))],
+            &[("tags", object([("a", "x".into())]))],
+            &[],
+        );
+        check(
+            &[("set", list(&["a".into(), Value::Unknown]))],
+            &[("set", list(&["a".into()]))],
+            &[],
+        );
+        check(
+            &[("any", object([("a", Value::Unknown)]))],
+            &[("any", object([("a", 1.into())]))],
+            &[],
+        );
+        check(
+            &[("disk", list(&[object([("size", Value::Unknown)])]))],
+            &[("disk", list(&[object([("size", 4.into())])]))],
+            &[],
+        );
     }
 
     #[test]
@@ -202,10 +368,26 @@ mod tests {
         let list = |elements: &[Value]| Value::List(elements.to_vec());
         check(&[("name", "a".into())], &[("name", "b".into())], &["name"]);
         check(&[("name", "a".into())], &[], &["name"]);
-        check(&[("tags", object([("a", "x".into())]))], &[("tags", object([("b", "x".into())]))], &["tags"]);
-        check(&[("set", list(&["a".into()]))], &[("set", list(&["b".into()]))], &["set"]);
-        check(&[("set", list(&[Value::Unknown]))], &[("set", list(&["a".into(), "b".into()]))], &["set"]);
-        check(&[("any", object([("a", Value::Unknown), ("b", 1.into())]))], &[("any", object([("a", 1.into()), ("b", 2.into())]))], &["any.b"]);
+        check(
+            &[("tags", object([("a", "x".into())]))],
+            &[("tags", object([("b", "x".into())]))],
+            &["tags"],
+        );
+        check(
+            &[("set", list(&["a".into()]))],
+            &[("set", list(&["b".into()]))],
+            &["set"],
+        );
+        check(
+            &[("set", list(&[Value::Unknown]))],
+            &[("set", list(&["a".into(), "b".into()]))],
+            &["set"],
+        );
+        check(
+            &[("any", object([("a", Value::Unknown), ("b", 1.into())]))],
+            &[("any", object([("a", 1.into()), ("b", 2.into())]))],
+            &["any.b"],
+        );
         check(&[("disk", list(&[object::<&str>([])]))], &[], &["disk"]);
     }
 }

@@ -1,7 +1,8 @@
 //! Merges a record and a body into the proposal that a provider is asked to plan.
 //!
-//! Configured values win. Computed values that are not configured keep their recorded value. Applied to a completely unknown record, the same
-//! rules produce the placeholder for a data source that is read during the apply.
+//! Configured values win. Computed values that are not configured keep their recorded value.
+//! Applied to a completely unknown record, the same rules produce the placeholder for a data source
+//! that is read during the apply.
 
 use crate::Value;
 use crate::schema::{Attribute, AttributeKind, NestedBlock, Nesting};
@@ -16,8 +17,8 @@ pub fn proposed_new(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
     }
 }
 
-/// What is known before the apply about a data source, or about a resource whose provider cannot be called yet. Computed attributes that are
-/// not configured are unknown.
+/// What is known before the apply about a data source, or about a resource whose provider cannot be
+/// called yet. Computed attributes that are not configured are unknown.
 pub fn placeholder(shape: Shape<'_>, config: &Value) -> Value {
     proposed_new(shape, &Value::Unknown, config)
 }
@@ -28,7 +29,12 @@ fn merge(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
         let value = merge_attribute(attribute, recorded.next(name), configured.next(name));
         (name.clone(), value)
     });
-    let blocks = shape.blocks().map(|(name, nested)| (name.clone(), merge_block(nested, part(prior, name), part(config, name))));
+    let blocks = shape.blocks().map(|(name, nested)| {
+        (
+            name.clone(),
+            merge_block(nested, part(prior, name), part(config, name)),
+        )
+    });
     Value::Map(attributes.chain(blocks).collect())
 }
 
@@ -43,7 +49,9 @@ fn merge_attribute(attribute: &Attribute, prior: &Value, config: &Value) -> Valu
         return prior.clone();
     }
     match &attribute.kind {
-        AttributeKind::Nested(nesting, attributes) => merge_nested(*nesting, attributes.into(), prior, config, false),
+        AttributeKind::Nested(nesting, attributes) => {
+            merge_nested(*nesting, attributes.into(), prior, config, false)
+        }
         AttributeKind::Type(_) => config.clone(),
     }
 }
@@ -52,40 +60,63 @@ fn merge_attribute(attribute: &Attribute, prior: &Value, config: &Value) -> Valu
 fn was_configured(nesting: Nesting, shape: Shape<'_>, prior: &Value) -> bool {
     let is_configured = |attribute: &Attribute, value: &Value| match &attribute.kind {
         _ if !attribute.computed => !value.is_null(),
-        AttributeKind::Nested(nesting, attributes) => was_configured(*nesting, attributes.into(), value),
+        AttributeKind::Nested(nesting, attributes) => {
+            was_configured(*nesting, attributes.into(), value)
+        }
         AttributeKind::Type(_) => false,
     };
-    elements(nesting, prior).into_iter().any(|element| shape.attributes().any(|(name, attribute)| is_configured(attribute, element.attribute(name))))
+    elements(nesting, prior).into_iter().any(|element| {
+        shape
+            .attributes()
+            .any(|(name, attribute)| is_configured(attribute, element.attribute(name)))
+    })
 }
 
 fn merge_block(nested: &NestedBlock, prior: &Value, config: &Value) -> Value {
     merge_nested(nested.nesting, (&nested.block).into(), prior, config, true)
 }
 
-fn merge_nested(nesting: Nesting, shape: Shape<'_>, prior: &Value, config: &Value, is_block: bool) -> Value {
+fn merge_nested(
+    nesting: Nesting,
+    shape: Shape<'_>,
+    prior: &Value,
+    config: &Value,
+    is_block: bool,
+) -> Value {
     let inner = |prior: &Value, config: &Value| {
-        if is_block { proposed_new(shape, prior, config) } else { merge_object(shape, prior, config) }
+        if is_block {
+            proposed_new(shape, prior, config)
+        } else {
+            merge_object(shape, prior, config)
+        }
     };
     match (nesting, config) {
         (_, Value::Unknown | Value::Null) => config.clone(),
         (Nesting::Single | Nesting::Group, config) => inner(prior, config),
         (Nesting::List, Value::List(elements)) => {
             let prior_at = |index: usize| prior.as_list().and_then(|prior| prior.get(index));
-            let merged = elements.iter().enumerate().map(|(index, element)| match (prior, prior_at(index)) {
-                (Value::Unknown, _) => inner(&Value::Unknown, element),
-                (_, Some(prior)) => inner(prior, element),
-                (_, None) => element.clone(),
+            let merged = elements.iter().enumerate().map(|(index, element)| {
+                match (prior, prior_at(index)) {
+                    (Value::Unknown, _) => inner(&Value::Unknown, element),
+                    (_, Some(prior)) => inner(prior, element),
+                    (_, None) => element.clone(),
+                }
             });
             Value::List(merged.collect())
         }
-        (Nesting::Map, Value::Map(entries)) => {
-            Value::Map(entries.iter().map(|(key, element)| (key.clone(), inner(part(prior, key), element))).collect())
-        }
+        (Nesting::Map, Value::Map(entries)) => Value::Map(
+            entries
+                .iter()
+                .map(|(key, element)| (key.clone(), inner(part(prior, key), element)))
+                .collect(),
+        ),
         (Nesting::Set, Value::List(elements)) => {
             let mut unused: Vec<&Value> = prior.as_list().unwrap_or_default().iter().collect();
             let mut merged = Vec::with_capacity(elements.len());
             for element in elements {
-                let found = unused.iter().position(|prior| could_come_from(shape, prior, element));
+                let found = unused
+                    .iter()
+                    .position(|prior| could_come_from(shape, prior, element));
                 let prior = found.map_or(&Value::Null, |index| unused.remove(index));
                 merged.push(inner(prior, element));
             }
@@ -95,7 +126,8 @@ fn merge_nested(nesting: Nesting, shape: Shape<'_>, prior: &Value, config: &Valu
     }
 }
 
-/// Merges nested attributes. An object that is not configured is null, and a missing record counts as null.
+/// Merges nested attributes. An object that is not configured is null, and a missing record counts
+/// as null.
 fn merge_object(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
     match config {
         Value::Null | Value::Unknown => config.clone(),
@@ -103,8 +135,8 @@ fn merge_object(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
     }
 }
 
-/// Whether an element of a recorded set could have resulted from a configured element. They may differ only in computed attributes that are
-/// not configured.
+/// Whether an element of a recorded set could have resulted from a configured element. They may
+/// differ only in computed attributes that are not configured.
 fn could_come_from(shape: Shape<'_>, prior: &Value, config: &Value) -> bool {
     if prior == config {
         return true;
@@ -117,27 +149,43 @@ fn could_come_from(shape: Shape<'_>, prior: &Value, config: &Value) -> bool {
         prior == config
             || attribute.computed && config.is_null()
             || match &attribute.kind {
-                AttributeKind::Nested(nesting, attributes) => nested_could_come_from(*nesting, attributes.into(), prior, config),
+                AttributeKind::Nested(nesting, attributes) => {
+                    nested_could_come_from(*nesting, attributes.into(), prior, config)
+                }
                 AttributeKind::Type(_) => false,
             }
     });
     attributes
         && shape.blocks().all(|(name, nested)| {
             let (prior, config) = (prior.attribute(name), config.attribute(name));
-            prior == config || nested_could_come_from(nested.nesting, (&nested.block).into(), prior, config)
+            prior == config
+                || nested_could_come_from(nested.nesting, (&nested.block).into(), prior, config)
         })
 }
 
-fn nested_could_come_from(nesting: Nesting, shape: Shape<'_>, prior: &Value, config: &Value) -> bool {
+fn nested_could_come_from(
+    nesting: Nesting,
+    shape: Shape<'_>,
+    prior: &Value,
+    config: &Value,
+) -> bool {
     match (nesting, prior, config) {
         (Nesting::Set, ..) => false,
         (Nesting::Single | Nesting::Group, prior, config) => could_come_from(shape, prior, config),
         (Nesting::List, Value::List(prior), Value::List(config)) => {
-            prior.len() == config.len() && prior.iter().zip(config).all(|(prior, config)| could_come_from(shape, prior, config))
+            prior.len() == config.len()
+                && prior
+                    .iter()
+                    .zip(config)
+                    .all(|(prior, config)| could_come_from(shape, prior, config))
         }
         (Nesting::Map, Value::Map(prior), Value::Map(config)) => {
             prior.len() == config.len()
-                && prior.iter().all(|(key, prior)| config.get(key).is_some_and(|config| could_come_from(shape, prior, config)))
+                && prior.iter().all(|(key, prior)| {
+                    config
+                        .get(key)
+                        .is_some_and(|config| could_come_from(shape, prior, config))
+                })
         }
         _ => false,
     }
@@ -151,21 +199,42 @@ mod tests {
     use crate::schema::Block;
 
     fn sample() -> Block {
-        let mut sample = schema([("name", optional(Type::String)), ("id", computed(Type::String)), ("size", both(Type::Number))]);
-        let inner = || [("key", optional(Type::String)), ("made", computed(Type::String))];
-        sample.attributes.insert("list".into(), nested(Nesting::List, inner()));
-        sample.attributes.insert("set".into(), nested(Nesting::Set, inner()));
+        let mut sample = schema([
+            ("name", optional(Type::String)),
+            ("id", computed(Type::String)),
+            ("size", both(Type::Number)),
+        ]);
+        let inner = || {
+            [
+                ("key", optional(Type::String)),
+                ("made", computed(Type::String)),
+            ]
+        };
+        sample
+            .attributes
+            .insert("list".into(), nested(Nesting::List, inner()));
+        sample
+            .attributes
+            .insert("set".into(), nested(Nesting::Set, inner()));
         let mut kept = nested(Nesting::Single, inner());
         kept.computed = true;
         sample.attributes.insert("kept".into(), kept);
-        sample.blocks.insert("disk".into(), block(Nesting::List, schema(inner())));
+        sample
+            .blocks
+            .insert("disk".into(), block(Nesting::List, schema(inner())));
         sample
     }
 
     fn check(prior: Value, config: Value, expected: &[(&str, Value)]) {
         let sample = sample();
         let shape = Shape::from(&sample);
-        let complete = |value: &Value| if value.is_null() { Value::Null } else { shape.complete(value) };
+        let complete = |value: &Value| {
+            if value.is_null() {
+                Value::Null
+            } else {
+                shape.complete(value)
+            }
+        };
         let proposed = proposed_new(shape, &complete(&prior), &complete(&config));
         for (name, expected) in expected {
             assert_eq!(proposed.attribute(name), expected, "{name}");
@@ -179,9 +248,25 @@ mod tests {
     #[test]
     fn configured_values_win_and_computed_ones_stay() {
         let prior = object([("name", "a".into()), ("id", "1".into()), ("size", 3.into())]);
-        check(prior.clone(), object([("name", "b".into())]), &[("name", "b".into()), ("id", "1".into()), ("size", 3.into())]);
-        check(prior.clone(), object([("size", Value::Unknown)]), &[("name", Value::Null), ("size", Value::Unknown)]);
-        check(Value::Null, object([("name", "b".into())]), &[("name", "b".into()), ("id", Value::Null), ("disk", Value::List(vec![]))]);
+        check(
+            prior.clone(),
+            object([("name", "b".into())]),
+            &[("name", "b".into()), ("id", "1".into()), ("size", 3.into())],
+        );
+        check(
+            prior.clone(),
+            object([("size", Value::Unknown)]),
+            &[("name", Value::Null), ("size", Value::Unknown)],
+        );
+        check(
+            Value::Null,
+            object([("name", "b".into())]),
+            &[
+                ("name", "b".into()),
+                ("id", Value::Null),
+                ("disk", Value::List(vec![])),
+            ],
+        );
     }
 
     #[test]
@@ -191,34 +276,67 @@ mod tests {
             ("set", Value::List(vec![pair("a", "1"), pair("b", "2")])),
             ("disk", Value::List(vec![pair("a", "1")])),
         ]);
-        let configured = |keys: &[&str]| Value::List(keys.iter().map(|key| object([("key", (*key).into())])).collect());
-        let config = object([("list", configured(&["x", "y"])), ("set", configured(&["b", "c"])), ("disk", configured(&["a", "b"]))]);
+        let configured = |keys: &[&str]| {
+            Value::List(
+                keys.iter()
+                    .map(|key| object([("key", (*key).into())]))
+                    .collect(),
+            )
+        };
+        let config = object([
+            ("list", configured(&["x", "y"])),
+            ("set", configured(&["b", "c"])),
+            ("disk", configured(&["a", "b"])),
+        ]);
         check(
             prior,
             config,
             &[
-                ("list", Value::List(vec![pair("x", "1"), pair("y", Value::Null)])),
-                ("set", Value::set(vec![pair("b", "2"), pair("c", Value::Null)])),
-                ("disk", Value::List(vec![pair("a", "1"), pair("b", Value::Null)])),
+                (
+                    "list",
+                    Value::List(vec![pair("x", "1"), pair("y", Value::Null)]),
+                ),
+                (
+                    "set",
+                    Value::set(vec![pair("b", "2"), pair("c", Value::Null)]),
+                ),
+                (
+                    "disk",
+                    Value::List(vec![pair("a", "1"), pair("b", Value::Null)]),
+                ),
             ],
         );
     }
 
     #[test]
     fn a_computed_nested_attribute_goes_once_its_configuration_does() {
-        check(object([("kept", pair("a", "1"))]), object::<&str>([]), &[("kept", Value::Null)]);
-        check(object([("kept", pair(Value::Null, "1"))]), object::<&str>([]), &[("kept", pair(Value::Null, "1"))]);
+        check(
+            object([("kept", pair("a", "1"))]),
+            object::<&str>([]),
+            &[("kept", Value::Null)],
+        );
+        check(
+            object([("kept", pair(Value::Null, "1"))]),
+            object::<&str>([]),
+            &[("kept", pair(Value::Null, "1"))],
+        );
     }
 
     #[test]
     fn a_placeholder_is_unknown_where_it_is_computed() {
         let sample = sample();
         let shape = Shape::from(&sample);
-        let config = shape.complete(&object([("name", "a".into()), ("list", Value::List(vec![object([("key", "k".into())])]))]));
+        let config = shape.complete(&object([
+            ("name", "a".into()),
+            ("list", Value::List(vec![object([("key", "k".into())])])),
+        ]));
         let value = placeholder(shape, &config);
         assert_eq!(value.attribute("id"), &Value::Unknown);
         assert_eq!(value.attribute("name"), &Value::from("a"));
-        assert_eq!(value.attribute("list"), &Value::List(vec![pair("k", Value::Unknown)]));
+        assert_eq!(
+            value.attribute("list"),
+            &Value::List(vec![pair("k", Value::Unknown)])
+        );
         assert_eq!(value.attribute("disk"), &Value::List(vec![]));
     }
 }

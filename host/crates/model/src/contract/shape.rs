@@ -1,14 +1,17 @@
-//! Works on objects according to their schema: completes a body, builds an empty object, and checks types.
+//! Works on objects according to their schema: completes a body, builds an empty object, and checks
+//! types.
 //!
-//! A completed object has every attribute and nested block of its schema. A missing attribute or single block is null, and a missing
-//! collection of blocks is empty. Recursion follows the schema, whose depth is limited when it is decoded.
+//! A completed object has every attribute and nested block of its schema. A missing attribute or
+//! single block is null, and a missing collection of blocks is empty. Recursion follows the schema,
+//! whose depth is limited when it is decoded.
 
 use std::collections::BTreeMap;
 
 use crate::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
 use crate::{Entries, Name, Type, Value};
 
-/// The attributes and nested blocks at one level, either of a block or of an attribute that has its own attributes.
+/// The attributes and nested blocks at one level, either of a block or of an attribute that has its
+/// own attributes.
 #[derive(Clone, Copy, Debug)]
 pub struct Shape<'a> {
     attributes: &'a BTreeMap<Name, Attribute>,
@@ -17,13 +20,19 @@ pub struct Shape<'a> {
 
 impl<'a> From<&'a Block> for Shape<'a> {
     fn from(block: &'a Block) -> Self {
-        Self { attributes: &block.attributes, blocks: Some(&block.blocks) }
+        Self {
+            attributes: &block.attributes,
+            blocks: Some(&block.blocks),
+        }
     }
 }
 
 impl<'a> From<&'a BTreeMap<Name, Attribute>> for Shape<'a> {
     fn from(attributes: &'a BTreeMap<Name, Attribute>) -> Self {
-        Self { attributes, blocks: None }
+        Self {
+            attributes,
+            blocks: None,
+        }
     }
 }
 
@@ -57,8 +66,18 @@ impl<'a> Shape<'a> {
         };
         let get = |name: &str| entries.and_then(|entries| entries.get(name));
         let mut members = config.members();
-        let attributes = self.attributes().map(|(name, attribute)| (name.clone(), complete_attribute(&attribute.kind, members.next(name))));
-        let blocks = self.blocks().map(|(name, nested)| (name.clone(), complete_block(nested, get(name).unwrap_or(&Value::Null))));
+        let attributes = self.attributes().map(|(name, attribute)| {
+            (
+                name.clone(),
+                complete_attribute(&attribute.kind, members.next(name)),
+            )
+        });
+        let blocks = self.blocks().map(|(name, nested)| {
+            (
+                name.clone(),
+                complete_block(nested, get(name).unwrap_or(&Value::Null)),
+            )
+        });
         Value::Map(attributes.chain(blocks).collect())
     }
 
@@ -72,7 +91,13 @@ fn complete_attribute(kind: &AttributeKind, value: &Value) -> Value {
     match kind {
         AttributeKind::Type(kind) => complete_type(kind, value),
         AttributeKind::Nested(nesting, attributes) if !value.is_null() => {
-            each(*nesting, value, |element| if element.is_null() { Value::Null } else { Shape::from(attributes).complete(element) })
+            each(*nesting, value, |element| {
+                if element.is_null() {
+                    Value::Null
+                } else {
+                    Shape::from(attributes).complete(element)
+                }
+            })
         }
         AttributeKind::Nested(..) => Value::Null,
     }
@@ -95,7 +120,12 @@ pub fn each(nesting: Nesting, value: &Value, apply: impl Fn(&Value) -> Value) ->
         (Nesting::Single | Nesting::Group, value) => apply(value),
         (Nesting::Set, Value::List(elements)) => Value::set(elements.iter().map(apply).collect()),
         (Nesting::List, Value::List(elements)) => Value::List(elements.iter().map(apply).collect()),
-        (Nesting::Map, Value::Map(entries)) => Value::Map(entries.iter().map(|(key, element)| (key.clone(), apply(element))).collect()),
+        (Nesting::Map, Value::Map(entries)) => Value::Map(
+            entries
+                .iter()
+                .map(|(key, element)| (key.clone(), apply(element)))
+                .collect(),
+        ),
         (_, value) => value.clone(),
     }
 }
@@ -103,16 +133,43 @@ pub fn each(nesting: Nesting, value: &Value, apply: impl Fn(&Value) -> Value) ->
 fn complete_type(kind: &Type, value: &Value) -> Value {
     match (kind, value) {
         (Type::Object(attributes), Value::Map(entries)) => Value::Map(
-            attributes.iter().map(|(name, kind)| (name.clone(), entries.get(name).map_or(Value::Null, |value| complete_type(kind, value)))).collect(),
+            attributes
+                .iter()
+                .map(|(name, kind)| {
+                    (
+                        name.clone(),
+                        entries
+                            .get(name)
+                            .map_or(Value::Null, |value| complete_type(kind, value)),
+                    )
+                })
+                .collect(),
         ),
-        (Type::List(kind), Value::List(elements)) => Value::List(elements.iter().map(|element| complete_type(kind, element)).collect()),
-        (Type::Set(kind), Value::List(elements)) => Value::set(elements.iter().map(|element| complete_type(kind, element)).collect()),
-        (Type::Map(kind), Value::Map(entries)) => {
-            Value::Map(entries.iter().map(|(key, element)| (key.clone(), complete_type(kind, element))).collect())
-        }
-        (Type::Tuple(kinds), Value::List(elements)) => {
-            Value::List(kinds.iter().zip(elements).map(|(kind, element)| complete_type(kind, element)).collect())
-        }
+        (Type::List(kind), Value::List(elements)) => Value::List(
+            elements
+                .iter()
+                .map(|element| complete_type(kind, element))
+                .collect(),
+        ),
+        (Type::Set(kind), Value::List(elements)) => Value::set(
+            elements
+                .iter()
+                .map(|element| complete_type(kind, element))
+                .collect(),
+        ),
+        (Type::Map(kind), Value::Map(entries)) => Value::Map(
+            entries
+                .iter()
+                .map(|(key, element)| (key.clone(), complete_type(kind, element)))
+                .collect(),
+        ),
+        (Type::Tuple(kinds), Value::List(elements)) => Value::List(
+            kinds
+                .iter()
+                .zip(elements)
+                .map(|(kind, element)| complete_type(kind, element))
+                .collect(),
+        ),
         _ => value.clone(),
     }
 }
@@ -121,21 +178,35 @@ fn complete_type(kind: &Type, value: &Value) -> Value {
 pub fn conforms(value: &Value, kind: &Type) -> bool {
     match (kind, value) {
         (_, Value::Null | Value::Unknown) | (Type::Dynamic, _) => true,
-        (Type::Bool, Value::Bool(_)) | (Type::Number, Value::Number(_)) | (Type::String, Value::String(_)) => true,
-        (Type::List(kind) | Type::Set(kind), Value::List(elements)) => elements.iter().all(|element| conforms(element, kind)),
-        (Type::Map(kind), Value::Map(entries)) => entries.values().all(|element| conforms(element, kind)),
+        (Type::Bool, Value::Bool(_))
+        | (Type::Number, Value::Number(_))
+        | (Type::String, Value::String(_)) => true,
+        (Type::List(kind) | Type::Set(kind), Value::List(elements)) => {
+            elements.iter().all(|element| conforms(element, kind))
+        }
+        (Type::Map(kind), Value::Map(entries)) => {
+            entries.values().all(|element| conforms(element, kind))
+        }
         (Type::Tuple(kinds), Value::List(elements)) => {
-            kinds.len() == elements.len() && kinds.iter().zip(elements).all(|(kind, element)| conforms(element, kind))
+            kinds.len() == elements.len()
+                && kinds
+                    .iter()
+                    .zip(elements)
+                    .all(|(kind, element)| conforms(element, kind))
         }
         (Type::Object(attributes), Value::Map(entries)) => {
             attributes.len() == entries.len()
-                && attributes.iter().zip(entries).all(|((name, kind), (own, value))| name == own && conforms(value, kind))
+                && attributes
+                    .iter()
+                    .zip(entries)
+                    .all(|((name, kind), (own, value))| name == own && conforms(value, kind))
         }
         _ => false,
     }
 }
 
-/// An attribute of an object. It is unknown if the object is unknown, and null if there is no such attribute.
+/// An attribute of an object. It is unknown if the object is unknown, and null if there is no such
+/// attribute.
 pub fn part<'v>(value: &'v Value, name: &str) -> &'v Value {
     match value {
         Value::Unknown => value,
@@ -148,7 +219,12 @@ pub fn known_part(value: &Value) -> Value {
     match value {
         Value::Unknown => Value::Null,
         Value::List(elements) => Value::List(elements.iter().map(known_part).collect()),
-        Value::Map(entries) => Value::Map(entries.iter().map(|(key, value)| (key.clone(), known_part(value))).collect()),
+        Value::Map(entries) => Value::Map(
+            entries
+                .iter()
+                .map(|(key, value)| (key.clone(), known_part(value)))
+                .collect(),
+        ),
         value => value.clone(),
     }
 }
@@ -161,8 +237,12 @@ pub fn clear(value: &mut Value, steps: &[crate::PathStep]) {
         return;
     };
     let inner = match (first, value) {
-        (PathStep::Attribute(name) | PathStep::Key(name), Value::Map(entries)) => entries.get_mut(name),
-        (PathStep::Index(index), Value::List(elements)) => usize::try_from(*index).ok().and_then(|index| elements.get_mut(index)),
+        (PathStep::Attribute(name) | PathStep::Key(name), Value::Map(entries)) => {
+            entries.get_mut(name)
+        }
+        (PathStep::Index(index), Value::List(elements)) => usize::try_from(*index)
+            .ok()
+            .and_then(|index| elements.get_mut(index)),
         // A set element has no position, so the whole set is cleared.
         (PathStep::Element(_), value) => {
             *value = Value::Null;
@@ -175,7 +255,8 @@ pub fn clear(value: &mut Value, steps: &[crate::PathStep]) {
     }
 }
 
-/// The first write-only attribute that is not null. In an object from a provider, that is a provider bug.
+/// The first write-only attribute that is not null. In an object from a provider, that is a
+/// provider bug.
 pub fn write_only_set(shape: Shape<'_>, value: &Value) -> Option<Name> {
     let mut members = value.members();
     let in_attributes = shape.attributes().find_map(|(name, attribute)| {
@@ -184,16 +265,18 @@ pub fn write_only_set(shape: Shape<'_>, value: &Value) -> Option<Name> {
             return Some(name.clone());
         }
         match &attribute.kind {
-            AttributeKind::Nested(nesting, attributes) => {
-                elements(*nesting, value).into_iter().find_map(|element| write_only_set(attributes.into(), element))
-            }
+            AttributeKind::Nested(nesting, attributes) => elements(*nesting, value)
+                .into_iter()
+                .find_map(|element| write_only_set(attributes.into(), element)),
             AttributeKind::Type(_) => None,
         }
     });
     in_attributes.or_else(|| {
         shape.blocks().find_map(|(name, nested)| {
             let elements = elements(nested.nesting, value.attribute(name));
-            elements.into_iter().find_map(|element| write_only_set((&nested.block).into(), element))
+            elements
+                .into_iter()
+                .find_map(|element| write_only_set((&nested.block).into(), element))
         })
     })
 }
@@ -207,16 +290,25 @@ pub fn without_write_only(shape: Shape<'_>, value: &Value) -> Value {
         if let Some(attribute) = shape.attribute(name) {
             return match &attribute.kind {
                 _ if attribute.write_only => Value::Null,
-                AttributeKind::Nested(nesting, attributes) => each(*nesting, value, |element| without_write_only(attributes.into(), element)),
+                AttributeKind::Nested(nesting, attributes) => each(*nesting, value, |element| {
+                    without_write_only(attributes.into(), element)
+                }),
                 AttributeKind::Type(_) => value.clone(),
             };
         }
         match shape.block(name) {
-            Some(nested) => each(nested.nesting, value, |element| without_write_only((&nested.block).into(), element)),
+            Some(nested) => each(nested.nesting, value, |element| {
+                without_write_only((&nested.block).into(), element)
+            }),
             None => value.clone(),
         }
     };
-    Value::Map(entries.iter().map(|(name, value)| (name.clone(), part(name, value))).collect())
+    Value::Map(
+        entries
+            .iter()
+            .map(|(name, value)| (name.clone(), part(name, value)))
+            .collect(),
+    )
 }
 
 /// The objects in a nested value: the value itself, or the elements of a collection.
@@ -254,7 +346,13 @@ mod tests {
     #[test]
     fn a_completed_object_has_every_attribute_and_block() {
         let inner = schema([("a", optional(Type::String))]);
-        let mut outer = schema([("x", optional(Type::Number)), ("o", optional(Type::Object([("k".into(), Type::Bool)].into())))]);
+        let mut outer = schema([
+            ("x", optional(Type::Number)),
+            (
+                "o",
+                optional(Type::Object([("k".into(), Type::Bool)].into())),
+            ),
+        ]);
         outer.blocks = [
             ("single".into(), block(Nesting::Single, inner.clone())),
             ("group".into(), block(Nesting::Group, inner.clone())),
@@ -262,7 +360,13 @@ mod tests {
             ("map".into(), block(Nesting::Map, inner)),
         ]
         .into();
-        outer.attributes.insert("n".into(), nested(Nesting::List, [("p", optional(Type::String)), ("q", optional(Type::String))]));
+        outer.attributes.insert(
+            "n".into(),
+            nested(
+                Nesting::List,
+                [("p", optional(Type::String)), ("q", optional(Type::String))],
+            ),
+        );
         let config = object([
             ("o", object::<&str>([])),
             ("list", Value::List(vec![object::<&str>([])])),
@@ -271,7 +375,10 @@ mod tests {
         let expected = object([
             ("x", Value::Null),
             ("o", object([("k", Value::Null)])),
-            ("n", Value::List(vec![object([("p", "1".into()), ("q", Value::Null)])])),
+            (
+                "n",
+                Value::List(vec![object([("p", "1".into()), ("q", Value::Null)])]),
+            ),
             ("single", Value::Null),
             ("group", object([("a", Value::Null)])),
             ("list", Value::List(vec![object([("a", Value::Null)])])),
@@ -286,10 +393,31 @@ mod tests {
     #[test]
     fn clearing_follows_paths() {
         use crate::PathStep;
-        let mut value = object([("a", object([("b", "x".into())])), ("c", Value::List(vec!["y".into()]))]);
-        clear(&mut value, &[PathStep::Attribute("a".into()), PathStep::Attribute("b".into())]);
-        clear(&mut value, &[PathStep::Attribute("c".into()), PathStep::Index(0)]);
-        clear(&mut value, &[PathStep::Attribute("z".into()), PathStep::Index(0)]);
-        assert_eq!(value, object([("a", object([("b", Value::Null)])), ("c", Value::List(vec![Value::Null]))]));
+        let mut value = object([
+            ("a", object([("b", "x".into())])),
+            ("c", Value::List(vec!["y".into()])),
+        ]);
+        clear(
+            &mut value,
+            &[
+                PathStep::Attribute("a".into()),
+                PathStep::Attribute("b".into()),
+            ],
+        );
+        clear(
+            &mut value,
+            &[PathStep::Attribute("c".into()), PathStep::Index(0)],
+        );
+        clear(
+            &mut value,
+            &[PathStep::Attribute("z".into()), PathStep::Index(0)],
+        );
+        assert_eq!(
+            value,
+            object([
+                ("a", object([("b", Value::Null)])),
+                ("c", Value::List(vec![Value::Null]))
+            ])
+        );
     }
 }

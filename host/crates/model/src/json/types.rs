@@ -1,4 +1,5 @@
-//! The protocol's JSON form of types. Every dynamic value carries one, so it is read and written without building a JSON tree.
+//! The protocol's JSON form of types. Every dynamic value carries one, so it is read and written
+//! without building a JSON tree.
 
 use std::collections::BTreeMap;
 use std::{fmt, iter};
@@ -11,18 +12,22 @@ use super::check_depth;
 use crate::codec::{CodecError, excerpt};
 use crate::{Name, Type};
 
-/// A type in the protocol's JSON form: `"string"`, `["list","string"]`, `["object",{"a":"number"}]`, `["tuple",[…]]`.
+/// A type in the protocol's JSON form: `"string"`, `["list","string"]`,
+/// `["object",{"a":"number"}]`, `["tuple",[…]]`.
 pub fn encode_type(kind: &Type) -> Json {
     // Only a key that is not a string could fail.
     serde_json::to_value(Spelled(kind)).unwrap_or_default()
 }
 
-/// Decodes a type from the protocol's JSON form. Optional attributes of objects are treated as ordinary ones.
+/// Decodes a type from the protocol's JSON form. Optional attributes of objects are treated as
+/// ordinary ones.
 ///
 /// # Errors
 /// If the JSON is not a type.
 pub fn decode_type(json: &Json) -> Result<Type, CodecError> {
-    Whole(0).deserialize(json).map_err(|error| no_type(&json.to_string(), &error))
+    Whole(0)
+        .deserialize(json)
+        .map_err(|error| no_type(&json.to_string(), &error))
 }
 
 /// Like [`decode_type`], but from bytes.
@@ -31,7 +36,9 @@ pub fn decode_type(json: &Json) -> Result<Type, CodecError> {
 /// As for [`decode_type`], and if the bytes are not JSON.
 pub fn decode_type_bytes(text: &[u8]) -> Result<Type, CodecError> {
     let mut reader = serde_json::Deserializer::from_slice(text);
-    let kind = Whole(0).deserialize(&mut reader).and_then(|kind| reader.end().map(|()| kind));
+    let kind = Whole(0)
+        .deserialize(&mut reader)
+        .and_then(|kind| reader.end().map(|()| kind));
     kind.map_err(|error| match serde_json::from_slice(text) {
         Ok(IgnoredAny) => no_type(&String::from_utf8_lossy(text), &error),
         Err(error) => CodecError::new(format!("a type that is not JSON: {error}")),
@@ -39,7 +46,11 @@ pub fn decode_type_bytes(text: &[u8]) -> Result<Type, CodecError> {
 }
 
 fn no_type(text: &str, error: &serde_json::Error) -> CodecError {
-    CodecError::new(format!("{} is not a type: {:.100}", excerpt(text), error.to_string()))
+    CodecError::new(format!(
+        "{} is not a type: {:.100}",
+        excerpt(text),
+        error.to_string()
+    ))
 }
 
 /// Serializes a type, or a part of one, in the protocol's form.
@@ -112,7 +123,10 @@ impl<'de> Visitor<'de> for Whole {
     fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<Type, A::Error> {
         let inner = Whole(self.0 + 1);
         let kind = match parts.next_element::<Name>()?.as_deref() {
-            Some("list") => parts.next_element_seed(inner)?.map(Box::new).map(Type::List),
+            Some("list") => parts
+                .next_element_seed(inner)?
+                .map(Box::new)
+                .map(Type::List),
             Some("set") => parts.next_element_seed(inner)?.map(Box::new).map(Type::Set),
             Some("map") => parts.next_element_seed(inner)?.map(Box::new).map(Type::Map),
             Some("tuple") => parts.next_element_seed(Elements(inner))?,
@@ -123,7 +137,9 @@ impl<'de> Visitor<'de> for Whole {
             }
             _ => None,
         };
-        kind.ok_or_else(|| Error::custom("expected list, set, map, tuple or object, followed by its element types"))
+        kind.ok_or_else(|| {
+            Error::custom("expected list, set, map, tuple or object, followed by its element types")
+        })
     }
 }
 
@@ -143,7 +159,9 @@ impl<'de> Visitor<'de> for Elements {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<Type, A::Error> {
-        iter::from_fn(|| elements.next_element_seed(self.0).transpose()).collect::<Result<_, _>>().map(Type::Tuple)
+        iter::from_fn(|| elements.next_element_seed(self.0).transpose())
+            .collect::<Result<_, _>>()
+            .map(Type::Tuple)
     }
 }
 

@@ -16,26 +16,39 @@ pub fn decode(bytes: &[u8], kind: &Type, limits: Limits) -> Result<Value, CodecE
     Reader::new(bytes, limits)?.whole(kind)
 }
 
-/// Like [`decode`], but leaves out null attributes, which keeps wide but mostly unset objects small. [`Value::attribute`] and
-/// [`super::encode`] treat a missing attribute as null.
+/// Like [`decode`], but leaves out null attributes, which keeps wide but mostly unset objects
+/// small. [`Value::attribute`] and [`super::encode`] treat a missing attribute as null.
 ///
 /// # Errors
 /// As for [`decode`].
 pub fn decode_sparse(bytes: &[u8], kind: &Type, limits: Limits) -> Result<Value, CodecError> {
-    Reader { is_sparse: true, ..Reader::new(bytes, limits)? }.whole(kind)
+    Reader {
+        is_sparse: true,
+        ..Reader::new(bytes, limits)?
+    }
+    .whole(kind)
 }
 
-/// Like [`decode`], but replaces each byte of a string that is not UTF-8 with U+FFFD. A Go string may hold any bytes, and Terraform stores it
-/// this way.
+/// Like [`decode`], but replaces each byte of a string that is not UTF-8 with U+FFFD. A Go string
+/// may hold any bytes, and Terraform stores it this way.
 ///
 /// # Errors
 /// As for [`decode`].
 pub fn decode_lossy(bytes: &[u8], kind: &Type, limits: Limits) -> Result<Value, CodecError> {
-    Reader { is_lossy: true, ..Reader::new(bytes, limits)? }.whole(kind)
+    Reader {
+        is_lossy: true,
+        ..Reader::new(bytes, limits)?
+    }
+    .whole(kind)
 }
 
 fn lossy(bytes: &[u8]) -> String {
-    bytes.utf8_chunks().flat_map(|chunk| std::iter::once(chunk.valid()).chain(chunk.invalid().iter().map(|_| "\u{fffd}"))).collect()
+    bytes
+        .utf8_chunks()
+        .flat_map(|chunk| {
+            std::iter::once(chunk.valid()).chain(chunk.invalid().iter().map(|_| "\u{fffd}"))
+        })
+        .collect()
 }
 
 struct Reader<'a> {
@@ -43,7 +56,8 @@ struct Reader<'a> {
     /// How many more values are allowed.
     count: usize,
     depth: usize,
-    /// Whether null attributes are left out. This does not apply inside dynamic values, whose attributes define their type.
+    /// Whether null attributes are left out. This does not apply inside dynamic values, whose
+    /// attributes define their type.
     is_sparse: bool,
     is_lossy: bool,
 }
@@ -51,24 +65,43 @@ struct Reader<'a> {
 impl<'a> Reader<'a> {
     fn new(bytes: &'a [u8], limits: Limits) -> Result<Self, CodecError> {
         if bytes.len() > limits.bytes {
-            return Err(CodecError::new(format!("{} bytes, more than the limit of {}", bytes.len(), limits.bytes)));
+            return Err(CodecError::new(format!(
+                "{} bytes, more than the limit of {}",
+                bytes.len(),
+                limits.bytes
+            )));
         }
-        Ok(Self { rest: bytes, count: limits.count, depth: limits.depth, is_sparse: false, is_lossy: false })
+        Ok(Self {
+            rest: bytes,
+            count: limits.count,
+            depth: limits.depth,
+            is_sparse: false,
+            is_lossy: false,
+        })
     }
 
     fn whole(mut self, kind: &Type) -> Result<Value, CodecError> {
         let value = self.value(kind, 0)?;
         if !self.rest.is_empty() {
-            return Err(CodecError::new(format!("{} extra bytes after the value", self.rest.len())));
+            return Err(CodecError::new(format!(
+                "{} extra bytes after the value",
+                self.rest.len()
+            )));
         }
         Ok(value)
     }
 
     fn value(&mut self, kind: &Type, depth: usize) -> Result<Value, CodecError> {
         if depth > self.depth {
-            return Err(CodecError::new(format!("nested more than {} deep", self.depth)));
+            return Err(CodecError::new(format!(
+                "nested more than {} deep",
+                self.depth
+            )));
         }
-        self.count = self.count.checked_sub(1).ok_or_else(|| CodecError::new("more values than the limit"))?;
+        self.count = self
+            .count
+            .checked_sub(1)
+            .ok_or_else(|| CodecError::new("more values than the limit"))?;
         let marker = Marker::from_u8(self.byte()?);
         if marker == Marker::Null {
             return Ok(Value::Null);
@@ -103,7 +136,10 @@ impl<'a> Reader<'a> {
             Marker::U32 => i64::from(u32::from_be_bytes(self.array()?)),
             Marker::U64 => {
                 let integer = u64::from_be_bytes(self.array()?);
-                return Ok(Value::Number(i64::try_from(integer).map_or_else(|_| Number::from_decimal(integer.into()), Number::from)));
+                return Ok(Value::Number(i64::try_from(integer).map_or_else(
+                    |_| Number::from_decimal(integer.into()),
+                    Number::from,
+                )));
             }
             Marker::I8 => i64::from(i8::from_be_bytes(self.array()?)),
             Marker::I16 => i64::from(i16::from_be_bytes(self.array()?)),
@@ -113,7 +149,10 @@ impl<'a> Reader<'a> {
             Marker::F64 => return float(f64::from_be_bytes(self.array()?)),
             _ => {
                 let text = self.text(marker, &Type::Number)?;
-                return text.parse().map(Value::Number).map_err(|error| CodecError::new(format!("{error}")));
+                return text
+                    .parse()
+                    .map(Value::Number)
+                    .map_err(|error| CodecError::new(format!("{error}")));
             }
         };
         Ok(Value::integer(integer))
@@ -121,7 +160,8 @@ impl<'a> Reader<'a> {
 
     /// Reads a string, or binary data that is valid UTF-8.
     fn text(&mut self, marker: Marker, kind: &Type) -> Result<&'a str, CodecError> {
-        std::str::from_utf8(self.bytes(marker, kind)?).map_err(|_| CodecError::new("a string is not valid UTF-8"))
+        std::str::from_utf8(self.bytes(marker, kind)?)
+            .map_err(|_| CodecError::new("a string is not valid UTF-8"))
     }
 
     fn bytes(&mut self, marker: Marker, kind: &Type) -> Result<&'a [u8], CodecError> {
@@ -135,43 +175,83 @@ impl<'a> Reader<'a> {
         self.take(length)
     }
 
-    fn elements(&mut self, marker: Marker, kind: &Type, element: &Type, depth: usize) -> Result<Vec<Value>, CodecError> {
+    fn elements(
+        &mut self,
+        marker: Marker,
+        kind: &Type,
+        element: &Type,
+        depth: usize,
+    ) -> Result<Vec<Value>, CodecError> {
         let length = self.array_length(marker, kind)?;
         let mut elements = Vec::new();
         for index in 0..length {
-            elements.push(self.value(element, depth + 1).map_err(|error| error.below(PathStep::Index(index as u64)))?);
+            elements.push(
+                self.value(element, depth + 1)
+                    .map_err(|error| error.below(PathStep::Index(index as u64)))?,
+            );
         }
         Ok(elements)
     }
 
-    fn tuple(&mut self, marker: Marker, kind: &Type, kinds: &[Type], depth: usize) -> Result<Value, CodecError> {
+    fn tuple(
+        &mut self,
+        marker: Marker,
+        kind: &Type,
+        kinds: &[Type],
+        depth: usize,
+    ) -> Result<Value, CodecError> {
         let length = self.array_length(marker, kind)?;
         if length != kinds.len() {
-            return Err(CodecError::new(format!("expected a tuple of {} elements, found {length}", kinds.len())));
+            return Err(CodecError::new(format!(
+                "expected a tuple of {} elements, found {length}",
+                kinds.len()
+            )));
         }
-        let elements = kinds.iter().zip(0..).map(|(kind, index)| self.value(kind, depth + 1).map_err(|error| error.below(PathStep::Index(index))));
+        let elements = kinds.iter().zip(0..).map(|(kind, index)| {
+            self.value(kind, depth + 1)
+                .map_err(|error| error.below(PathStep::Index(index)))
+        });
         Ok(Value::List(elements.collect::<Result<_, _>>()?))
     }
 
-    fn map(&mut self, marker: Marker, kind: &Type, element: &Type, depth: usize) -> Result<Value, CodecError> {
+    fn map(
+        &mut self,
+        marker: Marker,
+        kind: &Type,
+        element: &Type,
+        depth: usize,
+    ) -> Result<Value, CodecError> {
         let mut entries: Vec<(Name, Value)> = Vec::new();
         for _ in 0..self.map_length(marker, kind)? {
             let key = Name::from(self.key()?);
-            let value = self.value(element, depth + 1).map_err(|error| error.below(PathStep::Key(key.clone())))?;
+            let value = self
+                .value(element, depth + 1)
+                .map_err(|error| error.below(PathStep::Key(key.clone())))?;
             entries.push((key, value));
         }
         Ok(Value::Map(unique(entries, "key")?.into_iter().collect()))
     }
 
-    fn object(&mut self, marker: Marker, kind: &Type, kinds: &BTreeMap<Name, Type>, depth: usize) -> Result<Value, CodecError> {
+    fn object(
+        &mut self,
+        marker: Marker,
+        kind: &Type,
+        kinds: &BTreeMap<Name, Type>,
+        depth: usize,
+    ) -> Result<Value, CodecError> {
         let length = self.map_length(marker, kind)?;
         if length != kinds.len() {
-            return Err(CodecError::new(format!("expected an object with {} attributes, found {length}", kinds.len())));
+            return Err(CodecError::new(format!(
+                "expected an object with {} attributes, found {length}",
+                kinds.len()
+            )));
         }
-        // Fast path: if the sender kept the attributes in order, no name has to be decoded, looked up or sorted.
+        // Fast path: if the sender kept the attributes in order, no name has to be decoded, looked
+        // up or sorted.
         let mut expected = kinds.iter();
         let mut in_order = true;
-        let mut attributes: Vec<(Name, Value)> = Vec::with_capacity(if self.is_sparse { 0 } else { length });
+        let mut attributes: Vec<(Name, Value)> =
+            Vec::with_capacity(if self.is_sparse { 0 } else { length });
         for _ in 0..length {
             let (name, kind) = match expected.next().filter(|(name, _)| self.passes(name)) {
                 Some(expected) => expected,
@@ -179,22 +259,35 @@ impl<'a> Reader<'a> {
                     in_order = false;
                     let name = self.key()?;
                     let found = kinds.get_key_value(name);
-                    found.ok_or_else(|| CodecError::new(format!("{} is not an attribute of the type", excerpt(name))))?
+                    found.ok_or_else(|| {
+                        CodecError::new(format!(
+                            "{} is not an attribute of the type",
+                            excerpt(name)
+                        ))
+                    })?
                 }
             };
             if self.is_sparse && self.passes_null() {
                 continue;
             }
-            let value = self.value(kind, depth + 1).map_err(|error| error.below(PathStep::Attribute(name.clone())))?;
+            let value = self
+                .value(kind, depth + 1)
+                .map_err(|error| error.below(PathStep::Attribute(name.clone())))?;
             attributes.push((name.clone(), value));
         }
-        let attributes = if in_order { attributes } else { unique(attributes, "attribute")? };
+        let attributes = if in_order {
+            attributes
+        } else {
+            unique(attributes, "attribute")?
+        };
         Ok(Value::Map(attributes.into_iter().collect()))
     }
 
     fn dynamic(&mut self, marker: Marker, kind: &Type, depth: usize) -> Result<Value, CodecError> {
         if self.array_length(marker, kind)? != 2 {
-            return Err(CodecError::new("a dynamic value must be a pair of a type and a value"));
+            return Err(CodecError::new(
+                "a dynamic value must be a pair of a type and a value",
+            ));
         }
         let marker = Marker::from_u8(self.byte()?);
         let kind = crate::json::decode_type_bytes(self.text(marker, kind)?.as_bytes())?;
@@ -236,7 +329,9 @@ impl<'a> Reader<'a> {
         let [kind] = self.array::<1>()?;
         let refined = i8::from_be_bytes([kind]) == REFINED_UNKNOWN;
         if length > if refined { MAX_REFINEMENTS } else { 1 } {
-            return Err(CodecError::new(format!("an unknown extension type {kind} of {length} bytes")));
+            return Err(CodecError::new(format!(
+                "an unknown extension type {kind} of {length} bytes"
+            )));
         }
         self.take(length)?;
         Ok(Value::Unknown)
@@ -279,13 +374,19 @@ impl<'a> Reader<'a> {
     /// Rejects a length that the rest of the input cannot hold.
     fn plausible(&self, length: usize, least: usize) -> Result<usize, CodecError> {
         if length > self.rest.len() / least {
-            return Err(CodecError::new(format!("{length} elements are declared, but only {} bytes follow", self.rest.len())));
+            return Err(CodecError::new(format!(
+                "{length} elements are declared, but only {} bytes follow",
+                self.rest.len()
+            )));
         }
         Ok(length)
     }
 
     fn length(&mut self, bytes: usize) -> Result<usize, CodecError> {
-        Ok(self.take(bytes)?.iter().fold(0, |length, byte| length << 8 | usize::from(*byte)))
+        Ok(self
+            .take(bytes)?
+            .iter()
+            .fold(0, |length, byte| length << 8 | usize::from(*byte)))
     }
 
     fn byte(&mut self) -> Result<u8, CodecError> {
@@ -309,14 +410,22 @@ impl<'a> Reader<'a> {
 fn unique(entries: Vec<(Name, Value)>, what: &str) -> Result<Vec<(Name, Value)>, CodecError> {
     let mut names: Vec<&Name> = entries.iter().map(|(name, _)| name).collect();
     names.sort();
-    if let Some(twice) = names.windows(2).find_map(|pair| pair.first().filter(|first| Some(*first) == pair.get(1))) {
-        return Err(CodecError::new(format!("the {what} {} appears twice", excerpt(twice))));
+    if let Some(twice) = names
+        .windows(2)
+        .find_map(|pair| pair.first().filter(|first| Some(*first) == pair.get(1)))
+    {
+        return Err(CodecError::new(format!(
+            "the {what} {} appears twice",
+            excerpt(twice)
+        )));
     }
     Ok(entries)
 }
 
 fn float(float: f64) -> Result<Value, CodecError> {
-    Number::from_f64(float).map(Value::Number).ok_or_else(|| CodecError::new(format!("the number {float} is not finite")))
+    Number::from_f64(float)
+        .map(Value::Number)
+        .ok_or_else(|| CodecError::new(format!("the number {float} is not finite")))
 }
 
 fn truncated() -> CodecError {

@@ -11,7 +11,11 @@ use crate::{Number, PathStep, Type, Value};
 /// If the value does not match the type or is nested too deeply.
 pub fn encode(value: &Value, kind: &Type) -> Result<Vec<u8>, CodecError> {
     // Attribute names make up most of a wide object.
-    let width = if let Type::Object(kinds) = kind { kinds.len() } else { 1 };
+    let width = if let Type::Object(kinds) = kind {
+        kinds.len()
+    } else {
+        1
+    };
     let mut bytes = Vec::with_capacity(16 * width);
     put(&mut bytes, value, kind, 0)?;
     Ok(bytes)
@@ -19,7 +23,9 @@ pub fn encode(value: &Value, kind: &Type) -> Result<Vec<u8>, CodecError> {
 
 fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<(), CodecError> {
     if depth > MAX_DEPTH {
-        return Err(CodecError::new(format!("nested more than {MAX_DEPTH} deep")));
+        return Err(CodecError::new(format!(
+            "nested more than {MAX_DEPTH} deep"
+        )));
     }
     match (value, kind) {
         (Value::Null, _) => out.push(0xc0),
@@ -37,20 +43,23 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
         (Value::List(elements), Type::List(element) | Type::Set(element)) => {
             array_header(out, elements.len())?;
             for (value, index) in elements.iter().zip(0..) {
-                put(out, value, element, depth + 1).map_err(|error| error.below(PathStep::Index(index)))?;
+                put(out, value, element, depth + 1)
+                    .map_err(|error| error.below(PathStep::Index(index)))?;
             }
         }
         (Value::List(elements), Type::Tuple(kinds)) if elements.len() == kinds.len() => {
             array_header(out, elements.len())?;
             for ((value, kind), index) in elements.iter().zip(kinds).zip(0..) {
-                put(out, value, kind, depth + 1).map_err(|error| error.below(PathStep::Index(index)))?;
+                put(out, value, kind, depth + 1)
+                    .map_err(|error| error.below(PathStep::Index(index)))?;
             }
         }
         (Value::Map(entries), Type::Map(element)) => {
             map_header(out, entries.len())?;
             for (key, value) in entries {
                 put_text(out, key)?;
-                put(out, value, element, depth + 1).map_err(|error| error.below(PathStep::Key(key.clone())))?;
+                put(out, value, element, depth + 1)
+                    .map_err(|error| error.below(PathStep::Key(key.clone())))?;
             }
         }
         (Value::Map(entries), Type::Object(kinds)) => {
@@ -65,10 +74,13 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
     Ok(())
 }
 
-/// Writes an integer in its shortest form. Any other number is a float if that is exact, and a decimal string otherwise.
+/// Writes an integer in its shortest form. Any other number is a float if that is exact, and a
+/// decimal string otherwise.
 fn put_number(out: &mut Vec<u8>, number: &Number) -> Result<(), CodecError> {
     if let Some(integer) = number.as_i64() {
-        return write::write_sint(out, integer).map(drop).map_err(|error| CodecError::new(error.to_string()));
+        return write::write_sint(out, integer)
+            .map(drop)
+            .map_err(|error| CodecError::new(error.to_string()));
     }
     let float = number.to_f64();
     if !number.is_integer() && Number::from_f64(float).as_ref() == Some(number) {
@@ -82,11 +94,15 @@ fn put_text(out: &mut Vec<u8>, text: &str) -> Result<(), CodecError> {
 }
 
 fn array_header(out: &mut Vec<u8>, length: usize) -> Result<(), CodecError> {
-    write::write_array_len(out, length_of(length)?).map(drop).map_err(broken)
+    write::write_array_len(out, length_of(length)?)
+        .map(drop)
+        .map_err(broken)
 }
 
 fn map_header(out: &mut Vec<u8>, length: usize) -> Result<(), CodecError> {
-    write::write_map_len(out, length_of(length)?).map(drop).map_err(broken)
+    write::write_map_len(out, length_of(length)?)
+        .map(drop)
+        .map_err(broken)
 }
 
 fn length_of(length: usize) -> Result<u32, CodecError> {

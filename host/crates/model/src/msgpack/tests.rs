@@ -13,7 +13,12 @@ fn map(element: Type) -> Type {
 }
 
 fn object(attributes: &[(&str, Type)]) -> Type {
-    Type::Object(attributes.iter().map(|(name, kind)| ((*name).into(), kind.clone())).collect())
+    Type::Object(
+        attributes
+            .iter()
+            .map(|(name, kind)| ((*name).into(), kind.clone()))
+            .collect(),
+    )
 }
 
 fn number(text: &str) -> Value {
@@ -21,7 +26,10 @@ fn number(text: &str) -> Value {
 }
 
 fn bytes(hexadecimal: &str) -> Vec<u8> {
-    hexadecimal.split_whitespace().map(|byte| u8::from_str_radix(byte, 16).unwrap()).collect()
+    hexadecimal
+        .split_whitespace()
+        .map(|byte| u8::from_str_radix(byte, 16).unwrap())
+        .collect()
 }
 
 fn read(hexadecimal: &str, kind: &Type) -> Result<Value, String> {
@@ -37,12 +45,28 @@ fn the_protocol_s_vectors() {
         (number("200"), Type::Number, "cc c8"),
         (number("1.5"), Type::Number, "cb 3f f8 00 00 00 00 00 00"),
         (number("0.1"), Type::Number, "a3 30 2e 31"),
-        (number("9223372036854775808"), Type::Number, "b3 39 32 32 33 33 37 32 30 33 36 38 35 34 37 37 35 38 30 38"),
+        (
+            number("9223372036854775808"),
+            Type::Number,
+            "b3 39 32 32 33 33 37 32 30 33 36 38 35 34 37 37 35 38 30 38",
+        ),
         (Value::Null, Type::Number, "c0"),
-        (Value::object([("a", "x".into()), ("b", Value::Null)]), object(&[("a", Type::String), ("b", Type::Bool)]), "82 a1 61 a1 78 a1 62 c0"),
-        (Value::List(vec!["x".into()]), list(Type::String), "91 a1 78"),
+        (
+            Value::object([("a", "x".into()), ("b", Value::Null)]),
+            object(&[("a", Type::String), ("b", Type::Bool)]),
+            "82 a1 61 a1 78 a1 62 c0",
+        ),
+        (
+            Value::List(vec!["x".into()]),
+            list(Type::String),
+            "91 a1 78",
+        ),
         (Value::Map(Entries::new()), map(Type::String), "80"),
-        ("x".into(), Type::Dynamic, "92 c4 08 22 73 74 72 69 6e 67 22 a1 78"),
+        (
+            "x".into(),
+            Type::Dynamic,
+            "92 c4 08 22 73 74 72 69 6e 67 22 a1 78",
+        ),
         (Value::Unknown, Type::String, "d4 00 00"),
         (Value::Unknown, Type::Dynamic, "d4 00 00"),
         (Value::Bool(true), Type::Bool, "c3"),
@@ -56,16 +80,32 @@ fn the_protocol_s_vectors() {
 fn other_forms_are_read_too() {
     for (hexadecimal, kind, expected) in [
         ("c7 03 0c 81 01 c2", Type::String, Value::Unknown),
-        ("d7 0c 82 01 c2 02 a3 61 62 63", Type::String, Value::Unknown),
+        (
+            "d7 0c 82 01 c2 02 a3 61 62 63",
+            Type::String,
+            Value::Unknown,
+        ),
         ("d4 07 00", Type::String, Value::Unknown),
         ("ca 3f c0 00 00", Type::Number, number("1.5")),
-        ("cf ff ff ff ff ff ff ff ff", Type::Number, number("18446744073709551615")),
+        (
+            "cf ff ff ff ff ff ff ff ff",
+            Type::Number,
+            number("18446744073709551615"),
+        ),
         ("d3 ff ff ff ff ff ff ff ff", Type::Number, number("-1")),
         ("a2 31 30", Type::Number, number("10")),
         ("c4 01 78", Type::String, "x".into()),
         ("a3 65 cc 81", Type::String, "e\u{301}".into()),
-        ("93 02 01 02", Type::Set(Box::new(Type::Number)), Value::List(vec![number("1"), number("2")])),
-        ("92 c4 08 22 73 74 72 69 6e 67 22 c0", Type::Dynamic, Value::Null),
+        (
+            "93 02 01 02",
+            Type::Set(Box::new(Type::Number)),
+            Value::List(vec![number("1"), number("2")]),
+        ),
+        (
+            "92 c4 08 22 73 74 72 69 6e 67 22 c0",
+            Type::Dynamic,
+            Value::Null,
+        ),
     ] {
         assert_eq!(read(hexadecimal, &kind), Ok(expected), "{hexadecimal}");
     }
@@ -80,21 +120,77 @@ fn nonsense_is_refused() {
         ("c3 c3", Type::Bool, "1 extra bytes after the value"),
         ("05", Type::Bool, "expected bool, found FixPos(5)"),
         ("a1 ff", Type::String, "a string is not valid UTF-8"),
-        ("81 a1 61 01", pair.clone(), "expected an object with 2 attributes, found 1"),
-        ("82 a1 61 01 a1 61 02", pair.clone(), "the attribute \"a\" appears twice"),
-        ("82 a1 61 01 a1 63 02", pair.clone(), "\"c\" is not an attribute of the type"),
-        ("82 a1 61 c3 a1 62 02", pair, "a: expected number, found True"),
-        ("82 a1 61 01 a1 61 02", map(Type::Number), "the key \"a\" appears twice"),
-        ("dd ff ff ff ff", list(Type::Bool), "4294967295 elements are declared, but only 0 bytes follow"),
-        ("df ff ff ff ff 00", map(Type::Bool), "4294967295 elements are declared, but only 1 bytes follow"),
-        ("d5 00 00 00", Type::String, "an unknown extension type 0 of 2 bytes"),
-        ("c9 ff ff ff ff 0c", Type::String, "an unknown extension type 12 of 4294967295 bytes"),
-        ("cb 7f f0 00 00 00 00 00 00", Type::Number, "the number inf is not finite"),
-        ("cb 7f f8 00 00 00 00 00 00", Type::Number, "the number NaN is not finite"),
-        ("91 01", Type::Tuple(vec![]), "expected a tuple of 0 elements, found 1"),
-        ("92 c4 01 22 c0", Type::Dynamic, "a type that is not JSON: EOF while parsing a string at line 1 column 1"),
+        (
+            "81 a1 61 01",
+            pair.clone(),
+            "expected an object with 2 attributes, found 1",
+        ),
+        (
+            "82 a1 61 01 a1 61 02",
+            pair.clone(),
+            "the attribute \"a\" appears twice",
+        ),
+        (
+            "82 a1 61 01 a1 63 02",
+            pair.clone(),
+            "\"c\" is not an attribute of the type",
+        ),
+        (
+            "82 a1 61 c3 a1 62 02",
+            pair,
+            "a: expected number, found True",
+        ),
+        (
+            "82 a1 61 01 a1 61 02",
+            map(Type::Number),
+            "the key \"a\" appears twice",
+        ),
+        (
+            "dd ff ff ff ff",
+            list(Type::Bool),
+            "4294967295 elements are declared, but only 0 bytes follow",
+        ),
+        (
+            "df ff ff ff ff 00",
+            map(Type::Bool),
+            "4294967295 elements are declared, but only 1 bytes follow",
+        ),
+        (
+            "d5 00 00 00",
+            Type::String,
+            "an unknown extension type 0 of 2 bytes",
+        ),
+        (
+            "c9 ff ff ff ff 0c",
+            Type::String,
+            "an unknown extension type 12 of 4294967295 bytes",
+        ),
+        (
+            "cb 7f f0 00 00 00 00 00 00",
+            Type::Number,
+            "the number inf is not finite",
+        ),
+        (
+            "cb 7f f8 00 00 00 00 00 00",
+            Type::Number,
+            "the number NaN is not finite",
+        ),
+        (
+            "91 01",
+            Type::Tuple(vec![]),
+            "expected a tuple of 0 elements, found 1",
+        ),
+        (
+            "92 c4 01 22 c0",
+            Type::Dynamic,
+            "a type that is not JSON: EOF while parsing a string at line 1 column 1",
+        ),
     ] {
-        assert_eq!(read(hexadecimal, &kind), Err(expected.to_owned()), "{hexadecimal}");
+        assert_eq!(
+            read(hexadecimal, &kind),
+            Err(expected.to_owned()),
+            "{hexadecimal}"
+        );
     }
 }
 
@@ -109,9 +205,25 @@ fn depth_size_and_count_are_bounded() {
 
     let many = [&[0xdc, 0x03, 0xe8][..], &[0xc0; 1000]].concat();
     assert!(decode(&many, &list(Type::Bool), Limits::default()).is_ok());
-    let error = decode(&many, &list(Type::Bool), Limits { count: 1000, ..Limits::default() }).unwrap_err();
+    let error = decode(
+        &many,
+        &list(Type::Bool),
+        Limits {
+            count: 1000,
+            ..Limits::default()
+        },
+    )
+    .unwrap_err();
     assert_eq!(error.problem, "more values than the limit");
-    let error = decode(&many, &list(Type::Bool), Limits { bytes: 1000, ..Limits::default() }).unwrap_err();
+    let error = decode(
+        &many,
+        &list(Type::Bool),
+        Limits {
+            bytes: 1000,
+            ..Limits::default()
+        },
+    )
+    .unwrap_err();
     assert_eq!(error.problem, "1003 bytes, more than the limit of 1000");
 
     let mut value = Value::Null;
@@ -119,7 +231,10 @@ fn depth_size_and_count_are_bounded() {
     for _ in 0..100 {
         (value, kind) = (Value::List(vec![value]), list(kind));
     }
-    assert_eq!(encode(&value, &kind).unwrap_err().problem, "nested more than 64 deep");
+    assert_eq!(
+        encode(&value, &kind).unwrap_err().problem,
+        "nested more than 64 deep"
+    );
 }
 
 fn any_number() -> impl Strategy<Value = Number> {
@@ -135,7 +250,10 @@ fn any_typed() -> impl Strategy<Value = (Type, Value)> {
     let leaf = prop_oneof![
         any::<bool>().prop_map(|truth| (Type::Bool, Value::Bool(truth))),
         any_number().prop_map(|number| (Type::Number, Value::Number(number))),
-        any::<String>().prop_map(|text| (Type::String, Value::String(crate::codec::normalized(&text).into_owned()))),
+        any::<String>().prop_map(|text| (
+            Type::String,
+            Value::String(crate::codec::normalized(&text).into_owned())
+        )),
         Just((Type::String, Value::Null)),
         Just((Type::Number, Value::Unknown)),
         any_number().prop_map(|number| (Type::Dynamic, Value::Number(number))),
@@ -147,11 +265,24 @@ fn any_typed() -> impl Strategy<Value = (Type, Value)> {
                 (Type::Tuple(kinds), Value::List(values))
             }),
             prop::collection::btree_map("[a-z]{1,3}", inner.clone(), 0..5).prop_map(|entries| {
-                let kinds = entries.iter().map(|(name, (kind, _))| (name.into(), kind.clone())).collect();
-                (Type::Object(kinds), Value::Map(entries.into_iter().map(|(name, (_, value))| (name.into(), value)).collect()))
+                let kinds = entries
+                    .iter()
+                    .map(|(name, (kind, _))| (name.into(), kind.clone()))
+                    .collect();
+                (
+                    Type::Object(kinds),
+                    Value::Map(
+                        entries
+                            .into_iter()
+                            .map(|(name, (_, value))| (name.into(), value))
+                            .collect(),
+                    ),
+                )
             }),
-            (inner.clone(), 0..4usize).prop_map(|((kind, value), count)| (list(kind), Value::List(vec![value; count]))),
-            (inner.clone(), "[a-z]{0,3}").prop_map(|((kind, value), key)| (map(kind), Value::object([(key, value)]))),
+            (inner.clone(), 0..4usize)
+                .prop_map(|((kind, value), count)| (list(kind), Value::List(vec![value; count]))),
+            (inner.clone(), "[a-z]{0,3}")
+                .prop_map(|((kind, value), key)| (map(kind), Value::object([(key, value)]))),
             inner.prop_map(|(kind, value)| (Type::Set(Box::new(kind)), Value::set(vec![value]))),
         ]
     })

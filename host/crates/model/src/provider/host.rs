@@ -6,7 +6,10 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
-use super::{ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, ProviderDiagnostic, Reply, StoredObject};
+use super::{
+    ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, ProviderDiagnostic,
+    Reply, StoredObject,
+};
 use crate::capability::{Host, ReadRule};
 use crate::schema::{Kind, ProviderSchema};
 use crate::{Location, Path, Value};
@@ -91,9 +94,9 @@ pub struct ListedObject {
 /// Receives the progress messages of a call.
 pub type Progress = Arc<dyn Fn(&str) + Send + Sync>;
 
-/// A provider: a component, a process or a fake. All methods may be called concurrently, so an implementation keeps as many single-threaded
-/// instances as it needs. Methods other than `schema`, `validate`, `upgrade`, `call_function` and `configure` require a successful
-/// `configure` first.
+/// A provider: a component, a process or a fake. All methods may be called concurrently, so an
+/// implementation keeps as many single-threaded instances as it needs. Methods other than `schema`,
+/// `validate`, `upgrade`, `call_function` and `configure` require a successful `configure` first.
 #[async_trait]
 pub trait Provider: Send + Sync {
     /// Its schema.
@@ -105,17 +108,34 @@ pub trait Provider: Send + Sync {
     /// Configures it. All its instances, present and future, get this configuration.
     async fn configure(&self, config: &Value) -> Called<()>;
 
-    /// Upgrades a stored object to the current schema version. It is called even if the versions are equal.
+    /// Upgrades a stored object to the current schema version. It is called even if the versions
+    /// are equal.
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value>;
 
-    /// Reads objects of one type, and returns one reply for each, in order. Only a `bulk` type gets more than one.
-    async fn read(&self, type_name: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure>;
+    /// Reads objects of one type, and returns one reply for each, in order. Only a `bulk` type gets
+    /// more than one.
+    async fn read(
+        &self,
+        type_name: &str,
+        objects: &[CurrentObject],
+    ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure>;
 
-    /// Plans resources of one type, and returns one reply for each, in order. Only a `bulk` type gets more than one.
-    async fn plan(&self, type_name: &str, requests: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure>;
+    /// Plans resources of one type, and returns one reply for each, in order. Only a `bulk` type
+    /// gets more than one.
+    async fn plan(
+        &self,
+        type_name: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure>;
 
-    /// Applies a plan: creates, updates or deletes. A value that comes with errors is a partial result, and is recorded.
-    async fn apply(&self, type_name: &str, request: &ApplyRequest, progress: Progress) -> Called<CurrentObject>;
+    /// Applies a plan: creates, updates or deletes. A value that comes with errors is a partial
+    /// result, and is recorded.
+    async fn apply(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        progress: Progress,
+    ) -> Called<CurrentObject>;
 
     /// Finds an existing object by its id.
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject>;
@@ -141,51 +161,63 @@ pub trait Provider: Send + Sync {
     /// Ends its process, if it has one. A later call starts another.
     async fn shutdown(&self) {}
 
-    /// The account or cluster that the configured provider works in, as the service names it. `None` if the provider has no way to find out.
+    /// The account or cluster that the configured provider works in, as the service names it.
+    /// `None` if the provider has no way to find out.
     #[doc(hidden)]
     async fn account(&self) -> Called<Option<String>> {
         Ok(Reply::of(None))
     }
 
-    /// Whether a type has turned out to use Terraform's old SDK. If so, its plans may contradict the configuration and its results may
-    /// contradict the plan, and both have to be tolerated.
+    /// Whether a type has turned out to use Terraform's old SDK. If so, its plans may contradict
+    /// the configuration and its results may contradict the plan, and both have to be tolerated.
     fn has_legacy_types(&self, _type_name: &str) -> bool {
         false
     }
 
-    /// Whether the configured provider must not be given a change to apply while it is applying another.
+    /// Whether the configured provider must not be given a change to apply while it is applying
+    /// another.
     #[doc(hidden)]
     fn applies_serially(&self) -> bool {
         false
     }
 
-    /// What the provider has sent since the host began to observe it. `None` if the host cannot see its requests.
+    /// What the provider has sent since the host began to observe it. `None` if the host cannot see
+    /// its requests.
     #[doc(hidden)]
     fn traffic(&self) -> Option<Traffic> {
         None
     }
 
-    /// Whether `read`, `plan`, the imports, `read_data`, `open` and `plan_action` may return [`Reply::deferred`].
+    /// Whether `read`, `plan`, the imports, `read_data`, `open` and `plan_action` may return
+    /// [`Reply::deferred`].
     fn may_defer(&self) -> bool {
         false
     }
 
     /// Finds an existing object by its identity. Optional attributes may be left out.
     async fn import_identity(&self, type_name: &str, _identity: &Value) -> Called<CurrentObject> {
-        Ok(Reply::error(format!("{type_name} is imported by id, not by identity")))
+        Ok(Reply::error(format!(
+            "{type_name} is imported by id, not by identity"
+        )))
     }
 
     /// Converts a stored object of another type to the current schema version of this one.
     async fn move_state(&self, type_name: &str, source: &MoveRequest) -> Called<CurrentObject> {
-        Ok(Reply::error(format!("the provider cannot convert {} to {type_name}", source.stored.type_name)))
+        Ok(Reply::error(format!(
+            "the provider cannot convert {} to {type_name}",
+            source.stored.type_name
+        )))
     }
 
     /// Validates a filter and lists the objects that match it.
     async fn list(&self, type_name: &str, _request: &ListRequest) -> Called<Vec<ListedObject>> {
-        Ok(Reply::error(format!("the provider cannot list {type_name}")))
+        Ok(Reply::error(format!(
+            "the provider cannot list {type_name}"
+        )))
     }
 
-    /// The configuration that describes an object; `None` if the provider leaves that to the caller.
+    /// The configuration that describes an object; `None` if the provider leaves that to the
+    /// caller.
     async fn generate_config(&self, _type_name: &str, _object: &Value) -> Called<Option<Value>> {
         Ok(Reply::of(None))
     }
@@ -195,14 +227,24 @@ pub trait Provider: Send + Sync {
         Ok(Reply::of(()))
     }
 
-    /// Validates and plans an action. The configuration may hold unknowns, and unset attributes may be left out.
+    /// Validates and plans an action. The configuration may hold unknowns, and unset attributes may
+    /// be left out.
     async fn plan_action(&self, type_name: &str, _config: &Value) -> Called<()> {
-        Ok(Reply::error(format!("the provider has no action {type_name}")))
+        Ok(Reply::error(format!(
+            "the provider has no action {type_name}"
+        )))
     }
 
     /// Runs an action.
-    async fn invoke_action(&self, type_name: &str, _config: &Value, _progress: Progress) -> Called<()> {
-        Ok(Reply::error(format!("the provider has no action {type_name}")))
+    async fn invoke_action(
+        &self,
+        type_name: &str,
+        _config: &Value,
+        _progress: Progress,
+    ) -> Called<()> {
+        Ok(Reply::error(format!(
+            "the provider has no action {type_name}"
+        )))
     }
 }
 
@@ -225,18 +267,28 @@ const DOUBT: &str = "$doubt";
 
 #[doc(hidden)]
 impl Reply<CurrentObject> {
-    /// Fails a change whose result the host cannot believe. An object that the provider returns is kept, so that it is recorded, but its
-    /// claim that the object is gone is dropped.
+    /// Fails a change whose result the host cannot believe. An object that the provider returns is
+    /// kept, so that it is recorded, but its claim that the object is gone is dropped.
     #[must_use]
     pub fn doubted(mut self, doubt: ProviderFailure) -> Self {
         self.value = self.value.filter(|object| !object.value.is_null());
-        self.diagnostics.insert(0, ProviderDiagnostic { error: true, summary: doubt.message, detail: doubt.detail, path: Path::attribute(DOUBT) });
+        self.diagnostics.insert(
+            0,
+            ProviderDiagnostic {
+                error: true,
+                summary: doubt.message,
+                detail: doubt.detail,
+                path: Path::attribute(DOUBT),
+            },
+        );
         self
     }
 
     /// Whether the provider itself has reported an error.
     pub fn is_rejected(&self) -> bool {
-        self.diagnostics.iter().any(|diagnostic| diagnostic.error && !diagnostic.is_doubt())
+        self.diagnostics
+            .iter()
+            .any(|diagnostic| diagnostic.error && !diagnostic.is_doubt())
     }
 }
 
@@ -253,7 +305,8 @@ impl ProviderDiagnostic {
 pub struct ProviderBinding {
     /// The provider package, `pravo.dev/providers/<namespace>/<name>`.
     pub package: String,
-    /// The instance's `$allow` as canonical JSON. If it is empty, the grants in the lock file apply unchanged.
+    /// The instance's `$allow` as canonical JSON. If it is empty, the grants in the lock file apply
+    /// unchanged.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub allow: String,
 }
@@ -267,40 +320,49 @@ pub trait Providers: Send + Sync {
     /// If the package is not locked or cached.
     fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure>;
 
-    /// The settings outside the configuration that select an account or a region, as sorted names and values, for fingerprints. They never
-    /// include a credential.
+    /// The settings outside the configuration that select an account or a region, as sorted names
+    /// and values, for fingerprints. They never include a credential.
     fn selectors(&self, _binding: &ProviderBinding) -> Vec<(String, String)> {
         Vec::new()
     }
 
-    /// The location that an instance with this configuration points to, determined without starting it. Unset attributes may be left out of
-    /// `config`. `None` if the provider's objects do not live in any service.
+    /// The location that an instance with this configuration points to, determined without starting
+    /// it. Unset attributes may be left out of `config`. `None` if the provider's objects do not
+    /// live in any service.
     #[doc(hidden)]
     fn location(&self, _binding: &ProviderBinding, _config: &Value) -> Option<Location> {
         None
     }
 
-    /// A hash of the local files that the provider would read as the input of a resource, such as a chart or an archive. `None` if the
-    /// configuration names none. It is called for every resource in every plan, so it has to be cheap in that case.
+    /// A hash of the local files that the provider would read as the input of a resource, such as a
+    /// chart or an archive. `None` if the configuration names none. It is called for every resource
+    /// in every plan, so it has to be cheap in that case.
     #[doc(hidden)]
-    fn input_digest(&self, _binding: &ProviderBinding, _type_name: &str, _config: &Value) -> Option<[u8; 32]> {
+    fn input_digest(
+        &self,
+        _binding: &ProviderBinding,
+        _type_name: &str,
+        _config: &Value,
+    ) -> Option<[u8; 32]> {
         None
     }
 
-    /// Whether the result of a data source is determined by what its fingerprint covers: its arguments, and the provider's version,
-    /// configuration and location.
+    /// Whether the result of a data source is determined by what its fingerprint covers: its
+    /// arguments, and the provider's version, configuration and location.
     #[doc(hidden)]
     fn is_pure(&self, binding: &ProviderBinding, _config: &Value, data_source: &str) -> bool {
-        self.schema(&binding.package).is_ok_and(|schema| schema.is_pure(data_source))
+        self.schema(&binding.package)
+            .is_ok_and(|schema| schema.is_pure(data_source))
     }
 
-    /// Paths in a package's configuration that hold credentials. They rotate, so fingerprints leave them out.
+    /// Paths in a package's configuration that hold credentials. They rotate, so fingerprints leave
+    /// them out.
     fn credentials(&self, _package: &str) -> Vec<Path> {
         Vec::new()
     }
 
-    /// Like [`Providers::credentials`], but for one configuration, whose values may reveal more, such as a URL with a password. These are
-    /// kept out of the state.
+    /// Like [`Providers::credentials`], but for one configuration, whose values may reveal more,
+    /// such as a URL with a password. These are kept out of the state.
     #[doc(hidden)]
     fn credentials_in(&self, package: &str, _config: &Value) -> Vec<Path> {
         self.credentials(package)

@@ -1,4 +1,5 @@
-//! What a schema says about attributes only so that it can be shown. The host decides nothing by it: plans come from the provider.
+//! What a schema says about attributes only so that it can be shown. The host decides nothing by
+//! it: plans come from the provider.
 
 use std::collections::BTreeMap;
 
@@ -44,13 +45,20 @@ impl ProviderSchema {
     /// The documentation of a block's attributes, if there is any.
     #[doc(hidden)]
     pub fn docs(&self, block: Documented<'_>) -> Option<&BlockDocs> {
-        self.features(&block.key()).map(|features| &features.attributes)
+        self.features(&block.key())
+            .map(|features| &features.attributes)
     }
 
     /// Documents a block's attributes.
     #[doc(hidden)]
     pub fn set_docs(&mut self, block: Documented<'_>, attributes: BlockDocs) {
-        self.set_features(&block.key(), super::ResourceFeatures { attributes, ..Default::default() });
+        self.set_features(
+            &block.key(),
+            super::ResourceFeatures {
+                attributes,
+                ..Default::default()
+            },
+        );
     }
 }
 
@@ -62,9 +70,24 @@ mod tests {
     #[test]
     fn documentation_does_not_give_a_type_features() {
         let features = r#"{"docs.resource.a": {"attributes": {"disk.size": {"default": "10", "forces_replacement": true}}}}"#;
-        let schema = ProviderSchema { lazy: serde_json::from_str(features).unwrap(), ..ProviderSchema::default() };
-        let size = AttributeDocs { default: Some("10".to_owned()), forces_replacement: true };
-        assert_eq!(schema.docs(Documented::Type(Kind::Resource, "a")), Some(&BlockDocs::from([("disk.size".to_owned(), size)])));
-        assert_eq!((schema.docs(Documented::Type(Kind::Data, "a")), schema.features("a")), (None, None));
+        let schema = ProviderSchema {
+            lazy: serde_json::from_str(features).unwrap(),
+            ..ProviderSchema::default()
+        };
+        let size = AttributeDocs {
+            default: Some("10".to_owned()),
+            forces_replacement: true,
+        };
+        assert_eq!(
+            schema.docs(Documented::Type(Kind::Resource, "a")),
+            Some(&BlockDocs::from([("disk.size".to_owned(), size)]))
+        );
+        assert_eq!(
+            (
+                schema.docs(Documented::Type(Kind::Data, "a")),
+                schema.features("a")
+            ),
+            (None, None)
+        );
     }
 }

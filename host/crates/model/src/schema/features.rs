@@ -5,48 +5,58 @@ use serde::{Deserialize, Serialize};
 use super::BlockDocs;
 use crate::Name;
 
-/// How the host moves, adopts, orders and deletes the objects of a resource type. By default, it does none of this.
+/// How the host moves, adopts, orders and deletes the objects of a resource type. By default, it
+/// does none of this.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct ResourceFeatures {
-    /// Whether the identity, rather than the address, says which object a resource manages. It must be a single attribute that `import`
-    /// accepts.
+    /// Whether the identity, rather than the address, says which object a resource manages. It must
+    /// be a single attribute that `import` accepts.
     ///
-    /// If another address has a record with the same identity and location, the host moves that record. To report that the object of a create
-    /// already exists, plan its identity and add a warning at that attribute. The host then moves a record, imports the object if the operator
+    /// If another address has a record with the same identity and location, the host moves that
+    /// record. To report that the object of a create already exists, plan its identity and add a
+    /// warning at that attribute. The host then moves a record, imports the object if the operator
     /// passed `--adopt`, or turns the warning into an error.
     pub identifies_objects: bool,
-    /// The configured strings that name an object, as paths with dots. If two configurations differ in one of them, they describe different
-    /// objects. This is for runs that do not plan every resource, such as a destroy.
+    /// The configured strings that name an object, as paths with dots. If two configurations differ
+    /// in one of them, they describe different objects. This is for runs that do not plan every
+    /// resource, such as a destroy.
     pub named_by: Vec<String>,
-    /// A volatile attribute in which a plan lists what it would take over from other writers, with a warning at the same attribute. The host
-    /// turns the warning into an error unless the operator passed `--force-conflicts`.
+    /// A volatile attribute in which a plan lists what it would take over from other writers, with
+    /// a warning at the same attribute. The host turns the warning into an error unless the
+    /// operator passed `--force-conflicts`.
     pub conflicts: Option<Name>,
-    /// A volatile attribute that is `true` if a create has found its object instead of creating it, which a provider may do for an object that
-    /// it has marked as this project's. An undo never deletes such an object. With `--adopt`, the host imports it, and drops the warnings at
-    /// this attribute.
+    /// A volatile attribute that is `true` if a create has found its object instead of creating it,
+    /// which a provider may do for an object that it has marked as this project's. An undo never
+    /// deletes such an object. With `--adopt`, the host imports it, and drops the warnings at this
+    /// attribute.
     pub preexisting: Option<Name>,
-    /// A configured attribute, and the computed one that shows the same fields as the service has them. If a change has added a field to
-    /// the first, undoing the object's import gives that field the value that it had in the second.
+    /// A configured attribute, and the computed one that shows the same fields as the service has
+    /// them. If a change has added a field to the first, undoing the object's import gives that
+    /// field the value that it had in the second.
     pub mirrored: Option<(Name, Name)>,
-    /// Attributes that only control how the object is deleted. A replacement or a destroy uses their current configuration instead of the
-    /// recorded values.
+    /// Attributes that only control how the object is deleted. A replacement or a destroy uses
+    /// their current configuration instead of the recorded values.
     pub deletion_settings: Vec<Name>,
-    /// Whether the plan for a deletion may return the object unchanged. The host then removes the record and leaves the object in place.
+    /// Whether the plan for a deletion may return the object unchanged. The host then removes the
+    /// record and leaves the object in place.
     pub may_keep: bool,
-    /// Whether the host may decode a record of the current schema version itself, instead of passing it to `upgrade`. This saves time for large
-    /// objects. A record that does not fit the schema is still passed to the provider.
+    /// Whether the host may decode a record of the current schema version itself, instead of
+    /// passing it to `upgrade`. This saves time for large objects. A record that does not fit the
+    /// schema is still passed to the provider.
     pub skips_upgrade: bool,
-    /// The configured strings that determine the stage of an object, as paths with dots. They are joined with `/`, and the result is matched
-    /// against patterns in the same way as for [`super::ResourceSchema::contains`].
+    /// The configured strings that determine the stage of an object, as paths with dots. They are
+    /// joined with `/`, and the result is matched against patterns in the same way as for
+    /// [`super::ResourceSchema::contains`].
     pub order_by: Vec<String>,
-    /// The stages in which objects are created and updated, as patterns. `*` alone stands for every object that no other pattern matches.
-    /// Dependencies take precedence.
+    /// The stages in which objects are created and updated, as patterns. `*` alone stands for every
+    /// object that no other pattern matches. Dependencies take precedence.
     pub apply_order: Vec<Vec<String>>,
     /// The stages in which objects are deleted, after all creates and updates.
     pub delete_order: Vec<Vec<String>>,
-    /// If this attribute is set, the apply of the object waits for something that a later stage may provide, so later stages do not wait for it.
+    /// If this attribute is set, the apply of the object waits for something that a later stage may
+    /// provide, so later stages do not wait for it.
     pub waits: Option<Name>,
     /// For a data source, see [`super::ProviderSchema::is_pure`].
     pub(super) pure: bool,
@@ -62,7 +72,10 @@ mod tests {
     /// Released components contain this form.
     #[test]
     fn a_pure_data_source_is_declared_apart_from_the_resource_of_the_same_name() {
-        let declared = ProviderSchema { lazy: serde_json::from_str(r#"{"data.a": {"pure": true}}"#).unwrap(), ..ProviderSchema::default() };
+        let declared = ProviderSchema {
+            lazy: serde_json::from_str(r#"{"data.a": {"pure": true}}"#).unwrap(),
+            ..ProviderSchema::default()
+        };
         assert!(declared.is_pure("a") && !declared.is_pure("b"));
         assert_eq!(declared.features("a"), None);
         let mut built = ProviderSchema::default();

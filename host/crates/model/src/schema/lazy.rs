@@ -17,8 +17,8 @@ pub trait TypeSource: Send + Sync {
     fn get(&self, kind: Kind, type_name: &str) -> Option<&ResourceSchema>;
 }
 
-/// The parts of a schema that are not in its maps: a source of further types, and the features of resource types. Only the features are
-/// serialised. Sources are compared by identity.
+/// The parts of a schema that are not in its maps: a source of further types, and the features of
+/// resource types. Only the features are serialised. Sources are compared by identity.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct LazyTypes {
@@ -30,7 +30,10 @@ pub struct LazyTypes {
 impl LazyTypes {
     /// The types of a source.
     pub fn new(source: impl TypeSource + 'static) -> Self {
-        Self { source: Some(Arc::new(source)), features: BTreeMap::new() }
+        Self {
+            source: Some(Arc::new(source)),
+            features: BTreeMap::new(),
+        }
     }
 
     pub(super) fn has_no_features(&self) -> bool {
@@ -52,6 +55,8 @@ impl Eq for LazyTypes {}
 
 impl fmt::Debug for LazyTypes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("LazyTypes").field("features", &self.features).finish_non_exhaustive()
+        f.debug_struct("LazyTypes")
+            .field("features", &self.features)
+            .finish_non_exhaustive()
     }
 }

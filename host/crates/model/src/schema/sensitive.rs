@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::ResourceSchema;
 use crate::{Name, Path, PathStep, Value};
 
-/// Marks parts of an object as sensitive. It is plain data, so it applies without starting the provider.
+/// Marks parts of an object as sensitive. It is plain data, so it applies without starting the
+/// provider.
 ///
 /// Paths are patterns, as [`pattern_steps`] reads them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,33 +22,45 @@ pub struct SensitiveRule {
     pub listed_in: Option<Name>,
 }
 
-/// The steps of a pattern such as `spec.users[*].password` or `data."tls.key"`, in which `*` matches every field or element. `None` if the
-/// pattern is malformed.
+/// The steps of a pattern such as `spec.users[*].password` or `data."tls.key"`, in which `*`
+/// matches every field or element. `None` if the pattern is malformed.
 pub fn pattern_steps(pattern: &str) -> Option<Vec<&str>> {
     let mut steps = Vec::new();
     let mut rest = pattern;
     loop {
         let (step, after) = match (rest.strip_prefix('"'), rest.strip_prefix('[')) {
             (Some(quoted), _) => quoted.split_once('"')?,
-            (_, Some(index)) => index.split_once(']').map(|(index, after)| (index.trim_matches('"'), after))?,
+            (_, Some(index)) => index
+                .split_once(']')
+                .map(|(index, after)| (index.trim_matches('"'), after))?,
             _ => rest.split_at(rest.find(['.', '[']).unwrap_or(rest.len())),
         };
         steps.push(Some(step).filter(|step| !step.is_empty())?);
         if after.is_empty() {
             return Some(steps);
         }
-        rest = if after.starts_with('[') { after } else { after.strip_prefix('.')? };
+        rest = if after.starts_with('[') {
+            after
+        } else {
+            after.strip_prefix('.')?
+        };
     }
 }
 
 /// The parts of a value that a pattern selects. If in doubt, it selects more:
 ///
 /// - `*` of a scalar is the scalar, so that a secret of the wrong shape stays hidden;
-/// - an index or a selector (`[name="a"]`) is every element, since a service may reorder them, and it may be left out;
+/// - an index or a selector (`[name="a"]`) is every element, since a service may reorder them, and
+///   it may be left out;
 /// - a key with dots needs no quotes, and a name may be in another case.
 fn select<'v>(path: &Path, value: &'v Value, pattern: &str) -> Vec<(Path, &'v Value)> {
     let mut found = Vec::new();
-    descend(path.clone(), value, &pattern_steps(pattern).unwrap_or_default(), &mut found);
+    descend(
+        path.clone(),
+        value,
+        &pattern_steps(pattern).unwrap_or_default(),
+        &mut found,
+    );
     found
 }
 
@@ -55,18 +68,36 @@ fn descend<'v>(path: Path, value: &'v Value, steps: &[&str], found: &mut Vec<(Pa
     match (value, steps) {
         (Value::Null, _) => {}
         (Value::Map(entries), [step, rest @ ..]) => {
-            let field = if path.steps().is_empty() { PathStep::Attribute } else { PathStep::Key };
+            let field = if path.steps().is_empty() {
+                PathStep::Attribute
+            } else {
+                PathStep::Key
+            };
             for (name, value) in entries.iter() {
-                let after_dots =
-                    || name.split('.').try_fold(steps, |steps, part| steps.get(1..).filter(|_| steps.first().is_some_and(|step| *step == part)));
-                if let Some(rest) = (*step == "*" || step.eq_ignore_ascii_case(name)).then_some(rest).or_else(after_dots) {
+                let after_dots = || {
+                    name.split('.').try_fold(steps, |steps, part| {
+                        steps
+                            .get(1..)
+                            .filter(|_| steps.first().is_some_and(|step| *step == part))
+                    })
+                };
+                if let Some(rest) = (*step == "*" || step.eq_ignore_ascii_case(name))
+                    .then_some(rest)
+                    .or_else(after_dots)
+                {
                     descend(path.then(field(name.clone())), value, rest, found);
                 }
             }
         }
         (Value::List(elements), [step, rest @ ..]) => {
-            let rest = if *step == "*" || step.contains('=') || step.parse::<i64>().is_ok() { rest } else { steps };
-            (0..).zip(elements).for_each(|(index, value)| descend(path.then(PathStep::Index(index)), value, rest, found));
+            let rest = if *step == "*" || step.contains('=') || step.parse::<i64>().is_ok() {
+                rest
+            } else {
+                steps
+            };
+            (0..).zip(elements).for_each(|(index, value)| {
+                descend(path.then(PathStep::Index(index)), value, rest, found)
+            });
         }
         _ if steps.iter().all(|step| *step == "*") => found.push((path, value)),
         _ => {}
@@ -74,19 +105,39 @@ fn descend<'v>(path: Path, value: &'v Value, steps: &[&str], found: &mut Vec<(Pa
 }
 
 impl SensitiveRule {
-    /// The sensitive paths of an object. If the rule cannot decide because something is unknown or malformed, that part counts as sensitive.
+    /// The sensitive paths of an object. If the rule cannot decide because something is unknown or
+    /// malformed, that part counts as sensitive.
     pub fn apply(&self, object: &Value) -> Vec<Path> {
         let listed = match self.listed_in.as_ref().map(|name| object.attribute(name)) {
-            Some(Value::List(patterns)) => patterns.iter().map(|pattern| pattern.as_str().unwrap_or("*")).collect(),
+            Some(Value::List(patterns)) => patterns
+                .iter()
+                .map(|pattern| pattern.as_str().unwrap_or("*"))
+                .collect(),
             Some(Value::Unknown) => vec!["*"],
             _ => Vec::new(),
         };
-        let holds = |field: &Value, text: &str| field.as_str().is_none_or(|found| found.eq_ignore_ascii_case(text));
+        let holds = |field: &Value, text: &str| {
+            field
+                .as_str()
+                .is_none_or(|found| found.eq_ignore_ascii_case(text))
+        };
         let mut paths = Vec::new();
         for (path, part) in select(&Path::root(), object, &self.within) {
-            if self.when.as_ref().is_none_or(|(field, text)| holds(part.attribute(field), text)) {
-                let patterns = self.paths.iter().map(String::as_str).chain(listed.iter().copied());
-                paths.extend(patterns.flat_map(|pattern| select(&path, part, pattern)).map(|(path, _)| path));
+            if self
+                .when
+                .as_ref()
+                .is_none_or(|(field, text)| holds(part.attribute(field), text))
+            {
+                let patterns = self
+                    .paths
+                    .iter()
+                    .map(String::as_str)
+                    .chain(listed.iter().copied());
+                paths.extend(
+                    patterns
+                        .flat_map(|pattern| select(&path, part, pattern))
+                        .map(|(path, _)| path),
+                );
             }
         }
         paths
@@ -96,7 +147,10 @@ impl SensitiveRule {
 impl ResourceSchema {
     /// The paths of an object that [`ResourceSchema::sensitive_rules`] mark.
     pub fn sensitive_by_rule(&self, object: &Value) -> Vec<Path> {
-        self.sensitive_rules.iter().flat_map(|rule| rule.apply(object)).collect()
+        self.sensitive_rules
+            .iter()
+            .flat_map(|rule| rule.apply(object))
+            .collect()
     }
 }
 
@@ -106,7 +160,10 @@ mod tests {
 
     #[test]
     fn patterns_have_quotes_and_indices() {
-        assert_eq!(pattern_steps(r#"a."b.c"[0][*].d["e.f"]"#).unwrap(), ["a", "b.c", "0", "*", "d", "e.f"]);
+        assert_eq!(
+            pattern_steps(r#"a."b.c"[0][*].d["e.f"]"#).unwrap(),
+            ["a", "b.c", "0", "*", "d", "e.f"]
+        );
         for pattern in ["", "a.", ".a", "a..b", "a[", "\"a", "\"a\"b"] {
             assert_eq!(pattern_steps(pattern), None, "{pattern}");
         }
@@ -114,9 +171,24 @@ mod tests {
 
     #[test]
     fn loose_spellings_select_the_secret() {
-        let object = Value::object([("env", Value::List(vec![Value::object([("tls.key", Value::string("1")), ("tls", Value::string("2"))])]))]);
-        for pattern in [r#"env[*]."tls.key""#, "env[7].tls.key", "env.tls.key", "Env.tls.key", r#"env[name="a"].tls.key"#] {
-            let found: Vec<_> = select(&Path::root(), &object, pattern).into_iter().map(|(_, value)| value.as_str()).collect();
+        let object = Value::object([(
+            "env",
+            Value::List(vec![Value::object([
+                ("tls.key", Value::string("1")),
+                ("tls", Value::string("2")),
+            ])]),
+        )]);
+        for pattern in [
+            r#"env[*]."tls.key""#,
+            "env[7].tls.key",
+            "env.tls.key",
+            "Env.tls.key",
+            r#"env[name="a"].tls.key"#,
+        ] {
+            let found: Vec<_> = select(&Path::root(), &object, pattern)
+                .into_iter()
+                .map(|(_, value)| value.as_str())
+                .collect();
             assert_eq!(found, [Some("1")], "{pattern}");
         }
     }
@@ -125,16 +197,44 @@ mod tests {
     fn rules_follow_the_value() {
         let marked = |rule: &SensitiveRule, kind: Value, listed: Value| {
             let data = Value::object([("a", Value::string("1")), ("b", Value::string("2"))]);
-            let object = Value::object([("m", Value::object([("kind", kind), ("data", data)])), ("hide", listed)]);
-            rule.apply(&object).iter().map(Path::to_string).collect::<Vec<_>>().join(" ")
+            let object = Value::object([
+                ("m", Value::object([("kind", kind), ("data", data)])),
+                ("hide", listed),
+            ]);
+            rule.apply(&object)
+                .iter()
+                .map(Path::to_string)
+                .collect::<Vec<_>>()
+                .join(" ")
         };
-        let secret =
-            SensitiveRule { within: "m".into(), when: Some(("kind".into(), "Secret".into())), paths: vec!["data.*".into()], listed_in: None };
-        assert_eq!(marked(&secret, Value::string("Secret"), Value::Null), "m.data.a m.data.b");
-        assert_eq!(marked(&secret, Value::Unknown, Value::Null), "m.data.a m.data.b");
+        let secret = SensitiveRule {
+            within: "m".into(),
+            when: Some(("kind".into(), "Secret".into())),
+            paths: vec!["data.*".into()],
+            listed_in: None,
+        };
+        assert_eq!(
+            marked(&secret, Value::string("Secret"), Value::Null),
+            "m.data.a m.data.b"
+        );
+        assert_eq!(
+            marked(&secret, Value::Unknown, Value::Null),
+            "m.data.a m.data.b"
+        );
         assert_eq!(marked(&secret, Value::string("ConfigMap"), Value::Null), "");
-        let listed = SensitiveRule { within: "m".into(), listed_in: Some("hide".into()), ..SensitiveRule::default() };
-        assert_eq!(marked(&listed, Value::Null, Value::List(vec![Value::string("data.b")])), "m.data.b");
+        let listed = SensitiveRule {
+            within: "m".into(),
+            listed_in: Some("hide".into()),
+            ..SensitiveRule::default()
+        };
+        assert_eq!(
+            marked(
+                &listed,
+                Value::Null,
+                Value::List(vec![Value::string("data.b")])
+            ),
+            "m.data.b"
+        );
         assert_eq!(marked(&listed, Value::Null, Value::Unknown), "m.data");
     }
 }

@@ -15,11 +15,14 @@ use zip::ZipArchive;
 use super::listing::{check_size, is_git};
 use super::{MAX_BYTES, printable};
 
-/// The size limit of what a tar archive has between the contents of its files. The library reads long names into memory.
+/// The size limit of what a tar archive has between the contents of its files. The library reads
+/// long names into memory.
 const MAX_HEADERS: u64 = 1 << 20;
 
 /// Terraform takes a URL with one of these extensions for an archive.
-const EXTENSIONS: [&str; 10] = ["zip", "tar", "tar.gz", "tgz", "tar.bz2", "tbz2", "tar.xz", "txz", "tar.zst", "tzst"];
+const EXTENSIONS: [&str; 10] = [
+    "zip", "tar", "tar.gz", "tgz", "tar.bz2", "tbz2", "tar.xz", "txz", "tar.zst", "tzst",
+];
 
 #[derive(Clone, Debug)]
 pub(super) struct Archive {
@@ -41,7 +44,10 @@ pub(super) struct Checksum(String);
 
 impl Format {
     pub fn extension_of(path: &str) -> Option<&'static str> {
-        EXTENSIONS.into_iter().find(|extension| path.strip_suffix(extension).is_some_and(|stem| stem.ends_with('.')))
+        EXTENSIONS.into_iter().find(|extension| {
+            path.strip_suffix(extension)
+                .is_some_and(|stem| stem.ends_with('.'))
+        })
     }
 
     pub fn named(extension: &str) -> Option<Self> {
@@ -56,9 +62,15 @@ impl Format {
 impl Checksum {
     pub fn parse(text: &str) -> Result<Self, String> {
         let (algorithm, digits) = text.split_once(':').unwrap_or(("", text));
-        let is_known = matches!((algorithm, digits.len()), ("" | "md5", 32) | ("" | "sha1", 40) | ("" | "sha256", 64) | ("" | "sha512", 128));
+        let is_known = matches!(
+            (algorithm, digits.len()),
+            ("" | "md5", 32) | ("" | "sha1", 40) | ("" | "sha256", 64) | ("" | "sha512", 128)
+        );
         if !is_known || !digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-            return Err("write its checksum as md5:, sha1:, sha256: or sha512: with hexadecimal digits".to_owned());
+            return Err(
+                "write its checksum as md5:, sha1:, sha256: or sha512: with hexadecimal digits"
+                    .to_owned(),
+            );
         }
         Ok(Self(digits.to_ascii_lowercase()))
     }
@@ -70,7 +82,14 @@ impl Checksum {
             64 => digest::<sha2::Sha256>(file),
             _ => digest::<sha2::Sha512>(file),
         }?;
-        if found == self.0 { Ok(()) } else { Err(io::Error::other(format!("its checksum is {found}, but the source says {}", self.0))) }
+        if found == self.0 {
+            Ok(())
+        } else {
+            Err(io::Error::other(format!(
+                "its checksum is {found}, but the source says {}",
+                self.0
+            )))
+        }
     }
 }
 
@@ -82,11 +101,19 @@ fn digest<D: Digest + io::Write>(mut file: &File) -> io::Result<String> {
 }
 
 impl Archive {
-    /// Unpacks its file into an empty directory. As in Terraform, a link becomes a regular file, so nothing can be written through one.
+    /// Unpacks its file into an empty directory. As in Terraform, a link becomes a regular file, so
+    /// nothing can be written through one.
     pub fn unpack(&self, mut file: &File, directory: &Path) -> Result<(), String> {
-        let mut target = Target { directory, entries: 0, directories: 0, size: 0 };
+        let mut target = Target {
+            directory,
+            entries: 0,
+            directories: 0,
+            size: 0,
+        };
         let mut unpack = || {
-            self.checksum.as_ref().map_or(Ok(()), |checksum| checksum.check(file))?;
+            self.checksum
+                .as_ref()
+                .map_or(Ok(()), |checksum| checksum.check(file))?;
             file.rewind()?;
             match self.format {
                 Format::Zip => unzip(file, &mut target),
@@ -109,13 +136,24 @@ fn unzip(file: &File, target: &mut Target<'_>) -> io::Result<()> {
 
 fn untar(file: &File, target: &mut Target<'_>) -> io::Result<()> {
     let mut file = BufReader::new(file);
-    let stream: Box<dyn Read> = if file.fill_buf()?.starts_with(&[0x1f, 0x8b]) { Box::new(MultiGzDecoder::new(file)) } else { Box::new(file) };
+    let stream: Box<dyn Read> = if file.fill_buf()?.starts_with(&[0x1f, 0x8b]) {
+        Box::new(MultiGzDecoder::new(file))
+    } else {
+        Box::new(file)
+    };
     let allowance = Cell::new(MAX_HEADERS);
-    let mut archive = tar::Archive::new(Limited { stream, allowance: &allowance, total: 2 * MAX_BYTES });
+    let mut archive = tar::Archive::new(Limited {
+        stream,
+        allowance: &allowance,
+        total: 2 * MAX_BYTES,
+    });
     for entry in archive.entries()? {
         let entry = entry?;
         allowance.set(MAX_HEADERS.saturating_add(entry.size()));
-        let (name, mode) = (entry.path()?.into_owned(), entry.header().mode().unwrap_or(0));
+        let (name, mode) = (
+            entry.path()?.into_owned(),
+            entry.header().mode().unwrap_or(0),
+        );
         match entry.header().entry_type() {
             EntryType::XGlobalHeader => {}
             kind => target.add(&name, mode, (!kind.is_dir()).then_some(entry))?,
@@ -135,8 +173,13 @@ struct Limited<'a, R> {
 impl<R: Read> Read for Limited<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.stream.read(buffer)?;
-        let left = self.allowance.get().checked_sub(count as u64).zip(self.total.checked_sub(count as u64));
-        let (allowance, total) = left.ok_or_else(|| io::Error::other("it has too much data besides its files"))?;
+        let left = self
+            .allowance
+            .get()
+            .checked_sub(count as u64)
+            .zip(self.total.checked_sub(count as u64));
+        let (allowance, total) =
+            left.ok_or_else(|| io::Error::other("it has too much data besides its files"))?;
         self.allowance.set(allowance);
         self.total = total;
         Ok(count)
@@ -152,18 +195,35 @@ struct Target<'d> {
 }
 
 impl Target<'_> {
-    /// Adds a file or, without contents, a directory. A later file replaces an earlier one of the same name.
+    /// Adds a file or, without contents, a directory. A later file replaces an earlier one of the
+    /// same name.
     fn add(&mut self, name: &Path, mode: u32, contents: Option<impl Read>) -> io::Result<()> {
-        if !name.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir)) {
-            return Err(io::Error::other(format!("{name:?} leads out of the archive")));
+        if !name
+            .components()
+            .all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
+        {
+            return Err(io::Error::other(format!(
+                "{name:?} leads out of the archive"
+            )));
         }
         self.entries += 1;
         // Git would take its configuration from such a directory, and that can name programs.
-        if let Some(contents) = contents.filter(|_| !name.iter().filter_map(|part| part.to_str()).any(is_git)) {
+        if let Some(contents) =
+            contents.filter(|_| !name.iter().filter_map(|part| part.to_str()).any(is_git))
+        {
             let path = self.directory.join(name);
-            self.directories += path.ancestors().skip(1).take_while(|above| matches!(above.try_exists(), Ok(false))).count();
+            self.directories += path
+                .ancestors()
+                .skip(1)
+                .take_while(|above| matches!(above.try_exists(), Ok(false)))
+                .count();
             path.parent().map(fs::create_dir_all).transpose()?;
-            let mut file = File::options().write(true).create(true).truncate(true).mode(if mode & 0o111 == 0 { 0o644 } else { 0o755 }).open(path)?;
+            let mut file = File::options()
+                .write(true)
+                .create(true)
+                .truncate(true)
+                .mode(if mode & 0o111 == 0 { 0o644 } else { 0o755 })
+                .open(path)?;
             self.size += io::copy(&mut contents.take(MAX_BYTES - self.size + 1), &mut file)?;
         }
         check_size(self.entries.max(self.directories), self.size).map_err(io::Error::other)
@@ -179,17 +239,30 @@ mod tests {
 
     use super::*;
 
-    fn unpack(bytes: &[u8], format: Format, checksum: Option<&str>) -> Result<tempfile::TempDir, String> {
+    fn unpack(
+        bytes: &[u8],
+        format: Format,
+        checksum: Option<&str>,
+    ) -> Result<tempfile::TempDir, String> {
         let (mut file, directory) = (tempfile::tempfile().unwrap(), tempfile::tempdir().unwrap());
         file.write_all(bytes).unwrap();
         let checksum = checksum.map(|text| Checksum::parse(text).unwrap());
-        Archive { url: "https://example.com".parse().unwrap(), format, checksum }.unpack(&file, directory.path()).map(|()| directory)
+        Archive {
+            url: "https://example.com".parse().unwrap(),
+            format,
+            checksum,
+        }
+        .unpack(&file, directory.path())
+        .map(|()| directory)
     }
 
     fn zip(names: &[&str]) -> Vec<u8> {
         let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
-        zip.add_symlink("link", "..", SimpleFileOptions::default()).unwrap();
-        names.iter().for_each(|name| zip.start_file(*name, SimpleFileOptions::default()).unwrap());
+        zip.add_symlink("link", "..", SimpleFileOptions::default())
+            .unwrap();
+        names
+            .iter()
+            .for_each(|name| zip.start_file(*name, SimpleFileOptions::default()).unwrap());
         zip.finish().unwrap().into_inner()
     }
 
@@ -198,7 +271,10 @@ mod tests {
         let unpacked = unpack(&zip(&["./a/main.tf", "a/.git/config"]), Format::Zip, None).unwrap();
         assert_eq!(fs::read(unpacked.path().join("link")).unwrap(), b"..");
         assert_eq!(unpacked.path().join("a").read_dir().unwrap().count(), 1);
-        assert_eq!(unpack(&zip(&["a/../../b"]), Format::Zip, None).unwrap_err(), "\"a/../../b\" leads out of the archive");
+        assert_eq!(
+            unpack(&zip(&["a/../../b"]), Format::Zip, None).unwrap_err(),
+            "\"a/../../b\" leads out of the archive"
+        );
         assert!(unpack(&zip(&["link/b"]), Format::Zip, None).is_err());
     }
 
@@ -206,20 +282,41 @@ mod tests {
     fn a_name_of_any_length_is_not_read_into_memory() {
         let (mut tar, mut header) = (tar::Builder::new(Vec::new()), tar::Header::new_gnu());
         header.set_size(0);
-        tar.append_data(&mut header, "a".repeat(2 << 20), io::empty()).unwrap();
-        assert_eq!(unpack(&tar.into_inner().unwrap(), Format::Tar, None).unwrap_err(), "it has too much data besides its files");
+        tar.append_data(&mut header, "a".repeat(2 << 20), io::empty())
+            .unwrap();
+        assert_eq!(
+            unpack(&tar.into_inner().unwrap(), Format::Tar, None).unwrap_err(),
+            "it has too much data besides its files"
+        );
     }
 
     #[test]
     fn a_damaged_archive_is_refused() {
-        let mut tar = tar::Builder::new(flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast()));
+        let mut tar = tar::Builder::new(flate2::write::GzEncoder::new(
+            Vec::new(),
+            flate2::Compression::fast(),
+        ));
         let mut header = tar::Header::new_gnu();
         header.set_size(4);
-        tar.append_data(&mut header, "main.tf", &b"text"[..]).unwrap();
+        tar.append_data(&mut header, "main.tf", &b"text"[..])
+            .unwrap();
         let bytes = tar.into_inner().unwrap().finish().unwrap();
         let sha256 = format!("sha256:{}", hex::encode_upper(sha2::Sha256::digest(&bytes)));
-        assert_eq!(fs::read(unpack(&bytes, Format::Tar, Some(&sha256)).unwrap().path().join("main.tf")).unwrap(), b"text");
-        assert!(unpack(&bytes, Format::Tar, Some(&"0".repeat(40))).unwrap_err().starts_with("its checksum is "));
+        assert_eq!(
+            fs::read(
+                unpack(&bytes, Format::Tar, Some(&sha256))
+                    .unwrap()
+                    .path()
+                    .join("main.tf")
+            )
+            .unwrap(),
+            b"text"
+        );
+        assert!(
+            unpack(&bytes, Format::Tar, Some(&"0".repeat(40)))
+                .unwrap_err()
+                .starts_with("its checksum is ")
+        );
         assert!(unpack(bytes.split_last().unwrap().1, Format::Tar, None).is_err());
         assert!(unpack(b"<html>Please log in</html>", Format::Tar, None).is_err());
     }

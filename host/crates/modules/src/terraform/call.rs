@@ -27,21 +27,44 @@ impl<'r> Call<'r> {
     pub fn parse(request: &Request<'r>) -> Result<Self, Diagnostic> {
         let (key, source) = (request.key, Source::parse(request.source)?);
         if !is_valid_key(key) {
-            let error = Diagnostic::error("module.source", format!("cannot install a module under the name {}", printable(format!("{key:?}"))));
-            return Err(error.with_help("give the call a shorter name that can be that of a directory"));
+            let error = Diagnostic::error(
+                "module.source",
+                format!(
+                    "cannot install a module under the name {}",
+                    printable(format!("{key:?}"))
+                ),
+            );
+            return Err(
+                error.with_help("give the call a shorter name that can be that of a directory")
+            );
         }
         let version = request.version.filter(|text| !text.trim().is_empty());
         if version.is_some() && !matches!(source.package, Package::Registry(_)) {
-            let error = Diagnostic::error("module.source", "only a module from a registry can have a version");
-            return Err(error.with_help("remove the version; ?ref=TAG in the source selects a tag of a Git repository"));
+            let error = Diagnostic::error(
+                "module.source",
+                "only a module from a registry can have a version",
+            );
+            return Err(error.with_help(
+                "remove the version; ?ref=TAG in the source selects a tag of a Git repository",
+            ));
         }
-        Ok(Self { key, source, constraint: version.map(constraint).transpose()? })
+        Ok(Self {
+            key,
+            source,
+            constraint: version.map(constraint).transpose()?,
+        })
     }
 
-    /// Whether a version is acceptable. Only registries have versions, and a pre-release has to be named.
+    /// Whether a version is acceptable. Only registries have versions, and a pre-release has to be
+    /// named.
     pub fn accepts(&self, version: Option<&Version>) -> bool {
         match (version, &self.source.package) {
-            (Some(version), Package::Registry(_)) => self.constraint.as_ref().map_or(version.pre.is_empty(), |constraint| constraint.allows(version)),
+            (Some(version), Package::Registry(_)) => self
+                .constraint
+                .as_ref()
+                .map_or(version.pre.is_empty(), |constraint| {
+                    constraint.allows(version)
+                }),
             (version, package) => version.is_none() && !matches!(package, Package::Registry(_)),
         }
     }
@@ -57,30 +80,63 @@ impl<'r> Call<'r> {
     }
 
     /// Finds the module in its installed package.
-    pub fn locate(&self, location: &Location, pin: &LockedTree, listing: &Listing) -> Result<Download, Diagnostic> {
+    pub fn locate(
+        &self,
+        location: &Location,
+        pin: &LockedTree,
+        listing: &Listing,
+    ) -> Result<Download, Diagnostic> {
         let wanted = format!("{}/{}", pin.directory, self.source.subdirectory);
-        let found =
-            listing.directory(&wanted).map_err(|problem| Diagnostic::error("module.source", format!("the module {} {problem}", pin.name())))?;
-        let path: PathBuf = location.written.join(self.key).join(found).components().collect();
-        Ok(Download { top: location.path().join(self.key), directory: location.root.join(&path), path })
+        let found = listing.directory(&wanted).map_err(|problem| {
+            Diagnostic::error(
+                "module.source",
+                format!("the module {} {problem}", pin.name()),
+            )
+        })?;
+        let path: PathBuf = location
+            .written
+            .join(self.key)
+            .join(found)
+            .components()
+            .collect();
+        Ok(Download {
+            top: location.path().join(self.key),
+            directory: location.root.join(&path),
+            path,
+        })
     }
 }
 
 /// Points an error at a call, unless the excerpt would show a secret.
 pub(super) fn at_call(error: Diagnostic, request: &Request<'_>) -> Diagnostic {
-    if may_have_secret(request.source) { error.with_path(format!("module {}", printable(request.key))) } else { error.at(request.span, "") }
+    if may_have_secret(request.source) {
+        error.with_path(format!("module {}", printable(request.key)))
+    } else {
+        error.at(request.span, "")
+    }
 }
 
 pub(super) fn is_valid_key(key: &str) -> bool {
     let is_reserved = key.starts_with('.') || key.eq_ignore_ascii_case(MANIFEST);
-    (1..=MAX_KEY).contains(&key.len()) && !is_reserved && !key.contains(|c: char| c == '/' || c.is_control())
+    (1..=MAX_KEY).contains(&key.len())
+        && !is_reserved
+        && !key.contains(|c: char| c == '/' || c.is_control())
 }
 
 fn constraint(text: &str) -> Result<Constraint, Diagnostic> {
     let invalid = |error| Diagnostic::error("module.version", printable(error));
     text.parse::<Constraint>().map_err(invalid)?;
     // For a module, unlike for a provider, Terraform lets `~> 1` accept any later major version.
-    let terms: Vec<_> = text.split(',').map(|term| if term.contains('.') { term.to_owned() } else { term.replace("~>", ">=") }).collect();
+    let terms: Vec<_> = text
+        .split(',')
+        .map(|term| {
+            if term.contains('.') {
+                term.to_owned()
+            } else {
+                term.replace("~>", ">=")
+            }
+        })
+        .collect();
     terms.join(",").parse().map_err(invalid)
 }
 
@@ -91,12 +147,19 @@ mod tests {
     #[test]
     fn a_constraint_with_one_number_has_no_upper_bound() {
         let allows = |text: &str| constraint(text).unwrap().allows(&Version::new(3, 0, 0));
-        assert_eq!(["~> 1", "~> 1.0", "~> 1, < 3", "~> 4"].map(allows), [true, false, false, false]);
+        assert_eq!(
+            ["~> 1", "~> 1.0", "~> 1, < 3", "~> 4"].map(allows),
+            [true, false, false, false]
+        );
     }
 
     #[test]
     fn a_key_stays_inside_the_directory() {
         assert!(is_valid_key("eks.kms"));
-        assert!(!["", "..", "a/b", "Modules.json", &"a".repeat(256)].into_iter().any(is_valid_key));
+        assert!(
+            !["", "..", "a/b", "Modules.json", &"a".repeat(256)]
+                .into_iter()
+                .any(is_valid_key)
+        );
     }
 }

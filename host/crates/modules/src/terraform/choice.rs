@@ -1,7 +1,8 @@
 //! Which version a call gets, and where its files are taken from.
 //!
-//! A call keeps its pin while that fits. Otherwise it gets what Terraform has installed for it, what another call of the same source has, or
-//! the newest version, in that order. An upgrade goes straight to the newest version.
+//! A call keeps its pin while that fits. Otherwise it gets what Terraform has installed for it,
+//! what another call of the same source has, or the newest version, in that order. An upgrade goes
+//! straight to the newest version.
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -49,7 +50,12 @@ impl InstallOptions {
     /// The list of the files in a directory, if they are exactly those of a pin.
     pub(super) fn listing_from(&self, mirrored: &Mirrored, pin: &LockedTree) -> Option<Listing> {
         let git = Some(&self.environment).filter(|_| self.review.is_none());
-        mirrored.read(git).ok()?.listing.with_pinned_hash(pin.hash).ok()
+        mirrored
+            .read(git)
+            .ok()?
+            .listing
+            .with_pinned_hash(pin.hash)
+            .ok()
     }
 }
 
@@ -63,19 +69,27 @@ impl<'c> Choice<'c> {
         }
         match self.pin() {
             Some(pin) => self.pinned(pin),
-            None => self.of_terraform().map(|mirrored| self.adopt(mirrored)).unwrap_or_else(|| self.newest()),
+            None => self
+                .of_terraform()
+                .map(|mirrored| self.adopt(mirrored))
+                .unwrap_or_else(|| self.newest()),
         }
     }
 
-    /// The call's own pin, or else that of another call, unless Terraform has installed something else for this one.
+    /// The call's own pin, or else that of another call, unless Terraform has installed something
+    /// else for this one.
     fn pin(&self) -> Option<&'c LockedTree> {
         let (call, pins) = (self.call, &self.options.pins);
         call.pin_in(pins).filter(|pin| call.fits(pin)).or_else(|| {
             let own = self.directory.own(call).filter(|own| self.may_adopt(own));
             // Without versions, only the files tell one commit of a branch from another.
-            let is_same =
-                |own: &Mirrored, pin: &LockedTree| own.version == pin.version && (pin.version.is_some() || self.find(pin, &[own]).is_some());
-            pins.iter().filter(|pin| call.fits(pin) && own.is_none_or(|own| is_same(own, pin))).max_by_key(|pin| &pin.version)
+            let is_same = |own: &Mirrored, pin: &LockedTree| {
+                own.version == pin.version
+                    && (pin.version.is_some() || self.find(pin, &[own]).is_some())
+            };
+            pins.iter()
+                .filter(|pin| call.fits(pin) && own.is_none_or(|own| is_same(own, pin)))
+                .max_by_key(|pin| &pin.version)
         })
     }
 
@@ -84,13 +98,24 @@ impl<'c> Choice<'c> {
         mirrored.is_terraforms() && self.options.review.is_none()
     }
 
-    /// What Terraform has installed for this call, or else the newest acceptable version that it has installed for another.
+    /// What Terraform has installed for this call, or else the newest acceptable version that it
+    /// has installed for another.
     fn of_terraform(&self) -> Option<&'c Mirrored> {
-        let others = || self.directory.all(self.call).into_iter().filter(|other| self.may_adopt(other)).max_by_key(|other| &other.version);
-        self.directory.own(self.call).filter(|own| self.may_adopt(own)).or_else(others)
+        let others = || {
+            self.directory
+                .all(self.call)
+                .into_iter()
+                .filter(|other| self.may_adopt(other))
+                .max_by_key(|other| &other.version)
+        };
+        self.directory
+            .own(self.call)
+            .filter(|own| self.may_adopt(own))
+            .or_else(others)
     }
 
-    /// The directories that have a version. Those with hidden files come first, because they are complete.
+    /// The directories that have a version. Those with hidden files come first, because they are
+    /// complete.
     fn copies(&self, version: Option<&Version>) -> Vec<&'c Mirrored> {
         let mut copies = self.directory.all(self.call);
         copies.retain(|copy| copy.version.as_ref() == version);
@@ -107,83 +132,211 @@ impl<'c> Choice<'c> {
         if let Some(files) = self.packages.iter().find(|files| files.pin.is_same(pin)) {
             return Ok(files.clone());
         }
-        let may_reuse = self.options.review.as_ref().is_none_or(|review| review.has(pin));
-        let present = may_reuse.then(|| self.find(pin, &self.copies(pin.version.as_ref()))).flatten();
+        let may_reuse = self
+            .options
+            .review
+            .as_ref()
+            .is_none_or(|review| review.has(pin));
+        let present = may_reuse
+            .then(|| self.find(pin, &self.copies(pin.version.as_ref())))
+            .flatten();
         present.map_or_else(|| self.download(pin.version.as_ref(), Some(pin)), Ok)
     }
 
     fn find(&self, pin: &LockedTree, copies: &[&Mirrored]) -> Option<Files> {
         let stored = Listing::load(&self.directory.location.root, pin.hash);
-        let listing = stored.or_else(|| copies.iter().find_map(|copy| self.options.listing_from(copy, pin)))?;
-        let top = copies.iter().find(|copy| self.is_intact(&listing, copy))?.top.clone();
-        Some(self.files(pin.version.as_ref(), Fetched { top, listing, commit: pin.commit.clone(), directory: pin.directory.clone() }))
+        let listing = stored.or_else(|| {
+            copies
+                .iter()
+                .find_map(|copy| self.options.listing_from(copy, pin))
+        })?;
+        let top = copies
+            .iter()
+            .find(|copy| self.is_intact(&listing, copy))?
+            .top
+            .clone();
+        Some(self.files(
+            pin.version.as_ref(),
+            Fetched {
+                top,
+                listing,
+                commit: pin.commit.clone(),
+                directory: pin.directory.clone(),
+            },
+        ))
     }
 
-    /// Pins what Terraform has installed. The list of files comes from the most complete copy that agrees with it.
+    /// Pins what Terraform has installed. The list of files comes from the most complete copy that
+    /// agrees with it.
     fn adopt(&self, chosen: &Mirrored) -> Result<Files, Diagnostic> {
         let version = chosen.version.as_ref();
-        if let Some(files) = self.known(version).find(|files| self.is_intact(&files.listing, chosen)) {
+        if let Some(files) = self
+            .known(version)
+            .find(|files| self.is_intact(&files.listing, chosen))
+        {
             return Ok(files.clone());
         }
         let read = |copy: &Mirrored| {
             let fetched = copy.read(Some(&self.options.environment))?;
-            fetched.listing.verify(&chosen.top, &self.options.stamps).map(|()| fetched)
+            fetched
+                .listing
+                .verify(&chosen.top, &self.options.stamps)
+                .map(|()| fetched)
         };
-        let mut complete = self.copies(version).into_iter().filter(|copy| copy.has_hidden_files() && !chosen.has_hidden_files());
-        let fetched = complete.find_map(|copy| read(copy).ok()).map_or_else(|| read(chosen), Ok).map_err(|reason| {
-            let summary = format!("cannot use Terraform's copy of the module {}: {reason}", self.call.key);
-            Diagnostic::error("module.tampered", summary).with_help(format!("delete {}, and run pravo init again", chosen.top.display()))
-        })?;
+        let mut complete = self
+            .copies(version)
+            .into_iter()
+            .filter(|copy| copy.has_hidden_files() && !chosen.has_hidden_files());
+        let fetched = complete
+            .find_map(|copy| read(copy).ok())
+            .map_or_else(|| read(chosen), Ok)
+            .map_err(|reason| {
+                let summary = format!(
+                    "cannot use Terraform's copy of the module {}: {reason}",
+                    self.call.key
+                );
+                Diagnostic::error("module.tampered", summary).with_help(format!(
+                    "delete {}, and run pravo init again",
+                    chosen.top.display()
+                ))
+            })?;
         Ok(self.files(version, fetched))
     }
 
     /// What other calls have got for a version of this source.
     fn known(&self, version: Option<&Version>) -> impl Iterator<Item = &Files> {
-        self.packages.iter().filter(move |files| files.pin.source == self.call.source.name && files.pin.version.as_ref() == version)
+        self.packages.iter().filter(move |files| {
+            files.pin.source == self.call.source.name && files.pin.version.as_ref() == version
+        })
     }
 
     fn newest(&mut self) -> Result<Files, Diagnostic> {
-        self.options.review.as_ref().map_or(Ok(()), |review| review.check_source(self.call))?;
+        self.options
+            .review
+            .as_ref()
+            .map_or(Ok(()), |review| review.check_source(self.call))?;
         let version = self.downloader.newest(self.call)?;
         let known = self.known(version.as_ref()).next().cloned();
         known.map_or_else(|| self.download(version.as_ref(), None), Ok)
     }
 
-    fn download(&mut self, version: Option<&Version>, pin: Option<&LockedTree>) -> Result<Files, Diagnostic> {
+    fn download(
+        &mut self,
+        version: Option<&Version>,
+        pin: Option<&LockedTree>,
+    ) -> Result<Files, Diagnostic> {
         let (call, review) = (self.call, self.options.review.as_ref());
         review.map_or(Ok(()), |review| review.check_source(call))?;
-        if !matches!(call.source.package, Package::Directory(_) | Package::Unsupported(_)) {
-            let version = version.map(|version| format!(" {version}")).unwrap_or_default();
-            (self.options.progress)(&printable(format!("Downloading {}{version} for {}", call.source.name, call.key)));
+        if !matches!(
+            call.source.package,
+            Package::Directory(_) | Package::Unsupported(_)
+        ) {
+            let version = version
+                .map(|version| format!(" {version}"))
+                .unwrap_or_default();
+            (self.options.progress)(&printable(format!(
+                "Downloading {}{version} for {}",
+                call.source.name, call.key
+            )));
         }
         let staging = self.directory.stage()?;
-        let fetched = self.downloader.fetch(&Order { call, version, pin, review, staging: staging.path() })?;
+        let fetched = self.downloader.fetch(&Order {
+            call,
+            version,
+            pin,
+            review,
+            staging: staging.path(),
+        })?;
         let fetched = match pin {
             Some(pin) => matching(fetched, pin)?,
             None => fetched,
         };
-        Ok(Files { download: Some(Arc::new(staging)), ..self.files(version, fetched) })
+        Ok(Files {
+            download: Some(Arc::new(staging)),
+            ..self.files(version, fetched)
+        })
     }
 
-    fn files(&self, version: Option<&Version>, Fetched { top, listing, commit, directory }: Fetched) -> Files {
+    fn files(
+        &self,
+        version: Option<&Version>,
+        Fetched {
+            top,
+            listing,
+            commit,
+            directory,
+        }: Fetched,
+    ) -> Files {
         let (source, version) = (self.call.source.name.clone(), version.cloned());
-        let pin = Arc::new(LockedTree { source, version, commit, directory, hash: listing.hash, calls: BTreeSet::new() });
-        Files { pin, listing: Arc::new(listing), top, is_local: self.call.source.is_local(), download: None }
+        let pin = Arc::new(LockedTree {
+            source,
+            version,
+            commit,
+            directory,
+            hash: listing.hash,
+            calls: BTreeSet::new(),
+        });
+        Files {
+            pin,
+            listing: Arc::new(listing),
+            top,
+            is_local: self.call.source.is_local(),
+            download: None,
+        }
     }
 }
 
-/// Checks a download against its pin. Another commit with the same files is accepted, and leaves the pin as it is.
-fn matching(Fetched { top, listing, commit, directory }: Fetched, pin: &LockedTree) -> Result<Fetched, Diagnostic> {
+/// Checks a download against its pin. Another commit with the same files is accepted, and leaves
+/// the pin as it is.
+fn matching(
+    Fetched {
+        top,
+        listing,
+        commit,
+        directory,
+    }: Fetched,
+    pin: &LockedTree,
+) -> Result<Fetched, Diagnostic> {
     let changed = |found: &dyn Display, pinned: &dyn Display| {
-        let moved = commit.as_ref().zip(pin.commit.as_ref()).filter(|(now, before)| now != before);
-        let moved = moved.map(|(now, before)| format!("Its tag has moved from the commit {} to {now}.\n", printable(before))).unwrap_or_default();
-        Diagnostic::error("module.tampered", format!("the module {} has changed since it was locked", pin.name()))
-            .with_detail(format!("{moved}Its source has {}\npravo.lock has {}", printable(found), printable(pinned)))
-            .with_help("find out why it has changed; to accept the new contents, remove the module from pravo.lock or run pravo init --upgrade")
+        let moved = commit
+            .as_ref()
+            .zip(pin.commit.as_ref())
+            .filter(|(now, before)| now != before);
+        let moved = moved
+            .map(|(now, before)| {
+                format!(
+                    "Its tag has moved from the commit {} to {now}.\n",
+                    printable(before)
+                )
+            })
+            .unwrap_or_default();
+        Diagnostic::error(
+            "module.tampered",
+            format!("the module {} has changed since it was locked", pin.name()),
+        )
+        .with_detail(format!(
+            "{moved}Its source has {}\npravo.lock has {}",
+            printable(found),
+            printable(pinned)
+        ))
+        .with_help(
+            "find out why it has changed; to accept the new contents, remove the module from \
+             pravo.lock or run pravo init --upgrade",
+        )
     };
-    let listing = listing.with_pinned_hash(pin.hash).map_err(|found| changed(&found, &pin.hash))?;
+    let listing = listing
+        .with_pinned_hash(pin.hash)
+        .map_err(|found| changed(&found, &pin.hash))?;
     if directory != pin.directory {
-        return Err(changed(&format!("the module in {directory:?}"), &format!("it in {:?}", pin.directory)));
+        return Err(changed(
+            &format!("the module in {directory:?}"),
+            &format!("it in {:?}", pin.directory),
+        ));
     }
-    Ok(Fetched { top, listing, commit: pin.commit.clone(), directory })
+    Ok(Fetched {
+        top,
+        listing,
+        commit: pin.commit.clone(),
+        directory,
+    })
 }

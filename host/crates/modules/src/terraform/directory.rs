@@ -1,6 +1,7 @@
 //! `.terraform/modules`, which pravo shares with Terraform, and its `modules.json`.
 //!
-//! pravo deletes only what it has installed itself. Anything else that is in the way is moved to `.terraform/modules.replaced`.
+//! pravo deletes only what it has installed itself. Anything else that is in the way is moved to
+//! `.terraform/modules.replaced`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -32,12 +33,18 @@ pub(super) struct Location {
 
 impl Location {
     pub fn new(root: &Path, environment: &Environment) -> Self {
-        Self { root: root.to_owned(), written: data_directory(Path::new(""), environment).join("modules") }
+        Self {
+            root: root.to_owned(),
+            written: data_directory(Path::new(""), environment).join("modules"),
+        }
     }
 
     /// The directory for the modules of a pull request's target branch.
     pub fn of_target(&self) -> Self {
-        Self { root: self.root.clone(), written: self.written.with_added_extension("target") }
+        Self {
+            root: self.root.clone(),
+            written: self.written.with_added_extension("target"),
+        }
     }
 
     pub fn path(&self) -> PathBuf {
@@ -55,7 +62,8 @@ pub(super) struct Record {
     pub version: String,
     /// The module's directory.
     pub dir: String,
-    /// The pin that pravo has installed. Terraform ignores this field, and drops it when it writes the file.
+    /// The pin that pravo has installed. Terraform ignores this field, and drops it when it writes
+    /// the file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pravo_hash: Option<ContentHash>,
 }
@@ -81,22 +89,44 @@ impl Directory {
         let manifest = match pravo_files::read_text(&file, MAX_MANIFEST) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Manifest::default()),
             Ok(text) if text.trim().is_empty() => Ok(Manifest::default()),
-            text => text.and_then(|text| serde_json::from_str(&text).map_err(|error| io::Error::other(printable(error)))),
+            text => text.and_then(|text| {
+                serde_json::from_str(&text).map_err(|error| io::Error::other(printable(error)))
+            }),
         };
-        let manifest = manifest.map_err(|error| file_error("read", &file, &error).with_help("delete that file, and run pravo init"))?;
-        let records: BTreeMap<_, _> = manifest.records.into_iter().flatten().map(|record| (record.key.clone(), record)).collect();
-        let packages = records.iter().filter_map(|(key, record)| Some((key.clone(), Mirrored::of(&path, record)?))).collect();
-        Ok(Self { location: location.clone(), records, packages, is_saved: true })
+        let manifest = manifest.map_err(|error| {
+            file_error("read", &file, &error).with_help("delete that file, and run pravo init")
+        })?;
+        let records: BTreeMap<_, _> = manifest
+            .records
+            .into_iter()
+            .flatten()
+            .map(|record| (record.key.clone(), record))
+            .collect();
+        let packages = records
+            .iter()
+            .filter_map(|(key, record)| Some((key.clone(), Mirrored::of(&path, record)?)))
+            .collect();
+        Ok(Self {
+            location: location.clone(),
+            records,
+            packages,
+            is_saved: true,
+        })
     }
 
     /// The directory of a call, if it has the package in an acceptable version.
     pub fn own(&self, call: &Call<'_>) -> Option<&Mirrored> {
-        self.packages.get(call.key).filter(|mirrored| mirrored.serves(call))
+        self.packages
+            .get(call.key)
+            .filter(|mirrored| mirrored.serves(call))
     }
 
     /// All directories that have the package of a call in an acceptable version.
     pub fn all(&self, call: &Call<'_>) -> Vec<&Mirrored> {
-        self.packages.values().filter(|mirrored| mirrored.serves(call)).collect()
+        self.packages
+            .values()
+            .filter(|mirrored| mirrored.serves(call))
+            .collect()
     }
 
     /// Creates a temporary directory whose contents can be moved into place.
@@ -107,25 +137,34 @@ impl Directory {
                 fs::create_dir_all(&path)?;
                 pravo_files::replace(&path.join(".gitignore"), b"*\n")?;
             }
-            tempfile::Builder::new().prefix(".partial-").tempdir_in(&path)
+            tempfile::Builder::new()
+                .prefix(".partial-")
+                .tempdir_in(&path)
         };
         stage().map_err(|error| file_error("write to", &path, &error))
     }
 
-    /// Moves a directory or a link into the place of a call. Returns where the previous contents are now, unless they were pravo's.
+    /// Moves a directory or a link into the place of a call. Returns where the previous contents
+    /// are now, unless they were pravo's.
     pub fn replace(&mut self, key: &str, new: &Path) -> Result<Option<PathBuf>, Diagnostic> {
         let Location { root, written } = self.location.clone();
-        let (top, aside) = (root.join(&written).join(key), written.with_added_extension("replaced"));
+        let (top, aside) = (
+            root.join(&written).join(key),
+            written.with_added_extension("replaced"),
+        );
         let previous = self.forget(key);
         if previous.is_some() {
             // After a crash, no record must describe files that are gone.
             self.save()?;
         }
-        let is_foreign = top.symlink_metadata().is_ok() && previous.is_none_or(|record| record.pravo_hash.is_none());
+        let is_foreign = top.symlink_metadata().is_ok()
+            && previous.is_none_or(|record| record.pravo_hash.is_none());
         let replace = || {
             if is_foreign {
                 let kept = root.join(&aside).join(key);
-                remove(&kept).and_then(|()| fs::create_dir_all(root.join(&aside))).and_then(|()| fs::rename(&top, kept))?;
+                remove(&kept)
+                    .and_then(|()| fs::create_dir_all(root.join(&aside)))
+                    .and_then(|()| fs::rename(&top, kept))?;
             }
             remove(&top).and_then(|()| fs::rename(new, &top))
         };
@@ -136,15 +175,23 @@ impl Directory {
     pub fn set(&mut self, record: Record) {
         if self.records.get(&record.key) != Some(&record) {
             self.forget(&record.key);
-            self.packages.extend(Mirrored::of(&self.location.path(), &record).map(|mirrored| (record.key.clone(), mirrored)));
+            self.packages.extend(
+                Mirrored::of(&self.location.path(), &record)
+                    .map(|mirrored| (record.key.clone(), mirrored)),
+            );
             self.records.insert(record.key.clone(), record);
         }
     }
 
-    /// Removes a record, and those of the modules that it calls by a path. Terraform would go on looking for them in the old place.
+    /// Removes a record, and those of the modules that it calls by a path. Terraform would go on
+    /// looking for them in the old place.
     fn forget(&mut self, key: &str) -> Option<Record> {
         self.is_saved = false;
-        self.records.extract_if(format!("{key}.")..format!("{key}/"), |_, record| record.source.starts_with('.')).for_each(drop);
+        self.records
+            .extract_if(format!("{key}.")..format!("{key}/"), |_, record| {
+                record.source.starts_with('.')
+            })
+            .for_each(drop);
         self.packages.remove(key);
         self.records.remove(key)
     }
@@ -153,8 +200,13 @@ impl Directory {
     pub fn save(&mut self) -> Result<(), Diagnostic> {
         if !self.is_saved {
             let file = self.location.path().join(MANIFEST);
-            let bytes = serde_json::to_vec(&Manifest { records: Some(self.records.values().cloned().collect()) }).map_err(io::Error::other);
-            bytes.and_then(|bytes| pravo_files::replace(&file, &bytes)).map_err(|error| file_error("write", &file, &error))?;
+            let bytes = serde_json::to_vec(&Manifest {
+                records: Some(self.records.values().cloned().collect()),
+            })
+            .map_err(io::Error::other);
+            bytes
+                .and_then(|bytes| pravo_files::replace(&file, &bytes))
+                .map_err(|error| file_error("write", &file, &error))?;
             self.is_saved = true;
         }
         Ok(())

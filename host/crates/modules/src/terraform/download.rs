@@ -27,7 +27,8 @@ const MAX_LISTED: usize = 8;
 
 pub(super) struct Downloader {
     environment: Environment,
-    /// Created on first use, so that a root without downloads does not depend on Terraform's configuration.
+    /// Created on first use, so that a root without downloads does not depend on Terraform's
+    /// configuration.
     client: Option<ModuleClient>,
     versions: BTreeMap<ModuleAddress, BTreeSet<Version>>,
 }
@@ -53,51 +54,98 @@ pub(super) struct Fetched {
 
 impl Downloader {
     pub fn new(environment: &Environment) -> Self {
-        Self { environment: environment.clone(), client: None, versions: BTreeMap::new() }
+        Self {
+            environment: environment.clone(),
+            client: None,
+            versions: BTreeMap::new(),
+        }
     }
 
     /// The newest acceptable version, if the module is in a registry.
     pub fn newest(&mut self, call: &Call<'_>) -> Result<Option<Version>, Diagnostic> {
-        let Package::Registry(address) = &call.source.package else { return Ok(None) };
+        let Package::Registry(address) = &call.source.package else {
+            return Ok(None);
+        };
         if !self.versions.contains_key(address) {
             let versions = self.client()?.versions(address)?;
             self.versions.insert(address.clone(), versions);
         }
         let versions = || self.versions.get(address).into_iter().flatten().rev();
-        versions().find(|version| call.accepts(Some(version))).cloned().map(Some).ok_or_else(|| {
-            let newest: Vec<_> = versions().take(MAX_LISTED).map(printable).collect();
-            let detail = if newest.is_empty() { "It has no versions.".to_owned() } else { format!("Its newest versions are {}.", newest.join(", ")) };
-            let error = Diagnostic::error("module.version", format!("no version of the module {address} satisfies the call {}", call.key));
-            error.with_detail(detail).with_help("change the version of the call; a pre-release has to be named exactly")
-        })
+        versions()
+            .find(|version| call.accepts(Some(version)))
+            .cloned()
+            .map(Some)
+            .ok_or_else(|| {
+                let newest: Vec<_> = versions().take(MAX_LISTED).map(printable).collect();
+                let detail = if newest.is_empty() {
+                    "It has no versions.".to_owned()
+                } else {
+                    format!("Its newest versions are {}.", newest.join(", "))
+                };
+                let error = Diagnostic::error(
+                    "module.version",
+                    format!(
+                        "no version of the module {address} satisfies the call {}",
+                        call.key
+                    ),
+                );
+                error.with_detail(detail).with_help(
+                    "change the version of the call; a pre-release has to be named exactly",
+                )
+            })
     }
 
     pub fn fetch(&mut self, order: &Order<'_>) -> Result<Fetched, Diagnostic> {
-        let (Package::Registry(address), Some(version)) = (&order.call.source.package, order.version) else {
+        let (Package::Registry(address), Some(version)) =
+            (&order.call.source.package, order.version)
+        else {
             return self.fetch_package(order, &order.call.source, 0);
         };
         let location = self.location(address, version)?;
         if let Some(review) = order.review {
-            review.check_location(order.call, version, &location, |reviewed| self.location(address, reviewed))?;
+            review.check_location(order.call, version, &location, |reviewed| {
+                self.location(address, reviewed)
+            })?;
         }
         let fetched = self.fetch_package(order, &location, 0)?;
-        Ok(Fetched { directory: subdirectory(order, &fetched, &location)?, ..fetched })
+        Ok(Fetched {
+            directory: subdirectory(order, &fetched, &location)?,
+            ..fetched
+        })
     }
 
-    fn location(&mut self, address: &ModuleAddress, version: &Version) -> Result<Source, Diagnostic> {
-        foreign_source(&self.client()?.location(address, version)?, &format!("the registry of {address}"))
+    fn location(
+        &mut self,
+        address: &ModuleAddress,
+        version: &Version,
+    ) -> Result<Source, Diagnostic> {
+        foreign_source(
+            &self.client()?.location(address, version)?,
+            &format!("the registry of {address}"),
+        )
     }
 
-    fn fetch_package(&mut self, order: &Order<'_>, source: &Source, redirections: usize) -> Result<Fetched, Diagnostic> {
+    fn fetch_package(
+        &mut self,
+        order: &Order<'_>,
+        source: &Source,
+        redirections: usize,
+    ) -> Result<Fetched, Diagnostic> {
         let failed = |reason: String| failure(source, &reason);
         let (top, commit) = match &source.package {
-            Package::Git(repository) => (order.staging, Some(self.check_out(order, source, repository)?)),
+            Package::Git(repository) => (
+                order.staging,
+                Some(self.check_out(order, source, repository)?),
+            ),
             Package::Archive(archive) => {
-                archive.unpack(&self.open(archive, order.staging)?, order.staging).map_err(failed)?;
+                archive
+                    .unpack(&self.open(archive, order.staging)?, order.staging)
+                    .map_err(failed)?;
                 (order.staging, None)
             }
             Package::Directory(directory) if order.staging.starts_with(directory) => {
-                return Err(failed("it contains the root".to_owned()).with_help("call the module by a relative path"));
+                return Err(failed("it contains the root".to_owned())
+                    .with_help("call the module by a relative path"));
             }
             Package::Directory(directory) => (directory.as_path(), None),
             Package::Redirection(url) if redirections < MAX_REDIRECTIONS => {
@@ -105,58 +153,117 @@ impl Downloader {
                 let whole = self.fetch_package(order, &target, redirections + 1)?;
                 // Here, unlike for a registry, Terraform installs only the subdirectory.
                 let top = whole.top.join(subdirectory(order, &whole, &target)?);
-                return Ok(Fetched { listing: Listing::read(&top, |_| true).map_err(failed)?, top, ..whole });
+                return Ok(Fetched {
+                    listing: Listing::read(&top, |_| true).map_err(failed)?,
+                    top,
+                    ..whole
+                });
             }
-            Package::Redirection(_) | Package::Registry(_) => return Err(failed("it does not lead to a repository or an archive".to_owned())),
+            Package::Redirection(_) | Package::Registry(_) => {
+                return Err(failed(
+                    "it does not lead to a repository or an archive".to_owned(),
+                ));
+            }
             Package::Unsupported(kind) => return Err(unsupported(source, kind)),
         };
-        Ok(Fetched { top: top.to_owned(), listing: Listing::read(top, |_| true).map_err(failed)?, commit, directory: String::new() })
-    }
-
-    fn check_out(&self, order: &Order<'_>, source: &Source, repository: &Repository) -> Result<String, Diagnostic> {
-        order.review.map_or(Ok(()), Review::check_git)?;
-        let is_reviewed = order.review.is_none_or(|review| order.pin.is_some_and(|pin| review.has(pin)));
-        let pinned = order.pin.and_then(|pin| pin.commit.as_deref());
-        Git::new(order.staging, &self.environment).check_out(repository, pinned, is_reviewed).map_err(|reason| {
-            let upgrade = if pinned.is_some() { "; if the pinned commit is gone, run pravo init --upgrade" } else { "" };
-            failure(source, &reason).with_help(format!("check the source, and that git clone can read the repository{upgrade}"))
+        Ok(Fetched {
+            top: top.to_owned(),
+            listing: Listing::read(top, |_| true).map_err(failed)?,
+            commit,
+            directory: String::new(),
         })
     }
 
+    fn check_out(
+        &self,
+        order: &Order<'_>,
+        source: &Source,
+        repository: &Repository,
+    ) -> Result<String, Diagnostic> {
+        order.review.map_or(Ok(()), Review::check_git)?;
+        let is_reviewed = order
+            .review
+            .is_none_or(|review| order.pin.is_some_and(|pin| review.has(pin)));
+        let pinned = order.pin.and_then(|pin| pin.commit.as_deref());
+        Git::new(order.staging, &self.environment)
+            .check_out(repository, pinned, is_reviewed)
+            .map_err(|reason| {
+                let upgrade = if pinned.is_some() {
+                    "; if the pinned commit is gone, run pravo init --upgrade"
+                } else {
+                    ""
+                };
+                failure(source, &reason).with_help(format!(
+                    "check the source, and that git clone can read the repository{upgrade}"
+                ))
+            })
+    }
+
     fn open(&mut self, archive: &Archive, staging: &Path) -> Result<File, Diagnostic> {
-        match archive.url.to_file_path().ok().filter(|_| archive.url.scheme() == "file") {
+        match archive
+            .url
+            .to_file_path()
+            .ok()
+            .filter(|_| archive.url.scheme() == "file")
+        {
             Some(path) => File::open(&path).map_err(|error| file_error("read", &path, &error)),
             None => self.client()?.download(&archive.url, MAX_BYTES, staging),
         }
     }
 
     fn client(&mut self) -> Result<&mut ModuleClient, Diagnostic> {
-        let client = self.client.take().map_or_else(|| ModuleClient::new(&self.environment), Ok)?;
+        let client = self
+            .client
+            .take()
+            .map_or_else(|| ModuleClient::new(&self.environment), Ok)?;
         Ok(self.client.insert(client))
     }
 }
 
 /// Parses a source that a server has sent.
 fn foreign_source(text: &str, sender: &str) -> Result<Source, Diagnostic> {
-    let source = Source::parse(text).map_err(|error| error.with_detail(format!("It was sent by {}.", printable(sender))))?;
+    let source = Source::parse(text)
+        .map_err(|error| error.with_detail(format!("It was sent by {}.", printable(sender))))?;
     if source.is_local() {
-        return Err(Diagnostic::error("module.source", format!("{} refers to a path on this machine", printable(sender))));
+        return Err(Diagnostic::error(
+            "module.source",
+            format!("{} refers to a path on this machine", printable(sender)),
+        ));
     }
     Ok(source)
 }
 
-fn subdirectory(order: &Order<'_>, fetched: &Fetched, source: &Source) -> Result<String, Diagnostic> {
-    fetched.listing.directory(&source.subdirectory).map_err(|problem| failure(&order.call.source, &format!("its package {problem}")))
+fn subdirectory(
+    order: &Order<'_>,
+    fetched: &Fetched,
+    source: &Source,
+) -> Result<String, Diagnostic> {
+    fetched
+        .listing
+        .directory(&source.subdirectory)
+        .map_err(|problem| failure(&order.call.source, &format!("its package {problem}")))
 }
 
 /// Further lines of `reason` become the detail.
 fn failure(source: &Source, reason: &str) -> Diagnostic {
     let (reason, detail) = reason.split_once('\n').unwrap_or((reason, ""));
-    Diagnostic::error("module.download", format!("cannot install the module {}: {reason}", printable(&source.name))).with_detail(detail)
+    Diagnostic::error(
+        "module.download",
+        format!(
+            "cannot install the module {}: {reason}",
+            printable(&source.name)
+        ),
+    )
+    .with_detail(detail)
 }
 
 fn unsupported(source: &Source, kind: &str) -> Diagnostic {
-    let help = "run terraform get, and then pravo init again: it takes the module from .terraform/modules and pins it";
-    let summary = format!("cannot install the module {}: pravo does not download {}", printable(&source.name), printable(kind));
+    let help = "run terraform get, and then pravo init again: it takes the module from \
+                .terraform/modules and pins it";
+    let summary = format!(
+        "cannot install the module {}: pravo does not download {}",
+        printable(&source.name),
+        printable(kind)
+    );
     Diagnostic::error(UNSUPPORTED, summary).with_help(help)
 }

@@ -1,4 +1,5 @@
-//! Checks out a commit with the `git` program, so that the user's logins and `insteadOf` rules apply.
+//! Checks out a commit with the `git` program, so that the user's logins and `insteadOf` rules
+//! apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read as _, Seek as _};
@@ -16,13 +17,14 @@ use super::source::{Package, without_login};
 /// The size limit of what a command prints.
 const MAX_OUTPUT: u64 = 64 << 20;
 const MAX_COMPLAINT: u64 = 4 << 10;
-/// Starts Git so that no file can grow beyond 2 GiB, in blocks of 512 bytes. Git has no limit of its own on what it fetches.
+/// Starts Git so that no file can grow beyond 2 GiB, in blocks of 512 bytes. Git has no limit of
+/// its own on what it fetches.
 const LIMITED_GIT: &str = r#"ulimit -f 4194304 2>/dev/null; exec git "$@""#;
 /// The shell's exit code for a program that is missing.
 const NOT_FOUND: i32 = 127;
 
-/// These override the user's settings. No hook runs, files are the same on every system, a fetch writes one file, and a stalled
-/// transfer ends.
+/// These override the user's settings. No hook runs, files are the same on every system, a fetch
+/// writes one file, and a stalled transfer ends.
 const SETTINGS: [&str; 12] = [
     "core.hooksPath=/dev/null",
     "core.fsmonitor=false",
@@ -38,9 +40,18 @@ const SETTINGS: [&str; 12] = [
     "http.lowSpeedTime=120",
 ];
 
-/// Git sets these for its hooks. If pravo runs in one, they would direct the commands to the user's own repository.
-const REPOSITORY_VARIABLES: [&str; 8] =
-    ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY", "GIT_COMMON_DIR", "GIT_NAMESPACE", "GIT_SHALLOW_FILE", "GIT_PREFIX"];
+/// Git sets these for its hooks. If pravo runs in one, they would direct the commands to the user's
+/// own repository.
+const REPOSITORY_VARIABLES: [&str; 8] = [
+    "GIT_DIR",
+    "GIT_WORK_TREE",
+    "GIT_INDEX_FILE",
+    "GIT_OBJECT_DIRECTORY",
+    "GIT_COMMON_DIR",
+    "GIT_NAMESPACE",
+    "GIT_SHALLOW_FILE",
+    "GIT_PREFIX",
+];
 
 /// The transports that a source or a submodule may use to reach another machine.
 const TRANSPORTS: [&str; 4] = ["https", "http", "ssh", "git"];
@@ -56,15 +67,26 @@ pub(super) struct Repository {
 impl Repository {
     pub fn parse(text: &str) -> Result<Package, String> {
         let (url, query) = text.split_once('?').unwrap_or((text, ""));
-        let mut repository = Self { url: checked_url(url)?, reference: None };
+        let mut repository = Self {
+            url: checked_url(url)?,
+            reference: None,
+        };
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             match &*name {
                 "ref" if value.is_empty() => {}
                 "ref" if is_reference(&value) => repository.reference = Some(value.into_owned()),
                 "ref" => return Err(format!("{value:?} is not a branch, a tag or a commit")),
                 // The history is never fetched if it can be avoided.
-                "depth" => _ = value.parse::<u32>().map_err(|_| "its depth is not a number")?,
-                name => return Ok(Package::Unsupported(format!("Git sources with the parameter {name}"))),
+                "depth" => {
+                    _ = value
+                        .parse::<u32>()
+                        .map_err(|_| "its depth is not a number")?
+                }
+                name => {
+                    return Ok(Package::Unsupported(format!(
+                        "Git sources with the parameter {name}"
+                    )));
+                }
             }
         }
         Ok(Package::Git(repository))
@@ -72,32 +94,74 @@ impl Repository {
 
     /// Its source without a secret. The user of an HTTP URL may be a token.
     pub fn name(&self) -> String {
-        let is_public = self.url.starts_with("ssh:") && Url::parse(&self.url).is_ok_and(|url| url.password().is_none());
-        let url = if is_public { self.url.clone() } else { without_login(&self.url) };
-        self.reference.iter().fold(format!("git::{url}"), |name, reference| format!("{name}?ref={reference}"))
+        let is_public = self.url.starts_with("ssh:")
+            && Url::parse(&self.url).is_ok_and(|url| url.password().is_none());
+        let url = if is_public {
+            self.url.clone()
+        } else {
+            without_login(&self.url)
+        };
+        self.reference
+            .iter()
+            .fold(format!("git::{url}"), |name, reference| {
+                format!("{name}?ref={reference}")
+            })
     }
 
     /// Removes the login from a message of Git.
     fn redact(&self, message: String) -> String {
-        let Some(url) = Url::parse(&self.url).ok().filter(|url| url.scheme() != "ssh" || url.password().is_some()) else { return message };
-        let message = url.password().map_or_else(|| message.clone(), |password| message.replace(password, "…"));
-        if url.username().is_empty() { message } else { message.replace(&format!("//{}", url.username()), "//…") }
+        let Some(url) = Url::parse(&self.url)
+            .ok()
+            .filter(|url| url.scheme() != "ssh" || url.password().is_some())
+        else {
+            return message;
+        };
+        let message = url.password().map_or_else(
+            || message.clone(),
+            |password| message.replace(password, "…"),
+        );
+        if url.username().is_empty() {
+            message
+        } else {
+            message.replace(&format!("//{}", url.username()), "//…")
+        }
     }
 }
 
 fn checked_url(text: &str) -> Result<String, String> {
     let invalid = || "what follows git:: is not a URL of a repository".to_owned();
-    let is_plain = |name: &str| !name.starts_with('-') && name.chars().all(|c| c.is_alphanumeric() || "-._@".contains(c));
+    let is_plain = |name: &str| {
+        !name.starts_with('-')
+            && name
+                .chars()
+                .all(|c| c.is_alphanumeric() || "-._@".contains(c))
+    };
     if !text.contains("://") {
-        let is_like_scp =
-            |(login, path): (&str, &str)| login.contains('@') && is_plain(login) && !login.contains("@-") && !path.starts_with([':', '-']);
-        return text.split_once(':').is_some_and(is_like_scp).then(|| text.to_owned()).ok_or_else(invalid);
+        let is_like_scp = |(login, path): (&str, &str)| {
+            login.contains('@')
+                && is_plain(login)
+                && !login.contains("@-")
+                && !path.starts_with([':', '-'])
+        };
+        return text
+            .split_once(':')
+            .is_some_and(is_like_scp)
+            .then(|| text.to_owned())
+            .ok_or_else(invalid);
     }
     let url = Url::parse(text).map_err(|error| format!("its URL is malformed: {error}"))?;
     match url.scheme() {
         "file" => Ok(url.into()),
-        scheme if !TRANSPORTS.contains(&scheme) => Err(format!("pravo does not use Git's transport {scheme}")),
-        _ if url.username().starts_with('-') || !url.host_str().is_some_and(|host| host.starts_with('[') || is_plain(host)) => Err(invalid()),
+        scheme if !TRANSPORTS.contains(&scheme) => {
+            Err(format!("pravo does not use Git's transport {scheme}"))
+        }
+        _ if url.username().starts_with('-')
+            || !url
+                .host_str()
+                .is_some_and(|host| host.starts_with('[') || is_plain(host)) =>
+        {
+            Err(invalid())
+        }
         _ => Ok(url.into()),
     }
 }
@@ -122,33 +186,69 @@ pub(super) struct Checkout {
 }
 
 impl Checkout {
-    /// Reads its index and objects from a new repository. Its own may have come in an archive, with settings that name programs.
+    /// Reads its index and objects from a new repository. Its own may have come in an archive, with
+    /// settings that name programs.
     pub fn read(top: &Path, environment: &Environment) -> Result<Self, String> {
-        let empty = tempfile::tempdir().map_err(|error| format!("cannot create a temporary directory: {}", reason(&error)))?;
+        let empty = tempfile::tempdir()
+            .map_err(|error| format!("cannot create a temporary directory: {}", reason(&error)))?;
         Git::new(empty.path(), environment).init()?;
         let list = |kind| {
             let mut command = Git::new(top, environment).in_tree(&["ls-files", "-z", kind]);
-            command.env("GIT_DIR", empty.path().join(".git")).env("GIT_WORK_TREE", top);
-            output(command.env("GIT_INDEX_FILE", top.join(".git/index")).env("GIT_OBJECT_DIRECTORY", top.join(".git/objects")))
+            command
+                .env("GIT_DIR", empty.path().join(".git"))
+                .env("GIT_WORK_TREE", top);
+            output(
+                command
+                    .env("GIT_INDEX_FILE", top.join(".git/index"))
+                    .env("GIT_OBJECT_DIRECTORY", top.join(".git/objects")),
+            )
         };
         if let Some(path) = list("--modified")?.split_terminator('\0').next() {
             return Err(format!("{} has been edited", printable(path)));
         }
-        Ok(Self { commit: head(&top.join(".git")), paths: list("--cached")?.split_terminator('\0').map(str::to_owned).collect() })
+        Ok(Self {
+            commit: head(&top.join(".git")),
+            paths: list("--cached")?
+                .split_terminator('\0')
+                .map(str::to_owned)
+                .collect(),
+        })
     }
 
     pub fn tracks(&self, path: &str) -> bool {
-        self.paths.contains(path) || path.match_indices('/').filter_map(|(at, _)| path.get(..at)).any(|above| self.paths.contains(above))
+        self.paths.contains(path)
+            || path
+                .match_indices('/')
+                .filter_map(|(at, _)| path.get(..at))
+                .any(|above| self.paths.contains(above))
     }
 }
 
 /// The commit that is checked out in a repository.
 fn head(repository: &Path) -> Option<String> {
-    let read = |name: &str| Some(pravo_files::read_text(&repository.join(name), MAX_OUTPUT).ok()?.trim().to_owned());
-    let packed = |branch| read("packed-refs")?.lines().find_map(|line| Some(line.strip_suffix(branch)?.strip_suffix(' ')?.to_owned()));
+    let read = |name: &str| {
+        Some(
+            pravo_files::read_text(&repository.join(name), MAX_OUTPUT)
+                .ok()?
+                .trim()
+                .to_owned(),
+        )
+    };
+    let packed = |branch| {
+        read("packed-refs")?
+            .lines()
+            .find_map(|line| Some(line.strip_suffix(branch)?.strip_suffix(' ')?.to_owned()))
+    };
     let head = read("HEAD")?;
-    let branch = head.strip_prefix("ref: ").filter(|branch| branch.starts_with("refs/") && is_reference(branch));
-    branch.map_or_else(|| Some(head.clone()), |branch| read(branch).or_else(|| packed(branch))).filter(|commit| is_commit(commit))
+    let branch = head
+        .strip_prefix("ref: ")
+        .filter(|branch| branch.starts_with("refs/") && is_reference(branch));
+    branch
+        .map_or_else(
+            || Some(head.clone()),
+            |branch| read(branch).or_else(|| packed(branch)),
+        )
+        .filter(|commit| is_commit(commit))
 }
 
 /// Runs Git for one working tree. Errors are what Git has printed.
@@ -159,25 +259,47 @@ pub(super) struct Git<'g> {
 
 impl<'g> Git<'g> {
     pub fn new(directory: &'g Path, environment: &'g Environment) -> Self {
-        Self { directory, environment }
+        Self {
+            directory,
+            environment,
+        }
     }
 
-    /// Fills the empty directory, and returns the commit. A branch stays at the `pinned` commit, whereas a tag is always looked up.
+    /// Fills the empty directory, and returns the commit. A branch stays at the `pinned` commit,
+    /// whereas a tag is always looked up.
     ///
-    /// The submodules and large files of a commit can be on any host, so they are fetched only if it `is_reviewed`.
-    pub fn check_out(&self, repository: &Repository, pinned: Option<&str>, is_reviewed: bool) -> Result<String, String> {
+    /// The submodules and large files of a commit can be on any host, so they are fetched only if
+    /// it `is_reviewed`.
+    pub fn check_out(
+        &self,
+        repository: &Repository,
+        pinned: Option<&str>,
+        is_reviewed: bool,
+    ) -> Result<String, String> {
         let check_out = || {
             self.init()?;
             // Relative URLs of submodules start at this remote.
             self.run(&["config", "--", "remote.origin.url", &repository.url])?;
-            let commit = self.fetch(&self.resolve(repository.reference.as_deref(), pinned.filter(|commit| is_commit(commit)))?)?;
+            let commit = self.fetch(&self.resolve(
+                repository.reference.as_deref(),
+                pinned.filter(|commit| is_commit(commit)),
+            )?)?;
             let has_submodules = self.inspect(&commit)?;
             if has_submodules && !is_reviewed {
-                return Err("it has submodules, and the target branch does not pin this commit".to_owned());
+                return Err(
+                    "it has submodules, and the target branch does not pin this commit".to_owned(),
+                );
             }
             let skip_large_files = (!is_reviewed).then_some(("GIT_LFS_SKIP_SMUDGE", "1"));
-            output(self.in_tree(&["checkout", "--quiet", "--detach", &commit, "--"]).envs(skip_large_files))?;
-            if has_submodules { self.update_submodules().map(|()| commit) } else { Ok(commit) }
+            output(
+                self.in_tree(&["checkout", "--quiet", "--detach", &commit, "--"])
+                    .envs(skip_large_files),
+            )?;
+            if has_submodules {
+                self.update_submodules().map(|()| commit)
+            } else {
+                Ok(commit)
+            }
         };
         check_out().map_err(|message| repository.redact(message))
     }
@@ -195,37 +317,80 @@ impl<'g> Git<'g> {
         }
         let branch = name.strip_prefix("origin/").unwrap_or(name);
         let listed = self.run(&["ls-remote", "--", "origin", name, branch])?;
-        let objects: BTreeMap<_, _> = listed.lines().filter_map(|line| line.split_once('\t')).map(|(object, name)| (name, object)).collect();
-        let candidates =
-            [name.to_owned(), format!("refs/{name}"), format!("refs/tags/{name}"), format!("refs/heads/{name}"), format!("refs/heads/{branch}")];
-        let object = match candidates.iter().find_map(|candidate| objects.get_key_value(candidate.as_str())) {
+        let objects: BTreeMap<_, _> = listed
+            .lines()
+            .filter_map(|line| line.split_once('\t'))
+            .map(|(object, name)| (name, object))
+            .collect();
+        let candidates = [
+            name.to_owned(),
+            format!("refs/{name}"),
+            format!("refs/tags/{name}"),
+            format!("refs/heads/{name}"),
+            format!("refs/heads/{branch}"),
+        ];
+        let object = match candidates
+            .iter()
+            .find_map(|candidate| objects.get_key_value(candidate.as_str()))
+        {
             Some((name, object)) if name.starts_with("refs/tags/") => Some(*object),
             Some((_, object)) => pinned.or(Some(object)),
             None if is_commit(name) => Some(name),
             // A branch that has been merged may be gone.
             None => pinned,
         };
-        object.filter(|object| is_commit(object)).map(str::to_owned).ok_or_else(|| format!("it has no branch or tag {}", printable(name)))
+        object
+            .filter(|object| is_commit(object))
+            .map(str::to_owned)
+            .ok_or_else(|| format!("it has no branch or tag {}", printable(name)))
     }
 
-    /// Fetches an object, and returns its commit. An abbreviated one needs the whole history, and so do some servers.
+    /// Fetches an object, and returns its commit. An abbreviated one needs the whole history, and
+    /// so do some servers.
     fn fetch(&self, object: &str) -> Result<String, String> {
-        let fetch = |arguments: &[&str]| self.run(&[&["fetch", "--quiet", "--no-tags", "--no-recurse-submodules"], arguments].concat());
+        let fetch = |arguments: &[&str]| {
+            self.run(
+                &[
+                    &["fetch", "--quiet", "--no-tags", "--no-recurse-submodules"],
+                    arguments,
+                ]
+                .concat(),
+            )
+        };
         if object.len() < 40 || fetch(&["--depth=1", "--", "origin", object]).is_err() {
-            fetch(&["--", "origin", "+refs/heads/*:refs/remotes/origin/*", "+refs/tags/*:refs/tags/*"])?;
+            fetch(&[
+                "--",
+                "origin",
+                "+refs/heads/*:refs/remotes/origin/*",
+                "+refs/tags/*:refs/tags/*",
+            ])?;
         }
-        self.commit(object).map_err(|_| format!("it has no commit {object}"))
+        self.commit(object)
+            .map_err(|_| format!("it has no commit {object}"))
     }
 
     fn commit(&self, name: &str) -> Result<String, String> {
-        Ok(self.run(&["rev-parse", "--verify", &format!("{name}^{{commit}}")])?.trim().to_owned())
+        Ok(self
+            .run(&["rev-parse", "--verify", &format!("{name}^{{commit}}")])?
+            .trim()
+            .to_owned())
     }
 
-    /// Checks the size of a commit's files before they are written, and returns whether it has submodules.
+    /// Checks the size of a commit's files before they are written, and returns whether it has
+    /// submodules.
     fn inspect(&self, commit: &str) -> Result<bool, String> {
         let (mut size, mut has_submodules, mut declares_them) = (0_u64, false, false);
-        for (index, line) in self.run(&["ls-tree", "--full-tree", "-r", "-l", "-z", commit])?.split_terminator('\0').enumerate() {
-            size = size.saturating_add(line.split_whitespace().nth(3).and_then(|size| size.parse().ok()).unwrap_or(0));
+        for (index, line) in self
+            .run(&["ls-tree", "--full-tree", "-r", "-l", "-z", commit])?
+            .split_terminator('\0')
+            .enumerate()
+        {
+            size = size.saturating_add(
+                line.split_whitespace()
+                    .nth(3)
+                    .and_then(|size| size.parse().ok())
+                    .unwrap_or(0),
+            );
             has_submodules |= line.starts_with("160000 ");
             declares_them |= line.ends_with("\t.gitmodules");
             check_size(index + 1, size)?;
@@ -234,15 +399,31 @@ impl<'g> Git<'g> {
     }
 
     fn update_submodules(&self) -> Result<(), String> {
-        let is_allowed = |name: &&str| self.environment.text("GIT_ALLOW_PROTOCOL").is_none_or(|allowed| allowed.split(':').any(|one| one == *name));
+        let is_allowed = |name: &&str| {
+            self.environment
+                .text("GIT_ALLOW_PROTOCOL")
+                .is_none_or(|allowed| allowed.split(':').any(|one| one == *name))
+        };
         let transports: Vec<_> = TRANSPORTS.into_iter().filter(is_allowed).collect();
-        let mut command = self.in_tree(&["submodule", "--quiet", "update", "--init", "--recursive", "--checkout"]);
+        let mut command = self.in_tree(&[
+            "submodule",
+            "--quiet",
+            "update",
+            "--init",
+            "--recursive",
+            "--checkout",
+        ]);
         output(command.env("GIT_ALLOW_PROTOCOL", transports.join(":"))).map(drop)
     }
 
-    /// Runs in pravo's working directory, which relative paths in variables such as `GIT_SSH_COMMAND` start at.
+    /// Runs in pravo's working directory, which relative paths in variables such as
+    /// `GIT_SSH_COMMAND` start at.
     fn run(&self, arguments: &[&str]) -> Result<String, String> {
-        output(self.command().args(arguments).env("GIT_DIR", self.directory.join(".git")))
+        output(
+            self.command()
+                .args(arguments)
+                .env("GIT_DIR", self.directory.join(".git")),
+        )
     }
 
     fn in_tree(&self, arguments: &[&str]) -> Command {
@@ -256,7 +437,9 @@ impl<'g> Git<'g> {
         for variable in REPOSITORY_VARIABLES {
             command.env_remove(variable);
         }
-        command.args(["-c", LIMITED_GIT, "git"]).args(SETTINGS.into_iter().flat_map(|setting| ["-c", setting]));
+        command
+            .args(["-c", LIMITED_GIT, "git"])
+            .args(SETTINGS.into_iter().flat_map(|setting| ["-c", setting]));
         command.current_dir(self.environment.working_directory());
         command
     }
@@ -265,18 +448,35 @@ impl<'g> Git<'g> {
 fn output(command: &mut Command) -> Result<String, String> {
     let mut run = || -> io::Result<_> {
         let mut complaints = tempfile::tempfile()?;
-        let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(complaints.try_clone()?).spawn()?;
-        let printed = child.stdout.take().map(|stdout| pravo_files::read_stream(stdout, MAX_OUTPUT)).transpose().inspect_err(|_| _ = child.kill());
+        let mut child = command
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(complaints.try_clone()?)
+            .spawn()?;
+        let printed = child
+            .stdout
+            .take()
+            .map(|stdout| pravo_files::read_stream(stdout, MAX_OUTPUT))
+            .transpose()
+            .inspect_err(|_| _ = child.kill());
         let (status, mut complaint) = (child.wait()?, Vec::new());
         complaints.rewind()?;
         complaints.take(MAX_COMPLAINT).read_to_end(&mut complaint)?;
         Ok((status, printed?.unwrap_or_default(), complaint))
     };
     match run() {
-        Ok((status, printed, _)) if status.success() => Ok(String::from_utf8_lossy(&printed).into_owned()),
-        Ok((status, ..)) if status.code() == Some(NOT_FOUND) => Err("git is not installed".to_owned()),
+        Ok((status, printed, _)) if status.success() => {
+            Ok(String::from_utf8_lossy(&printed).into_owned())
+        }
+        Ok((status, ..)) if status.code() == Some(NOT_FOUND) => {
+            Err("git is not installed".to_owned())
+        }
         Ok((status, _, complaint)) => {
-            let lines: Vec<_> = String::from_utf8_lossy(&complaint).lines().filter(|line| !line.trim().is_empty()).map(printable).collect();
+            let lines: Vec<_> = String::from_utf8_lossy(&complaint)
+                .lines()
+                .filter(|line| !line.trim().is_empty())
+                .map(printable)
+                .collect();
             Err(format!("git failed ({status})\n{}", lines.join("\n")))
         }
         Err(error) => Err(format!("cannot run git: {}", reason(&error))),
@@ -290,8 +490,16 @@ mod tests {
     #[test]
     fn a_login_is_removed_from_messages() {
         for login in ["me:SECRET", "SECRET"] {
-            let repository = Repository { url: format!("https://{login}@example.com/a.git"), reference: None };
-            assert!(!repository.redact(format!("cannot read from '{}'", repository.url)).contains("SECRET"), "{login}");
+            let repository = Repository {
+                url: format!("https://{login}@example.com/a.git"),
+                reference: None,
+            };
+            assert!(
+                !repository
+                    .redact(format!("cannot read from '{}'", repository.url))
+                    .contains("SECRET"),
+                "{login}"
+            );
         }
     }
 }

@@ -53,26 +53,51 @@ struct State {
     /// The first copy of each pin.
     packages: Vec<Files>,
     copied: u64,
-    /// Nothing is installed after a failure. If a server is down, each further call would wait for it again.
+    /// Nothing is installed after a failure. If a server is down, each further call would wait for
+    /// it again.
     failure: Option<Diagnostic>,
 }
 
 impl Installer {
     pub fn new(root: &Path, options: InstallOptions) -> Self {
-        Self::with_packages(Location::new(root, &options.environment), options, Vec::new())
+        Self::with_packages(
+            Location::new(root, &options.environment),
+            options,
+            Vec::new(),
+        )
     }
 
-    /// An installer for the target branch of a pull request, which has these pins. It copies what this one has installed.
+    /// An installer for the target branch of a pull request, which has these pins. It copies what
+    /// this one has installed.
     #[must_use]
     pub fn for_target(&self, pins: &[LockedTree]) -> Self {
-        let options = InstallOptions { pins: pins.to_vec(), upgrade: false, ..self.options.clone() };
-        Self::with_packages(self.location.of_target(), options, lock(&self.state).packages.clone())
+        let options = InstallOptions {
+            pins: pins.to_vec(),
+            upgrade: false,
+            ..self.options.clone()
+        };
+        Self::with_packages(
+            self.location.of_target(),
+            options,
+            lock(&self.state).packages.clone(),
+        )
     }
 
     fn with_packages(location: Location, options: InstallOptions, packages: Vec<Files>) -> Self {
         let downloader = Downloader::new(&options.environment);
-        let state = State { downloader, directory: None, installed: BTreeMap::new(), packages, copied: 0, failure: None };
-        Self { location, options, state: Mutex::new(state) }
+        let state = State {
+            downloader,
+            directory: None,
+            installed: BTreeMap::new(),
+            packages,
+            copied: 0,
+            failure: None,
+        };
+        Self {
+            location,
+            options,
+            state: Mutex::new(state),
+        }
     }
 
     /// The entries for the lock file.
@@ -82,28 +107,61 @@ impl Installer {
         for (key, files) in &state.installed {
             calls.entry(&files.pin).or_default().insert(key.clone());
         }
-        calls.into_iter().map(|(pin, calls)| LockedTree { calls, ..pin.clone() }).collect()
+        calls
+            .into_iter()
+            .map(|(pin, calls)| LockedTree {
+                calls,
+                ..pin.clone()
+            })
+            .collect()
     }
 
     /// Writes `modules.json`, and the lists of files to the root's cache.
     pub fn store(&self) -> Result<(), Diagnostic> {
         let mut state = lock(&self.state);
         state.directory.as_mut().map_or(Ok(()), Directory::save)?;
-        let stored = state.packages.iter().try_for_each(|files| files.listing.store(&self.location.root));
+        let stored = state
+            .packages
+            .iter()
+            .try_for_each(|files| files.listing.store(&self.location.root));
         stored.map_err(|error| Diagnostic::error("file", error.to_string()))
     }
 
     fn install(&self, call: &Call<'_>, state: &mut State) -> Result<Files, Diagnostic> {
-        let State { downloader, directory, installed, packages, copied, .. } = state;
+        let State {
+            downloader,
+            directory,
+            installed,
+            packages,
+            copied,
+            ..
+        } = state;
         check_caller(call, installed)?;
         if installed.len() >= MAX_CALLS || *copied > MAX_COPIED {
-            let summary = format!("the downloaded modules have more than {MAX_CALLS} calls, or take more than {} GiB", MAX_COPIED >> 30);
-            return Err(Diagnostic::error("module.limit", summary).with_help("split the project into several roots"));
+            let summary = format!(
+                "the downloaded modules have more than {MAX_CALLS} calls, or take more than {} GiB",
+                MAX_COPIED >> 30
+            );
+            return Err(Diagnostic::error("module.limit", summary)
+                .with_help("split the project into several roots"));
         }
-        let opened = directory.take().map_or_else(|| Directory::open(&self.location), Ok)?;
+        let opened = directory
+            .take()
+            .map_or_else(|| Directory::open(&self.location), Ok)?;
         let directory = directory.insert(opened);
-        let files = Choice { options: &self.options, call, downloader, directory, packages }.make()?;
-        let files = Files { top: self.place(call, &files, directory, copied)?, download: None, ..files };
+        let files = Choice {
+            options: &self.options,
+            call,
+            downloader,
+            directory,
+            packages,
+        }
+        .make()?;
+        let files = Files {
+            top: self.place(call, &files, directory, copied)?,
+            download: None,
+            ..files
+        };
         if packages.iter().all(|known| known.pin != files.pin) {
             packages.push(files.clone());
         }
@@ -112,30 +170,65 @@ impl Installer {
     }
 
     /// Makes the call's directory have the files, and returns it.
-    fn place(&self, call: &Call<'_>, files: &Files, directory: &mut Directory, copied: &mut u64) -> Result<PathBuf, Diagnostic> {
+    fn place(
+        &self,
+        call: &Call<'_>,
+        files: &Files,
+        directory: &mut Directory,
+        copied: &mut u64,
+    ) -> Result<PathBuf, Diagnostic> {
         let (pin, top) = (&files.pin, self.location.path().join(call.key));
-        let dir = call.locate(&self.location, pin, &files.listing)?.path.display().to_string();
+        let dir = call
+            .locate(&self.location, pin, &files.listing)?
+            .path
+            .display()
+            .to_string();
         let own = directory.own(call);
         let is_terraforms = own.is_some_and(|own| own.is_terraforms());
         let difference = match own.filter(|own| own.is_for(pin)) {
             None => Some("another version is installed".to_owned()),
             // The new commit of a branch may only have removed files.
-            Some(own) if is_terraforms && self.options.upgrade && self.options.listing_from(own, pin).is_none() => Some(String::new()),
+            Some(own)
+                if is_terraforms
+                    && self.options.upgrade
+                    && self.options.listing_from(own, pin).is_none() =>
+            {
+                Some(String::new())
+            }
             Some(_) => files.listing.verify(&top, &self.options.stamps).err(),
         };
         match difference {
             None if is_terraforms => return Ok(top),
             None => {}
-            Some(difference) if is_terraforms && !self.options.upgrade => return Err(self.conflict(call, pin, &difference)),
+            Some(difference) if is_terraforms && !self.options.upgrade => {
+                return Err(self.conflict(call, pin, &difference));
+            }
             Some(_) => *copied += self.copy(call, files, directory)?,
         }
-        let (source, version) = (call.source.for_terraform(), pin.version.as_ref().map(Version::to_string).unwrap_or_default());
-        directory.set(Record { key: call.key.to_owned(), source, version, dir, pravo_hash: Some(pin.hash) });
+        let (source, version) = (
+            call.source.for_terraform(),
+            pin.version
+                .as_ref()
+                .map(Version::to_string)
+                .unwrap_or_default(),
+        );
+        directory.set(Record {
+            key: call.key.to_owned(),
+            source,
+            version,
+            dir,
+            pravo_hash: Some(pin.hash),
+        });
         Ok(top)
     }
 
     /// Returns the number of bytes.
-    fn copy(&self, call: &Call<'_>, files: &Files, directory: &mut Directory) -> Result<u64, Diagnostic> {
+    fn copy(
+        &self,
+        call: &Call<'_>,
+        files: &Files,
+        directory: &mut Directory,
+    ) -> Result<u64, Diagnostic> {
         let staging = directory.stage()?;
         let new = staging.path().join("module");
         let copied = match &call.source.package {
@@ -145,50 +238,84 @@ impl Installer {
         };
         let bytes = copied.map_err(|error| file_error("copy", &files.top, &error))?;
         if let Some(kept) = directory.replace(call.key, &new)? {
-            (self.options.progress)(&format!("The previous copy of the module {} is now in {}", call.key, kept.display()));
+            (self.options.progress)(&format!(
+                "The previous copy of the module {} is now in {}",
+                call.key,
+                kept.display()
+            ));
         }
         Ok(bytes)
     }
 
-    /// The error for a copy that Terraform goes on using. Replacing it would change Terraform's plan.
+    /// The error for a copy that Terraform goes on using. Replacing it would change Terraform's
+    /// plan.
     fn conflict(&self, call: &Call<'_>, pin: &LockedTree, difference: &str) -> Diagnostic {
-        let summary = format!("Terraform's copy of the module {} does not match pravo.lock", call.key);
-        let detail = format!("It is pinned to {}.\nIn {}, {difference}.", pin.name(), self.location.written.join(call.key).display());
-        let help = "to get the pinned files, delete that directory; to pin Terraform's, remove the module from pravo.lock; then run pravo init";
-        Diagnostic::error("module.tampered", summary).with_detail(detail).with_help(help)
+        let summary = format!(
+            "Terraform's copy of the module {} does not match pravo.lock",
+            call.key
+        );
+        let detail = format!(
+            "It is pinned to {}.\nIn {}, {difference}.",
+            pin.name(),
+            self.location.written.join(call.key).display()
+        );
+        let help = "to get the pinned files, delete that directory; to pin Terraform's, remove \
+                    the module from pravo.lock; then run pravo init";
+        Diagnostic::error("module.tampered", summary)
+            .with_detail(detail)
+            .with_help(help)
     }
 }
 
 impl Downloads for Installer {
     fn find(&self, request: &Request<'_>) -> Result<Download, Diagnostic> {
         let placed = |error| at_call(error, request);
-        let (call, state) = (Call::parse(request).map_err(placed)?, &mut *lock(&self.state));
+        let (call, state) = (
+            Call::parse(request).map_err(placed)?,
+            &mut *lock(&self.state),
+        );
         let files = match (state.installed.get(call.key), &state.failure) {
             (Some(files), _) if call.fits(&files.pin) => files.clone(),
             (Some(_), _) => {
-                let error = Diagnostic::error("module.source", format!("two different modules are called {}", call.key));
-                return Err(placed(error).with_help("rename the call in CUE, and give its previous address in $from"));
+                let error = Diagnostic::error(
+                    "module.source",
+                    format!("two different modules are called {}", call.key),
+                );
+                return Err(placed(error)
+                    .with_help("rename the call in CUE, and give its previous address in $from"));
             }
             (None, Some(failure)) => return Err(failure.clone()),
-            (None, None) => self.install(&call, state).map_err(|error| state.failure.insert(placed(error)).clone())?,
+            (None, None) => self
+                .install(&call, state)
+                .map_err(|error| state.failure.insert(placed(error)).clone())?,
         };
-        call.locate(&self.location, &files.pin, &files.listing).map_err(placed)
+        call.locate(&self.location, &files.pin, &files.listing)
+            .map_err(placed)
     }
 }
 
 impl fmt::Debug for Installer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Installer").field("location", &self.location).finish_non_exhaustive()
+        f.debug_struct("Installer")
+            .field("location", &self.location)
+            .finish_non_exhaustive()
     }
 }
 
 /// Code from another machine must not name the files of this one.
 fn check_caller(call: &Call<'_>, installed: &BTreeMap<String, Files>) -> Result<(), Diagnostic> {
-    let mut callers = call.key.match_indices('.').filter_map(|(at, _)| installed.get(call.key.get(..at)?));
+    let mut callers = call
+        .key
+        .match_indices('.')
+        .filter_map(|(at, _)| installed.get(call.key.get(..at)?));
     match callers.find(|caller| call.source.is_local() && !caller.is_local) {
-        Some(caller) => {
-            Err(Diagnostic::error("module.source", format!("the downloaded module {} refers to a path on this machine", caller.pin.name())))
-        }
+        Some(caller) => Err(Diagnostic::error(
+            "module.source",
+            format!(
+                "the downloaded module {} refers to a path on this machine",
+                caller.pin.name()
+            ),
+        )),
         None => Ok(()),
     }
 }

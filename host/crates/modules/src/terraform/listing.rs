@@ -1,10 +1,12 @@
 //! The files of a module with their hashes. `pravo.lock` pins the hash of this list.
 //!
-//! A line is `SHA256  PATH` for a file, and `SHA256 @PATH` for a link, whose hash is that of its target. Lines are sorted by path. Git's own
-//! files, empty directories and permissions are left out, because they depend on how the module was installed.
+//! A line is `SHA256  PATH` for a file, and `SHA256 @PATH` for a link, whose hash is that of its
+//! target. Lines are sorted by path. Git's own files, empty directories and permissions are left
+//! out, because they depend on how the module was installed.
 //!
-//! Two differences between a list and a directory are accepted. Modules write files such as archives next to their code, so there may be
-//! more files, unless they are code. And Terraform leaves out all hidden files when it copies a module for a second call.
+//! Two differences between a list and a directory are accepted. Modules write files such as
+//! archives next to their code, so there may be more files, unless they are code. And Terraform
+//! leaves out all hidden files when it copies a module for a second call.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, Metadata};
@@ -46,27 +48,51 @@ impl Listing {
     }
 
     fn with_hash(entries: BTreeMap<String, Entry>, hash: ContentHash) -> Self {
-        let parents = entries.keys().flat_map(|path| path.match_indices('/').filter_map(|(at, _)| path.get(..at)));
-        let directories = parents.chain([""]).collect::<BTreeSet<_>>().into_iter().map(str::to_owned).collect();
-        Self { entries, directories, hash }
+        let parents = entries
+            .keys()
+            .flat_map(|path| path.match_indices('/').filter_map(|(at, _)| path.get(..at)));
+        let directories = parents
+            .chain([""])
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .map(str::to_owned)
+            .collect();
+        Self {
+            entries,
+            directories,
+            hash,
+        }
     }
 
-    /// Lists the files of a directory that `is_included` accepts. The error says what is wrong with them.
+    /// Lists the files of a directory that `is_included` accepts. The error says what is wrong with
+    /// them.
     pub fn read(top: &Path, is_included: impl Fn(&str) -> bool) -> Result<Self, String> {
-        let (mut entries, mut pending, mut count, mut size) = (BTreeMap::new(), vec![String::new()], 0, 0);
+        let (mut entries, mut pending, mut count, mut size) =
+            (BTreeMap::new(), vec![String::new()], 0, 0);
         while let Some(directory) = pending.pop() {
-            for entry in children(top, &directory).map_err(|error| unreadable(&directory, &error))? {
+            for entry in
+                children(top, &directory).map_err(|error| unreadable(&directory, &error))?
+            {
                 let name = entry.file_name();
                 let name = name
                     .to_str()
                     .filter(|name| !name.contains(char::is_control))
                     .ok_or_else(|| printable(format!("{name:?} is not a plain name")))?;
                 let path = join(&directory, name);
-                let metadata = entry.metadata().map_err(|error| unreadable(&path, &error))?;
+                let metadata = entry
+                    .metadata()
+                    .map_err(|error| unreadable(&path, &error))?;
                 if is_git(name) || !(metadata.is_dir() || is_included(&path)) {
                     continue;
                 }
-                (count, size) = (count + 1, size + if metadata.is_file() { metadata.len() } else { 0 });
+                (count, size) = (
+                    count + 1,
+                    size + if metadata.is_file() {
+                        metadata.len()
+                    } else {
+                        0
+                    },
+                );
                 check_size(count, size)?;
                 if metadata.is_dir() {
                     pending.push(path);
@@ -75,33 +101,69 @@ impl Listing {
                 }
             }
         }
-        let escaping = entries.iter().find(|(path, entry)| entry.is_link && !stays_inside(top, path)).map(|(path, _)| path.clone());
-        escaping.map_or_else(|| Ok(Self::new(entries)), |path| Err(about(&path, "is a link that leads out of the module")))
+        let escaping = entries
+            .iter()
+            .find(|(path, entry)| entry.is_link && !stays_inside(top, path))
+            .map(|(path, _)| path.clone());
+        escaping.map_or_else(
+            || Ok(Self::new(entries)),
+            |path| Err(about(&path, "is a link that leads out of the module")),
+        )
     }
 
-    /// This list if it has a hash, or else its visible files if they have. They may have been pinned from Terraform's copy.
+    /// This list if it has a hash, or else its visible files if they have. They may have been
+    /// pinned from Terraform's copy.
     pub fn with_pinned_hash(self, hash: ContentHash) -> Result<Self, ContentHash> {
         let found = self.hash;
-        let visible = |all: Self| Self::new(all.entries.into_iter().filter(|(path, _)| !is_hidden(path)).collect());
-        Some(if found == hash { self } else { visible(self) }).filter(|listing| listing.hash == hash).ok_or(found)
+        let visible = |all: Self| {
+            Self::new(
+                all.entries
+                    .into_iter()
+                    .filter(|(path, _)| !is_hidden(path))
+                    .collect(),
+            )
+        };
+        Some(if found == hash { self } else { visible(self) })
+            .filter(|listing| listing.hash == hash)
+            .ok_or(found)
     }
 
     /// The list with a hash, if the root's cache has an intact copy.
     pub fn load(root: &Path, hash: ContentHash) -> Option<Self> {
-        let bytes = pravo_files::read_bytes(&cache_path(root, hash), MAX_TEXT).ok().filter(|bytes| ContentHash::of(bytes) == hash)?;
+        let bytes = pravo_files::read_bytes(&cache_path(root, hash), MAX_TEXT)
+            .ok()
+            .filter(|bytes| ContentHash::of(bytes) == hash)?;
         let entry = |line: &str| {
             let (digits, rest) = line.split_once(' ')?;
-            let (mark, path) = rest.split_at_checked(1).filter(|(_, path)| !path.split('/').any(|name| matches!(name, "" | "." | "..")))?;
-            Some((path.to_owned(), Entry { is_link: mark == "@", hash: format!("sha256:{digits}").parse().ok()? }))
+            let (mark, path) = rest
+                .split_at_checked(1)
+                .filter(|(_, path)| !path.split('/').any(|name| matches!(name, "" | "." | "..")))?;
+            Some((
+                path.to_owned(),
+                Entry {
+                    is_link: mark == "@",
+                    hash: format!("sha256:{digits}").parse().ok()?,
+                },
+            ))
         };
-        Some(Self::with_hash(str::from_utf8(&bytes).ok()?.lines().map(entry).collect::<Option<_>>()?, hash))
+        Some(Self::with_hash(
+            str::from_utf8(&bytes)
+                .ok()?
+                .lines()
+                .map(entry)
+                .collect::<Option<_>>()?,
+            hash,
+        ))
     }
 
     pub fn store(&self, root: &Path) -> Result<(), pravo_registry::Error> {
         if Self::load(root, self.hash).is_some() {
             return Ok(());
         }
-        Cache::new(root).store(&cache_path(root, self.hash), &[text(&self.entries).as_bytes()])
+        Cache::new(root).store(
+            &cache_path(root, self.hash),
+            &[text(&self.entries).as_bytes()],
+        )
     }
 
     /// Checks that a directory has these files. The error describes the first difference.
@@ -109,13 +171,22 @@ impl Listing {
         let listed = SystemTime::now();
         let found = self.find(top)?;
         let has_hidden = found.keys().any(|path| is_hidden(path));
-        if let Some(path) = self.entries.keys().find(|path| !found.contains_key(path.as_str()) && (has_hidden || !is_hidden(path))) {
+        if let Some(path) = self
+            .entries
+            .keys()
+            .find(|path| !found.contains_key(path.as_str()) && (has_hidden || !is_hidden(path)))
+        {
             return Err(about(path, "is missing"));
         }
         stamps.verify_once(self.hash, &found, listed, || {
             found.iter().try_for_each(|(path, metadata)| {
-                let is_intact = metadata.len() <= MAX_BYTES && self.entries.get(*path) == Some(&read_entry(top, path, metadata)?);
-                if is_intact { Ok(()) } else { Err(about(path, "has been changed")) }
+                let is_intact = metadata.len() <= MAX_BYTES
+                    && self.entries.get(*path) == Some(&read_entry(top, path, metadata)?);
+                if is_intact {
+                    Ok(())
+                } else {
+                    Err(about(path, "has been changed"))
+                }
             })
         })
     }
@@ -125,15 +196,24 @@ impl Listing {
         let mut found = BTreeMap::new();
         for directory in &self.directories {
             let children = match children(top, directory) {
-                Err(error) if error.kind() == ErrorKind::NotFound && !directory.is_empty() => continue,
+                Err(error) if error.kind() == ErrorKind::NotFound && !directory.is_empty() => {
+                    continue;
+                }
                 children => children.map_err(|error| unreadable(directory, &error))?,
             };
             for child in children {
                 let path = join(directory, &child.file_name().to_string_lossy());
                 if let Some((path, _)) = self.entries.get_key_value(&path) {
-                    found.insert(path.as_str(), child.metadata().map_err(|error| unreadable(path, &error))?);
+                    found.insert(
+                        path.as_str(),
+                        child.metadata().map_err(|error| unreadable(path, &error))?,
+                    );
                 } else if self.directories.contains(&path) {
-                    child.file_type().ok().filter(fs::FileType::is_dir).ok_or_else(|| about(&path, "is no longer a directory"))?;
+                    child
+                        .file_type()
+                        .ok()
+                        .filter(fs::FileType::is_dir)
+                        .ok_or_else(|| about(&path, "is no longer a directory"))?;
                 } else if is_code(&path) {
                     return Err(about(&path, "has been added"));
                 }
@@ -144,23 +224,49 @@ impl Listing {
 
     /// Copies the files into a new directory, and returns their size.
     pub fn copy(&self, from: &Path, to: &Path) -> io::Result<u64> {
-        self.directories.iter().try_for_each(|directory| fs::create_dir_all(to.join(directory)))?;
+        self.directories
+            .iter()
+            .try_for_each(|directory| fs::create_dir_all(to.join(directory)))?;
         let copy = |(path, entry): (&String, &Entry)| {
             let (from, to) = (from.join(path), to.join(path));
-            let copied = if entry.is_link { from.read_link().and_then(|target| symlink(target, to)).map(|()| 0) } else { fs::copy(from, to) };
-            copied.or_else(|error| if error.kind() == ErrorKind::NotFound && is_hidden(path) { Ok(0) } else { Err(error) })
+            let copied = if entry.is_link {
+                from.read_link()
+                    .and_then(|target| symlink(target, to))
+                    .map(|()| 0)
+            } else {
+                fs::copy(from, to)
+            };
+            copied.or_else(|error| {
+                if error.kind() == ErrorKind::NotFound && is_hidden(path) {
+                    Ok(0)
+                } else {
+                    Err(error)
+                }
+            })
         };
         self.entries.iter().map(copy).sum()
     }
 
-    /// Finds a subdirectory, in which `*` stands for the only directory at its place. The error completes a sentence about the module.
+    /// Finds a subdirectory, in which `*` stands for the only directory at its place. The error
+    /// completes a sentence about the module.
     pub fn directory(&self, pattern: &str) -> Result<String, String> {
-        let missing = || format!("has no directory {}", printable(format!("{:?}", pattern.trim_matches('/'))));
+        let missing = || {
+            format!(
+                "has no directory {}",
+                printable(format!("{:?}", pattern.trim_matches('/')))
+            )
+        };
         let (mut path, mut is_behind_link) = (String::new(), false);
         for name in pattern.split('/').filter(|name| !name.is_empty()) {
-            path = if name == "*" { self.only_child(&path).ok_or_else(|| format!("{}, or several", missing()))? } else { join(&path, name) };
+            path = if name == "*" {
+                self.only_child(&path)
+                    .ok_or_else(|| format!("{}, or several", missing()))?
+            } else {
+                join(&path, name)
+            };
             is_behind_link |= self.entries.get(&path).is_some_and(|entry| entry.is_link);
-            if name == ".." || is_git(name) || !(is_behind_link || self.directories.contains(&path)) {
+            if name == ".." || is_git(name) || !(is_behind_link || self.directories.contains(&path))
+            {
                 return Err(missing());
             }
         }
@@ -168,15 +274,23 @@ impl Listing {
     }
 
     fn only_child(&self, parent: &str) -> Option<String> {
-        let mut children = self.directories.iter().filter(|path| !path.is_empty() && path.rsplit_once('/').map_or("", |(above, _)| above) == parent);
-        children.next().filter(|_| children.next().is_none()).cloned()
+        let mut children = self.directories.iter().filter(|path| {
+            !path.is_empty() && path.rsplit_once('/').map_or("", |(above, _)| above) == parent
+        });
+        children
+            .next()
+            .filter(|_| children.next().is_none())
+            .cloned()
     }
 }
 
 /// Fails if a module with so many entries and bytes is too large.
 pub(super) fn check_size(count: usize, size: u64) -> Result<(), String> {
     if count > MAX_ENTRIES || size > MAX_BYTES {
-        return Err(format!("it has more than {MAX_ENTRIES} files or {} MiB", MAX_BYTES >> 20));
+        return Err(format!(
+            "it has more than {MAX_ENTRIES} files or {} MiB",
+            MAX_BYTES >> 20
+        ));
     }
     Ok(())
 }
@@ -191,16 +305,34 @@ fn is_hidden(path: &str) -> bool {
 
 fn is_code(path: &str) -> bool {
     let path = path.to_ascii_lowercase();
-    let is_ignored = path.rsplit('/').next().is_some_and(|name| name.starts_with('.'));
-    !is_ignored && [".tf", ".tf.json", ".tofu", ".tofu.json"].iter().any(|extension| path.ends_with(extension))
+    let is_ignored = path
+        .rsplit('/')
+        .next()
+        .is_some_and(|name| name.starts_with('.'));
+    !is_ignored
+        && [".tf", ".tf.json", ".tofu", ".tofu.json"]
+            .iter()
+            .any(|extension| path.ends_with(extension))
 }
 
 fn text(entries: &BTreeMap<String, Entry>) -> String {
-    entries.iter().map(|(path, entry)| format!("{} {}{path}\n", entry.hash.hex(), if entry.is_link { '@' } else { ' ' })).collect()
+    entries
+        .iter()
+        .map(|(path, entry)| {
+            format!(
+                "{} {}{path}\n",
+                entry.hash.hex(),
+                if entry.is_link { '@' } else { ' ' }
+            )
+        })
+        .collect()
 }
 
 fn cache_path(root: &Path, hash: ContentHash) -> PathBuf {
-    Cache::new(root).directory().join("modules").join(format!("{}.files", hash.hex()))
+    Cache::new(root)
+        .directory()
+        .join("modules")
+        .join(format!("{}.files", hash.hex()))
 }
 
 fn children(top: &Path, directory: &str) -> io::Result<Vec<fs::DirEntry>> {
@@ -208,21 +340,31 @@ fn children(top: &Path, directory: &str) -> io::Result<Vec<fs::DirEntry>> {
 }
 
 fn join(directory: &str, name: &str) -> String {
-    if directory.is_empty() { name.to_owned() } else { format!("{directory}/{name}") }
+    if directory.is_empty() {
+        name.to_owned()
+    } else {
+        format!("{directory}/{name}")
+    }
 }
 
 fn read_entry(top: &Path, path: &str, metadata: &Metadata) -> Result<Entry, String> {
     let hash = if metadata.is_symlink() {
-        top.join(path).read_link().map(|target| ContentHash::of(target.as_os_str().as_bytes()))
+        top.join(path)
+            .read_link()
+            .map(|target| ContentHash::of(target.as_os_str().as_bytes()))
     } else if metadata.is_file() {
         File::open(top.join(path)).and_then(ContentHash::of_stream)
     } else {
         return Err(about(path, "is not a regular file"));
     };
-    Ok(Entry { is_link: metadata.is_symlink(), hash: hash.map_err(|error| unreadable(path, &error))? })
+    Ok(Entry {
+        is_link: metadata.is_symlink(),
+        hash: hash.map_err(|error| unreadable(path, &error))?,
+    })
 }
 
-/// Whether a link never leaves `top` on the way to its target, which need not exist. So it means the same wherever `top` is.
+/// Whether a link never leaves `top` on the way to its target, which need not exist. So it means
+/// the same wherever `top` is.
 fn stays_inside(top: &Path, link: &str) -> bool {
     let (mut current, mut links) = (PathBuf::new(), 0);
     let mut pending: Vec<String> = link.rsplit('/').map(str::to_owned).collect();
@@ -243,7 +385,14 @@ fn stays_inside(top: &Path, link: &str) -> bool {
 }
 
 fn about(path: &str, problem: &str) -> String {
-    format!("{} {problem}", printable(if path.is_empty() { "its directory" } else { path }))
+    format!(
+        "{} {problem}",
+        printable(if path.is_empty() {
+            "its directory"
+        } else {
+            path
+        })
+    )
 }
 
 fn unreadable(path: &str, error: &io::Error) -> String {
@@ -272,13 +421,26 @@ mod tests {
 
     #[test]
     fn the_format_of_the_list_is_stable() {
-        let (empty, link) = (ContentHash::of(b"").hex(), ContentHash::of(b"../main.tf").hex());
-        let expected = format!("{empty}  .hidden/x\n{empty}  .ignore\n{empty}  a/b/c.tpl\n{link} @a/link.tf\n{empty}  main.tf\n");
+        let (empty, link) = (
+            ContentHash::of(b"").hex(),
+            ContentHash::of(b"../main.tf").hex(),
+        );
+        let expected = format!(
+            "{empty}  .hidden/x\n{empty}  .ignore\n{empty}  a/b/c.tpl\n{link} \
+                 @a/link.tf\n{empty}  main.tf\n"
+        );
         let (listing, root) = (read(&tree()).unwrap(), tempfile::tempdir().unwrap());
         assert_eq!(listing.hash, ContentHash::of(expected.as_bytes()));
         listing.store(root.path()).unwrap();
-        assert_eq!(Listing::load(root.path(), listing.hash).unwrap().entries, listing.entries);
-        fs::write(cache_path(root.path(), listing.hash), format!("{empty}  main.tf\n")).unwrap();
+        assert_eq!(
+            Listing::load(root.path(), listing.hash).unwrap().entries,
+            listing.entries
+        );
+        fs::write(
+            cache_path(root.path(), listing.hash),
+            format!("{empty}  main.tf\n"),
+        )
+        .unwrap();
         assert!(Listing::load(root.path(), listing.hash).is_none());
     }
 
@@ -288,35 +450,77 @@ mod tests {
             let top = tree();
             let listing = read(&top).unwrap();
             edit(top.path()).unwrap();
-            listing.verify(top.path(), &Stamps::default()).err().unwrap_or_default()
+            listing
+                .verify(top.path(), &Stamps::default())
+                .err()
+                .unwrap_or_default()
         };
         assert_eq!(after(&|top| fs::write(top.join("a/lambda.zip"), "x")), "");
-        assert_eq!(after(&|top| fs::remove_dir_all(top.join(".hidden")).and_then(|()| fs::remove_file(top.join(".ignore")))), "");
-        assert_eq!(after(&|top| fs::remove_file(top.join(".ignore"))), ".ignore is missing");
-        assert_eq!(after(&|top| fs::write(top.join(".ignore"), "x")), ".ignore has been changed");
-        assert_eq!(after(&|top| fs::write(top.join("a/b/c.tpl"), "x")), "a/b/c.tpl has been changed");
-        assert_eq!(after(&|top| fs::write(top.join("a/override.tf.json"), "")), "a/override.tf.json has been added");
-        assert_eq!(after(&|top| fs::remove_dir_all(top.join("a/b"))), "a/b/c.tpl is missing");
-        let moved = |top: &Path| fs::rename(top.join("a/b"), top.join("b")).and_then(|()| symlink("../b", top.join("a/b")));
+        assert_eq!(
+            after(&|top| fs::remove_dir_all(top.join(".hidden"))
+                .and_then(|()| fs::remove_file(top.join(".ignore")))),
+            ""
+        );
+        assert_eq!(
+            after(&|top| fs::remove_file(top.join(".ignore"))),
+            ".ignore is missing"
+        );
+        assert_eq!(
+            after(&|top| fs::write(top.join(".ignore"), "x")),
+            ".ignore has been changed"
+        );
+        assert_eq!(
+            after(&|top| fs::write(top.join("a/b/c.tpl"), "x")),
+            "a/b/c.tpl has been changed"
+        );
+        assert_eq!(
+            after(&|top| fs::write(top.join("a/override.tf.json"), "")),
+            "a/override.tf.json has been added"
+        );
+        assert_eq!(
+            after(&|top| fs::remove_dir_all(top.join("a/b"))),
+            "a/b/c.tpl is missing"
+        );
+        let moved = |top: &Path| {
+            fs::rename(top.join("a/b"), top.join("b"))
+                .and_then(|()| symlink("../b", top.join("a/b")))
+        };
         assert_eq!(after(&moved), "a/b is no longer a directory");
     }
 
     #[test]
     fn links_must_stay_inside() {
-        for (target, is_accepted) in
-            [("../missing", true), ("up/a/b", true), ("../..", false), ("up/..", false), ("/", false), ("../.git", false), ("x", false)]
-        {
+        for (target, is_accepted) in [
+            ("../missing", true),
+            ("up/a/b", true),
+            ("../..", false),
+            ("up/..", false),
+            ("/", false),
+            ("../.git", false),
+            ("x", false),
+        ] {
             let top = tree();
             symlink("..", top.path().join("a/up")).unwrap();
             symlink(target, top.path().join("a/x")).unwrap();
-            assert_eq!(read(&top).err(), (!is_accepted).then(|| "a/x is a link that leads out of the module".to_owned()), "{target}");
+            assert_eq!(
+                read(&top).err(),
+                (!is_accepted).then(|| "a/x is a link that leads out of the module".to_owned()),
+                "{target}"
+            );
         }
     }
 
     #[test]
     fn a_subdirectory_must_be_listed() {
         let listing = read(&tree()).unwrap();
-        assert_eq!(["/", "/a/*"].map(|pattern| listing.directory(pattern).unwrap()), ["", "a/b"]);
-        assert!(["*", "b", ".git", "a/..", "main.tf"].iter().all(|pattern| listing.directory(pattern).is_err()));
+        assert_eq!(
+            ["/", "/a/*"].map(|pattern| listing.directory(pattern).unwrap()),
+            ["", "a/b"]
+        );
+        assert!(
+            ["*", "b", ".git", "a/..", "main.tf"]
+                .iter()
+                .all(|pattern| listing.directory(pattern).is_err())
+        );
     }
 }

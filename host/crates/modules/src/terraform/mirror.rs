@@ -29,14 +29,34 @@ pub(super) struct Mirrored {
 impl Mirrored {
     /// Returns `None` for a module that is called by a path, and for one that is gone.
     pub fn of(modules: &Path, record: &Record) -> Option<Self> {
-        let source = Source::parse(&record.source).ok().filter(|_| is_valid_key(&record.key))?;
-        let version = Some(&record.version).filter(|version| !version.is_empty()).map(|version| version.parse()).transpose().ok()?;
+        let source = Source::parse(&record.source)
+            .ok()
+            .filter(|_| is_valid_key(&record.key))?;
+        let version = Some(&record.version)
+            .filter(|version| !version.is_empty())
+            .map(|version| version.parse())
+            .transpose()
+            .ok()?;
         let components: Vec<_> = record.dir.split(['/', '\\']).collect();
         let parent = modules.file_name()?.to_str()?;
-        let start = components.windows(2).position(|pair| pair == [parent, record.key.as_str()])? + 2;
-        let end = components.len().checked_sub(source.subdirectory.split_terminator('/').count())?;
-        let (top, directory) = (modules.join(&record.key), components.get(start..end)?.join("/"));
-        top.is_dir().then_some(Self { top, source, version, directory, hash: record.pravo_hash })
+        let start = components
+            .windows(2)
+            .position(|pair| pair == [parent, record.key.as_str()])?
+            + 2;
+        let end = components
+            .len()
+            .checked_sub(source.subdirectory.split_terminator('/').count())?;
+        let (top, directory) = (
+            modules.join(&record.key),
+            components.get(start..end)?.join("/"),
+        );
+        top.is_dir().then_some(Self {
+            top,
+            source,
+            version,
+            directory,
+            hash: record.pravo_hash,
+        })
     }
 
     /// Whether it has the package of a call in an acceptable version.
@@ -44,9 +64,12 @@ impl Mirrored {
         call.source.has_package_of(&self.source) && call.accepts(self.version.as_ref())
     }
 
-    /// Whether it was installed for a pin. Its files cannot tell, because those of a later version may be the same with some added.
+    /// Whether it was installed for a pin. Its files cannot tell, because those of a later version
+    /// may be the same with some added.
     pub fn is_for(&self, pin: &LockedTree) -> bool {
-        self.version == pin.version && self.directory == pin.directory && self.hash.is_none_or(|hash| hash == pin.hash)
+        self.version == pin.version
+            && self.directory == pin.directory
+            && self.hash.is_none_or(|hash| hash == pin.hash)
     }
 
     /// Whether Terraform has installed it, or has used it since pravo has.
@@ -56,13 +79,31 @@ impl Mirrored {
 
     /// Terraform leaves out hidden files when it copies a module for a second call.
     pub fn has_hidden_files(&self) -> bool {
-        self.top.read_dir().into_iter().flatten().flatten().any(|entry| entry.file_name().as_encoded_bytes().starts_with(b"."))
+        self.top
+            .read_dir()
+            .into_iter()
+            .flatten()
+            .flatten()
+            .any(|entry| entry.file_name().as_encoded_bytes().starts_with(b"."))
     }
 
-    /// Lists its files. With an environment to run Git in, the files that an apply has added to a checkout are left out.
+    /// Lists its files. With an environment to run Git in, the files that an apply has added to a
+    /// checkout are left out.
     pub fn read(&self, git: Option<&Environment>) -> Result<Fetched, String> {
-        let checkout = git.filter(|_| self.top.join(".git/index").is_file()).map(|environment| Checkout::read(&self.top, environment)).transpose()?;
-        let listing = Listing::read(&self.top, |path| checkout.as_ref().is_none_or(|checkout| checkout.tracks(path)))?;
-        Ok(Fetched { top: self.top.clone(), listing, commit: checkout.and_then(|checkout| checkout.commit), directory: self.directory.clone() })
+        let checkout = git
+            .filter(|_| self.top.join(".git/index").is_file())
+            .map(|environment| Checkout::read(&self.top, environment))
+            .transpose()?;
+        let listing = Listing::read(&self.top, |path| {
+            checkout
+                .as_ref()
+                .is_none_or(|checkout| checkout.tracks(path))
+        })?;
+        Ok(Fetched {
+            top: self.top.clone(),
+            listing,
+            commit: checkout.and_then(|checkout| checkout.commit),
+            directory: self.directory.clone(),
+        })
     }
 }

@@ -5,7 +5,8 @@
 //! other commands:  Verifier, which never uses the network
 //! ```
 //!
-//! Each call is installed in `.terraform/modules/KEY`, as Terraform does it, because `path.module` ends up in attributes.
+//! Each call is installed in `.terraform/modules/KEY`, as Terraform does it, because `path.module`
+//! ends up in attributes.
 //!
 //! | Question | Module |
 //! |---|---|

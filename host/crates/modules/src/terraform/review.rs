@@ -1,4 +1,5 @@
-//! What a pull request may download: the modules of its target branch, in any version and from the same hosts.
+//! What a pull request may download: the modules of its target branch, in any version and from the
+//! same hosts.
 
 use pravo_diag::Diagnostic;
 use pravo_registry::terraform_modules::LockedTree;
@@ -22,23 +23,36 @@ pub struct Review {
 }
 
 impl Review {
-    /// Whether the target branch has a pin too. Otherwise the change may have committed both the pin and files that match it.
+    /// Whether the target branch has a pin too. Otherwise the change may have committed both the
+    /// pin and files that match it.
     pub(super) fn has(&self, pin: &LockedTree) -> bool {
         self.pins.iter().any(|reviewed| reviewed.is_same(pin))
     }
 
-    /// Checks a source before any host is contacted. Otherwise the change could print any module that the operator's logins can read.
+    /// Checks a source before any host is contacted. Otherwise the change could print any module
+    /// that the operator's logins can read.
     pub(super) fn check_source(&self, call: &Call<'_>) -> Result<(), Diagnostic> {
         if let Package::Directory(_) = call.source.package {
-            return Err((self.refuse)(&format!("link to the module {}, which is given by an absolute path", printable(&call.source.name))));
+            return Err((self.refuse)(&format!(
+                "link to the module {}, which is given by an absolute path",
+                printable(&call.source.name)
+            )));
         }
-        if self.pins.iter().all(|pin| without_reference(&pin.source) != without_reference(&call.source.name)) {
-            return Err((self.refuse)(&format!("fetch the module {}, which the target branch does not use", printable(&call.source.name))));
+        if self
+            .pins
+            .iter()
+            .all(|pin| without_reference(&pin.source) != without_reference(&call.source.name))
+        {
+            return Err((self.refuse)(&format!(
+                "fetch the module {}, which the target branch does not use",
+                printable(&call.source.name)
+            )));
         }
         self.download_refusal.clone().map_or(Ok(()), Err)
     }
 
-    /// Checks that a version from a registry is on the same host as one that the target branch uses.
+    /// Checks that a version from a registry is on the same host as one that the target branch
+    /// uses.
     pub(super) fn check_location(
         &self,
         call: &Call<'_>,
@@ -46,9 +60,14 @@ impl Review {
         location: &Source,
         mut location_of: impl FnMut(&Version) -> Result<Source, Diagnostic>,
     ) -> Result<(), Diagnostic> {
-        let mut reviewed = self.pins.iter().filter(|pin| pin.source == call.source.name).filter_map(|pin| pin.version.as_ref());
+        let mut reviewed = self
+            .pins
+            .iter()
+            .filter(|pin| pin.source == call.source.name)
+            .filter_map(|pin| pin.version.as_ref());
         let has_host = |known: Source| location.host().is_some() && known.host() == location.host();
-        if reviewed.any(|reviewed| reviewed == version || location_of(reviewed).is_ok_and(has_host)) {
+        if reviewed.any(|reviewed| reviewed == version || location_of(reviewed).is_ok_and(has_host))
+        {
             return Ok(());
         }
         Err((self.refuse)(&format!(
@@ -64,5 +83,6 @@ impl Review {
 }
 
 fn without_reference(name: &str) -> &str {
-    name.split_once("?ref=").map_or(name, |(repository, _)| repository)
+    name.split_once("?ref=")
+        .map_or(name, |(repository, _)| repository)
 }

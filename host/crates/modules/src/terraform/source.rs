@@ -43,16 +43,33 @@ impl Source {
     pub fn parse(text: &str) -> Result<Self, Diagnostic> {
         let (package, subdirectory) = split_subdirectory(text);
         let parsed = match ModuleAddress::parse(&package) {
-            _ if text.len() > MAX_LENGTH || text.contains(char::is_control) => Err("it is too long, or has a control character".to_owned()),
-            Some(address) => normalise(subdirectory).map(|subdirectory| Self::new(address.for_terraform(), Package::Registry(address), subdirectory)),
+            _ if text.len() > MAX_LENGTH || text.contains(char::is_control) => {
+                Err("it is too long, or has a control character".to_owned())
+            }
+            Some(address) => normalise(subdirectory).map(|subdirectory| {
+                Self::new(
+                    address.for_terraform(),
+                    Package::Registry(address),
+                    subdirectory,
+                )
+            }),
             None => Self::direct(&package, subdirectory),
         };
-        parsed.map_err(|reason| Diagnostic::error("module.source", format!("invalid module source: {}", printable(reason))))
+        parsed.map_err(|reason| {
+            Diagnostic::error(
+                "module.source",
+                format!("invalid module source: {}", printable(reason)),
+            )
+        })
     }
 
     fn direct(package: &str, subdirectory: &str) -> Result<Self, String> {
         let (kind, rest) = split_kind(package);
-        let Expanded { kind, url, subdirectory: implied } = expand(kind, rest)?;
+        let Expanded {
+            kind,
+            url,
+            subdirectory: implied,
+        } = expand(kind, rest)?;
         let subdirectory = normalise(&format!("{implied}/{subdirectory}"))?;
         let address = kind.map_or_else(|| url.clone(), |kind| format!("{kind}::{url}"));
         let package = match kind {
@@ -77,7 +94,12 @@ impl Source {
             Package::Redirection(url) => with_query(redacted(url), query),
             _ => with_query(without_login(path), query),
         };
-        Self { package, address, name, subdirectory }
+        Self {
+            package,
+            address,
+            name,
+            subdirectory,
+        }
     }
 
     /// The source as Terraform writes it in `modules.json`.
@@ -99,28 +121,46 @@ impl Source {
 
     /// Whether it names a file or a directory of this machine.
     pub fn is_local(&self) -> bool {
-        split_kind(&self.address).1.get(..5).is_some_and(|scheme| scheme.eq_ignore_ascii_case("file:"))
+        split_kind(&self.address)
+            .1
+            .get(..5)
+            .is_some_and(|scheme| scheme.eq_ignore_ascii_case("file:"))
     }
 
     /// The server that is contacted first.
     pub fn host(&self) -> Option<String> {
         let url = Url::parse(split_kind(&self.address).1).ok()?;
-        Some(format!("{}:{}", url.host_str()?, url.port().unwrap_or_default()))
+        Some(format!(
+            "{}:{}",
+            url.host_str()?,
+            url.port().unwrap_or_default()
+        ))
     }
 }
 
 /// A URL without a user name or a password.
 pub(super) fn without_login(url: &str) -> String {
-    let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
+    let Some((scheme, rest)) = url.split_once("://") else {
+        return url.to_owned();
+    };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-    format!("{scheme}://{}{path}", authority.rsplit('@').next().unwrap_or(authority))
+    format!(
+        "{scheme}://{}{path}",
+        authority.rsplit('@').next().unwrap_or(authority)
+    )
 }
 
 /// Whether a source has a password, a token or a parameter for its server. It need not be valid.
 pub(super) fn may_have_secret(text: &str) -> bool {
     let (path, query) = split_query(text);
-    let is_public = |pair: &str| matches!(pair.split('=').next(), Some("" | "ref" | "depth" | "archive" | "checksum"));
-    (without_login(path) != path && !path.contains("://git@")) || !query.split(['?', '&']).all(is_public)
+    let is_public = |pair: &str| {
+        matches!(
+            pair.split('=').next(),
+            Some("" | "ref" | "depth" | "archive" | "checksum")
+        )
+    };
+    (without_login(path) != path && !path.contains("://git@"))
+        || !query.split(['?', '&']).all(is_public)
 }
 
 /// The query keeps its `?`.
@@ -138,7 +178,9 @@ fn split_subdirectory(text: &str) -> (String, &str) {
 
 /// Splits `KIND::REST`.
 fn split_kind(text: &str) -> (Option<&str>, &str) {
-    let split = text.split_once("::").filter(|(kind, _)| !kind.is_empty() && kind.bytes().all(|byte| byte.is_ascii_alphanumeric()));
+    let split = text.split_once("::").filter(|(kind, _)| {
+        !kind.is_empty() && kind.bytes().all(|byte| byte.is_ascii_alphanumeric())
+    });
     split.map_or((None, text), |(kind, rest)| (Some(kind), rest))
 }
 
@@ -147,7 +189,11 @@ fn normalise(subdirectory: &str) -> Result<String, String> {
     for component in subdirectory.split('/') {
         match component {
             "" | "." => {}
-            ".." => _ = components.pop().ok_or("its subdirectory leads out of the package")?,
+            ".." => {
+                _ = components
+                    .pop()
+                    .ok_or("its subdirectory leads out of the package")?
+            }
             name => components.push(name),
         }
     }
@@ -163,20 +209,55 @@ struct Expanded<'t> {
 
 fn expand<'t>(kind: Option<&'t str>, text: &'t str) -> Result<Expanded<'t>, String> {
     let (path, query) = split_query(text);
-    let of_git = |url, subdirectory| Ok(Expanded { kind: kind.or(Some("git")), url, subdirectory });
-    if let [host @ ("github.com" | "bitbucket.org"), owner, name, ref rest @ ..] = path.splitn(4, '/').collect::<Vec<_>>()[..] {
-        return of_git(format!("https://{host}/{owner}/{}.git{query}", name.trim_end_matches(".git")), rest.first().copied().unwrap_or_default());
+    let of_git = |url, subdirectory| {
+        Ok(Expanded {
+            kind: kind.or(Some("git")),
+            url,
+            subdirectory,
+        })
+    };
+    if let [
+        host @ ("github.com" | "bitbucket.org"),
+        owner,
+        name,
+        ref rest @ ..,
+    ] = path.splitn(4, '/').collect::<Vec<_>>()[..]
+    {
+        return of_git(
+            format!(
+                "https://{host}/{owner}/{}.git{query}",
+                name.trim_end_matches(".git")
+            ),
+            rest.first().copied().unwrap_or_default(),
+        );
     }
     let url = match path.split_once(':') {
         _ if path.starts_with('/') => format!("file://{text}"),
         Some((_, rest)) if rest.starts_with("//") => text.to_owned(),
-        Some((login, rest)) if login.starts_with("git@") => return of_git(format!("ssh://{login}/{}{query}", rest.trim_start_matches('/')), ""),
+        Some((login, rest)) if login.starts_with("git@") => {
+            return of_git(
+                format!("ssh://{login}/{}{query}", rest.trim_start_matches('/')),
+                "",
+            );
+        }
         _ if kind.is_some() => text.to_owned(),
-        _ if path.contains(".amazonaws.com/") => return Err("write an object in S3 as s3::https://…".to_owned()),
-        _ if path.contains("googleapis.com/") => return Err("write an object in Google Cloud Storage as gcs::https://…".to_owned()),
-        _ => return Err("write a path as ./NAME, a module in a registry as NAMESPACE/NAME/SYSTEM, and a repository as git::URL".to_owned()),
+        _ if path.contains(".amazonaws.com/") => {
+            return Err("write an object in S3 as s3::https://…".to_owned());
+        }
+        _ if path.contains("googleapis.com/") => {
+            return Err("write an object in Google Cloud Storage as gcs::https://…".to_owned());
+        }
+        _ => {
+            return Err("write a path as ./NAME, a module in a registry as \
+                            NAMESPACE/NAME/SYSTEM, and a repository as git::URL"
+                .to_owned());
+        }
     };
-    Ok(Expanded { kind, url, subdirectory: "" })
+    Ok(Expanded {
+        kind,
+        url,
+        subdirectory: "",
+    })
 }
 
 fn of_url(text: &str) -> Result<Package, String> {
@@ -184,25 +265,53 @@ fn of_url(text: &str) -> Result<Package, String> {
     if !matches!(url.scheme(), "http" | "https" | "file") {
         return Ok(Package::Unsupported(format!("{}:// sources", url.scheme())));
     }
-    let (format, checksum) = (take_parameter(&mut url, "archive"), take_parameter(&mut url, "checksum"));
-    let Some(extension) = format.as_deref().or_else(|| Format::extension_of(url.path())).filter(|format| *format != "false") else {
+    let (format, checksum) = (
+        take_parameter(&mut url, "archive"),
+        take_parameter(&mut url, "checksum"),
+    );
+    let Some(extension) = format
+        .as_deref()
+        .or_else(|| Format::extension_of(url.path()))
+        .filter(|format| *format != "false")
+    else {
         return match url.scheme() {
             _ if checksum.is_some() => Err("only an archive can have a checksum".to_owned()),
-            "file" => url.to_file_path().map(Package::Directory).map_err(|()| "a file URL cannot have a host".to_owned()),
+            "file" => url
+                .to_file_path()
+                .map(Package::Directory)
+                .map_err(|()| "a file URL cannot have a host".to_owned()),
             _ => Ok(Package::Redirection(url)),
         };
     };
     Ok(match Format::named(extension) {
-        _ if checksum.as_ref().is_some_and(|checksum| checksum.starts_with("file:")) => Package::Unsupported("checksums from files".to_owned()),
-        Some(format) => Package::Archive(Archive { url, format, checksum: checksum.as_deref().map(Checksum::parse).transpose()? }),
+        _ if checksum
+            .as_ref()
+            .is_some_and(|checksum| checksum.starts_with("file:")) =>
+        {
+            Package::Unsupported("checksums from files".to_owned())
+        }
+        Some(format) => Package::Archive(Archive {
+            url,
+            format,
+            checksum: checksum.as_deref().map(Checksum::parse).transpose()?,
+        }),
         None => Package::Unsupported(format!("{extension} archives")),
     })
 }
 
-/// Removes a parameter that is not meant for the server. The others keep their spelling, which a signature may cover.
+/// Removes a parameter that is not meant for the server. The others keep their spelling, which a
+/// signature may cover.
 fn take_parameter(url: &mut Url, name: &str) -> Option<String> {
-    let value = url.query_pairs().find(|(key, _)| key == name)?.1.into_owned();
-    let others: Vec<_> = url.query()?.split('&').filter(|pair| pair.split('=').next() != Some(name)).collect();
+    let value = url
+        .query_pairs()
+        .find(|(key, _)| key == name)?
+        .1
+        .into_owned();
+    let others: Vec<_> = url
+        .query()?
+        .split('&')
+        .filter(|pair| pair.split('=').next() != Some(name))
+        .collect();
     let query = Some(others.join("&")).filter(|query| !query.is_empty());
     url.set_query(query.as_deref());
     Some(value)
@@ -215,24 +324,65 @@ mod tests {
     #[test]
     fn sources_are_recorded_as_terraform_records_them() {
         for (written, recorded, name) in [
-            ("acme/net/aws//a/./b/", "registry.terraform.io/acme/net/aws//a/b", "acme/net/aws"),
-            ("Example.com:8443/acme/net/aws", "example.com:8443/acme/net/aws", "example.com:8443/acme/net/aws"),
+            (
+                "acme/net/aws//a/./b/",
+                "registry.terraform.io/acme/net/aws//a/b",
+                "acme/net/aws",
+            ),
+            (
+                "Example.com:8443/acme/net/aws",
+                "example.com:8443/acme/net/aws",
+                "example.com:8443/acme/net/aws",
+            ),
             (
                 "github.com/acme/net//a?ref=v1&depth=1",
                 "git::https://github.com/acme/net.git//a?ref=v1&depth=1",
                 "git::https://github.com/acme/net.git?ref=v1",
             ),
-            ("github.com/acme/net/modules/a", "git::https://github.com/acme/net.git//modules/a", "git::https://github.com/acme/net.git"),
-            ("bitbucket.org/acme/net.git", "git::https://bitbucket.org/acme/net.git", "git::https://bitbucket.org/acme/net.git"),
-            ("git@github.com:acme/net.git", "git::ssh://git@github.com/acme/net.git", "git::ssh://git@github.com/acme/net.git"),
-            ("git::me@example.com:net.git//a", "git::me@example.com:net.git//a", "git::me@example.com:net.git"),
-            ("/srv/modules//a", "file:///srv/modules//a", "file:///srv/modules"),
-            ("https://example.com/a.tgz//*/b", "https://example.com/a.tgz//*/b", "https://example.com/a.tgz"),
+            (
+                "github.com/acme/net/modules/a",
+                "git::https://github.com/acme/net.git//modules/a",
+                "git::https://github.com/acme/net.git",
+            ),
+            (
+                "bitbucket.org/acme/net.git",
+                "git::https://bitbucket.org/acme/net.git",
+                "git::https://bitbucket.org/acme/net.git",
+            ),
+            (
+                "git@github.com:acme/net.git",
+                "git::ssh://git@github.com/acme/net.git",
+                "git::ssh://git@github.com/acme/net.git",
+            ),
+            (
+                "git::me@example.com:net.git//a",
+                "git::me@example.com:net.git//a",
+                "git::me@example.com:net.git",
+            ),
+            (
+                "/srv/modules//a",
+                "file:///srv/modules//a",
+                "file:///srv/modules",
+            ),
+            (
+                "https://example.com/a.tgz//*/b",
+                "https://example.com/a.tgz//*/b",
+                "https://example.com/a.tgz",
+            ),
         ] {
             let source = Source::parse(written).unwrap();
-            assert_eq!((source.for_terraform().as_str(), source.name.as_str()), (recorded, name));
-            assert!(source.has_package_of(&Source::parse(recorded).unwrap()), "{written}");
-            assert!(!may_have_secret(written) && !may_have_secret(recorded), "{written}");
+            assert_eq!(
+                (source.for_terraform().as_str(), source.name.as_str()),
+                (recorded, name)
+            );
+            assert!(
+                source.has_package_of(&Source::parse(recorded).unwrap()),
+                "{written}"
+            );
+            assert!(
+                !may_have_secret(written) && !may_have_secret(recorded),
+                "{written}"
+            );
         }
     }
 
@@ -246,16 +396,27 @@ mod tests {
             "https://SECRET@example.com/a?token=SECRET",
             "s3::https://s3.amazonaws.com/bucket/a.zip?aws_access_key_secret=SECRET",
         ] {
-            assert!(!Source::parse(source).unwrap().name.contains("SECRET") && may_have_secret(source), "{source}");
+            assert!(
+                !Source::parse(source).unwrap().name.contains("SECRET") && may_have_secret(source),
+                "{source}"
+            );
         }
-        let [one, other] = ["1", "2"].map(|version| Source::parse(&format!("https://example.com/a.zip?version={version}")).unwrap());
+        let [one, other] = ["1", "2"].map(|version| {
+            Source::parse(&format!("https://example.com/a.zip?version={version}")).unwrap()
+        });
         assert!(!one.has_package_of(&other));
     }
 
     #[test]
     fn the_server_gets_only_its_own_parameters() {
-        let source = Source::parse(&format!("https://example.com/a?sig=a%2Fb+c&archive=tar.gz&checksum=md5:{:032}", 0)).unwrap();
-        let Package::Archive(archive) = source.package else { panic!("{source:?}") };
+        let source = Source::parse(&format!(
+            "https://example.com/a?sig=a%2Fb+c&archive=tar.gz&checksum=md5:{:032}",
+            0
+        ))
+        .unwrap();
+        let Package::Archive(archive) = source.package else {
+            panic!("{source:?}")
+        };
         assert_eq!(archive.url.as_str(), "https://example.com/a?sig=a%2Fb+c");
     }
 
@@ -269,7 +430,10 @@ mod tests {
             ("git::--upload-pack=true@h:a", "not a URL of a repository"),
             ("git::ssh://-oOption=x/a", "not a URL of a repository"),
             ("git::ssh://git@example.com:acme/a", "malformed"),
-            ("git::https://example.com/a?ref=--upload-pack=true", "is not a branch"),
+            (
+                "git::https://example.com/a?ref=--upload-pack=true",
+                "is not a branch",
+            ),
             ("git::https://example.com/a?ref=a:b", "is not a branch"),
             ("git::https://example.com/a?depth=x", "depth"),
             ("https://example.com/a.zip?checksum=sha256:00", "checksum"),

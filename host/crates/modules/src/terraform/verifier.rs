@@ -1,4 +1,5 @@
-//! The modules that `pravo init` has installed. Each is checked against `pravo.lock` before it is read.
+//! The modules that `pravo init` has installed. Each is checked against `pravo.lock` before it is
+//! read.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -30,46 +31,103 @@ pub struct Verifier {
 impl Verifier {
     pub fn new(root: &Path, environment: &Environment, stamps: Stamps) -> Self {
         let location = Location::new(root, environment);
-        Self { location, fallback: None, stamps, pins: OnceLock::new(), directories: OnceLock::new(), listings: Mutex::default() }
+        Self {
+            location,
+            fallback: None,
+            stamps,
+            pins: OnceLock::new(),
+            directories: OnceLock::new(),
+            listings: Mutex::default(),
+        }
     }
 
     /// Supplies the modules of a pull request's target branch, which has these pins.
     #[must_use]
     pub fn for_target(self, pins: &[LockedTree]) -> Self {
-        Self { location: self.location.of_target(), fallback: Some(self.location), pins: Ok(pins.to_vec()).into(), ..self }
+        Self {
+            location: self.location.of_target(),
+            fallback: Some(self.location),
+            pins: Ok(pins.to_vec()).into(),
+            ..self
+        }
     }
 
     fn pins(&self) -> Result<&[LockedTree], Diagnostic> {
-        let invalid = |error: pravo_registry::Error| Diagnostic::error("init.needed", error.to_string()).with_help(error.help());
-        let read = || Ok(LockFile::read(&self.location.root).map_err(invalid)?.unwrap_or_default().terraform_modules().to_vec());
+        let invalid = |error: pravo_registry::Error| {
+            Diagnostic::error("init.needed", error.to_string()).with_help(error.help())
+        };
+        let read = || {
+            Ok(LockFile::read(&self.location.root)
+                .map_err(invalid)?
+                .unwrap_or_default()
+                .terraform_modules()
+                .to_vec())
+        };
         self.pins.get_or_init(read).as_deref().map_err(Clone::clone)
     }
 
     fn directories(&self) -> Result<&[Directory], Diagnostic> {
-        let open = || [&self.location].into_iter().chain(&self.fallback).map(Directory::open).collect();
-        self.directories.get_or_init(open).as_deref().map_err(Clone::clone)
+        let open = || {
+            [&self.location]
+                .into_iter()
+                .chain(&self.fallback)
+                .map(Directory::open)
+                .collect()
+        };
+        self.directories
+            .get_or_init(open)
+            .as_deref()
+            .map_err(Clone::clone)
     }
 
     fn verify(&self, call: &Call<'_>) -> Result<Download, Diagnostic> {
-        let needs_init = |problem: &str| Diagnostic::error("init.needed", format!("the module {} {problem}", call.key)).with_help("run pravo init");
-        let pin = call.pin_in(self.pins()?).ok_or_else(|| needs_init("is not in pravo.lock"))?;
+        let needs_init = |problem: &str| {
+            Diagnostic::error("init.needed", format!("the module {} {problem}", call.key))
+                .with_help("run pravo init")
+        };
+        let pin = call
+            .pin_in(self.pins()?)
+            .ok_or_else(|| needs_init("is not in pravo.lock"))?;
         if !call.fits(pin) {
-            return Err(needs_init("has another source or version than in pravo.lock").with_detail(format!("It is pinned to {}.", pin.name())));
+            return Err(
+                needs_init("has another source or version than in pravo.lock")
+                    .with_detail(format!("It is pinned to {}.", pin.name())),
+            );
         }
-        let directory = self.directories()?.iter().find(|directory| directory.own(call).is_some_and(|own| own.is_for(pin)));
-        let listing = lock(&self.listings).entry(pin.hash).or_insert_with(|| Listing::load(&self.location.root, pin.hash).map(Arc::new)).clone();
-        let (Directory { location, .. }, listing) = directory.zip(listing).ok_or_else(|| needs_init("is not installed as pravo.lock pins it"))?;
-        listing.verify(&location.path().join(call.key), &self.stamps).map_err(|difference| {
-            let summary = format!("the installed copy of the module {} does not match pravo.lock", call.key);
-            let detail = format!("In {}, {difference}.", location.written.join(call.key).display());
-            Diagnostic::error("module.tampered", summary).with_detail(detail).with_help("run pravo init to install it again")
-        })?;
+        let directory = self
+            .directories()?
+            .iter()
+            .find(|directory| directory.own(call).is_some_and(|own| own.is_for(pin)));
+        let listing = lock(&self.listings)
+            .entry(pin.hash)
+            .or_insert_with(|| Listing::load(&self.location.root, pin.hash).map(Arc::new))
+            .clone();
+        let (Directory { location, .. }, listing) = directory
+            .zip(listing)
+            .ok_or_else(|| needs_init("is not installed as pravo.lock pins it"))?;
+        listing
+            .verify(&location.path().join(call.key), &self.stamps)
+            .map_err(|difference| {
+                let summary = format!(
+                    "the installed copy of the module {} does not match pravo.lock",
+                    call.key
+                );
+                let detail = format!(
+                    "In {}, {difference}.",
+                    location.written.join(call.key).display()
+                );
+                Diagnostic::error("module.tampered", summary)
+                    .with_detail(detail)
+                    .with_help("run pravo init to install it again")
+            })?;
         call.locate(location, pin, &listing)
     }
 }
 
 impl Downloads for Verifier {
     fn find(&self, request: &Request<'_>) -> Result<Download, Diagnostic> {
-        Call::parse(request).and_then(|call| self.verify(&call)).map_err(|error| at_call(error, request))
+        Call::parse(request)
+            .and_then(|call| self.verify(&call))
+            .map_err(|error| at_call(error, request))
     }
 }

@@ -66,17 +66,28 @@ pub enum Failure {
 
 impl Failure {
     /// The advice for a user who has no credentials.
-    pub const LOG_IN: &str = "Log in to AWS: set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.";
+    pub const LOG_IN: &str =
+        "Log in to AWS: set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.";
 }
 
 fn step(what: impl Into<String>, help: impl Into<String>) -> impl FnOnce(LoginError) -> Failure {
-    |cause| Failure::Step { what: what.into(), cause, help: help.into() }
+    |cause| Failure::Step {
+        what: what.into(),
+        cause,
+        help: help.into(),
+    }
 }
 
 impl AwsLogin {
     /// The file of the web identity token, if it uses one.
     pub(crate) fn token_file(&self) -> Option<PathBuf> {
-        let AwsSource::WebIdentity { token: WebToken::File(_, path), .. } = self.source.origin() else { return None };
+        let AwsSource::WebIdentity {
+            token: WebToken::File(_, path),
+            ..
+        } = self.source.origin()
+        else {
+            return None;
+        };
         Some(self.config.environment.resolve(path))
     }
 
@@ -84,9 +95,21 @@ impl AwsLogin {
     pub fn fetch<'a>(&'a self, access: &'a dyn Access) -> BoxFuture<'a, Result<Issued, Failure>> {
         // The SDK's futures are nested too deeply to become a part of the caller's type.
         Box::pin(with_sdk_client(access, move |client| async move {
-            let keys = Fetch { config: &self.config, access, client }.credentials(&self.source).await?;
-            let (id, secret) = (keys.access_key_id().to_owned(), keys.secret_access_key().to_owned());
-            Ok(Issued { keys: Keys::new(id, secret, keys.session_token().map(str::to_owned)), expiry: keys.expiry() })
+            let keys = Fetch {
+                config: &self.config,
+                access,
+                client,
+            }
+            .credentials(&self.source)
+            .await?;
+            let (id, secret) = (
+                keys.access_key_id().to_owned(),
+                keys.secret_access_key().to_owned(),
+            );
+            Ok(Issued {
+                keys: Keys::new(id, secret, keys.session_token().map(str::to_owned)),
+                expiry: keys.expiry(),
+            })
         }))
     }
 }
@@ -104,16 +127,30 @@ impl Fetch<'_> {
             AwsSource::Role { role, source } => {
                 let help = "Check the credentials that assume the role, and its trust policy.";
                 let keys = Box::pin(self.credentials(source)).await?;
-                self.assume(role, keys).await.map_err(step(format!("cannot assume the role {}", role.arn), help))?
+                self.assume(role, keys)
+                    .await
+                    .map_err(step(format!("cannot assume the role {}", role.arn), help))?
             }
             AwsSource::WebIdentity { role, token } => {
-                let help = "Check that the token is current, and that the role's trust policy accepts it.";
-                let what = format!("cannot assume the role {} with a web identity token", role.arn);
-                self.assume_with_token(role, token).await.map_err(step(what, help))?
+                let help =
+                    "Check that the token is current, and that the role's trust policy accepts it.";
+                let what = format!(
+                    "cannot assume the role {} with a web identity token",
+                    role.arn
+                );
+                self.assume_with_token(role, token)
+                    .await
+                    .map_err(step(what, help))?
             }
             AwsSource::SingleSignOn(sso) => {
-                let what = format!("the profile {:?} has no credentials from single sign-on", sso.profile);
-                self.single_sign_on(sso).await.map_err(step(what, format!("Log in: aws sso login --profile {}", sso.profile)))?
+                let what = format!(
+                    "the profile {:?} has no credentials from single sign-on",
+                    sso.profile
+                );
+                self.single_sign_on(sso).await.map_err(step(
+                    what,
+                    format!("Log in: aws sso login --profile {}", sso.profile),
+                ))?
             }
             AwsSource::Process { profile, .. } => {
                 let help = "Check that it prints credentials. You may have to log in.";
@@ -121,27 +158,50 @@ impl Fetch<'_> {
                 self.run_program(source).await.map_err(step(what, help))?
             }
             AwsSource::Cli { profile } => {
-                let help = "Profiles with login_session or mfa_serial get their credentials from version 2 of the AWS CLI. Install it, and log in.";
-                let what = format!("aws configure export-credentials failed for the profile {profile:?}");
+                let help = "Profiles with login_session or mfa_serial get their credentials from \
+                            version 2 of the AWS CLI. Install it, and log in.";
+                let what =
+                    format!("aws configure export-credentials failed for the profile {profile:?}");
                 self.run_program(source).await.map_err(step(what, help))?
             }
             AwsSource::Container => {
-                let help = "Check the variables AWS_CONTAINER_CREDENTIALS_* and AWS_CONTAINER_AUTHORIZATION_*.";
-                self.container().await.map_err(step("cannot get the container's credentials", help))?
+                let help = "Check the variables AWS_CONTAINER_CREDENTIALS_* and \
+                            AWS_CONTAINER_AUTHORIZATION_*.";
+                self.container()
+                    .await
+                    .map_err(step("cannot get the container's credentials", help))?
             }
-            AwsSource::Instance(endpoint) => self.instance(endpoint).await.map_err(Failure::Instance)?,
-            AwsSource::Missing => return Err(Failure::Unusable { reason: "no credentials were found".to_owned(), help: Failure::LOG_IN }),
+            AwsSource::Instance(endpoint) => {
+                self.instance(endpoint).await.map_err(Failure::Instance)?
+            }
+            AwsSource::Missing => {
+                return Err(Failure::Unusable {
+                    reason: "no credentials were found".to_owned(),
+                    help: Failure::LOG_IN,
+                });
+            }
         };
         check_credential("the access key", keys.access_key_id())
-            .and_then(|()| check_credential("the session token", keys.session_token().unwrap_or_default()))
-            .map_err(|reason| Failure::Unusable { reason, help: "Check the program or service that issues the credentials." })?;
+            .and_then(|()| {
+                check_credential(
+                    "the session token",
+                    keys.session_token().unwrap_or_default(),
+                )
+            })
+            .map_err(|reason| Failure::Unusable {
+                reason,
+                help: "Check the program or service that issues the credentials.",
+            })?;
         Ok(keys)
     }
 
     async fn run_program(&self, source: &AwsSource) -> Result<Credentials, LoginError> {
         let words = source.command().unwrap_or_default();
         let (program, arguments) = words.split_first().ok_or_else(no_keys)?;
-        parse(&zeroize::Zeroizing::new(self.access.run(program, arguments).await?)).map(from_keys)
+        parse(&zeroize::Zeroizing::new(
+            self.access.run(program, arguments).await?,
+        ))
+        .map(from_keys)
     }
 
     /// Retries are left to the caller.
@@ -161,9 +221,20 @@ impl Fetch<'_> {
     }
 
     async fn assume(&self, role: &Role, keys: Credentials) -> Result<Credentials, LoginError> {
-        let config = self.sdk_config("sts", &self.config.region)?.into_builder().credentials_provider(SharedCredentialsProvider::new(keys)).build();
-        let tags: Result<Vec<_>, _> = role.tags.iter().map(|(key, value)| Tag::builder().key(key).value(value).build()).collect();
-        let request = aws_sdk_sts::Client::new(&config).assume_role().role_arn(&role.arn).role_session_name(&role.session_name);
+        let config = self
+            .sdk_config("sts", &self.config.region)?
+            .into_builder()
+            .credentials_provider(SharedCredentialsProvider::new(keys))
+            .build();
+        let tags: Result<Vec<_>, _> = role
+            .tags
+            .iter()
+            .map(|(key, value)| Tag::builder().key(key).value(value).build())
+            .collect();
+        let request = aws_sdk_sts::Client::new(&config)
+            .assume_role()
+            .role_arn(&role.arn)
+            .role_session_name(&role.session_name);
         let request = request
             .set_external_id(role.external_id.clone())
             .set_duration_seconds(role.seconds)
@@ -175,60 +246,119 @@ impl Fetch<'_> {
         assumed(request.send().await.map_err(LoginError::of)?.credentials)
     }
 
-    async fn assume_with_token(&self, role: &Role, token: &WebToken) -> Result<Credentials, LoginError> {
-        let request = aws_sdk_sts::Client::new(&self.sdk_config("sts", &self.config.region)?).assume_role_with_web_identity();
-        let request = request.role_arn(&role.arn).role_session_name(&role.session_name).set_duration_seconds(role.seconds);
-        let request = request.set_policy(role.policy.clone()).set_policy_arns(policies(role));
+    async fn assume_with_token(
+        &self,
+        role: &Role,
+        token: &WebToken,
+    ) -> Result<Credentials, LoginError> {
+        let request = aws_sdk_sts::Client::new(&self.sdk_config("sts", &self.config.region)?)
+            .assume_role_with_web_identity();
+        let request = request
+            .role_arn(&role.arn)
+            .role_session_name(&role.session_name)
+            .set_duration_seconds(role.seconds);
+        let request = request
+            .set_policy(role.policy.clone())
+            .set_policy_arns(policies(role));
         let token = match token {
             WebToken::File(setting, path) => self.config.environment.read_named(setting, path)?,
             WebToken::Given(token) => token.clone(),
         };
-        assumed(request.web_identity_token(token).send().await.map_err(LoginError::of)?.credentials)
+        assumed(
+            request
+                .web_identity_token(token)
+                .send()
+                .await
+                .map_err(LoginError::of)?
+                .credentials,
+        )
     }
 
     async fn single_sign_on(&self, sso: &SingleSignOn) -> Result<Credentials, LoginError> {
-        let tokens = SsoTokenProvider::builder().configure(&self.sdk_config("sso_oidc", &sso.region)?).region(Region::new(sso.region.clone()));
-        let tokens = tokens.session_name(&sso.session).start_url(&sso.start_url).build().await;
+        let tokens = SsoTokenProvider::builder()
+            .configure(&self.sdk_config("sso_oidc", &sso.region)?)
+            .region(Region::new(sso.region.clone()));
+        let tokens = tokens
+            .session_name(&sso.session)
+            .start_url(&sso.start_url)
+            .build()
+            .await;
         let token = tokens.provide_token().await.map_err(LoginError::of)?;
         check_credential("the cached token", token.token())?;
-        let request = aws_sdk_sso::Client::new(&self.sdk_config("sso", &sso.region)?).get_role_credentials();
-        let answer = request.account_id(&sso.account).role_name(&sso.role).access_token(token.token()).send().await.map_err(LoginError::of)?;
+        let request =
+            aws_sdk_sso::Client::new(&self.sdk_config("sso", &sso.region)?).get_role_credentials();
+        let answer = request
+            .account_id(&sso.account)
+            .role_name(&sso.role)
+            .access_token(token.token())
+            .send()
+            .await
+            .map_err(LoginError::of)?;
         let keys = answer.role_credentials.and_then(|keys| {
             let expiry = SystemTime::try_from(DateTime::from_millis(keys.expiration)).ok();
-            Some(Credentials::new(keys.access_key_id?, keys.secret_access_key?, keys.session_token, expiry, "single sign-on"))
+            Some(Credentials::new(
+                keys.access_key_id?,
+                keys.secret_access_key?,
+                keys.session_token,
+                expiry,
+                "single sign-on",
+            ))
         });
         keys.ok_or_else(no_keys)
     }
 
     async fn container(&self) -> Result<Credentials, LoginError> {
-        let config = ProviderConfig::without_region().with_http_client(self.client.clone()).with_behavior_version(Some(BehaviorVersion::latest()));
-        EcsCredentialsProvider::builder().configure(&config).build().provide_credentials().await.map_err(LoginError::of)
+        let config = ProviderConfig::without_region()
+            .with_http_client(self.client.clone())
+            .with_behavior_version(Some(BehaviorVersion::latest()));
+        EcsCredentialsProvider::builder()
+            .configure(&config)
+            .build()
+            .provide_credentials()
+            .await
+            .map_err(LoginError::of)
     }
 
-    /// Fetches the credentials of the instance's role. Like the CLI, and unlike the SDK for Rust, this falls back to IMDSv1 if the service
-    /// issues no session token.
+    /// Fetches the credentials of the instance's role. Like the CLI, and unlike the SDK for Rust,
+    /// this falls back to IMDSv1 if the service issues no session token.
     async fn instance(&self, endpoint: &str) -> Result<Credentials, LoginError> {
-        let request = Request::put(format!("{endpoint}/latest/api/token")).header("x-aws-ec2-metadata-token-ttl-seconds", "600");
+        let request = Request::put(format!("{endpoint}/latest/api/token"))
+            .header("x-aws-ec2-metadata-token-ttl-seconds", "600");
         let session = match self.metadata(request.header("Content-Length", "0")).await {
             Err(LoginError::Refused(_)) if !self.config.flag("ec2_metadata_v1_disabled") => None,
             token => Some(token?),
         };
         let get = |role: &str| {
-            let request = Request::get(format!("{endpoint}/latest/meta-data/iam/security-credentials/{role}"));
-            self.metadata(session.iter().fold(request, |request, token| request.header("x-aws-ec2-metadata-token", token)))
+            let request = Request::get(format!(
+                "{endpoint}/latest/meta-data/iam/security-credentials/{role}"
+            ));
+            self.metadata(session.iter().fold(request, |request, token| {
+                request.header("x-aws-ec2-metadata-token", token)
+            }))
         };
         let role = get("").await?;
         parse(get(&role).await?.as_bytes()).map(from_keys)
     }
 
     async fn metadata(&self, request: http::request::Builder) -> Result<String, LoginError> {
-        let request = request.body(Vec::new()).map_err(|error| format!("the request is not valid: {error}"))?;
-        Ok(String::from_utf8_lossy(&self.access.send_to_metadata(request).await?).trim().to_owned())
+        let request = request
+            .body(Vec::new())
+            .map_err(|error| format!("the request is not valid: {error}"))?;
+        Ok(
+            String::from_utf8_lossy(&self.access.send_to_metadata(request).await?)
+                .trim()
+                .to_owned(),
+        )
     }
 }
 
 fn policies(role: &Role) -> Option<Vec<PolicyDescriptorType>> {
-    unless_empty(role.policy_arns.iter().map(|arn| PolicyDescriptorType::builder().arn(arn).build()).collect())
+    unless_empty(
+        role.policy_arns
+            .iter()
+            .map(|arn| PolicyDescriptorType::builder().arn(arn).build())
+            .collect(),
+    )
 }
 
 /// An empty list would be sent as a parameter without a value.
@@ -242,9 +372,21 @@ fn no_keys() -> LoginError {
 
 fn assumed(keys: Option<aws_sdk_sts::types::Credentials>) -> Result<Credentials, LoginError> {
     let keys = keys.ok_or_else(no_keys)?;
-    Ok(Credentials::new(keys.access_key_id, keys.secret_access_key, Some(keys.session_token), keys.expiration.try_into().ok(), "STS"))
+    Ok(Credentials::new(
+        keys.access_key_id,
+        keys.secret_access_key,
+        Some(keys.session_token),
+        keys.expiration.try_into().ok(),
+        "STS",
+    ))
 }
 
 fn from_keys(keys: Keys) -> Credentials {
-    Credentials::new(keys.access_key_id, keys.secret_access_key, keys.session_token, keys.expiration.as_deref().map(parse_time), "pravo")
+    Credentials::new(
+        keys.access_key_id,
+        keys.secret_access_key,
+        keys.session_token,
+        keys.expiration.as_deref().map(parse_time),
+        "pravo",
+    )
 }

@@ -1,7 +1,8 @@
 //! AWS's shared config and credentials files, read by the rules of the AWS CLI.
 //!
-//! The parser in `aws-config` has different rules. It rejects indented keys and comments, skips profiles with a space in their name, and
-//! merges the two files, although keys have a different precedence in each. For some files it would select the wrong identity.
+//! The parser in `aws-config` has different rules. It rejects indented keys and comments, skips
+//! profiles with a space in their name, and merges the two files, although keys have a different
+//! precedence in each. For some files it would select the wrong identity.
 
 use std::collections::HashMap;
 use std::io::ErrorKind;
@@ -14,7 +15,8 @@ use super::{CONFIG_FILE, CREDENTIALS_FILE};
 
 const MAX_FILE_SIZE: u64 = 1 << 20;
 
-/// The settings of a section. A key that is indented under an empty one, such as `s3 =`, is called `s3.endpoint_url`.
+/// The settings of a section. A key that is indented under an empty one, such as `s3 =`, is called
+/// `s3.endpoint_url`.
 #[derive(Clone, Default)]
 pub struct Section {
     settings: HashMap<String, String>,
@@ -25,7 +27,10 @@ pub struct Section {
 impl Section {
     /// The value of a key, unless it is empty.
     pub fn get(&self, key: &str) -> Option<String> {
-        self.settings.get(key).filter(|value| !value.is_empty()).cloned()
+        self.settings
+            .get(key)
+            .filter(|value| !value.is_empty())
+            .cloned()
     }
 
     /// Whether the key is present, even without a value.
@@ -55,7 +60,12 @@ pub struct Profile {
 impl Profile {
     /// A profile without settings.
     pub fn empty(name: &str) -> Self {
-        Self { name: name.to_owned(), config: Section::default(), credentials: Section::default(), all: Section::default() }
+        Self {
+            name: name.to_owned(),
+            config: Section::default(),
+            credentials: Section::default(),
+            all: Section::default(),
+        }
     }
 }
 
@@ -74,20 +84,38 @@ impl Files {
     /// Fails if a file is unreadable or malformed.
     pub fn read(environment: &Environment) -> Result<Self, String> {
         let read = |(variable, default)| {
-            let path = environment.expand_home(environment.text(variable).map(str::trim).filter(|path| !path.is_empty()).unwrap_or(default));
+            let path = environment.expand_home(
+                environment
+                    .text(variable)
+                    .map(str::trim)
+                    .filter(|path| !path.is_empty())
+                    .unwrap_or(default),
+            );
             File::read(&environment.working_directory().join(&path), &path)
         };
-        Ok(Self { config: read(CONFIG_FILE)?, credentials: read(CREDENTIALS_FILE)?, accepts_other_style: true })
+        Ok(Self {
+            config: read(CONFIG_FILE)?,
+            credentials: read(CREDENTIALS_FILE)?,
+            accepts_other_style: true,
+        })
     }
 
-    /// Reads the files of a Terraform provider. Later ones take precedence, values may be quoted, and `[DEFAULT]` is not inherited.
+    /// Reads the files of a Terraform provider. Later ones take precedence, values may be quoted,
+    /// and `[DEFAULT]` is not inherited.
     ///
     /// # Errors
     /// The same as for [`Files::read`].
     pub fn read_for_provider(config: &[PathBuf], credentials: &[PathBuf]) -> Result<Self, String> {
-        let read =
-            |paths: &[PathBuf]| paths.iter().try_fold(File::default(), |all, path| File::read(path, path).map(|file| all.overlaid_as_in_go(file)));
-        Ok(Self { config: read(config)?, credentials: read(credentials)?, accepts_other_style: false })
+        let read = |paths: &[PathBuf]| {
+            paths.iter().try_fold(File::default(), |all, path| {
+                File::read(path, path).map(|file| all.overlaid_as_in_go(file))
+            })
+        };
+        Ok(Self {
+            config: read(config)?,
+            credentials: read(credentials)?,
+            accepts_other_style: false,
+        })
     }
 
     /// Looks up a profile.
@@ -96,28 +124,64 @@ impl Files {
     /// Fails if the profile sets a key to two different values.
     pub fn profile(&self, name: &str) -> Result<Option<Profile>, String> {
         let prefixed = format!("profile {name}");
-        let unprefixed_default = if name == "default" { self.config.section(name)? } else { None };
-        let mut found = (self.config.section(&prefixed)?, self.credentials.section(name)?);
+        let unprefixed_default = if name == "default" {
+            self.config.section(name)?
+        } else {
+            None
+        };
+        let mut found = (
+            self.config.section(&prefixed)?,
+            self.credentials.section(name)?,
+        );
         if let Some(default) = unprefixed_default {
-            found.0 = Some(found.0.map_or(default.clone(), |prefixed| default.overlaid(&prefixed)));
+            found.0 = Some(
+                found
+                    .0
+                    .map_or(default.clone(), |prefixed| default.overlaid(&prefixed)),
+            );
         }
-        // The CLI would find no such profile, so accepting a header in the other file's style cannot select a different identity.
+        // The CLI would find no such profile, so accepting a header in the other file's style
+        // cannot select a different identity.
         if self.accepts_other_style && matches!(found, (None, None)) {
-            found = (self.config.section(name)?, self.credentials.section(&prefixed)?);
+            found = (
+                self.config.section(name)?,
+                self.credentials.section(&prefixed)?,
+            );
         }
         let exists = found.0.is_some() || found.1.is_some();
         let (config, credentials) = (found.0.unwrap_or_default(), found.1.unwrap_or_default());
-        Ok(exists.then(|| Profile { name: name.to_owned(), all: config.clone().overlaid(&credentials), config, credentials }))
+        Ok(exists.then(|| Profile {
+            name: name.to_owned(),
+            all: config.clone().overlaid(&credentials),
+            config,
+            credentials,
+        }))
     }
 
     /// The section, such as `[sso-session NAME]`, that a key of the profile refers to.
     ///
     /// # Errors
     /// Fails if that section is missing or ambiguous.
-    pub fn referenced(&self, profile: &Profile, key: &str, kind: &str) -> Result<Option<Section>, String> {
-        let Some(name) = profile.all.get(key) else { return Ok(None) };
-        let missing = || format!("the profile {:?} refers to [{kind} {name}], which is not in AWS's configuration file", profile.name);
-        self.config.section(&format!("{kind} {name}"))?.ok_or_else(missing).map(Some)
+    pub fn referenced(
+        &self,
+        profile: &Profile,
+        key: &str,
+        kind: &str,
+    ) -> Result<Option<Section>, String> {
+        let Some(name) = profile.all.get(key) else {
+            return Ok(None);
+        };
+        let missing = || {
+            format!(
+                "the profile {:?} refers to [{kind} {name}], which is not in AWS's configuration \
+                 file",
+                profile.name
+            )
+        };
+        self.config
+            .section(&format!("{kind} {name}"))?
+            .ok_or_else(missing)
+            .map(Some)
     }
 }
 
@@ -129,15 +193,28 @@ impl File {
     fn read(location: &Path, path: &Path) -> Result<Self, String> {
         match pravo_files::read_text(location, MAX_FILE_SIZE) {
             Ok(text) => Self::parse(&text, &path.display().to_string()),
-            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::IsADirectory) => Ok(Self::default()),
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::IsADirectory
+                ) =>
+            {
+                Ok(Self::default())
+            }
             Err(error) => Err(format!("{}: {error}", path.display())),
         }
     }
 
     fn overlaid_as_in_go(mut self, later: Self) -> Self {
-        for (title, Section { settings, conflict }) in later.0.into_iter().filter(|(title, _)| title != "DEFAULT") {
+        for (title, Section { settings, conflict }) in
+            later.0.into_iter().filter(|(title, _)| title != "DEFAULT")
+        {
             let section = self.0.entry(title).or_default();
-            section.settings.extend(settings.into_iter().map(|(key, value)| (key, unquoted(&value).to_owned())));
+            section.settings.extend(
+                settings
+                    .into_iter()
+                    .map(|(key, value)| (key, unquoted(&value).to_owned())),
+            );
             section.conflict = conflict.or(section.conflict.take());
         }
         self
@@ -150,31 +227,57 @@ impl File {
         // The last key and its indentation. Lines that are indented further belong to it.
         let mut parent: Option<(String, usize)> = None;
         for line in Line::all(text.replace("\r\n", "\n").split(['\n', '\r'])) {
-            let Line { number, indentation, .. } = line;
+            let Line {
+                number,
+                indentation,
+                ..
+            } = line;
             parent = parent.filter(|(_, outer)| indentation > *outer);
             if parent.is_none()
                 && let Some(header) = line.header()
             {
-                let header = header.replace(['"', '\''], "").split_whitespace().collect::<Vec<_>>().join(" ");
+                let header = header
+                    .replace(['"', '\''], "")
+                    .split_whitespace()
+                    .collect::<Vec<_>>()
+                    .join(" ");
                 sections.entry(header.clone()).or_default();
                 title = Some(header);
                 continue;
             }
             let section = title.as_ref().and_then(|title| sections.get_mut(title));
-            let section = section.ok_or_else(|| format!("{path}:{number}: a section such as [default] must come first"))?;
-            if let Some(continued) = parent.as_ref().and_then(|(key, _)| section.settings.get_mut(key)).filter(|value| !value.is_empty()) {
+            let section = section.ok_or_else(|| {
+                format!("{path}:{number}: a section such as [default] must come first")
+            })?;
+            if let Some(continued) = parent
+                .as_ref()
+                .and_then(|(key, _)| section.settings.get_mut(key))
+                .filter(|value| !value.is_empty())
+            {
                 continued.extend(["\n", line.text]);
                 continue;
             }
-            let (key, value) = line.setting().ok_or_else(|| format!("{path}:{number}: expected [section] or key = value"))?;
+            let (key, value) = line
+                .setting()
+                .ok_or_else(|| format!("{path}:{number}: expected [section] or key = value"))?;
             let mut key = key.to_lowercase();
-            let value = if key == "credential_process" { value.trim() } else { without_comment(value) };
+            let value = if key == "credential_process" {
+                value.trim()
+            } else {
+                without_comment(value)
+            };
             match &parent {
                 Some((outer, _)) => key = format!("{outer}.{key}"),
                 None => parent = Some((key.clone(), indentation)),
             }
-            if section.settings.insert(key, value.to_owned()).is_some_and(|earlier| earlier != value) {
-                section.conflict = Some(format!("{path}:{number}: this key is already set to a different value in this section"));
+            if section
+                .settings
+                .insert(key, value.to_owned())
+                .is_some_and(|earlier| earlier != value)
+            {
+                section.conflict = Some(format!(
+                    "{path}:{number}: this key is already set to a different value in this section"
+                ));
             }
         }
         Ok(Self(sections))
@@ -182,19 +285,41 @@ impl File {
 
     /// All sections inherit from `[DEFAULT]`, in upper case.
     fn section(&self, title: &str) -> Result<Option<Section>, String> {
-        let Some(section) = self.0.get(title) else { return Ok(None) };
-        section.conflict.clone().map_or_else(|| Ok(Some(self.0.get("DEFAULT").cloned().unwrap_or_default().overlaid(section))), Err)
+        let Some(section) = self.0.get(title) else {
+            return Ok(None);
+        };
+        section.conflict.clone().map_or_else(
+            || {
+                Ok(Some(
+                    self.0
+                        .get("DEFAULT")
+                        .cloned()
+                        .unwrap_or_default()
+                        .overlaid(section),
+                ))
+            },
+            Err,
+        )
     }
 }
 
 fn unquoted(value: &str) -> &str {
-    ['"', '\''].into_iter().find_map(|quote| value.strip_prefix(quote)?.strip_suffix(quote)).unwrap_or(value)
+    ['"', '\'']
+        .into_iter()
+        .find_map(|quote| value.strip_prefix(quote)?.strip_suffix(quote))
+        .unwrap_or(value)
 }
 
 /// The CLI would treat a trailing comment as part of the value and fail. AWS's SDKs drop it.
 fn without_comment(value: &str) -> &str {
-    let start = [" #", " ;", "\t#", "\t;"].iter().filter_map(|mark| value.find(mark)).min();
-    start.and_then(|start| value.get(..start)).unwrap_or(value).trim()
+    let start = [" #", " ;", "\t#", "\t;"]
+        .iter()
+        .filter_map(|mark| value.find(mark))
+        .min();
+    start
+        .and_then(|start| value.get(..start))
+        .unwrap_or(value)
+        .trim()
 }
 
 #[cfg(test)]
@@ -202,10 +327,18 @@ mod tests {
     use super::*;
 
     fn profile(config: &str, credentials: &str, name: &str) -> Result<Option<String>, String> {
-        let files =
-            Files { config: File::parse(config, "config")?, credentials: File::parse(credentials, "credentials")?, accepts_other_style: true };
+        let files = Files {
+            config: File::parse(config, "config")?,
+            credentials: File::parse(credentials, "credentials")?,
+            accepts_other_style: true,
+        };
         Ok(files.profile(name)?.map(|profile| {
-            let mut settings: Vec<_> = profile.all.settings.iter().map(|(key, value)| format!("{key}={value}")).collect();
+            let mut settings: Vec<_> = profile
+                .all
+                .settings
+                .iter()
+                .map(|(key, value)| format!("{key}={value}"))
+                .collect();
             settings.sort();
             settings.join(" ")
         }))
@@ -218,23 +351,34 @@ mod tests {
             "# top\n[profile \"a b\"] ; why [so]\n  # old\nregion = r\n\t; older\n\noutput = o\n",
             "[ profile  'a b' ]\r\n  Region: r # near\r\n  OUTPUT=o\r\n",
             "[profile a b]\rregion = r\r[profile a b]\rregion = r\routput = o",
-            "[DEFAULT]\noutput = o\nregion = other\n[profile a b]\nregion = r\n[profile c]\nregion = 1\nregion = 2",
+            "[DEFAULT]\noutput = o\nregion = other\n[profile a b]\nregion = r\n[profile \
+             c]\nregion = 1\nregion = 2",
             "[a b]\nregion = r\noutput = o",
         ] {
-            assert_eq!(profile(config, "", "a b").unwrap().unwrap(), "output=o region=r", "{config}");
+            assert_eq!(
+                profile(config, "", "a b").unwrap().unwrap(),
+                "output=o region=r",
+                "{config}"
+            );
         }
     }
 
     #[test]
     fn indented_lines_belong_to_the_key_above() {
-        let config = "[default]\ns3 =\n  region = inner\n  endpoint_url = http://a:1/#b\noutput = o\n  role_arn = r\ncredential_process = p #1";
-        let expected = "credential_process=p #1 output=o\nrole_arn = r s3.endpoint_url=http://a:1/#b s3.region=inner s3=";
+        let config = "[default]\ns3 =\n  region = inner\n  endpoint_url = http://a:1/#b\noutput = \
+                      o\n  role_arn = r\ncredential_process = p #1";
+        let expected = "credential_process=p #1 output=o\nrole_arn = r s3.endpoint_url=http://a:1/#b \
+             s3.region=inner s3=";
         assert_eq!(profile(config, "", "default").unwrap().unwrap(), expected);
     }
 
     #[test]
     fn the_credentials_file_wins_and_misnamed_sections_do_not_count() {
-        let found = profile("[a]\nrole_arn = r\n[profile a]\nregion = 1\noutput = o", "[a]\nregion = 2\n[profile a]\nregion = 3", "a");
+        let found = profile(
+            "[a]\nrole_arn = r\n[profile a]\nregion = 1\noutput = o",
+            "[a]\nregion = 2\n[profile a]\nregion = 3",
+            "a",
+        );
         assert_eq!(found.unwrap().unwrap(), "output=o region=2");
         assert_eq!(profile("[profile a]", "", "b").unwrap(), None);
     }
@@ -242,9 +386,18 @@ mod tests {
     #[test]
     fn errors_name_the_line_without_quoting_it() {
         for (credentials, error) in [
-            ("key = secret", "credentials:1: a section such as [default] must come first"),
-            ("[a]\r\nsecret", "credentials:2: expected [section] or key = value"),
-            ("[a]\nkey = one\n[a]\nkey = two", "credentials:4: this key is already set to a different value in this section"),
+            (
+                "key = secret",
+                "credentials:1: a section such as [default] must come first",
+            ),
+            (
+                "[a]\r\nsecret",
+                "credentials:2: expected [section] or key = value",
+            ),
+            (
+                "[a]\nkey = one\n[a]\nkey = two",
+                "credentials:4: this key is already set to a different value in this section",
+            ),
         ] {
             assert_eq!(profile("", credentials, "a").unwrap_err(), error);
         }

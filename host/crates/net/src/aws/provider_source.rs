@@ -1,7 +1,8 @@
-//! Chooses the source of credentials in the same order as the SDK for Go, which Terraform's providers use.
+//! Chooses the source of credentials in the same order as the SDK for Go, which Terraform's
+//! providers use.
 //!
-//! It differs from the AWS CLI. For example, keys take precedence over everything else in a profile, and a source profile that has both
-//! keys and a role assumes that role too.
+//! It differs from the AWS CLI. For example, keys take precedence over everything else in a
+//! profile, and a source profile that has both keys and a role assumes that role too.
 
 use super::config::Config;
 use super::source::{self, AwsSource, MAX_CHAIN, Role};
@@ -9,14 +10,32 @@ use super::{Keys, Profile};
 use crate::login::variables::Variables as _;
 
 /// A profile may have only one of these.
-const EXCLUSIVE: [&str; 4] = ["source_profile", "credential_source", "credential_process", "web_identity_token_file"];
+const EXCLUSIVE: [&str; 4] = [
+    "source_profile",
+    "credential_source",
+    "credential_process",
+    "web_identity_token_file",
+];
 
-const SINGLE_SIGN_ON: [&str; 5] = ["sso_session", "sso_start_url", "sso_region", "sso_account_id", "sso_role_name"];
+const SINGLE_SIGN_ON: [&str; 5] = [
+    "sso_session",
+    "sso_start_url",
+    "sso_region",
+    "sso_account_id",
+    "sso_role_name",
+];
 
 impl AwsSource {
     /// If the provider's configuration names the profile, credentials in variables are ignored.
-    pub fn choose_for_provider(config: &Config, is_profile_configured: bool) -> Result<Self, String> {
-        let in_variables = if is_profile_configured { None } else { in_variables(config)? };
+    pub fn choose_for_provider(
+        config: &Config,
+        is_profile_configured: bool,
+    ) -> Result<Self, String> {
+        let in_variables = if is_profile_configured {
+            None
+        } else {
+            in_variables(config)?
+        };
         in_variables.map_or_else(|| of_profile(config, &config.profile, &[]), Ok)
     }
 }
@@ -26,34 +45,63 @@ fn in_variables(config: &Config) -> Result<Option<AwsSource>, String> {
     if let Some(keys) = keys_in_variables(config)? {
         return Ok(Some(keys));
     }
-    let Some(token_file) = environment.first(&["AWS_WEB_IDENTITY_TOKEN_FILE"]) else { return Ok(None) };
-    let arn = environment.value(&["AWS_ROLE_ARN"]).ok_or("AWS_WEB_IDENTITY_TOKEN_FILE is set, but AWS_ROLE_ARN is not")?;
-    Ok(Some(AwsSource::WebIdentity { role: Role::named(arn, environment.value(&["AWS_ROLE_SESSION_NAME"])), token: token_file.into() }))
+    let Some(token_file) = environment.first(&["AWS_WEB_IDENTITY_TOKEN_FILE"]) else {
+        return Ok(None);
+    };
+    let arn = environment
+        .value(&["AWS_ROLE_ARN"])
+        .ok_or("AWS_WEB_IDENTITY_TOKEN_FILE is set, but AWS_ROLE_ARN is not")?;
+    Ok(Some(AwsSource::WebIdentity {
+        role: Role::named(arn, environment.value(&["AWS_ROLE_SESSION_NAME"])),
+        token: token_file.into(),
+    }))
 }
 
 fn keys_in_variables(config: &Config) -> Result<Option<AwsSource>, String> {
     let get = |names| config.environment.credential(names);
-    let (id, secret) = (get(&["AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"])?, get(&["AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"])?);
+    let (id, secret) = (
+        get(&["AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"])?,
+        get(&["AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"])?,
+    );
     let token = get(&["AWS_SESSION_TOKEN"])?;
-    Ok(id.zip(secret).map(|(id, secret)| AwsSource::Keys(Keys::new(id, secret, token))))
+    Ok(id
+        .zip(secret)
+        .map(|(id, secret)| AwsSource::Keys(Keys::new(id, secret, token))))
 }
 
 /// `chain` names the profiles that lead to this one through `source_profile`.
 fn of_profile(config: &Config, profile: &Profile, chain: &[&str]) -> Result<AwsSource, String> {
     let (all, name) = (&profile.all, profile.name.as_str());
-    let keys = [&profile.credentials, &profile.config].into_iter().find(|section| section.get("aws_access_key_id").is_some());
+    let keys = [&profile.credentials, &profile.config]
+        .into_iter()
+        .find(|section| section.get("aws_access_key_id").is_some());
     // A profile can be its own source.
     if chain.contains(&name) || chain.len() == MAX_CHAIN {
-        let keys = keys.filter(|_| chain.contains(&name)).ok_or_else(|| format!("source_profile forms a loop through the profile {name:?}"))?;
+        let keys = keys
+            .filter(|_| chain.contains(&name))
+            .ok_or_else(|| format!("source_profile forms a loop through the profile {name:?}"))?;
         return source::keys_in(profile, keys);
     }
-    let kinds: Vec<_> = EXCLUSIVE.into_iter().filter(|key| all.get(key).is_some()).collect();
-    if let Some(kind) = kinds.iter().find(|kind| **kind != "credential_process").filter(|_| all.get("role_arn").is_none()) {
-        return Err(format!("the profile {name:?} has {kind}, so it needs a role_arn"));
+    let kinds: Vec<_> = EXCLUSIVE
+        .into_iter()
+        .filter(|key| all.get(key).is_some())
+        .collect();
+    if let Some(kind) = kinds
+        .iter()
+        .find(|kind| **kind != "credential_process")
+        .filter(|_| all.get("role_arn").is_none())
+    {
+        return Err(format!(
+            "the profile {name:?} has {kind}, so it needs a role_arn"
+        ));
     }
     let source = match (keys, kinds.as_slice()) {
         (Some(keys), _) if !chain.is_empty() => source::keys_in(profile, keys)?,
-        (_, [one, other, ..]) => return Err(format!("the profile {name:?} has both {one} and {other}; keep one of them")),
+        (_, [one, other, ..]) => {
+            return Err(format!(
+                "the profile {name:?} has both {one} and {other}; keep one of them"
+            ));
+        }
         (_, ["source_profile"]) => of_source_profile(config, profile, chain)?,
         (Some(keys), _) => source::keys_in(profile, keys)?,
         (None, ["credential_source"]) => of_credential_source(config, profile)?,
@@ -62,40 +110,74 @@ fn of_profile(config: &Config, profile: &Profile, chain: &[&str]) -> Result<AwsS
     };
     match all.get("role_arn") {
         Some(_) if all.get("mfa_serial").is_some() => Err(format!(
-            "the profile {name:?} has mfa_serial, and Terraform's provider cannot ask for a code; use a profile with \
-             credential_process = aws configure export-credentials --profile {name}"
+            "the profile {name:?} has mfa_serial, and Terraform's provider cannot ask for a code; \
+             use a profile with credential_process = aws configure export-credentials --profile \
+             {name}"
         )),
-        Some(arn) => Ok(AwsSource::Role { role: Role::new(arn, all), source: Box::new(source) }),
+        Some(arn) => Ok(AwsSource::Role {
+            role: Role::new(arn, all),
+            source: Box::new(source),
+        }),
         None => Ok(source),
     }
 }
 
-fn of_source_profile(config: &Config, profile: &Profile, chain: &[&str]) -> Result<AwsSource, String> {
-    let (name, source) = (&profile.name, profile.all.get("source_profile").unwrap_or_default());
-    let found = config.files.profile(&source)?.ok_or_else(|| format!("the source_profile {source:?} of the profile {name:?} does not exist"))?;
+fn of_source_profile(
+    config: &Config,
+    profile: &Profile,
+    chain: &[&str],
+) -> Result<AwsSource, String> {
+    let (name, source) = (
+        &profile.name,
+        profile.all.get("source_profile").unwrap_or_default(),
+    );
+    let found = config.files.profile(&source)?.ok_or_else(|| {
+        format!("the source_profile {source:?} of the profile {name:?} does not exist")
+    })?;
     of_profile(config, &found, &[chain, &[name.as_str()]].concat())
 }
 
 fn of_credential_source(config: &Config, profile: &Profile) -> Result<AwsSource, String> {
-    let (name, kind) = (&profile.name, profile.all.get("credential_source").unwrap_or_default());
+    let (name, kind) = (
+        &profile.name,
+        profile.all.get("credential_source").unwrap_or_default(),
+    );
     let found = match kind.as_str() {
         "Environment" => keys_in_variables(config)?,
         "EcsContainer" => source::container(&config.environment)?,
         "Ec2InstanceMetadata" => Some(source::instance(config)?),
-        _ => return Err(format!("the credential_source of the profile {name:?} is not Environment, EcsContainer or Ec2InstanceMetadata")),
+        _ => {
+            return Err(format!(
+                "the credential_source of the profile {name:?} is not Environment, EcsContainer \
+                 or Ec2InstanceMetadata"
+            ));
+        }
     };
-    found.ok_or_else(|| format!("no credentials were found in {kind}, the credential_source of the profile {name:?}"))
+    found.ok_or_else(|| {
+        format!(
+            "no credentials were found in {kind}, the credential_source of the profile {name:?}"
+        )
+    })
 }
 
 /// Only the selected profile falls back to the machine's role.
-fn of_own_login(config: &Config, profile: &Profile, is_selected: bool) -> Result<AwsSource, String> {
+fn of_own_login(
+    config: &Config,
+    profile: &Profile,
+    is_selected: bool,
+) -> Result<AwsSource, String> {
     let (all, name) = (&profile.all, profile.name.clone());
     if SINGLE_SIGN_ON.iter().any(|key| all.get(key).is_some()) {
-        Ok(AwsSource::SingleSignOn(source::single_sign_on(config, profile)?))
+        Ok(AwsSource::SingleSignOn(source::single_sign_on(
+            config, profile,
+        )?))
     } else if all.get("login_session").is_some() {
         Ok(AwsSource::Cli { profile: name })
     } else if let Some(command) = all.get("credential_process") {
-        Ok(AwsSource::Process { profile: name, command: command.replace('\n', " ") })
+        Ok(AwsSource::Process {
+            profile: name,
+            command: command.replace('\n', " "),
+        })
     } else if is_selected {
         source::container(&config.environment)?.map_or_else(|| source::instance(config), Ok)
     } else {
@@ -131,16 +213,34 @@ mod tests {
     fn chosen(profile: Option<&str>, variables: &[(&str, &str)]) -> String {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, CONFIG).unwrap();
-        let environment = Environment::from_iter(variables.iter().copied()).with_variable("AWS_EC2_METADATA_DISABLED", "true");
+        let environment = Environment::from_iter(variables.iter().copied())
+            .with_variable("AWS_EC2_METADATA_DISABLED", "true");
         let files = Files::read_for_provider(&[file.path().to_owned()], &[]).unwrap();
-        let config = Config::new(files, Selection { profile: profile.map(|name| ("profile", name.to_owned())), region: None }, &environment);
-        config.and_then(|config| AwsSource::choose_for_provider(&config, profile.is_some())).map_or_else(|error| error, |source| describe(&source))
+        let config = Config::new(
+            files,
+            Selection {
+                profile: profile.map(|name| ("profile", name.to_owned())),
+                region: None,
+            },
+            &environment,
+        );
+        config
+            .and_then(|config| AwsSource::choose_for_provider(&config, profile.is_some()))
+            .map_or_else(|error| error, |source| describe(&source))
     }
 
     #[test]
     fn the_identity_is_the_one_that_the_provider_would_choose() {
-        let keys = [("AWS_ACCESS_KEY", "variable"), ("AWS_SECRET_KEY", "s"), ("AWS_PROFILE", "chain")];
-        let token = [("AWS_WEB_IDENTITY_TOKEN_FILE", "t"), ("AWS_ROLE_ARN", "f"), ("AWS_PROFILE", "chain")];
+        let keys = [
+            ("AWS_ACCESS_KEY", "variable"),
+            ("AWS_SECRET_KEY", "s"),
+            ("AWS_PROFILE", "chain"),
+        ];
+        let token = [
+            ("AWS_WEB_IDENTITY_TOKEN_FILE", "t"),
+            ("AWS_ROLE_ARN", "f"),
+            ("AWS_PROFILE", "chain"),
+        ];
         for (profile, variables, expected) in [
             (None, &[][..], "default"),
             (None, &[("AWS_ACCESS_KEY_ID", "half")], "default"),
@@ -151,11 +251,27 @@ mod tests {
             (Some("chain"), &[], "own > a > b"),
             (Some("web"), &token, "token > e"),
             (Some("empty"), &keys, "nothing"),
-            (Some("loop"), &[], "source_profile forms a loop through the profile \"loop\""),
-            (Some("hollow"), &[], "the source_profile \"empty\" has no credentials"),
-            (Some("bare"), &[], "AWS's configuration files have no profile \"bare\", which profile names"),
+            (
+                Some("loop"),
+                &[],
+                "source_profile forms a loop through the profile \"loop\"",
+            ),
+            (
+                Some("hollow"),
+                &[],
+                "the source_profile \"empty\" has no credentials",
+            ),
+            (
+                Some("bare"),
+                &[],
+                "AWS's configuration files have no profile \"bare\", which profile names",
+            ),
         ] {
-            assert_eq!(chosen(profile, variables), expected, "{profile:?} {variables:?}");
+            assert_eq!(
+                chosen(profile, variables),
+                expected,
+                "{profile:?} {variables:?}"
+            );
         }
     }
 }

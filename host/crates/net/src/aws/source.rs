@@ -1,5 +1,5 @@
-//! Chooses the source of credentials, in the same order as the AWS CLI. A misconfigured source is an error, because falling back to the
-//! next one would log in as a different identity.
+//! Chooses the source of credentials, in the same order as the AWS CLI. A misconfigured source is
+//! an error, because falling back to the next one would log in as a different identity.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +41,8 @@ pub enum AwsSource {
         /// The command, for a shell.
         command: String,
     },
-    /// A login that needs the AWS CLI, which stores the session from `aws login` and prompts for MFA codes.
+    /// A login that needs the AWS CLI, which stores the session from `aws login` and prompts for
+    /// MFA codes.
     Cli {
         /// The profile to ask it for.
         profile: String,
@@ -56,7 +57,8 @@ pub enum AwsSource {
 
 /// A web identity token.
 pub enum WebToken {
-    /// The name and value of the setting that points to its file, which is read again for each login.
+    /// The name and value of the setting that points to its file, which is read again for each
+    /// login.
     File(&'static str, String),
     /// The token itself.
     Given(String),
@@ -95,7 +97,8 @@ pub struct SingleSignOn {
 }
 
 impl AwsSource {
-    /// A profile in `$settings.state` works like the CLI's `--profile`: credentials in variables are ignored.
+    /// A profile in `$settings.state` works like the CLI's `--profile`: credentials in variables
+    /// are ignored.
     pub fn choose(config: &Config, is_profile_in_settings: bool) -> Result<Self, String> {
         let (profile, environment) = (&config.profile, &config.environment);
         if !is_profile_in_settings && let Some(keys) = keys_in_variables(environment)? {
@@ -104,28 +107,48 @@ impl AwsSource {
         if assumes_role(profile) {
             return role_of(config, profile, 0);
         }
-        if !is_profile_in_settings && let Some(identity) = web_identity_in_variables(profile, environment)? {
+        if !is_profile_in_settings
+            && let Some(identity) = web_identity_in_variables(profile, environment)?
+        {
             return Ok(identity);
         }
         if let Some(source) = own_credentials(config, profile)? {
             return Ok(source);
         }
-        if let Some((name, _)) = environment.first(&["AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE"]) {
-            return Err(format!("the profile {:?} has no credentials, and {name} is ignored because $settings.state names a profile", profile.name));
+        if let Some((name, _)) =
+            environment.first(&["AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE"])
+        {
+            return Err(format!(
+                "the profile {:?} has no credentials, and {name} is ignored because \
+                 $settings.state names a profile",
+                profile.name
+            ));
         }
         container(environment)?.map_or_else(|| instance(config), Ok)
     }
 
     /// The source at the start of a chain of roles.
     pub(super) fn origin(&self) -> &Self {
-        if let Self::Role { source, .. } = self { source.origin() } else { self }
+        if let Self::Role { source, .. } = self {
+            source.origin()
+        } else {
+            self
+        }
     }
 
     /// The program that it runs, with its arguments.
     pub(crate) fn command(&self) -> Option<Vec<String>> {
         let words: &[&str] = match self.origin() {
             Self::Process { command, .. } => &["sh", "-c", command],
-            Self::Cli { profile } => &["aws", "configure", "export-credentials", "--format", "process", "--profile", profile],
+            Self::Cli { profile } => &[
+                "aws",
+                "configure",
+                "export-credentials",
+                "--format",
+                "process",
+                "--profile",
+                profile,
+            ],
             _ => return None,
         };
         Some(words.iter().map(|word| (*word).to_owned()).collect())
@@ -135,44 +158,97 @@ impl AwsSource {
 impl Role {
     /// A role without further parameters.
     pub fn named(arn: String, session_name: Option<String>) -> Self {
-        Self { arn, session_name: session_name.unwrap_or_else(|| "pravo".to_owned()), ..Self::default() }
+        Self {
+            arn,
+            session_name: session_name.unwrap_or_else(|| "pravo".to_owned()),
+            ..Self::default()
+        }
     }
 
     pub(super) fn new(arn: String, profile: &Section) -> Self {
-        let seconds = profile.get("duration_seconds").and_then(|seconds| seconds.parse().ok());
-        Self { external_id: profile.get("external_id"), seconds, ..Self::named(arn, profile.get("role_session_name")) }
+        let seconds = profile
+            .get("duration_seconds")
+            .and_then(|seconds| seconds.parse().ok());
+        Self {
+            external_id: profile.get("external_id"),
+            seconds,
+            ..Self::named(arn, profile.get("role_session_name"))
+        }
     }
 }
 
 fn required(profile: &Profile, section: &Section, key: &str) -> Result<String, String> {
-    section.get(key).ok_or_else(|| format!("the profile {:?} is missing {key}", profile.name))
+    section
+        .get(key)
+        .ok_or_else(|| format!("the profile {:?} is missing {key}", profile.name))
 }
 
 fn keys_in_variables(environment: &Environment) -> Result<Option<AwsSource>, String> {
-    let Some(id) = environment.credential(&["AWS_ACCESS_KEY_ID"])? else { return Ok(None) };
-    let secret = environment.credential(&["AWS_SECRET_ACCESS_KEY"])?.ok_or("AWS_ACCESS_KEY_ID is set, but AWS_SECRET_ACCESS_KEY is not")?;
-    let token = environment.credential(&["AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_TOKEN"])?;
+    let Some(id) = environment.credential(&["AWS_ACCESS_KEY_ID"])? else {
+        return Ok(None);
+    };
+    let secret = environment
+        .credential(&["AWS_SECRET_ACCESS_KEY"])?
+        .ok_or("AWS_ACCESS_KEY_ID is set, but AWS_SECRET_ACCESS_KEY is not")?;
+    let token =
+        environment.credential(&["AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_TOKEN"])?;
     Ok(Some(AwsSource::Keys(Keys::new(id, secret, token))))
 }
 
 pub(super) fn keys_in(profile: &Profile, section: &Section) -> Result<AwsSource, String> {
-    for key in ["aws_access_key_id", "aws_secret_access_key", "aws_session_token", "aws_security_token"] {
-        check_credential(&format!("{key} of the profile {:?}", profile.name), &section.get(key).unwrap_or_default())
-            .map_err(|why| format!("{why}: an indented line continues the one above"))?;
+    for key in [
+        "aws_access_key_id",
+        "aws_secret_access_key",
+        "aws_session_token",
+        "aws_security_token",
+    ] {
+        check_credential(
+            &format!("{key} of the profile {:?}", profile.name),
+            &section.get(key).unwrap_or_default(),
+        )
+        .map_err(|why| format!("{why}: an indented line continues the one above"))?;
     }
-    let (id, secret) = (required(profile, section, "aws_access_key_id")?, required(profile, section, "aws_secret_access_key")?);
-    let token = section.get("aws_session_token").or_else(|| section.get("aws_security_token"));
+    let (id, secret) = (
+        required(profile, section, "aws_access_key_id")?,
+        required(profile, section, "aws_secret_access_key")?,
+    );
+    let token = section
+        .get("aws_session_token")
+        .or_else(|| section.get("aws_security_token"));
     Ok(AwsSource::Keys(Keys::new(id, secret, token)))
 }
 
 /// Settings that are missing from the variables come from the profile.
-fn web_identity_in_variables(profile: &Profile, environment: &Environment) -> Result<Option<AwsSource>, String> {
-    let in_profile = || Some(("web_identity_token_file", profile.all.get("web_identity_token_file")?));
-    let Some(token_file) = environment.first(&["AWS_WEB_IDENTITY_TOKEN_FILE"]).or_else(in_profile) else { return Ok(None) };
-    let arn = environment.value(&["AWS_ROLE_ARN"]).or_else(|| profile.all.get("role_arn"));
-    let mut role = Role::new(arn.ok_or_else(|| format!("{} is set, but AWS_ROLE_ARN is not", token_file.0))?, &profile.all);
-    role.session_name = environment.value(&["AWS_ROLE_SESSION_NAME"]).unwrap_or(role.session_name);
-    Ok(Some(AwsSource::WebIdentity { role, token: token_file.into() }))
+fn web_identity_in_variables(
+    profile: &Profile,
+    environment: &Environment,
+) -> Result<Option<AwsSource>, String> {
+    let in_profile = || {
+        Some((
+            "web_identity_token_file",
+            profile.all.get("web_identity_token_file")?,
+        ))
+    };
+    let Some(token_file) = environment
+        .first(&["AWS_WEB_IDENTITY_TOKEN_FILE"])
+        .or_else(in_profile)
+    else {
+        return Ok(None);
+    };
+    let arn = environment
+        .value(&["AWS_ROLE_ARN"])
+        .or_else(|| profile.all.get("role_arn"));
+    let mut role = Role::new(
+        arn.ok_or_else(|| format!("{} is set, but AWS_ROLE_ARN is not", token_file.0))?,
+        &profile.all,
+    );
+    role.session_name = environment
+        .value(&["AWS_ROLE_SESSION_NAME"])
+        .unwrap_or(role.session_name);
+    Ok(Some(AwsSource::WebIdentity {
+        role,
+        token: token_file.into(),
+    }))
 }
 
 fn assumes_role(profile: &Profile) -> bool {
@@ -182,20 +258,31 @@ fn assumes_role(profile: &Profile) -> bool {
 fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource, String> {
     let name = &profile.name;
     if depth == MAX_CHAIN {
-        return Err(format!("source_profile forms a loop through the profile {name:?}"));
+        return Err(format!(
+            "source_profile forms a loop through the profile {name:?}"
+        ));
     }
     if profile.all.has("mfa_serial") {
-        return Ok(AwsSource::Cli { profile: name.clone() });
+        return Ok(AwsSource::Cli {
+            profile: name.clone(),
+        });
     }
-    let source = match (profile.all.get("source_profile"), profile.all.get("credential_source")) {
+    let source = match (
+        profile.all.get("source_profile"),
+        profile.all.get("credential_source"),
+    ) {
         (Some(source), None) => {
-            let source =
-                config.files.profile(&source)?.ok_or_else(|| format!("the source_profile {source:?} of the profile {name:?} does not exist"))?;
-            // A source profile's keys take precedence over its role, so a profile can be its own source.
+            let source = config.files.profile(&source)?.ok_or_else(|| {
+                format!("the source_profile {source:?} of the profile {name:?} does not exist")
+            })?;
+            // A source profile's keys take precedence over its role, so a profile can be its own
+            // source.
             if assumes_role(&source) && !source.all.has("aws_access_key_id") {
                 role_of(config, &source, depth + 1)?
             } else {
-                own_credentials(config, &source)?.ok_or_else(|| format!("the source_profile {:?} has no credentials", source.name))?
+                own_credentials(config, &source)?.ok_or_else(|| {
+                    format!("the source_profile {:?} has no credentials", source.name)
+                })?
             }
         }
         (None, Some(source)) => {
@@ -203,13 +290,31 @@ fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource
                 "environment" => keys_in_variables(&config.environment)?,
                 "ecscontainer" => container(&config.environment)?,
                 "ec2instancemetadata" => Some(instance(config)?),
-                _ => return Err(format!("the credential_source of the profile {name:?} is not Environment, EcsContainer or Ec2InstanceMetadata")),
+                _ => {
+                    return Err(format!(
+                        "the credential_source of the profile {name:?} is not Environment, \
+                         EcsContainer or Ec2InstanceMetadata"
+                    ));
+                }
             };
-            found.ok_or_else(|| format!("no credentials were found in {source}, the credential_source of the profile {name:?}"))?
+            found.ok_or_else(|| {
+                format!(
+                    "no credentials were found in {source}, the credential_source of the profile \
+                     {name:?}"
+                )
+            })?
         }
-        _ => return Err(format!("the profile {name:?} has a role_arn, so it needs either source_profile or credential_source")),
+        _ => {
+            return Err(format!(
+                "the profile {name:?} has a role_arn, so it needs either source_profile or \
+                 credential_source"
+            ));
+        }
     };
-    Ok(AwsSource::Role { role: Role::new(required(profile, &profile.all, "role_arn")?, &profile.all), source: Box::new(source) })
+    Ok(AwsSource::Role {
+        role: Role::new(required(profile, &profile.all, "role_arn")?, &profile.all),
+        source: Box::new(source),
+    })
 }
 
 /// The profile's own credentials, as opposed to those from a source profile.
@@ -224,7 +329,10 @@ fn own_credentials(config: &Config, profile: &Profile) -> Result<Option<AwsSourc
     } else if all.has("login_session") {
         AwsSource::Cli { profile: name }
     } else if let Some(command) = all.get("credential_process") {
-        AwsSource::Process { profile: name, command: command.replace('\n', " ") }
+        AwsSource::Process {
+            profile: name,
+            command: command.replace('\n', " "),
+        }
     } else if profile.config.has("aws_access_key_id") {
         keys_in(profile, &profile.config)?
     } else {
@@ -235,22 +343,34 @@ fn own_credentials(config: &Config, profile: &Profile) -> Result<Option<AwsSourc
 pub(super) fn web_identity(profile: &Profile) -> Result<AwsSource, String> {
     let (all, setting) = (&profile.all, "web_identity_token_file");
     let token = WebToken::File(setting, required(profile, all, setting)?);
-    Ok(AwsSource::WebIdentity { role: Role::new(required(profile, all, "role_arn")?, all), token })
+    Ok(AwsSource::WebIdentity {
+        role: Role::new(required(profile, all, "role_arn")?, all),
+        token,
+    })
 }
 
 pub(super) fn single_sign_on(config: &Config, profile: &Profile) -> Result<SingleSignOn, String> {
     // The SDK looks for its token cache in the process's home directory.
     process::check_variables(&config.environment, &["HOME"])?;
-    let session = config.files.referenced(profile, "sso_session", "sso-session")?.unwrap_or_default();
+    let session = config
+        .files
+        .referenced(profile, "sso_session", "sso-session")?
+        .unwrap_or_default();
     let get = |key: &str| match (session.get(key), profile.all.get(key)) {
-        (Some(one), Some(other)) if one != other => Err(format!("the profile {:?} and its sso-session differ in {key}", profile.name)),
+        (Some(one), Some(other)) if one != other => Err(format!(
+            "the profile {:?} and its sso-session differ in {key}",
+            profile.name
+        )),
         (Some(value), _) => Ok(value),
         (None, _) => required(profile, &profile.all, key),
     };
     let start_url = get("sso_start_url")?;
     Ok(SingleSignOn {
         profile: profile.name.clone(),
-        session: profile.all.get("sso_session").unwrap_or_else(|| start_url.clone()),
+        session: profile
+            .all
+            .get("sso_session")
+            .unwrap_or_else(|| start_url.clone()),
         start_url,
         region: label("sso_region", &get("sso_region")?)?.to_owned(),
         account: get("sso_account_id")?,
@@ -260,15 +380,39 @@ pub(super) fn single_sign_on(config: &Config, profile: &Profile) -> Result<Singl
 
 /// The SDK reads these variables from the process, and panics if the address is malformed.
 pub(super) fn container(environment: &Environment) -> Result<Option<AwsSource>, String> {
-    let [relative, full] = ["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI"];
+    let [relative, full] = [
+        "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
+        "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+    ];
     let token_file = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";
-    let Some((name, address)) = environment.first(&[relative, full]) else { return Ok(None) };
-    process::check_variables(environment, &[relative, full, token_file, "AWS_CONTAINER_AUTHORIZATION_TOKEN"])?;
-    if environment.path(token_file).is_some_and(|path| path.is_relative()) {
+    let Some((name, address)) = environment.first(&[relative, full]) else {
+        return Ok(None);
+    };
+    process::check_variables(
+        environment,
+        &[
+            relative,
+            full,
+            token_file,
+            "AWS_CONTAINER_AUTHORIZATION_TOKEN",
+        ],
+    )?;
+    if environment
+        .path(token_file)
+        .is_some_and(|path| path.is_relative())
+    {
         process::check_working_directory(environment)?;
     }
-    let is_valid = if name == relative { address.starts_with('/') } else { endpoint(&address).is_ok() };
-    if is_valid { Ok(Some(AwsSource::Container)) } else { Err(format!("{name} is not a valid address")) }
+    let is_valid = if name == relative {
+        address.starts_with('/')
+    } else {
+        endpoint(&address).is_ok()
+    };
+    if is_valid {
+        Ok(Some(AwsSource::Container))
+    } else {
+        Err(format!("{name} is not a valid address"))
+    }
 }
 
 pub(super) fn instance(config: &Config) -> Result<AwsSource, String> {
@@ -276,8 +420,16 @@ pub(super) fn instance(config: &Config) -> Result<AwsSource, String> {
     if environment.flag("AWS_EC2_METADATA_DISABLED") == Some(true) {
         return Ok(AwsSource::Missing);
     }
-    let is_ipv6 = config.get("ec2_metadata_service_endpoint_mode").is_some_and(|mode| mode.eq_ignore_ascii_case("ipv6"));
-    let configured = config.get("ec2_metadata_service_endpoint").or_else(|| environment.value(&["AWS_METADATA_ENDPOINT"]));
-    let url = configured.as_deref().unwrap_or(if is_ipv6 { "http://[fd00:ec2::254]" } else { "http://169.254.169.254" });
+    let is_ipv6 = config
+        .get("ec2_metadata_service_endpoint_mode")
+        .is_some_and(|mode| mode.eq_ignore_ascii_case("ipv6"));
+    let configured = config
+        .get("ec2_metadata_service_endpoint")
+        .or_else(|| environment.value(&["AWS_METADATA_ENDPOINT"]));
+    let url = configured.as_deref().unwrap_or(if is_ipv6 {
+        "http://[fd00:ec2::254]"
+    } else {
+        "http://169.254.169.254"
+    });
     Ok(AwsSource::Instance(endpoint(url)?.to_owned()))
 }

@@ -13,7 +13,11 @@ pub(super) struct Line<'a> {
 impl<'a> Line<'a> {
     /// Numbers the lines of a file, and drops blank lines and comments.
     pub(super) fn all(lines: impl Iterator<Item = &'a str>) -> impl Iterator<Item = Self> {
-        let lines = lines.zip(1..).map(|(raw, number)| Self { number, indentation: raw.len() - raw.trim_start().len(), text: raw.trim() });
+        let lines = lines.zip(1..).map(|(raw, number)| Self {
+            number,
+            indentation: raw.len() - raw.trim_start().len(),
+            text: raw.trim(),
+        });
         lines.filter(|line| !line.text.is_empty() && !line.text.starts_with(['#', ';']))
     }
 
@@ -24,6 +28,8 @@ impl<'a> Line<'a> {
 
     /// The trimmed key and the untrimmed value of `key = value` or `key: value`.
     pub(super) fn setting(self) -> Option<(&'a str, &'a str)> {
-        self.text.split_once(['=', ':']).map(|(key, value)| (key.trim(), value))
+        self.text
+            .split_once(['=', ':'])
+            .map(|(key, value)| (key.trim(), value))
     }
 }

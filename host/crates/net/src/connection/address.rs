@@ -1,4 +1,5 @@
-//! Name resolution. Addresses are checked inside the client's resolver, so the address that was checked is the one that is used.
+//! Name resolution. Addresses are checked inside the client's resolver, so the address that was
+//! checked is the one that is used.
 
 use std::net::SocketAddr;
 
@@ -20,24 +21,51 @@ pub(crate) enum Reach {
 
 /// The host name and port of a URL.
 pub(crate) fn host_of(url: &Url) -> Option<Host> {
-    format!("{}:{}", url.host_str()?.trim_end_matches('.'), url.port_or_known_default()?).parse().ok().filter(|host: &Host| !host.is_wildcard())
+    format!(
+        "{}:{}",
+        url.host_str()?.trim_end_matches('.'),
+        url.port_or_known_default()?
+    )
+    .parse()
+    .ok()
+    .filter(|host: &Host| !host.is_wildcard())
 }
 
-/// The addresses of a host that its grant allows. `name` is the host name as written in the URL, because a trailing dot turns off search
-/// domains.
-pub(crate) async fn resolve(name: Name, host: Host, reach: Reach) -> Result<std::vec::IntoIter<SocketAddr>, Error> {
-    let found = tokio::net::lookup_host((name.as_str(), 0)).await.map_err(Error::connecting)?;
+/// The addresses of a host that its grant allows. `name` is the host name as written in the URL,
+/// because a trailing dot turns off search domains.
+pub(crate) async fn resolve(
+    name: Name,
+    host: Host,
+    reach: Reach,
+) -> Result<std::vec::IntoIter<SocketAddr>, Error> {
+    let found = tokio::net::lookup_host((name.as_str(), 0))
+        .await
+        .map_err(Error::connecting)?;
     permitted(found.collect(), &host, reach).map(Vec::into_iter)
 }
 
-fn permitted(mut found: Vec<SocketAddr>, host: &Host, reach: Reach) -> Result<Vec<SocketAddr>, Error> {
+fn permitted(
+    mut found: Vec<SocketAddr>,
+    host: &Host,
+    reach: Reach,
+) -> Result<Vec<SocketAddr>, Error> {
     let mut refusal = ErrorCode::Connect.because("the name has no address");
     if reach == Reach::Loopback {
-        refusal = ErrorCode::Denied.because("the name has no loopback address, so the credential is not sent over plain HTTP");
+        refusal = ErrorCode::Denied.because(
+            "the name has no loopback address, so the credential is not sent over plain HTTP",
+        );
         found.retain(|address| address.ip().is_loopback());
     }
-    found.retain(|address| host.check_address(address.ip(), reach != Reach::Public).map_err(|denial| refusal = denial.into()).is_ok());
-    if found.is_empty() { Err(refusal) } else { Ok(found) }
+    found.retain(|address| {
+        host.check_address(address.ip(), reach != Reach::Public)
+            .map_err(|denial| refusal = denial.into())
+            .is_ok()
+    });
+    if found.is_empty() {
+        Err(refusal)
+    } else {
+        Ok(found)
+    }
 }
 
 #[cfg(test)]
@@ -45,21 +73,28 @@ mod tests {
     use super::*;
 
     fn reached(addresses: &str, reach: Reach) -> Vec<String> {
-        let found = addresses.split(' ').map(|address| SocketAddr::new(address.parse().unwrap(), 0)).collect();
+        let found = addresses
+            .split(' ')
+            .map(|address| SocketAddr::new(address.parse().unwrap(), 0))
+            .collect();
         let kept = permitted(found, &"a.example".parse().unwrap(), reach);
-        kept.unwrap_or_default().iter().map(|address| address.ip().to_string()).collect()
+        kept.unwrap_or_default()
+            .iter()
+            .map(|address| address.ip().to_string())
+            .collect()
     }
 
     #[test]
     fn no_grant_reaches_link_local_addresses_in_any_spelling() {
-        let all =
-            "169.254.169.254 ::ffff:169.254.0.1 ::169.254.0.1 64:ff9b::a9fe:1 2002:a9fe:1:: fe80::1 fd00:ec2::254 100.100.100.200 224.0.0.1 ff02::1";
+        let all = "169.254.169.254 ::ffff:169.254.0.1 ::169.254.0.1 64:ff9b::a9fe:1 2002:a9fe:1:: \
+                   fe80::1 fd00:ec2::254 100.100.100.200 224.0.0.1 ff02::1";
         assert_eq!(reached(all, Reach::Private), [""; 0]);
     }
 
     #[test]
     fn private_addresses_need_the_mark() {
-        let all = "127.0.0.1 0.0.0.0 10.1.2.3 172.31.0.1 192.168.0.1 100.64.0.1 ::1 :: fc00::1 ::ffff:10.0.0.1";
+        let all = "127.0.0.1 0.0.0.0 10.1.2.3 172.31.0.1 192.168.0.1 100.64.0.1 ::1 :: fc00::1 \
+                   ::ffff:10.0.0.1";
         assert_eq!(reached(all, Reach::Public), [""; 0]);
         assert_eq!(reached(all, Reach::Private).join(" "), all);
         assert_eq!(reached(all, Reach::Loopback), ["127.0.0.1", "::1"]);
@@ -67,6 +102,9 @@ mod tests {
 
     #[test]
     fn only_the_permitted_addresses_of_a_name_are_used() {
-        assert_eq!(reached("10.0.0.1 172.32.0.1 169.254.0.1 2001:db8::1", Reach::Public), ["172.32.0.1", "2001:db8::1"]);
+        assert_eq!(
+            reached("10.0.0.1 172.32.0.1 169.254.0.1 2001:db8::1", Reach::Public),
+            ["172.32.0.1", "2001:db8::1"]
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! HTTP clients and their connection pools. Requests share a connection only if all of its settings are the same.
+//! HTTP clients and their connection pools. Requests share a connection only if all of its settings
+//! are the same.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -29,13 +30,16 @@ pub(crate) const MAX_HEADER_BYTES: u32 = 128 << 10;
 pub(crate) const MAX_CLIENTS: usize = 24;
 const MAX_IDLE: usize = 16;
 
-/// An HTTP/2 connection is pinged after this much silence, because a dead one would block all requests to its host.
+/// An HTTP/2 connection is pinged after this much silence, because a dead one would block all
+/// requests to its host.
 const PING_AFTER: Duration = Duration::from_secs(30);
 
-/// Each HTTP/2 response buffers up to 2 MiB. A few that their provider does not read must not block all others on the connection.
+/// Each HTTP/2 response buffers up to 2 MiB. A few that their provider does not read must not block
+/// all others on the connection.
 const CONNECTION_WINDOW: u32 = 64 << 20;
 
-/// How long requests wait for a host's first connection, which they can all share if it uses HTTP/2, before they open their own.
+/// How long requests wait for a host's first connection, which they can all share if it uses
+/// HTTP/2, before they open their own.
 const FIRST_CONNECTION: Duration = Duration::from_secs(2);
 
 /// How many times a request is resent immediately if the server says that it did not process it.
@@ -46,7 +50,8 @@ pub(crate) type RequestBody = BoxBody<Bytes, std::io::Error>;
 pub(crate) struct Client {
     dialer: Arc<Dialer>,
     pool: legacy::Client<BoxCloneSyncService<Uri, TokioIo<Connection>, Error>, RequestBody>,
-    /// Held by the request that opens the first connection, and closed once that has succeeded or failed.
+    /// Held by the request that opens the first connection, and closed once that has succeeded or
+    /// failed.
     first_connection: Semaphore,
 }
 
@@ -69,7 +74,11 @@ impl Client {
             .http1_max_headers(MAX_HEADERS)
             .http2_max_header_list_size(MAX_HEADER_BYTES)
             .build(BoxCloneSyncService::new(dial));
-        Ok(Self { dialer, pool, first_connection: Semaphore::new(1) })
+        Ok(Self {
+            dialer,
+            pool,
+            first_connection: Semaphore::new(1),
+        })
     }
 
     /// Sends the request that `build` returns, and waits for the response headers.
@@ -80,7 +89,11 @@ impl Client {
         let mut resends = 0;
         loop {
             let mut request = build().await?;
-            if let Some(login) = self.dialer.forwarder(request.uri()).and_then(Proxy::authorization) {
+            if let Some(login) = self
+                .dialer
+                .forwarder(request.uri())
+                .and_then(Proxy::authorization)
+            {
                 request.headers_mut().insert(PROXY_AUTHORIZATION, login);
             }
             match self.request(request).await {
@@ -90,10 +103,17 @@ impl Client {
         }
     }
 
-    /// The pool does not know a host's protocol before it has connected, so it would open a connection for each of the first requests.
-    async fn request(&self, mut request: Request<RequestBody>) -> Result<Response<Incoming>, legacy::Error> {
+    /// The pool does not know a host's protocol before it has connected, so it would open a
+    /// connection for each of the first requests.
+    async fn request(
+        &self,
+        mut request: Request<RequestBody>,
+    ) -> Result<Response<Incoming>, legacy::Error> {
         let turn = match self.dialer.may_multiplex(request.uri()) {
-            true => tokio::time::timeout(FIRST_CONNECTION, self.first_connection.acquire()).await.ok().and_then(Result::ok),
+            true => tokio::time::timeout(FIRST_CONNECTION, self.first_connection.acquire())
+                .await
+                .ok()
+                .and_then(Result::ok),
             false => None,
         };
         if turn.is_none() {
@@ -113,9 +133,16 @@ impl Client {
 pub(crate) struct Clients(pub(crate) Mutex<Vec<Arc<Client>>>);
 
 impl Clients {
-    pub(crate) fn get(&self, connector: &Connector, roots: &Arc<SystemRoots>) -> Result<Arc<Client>, Error> {
+    pub(crate) fn get(
+        &self,
+        connector: &Connector,
+        roots: &Arc<SystemRoots>,
+    ) -> Result<Arc<Client>, Error> {
         let mut clients = lock(&self.0);
-        let client = match clients.iter().rposition(|known| known.dialer.settings == *connector) {
+        let client = match clients
+            .iter()
+            .rposition(|known| known.dialer.settings == *connector)
+        {
             Some(at) => clients.remove(at),
             None => Arc::new(Client::new(connector.clone(), roots.clone())?),
         };

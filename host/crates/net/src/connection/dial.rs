@@ -1,5 +1,5 @@
-//! Opens a connection: TCP to a checked address, then a tunnel if there is a proxy, then TLS. The TLS handshake with a proxy is separate,
-//! and does not use the client certificate.
+//! Opens a connection: TCP to a checked address, then a tunnel if there is a proxy, then TLS. The
+//! TLS handshake with a proxy is separate, and does not use the client certificate.
 
 use std::io;
 use std::sync::Arc;
@@ -26,7 +26,8 @@ use crate::error::{Error, ErrorCode};
 
 const CONNECT_TIME: Duration = Duration::from_secs(10);
 
-/// Keepalive probes stop gateways from dropping an idle connection, and detect a dead one before the request times out.
+/// Keepalive probes stop gateways from dropping an idle connection, and detect a dead one before
+/// the request times out.
 const TCP_KEEPALIVE: Duration = Duration::from_secs(15);
 const TCP_PROBES: u32 = 3;
 
@@ -48,13 +49,25 @@ pub(crate) struct Dialer {
 }
 
 impl Dialer {
-    pub(crate) fn new(settings: Connector, roots: Arc<SystemRoots>, probe: Option<Arc<Probe>>) -> Result<Self, Error> {
-        Ok(Self { tls: settings.tls.connector(&roots, probe)?, settings, roots })
+    pub(crate) fn new(
+        settings: Connector,
+        roots: Arc<SystemRoots>,
+        probe: Option<Arc<Probe>>,
+    ) -> Result<Self, Error> {
+        Ok(Self {
+            tls: settings.tls.connector(&roots, probe)?,
+            settings,
+            roots,
+        })
     }
 
     /// The proxy, if it receives whole requests. Otherwise it carries a tunnel.
     pub(crate) fn forwarder(&self, target: &Uri) -> Option<&Proxy> {
-        self.settings.proxy.as_ref().map(|(proxy, _)| proxy).filter(|proxy| !proxy.is_socks() && !is_https(target))
+        self.settings
+            .proxy
+            .as_ref()
+            .map(|(proxy, _)| proxy)
+            .filter(|proxy| !proxy.is_socks() && !is_https(target))
     }
 
     /// Whether a connection may use HTTP/2, and so carry several requests at once.
@@ -63,44 +76,88 @@ impl Dialer {
     }
 
     pub(crate) async fn dial(&self, target: Uri) -> Result<Connection, Error> {
-        within_connect_time(self.connect(target)).await.map_err(|error| match &self.settings.proxy {
-            Some((proxy, _)) => error.about(&format!("through the proxy {}", proxy.host)),
-            None => error,
-        })
+        within_connect_time(self.connect(target))
+            .await
+            .map_err(|error| match &self.settings.proxy {
+                Some((proxy, _)) => error.about(&format!("through the proxy {}", proxy.host)),
+                None => error,
+            })
     }
 
     async fn connect(&self, target: Uri) -> Result<Connection, Error> {
         let is_forwarded = self.forwarder(&target).is_some();
         let stream = match &self.settings.proxy {
             None => tcp(&self.settings.host, self.settings.reach, &target).await?,
-            Some((proxy, trust)) if is_forwarded => connect_to_proxy(proxy, trust, &self.roots).await?,
-            Some((proxy, trust)) => tunnel(connect_to_proxy(proxy, trust, &self.roots).await?, proxy, target.clone()).await?,
+            Some((proxy, trust)) if is_forwarded => {
+                connect_to_proxy(proxy, trust, &self.roots).await?
+            }
+            Some((proxy, trust)) => {
+                tunnel(
+                    connect_to_proxy(proxy, trust, &self.roots).await?,
+                    proxy,
+                    target.clone(),
+                )
+                .await?
+            }
         };
         if !is_https(&target) {
-            return Ok(Connection { stream, is_forwarded, is_http2: false });
+            return Ok(Connection {
+                stream,
+                is_forwarded,
+                is_http2: false,
+            });
         }
-        let name = self.settings.tls.server_name.clone().map_or_else(|| server_name(&self.settings.host), Ok)?;
+        let name = self
+            .settings
+            .tls
+            .server_name
+            .clone()
+            .map_or_else(|| server_name(&self.settings.host), Ok)?;
         let stream = handshake(&self.tls, name, stream).await?;
-        Ok(Connection { is_http2: stream.get_ref().1.alpn_protocol() == Some(HTTP2), stream: Box::new(stream), is_forwarded })
+        Ok(Connection {
+            is_http2: stream.get_ref().1.alpn_protocol() == Some(HTTP2),
+            stream: Box::new(stream),
+            is_forwarded,
+        })
     }
 }
 
 /// Opens a TCP connection without a proxy or TLS.
 pub(crate) async fn direct(host: &Host, reach: Reach) -> Result<Stream, Error> {
-    let target = format!("tcp://{host}").parse().map_err(|_| ErrorCode::Invalid.because("the host is malformed"))?;
+    let target = format!("tcp://{host}")
+        .parse()
+        .map_err(|_| ErrorCode::Invalid.because("the host is malformed"))?;
     within_connect_time(tcp(host, reach, &target)).await
 }
 
 /// Starts TLS on an open connection. Also returns the server's certificates.
-pub(crate) async fn upgrade(stream: Stream, host: &Host, tls: &Settings, roots: &Arc<SystemRoots>) -> Result<(Stream, Vec<Vec<u8>>), Error> {
+pub(crate) async fn upgrade(
+    stream: Stream,
+    host: &Host,
+    tls: &Settings,
+    roots: &Arc<SystemRoots>,
+) -> Result<(Stream, Vec<Vec<u8>>), Error> {
     let stream = handshake(&tls.connector(roots, None)?, server_name(host)?, stream).await?;
-    let certificates = stream.get_ref().1.peer_certificates().unwrap_or_default().iter().map(|certificate| certificate.to_vec()).collect();
+    let certificates = stream
+        .get_ref()
+        .1
+        .peer_certificates()
+        .unwrap_or_default()
+        .iter()
+        .map(|certificate| certificate.to_vec())
+        .collect();
     Ok((Box::new(stream), certificates))
 }
 
-async fn within_connect_time<T>(connecting: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
-    let late = |_| Err(ErrorCode::Connect.because(format!("cannot connect: timed out after {CONNECT_TIME:?}")));
-    tokio::time::timeout(CONNECT_TIME, connecting).await.unwrap_or_else(late)
+async fn within_connect_time<T>(
+    connecting: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Error> {
+    let late = |_| {
+        Err(ErrorCode::Connect.because(format!("cannot connect: timed out after {CONNECT_TIME:?}")))
+    };
+    tokio::time::timeout(CONNECT_TIME, connecting)
+        .await
+        .unwrap_or_else(late)
 }
 
 fn is_https(uri: &Uri) -> bool {
@@ -109,7 +166,9 @@ fn is_https(uri: &Uri) -> bool {
 
 async fn tcp(host: &Host, reach: Reach, target: &Uri) -> Result<Stream, Error> {
     let host = host.clone();
-    let mut connector = HttpConnector::new_with_resolver(service_fn(move |name| address::resolve(name, host.clone(), reach)));
+    let mut connector = HttpConnector::new_with_resolver(service_fn(move |name| {
+        address::resolve(name, host.clone(), reach)
+    }));
     connector.enforce_http(false);
     connector.set_nodelay(true);
     connector.set_keepalive(Some(TCP_KEEPALIVE));
@@ -119,45 +178,95 @@ async fn tcp(host: &Host, reach: Reach, target: &Uri) -> Result<Stream, Error> {
     connector.set_tcp_user_timeout(Some(TCP_KEEPALIVE * TCP_PROBES));
     // This time is split among the addresses of a name, so that a dead one cannot use it all.
     connector.set_connect_timeout(Some(CONNECT_TIME));
-    Ok(Box::new(connector.oneshot(target.clone()).await.map_err(Error::connecting)?.into_inner()))
+    Ok(Box::new(
+        connector
+            .oneshot(target.clone())
+            .await
+            .map_err(Error::connecting)?
+            .into_inner(),
+    ))
 }
 
-async fn connect_to_proxy(proxy: &Proxy, trust: &Trust, roots: &Arc<SystemRoots>) -> Result<Stream, Error> {
+async fn connect_to_proxy(
+    proxy: &Proxy,
+    trust: &Trust,
+    roots: &Arc<SystemRoots>,
+) -> Result<Stream, Error> {
     let stream = tcp(&proxy.host, Reach::Private, &proxy.uri).await?;
     if !is_https(&proxy.uri) {
         return Ok(stream);
     }
-    let anonymous = Settings { trust: trust.clone(), identity: None, server_name: None, protocols: &[HTTP1] };
-    Ok(Box::new(handshake(&anonymous.connector(roots, None)?, server_name(&proxy.host)?, stream).await?))
+    let anonymous = Settings {
+        trust: trust.clone(),
+        identity: None,
+        server_name: None,
+        protocols: &[HTTP1],
+    };
+    Ok(Box::new(
+        handshake(
+            &anonymous.connector(roots, None)?,
+            server_name(&proxy.host)?,
+            stream,
+        )
+        .await?,
+    ))
 }
 
-/// Opens a tunnel through a proxy. The proxy resolves the target's name, even with SOCKS, as it does for kubectl.
+/// Opens a tunnel through a proxy. The proxy resolves the target's name, even with SOCKS, as it
+/// does for kubectl.
 fn tunnel(stream: Stream, proxy: &Proxy, target: Uri) -> BoxFuture<'static, Result<Stream, Error>> {
     let mut stream = Some(TokioIo::new(stream));
-    let connected = service_fn(move |_| std::future::ready(stream.take().ok_or(io::Error::from(io::ErrorKind::NotConnected))));
+    let connected = service_fn(move |_| {
+        std::future::ready(
+            stream
+                .take()
+                .ok_or(io::Error::from(io::ErrorKind::NotConnected)),
+        )
+    });
     if proxy.is_socks() {
         let mut socks = SocksV5::new(proxy.uri.clone(), connected);
         if let Some((user, password)) = proxy.login() {
             socks = socks.with_auth(user, password);
         }
-        socks.oneshot(target).map_ok(TokioIo::into_inner).map_err(no_tunnel).boxed()
+        socks
+            .oneshot(target)
+            .map_ok(TokioIo::into_inner)
+            .map_err(no_tunnel)
+            .boxed()
     } else {
         let mut headers = HeaderMap::from_iter([(USER_AGENT, DEFAULT_USER_AGENT)]);
-        headers.extend(proxy.authorization().map(|login| (PROXY_AUTHORIZATION, login)));
-        Tunnel::new(proxy.uri.clone(), connected).with_headers(headers).oneshot(target).map_ok(TokioIo::into_inner).map_err(no_tunnel).boxed()
+        headers.extend(
+            proxy
+                .authorization()
+                .map(|login| (PROXY_AUTHORIZATION, login)),
+        );
+        Tunnel::new(proxy.uri.clone(), connected)
+            .with_headers(headers)
+            .oneshot(target)
+            .map_ok(TokioIo::into_inner)
+            .map_err(no_tunnel)
+            .boxed()
     }
 }
 
 fn no_tunnel(error: impl std::error::Error + 'static) -> Error {
     let Error { code, message } = Error::connecting(error);
-    code.because(format!("{message}; check the proxy's login, and that it allows and reaches this host"))
+    code.because(format!(
+        "{message}; check the proxy's login, and that it allows and reaches this host"
+    ))
 }
 
-async fn handshake(tls: &TlsConnector, name: ServerName<'static>, stream: Stream) -> Result<TlsStream<Stream>, Error> {
+async fn handshake(
+    tls: &TlsConnector,
+    name: ServerName<'static>,
+    stream: Stream,
+) -> Result<TlsStream<Stream>, Error> {
     tls.connect(name, stream).await.map_err(Error::connecting)
 }
 
 fn server_name(host: &Host) -> Result<ServerName<'static>, Error> {
     let name = host.name().trim_matches(['[', ']']);
-    name.to_owned().try_into().map_err(|_| ErrorCode::Invalid.because(format!("{name} is not a valid name for a certificate")))
+    name.to_owned().try_into().map_err(|_| {
+        ErrorCode::Invalid.because(format!("{name} is not a valid name for a certificate"))
+    })
 }

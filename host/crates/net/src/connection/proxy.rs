@@ -1,4 +1,5 @@
-//! Proxies. A proxy resolves names itself, so the addresses behind it cannot be checked. The operator approves the proxy instead.
+//! Proxies. A proxy resolves names itself, so the addresses behind it cannot be checked. The
+//! operator approves the proxy instead.
 
 use std::fmt;
 
@@ -27,32 +28,64 @@ impl Proxy {
     /// Errors do not quote the URL, because it may contain a password.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let malformed = "it is not an http, https or socks5 URL";
-        let url = if text.contains("://") { Url::parse(text) } else { Url::parse(&format!("http://{text}")) };
-        let url = url.ok().filter(|url| matches!(url.scheme(), "http" | "https" | "socks5" | "socks5h")).ok_or(malformed)?;
-        let (name, port) = (url.host_str().unwrap_or_default().trim_end_matches('.'), url.port_or_known_default().unwrap_or(SOCKS_PORT));
-        let host = format!("{name}:{port}").parse().ok().filter(|host: &Host| !host.is_wildcard()).ok_or(malformed)?;
-        host.address().map_or(Ok(()), |address| host.check_address(address, true)).map_err(|denial| denial.to_string())?;
-        let uri = format!("{}://{host}", url.scheme()).parse().map_err(|_| malformed)?;
+        let url = if text.contains("://") {
+            Url::parse(text)
+        } else {
+            Url::parse(&format!("http://{text}"))
+        };
+        let url = url
+            .ok()
+            .filter(|url| matches!(url.scheme(), "http" | "https" | "socks5" | "socks5h"))
+            .ok_or(malformed)?;
+        let (name, port) = (
+            url.host_str().unwrap_or_default().trim_end_matches('.'),
+            url.port_or_known_default().unwrap_or(SOCKS_PORT),
+        );
+        let host = format!("{name}:{port}")
+            .parse()
+            .ok()
+            .filter(|host: &Host| !host.is_wildcard())
+            .ok_or(malformed)?;
+        host.address()
+            .map_or(Ok(()), |address| host.check_address(address, true))
+            .map_err(|denial| denial.to_string())?;
+        let uri = format!("{}://{host}", url.scheme())
+            .parse()
+            .map_err(|_| malformed)?;
         Ok(Self { url, uri, host })
     }
 
     /// The URL without the user name and password.
     pub(crate) fn origin(&self) -> String {
-        format!("{}://{}", self.url.scheme(), &self.url[url::Position::BeforeHost..url::Position::AfterPort])
+        format!(
+            "{}://{}",
+            self.url.scheme(),
+            &self.url[url::Position::BeforeHost..url::Position::AfterPort]
+        )
     }
 
     /// Parses a proxy that a component has chosen, and checks that it is approved.
     pub(crate) fn chosen(text: &str, grants: &Grants) -> Result<Self, Error> {
-        let proxy = Self::parse(text).map_err(|reason| ErrorCode::Invalid.because(format!("cannot use the proxy: {reason}")))?;
+        let proxy = Self::parse(text).map_err(|reason| {
+            ErrorCode::Invalid.because(format!("cannot use the proxy: {reason}"))
+        })?;
         if !proxy.is_approved(grants) {
-            let (host, allow) = (&proxy.host, Capability::Proxy(proxy.host.clone()).allow_text());
-            return Err(ErrorCode::Denied.because(format!("the proxy {host} is not approved; add {allow} and run pravo init")));
+            let (host, allow) = (
+                &proxy.host,
+                Capability::Proxy(proxy.host.clone()).allow_text(),
+            );
+            return Err(ErrorCode::Denied.because(format!(
+                "the proxy {host} is not approved; add {allow} and run pravo init"
+            )));
         }
         Ok(proxy)
     }
 
     fn is_approved(&self, grants: &Grants) -> bool {
-        grants.proxies.iter().any(|approved| approved.includes(&self.host))
+        grants
+            .proxies
+            .iter()
+            .any(|approved| approved.includes(&self.host))
     }
 
     pub(crate) fn is_socks(&self) -> bool {
@@ -63,12 +96,14 @@ impl Proxy {
     pub(crate) fn login(&self) -> Option<(String, String)> {
         let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
         let (user, password) = (self.url.username(), self.url.password());
-        (!user.is_empty() || password.is_some()).then(|| (decoded(user), decoded(password.unwrap_or_default())))
+        (!user.is_empty() || password.is_some())
+            .then(|| (decoded(user), decoded(password.unwrap_or_default())))
     }
 
     /// The login, encoded for basic authentication.
     pub(crate) fn token(&self) -> Option<String> {
-        self.login().map(|(user, password)| basic_token(&user, &password))
+        self.login()
+            .map(|(user, password)| basic_token(&user, &password))
     }
 
     /// The value of `Proxy-Authorization`.
@@ -95,40 +130,85 @@ impl fmt::Debug for Proxies {
 impl Proxies {
     /// Reads `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY`. Lowercase names work too.
     pub fn new(environment: &Environment) -> Self {
-        let value =
-            |name: &str| [name, &name.to_lowercase()].into_iter().filter_map(|name| environment.text(name)).find(|value| !value.trim().is_empty());
-        let proxy = |name| value(name).map(|text| Proxy::parse(text.trim()).map_err(|reason| format!("cannot use the proxy in {name}: {reason}")));
-        let [http, https] = ["HTTP_PROXY", "HTTPS_PROXY"].map(|name| proxy(name).or_else(|| proxy("ALL_PROXY")));
-        Self { http, https, exceptions: value("NO_PROXY").unwrap_or_default().to_owned() }
+        let value = |name: &str| {
+            [name, &name.to_lowercase()]
+                .into_iter()
+                .filter_map(|name| environment.text(name))
+                .find(|value| !value.trim().is_empty())
+        };
+        let proxy = |name| {
+            value(name).map(|text| {
+                Proxy::parse(text.trim())
+                    .map_err(|reason| format!("cannot use the proxy in {name}: {reason}"))
+            })
+        };
+        let [http, https] =
+            ["HTTP_PROXY", "HTTPS_PROXY"].map(|name| proxy(name).or_else(|| proxy("ALL_PROXY")));
+        Self {
+            http,
+            https,
+            exceptions: value("NO_PROXY").unwrap_or_default().to_owned(),
+        }
     }
 
     /// The proxies that requests to a host would go through.
     pub fn before(&self, host: &Host) -> Vec<Host> {
-        ["https", "http"].into_iter().filter_map(|scheme| Some(self.find(scheme, host)?.ok()?.host)).collect()
+        ["https", "http"]
+            .into_iter()
+            .filter_map(|scheme| Some(self.find(scheme, host)?.ok()?.host))
+            .collect()
     }
 
     fn find(&self, scheme: &str, host: &Host) -> Option<Result<Proxy, String>> {
-        let (proxy, port) = if scheme == "https" { (&self.https, 443) } else { (&self.http, 80) };
-        let is_local = host.name() == "localhost" || host.address().is_some_and(|address| address.is_loopback() || address.is_unspecified());
-        proxy.clone().filter(|_| !is_local && !self.is_exception(host.name(), host.port().unwrap_or(port)))
+        let (proxy, port) = if scheme == "https" {
+            (&self.https, 443)
+        } else {
+            (&self.http, 80)
+        };
+        let is_local = host.name() == "localhost"
+            || host
+                .address()
+                .is_some_and(|address| address.is_loopback() || address.is_unspecified());
+        proxy
+            .clone()
+            .filter(|_| !is_local && !self.is_exception(host.name(), host.port().unwrap_or(port)))
     }
 
-    /// The matcher handles domains, addresses and networks. Ports and `*.domain` are interpreted as in Go.
+    /// The matcher handles domains, addresses and networks. Ports and `*.domain` are interpreted as
+    /// in Go.
     fn is_exception(&self, name: &str, port: u16) -> bool {
         let port = format!(":{port}");
         let entries = self.exceptions.split([',', ' ']).map(|entry| match entry {
             "*" => "*,0.0.0.0/0,::/0",
-            _ => entry.strip_suffix(&port).unwrap_or(entry).trim_matches(['*', '[', ']']),
+            _ => entry
+                .strip_suffix(&port)
+                .unwrap_or(entry)
+                .trim_matches(['*', '[', ']']),
         });
-        let matcher = Matcher::builder().all("proxy.invalid").no(entries.collect::<Vec<_>>().join(",")).build();
-        format!("http://{}", name.replace('*', "any")).parse().is_ok_and(|uri| matcher.intercept(&uri).is_none())
+        let matcher = Matcher::builder()
+            .all("proxy.invalid")
+            .no(entries.collect::<Vec<_>>().join(","))
+            .build();
+        format!("http://{}", name.replace('*', "any"))
+            .parse()
+            .is_ok_and(|uri| matcher.intercept(&uri).is_none())
     }
 
     /// The proxy for a host. Fails if it is not approved.
-    pub(crate) fn approved(&self, scheme: &str, host: &Host, grants: &Grants) -> Result<Option<Proxy>, Error> {
-        match self.find(scheme, host).transpose().map_err(|reason| ErrorCode::Invalid.because(reason))? {
+    pub(crate) fn approved(
+        &self,
+        scheme: &str,
+        host: &Host,
+        grants: &Grants,
+    ) -> Result<Option<Proxy>, Error> {
+        match self
+            .find(scheme, host)
+            .transpose()
+            .map_err(|reason| ErrorCode::Invalid.because(reason))?
+        {
             Some(proxy) if !proxy.is_approved(grants) => Err(ErrorCode::Denied.because(format!(
-                "the environment's proxy {} is not approved; run pravo init (if $allow lists proxies, add it there first), or add {} to NO_PROXY",
+                "the environment's proxy {} is not approved; run pravo init (if $allow lists \
+                 proxies, add it there first), or add {} to NO_PROXY",
                 proxy.host,
                 host.name()
             ))),
@@ -143,29 +223,61 @@ mod tests {
 
     fn found(variables: &[(&str, &str)], host: &str) -> Option<Result<String, String>> {
         let proxies = Proxies::new(&variables.iter().copied().collect());
-        Some(proxies.find("https", &host.parse().unwrap())?.map(|proxy| proxy.host.to_string()))
+        Some(
+            proxies
+                .find("https", &host.parse().unwrap())?
+                .map(|proxy| proxy.host.to_string()),
+        )
     }
 
     #[test]
     fn exceptions_are_read_as_other_tools_read_them() {
-        let is_direct = |exceptions, host| found(&[("https_proxy", "p:1"), ("no_proxy", exceptions)], host).is_none();
-        for exceptions in ["a.example", "x, .EXAMPLE", "*.example", "x example", "a.example:443", "*"] {
+        let is_direct = |exceptions, host| {
+            found(&[("https_proxy", "p:1"), ("no_proxy", exceptions)], host).is_none()
+        };
+        for exceptions in [
+            "a.example",
+            "x, .EXAMPLE",
+            "*.example",
+            "x example",
+            "a.example:443",
+            "*",
+        ] {
             assert!(is_direct(exceptions, "a.example"), "{exceptions}");
         }
         for exceptions in ["", "ample", "a.example:80", "b.a.example", "10.0.0.0/8"] {
             assert!(!is_direct(exceptions, "a.example"), "{exceptions}");
         }
-        for (exceptions, host) in [("10.0.0.0/8", "10.1.1.1"), ("*", "10.1.1.1"), ("[fc00::1]:1", "[fc00::1]:1"), ("", "localhost"), ("", "[::1]")] {
+        for (exceptions, host) in [
+            ("10.0.0.0/8", "10.1.1.1"),
+            ("*", "10.1.1.1"),
+            ("[fc00::1]:1", "[fc00::1]:1"),
+            ("", "localhost"),
+            ("", "[::1]"),
+        ] {
             assert!(is_direct(exceptions, host), "{exceptions} {host}");
         }
     }
 
     #[test]
     fn a_proxy_that_cannot_be_used_is_not_passed_over() {
-        assert_eq!(found(&[("HTTPS_PROXY", ""), ("HTTP_PROXY", "x"), ("all_proxy", "socks5://me:a@b@p")], "a"), Some(Ok("p:1080".to_owned())));
+        assert_eq!(
+            found(
+                &[
+                    ("HTTPS_PROXY", ""),
+                    ("HTTP_PROXY", "x"),
+                    ("all_proxy", "socks5://me:a@b@p")
+                ],
+                "a"
+            ),
+            Some(Ok("p:1080".to_owned()))
+        );
         for text in ["ftp://me:word@p", "http://me:word@p:x", "169.254.0.1:3128"] {
             let error = found(&[("HTTPS_PROXY", text)], "a").unwrap().unwrap_err();
-            assert!(error.contains("HTTPS_PROXY") && !error.contains("word"), "{error}");
+            assert!(
+                error.contains("HTTPS_PROXY") && !error.contains("word"),
+                "{error}"
+            );
         }
     }
 }

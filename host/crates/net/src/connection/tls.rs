@@ -10,7 +10,10 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, InconsistentKeys, RootCertStore, SignatureScheme};
+use rustls::{
+    CertificateError, ClientConfig, DigitallySignedStruct, InconsistentKeys, RootCertStore,
+    SignatureScheme,
+};
 use tokio_rustls::TlsConnector;
 
 use crate::error::{Error, ErrorCode};
@@ -18,7 +21,8 @@ use crate::error::{Error, ErrorCode};
 pub(crate) const HTTP1: &[u8] = b"http/1.1";
 pub(crate) const HTTP2: &[u8] = b"h2";
 
-pub(crate) static CRYPTO: LazyLock<Arc<CryptoProvider>> = LazyLock::new(|| Arc::new(crypto::aws_lc_rs::default_provider()));
+pub(crate) static CRYPTO: LazyLock<Arc<CryptoProvider>> =
+    LazyLock::new(|| Arc::new(crypto::aws_lc_rs::default_provider()));
 
 /// The certificate authorities of the system. They are loaded when a connection first needs them.
 #[derive(Debug)]
@@ -29,7 +33,10 @@ pub(crate) struct SystemRoots {
 
 impl SystemRoots {
     pub(crate) fn new(environment: &Environment) -> Self {
-        Self { environment: environment.clone(), loaded: OnceLock::new() }
+        Self {
+            environment: environment.clone(),
+            loaded: OnceLock::new(),
+        }
     }
 
     fn get(&self) -> &RootCertStore {
@@ -52,7 +59,11 @@ pub(crate) enum Trust {
 
 impl Trust {
     pub(crate) fn with_system(self) -> Self {
-        if let Self::Only(pem) = self { Self::SystemAnd(pem) } else { self }
+        if let Self::Only(pem) = self {
+            Self::SystemAnd(pem)
+        } else {
+            self
+        }
     }
 }
 
@@ -67,13 +78,15 @@ pub struct Identity {
 pub(crate) struct Settings {
     pub(crate) trust: Trust,
     pub(crate) identity: Option<Identity>,
-    /// The name that is sent with SNI and that the certificate must match, if it differs from the URL's.
+    /// The name that is sent with SNI and that the certificate must match, if it differs from the
+    /// URL's.
     pub(crate) server_name: Option<ServerName<'static>>,
     /// The protocols that are offered with ALPN.
     pub(crate) protocols: &'static [&'static [u8]],
 }
 
-/// Captures the server's certificate chain, and aborts the handshake once the server's signature has been accepted.
+/// Captures the server's certificate chain, and aborts the handshake once the server's signature
+/// has been accepted.
 #[derive(Debug, Default)]
 pub(crate) struct Probe {
     presented: OnceLock<Vec<Vec<u8>>>,
@@ -87,13 +100,24 @@ impl Probe {
 }
 
 impl Settings {
-    pub(crate) fn connector(&self, roots: &Arc<SystemRoots>, probe: Option<Arc<Probe>>) -> Result<TlsConnector, Error> {
-        let verifier = Verifier { authorities: Authorities::new(&self.trust, roots)?, probe };
-        let builder = ClientConfig::builder_with_provider(CRYPTO.clone()).with_safe_default_protocol_versions();
-        let builder =
-            builder.map_err(|error| ErrorCode::Tls.because(error.to_string()))?.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
+    pub(crate) fn connector(
+        &self,
+        roots: &Arc<SystemRoots>,
+        probe: Option<Arc<Probe>>,
+    ) -> Result<TlsConnector, Error> {
+        let verifier = Verifier {
+            authorities: Authorities::new(&self.trust, roots)?,
+            probe,
+        };
+        let builder = ClientConfig::builder_with_provider(CRYPTO.clone())
+            .with_safe_default_protocol_versions();
+        let builder = builder
+            .map_err(|error| ErrorCode::Tls.because(error.to_string()))?
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(verifier));
         let mut config = match &self.identity {
-            Some(identity) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity.certified()?))),
+            Some(identity) => builder
+                .with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity.certified()?))),
             None => builder.with_no_client_auth(),
         };
         config.alpn_protocols = self.protocols.iter().map(|name| name.to_vec()).collect();
@@ -104,26 +128,44 @@ impl Settings {
 impl Identity {
     /// Takes both in PEM. They are parsed when a connection is opened.
     pub fn new(certificate: &str, key: &str) -> Self {
-        Self { certificate: certificate.into(), key: key.into() }
+        Self {
+            certificate: certificate.into(),
+            key: key.into(),
+        }
     }
 
     fn certified(&self) -> Result<CertifiedKey, Error> {
-        let key = private_key(&self.key).and_then(|key| CRYPTO.key_provider.load_private_key(key).ok());
-        let key = key.ok_or_else(|| ErrorCode::Invalid.because("the client key is not an unencrypted RSA, ECDSA or Ed25519 key in PEM"))?;
-        let certified = CertifiedKey::new(certificates(&self.certificate, "client certificate")?, key);
-        // Other problems are left to the server. Many servers accept X.509 version 1, which rustls cannot parse.
+        let key =
+            private_key(&self.key).and_then(|key| CRYPTO.key_provider.load_private_key(key).ok());
+        let key = key.ok_or_else(|| {
+            ErrorCode::Invalid
+                .because("the client key is not an unencrypted RSA, ECDSA or Ed25519 key in PEM")
+        })?;
+        let certified =
+            CertifiedKey::new(certificates(&self.certificate, "client certificate")?, key);
+        // Other problems are left to the server. Many servers accept X.509 version 1, which rustls
+        // cannot parse.
         if certified.keys_match() == Err(InconsistentKeys::KeyMismatch.into()) {
-            return Err(ErrorCode::Invalid.because("the client certificate and key do not match: private key does not match public key"));
+            return Err(ErrorCode::Invalid.because(
+                "the client certificate and key do not match: private key does not match public \
+                 key",
+            ));
         }
         Ok(certified)
     }
 }
 
-/// Repairs PEM that comes from YAML, variables or concatenated files. It may be indented, have a literal `\n` for line breaks, or lack the
-/// line break between two blocks.
+/// Repairs PEM that comes from YAML, variables or concatenated files. It may be indented, have a
+/// literal `\n` for line breaks, or lack the line break between two blocks.
 fn tidy(pem: &str) -> Vec<u8> {
-    let pem = pem.replace("\\n", "\n").replace("-----BEGIN", "\n-----BEGIN");
-    pem.split(['\r', '\n']).map(str::trim).collect::<Vec<_>>().join("\n").into_bytes()
+    let pem = pem
+        .replace("\\n", "\n")
+        .replace("-----BEGIN", "\n-----BEGIN");
+    pem.split(['\r', '\n'])
+        .map(str::trim)
+        .collect::<Vec<_>>()
+        .join("\n")
+        .into_bytes()
 }
 
 pub(crate) fn private_key(pem: &str) -> Option<PrivateKeyDer<'static>> {
@@ -131,8 +173,13 @@ pub(crate) fn private_key(pem: &str) -> Option<PrivateKeyDer<'static>> {
 }
 
 pub(crate) fn certificates(pem: &str, what: &str) -> Result<Vec<CertificateDer<'static>>, Error> {
-    let found = CertificateDer::pem_slice_iter(&tidy(pem)).collect::<Result<Vec<_>, _>>().ok().filter(|found| !found.is_empty());
-    found.ok_or_else(|| ErrorCode::Invalid.because(format!("the {what} is not a certificate in PEM")))
+    let found = CertificateDer::pem_slice_iter(&tidy(pem))
+        .collect::<Result<Vec<_>, _>>()
+        .ok()
+        .filter(|found| !found.is_empty());
+    found.ok_or_else(|| {
+        ErrorCode::Invalid.because(format!("the {what} is not a certificate in PEM"))
+    })
 }
 
 /// A [`Trust`], parsed.
@@ -152,7 +199,12 @@ impl Authorities {
         };
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(certificates.iter().cloned());
-        Ok(Self { trust: trust.clone(), certificates, roots, system: system.clone() })
+        Ok(Self {
+            trust: trust.clone(),
+            certificates,
+            roots,
+            system: system.clone(),
+        })
     }
 
     fn verify(
@@ -166,21 +218,46 @@ impl Authorities {
             return Ok(ServerCertVerified::assertion());
         }
         let parsed = ParsedCertificate::try_from(leaf)?;
-        let signed_by = |roots| verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, CRYPTO.signature_verification_algorithms.all);
-        // webpki checks dates first. `Other` usually means that the server's certificate is marked as a CA, which is what `openssl req
-        // -x509` does.
+        let signed_by = |roots| {
+            verify_server_cert_signed_by_trust_anchor(
+                &parsed,
+                roots,
+                chain,
+                now,
+                CRYPTO.signature_verification_algorithms.all,
+            )
+        };
+        // webpki checks dates first. `Other` usually means that the server's certificate is marked
+        // as a CA, which is what `openssl req -x509` does.
         let lacks_issuer = |error: &rustls::Error| {
             matches!(
                 error,
-                rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature | CertificateError::Other(_))
+                rustls::Error::InvalidCertificate(
+                    CertificateError::UnknownIssuer
+                        | CertificateError::BadSignature
+                        | CertificateError::Other(_)
+                )
             )
         };
         let outcome = match signed_by(&self.roots) {
-            Err(error) if lacks_issuer(&error) && self.certificates.iter().any(|pinned| pinned == leaf) => Ok(()),
-            Err(error) if lacks_issuer(&error) && !matches!(self.trust, Trust::Only(_)) => signed_by(self.system.get()),
+            Err(error)
+                if lacks_issuer(&error)
+                    && self.certificates.iter().any(|pinned| pinned == leaf) =>
+            {
+                Ok(())
+            }
+            Err(error) if lacks_issuer(&error) && !matches!(self.trust, Trust::Only(_)) => {
+                signed_by(self.system.get())
+            }
             outcome => outcome,
         };
-        outcome.map_err(|error| if lacks_issuer(&error) { CertificateError::UnknownIssuer.into() } else { error })?;
+        outcome.map_err(|error| {
+            if lacks_issuer(&error) {
+                CertificateError::UnknownIssuer.into()
+            } else {
+                error
+            }
+        })?;
         verify_server_name(&parsed, name)?;
         Ok(ServerCertVerified::assertion())
     }
@@ -196,10 +273,16 @@ type Signed = Result<HandshakeSignatureValid, rustls::Error>;
 
 impl Verifier {
     fn verified(&self, signed: Signed) -> Signed {
-        // If any certificate is accepted, a signature proves nothing. Besides, signatures cannot be checked for X.509 version 1 or short
-        // keys.
-        let valid = if self.authorities.trust == Trust::Unverified { HandshakeSignatureValid::assertion() } else { signed? };
-        let Some(probe) = &self.probe else { return Ok(valid) };
+        // If any certificate is accepted, a signature proves nothing. Besides, signatures cannot be
+        // checked for X.509 version 1 or short keys.
+        let valid = if self.authorities.trust == Trust::Unverified {
+            HandshakeSignatureValid::assertion()
+        } else {
+            signed?
+        };
+        let Some(probe) = &self.probe else {
+            return Ok(valid);
+        };
         probe.verified.get_or_init(|| ());
         Err(CertificateError::ApplicationVerificationFailure.into())
     }
@@ -215,17 +298,42 @@ impl ServerCertVerifier for Verifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
         if let Some(probe) = &self.probe {
-            probe.presented.get_or_init(|| std::iter::once(leaf).chain(chain).map(|certificate| certificate.to_vec()).collect());
+            probe.presented.get_or_init(|| {
+                std::iter::once(leaf)
+                    .chain(chain)
+                    .map(|certificate| certificate.to_vec())
+                    .collect()
+            });
         }
         self.authorities.verify(leaf, chain, name, now)
     }
 
-    fn verify_tls12_signature(&self, message: &[u8], leaf: &CertificateDer<'_>, signature: &DigitallySignedStruct) -> Signed {
-        self.verified(crypto::verify_tls12_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms))
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        leaf: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Signed {
+        self.verified(crypto::verify_tls12_signature(
+            message,
+            leaf,
+            signature,
+            &CRYPTO.signature_verification_algorithms,
+        ))
     }
 
-    fn verify_tls13_signature(&self, message: &[u8], leaf: &CertificateDer<'_>, signature: &DigitallySignedStruct) -> Signed {
-        self.verified(crypto::verify_tls13_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms))
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        leaf: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Signed {
+        self.verified(crypto::verify_tls13_signature(
+            message,
+            leaf,
+            signature,
+            &CRYPTO.signature_verification_algorithms,
+        ))
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

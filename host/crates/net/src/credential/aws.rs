@@ -20,9 +20,24 @@ use crate::login::{self, LoginError, MAX_SECRET, Refusal};
 /// AWS rejects expired keys with 400 or 403, which does not renew them, and the clocks may differ.
 const RENEWAL_MARGIN: Duration = Duration::from_secs(240);
 
-pub(super) async fn add_to(login: &AwsLogin, resolved: &mut Resolved, grant: &Host, tls: &TlsOptions, context: Context<'_>) -> Result<(), Error> {
-    let issued = login.fetch(&Gateway { grant, tls, context }).await.map_err(|failure| ErrorCode::Credential.because(explain(&failure)))?;
-    let margin = |end: SystemTime| RENEWAL_MARGIN.min(end.duration_since(SystemTime::now()).unwrap_or_default() / 2);
+pub(super) async fn add_to(
+    login: &AwsLogin,
+    resolved: &mut Resolved,
+    grant: &Host,
+    tls: &TlsOptions,
+    context: Context<'_>,
+) -> Result<(), Error> {
+    let issued = login
+        .fetch(&Gateway {
+            grant,
+            tls,
+            context,
+        })
+        .await
+        .map_err(|failure| ErrorCode::Credential.because(explain(&failure)))?;
+    let margin = |end: SystemTime| {
+        RENEWAL_MARGIN.min(end.duration_since(SystemTime::now()).unwrap_or_default() / 2)
+    };
     resolved.expire(issued.expiry.map(|end| end - margin(end)));
     resolved.sign_with(issued.keys);
     Ok(())
@@ -30,9 +45,16 @@ pub(super) async fn add_to(login: &AwsLogin, resolved: &mut Resolved, grant: &Ho
 
 fn explain(failure: &Failure) -> String {
     match failure {
-        Failure::Step { what, cause: cause @ LoginError::Refused(_), help } => format!("cannot log in to AWS: {what}: {cause}. {help}"),
+        Failure::Step {
+            what,
+            cause: cause @ LoginError::Refused(_),
+            help,
+        } => format!("cannot log in to AWS: {what}: {cause}. {help}"),
         Failure::Step { what, cause, .. } => format!("cannot log in to AWS: {what}: {cause}"),
-        Failure::Instance(cause) => format!("no credentials for AWS were found, and no metadata service provided any ({cause}). {}", Failure::LOG_IN),
+        Failure::Instance(cause) => format!(
+            "no credentials for AWS were found, and no metadata service provided any ({cause}). {}",
+            Failure::LOG_IN
+        ),
         Failure::Unusable { reason, help } => format!("cannot log in to AWS: {reason}. {help}"),
     }
 }
@@ -48,9 +70,16 @@ impl Access for Gateway<'_> {
     fn send(&self, request: Message) -> BoxFuture<'_, Result<Vec<u8>, LoginError>> {
         async move {
             let url = Url::parse(&request.uri().to_string()).ok();
-            let host = url.as_ref().and_then(host_of).ok_or_else(|| "the address of the login service is not a URL".to_owned())?;
-            // Only the operator's variables can name such an address, which is where containers get their keys.
-            if host.address().is_some_and(|address| host.check_address(address, true).is_err()) {
+            let host = url
+                .as_ref()
+                .and_then(host_of)
+                .ok_or_else(|| "the address of the login service is not a URL".to_owned())?;
+            // Only the operator's variables can name such an address, which is where containers get
+            // their keys.
+            if host
+                .address()
+                .is_some_and(|address| host.check_address(address, true).is_err())
+            {
                 return self.send_to_metadata(request).await;
             }
             self.send_to(&host, request).await
@@ -60,18 +89,41 @@ impl Access for Gateway<'_> {
 
     fn send_to_metadata(&self, request: Message) -> BoxFuture<'_, Result<Vec<u8>, LoginError>> {
         async move {
-            let unreachable = |error: &(dyn std::error::Error + 'static)| LoginError::Unreachable(login::root_cause(error));
-            let response = login::metadata_client()?.execute(request.try_into().map_err(LoginError::of)?).await;
-            let (head, body) = http::Response::from(response.map_err(|error| unreachable(&error))?).into_parts();
-            let body = Limited::new(body, MAX_SECRET as usize).collect().await.map_err(|error| unreachable(&*error))?;
+            let unreachable = |error: &(dyn std::error::Error + 'static)| {
+                LoginError::Unreachable(login::root_cause(error))
+            };
+            let response = login::metadata_client()?
+                .execute(request.try_into().map_err(LoginError::of)?)
+                .await;
+            let (head, body) =
+                http::Response::from(response.map_err(|error| unreachable(&error))?).into_parts();
+            let body = Limited::new(body, MAX_SECRET as usize)
+                .collect()
+                .await
+                .map_err(|error| unreachable(&*error))?;
             accepted(head.status, &head.headers, body.to_bytes().into())
         }
         .boxed()
     }
 
-    fn run<'a>(&'a self, program: &'a str, arguments: &'a [String]) -> BoxFuture<'a, Result<Vec<u8>, LoginError>> {
-        let Context { sources, limits, .. } = self.context;
-        async move { Ok(sources.output(sources.command(program, &sources.root).args(arguments), limits).await?.into()) }.boxed()
+    fn run<'a>(
+        &'a self,
+        program: &'a str,
+        arguments: &'a [String],
+    ) -> BoxFuture<'a, Result<Vec<u8>, LoginError>> {
+        let Context {
+            sources, limits, ..
+        } = self.context;
+        async move {
+            Ok(sources
+                .output(
+                    sources.command(program, &sources.root).args(arguments),
+                    limits,
+                )
+                .await?
+                .into())
+        }
+        .boxed()
     }
 }
 
@@ -80,24 +132,48 @@ impl Gateway<'_> {
         let (head, body) = message.into_parts();
         let is_plain = head.uri.scheme_str() == Some("http");
         if is_plain && !host.is_loopback() {
-            return Err(format!("{host} has an http URL, and pravo logs in without TLS only at loopback addresses").into());
+            return Err(format!(
+                "{host} has an http URL, and pravo logs in without TLS only at loopback addresses"
+            )
+            .into());
         }
         let mut request = Request::new(head.method.as_str(), head.uri.to_string());
-        request.headers = head.headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
+        request.headers = head
+            .headers
+            .iter()
+            .map(|(name, value)| (name.to_string(), value.as_bytes().to_vec()))
+            .collect();
         (request.body, request.retry) = (Body::Bytes(body.into()), true);
-        // The operator's variables or an approved setting have chosen the server, and a VPC endpoint has a private address.
+        // The operator's variables or an approved setting have chosen the server, and a VPC
+        // endpoint has a private address.
         let mut terms = self.grant.terms().clone();
         (terms.private, terms.plain_http) = (true, is_plain);
         if terms.authority.is_none() {
             request.tls = self.tls.clone();
         }
-        let response = self.context.tokens.post(&host.with_terms(terms), request).await;
-        let response = response.map_err(|error| LoginError::Unreachable(format!("{host}: {}", error.message)))?;
-        let headers = response.headers.into_iter().filter_map(|(name, value)| Some((name.parse().ok()?, value.try_into().ok()?)));
-        accepted(StatusCode::from_u16(response.status).map_err(LoginError::of)?, &headers.collect(), response.body)
+        let response = self
+            .context
+            .tokens
+            .post(&host.with_terms(terms), request)
+            .await;
+        let response = response
+            .map_err(|error| LoginError::Unreachable(format!("{host}: {}", error.message)))?;
+        let headers = response
+            .headers
+            .into_iter()
+            .filter_map(|(name, value)| Some((name.parse().ok()?, value.try_into().ok()?)));
+        accepted(
+            StatusCode::from_u16(response.status).map_err(LoginError::of)?,
+            &headers.collect(),
+            response.body,
+        )
     }
 }
 
 fn accepted(status: StatusCode, headers: &HeaderMap, body: Vec<u8>) -> Result<Vec<u8>, LoginError> {
-    if status.is_success() { Ok(body) } else { Err(Refusal::new(status, headers, &body).into()) }
+    if status.is_success() {
+        Ok(body)
+    } else {
+        Err(Refusal::new(status, headers, &body).into())
+    }
 }

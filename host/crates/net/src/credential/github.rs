@@ -29,22 +29,51 @@ pub struct GithubApp {
 }
 
 impl GithubApp {
-    pub(super) async fn add_to(&self, resolved: &mut Resolved, grant: &Host, context: Context<'_>) -> Result<(), Error> {
-        let failed = |reason: &str| ErrorCode::Credential.because(format!("cannot get a token for the GitHub App from {}: {reason}", self.token_url));
+    pub(super) async fn add_to(
+        &self,
+        resolved: &mut Resolved,
+        grant: &Host,
+        context: Context<'_>,
+    ) -> Result<(), Error> {
+        let failed = |reason: &str| {
+            ErrorCode::Credential.because(format!(
+                "cannot get a token for the GitHub App from {}: {reason}",
+                self.token_url
+            ))
+        };
         let claims = Map::from_iter([("iss".to_owned(), self.id.as_str().into())]);
-        let jwt = SigningKey::parse(&self.key).and_then(|key| key.sign(claims, SystemTime::now() - DRIFT));
+        let jwt = SigningKey::parse(&self.key)
+            .and_then(|key| key.sign(claims, SystemTime::now() - DRIFT));
         let jwt = jwt.map_err(|reason| failed(&format!("pem_file: {reason}")))?;
         let mut request = Request::new("POST", &self.token_url);
-        let headers = [("authorization", format!("Bearer {jwt}")), ("accept", "application/vnd.github+json".to_owned())];
-        (request.headers, request.retry) = (headers.map(|(name, value)| (name.to_owned(), value.into())).into(), true);
+        let headers = [
+            ("authorization", format!("Bearer {jwt}")),
+            ("accept", "application/vnd.github+json".to_owned()),
+        ];
+        (request.headers, request.retry) = (
+            headers
+                .map(|(name, value)| (name.to_owned(), value.into()))
+                .into(),
+            true,
+        );
         // The grant may be that of the host for uploads.
         let server = self.server.with_terms(grant.terms().clone());
-        let response = context.tokens.post(&server, request).await.map_err(|error| failed(&error.message))?;
+        let response = context
+            .tokens
+            .post(&server, request)
+            .await
+            .map_err(|error| failed(&error.message))?;
         let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         let text = |name| answer.get(name).and_then(Value::as_str);
         let Some(token) = text("token").filter(|_| response.is_success()) else {
-            let reason = text("message").unwrap_or("it gave no reason").replace(&jwt, "***");
-            return Err(failed(&format!("it answered {} without a token: {}", response.status, one_line(&reason, 500))));
+            let reason = text("message")
+                .unwrap_or("it gave no reason")
+                .replace(&jwt, "***");
+            return Err(failed(&format!(
+                "it answered {} without a token: {}",
+                response.status,
+                one_line(&reason, 500)
+            )));
         };
         resolved.expire_at(text("expires_at"));
         resolved.bearer(token)

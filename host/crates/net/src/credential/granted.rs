@@ -39,17 +39,29 @@ impl Context<'_> {
     async fn add(self, credential: &Credential, resolved: &mut Resolved) -> Result<(), Error> {
         match credential {
             Credential::Bearer(token) => resolved.bearer(&self.read(token).await?),
-            Credential::Basic { user, password } => resolved.basic(user, &self.read(password).await?),
-            Credential::Header { name, value } => resolved.secret_header(name, self.read(value).await?.trim()),
+            Credential::Basic { user, password } => {
+                resolved.basic(user, &self.read(password).await?)
+            }
+            Credential::Header { name, value } => {
+                resolved.secret_header(name, self.read(value).await?.trim())
+            }
             Credential::Tls { certificate, key } => {
-                resolved.identity = Some(Identity::new(&self.read(certificate).await?, &self.read(key).await?));
+                resolved.identity = Some(Identity::new(
+                    &self.read(certificate).await?,
+                    &self.read(key).await?,
+                ));
                 Ok(())
             }
             Credential::Aws { keys, .. } => self.add_aws(keys.as_ref(), resolved).await,
         }
     }
 
-    async fn add_extended(self, credential: &ExtendedCredential, grant: &Host, resolved: &mut Resolved) -> Result<(), Error> {
+    async fn add_extended(
+        self,
+        credential: &ExtendedCredential,
+        grant: &Host,
+        resolved: &mut Resolved,
+    ) -> Result<(), Error> {
         let exchange = Exchange::new(self.sources, self.limits);
         match credential {
             ExtendedCredential::Headers(headers) => {
@@ -59,21 +71,41 @@ impl Context<'_> {
                 Ok(())
             }
             ExtendedCredential::Oauth2(oauth) => {
-                exchange.client_credentials(oauth).await?.finish(oauth.token_url.absolute(grant), grant, self.tokens, resolved).await
+                exchange
+                    .client_credentials(oauth)
+                    .await?
+                    .finish(
+                        oauth.token_url.absolute(grant),
+                        grant,
+                        self.tokens,
+                        resolved,
+                    )
+                    .await
             }
             ExtendedCredential::JwtBearer(jwt) => {
                 let url = jwt.token_url.absolute(grant);
-                exchange.jwt_bearer(jwt, &url).await?.finish(url, grant, self.tokens, resolved).await
+                exchange
+                    .jwt_bearer(jwt, &url)
+                    .await?
+                    .finish(url, grant, self.tokens, resolved)
+                    .await
             }
             ExtendedCredential::Aws(access) => self.add_aws(access.keys.as_ref(), resolved).await,
             ExtendedCredential::Provider(_) => match self.login {
                 Some(login) => login.add_to(resolved, grant, self).await,
-                None => Err(ErrorCode::Credential.because("only a Terraform provider behind the gateway has a credential of the kind provider")),
+                None => Err(ErrorCode::Credential.because(
+                    "only a Terraform provider behind the gateway has a credential of the kind \
+                     provider",
+                )),
             },
         }
     }
 
-    async fn add_aws(self, source: Option<&SecretSource>, resolved: &mut Resolved) -> Result<(), Error> {
+    async fn add_aws(
+        self,
+        source: Option<&SecretSource>,
+        resolved: &mut Resolved,
+    ) -> Result<(), Error> {
         let keys = match source {
             Some(source) => Keys::from_json(&self.read(source).await?),
             None => Keys::from_environment(&self.sources.environment),

@@ -13,7 +13,8 @@ use crate::egress::TlsOptions;
 use crate::error::Error;
 use crate::kubeconfig::KubeContext;
 
-/// How a provider would have connected to its service. It applies to the hosts whose grants have the credential `provider`.
+/// How a provider would have connected to its service. It applies to the hosts whose grants have
+/// the credential `provider`.
 #[derive(Clone, Default)]
 pub struct Login {
     /// What authenticates a request.
@@ -43,23 +44,47 @@ pub enum Secret {
 }
 
 impl Login {
-    pub(super) async fn add_to(&self, resolved: &mut Resolved, grant: &Host, context: Context<'_>) -> Result<(), Error> {
-        resolved.identity = resolved.identity.take().or_else(|| self.tls.identity.clone());
+    pub(super) async fn add_to(
+        &self,
+        resolved: &mut Resolved,
+        grant: &Host,
+        context: Context<'_>,
+    ) -> Result<(), Error> {
+        resolved.identity = resolved
+            .identity
+            .take()
+            .or_else(|| self.tls.identity.clone());
         match &self.secret {
             Secret::None => Ok(()),
-            Secret::Headers(headers) => headers.iter().try_for_each(|(name, value)| resolved.secret_header(name, value)),
-            Secret::Bearer(source) => resolved.bearer(&context.sources.read("token", source, context.limits).await?),
-            Secret::Aws(login) => super::aws::add_to(login, resolved, grant, &self.tls, context).await,
+            Secret::Headers(headers) => headers
+                .iter()
+                .try_for_each(|(name, value)| resolved.secret_header(name, value)),
+            Secret::Bearer(source) => resolved.bearer(
+                &context
+                    .sources
+                    .read("token", source, context.limits)
+                    .await?,
+            ),
+            Secret::Aws(login) => {
+                super::aws::add_to(login, resolved, grant, &self.tls, context).await
+            }
             Secret::GithubApp(app) => app.add_to(resolved, grant, context).await,
             Secret::Vault(vault) => vault.add_to(resolved, grant, &self.tls, context).await,
             // As with kubectl, a server without TLS gets no credentials.
             Secret::Cluster(cluster) if cluster.server.scheme() != "https" => Ok(()),
-            Secret::Cluster(cluster) => cluster.login(context.sources, context.limits).await.map(|login| *resolved = login),
+            Secret::Cluster(cluster) => cluster
+                .login(context.sources, context.limits)
+                .await
+                .map(|login| *resolved = login),
         }
     }
 
     pub(crate) fn cluster(&self) -> Option<&KubeContext> {
-        if let Secret::Cluster(cluster) = &self.secret { Some(cluster) } else { None }
+        if let Secret::Cluster(cluster) = &self.secret {
+            Some(cluster)
+        } else {
+            None
+        }
     }
 
     /// Where pravo reads a token, unless that is left to a kubeconfig.

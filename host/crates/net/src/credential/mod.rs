@@ -1,4 +1,5 @@
-//! The operator's credentials. Each is obtained for the first request, and again when it expires or the server rejects it.
+//! The operator's credentials. Each is obtained for the first request, and again when it expires or
+//! the server rejects it.
 //!
 //! No type that holds a secret implements `Debug`.
 
@@ -32,8 +33,8 @@ pub use self::vault::{AuthMethod, VaultLogin, VaultToken};
 use crate::error::Error;
 use crate::kubeconfig::KubeContext;
 
-/// After a source has failed or has been read again because of a rejection, it is not read for this long. Otherwise hundreds of requests
-/// could each start a login.
+/// After a source has failed or has been read again because of a rejection, it is not read for this
+/// long. Otherwise hundreds of requests could each start a login.
 const COOLDOWN: Duration = Duration::from_secs(10);
 
 pub(crate) enum Origin {
@@ -54,25 +55,58 @@ pub(crate) struct Authenticator {
 
 impl Authenticator {
     pub(crate) fn new(origin: Origin) -> Self {
-        Self { origin, last: Mutex::default() }
+        Self {
+            origin,
+            last: Mutex::default(),
+        }
     }
 
     /// Returns a valid credential. `refused` is one that the server has answered with 401.
-    pub(crate) async fn current(&self, refused: Option<&Resolved>, context: Context<'_>) -> Result<Arc<Resolved>, Error> {
+    pub(crate) async fn current(
+        &self,
+        refused: Option<&Resolved>,
+        context: Context<'_>,
+    ) -> Result<Arc<Resolved>, Error> {
         let mut last = self.last.lock().await;
-        let is_good = |credential: &Arc<Resolved>| refused != Some(credential) && credential.renew_at.is_none_or(|time| SystemTime::now() < time);
-        let is_cooling_down = |last: &Obtained| Instant::now() < last.cooldown_ends && (refused.is_some() || last.outcome.is_err());
-        if let Some(last) = last.as_ref().filter(|last| last.outcome.as_ref().is_ok_and(is_good) || is_cooling_down(last)) {
+        let is_good = |credential: &Arc<Resolved>| {
+            refused != Some(credential)
+                && credential
+                    .renew_at
+                    .is_none_or(|time| SystemTime::now() < time)
+        };
+        let is_cooling_down = |last: &Obtained| {
+            Instant::now() < last.cooldown_ends && (refused.is_some() || last.outcome.is_err())
+        };
+        if let Some(last) = last
+            .as_ref()
+            .filter(|last| last.outcome.as_ref().is_ok_and(is_good) || is_cooling_down(last))
+        {
             return last.outcome.clone();
         }
         let mut outcome = match &self.origin {
             Origin::Granted(grants) => context.obtain(grants).await,
             Origin::Cluster(cluster) => cluster.login(context.sources, context.limits).await,
         };
-        if let (Ok(renewed), Some(Obtained { outcome: Ok(earlier), .. })) = (&mut outcome, &*last) {
+        if let (
+            Ok(renewed),
+            Some(Obtained {
+                outcome: Ok(earlier),
+                ..
+            }),
+        ) = (&mut outcome, &*last)
+        {
             renewed.keep_hiding(earlier);
         }
-        let cooldown = if outcome.is_err() || refused.is_some() { COOLDOWN } else { Duration::ZERO };
-        last.insert(Obtained { outcome: outcome.map(Arc::new), cooldown_ends: Instant::now() + cooldown }).outcome.clone()
+        let cooldown = if outcome.is_err() || refused.is_some() {
+            COOLDOWN
+        } else {
+            Duration::ZERO
+        };
+        last.insert(Obtained {
+            outcome: outcome.map(Arc::new),
+            cooldown_ends: Instant::now() + cooldown,
+        })
+        .outcome
+        .clone()
     }
 }

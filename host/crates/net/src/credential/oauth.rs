@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use futures::future::BoxFuture;
-use pravo_model::capability::{ClientAuth, ClientCredentials, Host, JwtBearer, Parameter, SecretSource};
+use pravo_model::capability::{
+    ClientAuth, ClientCredentials, Host, JwtBearer, Parameter, SecretSource,
+};
 use pravo_model::limits::Limits;
 use pravo_model::text::one_line;
 use serde_json::{Map, Value};
@@ -21,7 +23,11 @@ const MAX_TOKEN: usize = 64 << 10;
 
 /// Sends requests to the token endpoints of grants.
 pub(crate) trait TokenClient: Sync {
-    fn post<'a>(&'a self, grant: &'a Host, request: Request) -> BoxFuture<'a, Result<Response, Error>>;
+    fn post<'a>(
+        &'a self,
+        grant: &'a Host,
+        request: Request,
+    ) -> BoxFuture<'a, Result<Response, Error>>;
 }
 
 /// A token request that is being put together.
@@ -36,10 +42,19 @@ pub(super) struct Exchange<'a> {
 
 impl<'a> Exchange<'a> {
     pub(super) fn new(sources: &'a Sources, limits: &'a Limits) -> Self {
-        Self { sources, limits, form: Vec::new(), authorization: None, secrets: Vec::new() }
+        Self {
+            sources,
+            limits,
+            form: Vec::new(),
+            authorization: None,
+            secrets: Vec::new(),
+        }
     }
 
-    pub(super) async fn client_credentials(mut self, grant: &ClientCredentials) -> Result<Self, Error> {
+    pub(super) async fn client_credentials(
+        mut self,
+        grant: &ClientCredentials,
+    ) -> Result<Self, Error> {
         let id = self.value("client ID", &grant.client_id).await?;
         let secret = self.secret("client secret", &grant.client_secret).await?;
         self.field("grant_type", "client_credentials");
@@ -58,12 +73,21 @@ impl<'a> Exchange<'a> {
 
     /// `url` is the token endpoint, which is the default audience.
     pub(super) async fn jwt_bearer(mut self, grant: &JwtBearer, url: &str) -> Result<Self, Error> {
-        let unusable = |reason| ErrorCode::Credential.because(format!("cannot sign a JWT with the key from {}: {reason}", grant.key));
-        let mut key = SigningKey::parse(&self.sources.read("key", &grant.key, self.limits).await?).map_err(unusable)?;
+        let unusable = |reason| {
+            ErrorCode::Credential.because(format!(
+                "cannot sign a JWT with the key from {}: {reason}",
+                grant.key
+            ))
+        };
+        let mut key = SigningKey::parse(&self.sources.read("key", &grant.key, self.limits).await?)
+            .map_err(unusable)?;
         if let Some(id) = &grant.key_id {
             key.id = Some(self.value("key ID", id).await?);
         }
-        let (mut claims, scope) = (Map::from_iter([("aud".to_owned(), url.into())]), grant.scopes.join(" "));
+        let (mut claims, scope) = (
+            Map::from_iter([("aud".to_owned(), url.into())]),
+            grant.scopes.join(" "),
+        );
         for (name, value) in &grant.claims {
             claims.insert(name.clone(), self.value("claim", value).await?.into());
         }
@@ -82,46 +106,99 @@ impl<'a> Exchange<'a> {
     }
 
     /// Asks for the token, and adds it to a credential.
-    pub(super) async fn finish(self, url: String, grant: &Host, client: &dyn TokenClient, credential: &mut Resolved) -> Result<(), Error> {
-        let failed = |reason: &str| ErrorCode::Credential.because(format!("cannot get a token from {url}: {}", self.masked(reason)));
+    pub(super) async fn finish(
+        self,
+        url: String,
+        grant: &Host,
+        client: &dyn TokenClient,
+        credential: &mut Resolved,
+    ) -> Result<(), Error> {
+        let failed = |reason: &str| {
+            ErrorCode::Credential.because(format!(
+                "cannot get a token from {url}: {}",
+                self.masked(reason)
+            ))
+        };
         let asked_at = SystemTime::now();
-        let response = client.post(grant, self.request(&url)).await.map_err(|error| failed(&error.message))?;
+        let response = client
+            .post(grant, self.request(&url))
+            .await
+            .map_err(|error| failed(&error.message))?;
         let (token, lifetime) = self.token(&response).map_err(|reason| failed(&reason))?;
-        self.secrets.iter().for_each(|secret| credential.hide(secret));
+        self.secrets
+            .iter()
+            .for_each(|secret| credential.hide(secret));
         credential.expire(lifetime.and_then(|lifetime| asked_at.checked_add(lifetime)));
         credential.bearer(&token)
     }
 
     fn request(&self, url: &str) -> Request {
         let mut request = Request::new("POST", url);
-        let headers = [("content-type", "application/x-www-form-urlencoded"), ("accept", "application/json")];
-        let headers = headers.into_iter().chain(self.authorization.as_deref().map(|value| ("authorization", value)));
-        request.headers = headers.map(|(name, value)| (name.to_owned(), value.into())).collect();
-        request.body = Body::Bytes(form_urlencoded::Serializer::new(String::new()).extend_pairs(&self.form).finish().into());
+        let headers = [
+            ("content-type", "application/x-www-form-urlencoded"),
+            ("accept", "application/json"),
+        ];
+        let headers = headers.into_iter().chain(
+            self.authorization
+                .as_deref()
+                .map(|value| ("authorization", value)),
+        );
+        request.headers = headers
+            .map(|(name, value)| (name.to_owned(), value.into()))
+            .collect();
+        request.body = Body::Bytes(
+            form_urlencoded::Serializer::new(String::new())
+                .extend_pairs(&self.form)
+                .finish()
+                .into(),
+        );
         request.retry = true;
         request
     }
 
-    /// The token and its lifetime. The body is never quoted as a whole, because it may contain a token.
+    /// The token and its lifetime. The body is never quoted as a whole, because it may contain a
+    /// token.
     fn token(&self, response: &Response) -> Result<(String, Option<Duration>), String> {
         let answer: Map<String, Value> = serde_json::from_slice(&response.body).unwrap_or_default();
         let text = |name| answer.get(name).and_then(Value::as_str);
-        let Some(token) = text("access_token").filter(|token| response.is_success() && (1..=MAX_TOKEN).contains(&token.len())) else {
-            let reasons: String = ["error", "error_description"].into_iter().filter_map(text).flat_map(|reason| [": ", reason]).collect();
-            let may_want_form = self.authorization.is_some() && text("error") == Some("invalid_client");
-            let hint = if may_want_form { "; if the ID and the secret are right, try client_auth: \"post\"" } else { "" };
-            return Err(format!("it answered {} without an access token{}{hint}", response.status, one_line(&self.masked(&reasons), 500)));
+        let Some(token) = text("access_token")
+            .filter(|token| response.is_success() && (1..=MAX_TOKEN).contains(&token.len()))
+        else {
+            let reasons: String = ["error", "error_description"]
+                .into_iter()
+                .filter_map(text)
+                .flat_map(|reason| [": ", reason])
+                .collect();
+            let may_want_form =
+                self.authorization.is_some() && text("error") == Some("invalid_client");
+            let hint = if may_want_form {
+                "; if the ID and the secret are right, try client_auth: \"post\""
+            } else {
+                ""
+            };
+            return Err(format!(
+                "it answered {} without an access token{}{hint}",
+                response.status,
+                one_line(&self.masked(&reasons), 500)
+            ));
         };
         if text("token_type").is_some_and(|kind| !kind.eq_ignore_ascii_case("bearer")) {
             return Err("it issued a token that is not a bearer token".to_owned());
         }
         // Some servers send the number as a string.
-        let seconds = answer.get("expires_in").and_then(|seconds| seconds.as_f64().or_else(|| seconds.as_str()?.parse().ok()));
-        Ok((token.to_owned(), seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok())))
+        let seconds = answer
+            .get("expires_in")
+            .and_then(|seconds| seconds.as_f64().or_else(|| seconds.as_str()?.parse().ok()));
+        Ok((
+            token.to_owned(),
+            seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()),
+        ))
     }
 
     fn masked(&self, text: &str) -> String {
-        self.secrets.iter().fold(text.to_owned(), |text, secret| text.replace(secret, "***").replace(&encoded(secret), "***"))
+        self.secrets.iter().fold(text.to_owned(), |text, secret| {
+            text.replace(secret, "***").replace(&encoded(secret), "***")
+        })
     }
 
     fn field(&mut self, name: &str, value: &str) {
@@ -133,7 +210,11 @@ impl<'a> Exchange<'a> {
     async fn parameters(mut self, parameters: &BTreeMap<String, Parameter>) -> Result<Self, Error> {
         for (name, value) in parameters {
             let value = match value {
-                Parameter::Source(source) if name.contains("secret") || name.contains("assertion") => self.secret("parameter", source).await?,
+                Parameter::Source(source)
+                    if name.contains("secret") || name.contains("assertion") =>
+                {
+                    self.secret("parameter", source).await?
+                }
                 other => self.value("parameter", other).await?,
             };
             self.form.push((name.clone(), value));
@@ -141,11 +222,17 @@ impl<'a> Exchange<'a> {
         Ok(self)
     }
 
-    /// Reads a value such as an ID. It is not masked, because responses may contain it as ordinary data.
+    /// Reads a value such as an ID. It is not masked, because responses may contain it as ordinary
+    /// data.
     async fn value(&self, what: &str, parameter: &Parameter) -> Result<String, Error> {
         match parameter {
             Parameter::Literal(text) => Ok(text.clone()),
-            Parameter::Source(source) => Ok(self.sources.read(what, source, self.limits).await?.trim().to_owned()),
+            Parameter::Source(source) => Ok(self
+                .sources
+                .read(what, source, self.limits)
+                .await?
+                .trim()
+                .to_owned()),
         }
     }
 

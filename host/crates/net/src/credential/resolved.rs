@@ -30,20 +30,27 @@ pub(crate) struct Resolved {
     pub(crate) signer: Option<Signer>,
     /// The strings that are masked if a response contains them.
     pub(crate) hidden: Vec<String>,
-    /// The strings that are masked only in an error, because other responses may have to contain them.
+    /// The strings that are masked only in an error, because other responses may have to contain
+    /// them.
     pub(crate) hidden_in_errors: Vec<String>,
     pub(crate) renew_at: Option<SystemTime>,
 }
 
 impl Resolved {
     pub(crate) fn header(&mut self, name: &str, value: &str) -> Result<(), Error> {
-        let key = HeaderName::try_from(name).map_err(|_| ErrorCode::Credential.because(format!("{name:?} is not a valid header name")))?;
+        let key = HeaderName::try_from(name).map_err(|_| {
+            ErrorCode::Credential.because(format!("{name:?} is not a valid header name"))
+        })?;
         let Ok(mut value) = HeaderValue::from_bytes(value.as_bytes()) else {
-            return Err(ErrorCode::Credential.because(format!("the credential cannot be sent as the header {name:?}; is it more than one line?")));
+            return Err(ErrorCode::Credential.because(format!(
+                "the credential cannot be sent as the header {name:?}; is it more than one line?"
+            )));
         };
         value.set_sensitive(true);
         if self.headers.len() >= MAX_HEADERS {
-            return Err(ErrorCode::Credential.because(format!("the credential needs more than {MAX_HEADERS} headers")));
+            return Err(ErrorCode::Credential.because(format!(
+                "the credential needs more than {MAX_HEADERS} headers"
+            )));
         }
         self.headers.append(key, value);
         Ok(())
@@ -60,14 +67,23 @@ impl Resolved {
 
     /// Also masks the credentials that this one replaces, which may still be valid.
     pub(crate) fn keep_hiding(&mut self, earlier: &Self) {
-        let replaced: Vec<_> = earlier.hidden.iter().filter(|secret| !self.hidden.contains(secret)).take(MAX_EARLIER).cloned().collect();
+        let replaced: Vec<_> = earlier
+            .hidden
+            .iter()
+            .filter(|secret| !self.hidden.contains(secret))
+            .take(MAX_EARLIER)
+            .cloned()
+            .collect();
         self.hidden.extend(replaced);
     }
 
     /// Adds a header with a secret, which may be preceded by a scheme such as `Bearer`.
     pub(crate) fn secret_header(&mut self, name: &str, value: &str) -> Result<(), Error> {
         if !value.is_ascii() {
-            return Err(ErrorCode::Credential.because("the credential has a character that is not ASCII, which may be invisible; copy it again"));
+            return Err(ErrorCode::Credential.because(
+                "the credential has a character that is not ASCII, which may be invisible; copy \
+                 it again",
+            ));
         }
         self.hide(value.split_once(' ').map_or(value, |(_, secret)| secret));
         self.hide(value);
@@ -80,32 +96,44 @@ impl Resolved {
 
     pub(crate) fn basic(&mut self, user: &str, password: &str) -> Result<(), Error> {
         self.hide(password);
-        self.secret_header("authorization", &format!("Basic {}", basic_token(user, password)))
+        self.secret_header(
+            "authorization",
+            &format!("Basic {}", basic_token(user, password)),
+        )
     }
 
-    /// The ID of an access key is masked in a signature and in errors, but not in IAM's own listings.
+    /// The ID of an access key is masked in a signature and in errors, but not in IAM's own
+    /// listings.
     pub(crate) fn sign_with(&mut self, keys: Keys) {
         self.hide(&keys.secret_access_key);
         self.hide(keys.session_token.as_deref().unwrap_or_default());
         self.hide(&format!("{}/", keys.access_key_id));
-        self.hidden_in_errors.extend(Some(keys.access_key_id.clone()).filter(|id| id.len() >= MIN_HIDDEN));
+        self.hidden_in_errors
+            .extend(Some(keys.access_key_id.clone()).filter(|id| id.len() >= MIN_HIDDEN));
         self.signer = Some(Signer::new(keys));
     }
 
-    /// Sets the expiry from an RFC 3339 time. Without one, the credential is used until the server rejects it.
+    /// Sets the expiry from an RFC 3339 time. Without one, the credential is used until the server
+    /// rejects it.
     pub(crate) fn expire_at(&mut self, time: Option<&str>) {
-        self.expire(time.and_then(|time| chrono::DateTime::parse_from_rfc3339(time).ok()).map(SystemTime::from));
+        self.expire(
+            time.and_then(|time| chrono::DateTime::parse_from_rfc3339(time).ok())
+                .map(SystemTime::from),
+        );
     }
 
     pub(crate) fn expire(&mut self, end: Option<SystemTime>) {
-        self.renew_at = end.map(|end| end - MARGIN.min(end.duration_since(SystemTime::now()).unwrap_or_default() / 2));
+        self.renew_at = end.map(|end| {
+            end - MARGIN.min(end.duration_since(SystemTime::now()).unwrap_or_default() / 2)
+        });
     }
 }
 
 /// Two credentials are equal if a server cannot tell them apart.
 impl PartialEq for Resolved {
     fn eq(&self, other: &Self) -> bool {
-        (&self.headers, &self.identity, &self.signer) == (&other.headers, &other.identity, &other.signer)
+        (&self.headers, &self.identity, &self.signer)
+            == (&other.headers, &other.identity, &other.signer)
     }
 }
 
@@ -113,7 +141,12 @@ impl PartialEq for Resolved {
 #[doc(hidden)]
 pub fn spellings(secret: &str) -> [String; 4] {
     let in_json = secret.replace('\\', "\\\\").replace('"', "\\\"");
-    [secret.to_owned(), in_json.replace('/', "\\/"), in_json, url::form_urlencoded::byte_serialize(secret.as_bytes()).collect()]
+    [
+        secret.to_owned(),
+        in_json.replace('/', "\\/"),
+        in_json,
+        url::form_urlencoded::byte_serialize(secret.as_bytes()).collect(),
+    ]
 }
 
 pub(crate) fn basic_token(user: &str, password: &str) -> String {

@@ -4,7 +4,8 @@ use std::time::SystemTime;
 
 use aws_credential_types::Credentials;
 use aws_sigv4::http_request::{
-    PayloadChecksumKind, PercentEncodingMode, SignableBody, SignableRequest, SigningSettings, UriPathNormalizationMode, sign,
+    PayloadChecksumKind, PercentEncodingMode, SignableBody, SignableRequest, SigningSettings,
+    UriPathNormalizationMode, sign,
 };
 use aws_sigv4::sign::v4::SigningParams;
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
@@ -14,8 +15,15 @@ use url::Url;
 
 use crate::aws::Keys;
 
-/// S3 verifies the signature against the path with these characters encoded, regardless of how the path was sent.
-const S3_PATH: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~').remove(b'/').remove(b'%');
+/// S3 verifies the signature against the path with these characters encoded, regardless of how the
+/// path was sent.
+const S3_PATH: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'-')
+    .remove(b'.')
+    .remove(b'_')
+    .remove(b'~')
+    .remove(b'/')
+    .remove(b'%');
 
 /// The header that holds the hash of the body, and the only other service that requires it.
 const CONTENT_HASH: &str = "x-amz-content-sha256";
@@ -30,7 +38,13 @@ pub(crate) struct Signer {
 
 impl Signer {
     pub(crate) fn new(keys: Keys) -> Self {
-        let credentials = Credentials::new(keys.access_key_id, keys.secret_access_key, keys.session_token, None, "pravo");
+        let credentials = Credentials::new(
+            keys.access_key_id,
+            keys.secret_access_key,
+            keys.session_token,
+            None,
+            "pravo",
+        );
         Self { credentials }
     }
 
@@ -56,15 +70,28 @@ impl Signer {
             settings.percent_encoding_mode = PercentEncodingMode::Single;
             settings.uri_path_normalization_mode = UriPathNormalizationMode::Disabled;
         }
-        // A service treats this header as the hash that was signed, so one that a component has set is replaced.
+        // A service treats this header as the hash that was signed, so one that a component has set
+        // is replaced.
         if is_s3 || scope.service == GLACIER || headers.contains_key(CONTENT_HASH) {
             settings.payload_checksum_kind = PayloadChecksumKind::XAmzSha256;
         }
         let identity = self.credentials.clone().into();
-        let parameters =
-            SigningParams::builder().identity(&identity).region(&scope.region).name(&scope.service).time(time).settings(settings).build()?;
-        let texts = headers.iter().filter_map(|(name, value)| Some((name.as_str(), str::from_utf8(value.as_bytes()).ok()?)));
-        let signable = SignableRequest::new(method.as_str(), url.as_str(), texts, SignableBody::Precomputed(digest))?;
+        let parameters = SigningParams::builder()
+            .identity(&identity)
+            .region(&scope.region)
+            .name(&scope.service)
+            .time(time)
+            .settings(settings)
+            .build()?;
+        let texts = headers.iter().filter_map(|(name, value)| {
+            Some((name.as_str(), str::from_utf8(value.as_bytes()).ok()?))
+        });
+        let signable = SignableRequest::new(
+            method.as_str(),
+            url.as_str(),
+            texts,
+            SignableBody::Precomputed(digest),
+        )?;
         let (instructions, _) = sign(signable, &parameters.into())?.into_parts();
         for (name, value) in instructions.headers() {
             let mut value = HeaderValue::try_from(value)?;
@@ -88,13 +115,36 @@ mod tests {
     #[test]
     fn only_the_services_of_s3_follow_its_rules() {
         let sign = |service: &str| {
-            let signer = Signer::new(Keys::from_json(r#"{"AccessKeyId":"id","SecretAccessKey":"key"}"#).unwrap());
-            let (mut url, mut headers) = ("https://a.example/arn:aws".parse().unwrap(), HeaderMap::new());
-            signer.sign(&AwsScope::new(service, "r"), &Method::GET, &mut url, &mut headers, empty_digest(), SystemTime::UNIX_EPOCH).unwrap();
-            (url.path() == "/arn%3Aaws", headers.contains_key(CONTENT_HASH))
+            let signer = Signer::new(
+                Keys::from_json(r#"{"AccessKeyId":"id","SecretAccessKey":"key"}"#).unwrap(),
+            );
+            let (mut url, mut headers) = (
+                "https://a.example/arn:aws".parse().unwrap(),
+                HeaderMap::new(),
+            );
+            signer
+                .sign(
+                    &AwsScope::new(service, "r"),
+                    &Method::GET,
+                    &mut url,
+                    &mut headers,
+                    empty_digest(),
+                    SystemTime::UNIX_EPOCH,
+                )
+                .unwrap();
+            (
+                url.path() == "/arn%3Aaws",
+                headers.contains_key(CONTENT_HASH),
+            )
         };
-        assert_eq!(["s3", "s3-object-lambda", "s3-outposts", "s3express"].map(sign), [(true, true); 4]);
-        assert_eq!(["s3tables", "s3vectors", "s3files", "lambda"].map(sign), [(false, false); 4]);
+        assert_eq!(
+            ["s3", "s3-object-lambda", "s3-outposts", "s3express"].map(sign),
+            [(true, true); 4]
+        );
+        assert_eq!(
+            ["s3tables", "s3vectors", "s3files", "lambda"].map(sign),
+            [(false, false); 4]
+        );
         assert_eq!(sign("glacier"), (false, true));
     }
 
@@ -103,7 +153,10 @@ mod tests {
     fn the_published_example_is_signed_alike() {
         let keys = r#"{"AccessKeyId":"AKIDEXAMPLE","SecretAccessKey":"wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"}"#;
         let signer = Signer::new(Keys::from_json(keys).unwrap());
-        let (mut url, mut headers) = ("https://example.amazonaws.com/".parse().unwrap(), HeaderMap::new());
+        let (mut url, mut headers) = (
+            "https://example.amazonaws.com/".parse().unwrap(),
+            HeaderMap::new(),
+        );
         signer
             .sign(
                 &AwsScope::new("service", "us-east-1"),
@@ -111,10 +164,17 @@ mod tests {
                 &mut url,
                 &mut headers,
                 empty_digest(),
-                chrono::DateTime::parse_from_rfc3339("2015-08-30T12:36:00Z").unwrap().into(),
+                chrono::DateTime::parse_from_rfc3339("2015-08-30T12:36:00Z")
+                    .unwrap()
+                    .into(),
             )
             .unwrap();
         let signature = headers["authorization"].to_str().unwrap();
-        assert!(signature.ends_with("Signature=5fa00fa31553b73ebf1942676e86291e8372ff2a2260956d9b8aae1d763fbf31"), "{signature}");
+        assert!(
+            signature.ends_with(
+                "Signature=5fa00fa31553b73ebf1942676e86291e8372ff2a2260956d9b8aae1d763fbf31"
+            ),
+            "{signature}"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Measures the time spent waiting for logins, which does not count against the time limit of a provider's call.
+//! Measures the time spent waiting for logins, which does not count against the time limit of a
+//! provider's call.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -30,11 +31,19 @@ impl Stopwatch {
 
     fn elapsed(&self) -> Duration {
         let state = lock(&self.0);
-        state.earlier + state.running_since.map(|since| since.elapsed()).unwrap_or_default()
+        state.earlier
+            + state
+                .running_since
+                .map(|since| since.elapsed())
+                .unwrap_or_default()
     }
 
     /// Awaits a future for at most `limit`, not counting the time in which the stopwatch runs.
-    pub(crate) async fn timeout<T>(&self, limit: Duration, future: impl Future<Output = T>) -> Option<T> {
+    pub(crate) async fn timeout<T>(
+        &self,
+        limit: Duration,
+        future: impl Future<Output = T>,
+    ) -> Option<T> {
         let (start, before) = (Instant::now(), self.elapsed());
         let mut future = std::pin::pin!(future);
         let mut left = limit;

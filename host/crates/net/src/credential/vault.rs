@@ -47,18 +47,34 @@ pub struct AuthMethod {
 }
 
 impl VaultLogin {
-    pub(super) async fn add_to(&self, resolved: &mut Resolved, grant: &Host, tls: &TlsOptions, context: Context<'_>) -> Result<(), Error> {
+    pub(super) async fn add_to(
+        &self,
+        resolved: &mut Resolved,
+        grant: &Host,
+        tls: &TlsOptions,
+        context: Context<'_>,
+    ) -> Result<(), Error> {
         // These are not masked, because Vault does not echo them and they may be ordinary words.
-        self.headers.iter().try_for_each(|(name, value)| resolved.header(name, value))?;
-        let Some(token) = &self.token else { return Ok(()) };
+        self.headers
+            .iter()
+            .try_for_each(|(name, value)| resolved.header(name, value))?;
+        let Some(token) = &self.token else {
+            return Ok(());
+        };
         let token = match token {
             VaultToken::Given(token) => token.clone(),
             VaultToken::Source(source) => {
-                // Vault rejects an old token with 403, like any request that a policy denies. So a file is read for each request.
+                // Vault rejects an old token with 403, like any request that a policy denies. So a
+                // file is read for each request.
                 resolved.renew_at = matches!(source, SecretSource::File(_)).then(SystemTime::now);
-                context.sources.read("token for Vault", source, context.limits).await?
+                context
+                    .sources
+                    .read("token for Vault", source, context.limits)
+                    .await?
             }
-            VaultToken::Method(method) => self.log_in(method, resolved, grant, tls, context).await?,
+            VaultToken::Method(method) => {
+                self.log_in(method, resolved, grant, tls, context).await?
+            }
         };
         resolved.secret_header(TOKEN, token.trim())
     }
@@ -71,42 +87,93 @@ impl VaultLogin {
         tls: &TlsOptions,
         context: Context<'_>,
     ) -> Result<String, Error> {
-        let failed = |reason: &str| ErrorCode::Credential.because(format!("cannot log in to Vault at {}: {reason}", method.url));
+        let failed = |reason: &str| {
+            ErrorCode::Credential.because(format!(
+                "cannot log in to Vault at {}: {reason}",
+                method.url
+            ))
+        };
         let mut request = Request::new("PUT", &method.url);
-        let namespace = method.namespace.clone().map(|name| ("x-vault-namespace".to_owned(), name));
-        let fixed = [("content-type", "application/json"), ("x-vault-request", "true")].map(|(name, value)| (name.to_owned(), value.to_owned()));
-        request.headers = self.headers.iter().cloned().chain(namespace).chain(fixed).map(|(name, value)| (name, value.into())).collect();
+        let namespace = method
+            .namespace
+            .clone()
+            .map(|name| ("x-vault-namespace".to_owned(), name));
+        let fixed = [
+            ("content-type", "application/json"),
+            ("x-vault-request", "true"),
+        ]
+        .map(|(name, value)| (name.to_owned(), value.to_owned()));
+        request.headers = self
+            .headers
+            .iter()
+            .cloned()
+            .chain(namespace)
+            .chain(fixed)
+            .map(|(name, value)| (name, value.into()))
+            .collect();
         request.body = Body::Bytes(Value::Object(method.parameters.clone()).to_string().into());
         request.retry = true;
         if grant.terms().authority.is_none() {
             request.tls = tls.clone();
         }
         let asked_at = SystemTime::now();
-        let response = context.tokens.post(grant, request).await.map_err(|error| failed(&error.message))?;
+        let response = context
+            .tokens
+            .post(grant, request)
+            .await
+            .map_err(|error| failed(&error.message))?;
         let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
-        let Some(token) = answer.pointer("/auth/client_token").and_then(Value::as_str).filter(|token| !token.is_empty()) else {
-            let reason = answer.pointer("/errors/0").and_then(Value::as_str).unwrap_or("it gave no reason");
-            return Err(failed(&format!("it answered {} without a token: {}", response.status, one_line(&method.masked(reason), 500))));
+        let Some(token) = answer
+            .pointer("/auth/client_token")
+            .and_then(Value::as_str)
+            .filter(|token| !token.is_empty())
+        else {
+            let reason = answer
+                .pointer("/errors/0")
+                .and_then(Value::as_str)
+                .unwrap_or("it gave no reason");
+            return Err(failed(&format!(
+                "it answered {} without a token: {}",
+                response.status,
+                one_line(&method.masked(reason), 500)
+            )));
         };
-        let lifetime = answer.pointer("/auth/lease_duration").and_then(Value::as_u64).filter(|seconds| *seconds > 0);
-        resolved.expire(lifetime.and_then(|seconds| asked_at.checked_add(Duration::from_secs(seconds))));
+        let lifetime = answer
+            .pointer("/auth/lease_duration")
+            .and_then(Value::as_u64)
+            .filter(|seconds| *seconds > 0);
+        resolved.expire(
+            lifetime.and_then(|seconds| asked_at.checked_add(Duration::from_secs(seconds))),
+        );
         Ok(token.to_owned())
     }
 }
 
 impl AuthMethod {
     fn masked(&self, text: &str) -> String {
-        let values = self.parameters.values().filter_map(Value::as_str).filter(|value| !value.is_empty());
+        let values = self
+            .parameters
+            .values()
+            .filter_map(Value::as_str)
+            .filter(|value| !value.is_empty());
         values.fold(text.to_owned(), |text, value| text.replace(value, "***"))
     }
 }
 
 impl Resolved {
-    /// The token for Vault, if the response at this path contains it. There it is masked even if it is as short as `root`.
+    /// The token for Vault, if the response at this path contains it. There it is masked even if it
+    /// is as short as `root`.
     pub(crate) fn echoed_at(&self, path: &str) -> Option<String> {
-        let token = self.headers.get(TOKEN)?.to_str().ok().filter(|token| (1..MIN_HIDDEN).contains(&token.len()))?;
+        let token = self
+            .headers
+            .get(TOKEN)?
+            .to_str()
+            .ok()
+            .filter(|token| (1..MIN_HIDDEN).contains(&token.len()))?;
         let path = percent_decode_str(path).decode_utf8_lossy().to_lowercase();
-        let echoes = ["lookup", "lookup-self", "renew", "renew-self"].iter().any(|name| path.trim_end_matches('/').ends_with(name));
+        let echoes = ["lookup", "lookup-self", "renew", "renew-self"]
+            .iter()
+            .any(|name| path.trim_end_matches('/').ends_with(name));
         (echoes && path.contains("token/")).then(|| token.to_owned())
     }
 }

@@ -1,4 +1,5 @@
-//! Requests of any method whose caller interprets the status, as the protocol of OCI registries needs.
+//! Requests of any method whose caller interprets the status, as the protocol of OCI registries
+//! needs.
 
 use std::error::Error as StdError;
 use std::io::{self, Read, Write};
@@ -10,11 +11,15 @@ pub use http::{Method, StatusCode};
 use reqwest::blocking::{self, Response};
 use url::Url;
 
-use super::{Client, Error, Failed, MAX_REDIRECTS, is_https, is_transient, next_link, redirect_target, transient};
+use super::{
+    Client, Error, Failed, MAX_REDIRECTS, is_https, is_transient, next_link, redirect_target,
+    transient,
+};
 
 /// How much of the body of an unsuccessful response is read.
 const MAX_COMPLAINT: u64 = 16 << 10;
-/// After the client's timeout, a transfer has to average this many bytes per second. Otherwise a server could keep it open for ever.
+/// After the client's timeout, a transfer has to average this many bytes per second. Otherwise a
+/// server could keep it open for ever.
 const MIN_RATE: u64 = 16 << 10;
 
 /// A request for [`Client::exchange`].
@@ -38,7 +43,14 @@ pub struct Request {
 impl Request {
     /// A request without headers or a body.
     pub fn new(method: Method, url: Url, max_bytes: u64) -> Self {
-        Self { method, url, headers: Vec::new(), authorization: None, body: Bytes::new(), max_bytes }
+        Self {
+            method,
+            url,
+            headers: Vec::new(),
+            authorization: None,
+            body: Bytes::new(),
+            max_bytes,
+        }
     }
 
     /// Adds a header.
@@ -51,7 +63,10 @@ impl Request {
     /// Sets the body and its media type.
     #[must_use]
     pub fn with_body(self, media_type: &str, body: Vec<u8>) -> Self {
-        Self { body: body.into(), ..self.with_header("content-type", media_type) }
+        Self {
+            body: body.into(),
+            ..self.with_header("content-type", media_type)
+        }
     }
 
     /// Whether it is a `GET` or a `HEAD`.
@@ -78,7 +93,10 @@ pub struct Reply<Body> {
 impl<Body> Reply<Body> {
     /// The values of a header.
     pub fn header(&self, name: &'static str) -> impl Iterator<Item = &str> {
-        self.headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok())
+        self.headers
+            .get_all(name)
+            .into_iter()
+            .filter_map(|value| value.to_str().ok())
     }
 
     /// The target of `Link: <…>; rel="next"`.
@@ -88,81 +106,140 @@ impl<Body> Reply<Body> {
 }
 
 impl Client {
-    /// Sends a request, and writes the body of a successful response to what `new_body` returns. That is called once for each attempt.
+    /// Sends a request, and writes the body of a successful response to what `new_body` returns.
+    /// That is called once for each attempt.
     ///
     /// # Errors
-    /// If there is no complete response within the limits, or every attempt ends with a server error or status 429.
-    pub fn exchange<Body: Write>(&self, request: &Request, new_body: impl Fn() -> io::Result<Body>) -> Result<Reply<Body>, Error> {
+    /// If there is no complete response within the limits, or every attempt ends with a server
+    /// error or status 429.
+    pub fn exchange<Body: Write>(
+        &self,
+        request: &Request,
+        new_body: impl Fn() -> io::Result<Body>,
+    ) -> Result<Reply<Body>, Error> {
         self.retrying(&request.url, |client| {
             let (response, is_from_origin) = self.follow(client, request)?;
             if is_transient(response.status()) {
                 return Err(transient(&response));
             }
-            let (status, url, headers) = (response.status(), response.url().clone(), response.headers().clone());
+            let (status, url, headers) = (
+                response.status(),
+                response.url().clone(),
+                response.headers().clone(),
+            );
             let body = if status.is_success() {
-                let mut body = new_body().map_err(|error| failed(format!("cannot store the answer: {error}")))?;
+                let mut body = new_body()
+                    .map_err(|error| failed(format!("cannot store the answer: {error}")))?;
                 self.receive_at_most(response, request, &mut body)?;
                 Ok(body)
             } else {
                 let mut complaint = Vec::new();
                 // The status says enough if the explanation breaks off.
-                let _ = self.paced(response).take(MAX_COMPLAINT).read_to_end(&mut complaint);
+                let _ = self
+                    .paced(response)
+                    .take(MAX_COMPLAINT)
+                    .read_to_end(&mut complaint);
                 Err(complaint)
             };
-            Ok(Reply { status, url, is_from_origin, headers, body })
+            Ok(Reply {
+                status,
+                url,
+                is_from_origin,
+                headers,
+                body,
+            })
         })
     }
 
     /// Follows redirects. Returns the last response, and whether all of them stayed at the origin.
-    fn follow(&self, client: &blocking::Client, request: &Request) -> Result<(Response, bool), Failed> {
+    fn follow(
+        &self,
+        client: &blocking::Client,
+        request: &Request,
+    ) -> Result<(Response, bool), Failed> {
         let (mut url, mut is_at_origin) = (request.url.clone(), true);
         for _ in 0..=MAX_REDIRECTS {
             let response = self.send_once(client, request, url, is_at_origin)?;
-            let Some(target) = redirect_target(&response) else { return Ok((response, is_at_origin)) };
+            let Some(target) = redirect_target(&response) else {
+                return Ok((response, is_at_origin));
+            };
             is_at_origin &= target.origin() == request.url.origin();
             if is_https(response.url()) && !is_https(&target) {
                 return Err(failed("it redirects from https to another scheme"));
             }
             if !is_at_origin && !request.is_read() {
-                return Err(failed(format!("it redirects a {} request to another host", request.method)));
+                return Err(failed(format!(
+                    "it redirects a {} request to another host",
+                    request.method
+                )));
             }
             url = target;
         }
         Err(failed("too many redirects"))
     }
 
-    fn send_once(&self, client: &blocking::Client, request: &Request, url: Url, is_at_origin: bool) -> Result<Response, Failed> {
+    fn send_once(
+        &self,
+        client: &blocking::Client,
+        request: &Request,
+        url: Url,
+        is_at_origin: bool,
+    ) -> Result<Response, Failed> {
         let mut builder = client.request(request.method.clone(), url);
         for (name, value) in &request.headers {
             builder = builder.header(*name, value);
         }
         if let Some(authorization) = request.authorization.as_ref().filter(|_| is_at_origin) {
-            let mut value = HeaderValue::from_str(authorization).map_err(|_| failed("the token has characters that a header cannot have"))?;
+            let mut value = HeaderValue::from_str(authorization)
+                .map_err(|_| failed("the token has characters that a header cannot have"))?;
             value.set_sensitive(true);
             builder = builder.header(AUTHORIZATION, value);
         }
         if !request.is_read() {
             let length = request.body.len();
-            builder = builder.header("content-length", length).body(request.body.clone()).timeout(time_for(self.timeout, length as u64));
+            builder = builder
+                .header("content-length", length)
+                .body(request.body.clone())
+                .timeout(time_for(self.timeout, length as u64));
         }
         builder.send().map_err(|error| match tls_error(&error) {
-            Some(rustls::Error::InvalidMessage(rustls::InvalidMessage::InvalidContentType)) => Failed::Final(Error::NotTls),
+            Some(rustls::Error::InvalidMessage(rustls::InvalidMessage::InvalidContentType)) => {
+                Failed::Final(Error::NotTls)
+            }
             Some(refusal) => failed(refusal.to_string()),
             None => self.interrupted(&error.without_url()),
         })
     }
 
-    fn receive_at_most(&self, response: Response, request: &Request, into: &mut impl Write) -> Result<(), Failed> {
-        let announced = response.content_length().filter(|_| request.method != Method::HEAD).unwrap_or(0);
-        let mut body = self.paced(response).take(request.max_bytes.saturating_add(1));
-        if announced > request.max_bytes || io::copy(&mut body, into).map_err(|error| self.interrupted(&error))? > request.max_bytes {
+    fn receive_at_most(
+        &self,
+        response: Response,
+        request: &Request,
+        into: &mut impl Write,
+    ) -> Result<(), Failed> {
+        let announced = response
+            .content_length()
+            .filter(|_| request.method != Method::HEAD)
+            .unwrap_or(0);
+        let mut body = self
+            .paced(response)
+            .take(request.max_bytes.saturating_add(1));
+        if announced > request.max_bytes
+            || io::copy(&mut body, into).map_err(|error| self.interrupted(&error))?
+                > request.max_bytes
+        {
             return Err(Failed::Final(Error::TooLarge(request.max_bytes)));
         }
         Ok(())
     }
 
     fn paced(&self, response: Response) -> Paced {
-        Paced { response, timeout: self.timeout, start: Instant::now(), received: 0 }
+        Paced {
+            response,
+            timeout: self.timeout,
+            start: Instant::now(),
+            received: 0,
+        }
     }
 }
 
@@ -177,9 +254,14 @@ struct Paced {
 impl Read for Paced {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         if self.start.elapsed() > time_for(self.timeout, self.received) {
-            return Err(io::Error::other(format!("it sends less than {} KiB per second", MIN_RATE >> 10)));
+            return Err(io::Error::other(format!(
+                "it sends less than {} KiB per second",
+                MIN_RATE >> 10
+            )));
         }
-        self.response.read(buffer).inspect(|count| self.received += *count as u64)
+        self.response
+            .read(buffer)
+            .inspect(|count| self.received += *count as u64)
     }
 }
 
@@ -194,6 +276,11 @@ fn failed(reason: impl Into<String>) -> Failed {
 /// The cause of a failure, if the server answered but TLS could not be established.
 fn tls_error<'e>(error: &'e (dyn StdError + 'static)) -> Option<&'e rustls::Error> {
     // The `source` of an `io::Error` skips the error that it wraps.
-    let inner = error.downcast_ref::<io::Error>().and_then(io::Error::get_ref).map(|inner| inner as &(dyn StdError + 'static));
-    error.downcast_ref().or_else(|| tls_error(inner.or_else(|| error.source())?))
+    let inner = error
+        .downcast_ref::<io::Error>()
+        .and_then(io::Error::get_ref)
+        .map(|inner| inner as &(dyn StdError + 'static));
+    error
+        .downcast_ref()
+        .or_else(|| tls_error(inner.or_else(|| error.source())?))
 }

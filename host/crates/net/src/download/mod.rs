@@ -1,9 +1,11 @@
-//! A blocking client for downloads from registries and mirrors, with limits on size and time, and retries.
+//! A blocking client for downloads from registries and mirrors, with limits on size and time, and
+//! retries.
 //!
-//! Credentials are sent only to the origin that they were given for, and a redirect never leads from HTTPS to plain HTTP.
+//! Credentials are sent only to the origin that they were given for, and a redirect never leads
+//! from HTTPS to plain HTTP.
 //!
-//! `SSL_CERT_FILE` adds to the certificate authorities of the system. reqwest finds those itself, and in doing so reads
-//! `SSL_CERT_FILE` and `SSL_CERT_DIR` from the process's own environment.
+//! `SSL_CERT_FILE` adds to the certificate authorities of the system. reqwest finds those itself,
+//! and in doing so reads `SSL_CERT_FILE` and `SSL_CERT_DIR` from the process's own environment.
 
 pub mod exchange;
 mod netrc;
@@ -42,7 +44,8 @@ pub enum Login<'t> {
     Netrc,
 }
 
-/// Why a download failed. No message contains the URL, which may have secrets in it. Messages may quote the server.
+/// Why a download failed. No message contains the URL, which may have secrets in it. Messages may
+/// quote the server.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
@@ -63,7 +66,8 @@ pub enum Error {
     /// The last attempt could not connect, or its connection broke.
     #[error("{0}")]
     Connection(String),
-    /// The server answered a TLS handshake in another protocol. Only [`Client::exchange`] reports this.
+    /// The server answered a TLS handshake in another protocol. Only [`Client::exchange`] reports
+    /// this.
     #[error("the server does not use TLS")]
     NotTls,
     /// The answer has more than this many bytes. Only [`Client::exchange`] reports this.
@@ -139,10 +143,15 @@ pub struct Client {
 }
 
 impl Client {
-    /// `timeout` limits how long a document may take, and how long a download may stall. After a network error, a server error or
-    /// status 429, a request is repeated up to `retries` times.
+    /// `timeout` limits how long a document may take, and how long a download may stall. After a
+    /// network error, a server error or status 429, a request is repeated up to `retries` times.
     pub fn new(timeout: Duration, retries: u32, environment: &Environment) -> Self {
-        Self { environment: environment.clone(), timeout, retries, inner: OnceCell::new() }
+        Self {
+            environment: environment.clone(),
+            timeout,
+            retries,
+            inner: OnceCell::new(),
+        }
     }
 
     /// Reads a document into memory.
@@ -152,9 +161,16 @@ impl Client {
     pub fn get(&self, url: &Url, login: Login<'_>, max_bytes: u64) -> Result<Document, Error> {
         let authorization = self.authorization(url, login)?;
         self.retrying(url, |client| {
-            let response = self.send(url, &authorization, |url| client.get(url).timeout(self.timeout))?;
-            let mut document = Document { url: response.url().clone(), headers: response.headers().clone(), body: Vec::new() };
-            self.receive(response, max_bytes, &mut document.body).map(|()| document)
+            let response = self.send(url, &authorization, |url| {
+                client.get(url).timeout(self.timeout)
+            })?;
+            let mut document = Document {
+                url: response.url().clone(),
+                headers: response.headers().clone(),
+                body: Vec::new(),
+            };
+            self.receive(response, max_bytes, &mut document.body)
+                .map(|()| document)
         })
     }
 
@@ -162,10 +178,22 @@ impl Client {
     ///
     /// # Errors
     /// As for [`Client::get`], and if the file cannot be created.
-    pub fn download(&self, url: &Url, login: Login<'_>, max_bytes: u64, directory: &Path) -> Result<File, Error> {
+    pub fn download(
+        &self,
+        url: &Url,
+        login: Login<'_>,
+        max_bytes: u64,
+        directory: &Path,
+    ) -> Result<File, Error> {
         let authorization = self.authorization(url, login)?;
         self.retrying(url, |client| {
-            let unwritable = |error| Failed::Final(Error::File { doing: "write to", path: directory.to_owned(), error });
+            let unwritable = |error| {
+                Failed::Final(Error::File {
+                    doing: "write to",
+                    path: directory.to_owned(),
+                    error,
+                })
+            };
             let mut file = tempfile::tempfile_in(directory).map_err(unwritable)?;
             let response = self.send(url, &authorization, |url| client.get(url))?;
             self.receive(response, max_bytes, &mut file).map(|()| file)
@@ -177,15 +205,25 @@ impl Client {
             Login::Token(token) if is_https(url) => Ok(Authorization::Bearer(token)),
             Login::Token(_) => Err(Error::Other("a token is sent only over HTTPS".to_owned())),
             Login::Netrc if is_https(url) && !has_login(url) => {
-                Ok(netrc::find(url, &self.environment)?.map_or(Authorization::None, Authorization::Basic))
+                Ok(netrc::find(url, &self.environment)?
+                    .map_or(Authorization::None, Authorization::Basic))
             }
             Login::Netrc | Login::Anonymous => Ok(Authorization::None),
         }
     }
 
-    fn retrying<T>(&self, url: &Url, attempt: impl Fn(&blocking::Client) -> Result<T, Failed>) -> Result<T, Error> {
-        let client = self.inner.get_or_init(|| self.build()).as_ref().map_err(|reason| Error::Other(reason.clone()))?;
-        let mut backoffs = (0..self.retries).map(|retry| Duration::from_millis(250 << retry.min(8)));
+    fn retrying<T>(
+        &self,
+        url: &Url,
+        attempt: impl Fn(&blocking::Client) -> Result<T, Failed>,
+    ) -> Result<T, Error> {
+        let client = self
+            .inner
+            .get_or_init(|| self.build())
+            .as_ref()
+            .map_err(|reason| Error::Other(reason.clone()))?;
+        let mut backoffs =
+            (0..self.retries).map(|retry| Duration::from_millis(250 << retry.min(8)));
         loop {
             tracing::debug!(url = redacted(url), "request");
             match attempt(client) {
@@ -200,28 +238,54 @@ impl Client {
     }
 
     fn build(&self) -> Result<blocking::Client, String> {
-        let builder = ClientBuilder::new().user_agent(DEFAULT_USER_AGENT).redirect(redirect::Policy::none()).timeout(self.timeout).no_proxy();
-        let proxies = system::proxies(&self.environment).map_err(|error| format!("cannot use the proxy: {}", root_cause(&error.without_url())))?;
+        let builder = ClientBuilder::new()
+            .user_agent(DEFAULT_USER_AGENT)
+            .redirect(redirect::Policy::none())
+            .timeout(self.timeout)
+            .no_proxy();
+        let proxies = system::proxies(&self.environment).map_err(|error| {
+            format!("cannot use the proxy: {}", root_cause(&error.without_url()))
+        })?;
         let mut builder = proxies.into_iter().fold(builder, ClientBuilder::proxy);
         if let Some(path) = self.environment.path("SSL_CERT_FILE") {
-            let unreadable = |error: &(dyn StdError + 'static)| format!("SSL_CERT_FILE {}: {}", path.display(), root_cause(error));
-            let bundle = pravo_files::read_text(path, MAX_CERTIFICATE_BUNDLE).map_err(|error| unreadable(&error))?;
-            builder = builder.tls_certs_merge(Certificate::from_pem_bundle(bundle.as_bytes()).map_err(|error| unreadable(&error))?);
+            let unreadable = |error: &(dyn StdError + 'static)| {
+                format!("SSL_CERT_FILE {}: {}", path.display(), root_cause(error))
+            };
+            let bundle = pravo_files::read_text(path, MAX_CERTIFICATE_BUNDLE)
+                .map_err(|error| unreadable(&error))?;
+            builder = builder.tls_certs_merge(
+                Certificate::from_pem_bundle(bundle.as_bytes())
+                    .map_err(|error| unreadable(&error))?,
+            );
         }
         builder.build().map_err(|error| root_cause(&error))
     }
 
-    /// Follows redirects, and drops the credentials for good once a redirect leaves the origin. reqwest would send them again if the
-    /// other origin redirects to itself.
-    fn send(&self, url: &Url, authorization: &Authorization<'_>, request: impl Fn(Url) -> RequestBuilder) -> Result<Response, Failed> {
+    /// Follows redirects, and drops the credentials for good once a redirect leaves the origin.
+    /// reqwest would send them again if the other origin redirects to itself.
+    fn send(
+        &self,
+        url: &Url,
+        authorization: &Authorization<'_>,
+        request: impl Fn(Url) -> RequestBuilder,
+    ) -> Result<Response, Failed> {
         let failed = |reason: &str| Failed::Final(Error::Other(reason.to_owned()));
         let (mut next, mut is_at_origin) = (url.clone(), true);
         for _ in 0..=MAX_REDIRECTS {
             is_at_origin &= next.origin() == url.origin();
-            let request = if is_at_origin { authorization.add_to(request(with_login_of(url, next))) } else { request(next) };
-            let response = request.send().map_err(|error| self.interrupted(&error.without_url()))?;
+            let request = if is_at_origin {
+                authorization.add_to(request(with_login_of(url, next)))
+            } else {
+                request(next)
+            };
+            let response = request
+                .send()
+                .map_err(|error| self.interrupted(&error.without_url()))?;
             let Some(target) = redirect_target(&response) else {
-                return successful(response, has_login(url) || !matches!(authorization, Authorization::None));
+                return successful(
+                    response,
+                    has_login(url) || !matches!(authorization, Authorization::None),
+                );
             };
             if is_https(response.url()) && !is_https(&target) {
                 return Err(failed("it redirects from https to another scheme"));
@@ -231,37 +295,79 @@ impl Client {
         Err(failed("too many redirects"))
     }
 
-    fn receive(&self, response: Response, max_bytes: u64, into: &mut impl io::Write) -> Result<(), Failed> {
+    fn receive(
+        &self,
+        response: Response,
+        max_bytes: u64,
+        into: &mut impl io::Write,
+    ) -> Result<(), Failed> {
         let announced = response.content_length().unwrap_or(0);
         let mut body = response.take(max_bytes.saturating_add(1));
-        if announced > max_bytes || io::copy(&mut body, into).map_err(|error| self.interrupted(&error))? > max_bytes {
-            return Err(Failed::Final(Error::Other(format!("the answer is larger than {} MiB", max_bytes >> 20))));
+        if announced > max_bytes
+            || io::copy(&mut body, into).map_err(|error| self.interrupted(&error))? > max_bytes
+        {
+            return Err(Failed::Final(Error::Other(format!(
+                "the answer is larger than {} MiB",
+                max_bytes >> 20
+            ))));
         }
         Ok(())
     }
 
     fn interrupted(&self, error: &(dyn StdError + 'static)) -> Failed {
-        let wrapped = error.downcast_ref().and_then(io::Error::get_ref).and_then(|inner| inner.downcast_ref());
-        let is_timeout = error.downcast_ref().or(wrapped).is_some_and(reqwest::Error::is_timeout);
-        Failed::Transient { error: if is_timeout { Error::TimedOut(self.timeout) } else { Error::Connection(root_cause(error)) }, pause: None }
+        let wrapped = error
+            .downcast_ref()
+            .and_then(io::Error::get_ref)
+            .and_then(|inner| inner.downcast_ref());
+        let is_timeout = error
+            .downcast_ref()
+            .or(wrapped)
+            .is_some_and(reqwest::Error::is_timeout);
+        Failed::Transient {
+            error: if is_timeout {
+                Error::TimedOut(self.timeout)
+            } else {
+                Error::Connection(root_cause(error))
+            },
+            pause: None,
+        }
     }
 }
 
 fn next_link(headers: &HeaderMap) -> Option<String> {
-    let links = headers.get_all(LINK).into_iter().filter_map(|value| value.to_str().ok()).flat_map(|value| value.split('<'));
-    let is_next = |parameters: &str| parameters.split([';', ',']).any(|parameter| matches!(parameter.trim(), "rel=next" | "rel=\"next\""));
-    links.filter_map(|link| link.split_once('>')).find(|(_, parameters)| is_next(parameters)).map(|(target, _)| target.to_owned())
+    let links = headers
+        .get_all(LINK)
+        .into_iter()
+        .filter_map(|value| value.to_str().ok())
+        .flat_map(|value| value.split('<'));
+    let is_next = |parameters: &str| {
+        parameters
+            .split([';', ','])
+            .any(|parameter| matches!(parameter.trim(), "rel=next" | "rel=\"next\""))
+    };
+    links
+        .filter_map(|link| link.split_once('>'))
+        .find(|(_, parameters)| is_next(parameters))
+        .map(|(target, _)| target.to_owned())
 }
 
 fn redirect_target(response: &Response) -> Option<Url> {
-    let location = response.headers().get(LOCATION).filter(|_| matches!(response.status().as_u16(), 301..=303 | 307 | 308))?;
-    response.url().join(str::from_utf8(location.as_bytes()).ok()?).ok()
+    let location = response
+        .headers()
+        .get(LOCATION)
+        .filter(|_| matches!(response.status().as_u16(), 301..=303 | 307 | 308))?;
+    response
+        .url()
+        .join(str::from_utf8(location.as_bytes()).ok()?)
+        .ok()
 }
 
 fn successful(response: Response, had_login: bool) -> Result<Response, Failed> {
     match response.status() {
         StatusCode::OK => Ok(response),
-        status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => Err(Failed::Final(Error::Refused { status, had_login })),
+        status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => {
+            Err(Failed::Final(Error::Refused { status, had_login }))
+        }
         status if is_transient(status) => Err(transient(&response)),
         status => Err(Failed::Final(Error::Status(status))),
     }
@@ -272,8 +378,15 @@ fn is_transient(status: StatusCode) -> bool {
 }
 
 fn transient(response: &Response) -> Failed {
-    let pause = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok()).map(Duration::from_secs);
-    Failed::Transient { error: Error::Status(response.status()), pause }
+    let pause = response
+        .headers()
+        .get(RETRY_AFTER)
+        .and_then(|value| value.to_str().ok()?.parse().ok())
+        .map(Duration::from_secs);
+    Failed::Transient {
+        error: Error::Status(response.status()),
+        pause,
+    }
 }
 
 /// Whether the scheme of a URL is `https`.
@@ -286,7 +399,8 @@ pub fn has_login(url: &Url) -> bool {
     !url.username().is_empty() || url.password().is_some()
 }
 
-/// Copies the login of `other` into `url`, if both have the same origin and `url` has no login of its own.
+/// Copies the login of `other` into `url`, if both have the same origin and `url` has no login of
+/// its own.
 pub fn with_login_of(other: &Url, url: Url) -> Url {
     if url.origin() != other.origin() || has_login(&url) {
         return url;
@@ -297,9 +411,13 @@ pub fn with_login_of(other: &Url, url: Url) -> Url {
     with_login
 }
 
-/// A URL for messages: shortened, and without its user name, password and query, which may be secret.
+/// A URL for messages: shortened, and without its user name, password and query, which may be
+/// secret.
 pub fn redacted(url: &Url) -> String {
-    one_line(&format!("{}{}", url.origin().ascii_serialization(), url.path()), 500)
+    one_line(
+        &format!("{}{}", url.origin().ascii_serialization(), url.path()),
+        500,
+    )
 }
 
 fn root_cause(error: &(dyn StdError + 'static)) -> String {

@@ -17,15 +17,38 @@ pub(super) struct Entry {
     pub(super) password: String,
 }
 
-/// The login for a URL. As in Terraform, a file that is missing or belongs to another user is ignored.
+/// The login for a URL. As in Terraform, a file that is missing or belongs to another user is
+/// ignored.
 pub(super) fn find(url: &Url, environment: &Environment) -> Result<Option<Entry>, Error> {
     use ErrorKind::{IsADirectory, NotADirectory, NotFound, PermissionDenied};
-    let in_home = || environment.path("HOME").filter(|home| home.is_absolute()).map(|home| home.join(".netrc"));
-    let Some(path) = environment.path("NETRC").map(ToOwned::to_owned).or_else(in_home) else { return Ok(None) };
+    let in_home = || {
+        environment
+            .path("HOME")
+            .filter(|home| home.is_absolute())
+            .map(|home| home.join(".netrc"))
+    };
+    let Some(path) = environment
+        .path("NETRC")
+        .map(ToOwned::to_owned)
+        .or_else(in_home)
+    else {
+        return Ok(None);
+    };
     match pravo_files::read_text(&path, MAX_BYTES) {
         Ok(text) => Ok(select(&parse(&text), url).cloned()),
-        Err(error) if matches!(error.kind(), NotFound | PermissionDenied | IsADirectory | NotADirectory) => Ok(None),
-        Err(error) => Err(Error::File { doing: "read", path, error }),
+        Err(error)
+            if matches!(
+                error.kind(),
+                NotFound | PermissionDenied | IsADirectory | NotADirectory
+            ) =>
+        {
+            Ok(None)
+        }
+        Err(error) => Err(Error::File {
+            doing: "read",
+            path,
+            error,
+        }),
     }
 }
 
@@ -33,7 +56,13 @@ pub(super) fn find(url: &Url, environment: &Environment) -> Result<Option<Entry>
 fn select<'e>(entries: &'e [Entry], url: &Url) -> Option<&'e Entry> {
     let host = url.host_str()?;
     let with_port = format!("{host}:{}", url.port_or_known_default()?);
-    [Some(with_port.as_str()), Some(host), None].into_iter().find_map(|name| entries.iter().find(|entry| entry.machine.as_deref() == name))
+    [Some(with_port.as_str()), Some(host), None]
+        .into_iter()
+        .find_map(|name| {
+            entries
+                .iter()
+                .find(|entry| entry.machine.as_deref() == name)
+        })
 }
 
 /// Other programs share the file, so unknown keywords are skipped.
@@ -46,7 +75,10 @@ fn parse(text: &str) -> Vec<Entry> {
     while let Some(line) = lines.next() {
         for word in line.split_whitespace() {
             match (keyword.take(), entries.last_mut()) {
-                (Some("machine"), _) => entries.push(Entry { machine: Some(word.to_ascii_lowercase()), ..Entry::default() }),
+                (Some("machine"), _) => entries.push(Entry {
+                    machine: Some(word.to_ascii_lowercase()),
+                    ..Entry::default()
+                }),
                 (Some("login"), Some(entry)) => word.clone_into(&mut entry.login),
                 (Some("password"), Some(entry)) => word.clone_into(&mut entry.password),
                 (Some(_), _) => {}
@@ -85,9 +117,18 @@ default login anybody password x
 
     #[test]
     fn the_most_specific_entry_is_taken() {
-        for text in [FILE.to_owned(), FILE.replace('\n', "\r\n"), FILE.replace('\n', "\r"), FILE.replace(' ', "\t")] {
+        for text in [
+            FILE.to_owned(),
+            FILE.replace('\n', "\r\n"),
+            FILE.replace('\n', "\r"),
+            FILE.replace(' ', "\t"),
+        ] {
             let entries = parse(&text);
-            let login = |url: &str| select(&entries, &url.parse().unwrap()).map(|entry| format!("{}:{}", entry.login, entry.password)).unwrap();
+            let login = |url: &str| {
+                select(&entries, &url.parse().unwrap())
+                    .map(|entry| format!("{}:{}", entry.login, entry.password))
+                    .unwrap()
+            };
             assert_eq!(login("https://a.example:8443/"), "port:#1");
             assert_eq!(login("https://a.example/"), "plain:machine");
             assert_eq!(login("https://a.example:444/"), "plain:machine");
@@ -97,6 +138,12 @@ default login anybody password x
 
     #[test]
     fn another_host_gets_no_login() {
-        assert!(select(&parse("machine a.example login a password b machine"), &"https://b.example/".parse().unwrap()).is_none());
+        assert!(
+            select(
+                &parse("machine a.example login a password b machine"),
+                &"https://b.example/".parse().unwrap()
+            )
+            .is_none()
+        );
     }
 }

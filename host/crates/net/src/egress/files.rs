@@ -5,7 +5,8 @@ use std::io;
 
 use crate::error::{Error, ErrorCode};
 
-/// The files that the requests of one provider may use. Errors are messages that name the path. All methods may block.
+/// The files that the requests of one provider may use. Errors are messages that name the path. All
+/// methods may block.
 pub trait BodyFiles: Send + Sync {
     /// Opens a file for upload.
     ///
@@ -53,6 +54,10 @@ pub(super) fn file_error(message: String) -> Error {
 }
 
 /// Runs file operations on a thread that may block.
-pub(super) async fn blocking<T: Send + 'static>(run: impl FnOnce() -> Result<T, Error> + Send + 'static) -> Result<T, Error> {
-    tokio::task::spawn_blocking(run).await.map_err(|error| ErrorCode::Other.because(error.to_string()))?
+pub(super) async fn blocking<T: Send + 'static>(
+    run: impl FnOnce() -> Result<T, Error> + Send + 'static,
+) -> Result<T, Error> {
+    tokio::task::spawn_blocking(run)
+        .await
+        .map_err(|error| ErrorCode::Other.because(error.to_string()))?
 }

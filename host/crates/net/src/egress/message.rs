@@ -1,4 +1,5 @@
-//! Requests and responses as a caller sees them. Nothing in a request is trusted until it has passed the policy.
+//! Requests and responses as a caller sees them. Nothing in a request is trusted until it has
+//! passed the policy.
 
 use std::time::Duration;
 
@@ -21,7 +22,8 @@ pub struct Request {
     pub headers: Headers,
     /// The body, which is empty by default.
     pub body: Body,
-    /// The time limit of each attempt, up to the end of the response. It cannot exceed the limit `request-time`.
+    /// The time limit of each attempt, up to the end of the response. It cannot exceed the limit
+    /// `request-time`.
     pub timeout: Option<Duration>,
     /// Whether the request may be retried if that is safe.
     pub retry: bool,
@@ -29,11 +31,14 @@ pub struct Request {
     pub save_to: Option<String>,
     /// The caller's own TLS settings.
     pub tls: TlsOptions,
-    /// Whether to leave the response's content encoding as it is. This is ignored for a host that has a credential.
+    /// Whether to leave the response's content encoding as it is. This is ignored for a host that
+    /// has a credential.
     pub keep_encoding: bool,
-    /// Whether to refuse the request if the operator's credential would replace a header that is not a placeholder.
+    /// Whether to refuse the request if the operator's credential would replace a header that is
+    /// not a placeholder.
     pub replace_only_placeholders: bool,
-    /// Whether pravo has found out that the response is not a new credential, although the path suggests so.
+    /// Whether pravo has found out that the response is not a new credential, although the path
+    /// suggests so.
     pub(super) issues_nothing: bool,
 }
 
@@ -66,7 +71,8 @@ pub enum Body {
     File(String),
 }
 
-/// TLS settings of a single request. Anything but the default is denied for a host that has a credential or a certificate authority.
+/// TLS settings of a single request. Anything but the default is denied for a host that has a
+/// credential or a certificate authority.
 #[derive(Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TlsOptions {
@@ -94,7 +100,10 @@ pub struct Response {
 
 impl Response {
     pub(super) fn header(&self, name: &str) -> Option<&str> {
-        self.headers.iter().find(|(found, _)| found == name).and_then(|(_, value)| str::from_utf8(value).ok())
+        self.headers
+            .iter()
+            .find(|(found, _)| found == name)
+            .and_then(|(_, value)| str::from_utf8(value).ok())
     }
 
     pub(crate) fn is_success(&self) -> bool {

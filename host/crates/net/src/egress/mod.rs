@@ -1,16 +1,18 @@
 //! Sends HTTP requests on behalf of a provider, within its grants.
 //!
-//! A run has one [`Network`]. Each provider gets an [`Egress`] on it, and a [`Sender`] for each batch of requests. A [`Request`] goes
-//! through these steps:
+//! A run has one [`Network`]. Each provider gets an [`Egress`] on it, and a [`Sender`] for each
+//! batch of requests. A [`Request`] goes through these steps:
 //!
-//! 1. `policy` checks it against the grants and the [`Phase`], before any name is resolved. Only `policy` can create the `Checked`
-//!    request that the later steps require.
-//! 2. `send` waits for the host's `throttle`, obtains the credential, and asks `retry` whether to try again.
-//! 3. `request` adds the credential, and a client of `connection` sends the result to a permitted address.
+//! 1. `policy` checks it against the grants and the [`Phase`], before any name is resolved. Only
+//!    `policy` can create the `Checked` request that the later steps require.
+//! 2. `send` waits for the host's `throttle`, obtains the credential, and asks `retry` whether to
+//!    try again.
+//! 3. `request` adds the credential, and a client of `connection` sends the result to a permitted
+//!    address.
 //! 4. `response` enforces the size limits and masks the credential.
 //!
-//! A TCP connection also has to pass `policy`, and is then handled by `tcp`. The gateway's requests take the same steps in `relay`, with
-//! bodies that are streamed.
+//! A TCP connection also has to pass `policy`, and is then handled by `tcp`. The gateway's requests
+//! take the same steps in `relay`, with bodies that are streamed.
 
 mod cassette;
 mod files;
@@ -105,17 +107,20 @@ impl Network {
         }
     }
 
-    /// Runs credential commands in this directory instead of the root. Only the first call has an effect.
+    /// Runs credential commands in this directory instead of the root. Only the first call has an
+    /// effect.
     pub fn set_command_directory(&self, directory: PathBuf) {
         self.sources.command_directory.get_or_init(|| directory);
     }
 
-    /// Refuses to read a kubeconfig outside this scope unless it is approved. Only the first call has an effect.
+    /// Refuses to read a kubeconfig outside this scope unless it is approved. Only the first call
+    /// has an effect.
     pub fn set_scope(&self, scope: Scope) {
         self.scope.get_or_init(|| scope);
     }
 
-    /// Refuses all TCP connections, even granted ones, because the specification has not been reviewed.
+    /// Refuses all TCP connections, even granted ones, because the specification has not been
+    /// reviewed.
     pub fn refuse_tcp(&self) {
         self.refuses_tcp.store(true, Ordering::Relaxed);
     }
@@ -140,9 +145,13 @@ impl Network {
         self.cassette.get()
     }
 
-    /// Awaits a future for at most `limit`. The time that credential commands take does not count, because they may be waiting for a
-    /// person.
-    pub async fn timeout_excluding_logins<T>(&self, limit: Duration, future: impl Future<Output = T>) -> Option<T> {
+    /// Awaits a future for at most `limit`. The time that credential commands take does not count,
+    /// because they may be waiting for a person.
+    pub async fn timeout_excluding_logins<T>(
+        &self,
+        limit: Duration,
+        future: impl Future<Output = T>,
+    ) -> Option<T> {
         self.sources.logins.timeout(limit, future).await
     }
 }
@@ -176,7 +185,10 @@ impl Egress {
     /// Access to the hosts in `grants`. `name` identifies the provider in logs.
     pub fn new(network: Arc<Network>, name: &str, grants: Grants, limits: Limits) -> Self {
         let (files, interrupt) = (Arc::new(files::NoFiles), CancellationToken::new());
-        let (configured, connections) = (Mutex::new(Arc::new(grants.clone())), Arc::new(Semaphore::new(tcp::MAX_CONNECTIONS)));
+        let (configured, connections) = (
+            Mutex::new(Arc::new(grants.clone())),
+            Arc::new(Semaphore::new(tcp::MAX_CONNECTIONS)),
+        );
         Self {
             network,
             name: name.to_owned(),
@@ -196,7 +208,10 @@ impl Egress {
     /// Sets what is sent to the hosts that are granted with the credential `provider`.
     #[must_use]
     pub fn with_login(self, login: Login) -> Self {
-        Self { login: Some(login), ..self }
+        Self {
+            login: Some(login),
+            ..self
+        }
     }
 
     /// What has been sent while the network was being observed.
@@ -205,7 +220,10 @@ impl Egress {
     }
 
     fn observer(&self) -> Option<&Observed> {
-        self.network.is_observed.load(Ordering::Relaxed).then_some(&self.observed)
+        self.network
+            .is_observed
+            .load(Ordering::Relaxed)
+            .then_some(&self.observed)
     }
 
     /// Lets requests read their bodies from files, and save responses to files.
@@ -214,16 +232,19 @@ impl Egress {
         Self { files, ..self }
     }
 
-    /// Once this token is cancelled, requests no longer wait for their turn or for a retry. Those in flight are completed.
+    /// Once this token is cancelled, requests no longer wait for their turn or for a retry. Those
+    /// in flight are completed.
     #[must_use]
     pub fn with_interrupt(self, interrupt: CancellationToken) -> Self {
         Self { interrupt, ..self }
     }
 
-    /// Allows the hosts that a provider's configuration names, instead of those of its previous configuration.
+    /// Allows the hosts that a provider's configuration names, instead of those of its previous
+    /// configuration.
     ///
     /// # Errors
-    /// If a setting does not name a host, or the host is not approved. None of these hosts is allowed afterwards.
+    /// If a setting does not name a host, or the host is not approved. None of these hosts is
+    /// allowed afterwards.
     pub fn select_hosts(&self, config: &Value) -> Result<(), SettingError> {
         let selected = self.grants.configured(config);
         *lock(&self.configured) = Arc::new(selected.as_ref().unwrap_or(&self.grants).clone());
@@ -234,18 +255,31 @@ impl Egress {
         lock(&self.configured).clone()
     }
 
-    /// Allows requests to the cluster that a provider's configuration selects. No exec plugin runs before this has succeeded.
+    /// Allows requests to the cluster that a provider's configuration selects. No exec plugin runs
+    /// before this has succeeded.
     ///
     /// # Errors
-    /// If the kubeconfig cannot be read, or the cluster differs from the approved one. No cluster is selected afterwards.
+    /// If the kubeconfig cannot be read, or the cluster differs from the approved one. No cluster
+    /// is selected afterwards.
     pub fn select_cluster(&self, selector: Option<ClusterSelector>) -> Result<(), KubeconfigError> {
         *lock(&self.cluster) = None;
-        let Some(selector) = selector else { return Ok(()) };
+        let Some(selector) = selector else {
+            return Ok(());
+        };
         let sources = &self.network.sources;
-        let context = KubeContext::load_within(&selector, &sources.root, &self.grants, &self.network.scope(), &sources.environment)?;
+        let context = KubeContext::load_within(
+            &selector,
+            &sources.root,
+            &self.grants,
+            &self.network.scope(),
+            &sources.environment,
+        )?;
         context.check(&self.grants)?;
         let mut clusters = lock(&self.network.clusters);
-        let known = clusters.get(&selector).filter(|route| route.cluster.as_ref() == Some(&context)).cloned();
+        let known = clusters
+            .get(&selector)
+            .filter(|route| route.cluster.as_ref() == Some(&context))
+            .cloned();
         let route = known.unwrap_or_else(|| Arc::new(Route::cluster(context)));
         clusters.insert(selector, route.clone());
         *lock(&self.cluster) = Some(route);
@@ -259,8 +293,16 @@ impl Egress {
 
     /// The ports of the granted hosts and of the selected cluster.
     pub(crate) fn ports(&self) -> BTreeSet<u16> {
-        let (grants, cluster) = (self.configured(), self.cluster().map(|cluster| cluster.host));
-        grants.net.iter().chain(&cluster).flat_map(|host| host.port().map_or(vec![80, 443], |port| vec![port])).collect()
+        let (grants, cluster) = (
+            self.configured(),
+            self.cluster().map(|cluster| cluster.host),
+        );
+        grants
+            .net
+            .iter()
+            .chain(&cluster)
+            .flat_map(|host| host.port().map_or(vec![80, 443], |port| vec![port]))
+            .collect()
     }
 
     /// Checks that a host is granted, without sending anything to it.
@@ -270,7 +312,8 @@ impl Egress {
 
     /// Whether a host is granted even if it has a private address.
     pub(crate) fn permits_private(&self, host: &Host) -> bool {
-        self.route(&self.configured(), host).is_ok_and(|route| route.allows_private())
+        self.route(&self.configured(), host)
+            .is_ok_and(|route| route.allows_private())
     }
 
     pub(crate) fn log_refusal(&self, shown: &str, reason: &str) {
@@ -284,13 +327,30 @@ impl Egress {
 
     /// The route to a host: that of the selected cluster, or else that of the host's grant.
     fn route(&self, grants: &Grants, host: &Host) -> Result<Arc<Route>, Denial> {
-        if let Some(route) = lock(&self.cluster).as_ref().filter(|route| !host.terms().tcp && route.host.includes(host)) {
-            host.address().map_or(Ok(()), |address| host.check_address(address, true))?;
+        if let Some(route) = lock(&self.cluster)
+            .as_ref()
+            .filter(|route| !host.terms().tcp && route.host.includes(host))
+        {
+            host.address()
+                .map_or(Ok(()), |address| host.check_address(address, true))?;
             return Ok(route.clone());
         }
-        let (grant, all): (_, Vec<_>) = (grants.grant_for(host)?, grants.grants_for(host)?.into_iter().cloned().collect());
-        let login = self.login.as_ref().filter(|_| all.iter().any(|grant| grant.terms().provider_login().is_some()));
-        let routes = if login.is_some() { &self.login_routes } else { &self.network.routes };
-        Ok(lock(routes).entry(all).or_insert_with_key(|all| Arc::new(Route::granted(grant, all).with_login(login))).clone())
+        let (grant, all): (_, Vec<_>) = (
+            grants.grant_for(host)?,
+            grants.grants_for(host)?.into_iter().cloned().collect(),
+        );
+        let login = self.login.as_ref().filter(|_| {
+            all.iter()
+                .any(|grant| grant.terms().provider_login().is_some())
+        });
+        let routes = if login.is_some() {
+            &self.login_routes
+        } else {
+            &self.network.routes
+        };
+        Ok(lock(routes)
+            .entry(all)
+            .or_insert_with_key(|all| Arc::new(Route::granted(grant, all).with_login(login)))
+            .clone())
     }
 }

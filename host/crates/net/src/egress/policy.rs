@@ -1,5 +1,5 @@
-//! Decides whether a request may be sent or a TCP connection opened. Nothing here touches the network, and the URL that is checked is
-//! the one that is sent.
+//! Decides whether a request may be sent or a TCP connection opened. Nothing here touches the
+//! network, and the URL that is checked is the one that is sent.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -59,13 +59,25 @@ pub(super) struct Checked {
 
 impl Checked {
     /// The settings of the request's connection. `identity` is the operator's client certificate.
-    pub(super) async fn connector(&self, egress: &Egress, identity: Option<Identity>) -> Result<Connector, Error> {
+    pub(super) async fn connector(
+        &self,
+        egress: &Egress,
+        identity: Option<Identity>,
+    ) -> Result<Connector, Error> {
         let (network, cluster) = (&egress.network, self.route.cluster.as_ref());
         let trust = self.route.trust(&network.sources, &egress.limits).await?;
         let proxy = self.proxy(egress, &trust)?;
         let mut tls = Settings {
             // HTTP/2 takes the host from the URL alone.
-            protocols: if self.headers.get(header::HOST).is_none_or(|host| host == self.url.authority()) { &[HTTP2, HTTP1] } else { &[HTTP1] },
+            protocols: if self
+                .headers
+                .get(header::HOST)
+                .is_none_or(|host| host == self.url.authority())
+            {
+                &[HTTP2, HTTP1]
+            } else {
+                &[HTTP1]
+            },
             server_name: cluster.and_then(|cluster| cluster.server_name.clone()),
             trust,
             identity,
@@ -73,23 +85,55 @@ impl Checked {
         if let Some(own) = &self.tls {
             (tls.trust, tls.identity) = (own_trust(own), own.identity.clone());
         }
-        if let Some(name) = self.tls.as_ref().map_or(&self.route.login_server_name, |own| &own.server_name) {
-            tls.server_name = Some(name.clone().try_into().map_err(|_| ErrorCode::Invalid.because("the TLS server name is not a host name"))?);
+        if let Some(name) = self
+            .tls
+            .as_ref()
+            .map_or(&self.route.login_server_name, |own| &own.server_name)
+        {
+            tls.server_name = Some(name.clone().try_into().map_err(|_| {
+                ErrorCode::Invalid.because("the TLS server name is not a host name")
+            })?);
         }
-        Ok(Connector { host: self.host.clone(), reach: self.route.reach(self.url.scheme() == "http"), proxy, tls })
+        Ok(Connector {
+            host: self.host.clone(),
+            reach: self.route.reach(self.url.scheme() == "http"),
+            proxy,
+            tls,
+        })
     }
 
-    /// The request's proxy, and the certificate authorities that are trusted for it. `trust` is what the operator has set for the host.
+    /// The request's proxy, and the certificate authorities that are trusted for it. `trust` is
+    /// what the operator has set for the host.
     fn proxy(&self, egress: &Egress, trust: &Trust) -> Result<Option<(Proxy, Trust)>, Error> {
-        // A kubeconfig's proxy was approved together with its cluster. It is the only proxy that `insecure-skip-tls-verify` applies to.
-        if let Some(own) = self.route.cluster.as_ref().and_then(|cluster| cluster.proxy.clone()) {
+        // A kubeconfig's proxy was approved together with its cluster. It is the only proxy that
+        // `insecure-skip-tls-verify` applies to.
+        if let Some(own) = self
+            .route
+            .cluster
+            .as_ref()
+            .and_then(|cluster| cluster.proxy.clone())
+        {
             return Ok(Some((own, trust.clone().with_system())));
         }
         let proxy = match &self.proxy {
             Some(chosen) => Some(chosen.clone()),
-            None => egress.network.proxies.approved(self.url.scheme(), &self.host, &egress.grants)?,
+            None => {
+                egress
+                    .network
+                    .proxies
+                    .approved(self.url.scheme(), &self.host, &egress.grants)?
+            }
         };
-        Ok(proxy.map(|proxy| (proxy, if *trust == Trust::Unverified { Trust::System } else { trust.clone().with_system() })))
+        Ok(proxy.map(|proxy| {
+            (
+                proxy,
+                if *trust == Trust::Unverified {
+                    Trust::System
+                } else {
+                    trust.clone().with_system()
+                },
+            )
+        }))
     }
 }
 
@@ -101,43 +145,90 @@ pub(super) struct CheckedTcp {
 
 impl CheckedTcp {
     /// The settings of a handshake. `identity` is the operator's client certificate.
-    pub(super) async fn tls_settings(&self, egress: &Egress, identity: Option<Identity>, own: TlsOptions) -> Result<Settings, Error> {
+    pub(super) async fn tls_settings(
+        &self,
+        egress: &Egress,
+        identity: Option<Identity>,
+        own: TlsOptions,
+    ) -> Result<Settings, Error> {
         let (trust, identity) = if own == TlsOptions::default() {
-            (self.route.trust(&egress.network.sources, &egress.limits).await?, identity)
+            (
+                self.route
+                    .trust(&egress.network.sources, &egress.limits)
+                    .await?,
+                identity,
+            )
         } else {
             check_own_tls(&self.route)?;
             (own_trust(&own), own.identity)
         };
-        Ok(Settings { trust, identity, server_name: None, protocols: &[] })
+        Ok(Settings {
+            trust,
+            identity,
+            server_name: None,
+            protocols: &[],
+        })
     }
 }
 
 pub(super) fn own_trust(own: &TlsOptions) -> Trust {
-    if own.insecure { Trust::Unverified } else { own.roots.as_deref().map_or(Trust::System, |pem| Trust::Only(pem.into())) }
+    if own.insecure {
+        Trust::Unverified
+    } else {
+        own.roots
+            .as_deref()
+            .map_or(Trust::System, |pem| Trust::Only(pem.into()))
+    }
 }
 
 fn denied<T>(reason: impl Into<String>) -> Result<T, Error> {
     Err(ErrorCode::Denied.because(reason))
 }
 
-pub(super) fn check(egress: &Egress, phase: Phase, request: Request, proxy: Option<&str>) -> Result<Checked, Error> {
+pub(super) fn check(
+    egress: &Egress,
+    phase: Phase,
+    request: Request,
+    proxy: Option<&str>,
+) -> Result<Checked, Error> {
     let grants = egress.configured();
-    check_within(egress, &grants, |host| egress.route(&grants, host), phase, request, proxy)
+    check_within(
+        egress,
+        &grants,
+        |host| egress.route(&grants, host),
+        phase,
+        request,
+        proxy,
+    )
 }
 
-/// Checks a request that pravo itself sends to obtain the token of a grant. That grant's approval covers the token endpoint and nothing else.
-pub(super) fn check_token_request(egress: &Egress, grant: &Host, request: Request) -> Result<Checked, Error> {
-    let grants = Grants { net: grant.token_server().into_iter().collect(), ..Grants::default() };
+/// Checks a request that pravo itself sends to obtain the token of a grant. That grant's approval
+/// covers the token endpoint and nothing else.
+pub(super) fn check_token_request(
+    egress: &Egress,
+    grant: &Host,
+    request: Request,
+) -> Result<Checked, Error> {
+    let grants = Grants {
+        net: grant.token_server().into_iter().collect(),
+        ..Grants::default()
+    };
     let route = |host: &Host| Ok(Arc::new(Route::granted(grants.grant_for(host)?, &[])));
     // Asking for a token changes nothing, so it may be repeated.
-    Ok(Checked { is_read: true, ..check_within(egress, &grants, route, Phase::Apply, request, None)? })
+    Ok(Checked {
+        is_read: true,
+        ..check_within(egress, &grants, route, Phase::Apply, request, None)?
+    })
 }
 
 pub(super) fn check_tcp(egress: &Egress, name: &str, port: u16) -> Result<CheckedTcp, Error> {
     let host = Host::tcp(name, port).map_err(|error| ErrorCode::Invalid.because(error.reason))?;
     let route = egress.route(&egress.configured(), &host)?;
     if egress.network.refuses_tcp.load(Ordering::Relaxed) {
-        return denied("with PRAVO_APPROVALS set, pravo does not open TCP connections, because it cannot hold a plan read-only on them");
+        return denied(
+            "with PRAVO_APPROVALS set, pravo does not open TCP connections, because it cannot \
+             hold a plan read-only on them",
+        );
     }
     if let Some(observed) = egress.observer() {
         observed.note_host(&egress.configured(), &host);
@@ -156,8 +247,12 @@ fn check_within(
     let method = method(&request.method)?;
     let (url, host) = target(&request.url)?;
     let route = route_to(&host)?;
-    let Some(path) = route.relative_path(&url) else { return denied("the path is outside the approved URL of the cluster") };
-    let proxy = proxy.map(|text| Proxy::chosen(text, &egress.grants)).transpose()?;
+    let Some(path) = route.relative_path(&url) else {
+        return denied("the path is outside the approved URL of the cluster");
+    };
+    let proxy = proxy
+        .map(|text| Proxy::chosen(text, &egress.grants))
+        .transpose()?;
     if proxy.is_some() && host.name() == "localhost" {
         host.check_address(Ipv4Addr::LOCALHOST.into(), route.allows_private())?;
     }
@@ -165,12 +260,29 @@ fn check_within(
     let decodes = !request.keep_encoding || route.authenticator.is_some();
     let headers = headers(&request.headers, decodes)?;
     let tls = Some(request.tls).filter(|tls| *tls != TlsOptions::default());
-    check_binding(&route, &url, &headers, tls.is_some(), |named| route_to(named).is_ok())?;
-    let bytes = if let Body::Bytes(bytes) = &request.body { Some(&**bytes) } else { None };
+    check_binding(&route, &url, &headers, tls.is_some(), |named| {
+        route_to(named).is_ok()
+    })?;
+    let bytes = if let Body::Bytes(bytes) = &request.body {
+        Some(&**bytes)
+    } else {
+        None
+    };
     let query = url.query().unwrap_or_default();
-    let wire = HttpRequest { method: method.as_str(), host: &host, path, query, headers: &request.headers, body: bytes };
+    let wire = HttpRequest {
+        method: method.as_str(),
+        host: &host,
+        path,
+        query,
+        headers: &request.headers,
+        body: bytes,
+    };
     wire.check_sendable()?;
-    let aws_scope = if route.cluster.is_some() { None } else { wire.aws_scope(grants)? };
+    let aws_scope = if route.cluster.is_some() {
+        None
+    } else {
+        wire.aws_scope(grants)?
+    };
     if egress.login.is_some() {
         wire.check_aws_credentials(grants)?;
     }
@@ -182,7 +294,14 @@ fn check_within(
     if let Some(observed) = egress.observer() {
         observed.note_request(&egress.configured(), &wire);
     }
-    let Request { body, timeout, retry, save_to, replace_only_placeholders, .. } = request;
+    let Request {
+        body,
+        timeout,
+        retry,
+        save_to,
+        replace_only_placeholders,
+        ..
+    } = request;
     Ok(Checked {
         route,
         host,
@@ -203,7 +322,10 @@ fn check_within(
 }
 
 fn method(text: &str) -> Result<Method, Error> {
-    text.parse().ok().filter(|_| text.len() <= 32).ok_or_else(|| ErrorCode::Invalid.because("the method is malformed"))
+    text.parse()
+        .ok()
+        .filter(|_| text.len() <= 32)
+        .ok_or_else(|| ErrorCode::Invalid.because("the method is malformed"))
 }
 
 fn target(text: &str) -> Result<(Url, Host), Error> {
@@ -227,10 +349,15 @@ fn headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
     check_size(written)?;
     let mut headers = HeaderMap::new();
     for (name, value) in written {
-        let (Ok(name), Ok(value)) = (HeaderName::try_from(name), HeaderValue::from_bytes(value)) else {
-            return Err(ErrorCode::Invalid.because(format!("the header {:?} has a malformed name or value", one_line(name, 80))));
+        let (Ok(name), Ok(value)) = (HeaderName::try_from(name), HeaderValue::from_bytes(value))
+        else {
+            return Err(ErrorCode::Invalid.because(format!(
+                "the header {:?} has a malformed name or value",
+                one_line(name, 80)
+            )));
         };
-        // The client sets these headers itself, because it frames the body and must be able to decode the response.
+        // The client sets these headers itself, because it frames the body and must be able to
+        // decode the response.
         let is_clients = match name {
             header::CONTENT_LENGTH | header::CONNECTION => true,
             header::ACCEPT_ENCODING => decodes && value != IDENTITY,
@@ -249,34 +376,63 @@ fn headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
 
 pub(super) fn check_size(headers: &Headers) -> Result<(), Error> {
     if headers.len() > MAX_HEADERS || size(headers) > u64::from(MAX_HEADER_BYTES) {
-        return Err(ErrorCode::TooLarge.because(format!("a message can have at most {MAX_HEADERS} headers, with {MAX_HEADER_BYTES} bytes in total")));
+        return Err(ErrorCode::TooLarge.because(format!(
+            "a message can have at most {MAX_HEADERS} headers, with {MAX_HEADER_BYTES} bytes in \
+             total"
+        )));
     }
     Ok(())
 }
 
 pub(super) fn size(headers: &Headers) -> u64 {
-    headers.iter().map(|(name, value)| (name.len() + value.len()) as u64).sum()
+    headers
+        .iter()
+        .map(|(name, value)| (name.len() + value.len()) as u64)
+        .sum()
 }
 
-/// Prevents a request, and the operator's credential in it, from reaching anyone but the granted host.
-fn check_binding(route: &Route, url: &Url, headers: &HeaderMap, own_tls: bool, is_granted: impl Fn(&Host) -> bool) -> Result<(), Error> {
+/// Prevents a request, and the operator's credential in it, from reaching anyone but the granted
+/// host.
+fn check_binding(
+    route: &Route,
+    url: &Url,
+    headers: &HeaderMap,
+    own_tls: bool,
+    is_granted: impl Fn(&Host) -> bool,
+) -> Result<(), Error> {
     let has_credential = route.authenticator.is_some();
     if has_credential && url.scheme() != "https" && !route.host.terms().plain_http {
-        let hint = if route.host.is_loopback() && route.cluster.is_none() { ", unless its grant has plain_http: true" } else { "" };
-        return denied(format!("this host has a credential, which is sent over https only{hint}"));
+        let hint = if route.host.is_loopback() && route.cluster.is_none() {
+            ", unless its grant has plain_http: true"
+        } else {
+            ""
+        };
+        return denied(format!(
+            "this host has a credential, which is sent over https only{hint}"
+        ));
     }
     if own_tls {
         check_own_tls(route)?;
     }
-    if route.cluster.is_some() && headers.keys().any(|name| name.as_str().starts_with("impersonate-")) {
+    if route.cluster.is_some()
+        && headers
+            .keys()
+            .any(|name| name.as_str().starts_with("impersonate-"))
+    {
         return denied("only the kubeconfig can ask for impersonation");
     }
     // One address can serve many names, and this header selects among them.
     for value in headers.get_all(header::HOST) {
-        let named = value.to_str().ok().and_then(|text| text.parse::<Host>().ok());
+        let named = value
+            .to_str()
+            .ok()
+            .and_then(|text| text.parse::<Host>().ok());
         let may_differ = !has_credential && named.is_some_and(|named| is_granted(&named));
         if !may_differ && value != url.authority() {
-            return denied("the header Host must name a host that is granted with $allow: net, and must match the URL if that host has a credential");
+            return denied(
+                "the header Host must name a host that is granted with $allow: net, and must \
+                 match the URL if that host has a credential",
+            );
         }
     }
     Ok(())
@@ -284,7 +440,10 @@ fn check_binding(route: &Route, url: &Url, headers: &HeaderMap, own_tls: bool, i
 
 fn check_own_tls(route: &Route) -> Result<(), Error> {
     if route.authenticator.is_some() || route.host.terms().authority.is_some() {
-        return denied("a provider cannot change the TLS settings of a host that has a credential or an authority");
+        return denied(
+            "a provider cannot change the TLS settings of a host that has a credential or an \
+             authority",
+        );
     }
     Ok(())
 }
@@ -296,7 +455,18 @@ pub(super) fn describe_tcp(name: &str, port: u16) -> String {
 /// Describes a request for logs and errors, without the password or the values of query parameters.
 pub(crate) fn describe(method: &str, url: &str) -> String {
     let shown = |url: Url| {
-        format!("{}://{}{}", url.scheme(), &url[url::Position::BeforeHost..url::Position::AfterPath], masked_query(url.query().unwrap_or_default()))
+        format!(
+            "{}://{}{}",
+            url.scheme(),
+            &url[url::Position::BeforeHost..url::Position::AfterPath],
+            masked_query(url.query().unwrap_or_default())
+        )
     };
-    one_line(&format!("{method} {}", Url::parse(url).map_or_else(|_| "(malformed URL)".to_owned(), shown)), 1_000)
+    one_line(
+        &format!(
+            "{method} {}",
+            Url::parse(url).map_or_else(|_| "(malformed URL)".to_owned(), shown)
+        ),
+        1_000,
+    )
 }

@@ -29,34 +29,72 @@ pub(super) struct Payload {
     pub(super) digest: Option<String>,
 }
 
-pub(super) async fn outgoing(request: &Checked, credential: &Resolved, files: &Arc<dyn BodyFiles>) -> Result<http::Request<RequestBody>, Error> {
-    assemble(request, credential, payload(&request.body, credential.signer.is_some(), files).await?)
+pub(super) async fn outgoing(
+    request: &Checked,
+    credential: &Resolved,
+    files: &Arc<dyn BodyFiles>,
+) -> Result<http::Request<RequestBody>, Error> {
+    assemble(
+        request,
+        credential,
+        payload(&request.body, credential.signer.is_some(), files).await?,
+    )
 }
 
-pub(super) fn assemble(request: &Checked, credential: &Resolved, payload: Payload) -> Result<http::Request<RequestBody>, Error> {
+pub(super) fn assemble(
+    request: &Checked,
+    credential: &Resolved,
+    payload: Payload,
+) -> Result<http::Request<RequestBody>, Error> {
     if request.replace_only_placeholders {
         placeholder::check(&request.headers, credential)?;
     }
-    let Payload { body, length, digest } = payload;
+    let Payload {
+        body,
+        length,
+        digest,
+    } = payload;
     let (mut url, mut headers) = (request.url.clone(), request.headers.clone());
     headers.extend(credential.headers.clone());
-    if let Some(length) = length.filter(|length| *length > 0 || matches!(request.method.as_str(), "POST" | "PUT" | "PATCH")) {
+    if let Some(length) = length
+        .filter(|length| *length > 0 || matches!(request.method.as_str(), "POST" | "PUT" | "PATCH"))
+    {
         headers.insert(CONTENT_LENGTH, length.into());
     }
-    if let (Some(signer), Some(scope), Some(digest)) = (&credential.signer, &request.aws_scope, digest) {
-        let signed = signer.sign(scope, &request.method, &mut url, &mut headers, digest, SystemTime::now());
-        signed.map_err(|error| ErrorCode::Credential.because(format!("it cannot be signed: {error}")))?;
+    if let (Some(signer), Some(scope), Some(digest)) =
+        (&credential.signer, &request.aws_scope, digest)
+    {
+        let signed = signer.sign(
+            scope,
+            &request.method,
+            &mut url,
+            &mut headers,
+            digest,
+            SystemTime::now(),
+        );
+        signed.map_err(|error| {
+            ErrorCode::Credential.because(format!("it cannot be signed: {error}"))
+        })?;
     }
     // The client adds this header for HTTP/1. In HTTP/2, nginx would reject it as a duplicate.
-    if headers.get(HOST).is_some_and(|host| host == url.authority()) {
+    if headers
+        .get(HOST)
+        .is_some_and(|host| host == url.authority())
+    {
         headers.remove(HOST);
     }
     // These are not signed, since gateways rewrite them.
     headers.entry(USER_AGENT).or_insert(DEFAULT_USER_AGENT);
     if request.decodes && request.method != Method::HEAD {
-        headers.entry(ACCEPT_ENCODING).or_insert(HeaderValue::from_static("gzip"));
+        headers
+            .entry(ACCEPT_ENCODING)
+            .or_insert(HeaderValue::from_static("gzip"));
     }
-    let mut outgoing = http::Request::new(if length == Some(0) { RequestBody::default() } else { body });
+    let mut outgoing = http::Request::new(if length == Some(0) {
+        RequestBody::default()
+    } else {
+        body
+    });
     *outgoing.method_mut() = request.method.clone();
     *outgoing.uri_mut() = uri(&url)?;
     *outgoing.headers_mut() = headers;
@@ -64,7 +102,9 @@ pub(super) fn assemble(request: &Checked, credential: &Resolved, payload: Payloa
 }
 
 pub(super) fn uri(url: &Url) -> Result<Uri, Error> {
-    url.as_str().parse().map_err(|error| ErrorCode::Invalid.because(format!("the URL cannot be sent: {error}")))
+    url.as_str()
+        .parse()
+        .map_err(|error| ErrorCode::Invalid.because(format!("the URL cannot be sent: {error}")))
 }
 
 pub(super) fn hash(bytes: &[u8]) -> String {
@@ -74,8 +114,14 @@ pub(super) fn hash(bytes: &[u8]) -> String {
 async fn payload(body: &Body, signed: bool, files: &Arc<dyn BodyFiles>) -> Result<Payload, Error> {
     let (path, files) = match body {
         Body::Bytes(bytes) => {
-            let body = Full::new(bytes.clone()).map_err(|never| match never {}).boxed();
-            return Ok(Payload { body, length: Some(bytes.len() as u64), digest: signed.then(|| hash(bytes)) });
+            let body = Full::new(bytes.clone())
+                .map_err(|never| match never {})
+                .boxed();
+            return Ok(Payload {
+                body,
+                length: Some(bytes.len() as u64),
+                digest: signed.then(|| hash(bytes)),
+            });
         }
         Body::File(path) => (path.clone(), files.clone()),
     };
@@ -89,7 +135,11 @@ async fn payload(body: &Body, signed: bool, files: &Arc<dyn BodyFiles>) -> Resul
         let length = file.metadata()?.len();
         let chunks = ReaderStream::with_capacity(tokio::fs::File::from_std(file), CHUNK);
         let digest = digest.map(|digest| format!("{:x}", digest.finalize()));
-        Ok(Payload { body: StreamBody::new(chunks.map_ok(Frame::data)).boxed(), length: Some(length), digest })
+        Ok(Payload {
+            body: StreamBody::new(chunks.map_ok(Frame::data)).boxed(),
+            length: Some(length),
+            digest,
+        })
     })
     .await
 }

@@ -1,4 +1,5 @@
-//! Reads a response. Its size is limited after decoding, and the credential is masked if the server echoes it.
+//! Reads a response. Its size is limited after decoding, and the credential is masked if the server
+//! echoes it.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -22,13 +23,23 @@ pub(super) struct Budget {
 
 impl Budget {
     pub(super) fn new(limits: &Limits, limit: Limit, used: u64) -> Self {
-        Self { used: AtomicU64::new(used), limit: limits.exceeded(limit) }
+        Self {
+            used: AtomicU64::new(used),
+            limit: limits.exceeded(limit),
+        }
     }
 
     pub(super) fn take(&self, bytes: u64) -> Result<(), Error> {
-        let add = |used: u64| used.checked_add(bytes).filter(|sum| *sum <= self.limit.value);
-        let taken = self.used.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add);
-        taken.map(drop).map_err(|_| ErrorCode::TooLarge.because(format!("the response is too large: {}", self.limit)))
+        let add = |used: u64| {
+            used.checked_add(bytes)
+                .filter(|sum| *sum <= self.limit.value)
+        };
+        let taken = self
+            .used
+            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, add);
+        taken.map(drop).map_err(|_| {
+            ErrorCode::TooLarge.because(format!("the response is too large: {}", self.limit))
+        })
     }
 
     pub(super) fn used(&self) -> u64 {
@@ -36,7 +47,8 @@ impl Budget {
     }
 }
 
-/// The part of a budget that one attempt has used. It is given back unless the caller receives the response.
+/// The part of a budget that one attempt has used. It is given back unless the caller receives the
+/// response.
 pub(super) struct Share<'b> {
     budget: &'b Budget,
     taken: u64,
@@ -66,7 +78,11 @@ fn mask(bytes: &mut [u8], hidden: &[String]) {
     for secret in hidden {
         let places: Vec<usize> = memchr::memmem::find_iter(bytes, secret).collect();
         for at in places {
-            bytes.iter_mut().skip(at).take(secret.len()).for_each(|byte| *byte = b'*');
+            bytes
+                .iter_mut()
+                .skip(at)
+                .take(secret.len())
+                .for_each(|byte| *byte = b'*');
         }
     }
 }
@@ -74,34 +90,69 @@ fn mask(bytes: &mut [u8], hidden: &[String]) {
 pub(super) type Reader = Box<dyn AsyncBufRead + Unpin + Send>;
 
 pub(super) fn is_gzip(headers: &HeaderMap) -> bool {
-    let codings = headers.get_all(CONTENT_ENCODING).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
-    codings.map(|name| name.trim_ascii().to_ascii_lowercase()).filter(|name| name != b"identity").eq([b"gzip"])
+    let codings = headers
+        .get_all(CONTENT_ENCODING)
+        .iter()
+        .flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
+    codings
+        .map(|name| name.trim_ascii().to_ascii_lowercase())
+        .filter(|name| name != b"identity")
+        .eq([b"gzip"])
 }
 
-/// Returns a reader for the body. If the body is decoded, the headers that describe its encoded form are removed.
-pub(super) async fn open(response: http::Response<Incoming>, decodes: bool) -> Result<http::Response<Reader>, Error> {
+/// Returns a reader for the body. If the body is decoded, the headers that describe its encoded
+/// form are removed.
+pub(super) async fn open(
+    response: http::Response<Incoming>,
+    decodes: bool,
+) -> Result<http::Response<Reader>, Error> {
     let (mut head, body) = response.into_parts();
     let mut body = StreamReader::new(body.map_err(io::Error::other).into_data_stream());
-    if !decodes || !is_gzip(&head.headers) || body.fill_buf().await.map_err(Error::receiving)?.is_empty() {
+    if !decodes
+        || !is_gzip(&head.headers)
+        || body.fill_buf().await.map_err(Error::receiving)?.is_empty()
+    {
         return Ok(http::Response::from_parts(head, Box::new(body)));
     }
     head.headers.remove(CONTENT_ENCODING);
     head.headers.remove(CONTENT_LENGTH);
     let mut decoder = GzipDecoder::new(body);
     decoder.multiple_members(true);
-    Ok(http::Response::from_parts(head, Box::new(BufReader::with_capacity(CHUNK, decoder))))
+    Ok(http::Response::from_parts(
+        head,
+        Box::new(BufReader::with_capacity(CHUNK, decoder)),
+    ))
 }
 
 /// Reads the status and the headers.
-pub(super) fn head(response: &http::Response<Reader>, hidden: &[String], budget: &mut Share<'_>) -> Result<Response, Error> {
-    let mut headers: Headers = response.headers().iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
+pub(super) fn head(
+    response: &http::Response<Reader>,
+    hidden: &[String],
+    budget: &mut Share<'_>,
+) -> Result<Response, Error> {
+    let mut headers: Headers = response
+        .headers()
+        .iter()
+        .map(|(name, value)| (name.to_string(), value.as_bytes().to_vec()))
+        .collect();
     policy::check_size(&headers)?;
     budget.take(policy::size(&headers))?;
-    headers.iter_mut().for_each(|(_, value)| mask(value, hidden));
-    Ok(Response { status: response.status().as_u16(), headers, body: Vec::new() })
+    headers
+        .iter_mut()
+        .for_each(|(_, value)| mask(value, hidden));
+    Ok(Response {
+        status: response.status().as_u16(),
+        headers,
+        body: Vec::new(),
+    })
 }
 
-pub(super) async fn body(mut source: Reader, hidden: &[String], budget: &mut Share<'_>, mut sink: impl AsyncWrite + Unpin) -> Result<(), Error> {
+pub(super) async fn body(
+    mut source: Reader,
+    hidden: &[String],
+    budget: &mut Share<'_>,
+    mut sink: impl AsyncWrite + Unpin,
+) -> Result<(), Error> {
     // The end of each chunk is held back, because a secret may continue in the next one.
     let held_back = hidden.iter().map(String::len).max().unwrap_or(0);
     let mut window = Vec::new();

@@ -31,18 +31,34 @@ pub(super) struct Route {
 impl Route {
     /// The route of a grant. `all` are the grants whose credentials are sent, including that one.
     pub(super) fn granted(host: &Host, all: &[Host]) -> Self {
-        let authenticator = all.iter().any(|grant| grant.terms().has_credential()).then(|| Authenticator::new(Origin::Granted(all.to_vec())));
-        Self { host: host.clone(), authenticator, cluster: None, authority: OnceCell::new(), login_trust: None, login_server_name: None }
+        let authenticator = all
+            .iter()
+            .any(|grant| grant.terms().has_credential())
+            .then(|| Authenticator::new(Origin::Granted(all.to_vec())));
+        Self {
+            host: host.clone(),
+            authenticator,
+            cluster: None,
+            authority: OnceCell::new(),
+            login_trust: None,
+            login_server_name: None,
+        }
     }
 
     pub(super) fn with_login(self, login: Option<&Login>) -> Self {
         let Some(login) = login else { return self };
-        Self { cluster: login.cluster().cloned(), login_trust: Some(own_trust(&login.tls)), login_server_name: login.tls.server_name.clone(), ..self }
+        Self {
+            cluster: login.cluster().cloned(),
+            login_trust: Some(own_trust(&login.tls)),
+            login_server_name: login.tls.server_name.clone(),
+            ..self
+        }
     }
 
     pub(super) fn cluster(context: KubeContext) -> Self {
         // As with kubectl, a server without TLS (`kubectl proxy`) gets no credentials.
-        let authenticator = (context.server.scheme() == "https").then(|| Authenticator::new(Origin::Cluster(Box::new(context.clone()))));
+        let authenticator = (context.server.scheme() == "https")
+            .then(|| Authenticator::new(Origin::Cluster(Box::new(context.clone()))));
         Self {
             host: context.host.clone(),
             authenticator,
@@ -57,7 +73,8 @@ impl Route {
         self.cluster.is_some() || self.host.terms().private
     }
 
-    /// The addresses that a connection may go to. `is_plain_http` is whether it carries HTTP without TLS.
+    /// The addresses that a connection may go to. `is_plain_http` is whether it carries HTTP
+    /// without TLS.
     pub(super) fn reach(&self, is_plain_http: bool) -> Reach {
         match self.allows_private() {
             true if is_plain_http && self.host.terms().plain_http => Reach::Loopback,
@@ -66,12 +83,22 @@ impl Route {
         }
     }
 
-    /// The path relative to the cluster's URL, or `None` if it is outside that URL. A gateway may serve many clusters on one host.
+    /// The path relative to the cluster's URL, or `None` if it is outside that URL. A gateway may
+    /// serve many clusters on one host.
     pub(super) fn relative_path<'u>(&self, url: &'u Url) -> Option<&'u str> {
-        let base = self.cluster.as_ref().map_or("", |cluster| cluster.server.path().trim_end_matches('/'));
+        let base = self
+            .cluster
+            .as_ref()
+            .map_or("", |cluster| cluster.server.path().trim_end_matches('/'));
         // A gateway may decode slashes before it resolves `..`.
-        let may_leave = |rest: &str| ["%2f", "%5c"].iter().any(|slash| rest.to_ascii_lowercase().contains(slash));
-        url.path().strip_prefix(base).filter(|rest| rest.starts_with('/') && (base.is_empty() || !may_leave(rest)))
+        let may_leave = |rest: &str| {
+            ["%2f", "%5c"]
+                .iter()
+                .any(|slash| rest.to_ascii_lowercase().contains(slash))
+        };
+        url.path()
+            .strip_prefix(base)
+            .filter(|rest| rest.starts_with('/') && (base.is_empty() || !may_leave(rest)))
     }
 
     /// What to do if a Terraform provider's server is not trusted.
@@ -79,9 +106,16 @@ impl Route {
         let terms = self.host.terms();
         match &terms.extended {
             _ if self.cluster.is_some() || terms.authority.is_some() => CHECK_AUTHORITY,
-            Some(ExtendedCredential::Provider(login)) if login.service == Service::Aws => "check AWS_CA_BUNDLE or the setting custom_ca_bundle",
-            Some(ExtendedCredential::Provider(login)) if login.service == Service::Vault => "check VAULT_CACERT or the setting ca_cert_file",
-            _ => "add the authority to the system's, or grant this host in $allow: net with authority: file: \"ca.pem\"",
+            Some(ExtendedCredential::Provider(login)) if login.service == Service::Aws => {
+                "check AWS_CA_BUNDLE or the setting custom_ca_bundle"
+            }
+            Some(ExtendedCredential::Provider(login)) if login.service == Service::Vault => {
+                "check VAULT_CACERT or the setting ca_cert_file"
+            }
+            _ => {
+                "add the authority to the system's, or grant this host in $allow: net with \
+                 authority: file: \"ca.pem\""
+            }
         }
     }
 
@@ -89,8 +123,15 @@ impl Route {
         match (&self.cluster, &self.host.terms().authority) {
             (Some(cluster), _) => Ok(cluster.trust.clone()),
             (None, Some(source)) => {
-                let read = || async { sources.read("certificate authority", source, limits).await.map(Arc::from) };
-                Ok(Trust::SystemAnd(self.authority.get_or_try_init(read).await?.clone()))
+                let read = || async {
+                    sources
+                        .read("certificate authority", source, limits)
+                        .await
+                        .map(Arc::from)
+                };
+                Ok(Trust::SystemAnd(
+                    self.authority.get_or_try_init(read).await?.clone(),
+                ))
             }
             (None, None) => Ok(self.login_trust.clone().unwrap_or(Trust::System)),
         }
@@ -98,9 +139,13 @@ impl Route {
 }
 
 impl Egress {
-    /// The message of a Terraform provider's failed request. For an unknown authority, it says where that provider's is configured.
+    /// The message of a Terraform provider's failed request. For an unknown authority, it says
+    /// where that provider's is configured.
     pub(crate) fn explain_for_gateway(&self, error: &Error, host: Option<&Host>) -> String {
         let route = host.and_then(|host| self.route(&self.configured(), host).ok());
-        error.message.replace(CHECK_AUTHORITY, route.map_or(CHECK_AUTHORITY, |route| route.authority_advice()))
+        error.message.replace(
+            CHECK_AUTHORITY,
+            route.map_or(CHECK_AUTHORITY, |route| route.authority_advice()),
+        )
     }
 }

@@ -24,7 +24,8 @@ use crate::error::{Error, ErrorCode};
 use crate::lock;
 use pravo_model::limits::Limit;
 
-/// What requests have used up and done so far. A caller passes it from one [`Sender`] to the next, so that the limits span them all.
+/// What requests have used up and done so far. A caller passes it from one [`Sender`] to the next,
+/// so that the limits span them all.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Usage {
@@ -50,13 +51,27 @@ impl<'a> Sender<'a> {
     /// Starts a batch that continues from an earlier usage.
     pub fn new(egress: &'a Egress, phase: Phase, usage: Usage) -> Self {
         let budget = |limit, used| Budget::new(&egress.limits, limit, used);
-        let (written, created) = (budget(Limit::Written, usage.written), budget(Limit::Files, usage.created));
-        Self { egress, phase, memory: budget(Limit::Transfer, 0), written, created, effect: usage.effect.into() }
+        let (written, created) = (
+            budget(Limit::Written, usage.written),
+            budget(Limit::Files, usage.created),
+        );
+        Self {
+            egress,
+            phase,
+            memory: budget(Limit::Transfer, 0),
+            written,
+            created,
+            effect: usage.effect.into(),
+        }
     }
 
     /// The usage that this batch started with, plus its own.
     pub fn usage(&self) -> Usage {
-        Usage { written: self.written.used(), created: self.created.used(), effect: *lock(&self.effect) }
+        Usage {
+            written: self.written.used(),
+            created: self.created.used(),
+            effect: *lock(&self.effect),
+        }
     }
 
     /// Sends a request if the policy allows it. Redirects are not followed.
@@ -67,50 +82,82 @@ impl<'a> Sender<'a> {
         let shown = policy::describe(&request.method, &request.url);
         let outcome = async {
             let mut request = self.check(request, None, &shown)?;
-            let Some(cassette) = self.egress.network.cassette.get() else { return self.attempts(&request, &shown).await };
+            let Some(cassette) = self.egress.network.cassette.get() else {
+                return self.attempts(&request, &shown).await;
+            };
             // A cassette stores the body, so the body has to pass through memory.
             let file = self.destination(request.save_to.take()).await?;
-            let outcome = cassette.exchange(&request, self.attempts(&request, &shown)).await;
+            let outcome = cassette
+                .exchange(&request, self.attempts(&request, &shown))
+                .await;
             if cassette.is_playing() {
-                self.log(&shown, outcome.as_ref().ok(), outcome.as_ref().err(), Duration::ZERO);
+                self.log(
+                    &shown,
+                    outcome.as_ref().ok(),
+                    outcome.as_ref().err(),
+                    Duration::ZERO,
+                );
                 self.note(&request, retry::effect(&outcome));
             }
             let mut response = outcome?;
             if let Some(file) = file.filter(|_| response.is_success()) {
                 let body = std::mem::take(&mut response.body);
                 self.written.take(body.len() as u64)?;
-                self.created.take(blocking(move || file.commit(&body).map_err(file_error)).await?)?;
+                self.created
+                    .take(blocking(move || file.commit(&body).map_err(file_error)).await?)?;
             }
             Ok(response)
         };
         outcome.await.map_err(|error: Error| error.about(&shown))
     }
 
-    /// Returns the certificates that the server of an `https` URL presents, in DER and with its own first. No request is sent.
+    /// Returns the certificates that the server of an `https` URL presents, in DER and with its own
+    /// first. No request is sent.
     ///
     /// # Errors
     /// If the host or the proxy is not granted, or the handshake fails.
-    pub async fn peer_certificates(&self, url: String, verify: bool, proxy: Option<&str>) -> Result<Vec<Vec<u8>>, Error> {
+    pub async fn peer_certificates(
+        &self,
+        url: String,
+        verify: bool,
+        proxy: Option<&str>,
+    ) -> Result<Vec<Vec<u8>>, Error> {
         let shown = policy::describe("TLS", &url);
         let outcome = async {
             let request = self.check(Request::new("HEAD", url), proxy, &shown)?;
             if request.url.scheme() != "https" {
-                return Err(ErrorCode::Invalid.because("fetching certificates requires an https URL"));
+                return Err(
+                    ErrorCode::Invalid.because("fetching certificates requires an https URL")
+                );
             }
             match self.egress.network.cassette.get() {
-                Some(cassette) => cassette.certificates(&request, verify, self.handshake(&request, verify, &shown)).await,
+                Some(cassette) => {
+                    cassette
+                        .certificates(&request, verify, self.handshake(&request, verify, &shown))
+                        .await
+                }
                 None => self.handshake(&request, verify, &shown).await,
             }
         };
         outcome.await.map_err(|error: Error| error.about(&shown))
     }
 
-    pub(super) fn check(&self, request: Request, proxy: Option<&str>, shown: &str) -> Result<Checked, Error> {
+    pub(super) fn check(
+        &self,
+        request: Request,
+        proxy: Option<&str>,
+        shown: &str,
+    ) -> Result<Checked, Error> {
         let log = |error: &Error| self.egress.log_refusal(shown, &error.message);
         policy::check(self.egress, self.phase, request, proxy).inspect_err(log)
     }
 
-    async fn handshake(&self, request: &Checked, verify: bool, shown: &str) -> Result<Vec<Vec<u8>>, Error> {
+    async fn handshake(
+        &self,
+        request: &Checked,
+        verify: bool,
+        shown: &str,
+    ) -> Result<Vec<Vec<u8>>, Error> {
         let mut connector = request.connector(self.egress, None).await?;
         // No protocol is offered, because the server may speak any protocol and reject HTTP.
         connector.tls.protocols = &[];
@@ -118,8 +165,19 @@ impl<'a> Sender<'a> {
             connector.tls.trust = Trust::Unverified;
         }
         let probe = Arc::new(Probe::default());
-        let dialer = Dialer::new(connector, self.egress.network.roots.clone(), Some(probe.clone()))?;
-        let (ended, time) = self.in_turn(&request.route, &request.host, request.timeout, dialer.dial(uri(&request.url)?)).await;
+        let dialer = Dialer::new(
+            connector,
+            self.egress.network.roots.clone(),
+            Some(probe.clone()),
+        )?;
+        let (ended, time) = self
+            .in_turn(
+                &request.route,
+                &request.host,
+                request.timeout,
+                dialer.dial(uri(&request.url)?),
+            )
+            .await;
         let outcome = probe.chain().map_or_else(|| ended.map(|_| Vec::new()), Ok);
         self.log(shown, None, outcome.as_ref().err(), time);
         outcome
@@ -132,21 +190,42 @@ impl<'a> Sender<'a> {
         }
     }
 
-    pub(super) fn log(&self, shown: &str, response: Option<&Response>, error: Option<&Error>, time: Duration) {
-        let (status, error) = (response.map(|response| response.status), error.map(|error| &error.message));
+    pub(super) fn log(
+        &self,
+        shown: &str,
+        response: Option<&Response>,
+        error: Option<&Error>,
+        time: Duration,
+    ) {
+        let (status, error) = (
+            response.map(|response| response.status),
+            error.map(|error| &error.message),
+        );
         tracing::info!(target: "http", provider = %self.egress.name, status, error, time = %format_args!("{time:.1?}"), "{shown}");
     }
 
     async fn attempts(&self, request: &Checked, shown: &str) -> Result<Response, Error> {
         let mut retries = Retries::default();
         loop {
-            let credential = self.credential(&request.route, None).await.inspect_err(|error| self.log(shown, None, Some(error), Duration::ZERO))?;
+            let credential = self
+                .credential(&request.route, None)
+                .await
+                .inspect_err(|error| self.log(shown, None, Some(error), Duration::ZERO))?;
             let mut memory = Share::of(&self.memory);
-            let (outcome, time) =
-                self.in_turn(&request.route, &request.host, request.timeout, self.exchange(request, &credential, &mut memory)).await;
+            let (outcome, time) = self
+                .in_turn(
+                    &request.route,
+                    &request.host,
+                    request.timeout,
+                    self.exchange(request, &credential, &mut memory),
+                )
+                .await;
             self.log(shown, outcome.as_ref().ok(), outcome.as_ref().err(), time);
             self.note(request, retry::effect(&outcome));
-            if !self.await_retry(request, &credential, &outcome, &mut retries).await? {
+            if !self
+                .await_retry(request, &credential, &outcome, &mut retries)
+                .await?
+            {
                 return outcome.inspect(|_| memory.keep());
             }
         }
@@ -160,22 +239,41 @@ impl<'a> Sender<'a> {
         outcome: &Result<Response, Error>,
         retries: &mut Retries,
     ) -> Result<bool, Error> {
-        if outcome.as_ref().is_ok_and(|response| response.status == 401) {
-            return Ok(retries.next(Some(Duration::ZERO)).is_some() && *self.credential(&request.route, Some(credential)).await? != *credential);
+        if outcome
+            .as_ref()
+            .is_ok_and(|response| response.status == 401)
+        {
+            return Ok(retries.next(Some(Duration::ZERO)).is_some()
+                && *self.credential(&request.route, Some(credential)).await? != *credential);
         }
         let asked = outcome.as_ref().ok().and_then(retry::asked_wait);
         if let Some(asked) = asked.filter(|asked| *asked <= retry::MAX_TOTAL_WAIT) {
             self.throttle(&request.host).pause(asked);
         }
-        Ok(match retries.next(asked).filter(|_| retry::may_repeat(request, outcome)) {
-            Some(wait) => tokio::time::timeout(wait, self.egress.interrupt.cancelled()).await.is_err(),
-            None => false,
-        })
+        Ok(
+            match retries
+                .next(asked)
+                .filter(|_| retry::may_repeat(request, outcome))
+            {
+                Some(wait) => tokio::time::timeout(wait, self.egress.interrupt.cancelled())
+                    .await
+                    .is_err(),
+                None => false,
+            },
+        )
     }
 
-    pub(super) async fn credential(&self, route: &Route, refused: Option<&Resolved>) -> Result<Arc<Resolved>, Error> {
-        let context =
-            Context { sources: &self.egress.network.sources, limits: &self.egress.limits, tokens: self.egress, login: self.egress.login.as_ref() };
+    pub(super) async fn credential(
+        &self,
+        route: &Route,
+        refused: Option<&Resolved>,
+    ) -> Result<Arc<Resolved>, Error> {
+        let context = Context {
+            sources: &self.egress.network.sources,
+            limits: &self.egress.limits,
+            tokens: self.egress,
+            login: self.egress.login.as_ref(),
+        };
         match &route.authenticator {
             Some(authenticator) => authenticator.current(refused, context).await,
             None => Ok(Arc::default()),
@@ -183,11 +281,19 @@ impl<'a> Sender<'a> {
     }
 
     pub(super) fn throttle(&self, host: &Host) -> Arc<Throttle> {
-        self.egress.network.throttles.get(host, self.egress.limits.size(Limit::Requests))
+        self.egress
+            .network
+            .throttles
+            .get(host, self.egress.limits.size(Limit::Requests))
     }
 
-    /// Waits until the throttle lets a request pass. It counts as in flight until the result is dropped.
-    pub(super) async fn await_turn<'t>(&self, throttle: &'t Throttle, route: &Route) -> Result<Option<SemaphorePermit<'t>>, Error> {
+    /// Waits until the throttle lets a request pass. It counts as in flight until the result is
+    /// dropped.
+    pub(super) async fn await_turn<'t>(
+        &self,
+        throttle: &'t Throttle,
+        route: &Route,
+    ) -> Result<Option<SemaphorePermit<'t>>, Error> {
         let rate = u32::try_from(self.egress.limits.get(Limit::RequestRate)).unwrap_or(u32::MAX);
         tokio::select! {
             biased;
@@ -196,7 +302,8 @@ impl<'a> Sender<'a> {
         }
     }
 
-    /// Runs one attempt within its time limit, as soon as the host's throttle allows. Also returns how long it took.
+    /// Runs one attempt within its time limit, as soon as the host's throttle allows. Also returns
+    /// how long it took.
     pub(super) async fn in_turn<T>(
         &self,
         route: &Route,
@@ -213,20 +320,47 @@ impl<'a> Sender<'a> {
         let most = limits.time(Limit::RequestTime);
         let own = timeout.filter(|own| *own < most);
         let start = Instant::now();
-        let outcome = tokio::time::timeout(own.unwrap_or(most), attempt).await.unwrap_or_else(|_| {
-            let limit = own.map_or_else(|| limits.exceeded(Limit::RequestTime).to_string(), |own| format!("the provider's timeout is {own:?}"));
-            Err(ErrorCode::Timeout.because(format!("no complete response in time: {limit}")))
-        });
+        let outcome = tokio::time::timeout(own.unwrap_or(most), attempt)
+            .await
+            .unwrap_or_else(|_| {
+                let limit = own.map_or_else(
+                    || limits.exceeded(Limit::RequestTime).to_string(),
+                    |own| format!("the provider's timeout is {own:?}"),
+                );
+                Err(ErrorCode::Timeout.because(format!("no complete response in time: {limit}")))
+            });
         (outcome, start.elapsed())
     }
 
-    async fn exchange(&self, request: &Checked, credential: &Resolved, memory: &mut Share<'_>) -> Result<Response, Error> {
-        let connector = request.connector(self.egress, credential.identity.clone()).await?;
-        let client = self.egress.network.clients.get(&connector, &self.egress.network.roots)?;
+    async fn exchange(
+        &self,
+        request: &Checked,
+        credential: &Resolved,
+        memory: &mut Share<'_>,
+    ) -> Result<Response, Error> {
+        let connector = request
+            .connector(self.egress, credential.identity.clone())
+            .await?;
+        let client = self
+            .egress
+            .network
+            .clients
+            .get(&connector, &self.egress.network.roots)?;
         let file = self.destination(request.save_to.clone()).await?;
-        let incoming = client.send(|| outgoing(request, credential, &self.egress.files)).await?;
+        let incoming = client
+            .send(|| outgoing(request, credential, &self.egress.files))
+            .await?;
         let hidden = hidden(credential, &connector, incoming.status());
-        let outcome = async { self.receive(response::open(incoming, request.decodes).await?, &hidden, file, memory).await }.await;
+        let outcome = async {
+            self.receive(
+                response::open(incoming, request.decodes).await?,
+                &hidden,
+                file,
+                memory,
+            )
+            .await
+        }
+        .await;
         // If anything fails now, the server has acted and the caller does not learn the result.
         outcome.inspect_err(|_| self.note(request, Effect::Unanswered))
     }
@@ -242,35 +376,76 @@ impl<'a> Sender<'a> {
         match file.filter(|_| response.is_success()) {
             Some(file) => {
                 let mut written = Share::of(&self.written);
-                response::body(incoming.into_body(), hidden, &mut written, tokio::fs::File::from_std(file.writer()?)).await?;
+                response::body(
+                    incoming.into_body(),
+                    hidden,
+                    &mut written,
+                    tokio::fs::File::from_std(file.writer()?),
+                )
+                .await?;
                 self.created.take(1)?;
                 blocking(move || file.commit(&[]).map_err(file_error)).await?;
                 written.keep();
             }
-            None => response::body(incoming.into_body(), hidden, memory, &mut response.body).await?,
+            None => {
+                response::body(incoming.into_body(), hidden, memory, &mut response.body).await?
+            }
         }
         Ok(response)
     }
 
-    async fn destination(&self, path: Option<String>) -> Result<Option<Box<dyn PendingFile>>, Error> {
-        let (Some(path), files) = (path, self.egress.files.clone()) else { return Ok(None) };
-        blocking(move || files.replace(&path).map_err(file_error)).await.map(Some)
+    async fn destination(
+        &self,
+        path: Option<String>,
+    ) -> Result<Option<Box<dyn PendingFile>>, Error> {
+        let (Some(path), files) = (path, self.egress.files.clone()) else {
+            return Ok(None);
+        };
+        blocking(move || files.replace(&path).map_err(file_error))
+            .await
+            .map(Some)
     }
 }
 
 /// The strings that are masked in a response.
-pub(super) fn hidden(credential: &Resolved, connector: &Connector, status: http::StatusCode) -> Vec<String> {
+pub(super) fn hidden(
+    credential: &Resolved,
+    connector: &Connector,
+    status: http::StatusCode,
+) -> Vec<String> {
     // A proxy's error page may echo the request.
-    let of_proxy = connector.proxy.iter().filter_map(|(proxy, _)| proxy.token()).filter(|token| token.len() >= MIN_HIDDEN);
-    let in_errors = credential.hidden_in_errors.iter().filter(|_| !status.is_success());
-    credential.hidden.iter().chain(in_errors).cloned().chain(of_proxy).collect()
+    let of_proxy = connector
+        .proxy
+        .iter()
+        .filter_map(|(proxy, _)| proxy.token())
+        .filter(|token| token.len() >= MIN_HIDDEN);
+    let in_errors = credential
+        .hidden_in_errors
+        .iter()
+        .filter(|_| !status.is_success());
+    credential
+        .hidden
+        .iter()
+        .chain(in_errors)
+        .cloned()
+        .chain(of_proxy)
+        .collect()
 }
 
 /// A token request bypasses the cassette, which would store its secrets.
 impl TokenClient for Egress {
-    fn post<'a>(&'a self, grant: &'a Host, request: Request) -> BoxFuture<'a, Result<Response, Error>> {
+    fn post<'a>(
+        &'a self,
+        grant: &'a Host,
+        request: Request,
+    ) -> BoxFuture<'a, Result<Response, Error>> {
         let shown = policy::describe(&request.method, &request.url);
         let checked = policy::check_token_request(self, grant, request);
-        async move { Sender::new(self, Phase::Plan, Usage::default()).attempts(&checked?, &shown).await }.boxed()
+        async move {
+            Sender::new(self, Phase::Plan, Usage::default())
+                .attempts(&checked?, &shown)
+                .await
+        }
+        .boxed()
     }
 }

@@ -1,4 +1,5 @@
-//! TCP connections on behalf of a provider. pravo checks the destination and provides TLS, but does not look at the bytes.
+//! TCP connections on behalf of a provider. pravo checks the destination and provides TLS, but does
+//! not look at the bytes.
 
 use std::time::Duration;
 
@@ -36,13 +37,32 @@ impl Sender<'_> {
         let outcome = async {
             let target = policy::check_tcp(egress, name, port)?;
             if egress.network.cassette().is_some_and(Cassette::is_playing) {
-                return Err(ErrorCode::Other.because("a recording has no TCP connections; run the scenario against the real service with --record"));
+                return Err(ErrorCode::Other.because(
+                    "a recording has no TCP connections; run the scenario against the real \
+                     service with --record",
+                ));
             }
-            let too_many = |_| ErrorCode::TooLarge.because(format!("a provider can have at most {MAX_CONNECTIONS} open connections"));
-            let permit = egress.connections.clone().try_acquire_owned().map_err(too_many)?;
+            let too_many = |_| {
+                ErrorCode::TooLarge.because(format!(
+                    "a provider can have at most {MAX_CONNECTIONS} open connections"
+                ))
+            };
+            let permit = egress
+                .connections
+                .clone()
+                .try_acquire_owned()
+                .map_err(too_many)?;
             let connecting = dial::direct(&target.host, target.route.reach(false));
-            let stream = self.in_turn(&target.route, &target.host, None, connecting).await.0?;
-            Ok(TcpConnection { target, stream: Some(stream), certificates: None, _permit: permit })
+            let stream = self
+                .in_turn(&target.route, &target.host, None, connecting)
+                .await
+                .0?;
+            Ok(TcpConnection {
+                target,
+                stream: Some(stream),
+                certificates: None,
+                _permit: permit,
+            })
         };
         let outcome = outcome.await;
         tracing::info!(target: "http", provider = %egress.name, error = outcome.as_ref().err().map(|error| &error.message), "{shown}");
@@ -52,31 +72,49 @@ impl Sender<'_> {
     /// Connects `client` to a host that is granted for TCP, until both have closed their side.
     pub(crate) async fn tunnel(&self, host: &Host, client: &mut impl Duplex) -> Result<(), Error> {
         let (egress, port) = (self.egress, host.port().unwrap_or_default());
-        let (route, shown) = (egress.route(&egress.configured(), host)?, policy::describe_tcp(host.name(), port));
+        let (route, shown) = (
+            egress.route(&egress.configured(), host)?,
+            policy::describe_tcp(host.name(), port),
+        );
         if route.authenticator.is_some() || route.host.terms().authority.is_some() {
-            let reason = "the provider sets up TLS on this connection itself, so pravo cannot use the grant's credential or authority; remove it";
+            let reason = "the provider sets up TLS on this connection itself, so pravo cannot use \
+                          the grant's credential or authority; remove it";
             egress.log_refusal(&shown, reason);
             return Err(ErrorCode::Denied.because(reason).about(&shown));
         }
         let mut connection = self.connect(host.name(), port).await?;
         let mut server = connection.stream.take().ok_or_else(closed)?;
-        let outcome = tokio::io::copy_bidirectional(client, &mut server).await.map(drop).map_err(Error::streaming);
-        outcome.inspect_err(|error| egress.log_failure(&shown, error)).map_err(|error| error.about(&shown))
+        let outcome = tokio::io::copy_bidirectional(client, &mut server)
+            .await
+            .map(drop)
+            .map_err(Error::streaming);
+        outcome
+            .inspect_err(|error| egress.log_failure(&shown, error))
+            .map_err(|error| error.about(&shown))
     }
 
-    /// Performs a TLS handshake, after which all bytes are encrypted. Nothing is buffered, so no earlier byte can pass for an encrypted one.
+    /// Performs a TLS handshake, after which all bytes are encrypted. Nothing is buffered, so no
+    /// earlier byte can pass for an encrypted one.
     ///
     /// # Errors
     /// If the options are denied, or the handshake fails. A failed handshake closes the connection.
-    pub async fn start_tls(&self, connection: &mut TcpConnection, options: TlsOptions) -> Result<(), Error> {
+    pub async fn start_tls(
+        &self,
+        connection: &mut TcpConnection,
+        options: TlsOptions,
+    ) -> Result<(), Error> {
         let outcome = async {
             if connection.certificates.is_some() {
                 return Err(ErrorCode::Invalid.because("TLS has already been started"));
             }
-            let (target, stream) = (&connection.target, connection.stream.take().ok_or_else(closed)?);
+            let (target, stream) = (
+                &connection.target,
+                connection.stream.take().ok_or_else(closed)?,
+            );
             let identity = self.credential(&target.route, None).await?.identity.clone();
             let settings = target.tls_settings(self.egress, identity, options).await?;
-            let handshake = dial::upgrade(stream, &target.host, &settings, &self.egress.network.roots);
+            let handshake =
+                dial::upgrade(stream, &target.host, &settings, &self.egress.network.roots);
             let (stream, certificates) = within_request_time(self.egress, handshake).await?;
             (connection.stream, connection.certificates) = (Some(stream), Some(certificates));
             Ok(())
@@ -87,12 +125,16 @@ impl Sender<'_> {
 }
 
 impl TcpConnection {
-    /// Waits for data, and returns at most `most` bytes. The result is empty if the server has closed the connection.
+    /// Waits for data, and returns at most `most` bytes. The result is empty if the server has
+    /// closed the connection.
     ///
     /// # Errors
-    /// If the connection is lost, or nothing arrives within the timeout. The connection stays usable after a timeout.
+    /// If the connection is lost, or nothing arrives within the timeout. The connection stays
+    /// usable after a timeout.
     pub async fn read(&mut self, most: usize, timeout: Option<Duration>) -> Result<Vec<u8>, Error> {
-        let Some(stream) = &mut self.stream else { return Err(self.named(closed())) };
+        let Some(stream) = &mut self.stream else {
+            return Err(self.named(closed()));
+        };
         let mut bytes = vec![0; most.min(CHUNK)];
         let timeout = timeout.unwrap_or(Duration::MAX);
         match tokio::time::timeout(timeout, stream.read(&mut bytes)).await {
@@ -101,26 +143,34 @@ impl TcpConnection {
                 Ok(bytes)
             }
             Ok(Err(error)) => Err(self.named(Error::streaming(error))),
-            Err(_) => Err(self.named(ErrorCode::Timeout.because(format!("nothing arrived within the provider's timeout of {timeout:?}")))),
+            Err(_) => Err(self.named(ErrorCode::Timeout.because(format!(
+                "nothing arrived within the provider's timeout of {timeout:?}"
+            )))),
         }
     }
 
     /// Sends all of `bytes`.
     ///
     /// # Errors
-    /// If the connection is lost, or the server does not take them within the limit `request-time`. The connection is closed then.
+    /// If the connection is lost, or the server does not take them within the limit `request-time`.
+    /// The connection is closed then.
     pub async fn write(&mut self, egress: &Egress, bytes: &[u8]) -> Result<(), Error> {
-        let Some(mut stream) = self.stream.take() else { return Err(self.named(closed())) };
+        let Some(mut stream) = self.stream.take() else {
+            return Err(self.named(closed()));
+        };
         let writing = async {
             stream.write_all(bytes).await.map_err(Error::streaming)?;
             stream.flush().await.map_err(Error::streaming)
         };
-        within_request_time(egress, writing).await.map_err(|error| self.named(error))?;
+        within_request_time(egress, writing)
+            .await
+            .map_err(|error| self.named(error))?;
         self.stream = Some(stream);
         Ok(())
     }
 
-    /// The certificates that the server has presented, in DER and with its own first. There are none without TLS.
+    /// The certificates that the server has presented, in DER and with its own first. There are
+    /// none without TLS.
     pub fn peer_certificates(&self) -> Vec<Vec<u8>> {
         self.certificates.clone().unwrap_or_default()
     }
@@ -134,7 +184,17 @@ fn closed() -> Error {
     ErrorCode::Lost.because("the connection was closed after an earlier error")
 }
 
-async fn within_request_time<T>(egress: &Egress, step: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
-    let late = |_| Err(ErrorCode::Timeout.because(format!("the server does not respond: {}", egress.limits.exceeded(Limit::RequestTime))));
-    tokio::time::timeout(egress.limits.time(Limit::RequestTime), step).await.unwrap_or_else(late)
+async fn within_request_time<T>(
+    egress: &Egress,
+    step: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Error> {
+    let late = |_| {
+        Err(ErrorCode::Timeout.because(format!(
+            "the server does not respond: {}",
+            egress.limits.exceeded(Limit::RequestTime)
+        )))
+    };
+    tokio::time::timeout(egress.limits.time(Limit::RequestTime), step)
+        .await
+        .unwrap_or_else(late)
 }

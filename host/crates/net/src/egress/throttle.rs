@@ -25,7 +25,12 @@ impl Throttles {
         if all.len() > MAX_HOSTS {
             all.retain(|_, throttle| Arc::strong_count(throttle) > 1);
         }
-        let new = || Arc::new(Throttle { in_flight: Semaphore::new(in_flight), schedule: Mutex::new(Schedule::new(Instant::now())) });
+        let new = || {
+            Arc::new(Throttle {
+                in_flight: Semaphore::new(in_flight),
+                schedule: Mutex::new(Schedule::new(Instant::now())),
+            })
+        };
         all.entry(host.clone()).or_insert_with(new).clone()
     }
 }
@@ -43,7 +48,9 @@ impl Throttle {
         while !wait.is_zero() {
             tokio::time::sleep(wait).await;
             // The host may have asked for a pause in the meantime.
-            wait = lock(&self.schedule).paused_until.saturating_duration_since(Instant::now());
+            wait = lock(&self.schedule)
+                .paused_until
+                .saturating_duration_since(Instant::now());
         }
         permit
     }
@@ -63,14 +70,19 @@ struct Schedule {
 
 impl Schedule {
     fn new(now: Instant) -> Self {
-        Self { empty_at: now, paused_until: now }
+        Self {
+            empty_at: now,
+            paused_until: now,
+        }
     }
 
     /// Schedules a request, and returns how long it has to wait.
     fn reserve(&mut self, now: Instant, rate: u32) -> Duration {
         let earliest = now.max(self.paused_until);
         self.empty_at = self.empty_at.max(earliest) + Duration::from_secs(1) / rate.max(1);
-        (self.empty_at - now).saturating_sub(BURST).max(earliest - now)
+        (self.empty_at - now)
+            .saturating_sub(BURST)
+            .max(earliest - now)
     }
 }
 
@@ -82,9 +94,18 @@ mod tests {
     fn requests_beyond_the_rate_wait() {
         let now = Instant::now();
         let mut schedule = Schedule::new(now);
-        assert_eq!([(); 4].map(|()| schedule.reserve(now, 2).as_millis()), [0, 0, 500, 1_000]);
+        assert_eq!(
+            [(); 4].map(|()| schedule.reserve(now, 2).as_millis()),
+            [0, 0, 500, 1_000]
+        );
         schedule.paused_until = now + Duration::from_secs(7);
-        assert_eq!([(); 3].map(|()| schedule.reserve(now, 2).as_millis()), [7_000, 7_000, 7_500]);
-        assert_eq!(schedule.reserve(now + Duration::from_secs(60), 2), Duration::ZERO);
+        assert_eq!(
+            [(); 3].map(|()| schedule.reserve(now, 2).as_millis()),
+            [7_000, 7_000, 7_500]
+        );
+        assert_eq!(
+            schedule.reserve(now + Duration::from_secs(60), 2),
+            Duration::ZERO
+        );
     }
 }

@@ -1,9 +1,13 @@
-//! The certificate authority of one gateway. Its key never leaves memory, and only that gateway's process trusts it.
+//! The certificate authority of one gateway. Its key never leaves memory, and only that gateway's
+//! process trusts it.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
-use rcgen::{BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose};
+use rcgen::{
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
+    Issuer, KeyPair, KeyUsagePurpose,
+};
 use rustls::ServerConfig;
 use rustls::pki_types::PrivatePkcs8KeyDer;
 use rustls::server::NoServerSessionStorage;
@@ -32,7 +36,12 @@ impl Authority {
         let generate = || KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).map_err(failed);
         let key = generate()?;
         let pem = parameters.self_signed(&key).map_err(failed)?.pem();
-        Ok(Self { issuer: Issuer::new(parameters, key), pem, server_key: generate()?, servers: Mutex::default() })
+        Ok(Self {
+            issuer: Issuer::new(parameters, key),
+            pem,
+            server_key: generate()?,
+            servers: Mutex::default(),
+        })
     }
 
     pub(super) fn pem(&self) -> &str {
@@ -54,18 +63,27 @@ impl Authority {
     }
 
     fn issue(&self, name: &str) -> Result<ServerConfig, Error> {
-        let mut parameters = CertificateParams::new([name.trim_matches(['[', ']']).to_owned()]).map_err(failed)?;
+        let mut parameters =
+            CertificateParams::new([name.trim_matches(['[', ']']).to_owned()]).map_err(failed)?;
         parameters.distinguished_name = subject("pravo gateway");
         parameters.serial_number = Some(fastrand::u64(1..).into());
         parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         parameters.use_authority_key_identifier_extension = true;
-        let certificate = parameters.signed_by(&self.server_key, &self.issuer).map_err(failed)?;
+        let certificate = parameters
+            .signed_by(&self.server_key, &self.issuer)
+            .map_err(failed)?;
         let key = PrivatePkcs8KeyDer::from(self.server_key.serialize_der());
-        let builder = ServerConfig::builder_with_provider(CRYPTO.clone()).with_safe_default_protocol_versions().map_err(failed)?;
-        let mut config = builder.with_no_client_auth().with_single_cert(vec![certificate.into()], key.into()).map_err(failed)?;
+        let builder = ServerConfig::builder_with_provider(CRYPTO.clone())
+            .with_safe_default_protocol_versions()
+            .map_err(failed)?;
+        let mut config = builder
+            .with_no_client_auth()
+            .with_single_cert(vec![certificate.into()], key.into())
+            .map_err(failed)?;
         config.alpn_protocols = vec![HTTP1.to_vec()];
-        (config.session_storage, config.send_tls13_tickets) = (Arc::new(NoServerSessionStorage {}), 0);
+        (config.session_storage, config.send_tls13_tickets) =
+            (Arc::new(NoServerSessionStorage {}), 0);
         Ok(config)
     }
 }

@@ -1,4 +1,5 @@
-//! Finds out what a connection carries. With a grant for TCP it is a tunnel. Otherwise it has to be HTTP/1, with or without TLS.
+//! Finds out what a connection carries. With a grant for TCP it is a tunnel. Otherwise it has to be
+//! HTTP/1, with or without TLS.
 
 use std::time::Duration;
 
@@ -17,7 +18,8 @@ use crate::connection::tls::{HTTP1, HTTP2};
 use crate::egress::{Phase, Sender, Usage};
 use crate::lock;
 
-/// How long a connection may wait for its next request. Clients close theirs sooner, so they do not send on one that is just being closed.
+/// How long a connection may wait for its next request. Clients close theirs sooner, so they do not
+/// send on one that is just being closed.
 pub(super) const IDLE_TIME: Duration = Duration::from_secs(300);
 
 /// After this much silence, a client is taken to wait for the server's greeting.
@@ -27,16 +29,24 @@ const GREETING_TIME: Duration = Duration::from_secs(5);
 const TLS_HANDSHAKE: u8 = 0x16;
 
 const NOT_HTTP: &str = "the provider does not speak HTTP on this connection";
-const ONLY_HTTP2: &str = "the provider insists on HTTP/2, as gRPC does, but the gateway speaks HTTP/1.1";
-const OWN_AUTHORITY: &str = "If a setting or variable gives it a certificate authority of its own, remove that, and put the file into the \
-    grant with authority: file: \"ca.pem\". If that is not possible, pravo cannot add credentials or hold plans read-only";
+const ONLY_HTTP2: &str =
+    "the provider insists on HTTP/2, as gRPC does, but the gateway speaks HTTP/1.1";
+const OWN_AUTHORITY: &str = "If a setting or variable gives it a certificate authority of its \
+                             own, remove that, and put the file into the grant with authority: \
+                             file: \"ca.pem\". If that is not possible, pravo cannot add \
+                             credentials or hold plans read-only";
 
 pub(super) type Client = BufReader<TcpStream>;
 
 impl Gateway {
     pub(super) async fn serve_destination(&self, mut client: Client, destination: &Destination) {
-        let Some(_slot) = self.admit(&format!("TCP {destination}")) else { return };
-        if let Some(host) = destination.tcp_hosts().find(|host| self.egress.permits(host).is_ok()) {
+        let Some(_slot) = self.admit(&format!("TCP {destination}")) else {
+            return;
+        };
+        if let Some(host) = destination
+            .tcp_hosts()
+            .find(|host| self.egress.permits(host).is_ok())
+        {
             return self.tunnel(client, &host).await;
         }
         if destination.port == DNS_PORT {
@@ -54,12 +64,19 @@ impl Gateway {
 
     /// Counts a connection for as long as the result is kept.
     pub(super) fn admit(&self, shown: &str) -> Option<SemaphorePermit<'_>> {
-        let too_many = |_: &_| self.refuse(shown, &format!("a provider can have at most {MAX_CONNECTIONS} open connections"));
+        let too_many = |_: &_| {
+            self.refuse(
+                shown,
+                &format!("a provider can have at most {MAX_CONNECTIONS} open connections"),
+            )
+        };
         self.connections.try_acquire().inspect_err(too_many).ok()
     }
 
     async fn tunnel(&self, mut client: Client, host: &Host) {
-        let outcome = Sender::new(&self.egress, Phase::Plan, Usage::default()).tunnel(host, &mut client).await;
+        let outcome = Sender::new(&self.egress, Phase::Plan, Usage::default())
+            .tunnel(host, &mut client)
+            .await;
         if let Err(error) = outcome {
             if is_refusal(&error) {
                 self.gate.refuse(error.message);
@@ -70,14 +87,25 @@ impl Gateway {
     }
 
     /// Waits for the client's first bytes, and leaves them in the buffer.
-    async fn opening<'c>(&self, client: &'c mut (impl AsyncBufRead + Unpin), destination: &Destination) -> Option<&'c [u8]> {
+    async fn opening<'c>(
+        &self,
+        client: &'c mut (impl AsyncBufRead + Unpin),
+        destination: &Destination,
+    ) -> Option<&'c [u8]> {
         let is_silent = timeout(GREETING_TIME, client.fill_buf()).await.is_err();
         // An HTTP client may open a connection and then find another one free.
         if is_silent && !self.is_known_as_http(destination) {
-            self.refuse_protocol(destination, "the provider waits for the server to speak first, which is not HTTP");
+            self.refuse_protocol(
+                destination,
+                "the provider waits for the server to speak first, which is not HTTP",
+            );
             return None;
         }
-        let opening = timeout(IDLE_TIME, client.fill_buf()).await.ok().and_then(Result::ok).filter(|bytes| !bytes.is_empty());
+        let opening = timeout(IDLE_TIME, client.fill_buf())
+            .await
+            .ok()
+            .and_then(Result::ok)
+            .filter(|bytes| !bytes.is_empty());
         if opening.is_none() && self.http_grant(destination).is_none() {
             self.refuse_ungranted(destination);
         }
@@ -92,39 +120,67 @@ impl Gateway {
             Err(_) => return,
         };
         let hello = start.client_hello();
-        let server_name = hello.server_name().map(|name| name.trim_end_matches('.').to_ascii_lowercase());
-        // An address may have several names, and only a grant for the one that the client uses would help.
-        let used = server_name.as_deref().filter(|name| destination.http_hosts().any(|host| host.name() == *name));
+        let server_name = hello
+            .server_name()
+            .map(|name| name.trim_end_matches('.').to_ascii_lowercase());
+        // An address may have several names, and only a grant for the one that the client uses
+        // would help.
+        let used = server_name
+            .as_deref()
+            .filter(|name| destination.http_hosts().any(|host| host.name() == *name));
         let named = used.map(|name| Destination::named(name, destination.port));
         let destination = named.as_ref().unwrap_or(destination);
         let offered: Vec<_> = hello.alpn().into_iter().flatten().collect();
         if !offered.is_empty() && !offered.contains(&HTTP1) {
-            return self.refuse_protocol(destination, if offered.contains(&HTTP2) { ONLY_HTTP2 } else { NOT_HTTP });
+            return self.refuse_protocol(
+                destination,
+                if offered.contains(&HTTP2) {
+                    ONLY_HTTP2
+                } else {
+                    NOT_HTTP
+                },
+            );
         }
-        let config = match self.authority.server(server_name.as_deref().unwrap_or(destination.name())) {
+        let config = match self
+            .authority
+            .server(server_name.as_deref().unwrap_or(destination.name()))
+        {
             Ok(config) => config,
             Err(error) => return self.refuse(&format!("TLS {destination}"), &error.message),
         };
         let mut client = match timeout(IDLE_TIME, start.into_stream(config).into_fallible()).await {
             Ok(Ok(client)) => BufReader::new(client),
-            Ok(Err((error, _open_until_noted))) => return self.handshake_failed(destination, &error),
+            Ok(Err((error, _open_until_noted))) => {
+                return self.handshake_failed(destination, &error);
+            }
             Err(_) => return,
         };
         match self.opening(&mut client, destination).await.map(obstacle) {
             Some(Some(reason)) => self.refuse_protocol(destination, reason),
-            Some(None) => self.serve_http(client, Origin::Tls(destination, server_name.as_deref())).await,
+            Some(None) => {
+                self.serve_http(client, Origin::Tls(destination, server_name.as_deref()))
+                    .await
+            }
             None => {}
         }
     }
 
     fn handshake_failed(&self, destination: &Destination, error: &std::io::Error) {
-        match error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>()) {
+        match error
+            .get_ref()
+            .and_then(|cause| cause.downcast_ref::<rustls::Error>())
+        {
             // OpenSSL sends its alert before it has switched keys.
             Some(cause @ (rustls::Error::AlertReceived(_) | rustls::Error::DecryptError)) => {
-                let reason = format!("the provider rejects the gateway's certificate ({cause}). {OWN_AUTHORITY}");
+                let reason = format!(
+                    "the provider rejects the gateway's certificate ({cause}). {OWN_AUTHORITY}"
+                );
                 self.refuse_protocol(destination, &reason);
             }
-            Some(cause) => self.refuse_protocol(destination, &format!("the TLS handshake with the provider failed ({cause})")),
+            Some(cause) => self.refuse_protocol(
+                destination,
+                &format!("the TLS handshake with the provider failed ({cause})"),
+            ),
             // The client has given up, as it does when its request is cancelled.
             None if self.http_grant(destination).is_some() => {}
             None => self.refuse_ungranted(destination),
@@ -132,47 +188,83 @@ impl Gateway {
     }
 
     fn http_grant(&self, destination: &Destination) -> Option<Host> {
-        destination.http_hosts().find(|host| self.egress.permits(host).is_ok())
+        destination
+            .http_hosts()
+            .find(|host| self.egress.permits(host).is_ok())
     }
 
     fn is_known_as_http(&self, destination: &Destination) -> bool {
-        self.http_grant(destination).is_some_and(|host| matches!(destination.port, 80 | 443) || lock(&self.http_hosts).contains(&host))
+        self.http_grant(destination).is_some_and(|host| {
+            matches!(destination.port, 80 | 443) || lock(&self.http_hosts).contains(&host)
+        })
     }
 
     /// Refuses a connection that only a grant for TCP would allow.
     pub(super) fn refuse_protocol(&self, destination: &Destination, reason: &str) {
-        let host = self.http_grant(destination).or_else(|| destination.http_hosts().next());
-        let advice = host.map(|host| self.tunnel_advice(&host)).unwrap_or_default();
+        let host = self
+            .http_grant(destination)
+            .or_else(|| destination.http_hosts().next());
+        let advice = host
+            .map(|host| self.tunnel_advice(&host))
+            .unwrap_or_default();
         self.refuse(&format!("TCP {destination}"), &format!("{reason}{advice}"));
     }
 
     /// Names the grant that would let a connection to `host` pass as it is.
     pub(super) fn tunnel_advice(&self, host: &Host) -> String {
-        let address_denial = |allows_private| host.address().and_then(|address| host.check_address(address, allows_private).err());
+        let address_denial = |allows_private| {
+            host.address()
+                .and_then(|address| host.check_address(address, allows_private).err())
+        };
         if let Some(denial) = address_denial(true) {
             return format!("; {denial}");
         }
-        let is_private = host.is_loopback() || address_denial(false).is_some() || self.egress.permits_private(host);
+        let is_private = host.is_loopback()
+            || address_denial(false).is_some()
+            || self.egress.permits_private(host);
         let private = if is_private { ", private: true" } else { "" };
-        format!("; allow a connection that pravo does not look into with $allow: net: [{{host: \"{host}\"{private}, tcp: true}}]")
+        format!(
+            "; allow a connection that pravo does not look into with $allow: net: [{{host: \
+             \"{host}\"{private}, tcp: true}}]"
+        )
     }
 
     /// Refuses a connection of which nothing is known but its destination.
     pub(super) fn refuse_ungranted(&self, destination: &Destination) {
-        let reason = match destination.http_hosts().next().and_then(|host| self.egress.permits(&host).err()) {
+        let reason = match destination
+            .http_hosts()
+            .next()
+            .and_then(|host| self.egress.permits(&host).err())
+        {
             Some(denial @ Denial::ForbiddenAddress(_)) => denial.to_string(),
-            Some(denial) => format!("{denial}, and add tcp: true if the protocol is not HTTP{}", other_names(destination)),
+            Some(denial) => format!(
+                "{denial}, and add tcp: true if the protocol is not HTTP{}",
+                other_names(destination)
+            ),
             None => "the gateway cannot accept this connection".to_owned(),
         };
         self.refuse(&format!("TCP {destination}"), &reason);
     }
 }
 
-/// A grant has to name a server as the provider does, and a connection without a request does not tell how that is.
+/// A grant has to name a server as the provider does, and a connection without a request does not
+/// tell how that is.
 fn other_names(destination: &Destination) -> String {
     let is_name = |host: &Host| host.address().is_none();
-    let other = destination.http_hosts().find(is_name).filter(|_| destination.http_hosts().next().is_some_and(|host| host.address().is_some()));
-    other.map(|host| format!("; if the provider's settings call it {}, write \"{host}\" as the host instead", host.name())).unwrap_or_default()
+    let other = destination.http_hosts().find(is_name).filter(|_| {
+        destination
+            .http_hosts()
+            .next()
+            .is_some_and(|host| host.address().is_some())
+    });
+    other
+        .map(|host| {
+            format!(
+                "; if the provider's settings call it {}, write \"{host}\" as the host instead",
+                host.name()
+            )
+        })
+        .unwrap_or_default()
 }
 
 /// Why a connection that begins with these bytes cannot be served as HTTP/1.
@@ -180,6 +272,13 @@ fn obstacle(opening: &[u8]) -> Option<&'static str> {
     if opening.starts_with(b"PRI *") {
         return Some(ONLY_HTTP2);
     }
-    let method = opening.split(|byte| *byte == b' ').next().unwrap_or_default();
-    (method.is_empty() || !method.iter().all(|byte| byte.is_ascii_alphabetic() || *byte == b'-')).then_some(NOT_HTTP)
+    let method = opening
+        .split(|byte| *byte == b' ')
+        .next()
+        .unwrap_or_default();
+    (method.is_empty()
+        || !method
+            .iter()
+            .all(|byte| byte.is_ascii_alphabetic() || *byte == b'-'))
+    .then_some(NOT_HTTP)
 }

@@ -1,4 +1,5 @@
-//! Answers DNS queries. Every name has an address, granted or not, so that a refusal comes with the request and can name it.
+//! Answers DNS queries. Every name has an address, granted or not, so that a refusal comes with the
+//! request and can name it.
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -20,23 +21,51 @@ const HEADER_BYTES: usize = 12;
 const MAX_QUERY: usize = 1_232;
 
 /// The reply to a query. `address_of` gets a valid host name in lower case.
-pub(super) fn answer(query: &[u8], address_of: impl FnOnce(&str) -> Option<Ipv4Addr>) -> Option<Vec<u8>> {
-    // The parser allocates by the counts in the header: one question, no answer, no authority, and perhaps options.
-    if query.len() > MAX_QUERY || !matches!(query.get(4..HEADER_BYTES)?, [0, 1, 0, 0, 0, 0, 0, 0 | 1]) {
+pub(super) fn answer(
+    query: &[u8],
+    address_of: impl FnOnce(&str) -> Option<Ipv4Addr>,
+) -> Option<Vec<u8>> {
+    // The parser allocates by the counts in the header: one question, no answer, no authority, and
+    // perhaps options.
+    if query.len() > MAX_QUERY
+        || !matches!(query.get(4..HEADER_BYTES)?, [0, 1, 0, 0, 0, 0, 0, 0 | 1])
+    {
         return None;
     }
-    let query = Packet::parse(query).ok().filter(|query| !query.has_flags(PacketFlag::RESPONSE) && query.opcode() == OPCODE::StandardQuery)?;
+    let query = Packet::parse(query).ok().filter(|query| {
+        !query.has_flags(PacketFlag::RESPONSE) && query.opcode() == OPCODE::StandardQuery
+    })?;
     let question = query.questions.first()?;
     let mut reply = Packet::new_reply(query.id());
     // Without these flags, Go takes an empty answer for a referral and tries again.
-    reply.set_flags(PacketFlag::AUTHORITATIVE_ANSWER | PacketFlag::RECURSION_DESIRED | PacketFlag::RECURSION_AVAILABLE);
+    reply.set_flags(
+        PacketFlag::AUTHORITATIVE_ANSWER
+            | PacketFlag::RECURSION_DESIRED
+            | PacketFlag::RECURSION_AVAILABLE,
+    );
     reply.questions.push(question.clone());
-    let labels: Vec<_> = question.qname.as_bytes().map(String::from_utf8_lossy).collect();
-    match labels.join(".").parse::<Host>().ok().filter(|host| !host.is_wildcard() && host.port().is_none()) {
+    let labels: Vec<_> = question
+        .qname
+        .as_bytes()
+        .map(String::from_utf8_lossy)
+        .collect();
+    match labels
+        .join(".")
+        .parse::<Host>()
+        .ok()
+        .filter(|host| !host.is_wildcard() && host.port().is_none())
+    {
         None => *reply.rcode_mut() = RCODE::NameError,
         Some(host) if question.qtype == QTYPE::TYPE(TYPE::A) => match address_of(host.name()) {
             Some(address) => {
-                reply.answers.push(ResourceRecord::new(question.qname.clone(), CLASS::IN, TIME_TO_LIVE, RData::A(A { address: address.into() })));
+                reply.answers.push(ResourceRecord::new(
+                    question.qname.clone(),
+                    CLASS::IN,
+                    TIME_TO_LIVE,
+                    RData::A(A {
+                        address: address.into(),
+                    }),
+                ));
             }
             None => *reply.rcode_mut() = RCODE::ServerFailure,
         },
@@ -47,14 +76,19 @@ pub(super) fn answer(query: &[u8], address_of: impl FnOnce(&str) -> Option<Ipv4A
 
 impl Gateway {
     /// Answers the queries on a TCP connection, where each message is preceded by its length.
-    pub(super) async fn serve_dns(&self, mut stream: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<()> {
+    pub(super) async fn serve_dns(
+        &self,
+        mut stream: impl AsyncRead + AsyncWrite + Unpin,
+    ) -> io::Result<()> {
         loop {
             let exchange = async {
                 let mut query = vec![0; stream.read_u16().await?.into()];
                 stream.read_exact(&mut query).await?;
                 let reply = self.answer(&query).ok_or(io::ErrorKind::InvalidData)?;
                 let length = u16::try_from(reply.len()).map_err(io::Error::other)?;
-                stream.write_all(&[length.to_be_bytes().as_slice(), &reply].concat()).await
+                stream
+                    .write_all(&[length.to_be_bytes().as_slice(), &reply].concat())
+                    .await
             };
             tokio::time::timeout(IDLE_TIME, exchange).await??;
         }

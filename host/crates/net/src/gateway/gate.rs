@@ -1,7 +1,8 @@
 //! What the gateway and the calls of its process know about each other.
 //!
-//! Nothing in a request tells which call has sent it. So writes pass while any apply call is running, and a refusal concerns the whole
-//! process, which may also have cached what it concluded from it.
+//! Nothing in a request tells which call has sent it. So writes pass while any apply call is
+//! running, and a refusal concerns the whole process, which may also have cached what it concluded
+//! from it.
 
 use std::sync::Arc;
 
@@ -31,7 +32,8 @@ impl Gate {
         Writers(self.writers.subscribe())
     }
 
-    /// Notes a text that pravo is about to give to the process. A credential in it is no longer masked, so it must not come from the process.
+    /// Notes a text that pravo is about to give to the process. A credential in it is no longer
+    /// masked, so it must not come from the process.
     pub fn disclose(&self, text: &str) {
         self.disclosed.add(text);
     }
@@ -41,7 +43,8 @@ impl Gate {
         self.disclosed.has_secret()
     }
 
-    /// Notes a refusal. This has to happen before the process learns of it. `message` names the request and what would allow it.
+    /// Notes a refusal. This has to happen before the process learns of it. `message` names the
+    /// request and what would allow it.
     pub fn refuse(&self, message: String) {
         self.refusals.send_if_modified(|refusals| {
             let is_new = refusals.len() < MAX_REFUSALS && !refusals.contains(&message);
@@ -60,7 +63,11 @@ impl Gate {
     /// Waits until something has been refused.
     pub async fn refused(&self) {
         // This cannot fail, because the sender is part of `self`.
-        let _ = self.refusals.subscribe().wait_for(|refusals| !refusals.is_empty()).await;
+        let _ = self
+            .refusals
+            .subscribe()
+            .wait_for(|refusals| !refusals.is_empty())
+            .await;
     }
 }
 
@@ -94,6 +101,11 @@ mod tests {
     fn refusals_are_bounded_and_not_repeated() {
         let gate = Gate::default();
         (0..100).for_each(|i| gate.refuse(format!("request {}", i / 2)));
-        assert_eq!(gate.refusals(), (0..MAX_REFUSALS).map(|i| format!("request {i}")).collect::<Vec<_>>());
+        assert_eq!(
+            gate.refusals(),
+            (0..MAX_REFUSALS)
+                .map(|i| format!("request {i}"))
+                .collect::<Vec<_>>()
+        );
     }
 }

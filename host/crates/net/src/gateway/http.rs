@@ -5,7 +5,9 @@ use std::sync::{Arc, Mutex};
 use bytes::Bytes;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
-use http::header::{CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, HOST, HeaderName, HeaderValue, UPGRADE};
+use http::header::{
+    CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, HOST, HeaderName, HeaderValue, UPGRADE,
+};
 use http::request::Parts;
 use http::{Request, Response, StatusCode};
 use http_body_util::StreamBody;
@@ -25,7 +27,8 @@ use crate::connection::client::{MAX_HEADER_BYTES, MAX_HEADERS};
 use crate::egress::{Download, Error, ErrorCode, Headers, Relayed, describe};
 use crate::lock;
 
-/// The headers that belong to one connection (RFC 9110, section 7.6.1), and those that the gateway acts on itself.
+/// The headers that belong to one connection (RFC 9110, section 7.6.1), and those that the gateway
+/// acts on itself.
 const HOP_BY_HOP: [&str; 11] = [
     "connection",
     "expect",
@@ -52,15 +55,31 @@ pub(super) enum Origin<'a> {
     Proxy,
 }
 
-/// Whether a failure is pravo's decision, and not something that could also have happened without the gateway.
+/// Whether a failure is pravo's decision, and not something that could also have happened without
+/// the gateway.
 pub(super) fn is_refusal(error: &Error) -> bool {
-    !matches!(error.code, ErrorCode::Connect | ErrorCode::Timeout | ErrorCode::Lost | ErrorCode::Incomplete | ErrorCode::Cancelled)
+    !matches!(
+        error.code,
+        ErrorCode::Connect
+            | ErrorCode::Timeout
+            | ErrorCode::Lost
+            | ErrorCode::Incomplete
+            | ErrorCode::Cancelled
+    )
 }
 
 impl Gateway {
-    pub(super) async fn serve_http(&self, mut client: impl AsyncRead + AsyncWrite + Unpin + Send, origin: Origin<'_>) {
+    pub(super) async fn serve_http(
+        &self,
+        mut client: impl AsyncRead + AsyncWrite + Unpin + Send,
+        origin: Origin<'_>,
+    ) {
         let failure = Mutex::new(None);
-        let service = service_fn(|request| async { self.respond(request, origin).await.inspect_err(|error| *lock(&failure) = Some(error.clone())) });
+        let service = service_fn(|request| async {
+            self.respond(request, origin)
+                .await
+                .inspect_err(|error| *lock(&failure) = Some(error.clone()))
+        });
         // The parser's limits are above the policy's, whose refusal can name the request.
         let outcome = http1::Builder::new()
             .timer(TokioTimer::new())
@@ -71,34 +90,74 @@ impl Gateway {
             .serve_connection(TokioIo::new(&mut client), service)
             .await;
         if let Some(error) = outcome.err().filter(hyper::Error::is_parse) {
-            let reason = format!("the provider has sent a request that is malformed or too large ({error})");
+            let reason =
+                format!("the provider has sent a request that is malformed or too large ({error})");
             match origin {
-                Origin::Plain(destination) | Origin::Tls(destination, _) => self.refuse_protocol(destination, &reason),
+                Origin::Plain(destination) | Origin::Tls(destination, _) => {
+                    self.refuse_protocol(destination, &reason)
+                }
                 Origin::Proxy => self.refuse("a request to the proxy", &reason),
             }
         }
-        let unreachable = lock(&failure).take().filter(|error| error.code == ErrorCode::Connect);
+        let unreachable = lock(&failure)
+            .take()
+            .filter(|error| error.code == ErrorCode::Connect);
         if let Some(error) = unreachable {
-            // Any status would pass for the service's. A line that is not HTTP is a failure of the transport, and Go quotes its first word.
+            // Any status would pass for the service's. A line that is not HTTP is a failure of the
+            // transport, and Go quotes its first word.
             let line = format!("pravo gateway: {}", error.message).replace(' ', "_") + "\r\n";
-            let _ = tokio::time::timeout(IDLE_TIME, async { client.write_all(line.as_bytes()).await.and(client.shutdown().await) }).await;
+            let _ = tokio::time::timeout(IDLE_TIME, async {
+                client
+                    .write_all(line.as_bytes())
+                    .await
+                    .and(client.shutdown().await)
+            })
+            .await;
         }
     }
 
     /// An error ends the connection without a response.
-    async fn respond(&self, request: Request<Incoming>, origin: Origin<'_>) -> Result<Response<Body>, Error> {
+    async fn respond(
+        &self,
+        request: Request<Incoming>,
+        origin: Origin<'_>,
+    ) -> Result<Response<Body>, Error> {
         let (head, body) = request.into_parts();
-        let target = head.uri.path_and_query().map_or("/", |target| target.as_str()).to_owned();
+        let target = head
+            .uri
+            .path_and_query()
+            .map_or("/", |target| target.as_str())
+            .to_owned();
         let base = base_url(&head, origin);
         let shown = describe(head.method.as_str(), &format!("{base}{target}"));
         if let Err(reason) = self.check(&head, &base, origin) {
             self.refuse(&shown, &reason);
             return Ok(forbidden(&format!("{shown}: {reason}")));
         }
-        let headers = end_to_end(head.headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect());
+        let headers = end_to_end(
+            head.headers
+                .iter()
+                .map(|(name, value)| (name.to_string(), value.as_bytes().to_vec()))
+                .collect(),
+        );
         let host = host_at(&base);
-        let request = Relayed { method: head.method.to_string(), origin: base, target, headers, body };
-        match self.egress.relay(request, &self.gate.writers(), &self.gate.disclosed, &self.buffers).await {
+        let request = Relayed {
+            method: head.method.to_string(),
+            origin: base,
+            target,
+            headers,
+            body,
+        };
+        match self
+            .egress
+            .relay(
+                request,
+                &self.gate.writers(),
+                &self.gate.disclosed,
+                &self.buffers,
+            )
+            .await
+        {
             Ok(download) => Ok(self.pass_on(download, shown)),
             Err(error) if is_refusal(&error) => {
                 let message = self.egress.explain_for_gateway(&error, host.as_ref());
@@ -109,26 +168,38 @@ impl Gateway {
         }
     }
 
-    /// Checks that all that a request says about its server agrees, so that it goes where the process has meant it to.
+    /// Checks that all that a request says about its server agrees, so that it goes where the
+    /// process has meant it to.
     fn check(&self, head: &Parts, base: &str, origin: Origin<'_>) -> Result<(), String> {
         let host = host_at(base).ok_or("the request does not name a valid host")?;
         let scheme = base.split(':').next().unwrap_or_default();
-        let names_it = |value: &HeaderValue| value.to_str().is_ok_and(|value| host_at(&format!("{scheme}://{value}")).as_ref() == Some(&host));
+        let names_it = |value: &HeaderValue| {
+            value
+                .to_str()
+                .is_ok_and(|value| host_at(&format!("{scheme}://{value}")).as_ref() == Some(&host))
+        };
         if !head.uri.path().starts_with('/') || !head.headers.get_all(HOST).iter().all(names_it) {
             return Err("the request must have a path and name a single host".to_owned());
         }
         if let Origin::Plain(destination) | Origin::Tls(destination, _) = origin
             && !destination.http_hosts().any(|meant| meant == host)
         {
-            return Err(format!("it was sent on a connection to {destination}, and the header Host must name that"));
+            return Err(format!(
+                "it was sent on a connection to {destination}, and the header Host must name that"
+            ));
         }
         if let Origin::Tls(_, Some(name)) = origin
             && name != host.name()
         {
-            return Err(format!("it was sent on a TLS connection for {name}, and the header Host must name that"));
+            return Err(format!(
+                "it was sent on a TLS connection for {name}, and the header Host must name that"
+            ));
         }
         if head.headers.contains_key(UPGRADE) {
-            return Err(format!("the gateway does not pass on protocol upgrades such as WebSocket{}", self.tunnel_advice(&host)));
+            return Err(format!(
+                "the gateway does not pass on protocol upgrades such as WebSocket{}",
+                self.tunnel_advice(&host)
+            ));
         }
         let mut known = lock(&self.http_hosts);
         if known.len() < MAX_NAMES {
@@ -146,11 +217,22 @@ impl Gateway {
             }
         });
         let mut response = Response::new(StreamBody::new(chunks.map_ok(Frame::data).boxed()));
-        *response.status_mut() = StatusCode::from_u16(download.head.status).unwrap_or(StatusCode::BAD_GATEWAY);
-        let parsed = |(name, value): (String, Vec<u8>)| HeaderName::try_from(name).ok().zip(HeaderValue::try_from(value).ok());
-        response.headers_mut().extend(end_to_end(download.head.headers).into_iter().filter_map(parsed));
+        *response.status_mut() =
+            StatusCode::from_u16(download.head.status).unwrap_or(StatusCode::BAD_GATEWAY);
+        let parsed = |(name, value): (String, Vec<u8>)| {
+            HeaderName::try_from(name)
+                .ok()
+                .zip(HeaderValue::try_from(value).ok())
+        };
+        response.headers_mut().extend(
+            end_to_end(download.head.headers)
+                .into_iter()
+                .filter_map(parsed),
+        );
         if MAX_CONNECTIONS - self.connections.available_permits() > MAX_KEPT_ALIVE {
-            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+            response
+                .headers_mut()
+                .insert(CONNECTION, HeaderValue::from_static("close"));
         }
         response
     }
@@ -164,27 +246,52 @@ fn base_url(head: &Parts, origin: Origin<'_>) -> String {
         Origin::Proxy => head.uri.scheme_str().unwrap_or_default(),
     };
     let in_header = || head.headers.get(HOST)?.to_str().ok();
-    format!("{scheme}://{}", head.uri.authority().map(|authority| authority.as_str()).or_else(in_header).unwrap_or_default())
+    format!(
+        "{scheme}://{}",
+        head.uri
+            .authority()
+            .map(|authority| authority.as_str())
+            .or_else(in_header)
+            .unwrap_or_default()
+    )
 }
 
 /// The host of a URL that has nothing but a scheme and an authority.
 fn host_at(base: &str) -> Option<Host> {
     let (_, authority) = base.split_once("://")?;
-    host_of(&Url::parse(base).ok().filter(|_| !authority.contains(['/', '\\', '?', '#', '@']))?)
+    host_of(
+        &Url::parse(base)
+            .ok()
+            .filter(|_| !authority.contains(['/', '\\', '?', '#', '@']))?,
+    )
 }
 
 fn end_to_end(mut headers: Headers) -> Headers {
-    let connection = headers.iter().filter(|(name, _)| name == CONNECTION.as_str()).map(|(_, value)| String::from_utf8_lossy(value).to_lowercase());
+    let connection = headers
+        .iter()
+        .filter(|(name, _)| name == CONNECTION.as_str())
+        .map(|(_, value)| String::from_utf8_lossy(value).to_lowercase());
     let listed = connection.collect::<Vec<_>>().join(",");
-    headers.retain(|(name, _)| !HOP_BY_HOP.contains(&name.as_str()) && !listed.split(',').any(|listed| listed.trim() == name));
+    headers.retain(|(name, _)| {
+        !HOP_BY_HOP.contains(&name.as_str())
+            && !listed.split(',').any(|listed| listed.trim() == name)
+    });
     headers
 }
 
 /// Clients do not retry this status.
 fn forbidden(message: &str) -> Response<Body> {
     let text = Bytes::from(format!("pravo's gateway refused {message}\n"));
-    let headers = [(CONTENT_TYPE, HeaderValue::from_static("text/plain; charset=utf-8")), (CONTENT_LENGTH, text.len().into())];
-    let mut response = Response::new(StreamBody::new(stream::iter([Ok(Frame::data(text))]).boxed()));
+    let headers = [
+        (
+            CONTENT_TYPE,
+            HeaderValue::from_static("text/plain; charset=utf-8"),
+        ),
+        (CONTENT_LENGTH, text.len().into()),
+    ];
+    let mut response = Response::new(StreamBody::new(
+        stream::iter([Ok(Frame::data(text))]).boxed(),
+    ));
     *response.status_mut() = StatusCode::FORBIDDEN;
     response.headers_mut().extend(headers);
     response

@@ -1,7 +1,8 @@
 //! The server that stands in for the whole network of one Terraform provider process.
 //!
-//! It answers the process's DNS queries, ends its TLS connections with certificates of its own, and passes each request to an [`Egress`].
-//! So the policy, the dialer and the signer are the ones that components use. How the process's traffic gets here is up to the caller.
+//! It answers the process's DNS queries, ends its TLS connections with certificates of its own, and
+//! passes each request to an [`Egress`]. So the policy, the dialer and the signer are the ones that
+//! components use. How the process's traffic gets here is up to the caller.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -39,10 +40,12 @@ use self::names::Names;
 use self::proxy::ProxyLogin;
 use crate::egress::{Buffers, Egress, Error, Observed};
 
-/// How many connections one process may have open. Each may take two of pravo's file descriptors, of which there are often 1,024.
+/// How many connections one process may have open. Each may take two of pravo's file descriptors,
+/// of which there are often 1,024.
 const MAX_CONNECTIONS: usize = 256;
 
-/// Beyond this many, connections are closed after their response, so that idle ones never reach the limit.
+/// Beyond this many, connections are closed after their response, so that idle ones never reach the
+/// limit.
 const MAX_KEPT_ALIVE: usize = 128;
 
 const DNS_PORT: u16 = 53;
@@ -104,19 +107,32 @@ impl Gateway {
         self.egress.ports()
     }
 
-    /// Answers a DNS query without asking any other server. Returns `None` if the message is malformed.
+    /// Answers a DNS query without asking any other server. Returns `None` if the message is
+    /// malformed.
     pub fn answer(&self, query: &[u8]) -> Option<Vec<u8>> {
-        dns::answer(query, |name| self.names.address(name).inspect_err(|error| self.refuse(&format!("DNS {name}"), &error.message)).ok())
+        dns::answer(query, |name| {
+            self.names
+                .address(name)
+                .inspect_err(|error| self.refuse(&format!("DNS {name}"), &error.message))
+                .ok()
+        })
     }
 
     /// Serves a connection that the process believes to have opened to `destination`.
     pub async fn serve(self: Arc<Self>, stream: TcpStream, destination: SocketAddr) {
         let _ = stream.set_nodelay(true);
-        self.closed.run_until_cancelled(self.serve_destination(BufReader::new(stream), &self.names.destination(destination))).await;
+        self.closed
+            .run_until_cancelled(
+                self.serve_destination(
+                    BufReader::new(stream),
+                    &self.names.destination(destination),
+                ),
+            )
+            .await;
     }
 
-    /// The URL that the process needs to use the gateway as its HTTP proxy at `address`. It contains a password, which keeps other users
-    /// of the machine out.
+    /// The URL that the process needs to use the gateway as its HTTP proxy at `address`. It
+    /// contains a password, which keeps other users of the machine out.
     pub fn proxy_url(&self, address: SocketAddr) -> String {
         self.proxy.url(address)
     }
@@ -124,7 +140,9 @@ impl Gateway {
     /// Serves a connection of a process that has been given [`Gateway::proxy_url`].
     pub async fn serve_proxy(self: Arc<Self>, stream: TcpStream) {
         let _ = stream.set_nodelay(true);
-        self.closed.run_until_cancelled(self.serve_proxy_client(BufReader::new(stream))).await;
+        self.closed
+            .run_until_cancelled(self.serve_proxy_client(BufReader::new(stream)))
+            .await;
     }
 
     /// Notes an attempt to connect that never reached the gateway, because its port is not granted.
@@ -140,6 +158,9 @@ impl Gateway {
     /// Logs and notes a refusal that the policy knows nothing about.
     fn refuse(&self, what: &str, reason: &str) {
         self.egress.log_refusal(what, reason);
-        self.gate.refuse(pravo_model::text::one_line(&format!("{what}: {reason}"), 4_000));
+        self.gate.refuse(pravo_model::text::one_line(
+            &format!("{what}: {reason}"),
+            4_000,
+        ));
     }
 }

@@ -1,4 +1,5 @@
-//! Gives each name an address on the loopback interface, and tells from an address which host the process has meant.
+//! Gives each name an address on the loopback interface, and tells from an address which host the
+//! process has meant.
 
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -24,24 +25,31 @@ const LOCALHOST: &str = "localhost";
 
 /// Where a connection is meant to go.
 pub(super) struct Destination {
-    /// The names that the process may have used for it, most likely first. All stand for the same server.
+    /// The names that the process may have used for it, most likely first. All stand for the same
+    /// server.
     names: Vec<String>,
     pub(super) port: u16,
 }
 
 impl Destination {
     pub(super) fn named(name: &str, port: u16) -> Self {
-        Self { names: vec![name.to_owned()], port }
+        Self {
+            names: vec![name.to_owned()],
+            port,
+        }
     }
 
     /// What a grant for TCP would have to include.
     pub(super) fn tcp_hosts(&self) -> impl Iterator<Item = Host> {
-        self.names.iter().filter_map(|name| Host::tcp(name, self.port).ok())
+        self.names
+            .iter()
+            .filter_map(|name| Host::tcp(name, self.port).ok())
     }
 
     /// What a grant for HTTP would have to include.
     pub(super) fn http_hosts(&self) -> impl Iterator<Item = Host> {
-        self.tcp_hosts().map(|host| host.with_terms(Terms::default()))
+        self.tcp_hosts()
+            .map(|host| host.with_terms(Terms::default()))
     }
 
     pub(super) fn name(&self) -> &str {
@@ -69,14 +77,24 @@ pub(super) struct Names {
 }
 
 impl Names {
-    /// Reads the files that the resolver of the process reads. As for that, a missing file is an empty one.
+    /// Reads the files that the resolver of the process reads. As for that, a missing file is an
+    /// empty one.
     pub(super) fn of_system() -> Self {
-        let read = |path| pravo_files::read_text(Path::new(path), MAX_SYSTEM_FILE).unwrap_or_default();
-        Self::new(&read("/etc/resolv.conf"), &read("/etc/hosts"), &read("/proc/sys/kernel/hostname"))
+        let read =
+            |path| pravo_files::read_text(Path::new(path), MAX_SYSTEM_FILE).unwrap_or_default();
+        Self::new(
+            &read("/etc/resolv.conf"),
+            &read("/etc/hosts"),
+            &read("/proc/sys/kernel/hostname"),
+        )
     }
 
     pub(super) fn new(resolv_conf: &str, hosts: &str, hostname: &str) -> Self {
-        Self { table: Mutex::default(), search: Search::parse(resolv_conf, hostname), hosts: parse_hosts(hosts) }
+        Self {
+            table: Mutex::default(),
+            search: Search::parse(resolv_conf, hostname),
+            hosts: parse_hosts(hosts),
+        }
     }
 
     /// The address of a name in lower case.
@@ -88,9 +106,17 @@ impl Names {
         if let Some(address) = table.addresses.get(name) {
             return Ok(*address);
         }
-        let too_many = || ErrorCode::TooLarge.because(format!("a provider can look up at most {MAX_NAMES} names"));
-        let index = Some(table.names.len()).filter(|index| *index < MAX_NAMES).and_then(|index| u32::try_from(index).ok()).ok_or_else(too_many)?;
-        let (name, address) = (Arc::<str>::from(name), Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + index));
+        let too_many = || {
+            ErrorCode::TooLarge.because(format!("a provider can look up at most {MAX_NAMES} names"))
+        };
+        let index = Some(table.names.len())
+            .filter(|index| *index < MAX_NAMES)
+            .and_then(|index| u32::try_from(index).ok())
+            .ok_or_else(too_many)?;
+        let (name, address) = (
+            Arc::<str>::from(name),
+            Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + index),
+        );
         table.names.push(name.clone());
         table.addresses.insert(name, address);
         Ok(address)
@@ -99,33 +125,63 @@ impl Names {
     pub(super) fn destination(&self, address: SocketAddr) -> Destination {
         let ip = address.ip().to_canonical();
         let names = match self.asked(ip) {
-            Some(asked) => self.search.written(&asked).into_iter().chain([&*asked]).map(str::to_owned).collect(),
+            Some(asked) => self
+                .search
+                .written(&asked)
+                .into_iter()
+                .chain([&*asked])
+                .map(str::to_owned)
+                .collect(),
             None => self.spellings(ip),
         };
-        Destination { names, port: address.port() }
+        Destination {
+            names,
+            port: address.port(),
+        }
     }
 
     /// The name whose query was answered with this address.
     fn asked(&self, address: IpAddr) -> Option<Arc<str>> {
-        let IpAddr::V4(address) = address else { return None };
-        lock(&self.table).names.get(address.to_bits().checked_sub(FIRST_ADDRESS.to_bits())? as usize).cloned()
+        let IpAddr::V4(address) = address else {
+            return None;
+        };
+        lock(&self.table)
+            .names
+            .get(address.to_bits().checked_sub(FIRST_ADDRESS.to_bits())? as usize)
+            .cloned()
     }
 
-    /// An address that the process has not got from the gateway, and the names that it may have found it under.
+    /// An address that the process has not got from the gateway, and the names that it may have
+    /// found it under.
     fn spellings(&self, address: IpAddr) -> Vec<String> {
-        let literal = |address: IpAddr| if address.is_ipv6() { format!("[{address}]") } else { address.to_string() };
+        let literal = |address: IpAddr| {
+            if address.is_ipv6() {
+                format!("[{address}]")
+            } else {
+                address.to_string()
+            }
+        };
         let mut names = vec![literal(address)];
-        let loopback = [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()];
+        let loopback = [
+            IpAddr::from(Ipv4Addr::LOCALHOST),
+            Ipv6Addr::LOCALHOST.into(),
+        ];
         if loopback.contains(&address) {
             names.push(LOCALHOST.to_owned());
-            names.extend(loopback.into_iter().filter(|other| *other != address).map(literal));
+            names.extend(
+                loopback
+                    .into_iter()
+                    .filter(|other| *other != address)
+                    .map(literal),
+            );
         }
         names.extend(self.hosts.get(&address).into_iter().flatten().cloned());
         names
     }
 }
 
-/// What a resolver appends to a name with few dots. Only the first search domain matters, because the first query is always answered.
+/// What a resolver appends to a name with few dots. Only the first search domain matters, because
+/// the first query is always answered.
 struct Search {
     domain: String,
     ndots: usize,
@@ -133,29 +189,57 @@ struct Search {
 
 impl Search {
     fn parse(resolv_conf: &str, hostname: &str) -> Self {
-        let (mut domain, mut ndots) = (hostname.trim().split_once('.').map_or("", |(_, domain)| domain), 1);
+        let (mut domain, mut ndots) = (
+            hostname
+                .trim()
+                .split_once('.')
+                .map_or("", |(_, domain)| domain),
+            1,
+        );
         for mut words in resolv_conf.lines().map(str::split_whitespace) {
             match words.next() {
                 Some("search" | "domain") => domain = words.next().unwrap_or_default(),
-                Some("options") => ndots = words.filter_map(|word| word.strip_prefix("ndots:")?.parse().ok()).next_back().unwrap_or(ndots),
+                Some("options") => {
+                    ndots = words
+                        .filter_map(|word| word.strip_prefix("ndots:")?.parse().ok())
+                        .next_back()
+                        .unwrap_or(ndots)
+                }
                 _ => {}
             }
         }
-        Self { domain: domain.trim_end_matches('.').to_ascii_lowercase(), ndots }
+        Self {
+            domain: domain.trim_end_matches('.').to_ascii_lowercase(),
+            ndots,
+        }
     }
 
     /// The name as the process has written it, if the resolver may have appended the search domain.
     fn written<'n>(&self, asked: &'n str) -> Option<&'n str> {
-        asked.strip_suffix(&self.domain)?.strip_suffix('.').filter(|name| name.matches('.').count() < self.ndots)
+        asked
+            .strip_suffix(&self.domain)?
+            .strip_suffix('.')
+            .filter(|name| name.matches('.').count() < self.ndots)
     }
 }
 
 fn parse_hosts(text: &str) -> HashMap<IpAddr, Vec<String>> {
     let mut hosts = HashMap::<_, Vec<_>>::new();
-    for mut words in text.lines().filter_map(|line| line.split('#').next()).map(str::split_whitespace) {
-        if let Some(address) = words.next().and_then(|address| address.parse::<IpAddr>().ok()) {
+    for mut words in text
+        .lines()
+        .filter_map(|line| line.split('#').next())
+        .map(str::split_whitespace)
+    {
+        if let Some(address) = words
+            .next()
+            .and_then(|address| address.parse::<IpAddr>().ok())
+        {
             let names = hosts.entry(address.to_canonical()).or_default();
-            names.extend(words.take(MAX_ALIASES - names.len()).map(|name| name.trim_end_matches('.').to_ascii_lowercase()));
+            names.extend(
+                words
+                    .take(MAX_ALIASES - names.len())
+                    .map(|name| name.trim_end_matches('.').to_ascii_lowercase()),
+            );
         }
     }
     hosts
@@ -166,13 +250,25 @@ mod tests {
     use super::*;
 
     fn meant(names: &Names, asked: &str) -> Vec<String> {
-        names.destination((names.address(asked).unwrap(), 1).into()).names
+        names
+            .destination((names.address(asked).unwrap(), 1).into())
+            .names
     }
 
     #[test]
     fn only_the_search_domain_is_taken_off_a_name() {
-        let pod = Names::new("search Default.svc.cluster.local. svc.cluster.local\r\noptions edns0 ndots:5\r\n", "", "pod");
-        assert_eq!(meant(&pod, "s3.amazonaws.com.default.svc.cluster.local"), ["s3.amazonaws.com", "s3.amazonaws.com.default.svc.cluster.local"]);
+        let pod = Names::new(
+            "search Default.svc.cluster.local. svc.cluster.local\r\noptions edns0 ndots:5\r\n",
+            "",
+            "pod",
+        );
+        assert_eq!(
+            meant(&pod, "s3.amazonaws.com.default.svc.cluster.local"),
+            [
+                "s3.amazonaws.com",
+                "s3.amazonaws.com.default.svc.cluster.local"
+            ]
+        );
         assert_eq!(meant(&pod, "db.staging"), ["db.staging"]);
         let laptop = Names::new("nameserver 10.0.0.1", "", "laptop.corp.example\n");
         assert_eq!(meant(&laptop, "db.corp.example"), ["db", "db.corp.example"]);
@@ -182,7 +278,11 @@ mod tests {
 
     #[test]
     fn an_address_stands_for_its_names_in_the_hosts_file() {
-        let names = Names::new("", "# 10.0.0.1 old\n10.0.0.1\tDB db.internal # comment\n", "");
+        let names = Names::new(
+            "",
+            "# 10.0.0.1 old\n10.0.0.1\tDB db.internal # comment\n",
+            "",
+        );
         let at = |address: &str| names.destination(address.parse().unwrap()).names;
         assert_eq!(at("[::ffff:10.0.0.1]:1"), ["10.0.0.1", "db", "db.internal"]);
         assert_eq!(at("[::1]:1"), ["[::1]", "localhost", "127.0.0.1"]);

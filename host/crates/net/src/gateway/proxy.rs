@@ -1,5 +1,6 @@
-//! Serves a process that uses the gateway as its HTTP proxy. Any user of the machine can connect to the port, so a connection counts for
-//! nothing, not even as a refusal, until it has given the password.
+//! Serves a process that uses the gateway as its HTTP proxy. Any user of the machine can connect to
+//! the port, so a connection counts for nothing, not even as a refusal, until it has given the
+//! password.
 
 use std::io::Cursor;
 use std::net::SocketAddr;
@@ -24,7 +25,8 @@ use crate::error::{Error, ErrorCode};
 
 const USER: &str = "pravo";
 
-/// How long a connection may take to give the password. It is longer than clients keep a spare connection.
+/// How long a connection may take to give the password. It is longer than clients keep a spare
+/// connection.
 const LOGIN_TIME: Duration = Duration::from_secs(120);
 
 const ESTABLISHED: &[u8] = b"HTTP/1.1 200 Connection established\r\n\r\n";
@@ -40,8 +42,12 @@ pub(super) struct ProxyLogin {
 impl ProxyLogin {
     pub(super) fn new() -> Result<Self, Error> {
         let mut bytes = [0; 24];
-        aws_lc_rs::rand::fill(&mut bytes).map_err(|_| ErrorCode::Other.because("the system has no random numbers"))?;
-        Ok(Self { password: BASE64_URL_SAFE_NO_PAD.encode(bytes), strangers: Semaphore::new(MAX_CONNECTIONS) })
+        aws_lc_rs::rand::fill(&mut bytes)
+            .map_err(|_| ErrorCode::Other.because("the system has no random numbers"))?;
+        Ok(Self {
+            password: BASE64_URL_SAFE_NO_PAD.encode(bytes),
+            strangers: Semaphore::new(MAX_CONNECTIONS),
+        })
     }
 
     pub(super) fn url(&self, address: SocketAddr) -> String {
@@ -60,31 +66,59 @@ impl ProxyLogin {
     }
 
     fn is_in(&self, head: &str) -> bool {
-        let value = head.lines().filter_map(|line| line.split_once(':')).find(|(name, _)| name.eq_ignore_ascii_case("proxy-authorization"));
-        let token = value.and_then(|(_, value)| value.split_whitespace().nth(1)).unwrap_or_default();
-        verify_slices_are_equal(token.as_bytes(), basic_token(USER, &self.password).as_bytes()).is_ok()
+        let value = head
+            .lines()
+            .filter_map(|line| line.split_once(':'))
+            .find(|(name, _)| name.eq_ignore_ascii_case("proxy-authorization"));
+        let token = value
+            .and_then(|(_, value)| value.split_whitespace().nth(1))
+            .unwrap_or_default();
+        verify_slices_are_equal(
+            token.as_bytes(),
+            basic_token(USER, &self.password).as_bytes(),
+        )
+        .is_ok()
     }
 }
 
 async fn read_head(client: &mut Client) -> Option<Vec<u8>> {
     let (mut limited, mut head) = (client.take(MAX_HEADER_BYTES.into()), Vec::new());
     while !head.ends_with(b"\n\r\n") && !head.ends_with(b"\n\n") {
-        limited.read_until(b'\n', &mut head).await.ok().filter(|length| *length > 0)?;
+        limited
+            .read_until(b'\n', &mut head)
+            .await
+            .ok()
+            .filter(|length| *length > 0)?;
     }
     Some(head)
 }
 
 impl Gateway {
     pub(super) async fn serve_proxy_client(&self, mut client: Client) {
-        let Some(head) = self.proxy.admit(&mut client).await else { return };
-        let Some(rest) = head.strip_prefix(b"CONNECT ") else {
-            let Some(_slot) = self.admit("a connection to the proxy") else { return };
-            let (reader, writer) = tokio::io::split(client);
-            return self.serve_http(tokio::io::join(Cursor::new(head).chain(reader), writer), Origin::Proxy).await;
+        let Some(head) = self.proxy.admit(&mut client).await else {
+            return;
         };
-        let authority = String::from_utf8_lossy(rest.split(|byte| *byte == b' ').next().unwrap_or_default());
-        let host = Url::parse(&format!("https://{authority}")).ok().as_ref().and_then(host_of);
-        let Some(destination) = host.and_then(|host| Some(Destination::named(host.name(), host.port()?))) else {
+        let Some(rest) = head.strip_prefix(b"CONNECT ") else {
+            let Some(_slot) = self.admit("a connection to the proxy") else {
+                return;
+            };
+            let (reader, writer) = tokio::io::split(client);
+            return self
+                .serve_http(
+                    tokio::io::join(Cursor::new(head).chain(reader), writer),
+                    Origin::Proxy,
+                )
+                .await;
+        };
+        let authority =
+            String::from_utf8_lossy(rest.split(|byte| *byte == b' ').next().unwrap_or_default());
+        let host = Url::parse(&format!("https://{authority}"))
+            .ok()
+            .as_ref()
+            .and_then(host_of);
+        let Some(destination) =
+            host.and_then(|host| Some(Destination::named(host.name(), host.port()?)))
+        else {
             return self.refuse("CONNECT", "the request does not name a valid host");
         };
         if client.write_all(ESTABLISHED).await.is_ok() {

@@ -25,7 +25,12 @@ struct Document {
 #[derive(Clone, Deserialize)]
 pub(super) struct Named<T> {
     name: String,
-    #[serde(alias = "cluster", alias = "context", alias = "user", alias = "extension")]
+    #[serde(
+        alias = "cluster",
+        alias = "context",
+        alias = "user",
+        alias = "extension"
+    )]
     entry: Option<T>,
 }
 
@@ -51,7 +56,12 @@ pub(super) struct Server {
 impl Server {
     /// The configuration that the cluster entry passes to exec plugins.
     pub(super) fn exec_config(&self) -> Option<serde_json::Value> {
-        self.extensions.iter().flatten().find(|extension| extension.name == "client.authentication.k8s.io/exec")?.entry.clone()
+        self.extensions
+            .iter()
+            .flatten()
+            .find(|extension| extension.name == "client.authentication.k8s.io/exec")?
+            .entry
+            .clone()
     }
 }
 
@@ -115,14 +125,27 @@ pub(super) struct Located<T> {
 
 impl<T> Located<T> {
     /// Reads PEM that is given either as base64 or as a file name.
-    pub(super) fn pem(&self, field: &str, data: &Option<String>, path: &Option<String>) -> Result<Option<String>, String> {
-        let Some(data) = set(data) else { return set(path).map(|path| self.read(field, path)).transpose() };
-        let bytes = BASE64_STANDARD.decode(data.split_whitespace().collect::<String>()).ok();
-        bytes.and_then(|bytes| pravo_files::decode_text(bytes).ok()).map(Some).ok_or_else(|| format!("{field}-data is not PEM in base64"))
+    pub(super) fn pem(
+        &self,
+        field: &str,
+        data: &Option<String>,
+        path: &Option<String>,
+    ) -> Result<Option<String>, String> {
+        let Some(data) = set(data) else {
+            return set(path).map(|path| self.read(field, path)).transpose();
+        };
+        let bytes = BASE64_STANDARD
+            .decode(data.split_whitespace().collect::<String>())
+            .ok();
+        bytes
+            .and_then(|bytes| pravo_files::decode_text(bytes).ok())
+            .map(Some)
+            .ok_or_else(|| format!("{field}-data is not PEM in base64"))
     }
 
     pub(super) fn read(&self, field: &str, path: &str) -> Result<String, String> {
-        pravo_files::read_text(&self.directory.join(path), MAX_SECRET).map_err(|error| format!("{field} {path:?}: {}", pravo_diag::reason(&error)))
+        pravo_files::read_text(&self.directory.join(path), MAX_SECRET)
+            .map_err(|error| format!("{field} {path:?}: {}", pravo_diag::reason(&error)))
     }
 }
 
@@ -142,18 +165,27 @@ pub(super) struct Kubeconfig {
 }
 
 impl Kubeconfig {
-    /// Merges files as kubectl does: missing files are skipped, and the first one to define a name wins. Returns `None` if all are missing.
+    /// Merges files as kubectl does: missing files are skipped, and the first one to define a name
+    /// wins. Returns `None` if all are missing.
     pub(super) fn read(paths: &[PathBuf]) -> Result<Option<Self>, KubeconfigError> {
         let mut merged: Option<Self> = None;
         for path in paths {
-            let invalid = |reason| KubeconfigError::Invalid { path: path.display().to_string(), reason };
+            let invalid = |reason| KubeconfigError::Invalid {
+                path: path.display().to_string(),
+                reason,
+            };
             let document = match pravo_files::read_text(path, MAX_KUBECONFIG) {
                 Ok(text) => parse(&text).map_err(invalid)?,
                 Err(error) if error.kind() == ErrorKind::NotFound => continue,
                 Err(error) => return Err(invalid(pravo_diag::reason(&error))),
             };
-            let (merged, directory) = (merged.get_or_insert_default(), path.parent().unwrap_or(path));
-            merged.current_context = set(&merged.current_context).map(str::to_owned).or(document.current_context);
+            let (merged, directory) = (
+                merged.get_or_insert_default(),
+                path.parent().unwrap_or(path),
+            );
+            merged.current_context = set(&merged.current_context)
+                .map(str::to_owned)
+                .or(document.current_context);
             add(&mut merged.clusters, document.clusters, directory).map_err(invalid)?;
             add(&mut merged.contexts, document.contexts, directory).map_err(invalid)?;
             add(&mut merged.users, document.users, directory).map_err(invalid)?;
@@ -163,37 +195,71 @@ impl Kubeconfig {
 }
 
 fn parse(text: &str) -> Result<Document, String> {
-    let mut documents = serde_saphyr::from_multiple::<Document>(text).map_err(|error| explain(&error, text))?;
+    let mut documents =
+        serde_saphyr::from_multiple::<Document>(text).map_err(|error| explain(&error, text))?;
     if documents.len() > 1 {
-        return Err("it has several YAML documents; to merge kubeconfigs, list their files in KUBECONFIG".to_owned());
+        return Err(
+            "it has several YAML documents; to merge kubeconfigs, list their files in KUBECONFIG"
+                .to_owned(),
+        );
     }
     Ok(documents.pop().unwrap_or_default())
 }
 
 /// The parser's own message would quote the file, tokens included.
 fn explain(error: &serde_saphyr::Error, text: &str) -> String {
-    let line = error.location().and_then(|at| text.lines().nth(usize::try_from(at.line()).ok()?.checked_sub(1)?)).unwrap_or_default();
+    let line = error
+        .location()
+        .and_then(|at| {
+            text.lines()
+                .nth(usize::try_from(at.line()).ok()?.checked_sub(1)?)
+        })
+        .unwrap_or_default();
     let cause = match error.without_snippet() {
-        serde_saphyr::Error::DuplicateMappingKey { .. } => "this key appears twice; to merge kubeconfigs, list their files in KUBECONFIG",
-        _ if line.trim_start_matches(' ').starts_with('\t') => "YAML is indented with spaces, and this line has a tab",
+        serde_saphyr::Error::DuplicateMappingKey { .. } => {
+            "this key appears twice; to merge kubeconfigs, list their files in KUBECONFIG"
+        }
+        _ if line.trim_start_matches(' ').starts_with('\t') => {
+            "YAML is indented with spaces, and this line has a tab"
+        }
         _ if line.contains('\u{a0}') => "this line has a no-break space",
         _ if line.starts_with("```") => "this line is a Markdown code fence; remove it",
         _ => "this is not valid YAML, or not allowed at this position in a kubeconfig",
     };
-    error.location().map(|at| format!("line {}, column {}: ", at.line(), at.column())).unwrap_or_default() + cause
+    error
+        .location()
+        .map(|at| format!("line {}, column {}: ", at.line(), at.column()))
+        .unwrap_or_default()
+        + cause
 }
 
-fn add<T: Default>(entries: &mut Entries<T>, found: Option<Vec<Named<T>>>, directory: &Path) -> Result<(), String> {
+fn add<T: Default>(
+    entries: &mut Entries<T>,
+    found: Option<Vec<Named<T>>>,
+    directory: &Path,
+) -> Result<(), String> {
     let mut names = BTreeSet::new();
     for Named { name, entry } in found.into_iter().flatten() {
         if !names.insert(name.clone()) {
             return Err(format!("two entries in the same list are named {name:?}"));
         }
-        entries.entry(name).or_insert_with(|| Located { entry: entry.unwrap_or_default(), directory: directory.to_owned() });
+        entries.entry(name).or_insert_with(|| Located {
+            entry: entry.unwrap_or_default(),
+            directory: directory.to_owned(),
+        });
     }
     Ok(())
 }
 
-pub(super) fn find<'e, T>(entries: &'e Entries<T>, what: &str, name: &str) -> Result<&'e Located<T>, String> {
-    entries.get(name).ok_or_else(|| format!("there is no {what} {name:?}; it has {:?}", entries.keys().take(20).collect::<Vec<_>>()))
+pub(super) fn find<'e, T>(
+    entries: &'e Entries<T>,
+    what: &str,
+    name: &str,
+) -> Result<&'e Located<T>, String> {
+    entries.get(name).ok_or_else(|| {
+        format!(
+            "there is no {what} {name:?}; it has {:?}",
+            entries.keys().take(20).collect::<Vec<_>>()
+        )
+    })
 }

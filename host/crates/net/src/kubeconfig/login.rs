@@ -1,4 +1,5 @@
-//! The credentials of a kubeconfig's user, and the protocol of exec plugins (`client.authentication.k8s.io`).
+//! The credentials of a kubeconfig's user, and the protocol of exec plugins
+//! (`client.authentication.k8s.io`).
 
 use std::io::IsTerminal;
 use std::time::{Duration, SystemTime};
@@ -35,19 +36,38 @@ struct Secrets {
 
 impl Secrets {
     fn is_empty(&self) -> bool {
-        set(&self.token).or(set(&self.client_certificate_data)).is_none()
+        set(&self.token)
+            .or(set(&self.client_certificate_data))
+            .is_none()
     }
 }
 
 impl KubeContext {
-    pub(crate) async fn login(&self, sources: &Sources, limits: &Limits) -> Result<Resolved, Error> {
-        let failed = |reason: String| ErrorCode::Credential.because(format!("cannot get the kubeconfig's credential: {reason}"));
+    pub(crate) async fn login(
+        &self,
+        sources: &Sources,
+        limits: &Limits,
+    ) -> Result<Resolved, Error> {
+        let failed = |reason: String| {
+            ErrorCode::Credential
+                .because(format!("cannot get the kubeconfig's credential: {reason}"))
+        };
         let user = &self.user.entry;
         let mut secrets = self.written_secrets().map_err(failed)?;
-        if let Some(exec) = user.exec.as_ref().filter(|_| secrets.is_empty() && set(&user.username).is_none()) {
-            secrets = self.run(exec, sources, limits).await.map_err(|reason| failed(format!("the exec plugin {:?}: {reason}", exec.command)))?;
+        if let Some(exec) = user
+            .exec
+            .as_ref()
+            .filter(|_| secrets.is_empty() && set(&user.username).is_none())
+        {
+            secrets = self.run(exec, sources, limits).await.map_err(|reason| {
+                failed(format!("the exec plugin {:?}: {reason}", exec.command))
+            })?;
         }
-        if let Some(provider) = user.auth_provider.as_ref().filter(|_| set(&secrets.token).or(set(&user.username)).is_none()) {
+        if let Some(provider) = user
+            .auth_provider
+            .as_ref()
+            .filter(|_| set(&secrets.token).or(set(&user.username)).is_none())
+        {
             secrets.token = Some(id_token(provider).map_err(failed)?);
         }
         let mut credential = Resolved::default();
@@ -57,11 +77,14 @@ impl KubeContext {
         }
         match (set(&secrets.token), set(&user.username)) {
             (Some(token), _) => credential.bearer(token)?,
-            (None, Some(name)) => credential.basic(name, set(&user.password).unwrap_or_default())?,
+            (None, Some(name)) => {
+                credential.basic(name, set(&user.password).unwrap_or_default())?
+            }
             (None, None) => {}
         }
         if let Some(certificate) = set(&secrets.client_certificate_data) {
-            let key = set(&secrets.client_key_data).ok_or_else(|| failed("the client certificate has no key".to_owned()))?;
+            let key = set(&secrets.client_key_data)
+                .ok_or_else(|| failed("the client certificate has no key".to_owned()))?;
             credential.identity = Some(Identity::new(certificate, key));
         }
         impersonate(user, &mut credential)?;
@@ -71,7 +94,9 @@ impl KubeContext {
     fn written_secrets(&self) -> Result<Secrets, String> {
         let user = &self.user.entry;
         let read = |path| {
-            Some(self.user.read("tokenFile", path)?).filter(|text| !text.trim().is_empty()).ok_or_else(|| format!("tokenFile {path:?} is empty"))
+            Some(self.user.read("tokenFile", path)?)
+                .filter(|text| !text.trim().is_empty())
+                .ok_or_else(|| format!("tokenFile {path:?} is empty"))
         };
         Ok(Secrets {
             // The file wins as long as it can be read.
@@ -79,8 +104,16 @@ impl KubeContext {
                 (None | Some(Err(_)), Some(token)) => Some(token.to_owned()),
                 (from_file, _) => from_file.transpose()?,
             },
-            client_certificate_data: self.user.pem("client-certificate", &user.client_certificate_data, &user.client_certificate)?,
-            client_key_data: self.user.pem("client-key", &user.client_key_data, &user.client_key)?,
+            client_certificate_data: self.user.pem(
+                "client-certificate",
+                &user.client_certificate_data,
+                &user.client_certificate,
+            )?,
+            client_key_data: self.user.pem(
+                "client-key",
+                &user.client_key_data,
+                &user.client_key,
+            )?,
             expiration_timestamp: None,
         })
     }
@@ -89,54 +122,138 @@ impl KubeContext {
     fn cluster_info(&self) -> Value {
         let fields = [
             ("server", Some(json!(self.cluster.server))),
-            ("tls-server-name", self.server_name.as_ref().map(|name| json!(name.to_str()))),
-            ("insecure-skip-tls-verify", (self.trust == Trust::Unverified).then_some(json!(true))),
-            ("certificate-authority-data", if let Trust::Only(pem) = &self.trust { Some(json!(BASE64_STANDARD.encode(&**pem))) } else { None }),
-            ("proxy-url", self.proxy.as_ref().map(|proxy| json!(proxy.url.as_str()))),
+            (
+                "tls-server-name",
+                self.server_name.as_ref().map(|name| json!(name.to_str())),
+            ),
+            (
+                "insecure-skip-tls-verify",
+                (self.trust == Trust::Unverified).then_some(json!(true)),
+            ),
+            (
+                "certificate-authority-data",
+                if let Trust::Only(pem) = &self.trust {
+                    Some(json!(BASE64_STANDARD.encode(&**pem)))
+                } else {
+                    None
+                },
+            ),
+            (
+                "proxy-url",
+                self.proxy.as_ref().map(|proxy| json!(proxy.url.as_str())),
+            ),
             ("config", Some(json!(self.exec_config))),
         ];
-        fields.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+        fields
+            .into_iter()
+            .filter_map(|(name, value)| Some((name, value?)))
+            .collect()
     }
 
-    async fn run(&self, exec: &Exec, sources: &Sources, limits: &Limits) -> Result<Secrets, String> {
+    async fn run(
+        &self,
+        exec: &Exec,
+        sources: &Sources,
+        limits: &Limits,
+    ) -> Result<Secrets, String> {
         let interactive = match (set(&exec.interactive_mode), std::io::stdin().is_terminal()) {
-            (Some("Always"), false) => return Err("it has interactiveMode: Always, and standard input is not a terminal".to_owned()),
+            (Some("Always"), false) => {
+                return Err(
+                    "it has interactiveMode: Always, and standard input is not a terminal"
+                        .to_owned(),
+                );
+            }
             (mode, is_terminal) => is_terminal && mode != Some("Never"),
         };
-        let cluster = (exec.provide_cluster_info == Some(true)).then(|| ("cluster", self.cluster_info()));
-        let spec: Value = cluster.into_iter().chain([("interactive", json!(interactive))]).collect();
+        let cluster =
+            (exec.provide_cluster_info == Some(true)).then(|| ("cluster", self.cluster_info()));
+        let spec: Value = cluster
+            .into_iter()
+            .chain([("interactive", json!(interactive))])
+            .collect();
         let info = json!({"kind": "ExecCredential", "apiVersion": exec.api_version, "spec": spec});
         let mut command = sources.command(&exec.command, &self.user.directory);
         if interactive {
             command = command.interactive();
         }
-        let command = command.args(exec.args.iter().flatten()).envs(exec.env.iter().flatten().map(|variable| (&variable.name, &variable.value)));
-        let printed = sources.output(command.envs([("KUBERNETES_EXEC_INFO", info.to_string())]), limits).await;
-        let printed = printed
-            .map_err(|reason| set(&exec.install_hint).into_iter().fold(reason, |reason, hint| format!("{reason}; if it is not installed: {hint}")))?;
-        let secrets = serde_json::from_str(&printed).ok().map(|ExecCredential { status }| status).filter(|secrets| !secrets.is_empty());
-        secrets.ok_or_else(|| "it printed no ExecCredential with a token or a client certificate".to_owned())
+        let command = command.args(exec.args.iter().flatten()).envs(
+            exec.env
+                .iter()
+                .flatten()
+                .map(|variable| (&variable.name, &variable.value)),
+        );
+        let printed = sources
+            .output(
+                command.envs([("KUBERNETES_EXEC_INFO", info.to_string())]),
+                limits,
+            )
+            .await;
+        let printed = printed.map_err(|reason| {
+            set(&exec.install_hint)
+                .into_iter()
+                .fold(reason, |reason, hint| {
+                    format!("{reason}; if it is not installed: {hint}")
+                })
+        })?;
+        let secrets = serde_json::from_str(&printed)
+            .ok()
+            .map(|ExecCredential { status }| status)
+            .filter(|secrets| !secrets.is_empty());
+        secrets.ok_or_else(|| {
+            "it printed no ExecCredential with a token or a client certificate".to_owned()
+        })
     }
 }
 
-/// The token of the auth-provider `oidc`. Renewal is left to kubectl, because it may replace the refresh token, and pravo never writes a
-/// kubeconfig.
+/// The token of the auth-provider `oidc`. Renewal is left to kubectl, because it may replace the
+/// refresh token, and pravo never writes a kubeconfig.
 fn id_token(provider: &AuthProvider) -> Result<String, String> {
     let advice = "run a kubectl command to renew it, or use an exec plugin such as kubelogin";
-    let token = provider.config.as_ref().and_then(|config| set(&config.id_token)).ok_or_else(|| format!("it has no id-token; {advice}"))?;
-    let claims = token.split('.').nth(1).and_then(|claims| BASE64_URL_SAFE_NO_PAD.decode(claims).ok());
-    let end = claims.and_then(|claims| serde_json::from_slice::<Value>(&claims).ok()?.get("exp")?.as_f64());
-    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs_f64();
-    if end.is_some_and(|end| end <= now) { Err(format!("its id-token has expired; {advice}")) } else { Ok(token.to_owned()) }
+    let token = provider
+        .config
+        .as_ref()
+        .and_then(|config| set(&config.id_token))
+        .ok_or_else(|| format!("it has no id-token; {advice}"))?;
+    let claims = token
+        .split('.')
+        .nth(1)
+        .and_then(|claims| BASE64_URL_SAFE_NO_PAD.decode(claims).ok());
+    let end = claims.and_then(|claims| {
+        serde_json::from_slice::<Value>(&claims)
+            .ok()?
+            .get("exp")?
+            .as_f64()
+    });
+    let now = SystemTime::UNIX_EPOCH
+        .elapsed()
+        .unwrap_or_default()
+        .as_secs_f64();
+    if end.is_some_and(|end| end <= now) {
+        Err(format!("its id-token has expired; {advice}"))
+    } else {
+        Ok(token.to_owned())
+    }
 }
 
 fn impersonate(user: &User, credential: &mut Resolved) -> Result<(), Error> {
-    set(&user.as_user).into_iter().try_for_each(|name| credential.header("impersonate-user", name))?;
-    set(&user.as_uid).into_iter().try_for_each(|uid| credential.header("impersonate-uid", uid))?;
-    user.as_groups.iter().flatten().try_for_each(|group| credential.header("impersonate-group", group))?;
+    set(&user.as_user)
+        .into_iter()
+        .try_for_each(|name| credential.header("impersonate-user", name))?;
+    set(&user.as_uid)
+        .into_iter()
+        .try_for_each(|uid| credential.header("impersonate-uid", uid))?;
+    user.as_groups
+        .iter()
+        .flatten()
+        .try_for_each(|group| credential.header("impersonate-group", group))?;
     for (key, values) in user.as_user_extra.iter().flatten() {
-        let name = format!("impersonate-extra-{}", url::form_urlencoded::byte_serialize(key.as_bytes()).collect::<String>());
-        values.iter().try_for_each(|value| credential.header(&name, value))?;
+        let name = format!(
+            "impersonate-extra-{}",
+            url::form_urlencoded::byte_serialize(key.as_bytes()).collect::<String>()
+        );
+        values
+            .iter()
+            .try_for_each(|value| credential.header(&name, value))?;
     }
     Ok(())
 }

@@ -1,4 +1,5 @@
-//! Kubeconfig contexts as grants. pravo reads the file, and the provider learns only the server and the namespace.
+//! Kubeconfig contexts as grants. pravo reads the file, and the provider learns only the server and
+//! the namespace.
 
 mod file;
 pub mod lenient;
@@ -27,7 +28,10 @@ pub(crate) use pod::Pod;
 #[non_exhaustive]
 pub enum KubeconfigError {
     /// There is no kubeconfig at these paths.
-    #[error("there is no kubeconfig at {0}; name one with kubeconfig: \"…\" on the provider, or with KUBECONFIG")]
+    #[error(
+        "there is no kubeconfig at {0}; name one with kubeconfig: \"…\" on the provider, or with \
+         KUBECONFIG"
+    )]
     Missing(String),
     /// The file is malformed, or does not contain what is selected.
     #[error("kubeconfig {path}: {reason}")]
@@ -41,7 +45,10 @@ pub enum KubeconfigError {
     #[error("the {0} is not approved; run pravo init to approve it")]
     NotApproved(Box<Cluster>),
     /// The lock file pins something else.
-    #[error("the kubeconfig's {part} changed since it was approved: it now selects the {found}; run pravo init to approve that")]
+    #[error(
+        "the kubeconfig's {part} changed since it was approved: it now selects the {found}; run \
+         pravo init to approve that"
+    )]
     Changed {
         /// The first part that differs.
         part: &'static str,
@@ -66,24 +73,37 @@ pub struct KubeContext {
 }
 
 impl KubeContext {
-    /// Reads the context that a selector names. If no file or context is named and `~/.kube/config` is missing, the service account of the
-    /// current pod is used. No command is run.
+    /// Reads the context that a selector names. If no file or context is named and `~/.kube/config`
+    /// is missing, the service account of the current pod is used. No command is run.
     ///
     /// # Errors
     /// If there is no kubeconfig, it is malformed, or it does not contain the context.
-    pub fn load(selector: &ClusterSelector, root: &Path, environment: &Environment) -> Result<Self, KubeconfigError> {
-        let paths: Vec<PathBuf> = match (set(&selector.kubeconfig), environment.path("KUBECONFIG")) {
+    pub fn load(
+        selector: &ClusterSelector,
+        root: &Path,
+        environment: &Environment,
+    ) -> Result<Self, KubeconfigError> {
+        let paths: Vec<PathBuf> = match (set(&selector.kubeconfig), environment.path("KUBECONFIG"))
+        {
             (Some(path), _) => vec![locate(path, root, environment)],
-            (None, Some(list)) => std::env::split_paths(list).filter(|path| !path.as_os_str().is_empty()).map(|path| root.join(path)).collect(),
+            (None, Some(list)) => std::env::split_paths(list)
+                .filter(|path| !path.as_os_str().is_empty())
+                .map(|path| root.join(path))
+                .collect(),
             (None, None) => {
                 let pod = || Pod::find(Path::new(pod::MOUNT), environment);
-                return Self::read_default(selector, locate("~/.kube/config", root, environment), pod);
+                return Self::read_default(
+                    selector,
+                    locate("~/.kube/config", root, environment),
+                    pod,
+                );
             }
         };
         Self::read(selector, &paths)
     }
 
-    /// Like [`KubeContext::load`], but a file that the selector names must be in the scope or belong to an approved cluster.
+    /// Like [`KubeContext::load`], but a file that the selector names must be in the scope or
+    /// belong to an approved cluster.
     ///
     /// # Errors
     /// As for [`KubeContext::load`], and if the file may not be read.
@@ -94,63 +114,124 @@ impl KubeContext {
         scope: &Scope,
         environment: &Environment,
     ) -> Result<Self, KubeconfigError> {
-        let is_approved = approved.clusters.iter().any(|cluster| cluster.selector.kubeconfig == selector.kubeconfig);
+        let is_approved = approved
+            .clusters
+            .iter()
+            .any(|cluster| cluster.selector.kubeconfig == selector.kubeconfig);
         if let Some(path) = set(&selector.kubeconfig).filter(|_| !is_approved) {
             scope
                 .check(&locate(path, root, environment))
-                .map_err(|error| KubeconfigError::Invalid { path: path.to_owned(), reason: error.to_string() })?;
+                .map_err(|error| KubeconfigError::Invalid {
+                    path: path.to_owned(),
+                    reason: error.to_string(),
+                })?;
         }
         Self::load(selector, root, environment)
     }
 
-    pub(crate) fn read_default(selector: &ClusterSelector, path: PathBuf, pod: impl FnOnce() -> Option<Pod>) -> Result<Self, KubeconfigError> {
+    pub(crate) fn read_default(
+        selector: &ClusterSelector,
+        path: PathBuf,
+        pod: impl FnOnce() -> Option<Pod>,
+    ) -> Result<Self, KubeconfigError> {
         match Self::read(selector, &[path]) {
             Err(missing @ KubeconfigError::Missing(_)) if set(&selector.context).is_none() => {
                 let pod = pod().ok_or(missing)?;
-                let invalid = |reason| KubeconfigError::Invalid { path: pod.mount.display().to_string(), reason };
+                let invalid = |reason| KubeconfigError::Invalid {
+                    path: pod.mount.display().to_string(),
+                    reason,
+                };
                 Self::select(&pod.kubeconfig(), selector, &[]).map_err(invalid)
             }
             outcome => outcome,
         }
     }
 
-    pub(crate) fn read(selector: &ClusterSelector, paths: &[PathBuf]) -> Result<Self, KubeconfigError> {
-        let path = paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join(", ");
-        let kubeconfig = Kubeconfig::read(paths)?.ok_or_else(|| KubeconfigError::Missing(path.clone()))?;
-        Self::select(&kubeconfig, selector, paths).map_err(|reason| KubeconfigError::Invalid { path, reason })
+    pub(crate) fn read(
+        selector: &ClusterSelector,
+        paths: &[PathBuf],
+    ) -> Result<Self, KubeconfigError> {
+        let path = paths
+            .iter()
+            .map(|path| path.display().to_string())
+            .collect::<Vec<_>>()
+            .join(", ");
+        let kubeconfig =
+            Kubeconfig::read(paths)?.ok_or_else(|| KubeconfigError::Missing(path.clone()))?;
+        Self::select(&kubeconfig, selector, paths)
+            .map_err(|reason| KubeconfigError::Invalid { path, reason })
     }
 
-    fn select(kubeconfig: &Kubeconfig, selector: &ClusterSelector, files: &[PathBuf]) -> Result<Self, String> {
+    fn select(
+        kubeconfig: &Kubeconfig,
+        selector: &ClusterSelector,
+        files: &[PathBuf],
+    ) -> Result<Self, String> {
         let name = set(&selector.context).or(set(&kubeconfig.current_context));
-        let name = name.ok_or("it has no current context; name one with context: \"…\" on the provider")?;
+        let name =
+            name.ok_or("it has no current context; name one with context: \"…\" on the provider")?;
         let context = &find(&kubeconfig.contexts, "context", name)?.entry;
-        let located = find(&kubeconfig.clusters, "cluster", set(&context.cluster).unwrap_or_default())?;
-        let user = set(&context.user).map(|name| find(&kubeconfig.users, "user", name)).transpose()?.cloned().unwrap_or_default();
-        if user.entry.auth_provider.as_ref().is_some_and(|provider| set(&provider.name) != Some("oidc")) {
+        let located = find(
+            &kubeconfig.clusters,
+            "cluster",
+            set(&context.cluster).unwrap_or_default(),
+        )?;
+        let user = set(&context.user)
+            .map(|name| find(&kubeconfig.users, "user", name))
+            .transpose()?
+            .cloned()
+            .unwrap_or_default();
+        if user
+            .entry
+            .auth_provider
+            .as_ref()
+            .is_some_and(|provider| set(&provider.name) != Some("oidc"))
+        {
             return Err(format!(
-                "the user of the context {name:?} has an auth-provider other than oidc, which kubectl no longer supports either; use an exec plugin"
+                "the user of the context {name:?} has an auth-provider other than oidc, which \
+                 kubectl no longer supports either; use an exec plugin"
             ));
         }
         let (server, host) = server_url(set(&located.entry.server).unwrap_or_default())?;
         if server.scheme() == "http" && set(&user.entry.as_user).is_some() {
             return Err(format!(
-                "the user of the context {name:?} impersonates another, which needs an https server; pass --as to kubectl proxy instead"
+                "the user of the context {name:?} impersonates another, which needs an https \
+                 server; pass --as to kubectl proxy instead"
             ));
         }
-        let proxy = set(&located.entry.proxy_url).map(Proxy::parse).transpose().map_err(|reason| format!("proxy-url: {reason}"))?;
-        let exec_config =
-            located.entry.exec_config().filter(|_| user.entry.exec.as_ref().is_some_and(|exec| exec.provide_cluster_info == Some(true)));
+        let proxy = set(&located.entry.proxy_url)
+            .map(Proxy::parse)
+            .transpose()
+            .map_err(|reason| format!("proxy-url: {reason}"))?;
+        let exec_config = located.entry.exec_config().filter(|_| {
+            user.entry
+                .exec
+                .as_ref()
+                .is_some_and(|exec| exec.provide_cluster_info == Some(true))
+        });
         let (trust, authority) = trust(located)?;
         let server_name = set(&located.entry.tls_server_name);
         let cluster = Cluster {
             selector: selector.clone(),
-            server: format!("{}{}", server.origin().ascii_serialization(), server.path().trim_end_matches('/')),
-            authority: server_name.into_iter().fold(authority, |authority, name| format!("{authority} for {name}")),
+            server: format!(
+                "{}{}",
+                server.origin().ascii_serialization(),
+                server.path().trim_end_matches('/')
+            ),
+            authority: server_name.into_iter().fold(authority, |authority, name| {
+                format!("{authority} for {name}")
+            }),
             proxy: proxy.as_ref().map(Proxy::origin),
-            exec: user.entry.exec.as_ref().map(|exec| pinned_exec(exec, exec_config.as_ref())),
+            exec: user
+                .entry
+                .exec
+                .as_ref()
+                .map(|exec| pinned_exec(exec, exec_config.as_ref())),
         };
-        let server_name =
-            server_name.map(|name| ServerName::try_from(name.to_owned())).transpose().map_err(|_| "tls-server-name is not a host name")?;
+        let server_name = server_name
+            .map(|name| ServerName::try_from(name.to_owned()))
+            .transpose()
+            .map_err(|_| "tls-server-name is not a host name")?;
         Ok(Self {
             cluster,
             files: files.to_vec(),
@@ -177,15 +258,29 @@ impl KubeContext {
 
     /// The kubeconfig files, and the files that hold the user's secrets.
     pub fn secret_files(&self) -> impl Iterator<Item = PathBuf> {
-        let named = [&self.user.entry.token_file, &self.user.entry.client_key].into_iter().filter_map(set);
-        named.map(|path| self.user.directory.join(path)).chain(self.files.iter().cloned()).filter_map(|path| std::path::absolute(path).ok())
+        let named = [&self.user.entry.token_file, &self.user.entry.client_key]
+            .into_iter()
+            .filter_map(set);
+        named
+            .map(|path| self.user.directory.join(path))
+            .chain(self.files.iter().cloned())
+            .filter_map(|path| std::path::absolute(path).ok())
     }
 
-    /// The exec plugin's command, arguments and variable values, and the directory that the command's path is relative to.
+    /// The exec plugin's command, arguments and variable values, and the directory that the
+    /// command's path is relative to.
     pub(crate) fn plugin(&self) -> Option<(Vec<String>, &Path)> {
         let exec = self.user.entry.exec.as_ref()?;
         let values = exec.env.iter().flatten().map(|variable| &variable.value);
-        Some(([&exec.command].into_iter().chain(exec.args.iter().flatten()).chain(values).cloned().collect(), &self.user.directory))
+        Some((
+            [&exec.command]
+                .into_iter()
+                .chain(exec.args.iter().flatten())
+                .chain(values)
+                .cloned()
+                .collect(),
+            &self.user.directory,
+        ))
     }
 
     /// The server, unless the kubeconfig sets a proxy for it.
@@ -193,23 +288,44 @@ impl KubeContext {
         self.proxy.is_none().then_some(&self.host)
     }
 
-    /// The exec plugin's variables, command and arguments for display. Values whose names suggest a secret are hidden.
+    /// The exec plugin's variables, command and arguments for display. Values whose names suggest a
+    /// secret are hidden.
     pub fn command_line(&self) -> Option<Vec<String>> {
         let exec = self.user.entry.exec.as_ref()?;
-        let is_secret = |name: &str| ["secret", "password", "token", "key"].iter().any(|word| name.to_ascii_lowercase().ends_with(word));
+        let is_secret = |name: &str| {
+            ["secret", "password", "token", "key"]
+                .iter()
+                .any(|word| name.to_ascii_lowercase().ends_with(word))
+        };
         // Only plain words are hidden, so that a script cannot be concealed behind such a name.
-        let is_plain = |word: &str| word.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_=+/.~".contains(&byte));
-        let variables = exec.env.iter().flatten().map(|variable| format!("{}={}", variable.name, variable.value));
+        let is_plain = |word: &str| {
+            word.bytes()
+                .all(|byte| byte.is_ascii_alphanumeric() || b"-_=+/.~".contains(&byte))
+        };
+        let variables = exec
+            .env
+            .iter()
+            .flatten()
+            .map(|variable| format!("{}={}", variable.name, variable.value));
         let mut after_flag = false;
         let shown = |word: String| {
-            let is_value = std::mem::replace(&mut after_flag, word.starts_with("--") && !word.contains('=') && is_secret(&word));
+            let is_value = std::mem::replace(
+                &mut after_flag,
+                word.starts_with("--") && !word.contains('=') && is_secret(&word),
+            );
             match word.split_once('=') {
                 _ if is_value && is_plain(&word) => "(hidden)".to_owned(),
                 Some((name, _)) if is_secret(name) && is_plain(&word) => format!("{name}=(hidden)"),
                 _ => word,
             }
         };
-        Some(variables.chain([exec.command.clone()]).chain(exec.args.iter().flatten().cloned()).map(shown).collect())
+        Some(
+            variables
+                .chain([exec.command.clone()])
+                .chain(exec.args.iter().flatten().cloned())
+                .map(shown)
+                .collect(),
+        )
     }
 
     /// Checks that the context has not changed since it was approved.
@@ -221,8 +337,13 @@ impl KubeContext {
             return Ok(());
         }
         let found = Box::new(self.cluster.clone());
-        // A pod has no kubeconfig that could have changed. What is pinned was approved somewhere else.
-        let part = match approved.clusters.iter().find(|pinned| pinned.selector == found.selector && !self.files.is_empty()) {
+        // A pod has no kubeconfig that could have changed. What is pinned was approved somewhere
+        // else.
+        let part = match approved
+            .clusters
+            .iter()
+            .find(|pinned| pinned.selector == found.selector && !self.files.is_empty())
+        {
             None => return Err(KubeconfigError::NotApproved(found)),
             Some(pinned) if pinned.server != found.server => "server",
             Some(pinned) if pinned.authority != found.authority => "certificate authority",
@@ -234,20 +355,38 @@ impl KubeContext {
 }
 
 fn server_url(text: &str) -> Result<(Url, Host), &'static str> {
-    let url = if text.contains("://") { Url::parse(text) } else { Url::parse(&format!("https://{text}")) };
-    let url = url.ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+    let url = if text.contains("://") {
+        Url::parse(text)
+    } else {
+        Url::parse(&format!("https://{text}"))
+    };
+    let url = url
+        .ok()
+        .filter(|url| matches!(url.scheme(), "http" | "https"));
     let host = url.as_ref().and_then(host_of);
-    url.zip(host).ok_or("the cluster's server is not an http or https URL")
+    url.zip(host)
+        .ok_or("the cluster's server is not an http or https URL")
 }
 
-/// The certificate authorities that are trusted for a cluster, and the string that pins them in the lock file.
+/// The certificate authorities that are trusted for a cluster, and the string that pins them in the
+/// lock file.
 fn trust(cluster: &Located<Server>) -> Result<(Trust, String), String> {
-    let pem = cluster.pem("certificate-authority", &cluster.entry.certificate_authority_data, &cluster.entry.certificate_authority)?;
+    let pem = cluster.pem(
+        "certificate-authority",
+        &cluster.entry.certificate_authority_data,
+        &cluster.entry.certificate_authority,
+    )?;
     match (pem, cluster.entry.insecure_skip_tls_verify.unwrap_or(false)) {
-        (Some(_), true) => Err("the cluster has both a certificate-authority and insecure-skip-tls-verify".to_owned()),
+        (Some(_), true) => Err("the cluster has both a certificate-authority and \
+                                insecure-skip-tls-verify"
+            .to_owned()),
         (Some(pem), false) => {
-            let certificates = tls::certificates(&pem, "certificate-authority").map_err(|error| error.message)?;
-            let digest = certificates.iter().fold(Sha256::new(), Digest::chain_update).finalize();
+            let certificates =
+                tls::certificates(&pem, "certificate-authority").map_err(|error| error.message)?;
+            let digest = certificates
+                .iter()
+                .fold(Sha256::new(), Digest::chain_update)
+                .finalize();
             Ok((Trust::Only(pem.into()), format!("sha256:{digest:x}")))
         }
         (None, true) => Ok((Trust::Unverified, "unverified".to_owned())),
@@ -256,6 +395,13 @@ fn trust(cluster: &Located<Server>) -> Result<(Trust, String), String> {
 }
 
 fn pinned_exec(exec: &Exec, config: Option<&serde_json::Value>) -> String {
-    let rest = serde_json::json!([exec.args.as_deref().unwrap_or_default(), exec.env.as_deref().unwrap_or_default()]);
-    format!("{} sha256:{:x}", exec.command, Sha256::digest(rest.to_string() + &config.map(ToString::to_string).unwrap_or_default()))
+    let rest = serde_json::json!([
+        exec.args.as_deref().unwrap_or_default(),
+        exec.env.as_deref().unwrap_or_default()
+    ]);
+    format!(
+        "{} sha256:{:x}",
+        exec.command,
+        Sha256::digest(rest.to_string() + &config.map(ToString::to_string).unwrap_or_default())
+    )
 }

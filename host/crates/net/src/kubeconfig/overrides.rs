@@ -1,4 +1,5 @@
-//! The settings of a Terraform provider, which Kubernetes' Go client lays over its kubeconfigs field by field.
+//! The settings of a Terraform provider, which Kubernetes' Go client lays over its kubeconfigs
+//! field by field.
 
 use std::path::{Path, PathBuf};
 
@@ -42,33 +43,55 @@ pub struct ExecPlugin {
 }
 
 impl Overrides {
-    /// The context that the provider would use in the directory `root`, or `None` if it has no cluster. No command is run.
+    /// The context that the provider would use in the directory `root`, or `None` if it has no
+    /// cluster. No command is run.
     ///
     /// # Errors
-    /// If a kubeconfig cannot be read or lacks what is selected, or the settings contradict each other.
-    pub fn resolve(&self, root: &Path, environment: &Environment) -> Result<Option<KubeContext>, String> {
+    /// If a kubeconfig cannot be read or lacks what is selected, or the settings contradict each
+    /// other.
+    pub fn resolve(
+        &self,
+        root: &Path,
+        environment: &Environment,
+    ) -> Result<Option<KubeContext>, String> {
         let (server, user) = if !self.kubeconfigs.is_empty() {
             self.merge(self.selected()?, root)?
         } else if self.server.is_some() {
             self.merge(Default::default(), root)?
         } else {
-            let Some(pod) = Pod::find(Path::new(MOUNT), environment) else { return Ok(None) };
+            let Some(pod) = Pod::find(Path::new(MOUNT), environment) else {
+                return Ok(None);
+            };
             self.in_cluster(&pod)?
         };
-        let context = Context { cluster: Some(NAME.to_owned()), user: Some(NAME.to_owned()), namespace: None };
+        let context = Context {
+            cluster: Some(NAME.to_owned()),
+            user: Some(NAME.to_owned()),
+            namespace: None,
+        };
         let merged = Kubeconfig {
             current_context: Some(NAME.to_owned()),
             clusters: only(server),
-            contexts: only(Located { entry: context, directory: PathBuf::new() }),
+            contexts: only(Located {
+                entry: context,
+                directory: PathBuf::new(),
+            }),
             users: only(user),
         };
         KubeContext::select(&merged, &ClusterSelector::default(), &self.kubeconfigs).map(Some)
     }
 
     fn selected(&self) -> Result<(Located<Server>, Located<User>), String> {
-        let paths = self.kubeconfigs.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join(", ");
+        let paths = self
+            .kubeconfigs
+            .iter()
+            .map(|path| path.display().to_string())
+            .collect::<Vec<_>>()
+            .join(", ");
         let file = Kubeconfig::read(&self.kubeconfigs).map_err(|error| error.to_string())?;
-        let file = file.ok_or_else(|| format!("there is no kubeconfig at {paths}; if a resource writes it, apply that first"))?;
+        let file = file.ok_or_else(|| {
+            format!("there is no kubeconfig at {paths}; if a resource writes it, apply that first")
+        })?;
         entries(&file, self).map_err(|reason| format!("kubeconfig {paths}: {reason}"))
     }
 
@@ -76,12 +99,19 @@ impl Overrides {
     fn in_cluster(&self, pod: &Pod) -> Result<(Located<Server>, Located<User>), String> {
         let (server, mut user) = entries(&pod.kubeconfig(), &Self::default())?;
         if self.token.is_some() {
-            user.entry = User { token: self.token.clone(), ..User::default() };
+            user.entry = User {
+                token: self.token.clone(),
+                ..User::default()
+            };
         }
         Ok((server, user))
     }
 
-    fn merge(&self, (mut server, mut user): (Located<Server>, Located<User>), root: &Path) -> Result<(Located<Server>, Located<User>), String> {
+    fn merge(
+        &self,
+        (mut server, mut user): (Located<Server>, Located<User>),
+        root: &Path,
+    ) -> Result<(Located<Server>, Located<User>), String> {
         self.override_server(&mut server.entry);
         self.override_user(&mut user, root);
         let user_entry = &user.entry;
@@ -90,7 +120,10 @@ impl Overrides {
         }
         // Versions of the client differ in which of the two they prefer.
         if self.token.is_some() && set(&user_entry.token_file).is_some() {
-            return Err("a token is set, and the kubeconfig's user has a tokenFile; keep one of them".to_owned());
+            return Err(
+                "a token is set, and the kubeconfig's user has a tokenFile; keep one of them"
+                    .to_owned(),
+            );
         }
         if set(&user_entry.token).is_some() && set(&user_entry.username).is_some() {
             return Err("both a token and a user name are set; keep one of them".to_owned());
@@ -103,24 +136,35 @@ impl Overrides {
             entry.tls_server_name.clone_from(&self.tls_server_name);
         }
         if self.insecure || self.authority.is_some() {
-            (entry.insecure_skip_tls_verify, entry.certificate_authority) = (Some(self.insecure), None);
+            (entry.insecure_skip_tls_verify, entry.certificate_authority) =
+                (Some(self.insecure), None);
             entry.certificate_authority_data = encoded(&self.authority);
         }
         replace(&mut entry.server, self.server.clone());
         // Unlike the other settings, this one is only a default.
-        entry.proxy_url = set(&entry.proxy_url).map(str::to_owned).or_else(|| self.proxy_url.clone());
+        entry.proxy_url = set(&entry.proxy_url)
+            .map(str::to_owned)
+            .or_else(|| self.proxy_url.clone());
     }
 
     fn override_user(&self, Located { entry, directory }: &mut Located<User>, root: &Path) {
         replace(&mut entry.token, self.token.clone());
         replace(&mut entry.username, self.username.clone());
         replace(&mut entry.password, self.password.clone());
-        replace(&mut entry.client_certificate_data, encoded(&self.client_certificate));
+        replace(
+            &mut entry.client_certificate_data,
+            encoded(&self.client_certificate),
+        );
         replace(&mut entry.client_key_data, encoded(&self.client_key));
         let Some(plugin) = &self.exec else { return };
         entry.exec = Some(plugin.over(entry.exec.take()));
-        // The command is relative to the root, and the files are still relative to their kubeconfig.
-        for path in [&mut entry.token_file, &mut entry.client_certificate, &mut entry.client_key] {
+        // The command is relative to the root, and the files are still relative to their
+        // kubeconfig.
+        for path in [
+            &mut entry.token_file,
+            &mut entry.client_certificate,
+            &mut entry.client_key,
+        ] {
             *path = set(path).map(|path| directory.join(path).display().to_string());
         }
         root.clone_into(directory);
@@ -130,9 +174,18 @@ impl Overrides {
 impl ExecPlugin {
     fn over(&self, earlier: Option<Exec>) -> Exec {
         let mut exec = earlier.unwrap_or_default();
-        (exec.api_version, exec.command, exec.interactive_mode) = (self.api_version.clone(), self.command.clone(), None);
-        let env: Vec<_> = self.env.iter().cloned().map(|(name, value)| Variable { name, value }).collect();
-        replace(&mut exec.args, Some(self.args.clone()).filter(|args| !args.is_empty()));
+        (exec.api_version, exec.command, exec.interactive_mode) =
+            (self.api_version.clone(), self.command.clone(), None);
+        let env: Vec<_> = self
+            .env
+            .iter()
+            .cloned()
+            .map(|(name, value)| Variable { name, value })
+            .collect();
+        replace(
+            &mut exec.args,
+            Some(self.args.clone()).filter(|args| !args.is_empty()),
+        );
         replace(&mut exec.env, Some(env).filter(|env| !env.is_empty()));
         exec
     }
@@ -141,14 +194,36 @@ impl ExecPlugin {
 /// The name of the entries of the merged kubeconfig.
 const NAME: &str = "provider";
 
-fn entries(file: &Kubeconfig, names: &Overrides) -> Result<(Located<Server>, Located<User>), String> {
-    let context = named(&file.contexts, "context", set(&names.context).or(set(&file.current_context)))?.entry;
-    let server = named(&file.clusters, "cluster", set(&names.cluster).or(set(&context.cluster)))?;
-    Ok((server, named(&file.users, "user", set(&names.user).or(set(&context.user)))?))
+fn entries(
+    file: &Kubeconfig,
+    names: &Overrides,
+) -> Result<(Located<Server>, Located<User>), String> {
+    let context = named(
+        &file.contexts,
+        "context",
+        set(&names.context).or(set(&file.current_context)),
+    )?
+    .entry;
+    let server = named(
+        &file.clusters,
+        "cluster",
+        set(&names.cluster).or(set(&context.cluster)),
+    )?;
+    Ok((
+        server,
+        named(&file.users, "user", set(&names.user).or(set(&context.user)))?,
+    ))
 }
 
-fn named<T: Clone + Default>(entries: &Entries<T>, what: &str, name: Option<&str>) -> Result<Located<T>, String> {
-    name.map_or_else(|| Ok(Located::default()), |name| find(entries, what, name).cloned())
+fn named<T: Clone + Default>(
+    entries: &Entries<T>,
+    what: &str,
+    name: Option<&str>,
+) -> Result<Located<T>, String> {
+    name.map_or_else(
+        || Ok(Located::default()),
+        |name| find(entries, what, name).cloned(),
+    )
 }
 
 fn only<T>(entry: Located<T>) -> Entries<T> {

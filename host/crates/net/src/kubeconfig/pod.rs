@@ -1,4 +1,5 @@
-//! The service account of the pod that pravo runs in. As with kubectl, it is used if there is no kubeconfig.
+//! The service account of the pod that pravo runs in. As with kubectl, it is used if there is no
+//! kubeconfig.
 
 use std::path::{Path, PathBuf};
 
@@ -23,9 +24,20 @@ impl Pod {
     pub(crate) fn find(mount: &Path, environment: &Environment) -> Option<Self> {
         let set = |text: String| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
         let variable = |name| environment.text(name).map(str::to_owned).and_then(set);
-        let (host, port) = (variable("KUBERNETES_SERVICE_HOST")?, variable("KUBERNETES_SERVICE_PORT")?);
-        let server = if host.contains(':') { format!("https://[{host}]:{port}") } else { format!("https://{host}:{port}") };
-        let mounted_namespace = || pravo_files::read_text(&mount.join("namespace"), MAX_SECRET).ok().and_then(set);
+        let (host, port) = (
+            variable("KUBERNETES_SERVICE_HOST")?,
+            variable("KUBERNETES_SERVICE_PORT")?,
+        );
+        let server = if host.contains(':') {
+            format!("https://[{host}]:{port}")
+        } else {
+            format!("https://{host}:{port}")
+        };
+        let mounted_namespace = || {
+            pravo_files::read_text(&mount.join("namespace"), MAX_SECRET)
+                .ok()
+                .and_then(set)
+        };
         mount.join("token").is_file().then(|| Self {
             mount: mount.to_owned(),
             server,
@@ -37,13 +49,30 @@ impl Pod {
         let text = |text: &str| Some(text.to_owned());
         Kubeconfig {
             current_context: text(NAME),
-            clusters: self.only(Server { server: text(&self.server), certificate_authority: text("ca.crt"), ..Server::default() }),
-            contexts: self.only(Context { cluster: text(NAME), user: text(NAME), namespace: self.namespace.clone() }),
-            users: self.only(User { token_file: text("token"), ..User::default() }),
+            clusters: self.only(Server {
+                server: text(&self.server),
+                certificate_authority: text("ca.crt"),
+                ..Server::default()
+            }),
+            contexts: self.only(Context {
+                cluster: text(NAME),
+                user: text(NAME),
+                namespace: self.namespace.clone(),
+            }),
+            users: self.only(User {
+                token_file: text("token"),
+                ..User::default()
+            }),
         }
     }
 
     fn only<T>(&self, entry: T) -> Entries<T> {
-        Entries::from([(NAME.to_owned(), Located { entry, directory: self.mount.clone() })])
+        Entries::from([(
+            NAME.to_owned(),
+            Located {
+                entry,
+                directory: self.mount.clone(),
+            },
+        )])
     }
 }

@@ -1,11 +1,13 @@
-//! Why a service rejected a request. Stores report errors in XML, and login services mostly in JSON.
+//! Why a service rejected a request. Stores report errors in XML, and login services mostly in
+//! JSON.
 
 use std::fmt;
 
 use http::{HeaderMap, StatusCode};
 use serde_json::Value;
 
-/// The parts of an error response that are shown. The rest may repeat the request with its credentials.
+/// The parts of an error response that are shown. The rest may repeat the request with its
+/// credentials.
 #[derive(Debug)]
 pub struct Refusal {
     /// The status of the response.
@@ -22,35 +24,91 @@ impl Refusal {
     pub fn new(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Self {
         let body = String::from_utf8_lossy(body);
         let json: Value = serde_json::from_str(&body).unwrap_or_default();
-        let header = |name: &str| Some(headers.get(name)?.to_str().ok()?.split(':').next()?.to_owned());
-        let field = |pointers: &[&str]| pointers.iter().find_map(|pointer| Some(json.pointer(pointer)?.as_str()?.to_owned()));
-        let element = |name: &str| Some(unescape(body.split_once(&format!("<{name}>"))?.1.split_once('<')?.0));
-        let code = element("Code").or_else(|| field(&["/error", "/error/status", "/error/code", "/__type", "/code", "/Code"]));
+        let header = |name: &str| {
+            Some(
+                headers
+                    .get(name)?
+                    .to_str()
+                    .ok()?
+                    .split(':')
+                    .next()?
+                    .to_owned(),
+            )
+        };
+        let field = |pointers: &[&str]| {
+            pointers
+                .iter()
+                .find_map(|pointer| Some(json.pointer(pointer)?.as_str()?.to_owned()))
+        };
+        let element = |name: &str| {
+            Some(unescape(
+                body.split_once(&format!("<{name}>"))?.1.split_once('<')?.0,
+            ))
+        };
+        let code = element("Code").or_else(|| {
+            field(&[
+                "/error",
+                "/error/status",
+                "/error/code",
+                "/__type",
+                "/code",
+                "/Code",
+            ])
+        });
         Self {
             status,
-            code: code.or_else(|| header("x-amzn-errortype")).or_else(|| header("x-ms-error-code")),
-            message: element("Message").or_else(|| field(&["/error_description", "/error/message", "/message", "/Message"])),
-            region: header("x-amz-bucket-region").or_else(|| element("Region")).filter(|region| super::names::label("region", region).is_ok()),
+            code: code
+                .or_else(|| header("x-amzn-errortype"))
+                .or_else(|| header("x-ms-error-code")),
+            message: element("Message").or_else(|| {
+                field(&[
+                    "/error_description",
+                    "/error/message",
+                    "/message",
+                    "/Message",
+                ])
+            }),
+            region: header("x-amz-bucket-region")
+                .or_else(|| element("Region"))
+                .filter(|region| super::names::label("region", region).is_ok()),
         }
     }
 
     /// Whether the same request may succeed later.
     pub fn is_transient(&self) -> bool {
         matches!(self.status.as_u16(), 408 | 429 | 500..)
-            || matches!(self.code.as_deref(), Some("RequestTimeout" | "Throttling" | "IDPCommunicationError"))
+            || matches!(
+                self.code.as_deref(),
+                Some("RequestTimeout" | "Throttling" | "IDPCommunicationError")
+            )
     }
 }
 
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "HTTP {}", self.status.as_u16())?;
-        [&self.code, &self.message].into_iter().flatten().try_for_each(|part| write!(f, ", {part}"))
+        [&self.code, &self.message]
+            .into_iter()
+            .flatten()
+            .try_for_each(|part| write!(f, ", {part}"))
     }
 }
 
 fn unescape(xml: &str) -> String {
-    let entities = [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&#34;", "\""), ("&apos;", "'"), ("&#39;", "'"), ("&amp;", "&")];
-    entities.into_iter().fold(xml.to_owned(), |text, (entity, character)| text.replace(entity, character))
+    let entities = [
+        ("&lt;", "<"),
+        ("&gt;", ">"),
+        ("&quot;", "\""),
+        ("&#34;", "\""),
+        ("&apos;", "'"),
+        ("&#39;", "'"),
+        ("&amp;", "&"),
+    ];
+    entities
+        .into_iter()
+        .fold(xml.to_owned(), |text, (entity, character)| {
+            text.replace(entity, character)
+        })
 }
 
 #[cfg(test)]
@@ -60,13 +118,30 @@ mod tests {
     #[test]
     fn each_form_of_error_gives_its_code_and_message_and_nothing_else() {
         for (body, shown) in [
-            ("<Error><Code>C</Code><Message>&apos;a&apos; &amp;lt;</Message><Token-0>secret</Token-0></Error>", "HTTP 400, C, 'a' &lt;"),
-            (r#"{"error": "invalid_client", "error_description": "expired", "assertion": "secret"}"#, "HTTP 400, invalid_client, expired"),
-            (r#"{"error": {"code": 400, "status": "PERMISSION_DENIED", "message": "no"}}"#, "HTTP 400, PERMISSION_DENIED, no"),
-            (r#"{"__type": "UnauthorizedException", "message": "no"}"#, "HTTP 400, UnauthorizedException, no"),
+            (
+                "<Error><Code>C</Code><Message>&apos;a&apos; \
+                 &amp;lt;</Message><Token-0>secret</Token-0></Error>",
+                "HTTP 400, C, 'a' &lt;",
+            ),
+            (
+                r#"{"error": "invalid_client", "error_description": "expired", "assertion": "secret"}"#,
+                "HTTP 400, invalid_client, expired",
+            ),
+            (
+                r#"{"error": {"code": 400, "status": "PERMISSION_DENIED", "message": "no"}}"#,
+                "HTTP 400, PERMISSION_DENIED, no",
+            ),
+            (
+                r#"{"__type": "UnauthorizedException", "message": "no"}"#,
+                "HTTP 400, UnauthorizedException, no",
+            ),
             ("<html>secret", "HTTP 400"),
         ] {
-            assert_eq!(Refusal::new(StatusCode::BAD_REQUEST, &HeaderMap::new(), body.as_bytes()).to_string(), shown);
+            assert_eq!(
+                Refusal::new(StatusCode::BAD_REQUEST, &HeaderMap::new(), body.as_bytes())
+                    .to_string(),
+                shown
+            );
         }
     }
 }

@@ -9,7 +9,8 @@ use super::MAX_SECRET;
 
 /// Reads variables the way logins need them.
 ///
-/// CI systems leave unset secrets empty and add line endings to pasted ones, so values are trimmed and an empty value counts as unset.
+/// CI systems leave unset secrets empty and add line endings to pasted ones, so values are trimmed
+/// and an empty value counts as unset.
 pub trait Variables {
     /// The name and value of the first of these variables that is set.
     fn first<'n>(&self, names: &[&'n str]) -> Option<(&'n str, String)>;
@@ -22,7 +23,8 @@ pub trait Variables {
 
     /// The trimmed contents of the file that a setting names.
     ///
-    /// The setting may contain the secret itself by mistake, so an error shows its value only if it is clearly a path.
+    /// The setting may contain the secret itself by mistake, so an error shows its value only if it
+    /// is clearly a path.
     fn read_named(&self, setting: &str, path: &str) -> Result<String, String>;
 
     /// The value of the first of these variables that is set.
@@ -32,7 +34,9 @@ pub trait Variables {
 
     /// Like [`Variables::value`], for a credential that is sent in a header.
     fn credential(&self, names: &[&str]) -> Result<Option<String>, String> {
-        self.first(names).map(|(name, value)| check_credential(name, &value).map(|()| value)).transpose()
+        self.first(names)
+            .map(|(name, value)| check_credential(name, &value).map(|()| value))
+            .transpose()
     }
 
     /// Returns `None` if the variable is not set.
@@ -42,17 +46,24 @@ pub trait Variables {
 
     /// The variables with a prefix such as `AWS_` that are configuration keys of `object_store`.
     fn config<Key: FromStr>(&self, prefix: &str) -> Vec<(Key, String)> {
-        self.prefixed(prefix).filter_map(|(name, value)| Some((name.parse().ok()?, value))).collect()
+        self.prefixed(prefix)
+            .filter_map(|(name, value)| Some((name.parse().ok()?, value)))
+            .collect()
     }
 }
 
 impl Variables for Environment {
     fn first<'n>(&self, names: &[&'n str]) -> Option<(&'n str, String)> {
-        names.iter().find_map(|&name| Some((name, self.text(name)?.trim().to_owned())).filter(|(_, value)| !value.is_empty()))
+        names.iter().find_map(|&name| {
+            Some((name, self.text(name)?.trim().to_owned())).filter(|(_, value)| !value.is_empty())
+        })
     }
 
     fn prefixed(&self, prefix: &str) -> impl Iterator<Item = (String, String)> {
-        let names = self.variables().filter_map(|(name, _)| name.to_str()).filter(move |name| name.starts_with(prefix));
+        let names = self
+            .variables()
+            .filter_map(|(name, _)| name.to_str())
+            .filter(move |name| name.starts_with(prefix));
         names.filter_map(|name| Some((name.to_ascii_lowercase(), self.value(&[name])?)))
     }
 
@@ -61,27 +72,43 @@ impl Variables for Environment {
     }
 
     fn read_named(&self, setting: &str, path: &str) -> Result<String, String> {
-        pravo_files::read_text(&self.resolve(path), MAX_SECRET).map(|text| text.trim().to_owned()).map_err(|error| {
-            let path = self.expand_home(path);
-            let parent = path.parent().filter(|parent| ![Path::new(""), Path::new("/")].contains(parent));
-            let in_directory = parent.is_some_and(|parent| self.working_directory().join(parent).is_dir());
-            if in_directory || pravo_files::extension(&path).is_some_and(|extension| ["json", "pem", "crt"].contains(&extension.as_str())) {
-                format!("cannot read {}, which {setting} names: {error}", path.display())
-            } else {
-                format!("cannot read the file that {setting} names: {error}")
-            }
-        })
+        pravo_files::read_text(&self.resolve(path), MAX_SECRET)
+            .map(|text| text.trim().to_owned())
+            .map_err(|error| {
+                let path = self.expand_home(path);
+                let parent = path
+                    .parent()
+                    .filter(|parent| ![Path::new(""), Path::new("/")].contains(parent));
+                let in_directory =
+                    parent.is_some_and(|parent| self.working_directory().join(parent).is_dir());
+                if in_directory
+                    || pravo_files::extension(&path).is_some_and(|extension| {
+                        ["json", "pem", "crt"].contains(&extension.as_str())
+                    })
+                {
+                    format!(
+                        "cannot read {}, which {setting} names: {error}",
+                        path.display()
+                    )
+                } else {
+                    format!("cannot read the file that {setting} names: {error}")
+                }
+            })
     }
 }
 
 /// Whether a setting is switched on.
 pub fn is_true(text: &str) -> bool {
-    ["true", "1", "yes", "y", "on"].iter().any(|word| word.eq_ignore_ascii_case(text))
+    ["true", "1", "yes", "y", "on"]
+        .iter()
+        .any(|word| word.eq_ignore_ascii_case(text))
 }
 
 /// Whether a setting is switched off.
 pub fn is_false(text: &str) -> bool {
-    ["false", "0", "no", "n", "off"].iter().any(|word| word.eq_ignore_ascii_case(text))
+    ["false", "0", "no", "n", "off"]
+        .iter()
+        .any(|word| word.eq_ignore_ascii_case(text))
 }
 
 /// Checks that a credential can be sent in a header. `object_store` panics if it cannot.

@@ -30,7 +30,13 @@ impl ProviderAddress {
 
     /// The address that an import path refers to.
     pub(crate) fn of(package: &Package, default_host: &str) -> Result<Self, NameError> {
-        format!("{}/{}/{}", package.host().unwrap_or(default_host), package.namespace(), package.name()).parse()
+        format!(
+            "{}/{}/{}",
+            package.host().unwrap_or(default_host),
+            package.namespace(),
+            package.name()
+        )
+        .parse()
     }
 
     /// The provider's type, such as `aws`.
@@ -43,14 +49,18 @@ impl ProviderAddress {
         [OPENTOFU_HOST, TERRAFORM_HOST].contains(&self.host.as_str())
     }
 
-    /// Whether a name without a host can refer to it, in Terraform, in OpenTofu or with this default registry.
+    /// Whether a name without a host can refer to it, in Terraform, in OpenTofu or with this
+    /// default registry.
     pub(crate) fn is_default(&self, default_host: &str) -> bool {
         self.is_public() || normal_host(default_host).as_ref() == Some(&self.host)
     }
 
     /// The same provider on Terraform's host, if it is on OpenTofu's.
     pub(crate) fn terraform_alias(&self) -> Option<Self> {
-        (self.host == OPENTOFU_HOST).then(|| Self { host: TERRAFORM_HOST.to_owned(), ..self.clone() })
+        (self.host == OPENTOFU_HOST).then(|| Self {
+            host: TERRAFORM_HOST.to_owned(),
+            ..self.clone()
+        })
     }
 
     /// Whether another address has the same namespace and type.
@@ -72,15 +82,27 @@ impl FromStr for ProviderAddress {
     type Err = NameError;
 
     fn from_str(text: &str) -> Result<Self, NameError> {
-        let error = || NameError::new("provider address", text, "write <host>/<namespace>/<name> or <namespace>/<name>, such as hashicorp/aws");
+        let error = || {
+            NameError::new(
+                "provider address",
+                text,
+                "write <host>/<namespace>/<name> or <namespace>/<name>, such as hashicorp/aws",
+            )
+        };
         let lower = text.to_lowercase();
         let (host, namespace, name) = match lower.split('/').collect::<Vec<_>>()[..] {
             [host, namespace, name] => (host, namespace, name),
             [namespace, name] => (TERRAFORM_HOST, namespace, name),
             _ => return Err(error()),
         };
-        let host = normal_host(host).filter(|_| is_label(namespace) && is_label(name)).ok_or_else(error)?;
-        Ok(Self { host, namespace: namespace.to_owned(), name: name.to_owned() })
+        let host = normal_host(host)
+            .filter(|_| is_label(namespace) && is_label(name))
+            .ok_or_else(error)?;
+        Ok(Self {
+            host,
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+        })
     }
 }
 
@@ -102,11 +124,19 @@ impl SourceAddress {
     }
 
     pub(crate) fn matches(&self, address: &ProviderAddress) -> bool {
-        if self.has_host { self.address == *address } else { self.address.has_name_of(address) }
+        if self.has_host {
+            self.address == *address
+        } else {
+            self.address.has_name_of(address)
+        }
     }
 
     pub(crate) fn resolve(&self, default_host: &str) -> Result<ProviderAddress, NameError> {
-        if self.has_host { Ok(self.address.clone()) } else { format!("{default_host}/{self}").parse() }
+        if self.has_host {
+            Ok(self.address.clone())
+        } else {
+            format!("{default_host}/{self}").parse()
+        }
     }
 }
 
@@ -114,13 +144,20 @@ impl FromStr for SourceAddress {
     type Err = NameError;
 
     fn from_str(text: &str) -> Result<Self, NameError> {
-        Ok(Self { address: text.parse()?, has_host: text.split('/').count() > 2 })
+        Ok(Self {
+            address: text.parse()?,
+            has_host: text.split('/').count() > 2,
+        })
     }
 }
 
 impl fmt::Display for SourceAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.has_host { self.address.fmt(f) } else { write!(f, "{}/{}", self.address.namespace, self.address.name) }
+        if self.has_host {
+            self.address.fmt(f)
+        } else {
+            write!(f, "{}/{}", self.address.namespace, self.address.name)
+        }
     }
 }
 
@@ -132,7 +169,10 @@ pub(crate) fn is_host(text: &str) -> bool {
 /// A host in the form in which hosts are compared: lower case, Punycode, without the default port.
 pub(crate) fn normal_host(text: &str) -> Option<String> {
     let (name, port) = text.split_once(':').unwrap_or((text, "443"));
-    let name = url::Host::parse(name).ok().map(|host| host.to_string()).filter(|name| is_host(name))?;
+    let name = url::Host::parse(name)
+        .ok()
+        .map(|host| host.to_string())
+        .filter(|name| is_host(name))?;
     match port.parse::<u16>().ok()? {
         443 => Some(name),
         port => Some(format!("{name}:{port}")),
@@ -161,7 +201,10 @@ impl Platform {
             "loongarch64" => "loong64",
             other => other,
         };
-        Self { os: go_name(std::env::consts::OS).to_owned(), arch: go_name(std::env::consts::ARCH).to_owned() }
+        Self {
+            os: go_name(std::env::consts::OS).to_owned(),
+            arch: go_name(std::env::consts::ARCH).to_owned(),
+        }
     }
 }
 
@@ -169,10 +212,19 @@ impl FromStr for Platform {
     type Err = NameError;
 
     fn from_str(text: &str) -> Result<Self, NameError> {
-        let is_word = |word: &str| (1..=32).contains(&word.len()) && word.bytes().all(|byte| byte.is_ascii_alphanumeric());
+        let is_word = |word: &str| {
+            (1..=32).contains(&word.len()) && word.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        };
         match text.to_ascii_lowercase().split_once('_') {
-            Some((os, arch)) if is_word(os) && is_word(arch) => Ok(Self { os: os.to_owned(), arch: arch.to_owned() }),
-            _ => Err(NameError::new("platform", text, "write <os>_<architecture>, such as linux_amd64 or darwin_arm64")),
+            Some((os, arch)) if is_word(os) && is_word(arch) => Ok(Self {
+                os: os.to_owned(),
+                arch: arch.to_owned(),
+            }),
+            _ => Err(NameError::new(
+                "platform",
+                text,
+                "write <os>_<architecture>, such as linux_amd64 or darwin_arm64",
+            )),
         }
     }
 }
@@ -200,7 +252,19 @@ mod tests {
 
     #[test]
     fn no_address_leaves_a_directory() {
-        for text in ["", "aws", "../a/b", "./a/b", "h/../b", "/a/b", "h/a/b/c", "u@h/a/b", "h:x/a/b", "h/a/b?c", "%2e%2e/a/b"] {
+        for text in [
+            "",
+            "aws",
+            "../a/b",
+            "./a/b",
+            "h/../b",
+            "/a/b",
+            "h/a/b/c",
+            "u@h/a/b",
+            "h:x/a/b",
+            "h/a/b?c",
+            "%2e%2e/a/b",
+        ] {
             assert!(text.parse::<ProviderAddress>().is_err(), "{text:?}");
         }
     }

@@ -18,61 +18,98 @@ pub(crate) const MAX_BYTES: u64 = 4 << 30;
 /// The prefix of the names of executables and archives.
 pub(crate) const PREFIX: &str = "terraform-provider-";
 
-/// The version and the platform in an archive's name, `terraform-provider-TYPE_VERSION_OS_ARCH.zip`.
-pub(crate) fn parse_name(file_name: &str, address: &ProviderAddress) -> Option<(Version, Platform)> {
+/// The version and the platform in an archive's name,
+/// `terraform-provider-TYPE_VERSION_OS_ARCH.zip`.
+pub(crate) fn parse_name(
+    file_name: &str,
+    address: &ProviderAddress,
+) -> Option<(Version, Platform)> {
     let prefix = format!("{PREFIX}{}_", address.name);
-    let (stem, _) = file_name.rsplit_once('.').filter(|(_, extension)| extension.eq_ignore_ascii_case("zip"))?;
-    let (_, rest) = stem.split_at_checked(prefix.len()).filter(|(start, _)| start.eq_ignore_ascii_case(&prefix))?;
+    let (stem, _) = file_name
+        .rsplit_once('.')
+        .filter(|(_, extension)| extension.eq_ignore_ascii_case("zip"))?;
+    let (_, rest) = stem
+        .split_at_checked(prefix.len())
+        .filter(|(start, _)| start.eq_ignore_ascii_case(&prefix))?;
     let (version, platform) = rest.split_once('_')?;
-    Some((version.trim_start_matches('v').parse().ok()?, platform.parse().ok()?))
+    Some((
+        version.trim_start_matches('v').parse().ok()?,
+        platform.parse().ok()?,
+    ))
 }
 
 /// Unpacks an archive into an empty directory. `from` names it in messages.
 pub(crate) fn unpack(archive: &File, from: &str, directory: &Path) -> Result<()> {
     extract(archive, directory).map_err(|error| match error.raw_os_error() {
         Some(_) => BinaryError::system("unpack into", directory)(error),
-        None => BinaryError::Archive { from: from.to_owned(), reason: printable(&error.to_string()) },
+        None => BinaryError::Archive {
+            from: from.to_owned(),
+            reason: printable(&error.to_string()),
+        },
     })
 }
 
-/// The `h1:` hash of an archive that [`unpack`] has accepted, over all its entries with their names as they are stored.
+/// The `h1:` hash of an archive that [`unpack`] has accepted, over all its entries with their names
+/// as they are stored.
 pub(crate) fn hash_entries(archive: &File, from: &str) -> Result<PackageHash> {
     let hash = || -> io::Result<_> {
-        let (mut archive, mut digests) = (ZipArchive::new(BufReader::new(archive))?, BTreeMap::new());
+        let (mut archive, mut digests) =
+            (ZipArchive::new(BufReader::new(archive))?, BTreeMap::new());
         for index in 0..archive.len() {
             let entry = archive.by_index(index)?;
-            let (name, size) = (entry.name()?.into_owned(), if entry.is_dir() { 0 } else { entry.size() });
+            let (name, size) = (
+                entry.name()?.into_owned(),
+                if entry.is_dir() { 0 } else { entry.size() },
+            );
             digests.insert(name, sha256(entry.take(size))?);
         }
         Ok(PackageHash::of_files(&digests))
     };
-    hash().map_err(|error| BinaryError::Archive { from: from.to_owned(), reason: printable(&error.to_string()) })
+    hash().map_err(|error| BinaryError::Archive {
+        from: from.to_owned(),
+        reason: printable(&error.to_string()),
+    })
 }
 
 fn extract(archive: &File, directory: &Path) -> io::Result<()> {
     let mut archive = ZipArchive::new(BufReader::new(archive))?;
     if archive.len() > MAX_ENTRIES {
-        return Err(io::Error::other(format!("it has more than {MAX_ENTRIES} files")));
+        return Err(io::Error::other(format!(
+            "it has more than {MAX_ENTRIES} files"
+        )));
     }
     let mut remaining = MAX_BYTES;
     for index in 0..archive.len() {
         let entry = archive.by_index(index)?;
         let (name, size) = (entry.name()?.into_owned(), entry.size());
-        if entry.is_symlink() || !Path::new(&name).components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir)) {
-            return Err(io::Error::other(format!("{name:?} is a link, or points outside the archive")));
+        if entry.is_symlink()
+            || !Path::new(&name)
+                .components()
+                .all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
+        {
+            return Err(io::Error::other(format!(
+                "{name:?} is a link, or points outside the archive"
+            )));
         }
         if name.contains('\n') {
-            return Err(io::Error::other(format!("{name:?} has a line break in its name")));
+            return Err(io::Error::other(format!(
+                "{name:?} has a line break in its name"
+            )));
         }
         if entry.is_dir() {
             continue;
         }
-        remaining = remaining.checked_sub(size).ok_or_else(|| io::Error::other(format!("it unpacks to more than {} GiB", MAX_BYTES >> 30)))?;
+        remaining = remaining.checked_sub(size).ok_or_else(|| {
+            io::Error::other(format!("it unpacks to more than {} GiB", MAX_BYTES >> 30))
+        })?;
         // Archives created on Windows have no execute bits.
-        let is_executable = name.contains(PREFIX) || entry.unix_mode().is_some_and(|mode| mode & 0o111 != 0);
+        let is_executable =
+            name.contains(PREFIX) || entry.unix_mode().is_some_and(|mode| mode & 0o111 != 0);
         // Reading past the declared size makes the reader check the CRC.
         if write(entry.take(size + 1), &directory.join(&name), is_executable)? != size {
-            return Err(io::Error::other(format!("{name:?} does not have its declared size")));
+            return Err(io::Error::other(format!(
+                "{name:?} does not have its declared size"
+            )));
         }
     }
     Ok(())
@@ -80,7 +117,11 @@ fn extract(archive: &File, directory: &Path) -> io::Result<()> {
 
 fn write(mut contents: impl Read, path: &Path, is_executable: bool) -> io::Result<u64> {
     path.parent().map(fs::create_dir_all).transpose()?;
-    let file = File::options().write(true).create_new(true).mode(if is_executable { 0o755 } else { 0o644 }).open(path)?;
+    let file = File::options()
+        .write(true)
+        .create_new(true)
+        .mode(if is_executable { 0o755 } else { 0o644 })
+        .open(path)?;
     let mut writer = BufWriter::with_capacity(256 << 10, file);
     let size = io::copy(&mut contents, &mut writer)?;
     writer.into_inner()?.sync_all()?;

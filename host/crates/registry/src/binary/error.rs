@@ -20,23 +20,47 @@ pub(crate) type Result<T, E = BinaryError> = std::result::Result<T, E>;
 #[expect(missing_docs, reason = "each message documents its variant")]
 pub enum BinaryError {
     #[error("cannot {doing} {}: {}", path.display(), reason(error))]
-    System { doing: &'static str, path: PathBuf, error: io::Error },
+    System {
+        doing: &'static str,
+        path: PathBuf,
+        error: io::Error,
+    },
     #[error("cannot get {url}: {reason}")]
     Network { url: String, reason: String },
     #[error("{url} returned {status} to a request {} a token", if *has_token { "with" } else { "without" })]
-    Unauthorized { url: String, host: String, status: u16, has_token: bool },
+    Unauthorized {
+        url: String,
+        host: String,
+        status: u16,
+        has_token: bool,
+    },
     #[error("{url} returned {status} to a download {} a login", if *has_login { "with" } else { "without" })]
     #[doc(hidden)]
-    DownloadRefused { url: String, machine: String, status: u16, has_login: bool },
-    #[error("the host block for {host} in the CLI configuration does not have an https URL for providers.v1")]
+    DownloadRefused {
+        url: String,
+        machine: String,
+        status: u16,
+        has_login: bool,
+    },
+    #[error(
+        "the host block for {host} in the CLI configuration does not have an https URL for \
+         providers.v1"
+    )]
     #[doc(hidden)]
     HostBlock { host: String },
     #[error("{url} does not follow the protocol: {reason}")]
     Answer { url: String, reason: String },
-    #[error("{host} is not a provider registry: it does not announce providers.v1 in /.well-known/terraform.json")]
+    #[error(
+        "{host} is not a provider registry: it does not announce providers.v1 in \
+         /.well-known/terraform.json"
+    )]
     NoRegistry { host: String },
     #[error("version {version} has no package for {platform} in {searched}")]
-    Unavailable { version: Version, platform: Platform, searched: String },
+    Unavailable {
+        version: Version,
+        platform: Platform,
+        searched: String,
+    },
     #[error("version {version} uses plugin protocol {protocols}, but pravo supports only 5 and 6")]
     Protocol { version: Version, protocols: String },
     #[error("{from} cannot be verified: {reason}")]
@@ -45,14 +69,31 @@ pub enum BinaryError {
     Archive { from: String, reason: String },
     #[error("{} contains no executable named terraform-provider-{name}", directory.display())]
     NoExecutable { directory: PathBuf, name: String },
-    #[error("{from} is not the package that pravo.lock pins: its hash is {found}, pravo.lock says {}", listed(locked))]
-    Tampered { from: String, found: PackageHash, locked: Vec<PackageHash> },
-    #[error("{from} is mirrored as {found}, and does not match the hashes that pravo.lock has for {locked}")]
+    #[error(
+        "{from} is not the package that pravo.lock pins: its hash is {found}, pravo.lock says {}",
+        listed(locked)
+    )]
+    Tampered {
+        from: String,
+        found: PackageHash,
+        locked: Vec<PackageHash>,
+    },
+    #[error(
+        "{from} is mirrored as {found}, and does not match the hashes that pravo.lock has for \
+         {locked}"
+    )]
     #[doc(hidden)]
-    OtherBuild { from: String, found: String, locked: String },
+    OtherBuild {
+        from: String,
+        found: String,
+        locked: String,
+    },
     #[error("pravo.lock has no hash for {platform} that {from} can be checked against")]
     NotLocked { from: String, platform: Platform },
-    #[error("{from} matches none of the hashes that {TERRAFORM_LOCK} has for this version: its hash is {found}")]
+    #[error(
+        "{from} matches none of the hashes that {TERRAFORM_LOCK} has for this version: its hash \
+         is {found}"
+    )]
     #[non_exhaustive]
     #[doc(hidden)]
     TerraformLock { from: String, found: PackageHash },
@@ -63,11 +104,18 @@ pub enum BinaryError {
 
 impl BinaryError {
     pub(crate) fn system(doing: &'static str, path: &Path) -> impl Fn(io::Error) -> Self {
-        move |error| Self::System { doing, path: path.to_owned(), error }
+        move |error| Self::System {
+            doing,
+            path: path.to_owned(),
+            error,
+        }
     }
 
     pub(crate) fn of(self, package: &Package) -> Error {
-        Error::Binary { package: package.clone(), error: Box::new(self) }
+        Error::Binary {
+            package: package.clone(),
+            error: Box::new(self),
+        }
     }
 
     /// What the user can do about it, which may be empty.
@@ -75,8 +123,13 @@ impl BinaryError {
         let configuration = || name_for_messages(environment);
         match self {
             Self::System { .. } => String::new(),
-            Self::Network { .. } => "Check the connection, HTTPS_PROXY and SSL_CERT_FILE, or install from a mirror with --provider-dir.".to_owned(),
-            Self::Unauthorized { host, .. } if host.contains(':') => format!("Put a valid token into credentials {host:?} in {}.", configuration()),
+            Self::Network { .. } => "Check the connection, HTTPS_PROXY and SSL_CERT_FILE, or \
+                                     install from a mirror with --provider-dir."
+                .to_owned(),
+            Self::Unauthorized { host, .. } if host.contains(':') => format!(
+                "Put a valid token into credentials {host:?} in {}.",
+                configuration()
+            ),
             Self::Unauthorized { host, .. } => {
                 format!(
                     "Put a valid token into TF_TOKEN_{}, or into credentials {host:?} in {}.",
@@ -84,39 +137,58 @@ impl BinaryError {
                     configuration()
                 )
             }
-            Self::DownloadRefused { machine, has_login: true, .. } => {
-                format!("Check the login in the mirror's URL or, if that has none, the entry for {machine} in ~/.netrc or the file that NETRC names.")
+            Self::DownloadRefused {
+                machine,
+                has_login: true,
+                ..
+            } => {
+                format!(
+                    "Check the login in the mirror's URL or, if that has none, the entry for \
+                     {machine} in ~/.netrc or the file that NETRC names."
+                )
             }
             Self::DownloadRefused { machine, .. } => {
-                format!("If it needs a login, add `machine {machine} login NAME password SECRET` to ~/.netrc. Tokens are not sent with downloads.")
+                format!(
+                    "If it needs a login, add `machine {machine} login NAME password SECRET` to \
+                     ~/.netrc. Tokens are not sent with downloads."
+                )
             }
             Self::Oci(error) => error.help(),
-            Self::HostBlock { .. } => {
-                "A registry receives your token and determines which code runs, so pravo connects to it only over HTTPS.".to_owned()
-            }
+            Self::HostBlock { .. } => "A registry receives your token and determines which code \
+                                       runs, so pravo connects to it only over HTTPS."
+                .to_owned(),
             Self::OtherBuild { found, locked, .. } => format!(
-                "The two registries build some providers separately. Mirror {locked}, or set $source to \"terraform://{found}\" to lock the mirror's build."
+                "The two registries build some providers separately. Mirror {locked}, or set \
+                 $source to \"terraform://{found}\" to lock the mirror's build."
             ),
             Self::Answer { .. } | Self::NoRegistry { .. } => {
-                format!("Check the host in the import path or $source, and the URLs in {}.", configuration())
+                format!(
+                    "Check the host in the import path or $source, and the URLs in {}.",
+                    configuration()
+                )
             }
-            Self::Unavailable { .. } => {
-                "Add the package to a mirror, or choose another $version. If pravo.lock pins this version, run pravo init --upgrade.".to_owned()
-            }
+            Self::Unavailable { .. } => "Add the package to a mirror, or choose another $version. \
+                                         If pravo.lock pins this version, run pravo init \
+                                         --upgrade."
+                .to_owned(),
             Self::Protocol { .. } => "Choose another $version.".to_owned(),
-            Self::Unverified { .. } | Self::Archive { .. } => {
-                "This package was not installed. Report this to the provider's publisher or the mirror's operator.".to_owned()
+            Self::Unverified { .. } | Self::Archive { .. } => "This package was not installed. \
+                                                               Report this to the provider's \
+                                                               publisher or the mirror's operator."
+                .to_owned(),
+            Self::NoExecutable { .. } => "The file name may have a suffix such as _v<version>. \
+                                          Check that the directory contains this provider."
+                .to_owned(),
+            Self::Tampered { .. } => "Restore the package and run pravo init. If the change is \
+                                      intended, run pravo init --upgrade to pin it."
+                .to_owned(),
+            Self::NotLocked { platform, .. } => {
+                format!("If you trust that source, pravo init --platform {platform} adds its hash.")
             }
-            Self::NoExecutable { .. } => {
-                "The file name may have a suffix such as _v<version>. Check that the directory contains this provider.".to_owned()
-            }
-            Self::Tampered { .. } => {
-                "Restore the package and run pravo init. If the change is intended, run pravo init --upgrade to pin it.".to_owned()
-            }
-            Self::NotLocked { platform, .. } => format!("If you trust that source, pravo init --platform {platform} adds its hash."),
             Self::TerraformLock { .. } => format!(
-                "The package has changed, or the file has no hash for this platform; an unpacked package needs an h1: hash. \
-                 If you trust the package, add its hash to the provider's entry in {TERRAFORM_LOCK}, or delete that entry."
+                "The package has changed, or the file has no hash for this platform; an unpacked \
+                 package needs an h1: hash. If you trust the package, add its hash to the \
+                 provider's entry in {TERRAFORM_LOCK}, or delete that entry."
             ),
         }
     }
@@ -124,5 +196,8 @@ impl BinaryError {
 
 /// Shortens a string from a server and removes its control characters.
 pub(crate) fn printable(text: &str) -> String {
-    text.chars().take(500).map(|c| if c.is_control() { ' ' } else { c }).collect()
+    text.chars()
+        .take(500)
+        .map(|c| if c.is_control() { ' ' } else { c })
+        .collect()
 }

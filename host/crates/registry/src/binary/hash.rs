@@ -45,13 +45,19 @@ impl PackageHash {
 
     /// The `h1:` hash of files with these names and digests. No name may contain a line break.
     pub(crate) fn of_files(files: &BTreeMap<String, ContentHash>) -> Self {
-        let summary: String = files.iter().map(|(name, digest)| format!("{}  {name}\n", digest.hex())).collect();
+        let summary: String = files
+            .iter()
+            .map(|(name, digest)| format!("{}  {name}\n", digest.hex()))
+            .collect();
         Self::Contents(ContentHash::of(summary.as_bytes()))
     }
 
     /// An archive's hash from its hexadecimal SHA-256.
     pub(crate) fn from_checksum(digits: &str) -> Option<Self> {
-        format!("sha256:{}", digits.to_ascii_lowercase()).parse().ok().map(Self::Archive)
+        format!("sha256:{}", digits.to_ascii_lowercase())
+            .parse()
+            .ok()
+            .map(Self::Archive)
     }
 }
 
@@ -60,11 +66,22 @@ impl FromStr for PackageHash {
 
     fn from_str(text: &str) -> Result<Self, NameError> {
         let hash = match text.split_once(':') {
-            Some(("h1", digest)) => STANDARD.decode(digest).ok().and_then(|bytes| bytes.try_into().ok()).map(ContentHash).map(Self::Contents),
+            Some(("h1", digest)) => STANDARD
+                .decode(digest)
+                .ok()
+                .and_then(|bytes| bytes.try_into().ok())
+                .map(ContentHash)
+                .map(Self::Contents),
             Some(("zh", digits)) => Self::from_checksum(digits),
             _ => None,
         };
-        hash.ok_or_else(|| NameError::new("package hash", text, "write h1: and a SHA-256 in base64, or zh: and one in hexadecimal digits"))
+        hash.ok_or_else(|| {
+            NameError::new(
+                "package hash",
+                text,
+                "write h1: and a SHA-256 in base64, or zh: and one in hexadecimal digits",
+            )
+        })
     }
 }
 
@@ -79,7 +96,10 @@ impl fmt::Display for PackageHash {
 
 pub(crate) fn sha256(reader: impl Read) -> io::Result<ContentHash> {
     let mut hasher = Sha256::new();
-    io::copy(&mut BufReader::with_capacity(256 << 10, reader), &mut hasher)?;
+    io::copy(
+        &mut BufReader::with_capacity(256 << 10, reader),
+        &mut hasher,
+    )?;
     Ok(ContentHash(hasher.finalize().into()))
 }
 
@@ -92,7 +112,10 @@ pub(crate) struct Listing {
 impl Listing {
     pub fn read(directory: &Path) -> Result<Self> {
         let files = list(directory).map_err(BinaryError::system("read", directory))?;
-        Ok(Self { directory: directory.to_owned(), files })
+        Ok(Self {
+            directory: directory.to_owned(),
+            files,
+        })
     }
 
     /// The `h1:` hash. Reads every file.
@@ -100,18 +123,31 @@ impl Listing {
         tracing::debug!(directory = %self.directory.display(), "hashing a provider package");
         let digest = |name: &String| {
             let path = self.directory.join(name);
-            Ok((name.clone(), File::open(&path).and_then(sha256).map_err(BinaryError::system("read", &path))?))
+            Ok((
+                name.clone(),
+                File::open(&path)
+                    .and_then(sha256)
+                    .map_err(BinaryError::system("read", &path))?,
+            ))
         };
-        Ok(PackageHash::of_files(&self.files.keys().map(digest).collect::<Result<_>>()?))
+        Ok(PackageHash::of_files(
+            &self.files.keys().map(digest).collect::<Result<_>>()?,
+        ))
     }
 
-    /// Changes whenever a file is added, removed, replaced or written to, provided that the listing [is settled](Self::is_settled).
+    /// Changes whenever a file is added, removed, replaced or written to, provided that the listing
+    /// [is settled](Self::is_settled).
     pub fn stamp(&self) -> ContentHash {
-        let lines: String = self.files.iter().map(|(name, metadata)| format!("{} {name}\n", stamp(metadata))).collect();
+        let lines: String = self
+            .files
+            .iter()
+            .map(|(name, metadata)| format!("{} {name}\n", stamp(metadata)))
+            .collect();
         ContentHash::of(lines.as_bytes())
     }
 
-    /// Whether a write after `now` would show in the stamp. One within the same tick of the file system's clock would not.
+    /// Whether a write after `now` would show in the stamp. One within the same tick of the file
+    /// system's clock would not.
     pub fn is_settled(&self, now: SystemTime) -> bool {
         self.files.values().all(|file| is_settled(file, now))
     }
@@ -119,14 +155,34 @@ impl Listing {
 
 /// See [`Listing::is_settled`].
 pub(crate) fn is_settled(file: &Metadata, now: SystemTime) -> bool {
-    let changed = Duration::new(file.ctime().try_into().unwrap_or(0), file.ctime_nsec().try_into().unwrap_or(0));
-    let tick = if file.ctime_nsec() == 0 { Duration::from_secs(2) } else { Duration::from_millis(20) };
-    now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().saturating_sub(changed) > tick
+    let changed = Duration::new(
+        file.ctime().try_into().unwrap_or(0),
+        file.ctime_nsec().try_into().unwrap_or(0),
+    );
+    let tick = if file.ctime_nsec() == 0 {
+        Duration::from_secs(2)
+    } else {
+        Duration::from_millis(20)
+    };
+    now.duration_since(SystemTime::UNIX_EPOCH)
+        .unwrap_or_default()
+        .saturating_sub(changed)
+        > tick
 }
 
-/// What identifies one state of a file. Unlike the modification time, the change time cannot be set back.
+/// What identifies one state of a file. Unlike the modification time, the change time cannot be set
+/// back.
 pub(crate) fn stamp(file: &Metadata) -> String {
-    format!("{} {} {} {}.{} {}.{}", file.dev(), file.ino(), file.len(), file.mtime(), file.mtime_nsec(), file.ctime(), file.ctime_nsec())
+    format!(
+        "{} {} {} {}.{} {}.{}",
+        file.dev(),
+        file.ino(),
+        file.len(),
+        file.mtime(),
+        file.mtime_nsec(),
+        file.ctime(),
+        file.ctime_nsec()
+    )
 }
 
 fn list(directory: &Path) -> io::Result<BTreeMap<String, Metadata>> {
@@ -136,13 +192,26 @@ fn list(directory: &Path) -> io::Result<BTreeMap<String, Metadata>> {
             let entry = entry?;
             count += 1;
             if count > MAX_ENTRIES {
-                return Err(io::Error::other(format!("a package may have at most {MAX_ENTRIES} files")));
+                return Err(io::Error::other(format!(
+                    "a package may have at most {MAX_ENTRIES} files"
+                )));
             }
             let metadata = fs::metadata(entry.path())?;
-            match entry.file_name().to_str().filter(|name| !name.contains('\n')) {
+            match entry
+                .file_name()
+                .to_str()
+                .filter(|name| !name.contains('\n'))
+            {
                 Some(name) if metadata.is_dir() => pending.push(format!("{prefix}{name}/")),
-                Some(name) if metadata.is_file() => _ = files.insert(format!("{prefix}{name}"), metadata),
-                _ => return Err(io::Error::other(format!("{:?} is not a regular file with a plain name", entry.file_name()))),
+                Some(name) if metadata.is_file() => {
+                    _ = files.insert(format!("{prefix}{name}"), metadata)
+                }
+                _ => {
+                    return Err(io::Error::other(format!(
+                        "{:?} is not a regular file with a plain name",
+                        entry.file_name()
+                    )));
+                }
             }
         }
     }

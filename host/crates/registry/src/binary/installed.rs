@@ -1,7 +1,7 @@
 //! The binaries that `pravo init` installed for a root, as every other command sees them.
 //!
-//! A receipt in `.pravo/binaries` says where a package is. It is never trusted: what runs must match `pravo.lock`, or be a development
-//! override in the user's own configuration.
+//! A receipt in `.pravo/binaries` says where a package is. It is never trusted: what runs must
+//! match `pravo.lock`, or be a development override in the user's own configuration.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -40,7 +40,10 @@ pub(crate) enum Contents {
 
 impl Receipt {
     fn path(root: &Path, package: &Package) -> PathBuf {
-        Cache::new(root).directory().join("binaries").join(format!("{}.json", package.short()))
+        Cache::new(root)
+            .directory()
+            .join("binaries")
+            .join(format!("{}.json", package.short()))
     }
 
     pub fn exists(root: &Path, package: &Package) -> bool {
@@ -73,16 +76,31 @@ pub struct Binary {
 
 impl Binary {
     /// Loads an installed binary and compares it with the requirement, without reading its package.
-    pub(crate) fn load(inventory: &Inventory, wanted: &Wanted, lock: Option<&LockFile>) -> Result<Self, Error> {
+    pub(crate) fn load(
+        inventory: &Inventory,
+        wanted: &Wanted,
+        lock: Option<&LockFile>,
+    ) -> Result<Self, Error> {
         let (root, package) = (&inventory.root, &wanted.package);
         let needs_init = |reason: &str| Error::not_initialised(package, reason);
-        let receipt = Receipt::read(root, package).ok_or_else(|| needs_init("it is not installed"))?;
-        let locked = receipt.overridden().or_else(|| lock?.binary(package)).ok_or_else(|| needs_init("it is not in pravo.lock"))?.clone();
-        if let Some(address) = wanted.address.as_ref().filter(|address| !address.matches(&locked.source)) {
+        let receipt =
+            Receipt::read(root, package).ok_or_else(|| needs_init("it is not installed"))?;
+        let locked = receipt
+            .overridden()
+            .or_else(|| lock?.binary(package))
+            .ok_or_else(|| needs_init("it is not in pravo.lock"))?
+            .clone();
+        if let Some(address) = wanted
+            .address
+            .as_ref()
+            .filter(|address| !address.matches(&locked.source))
+        {
             return Err(wanted.source_changed(address, &locked.source));
         }
         let (directory, store) = (root.join(&receipt.directory), Store::new(inventory, None));
-        if CliConfig::read(&inventory.environment)?.override_of(&locked.source) != receipt.overridden().and(Some(&directory)) {
+        if CliConfig::read(&inventory.environment)?.override_of(&locked.source)
+            != receipt.overridden().and(Some(&directory))
+        {
             return Err(needs_init("its entry in dev_overrides has changed"));
         }
         let hash = match receipt.contents {
@@ -92,11 +110,20 @@ impl Binary {
         if let Some(hash) = hash {
             wanted.check_version(&locked.version)?;
             if !store.is_pinned(&locked, hash) {
-                return Err(needs_init(&format!("{} is not the package that pravo.lock pins", directory.display())));
+                return Err(needs_init(&format!(
+                    "{} is not the package that pravo.lock pins",
+                    directory.display()
+                )));
             }
         }
         check_approvals(wanted, &locked)?;
-        Ok(Self { locked, directory, hash, root: root.clone(), store })
+        Ok(Self {
+            locked,
+            directory,
+            hash,
+            root: root.clone(),
+            store,
+        })
     }
 
     /// Whether it is a development override, which is neither locked nor verified.
@@ -110,45 +137,75 @@ impl Binary {
         &self.directory
     }
 
-    /// Identifies the provider's code. A release has the same fingerprint on every platform; an override has a new one after each build.
+    /// Identifies the provider's code. A release has the same fingerprint on every platform; an
+    /// override has a new one after each build.
     pub fn fingerprint(&self) -> String {
         let build = match self.hash {
             Some(_) => Some(self.locked.version.to_string()),
-            None => self.find_executable().ok().and_then(|path| fs::metadata(path).ok()).map(|file| hash::stamp(&file)),
+            None => self
+                .find_executable()
+                .ok()
+                .and_then(|path| fs::metadata(path).ok())
+                .map(|file| hash::stamp(&file)),
         };
-        ContentHash::of(format!("{} {}", self.locked.source, build.unwrap_or_default()).as_bytes()).hex()
+        ContentHash::of(format!("{} {}", self.locked.source, build.unwrap_or_default()).as_bytes())
+            .hex()
     }
 
-    /// The executable, once its package is known to match the lock file. Blocks if the package has to be hashed.
+    /// The executable, once its package is known to match the lock file. Blocks if the package has
+    /// to be hashed.
     ///
     /// # Errors
     /// If the package is gone, has changed or contains no executable.
     pub fn executable(&self) -> Result<PathBuf, Error> {
         if !self.directory.is_dir() {
-            return Err(Error::not_initialised(&self.locked.package, format!("{} no longer exists", self.directory.display())));
+            return Err(Error::not_initialised(
+                &self.locked.package,
+                format!("{} no longer exists", self.directory.display()),
+            ));
         }
-        self.verify().and_then(|()| self.find_executable()).map_err(|error| error.of(&self.locked.package))
+        self.verify()
+            .and_then(|()| self.find_executable())
+            .map_err(|error| error.of(&self.locked.package))
     }
 
     fn verify(&self) -> Result<(), BinaryError> {
-        let Some(expected) = self.hash else { return Ok(()) };
+        let Some(expected) = self.hash else {
+            return Ok(());
+        };
         match self.store.hash(&self.directory)? {
             found if found == expected => Ok(()),
-            found => Err(BinaryError::Tampered { from: self.directory.display().to_string(), found, locked: vec![expected] }),
+            found => Err(BinaryError::Tampered {
+                from: self.directory.display().to_string(),
+                found,
+                locked: vec![expected],
+            }),
         }
     }
 
-    /// The first file whose name is `terraform-provider-TYPE`, optionally followed by a suffix that starts with `_` or `.`.
+    /// The first file whose name is `terraform-provider-TYPE`, optionally followed by a suffix that
+    /// starts with `_` or `.`.
     pub(crate) fn find_executable(&self) -> Result<PathBuf, BinaryError> {
         let name = self.locked.source.name();
         let prefix = format!("{PREFIX}{name}");
         let fits = |entry: &fs::DirEntry| {
             let file_name = entry.file_name().to_string_lossy().to_ascii_lowercase();
-            file_name.strip_prefix(&prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with(['_', '.']))
+            file_name
+                .strip_prefix(&prefix)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with(['_', '.']))
         };
-        let entries = fs::read_dir(&self.directory).map_err(BinaryError::system("read", &self.directory))?;
-        let first = entries.flatten().filter(fits).map(|entry| entry.path()).filter(|path| path.is_file()).min();
-        first.ok_or_else(|| BinaryError::NoExecutable { directory: self.directory.clone(), name: name.to_owned() })
+        let entries =
+            fs::read_dir(&self.directory).map_err(BinaryError::system("read", &self.directory))?;
+        let first = entries
+            .flatten()
+            .filter(fits)
+            .map(|entry| entry.path())
+            .filter(|path| path.is_file())
+            .min();
+        first.ok_or_else(|| BinaryError::NoExecutable {
+            directory: self.directory.clone(),
+            name: name.to_owned(),
+        })
     }
 
     /// The cached schema, whose types are decoded on first use. `None` if it is missing or damaged.
@@ -161,12 +218,21 @@ impl Binary {
     /// # Errors
     /// If the file cannot be written.
     pub fn store_schema(&self, schema: ProviderSchema) -> Result<(), Error> {
-        self.write(&self.schema_path(), schema_file::encode(schema).map_err(std::io::Error::other))
+        self.write(
+            &self.schema_path(),
+            schema_file::encode(schema).map_err(std::io::Error::other),
+        )
     }
 
     fn schema_path(&self) -> PathBuf {
-        let name = self.hash.map_or_else(|| self.fingerprint(), |hash| format!("{}-{}", hash.hex(), self.locked.version));
-        Cache::new(&self.root).directory().join("schemas").join(format!("{name}.types"))
+        let name = self.hash.map_or_else(
+            || self.fingerprint(),
+            |hash| format!("{}-{}", hash.hex(), self.locked.version),
+        );
+        Cache::new(&self.root)
+            .directory()
+            .join("schemas")
+            .join(format!("{name}.types"))
     }
 
     /// Writes the receipt that other commands use to find it.
@@ -175,10 +241,20 @@ impl Binary {
     /// If the file cannot be written.
     pub fn register(&self) -> Result<(), Error> {
         let receipt = Receipt {
-            directory: self.directory.strip_prefix(&self.root).unwrap_or(&self.directory).to_owned(),
-            contents: self.hash.map_or_else(|| Contents::Override(Box::new(self.locked.clone())), Contents::Release),
+            directory: self
+                .directory
+                .strip_prefix(&self.root)
+                .unwrap_or(&self.directory)
+                .to_owned(),
+            contents: self.hash.map_or_else(
+                || Contents::Override(Box::new(self.locked.clone())),
+                Contents::Release,
+            ),
         };
-        self.write(&Receipt::path(&self.root, &self.locked.package), serde_json::to_vec(&receipt).map_err(std::io::Error::other))
+        self.write(
+            &Receipt::path(&self.root, &self.locked.package),
+            serde_json::to_vec(&receipt).map_err(std::io::Error::other),
+        )
     }
 
     fn write(&self, path: &Path, encoded: std::io::Result<Vec<u8>>) -> Result<(), Error> {
@@ -192,12 +268,20 @@ fn check_approvals(wanted: &Wanted, locked: &LockedBinary) -> Result<(), Error> 
         if locked.requires_gateway() {
             return Err(Error::not_initialised(
                 package,
-                "an instance lacks $allow: gateway: true, and pravo.lock only approves it behind the gateway",
+                "an instance lacks $allow: gateway: true, and pravo.lock only approves it behind \
+                 the gateway",
             ));
         }
         Error::require_approval(package, locked.unapproved(asked))?;
     }
-    let Some(asked) = &wanted.behind_gateway else { return Ok(()) };
-    let gateway = locked.gateway.as_ref().ok_or_else(|| Error::not_initialised(package, "pravo.lock has no approvals for it behind the gateway"))?;
+    let Some(asked) = &wanted.behind_gateway else {
+        return Ok(());
+    };
+    let gateway = locked.gateway.as_ref().ok_or_else(|| {
+        Error::not_initialised(
+            package,
+            "pravo.lock has no approvals for it behind the gateway",
+        )
+    })?;
     Error::require_approval(package, gateway.unapproved(asked))
 }

@@ -11,7 +11,8 @@ use crate::package::Package;
 
 pub(crate) type Hashes = BTreeSet<PackageHash>;
 
-/// A binary's entry in the lock file. Unless it has `gateway`, the entry itself approves the default grants of binaries.
+/// A binary's entry in the lock file. Unless it has `gateway`, the entry itself approves the
+/// default grants of binaries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -37,7 +38,8 @@ pub struct LockedBinary {
     pub gateway: Option<LockedGateway>,
 }
 
-/// The approvals of a binary behind the gateway. They are separate, because without it only the port of a host counts, and no credential.
+/// The approvals of a binary behind the gateway. They are separate, because without it only the
+/// port of a host counts, and no credential.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -49,8 +51,8 @@ pub struct LockedGateway {
     /// What `$allow` asks for. An approval lasts for as long as it is asked for.
     #[serde(default, skip_serializing_if = "Grants::is_empty")]
     pub approved: Grants,
-    /// What the instances' settings and the operator's environment lead to. Other tags and machines may need an approval, so it lasts
-    /// until it is deleted.
+    /// What the instances' settings and the operator's environment lead to. Other tags and machines
+    /// may need an approval, so it lasts until it is deleted.
     #[serde(default, skip_serializing_if = "Grants::is_empty")]
     pub connections: Grants,
 }
@@ -63,7 +65,12 @@ impl LockedGateway {
 
     /// The part of `asked` that was not approved.
     pub fn unapproved(&self, asked: &Capabilities) -> Capabilities {
-        asked.iter().filter(|capability| !covers(&self.approved, capability) && !covers(&self.connections, capability)).collect()
+        asked
+            .iter()
+            .filter(|capability| {
+                !covers(&self.approved, capability) && !covers(&self.connections, capability)
+            })
+            .collect()
     }
 }
 
@@ -71,7 +78,10 @@ impl LockedGateway {
 fn covers(approved: &Grants, capability: &Capability) -> bool {
     let is_in_home = |grant: &FileGrant| grant.path.as_str().split('/').next() == Some("~");
     match capability {
-        Capability::Fs(wanted) => approved.fs.iter().any(|grant| grant.covers(wanted) && is_in_home(grant) == is_in_home(wanted)),
+        Capability::Fs(wanted) => approved
+            .fs
+            .iter()
+            .any(|grant| grant.covers(wanted) && is_in_home(grant) == is_in_home(wanted)),
         other => approved.covers(other),
     }
 }
@@ -86,20 +96,29 @@ impl LockedBinary {
     /// The part of `asked` that was not approved for instances without the gateway.
     #[doc(hidden)]
     pub fn unapproved(&self, asked: &Capabilities) -> Capabilities {
-        asked.iter().filter(|capability| !self.approves(capability)).collect()
+        asked
+            .iter()
+            .filter(|capability| !self.approves(capability))
+            .collect()
     }
 
     /// The inputs, and the paths that are approved behind the gateway.
     #[doc(hidden)]
     pub fn readable_behind_gateway(&self) -> BTreeSet<GrantPath> {
-        let granted = self.gateway.iter().flat_map(|gateway| gateway.grants().fs).map(|grant| grant.path);
+        let granted = self
+            .gateway
+            .iter()
+            .flat_map(|gateway| gateway.grants().fs)
+            .map(|grant| grant.path);
         granted.chain(self.inputs.iter().cloned()).collect()
     }
 
     /// Whether it may only run behind the gateway.
     #[doc(hidden)]
     pub fn requires_gateway(&self) -> bool {
-        self.gateway.as_ref().is_some_and(|gateway| !gateway.optional)
+        self.gateway
+            .as_ref()
+            .is_some_and(|gateway| !gateway.optional)
     }
 
     pub(crate) fn hashes_of(&self, platform: &Platform) -> Hashes {

@@ -1,7 +1,8 @@
-//! What is specific to Terraform's binary providers: their addresses, hashes, CLI configuration and shared cache.
+//! What is specific to Terraform's binary providers: their addresses, hashes, CLI configuration and
+//! shared cache.
 //!
-//! A package can be hundreds of megabytes. It runs from its mirror or from a cache that all roots share, and is hashed again only if its
-//! files have changed.
+//! A package can be hundreds of megabytes. It runs from its mirror or from a cache that all roots
+//! share, and is hashed again only if its files have changed.
 
 pub(crate) mod address;
 pub(crate) mod archive;
@@ -27,4 +28,6 @@ pub use locked::LockedBinary;
 pub use locked::LockedGateway;
 pub(crate) use setup::TerraformSetup;
 
-pub use crate::compat::binary::{Binaries, InstallOptions, Installer, Machine, ResolvedBinary, load, load_on, partition};
+pub use crate::compat::binary::{
+    Binaries, InstallOptions, Installer, Machine, ResolvedBinary, load, load_on, partition,
+};

@@ -1,7 +1,8 @@
 //! The cached schema of a binary provider, laid out so that a run decodes only the types it uses.
 //!
-//! The file is [`MAGIC`], a BLAKE3 hash of the rest, a MessagePack head with an index of the types, and then each type as an LZ4 block
-//! of MessagePack. The hash is checked on opening, so a damaged file is a cache miss and never a missing type.
+//! The file is [`MAGIC`], a BLAKE3 hash of the rest, a MessagePack head with an index of the types,
+//! and then each type as an LZ4 block of MessagePack. The hash is checked on opening, so a damaged
+//! file is a cache miss and never a missing type.
 
 use std::ops::Range;
 use std::sync::OnceLock;
@@ -45,19 +46,40 @@ pub(crate) fn encode(mut schema: ProviderSchema) -> Result<Vec<u8>, rmp_serde::e
         rmp_serde::to_vec(&schema).map(|plain| {
             let start = blocks.len();
             blocks.extend(lz4_flex::block::compress(&plain));
-            Entry { name, block: start..blocks.len(), size: plain.len(), decoded: OnceLock::new() }
+            Entry {
+                name,
+                block: start..blocks.len(),
+                size: plain.len(),
+                decoded: OnceLock::new(),
+            }
         })
     };
-    let [resources, data_sources, ephemerals] = [&mut schema.resources, &mut schema.data_sources, &mut schema.ephemerals]
-        .map(|types| std::mem::take(types).into_iter().map(&mut append).collect::<Result<Vec<_>, _>>());
-    let index = Index { resources: resources?, data_sources: data_sources?, ephemerals: ephemerals? };
+    let [resources, data_sources, ephemerals] = [
+        &mut schema.resources,
+        &mut schema.data_sources,
+        &mut schema.ephemerals,
+    ]
+    .map(|types| {
+        std::mem::take(types)
+            .into_iter()
+            .map(&mut append)
+            .collect::<Result<Vec<_>, _>>()
+    });
+    let index = Index {
+        resources: resources?,
+        data_sources: data_sources?,
+        ephemerals: ephemerals?,
+    };
     let body = [rmp_serde::to_vec(&(schema, index))?, blocks].concat();
     Ok([MAGIC, blake3::hash(&body).as_bytes(), &body].concat())
 }
 
 pub(crate) fn decode(file: &[u8]) -> Option<ProviderSchema> {
     let (schema, types) = open(file)?;
-    Some(ProviderSchema { lazy: LazyTypes::new(types), ..schema })
+    Some(ProviderSchema {
+        lazy: LazyTypes::new(types),
+        ..schema
+    })
 }
 
 fn open(file: &[u8]) -> Option<(ProviderSchema, Types)> {
@@ -66,7 +88,15 @@ fn open(file: &[u8]) -> Option<(ProviderSchema, Types)> {
         return None;
     }
     let (schema, index): (ProviderSchema, Index) = read(&mut body)?;
-    (schema.format == SCHEMA_FORMAT).then(|| (schema, Types { index, blocks: body.to_vec() }))
+    (schema.format == SCHEMA_FORMAT).then(|| {
+        (
+            schema,
+            Types {
+                index,
+                blocks: body.to_vec(),
+            },
+        )
+    })
 }
 
 fn read<T: DeserializeOwned>(bytes: &mut &[u8]) -> Option<T> {
@@ -85,19 +115,30 @@ impl Types {
     }
 
     fn decode(&self, entry: &Entry) -> Option<Box<ResourceSchema>> {
-        let plain = lz4_flex::block::decompress(self.blocks.get(entry.block.clone())?, entry.size.min(MAX_SCHEMA)).ok()?;
+        let plain = lz4_flex::block::decompress(
+            self.blocks.get(entry.block.clone())?,
+            entry.size.min(MAX_SCHEMA),
+        )
+        .ok()?;
         read(&mut plain.as_slice())
     }
 }
 
 impl TypeSource for Types {
     fn names(&self, kind: Kind) -> Vec<&str> {
-        self.entries(kind).iter().map(|entry| entry.name.as_str()).collect()
+        self.entries(kind)
+            .iter()
+            .map(|entry| entry.name.as_str())
+            .collect()
     }
 
     fn get(&self, kind: Kind, type_name: &str) -> Option<&ResourceSchema> {
         let entries = self.entries(kind);
-        let entry = entries.get(entries.binary_search_by_key(&type_name, |entry| &entry.name).ok()?)?;
+        let entry = entries.get(
+            entries
+                .binary_search_by_key(&type_name, |entry| &entry.name)
+                .ok()?,
+        )?;
         entry.decoded.get_or_init(|| self.decode(entry)).as_deref()
     }
 }
@@ -107,9 +148,26 @@ mod tests {
     use super::*;
 
     fn file(count: u64) -> Vec<u8> {
-        let types =
-            |first: u64| (0..count).map(|n| (format!("type_{n}"), ResourceSchema { version: first + n, ..ResourceSchema::default() })).collect();
-        encode(ProviderSchema { format: SCHEMA_FORMAT, resources: types(0), data_sources: types(1000), ..ProviderSchema::default() }).unwrap()
+        let types = |first: u64| {
+            (0..count)
+                .map(|n| {
+                    (
+                        format!("type_{n}"),
+                        ResourceSchema {
+                            version: first + n,
+                            ..ResourceSchema::default()
+                        },
+                    )
+                })
+                .collect()
+        };
+        encode(ProviderSchema {
+            format: SCHEMA_FORMAT,
+            resources: types(0),
+            data_sources: types(1000),
+            ..ProviderSchema::default()
+        })
+        .unwrap()
     }
 
     #[test]
@@ -119,17 +177,31 @@ mod tests {
         assert_eq!(types.get(Kind::Resource, "type_17").unwrap().version, 17);
         assert_eq!(types.get(Kind::Data, "type_17").unwrap().version, 1017);
         assert_eq!(types.get(Kind::Ephemeral, "type_17"), None);
-        assert_eq!(types.index.resources.iter().filter(|entry| entry.decoded.get().is_some()).count(), 1);
+        assert_eq!(
+            types
+                .index
+                .resources
+                .iter()
+                .filter(|entry| entry.decoded.get().is_some())
+                .count(),
+            1
+        );
     }
 
     #[test]
     fn any_damage_is_a_miss() {
         let intact = file(2);
-        assert_eq!(decode(&intact).unwrap().type_names(Kind::Data), ["type_0", "type_1"]);
+        assert_eq!(
+            decode(&intact).unwrap().type_names(Kind::Data),
+            ["type_0", "type_1"]
+        );
         for at in 0..intact.len() {
             let mut flipped = intact.clone();
             *flipped.get_mut(at).unwrap() ^= 1;
-            assert!(decode(&flipped).is_none() && decode(intact.split_at(at).0).is_none(), "byte {at}");
+            assert!(
+                decode(&flipped).is_none() && decode(intact.split_at(at).0).is_none(),
+                "byte {at}"
+            );
         }
     }
 }

@@ -19,7 +19,14 @@ impl TerraformSetup {
     pub fn read(inventory: &Inventory, default_registry: Option<&str>) -> Result<Self, Error> {
         let config = CliConfig::read(&inventory.environment)?;
         let store = Store::new(inventory, config.plugin_cache.clone());
-        let default_host = default_registry.unwrap_or_else(|| public_host(|host| config.services.contains_key(host))).to_owned();
-        Ok(Self { config, http: Http::new(&inventory.environment), store, default_host })
+        let default_host = default_registry
+            .unwrap_or_else(|| public_host(|host| config.services.contains_key(host)))
+            .to_owned();
+        Ok(Self {
+            config,
+            http: Http::new(&inventory.environment),
+            store,
+            default_host,
+        })
     }
 }

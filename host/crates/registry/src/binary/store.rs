@@ -7,7 +7,8 @@
 //! providers/stamps/STAMP                                         the h1: hash of files with this metadata
 //! ```
 //!
-//! A package is unpacked under a file lock and then renamed into place, so that several runs can fill the cache at once.
+//! A package is unpacked under a file lock and then renamed into place, so that several runs can
+//! fill the cache at once.
 
 use std::fs::{self, File};
 use std::io;
@@ -46,15 +47,20 @@ pub(crate) struct Unpacked {
 
 impl Store {
     pub fn new(inventory: &Inventory, plugin_cache: Option<PathBuf>) -> Self {
-        let cache = cache_directory(&inventory.environment).unwrap_or_else(|| inventory.cache().directory().to_owned());
-        Self { directory: cache.join("providers"), plugin_cache }
+        let cache = cache_directory(&inventory.environment)
+            .unwrap_or_else(|| inventory.cache().directory().to_owned());
+        Self {
+            directory: cache.join("providers"),
+            plugin_cache,
+        }
     }
 
     pub fn directory(&self) -> &Path {
         &self.directory
     }
 
-    /// The `h1:` hash of a directory. Its files are read only if they have changed since they were last hashed.
+    /// The `h1:` hash of a directory. Its files are read only if they have changed since they were
+    /// last hashed.
     pub fn hash(&self, directory: &Path) -> Result<PackageHash> {
         let now = SystemTime::now();
         let listing = Listing::read(directory)?;
@@ -64,7 +70,9 @@ impl Store {
         }
         let hash = listing.hash()?;
         if Listing::read(directory)?.stamp() != listing.stamp() {
-            return Err(BinaryError::system("hash", directory)(io::Error::other("it is being written to")));
+            return Err(BinaryError::system("hash", directory)(io::Error::other(
+                "it is being written to",
+            )));
         }
         if listing.is_settled(now) {
             // A read-only cache only costs time.
@@ -73,15 +81,24 @@ impl Store {
         Ok(hash)
     }
 
-    /// The `h1:` hashes that a set accepts: those in the set, and those of its archives that were unpacked here.
+    /// The `h1:` hashes that a set accepts: those in the set, and those of its archives that were
+    /// unpacked here.
     pub fn contents(&self, hashes: &Hashes) -> Hashes {
-        let unpacked = hashes.iter().filter_map(|hash| read_note(&self.archive_note(*hash)));
-        hashes.iter().copied().filter(|hash| !hash.is_archive()).chain(unpacked).collect()
+        let unpacked = hashes
+            .iter()
+            .filter_map(|hash| read_note(&self.archive_note(*hash)));
+        hashes
+            .iter()
+            .copied()
+            .filter(|hash| !hash.is_archive())
+            .chain(unpacked)
+            .collect()
     }
 
     /// Whether an entry of the lock file accepts these contents on this platform.
     pub fn is_pinned(&self, entry: &LockedBinary, contents: PackageHash) -> bool {
-        self.contents(&entry.hashes_of(&Platform::current())).contains(&contents)
+        self.contents(&entry.hashes_of(&Platform::current()))
+            .contains(&contents)
     }
 
     /// Records what an archive unpacked to.
@@ -91,55 +108,94 @@ impl Store {
     }
 
     fn archive_note(&self, archive: PackageHash) -> PathBuf {
-        self.directory.join(if archive.is_archive() { "archives" } else { "entries" }).join(archive.hex())
+        self.directory
+            .join(if archive.is_archive() {
+                "archives"
+            } else {
+                "entries"
+            })
+            .join(archive.hex())
     }
 
     /// Finds an intact package that matches one of the hashes.
     pub fn find(&self, release: &Release<'_>, hashes: &Hashes) -> Option<Unpacked> {
-        let mut candidates = self.contents(hashes).into_iter().map(|hash| Unpacked { directory: self.place(release, hash), hash });
+        let mut candidates = self.contents(hashes).into_iter().map(|hash| Unpacked {
+            directory: self.place(release, hash),
+            hash,
+        });
         candidates.find(|candidate| self.is_intact(candidate))
     }
 
     pub fn is_intact(&self, package: &Unpacked) -> bool {
-        self.hash(&package.directory).is_ok_and(|found| found == package.hash)
+        self.hash(&package.directory)
+            .is_ok_and(|found| found == package.hash)
     }
 
-    /// Waits until no other run is installing this release, and creates an empty directory to unpack it in.
+    /// Waits until no other run is installing this release, and creates an empty directory to
+    /// unpack it in.
     pub fn stage(&self, release: &Release<'_>) -> Result<Staging> {
-        files::private_directory(&self.directory).map_err(BinaryError::system("create", &self.directory))?;
+        files::private_directory(&self.directory)
+            .map_err(BinaryError::system("create", &self.directory))?;
         let parent = self.version_directory(release);
-        let directory = parent.join(format!(".{}-{}.partial", release.platform.os, release.platform.arch));
+        let directory = parent.join(format!(
+            ".{}-{}.partial",
+            release.platform.os, release.platform.arch
+        ));
         let prepare = || {
             fs::create_dir_all(&parent)?;
-            let lock = File::options().create(true).append(true).open(parent.join(format!("{}.lock", release.platform)))?;
+            let lock = File::options()
+                .create(true)
+                .append(true)
+                .open(parent.join(format!("{}.lock", release.platform)))?;
             lock.lock()?;
             remove(&directory)?;
             fs::create_dir(&directory).map(|()| lock)
         };
         let lock = prepare().map_err(BinaryError::system("write to", &parent))?;
-        Ok(Staging { directory, _lock: lock })
+        Ok(Staging {
+            directory,
+            _lock: lock,
+        })
     }
 
-    /// Moves a verified package into its place. An existing intact copy is kept, because it may be running.
-    pub fn commit(&self, staging: &Staging, release: &Release<'_>, hash: PackageHash) -> Result<Unpacked> {
-        let package = Unpacked { directory: self.place(release, hash), hash };
+    /// Moves a verified package into its place. An existing intact copy is kept, because it may be
+    /// running.
+    pub fn commit(
+        &self,
+        staging: &Staging,
+        release: &Release<'_>,
+        hash: PackageHash,
+    ) -> Result<Unpacked> {
+        let package = Unpacked {
+            directory: self.place(release, hash),
+            hash,
+        };
         if !self.is_intact(&package) {
             let place = &package.directory;
-            remove(place).and_then(|()| fs::rename(&staging.directory, place)).map_err(BinaryError::system("write", place))?;
+            remove(place)
+                .and_then(|()| fs::rename(&staging.directory, place))
+                .map_err(BinaryError::system("write", place))?;
         }
         Ok(package)
     }
 
     fn version_directory(&self, release: &Release<'_>) -> PathBuf {
-        let base = self.plugin_cache.clone().unwrap_or_else(|| self.directory.join("packages"));
-        release.address.below(&base).join(release.version.to_string())
+        let base = self
+            .plugin_cache
+            .clone()
+            .unwrap_or_else(|| self.directory.join("packages"));
+        release
+            .address
+            .below(&base)
+            .join(release.version.to_string())
     }
 
     fn place(&self, release: &Release<'_>, hash: PackageHash) -> PathBuf {
-        self.version_directory(release).join(match self.plugin_cache {
-            Some(_) => release.platform.to_string(),
-            None => format!("{}-{:.16}", release.platform, hash.hex()),
-        })
+        self.version_directory(release)
+            .join(match self.plugin_cache {
+                Some(_) => release.platform.to_string(),
+                None => format!("{}-{:.16}", release.platform, hash.hex()),
+            })
     }
 }
 

@@ -22,29 +22,43 @@ pub struct Machine {
 impl Machine {
     /// The environment of this process.
     pub fn current() -> Self {
-        Self { environment: Environment::of_process() }
+        Self {
+            environment: Environment::of_process(),
+        }
     }
 
     /// Sets a variable.
     #[must_use]
     pub fn with(self, name: &str, value: impl Into<OsString>) -> Self {
-        Self { environment: self.environment.with_variable(name, value) }
+        Self {
+            environment: self.environment.with_variable(name, value),
+        }
     }
 }
 
-/// Splits requirements into those for components and those for binaries. Without `$source`, a package keeps the kind that it is locked as,
-/// and otherwise a component takes precedence.
+/// Splits requirements into those for components and those for binaries. Without `$source`, a
+/// package keeps the kind that it is locked as, and otherwise a component takes precedence.
 ///
 /// # Errors
 /// If a requirement is invalid or a provider directory cannot be read.
-pub fn partition(requirements: &[Requirement], lock: &Lock, options: &Options) -> Result<(Vec<Requirement>, Vec<Requirement>), Error> {
-    let (context, mut components) = (options.context(Some(lock), &Environment::default()), Vec::new());
+pub fn partition(
+    requirements: &[Requirement],
+    lock: &Lock,
+    options: &Options,
+) -> Result<(Vec<Requirement>, Vec<Requirement>), Error> {
+    let (context, mut components) = (
+        options.context(Some(lock), &Environment::default()),
+        Vec::new(),
+    );
     for wanted in wanted(requirements)? {
         if context.kind(&wanted)? == Kind::Component {
             components.push(wanted.package.to_string());
         }
     }
-    Ok(requirements.iter().cloned().partition(|requirement| components.contains(&requirement.package)))
+    Ok(requirements
+        .iter()
+        .cloned()
+        .partition(|requirement| components.contains(&requirement.package)))
 }
 
 /// How binaries are installed.
@@ -79,12 +93,16 @@ impl ResolvedBinary {
     pub fn approve(&mut self) {
         self.is_approved = true;
         self.binary.locked.approved = self.asked.clone();
-        self.binary.locked.gateway.iter_mut().for_each(|gateway| gateway.optional = true);
+        self.binary
+            .locked
+            .gateway
+            .iter_mut()
+            .for_each(|gateway| gateway.optional = true);
     }
 }
 
-/// Finds, downloads and verifies binaries. It writes only to the shared cache, and runs nothing. It blocks, so it must not be used on a
-/// thread of an async runtime.
+/// Finds, downloads and verifies binaries. It writes only to the shared cache, and runs nothing. It
+/// blocks, so it must not be used on a thread of an async runtime.
 pub struct Installer {
     options: InstallOptions,
     terraform: TerraformSetup,
@@ -99,29 +117,56 @@ impl Installer {
     pub fn new(options: InstallOptions, progress: impl Fn(&str) + 'static) -> Result<Self, Error> {
         let inventory = Inventory::new(&options.common.root, &options.machine.environment);
         let terraform = TerraformSetup::read(&inventory, options.default_registry.as_deref())?;
-        Ok(Self { options, terraform, progress: Box::new(progress) })
+        Ok(Self {
+            options,
+            terraform,
+            progress: Box::new(progress),
+        })
     }
 
     /// Installs a binary for every requirement.
     ///
     /// # Errors
     /// If one cannot be found or verified, or does not match the lock file.
-    pub fn resolve(&self, requirements: &[Requirement], lock: &Lock) -> Result<Vec<ResolvedBinary>, Error> {
-        let mut context = self.options.common.context(Some(lock), &self.options.machine.environment);
-        context.options.platforms.clone_from(&self.options.platforms);
+    pub fn resolve(
+        &self,
+        requirements: &[Requirement],
+        lock: &Lock,
+    ) -> Result<Vec<ResolvedBinary>, Error> {
+        let mut context = self
+            .options
+            .common
+            .context(Some(lock), &self.options.machine.environment);
+        context
+            .options
+            .platforms
+            .clone_from(&self.options.platforms);
         let mut binaries = Vec::new();
         for wanted in wanted(requirements)? {
-            let installer = BinaryInstaller::new(&context, &wanted, &self.terraform, &*self.progress)?;
-            let ResolvedProvider { artifact, asked, are_defaults_approved, notes, .. } = resolve_one(&context, &wanted, &installer)?;
+            let installer =
+                BinaryInstaller::new(&context, &wanted, &self.terraform, &*self.progress)?;
+            let ResolvedProvider {
+                artifact,
+                asked,
+                are_defaults_approved,
+                notes,
+                ..
+            } = resolve_one(&context, &wanted, &installer)?;
             if let Artifact::Binary(binary) = artifact {
-                binaries.push(ResolvedBinary { binary, notes, asked, is_approved: are_defaults_approved });
+                binaries.push(ResolvedBinary {
+                    binary,
+                    notes,
+                    asked,
+                    is_approved: are_defaults_approved,
+                });
             }
         }
         Ok(binaries)
     }
 }
 
-/// Binaries by package. Only one that is no longer required can be an error, which matters only if the state has records of it.
+/// Binaries by package. Only one that is no longer required can be an error, which matters only if
+/// the state has records of it.
 pub type Binaries = Vec<(Package, Result<Binary, Error>)>;
 
 /// Loads the required binaries, and the others in the lock file, without reading their packages.
@@ -136,8 +181,20 @@ pub fn load(requirements: &[Requirement], root: &Path) -> Result<Binaries, Error
 ///
 /// # Errors
 /// Those of [`load`].
-pub fn load_on(machine: &Machine, requirements: &[Requirement], root: &Path) -> Result<Binaries, Error> {
-    let providers = Inventory::new(root, &machine.environment).load_where(requirements, |kind| kind == Kind::Binary)?;
-    let binary = |artifact: Result<Artifact, Error>| artifact.map(|artifact| artifact.as_binary().cloned()).transpose();
-    Ok(providers.into_iter().filter_map(|provider| Some((provider.package, binary(provider.artifact)?))).collect())
+pub fn load_on(
+    machine: &Machine,
+    requirements: &[Requirement],
+    root: &Path,
+) -> Result<Binaries, Error> {
+    let providers = Inventory::new(root, &machine.environment)
+        .load_where(requirements, |kind| kind == Kind::Binary)?;
+    let binary = |artifact: Result<Artifact, Error>| {
+        artifact
+            .map(|artifact| artifact.as_binary().cloned())
+            .transpose()
+    };
+    Ok(providers
+        .into_iter()
+        .filter_map(|provider| Some((provider.package, binary(provider.artifact)?)))
+        .collect())
 }

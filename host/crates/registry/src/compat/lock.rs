@@ -37,9 +37,22 @@ impl Source {
 
     /// This enum cannot grow, so it fails for any source that is added later.
     pub(super) fn of(origin: &Origin) -> Result<Self, NameError> {
-        let file = if let Origin::File(path) = origin { Some(Self::File(path.clone())) } else { None };
-        let same = [Self::Bundled, Self::Directory].into_iter().chain(file).find(|source| source.origin() == *origin);
-        same.ok_or_else(|| NameError::new("source", &origin.to_string(), "pravo_registry::Source cannot represent it"))
+        let file = if let Origin::File(path) = origin {
+            Some(Self::File(path.clone()))
+        } else {
+            None
+        };
+        let same = [Self::Bundled, Self::Directory]
+            .into_iter()
+            .chain(file)
+            .find(|source| source.origin() == *origin);
+        same.ok_or_else(|| {
+            NameError::new(
+                "source",
+                &origin.to_string(),
+                "pravo_registry::Source cannot represent it",
+            )
+        })
     }
 }
 
@@ -79,14 +92,49 @@ pub struct Locked {
 
 impl Locked {
     pub(super) fn of(locked: &LockedComponent) -> Result<Self, Error> {
-        let LockedComponent { package, source, version, hash, needs, approved, .. } = locked.clone();
-        let source = Source::of(&source).map_err(|error| Error::Name { package: package.to_string(), about: crate::About::Source, error })?;
-        Ok(Self { package, source, version, hash, needs, approved })
+        let LockedComponent {
+            package,
+            source,
+            version,
+            hash,
+            needs,
+            approved,
+            ..
+        } = locked.clone();
+        let source = Source::of(&source).map_err(|error| Error::Name {
+            package: package.to_string(),
+            about: crate::About::Source,
+            error,
+        })?;
+        Ok(Self {
+            package,
+            source,
+            version,
+            hash,
+            needs,
+            approved,
+        })
     }
 
     fn entry(&self) -> Entry {
-        let Self { package, source, version, hash, needs, approved } = self.clone();
-        Entry::Component(LockedComponent { package, source: source.origin(), version, hash, manifest: None, signer: None, needs, approved })
+        let Self {
+            package,
+            source,
+            version,
+            hash,
+            needs,
+            approved,
+        } = self.clone();
+        Entry::Component(LockedComponent {
+            package,
+            source: source.origin(),
+            version,
+            hash,
+            manifest: None,
+            signer: None,
+            needs,
+            approved,
+        })
     }
 }
 
@@ -100,7 +148,13 @@ pub struct Lock {
 
 impl Lock {
     fn of(file: LockFile) -> Result<Self, Error> {
-        Ok(Self { providers: file.components().map(Locked::of).collect::<Result<_, _>>()?, file })
+        Ok(Self {
+            providers: file
+                .components()
+                .map(Locked::of)
+                .collect::<Result<_, _>>()?,
+            file,
+        })
     }
 
     /// The same contents in the form that the rest of pravo uses.
@@ -111,15 +165,22 @@ impl Lock {
 
     /// Creates a lock file from entries in any order. If a package has several, the last one wins.
     pub fn new(entries: impl IntoIterator<Item = Locked>) -> Self {
-        let by_package: std::collections::BTreeMap<_, _> = entries.into_iter().map(|entry| (entry.package.clone(), entry)).collect();
-        Self { file: LockFile::new(by_package.values().map(Locked::entry)), providers: by_package.into_values().collect() }
+        let by_package: std::collections::BTreeMap<_, _> = entries
+            .into_iter()
+            .map(|entry| (entry.package.clone(), entry))
+            .collect();
+        Self {
+            file: LockFile::new(by_package.values().map(Locked::entry)),
+            providers: by_package.into_values().collect(),
+        }
     }
 
     /// Adds binaries. If a package has several entries, the last one wins.
     #[must_use]
     pub fn with_binaries(mut self, entries: impl IntoIterator<Item = LockedBinary>) -> Self {
         self.file.extend(entries.into_iter().map(Entry::Binary));
-        self.providers.retain(|locked| self.file.component(&locked.package).is_some());
+        self.providers
+            .retain(|locked| self.file.component(&locked.package).is_some());
         self
     }
 
@@ -135,7 +196,10 @@ impl Lock {
 
     /// The packages of the components, followed by those of the binaries.
     pub fn packages(&self) -> impl Iterator<Item = &Package> {
-        self.providers.iter().map(|locked| &locked.package).chain(self.binaries().map(|locked| &locked.package))
+        self.providers
+            .iter()
+            .map(|locked| &locked.package)
+            .chain(self.binaries().map(|locked| &locked.package))
     }
 
     /// The components, sorted by package.
@@ -145,12 +209,21 @@ impl Lock {
 
     /// The entry of a package that is a component.
     pub fn get(&self, package: &Package) -> Option<&Locked> {
-        self.providers.iter().find(|locked| locked.package == *package)
+        self.providers
+            .iter()
+            .find(|locked| locked.package == *package)
     }
 
     /// The components that are not required.
-    pub fn unasked<'l>(&'l self, requirements: &'l [Requirement]) -> impl Iterator<Item = &'l Locked> {
-        self.providers.iter().filter(|locked| !requirements.iter().any(|requirement| requirement.package == locked.package.to_string()))
+    pub fn unasked<'l>(
+        &'l self,
+        requirements: &'l [Requirement],
+    ) -> impl Iterator<Item = &'l Locked> {
+        self.providers.iter().filter(|locked| {
+            !requirements
+                .iter()
+                .any(|requirement| requirement.package == locked.package.to_string())
+        })
     }
 
     /// Reads the lock file of a root, or returns `None` if there is none.

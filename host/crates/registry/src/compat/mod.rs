@@ -1,4 +1,5 @@
-//! The API of earlier releases, which had separate functions and types for components and for binaries. Nothing else in the crate uses it.
+//! The API of earlier releases, which had separate functions and types for components and for
+//! binaries. Nothing else in the crate uses it.
 
 pub(crate) mod binary;
 mod lock;
@@ -50,7 +51,8 @@ impl Manifest {
 }
 
 impl Cache {
-    /// Reads a component of at most [`MAX_COMPONENT`] bytes. Returns `None` if it is missing, and the actual hash if it was modified.
+    /// Reads a component of at most [`MAX_COMPONENT`] bytes. Returns `None` if it is missing, and
+    /// the actual hash if it was modified.
     pub fn component(&self, hash: ContentHash) -> Option<Result<Vec<u8>, ContentHash>> {
         self.component_within(hash, MAX_COMPONENT)
     }

@@ -1,4 +1,5 @@
-//! Resolving and loading components. [`binary`](crate::binary) has the corresponding functions for Terraform's providers.
+//! Resolving and loading components. [`binary`](crate::binary) has the corresponding functions for
+//! Terraform's providers.
 
 use std::path::{Path, PathBuf};
 
@@ -9,7 +10,9 @@ use super::{Lock, Locked, Pinned, Source};
 pub use crate::requirement::Requirement;
 use crate::requirement::{Wanted, wanted};
 use crate::resolver::{ComponentInstaller, Context, resolve_one};
-use crate::{About, Artifact, Cache, Component, Error, Inventory, Kind, LockFile, Package, ResolveOptions};
+use crate::{
+    About, Artifact, Cache, Component, Error, Inventory, Kind, LockFile, Package, ResolveOptions,
+};
 
 /// Where to look for components.
 #[derive(Clone, Debug, Default)]
@@ -24,8 +27,16 @@ pub struct Options {
 
 impl Options {
     pub(super) fn context(&self, lock: Option<&Lock>, environment: &Environment) -> Context {
-        let options = ResolveOptions { provider_dirs: self.provider_dirs.clone(), upgrade: self.upgrade, ..ResolveOptions::default() };
-        Context::new(Inventory::new(&self.root, environment), options, lock.map(|lock| lock.file.clone()).unwrap_or_default())
+        let options = ResolveOptions {
+            provider_dirs: self.provider_dirs.clone(),
+            upgrade: self.upgrade,
+            ..ResolveOptions::default()
+        };
+        Context::new(
+            Inventory::new(&self.root, environment),
+            options,
+            lock.map(|lock| lock.file.clone()).unwrap_or_default(),
+        )
     }
 }
 
@@ -61,11 +72,16 @@ impl Resolved {
     }
 }
 
-/// Finds a component for every requirement. Nothing is written: see [`Resolved::approve`] and [`store`].
+/// Finds a component for every requirement. Nothing is written: see [`Resolved::approve`] and
+/// [`store`].
 ///
 /// # Errors
 /// If a requirement is invalid or cannot be met, or a component does not match the lock file.
-pub fn resolve(requirements: &[Requirement], lock: Option<&Lock>, options: &Options) -> Result<Vec<Resolved>, Error> {
+pub fn resolve(
+    requirements: &[Requirement],
+    lock: Option<&Lock>,
+    options: &Options,
+) -> Result<Vec<Resolved>, Error> {
     let context = options.context(lock, &Environment::default());
     let resolve = |wanted: &Wanted| {
         let before = lock.and_then(|lock| lock.get(&wanted.package)).cloned();
@@ -73,17 +89,34 @@ pub fn resolve(requirements: &[Requirement], lock: Option<&Lock>, options: &Opti
         if wanted.address.is_some() && (before.is_none() || options.upgrade) {
             return Err(unknown());
         }
-        let unsupported = |error| Error::Name { package: wanted.package.to_string(), about: About::Source, error };
-        wanted.origin.as_ref().map(Source::of).transpose().map_err(unsupported)?;
+        let unsupported = |error| Error::Name {
+            package: wanted.package.to_string(),
+            about: About::Source,
+            error,
+        };
+        wanted
+            .origin
+            .as_ref()
+            .map(Source::of)
+            .transpose()
+            .map_err(unsupported)?;
         let provider = resolve_one(&context, wanted, &ComponentInstaller::new(&context, wanted))?;
-        let Artifact::Component(verified) = provider.artifact else { return Err(unknown()) };
-        Ok(Resolved { locked: Locked::of(&verified.locked)?, from: verified.from, component: verified.component, asked: provider.asked, before })
+        let Artifact::Component(verified) = provider.artifact else {
+            return Err(unknown());
+        };
+        Ok(Resolved {
+            locked: Locked::of(&verified.locked)?,
+            from: verified.from,
+            component: verified.component,
+            asked: provider.asked,
+            before,
+        })
     };
     wanted(requirements)?.iter().map(resolve).collect()
 }
 
-/// Writes the components to the cache, and then the lock file, without the packages that are no longer required. The caller stores their
-/// schemas with [`Cache::store_schema`].
+/// Writes the components to the cache, and then the lock file, without the packages that are no
+/// longer required. The caller stores their schemas with [`Cache::store_schema`].
 ///
 /// # Errors
 /// If something is not approved, or a file cannot be written.
@@ -98,11 +131,17 @@ pub fn store(resolved: &[Resolved], root: &Path) -> Result<Lock, Error> {
 /// # Errors
 /// Those of [`store`].
 pub fn store_components(resolved: &[Resolved], root: &Path) -> Result<Lock, Error> {
-    resolved.iter().try_for_each(|one| Error::require_approval(&one.locked.package, one.unapproved()))?;
-    resolved.iter().try_for_each(|one| Cache::new(root).store_component(one.locked.hash, one.component.bytes()))?;
+    resolved
+        .iter()
+        .try_for_each(|one| Error::require_approval(&one.locked.package, one.unapproved()))?;
+    resolved.iter().try_for_each(|one| {
+        Cache::new(root).store_component(one.locked.hash, one.component.bytes())
+    })?;
     let mut lock = Lock::new(resolved.iter().map(|one| one.locked.clone()));
     // A lock file that cannot be read has no pins to keep.
-    lock.file = lock.file.with_pins_of(&LockFile::read(root).ok().flatten().unwrap_or_default());
+    lock.file = lock
+        .file
+        .with_pins_of(&LockFile::read(root).ok().flatten().unwrap_or_default());
     Ok(lock)
 }
 
@@ -111,7 +150,8 @@ pub fn store_components(resolved: &[Resolved], root: &Path) -> Result<Lock, Erro
 pub struct Loaded {
     /// One for every requirement that is not a [binary](crate::binary::load).
     pub required: Vec<Pinned>,
-    /// Components that are locked but no longer required. An error matters only if the state has records of that provider.
+    /// Components that are locked but no longer required. An error matters only if the state has
+    /// records of that provider.
     pub left: Vec<(Package, Result<Pinned, Error>)>,
 }
 
@@ -120,14 +160,24 @@ pub struct Loaded {
 /// # Errors
 /// If `pravo init` has to run first, or the lock file is invalid.
 pub fn load(requirements: &[Requirement], options: &Options) -> Result<Loaded, Error> {
-    let mut loaded = Loaded { required: Vec::new(), left: Vec::new() };
-    for provider in Inventory::new(&options.root, &Environment::default()).load_where(requirements, |kind| kind == Kind::Component)? {
+    let mut loaded = Loaded {
+        required: Vec::new(),
+        left: Vec::new(),
+    };
+    for provider in Inventory::new(&options.root, &Environment::default())
+        .load_where(requirements, |kind| kind == Kind::Component)?
+    {
         let pinned = match provider.artifact {
-            Ok(Artifact::Component(inner)) => Locked::of(&inner.locked).map(|locked| Pinned { locked, inner }),
+            Ok(Artifact::Component(inner)) => {
+                Locked::of(&inner.locked).map(|locked| Pinned { locked, inner })
+            }
             Ok(Artifact::Binary(_)) => continue,
             Err(error) => Err(error),
         };
-        if requirements.iter().any(|requirement| requirement.package == provider.package.to_string()) {
+        if requirements
+            .iter()
+            .any(|requirement| requirement.package == provider.package.to_string())
+        {
             loaded.required.push(pinned?);
         } else {
             loaded.left.push((provider.package, pinned));

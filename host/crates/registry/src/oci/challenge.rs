@@ -18,17 +18,39 @@ impl Challenge {
         let mut challenges: Vec<(String, Vec<(String, String)>)> = Vec::new();
         for item in headers.flat_map(items) {
             // An item is `NAME=VALUE`, `SCHEME NAME=VALUE` or `SCHEME`.
-            let (names, value) = item.split_once('=').map_or((item.as_str(), None), |(names, value)| (names, Some(value.trim().to_owned())));
+            let (names, value) = item
+                .split_once('=')
+                .map_or((item.as_str(), None), |(names, value)| {
+                    (names, Some(value.trim().to_owned()))
+                });
             let mut names = names.split_whitespace().map(str::to_ascii_lowercase);
             let parameter = value.and_then(|value| Some((names.next_back()?, value)));
             challenges.extend(names.next().map(|scheme| (scheme, Vec::new())));
             challenges.last_mut()?.1.extend(parameter);
         }
-        let parameters = |wanted: &str| challenges.iter().find(|(scheme, _)| scheme == wanted).map(|(_, parameters)| parameters);
+        let parameters = |wanted: &str| {
+            challenges
+                .iter()
+                .find(|(scheme, _)| scheme == wanted)
+                .map(|(_, parameters)| parameters)
+        };
         let bearer = parameters("bearer").and_then(|parameters| {
-            let get = |wanted: &str| parameters.iter().find(|(name, _)| name == wanted).map(|(_, value)| value.clone());
-            let scopes = get("scope").unwrap_or_default().split_whitespace().map(str::to_owned).collect();
-            Some(Self::Bearer { realm: get("realm")?, service: get("service"), scopes })
+            let get = |wanted: &str| {
+                parameters
+                    .iter()
+                    .find(|(name, _)| name == wanted)
+                    .map(|(_, value)| value.clone())
+            };
+            let scopes = get("scope")
+                .unwrap_or_default()
+                .split_whitespace()
+                .map(str::to_owned)
+                .collect();
+            Some(Self::Bearer {
+                realm: get("realm")?,
+                service: get("service"),
+                scopes,
+            })
         });
         bearer.or_else(|| parameters("basic").map(|_| Self::Basic))
     }
@@ -57,12 +79,25 @@ mod tests {
     #[test]
     fn a_token_challenge_is_found_among_others() {
         let find = |headers: &[&str]| Challenge::find(headers.iter().copied());
-        let scopes = vec!["repository:a:pull,push".to_owned(), "repository:b:pull".to_owned()];
-        let expected = Some(Challenge::Bearer { realm: "https://t/?a=b".to_owned(), service: Some("s".to_owned()), scopes });
+        let scopes = vec![
+            "repository:a:pull,push".to_owned(),
+            "repository:b:pull".to_owned(),
+        ];
+        let expected = Some(Challenge::Bearer {
+            realm: "https://t/?a=b".to_owned(),
+            service: Some("s".to_owned()),
+            scopes,
+        });
         let bearer = r#"bearer Realm="https://t/?a=b", service = s,scope="repository:a:pull,push repository:b:pull""#;
         assert_eq!(find(&[bearer]), expected);
-        assert_eq!(find(&["Negotiate", &format!(r#"Basic realm="a \", b", {bearer}"#)]), expected);
+        assert_eq!(
+            find(&["Negotiate", &format!(r#"Basic realm="a \", b", {bearer}"#)]),
+            expected
+        );
         assert_eq!(find(&[r#"BASIC realm="r""#]), Some(Challenge::Basic));
-        assert_eq!([find(&[]), find(&[""]), find(&["Bearer"]), find(&["=,="])], [None, None, None, None]);
+        assert_eq!(
+            [find(&[]), find(&[""]), find(&["Bearer"]), find(&["=,="])],
+            [None, None, None, None]
+        );
     }
 }

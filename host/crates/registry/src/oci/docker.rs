@@ -63,11 +63,13 @@ struct HelperOutput {
     secret: String,
 }
 
-/// What the credential helpers have answered, by server. A helper is asked only once, because it may prompt the user.
+/// What the credential helpers have answered, by server. A helper is asked only once, because it
+/// may prompt the user.
 pub(super) type HelperLogins = HashMap<String, Option<Login>>;
 
-/// Finds the login for a repository. As in Docker, `DOCKER_AUTH_CONFIG` comes first, then the host's helper or the default one, and then the
-/// file's own entries. If a helper would have to run although there is a `helper_refusal`, that is the error.
+/// Finds the login for a repository. As in Docker, `DOCKER_AUTH_CONFIG` comes first, then the
+/// host's helper or the default one, and then the file's own entries. If a helper would have to run
+/// although there is a `helper_refusal`, that is the error.
 pub(super) fn find(
     name: &RepositoryName,
     environment: &Environment,
@@ -76,57 +78,102 @@ pub(super) fn find(
 ) -> Result<Option<Login>, String> {
     let server = server_of(name.host());
     if let Some(text) = environment.text("DOCKER_AUTH_CONFIG")
-        && let Some(login) = Config::parse(text, "DOCKER_AUTH_CONFIG")?.stored(server, name.path())?
+        && let Some(login) =
+            Config::parse(text, "DOCKER_AUTH_CONFIG")?.stored(server, name.path())?
     {
         return Ok(Some(login));
     }
     let config = Config::read(environment)?;
-    let helper = entry_for(&config.cred_helpers, server, "").or(config.creds_store.as_ref()).filter(|helper| !helper.is_empty());
+    let helper = entry_for(&config.cred_helpers, server, "")
+        .or(config.creds_store.as_ref())
+        .filter(|helper| !helper.is_empty());
     if let Some(helper) = helper.filter(|_| !known.contains_key(server)) {
-        let login = helper_refusal.map_or_else(|| ask_helper(helper, server, environment), |refusal| Err(refusal.to_owned()))?;
+        let login = helper_refusal.map_or_else(
+            || ask_helper(helper, server, environment),
+            |refusal| Err(refusal.to_owned()),
+        )?;
         known.insert(server.to_owned(), login);
     }
-    known.get(server).cloned().flatten().map_or_else(|| config.stored(server, name.path()), |login| Ok(Some(login)))
+    known.get(server).cloned().flatten().map_or_else(
+        || config.stored(server, name.path()),
+        |login| Ok(Some(login)),
+    )
 }
 
 /// The name under which Docker stores the login for a host.
 fn server_of(host: &str) -> &str {
-    if is_docker_hub(host) { DOCKER_HUB } else { host }
+    if is_docker_hub(host) {
+        DOCKER_HUB
+    } else {
+        host
+    }
 }
 
 pub(super) fn is_docker_hub(host: &str) -> bool {
-    matches!(host, "docker.io" | "index.docker.io" | "registry-1.docker.io")
+    matches!(
+        host,
+        "docker.io" | "index.docker.io" | "registry-1.docker.io"
+    )
 }
 
 impl Config {
     fn read(environment: &Environment) -> Result<Self, String> {
-        let directory = environment.path("DOCKER_CONFIG").map(PathBuf::from).or_else(|| Some(environment.home()?.join(".docker")));
-        let Some(path) = directory.map(|directory| environment.working_directory().join(directory).join("config.json")) else {
+        let directory = environment
+            .path("DOCKER_CONFIG")
+            .map(PathBuf::from)
+            .or_else(|| Some(environment.home()?.join(".docker")));
+        let Some(path) = directory.map(|directory| {
+            environment
+                .working_directory()
+                .join(directory)
+                .join("config.json")
+        }) else {
             return Ok(Self::default());
         };
         match pravo_files::read_text(&path, MAX_BYTES) {
             Ok(text) if text.trim().is_empty() => Ok(Self::default()),
             Ok(text) => Self::parse(&text, &path.display().to_string()),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Self::default()),
-            Err(error) => Err(format!("cannot read {}: {}", path.display(), pravo_diag::reason(&error))),
+            Err(error) => Err(format!(
+                "cannot read {}: {}",
+                path.display(),
+                pravo_diag::reason(&error)
+            )),
         }
     }
 
     /// The parser's message is left out, because it may quote a secret.
     fn parse(text: &str, name: &str) -> Result<Self, String> {
-        serde_json::from_str(text).map_err(|error| format!("{name} is invalid at line {}, column {}", error.line(), error.column()))
+        serde_json::from_str(text).map_err(|error| {
+            format!(
+                "{name} is invalid at line {}, column {}",
+                error.line(),
+                error.column()
+            )
+        })
     }
 
     fn stored(&self, server: &str, path: &str) -> Result<Option<Login>, String> {
-        let Some(entry) = entry_for(&self.auths, server, path) else { return Ok(None) };
-        let password = |user: &str, password: &str| Login::Password { user: user.to_owned(), password: password.to_owned() };
+        let Some(entry) = entry_for(&self.auths, server, path) else {
+            return Ok(None);
+        };
+        let password = |user: &str, password: &str| Login::Password {
+            user: user.to_owned(),
+            password: password.to_owned(),
+        };
         Ok(Some(if !entry.registrytoken.is_empty() {
             Login::AccessToken(entry.registrytoken.clone())
         } else if !entry.identitytoken.is_empty() {
             Login::RefreshToken(entry.identitytoken.clone())
         } else if !entry.auth.is_empty() {
-            let decoded = STANDARD.decode(entry.auth.trim()).ok().and_then(|bytes| String::from_utf8(bytes).ok()).unwrap_or_default();
-            let (user, secret) = decoded.split_once(':').ok_or("its auth is not USER:PASSWORD in base64")?;
+            let decoded = STANDARD
+                .decode(entry.auth.trim())
+                .ok()
+                .and_then(|bytes| String::from_utf8(bytes).ok())
+                .unwrap_or_default();
+            let (user, secret) = decoded
+                .split_once(':')
+                .ok_or("its auth is not USER:PASSWORD in base64")?;
             password(user, secret)
         } else if !entry.username.is_empty() {
             password(&entry.username, &entry.password)
@@ -136,42 +183,72 @@ impl Config {
     }
 }
 
-/// The most specific entry for a repository's path. As in Podman, a key such as `host/team` covers the repositories below it. Older versions
-/// of Docker wrote URLs as keys, whose paths mean nothing.
+/// The most specific entry for a repository's path. As in Podman, a key such as `host/team` covers
+/// the repositories below it. Older versions of Docker wrote URLs as keys, whose paths mean
+/// nothing.
 fn entry_for<'m, T>(entries: &'m BTreeMap<String, T>, server: &str, path: &str) -> Option<&'m T> {
     let specificity = |key: &str| {
         let after_scheme = key.split_once("://").map(|(_, rest)| rest);
         let address = after_scheme.unwrap_or(key);
         let (host, prefix) = address.split_once('/').unwrap_or((address, ""));
-        let prefix = if after_scheme.is_some() { "" } else { prefix.trim_end_matches('/') };
-        let covers = prefix.is_empty() || path.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
-        (covers && server_of(&host.to_ascii_lowercase()) == server).then_some((prefix.len(), key == server))
+        let prefix = if after_scheme.is_some() {
+            ""
+        } else {
+            prefix.trim_end_matches('/')
+        };
+        let covers = prefix.is_empty()
+            || path
+                .strip_prefix(prefix)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+        (covers && server_of(&host.to_ascii_lowercase()) == server)
+            .then_some((prefix.len(), key == server))
     };
-    let matching = entries.iter().filter_map(|(key, entry)| Some((specificity(key)?, entry)));
+    let matching = entries
+        .iter()
+        .filter_map(|(key, entry)| Some((specificity(key)?, entry)));
     // Of equally specific keys, the first one wins.
-    matching.rev().max_by_key(|(specificity, _)| *specificity).map(|(_, entry)| entry)
+    matching
+        .rev()
+        .max_by_key(|(specificity, _)| *specificity)
+        .map(|(_, entry)| entry)
 }
 
-fn ask_helper(helper: &str, server: &str, environment: &Environment) -> Result<Option<Login>, String> {
+fn ask_helper(
+    helper: &str,
+    server: &str,
+    environment: &Environment,
+) -> Result<Option<Login>, String> {
     let program = format!("docker-credential-{helper}");
     if helper.contains(['/', '\\']) {
         return Err(format!("{helper:?} is not the name of a credential helper"));
     }
     // It does not run in the root, from which an interpreter might load code.
-    let command = SecretCommand::new(&program, environment).args(["get"]).current_dir("/").time_limit(HELPER_TIME_LIMIT);
-    let (status, output) = command.blocking_answer(server.as_bytes(), MAX_BYTES).map_err(|error| match error.kind() {
-        ErrorKind::NotFound => format!("the credential helper {program} is not on the PATH"),
-        _ => format!("{program} failed: {error}"),
-    })?;
+    let command = SecretCommand::new(&program, environment)
+        .args(["get"])
+        .current_dir("/")
+        .time_limit(HELPER_TIME_LIMIT);
+    let (status, output) = command
+        .blocking_answer(server.as_bytes(), MAX_BYTES)
+        .map_err(|error| match error.kind() {
+            ErrorKind::NotFound => format!("the credential helper {program} is not on the PATH"),
+            _ => format!("{program} failed: {error}"),
+        })?;
     if !status.success() {
-        return if output.trim_ascii() == NOT_FOUND { Ok(None) } else { Err(format!("{program} ended with {status}")) };
+        return if output.trim_ascii() == NOT_FOUND {
+            Ok(None)
+        } else {
+            Err(format!("{program} ended with {status}"))
+        };
     }
-    let HelperOutput { username, secret } =
-        serde_json::from_slice(&output).map_err(|_| format!("{program} did not print JSON with Username and Secret"))?;
+    let HelperOutput { username, secret } = serde_json::from_slice(&output)
+        .map_err(|_| format!("{program} did not print JSON with Username and Secret"))?;
     Ok(match username.as_str() {
         _ if secret.is_empty() => None,
         "<token>" => Some(Login::RefreshToken(secret)),
-        _ => Some(Login::Password { user: username, password: secret }),
+        _ => Some(Login::Password {
+            user: username,
+            password: secret,
+        }),
     })
 }
 
@@ -181,7 +258,15 @@ mod tests {
 
     #[test]
     fn the_most_specific_entry_is_used() {
-        let keys = ["a.example", "https://a.example/v2/", "a.example/team", "a.example/team/app/", "B.example/team", "docker.io/team", DOCKER_HUB];
+        let keys = [
+            "a.example",
+            "https://a.example/v2/",
+            "a.example/team",
+            "a.example/team/app/",
+            "B.example/team",
+            "docker.io/team",
+            DOCKER_HUB,
+        ];
         let entries: BTreeMap<_, _> = keys.into_iter().map(|key| (key.to_owned(), key)).collect();
         for (repository, key) in [
             ("a.example/team/other", Some("a.example/team")),
@@ -193,7 +278,11 @@ mod tests {
             ("docker.io/other/app", Some(DOCKER_HUB)),
         ] {
             let name: RepositoryName = repository.parse().unwrap();
-            assert_eq!(entry_for(&entries, server_of(name.host()), name.path()).copied(), key, "{repository}");
+            assert_eq!(
+                entry_for(&entries, server_of(name.host()), name.path()).copied(),
+                key,
+                "{repository}"
+            );
         }
     }
 }

@@ -20,9 +20,19 @@ pub enum Error {
     #[error("{host} does not use TLS")]
     NotTls { host: String },
     #[error("{url} returned {status} to a request {} a login{detail}", if *has_login { "with" } else { "without" })]
-    Unauthorized { url: String, host: String, status: StatusCode, has_login: bool, detail: String },
+    Unauthorized {
+        url: String,
+        host: String,
+        status: StatusCode,
+        has_login: bool,
+        detail: String,
+    },
     #[error("{url} returned {status}{detail}")]
-    Status { url: String, status: StatusCode, detail: String },
+    Status {
+        url: String,
+        status: StatusCode,
+        detail: String,
+    },
     #[error("{url} does not follow the OCI distribution protocol: {reason}")]
     Protocol { url: String, reason: String },
     #[error("{what} is not what its digest promises: {reason}")]
@@ -40,37 +50,70 @@ impl Error {
     pub fn help(&self) -> String {
         match self {
             Self::Unreachable { .. } | Self::Network { .. } => {
-                "Check the connection, HTTPS_PROXY and SSL_CERT_FILE. PRAVO_REGISTRY_TIMEOUT sets the time limit.".to_owned()
+                "Check the connection, HTTPS_PROXY and SSL_CERT_FILE. PRAVO_REGISTRY_TIMEOUT sets \
+                 the time limit."
+                    .to_owned()
             }
-            Self::NotTls { host } => format!("If you trust the network, add {host:?} to oci.plain_http in pravo's config.toml."),
-            Self::Unauthorized { host, has_login: false, .. } => format!("Check the repository's name. If it is private, run docker login {host}."),
-            Self::Unauthorized { host, .. } => format!("Check the repository's name and your permissions, or run docker login {host} again."),
+            Self::NotTls { host } => format!(
+                "If you trust the network, add {host:?} to oci.plain_http in pravo's config.toml."
+            ),
+            Self::Unauthorized {
+                host,
+                has_login: false,
+                ..
+            } => format!("Check the repository's name. If it is private, run docker login {host}."),
+            Self::Unauthorized { host, .. } => format!(
+                "Check the repository's name and your permissions, or run docker login {host} \
+                 again."
+            ),
             Self::Protocol { .. } => "Check that the host is an OCI registry.".to_owned(),
-            Self::Corrupt { .. } => "It was damaged or tampered with, and was not used. Report this to the registry's operator.".to_owned(),
-            Self::Login { .. } => "Check Docker's config.json, which is in DOCKER_CONFIG or ~/.docker.".to_owned(),
+            Self::Corrupt { .. } => "It was damaged or tampered with, and was not used. Report \
+                                     this to the registry's operator."
+                .to_owned(),
+            Self::Login { .. } => {
+                "Check Docker's config.json, which is in DOCKER_CONFIG or ~/.docker.".to_owned()
+            }
             Self::Status { .. } | Self::TooLarge { .. } | Self::InvalidTimeout => String::new(),
         }
     }
 
     pub(super) fn of_transfer(url: &Url, error: download::Error) -> Self {
         match error {
-            download::Error::NotTls => Self::NotTls { host: url.authority().to_owned() },
-            download::Error::TooLarge(limit) => Self::TooLarge { what: format!("the answer of {}", redacted(url)), limit },
-            download::Error::Connection(_) | download::Error::TimedOut(_) | download::Error::Status(_) => {
-                Self::Unreachable { url: redacted(url), reason: printable(&error.to_string()) }
-            }
-            error => Self::Network { url: redacted(url), reason: printable(&error.to_string()) },
+            download::Error::NotTls => Self::NotTls {
+                host: url.authority().to_owned(),
+            },
+            download::Error::TooLarge(limit) => Self::TooLarge {
+                what: format!("the answer of {}", redacted(url)),
+                limit,
+            },
+            download::Error::Connection(_)
+            | download::Error::TimedOut(_)
+            | download::Error::Status(_) => Self::Unreachable {
+                url: redacted(url),
+                reason: printable(&error.to_string()),
+            },
+            error => Self::Network {
+                url: redacted(url),
+                reason: printable(&error.to_string()),
+            },
         }
     }
 
     pub(super) fn protocol(url: &Url, reason: impl ToString) -> Self {
-        Self::Protocol { url: redacted(url), reason: printable(&reason.to_string()) }
+        Self::Protocol {
+            url: redacted(url),
+            reason: printable(&reason.to_string()),
+        }
     }
 }
 
 /// The body of a successful response, or the error that any other stands for.
 pub(super) fn successful<Body>(reply: Reply<Body>) -> Result<Body, Error> {
-    reply.body.map_err(|body| Error::Status { url: redacted(&reply.url), status: reply.status, detail: explanation(&body) })
+    reply.body.map_err(|body| Error::Status {
+        url: redacted(&reply.url),
+        status: reply.status,
+        detail: explanation(&body),
+    })
 }
 
 /// The messages in the body of an unsuccessful response, as the end of a sentence.
@@ -83,6 +126,15 @@ pub(super) fn explanation(body: &[u8]) -> String {
     struct Complaint {
         message: String,
     }
-    let complaints = serde_json::from_slice::<Complaints>(body).ok().filter(|complaints| !complaints.errors.is_empty());
-    complaints.map(|Complaints { errors }| format!(": {}", printable(&listed(errors.iter().map(|error| &error.message))))).unwrap_or_default()
+    let complaints = serde_json::from_slice::<Complaints>(body)
+        .ok()
+        .filter(|complaints| !complaints.errors.is_empty());
+    complaints
+        .map(|Complaints { errors }| {
+            format!(
+                ": {}",
+                printable(&listed(errors.iter().map(|error| &error.message)))
+            )
+        })
+        .unwrap_or_default()
 }

@@ -29,7 +29,11 @@ pub struct Descriptor {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub platform: Option<Platform>,
     /// Arbitrary metadata.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(
+        default,
+        deserialize_with = "nullable",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
     pub annotations: BTreeMap<String, String>,
 }
 
@@ -37,7 +41,14 @@ impl Descriptor {
     /// Describes some bytes.
     pub fn of(media_type: &str, bytes: &[u8]) -> Self {
         let (digest, size) = (ContentHash::of(bytes), bytes.len() as u64);
-        Self { media_type: media_type.to_owned(), digest, size, artifact_type: None, platform: None, annotations: BTreeMap::new() }
+        Self {
+            media_type: media_type.to_owned(),
+            digest,
+            size,
+            artifact_type: None,
+            platform: None,
+            annotations: BTreeMap::new(),
+        }
     }
 }
 
@@ -67,20 +78,38 @@ pub struct Manifest {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub config: Option<Descriptor>,
     /// The contents.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Vec::is_empty")]
+    #[serde(
+        default,
+        deserialize_with = "nullable",
+        skip_serializing_if = "Vec::is_empty"
+    )]
     pub layers: Vec<Descriptor>,
     /// The entries of an index.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Vec::is_empty")]
+    #[serde(
+        default,
+        deserialize_with = "nullable",
+        skip_serializing_if = "Vec::is_empty"
+    )]
     pub manifests: Vec<Descriptor>,
     /// Arbitrary metadata.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(
+        default,
+        deserialize_with = "nullable",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
     pub annotations: BTreeMap<String, String>,
 }
 
 impl Manifest {
     /// An image manifest.
     pub fn image(config: Descriptor, layers: Vec<Descriptor>) -> Self {
-        Self { schema_version: 2, media_type: IMAGE_MANIFEST.to_owned(), config: Some(config), layers, ..Self::default() }
+        Self {
+            schema_version: 2,
+            media_type: IMAGE_MANIFEST.to_owned(),
+            config: Some(config),
+            layers,
+            ..Self::default()
+        }
     }
 
     /// The media type of the configuration, which is empty for an index.
@@ -101,6 +130,8 @@ pub struct FetchedManifest {
 }
 
 /// Go writes an empty list or map as `null`.
-pub(super) fn nullable<'d, D: Deserializer<'d>, T: Default + Deserialize<'d>>(deserializer: D) -> Result<T, D::Error> {
+pub(super) fn nullable<'d, D: Deserializer<'d>, T: Default + Deserialize<'d>>(
+    deserializer: D,
+) -> Result<T, D::Error> {
     Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }

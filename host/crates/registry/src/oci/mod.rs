@@ -1,11 +1,13 @@
-//! A blocking client for OCI registries. It knows the distribution protocol, but nothing about what is stored.
+//! A blocking client for OCI registries. It knows the distribution protocol, but nothing about what
+//! is stored.
 //!
 //! ```text
 //! Client::new(environment).repository(&"ghcr.io/acme/thing".parse()?) → tags, manifest, blob, referrers, push_blob, push_manifest
 //! ```
 //!
-//! Every answer is bounded in size and time, and whatever is named by a digest is checked against it. A login goes only to its registry
-//! and to the token service that this registry names, and never follows a redirect to another origin.
+//! Every answer is bounded in size and time, and whatever is named by a digest is checked against
+//! it. A login goes only to its registry and to the token service that this registry names, and
+//! never follows a redirect to another origin.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -25,7 +27,9 @@ mod push;
 mod transport;
 
 pub use self::error::Error;
-pub use self::manifest::{Descriptor, FetchedManifest, IMAGE_INDEX, IMAGE_MANIFEST, Manifest, Platform};
+pub use self::manifest::{
+    Descriptor, FetchedManifest, IMAGE_INDEX, IMAGE_MANIFEST, Manifest, Platform,
+};
 pub use self::name::{RepositoryName, is_registry_host, is_tag};
 pub(crate) use self::name::{tag_of, version_of};
 pub use self::transport::{Client, Repository, Scheme};

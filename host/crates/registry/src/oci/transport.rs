@@ -37,7 +37,8 @@ pub enum Scheme {
     Http,
 }
 
-/// Connections, logins and tokens for any number of registries. It must not be used on a thread of an async runtime.
+/// Connections, logins and tokens for any number of registries. It must not be used on a thread of
+/// an async runtime.
 pub struct Client {
     /// `None` if the timeout is invalid.
     http: Option<download::Client>,
@@ -54,10 +55,16 @@ pub struct Client {
 impl Client {
     /// Creates a client. Docker's configuration is not read until a registry asks for a login.
     pub fn new(environment: &Environment) -> Self {
-        let seconds = environment.text("PRAVO_REGISTRY_TIMEOUT").unwrap_or(DEFAULT_TIMEOUT_SECONDS).parse::<NonZeroU32>().ok();
+        let seconds = environment
+            .text("PRAVO_REGISTRY_TIMEOUT")
+            .unwrap_or(DEFAULT_TIMEOUT_SECONDS)
+            .parse::<NonZeroU32>()
+            .ok();
         let timeout = seconds.map(|seconds| Duration::from_secs(seconds.get().into()));
         Self {
-            http: timeout.map(|timeout| download::Client::new(timeout, RETRIES, &without_proxy_for_loopback(environment))),
+            http: timeout.map(|timeout| {
+                download::Client::new(timeout, RETRIES, &without_proxy_for_loopback(environment))
+            }),
             environment: environment.clone(),
             helper_refusal: None,
             plain_hosts: RefCell::default(),
@@ -70,33 +77,62 @@ impl Client {
     /// Makes [`Scheme::Automatic`] use plain HTTP for these hosts.
     #[must_use]
     pub fn with_plain_http(mut self, hosts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        self.plain_hosts.get_mut().extend(hosts.into_iter().map(|host| host.as_ref().to_ascii_lowercase()));
+        self.plain_hosts.get_mut().extend(
+            hosts
+                .into_iter()
+                .map(|host| host.as_ref().to_ascii_lowercase()),
+        );
         self
     }
 
     /// If there is a reason, fails with it instead of running a credential helper.
     #[must_use]
     pub fn refusing_helpers(self, reason: Option<String>) -> Self {
-        Self { helper_refusal: reason, ..self }
+        Self {
+            helper_refusal: reason,
+            ..self
+        }
     }
 
     /// Opens a repository. Nothing is sent yet.
     pub fn repository(&self, name: &RepositoryName) -> Repository<'_> {
-        Repository { client: self, name: name.clone(), scheme: Scheme::default(), token: None, will_push: false }
+        Repository {
+            client: self,
+            name: name.clone(),
+            scheme: Scheme::default(),
+            token: None,
+            will_push: false,
+        }
     }
 
     fn login(&self, name: &RepositoryName) -> Result<Option<Login>> {
         if let Some(login) = self.logins.borrow().get(name) {
             return Ok(login.clone());
         }
-        let login = docker::find(name, &self.environment, self.helper_refusal.as_deref(), &mut self.helper_logins.borrow_mut());
-        let login = login.map_err(|reason| Error::Login { host: name.host().to_owned(), reason })?;
+        let login = docker::find(
+            name,
+            &self.environment,
+            self.helper_refusal.as_deref(),
+            &mut self.helper_logins.borrow_mut(),
+        );
+        let login = login.map_err(|reason| Error::Login {
+            host: name.host().to_owned(),
+            reason,
+        })?;
         self.logins.borrow_mut().insert(name.clone(), login.clone());
         Ok(login)
     }
 
-    fn exchange<Body: Write>(&self, request: &Request, new_body: &impl Fn() -> io::Result<Body>) -> Result<Reply<Body>> {
-        self.http.as_ref().ok_or(Error::InvalidTimeout)?.exchange(request, new_body).map_err(|error| Error::of_transfer(&request.url, error))
+    fn exchange<Body: Write>(
+        &self,
+        request: &Request,
+        new_body: &impl Fn() -> io::Result<Body>,
+    ) -> Result<Reply<Body>> {
+        self.http
+            .as_ref()
+            .ok_or(Error::InvalidTimeout)?
+            .exchange(request, new_body)
+            .map_err(|error| Error::of_transfer(&request.url, error))
     }
 }
 
@@ -122,16 +158,24 @@ impl Repository<'_> {
         Self { scheme, ..self }
     }
 
-    /// Sends this bearer token with every request to the registry, instead of using Docker's logins.
+    /// Sends this bearer token with every request to the registry, instead of using Docker's
+    /// logins.
     #[must_use]
     pub fn with_token(self, token: String) -> Self {
-        Self { token: Some(token), ..self }
+        Self {
+            token: Some(token),
+            ..self
+        }
     }
 
-    /// Asks for permission to push from the first request on. Without it, some registries refuse to say that a repository does not exist yet.
+    /// Asks for permission to push from the first request on. Without it, some registries refuse to
+    /// say that a repository does not exist yet.
     #[must_use]
     pub fn for_push(self) -> Self {
-        Self { will_push: true, ..self }
+        Self {
+            will_push: true,
+            ..self
+        }
     }
 
     /// Its name.
@@ -142,10 +186,23 @@ impl Repository<'_> {
     /// A request for a path below `/v2/NAME/`.
     pub(super) fn request(&self, method: Method, path: &str) -> Result<Request> {
         let host = self.name.host();
-        let is_plain = self.scheme == Scheme::Http || (self.scheme == Scheme::Automatic && self.client.plain_hosts.borrow().contains(host));
-        let server = if docker::is_docker_hub(host) { "registry-1.docker.io" } else { host };
-        let text = format!("{}://{server}/v2/{}/{path}", if is_plain { "http" } else { "https" }, self.name.path());
-        let url = Url::parse(&text).map_err(|error| Error::Network { url: text, reason: error.to_string() })?;
+        let is_plain = self.scheme == Scheme::Http
+            || (self.scheme == Scheme::Automatic
+                && self.client.plain_hosts.borrow().contains(host));
+        let server = if docker::is_docker_hub(host) {
+            "registry-1.docker.io"
+        } else {
+            host
+        };
+        let text = format!(
+            "{}://{server}/v2/{}/{path}",
+            if is_plain { "http" } else { "https" },
+            self.name.path()
+        );
+        let url = Url::parse(&text).map_err(|error| Error::Network {
+            url: text,
+            reason: error.to_string(),
+        })?;
         Ok(Request::new(method, url, MAX_DOCUMENT))
     }
 
@@ -155,15 +212,28 @@ impl Repository<'_> {
     }
 
     /// Sends a request. If it goes to the registry, it is authenticated, and a refusal is an error.
-    pub(super) fn send_into<Body: Write>(&self, mut request: Request, new_body: &impl Fn() -> io::Result<Body>) -> Result<Reply<Body>> {
+    pub(super) fn send_into<Body: Write>(
+        &self,
+        mut request: Request,
+        new_body: &impl Fn() -> io::Result<Body>,
+    ) -> Result<Reply<Body>> {
         let client = self.client;
         if request.url.origin() != self.request(Method::GET, "")?.url.origin() {
             return client.exchange(&request, new_body);
         }
-        request.authorization = self.token.as_deref().map(bearer).or_else(|| client.authorizations.borrow().get(&self.name).cloned());
+        request.authorization = self
+            .token
+            .as_deref()
+            .map(bearer)
+            .or_else(|| client.authorizations.borrow().get(&self.name).cloned());
         let mut reply = match client.exchange(&request, new_body) {
-            Err(Error::NotTls { .. }) if self.scheme == Scheme::Automatic && self.name.is_loopback() => {
-                client.plain_hosts.borrow_mut().insert(self.name.host().to_owned());
+            Err(Error::NotTls { .. })
+                if self.scheme == Scheme::Automatic && self.name.is_loopback() =>
+            {
+                client
+                    .plain_hosts
+                    .borrow_mut()
+                    .insert(self.name.host().to_owned());
                 // Changing between these two schemes cannot fail.
                 let _ = request.url.set_scheme("http");
                 client.exchange(&request, new_body)?
@@ -177,7 +247,10 @@ impl Repository<'_> {
             && let Some(challenge) = Challenge::find(reply.header("www-authenticate"))
             && let Some(authorization) = self.answer(challenge, &request)?
         {
-            client.authorizations.borrow_mut().insert(self.name.clone(), authorization.clone());
+            client
+                .authorizations
+                .borrow_mut()
+                .insert(self.name.clone(), authorization.clone());
             request.authorization = Some(authorization);
             reply = client.exchange(&request, new_body)?;
         }
@@ -188,10 +261,24 @@ impl Repository<'_> {
     fn answer(&self, challenge: Challenge, refused: &Request) -> Result<Option<String>> {
         Ok(match (challenge, self.client.login(&self.name)?) {
             (_, Some(Login::AccessToken(token))) => Some(bearer(&token)),
-            (Challenge::Basic, Some(Login::Password { user, password })) => Some(basic(&user, &password)),
+            (Challenge::Basic, Some(Login::Password { user, password })) => {
+                Some(basic(&user, &password))
+            }
             (Challenge::Basic, _) => None,
-            (Challenge::Bearer { realm, service, scopes }, login) => {
-                let request = token_request(token_service(&refused.url, &realm)?, service, self.scopes(scopes, refused), login);
+            (
+                Challenge::Bearer {
+                    realm,
+                    service,
+                    scopes,
+                },
+                login,
+            ) => {
+                let request = token_request(
+                    token_service(&refused.url, &realm)?,
+                    service,
+                    self.scopes(scopes, refused),
+                    login,
+                );
                 Some(bearer(&self.fetch_token(&request)?))
             }
         })
@@ -200,24 +287,55 @@ impl Repository<'_> {
     /// What this client needs of the repository, and whatever else the registry asks for.
     fn scopes(&self, asked: Vec<String>, refused: &Request) -> Vec<String> {
         let resource = format!("repository:{}:", self.name.path());
-        let own = format!("{resource}{}", if self.will_push || !refused.is_read() { "pull,push" } else { "pull" });
-        [own].into_iter().chain(asked.into_iter().filter(|scope| !scope.starts_with(&resource))).collect()
+        let own = format!(
+            "{resource}{}",
+            if self.will_push || !refused.is_read() {
+                "pull,push"
+            } else {
+                "pull"
+            }
+        );
+        [own]
+            .into_iter()
+            .chain(
+                asked
+                    .into_iter()
+                    .filter(|scope| !scope.starts_with(&resource)),
+            )
+            .collect()
     }
 
     fn fetch_token(&self, request: &Request) -> Result<String> {
         let body = successful(self.unless_refused(self.client.exchange(request, &in_memory)?)?)?;
-        let token =
-            serde_json::from_slice(&body).ok().and_then(|Token { token, access_token }| token.filter(|token| !token.is_empty()).or(access_token));
+        let token = serde_json::from_slice(&body).ok().and_then(
+            |Token {
+                 token,
+                 access_token,
+             }| token.filter(|token| !token.is_empty()).or(access_token),
+        );
         token.ok_or_else(|| Error::protocol(&request.url, "its answer has no token"))
     }
 
     fn unless_refused<Body>(&self, reply: Reply<Body>) -> Result<Reply<Body>> {
         let host = self.name.host();
         match &reply.body {
-            Err(body) if reply.is_from_origin && matches!(reply.status, StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => {
-                let has_login = self.token.is_some() || matches!(self.client.logins.borrow().get(&self.name), Some(Some(_)));
+            Err(body)
+                if reply.is_from_origin
+                    && matches!(
+                        reply.status,
+                        StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN
+                    ) =>
+            {
+                let has_login = self.token.is_some()
+                    || matches!(self.client.logins.borrow().get(&self.name), Some(Some(_)));
                 let (url, detail) = (redacted(&reply.url), explanation(body));
-                Err(Error::Unauthorized { url, host: host.to_owned(), status: reply.status, has_login, detail })
+                Err(Error::Unauthorized {
+                    url,
+                    host: host.to_owned(),
+                    status: reply.status,
+                    has_login,
+                    detail,
+                })
             }
             _ => Ok(reply),
         }
@@ -226,27 +344,63 @@ impl Repository<'_> {
 
 /// A registry on this machine may use plain HTTP, so a proxy would see its logins.
 fn without_proxy_for_loopback(environment: &Environment) -> Environment {
-    let own = environment.text("NO_PROXY").or_else(|| environment.text("no_proxy"));
-    environment.clone().with_variable("NO_PROXY", own.into_iter().chain(["localhost,127.0.0.0/8,::1"]).collect::<Vec<_>>().join(","))
+    let own = environment
+        .text("NO_PROXY")
+        .or_else(|| environment.text("no_proxy"));
+    environment.clone().with_variable(
+        "NO_PROXY",
+        own.into_iter()
+            .chain(["localhost,127.0.0.0/8,::1"])
+            .collect::<Vec<_>>()
+            .join(","),
+    )
 }
 
-/// The URL of a token service. Plain HTTP is accepted only within this machine, or on the host of a registry that uses it too.
+/// The URL of a token service. Plain HTTP is accepted only within this machine, or on the host of a
+/// registry that uses it too.
 fn token_service(registry: &Url, realm: &str) -> Result<Url> {
-    let url = Url::parse(realm).map_err(|error| Error::protocol(registry, format!("the URL of its token service is invalid: {error}")))?;
-    if is_https(&url) || (is_loopback(&url) && is_loopback(registry)) || (url.scheme(), url.host()) == (registry.scheme(), registry.host()) {
+    let url = Url::parse(realm).map_err(|error| {
+        Error::protocol(
+            registry,
+            format!("the URL of its token service is invalid: {error}"),
+        )
+    })?;
+    if is_https(&url)
+        || (is_loopback(&url) && is_loopback(registry))
+        || (url.scheme(), url.host()) == (registry.scheme(), registry.host())
+    {
         return Ok(url);
     }
-    Err(Error::protocol(registry, format!("its token service {} does not use HTTPS", redacted(&url))))
+    Err(Error::protocol(
+        registry,
+        format!("its token service {} does not use HTTPS", redacted(&url)),
+    ))
 }
 
-fn token_request(mut url: Url, service: Option<String>, scopes: Vec<String>, login: Option<Login>) -> Request {
+fn token_request(
+    mut url: Url,
+    service: Option<String>,
+    scopes: Vec<String>,
+    login: Option<Login>,
+) -> Request {
     let service = service.map(|service| ("service", service));
     if let Some(Login::RefreshToken(token)) = &login {
-        let fields = [("grant_type", "refresh_token"), ("refresh_token", token), ("client_id", "pravo"), ("scope", &scopes.join(" "))];
-        let form = form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).extend_pairs(service).finish();
-        return Request::new(Method::POST, url, MAX_DOCUMENT).with_body("application/x-www-form-urlencoded", form.into_bytes());
+        let fields = [
+            ("grant_type", "refresh_token"),
+            ("refresh_token", token),
+            ("client_id", "pravo"),
+            ("scope", &scopes.join(" ")),
+        ];
+        let form = form_urlencoded::Serializer::new(String::new())
+            .extend_pairs(fields)
+            .extend_pairs(service)
+            .finish();
+        return Request::new(Method::POST, url, MAX_DOCUMENT)
+            .with_body("application/x-www-form-urlencoded", form.into_bytes());
     }
-    url.query_pairs_mut().extend_pairs(service).extend_pairs(scopes.iter().map(|scope| ("scope", scope)));
+    url.query_pairs_mut()
+        .extend_pairs(service)
+        .extend_pairs(scopes.iter().map(|scope| ("scope", scope)));
     let mut request = Request::new(Method::GET, url, MAX_DOCUMENT);
     if let Some(Login::Password { user, password }) = &login {
         request.authorization = Some(basic(user, password));
@@ -258,8 +412,14 @@ fn token_request(mut url: Url, service: Option<String>, scopes: Vec<String>, log
 pub(super) fn resolve(base: &Url, reference: &str) -> Result<Url> {
     match base.join(reference) {
         Ok(url) if is_https(&url) || url.scheme() == base.scheme() => Ok(url),
-        Ok(url) => Err(Error::protocol(base, format!("it refers to {}, which is not an https URL", redacted(&url)))),
-        Err(error) => Err(Error::protocol(base, format!("it refers to an invalid URL: {error}"))),
+        Ok(url) => Err(Error::protocol(
+            base,
+            format!("it refers to {}, which is not an https URL", redacted(&url)),
+        )),
+        Err(error) => Err(Error::protocol(
+            base,
+            format!("it refers to an invalid URL: {error}"),
+        )),
     }
 }
 
@@ -290,7 +450,11 @@ mod tests {
             ("https://127.0.0.1", "http://localhost", true),
             ("http://localhost", "http://a.example", false),
         ] {
-            assert_eq!(token_service(&registry.parse().unwrap(), realm).is_ok(), is_accepted, "{registry} {realm}");
+            assert_eq!(
+                token_service(&registry.parse().unwrap(), realm).is_ok(),
+                is_accepted,
+                "{registry} {realm}"
+            );
         }
     }
 }

@@ -10,7 +10,10 @@ use crate::error::listed;
 use crate::requirement::Wanted;
 use crate::signature::{Policy, Verdict};
 use crate::source::{ComponentOffer, Search};
-use crate::{Artifact, Component, ContentHash, Entry, Error, LockedComponent, Manifest, OciError, Origin, oci};
+use crate::{
+    Artifact, Component, ContentHash, Entry, Error, LockedComponent, Manifest, OciError, Origin,
+    oci,
+};
 
 pub(crate) struct ComponentInstaller<'i> {
     context: &'i Context,
@@ -21,11 +24,21 @@ pub(crate) struct ComponentInstaller<'i> {
 
 impl<'i> ComponentInstaller<'i> {
     pub fn new(context: &'i Context, wanted: &'i Wanted) -> Self {
-        let locked = context.lock.component(&wanted.package).filter(|locked| wanted.origin.as_ref().is_none_or(|origin| *origin == locked.source));
-        Self { context, wanted, locked }
+        let locked = context.lock.component(&wanted.package).filter(|locked| {
+            wanted
+                .origin
+                .as_ref()
+                .is_none_or(|origin| *origin == locked.source)
+        });
+        Self {
+            context,
+            wanted,
+            locked,
+        }
     }
 
-    /// Fetches a version. If the source no longer has the pinned one or cannot be reached, the copy in the root's cache is used.
+    /// Fetches a version. If the source no longer has the pinned one or cannot be reached, the copy
+    /// in the root's cache is used.
     fn fetch(
         &self,
         search: &Search<'_, ComponentOffer>,
@@ -38,67 +51,137 @@ impl<'i> ComponentInstaller<'i> {
         match search.offers(version, &Platform::current()).next() {
             Some(Ok(offer)) => Ok(offer),
             Some(Err(error)) => {
-                let Some((cause, offer)) = unreachable_registry(&error).and_then(|cause| Some((cause, cached()?))) else { return Err(error) };
+                let Some((cause, offer)) =
+                    unreachable_registry(&error).and_then(|cause| Some((cause, cached()?)))
+                else {
+                    return Err(error);
+                };
                 notes.push(format!("from the cache, because {cause}"));
                 Ok(offer)
             }
             None => {
-                let offer = cached().ok_or_else(|| pinned.map_or_else(|| self.not_found(search), |locked| self.vanished(search, locked)))?;
-                notes.extend(search.is_oci().then(|| format!("from the cache, because {search} no longer has this version")));
+                let offer = cached().ok_or_else(|| {
+                    pinned.map_or_else(
+                        || self.not_found(search),
+                        |locked| self.vanished(search, locked),
+                    )
+                })?;
+                notes.extend(search.is_oci().then(|| {
+                    format!("from the cache, because {search} no longer has this version")
+                }));
                 Ok(offer)
             }
         }
     }
 
-    /// The intact copy in the root's cache, if it may stand in for the source. It does not for a registry if the user's configuration demands a
-    /// signature, which may have been withdrawn, or if a pull request has chosen the component, and so may have written the copy.
-    fn cached(&self, search: &Search<'_, ComponentOffer>, locked: &LockedComponent, policy: &Policy<'_>) -> Option<ComponentOffer> {
+    /// The intact copy in the root's cache, if it may stand in for the source. It does not for a
+    /// registry if the user's configuration demands a signature, which may have been withdrawn, or
+    /// if a pull request has chosen the component, and so may have written the copy.
+    fn cached(
+        &self,
+        search: &Search<'_, ComponentOffer>,
+        locked: &LockedComponent,
+        policy: &Policy<'_>,
+    ) -> Option<ComponentOffer> {
         let (inventory, cache) = (&self.context.inventory, self.context.inventory.cache());
-        if search.is_single() || (search.is_oci() && (policy.is_enforced() || inventory.is_unreviewed(locked))) {
+        if search.is_single()
+            || (search.is_oci() && (policy.is_enforced() || inventory.is_unreviewed(locked)))
+        {
             return None;
         }
-        let component = Component::Read(cache.component_within(locked.hash, inventory.component_limit)?.ok()?.into());
+        let component = Component::Read(
+            cache
+                .component_within(locked.hash, inventory.component_limit)?
+                .ok()?
+                .into(),
+        );
         let from = cache.component_path(locked.hash).display().to_string();
-        Some(ComponentOffer { component, origin: locked.source.clone(), from, manifest: None })
+        Some(ComponentOffer {
+            component,
+            origin: locked.source.clone(),
+            from,
+            manifest: None,
+        })
     }
 
     /// The error for a pinned version that its source does not have.
     fn vanished(&self, search: &Search<'_, ComponentOffer>, locked: &LockedComponent) -> Error {
-        let LockedComponent { package, version, source, .. } = locked;
+        let LockedComponent {
+            package,
+            version,
+            source,
+            ..
+        } = locked;
         if search.is_single() {
             return self.not_found(search);
         }
         if *source == Origin::Directory && self.context.options.provider_dirs.is_empty() {
-            return Error::NoDirectory { package: package.clone(), version: version.clone() };
+            return Error::NoDirectory {
+                package: package.clone(),
+                version: version.clone(),
+            };
         }
         let found = match search.versions(|_| false) {
             Err(error) => return error,
-            Ok(versions) if versions.available.is_empty() => format!("no version of it, and pravo.lock pins {version}"),
-            Ok(versions) => format!("{} but no longer {version}, which pravo.lock pins", version::newest(&versions.available)),
+            Ok(versions) if versions.available.is_empty() => {
+                format!("no version of it, and pravo.lock pins {version}")
+            }
+            Ok(versions) => format!(
+                "{} but no longer {version}, which pravo.lock pins",
+                version::newest(&versions.available)
+            ),
         };
         self.wanted.no_version(&listed(&search.places), &found)
     }
 
-    fn check_signatures(&self, offer: &ComponentOffer, policy: &Policy<'_>, pinned: Option<&LockedComponent>) -> Result<Verdict, Error> {
+    fn check_signatures(
+        &self,
+        offer: &ComponentOffer,
+        policy: &Policy<'_>,
+        pinned: Option<&LockedComponent>,
+    ) -> Result<Verdict, Error> {
         match (offer.origin.repository(), &offer.manifest, pinned) {
-            (Some(name), Some(manifest), _) => policy.judge(&self.context.oci.repository(name), manifest, &offer.from, pinned.is_some()),
-            (Some(_), None, Some(locked)) => policy.judge_cached(locked, &self.context.inventory.cache()),
+            (Some(name), Some(manifest), _) => policy.judge(
+                &self.context.oci.repository(name),
+                manifest,
+                &offer.from,
+                pinned.is_some(),
+            ),
+            (Some(_), None, Some(locked)) => {
+                policy.judge_cached(locked, &self.context.inventory.cache())
+            }
             _ => policy.judge_local(&offer.from, offer.origin == Origin::Bundled),
         }
     }
 
-    /// Reads the component's own manifest, which must name the package and the version that were asked for. A signature names neither.
-    fn check_identity(&self, offer: &ComponentOffer, expected: Option<&Version>) -> Result<Manifest, Error> {
+    /// Reads the component's own manifest, which must name the package and the version that were
+    /// asked for. A signature names neither.
+    fn check_identity(
+        &self,
+        offer: &ComponentOffer,
+        expected: Option<&Version>,
+    ) -> Result<Manifest, Error> {
         let (package, from) = (self.wanted.package.clone(), offer.from.clone());
         let manifest = offer.component.manifest(&package, &from)?;
         // Only a directory's name may differ from the version in its build metadata.
         let is_same = |expected: &Version| {
-            manifest.version == *expected || (offer.origin == Origin::Directory && manifest.version.cmp_precedence(expected).is_eq())
+            manifest.version == *expected
+                || (offer.origin == Origin::Directory
+                    && manifest.version.cmp_precedence(expected).is_eq())
         };
         if let Some(expected) = expected.filter(|expected| !is_same(expected)) {
-            return Err(Error::Mismatch { package, from, found: format!("version {}", manifest.version), expected: expected.to_string() });
+            return Err(Error::Mismatch {
+                package,
+                from,
+                found: format!("version {}", manifest.version),
+                expected: expected.to_string(),
+            });
         }
-        if self.wanted.fits(&manifest.version) { Ok(manifest) } else { Err(self.wanted.no_version(&from, &manifest.version.to_string())) }
+        if self.wanted.fits(&manifest.version) {
+            Ok(manifest)
+        } else {
+            Err(self.wanted.no_version(&from, &manifest.version.to_string()))
+        }
     }
 }
 
@@ -106,11 +189,19 @@ impl Installer for ComponentInstaller<'_> {
     type Offer = ComponentOffer;
 
     fn preference(search: &Search<'_, ComponentOffer>) -> Preference {
-        if search.is_oci() { Preference::Release } else { Preference::Highest }
+        if search.is_oci() {
+            Preference::Release
+        } else {
+            Preference::Highest
+        }
     }
 
     fn previous(&self) -> Option<Entry> {
-        self.context.lock.component(&self.wanted.package).cloned().map(Entry::Component)
+        self.context
+            .lock
+            .component(&self.wanted.package)
+            .cloned()
+            .map(Entry::Component)
     }
 
     fn locked_version(&self) -> Option<&Version> {
@@ -118,13 +209,23 @@ impl Installer for ComponentInstaller<'_> {
     }
 
     fn search(&self, is_pinned: bool) -> Result<Search<'_, ComponentOffer>, Error> {
-        let pinned = self.locked.filter(|_| is_pinned).map(|locked| &locked.source);
-        self.context.catalog.components(&self.wanted.package, self.wanted.origin.as_ref().or(pinned), &self.context.oci)
+        let pinned = self
+            .locked
+            .filter(|_| is_pinned)
+            .map(|locked| &locked.source);
+        self.context.catalog.components(
+            &self.wanted.package,
+            self.wanted.origin.as_ref().or(pinned),
+            &self.context.oci,
+        )
     }
 
     fn not_found(&self, search: &Search<'_, ComponentOffer>) -> Error {
         if search.is_oci() {
-            return OciError::NoVersions { repository: search.to_string() }.of(&self.wanted.package);
+            return OciError::NoVersions {
+                repository: search.to_string(),
+            }
+            .of(&self.wanted.package);
         }
         Error::unknown(&self.wanted.package, &self.context.options.provider_dirs)
     }
@@ -137,35 +238,80 @@ impl Installer for ComponentInstaller<'_> {
         notes: &mut Vec<String>,
     ) -> Result<Artifact<VerifiedComponent>, Error> {
         let (package, pinned) = (&self.wanted.package, self.locked.filter(|_| is_pinned));
-        let previous_signer = self.context.lock.component(package).and_then(|previous| previous.signer.as_ref());
+        let previous_signer = self
+            .context
+            .lock
+            .component(package)
+            .and_then(|previous| previous.signer.as_ref());
         let policy = Policy::new(package, &self.context.options.signatures, previous_signer)?;
         let offer = self.fetch(search, version, pinned, &policy, notes)?;
         let hash = offer.component.hash();
         // Nothing in the component is trusted before these two checks.
         pinned.map_or(Ok(()), |locked| check_pins(&offer, hash, locked))?;
-        let Verdict { signer, is_approved, note, proof } = self.check_signatures(&offer, &policy, pinned)?;
+        let Verdict {
+            signer,
+            is_approved,
+            note,
+            proof,
+        } = self.check_signatures(&offer, &policy, pinned)?;
         notes.extend(note);
-        let Manifest { version, needs, .. } = self.check_identity(&offer, Some(version).filter(|_| !search.is_single()))?;
-        if let Some(moved) = self.locked.filter(|locked| locked.version == version).and_then(|locked| moved_tag(&offer, locked)) {
-            // An upgrade of everything is routine, so it is no sign that the user knows about the move.
+        let Manifest { version, needs, .. } =
+            self.check_identity(&offer, Some(version).filter(|_| !search.is_single()))?;
+        if let Some(moved) = self
+            .locked
+            .filter(|locked| locked.version == version)
+            .and_then(|locked| moved_tag(&offer, locked))
+        {
+            // An upgrade of everything is routine, so it is no sign that the user knows about the
+            // move.
             if !self.context.options.upgraded.contains(package) {
                 return Err(moved.of(package));
             }
             notes.push(moved.to_string());
         }
-        let ComponentOffer { component, origin: source, from, manifest } = offer;
-        let manifest = manifest.map(|fetched| fetched.digest).or(pinned.and_then(|locked| locked.manifest));
-        let locked = LockedComponent { package: package.clone(), source, version, hash, manifest, signer, needs, approved: Grants::default() };
+        let ComponentOffer {
+            component,
+            origin: source,
+            from,
+            manifest,
+        } = offer;
+        let manifest = manifest
+            .map(|fetched| fetched.digest)
+            .or(pinned.and_then(|locked| locked.manifest));
+        let locked = LockedComponent {
+            package: package.clone(),
+            source,
+            version,
+            hash,
+            manifest,
+            signer,
+            needs,
+            approved: Grants::default(),
+        };
         let cache = self.context.inventory.cache();
-        Ok(Artifact::Component(VerifiedComponent { locked, component, from, is_signer_approved: is_approved, proof, cache }))
+        Ok(Artifact::Component(VerifiedComponent {
+            locked,
+            component,
+            from,
+            is_signer_approved: is_approved,
+            proof,
+            cache,
+        }))
     }
 }
 
-/// Checks that an offer is the pinned one. Bundled components are exempt, because they change with pravo's releases.
-fn check_pins(offer: &ComponentOffer, hash: ContentHash, locked: &LockedComponent) -> Result<(), Error> {
+/// Checks that an offer is the pinned one. Bundled components are exempt, because they change with
+/// pravo's releases.
+fn check_pins(
+    offer: &ComponentOffer,
+    hash: ContentHash,
+    locked: &LockedComponent,
+) -> Result<(), Error> {
     match moved_tag(offer, locked) {
         Some(moved) => Err(moved.of(&locked.package)),
-        None if locked.hash != hash && offer.origin != Origin::Bundled => Err(locked.tampered(offer.from.clone(), hash)),
+        None if locked.hash != hash && offer.origin != Origin::Bundled => {
+            Err(locked.tampered(offer.from.clone(), hash))
+        }
         None => Ok(()),
     }
 }
@@ -183,6 +329,8 @@ fn moved_tag(offer: &ComponentOffer, entry: &LockedComponent) -> Option<OciError
 
 /// The cause, if a registry did not answer. One whose certificate is not trusted did.
 fn unreachable_registry(error: &Error) -> Option<&OciError> {
-    let Error::Oci { error, .. } = error else { return None };
+    let Error::Oci { error, .. } = error else {
+        return None;
+    };
     matches!(**error, OciError::Registry(oci::Error::Unreachable { .. })).then_some(&**error)
 }

@@ -1,7 +1,8 @@
 //! What `pravo init` decides: each provider's kind, version, artifact and approvals.
 //!
-//! Every provider goes through [`resolve_one`]. An [`Installer`] adds what depends on the kind: a component has one hash and a manifest,
-//! whereas a binary has hashes for each platform and is unpacked into a shared cache.
+//! Every provider goes through [`resolve_one`]. An [`Installer`] adds what depends on the kind: a
+//! component has one hash and a manifest, whereas a binary has hashes for each platform and is
+//! unpacked into a shared cache.
 //!
 //! What the lock file pins is never replaced, except by an upgrade.
 
@@ -26,7 +27,10 @@ use self::version::Preference;
 use crate::binary::{Platform, TerraformSetup};
 use crate::requirement::{Wanted, wanted};
 use crate::source::{Catalog, ConfiguredCatalog, Search};
-use crate::{Artifact, Entry, Error, Inventory, Kind, LockFile, OciSettings, Package, Requirement, SignatureSettings, oci};
+use crate::{
+    Artifact, Entry, Error, Inventory, Kind, LockFile, OciSettings, Package, Requirement,
+    SignatureSettings, oci,
+};
 
 /// The options of `pravo init`.
 #[derive(Clone, Debug, Default)]
@@ -42,7 +46,8 @@ pub struct ResolveOptions {
     pub platforms: Vec<Platform>,
     /// The registry for import paths without a host, instead of OpenTofu's.
     pub default_registry: Option<String>,
-    /// Binaries that their developer is running. They are not installed, and their entries in the lock file are kept.
+    /// Binaries that their developer is running. They are not installed, and their entries in the
+    /// lock file are kept.
     pub reattached: BTreeSet<Package>,
     /// The user's settings for OCI registries.
     pub oci: OciSettings,
@@ -54,7 +59,8 @@ pub struct ResolveOptions {
     pub of_modules: BTreeSet<Package>,
 }
 
-/// Finds and verifies the providers of a root. It writes only to the shared cache of binaries, and runs nothing.
+/// Finds and verifies the providers of a root. It writes only to the shared cache of binaries, and
+/// runs nothing.
 pub struct Resolver {
     context: Context,
     /// Components first, and then sorted by package.
@@ -75,58 +81,116 @@ impl Resolver {
     ///
     /// # Errors
     /// If a requirement is invalid or a provider directory cannot be read.
-    pub fn new(inventory: Inventory, options: ResolveOptions, requirements: &[Requirement], lock: LockFile) -> Result<Self, Error> {
+    pub fn new(
+        inventory: Inventory,
+        options: ResolveOptions,
+        requirements: &[Requirement],
+        lock: LockFile,
+    ) -> Result<Self, Error> {
         Self::with_context(Context::new(inventory, options, lock), requirements)
     }
 
     fn with_context(context: Context, requirements: &[Requirement]) -> Result<Self, Error> {
-        let is_needed = |requirement: &&Requirement| !requirement.package.parse().is_ok_and(|package| context.is_reattached(&package));
+        let is_needed = |requirement: &&Requirement| {
+            !requirement
+                .package
+                .parse()
+                .is_ok_and(|package| context.is_reattached(&package))
+        };
         let with_kind = |wanted| Ok((context.kind(&wanted)?, wanted));
-        let mut wanted = wanted(requirements.iter().filter(is_needed))?.into_iter().map(with_kind).collect::<Result<Vec<_>, Error>>()?;
+        let mut wanted = wanted(requirements.iter().filter(is_needed))?
+            .into_iter()
+            .map(with_kind)
+            .collect::<Result<Vec<_>, Error>>()?;
         wanted.sort_by_key(|(kind, _)| *kind);
-        let required: Vec<_> = wanted.iter().map(|(_, wanted)| &wanted.package).chain(&context.options.reattached).cloned().collect();
-        if let Some(package) = context.options.upgraded.iter().find(|package| !required.contains(package)) {
-            return Err(Error::NotRequired { package: package.clone(), required });
+        let required: Vec<_> = wanted
+            .iter()
+            .map(|(_, wanted)| &wanted.package)
+            .chain(&context.options.reattached)
+            .cloned()
+            .collect();
+        if let Some(package) = context
+            .options
+            .upgraded
+            .iter()
+            .find(|package| !required.contains(package))
+        {
+            return Err(Error::NotRequired {
+                package: package.clone(),
+                required,
+            });
         }
         Ok(Self { context, wanted })
     }
 
-    /// The packages that will be installed as binaries. A caller that does not allow binaries can stop before any registry is contacted.
+    /// The packages that will be installed as binaries. A caller that does not allow binaries can
+    /// stop before any registry is contacted.
     pub fn binaries(&self) -> impl Iterator<Item = &Package> {
-        self.wanted.iter().filter(|(kind, _)| *kind == Kind::Binary).map(|(_, wanted)| &wanted.package)
+        self.wanted
+            .iter()
+            .filter(|(kind, _)| *kind == Kind::Binary)
+            .map(|(_, wanted)| &wanted.package)
     }
 
     /// Whether a binary would come from the address that it is locked with.
     pub fn keeps_source(&self, package: &Package) -> bool {
-        let mut addresses = self.wanted.iter().filter(|(_, wanted)| wanted.package == *package).filter_map(|(_, wanted)| wanted.address.as_ref());
-        self.context.lock.binary(package).is_some_and(|locked| addresses.all(|address| address.matches(&locked.source)))
+        let mut addresses = self
+            .wanted
+            .iter()
+            .filter(|(_, wanted)| wanted.package == *package)
+            .filter_map(|(_, wanted)| wanted.address.as_ref());
+        self.context
+            .lock
+            .binary(package)
+            .is_some_and(|locked| addresses.all(|address| address.matches(&locked.source)))
     }
 
-    /// Resolves every provider, and calls `progress` before each download. This blocks, so it must not run on a thread of an async runtime.
+    /// Resolves every provider, and calls `progress` before each download. This blocks, so it must
+    /// not run on a thread of an async runtime.
     ///
     /// # Errors
     /// If a provider cannot be found or verified, or does not match the lock file.
     pub fn resolve(self, progress: &dyn Fn(&str)) -> Result<Resolution, Error> {
         let context = &self.context;
         let mut providers = Vec::new();
-        // Read on first use, so that a root without binaries does not depend on Terraform's configuration.
+        // Read on first use, so that a root without binaries does not depend on Terraform's
+        // configuration.
         let mut terraform = None;
         for (kind, wanted) in &self.wanted {
             providers.push(match kind {
-                Kind::Component => resolve_one(context, wanted, &ComponentInstaller::new(context, wanted))?,
+                Kind::Component => {
+                    resolve_one(context, wanted, &ComponentInstaller::new(context, wanted))?
+                }
                 Kind::Binary => {
                     let terraform = match &mut terraform {
                         Some(terraform) => terraform,
-                        unread => unread.insert(TerraformSetup::read(&context.inventory, context.options.default_registry.as_deref())?),
+                        unread => unread.insert(TerraformSetup::read(
+                            &context.inventory,
+                            context.options.default_registry.as_deref(),
+                        )?),
                     };
-                    resolve_one(context, wanted, &BinaryInstaller::new(context, wanted, terraform, progress)?)?
+                    resolve_one(
+                        context,
+                        wanted,
+                        &BinaryInstaller::new(context, wanted, terraform, progress)?,
+                    )?
                 }
             });
         }
-        let is_overridden = |package: &Package| providers.iter().any(|one| one.package() == package && one.entry().is_none());
-        let kept = context.lock.binaries().filter(|locked| is_overridden(&locked.package) || context.is_reattached(&locked.package));
+        let is_overridden = |package: &Package| {
+            providers
+                .iter()
+                .any(|one| one.package() == package && one.entry().is_none())
+        };
+        let kept = context.lock.binaries().filter(|locked| {
+            is_overridden(&locked.package) || context.is_reattached(&locked.package)
+        });
         let kept = kept.cloned().map(Entry::Binary).collect();
-        Ok(Resolution { providers, kept, previous: self.context.lock })
+        Ok(Resolution {
+            providers,
+            kept,
+            previous: self.context.lock,
+        })
     }
 }
 
@@ -136,20 +200,39 @@ impl Context {
             inventory: inventory.clone(),
             provider_dirs: options.provider_dirs.clone(),
             oci: options.oci.clone(),
-            locked_repositories: lock.components().filter_map(|entry| Some((entry.package.clone(), entry.source.repository()?.clone()))).collect(),
+            locked_repositories: lock
+                .components()
+                .filter_map(|entry| {
+                    Some((entry.package.clone(), entry.source.repository()?.clone()))
+                })
+                .collect(),
         });
-        let oci = options.oci.client(&inventory.environment).refusing_helpers(options.helper_refusal.clone());
-        Self { inventory, options, lock, catalog, oci }
+        let oci = options
+            .oci
+            .client(&inventory.environment)
+            .refusing_helpers(options.helper_refusal.clone());
+        Self {
+            inventory,
+            options,
+            lock,
+            catalog,
+            oci,
+        }
     }
 
     fn upgrades(&self, package: &Package) -> bool {
         self.options.upgrade || self.options.upgraded.contains(package)
     }
 
-    /// `$source` decides the kind. Without it, a package keeps the kind that it is locked as, except that an upgrade replaces a binary with
-    /// a component if there is one. A new package is a component if there is one. `project` has an exception for Terraform's modules.
+    /// `$source` decides the kind. Without it, a package keeps the kind that it is locked as,
+    /// except that an upgrade replaces a binary with a component if there is one. A new package is
+    /// a component if there is one. `project` has an exception for Terraform's modules.
     pub fn kind(&self, wanted: &Wanted) -> Result<Kind, Error> {
-        if wanted.address.is_some() || self.stand_in(wanted)?.is_some_and(|bundled| !bundled.is_used) {
+        if wanted.address.is_some()
+            || self
+                .stand_in(wanted)?
+                .is_some_and(|bundled| !bundled.is_used)
+        {
             return Ok(Kind::Binary);
         }
         let has_component = self.catalog.has_component(&wanted.package)?;
@@ -186,7 +269,10 @@ pub(crate) trait Installer {
     }
 
     /// A developer's own build that takes the provider's place.
-    fn development_override(&self, _notes: &mut Vec<String>) -> Result<Option<Artifact<VerifiedComponent>>, Error> {
+    fn development_override(
+        &self,
+        _notes: &mut Vec<String>,
+    ) -> Result<Option<Artifact<VerifiedComponent>>, Error> {
         Ok(None)
     }
 
@@ -207,18 +293,29 @@ pub(crate) trait Installer {
 }
 
 /// Resolves one provider of either kind.
-pub(crate) fn resolve_one(context: &Context, wanted: &Wanted, installer: &impl Installer) -> Result<ResolvedProvider, Error> {
+pub(crate) fn resolve_one(
+    context: &Context,
+    wanted: &Wanted,
+    installer: &impl Installer,
+) -> Result<ResolvedProvider, Error> {
     let mut notes = Vec::from_iter(context.stand_in(wanted)?.map(|bundled| bundled.note));
     let artifact = match installer.development_override(&mut notes)? {
         Some(artifact) => artifact,
         None => {
-            let pinned = installer.locked_version().filter(|_| !context.upgrades(&wanted.package));
+            let pinned = installer
+                .locked_version()
+                .filter(|_| !context.upgrades(&wanted.package));
             let search = installer.search(pinned.is_some())?;
             let version = match pinned {
                 Some(locked) => version::keep(wanted, locked, &search)?,
                 None => {
-                    let inherited = installer.inherited_version(&mut notes).filter(|_| !context.upgrades(&wanted.package));
-                    match inherited.clone().filter(|_| context.is_of_modules(&wanted.package)) {
+                    let inherited = installer
+                        .inherited_version(&mut notes)
+                        .filter(|_| !context.upgrades(&wanted.package));
+                    match inherited
+                        .clone()
+                        .filter(|_| context.is_of_modules(&wanted.package))
+                    {
                         Some(required) => version::inherit(wanted, &search, required, &mut notes)?,
                         None => version::choose(wanted, installer, &search, inherited, &mut notes)?,
                     }

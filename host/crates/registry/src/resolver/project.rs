@@ -1,7 +1,8 @@
-//! What changes for the providers that Terraform's modules require: they keep the versions that the project has used so far.
+//! What changes for the providers that Terraform's modules require: they keep the versions that the
+//! project has used so far.
 //!
-//! A bundled provider stands in for its original only if it has that version, or a newer one in an upgrade.
-//! Otherwise the original is installed as a binary.
+//! A bundled provider stands in for its original only if it has that version, or a newer one in an
+//! upgrade. Otherwise the original is installed as a binary.
 
 use std::io;
 
@@ -28,42 +29,82 @@ impl Context {
         self.options.of_modules.contains(package)
     }
 
-    /// The version in `.terraform.lock.hcl`, if a module requires the package and `pravo.lock` does not pin it yet.
+    /// The version in `.terraform.lock.hcl`, if a module requires the package and `pravo.lock` does
+    /// not pin it yet.
     pub(super) fn version_of_project(&self, wanted: &Wanted) -> Result<Option<Version>, Error> {
         let package = &wanted.package;
         if !self.is_of_modules(package) || self.lock.entry(package).is_some() {
             return Ok(None);
         }
         let root = &self.inventory.root;
-        let lock = TerraformLock::read(root).map_err(|reason| Error::system("read", root.join(TERRAFORM_LOCK))(io::Error::other(reason)))?;
-        let host = self.options.default_registry.as_deref().unwrap_or(OPENTOFU_HOST);
-        Ok(lock.version(&Names::of(wanted, None, host)?.address, host).cloned())
+        let lock = TerraformLock::read(root).map_err(|reason| {
+            Error::system("read", root.join(TERRAFORM_LOCK))(io::Error::other(reason))
+        })?;
+        let host = self
+            .options
+            .default_registry
+            .as_deref()
+            .unwrap_or(OPENTOFU_HOST);
+        Ok(lock
+            .version(&Names::of(wanted, None, host)?.address, host)
+            .cloned())
     }
 
-    /// Decides between a bundled provider and its original, unless `$source`, `pravo.lock` or the user's options already have.
+    /// Decides between a bundled provider and its original, unless `$source`, `pravo.lock` or the
+    /// user's options already have.
     pub(super) fn stand_in(&self, wanted: &Wanted) -> Result<Option<StandIn>, Error> {
         let (package, upgrades) = (&wanted.package, self.upgrades(&wanted.package));
         let is_decided = self.lock.entry(package).is_some() && !upgrades;
-        let has_other = self.lock.component(package).is_some_and(|locked| locked.source != Origin::Bundled);
-        if !self.is_of_modules(package) || wanted.kind().is_some() || is_decided || has_other || !self.catalog.is_bundled(package)? {
+        let has_other = self
+            .lock
+            .component(package)
+            .is_some_and(|locked| locked.source != Origin::Bundled);
+        if !self.is_of_modules(package)
+            || wanted.kind().is_some()
+            || is_decided
+            || has_other
+            || !self.catalog.is_bundled(package)?
+        {
             return Ok(None);
         }
-        let Some(Manifest { version, .. }) = bundled::manifest(package)? else { return Ok(None) };
-        let unused = |why: String| Some(StandIn { is_used: false, note: format!("the bundled version {version} is not used, because {why}") });
-        Ok(match self.version_of_project(wanted)?.or_else(|| Some(self.lock.binary(package)?.version.clone())) {
-            _ if !wanted.fits(&version) => unused(format!("it does not satisfy {}", wanted.constraints())),
-            // An older version may not understand the records that a newer one has written.
-            Some(used) if used > version => unused(format!("it is older than {used}")),
-            Some(_) if upgrades => None,
-            Some(used) if used < version => unused(format!("{TERRAFORM_LOCK} has {used}; pravo init --upgrade {} switches to it", package.short())),
-            Some(_) => {
-                Some(StandIn { is_used: true, note: format!("pravo's own build of the version in {TERRAFORM_LOCK}, whose hashes do not apply") })
-            }
-            None => None,
-        })
+        let Some(Manifest { version, .. }) = bundled::manifest(package)? else {
+            return Ok(None);
+        };
+        let unused = |why: String| {
+            Some(StandIn {
+                is_used: false,
+                note: format!("the bundled version {version} is not used, because {why}"),
+            })
+        };
+        Ok(
+            match self
+                .version_of_project(wanted)?
+                .or_else(|| Some(self.lock.binary(package)?.version.clone()))
+            {
+                _ if !wanted.fits(&version) => {
+                    unused(format!("it does not satisfy {}", wanted.constraints()))
+                }
+                // An older version may not understand the records that a newer one has written.
+                Some(used) if used > version => unused(format!("it is older than {used}")),
+                Some(_) if upgrades => None,
+                Some(used) if used < version => unused(format!(
+                    "{TERRAFORM_LOCK} has {used}; pravo init --upgrade {} switches to it",
+                    package.short()
+                )),
+                Some(_) => Some(StandIn {
+                    is_used: true,
+                    note: format!(
+                        "pravo's own build of the version in {TERRAFORM_LOCK}, whose hashes do \
+                         not apply"
+                    ),
+                }),
+                None => None,
+            },
+        )
     }
 
-    /// `.terraform/providers`, if Terraform has installed this version there. A pull request may have committed that directory.
+    /// `.terraform/providers`, if Terraform has installed this version there. A pull request may
+    /// have committed that directory.
     pub(super) fn installed_by_terraform<'s>(
         &'s self,
         package: &Package,
@@ -74,9 +115,21 @@ impl Context {
         if !self.is_of_modules(package) || self.inventory.is_pull_request() {
             return None;
         }
-        let mirror = Location::FilesystemMirror(data_directory(&self.inventory.root, &self.inventory.environment).join("providers"));
-        let sources = names.all().map(|address| terraform::open(mirror.clone(), address, &setup.config, &setup.http, &self.oci));
-        let sources: Vec<_> = sources.filter(|source| matches!(source.fetch(version, &Platform::current()), Ok(Some(_)))).collect();
+        let mirror = Location::FilesystemMirror(
+            data_directory(&self.inventory.root, &self.inventory.environment).join("providers"),
+        );
+        let sources = names.all().map(|address| {
+            terraform::open(
+                mirror.clone(),
+                address,
+                &setup.config,
+                &setup.http,
+                &self.oci,
+            )
+        });
+        let sources: Vec<_> = sources
+            .filter(|source| matches!(source.fetch(version, &Platform::current()), Ok(Some(_))))
+            .collect();
         (!sources.is_empty()).then_some(Place(sources))
     }
 }

@@ -8,7 +8,10 @@ use pravo_model::schema::ProviderSchema;
 use crate::binary::Binary;
 use crate::signature::Proof;
 use crate::terraform_modules::LockedTree;
-use crate::{Artifact, Cache, Component, Entry, Error, LockFile, LockedComponent, LockedModule, Package, SignatureError};
+use crate::{
+    Artifact, Cache, Component, Entry, Error, LockFile, LockedComponent, LockedModule, Package,
+    SignatureError,
+};
 
 /// All providers of a root.
 #[derive(Clone, Debug)]
@@ -23,27 +26,50 @@ pub struct Resolution {
 impl Resolution {
     /// Approves everything that the providers ask for.
     pub fn approve(&mut self) {
-        self.providers.iter_mut().for_each(ResolvedProvider::approve);
+        self.providers
+            .iter_mut()
+            .for_each(ResolvedProvider::approve);
     }
 
     /// The lock file for these providers. Packages that are no longer required are not in it.
     pub fn lock(&self) -> LockFile {
-        LockFile::new(self.providers.iter().filter_map(ResolvedProvider::entry).chain(self.kept.iter().cloned())).with_pins_of(&self.previous)
+        LockFile::new(
+            self.providers
+                .iter()
+                .filter_map(ResolvedProvider::entry)
+                .chain(self.kept.iter().cloned()),
+        )
+        .with_pins_of(&self.previous)
     }
 
-    /// Replaces the modules of the [lock file](Self::lock), which are otherwise those of the previous one.
-    pub fn set_modules(&mut self, of_cue: BTreeMap<String, LockedModule>, of_terraform: Vec<LockedTree>) {
-        self.previous = std::mem::take(&mut self.previous).with_modules(of_cue).with_terraform_modules(of_terraform);
+    /// Replaces the modules of the [lock file](Self::lock), which are otherwise those of the
+    /// previous one.
+    pub fn set_modules(
+        &mut self,
+        of_cue: BTreeMap<String, LockedModule>,
+        of_terraform: Vec<LockedTree>,
+    ) {
+        self.previous = std::mem::take(&mut self.previous)
+            .with_modules(of_cue)
+            .with_terraform_modules(of_terraform);
     }
 
     /// The providers that are binaries.
     pub fn binaries(&self) -> impl Iterator<Item = &Binary> {
-        self.providers.iter().filter_map(|provider| provider.artifact.as_binary())
+        self.providers
+            .iter()
+            .filter_map(|provider| provider.artifact.as_binary())
     }
 
     /// The providers that are binaries, so that input files can be added to their entries.
     pub fn binaries_mut(&mut self) -> impl Iterator<Item = &mut Binary> {
-        self.providers.iter_mut().filter_map(|provider| if let Artifact::Binary(binary) = &mut provider.artifact { Some(binary) } else { None })
+        self.providers.iter_mut().filter_map(|provider| {
+            if let Artifact::Binary(binary) = &mut provider.artifact {
+                Some(binary)
+            } else {
+                None
+            }
+        })
     }
 }
 
@@ -55,11 +81,14 @@ pub struct ResolvedProvider {
     pub artifact: Artifact<VerifiedComponent>,
     /// What its manifest needs, and what its instances ask for in `$allow`.
     pub asked: Capabilities,
-    /// What the instances of a binary ask for behind the gateway, if there are any. It is not part of `asked`.
+    /// What the instances of a binary ask for behind the gateway, if there are any. It is not part
+    /// of `asked`.
     pub behind_gateway: Option<Capabilities>,
-    /// Whether it is a binary that is known to run without the gateway, and so with the default grants.
+    /// Whether it is a binary that is known to run without the gateway, and so with the default
+    /// grants.
     pub needs_defaults: bool,
-    /// Whether the grants that every binary has were approved for this one. A component has none, so for it this is true.
+    /// Whether the grants that every binary has were approved for this one. A component has none,
+    /// so for it this is true.
     pub are_defaults_approved: bool,
     /// What the user should know about how it was found.
     pub notes: Vec<String>,
@@ -74,7 +103,8 @@ pub struct VerifiedComponent {
     pub component: Component,
     /// Where it was found, for messages.
     pub from: String,
-    /// False if it has a signer that is neither locked nor configured, or no longer has the locked one.
+    /// False if it has a signer that is neither locked nor configured, or no longer has the locked
+    /// one.
     pub is_signer_approved: bool,
     pub(super) proof: Option<Proof>,
     pub(super) cache: Cache,
@@ -93,7 +123,9 @@ impl ResolvedProvider {
     pub fn entry(&self) -> Option<Entry> {
         match &self.artifact {
             Artifact::Component(verified) => Some(Entry::Component(verified.locked.clone())),
-            Artifact::Binary(binary) => (!binary.is_override()).then(|| Entry::Binary(binary.locked.clone())),
+            Artifact::Binary(binary) => {
+                (!binary.is_override()).then(|| Entry::Binary(binary.locked.clone()))
+            }
         }
     }
 
@@ -109,21 +141,34 @@ impl ResolvedProvider {
     pub fn unapproved(&self) -> Capabilities {
         match &self.artifact {
             Artifact::Component(verified) => self.asked.beyond(&verified.locked.approved),
-            Artifact::Binary(binary) => binary.locked.unapproved(&self.asked).union(&self.unapproved_behind_gateway()),
+            Artifact::Binary(binary) => binary
+                .locked
+                .unapproved(&self.asked)
+                .union(&self.unapproved_behind_gateway()),
         }
     }
 
     /// The part of [`behind_gateway`](Self::behind_gateway) that is not approved.
     pub fn unapproved_behind_gateway(&self) -> Capabilities {
-        let gateway = self.artifact.as_binary().and_then(|binary| binary.locked.gateway.as_ref());
-        gateway.zip(self.behind_gateway.as_ref()).map(|(gateway, asked)| gateway.unapproved(asked)).unwrap_or_default()
+        let gateway = self
+            .artifact
+            .as_binary()
+            .and_then(|binary| binary.locked.gateway.as_ref());
+        gateway
+            .zip(self.behind_gateway.as_ref())
+            .map(|(gateway, asked)| gateway.unapproved(asked))
+            .unwrap_or_default()
     }
 
     /// Approves its signer and everything that it asks for.
     pub fn approve(&mut self) {
         self.are_defaults_approved = true;
         match &mut self.artifact {
-            Artifact::Component(VerifiedComponent { locked, is_signer_approved, .. }) => {
+            Artifact::Component(VerifiedComponent {
+                locked,
+                is_signer_approved,
+                ..
+            }) => {
                 locked.approved = locked.approved.union(&self.asked);
                 *is_signer_approved = true;
             }
@@ -131,7 +176,10 @@ impl ResolvedProvider {
                 locked.approved = self.asked.clone();
                 if let Some(gateway) = &mut locked.gateway {
                     gateway.optional |= self.needs_defaults;
-                    gateway.approved = self.behind_gateway.clone().unwrap_or_else(|| gateway.approved.clone());
+                    gateway.approved = self
+                        .behind_gateway
+                        .clone()
+                        .unwrap_or_else(|| gateway.approved.clone());
                 }
             }
         }
@@ -145,15 +193,25 @@ impl ResolvedProvider {
         }
     }
 
-    /// Adds it to the root's cache, where other commands load it from. `schema` is needed unless it [has one](Self::has_schema).
+    /// Adds it to the root's cache, where other commands load it from. `schema` is needed unless it
+    /// [has one](Self::has_schema).
     ///
     /// # Errors
     /// If it asks for something that is not approved, or the cache cannot be written.
     pub fn store(&self, schema: Option<ProviderSchema>) -> Result<(), Error> {
         Error::require_approval(self.package(), self.unapproved())?;
         match &self.artifact {
-            Artifact::Component(VerifiedComponent { is_signer_approved: false, .. }) => Err(SignatureError::NotApproved.of(self.package())),
-            Artifact::Component(VerifiedComponent { locked, component, proof, cache, .. }) => {
+            Artifact::Component(VerifiedComponent {
+                is_signer_approved: false,
+                ..
+            }) => Err(SignatureError::NotApproved.of(self.package())),
+            Artifact::Component(VerifiedComponent {
+                locked,
+                component,
+                proof,
+                cache,
+                ..
+            }) => {
                 cache.store_component(locked.hash, component.bytes())?;
                 proof.as_ref().map_or(Ok(()), |proof| proof.store(cache))?;
                 schema.map_or(Ok(()), |schema| cache.store_schema(locked.hash, &schema))

@@ -35,7 +35,10 @@ impl Shelf {
     }
 
     fn contents(&self, kind: &str, version: &Version) -> Option<String> {
-        self.calls.lock().unwrap().push(format!("fetch {kind} {version}"));
+        self.calls
+            .lock()
+            .unwrap()
+            .push(format!("fetch {kind} {version}"));
         self.releases.lock().unwrap().get(version).cloned()
     }
 }
@@ -47,8 +50,13 @@ impl fmt::Display for Shelf {
 }
 
 fn widget(version: &str, contents: &str) -> Vec<u8> {
-    let manifest = format!(r#"{{"world":"0.1","name":"acme/widget","version":"{version}","needs":{{"random":true}}}}"#);
-    component(&[custom(crate::manifest::SECTION, &manifest), custom("contents", contents)])
+    let manifest = format!(
+        r#"{{"world":"0.1","name":"acme/widget","version":"{version}","needs":{{"random":true}}}}"#
+    );
+    component(&[
+        custom(crate::manifest::SECTION, &manifest),
+        custom("contents", contents),
+    ])
 }
 
 impl Source<ComponentOffer> for Shelf {
@@ -56,9 +64,20 @@ impl Source<ComponentOffer> for Shelf {
         self.list("component")
     }
 
-    fn fetch(&self, version: &Version, _: &Platform) -> Result<Option<ComponentOffer>, SourceError> {
-        let component = self.contents("component", version).map(|contents| Component::Read(widget(&version.to_string(), &contents).into()));
-        Ok(component.map(|component| ComponentOffer { component, origin: Origin::Directory, from: self.to_string(), manifest: None }))
+    fn fetch(
+        &self,
+        version: &Version,
+        _: &Platform,
+    ) -> Result<Option<ComponentOffer>, SourceError> {
+        let component = self
+            .contents("component", version)
+            .map(|contents| Component::Read(widget(&version.to_string(), &contents).into()));
+        Ok(component.map(|component| ComponentOffer {
+            component,
+            origin: Origin::Directory,
+            from: self.to_string(),
+            manifest: None,
+        }))
     }
 }
 
@@ -68,12 +87,19 @@ impl Source<BinaryOffer> for Shelf {
     }
 
     fn fetch(&self, version: &Version, _: &Platform) -> Result<Option<BinaryOffer>, SourceError> {
-        let Some(contents) = self.contents("binary", version) else { return Ok(None) };
+        let Some(contents) = self.contents("binary", version) else {
+            return Ok(None);
+        };
         let directory = self.directory.join(format!("{version}-{contents}"));
         fs::create_dir_all(&directory).unwrap();
         fs::write(directory.join("terraform-provider-gadget"), contents).unwrap();
         let address: ProviderAddress = "registry.opentofu.org/acme/gadget".parse().unwrap();
-        Ok(Some(BinaryOffer { address, payload: Payload::Directory(directory), hashes: BTreeMap::new(), signer: None }))
+        Ok(Some(BinaryOffer {
+            address,
+            payload: Payload::Directory(directory),
+            hashes: BTreeMap::new(),
+            signer: None,
+        }))
     }
 }
 
@@ -82,7 +108,12 @@ impl Catalog for Shelf {
         Ok(package.to_string() == COMPONENT)
     }
 
-    fn components<'s>(&'s self, package: &'s Package, _: Option<&Origin>, _: &'s oci::Client) -> Result<Search<'s, ComponentOffer>, Error> {
+    fn components<'s>(
+        &'s self,
+        package: &'s Package,
+        _: Option<&Origin>,
+        _: &'s oci::Client,
+    ) -> Result<Search<'s, ComponentOffer>, Error> {
         Ok(Search::of(package, Box::new(self.clone())))
     }
 
@@ -107,15 +138,36 @@ struct Root {
 impl Root {
     fn new(packages: &[&str], versions: &[&str]) -> Self {
         let directory = TempDir::new().unwrap();
-        let shelf = Shelf { releases: Arc::default(), calls: Arc::default(), directory: directory.path().join("shelf") };
-        let requirements = packages.iter().map(|package| Requirement { package: (*package).to_owned(), ..Requirement::default() }).collect();
-        let root = Self { directory, shelf, options: ResolveOptions::default(), requirements };
-        versions.iter().for_each(|version| root.publish(version, "genuine"));
+        let shelf = Shelf {
+            releases: Arc::default(),
+            calls: Arc::default(),
+            directory: directory.path().join("shelf"),
+        };
+        let requirements = packages
+            .iter()
+            .map(|package| Requirement {
+                package: (*package).to_owned(),
+                ..Requirement::default()
+            })
+            .collect();
+        let root = Self {
+            directory,
+            shelf,
+            options: ResolveOptions::default(),
+            requirements,
+        };
+        versions
+            .iter()
+            .for_each(|version| root.publish(version, "genuine"));
         root
     }
 
     fn publish(&self, version: &str, contents: &str) {
-        self.shelf.releases.lock().unwrap().insert(version.parse().unwrap(), contents.to_owned());
+        self.shelf
+            .releases
+            .lock()
+            .unwrap()
+            .insert(version.parse().unwrap(), contents.to_owned());
     }
 
     fn inventory(&self) -> Inventory {
@@ -123,8 +175,13 @@ impl Root {
     }
 
     fn resolver(&self) -> Resolver {
-        let lock = LockFile::read(self.directory.path()).unwrap().unwrap_or_default();
-        let context = Context { catalog: Box::new(self.shelf.clone()), ..Context::new(self.inventory(), self.options.clone(), lock) };
+        let lock = LockFile::read(self.directory.path())
+            .unwrap()
+            .unwrap_or_default();
+        let context = Context {
+            catalog: Box::new(self.shelf.clone()),
+            ..Context::new(self.inventory(), self.options.clone(), lock)
+        };
         Resolver::with_context(context, &self.requirements).unwrap()
     }
 
@@ -136,9 +193,16 @@ impl Root {
     fn init(&self) -> Vec<String> {
         let mut resolution = self.resolve().unwrap();
         resolution.approve();
-        resolution.providers.iter().for_each(|provider| provider.store(Some(schema())).unwrap());
+        resolution
+            .providers
+            .iter()
+            .for_each(|provider| provider.store(Some(schema())).unwrap());
         resolution.lock().write(self.directory.path()).unwrap();
-        resolution.lock().entries().map(|entry| entry.version().to_string()).collect()
+        resolution
+            .lock()
+            .entries()
+            .map(|entry| entry.version().to_string())
+            .collect()
     }
 
     fn take_calls(&self) -> Vec<String> {
@@ -147,21 +211,41 @@ impl Root {
 }
 
 fn schema() -> ProviderSchema {
-    ProviderSchema { format: SCHEMA_FORMAT, ..ProviderSchema::default() }
+    ProviderSchema {
+        format: SCHEMA_FORMAT,
+        ..ProviderSchema::default()
+    }
 }
 
 #[test]
 fn both_kinds_are_resolved_and_loaded_through_a_new_source() {
     let root = Root::new(&[BINARY, COMPONENT], &["1.0.0", "1.2.0"]);
-    assert_eq!(root.resolver().binaries().map(Package::to_string).collect::<Vec<_>>(), [BINARY]);
+    assert_eq!(
+        root.resolver()
+            .binaries()
+            .map(Package::to_string)
+            .collect::<Vec<_>>(),
+        [BINARY]
+    );
     assert_eq!(root.init(), ["1.2.0", "1.2.0"]);
-    assert_eq!(root.take_calls(), ["list component", "fetch component 1.2.0", "list binary", "fetch binary 1.2.0"]);
+    assert_eq!(
+        root.take_calls(),
+        [
+            "list component",
+            "fetch component 1.2.0",
+            "list binary",
+            "fetch binary 1.2.0"
+        ]
+    );
     let loaded = root.inventory().load(&root.requirements).unwrap();
     let code = |provider: crate::LoadedProvider| match provider.artifact.unwrap() {
         Artifact::Component(pinned) => pinned.component().unwrap().bytes().to_vec(),
         Artifact::Binary(binary) => fs::read(binary.executable().unwrap()).unwrap(),
     };
-    assert_eq!(loaded.into_iter().map(code).collect::<Vec<_>>(), [b"genuine".to_vec(), widget("1.2.0", "genuine")]);
+    assert_eq!(
+        loaded.into_iter().map(code).collect::<Vec<_>>(),
+        [b"genuine".to_vec(), widget("1.2.0", "genuine")]
+    );
 }
 
 #[test]
@@ -173,17 +257,36 @@ fn a_locked_version_is_kept_until_an_upgrade() {
         root.publish("2.0.0", "newest");
         root.take_calls();
         assert_eq!(root.init(), ["1.0.0"]);
-        assert!(root.take_calls().iter().all(|call| !call.starts_with("list")), "a locked version needs no list");
-        root.requirements.iter_mut().for_each(|requirement| requirement.versions.push("~> 1.1".to_owned()));
+        assert!(
+            root.take_calls()
+                .iter()
+                .all(|call| !call.starts_with("list")),
+            "a locked version needs no list"
+        );
+        root.requirements
+            .iter_mut()
+            .for_each(|requirement| requirement.versions.push("~> 1.1".to_owned()));
         let name = package.trim_start_matches("pravo.dev/providers/");
-        let advice =
-            format!("provider {package}: pravo.lock has version 1.0.0, the specification asks for \"~> 1.1\"; run pravo init --upgrade {name}");
+        let advice = format!(
+            "provider {package}: pravo.lock has version 1.0.0, the specification asks for \"~> \
+             1.1\"; run pravo init --upgrade {name}"
+        );
         assert_eq!(root.resolve().unwrap_err().to_string(), advice);
-        assert_eq!(root.inventory().load(&root.requirements).unwrap_err().to_string(), advice);
+        assert_eq!(
+            root.inventory()
+                .load(&root.requirements)
+                .unwrap_err()
+                .to_string(),
+            advice
+        );
         root.options.upgrade = true;
         assert_eq!(root.init(), ["1.1.0"]);
-        root.requirements.iter_mut().for_each(|requirement| requirement.versions = vec!["3".to_owned()]);
-        let expected = format!("no version of provider {package} satisfies \"3\"; the shelf has 1.0.0, 1.1.0, 2.0.0");
+        root.requirements
+            .iter_mut()
+            .for_each(|requirement| requirement.versions = vec!["3".to_owned()]);
+        let expected = format!(
+            "no version of provider {package} satisfies \"3\"; the shelf has 1.0.0, 1.1.0, 2.0.0"
+        );
         assert_eq!(root.resolve().unwrap_err().to_string(), expected);
     }
 }
@@ -197,7 +300,10 @@ fn a_source_cannot_replace_what_is_locked() {
         root.publish("1.0.0", "tampered");
         match root.resolve().unwrap_err() {
             Error::Tampered { .. } => assert_eq!(package, COMPONENT),
-            error => assert!(matches!(&error, Error::Binary { error, .. } if matches!(**error, BinaryError::Tampered { .. })), "{error}"),
+            error => assert!(
+                matches!(&error, Error::Binary { error, .. } if matches!(**error, BinaryError::Tampered { .. })),
+                "{error}"
+            ),
         }
     }
 }
@@ -208,15 +314,27 @@ fn approvals_carry_over_and_only_new_needs_are_asked_for() {
         let mut root = Root::new(&[package], &["1.0.0"]);
         let open = |root: &Root| {
             let provider = root.resolve().unwrap().providers.remove(0);
-            (provider.unapproved().iter().map(|capability| capability.to_string()).collect::<String>(), provider.are_defaults_approved)
+            (
+                provider
+                    .unapproved()
+                    .iter()
+                    .map(|capability| capability.to_string())
+                    .collect::<String>(),
+                provider.are_defaults_approved,
+            )
         };
         assert_eq!(open(&root), (at_first.0.to_owned(), at_first.1));
         root.init();
         root.publish("2.0.0", "newer");
         root.options.upgrade = true;
-        root.requirements.iter_mut().for_each(|requirement| requirement.allows.push(r#"{"env":["TOKEN"]}"#.to_owned()));
+        root.requirements
+            .iter_mut()
+            .for_each(|requirement| requirement.allows.push(r#"{"env":["TOKEN"]}"#.to_owned()));
         assert_eq!(open(&root), ("env TOKEN".to_owned(), true));
-        assert!(matches!(root.resolve().unwrap().providers.remove(0).store(None), Err(Error::NotApproved { .. })));
+        assert!(matches!(
+            root.resolve().unwrap().providers.remove(0).store(None),
+            Err(Error::NotApproved { .. })
+        ));
     }
 }
 
@@ -227,24 +345,60 @@ fn a_reattached_binary_keeps_its_entry_and_is_not_fetched() {
     root.take_calls();
     root.options.upgrade = true;
     root.options.reattached.insert(BINARY.parse().unwrap());
-    assert_eq!((root.init(), root.take_calls()), (vec!["1.0.0".to_owned()], Vec::new()));
+    assert_eq!(
+        (root.init(), root.take_calls()),
+        (vec!["1.0.0".to_owned()], Vec::new())
+    );
 }
 
 #[test]
 fn the_size_limit_of_components_can_be_raised() {
     let root = Root::new(&[], &[]);
-    fs::write(root.directory.path().join("large.wasm"), widget("1.0.0", &"x".repeat(MAX_COMPONENT))).unwrap();
-    let requirements = [Requirement { package: COMPONENT.to_owned(), sources: vec!["file:large.wasm".to_owned()], ..Requirement::default() }];
-    let resolve = |inventory| Resolver::new(inventory, ResolveOptions::default(), &requirements, LockFile::default())?.resolve(&|_| {});
-    let is_too_large = |error: &Error| matches!(error, Error::Manifest { error: ManifestError::TooLarge { .. }, .. });
+    fs::write(
+        root.directory.path().join("large.wasm"),
+        widget("1.0.0", &"x".repeat(MAX_COMPONENT)),
+    )
+    .unwrap();
+    let requirements = [Requirement {
+        package: COMPONENT.to_owned(),
+        sources: vec!["file:large.wasm".to_owned()],
+        ..Requirement::default()
+    }];
+    let resolve = |inventory| {
+        Resolver::new(
+            inventory,
+            ResolveOptions::default(),
+            &requirements,
+            LockFile::default(),
+        )?
+        .resolve(&|_| {})
+    };
+    let is_too_large = |error: &Error| {
+        matches!(
+            error,
+            Error::Manifest {
+                error: ManifestError::TooLarge { .. },
+                ..
+            }
+        )
+    };
     assert!(resolve(root.inventory()).is_err_and(|error| is_too_large(&error)));
 
     let raised = root.inventory().with_component_limit(2 * MAX_COMPONENT);
     let mut resolution = resolve(raised.clone()).unwrap();
     resolution.approve();
-    resolution.providers.iter().for_each(|provider| provider.store(Some(schema())).unwrap());
+    resolution
+        .providers
+        .iter()
+        .for_each(|provider| provider.store(Some(schema())).unwrap());
     resolution.lock().write(root.directory.path()).unwrap();
-    let load = |inventory: Inventory| match inventory.load(&requirements).unwrap().remove(0).artifact.unwrap() {
+    let load = |inventory: Inventory| match inventory
+        .load(&requirements)
+        .unwrap()
+        .remove(0)
+        .artifact
+        .unwrap()
+    {
         Artifact::Component(pinned) => pinned.component().map(drop).map_err(is_too_large),
         Artifact::Binary(_) => panic!("a component file is not a binary"),
     };

@@ -20,26 +20,34 @@ const MAX_LISTED: usize = 12;
 pub(crate) enum Preference {
     /// The highest version wins. Without a constraint, that may be a pre-release.
     Highest,
-    /// As in Terraform: a pre-release is used only if a constraint names it, and `1.2.3` is preferred to `1.2.3+local`.
+    /// As in Terraform: a pre-release is used only if a constraint names it, and `1.2.3` is
+    /// preferred to `1.2.3+local`.
     Release,
 }
 
 impl Preference {
     fn admits(self, version: &Version, wanted: &Wanted) -> bool {
-        wanted.fits(version) && (matches!(self, Self::Highest) || version.pre.is_empty() || wanted.has_constraints())
+        wanted.fits(version)
+            && (matches!(self, Self::Highest) || version.pre.is_empty() || wanted.has_constraints())
     }
 
     fn compare(self, one: &Version, other: &Version) -> Ordering {
         match self {
             Self::Highest => one.cmp(other),
-            Self::Release => one.cmp_precedence(other).then(one.build.is_empty().cmp(&other.build.is_empty())),
+            Self::Release => one
+                .cmp_precedence(other)
+                .then(one.build.is_empty().cmp(&other.build.is_empty())),
         }
     }
 }
 
-/// Keeps the locked version, which must still satisfy the constraints. A single artifact may have another version by now, so it is checked
-/// once it has been fetched.
-pub(super) fn keep<Offer>(wanted: &Wanted, locked: &Version, search: &Search<'_, Offer>) -> Result<Version, Error> {
+/// Keeps the locked version, which must still satisfy the constraints. A single artifact may have
+/// another version by now, so it is checked once it has been fetched.
+pub(super) fn keep<Offer>(
+    wanted: &Wanted,
+    locked: &Version,
+    search: &Search<'_, Offer>,
+) -> Result<Version, Error> {
     if !search.is_single() {
         wanted.check_version(locked)?;
     }
@@ -47,11 +55,23 @@ pub(super) fn keep<Offer>(wanted: &Wanted, locked: &Version, search: &Search<'_,
 }
 
 /// Insists on the version in `.terraform.lock.hcl`, as Terraform does.
-pub(super) fn inherit<Offer>(wanted: &Wanted, search: &Search<'_, Offer>, version: Version, notes: &mut Vec<String>) -> Result<Version, Error> {
-    let unusable =
-        |problem: String, about| Error::Inherited { package: wanted.package.clone(), version: version.clone(), problem: problem.into(), about };
+pub(super) fn inherit<Offer>(
+    wanted: &Wanted,
+    search: &Search<'_, Offer>,
+    version: Version,
+    notes: &mut Vec<String>,
+) -> Result<Version, Error> {
+    let unusable = |problem: String, about| Error::Inherited {
+        package: wanted.package.clone(),
+        version: version.clone(),
+        problem: problem.into(),
+        about,
+    };
     if !wanted.fits(&version) {
-        return Err(unusable(format!("does not satisfy {}", wanted.constraints()), About::Version));
+        return Err(unusable(
+            format!("does not satisfy {}", wanted.constraints()),
+            About::Version,
+        ));
     }
     let versions = search.versions(|found| *found == version)?;
     if !versions.available.contains(&version) {
@@ -62,7 +82,8 @@ pub(super) fn inherit<Offer>(wanted: &Wanted, search: &Search<'_, Offer>, versio
     Ok(version)
 }
 
-/// Chooses the inherited version if it is available and satisfies the constraints, and otherwise the best version that does.
+/// Chooses the inherited version if it is available and satisfies the constraints, and otherwise
+/// the best version that does.
 pub(super) fn choose<I: Installer>(
     wanted: &Wanted,
     installer: &I,
@@ -72,7 +93,11 @@ pub(super) fn choose<I: Installer>(
 ) -> Result<Version, Error> {
     let inherited = inherited.filter(|version| wanted.fits(version));
     let admits = |version: &Version| I::preference(search).admits(version, wanted);
-    let versions = search.versions(|version| inherited.as_ref().map_or_else(|| admits(version), |inherited| inherited == version))?;
+    let versions = search.versions(|version| {
+        inherited
+            .as_ref()
+            .map_or_else(|| admits(version), |inherited| inherited == version)
+    })?;
     notes.extend(versions.warnings);
     let available = versions.available;
     if available.is_empty() {
@@ -83,12 +108,21 @@ pub(super) fn choose<I: Installer>(
             notes.push(format!("the version was taken from {TERRAFORM_LOCK}"));
             return Ok(version);
         }
-        Some(version) => notes.push(format!("{TERRAFORM_LOCK} has version {version}, which is not in {search}")),
+        Some(version) => notes.push(format!(
+            "{TERRAFORM_LOCK} has version {version}, which is not in {search}"
+        )),
         None => {}
     }
-    let best = available.iter().filter(|version| admits(version)).max_by(|one, other| I::preference(search).compare(one, other));
+    let best = available
+        .iter()
+        .filter(|version| admits(version))
+        .max_by(|one, other| I::preference(search).compare(one, other));
     best.cloned().ok_or_else(|| {
-        let constraints = if wanted.has_constraints() { wanted.constraints() } else { "the rule that $version must name a pre-release".to_owned() };
+        let constraints = if wanted.has_constraints() {
+            wanted.constraints()
+        } else {
+            "the rule that $version must name a pre-release".to_owned()
+        };
         Error::Version {
             package: wanted.package.clone(),
             constraints: constraints.into(),
@@ -101,5 +135,9 @@ pub(super) fn choose<I: Installer>(
 /// Lists the newest versions for a message.
 pub(super) fn newest(versions: &BTreeSet<Version>) -> String {
     let older = versions.len().saturating_sub(MAX_LISTED);
-    format!("{}{}", if older > 0 { "…, " } else { "" }, listed(versions.iter().skip(older)))
+    format!(
+        "{}{}",
+        if older > 0 { "…, " } else { "" },
+        listed(versions.iter().skip(older))
+    )
 }

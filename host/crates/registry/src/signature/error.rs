@@ -12,18 +12,35 @@ pub enum SignatureError {
     #[error("cannot use {}: {reason}", path.display())]
     File { path: PathBuf, reason: String },
     #[error("{from} is not signed by {expected}, as config.toml requires: {found}")]
-    NotByConfigured { from: String, expected: String, found: String },
+    NotByConfigured {
+        from: String,
+        expected: String,
+        found: String,
+    },
     #[error("{from} is not signed by {expected}, which pravo.lock pins: {found}")]
-    NotByPinned { from: String, expected: String, found: String },
+    NotByPinned {
+        from: String,
+        expected: String,
+        found: String,
+    },
     #[error("signatures are required, and {from} has no valid one: {found}")]
     Required { from: String, found: String },
-    #[error("signatures are required, but {from} is not from an OCI registry and so cannot have one")]
+    #[error(
+        "signatures are required, but {from} is not from an OCI registry and so cannot have one"
+    )]
     NotFromRegistry { from: String },
     #[error("{from} has no valid signature: {found}")]
     Invalid { from: String, found: String },
     #[error("{from} must be signed{expected}, but pravo.lock pins {found}")]
-    NotPinned { from: String, expected: String, found: String },
-    #[error("{from} cannot be verified: .pravo has no valid signature of it by {expected}, which pravo.lock pins")]
+    NotPinned {
+        from: String,
+        expected: String,
+        found: String,
+    },
+    #[error(
+        "{from} cannot be verified: .pravo has no valid signature of it by {expected}, which \
+         pravo.lock pins"
+    )]
     NotCached { from: String, expected: String },
     #[error("its signer was not approved")]
     NotApproved,
@@ -31,28 +48,45 @@ pub enum SignatureError {
 
 impl SignatureError {
     pub(crate) fn of(self, package: &Package) -> Error {
-        Error::Signature { package: package.clone(), error: Box::new(self) }
+        Error::Signature {
+            package: package.clone(),
+            error: Box::new(self),
+        }
     }
 
     pub(crate) fn help(&self) -> &'static str {
         match self {
-            Self::File { .. } => "Check the table signatures in pravo's config.toml. Paths are relative to that file.",
+            Self::File { .. } => {
+                "Check the table signatures in pravo's config.toml. Paths are relative to that \
+                 file."
+            }
             Self::NotByConfigured { .. } => {
-                "Ask its publisher. If you copied it from another registry, copy its signatures too. Signers are configured in signatures.signers."
+                "Ask its publisher. If you copied it from another registry, copy its signatures \
+                 too. Signers are configured in signatures.signers."
             }
             Self::NotByPinned { .. } => {
-                "Ask its publisher. If there is a new signer, add it to signatures.signers in pravo's config.toml. \
-                 To accept the provider without a signature, delete its signer from pravo.lock."
+                "Ask its publisher. If there is a new signer, add it to signatures.signers in \
+                 pravo's config.toml. To accept the provider without a signature, delete its \
+                 signer from pravo.lock."
             }
             Self::Required { .. } => {
-                "Have it signed with cosign. If that is done with a key, add the key to signatures.signers in pravo's config.toml."
+                "Have it signed with cosign. If that is done with a key, add the key to \
+                 signatures.signers in pravo's config.toml."
             }
-            Self::NotFromRegistry { .. } => "Publish and sign it, or set PRAVO_REQUIRE_SIGNATURES=false for this run.",
+            Self::NotFromRegistry { .. } => {
+                "Publish and sign it, or set PRAVO_REQUIRE_SIGNATURES=false for this run."
+            }
             Self::Invalid { .. } => {
-                "A copied signature is a sign of tampering. Ask its publisher to remove it, or select another version with $version."
+                "A copied signature is a sign of tampering. Ask its publisher to remove it, or \
+                 select another version with $version."
             }
-            Self::NotPinned { .. } => "Run pravo init to verify its signatures against pravo's config.toml.",
-            Self::NotCached { .. } => "Run pravo init while the registry can be reached. If that fails, check who has changed pravo.lock.",
+            Self::NotPinned { .. } => {
+                "Run pravo init to verify its signatures against pravo's config.toml."
+            }
+            Self::NotCached { .. } => {
+                "Run pravo init while the registry can be reached. If that fails, check who has \
+                 changed pravo.lock."
+            }
             Self::NotApproved => "Run pravo init to review and approve it.",
         }
     }

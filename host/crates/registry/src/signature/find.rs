@@ -19,23 +19,48 @@ const MAX_BYTES: u64 = 256 << 10;
 pub(super) enum Signature {
     /// A Sigstore bundle that refers to the manifest, which is the default since cosign 3.
     Bundle(Vec<u8>),
-    /// The older form, usually under the tag `sha256-HEX.sig`. The signature itself is among the annotations.
-    Simple { payload: Vec<u8>, annotations: BTreeMap<String, String> },
+    /// The older form, usually under the tag `sha256-HEX.sig`. The signature itself is among the
+    /// annotations.
+    Simple {
+        payload: Vec<u8>,
+        annotations: BTreeMap<String, String>,
+    },
 }
 
-pub(super) fn signatures(repository: &Repository<'_>, subject: ContentHash) -> Result<Vec<Signature>, Error> {
+pub(super) fn signatures(
+    repository: &Repository<'_>,
+    subject: ContentHash,
+) -> Result<Vec<Signature>, Error> {
     let mut referrers = repository.referrers(subject)?;
-    referrers.sort_by_key(|referrer| !referrer.artifact_type.as_ref().is_some_and(|kind| kind.starts_with(BUNDLE)));
-    let manifests = referrers.iter().take(MAX_SIGNATURES).map(|referrer| repository.manifest_by_digest(referrer.digest));
+    referrers.sort_by_key(|referrer| {
+        !referrer
+            .artifact_type
+            .as_ref()
+            .is_some_and(|kind| kind.starts_with(BUNDLE))
+    });
+    let manifests = referrers
+        .iter()
+        .take(MAX_SIGNATURES)
+        .map(|referrer| repository.manifest_by_digest(referrer.digest));
     let mut layers = Vec::new();
-    for manifest in manifests.chain([repository.manifest(&format!("sha256-{}.sig", subject.hex()))]) {
+    for manifest in manifests.chain([repository.manifest(&format!("sha256-{}.sig", subject.hex()))])
+    {
         let room = MAX_SIGNATURES - layers.len();
-        layers.extend(manifest?.into_iter().flat_map(|fetched| fetched.manifest.layers).filter(is_signature).take(room));
+        layers.extend(
+            manifest?
+                .into_iter()
+                .flat_map(|fetched| fetched.manifest.layers)
+                .filter(is_signature)
+                .take(room),
+        );
     }
     let fetch = |layer: Descriptor| {
         let bytes = repository.blob(&layer, MAX_BYTES)?;
         Ok(if layer.media_type == SIMPLE_SIGNING {
-            Signature::Simple { payload: bytes, annotations: layer.annotations }
+            Signature::Simple {
+                payload: bytes,
+                annotations: layer.annotations,
+            }
         } else {
             Signature::Bundle(bytes)
         })
@@ -44,5 +69,6 @@ pub(super) fn signatures(repository: &Repository<'_>, subject: ContentHash) -> R
 }
 
 fn is_signature(layer: &Descriptor) -> bool {
-    (layer.media_type.starts_with(BUNDLE) || layer.media_type == SIMPLE_SIGNING) && layer.size <= MAX_BYTES
+    (layer.media_type.starts_with(BUNDLE) || layer.media_type == SIMPLE_SIGNING)
+        && layer.size <= MAX_BYTES
 }

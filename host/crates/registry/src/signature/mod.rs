@@ -1,4 +1,5 @@
-//! cosign's signatures of components in OCI registries. A signature covers the digest of a manifest, and so the component in it.
+//! cosign's signatures of components in OCI registries. A signature covers the digest of a
+//! manifest, and so the component in it.
 //!
 //! | Question | Module |
 //! |---|---|

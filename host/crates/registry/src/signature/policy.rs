@@ -37,20 +37,34 @@ pub(crate) struct Verdict {
 
 impl Verdict {
     fn new(signer: Option<&Signer>, is_approved: bool) -> Self {
-        Self { signer: signer.cloned(), is_approved, note: None, proof: None }
+        Self {
+            signer: signer.cloned(),
+            is_approved,
+            note: None,
+            proof: None,
+        }
     }
 
     fn unsigned(note: String) -> Self {
-        Self { note: Some(note), ..Self::new(None, true) }
+        Self {
+            note: Some(note),
+            ..Self::new(None, true)
+        }
     }
 }
 
 impl SignatureSettings {
-    /// Whether a package may have a signer, or none, without a new approval if `approved` is the signer that it had.
+    /// Whether a package may have a signer, or none, without a new approval if `approved` is the
+    /// signer that it had.
     ///
     /// # Errors
     /// If a configured key cannot be read.
-    pub fn allows_signer(&self, package: &Package, signer: Option<&Signer>, approved: Option<&Signer>) -> Result<bool, Error> {
+    pub fn allows_signer(
+        &self,
+        package: &Package,
+        signer: Option<&Signer>,
+        approved: Option<&Signer>,
+    ) -> Result<bool, Error> {
         // To pin a signer where there was none gains nothing, unless a signature is required.
         if signer == approved || (approved.is_none() && !self.required) {
             return Ok(true);
@@ -64,8 +78,19 @@ impl SignatureSettings {
 struct Findings(Vec<Result<Signer, Problem>>);
 
 impl<'p> Policy<'p> {
-    pub fn new(package: &'p Package, settings: &'p SignatureSettings, previous: Option<&'p Signer>) -> Result<Self, Error> {
-        Ok(Self { package, settings, configured: settings.signers_of(package).map_err(|error| error.of(package))?, previous })
+    pub fn new(
+        package: &'p Package,
+        settings: &'p SignatureSettings,
+        previous: Option<&'p Signer>,
+    ) -> Result<Self, Error> {
+        Ok(Self {
+            package,
+            settings,
+            configured: settings
+                .signers_of(package)
+                .map_err(|error| error.of(package))?,
+            previous,
+        })
     }
 
     /// Whether the user's configuration demands a signature, whatever the lock file says.
@@ -76,101 +101,225 @@ impl<'p> Policy<'p> {
     /// Judges a component that is not from a registry.
     pub fn judge_local(&self, from: &str, is_bundled: bool) -> Result<Verdict, Error> {
         if self.settings.required && !is_bundled {
-            return Err(SignatureError::NotFromRegistry { from: from.to_owned() }.of(self.package));
+            return Err(SignatureError::NotFromRegistry {
+                from: from.to_owned(),
+            }
+            .of(self.package));
         }
         Ok(Verdict::new(None, self.previous.is_none()))
     }
 
-    /// Fetches, verifies and judges the signatures of a manifest. `is_pinned` is true if it is the locked one.
-    pub fn judge(&self, repository: &Repository<'_>, manifest: &FetchedManifest, from: &str, is_pinned: bool) -> Result<Verdict, Error> {
+    /// Fetches, verifies and judges the signatures of a manifest. `is_pinned` is true if it is the
+    /// locked one.
+    pub fn judge(
+        &self,
+        repository: &Repository<'_>,
+        manifest: &FetchedManifest,
+        from: &str,
+        is_pinned: bool,
+    ) -> Result<Verdict, Error> {
         let signatures = find::signatures(repository, manifest.digest);
         // Otherwise a lock file would become outdated as soon as somebody adds a signature.
         if is_pinned && self.previous.is_none() && !self.is_enforced() {
             let is_unsigned = signatures.is_ok_and(|signatures| signatures.is_empty());
-            return Ok(Verdict::unsigned(if is_unsigned { NOT_SIGNED } else { NO_PINNED_SIGNER }.to_owned()));
+            return Ok(Verdict::unsigned(
+                if is_unsigned {
+                    NOT_SIGNED
+                } else {
+                    NO_PINNED_SIGNER
+                }
+                .to_owned(),
+            ));
         }
         let signatures = signatures.map_err(|error| OciError::from(error).of(self.package))?;
         let anchors = self.anchors().map_err(|error| error.of(self.package))?;
-        let findings = Findings(signatures.iter().map(|signature| anchors.verify(signature, manifest.digest)).collect());
-        let verdict = self.decide(&findings, from.to_owned(), is_pinned).map_err(|error| error.of(self.package))?;
-        let chosen = findings.0.iter().zip(signatures).find(|(finding, _)| finding.is_ok() && finding.as_ref().ok() == verdict.signer.as_ref());
-        Ok(Verdict { proof: chosen.map(|(_, signature)| Proof { manifest: manifest.bytes.clone(), signature }), ..verdict })
+        let findings = Findings(
+            signatures
+                .iter()
+                .map(|signature| anchors.verify(signature, manifest.digest))
+                .collect(),
+        );
+        let verdict = self
+            .decide(&findings, from.to_owned(), is_pinned)
+            .map_err(|error| error.of(self.package))?;
+        let chosen = findings.0.iter().zip(signatures).find(|(finding, _)| {
+            finding.is_ok() && finding.as_ref().ok() == verdict.signer.as_ref()
+        });
+        Ok(Verdict {
+            proof: chosen.map(|(_, signature)| Proof {
+                manifest: manifest.bytes.clone(),
+                signature,
+            }),
+            ..verdict
+        })
     }
 
     /// Judges the copy of a locked component by the signature in the cache.
     pub fn judge_cached(&self, locked: &LockedComponent, cache: &Cache) -> Result<Verdict, Error> {
-        let Some(signer) = &locked.signer else { return Ok(Verdict::unsigned(NO_PINNED_SIGNER.to_owned())) };
+        let Some(signer) = &locked.signer else {
+            return Ok(Verdict::unsigned(NO_PINNED_SIGNER.to_owned()));
+        };
         let anchors = self.anchors().map_err(|error| error.of(self.package))?;
         if Proof::read(cache, locked).is_some_and(|proof| proof.confirms(locked, &anchors)) {
             return Ok(Verdict::new(Some(signer), true));
         }
-        Err(SignatureError::NotCached { from: release(locked), expected: signer.to_string() }.of(self.package))
+        Err(SignatureError::NotCached {
+            from: release(locked),
+            expected: signer.to_string(),
+        }
+        .of(self.package))
     }
 
-    /// Checks that the user's configuration accepts what an entry of the lock file claims. No signature is verified.
+    /// Checks that the user's configuration accepts what an entry of the lock file claims. No
+    /// signature is verified.
     pub fn check_entry(&self, locked: &LockedComponent) -> Result<(), Error> {
         if locked.source.repository().is_none() {
-            return self.judge_local(&locked.source.to_string(), locked.source == Origin::Bundled).map(drop);
+            return self
+                .judge_local(&locked.source.to_string(), locked.source == Origin::Bundled)
+                .map(drop);
         }
-        if locked.signer.as_ref().map_or(!self.is_enforced(), |signer| self.is_allowed(signer)) {
+        if locked
+            .signer
+            .as_ref()
+            .map_or(!self.is_enforced(), |signer| self.is_allowed(signer))
+        {
             return Ok(());
         }
-        let expected = if self.configured.is_empty() { String::new() } else { format!(" by {}", self.configured_signers()) };
-        let found = locked.signer.as_ref().map_or_else(|| "no signer".to_owned(), Signer::to_string);
-        Err(SignatureError::NotPinned { from: release(locked), expected, found }.of(self.package))
+        let expected = if self.configured.is_empty() {
+            String::new()
+        } else {
+            format!(" by {}", self.configured_signers())
+        };
+        let found = locked
+            .signer
+            .as_ref()
+            .map_or_else(|| "no signer".to_owned(), Signer::to_string);
+        Err(SignatureError::NotPinned {
+            from: release(locked),
+            expected,
+            found,
+        }
+        .of(self.package))
     }
 
     fn anchors(&self) -> Result<Anchors, SignatureError> {
-        let configured = self.configured.iter().filter_map(|trusted| if let Trusted::Key(key) = trusted { Some(key) } else { None });
-        let pinned = if let Some(Signer::Key { key }) = self.previous { Some(key) } else { None };
-        Anchors::new(configured.chain(pinned).cloned().collect(), self.settings.trusted_root.as_deref())
+        let configured = self.configured.iter().filter_map(|trusted| {
+            if let Trusted::Key(key) = trusted {
+                Some(key)
+            } else {
+                None
+            }
+        });
+        let pinned = if let Some(Signer::Key { key }) = self.previous {
+            Some(key)
+        } else {
+            None
+        };
+        Anchors::new(
+            configured.chain(pinned).cloned().collect(),
+            self.settings.trusted_root.as_deref(),
+        )
     }
 
-    fn decide(&self, findings: &Findings, from: String, is_pinned: bool) -> Result<Verdict, SignatureError> {
-        let allowed: Vec<&Signer> = findings.0.iter().flatten().filter(|signer| self.is_allowed(signer)).collect();
-        if self.previous.is_some_and(|previous| allowed.contains(&previous)) {
+    fn decide(
+        &self,
+        findings: &Findings,
+        from: String,
+        is_pinned: bool,
+    ) -> Result<Verdict, SignatureError> {
+        let allowed: Vec<&Signer> = findings
+            .0
+            .iter()
+            .flatten()
+            .filter(|signer| self.is_allowed(signer))
+            .collect();
+        if self
+            .previous
+            .is_some_and(|previous| allowed.contains(&previous))
+        {
             return Ok(Verdict::new(self.previous, true));
         }
-        let best = allowed.iter().find(|signer| self.is_approved(signer)).or(allowed.first());
+        let best = allowed
+            .iter()
+            .find(|signer| self.is_approved(signer))
+            .or(allowed.first());
         let found = findings.describe();
         match (best, self.previous) {
-            (None, _) if !self.configured.is_empty() => Err(SignatureError::NotByConfigured { from, expected: self.configured_signers(), found }),
-            // Anybody can sign without a key, so a locked version does not change hands unless the new signer is configured.
+            (None, _) if !self.configured.is_empty() => Err(SignatureError::NotByConfigured {
+                from,
+                expected: self.configured_signers(),
+                found,
+            }),
+            // Anybody can sign without a key, so a locked version does not change hands unless the
+            // new signer is configured.
             (_, Some(previous)) if best.is_none() || (is_pinned && self.configured.is_empty()) => {
-                Err(SignatureError::NotByPinned { from, expected: previous.to_string(), found })
+                Err(SignatureError::NotByPinned {
+                    from,
+                    expected: previous.to_string(),
+                    found,
+                })
             }
             (Some(signer), _) => Ok(Verdict::new(Some(*signer), self.is_approved(signer))),
             (None, _) if self.settings.required => Err(SignatureError::Required { from, found }),
-            (None, _) if findings.0.contains(&Err(Problem::OtherSubject)) => Err(SignatureError::Invalid { from, found }),
+            (None, _) if findings.0.contains(&Err(Problem::OtherSubject)) => {
+                Err(SignatureError::Invalid { from, found })
+            }
             (None, _) if findings.0.is_empty() => Ok(Verdict::unsigned(NOT_SIGNED.to_owned())),
-            (None, _) => Ok(Verdict::unsigned(format!("not verified: {found} (see signatures in config.toml)"))),
+            (None, _) => Ok(Verdict::unsigned(format!(
+                "not verified: {found} (see signatures in config.toml)"
+            ))),
         }
     }
 
     fn is_allowed(&self, signer: &Signer) -> bool {
-        self.configured.is_empty() || self.configured.iter().any(|trusted| trusted.accepts(signer))
+        self.configured.is_empty()
+            || self
+                .configured
+                .iter()
+                .any(|trusted| trusted.accepts(signer))
     }
 
     fn configured_signers(&self) -> String {
-        self.configured.iter().map(Trusted::to_string).collect::<Vec<_>>().join(" or ")
+        self.configured
+            .iter()
+            .map(Trusted::to_string)
+            .collect::<Vec<_>>()
+            .join(" or ")
     }
 
-    /// A configured signer needs no approval, unless it replaces one that the same rule does not cover. So a pattern lets a workflow's
-    /// identity change with each release.
+    /// A configured signer needs no approval, unless it replaces one that the same rule does not
+    /// cover. So a pattern lets a workflow's identity change with each release.
     fn is_approved(&self, signer: &Signer) -> bool {
-        self.configured.iter().any(|trusted| trusted.accepts(signer) && self.previous.is_none_or(|previous| trusted.accepts(previous)))
+        self.configured.iter().any(|trusted| {
+            trusted.accepts(signer)
+                && self
+                    .previous
+                    .is_none_or(|previous| trusted.accepts(previous))
+        })
     }
 }
 
 impl Findings {
     fn describe(&self) -> String {
-        let describe =
-            |finding: &Result<Signer, Problem>| finding.as_ref().map_or_else(Problem::to_string, |signer| format!("a signature by {signer}"));
+        let describe = |finding: &Result<Signer, Problem>| {
+            finding.as_ref().map_or_else(Problem::to_string, |signer| {
+                format!("a signature by {signer}")
+            })
+        };
         let mut seen = HashSet::new();
-        let distinct: Vec<String> = self.0.iter().map(describe).filter(|text| seen.insert(text.clone())).collect();
+        let distinct: Vec<String> = self
+            .0
+            .iter()
+            .map(describe)
+            .filter(|text| seen.insert(text.clone()))
+            .collect();
         match distinct.len() {
             0 => "it has no signature".to_owned(),
-            count => format!("it has {}{}", listed(distinct.iter().take(MAX_DESCRIBED)), if count > MAX_DESCRIBED { ", …" } else { "" }),
+            count => format!(
+                "it has {}{}",
+                listed(distinct.iter().take(MAX_DESCRIBED)),
+                if count > MAX_DESCRIBED { ", …" } else { "" }
+            ),
         }
     }
 }

@@ -54,14 +54,33 @@ pub(super) enum Trusted<Key = PublicKey> {
 impl TryFrom<WrittenRule> for Rule {
     type Error = String;
 
-    fn try_from(WrittenRule { providers, key, identity, issuer }: WrittenRule) -> Result<Self, String> {
+    fn try_from(
+        WrittenRule {
+            providers,
+            key,
+            identity,
+            issuer,
+        }: WrittenRule,
+    ) -> Result<Self, String> {
         // A pattern that can match nothing would leave its providers unprotected.
-        if providers != "*" && (providers.starts_with("pravo.dev/") || Package::from_short(&providers.replace('*', "x")).is_err()) {
-            return Err(format!("{providers:?} is not a pattern for providers, such as \"acme/thing\", \"acme/*\" or \"*\""));
+        if providers != "*"
+            && (providers.starts_with("pravo.dev/")
+                || Package::from_short(&providers.replace('*', "x")).is_err())
+        {
+            return Err(format!(
+                "{providers:?} is not a pattern for providers, such as \"acme/thing\", \"acme/*\" \
+                 or \"*\""
+            ));
         }
         match (key, identity, issuer) {
-            (Some(key), None, None) => Ok(Self { providers, signer: Trusted::Key(key) }),
-            (None, Some(identity), Some(issuer)) => Ok(Self { providers, signer: Trusted::Keyless { identity, issuer } }),
+            (Some(key), None, None) => Ok(Self {
+                providers,
+                signer: Trusted::Key(key),
+            }),
+            (None, Some(identity), Some(issuer)) => Ok(Self {
+                providers,
+                signer: Trusted::Keyless { identity, issuer },
+            }),
             _ => Err("a signer must have either a key, or an identity and an issuer".to_owned()),
         }
     }
@@ -70,22 +89,42 @@ impl TryFrom<WrittenRule> for Rule {
 impl SignatureSettings {
     /// The keys and the trusted root.
     pub fn files(&self) -> impl Iterator<Item = &PathBuf> {
-        let keys = self.signers.iter().filter_map(|rule| if let Trusted::Key(path) = &rule.signer { Some(path) } else { None });
+        let keys = self.signers.iter().filter_map(|rule| {
+            if let Trusted::Key(path) = &rule.signer {
+                Some(path)
+            } else {
+                None
+            }
+        });
         keys.chain(&self.trusted_root)
     }
 
     pub(crate) fn resolve_paths(&mut self, directory: &Path) {
-        let keys = self.signers.iter_mut().filter_map(|rule| if let Trusted::Key(path) = &mut rule.signer { Some(path) } else { None });
-        keys.chain(&mut self.trusted_root).for_each(|path| *path = directory.join(&*path));
+        let keys = self.signers.iter_mut().filter_map(|rule| {
+            if let Trusted::Key(path) = &mut rule.signer {
+                Some(path)
+            } else {
+                None
+            }
+        });
+        keys.chain(&mut self.trusted_root)
+            .for_each(|path| *path = directory.join(&*path));
     }
 
     /// The signers of a package, with their keys read.
     pub(super) fn signers_of(&self, package: &Package) -> Result<Vec<Trusted>, SignatureError> {
         let load = |rule: &Rule| match &rule.signer {
             Trusted::Key(path) => read(path, PublicKey::from_pem).map(Trusted::Key),
-            Trusted::Keyless { identity, issuer } => Ok(Trusted::Keyless { identity: identity.clone(), issuer: issuer.clone() }),
+            Trusted::Keyless { identity, issuer } => Ok(Trusted::Keyless {
+                identity: identity.clone(),
+                issuer: issuer.clone(),
+            }),
         };
-        self.signers.iter().filter(|rule| matches(&rule.providers, &package.short())).map(load).collect()
+        self.signers
+            .iter()
+            .filter(|rule| matches(&rule.providers, &package.short()))
+            .map(load)
+            .collect()
     }
 }
 
@@ -93,9 +132,13 @@ impl Trusted {
     pub fn accepts(&self, signer: &Signer) -> bool {
         match (self, signer) {
             (Self::Key(trusted), Signer::Key { key }) => trusted == key,
-            (Self::Keyless { identity: pattern, issuer: trusted }, Signer::Keyless { identity, issuer }) => {
-                trusted == issuer && matches(pattern, identity)
-            }
+            (
+                Self::Keyless {
+                    identity: pattern,
+                    issuer: trusted,
+                },
+                Signer::Keyless { identity, issuer },
+            ) => trusted == issuer && matches(pattern, identity),
             _ => false,
         }
     }
@@ -111,17 +154,31 @@ impl fmt::Display for Trusted {
 }
 
 /// Reads and parses a key or a trusted root.
-pub(super) fn read<T>(path: &Path, parse: impl Fn(&str) -> Result<T, String>) -> Result<T, SignatureError> {
-    let text = pravo_files::read_text(path, MAX_BYTES).map_err(|error| pravo_diag::reason(&error).to_string());
-    text.and_then(|text| parse(&text)).map_err(|reason| SignatureError::File { path: path.to_owned(), reason })
+pub(super) fn read<T>(
+    path: &Path,
+    parse: impl Fn(&str) -> Result<T, String>,
+) -> Result<T, SignatureError> {
+    let text = pravo_files::read_text(path, MAX_BYTES)
+        .map_err(|error| pravo_diag::reason(&error).to_string());
+    text.and_then(|text| parse(&text))
+        .map_err(|reason| SignatureError::File {
+            path: path.to_owned(),
+            reason,
+        })
 }
 
 /// Whether a whole string matches a pattern, in which `*` stands for any characters.
 fn matches(pattern: &str, text: &str) -> bool {
-    let Some((head, last)) = pattern.rsplit_once('*') else { return pattern == text };
+    let Some((head, last)) = pattern.rsplit_once('*') else {
+        return pattern == text;
+    };
     let mut parts = head.split('*');
-    let middle = text.strip_suffix(last).and_then(|rest| rest.strip_prefix(parts.next()?));
-    middle.and_then(|middle| parts.try_fold(middle, |rest, part| Some(rest.split_once(part)?.1))).is_some()
+    let middle = text
+        .strip_suffix(last)
+        .and_then(|rest| rest.strip_prefix(parts.next()?));
+    middle
+        .and_then(|middle| parts.try_fold(middle, |rest, part| Some(rest.split_once(part)?.1)))
+        .is_some()
 }
 
 #[cfg(test)]
@@ -130,10 +187,24 @@ mod tests {
 
     #[test]
     fn a_pattern_matches_the_whole_string() {
-        for (pattern, text) in [("a/b", "a/b"), ("*", "a/b"), ("a/*", "a/b"), ("https://h/a/*@refs/tags/v*", "https://h/a/b/c.yml@refs/tags/v1")] {
+        for (pattern, text) in [
+            ("a/b", "a/b"),
+            ("*", "a/b"),
+            ("a/*", "a/b"),
+            (
+                "https://h/a/*@refs/tags/v*",
+                "https://h/a/b/c.yml@refs/tags/v1",
+            ),
+        ] {
             assert!(matches(pattern, text), "{pattern} {text}");
         }
-        for (pattern, text) in [("a/b", "a/bc"), ("a/*", "xa/b"), ("*@a.com", "me@a.com.org"), ("ab*bc", "abc"), ("a*b*c", "ac")] {
+        for (pattern, text) in [
+            ("a/b", "a/bc"),
+            ("a/*", "xa/b"),
+            ("*@a.com", "me@a.com.org"),
+            ("ab*bc", "abc"),
+            ("a*b*c", "ac"),
+        ] {
             assert!(!matches(pattern, text), "{pattern} {text}");
         }
     }

@@ -13,7 +13,11 @@ use crate::binary::error::printable;
 
 /// A signer, as the lock file pins it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(untagged, deny_unknown_fields, expecting = "a signer must have a valid key, or an identity and an issuer")]
+#[serde(
+    untagged,
+    deny_unknown_fields,
+    expecting = "a signer must have a valid key, or an identity and an issuer"
+)]
 pub enum Signer {
     /// The holder of a key.
     Key {
@@ -33,7 +37,9 @@ impl fmt::Display for Signer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Key { key } => write!(f, "the key {}", ContentHash::of(&key.der)),
-            Self::Keyless { identity, issuer } => write!(f, "{} (issuer {})", printable(identity), printable(issuer)),
+            Self::Keyless { identity, issuer } => {
+                write!(f, "{} (issuer {})", printable(identity), printable(issuer))
+            }
         }
     }
 }
@@ -48,19 +54,30 @@ pub struct PublicKey {
 impl PublicKey {
     pub(super) fn from_pem(text: &str) -> Result<Self, String> {
         // The parser's message is left out, because the file may be the private key.
-        Self::new(&DerPublicKey::from_pem(text).map_err(|_| "it is not a public key in PEM format, such as cosign.pub")?)
+        Self::new(
+            &DerPublicKey::from_pem(text)
+                .map_err(|_| "it is not a public key in PEM format, such as cosign.pub")?,
+        )
     }
 
     fn new(key: &DerPublicKey) -> Result<Self, String> {
         VerificationKey::from_spki(key).map_err(|error| error.to_string())?;
-        Ok(Self { der: key.as_bytes().to_vec() })
+        Ok(Self {
+            der: key.as_bytes().to_vec(),
+        })
     }
 
     pub(super) fn has_signed(&self, message: &[u8], signature: &SignatureBytes) -> bool {
         let key = DerPublicKey::new(self.der.clone());
-        // Depending on its version and options, cosign uses these instead of the usual scheme of such a key.
-        let others = [SigningScheme::Ed25519Ph, SigningScheme::EcdsaP384Sha256].map(|scheme| VerificationKey::from_spki_with_scheme(&key, scheme));
-        [VerificationKey::from_spki(&key)].into_iter().chain(others).flatten().any(|key| key.verify(message, signature).is_ok())
+        // Depending on its version and options, cosign uses these instead of the usual scheme of
+        // such a key.
+        let others = [SigningScheme::Ed25519Ph, SigningScheme::EcdsaP384Sha256]
+            .map(|scheme| VerificationKey::from_spki_with_scheme(&key, scheme));
+        [VerificationKey::from_spki(&key)]
+            .into_iter()
+            .chain(others)
+            .flatten()
+            .any(|key| key.verify(message, signature).is_ok())
     }
 }
 
@@ -68,7 +85,9 @@ impl TryFrom<String> for PublicKey {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        Self::new(&DerPublicKey::new(STANDARD.decode(text).map_err(|error| error.to_string())?))
+        Self::new(&DerPublicKey::new(
+            STANDARD.decode(text).map_err(|error| error.to_string())?,
+        ))
     }
 }
 

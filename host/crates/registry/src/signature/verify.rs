@@ -1,7 +1,8 @@
 //! Verifying one signature, without the network.
 //!
-//! A signature by a key needs only that key. A keyless one needs a certificate from an authority in the trusted root, and proof from a log or a
-//! timestamp authority in that root that it was made while the certificate was valid.
+//! A signature by a key needs only that key. A keyless one needs a certificate from an authority in
+//! the trusted root, and proof from a log or a timestamp authority in that root that it was made
+//! while the certificate was valid.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,7 +11,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 use sigstore_verify::trust_root::{SIGSTORE_PRODUCTION_TRUSTED_ROOT, TrustedRoot};
-use sigstore_verify::types::{Artifact, Bundle, DerCertificate, Sha256Hash, SignatureBytes, SignatureContent};
+use sigstore_verify::types::{
+    Artifact, Bundle, DerCertificate, Sha256Hash, SignatureBytes, SignatureContent,
+};
 use sigstore_verify::{VerificationPolicy, Verifier};
 
 use super::find::Signature;
@@ -50,26 +53,42 @@ impl Anchors {
     pub fn new(keys: Vec<PublicKey>, trusted_root: Option<&Path>) -> Result<Self, SignatureError> {
         let (verifier, policy) = match trusted_root {
             Some(path) => settings::read(path, load_root)?,
-            None => {
-                load_root(SIGSTORE_PRODUCTION_TRUSTED_ROOT).map_err(|reason| SignatureError::File { path: "the built-in root".into(), reason })?
-            }
+            None => load_root(SIGSTORE_PRODUCTION_TRUSTED_ROOT).map_err(|reason| {
+                SignatureError::File {
+                    path: "the built-in root".into(),
+                    reason,
+                }
+            })?,
         };
-        Ok(Self { keys, verifier, policy })
+        Ok(Self {
+            keys,
+            verifier,
+            policy,
+        })
     }
 
     /// Returns who has signed the manifest with this digest.
     pub fn verify(&self, signature: &Signature, subject: ContentHash) -> Result<Signer, Problem> {
         match signature {
             Signature::Bundle(bytes) => self.verify_bundle(bytes, subject),
-            Signature::Simple { payload, annotations } => self.verify_simple(payload, annotations, subject),
+            Signature::Simple {
+                payload,
+                annotations,
+            } => self.verify_simple(payload, annotations, subject),
         }
     }
 
     fn verify_bundle(&self, bytes: &[u8], subject: ContentHash) -> Result<Signer, Problem> {
-        let bundle = Bundle::from_json(str::from_utf8(bytes).map_err(unreadable)?).map_err(unreadable)?;
-        let SignatureContent::DsseEnvelope(envelope) = &bundle.content else { return Err(unreadable("it has no DSSE envelope")) };
-        let statement: Value = serde_json::from_slice(envelope.payload.as_bytes()).map_err(unreadable)?;
-        if envelope.payload_type != IN_TOTO || text_at(&statement, "/predicateType") != Some(SIGNATURE_PREDICATE) {
+        let bundle =
+            Bundle::from_json(str::from_utf8(bytes).map_err(unreadable)?).map_err(unreadable)?;
+        let SignatureContent::DsseEnvelope(envelope) = &bundle.content else {
+            return Err(unreadable("it has no DSSE envelope"));
+        };
+        let statement: Value =
+            serde_json::from_slice(envelope.payload.as_bytes()).map_err(unreadable)?;
+        if envelope.payload_type != IN_TOTO
+            || text_at(&statement, "/predicateType") != Some(SIGNATURE_PREDICATE)
+        {
             return Err(Problem::Attestation);
         }
         if text_at(&statement, "/subject/0/digest/sha256") != Some(&subject.hex()) {
@@ -77,43 +96,77 @@ impl Anchors {
         }
         match self.key(&envelope.pae(), &envelope.signature.sig) {
             Some(signer) => Ok(signer),
-            None if bundle.signing_certificate().is_some() => self.keyless(Sha256Hash::from(subject.0).into(), &bundle),
+            None if bundle.signing_certificate().is_some() => {
+                self.keyless(Sha256Hash::from(subject.0).into(), &bundle)
+            }
             None => Err(Problem::UnknownKey),
         }
     }
 
-    fn verify_simple(&self, payload: &[u8], annotations: &BTreeMap<String, String>, subject: ContentHash) -> Result<Signer, Problem> {
+    fn verify_simple(
+        &self,
+        payload: &[u8],
+        annotations: &BTreeMap<String, String>,
+        subject: ContentHash,
+    ) -> Result<Signer, Problem> {
         let claims: Value = serde_json::from_slice(payload).map_err(unreadable)?;
         if text_at(&claims, "/critical/type") != Some(SIMPLE_TYPE) {
             return Err(unreadable("it is not one of cosign's"));
         }
-        if text_at(&claims, "/critical/image/docker-manifest-digest") != Some(&subject.to_string()) {
+        if text_at(&claims, "/critical/image/docker-manifest-digest") != Some(&subject.to_string())
+        {
             return Err(Problem::OtherSubject);
         }
-        let signature = annotations.get("dev.cosignproject.cosign/signature").ok_or_else(|| unreadable("its annotation is missing"))?;
-        if let Some(signer) = self.key(payload, &SignatureBytes::new(STANDARD.decode(signature).map_err(unreadable)?)) {
+        let signature = annotations
+            .get("dev.cosignproject.cosign/signature")
+            .ok_or_else(|| unreadable("its annotation is missing"))?;
+        if let Some(signer) = self.key(
+            payload,
+            &SignatureBytes::new(STANDARD.decode(signature).map_err(unreadable)?),
+        ) {
             return Ok(signer);
         }
-        let certificate = annotations.get("dev.sigstore.cosign/certificate").filter(|text| !text.is_empty()).ok_or(Problem::UnknownKey)?;
-        let entry = annotations.get("dev.sigstore.cosign/bundle").ok_or_else(|| Problem::Unconfirmed("it has no log entry".to_owned()))?;
-        self.keyless(payload.into(), &as_bundle(payload, signature, certificate, entry)?)
+        let certificate = annotations
+            .get("dev.sigstore.cosign/certificate")
+            .filter(|text| !text.is_empty())
+            .ok_or(Problem::UnknownKey)?;
+        let entry = annotations
+            .get("dev.sigstore.cosign/bundle")
+            .ok_or_else(|| Problem::Unconfirmed("it has no log entry".to_owned()))?;
+        self.keyless(
+            payload.into(),
+            &as_bundle(payload, signature, certificate, entry)?,
+        )
     }
 
     fn key(&self, message: &[u8], signature: &SignatureBytes) -> Option<Signer> {
-        self.keys.iter().find(|key| key.has_signed(message, signature)).map(|key| Signer::Key { key: key.clone() })
+        self.keys
+            .iter()
+            .find(|key| key.has_signed(message, signature))
+            .map(|key| Signer::Key { key: key.clone() })
     }
 
     fn keyless(&self, artifact: Artifact<'_>, bundle: &Bundle) -> Result<Signer, Problem> {
-        let result = self.verifier.verify(artifact, bundle, &self.policy).map_err(|error| Problem::Unconfirmed(printable(&error.to_string())))?;
-        let (identity, issuer) =
-            result.identity().zip(result.issuer()).ok_or_else(|| unreadable("its certificate lacks an identity or an issuer"))?;
-        Ok(Signer::Keyless { identity: identity.as_str().to_owned(), issuer: issuer.to_owned() })
+        let result = self
+            .verifier
+            .verify(artifact, bundle, &self.policy)
+            .map_err(|error| Problem::Unconfirmed(printable(&error.to_string())))?;
+        let (identity, issuer) = result
+            .identity()
+            .zip(result.issuer())
+            .ok_or_else(|| unreadable("its certificate lacks an identity or an issuer"))?;
+        Ok(Signer::Keyless {
+            identity: identity.as_str().to_owned(),
+            issuer: issuer.to_owned(),
+        })
     }
 }
 
-/// A private instance of Sigstore may run without either kind of log. Only the root can waive them, never a signature.
+/// A private instance of Sigstore may run without either kind of log. Only the root can waive them,
+/// never a signature.
 fn load_root(json: &str) -> Result<(Verifier, VerificationPolicy), String> {
-    let root = TrustedRoot::from_json(json).map_err(|error| format!("it is not a trusted root: {error}"))?;
+    let root = TrustedRoot::from_json(json)
+        .map_err(|error| format!("it is not a trusted root: {error}"))?;
     let mut policy = VerificationPolicy::any_identity();
     if root.ctlogs.is_empty() {
         policy = policy.skip_sct();
@@ -121,15 +174,29 @@ fn load_root(json: &str) -> Result<(Verifier, VerificationPolicy), String> {
     if root.tlogs.is_empty() {
         policy = policy.skip_tlog_unsafe();
     }
-    Ok((Verifier::new(&root).map_err(|error| error.to_string())?, policy))
+    Ok((
+        Verifier::new(&root).map_err(|error| error.to_string())?,
+        policy,
+    ))
 }
 
-/// Converts a keyless signature in the old form to the first version of the bundle format, which holds the same information.
-fn as_bundle(payload: &[u8], signature: &str, certificate: &str, entry: &str) -> Result<Bundle, Problem> {
+/// Converts a keyless signature in the old form to the first version of the bundle format, which
+/// holds the same information.
+fn as_bundle(
+    payload: &[u8],
+    signature: &str,
+    certificate: &str,
+    entry: &str,
+) -> Result<Bundle, Problem> {
     let certificate = DerCertificate::from_pem(certificate).map_err(unreadable)?;
     let entry: Value = serde_json::from_str(entry).map_err(unreadable)?;
     let number = |pointer| entry.pointer(pointer).map(Value::to_string);
-    let log: ContentHash = format!("sha256:{}", text_at(&entry, "/Payload/logID").unwrap_or_default()).parse().map_err(unreadable)?;
+    let log: ContentHash = format!(
+        "sha256:{}",
+        text_at(&entry, "/Payload/logID").unwrap_or_default()
+    )
+    .parse()
+    .map_err(unreadable)?;
     let bundle = json!({
         "mediaType": "application/vnd.dev.sigstore.bundle+json;version=0.1",
         "verificationMaterial": {

@@ -20,11 +20,19 @@ impl Bundle<'_> {
 
 impl Source<ComponentOffer> for Bundle<'_> {
     fn versions(&self) -> Result<Versions, SourceError> {
-        Ok(bundled::manifest(self.package)?.into_iter().map(|manifest| manifest.version).collect())
+        Ok(bundled::manifest(self.package)?
+            .into_iter()
+            .map(|manifest| manifest.version)
+            .collect())
     }
 
     fn fetch(&self, _: &Version, _: &Platform) -> Result<Option<ComponentOffer>, SourceError> {
-        Ok(self.component().map(|component| ComponentOffer { component, origin: Origin::Bundled, from: self.to_string(), manifest: None }))
+        Ok(self.component().map(|component| ComponentOffer {
+            component,
+            origin: Origin::Bundled,
+            from: self.to_string(),
+            manifest: None,
+        }))
     }
 
     fn is_single(&self) -> bool {

@@ -22,7 +22,12 @@ pub(crate) trait Catalog {
     }
 
     /// The sources of a component. `origin` is the one that `$source` or the lock file names.
-    fn components<'s>(&'s self, package: &'s Package, origin: Option<&Origin>, oci: &'s Client) -> Result<Search<'s, ComponentOffer>, Error>;
+    fn components<'s>(
+        &'s self,
+        package: &'s Package,
+        origin: Option<&Origin>,
+        oci: &'s Client,
+    ) -> Result<Search<'s, ComponentOffer>, Error>;
 
     /// The sources of a binary.
     fn binaries<'s>(
@@ -39,17 +44,23 @@ pub(crate) struct ConfiguredCatalog {
     pub inventory: Inventory,
     pub provider_dirs: Vec<PathBuf>,
     pub oci: OciSettings,
-    /// The repositories in the lock file, so that an upgrade also works for a user who has not mapped their namespaces.
+    /// The repositories in the lock file, so that an upgrade also works for a user who has not
+    /// mapped their namespaces.
     pub locked_repositories: BTreeMap<Package, RepositoryName>,
 }
 
 impl ConfiguredCatalog {
-    /// The provider directories take precedence over a mapped namespace, and that over the locked repository.
+    /// The provider directories take precedence over a mapped namespace, and that over the locked
+    /// repository.
     fn default_origin(&self, package: &Package) -> Result<Option<Origin>, Error> {
         if ProviderDirectories::new(package, self).has_provider()? {
             return Ok(Some(Origin::Directory));
         }
-        Ok(self.oci.repository(package)?.or_else(|| self.locked_repositories.get(package).cloned()).map(Origin::Oci))
+        Ok(self
+            .oci
+            .repository(package)?
+            .or_else(|| self.locked_repositories.get(package).cloned())
+            .map(Origin::Oci))
     }
 }
 
@@ -63,7 +74,12 @@ impl Catalog for ConfiguredCatalog {
     }
 
     /// Unless a source is named, the bundle comes last.
-    fn components<'s>(&'s self, package: &'s Package, origin: Option<&Origin>, oci: &'s Client) -> Result<Search<'s, ComponentOffer>, Error> {
+    fn components<'s>(
+        &'s self,
+        package: &'s Package,
+        origin: Option<&Origin>,
+        oci: &'s Client,
+    ) -> Result<Search<'s, ComponentOffer>, Error> {
         let origin = match origin {
             Some(origin) => origin.clone(),
             None => self.default_origin(package)?.unwrap_or(Origin::Bundled),
@@ -71,9 +87,10 @@ impl Catalog for ConfiguredCatalog {
         Ok(Search::of(package, origin.open(package, self, oci)))
     }
 
-    /// The provider directories come first. They are followed by the configured installation methods or, if there are none, by the implied
-    /// mirrors and the registry. The search ends at a provider directory or an implied mirror that has the provider, so that a public
-    /// provider of the same name cannot take its place.
+    /// The provider directories come first. They are followed by the configured installation
+    /// methods or, if there are none, by the implied mirrors and the registry. The search ends at a
+    /// provider directory or an implied mirror that has the provider, so that a public provider of
+    /// the same name cannot take its place.
     fn binaries<'s>(
         &'s self,
         package: &'s Package,
@@ -83,21 +100,50 @@ impl Catalog for ConfiguredCatalog {
     ) -> Result<Search<'s, BinaryOffer>, Error> {
         let (config, all) = (&terraform.config, names.all().collect::<Vec<_>>());
         let open = |location: &Location, addresses: &[&'s ProviderAddress]| {
-            Place(addresses.iter().map(|address| super::terraform::open(location.clone(), address, config, &terraform.http, oci)).collect())
+            Place(
+                addresses
+                    .iter()
+                    .map(|address| {
+                        super::terraform::open(
+                            location.clone(),
+                            address,
+                            config,
+                            &terraform.http,
+                            oci,
+                        )
+                    })
+                    .collect(),
+            )
         };
-        let mirrors = |directories: Vec<PathBuf>| directories.into_iter().map(|directory| open(&Location::FilesystemMirror(directory), &all));
-        let mut search = Search { package, places: mirrors(self.provider_dirs.clone()).collect(), remark: None };
+        let mirrors = |directories: Vec<PathBuf>| {
+            directories
+                .into_iter()
+                .map(|directory| open(&Location::FilesystemMirror(directory), &all))
+        };
+        let mut search = Search {
+            package,
+            places: mirrors(self.provider_dirs.clone()).collect(),
+            remark: None,
+        };
         if search.has_provider()? {
             return Ok(search);
         }
         if let Some((file, methods)) = &config.installation {
             let default_host = &terraform.default_host;
             let exclusion = config.overruled_exclusion(&all, default_host);
-            search.remark = Some(format!("{} allows no registry for it", exclusion.unwrap_or(file).display()));
+            search.remark = Some(format!(
+                "{} allows no registry for it",
+                exclusion.unwrap_or(file).display()
+            ));
             for method in methods {
                 let is_direct = method.location == Location::Direct;
-                let own = Some(&names.address).filter(|_| method.serves(&all, default_host) && !(is_direct && exclusion.is_some()));
-                let alias = names.alias.as_ref().filter(|alias| !is_direct && method.serves(&[alias], default_host));
+                let own = Some(&names.address).filter(|_| {
+                    method.serves(&all, default_host) && !(is_direct && exclusion.is_some())
+                });
+                let alias = names
+                    .alias
+                    .as_ref()
+                    .filter(|alias| !is_direct && method.serves(&[alias], default_host));
                 let addresses: Vec<_> = own.into_iter().chain(alias).collect();
                 if !addresses.is_empty() {
                     search.remark.take_if(|_| is_direct);
@@ -106,12 +152,20 @@ impl Catalog for ConfiguredCatalog {
             }
             return Ok(search);
         }
-        search.places.extend(mirrors(implied_mirrors(&self.inventory.environment, &self.inventory.root)));
+        search.places.extend(mirrors(implied_mirrors(
+            &self.inventory.environment,
+            &self.inventory.root,
+        )));
         // The missing file may be the one that keeps this machine away from public registries.
         if let Some((variable, file)) = &config.missing {
-            search.remark = Some(format!("no registry was asked because {variable} names {}, which does not exist", file.display()));
+            search.remark = Some(format!(
+                "no registry was asked because {variable} names {}, which does not exist",
+                file.display()
+            ));
         } else if !search.has_provider()? {
-            search.places.push(open(&Location::Direct, &[&names.address]));
+            search
+                .places
+                .push(open(&Location::Direct, &[&names.address]));
         }
         Ok(search)
     }

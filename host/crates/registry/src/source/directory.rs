@@ -24,7 +24,11 @@ pub(super) struct ProviderDirectories<'s> {
 
 impl<'s> ProviderDirectories<'s> {
     pub fn new(package: &'s Package, catalog: &'s ConfiguredCatalog) -> Self {
-        Self { package, directories: &catalog.provider_dirs, component_limit: catalog.inventory.component_limit }
+        Self {
+            package,
+            directories: &catalog.provider_dirs,
+            component_limit: catalog.inventory.component_limit,
+        }
     }
 
     pub fn has_provider(&self) -> Result<bool, Error> {
@@ -49,10 +53,21 @@ impl Source<ComponentOffer> for ProviderDirectories<'_> {
         Ok(self.files()?.into_keys().collect())
     }
 
-    fn fetch(&self, version: &Version, _: &Platform) -> Result<Option<ComponentOffer>, SourceError> {
-        let Some(path) = self.files()?.remove(version) else { return Ok(None) };
+    fn fetch(
+        &self,
+        version: &Version,
+        _: &Platform,
+    ) -> Result<Option<ComponentOffer>, SourceError> {
+        let Some(path) = self.files()?.remove(version) else {
+            return Ok(None);
+        };
         let component = Component::read(self.package, &path, self.component_limit)?;
-        Ok(Some(ComponentOffer { component, origin: Origin::Directory, from: path.display().to_string(), manifest: None }))
+        Ok(Some(ComponentOffer {
+            component,
+            origin: Origin::Directory,
+            from: path.display().to_string(),
+            manifest: None,
+        }))
     }
 }
 
@@ -71,7 +86,10 @@ fn versions_in(directory: &Path) -> Result<Vec<(Version, PathBuf)>, Error> {
     let mut found = Vec::new();
     for entry in entries.take(MAX_VERSIONS) {
         let entry = entry.map_err(Error::system("read", directory))?;
-        let version = entry.file_name().to_str().and_then(|name| Version::parse(name).ok());
+        let version = entry
+            .file_name()
+            .to_str()
+            .and_then(|name| Version::parse(name).ok());
         let path = entry.path().join(MIRRORED);
         if let Some(version) = version.filter(|_| path.is_file()) {
             found.push((version, path));

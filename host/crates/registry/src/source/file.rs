@@ -20,21 +20,33 @@ pub(super) struct ComponentFile<'s> {
 
 impl<'s> ComponentFile<'s> {
     pub fn new(package: &'s Package, written: String, inventory: &'s Inventory) -> Self {
-        Self { package, written, inventory, contents: OnceCell::new() }
+        Self {
+            package,
+            written,
+            inventory,
+            contents: OnceCell::new(),
+        }
     }
 
     fn component(&self) -> Result<&Component, Error> {
         if let Some(component) = self.contents.get() {
             return Ok(component);
         }
-        let component = Component::read(self.package, &path(&self.inventory.root, &self.written), self.inventory.component_limit)?;
+        let component = Component::read(
+            self.package,
+            &path(&self.inventory.root, &self.written),
+            self.inventory.component_limit,
+        )?;
         Ok(self.contents.get_or_init(|| component))
     }
 }
 
 impl Source<ComponentOffer> for ComponentFile<'_> {
     fn versions(&self) -> Result<Versions, SourceError> {
-        Ok(Versions::from_iter([self.component()?.manifest(self.package, &self.written)?.version]))
+        Ok(Versions::from_iter([self
+            .component()?
+            .manifest(self.package, &self.written)?
+            .version]))
     }
 
     fn fetch(&self, _: &Version, _: &Platform) -> Result<Option<ComponentOffer>, SourceError> {

@@ -1,10 +1,11 @@
 //! The places that providers come from.
 //!
-//! A [`Source`] lists the versions of one provider and fetches one of them. It decides nothing: the resolver chooses the version and checks
-//! what was fetched against the lock file.
+//! A [`Source`] lists the versions of one provider and fetches one of them. It decides nothing: the
+//! resolver chooses the version and checks what was fetched against the lock file.
 //!
-//! To add a source of components, implement `Source<ComponentOffer>` in a new file and add its address to [`Origin`]. To add a source of
-//! binaries, implement `Source<BinaryOffer>` and add it to the installation methods of Terraform's CLI configuration.
+//! To add a source of components, implement `Source<ComponentOffer>` in a new file and add its
+//! address to [`Origin`]. To add a source of binaries, implement `Source<BinaryOffer>` and add it
+//! to the installation methods of Terraform's CLI configuration.
 
 mod bundle;
 mod catalog;
@@ -33,15 +34,19 @@ use crate::binary::{BinaryError, Platform, ProviderAddress};
 use crate::oci::{Descriptor, FetchedManifest, RepositoryName};
 use crate::{Component, Error, Package};
 
-/// A place that may have one particular provider, and offers it as a [`ComponentOffer`] or a [`BinaryOffer`]. `Display` names it in messages.
+/// A place that may have one particular provider, and offers it as a [`ComponentOffer`] or a
+/// [`BinaryOffer`]. `Display` names it in messages.
 pub(crate) trait Source<Offer>: fmt::Display {
-    /// Lists the versions for all platforms. The list is empty if the source does not have the provider.
+    /// Lists the versions for all platforms. The list is empty if the source does not have the
+    /// provider.
     fn versions(&self) -> Result<Versions, SourceError>;
 
-    /// Fetches a version, or returns `None` if the source does not have it. A component is the same on every platform.
+    /// Fetches a version, or returns `None` if the source does not have it. A component is the same
+    /// on every platform.
     fn fetch(&self, version: &Version, platform: &Platform) -> Result<Option<Offer>, SourceError>;
 
-    /// Whether the source is a single artifact, such as a file, which `fetch` returns whichever version is asked for.
+    /// Whether the source is a single artifact, such as a file, which `fetch` returns whichever
+    /// version is asked for.
     fn is_single(&self) -> bool {
         false
     }
@@ -61,7 +66,10 @@ pub(crate) struct Versions {
 
 impl FromIterator<Version> for Versions {
     fn from_iter<I: IntoIterator<Item = Version>>(versions: I) -> Self {
-        Self { available: versions.into_iter().collect(), warnings: Vec::new() }
+        Self {
+            available: versions.into_iter().collect(),
+            warnings: Vec::new(),
+        }
     }
 }
 
@@ -76,7 +84,8 @@ pub(crate) struct ComponentOffer {
     pub manifest: Option<FetchedManifest>,
 }
 
-/// A binary's package that has not been verified yet. It is not downloaded either, because the shared cache may have it.
+/// A binary's package that has not been verified yet. It is not downloaded either, because the
+/// shared cache may have it.
 pub(crate) struct BinaryOffer {
     /// The address that the source has it under.
     pub address: ProviderAddress,
@@ -96,7 +105,11 @@ pub(crate) enum Payload {
 pub(crate) enum Archive {
     Local(PathBuf),
     Remote(Url),
-    Oci { repository: RepositoryName, tag: String, layer: Box<Descriptor> },
+    Oci {
+        repository: RepositoryName,
+        tag: String,
+        layer: Box<Descriptor>,
+    },
 }
 
 impl fmt::Display for Payload {
@@ -104,12 +117,15 @@ impl fmt::Display for Payload {
         match self {
             Self::Directory(path) | Self::Archive(Archive::Local(path)) => path.display().fmt(f),
             Self::Archive(Archive::Remote(url)) => f.write_str(&shown(url)),
-            Self::Archive(Archive::Oci { repository, tag, .. }) => write!(f, "{}{repository}:{tag}", RepositoryName::SCHEME),
+            Self::Archive(Archive::Oci {
+                repository, tag, ..
+            }) => write!(f, "{}{repository}:{tag}", RepositoryName::SCHEME),
         }
     }
 }
 
-/// Why a source failed. Sources need not know the package's import path: [`Search`] adds it to the errors that lack it.
+/// Why a source failed. Sources need not know the package's import path: [`Search`] adds it to the
+/// errors that lack it.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SourceError {
     #[error(transparent)]

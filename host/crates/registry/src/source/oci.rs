@@ -1,4 +1,5 @@
-//! Components in OCI registries, in the CNCF's layout for WebAssembly: each version is a tag, whose manifest has the component as its one layer.
+//! Components in OCI registries, in the CNCF's layout for WebAssembly: each version is a tag, whose
+//! manifest has the component as its one layer.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,7 +12,10 @@ use super::{ComponentOffer, Origin, Source, SourceError, Versions};
 use crate::binary::Platform;
 use crate::binary::error::printable;
 use crate::error::listed;
-use crate::oci::{self, Descriptor, FetchedManifest, Repository, RepositoryName, is_registry_host, tag_of, version_of};
+use crate::oci::{
+    self, Descriptor, FetchedManifest, Repository, RepositoryName, is_registry_host, tag_of,
+    version_of,
+};
 use crate::package::NameError;
 use crate::{Component, ContentHash, Error, Inventory, ManifestError, Package};
 
@@ -46,7 +50,13 @@ impl TryFrom<String> for Namespace {
     type Error = NameError;
 
     fn try_from(text: String) -> Result<Self, NameError> {
-        let invalid = |_| NameError::new("namespace", &text, "write what precedes the provider's name, such as acme for acme/thing");
+        let invalid = |_| {
+            NameError::new(
+                "namespace",
+                &text,
+                "write what precedes the provider's name, such as acme for acme/thing",
+            )
+        };
         Package::from_short(&format!("{text}/name")).map_err(invalid)?;
         Ok(Self(text))
     }
@@ -56,7 +66,10 @@ impl TryFrom<String> for Prefix {
     type Error = NameError;
 
     fn try_from(text: String) -> Result<Self, NameError> {
-        let prefix = text.strip_prefix(RepositoryName::SCHEME).unwrap_or(&text).trim_end_matches('/');
+        let prefix = text
+            .strip_prefix(RepositoryName::SCHEME)
+            .unwrap_or(&text)
+            .trim_end_matches('/');
         format!("{prefix}/name").parse::<RepositoryName>()?;
         Ok(Self(prefix.to_owned()))
     }
@@ -66,7 +79,11 @@ impl TryFrom<String> for Host {
     type Error = NameError;
 
     fn try_from(text: String) -> Result<Self, NameError> {
-        if is_registry_host(&text) { Ok(Self(text)) } else { Err(NameError::new("registry", &text, "write HOST or HOST:PORT")) }
+        if is_registry_host(&text) {
+            Ok(Self(text))
+        } else {
+            Err(NameError::new("registry", &text, "write HOST or HOST:PORT"))
+        }
     }
 }
 
@@ -79,9 +96,17 @@ impl OciSettings {
     /// The repository of a package whose namespace is mapped to a registry.
     pub(crate) fn repository(&self, package: &Package) -> Result<Option<RepositoryName>, Error> {
         let short = package.short();
-        let prefix = short.rsplit_once('/').and_then(|(namespace, _)| self.namespaces.get(&Namespace(namespace.to_owned())));
-        let name = prefix.map(|Prefix(prefix)| format!("{prefix}/{}", package.name()).parse()).transpose();
-        name.map_err(|error| Error::Name { package: package.to_string(), about: crate::About::Package, error })
+        let prefix = short
+            .rsplit_once('/')
+            .and_then(|(namespace, _)| self.namespaces.get(&Namespace(namespace.to_owned())));
+        let name = prefix
+            .map(|Prefix(prefix)| format!("{prefix}/{}", package.name()).parse())
+            .transpose();
+        name.map_err(|error| Error::Name {
+            package: package.to_string(),
+            about: crate::About::Package,
+            error,
+        })
     }
 }
 
@@ -97,25 +122,42 @@ pub enum OciError {
     #[error("{from} is not a component: it must have one layer of type {LAYER}, but has {found}")]
     NotComponent { from: String, found: String },
     #[error("the tag {from} was moved: it points to {found}, pravo.lock says {locked}")]
-    MovedTag { from: String, found: ContentHash, locked: ContentHash, name: String },
+    MovedTag {
+        from: String,
+        found: ContentHash,
+        locked: ContentHash,
+        name: String,
+    },
     #[error("{from} is already published with different contents")]
     Published { from: String },
 }
 
 impl OciError {
     pub(crate) fn of(self, package: &Package) -> Error {
-        Error::Oci { package: package.clone(), error: Box::new(self) }
+        Error::Oci {
+            package: package.clone(),
+            error: Box::new(self),
+        }
     }
 
     pub(crate) fn help(&self) -> String {
         match self {
             Self::Registry(error) => error.help(),
-            Self::NoVersions { .. } => "Check $source, or oci.namespaces in pravo's config.toml. A version's tag looks like 1.2.3.".to_owned(),
-            Self::NotComponent { .. } => "Check the repository's name. Components are published with pravo provider publish.".to_owned(),
+            Self::NoVersions { .. } => "Check $source, or oci.namespaces in pravo's config.toml. \
+                                        A version's tag looks like 1.2.3."
+                .to_owned(),
+            Self::NotComponent { .. } => "Check the repository's name. Components are published \
+                                          with pravo provider publish."
+                .to_owned(),
             Self::MovedTag { name, .. } => {
-                format!("A published version should never change. Ask its publisher, and if the change is intended, run pravo init --upgrade {name}.")
+                format!(
+                    "A published version should never change. Ask its publisher, and if the \
+                     change is intended, run pravo init --upgrade {name}."
+                )
             }
-            Self::Published { .. } => "A published version cannot be changed. Publish this component under another version.".to_owned(),
+            Self::Published { .. } => "A published version cannot be changed. Publish this \
+                                       component under another version."
+                .to_owned(),
         }
     }
 }
@@ -129,7 +171,10 @@ pub(crate) struct Release {
 
 impl Release {
     /// Finds the tag of a version, which may begin with `v`.
-    pub fn find(repository: &Repository<'_>, version: &Version) -> Result<Option<Self>, oci::Error> {
+    pub fn find(
+        repository: &Repository<'_>,
+        version: &Version,
+    ) -> Result<Option<Self>, oci::Error> {
         for tag in [tag_of(version), format!("v{}", tag_of(version))] {
             if let Some(fetched) = repository.manifest(&tag)? {
                 let from = format!("{}{}:{tag}", RepositoryName::SCHEME, repository.name());
@@ -145,7 +190,10 @@ impl Release {
             [] => "none".to_owned(),
             layers => printable(&listed(layers.iter().map(|layer| &layer.media_type))),
         };
-        Err(OciError::NotComponent { from: self.from.clone(), found })
+        Err(OciError::NotComponent {
+            from: self.from.clone(),
+            found,
+        })
     }
 }
 
@@ -157,22 +205,43 @@ pub(super) struct OciComponents<'s> {
 
 impl Source<ComponentOffer> for OciComponents<'_> {
     fn versions(&self) -> Result<Versions, SourceError> {
-        Ok(self.repository.tags()?.iter().filter_map(|tag| version_of(tag.strip_prefix('v').unwrap_or(tag))).collect())
+        Ok(self
+            .repository
+            .tags()?
+            .iter()
+            .filter_map(|tag| version_of(tag.strip_prefix('v').unwrap_or(tag)))
+            .collect())
     }
 
-    fn fetch(&self, version: &Version, _: &Platform) -> Result<Option<ComponentOffer>, SourceError> {
-        let Some(release) = Release::find(&self.repository, version)? else { return Ok(None) };
+    fn fetch(
+        &self,
+        version: &Version,
+        _: &Platform,
+    ) -> Result<Option<ComponentOffer>, SourceError> {
+        let Some(release) = Release::find(&self.repository, version)? else {
+            return Ok(None);
+        };
         let (layer, limit) = (release.component()?, self.inventory.component_limit);
         if layer.size > limit as u64 {
             let error = ManifestError::TooLarge { size: layer.size };
-            return Err(Error::Manifest { package: self.package.clone(), from: release.from, error }.into());
+            return Err(Error::Manifest {
+                package: self.package.clone(),
+                from: release.from,
+                error,
+            }
+            .into());
         }
         let bytes = match self.inventory.cache().component_within(layer.digest, limit) {
             Some(Ok(cached)) => cached,
             _ => self.repository.blob(layer, limit as u64)?,
         };
         let origin = Origin::Oci(self.repository.name().clone());
-        Ok(Some(ComponentOffer { component: Component::Read(bytes.into()), origin, from: release.from, manifest: Some(release.fetched) }))
+        Ok(Some(ComponentOffer {
+            component: Component::Read(bytes.into()),
+            origin,
+            from: release.from,
+            manifest: Some(release.fetched),
+        }))
     }
 
     fn is_oci(&self) -> bool {

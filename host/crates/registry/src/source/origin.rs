@@ -1,4 +1,5 @@
-//! The addresses of component sources, as `$source` and the lock file write them, and the source that each one opens.
+//! The addresses of component sources, as `$source` and the lock file write them, and the source
+//! that each one opens.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -15,7 +16,10 @@ use crate::oci::{Client, RepositoryName};
 use crate::package::{NameError, Package, text_form};
 
 /// The forms of `$source`, for messages.
-pub(crate) const SUPPORTED: &str = "bundled, file:./path/to/component.wasm, oci://host/repository, terraform://host/namespace/name, or no $source at all with the provider in a provider directory (--provider-dir)";
+pub(crate) const SUPPORTED: &str = "bundled, file:./path/to/component.wasm, \
+                                    oci://host/repository, terraform://host/namespace/name, or no \
+                                    $source at all with the provider in a provider directory \
+                                    (--provider-dir)";
 
 /// Where a component comes from.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,27 +41,46 @@ text_form!(Origin);
 impl Origin {
     /// The path of the component file, if this is one.
     pub fn file(&self, root: &Path) -> Option<PathBuf> {
-        if let Self::File(written) = self { Some(file::path(root, written)) } else { None }
+        if let Self::File(written) = self {
+            Some(file::path(root, written))
+        } else {
+            None
+        }
     }
 
     /// The repository, if this is one.
     pub fn repository(&self) -> Option<&RepositoryName> {
-        if let Self::Oci(name) = self { Some(name) } else { None }
+        if let Self::Oci(name) = self {
+            Some(name)
+        } else {
+            None
+        }
     }
 
-    /// Whether what was approved for code from `previous` also holds for code from here. Local sources are under the user's control, whereas
-    /// each repository has its own publishers.
+    /// Whether what was approved for code from `previous` also holds for code from here. Local
+    /// sources are under the user's control, whereas each repository has its own publishers.
     pub fn inherits_approvals_of(&self, previous: &Self) -> bool {
         self.repository() == previous.repository()
     }
 
     /// Opens the source of a package. Nothing is read yet.
-    pub(super) fn open<'s>(self, package: &'s Package, catalog: &'s ConfiguredCatalog, oci: &'s Client) -> Box<dyn Source<ComponentOffer> + 's> {
+    pub(super) fn open<'s>(
+        self,
+        package: &'s Package,
+        catalog: &'s ConfiguredCatalog,
+        oci: &'s Client,
+    ) -> Box<dyn Source<ComponentOffer> + 's> {
         match self {
             Self::Bundled => Box::new(Bundle { package }),
             Self::Directory => Box::new(ProviderDirectories::new(package, catalog)),
-            Self::File(written) => Box::new(ComponentFile::new(package, written, &catalog.inventory)),
-            Self::Oci(name) => Box::new(OciComponents { package, repository: oci.repository(&name), inventory: &catalog.inventory }),
+            Self::File(written) => {
+                Box::new(ComponentFile::new(package, written, &catalog.inventory))
+            }
+            Self::Oci(name) => Box::new(OciComponents {
+                package,
+                repository: oci.repository(&name),
+                inventory: &catalog.inventory,
+            }),
         }
     }
 }
@@ -67,15 +90,23 @@ impl FromStr for Origin {
 
     fn from_str(text: &str) -> Result<Self, NameError> {
         let invalid = |reason: &str| Err(NameError::new("source", text, reason));
-        let is_path = |path: &str| !path.is_empty() && path.len() <= 4096 && !path.chars().any(char::is_control);
-        match text.split_once(':').map_or((text, None), |(scheme, rest)| (scheme, Some(rest))) {
+        let is_path = |path: &str| {
+            !path.is_empty() && path.len() <= 4096 && !path.chars().any(char::is_control)
+        };
+        match text
+            .split_once(':')
+            .map_or((text, None), |(scheme, rest)| (scheme, Some(rest)))
+        {
             ("bundled", None) => Ok(Self::Bundled),
             ("directory", None) => Ok(Self::Directory),
             ("file", Some(path)) if is_path(path) => Ok(Self::File(path.to_owned())),
-            ("file", Some(_)) => invalid("file: must be followed by a path, as in file:./provider.wasm"),
-            ("oci", _) => {
-                text.strip_prefix(RepositoryName::SCHEME).map_or_else(|| invalid("write oci://host/repository"), |name| name.parse().map(Self::Oci))
+            ("file", Some(_)) => {
+                invalid("file: must be followed by a path, as in file:./provider.wasm")
             }
+            ("oci", _) => text.strip_prefix(RepositoryName::SCHEME).map_or_else(
+                || invalid("write oci://host/repository"),
+                |name| name.parse().map(Self::Oci),
+            ),
             _ => invalid(&format!("pravo supports {SUPPORTED}")),
         }
     }
@@ -98,7 +129,13 @@ mod tests {
 
     #[test]
     fn an_error_lists_the_supported_sources() {
-        for text in ["bundled", "directory", "file:./a.wasm", "file:/opt/a.wasm", "oci://ghcr.io/a/b"] {
+        for text in [
+            "bundled",
+            "directory",
+            "file:./a.wasm",
+            "file:/opt/a.wasm",
+            "oci://ghcr.io/a/b",
+        ] {
             assert_eq!(text.parse::<Origin>().unwrap().to_string(), text);
         }
         let error = |text: &str| text.parse::<Origin>().unwrap_err().to_string();

@@ -19,13 +19,18 @@ pub(crate) struct Search<'s, Offer> {
 
 /// One place, with a source for each name under which it may have the provider.
 ///
-/// Some mirrors refuse requests for a host that they do not have, so an error from one source counts only if the others have nothing.
+/// Some mirrors refuse requests for a host that they do not have, so an error from one source
+/// counts only if the others have nothing.
 pub(crate) struct Place<'s, Offer>(pub Vec<Box<dyn Source<Offer> + 's>>);
 
 impl<'s, Offer> Search<'s, Offer> {
     /// A search of one source.
     pub fn of(package: &'s Package, source: Box<dyn Source<Offer> + 's>) -> Self {
-        Self { package, places: vec![Place(vec![source])], remark: None }
+        Self {
+            package,
+            places: vec![Place(vec![source])],
+            remark: None,
+        }
     }
 
     /// See [`Source::is_single`].
@@ -35,41 +40,69 @@ impl<'s, Offer> Search<'s, Offer> {
 
     /// See [`Source::is_oci`].
     pub fn is_oci(&self) -> bool {
-        self.places.iter().flat_map(|Place(sources)| sources).any(|source| source.is_oci())
+        self.places
+            .iter()
+            .flat_map(|Place(sources)| sources)
+            .any(|source| source.is_oci())
     }
 
     pub fn has_provider(&self) -> Result<bool, Error> {
-        self.places.iter().try_fold(false, |found, place| Ok(found || !place.versions(self.package, |_| true)?.available.is_empty()))
+        self.places.iter().try_fold(false, |found, place| {
+            Ok(found || !place.versions(self.package, |_| true)?.available.is_empty())
+        })
     }
 
-    /// The versions in all places. A place is asked under a further name only if it has no version yet that `is_enough` accepts.
+    /// The versions in all places. A place is asked under a further name only if it has no version
+    /// yet that `is_enough` accepts.
     pub fn versions(&self, is_enough: impl Fn(&Version) -> bool) -> Result<Versions, Error> {
         let mut all = Versions::default();
         for place in &self.places {
             let versions = place.versions(self.package, &is_enough)?;
             all.available.extend(versions.available);
-            all.warnings.extend(versions.warnings.iter().map(|warning| format!("{place} warns: {warning}")));
+            all.warnings.extend(
+                versions
+                    .warnings
+                    .iter()
+                    .map(|warning| format!("{place} warns: {warning}")),
+            );
         }
         all.warnings.dedup();
         Ok(all)
     }
 
-    /// The offer of each place that has a version. A place is not asked until the iterator reaches it.
-    pub fn offers(&self, version: &Version, platform: &Platform) -> impl Iterator<Item = Result<Offer, Error>> {
-        self.places.iter().filter_map(|place| place.fetch(self.package, version, platform).transpose())
+    /// The offer of each place that has a version. A place is not asked until the iterator reaches
+    /// it.
+    pub fn offers(
+        &self,
+        version: &Version,
+        platform: &Platform,
+    ) -> impl Iterator<Item = Result<Offer, Error>> {
+        self.places
+            .iter()
+            .filter_map(|place| place.fetch(self.package, version, platform).transpose())
     }
 }
 
 /// Names the places, and says why there are no others.
 impl<Offer> fmt::Display for Search<'_, Offer> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&if self.places.is_empty() { "any provider directory".to_owned() } else { listed(&self.places) })?;
-        self.remark.iter().try_for_each(|remark| write!(f, "; {remark}"))
+        f.write_str(&if self.places.is_empty() {
+            "any provider directory".to_owned()
+        } else {
+            listed(&self.places)
+        })?;
+        self.remark
+            .iter()
+            .try_for_each(|remark| write!(f, "; {remark}"))
     }
 }
 
 impl<Offer> Place<'_, Offer> {
-    fn versions(&self, package: &Package, is_enough: impl Fn(&Version) -> bool) -> Result<Versions, Error> {
+    fn versions(
+        &self,
+        package: &Package,
+        is_enough: impl Fn(&Version) -> bool,
+    ) -> Result<Versions, Error> {
         let (mut all, mut failure) = (Versions::default(), None);
         for source in &self.0 {
             match source.versions() {
@@ -83,10 +116,17 @@ impl<Offer> Place<'_, Offer> {
                 break;
             }
         }
-        failure.filter(|_| all.available.is_empty()).map_or(Ok(all), |error| Err(error.of(package)))
+        failure
+            .filter(|_| all.available.is_empty())
+            .map_or(Ok(all), |error| Err(error.of(package)))
     }
 
-    fn fetch(&self, package: &Package, version: &Version, platform: &Platform) -> Result<Option<Offer>, Error> {
+    fn fetch(
+        &self,
+        package: &Package,
+        version: &Version,
+        platform: &Platform,
+    ) -> Result<Option<Offer>, Error> {
         let mut failure = None;
         for source in &self.0 {
             match source.fetch(version, platform) {

@@ -16,21 +16,40 @@ impl ModuleAddress {
     pub fn parse(text: &str) -> Option<Self> {
         let (host, namespace, name, system) = match text.split('/').collect::<Vec<_>>()[..] {
             [namespace, name, system] => (None, namespace, name, system),
-            [host, namespace, name, system] => (Some(normal_host(host).filter(|host| is_registry(host))?), namespace, name, system),
+            [host, namespace, name, system] => (
+                Some(normal_host(host).filter(|host| is_registry(host))?),
+                namespace,
+                name,
+                system,
+            ),
             _ => return None,
         };
-        let is_system = (1..=64).contains(&system.len()) && system.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit());
-        (is_name(namespace) && is_name(name) && is_system).then(|| Self { host, path: format!("{namespace}/{name}/{system}") })
+        let is_system = (1..=64).contains(&system.len())
+            && system
+                .bytes()
+                .all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit());
+        (is_name(namespace) && is_name(name) && is_system).then(|| Self {
+            host,
+            path: format!("{namespace}/{name}/{system}"),
+        })
     }
 
     /// The address as Terraform records it, which always has a host.
     pub fn for_terraform(&self) -> String {
-        format!("{}/{}", self.host.as_deref().unwrap_or(TERRAFORM_HOST), self.path)
+        format!(
+            "{}/{}",
+            self.host.as_deref().unwrap_or(TERRAFORM_HOST),
+            self.path
+        )
     }
 
-    /// Whether Terraform or OpenTofu would record this address as `recorded`. Each adds its own host to an address without one.
+    /// Whether Terraform or OpenTofu would record this address as `recorded`. Each adds its own
+    /// host to an address without one.
     pub fn is_recorded_as(&self, recorded: &Self) -> bool {
-        let is_public = recorded.host.as_deref().is_some_and(|host| [TERRAFORM_HOST, OPENTOFU_HOST].contains(&host));
+        let is_public = recorded
+            .host
+            .as_deref()
+            .is_some_and(|host| [TERRAFORM_HOST, OPENTOFU_HOST].contains(&host));
         self == recorded || (self.host.is_none() && is_public && self.path == recorded.path)
     }
 }
@@ -49,5 +68,9 @@ fn is_registry(host: &str) -> bool {
 
 fn is_name(text: &str) -> bool {
     let inner = ['-', '_'];
-    (1..=64).contains(&text.len()) && text.trim_matches(inner) == text && text.chars().all(|c| c.is_ascii_alphanumeric() || inner.contains(&c))
+    (1..=64).contains(&text.len())
+        && text.trim_matches(inner) == text
+        && text
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || inner.contains(&c))
 }

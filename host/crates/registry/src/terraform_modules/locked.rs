@@ -31,7 +31,15 @@ pub struct LockedTree {
 impl LockedTree {
     /// The source with its version, for messages.
     pub fn name(&self) -> String {
-        pravo_model::text::one_line(&self.version.iter().fold(self.source.clone(), |source, version| format!("{source} {version}")), 500)
+        pravo_model::text::one_line(
+            &self
+                .version
+                .iter()
+                .fold(self.source.clone(), |source, version| {
+                    format!("{source} {version}")
+                }),
+            500,
+        )
     }
 
     /// Whether both have the same source and version.
@@ -41,6 +49,8 @@ impl LockedTree {
 
     /// Whether both differ at most in their calls.
     pub fn is_same(&self, other: &Self) -> bool {
-        self.is_release_of(other) && (&self.commit, &self.directory, self.hash) == (&other.commit, &other.directory, other.hash)
+        self.is_release_of(other)
+            && (&self.commit, &self.directory, self.hash)
+                == (&other.commit, &other.directory, other.hash)
     }
 }

@@ -1,4 +1,5 @@
-//! What the downloads of Terraform's modules share with those of its providers: the registry client, the lock file and the user's cache.
+//! What the downloads of Terraform's modules share with those of its providers: the registry
+//! client, the lock file and the user's cache.
 //!
 //! `pravo-modules` decides what is downloaded, and installs it.
 

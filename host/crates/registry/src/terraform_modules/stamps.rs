@@ -1,4 +1,5 @@
-//! Remembers which files have been verified, so that they are not read again until their metadata changes.
+//! Remembers which files have been verified, so that they are not read again until their metadata
+//! changes.
 
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
@@ -11,7 +12,8 @@ use crate::binary::environment::cache_directory;
 use crate::binary::hash::{is_settled, stamp};
 use crate::{ContentHash, files};
 
-/// Empty files in the user's cache, each named after the files that it vouches for. The default remembers nothing.
+/// Empty files in the user's cache, each named after the files that it vouches for. The default
+/// remembers nothing.
 #[derive(Clone, Debug, Default)]
 pub struct Stamps(Option<PathBuf>);
 
@@ -26,7 +28,8 @@ impl Stamps {
         self.0.as_deref()
     }
 
-    /// Calls `verify`, unless it has succeeded for the same hash and the same metadata. `listed` is a time before the metadata was read.
+    /// Calls `verify`, unless it has succeeded for the same hash and the same metadata. `listed` is
+    /// a time before the metadata was read.
     ///
     /// # Errors
     /// Those of `verify`.
@@ -37,9 +40,18 @@ impl Stamps {
         listed: SystemTime,
         verify: impl FnOnce() -> Result<(), E>,
     ) -> Result<(), E> {
-        let Some(directory) = &self.0 else { return verify() };
-        let lines: String = found.iter().map(|(name, metadata)| format!("{} {name}\n", stamp(metadata))).collect();
-        let note = directory.join(blake3::keyed_hash(&hash.0, lines.as_bytes()).to_hex().as_str());
+        let Some(directory) = &self.0 else {
+            return verify();
+        };
+        let lines: String = found
+            .iter()
+            .map(|(name, metadata)| format!("{} {name}\n", stamp(metadata)))
+            .collect();
+        let note = directory.join(
+            blake3::keyed_hash(&hash.0, lines.as_bytes())
+                .to_hex()
+                .as_str(),
+        );
         if note.exists() {
             return Ok(());
         }

@@ -1,4 +1,5 @@
-//! Installing from directories and from a TLS server on the loopback interface: Terraform's binaries, and what is in OCI registries.
+//! Installing from directories and from a TLS server on the loopback interface: Terraform's
+//! binaries, and what is in OCI registries.
 
 mod hosts;
 mod mirrors;

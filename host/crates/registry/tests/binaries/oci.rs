@@ -27,32 +27,66 @@ struct Setup {
 impl Setup {
     fn new(registry: Server) -> Self {
         let home = Project::new();
-        home.write(".docker/config.json", format!("\u{feff}{}", json!({"auths": {&registry.host: {"auth": LOGIN}}, "credHelpers": null})));
-        let paths = [("HOME", home.path("")), ("SSL_CERT_FILE", home.write("ca.pem", CERTIFICATE.cert.pem()))];
+        home.write(
+            ".docker/config.json",
+            format!(
+                "\u{feff}{}",
+                json!({"auths": {&registry.host: {"auth": LOGIN}}, "credHelpers": null})
+            ),
+        );
+        let paths = [
+            ("HOME", home.path("")),
+            (
+                "SSL_CERT_FILE",
+                home.write("ca.pem", CERTIFICATE.cert.pem()),
+            ),
+        ];
         let other = Server::start();
         // Every test also shows that a registry on this machine is not reached through a proxy.
-        let environment = Environment::from_iter(paths).with_variable("ALL_PROXY", format!("http://{}", other.host));
-        Self { registry, other, client: Client::new(&environment), environment, _home: home }
+        let environment = Environment::from_iter(paths)
+            .with_variable("ALL_PROXY", format!("http://{}", other.host));
+        Self {
+            registry,
+            other,
+            client: Client::new(&environment),
+            environment,
+            _home: home,
+        }
     }
 
     fn repository(&self) -> Repository<'_> {
-        self.client.repository(&format!("{}/acme/thing", self.registry.host).parse().unwrap())
+        self.client.repository(
+            &format!("{}/acme/thing", self.registry.host)
+                .parse()
+                .unwrap(),
+        )
     }
 
     /// Makes the registry ask for a token before it gives an answer.
     fn protect(&self, path: &str, answer: Answer) {
         self.registry.set("/token", ok(r#"{"token": "granted"}"#));
         self.registry.set(path, answer);
-        self.registry.first(path, challenge(&format!("https://{}/token", self.registry.host)));
+        self.registry.first(
+            path,
+            challenge(&format!("https://{}/token", self.registry.host)),
+        );
     }
 }
 
 fn challenge(realm: &str) -> Answer {
-    Answer::Whole(401, format!("WWW-Authenticate: Bearer realm=\"{realm}\"\r\n"), Vec::new())
+    Answer::Whole(
+        401,
+        format!("WWW-Authenticate: Bearer realm=\"{realm}\"\r\n"),
+        Vec::new(),
+    )
 }
 
 fn page(tags: &[&str], next: &str) -> Answer {
-    Answer::Whole(200, format!("Link: <{next}>; rel=\"next\"\r\n"), json!({"tags": tags}).to_string().into())
+    Answer::Whole(
+        200,
+        format!("Link: <{next}>; rel=\"next\"\r\n"),
+        json!({"tags": tags}).to_string().into(),
+    )
 }
 
 fn blob_path(blob: &Descriptor) -> String {
@@ -68,7 +102,9 @@ fn refuses<T: Debug>(result: Result<T, Error>, expected: &str) {
 #[test]
 fn pages_are_followed_but_not_for_ever_or_elsewhere() {
     let setup = &Setup::new(Server::start());
-    let Setup { registry, other, .. } = setup;
+    let Setup {
+        registry, other, ..
+    } = setup;
     registry.set(TAGS, ok(r#"{"tags": null}"#));
     registry.first(TAGS, page(&["b"], "list?last=b"));
     registry.first(TAGS, page(&["a"], &format!("{TAGS}?last=a")));
@@ -78,31 +114,62 @@ fn pages_are_followed_but_not_for_ever_or_elsewhere() {
     registry.set(TAGS, page(&["a"], "?last=a"));
     refuses(setup.repository().tags(), "its list repeats itself");
     registry.set(TAGS, page(&["a"], &format!("https://{}/more", other.host)));
-    refuses(setup.repository().tags(), "its list continues on another host");
+    refuses(
+        setup.repository().tags(),
+        "its list continues on another host",
+    );
     assert_eq!(other.requests("/"), []);
 }
 
 #[test]
 fn no_credential_follows_a_redirect_or_answers_another_host() {
     let setup = &Setup::new(Server::start());
-    let Setup { registry, other, .. } = setup;
+    let Setup {
+        registry, other, ..
+    } = setup;
     let blob = Descriptor::of("text/plain", b"contents");
-    setup.protect(&blob_path(&blob), redirect(&format!("https://{}/first", other.host)));
+    setup.protect(
+        &blob_path(&blob),
+        redirect(&format!("https://{}/first", other.host)),
+    );
     other.set("/first", redirect("/second"));
     other.set("/second", ok("contents"));
     assert_eq!(setup.repository().blob(&blob, 100).unwrap(), b"contents");
-    assert_eq!(registry.requests("/"), [None, Some(format!("Basic {LOGIN}")), Some("granted".to_owned())]);
-    other.set("/second", challenge(&format!("https://{}/token", other.host)));
+    assert_eq!(
+        registry.requests("/"),
+        [
+            None,
+            Some(format!("Basic {LOGIN}")),
+            Some("granted".to_owned())
+        ]
+    );
+    other.set(
+        "/second",
+        challenge(&format!("https://{}/token", other.host)),
+    );
     refuses(setup.repository().blob(&blob, 100), "/second returned 401");
     assert_eq!(other.requests("/"), [None, None, None, None]);
-    registry.set(&blob_path(&blob), redirect(&format!("http://{}/plain", other.host)));
-    refuses(setup.repository().blob(&blob, 100), "it redirects from https to another scheme");
+    registry.set(
+        &blob_path(&blob),
+        redirect(&format!("http://{}/plain", other.host)),
+    );
+    refuses(
+        setup.repository().blob(&blob, 100),
+        "it redirects from https to another scheme",
+    );
 }
 
 #[test]
 fn an_upload_to_another_host_has_no_credential() {
     let setup = &Setup::new(Server::start());
-    setup.protect("/v2/acme/thing/blobs/uploads/", Answer::Whole(202, format!("Location: https://{}/up?a=b\r\n", setup.other.host), Vec::new()));
+    setup.protect(
+        "/v2/acme/thing/blobs/uploads/",
+        Answer::Whole(
+            202,
+            format!("Location: https://{}/up?a=b\r\n", setup.other.host),
+            Vec::new(),
+        ),
+    );
     setup.other.set("/up", status(201));
     setup.repository().push_blob("text/plain", b"").unwrap();
     assert_eq!(setup.other.requests("/"), [None]);
@@ -112,22 +179,47 @@ fn an_upload_to_another_host_has_no_credential() {
 fn sizes_and_digests_are_checked() {
     let setup = &Setup::new(Server::start());
     let blob = Descriptor::of("text/plain", b"contents");
-    refuses(setup.repository().blob(&blob, 7), "of 8 bytes is too large: the limit is 7 bytes");
+    refuses(
+        setup.repository().blob(&blob, 7),
+        "of 8 bytes is too large: the limit is 7 bytes",
+    );
     for (answer, expected) in [
-        (ok("CONTENTS"), "is not what its digest promises: its hash is sha256:"),
+        (
+            ok("CONTENTS"),
+            "is not what its digest promises: its hash is sha256:",
+        ),
         (ok("content"), "it has 7 bytes, the manifest says 8"),
-        (ok("contents!"), "it has more than the 8 bytes in the manifest"),
-        (Answer::Cut(1 << 40), "it has more than the 8 bytes in the manifest"),
+        (
+            ok("contents!"),
+            "it has more than the 8 bytes in the manifest",
+        ),
+        (
+            Answer::Cut(1 << 40),
+            "it has more than the 8 bytes in the manifest",
+        ),
         (Answer::Cut(8), "failed: "),
     ] {
         setup.registry.set(&blob_path(&blob), answer);
         refuses(setup.repository().blob(&blob, 100), expected);
     }
     let manifest = r#"{"schemaVersion": 2}"#;
-    setup.registry.set(&format!("/v2/acme/thing/manifests/{}", blob.digest), ok(manifest));
-    refuses(setup.repository().manifest_by_digest(blob.digest), "is not what its digest promises");
+    setup.registry.set(
+        &format!("/v2/acme/thing/manifests/{}", blob.digest),
+        ok(manifest),
+    );
+    refuses(
+        setup.repository().manifest_by_digest(blob.digest),
+        "is not what its digest promises",
+    );
     for (answer, expected) in [
-        (Answer::Whole(200, format!("Docker-Content-Digest: {}\r\n", blob.digest), manifest.into()), "is not what its digest promises"),
+        (
+            Answer::Whole(
+                200,
+                format!("Docker-Content-Digest: {}\r\n", blob.digest),
+                manifest.into(),
+            ),
+            "is not what its digest promises",
+        ),
         (Answer::Cut(5 << 20), "is too large"),
         (ok("<html>"), "its answer is not the expected JSON"),
     ] {
@@ -140,8 +232,16 @@ fn sizes_and_digests_are_checked() {
 fn a_stalled_answer_times_out() {
     let mut setup = Setup::new(Server::start());
     setup.registry.set(TAGS, Answer::Stalled);
-    for (timeout, expected) in [("1", "timed out after 1 s"), ("soon", "must be a positive number of seconds")] {
-        setup.client = Client::new(&setup.environment.clone().with_variable("PRAVO_REGISTRY_TIMEOUT", timeout));
+    for (timeout, expected) in [
+        ("1", "timed out after 1 s"),
+        ("soon", "must be a positive number of seconds"),
+    ] {
+        setup.client = Client::new(
+            &setup
+                .environment
+                .clone()
+                .with_variable("PRAVO_REGISTRY_TIMEOUT", timeout),
+        );
         refuses(setup.repository().tags(), expected);
     }
 }
@@ -149,9 +249,15 @@ fn a_stalled_answer_times_out() {
 #[test]
 fn referrers_come_from_the_api_or_else_from_a_tag() {
     let (setup, subject) = (&Setup::new(Server::start()), ContentHash::of(b"subject"));
-    for path in [format!("manifests/sha256-{}", subject.hex()), format!("referrers/{subject}")] {
+    for path in [
+        format!("manifests/sha256-{}", subject.hex()),
+        format!("referrers/{subject}"),
+    ] {
         let referrer = Descriptor::of("text/plain", path.as_bytes());
-        setup.registry.set(&format!("/v2/acme/thing/{path}"), ok(json!({"schemaVersion": 2, "manifests": [referrer]}).to_string()));
+        setup.registry.set(
+            &format!("/v2/acme/thing/{path}"),
+            ok(json!({"schemaVersion": 2, "manifests": [referrer]}).to_string()),
+        );
         assert_eq!(setup.repository().referrers(subject).unwrap(), [referrer]);
     }
 }
@@ -160,15 +266,30 @@ fn referrers_come_from_the_api_or_else_from_a_tag() {
 fn a_caller_can_choose_the_scheme_and_the_token() {
     let setup = &Setup::new(Server::without_tls());
     setup.registry.set(TAGS, ok(r#"{"tags": ["a"]}"#));
-    assert_eq!(setup.repository().with_scheme(Scheme::Http).with_token("own".to_owned()).tags().unwrap(), ["a"]);
+    assert_eq!(
+        setup
+            .repository()
+            .with_scheme(Scheme::Http)
+            .with_token("own".to_owned())
+            .tags()
+            .unwrap(),
+        ["a"]
+    );
     assert_eq!(setup.registry.requests(TAGS), [Some("own".to_owned())]);
 }
 
 /// A project whose only installation method is a mirror, which has one version with this archive.
 fn mirrored(archive: &[u8]) -> (Project, Server) {
     let (mut project, server) = (Project::new(), Server::start());
-    project.set("SSL_CERT_FILE", project.write("ca.pem", CERTIFICATE.cert.pem()));
-    project.configure(&format!("oci_mirror {{\nrepository_template = \"{}/${{namespace}}/${{type}}\"\ninclude = [\"acme/*\"]\n}}", server.host));
+    project.set(
+        "SSL_CERT_FILE",
+        project.write("ca.pem", CERTIFICATE.cert.pem()),
+    );
+    project.configure(&format!(
+        "oci_mirror {{\nrepository_template = \"{}/${{namespace}}/${{type}}\"\ninclude = \
+         [\"acme/*\"]\n}}",
+        server.host
+    ));
     let layer = Descriptor::of("archive/zip", archive);
     let target = json!({"schemaVersion": 2, "layers": [layer]}).to_string();
     let digest = ContentHash::of(target.as_bytes());
@@ -192,9 +313,16 @@ fn a_binary_is_installed_from_an_oci_mirror() {
     let (project, server) = mirrored(&archive);
     assert_eq!(project.installs(), "genuine");
     let lock = project.lock().text();
-    assert!(lock.contains("version = \"1.0.0+own\"") && lock.contains(&format!("zh:{}", ContentHash::of(&archive).hex())), "{lock}");
+    assert!(
+        lock.contains("version = \"1.0.0+own\"")
+            && lock.contains(&format!("zh:{}", ContentHash::of(&archive).hex())),
+        "{lock}"
+    );
     project.clear_caches();
-    server.set(&blob_path(&Descriptor::of("", &archive)), ok(zip(EXECUTABLE, "forgery")));
+    server.set(
+        &blob_path(&Descriptor::of("", &archive)),
+        ok(zip(EXECUTABLE, "forgery")),
+    );
     fails(project.init(), "is not what its digest promises");
     assert_eq!(project.cached(), 0);
 }
@@ -205,11 +333,16 @@ fn a_mirror_is_refused_if_its_archive_escapes_or_its_template_is_ambiguous() {
     fails(project.init(), "is not a valid package");
     assert_eq!(project.cached(), 0);
     for (template, expected) in [
-        ("127.0.0.1:1/${namespace}/${type}", "repository_template must contain ${hostname}"),
+        (
+            "127.0.0.1:1/${namespace}/${type}",
+            "repository_template must contain ${hostname}",
+        ),
         ("127.0.0.1:1/${name}", "repository_template may use only"),
         ("${type}", "is not a valid repository"),
     ] {
-        project.configure(&format!("oci_mirror {{ repository_template = \"{template}\" }}"));
+        project.configure(&format!(
+            "oci_mirror {{ repository_template = \"{template}\" }}"
+        ));
         fails(project.init(), expected);
     }
 }

@@ -1,4 +1,5 @@
-//! A root with a home directory of its own. Its default registry is a closed loopback port, so no test reaches a public one.
+//! A root with a home directory of its own. Its default registry is a closed loopback port, so no
+//! test reaches a public one.
 
 use std::fmt::Debug;
 use std::fs;
@@ -24,12 +25,24 @@ impl Project {
         let root = home.path().join("root");
         fs::create_dir(&root).unwrap();
         let options = InstallOptions {
-            common: Options { root, ..Options::default() },
-            machine: Machine::default().with("HOME", home.path()).with("TF_REGISTRY_DISCOVERY_RETRY", "0"),
+            common: Options {
+                root,
+                ..Options::default()
+            },
+            machine: Machine::default()
+                .with("HOME", home.path())
+                .with("TF_REGISTRY_DISCOVERY_RETRY", "0"),
             platforms: Vec::new(),
             default_registry: Some(HOST.to_owned()),
         };
-        Self { home, options, requirement: Requirement { package: "pravo.dev/providers/acme/thing".to_owned(), ..Requirement::default() } }
+        Self {
+            home,
+            options,
+            requirement: Requirement {
+                package: "pravo.dev/providers/acme/thing".to_owned(),
+                ..Requirement::default()
+            },
+        }
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -48,15 +61,22 @@ impl Project {
     }
 
     pub fn configure(&self, methods: &str) {
-        self.write(".terraformrc", format!("provider_installation {{\n{methods}\n}}\n"));
+        self.write(
+            ".terraformrc",
+            format!("provider_installation {{\n{methods}\n}}\n"),
+        );
     }
 
     pub fn lock(&self) -> Lock {
-        Lock::read(&self.options.common.root).unwrap().unwrap_or_default()
+        Lock::read(&self.options.common.root)
+            .unwrap()
+            .unwrap_or_default()
     }
 
     pub fn resolve(&self) -> Result<ResolvedBinary, Error> {
-        Ok(Installer::new(self.options.clone(), |_| {})?.resolve(std::slice::from_ref(&self.requirement), &self.lock())?.remove(0))
+        Ok(Installer::new(self.options.clone(), |_| {})?
+            .resolve(std::slice::from_ref(&self.requirement), &self.lock())?
+            .remove(0))
     }
 
     /// What `pravo init --approve` does, but for the schema.
@@ -65,13 +85,21 @@ impl Project {
         resolved.approve();
         resolved.binary.register()?;
         if !resolved.binary.is_override() {
-            Lock::default().with_binaries([resolved.binary.locked.clone()]).write(&self.options.common.root)?;
+            Lock::default()
+                .with_binaries([resolved.binary.locked.clone()])
+                .write(&self.options.common.root)?;
         }
         Ok(resolved)
     }
 
     pub fn load(&self) -> Result<Binary, Error> {
-        load_on(&self.options.machine, std::slice::from_ref(&self.requirement), &self.options.common.root)?.remove(0).1
+        load_on(
+            &self.options.machine,
+            std::slice::from_ref(&self.requirement),
+            &self.options.common.root,
+        )?
+        .remove(0)
+        .1
     }
 
     /// The contents of the executable that would run after an init.
@@ -83,7 +111,11 @@ impl Project {
 
     /// Becomes a fresh checkout on another machine.
     pub fn clear_caches(&self) {
-        for cache in [".cache", "root/.pravo"].map(|name| self.path(name)).iter().filter(|cache| cache.exists()) {
+        for cache in [".cache", "root/.pravo"]
+            .map(|name| self.path(name))
+            .iter()
+            .filter(|cache| cache.exists())
+        {
             fs::remove_dir_all(cache).unwrap();
         }
     }
@@ -91,7 +123,13 @@ impl Project {
     /// How many executables the shared cache holds.
     pub fn cached(&self) -> usize {
         fn count(path: &Path) -> usize {
-            usize::from(path.ends_with(EXECUTABLE)) + path.read_dir().into_iter().flatten().map(|entry| count(&entry.unwrap().path())).sum::<usize>()
+            usize::from(path.ends_with(EXECUTABLE))
+                + path
+                    .read_dir()
+                    .into_iter()
+                    .flatten()
+                    .map(|entry| count(&entry.unwrap().path()))
+                    .sum::<usize>()
         }
         count(&self.path(".cache"))
     }
@@ -99,7 +137,12 @@ impl Project {
 
 pub fn zip(name: &str, contents: &str) -> Vec<u8> {
     let mut writer = zip::ZipWriter::new(Cursor::new(Vec::new()));
-    writer.start_file(name, zip::write::SimpleFileOptions::default().last_modified_time(zip::DateTime::default())).unwrap();
+    writer
+        .start_file(
+            name,
+            zip::write::SimpleFileOptions::default().last_modified_time(zip::DateTime::default()),
+        )
+        .unwrap();
     writer.write_all(contents.as_bytes()).unwrap();
     writer.finish().unwrap().into_inner()
 }

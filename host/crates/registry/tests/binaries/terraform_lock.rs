@@ -15,27 +15,47 @@ fn zh() -> String {
 
 fn mirroring(contents: &str, is_packed: bool) -> Project {
     let (mut project, platform) = (Project::new(), Platform::current());
-    project.options.common.provider_dirs.push(project.path("mirror"));
+    project
+        .options
+        .common
+        .provider_dirs
+        .push(project.path("mirror"));
     if is_packed {
-        project.write(&format!("mirror/{HOST}/acme/thing/terraform-provider-thing_1.0.0_{platform}.zip"), zip(EXECUTABLE, contents));
+        project.write(
+            &format!("mirror/{HOST}/acme/thing/terraform-provider-thing_1.0.0_{platform}.zip"),
+            zip(EXECUTABLE, contents),
+        );
     } else {
-        project.write(&format!("mirror/{HOST}/acme/thing/1.0.0/{platform}/{EXECUTABLE}"), contents);
+        project.write(
+            &format!("mirror/{HOST}/acme/thing/1.0.0/{platform}/{EXECUTABLE}"),
+            contents,
+        );
     }
     project
 }
 
 fn lock(project: &Project, host: &str, version: &str, hashes: &[&str]) {
-    let entry = format!("provider \"{host}/acme/thing\" {{\n  version = {version:?}\n  hashes = {hashes:?}\n}}\n");
+    let entry = format!(
+        "provider \"{host}/acme/thing\" {{\n  version = {version:?}\n  hashes = {hashes:?}\n}}\n"
+    );
     project.write("root/.terraform.lock.hcl", entry);
 }
 
 #[test]
 fn a_package_must_match_one_of_the_hashes() {
     let (zh, other) = (zh(), format!("zh:{:064}", 7));
-    for (hashes, is_packed) in [([H1, &other], false), ([H1, &other], true), ([&zh, "h9:future"], true)] {
-        let [genuine, tampered] = ["genuine", "tampered"].map(|contents| mirroring(contents, is_packed));
+    for (hashes, is_packed) in [
+        ([H1, &other], false),
+        ([H1, &other], true),
+        ([&zh, "h9:future"], true),
+    ] {
+        let [genuine, tampered] =
+            ["genuine", "tampered"].map(|contents| mirroring(contents, is_packed));
         lock(&genuine, HOST, "1.0.0", &hashes);
-        assert_eq!(genuine.init().unwrap().notes.last().unwrap(), "the package matches .terraform.lock.hcl");
+        assert_eq!(
+            genuine.init().unwrap().notes.last().unwrap(),
+            "the package matches .terraform.lock.hcl"
+        );
         lock(&tampered, HOST, "1.0.0", &hashes);
         assert!(fails(tampered.init(), REFUSAL).contains("delete that entry"));
         assert_eq!(tampered.cached(), 0);
@@ -56,7 +76,10 @@ fn the_hashes_hold_for_their_host_and_version_until_the_provider_is_pinned() {
     let project = mirroring("another build", false);
     let notes = || project.resolve().unwrap().notes.join("\n");
     lock(&project, "registry.terraform.io", "1.0.0", &[H1]);
-    assert!(notes().contains("does not match the hashes of .terraform.lock.hcl: they are for registry.terraform.io/acme/thing"));
+    assert!(notes().contains(
+        "does not match the hashes of .terraform.lock.hcl: they are for \
+         registry.terraform.io/acme/thing"
+    ));
     project.write("root/.terraform.lock.hcl", "\n<<<<<<< HEAD\n");
     assert!(notes().contains("of .terraform.lock.hcl were not used"));
     lock(&project, HOST, "0.9.0", &[H1]);

@@ -6,23 +6,33 @@ use super::outline::Outline;
 
 const FUNCTIONS: [&str; 4] = ["Host", "Netmask", "Subnet", "Subnets"];
 
-const HIDDEN: &str =
-    "a field or variable named cidr hides the package; rename it, or import the package under another name: import ip \"pravo.dev/cidr\"";
+const HIDDEN: &str = "a field or variable named cidr hides the package; rename it, or import the \
+                      package under another name: import ip \"pravo.dev/cidr\"";
 
-/// A missing import, a field that hides the package, or the variadic arguments of Terraform's `cidrsubnets`.
+/// A missing import, a field that hides the package, or the variadic arguments of Terraform's
+/// `cidrsubnets`.
 pub(super) fn call(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
     if outline.text(at) == "\"pravo.dev/cidr\"" {
         let calls = |function: &&str| outline.file(at).contains(&format!("cidr.{function}("));
-        return (error.code != "cue.import" && FUNCTIONS.iter().any(calls)).then(|| HIDDEN.to_owned());
+        return (error.code != "cue.import" && FUNCTIONS.iter().any(calls))
+            .then(|| HIDDEN.to_owned());
     }
     let (function, arguments) = outline.rest(at).strip_prefix("cidr.")?.split_once('(')?;
-    let is_variadic = || arguments.split(',').nth(1).is_some_and(|second| second.trim_start().starts_with(|first: char| first.is_ascii_digit()));
+    let is_variadic = || {
+        arguments.split(',').nth(1).is_some_and(|second| {
+            second
+                .trim_start()
+                .starts_with(|first: char| first.is_ascii_digit())
+        })
+    };
     let help = match function {
         _ if !FUNCTIONS.contains(&function) => return None,
         _ if error.code == "cue.reference" => "add import \"pravo.dev/cidr\"",
         // The errors of the functions themselves point to the whole call or to an argument.
         _ if outline.text(at).ends_with(function) => HIDDEN,
-        "Subnets" if is_variadic() => "pass the numbers of new bits as a list: cidr.Subnets(prefix, [4, 4, 8])",
+        "Subnets" if is_variadic() => {
+            "pass the numbers of new bits as a list: cidr.Subnets(prefix, [4, 4, 8])"
+        }
         _ => return None,
     };
     Some(help.to_owned())

@@ -1,8 +1,11 @@
 //! CUE equivalents of HCL's functions, names and meta-arguments.
 
-const COUNT: &str = "to declare several resources, use a comprehension: `for i in list.Range(0, 2, 1) {\"name\\(i)\": TYPE & {…}}`\nfor a conditional resource: `if wanted {name: TYPE & {…}}`";
+const COUNT: &str = "to declare several resources, use a comprehension: `for i in list.Range(0, \
+                     2, 1) {\"name\\(i)\": TYPE & {…}}`\nfor a conditional resource: `if wanted \
+                     {name: TYPE & {…}}`";
 
-const FOR_EACH: &str = "to declare several resources, use a comprehension: `for key, value in things {(key): TYPE & {…}}`";
+const FOR_EACH: &str = "to declare several resources, use a comprehension: `for key, value in \
+                        things {(key): TYPE & {…}}`";
 
 /// Advice for source code that starts with a function call or a selector that exists only in HCL.
 pub(super) fn name(source: &str) -> Option<String> {
@@ -11,8 +14,14 @@ pub(super) fn name(source: &str) -> Option<String> {
         return namespace(name).map(str::to_owned);
     }
     let (cue, import) = function(name)?;
-    let import = if import.is_empty() { String::new() } else { format!(", with import \"{import}\"") };
-    Some(format!("the CUE equivalent of HCL's {name}() is {cue}{import}"))
+    let import = if import.is_empty() {
+        String::new()
+    } else {
+        format!(", with import \"{import}\"")
+    };
+    Some(format!(
+        "the CUE equivalent of HCL's {name}() is {cue}{import}"
+    ))
 }
 
 /// Advice for a field that is one of Terraform's meta-arguments.
@@ -21,17 +30,25 @@ pub(super) fn meta_argument(name: &str) -> Option<&'static str> {
         "count" | "$count" => COUNT,
         "for_each" | "$for_each" => FOR_EACH,
         "dynamic" => "to repeat a block, use a comprehension: `rule: [for x in xs {…}]`",
-        "provider" | "$provider" => "to choose a provider instance, select the type from it: `$other.#Resource.TYPE`",
-        "create_before_destroy" | "prevent_destroy" | "ignore_changes" => "move this field into `$lifecycle: {…}`",
+        "provider" | "$provider" => {
+            "to choose a provider instance, select the type from it: `$other.#Resource.TYPE`"
+        }
+        "create_before_destroy" | "prevent_destroy" | "ignore_changes" => {
+            "move this field into `$lifecycle: {…}`"
+        }
         _ => return None,
     })
 }
 
 fn namespace(name: &str) -> Option<&'static str> {
     Some(match name {
-        "var" => "declare a variable as a field, `name: string @tag(name)`, and refer to it without the `var.` prefix",
+        "var" => {
+            "declare a variable as a field, `name: string @tag(name)`, and refer to it without the \
+             `var.` prefix"
+        }
         "local" | "module" | "data" => {
-            "locals, modules and data sources are ordinary fields, so refer to them without a prefix; if you meant a provider, import its package"
+            "locals, modules and data sources are ordinary fields, so refer to them without a \
+             prefix; if you meant a provider, import its package"
         }
         "count" => COUNT,
         "each" => FOR_EACH,
@@ -93,7 +110,10 @@ fn function(name: &str) -> Option<(&'static str, &'static str)> {
         "cidrsubnets" => ("cidr.Subnets(prefix, [newbits, …])", "pravo.dev/cidr"),
         "cidrhost" => ("cidr.Host(prefix, hostnum)", "pravo.dev/cidr"),
         "cidrnetmask" => ("cidr.Netmask(prefix)", "pravo.dev/cidr"),
-        "file" => ("a field `_ @embed(file=NAME,type=text)`, in a file that starts with @extern(embed)", ""),
+        "file" => (
+            "a field `_ @embed(file=NAME,type=text)`, in a file that starts with @extern(embed)",
+            "",
+        ),
         "sensitive" => ("the attribute @sensitive() after the field", ""),
         _ => return None,
     })

@@ -1,6 +1,8 @@
-//! Advice for mistakes that the evaluator cannot explain, since it knows nothing of resources, tags or HCL.
+//! Advice for mistakes that the evaluator cannot explain, since it knows nothing of resources, tags
+//! or HCL.
 //!
-//! Advice looks at the code of an error and at the source that it points to, never at its wording. It never decides whether a run fails.
+//! Advice looks at the code of an error and at the source that it points to, never at its wording.
+//! It never decides whether a run fails.
 
 mod cidr;
 mod hcl;
@@ -22,45 +24,75 @@ use crate::load::Encoding;
 const MOST_ADVISED: usize = 50;
 
 /// The error codes for values that are not concrete.
-const INCOMPLETE: [&str; 3] = ["cue.incomplete", "specification.value", "specification.settings"];
+const INCOMPLETE: [&str; 3] = [
+    "cue.incomplete",
+    "specification.value",
+    "specification.settings",
+];
 
-/// Adds a hint about what the author probably meant to each evaluation error, merges errors that have the same cause, and hides
-/// reasons that quote a secret.
+/// Adds a hint about what the author probably meant to each evaluation error, merges errors that
+/// have the same cause, and hides reasons that quote a secret.
 pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic> {
     let outline = Outline::new(sources);
     let (first, rest) = diagnostics.split_at(diagnostics.len().min(MOST_ADVISED));
-    let closed: Vec<Diagnostic> = first.iter().filter_map(|error| closed_definition(error, &outline)).collect();
+    let closed: Vec<Diagnostic> = first
+        .iter()
+        .filter_map(|error| closed_definition(error, &outline))
+        .collect();
     let broken = yaml::BrokenFiles::new(sources);
     let mut advised: Vec<Diagnostic> = Vec::new();
     for error in first {
-        match closed.iter().find(|cause| refused_attribute_of(error, &outline) == Some(&cause.path)) {
+        match closed
+            .iter()
+            .find(|cause| refused_attribute_of(error, &outline) == Some(&cause.path))
+        {
             Some(cause) if advised.contains(cause) => {}
             Some(cause) => advised.push(cause.clone()),
-            None => {
-                advised.push(block_form(error, &outline).or_else(|| broken.explain(error, &outline)).unwrap_or_else(|| with_help(error, &outline)))
-            }
+            None => advised.push(
+                block_form(error, &outline)
+                    .or_else(|| broken.explain(error, &outline))
+                    .unwrap_or_else(|| with_help(error, &outline)),
+            ),
         }
     }
     advised.extend_from_slice(rest);
-    advised.iter_mut().for_each(|error| hide_if_quoting_secret(error, sources));
-    // An error that hides a sensitive value has a single label in the code, which must not quote the tag that supplied the value.
-    let is_cue = |span: Span| sources.get(span.file).is_some_and(|source| Encoding::of(source.path()) == Some(Encoding::Cue));
-    let is_in_code = |label: &&Label| is_cue(label.span) || outline.is_generated(label.span) || outline.is_tag(label.span);
-    for error in advised.iter_mut().filter(|error| error.labels.iter().filter(is_in_code).count() == 1) {
+    advised
+        .iter_mut()
+        .for_each(|error| hide_if_quoting_secret(error, sources));
+    // An error that hides a sensitive value has a single label in the code, which must not quote
+    // the tag that supplied the value.
+    let is_cue = |span: Span| {
+        sources
+            .get(span.file)
+            .is_some_and(|source| Encoding::of(source.path()) == Some(Encoding::Cue))
+    };
+    let is_in_code = |label: &&Label| {
+        is_cue(label.span) || outline.is_generated(label.span) || outline.is_tag(label.span)
+    };
+    for error in advised
+        .iter_mut()
+        .filter(|error| error.labels.iter().filter(is_in_code).count() == 1)
+    {
         error.labels.retain(|label| !outline.is_tag(label.span));
     }
     advised
 }
 
 fn with_help(error: &Diagnostic, outline: &Outline<'_>) -> Diagnostic {
-    error.clone().with_help(help(error, outline).unwrap_or_else(|| error.help.clone()))
+    error
+        .clone()
+        .with_help(help(error, outline).unwrap_or_else(|| error.help.clone()))
 }
 
 fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
     if let Some(help) = untyped_tag(error, outline) {
         return Some(help);
     }
-    let at = error.labels.iter().map(|label| label.span).find(|span| !outline.is_generated(*span))?;
+    let at = error
+        .labels
+        .iter()
+        .map(|label| label.span)
+        .find(|span| !outline.is_generated(*span))?;
     if let Some(help) = cidr::call(error, at, outline) {
         return Some(help);
     }
@@ -68,38 +100,84 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
         "cue.reference" => hcl::name(outline.rest(at)),
         "cue.eval" => match outline.field_at(at) {
             Some(_) if error.path.contains(".$lifecycle.") => None,
-            Some(field) => hcl::meta_argument(&field.name).filter(|_| error.help.is_empty() && outline.has_providers()).map(str::to_owned),
-            None => literal_type(error, at, outline).or_else(|| provider_member(at, outline)).or_else(|| call_of_own_field(error, at, outline)),
+            Some(field) => hcl::meta_argument(&field.name)
+                .filter(|_| error.help.is_empty() && outline.has_providers())
+                .map(str::to_owned),
+            None => literal_type(error, at, outline)
+                .or_else(|| provider_member(at, outline))
+                .or_else(|| call_of_own_field(error, at, outline)),
         },
-        code if INCOMPLETE.contains(&code) => {
-            self_reference(at, outline).or_else(|| provider_member(at, outline)).or_else(|| missing_parameters(at, outline))
-        }
+        code if INCOMPLETE.contains(&code) => self_reference(at, outline)
+            .or_else(|| provider_member(at, outline))
+            .or_else(|| missing_parameters(at, outline)),
         _ => None,
     }
 }
 
-/// Detects `subject: {…}` written for `subject: [{…}]` or vice versa, which look the same in HCL. CUE's own error would blame the `null`
-/// that an optional block allows.
+/// Detects `subject: {…}` written for `subject: [{…}]` or vice versa, which look the same in HCL.
+/// CUE's own error would blame the `null` that an optional block allows.
 fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
-    let name = error.path.rsplit('.').next().filter(|name| error.code == "cue.eval" && !name.ends_with(']'))?;
-    let (declared, written): (Vec<Span>, Vec<Span>) = error.labels.iter().map(|label| label.span).partition(|span| outline.is_generated(*span));
+    let name = error
+        .path
+        .rsplit('.')
+        .next()
+        .filter(|name| error.code == "cue.eval" && !name.ends_with(']'))?;
+    let (declared, written): (Vec<Span>, Vec<Span>) = error
+        .labels
+        .iter()
+        .map(|label| label.span)
+        .partition(|span| outline.is_generated(*span));
     let at = *written.first()?;
-    let declares = |start: &str| declared.iter().any(|span| outline.rest(*span).trim_start_matches("null | ").lines().next() == Some(start));
-    let writes = |bracket| written.iter().any(|span| outline.text(*span).starts_with(bracket));
+    let declares = |start: &str| {
+        declared.iter().any(|span| {
+            outline
+                .rest(*span)
+                .trim_start_matches("null | ")
+                .lines()
+                .next()
+                == Some(start)
+        })
+    };
+    let writes = |bracket| {
+        written
+            .iter()
+            .any(|span| outline.text(*span).starts_with(bracket))
+    };
     let (expected, help) = if declares("[...{") && !writes('[') {
-        ("a list of structs", format!("{name} must be a list, even if it has only one element: {name}: [{{…}}]"))
+        (
+            "a list of structs",
+            format!("{name} must be a list, even if it has only one element: {name}: [{{…}}]"),
+        )
     } else if declares("{") && !writes('{') {
-        ("a struct", format!("there can be at most one {name}, so write it as a struct: {name}: {{…}}"))
+        (
+            "a struct",
+            format!("there can be at most one {name}, so write it as a struct: {name}: {{…}}"),
+        )
     } else {
         return None;
     };
-    Some(Diagnostic::error("cue.eval", format!("{}: the provider expects {expected}", error.path)).with_path(&error.path).at(at, "").with_help(help))
+    Some(
+        Diagnostic::error(
+            "cue.eval",
+            format!("{}: the provider expects {expected}", error.path),
+        )
+        .with_path(&error.path)
+        .at(at, "")
+        .with_help(help),
+    )
 }
 
 /// `length: "2"`: a literal that Terraform would convert to the type of the attribute.
 fn literal_type(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
-    let declared = error.labels.iter().find(|label| outline.is_generated(label.span))?;
-    let wanted = outline.rest(declared.span).trim_start_matches("null | ").split([' ', ']', '}']).next()?;
+    let declared = error
+        .labels
+        .iter()
+        .find(|label| outline.is_generated(label.span))?;
+    let wanted = outline
+        .rest(declared.span)
+        .trim_start_matches("null | ")
+        .split([' ', ']', '}'])
+        .next()?;
     let text = outline.text(at);
     let bare = text.trim_matches(['"', '\'']);
     let is_number = bare.parse::<serde_json::Number>().is_ok();
@@ -109,33 +187,67 @@ fn literal_type(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<S
         "string" if text.starts_with('\'') && !bare.contains('\n') => {
             format!("single quotes denote bytes; use double quotes for a string: \"{bare}\"")
         }
-        "string" if text.starts_with("0o") => format!("the attribute is a string: write \"{}\"", text.replacen('o', "", 1)),
-        "string" if !is_quoted && (is_number || is_bool) => format!("the attribute is a string, and CUE does not convert types: write \"{bare}\""),
-        "number" if is_quoted && is_number => format!("the attribute is a number, and CUE does not convert types: write {bare} without quotes"),
-        "bool" if is_quoted && is_bool => format!("the attribute is a boolean, and CUE does not convert types: write {bare} without quotes"),
+        "string" if text.starts_with("0o") => format!(
+            "the attribute is a string: write \"{}\"",
+            text.replacen('o', "", 1)
+        ),
+        "string" if !is_quoted && (is_number || is_bool) => {
+            format!("the attribute is a string, and CUE does not convert types: write \"{bare}\"")
+        }
+        "number" if is_quoted && is_number => format!(
+            "the attribute is a number, and CUE does not convert types: write {bare} without \
+             quotes"
+        ),
+        "bool" if is_quoted && is_bool => format!(
+            "the attribute is a boolean, and CUE does not convert types: write {bare} without \
+             quotes"
+        ),
         _ => return None,
     })
 }
 
 /// `n: int @tag(n)` with `-t n=3`: the tag is a string, because its attribute names no type.
 fn untyped_tag(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
-    let (tags, fields): (Vec<Span>, Vec<Span>) = error.labels.iter().map(|label| label.span).partition(|span| outline.is_tag(*span));
-    tags.first().filter(|tag| error.code == "cue.eval" && outline.text(**tag).starts_with('"'))?;
-    let (declared, attribute) = fields.iter().find_map(|field| outline.rest(*field).split_once("@tag("))?;
-    let name = attribute.split_once(')').map(|(name, _)| name).filter(|name| !name.contains(','))?;
-    let kind = words(declared).find(|word| matches!(*word, "int" | "number" | "bool")).filter(|_| words(declared).all(|word| word != "string"))?;
-    Some(format!("a tag is a string unless it has a type: write @tag({name},type={kind})"))
+    let (tags, fields): (Vec<Span>, Vec<Span>) = error
+        .labels
+        .iter()
+        .map(|label| label.span)
+        .partition(|span| outline.is_tag(*span));
+    tags.first()
+        .filter(|tag| error.code == "cue.eval" && outline.text(**tag).starts_with('"'))?;
+    let (declared, attribute) = fields
+        .iter()
+        .find_map(|field| outline.rest(*field).split_once("@tag("))?;
+    let name = attribute
+        .split_once(')')
+        .map(|(name, _)| name)
+        .filter(|name| !name.contains(','))?;
+    let kind = words(declared)
+        .find(|word| matches!(*word, "int" | "number" | "bool"))
+        .filter(|_| words(declared).all(|word| word != "string"))?;
+    Some(format!(
+        "a tag is a string unless it has a type: write @tag({name},type={kind})"
+    ))
 }
 
-/// `$random.random_pet` or `random.#Resource.random_pet`: a selector is missing between the provider and the type.
+/// `$random.random_pet` or `random.#Resource.random_pet`: a selector is missing between the
+/// provider and the type.
 fn provider_member(at: Span, outline: &Outline<'_>) -> Option<String> {
-    let (base, rest) = outline.rest(at).split_once('.').filter(|(base, _)| words(base).next() == Some(base))?;
+    let (base, rest) = outline
+        .rest(at)
+        .split_once('.')
+        .filter(|(base, _)| words(base).next() == Some(base))?;
     let member = words(rest).next()?;
     if matches!(member, "#Resource" | "#Data" | "#Ephemeral" | "#Function") {
-        let help = format!("types belong to a provider instance: declare `${base}: {base}.#Provider`, and write ${base}.{member}");
+        let help = format!(
+            "types belong to a provider instance: declare `${base}: {base}.#Provider`, and write \
+             ${base}.{member}"
+        );
         return outline.imports_provider_as(base).then_some(help);
     }
-    let is_instance = outline.named(base).any(|field| outline.text(field.value).contains(".#Provider"));
+    let is_instance = outline
+        .named(base)
+        .any(|field| outline.text(field.value).contains(".#Provider"));
     let holder = outline.holder_of(member).filter(|_| is_instance)?;
     Some(format!("write {base}.{holder}.{member}"))
 }
@@ -148,53 +260,100 @@ fn call_of_own_field(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Opt
 
 /// `filename: filename`: the name resolves to the field itself.
 fn self_reference(at: Span, outline: &Outline<'_>) -> Option<String> {
-    let WrittenField { name, .. } = outline.field_at(at).filter(|field| outline.text(field.value) == field.name)?;
-    Some(format!("this {name} refers to the field itself; quote the label to refer to the outer field instead: \"{name}\": {name}"))
+    let WrittenField { name, .. } = outline
+        .field_at(at)
+        .filter(|field| outline.text(field.value) == field.name)?;
+    Some(format!(
+        "this {name} refers to the field itself; quote the label to refer to the outer field \
+         instead: \"{name}\": {name}"
+    ))
 }
 
 /// The tags that are not set, and that incomplete values refer to.
 pub fn missing_tags(diagnostics: &[Diagnostic], sources: &SourceMap) -> BTreeSet<String> {
     let outline = Outline::new(sources);
-    let incomplete = diagnostics.iter().filter(|error| INCOMPLETE.contains(&error.code.as_str())).take(MOST_ADVISED);
-    let places = incomplete.filter_map(|error| error.labels.iter().map(|label| label.span).find(|span| !outline.is_generated(*span)));
-    places.flat_map(|at| unset_tags(at, &outline)).map(str::to_owned).collect()
+    let incomplete = diagnostics
+        .iter()
+        .filter(|error| INCOMPLETE.contains(&error.code.as_str()))
+        .take(MOST_ADVISED);
+    let places = incomplete.filter_map(|error| {
+        error
+            .labels
+            .iter()
+            .map(|label| label.span)
+            .find(|span| !outline.is_generated(*span))
+    });
+    places
+        .flat_map(|at| unset_tags(at, &outline))
+        .map(str::to_owned)
+        .collect()
 }
 
 fn missing_parameters(at: Span, outline: &Outline<'_>) -> Option<String> {
-    let lines: Vec<String> = unset_tags(at, outline).iter().map(|name| format!("the tag {name} is not set: set it with -t {name}=…")).collect();
+    let lines: Vec<String> = unset_tags(at, outline)
+        .iter()
+        .map(|name| format!("the tag {name} is not set: set it with -t {name}=…"))
+        .collect();
     (!lines.is_empty()).then(|| lines.join("\n"))
 }
 
 /// The unset tags that the code at `at` refers to, directly or through other fields.
 fn unset_tags<'o>(at: Span, outline: &'o Outline<'_>) -> BTreeSet<&'o str> {
-    let mut open: Vec<&WrittenField> = match outline.field_at(at).or_else(|| outline.tagged_around(at)) {
-        Some(field) => vec![field],
-        None => words(outline.text(at)).flat_map(|word| outline.named(word)).collect(),
-    };
+    let mut open: Vec<&WrittenField> =
+        match outline.field_at(at).or_else(|| outline.tagged_around(at)) {
+            Some(field) => vec![field],
+            None => words(outline.text(at))
+                .flat_map(|word| outline.named(word))
+                .collect(),
+        };
     let (mut seen, mut missing) = (BTreeSet::new(), BTreeSet::new());
     while let Some(field) = open.pop() {
         missing.extend(field.missing_tag.as_deref());
-        open.extend(words(outline.text(field.value)).filter(|word| seen.insert(*word)).flat_map(|word| outline.named(word)));
+        open.extend(
+            words(outline.text(field.value))
+                .filter(|word| seen.insert(*word))
+                .flat_map(|word| outline.named(word)),
+        );
     }
     missing
 }
 
 /// Returns the resource's path if the error rejects an attribute that the provider itself declares.
 fn refused_attribute_of<'e>(error: &'e Diagnostic, outline: &Outline<'_>) -> Option<&'e str> {
-    let (resource, attribute) = error.path.rsplit_once('.').filter(|_| error.code == "cue.eval")?;
+    let (resource, attribute) = error
+        .path
+        .rsplit_once('.')
+        .filter(|_| error.code == "cue.eval")?;
     let mut places = error.labels.iter().map(|label| label.span);
     let is_label = |span| words(outline.rest(span)).next() == Some(attribute);
-    (places.clone().all(is_label) && places.any(|span| outline.is_generated(span))).then_some(resource)
+    (places.clone().all(is_label) && places.any(|span| outline.is_generated(span)))
+        .then_some(resource)
 }
 
 /// `type & #Common`: a closed definition rejects the attributes that it does not list.
 fn closed_definition(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
     let resource = refused_attribute_of(error, outline)?;
-    let by_name = outline.named(resource.rsplit('.').next()?).find_map(|field| outline.closed_operand(field));
-    let with_types = || outline.fields().filter(|field| outline.text(field.value).contains(".#Resource"));
-    let definition = by_name.or_else(|| with_types().find_map(|field| outline.closed_operand(field)))?;
+    let by_name = outline
+        .named(resource.rsplit('.').next()?)
+        .find_map(|field| outline.closed_operand(field));
+    let with_types = || {
+        outline
+            .fields()
+            .filter(|field| outline.text(field.value).contains(".#Resource"))
+    };
+    let definition =
+        by_name.or_else(|| with_types().find_map(|field| outline.closed_operand(field)))?;
     let name = outline.text(definition);
-    let summary = format!("{resource}: the definition {name} is closed, so it does not allow the resource's other attributes");
-    let help = format!("end {name} with `...`, or base it on the resource type: `{name}: TYPE & {{…}}`");
-    Some(Diagnostic::error("cue.eval", summary).with_path(resource).at(definition, "").with_help(help))
+    let summary = format!(
+        "{resource}: the definition {name} is closed, so it does not allow the resource's other \
+         attributes"
+    );
+    let help =
+        format!("end {name} with `...`, or base it on the resource type: `{name}: TYPE & {{…}}`");
+    Some(
+        Diagnostic::error("cue.eval", summary)
+            .with_path(resource)
+            .at(definition, "")
+            .with_help(help),
+    )
 }

@@ -33,7 +33,8 @@ pub(super) struct Outline<'s> {
 
 /// Splits text into runs of identifier characters.
 pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|c: char| !c.is_alphanumeric() && !matches!(c, '_' | '$' | '#')).filter(|word| !word.is_empty())
+    text.split(|c: char| !c.is_alphanumeric() && !matches!(c, '_' | '$' | '#'))
+        .filter(|word| !word.is_empty())
 }
 
 fn is_generated(source: &Source) -> bool {
@@ -42,21 +43,32 @@ fn is_generated(source: &Source) -> bool {
 
 impl<'s> Outline<'s> {
     pub(super) fn new(sources: &'s SourceMap) -> Self {
-        Self { sources, by_name: OnceCell::new() }
+        Self {
+            sources,
+            by_name: OnceCell::new(),
+        }
     }
 
     pub(super) fn text(&self, span: Span) -> &'s str {
-        self.sources.get(span.file).and_then(|source| source.text().get(span.start as usize..span.end as usize)).unwrap_or("")
+        self.sources
+            .get(span.file)
+            .and_then(|source| source.text().get(span.start as usize..span.end as usize))
+            .unwrap_or("")
     }
 
     /// The text of the file that contains a span.
     pub(super) fn file(&self, span: Span) -> &'s str {
-        self.sources.get(span.file).map_or("", |source| source.text())
+        self.sources
+            .get(span.file)
+            .map_or("", |source| source.text())
     }
 
     /// The text from the start of a span to the end of its line.
     pub(super) fn rest(&self, span: Span) -> &'s str {
-        self.sources.get(span.file).and_then(|source| source.text().get(span.start as usize..)?.lines().next()).unwrap_or("")
+        self.sources
+            .get(span.file)
+            .and_then(|source| source.text().get(span.start as usize..)?.lines().next())
+            .unwrap_or("")
     }
 
     /// Whether a span is in a generated provider package.
@@ -66,11 +78,16 @@ impl<'s> Outline<'s> {
 
     /// Whether a span is in the value of a tag.
     pub(super) fn is_tag(&self, span: Span) -> bool {
-        self.sources.get(span.file).is_some_and(TagRequest::is_source)
+        self.sources
+            .get(span.file)
+            .is_some_and(TagRequest::is_source)
     }
 
     fn providers(&self) -> impl Iterator<Item = &'s Source> {
-        self.sources.iter().map(|(_, source)| source).filter(|source| is_generated(source))
+        self.sources
+            .iter()
+            .map(|(_, source)| source)
+            .filter(|source| is_generated(source))
     }
 
     pub(super) fn has_providers(&self) -> bool {
@@ -80,19 +97,30 @@ impl<'s> Outline<'s> {
     /// Whether a name refers to an imported provider package rather than a field.
     pub(super) fn imports_provider_as(&self, name: &str) -> bool {
         let aliased = format!("{name} \"{PROVIDERS}");
-        let is_imported = self.sources.iter().any(|(_, source)| source.text().contains(&aliased))
-            || self.providers().any(|source| source.path().file_stem().is_some_and(|stem| stem == name));
+        let is_imported = self
+            .sources
+            .iter()
+            .any(|(_, source)| source.text().contains(&aliased))
+            || self
+                .providers()
+                .any(|source| source.path().file_stem().is_some_and(|stem| stem == name));
         is_imported && self.named(name).next().is_none()
     }
 
     /// The provider's definition, such as `#Resource`, that contains the given type or function.
     pub(super) fn holder_of(&self, name: &str) -> Option<&'static str> {
-        self.sources.iter().filter(|(_, source)| is_generated(source)).find_map(|(id, _)| {
-            let file = parse_file(self.sources, id, &Options::default()).file;
-            ["#Resource", "#Data", "#Ephemeral", "#Function"]
-                .into_iter()
-                .find(|holder| !literals::lookup(&file.declarations, &["#Provider", holder, name]).is_empty())
-        })
+        self.sources
+            .iter()
+            .filter(|(_, source)| is_generated(source))
+            .find_map(|(id, _)| {
+                let file = parse_file(self.sources, id, &Options::default()).file;
+                ["#Resource", "#Data", "#Ephemeral", "#Function"]
+                    .into_iter()
+                    .find(|holder| {
+                        !literals::lookup(&file.declarations, &["#Provider", holder, name])
+                            .is_empty()
+                    })
+            })
     }
 
     pub(super) fn fields(&self) -> impl Iterator<Item = &WrittenField> {
@@ -100,25 +128,42 @@ impl<'s> Outline<'s> {
     }
 
     pub(super) fn named(&self, name: &str) -> std::slice::Iter<'_, WrittenField> {
-        self.by_name().get(name).map(|fields| fields.iter()).unwrap_or_default()
+        self.by_name()
+            .get(name)
+            .map(|fields| fields.iter())
+            .unwrap_or_default()
     }
 
     /// The field whose label starts at `at`.
     pub(super) fn field_at(&self, at: Span) -> Option<&WrittenField> {
-        self.fields().find(|field| (field.label.file, field.label.start) == (at.file, at.start))
+        self.fields()
+            .find(|field| (field.label.file, field.label.start) == (at.file, at.start))
     }
 
     /// The field that has an unset tag and whose value contains `at`.
     pub(super) fn tagged_around(&self, at: Span) -> Option<&WrittenField> {
-        self.fields().find(|field| field.missing_tag.is_some() && field.value.file == at.file && field.value.to(at) == field.value)
+        self.fields().find(|field| {
+            field.missing_tag.is_some()
+                && field.value.file == at.file
+                && field.value.to(at) == field.value
+        })
     }
 
-    /// The operand of a field's value that refers to a closed definition, meaning one that is written as a struct without `...`.
+    /// The operand of a field's value that refers to a closed definition, meaning one that is
+    /// written as a struct without `...`.
     pub(super) fn closed_operand(&self, field: &WrittenField) -> Option<Span> {
-        let is_closed = |text: &str| text.starts_with('{') && !text.trim_end_matches('}').trim_end().ends_with("...") || !text.contains(['{', '#']);
+        let is_closed = |text: &str| {
+            text.starts_with('{') && !text.trim_end_matches('}').trim_end().ends_with("...")
+                || !text.contains(['{', '#'])
+        };
         field.operands.iter().copied().find(|operand| {
-            let name = words(self.text(*operand)).last().filter(|name| name.contains('#'));
-            name.is_some_and(|name| self.named(name).any(|definition| is_closed(self.text(definition.value))))
+            let name = words(self.text(*operand))
+                .last()
+                .filter(|name| name.contains('#'));
+            name.is_some_and(|name| {
+                self.named(name)
+                    .any(|definition| is_closed(self.text(definition.value)))
+            })
         })
     }
 
@@ -126,13 +171,17 @@ impl<'s> Outline<'s> {
         self.by_name.get_or_init(|| {
             let mut by_name = BTreeMap::<_, Vec<_>>::new();
             let is_written = |source: &Source| {
-                !is_generated(source) && Encoding::of(source.path()) == Some(Encoding::Cue) && source.text().len() <= LARGEST_SOURCE
+                !is_generated(source)
+                    && Encoding::of(source.path()) == Some(Encoding::Cue)
+                    && source.text().len() <= LARGEST_SOURCE
             };
             for (id, _) in self.sources.iter().filter(|(_, source)| is_written(source)) {
-                parse_file(self.sources, id, &Options::default()).file.visit_fields(&mut |field, _| {
-                    let field = self.written(field);
-                    by_name.entry(field.name.clone()).or_default().push(field);
-                });
+                parse_file(self.sources, id, &Options::default())
+                    .file
+                    .visit_fields(&mut |field, _| {
+                        let field = self.written(field);
+                        by_name.entry(field.name.clone()).or_default().push(field);
+                    });
             }
             by_name
         })
@@ -141,19 +190,37 @@ impl<'s> Outline<'s> {
     fn written(&self, field: &Field) -> WrittenField {
         let value = field.value.span();
         let operands = match &field.value {
-            Expression::Binary(binary) if binary.operator == BinaryOperator::Unification => binary.operands(),
+            Expression::Binary(binary) if binary.operator == BinaryOperator::Unification => {
+                binary.operands()
+            }
             _ => Vec::new(),
         };
-        let references = operands.into_iter().filter(|operand| matches!(operand, Expression::Identifier(_) | Expression::Selector(_)));
-        let tag = field.attributes.iter().find(|attribute| attribute.name() == "tag").map(|attribute| TagRequest::parse(attribute.body()));
-        let is_given = |tag: &TagRequest| self.sources.iter().any(|(_, source)| source.path().as_os_str() == tag.source_name().as_str());
-        let has_default = || self.text(value).split('|').any(|branch| branch.trim_start().starts_with('*'));
+        let references = operands.into_iter().filter(|operand| {
+            matches!(operand, Expression::Identifier(_) | Expression::Selector(_))
+        });
+        let tag = field
+            .attributes
+            .iter()
+            .find(|attribute| attribute.name() == "tag")
+            .map(|attribute| TagRequest::parse(attribute.body()));
+        let is_given = |tag: &TagRequest| {
+            self.sources
+                .iter()
+                .any(|(_, source)| source.path().as_os_str() == tag.source_name().as_str())
+        };
+        let has_default = || {
+            self.text(value)
+                .split('|')
+                .any(|branch| branch.trim_start().starts_with('*'))
+        };
         WrittenField {
             name: literals::name(field.label.without_alias()).unwrap_or_default(),
             label: field.label.span(),
             value,
             operands: references.map(Expression::span).collect(),
-            missing_tag: tag.filter(|tag| !is_given(tag) && !has_default()).map(|tag| tag.name),
+            missing_tag: tag
+                .filter(|tag| !is_given(tag) && !has_default())
+                .map(|tag| tag.name),
         }
     }
 }

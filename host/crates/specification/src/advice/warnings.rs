@@ -16,18 +16,31 @@ const MOST: usize = 10;
 /// The warnings about the files of a root.
 pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
     let outline = Outline::new(sources);
-    let fields = files.iter().flat_map(File::body).filter_map(|declaration| match declaration {
-        Declaration::Field(field) => Some((literals::name(&field.label)?, &**field)),
-        _ => None,
-    });
+    let fields = files
+        .iter()
+        .flat_map(File::body)
+        .filter_map(|declaration| match declaration {
+            Declaration::Field(field) => Some((literals::name(&field.label)?, &**field)),
+            _ => None,
+        });
     let fields: Vec<(String, &Field)> = fields.collect();
-    let mut found: Vec<Diagnostic> = fields.iter().filter_map(|(name, field)| misspelt_settings(name, field)).collect();
+    let mut found: Vec<Diagnostic> = fields
+        .iter()
+        .filter_map(|(name, field)| misspelt_settings(name, field))
+        .collect();
     found.extend(terraform_layout(&fields, &outline));
-    let own: BTreeSet<_> = files.iter().filter(|file| outline.text(file.span).contains("${")).map(|file| file.span.file).collect();
+    let own: BTreeSet<_> = files
+        .iter()
+        .filter(|file| outline.text(file.span).contains("${"))
+        .map(|file| file.span.file)
+        .collect();
     if !own.is_empty() {
         let names: BTreeSet<&str> = fields.iter().map(|(name, _)| name.as_str()).collect();
         found.extend(
-            outline.fields().filter(|field| own.contains(&field.value.file)).filter_map(|field| interpolation(field.value, &names, &outline)),
+            outline
+                .fields()
+                .filter(|field| own.contains(&field.value.file))
+                .filter_map(|field| interpolation(field.value, &names, &outline)),
         );
     }
     found.truncate(MOST);
@@ -37,36 +50,64 @@ pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
 /// `$setting: …`
 fn misspelt_settings(name: &str, field: &Field) -> Option<Diagnostic> {
     let meant = nearest(name.strip_prefix('$')?, ["settings"]).filter(|_| name != "$settings")?;
-    let warning = Diagnostic::warning(CODE, format!("{name} is an ordinary field and has no effect"));
-    Some(warning.at(field.label.span(), "").with_help(format!("did you mean \"${meant}\"?")))
+    let warning = Diagnostic::warning(
+        CODE,
+        format!("{name} is an ordinary field and has no effect"),
+    );
+    Some(
+        warning
+            .at(field.label.span(), "")
+            .with_help(format!("did you mean \"${meant}\"?")),
+    )
 }
 
 /// `resource: random_pet: pet: {…}`, unless something gives those structs a type.
 fn terraform_layout(fields: &[(String, &Field)], outline: &Outline<'_>) -> Option<Diagnostic> {
-    let mut declared = fields.iter().filter(|(name, _)| name == "resource").map(|(_, field)| *field);
-    if declared.clone().any(|field| words(outline.text(field.span)).any(|word| word.len() > 1 && word.starts_with('#'))) {
+    let mut declared = fields
+        .iter()
+        .filter(|(name, _)| name == "resource")
+        .map(|(_, field)| *field);
+    if declared.clone().any(|field| {
+        words(outline.text(field.span)).any(|word| word.len() > 1 && word.starts_with('#'))
+    }) {
         return None;
     }
     let field = declared.next()?;
     let (type_name, resources) = members(&field.value).into_iter().next()?;
     let (provider, _) = type_name.split_once('_')?;
-    let (name, _) = members(resources).into_iter().find(|(_, body)| matches!(body, Expression::Struct(_)))?;
-    let warning = Diagnostic::warning(CODE, format!("resource.{type_name}.{name} is plain data and does not declare a resource"));
-    Some(
-        warning
-            .at(field.label.span(), "")
-            .with_help(format!("a resource gets its type from a provider: `{name}: ${provider}.#Resource.{type_name} & {{…}}`")),
-    )
+    let (name, _) = members(resources)
+        .into_iter()
+        .find(|(_, body)| matches!(body, Expression::Struct(_)))?;
+    let warning = Diagnostic::warning(
+        CODE,
+        format!("resource.{type_name}.{name} is plain data and does not declare a resource"),
+    );
+    Some(warning.at(field.label.span(), "").with_help(format!(
+        "a resource gets its type from a provider: `{name}: ${provider}.#Resource.{type_name} & \
+         {{…}}`"
+    )))
 }
 
-/// `"${x}"`, where `x` is a top-level field. Multi-line strings are skipped because they are often scripts.
+/// `"${x}"`, where `x` is a top-level field. Multi-line strings are skipped because they are often
+/// scripts.
 fn interpolation(value: Span, names: &BTreeSet<&str>, outline: &Outline<'_>) -> Option<Diagnostic> {
-    let text = Some(outline.text(value)).filter(|text| text.starts_with('"') && text.ends_with('"') && !text.contains('\n'))?;
+    let text = Some(outline.text(value))
+        .filter(|text| text.starts_with('"') && text.ends_with('"') && !text.contains('\n'))?;
     text.split("${").skip(1).find_map(|rest| {
         let (inner, _) = rest.split_once('}')?;
-        let reference = inner.strip_prefix("var.").or(inner.strip_prefix("local.")).unwrap_or(inner);
+        let reference = inner
+            .strip_prefix("var.")
+            .or(inner.strip_prefix("local."))
+            .unwrap_or(inner);
         let is_meant = reference != inner || names.contains(reference.split(['.', '[']).next()?);
-        let help = format!("CUE interpolates with \\({reference}); if you meant the string literally, enclose it in #\" and \"#");
-        is_meant.then(|| Diagnostic::warning(CODE, format!("${{{inner}}} is not interpolated")).at(value, "").with_help(help))
+        let help = format!(
+            "CUE interpolates with \\({reference}); if you meant the string literally, enclose it \
+             in #\" and \"#"
+        );
+        is_meant.then(|| {
+            Diagnostic::warning(CODE, format!("${{{inner}}} is not interpolated"))
+                .at(value, "")
+                .with_help(help)
+        })
     })
 }

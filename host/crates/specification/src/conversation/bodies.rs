@@ -35,12 +35,29 @@ pub(super) struct Bodies {
 
 impl Bodies {
     /// Emits completed bodies until the batch is full. Returns whether any were emitted.
-    pub(super) fn emit(&mut self, cx: &mut Context, walk: &Walk, questions: &Questions, ignored: &mut IgnoredAttributes) -> bool {
-        self.queued.extend(cx.registry.resources_since(self.seen).chain(self.blocked.drain(..)));
+    pub(super) fn emit(
+        &mut self,
+        cx: &mut Context,
+        walk: &Walk,
+        questions: &Questions,
+        ignored: &mut IgnoredAttributes,
+    ) -> bool {
+        self.queued.extend(
+            cx.registry
+                .resources_since(self.seen)
+                .chain(self.blocked.drain(..)),
+        );
         self.seen = cx.registry.resources().len();
-        let seen_instances = std::mem::replace(&mut self.seen_instances, cx.registry.emitted_instances().len());
+        let seen_instances = std::mem::replace(
+            &mut self.seen_instances,
+            cx.registry.emitted_instances().len(),
+        );
         let configured = cx.registry.emitted_instances().iter().skip(seen_instances);
-        self.queued.extend(configured.filter_map(|instance| self.unconfigured.remove(instance)).flatten());
+        self.queued.extend(
+            configured
+                .filter_map(|instance| self.unconfigured.remove(instance))
+                .flatten(),
+        );
         let mut progressed = false;
         while let Some(id) = self.queued.pop_front() {
             match self.complete(cx, walk, questions, ignored, id) {
@@ -48,11 +65,19 @@ impl Bodies {
                     progressed = true;
                     ignored.add(cx, id, &body);
                     cx.registry.emit_resource(id);
-                    let event = if cx.registry.resource(id).is_action { Event::Action } else { Event::Body };
+                    let event = if cx.registry.resource(id).is_action {
+                        Event::Action
+                    } else {
+                        Event::Body
+                    };
                     cx.events.push(event(Box::new(body)));
                 }
-                Err(NotReady::Waiting(question)) => self.parked.entry(question).or_default().push(id),
-                Err(NotReady::Unconfigured(instance)) => self.unconfigured.entry(instance).or_default().push(id),
+                Err(NotReady::Waiting(question)) => {
+                    self.parked.entry(question).or_default().push(id)
+                }
+                Err(NotReady::Unconfigured(instance)) => {
+                    self.unconfigured.entry(instance).or_default().push(id)
+                }
                 Err(NotReady::Blocked) => self.blocked.push(id),
                 Err(NotReady::Held(by)) => {
                     cx.registry.resource_mut(id).state = BodyState::Held(by);
@@ -81,16 +106,29 @@ impl Bodies {
         let resource = cx.registry.resource(id);
         match Readiness::of(&cx.evaluator.session, resource.node) {
             Readiness::Waiting(questions) => return Err(NotReady::waiting_for(&questions)),
-            Readiness::Failed { .. } => return Err(NotReady::Invalid(cx.evaluator.errors(resource.node))),
+            Readiness::Failed { .. } => {
+                return Err(NotReady::Invalid(cx.evaluator.errors(resource.node)));
+            }
             Readiness::Ready => {}
         }
-        if cx.registry.instance(resource.instance).dependencies.is_none() {
+        if cx
+            .registry
+            .instance(resource.instance)
+            .dependencies
+            .is_none()
+        {
             return Err(NotReady::Unconfigured(resource.instance));
         }
-        if resource.group.is_some_and(|group| !cx.groups.is_resolved(group)) {
+        if resource
+            .group
+            .is_some_and(|group| !cx.groups.is_resolved(group))
+        {
             return Err(NotReady::Blocked);
         }
-        let (depends_on, triggers) = (self.depends_on.of_resource(cx, walk, id)?, triggers(cx, walk, id)?);
+        let (depends_on, triggers) = (
+            self.depends_on.of_resource(cx, walk, id)?,
+            triggers(cx, walk, id)?,
+        );
         let replace_triggers = replace_triggers::read(cx, walk, id)?;
         let (mut body, previous) = body::read(cx, questions, id).map_err(NotReady::Invalid)?;
         if let Some(unchecked) = ignored.awaited_by(cx, &body) {
@@ -98,17 +136,30 @@ impl Bodies {
         }
         (body.depends_on, body.meta.triggers) = (depends_on, triggers);
         if !replace_triggers.is_empty() {
-            body.depends_on = body.depends_on.union(&replace_triggers.iter().map(|trigger| trigger.source.clone()).collect());
-            cx.events.extend(replace_triggers.into_iter().map(Event::ReplaceTrigger));
+            body.depends_on = body.depends_on.union(
+                &replace_triggers
+                    .iter()
+                    .map(|trigger| trigger.source.clone())
+                    .collect(),
+            );
+            cx.events
+                .extend(replace_triggers.into_iter().map(Event::ReplaceTrigger));
         }
         if !previous.is_empty() {
-            let relations = Relations { resource: body.address.clone(), after: Dependencies::default(), previous, may_fail: false, is_block: false };
+            let relations = Relations {
+                resource: body.address.clone(),
+                after: Dependencies::default(),
+                previous,
+                may_fail: false,
+                is_block: false,
+            };
             cx.events.push(Event::Relations(relations.into()));
         }
         Ok(body)
     }
 
-    /// Queues the bodies that were held back until the ignored attributes of a resource were checked.
+    /// Queues the bodies that were held back until the ignored attributes of a resource were
+    /// checked.
     pub(super) fn release(&mut self, registry: &mut Registry, checked: ResourceId) {
         for id in self.held.remove(&checked).unwrap_or_default() {
             registry.resource_mut(id).state = BodyState::Pending;
@@ -117,11 +168,15 @@ impl Bodies {
     }
 
     pub(super) fn wake(&mut self, answered: QuestionId) {
-        self.queued.extend(self.parked.remove(&answered).into_iter().flatten());
+        self.queued
+            .extend(self.parked.remove(&answered).into_iter().flatten());
     }
 
     pub(super) fn is_done(&self, registry: &Registry) -> bool {
-        let is_waiting = !(self.parked.is_empty() && self.unconfigured.is_empty() && self.blocked.is_empty() && self.held.is_empty());
+        let is_waiting = !(self.parked.is_empty()
+            && self.unconfigured.is_empty()
+            && self.blocked.is_empty()
+            && self.held.is_empty());
         self.seen == registry.resources().len() && self.queued.is_empty() && !is_waiting
     }
 }
@@ -129,9 +184,17 @@ impl Bodies {
 /// The resources whose bodies have an error, reported or not.
 pub(super) fn invalid(cx: &Context) -> Vec<Address> {
     let is_invalid = |resource: &&Resource| match resource.state {
-        BodyState::Pending => matches!(Readiness::of(&cx.evaluator.session, resource.node), Readiness::Failed { .. }),
+        BodyState::Pending => matches!(
+            Readiness::of(&cx.evaluator.session, resource.node),
+            Readiness::Failed { .. }
+        ),
         BodyState::Held(_) | BodyState::Emitted => false,
         BodyState::Invalid => true,
     };
-    cx.registry.resources().iter().filter(is_invalid).map(|resource| resource.address.clone()).collect()
+    cx.registry
+        .resources()
+        .iter()
+        .filter(is_invalid)
+        .map(|resource| resource.address.clone())
+        .collect()
 }

@@ -1,4 +1,5 @@
-//! Builds a [`Body`] from an evaluated resource: typed attributes, meta fields, marks and references.
+//! Builds a [`Body`] from an evaluated resource: typed attributes, meta fields, marks and
+//! references.
 
 use pravo_cue::Node;
 use pravo_diag::{Diagnostic, Span};
@@ -20,16 +21,43 @@ use crate::schema::path::SchemaPath;
 use crate::schema::typing;
 use crate::tree::{Data, Field, Tree};
 
-/// Reads a body, except for its reference lists. If it has several previous addresses, all but the first are returned with it.
-pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> Result<(Body, Vec<Move>), Vec<Diagnostic>> {
-    let (evaluator, session, resource) = (&cx.evaluator, &cx.evaluator.session, cx.registry.resource(id));
-    let Resource { address, type_name, span, .. } = resource;
+/// Reads a body, except for its reference lists. If it has several previous addresses, all but the
+/// first are returned with it.
+pub(super) fn read(
+    cx: &mut Context,
+    questions: &Questions,
+    id: ResourceId,
+) -> Result<(Body, Vec<Move>), Vec<Diagnostic>> {
+    let (evaluator, session, resource) = (
+        &cx.evaluator,
+        &cx.evaluator.session,
+        cx.registry.resource(id),
+    );
+    let Resource {
+        address,
+        type_name,
+        span,
+        ..
+    } = resource;
     let Some(schema) = cx.registry.schema(resource) else {
-        return Err(vec![Diagnostic::error("specification.type", format!("{address}: unknown resource type {type_name}")).at(*span, "")]);
+        return Err(vec![
+            Diagnostic::error(
+                "specification.type",
+                format!("{address}: unknown resource type {type_name}"),
+            )
+            .at(*span, ""),
+        ]);
     };
-    let (mut body, tree) = (unknown_body(resource), Tree::configured(session, resource.node));
+    let (mut body, tree) = (
+        unknown_body(resource),
+        Tree::configured(session, resource.node),
+    );
     if tree.is_unknown() {
-        return if cx.purpose.demand == Demand::Nothing { Ok((body, Vec::new())) } else { Err(vec![unknown_attributes(evaluator, resource.node)]) };
+        return if cx.purpose.demand == Demand::Nothing {
+            Ok((body, Vec::new()))
+        } else {
+            Err(vec![unknown_attributes(evaluator, resource.node)])
+        };
     }
     check_address_marks(evaluator, resource.node, type_name, *span)?;
 
@@ -37,13 +65,24 @@ pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> R
     let scan = Scan::of_fields(session, &fields);
     let mut errors = scan.errors(evaluator, address);
     if cx.purpose.demand == Demand::Nothing {
-        fields.retain(|(name, field)| !name.starts_with('$') || field.find(Tree::is_unknown).is_none());
+        fields.retain(|(name, field)| {
+            !name.starts_with('$') || field.find(Tree::is_unknown).is_none()
+        });
     }
-    let (meta, mut moves) = MetaReader { evaluator, address, errors: &mut errors }.body(schema, &fields);
+    let (meta, mut moves) = MetaReader {
+        evaluator,
+        address,
+        errors: &mut errors,
+    }
+    .body(schema, &fields);
     errors.extend(misplaced_marks(evaluator, resource, &schema.block, &scan));
     match typing::config(&schema.block, fields) {
         Ok(config) => body.config = config,
-        Err(mismatches) => errors.extend(mismatches.iter().map(|mismatch| mismatch.diagnostic(evaluator, address))),
+        Err(mismatches) => errors.extend(
+            mismatches
+                .iter()
+                .map(|mismatch| mismatch.diagnostic(evaluator, address)),
+        ),
     }
     conceal_secrets(&mut cx.sources, schema, &body.config);
     if !errors.is_empty() {
@@ -51,10 +90,19 @@ pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> R
     }
 
     if let Some(group) = resource.group.filter(|_| moves.is_empty()) {
-        moves = cx.groups.moves_of(group, address, &cx.registry.instance(resource.instance).address);
+        moves = cx.groups.moves_of(
+            group,
+            address,
+            &cx.registry.instance(resource.instance).address,
+        );
     }
-    let mut moves = moves.into_iter().filter(|_| resource.kind != Kind::Ephemeral);
-    body.meta = Meta { from: moves.next(), ..meta };
+    let mut moves = moves
+        .into_iter()
+        .filter(|_| resource.kind != Kind::Ephemeral);
+    body.meta = Meta {
+        from: moves.next(),
+        ..meta
+    };
     let further_moves = moves.collect();
     body.sensitive = sorted(schema_paths(&schema.block, &scan.sensitive));
     body.ephemeral = sorted(schema_paths(&schema.block, &scan.ephemeral));
@@ -80,21 +128,36 @@ fn unknown_body(resource: &Resource) -> Body {
     }
 }
 
-/// A struct that is the default of a disjunction still has these lists. Their values must not count as read.
+/// A struct that is the default of a disjunction still has these lists. Their values must not count
+/// as read.
 fn without_reference_lists(mut fields: Vec<Field>) -> Vec<Field> {
     fields.retain(|(name, _)| name != "$depends_on");
-    if let Some((_, Tree { data: Data::Struct(lifecycle), .. })) = fields.iter_mut().find(|(name, _)| name == "$lifecycle") {
-        lifecycle.retain(|(name, _)| name != REPLACE_TRIGGERED_BY && Trigger::ALL.iter().all(|trigger| trigger.name() != name));
+    if let Some((
+        _,
+        Tree {
+            data: Data::Struct(lifecycle),
+            ..
+        },
+    )) = fields.iter_mut().find(|(name, _)| name == "$lifecycle")
+    {
+        lifecycle.retain(|(name, _)| {
+            name != REPLACE_TRIGGERED_BY
+                && Trigger::ALL.iter().all(|trigger| trigger.name() != name)
+        });
     }
     fields
 }
 
-/// A resource depends on whatever its attributes (`scan`) and hidden fields refer to, and on its nested resources.
+/// A resource depends on whatever its attributes (`scan`) and hidden fields refer to, and on its
+/// nested resources.
 fn references(cx: &mut Context, id: ResourceId, mut scan: Scan) -> Dependencies {
     let (session, registry) = (&mut cx.evaluator.session, &cx.registry);
     let resource = registry.resource(id);
     scan.add_reads(session, resource.node);
-    let (mut named, mut stack) = (registry.nested(id).to_vec(), session.hidden_fields(resource.node));
+    let (mut named, mut stack) = (
+        registry.nested(id).to_vec(),
+        session.hidden_fields(resource.node),
+    );
     while let Some(node) = stack.pop() {
         if registry.resource_at(node).is_some() {
             continue;
@@ -108,50 +171,113 @@ fn references(cx: &mut Context, id: ResourceId, mut scan: Scan) -> Dependencies 
             stack.extend(nodes::members(session, node));
         }
     }
-    cx.edges.dependencies(session, registry, &scan).union(&registry.addresses(&named)).without(&resource.address)
+    cx.edges
+        .dependencies(session, registry, &scan)
+        .union(&registry.addresses(&named))
+        .without(&resource.address)
 }
 
-/// Addresses are not secret, so neither a resource's address nor its existence may depend on a secret.
-pub(super) fn check_address_marks(evaluator: &RootEvaluator, node: Node, type_name: &str, span: Span) -> Result<(), Vec<Diagnostic>> {
+/// Addresses are not secret, so neither a resource's address nor its existence may depend on a
+/// secret.
+pub(super) fn check_address_marks(
+    evaluator: &RootEvaluator,
+    node: Node,
+    type_name: &str,
+    span: Span,
+) -> Result<(), Vec<Diagnostic>> {
     let presence = evaluator.session.presence_trace(node);
-    let what = match evaluator.session.trace(node).marks.with(presence.marks).with(presence.guard_marks) {
+    let what = match evaluator
+        .session
+        .trace(node)
+        .marks
+        .with(presence.marks)
+        .with(presence.guard_marks)
+    {
         marks if marks.sensitive => "a sensitive value",
         marks if marks.ephemeral => "an ephemeral value",
         _ => return Ok(()),
     };
     // The address itself may be the secret.
     let summary = format!("the address or existence of a {type_name} depends on {what}");
-    let help = "addresses are displayed and stored, so do not use such values in the labels or conditions that enclose a resource";
-    Err(vec![Diagnostic::error("specification.presence", summary).at(span, "").with_help(help)])
+    let help = "addresses are displayed and stored, so do not use such values in the labels or \
+                conditions that enclose a resource";
+    Err(vec![
+        Diagnostic::error("specification.presence", summary)
+            .at(span, "")
+            .with_help(help),
+    ])
 }
 
 /// Errors for sensitive values that would be shown, and ephemeral ones that would be stored.
-fn misplaced_marks(evaluator: &RootEvaluator, resource: &Resource, block: &Block, scan: &Scan) -> Vec<Diagnostic> {
+fn misplaced_marks(
+    evaluator: &RootEvaluator,
+    resource: &Resource,
+    block: &Block,
+    scan: &Scan,
+) -> Vec<Diagnostic> {
     let is_meta = |path: &Path| matches!(path.steps().first(), Some(PathStep::Attribute(name)) if name.starts_with('$'));
-    let is_stored = |path: &Path| is_meta(path) || resource.kind != Kind::Ephemeral && !SchemaPath::resolve(block, path).write_only;
+    let is_stored = |path: &Path| {
+        is_meta(path)
+            || resource.kind != Kind::Ephemeral && !SchemaPath::resolve(block, path).write_only
+    };
     let error = |code: &str, (path, node): &(Path, _), what: &str| {
         let summary = format!("{}: {what}", qualified(&resource.address, path));
-        Diagnostic::error(code, summary).with_path(resource.address.to_string()).at_known(evaluator.value_span(*node))
+        Diagnostic::error(code, summary)
+            .with_path(resource.address.to_string())
+            .at_known(evaluator.value_span(*node))
     };
-    let shown = scan.sensitive.iter().find(|(path, _)| is_meta(path)).map(|marked| {
-        error("specification.sensitive", marked, "the value is derived from a sensitive value")
+    let shown = scan
+        .sensitive
+        .iter()
+        .find(|(path, _)| is_meta(path))
+        .map(|marked| {
+            error(
+                "specification.sensitive",
+                marked,
+                "the value is derived from a sensitive value",
+            )
             .with_help("meta fields are displayed and stored, so they cannot use sensitive values")
-    });
-    let stored = scan.ephemeral.iter().filter(|(path, _)| is_stored(path)).map(|marked| {
-        error("specification.ephemeral", marked, "an ephemeral value would be stored here")
-            .with_help("ephemeral values can only be used in provider configurations, other ephemeral resources and write-only attributes")
-    });
+        });
+    let stored = scan
+        .ephemeral
+        .iter()
+        .filter(|(path, _)| is_stored(path))
+        .map(|marked| {
+            error(
+                "specification.ephemeral",
+                marked,
+                "an ephemeral value would be stored here",
+            )
+            .with_help(
+                "ephemeral values can only be used in provider configurations, other ephemeral \
+                 resources and write-only attributes",
+            )
+        });
     shown.into_iter().chain(stored).collect()
 }
 
 pub(super) fn unknown_attributes(evaluator: &RootEvaluator, node: Node) -> Diagnostic {
     let open = evaluator.session.open_comprehensions(node);
-    let at = open.first().map(|first| first.at).or_else(|| evaluator.span(node));
-    let cause = evaluator.describe_unknown(&Vec::from_iter(open.into_iter().flat_map(|comprehension| comprehension.asks)));
-    let address = evaluator.address(node).map_or_else(|| evaluator.session.path(node), |address| address.to_string());
-    let summary = format!("the set of attributes of {address} must be known when planning, but it depends on {cause}");
+    let at = open
+        .first()
+        .map(|first| first.at)
+        .or_else(|| evaluator.span(node));
+    let cause = evaluator.describe_unknown(&Vec::from_iter(
+        open.into_iter()
+            .flat_map(|comprehension| comprehension.asks),
+    ));
+    let address = evaluator.address(node).map_or_else(
+        || evaluator.session.path(node),
+        |address| address.to_string(),
+    );
+    let summary = format!(
+        "the set of attributes of {address} must be known when planning, but it depends on {cause}"
+    );
     let help = "set the attribute to null instead of omitting it: x: [if c {1}, null][0]";
-    Diagnostic::error("specification.presence", summary).with_path(address).at_known(at).with_help(help)
+    Diagnostic::error("specification.presence", summary)
+        .with_path(address)
+        .at_known(at)
+        .with_help(help)
 }
 
 fn sorted(mut paths: Vec<Path>) -> Vec<Path> {

@@ -20,7 +20,13 @@ impl CopiedStruct {
     /// What the original has in the place of a node at or below the copy.
     fn kind_of_original(self, session: &Session, node: Node) -> Option<HostKind> {
         let path = nodes::relative_path(session, self.node, node);
-        HostKind::of(session, path.into_iter().try_fold(self.origin.target, |node, label| nodes::member(session, node, label))?)
+        HostKind::of(
+            session,
+            path.into_iter()
+                .try_fold(self.origin.target, |node, label| {
+                    nodes::member(session, node, label)
+                })?,
+        )
     }
 }
 
@@ -36,18 +42,30 @@ pub(super) struct Checks {
 }
 
 impl Checks {
-    pub(super) fn add_copy(&mut self, session: &mut Session, resource: ResourceId, copy: CopiedStruct) {
+    pub(super) fn add_copy(
+        &mut self,
+        session: &mut Session,
+        resource: ResourceId,
+        copy: CopiedStruct,
+    ) {
         session.want(copy.origin.target, Want::Value);
         self.copies.push((resource, copy));
     }
 
-    pub(super) fn add_copied_mount(&mut self, session: &mut Session, mount: Node, copy: CopiedStruct) {
+    pub(super) fn add_copied_mount(
+        &mut self,
+        session: &mut Session,
+        mount: Node,
+        copy: CopiedStruct,
+    ) {
         session.want(copy.origin.target, Want::Value);
         self.copied_mounts.push((mount, copy));
     }
 
     pub(super) fn add_meta_fields_of(&mut self, session: &Session, node: Node) {
-        let fields = ["$depends_on", "$lifecycle", "$import"].into_iter().filter_map(|name| nodes::field(session, node, name));
+        let fields = ["$depends_on", "$lifecycle", "$import"]
+            .into_iter()
+            .filter_map(|name| nodes::field(session, node, name));
         self.meta_fields.extend(fields.map(|field| (node, field)));
     }
 
@@ -56,8 +74,13 @@ impl Checks {
         self.leaves.push(node);
     }
 
-    /// A copied resource would silently create a second object. Resources that the copy adds are fine.
-    pub(super) fn copied_resources(&mut self, evaluator: &RootEvaluator, registry: &Registry) -> Vec<Diagnostic> {
+    /// A copied resource would silently create a second object. Resources that the copy adds are
+    /// fine.
+    pub(super) fn copied_resources(
+        &mut self,
+        evaluator: &RootEvaluator,
+        registry: &Registry,
+    ) -> Vec<Diagnostic> {
         let session = &evaluator.session;
         let (mut refused, mut reported, mut errors) = (Set::default(), Set::default(), Vec::new());
         for (id, copy) in std::mem::take(&mut self.copies) {
@@ -67,11 +90,17 @@ impl Checks {
             }
             if let Some(HostKind::Body(_)) = copy.kind_of_original(session, resource.node) {
                 refused.insert(id);
-                errors.extend(reported.insert(copy.node).then(|| copy_error(session, copy)));
+                errors.extend(
+                    reported
+                        .insert(copy.node)
+                        .then(|| copy_error(session, copy)),
+                );
             }
         }
         for (mount, copy) in std::mem::take(&mut self.copied_mounts) {
-            if copy.kind_of_original(session, mount) == Some(HostKind::Module) && reported.insert(copy.node) {
+            if copy.kind_of_original(session, mount) == Some(HostKind::Module)
+                && reported.insert(copy.node)
+            {
                 errors.push(copy_error(session, copy));
             }
         }
@@ -79,17 +108,38 @@ impl Checks {
     }
 
     /// A resource's meta field would have no effect on a group.
-    pub(super) fn misplaced_meta_fields(&mut self, evaluator: &RootEvaluator, registry: &Registry) -> Vec<Diagnostic> {
+    pub(super) fn misplaced_meta_fields(
+        &mut self,
+        evaluator: &RootEvaluator,
+        registry: &Registry,
+    ) -> Vec<Diagnostic> {
         let session = &evaluator.session;
         let (mut reported, mut errors) = (Set::default(), Vec::new());
         for (group, field) in std::mem::take(&mut self.meta_fields) {
-            let (address, below) = (evaluator.address(group), registry.resources_below(evaluator, group));
-            let owns_resources = below.iter().any(|resource| address.as_ref().is_none_or(|group| group.contains(resource)));
+            let (address, below) = (
+                evaluator.address(group),
+                registry.resources_below(evaluator, group),
+            );
+            let owns_resources = below.iter().any(|resource| {
+                address
+                    .as_ref()
+                    .is_none_or(|group| group.contains(resource))
+            });
             if owns_resources && reported.insert(field) {
                 let name = session.label_name(session.label(field));
-                let summary = format!("{} is only valid on a resource, but this is a group of resources", session.path(field));
-                let help = format!("set {name} on each resource; the only meta field that a group supports is $from");
-                errors.push(Diagnostic::error("specification.meta", summary).at_known(evaluator.span(field)).with_help(help));
+                let summary = format!(
+                    "{} is only valid on a resource, but this is a group of resources",
+                    session.path(field)
+                );
+                let help = format!(
+                    "set {name} on each resource; the only meta field that a group supports is \
+                     $from"
+                );
+                errors.push(
+                    Diagnostic::error("specification.meta", summary)
+                        .at_known(evaluator.span(field))
+                        .with_help(help),
+                );
             }
         }
         errors
@@ -99,23 +149,35 @@ impl Checks {
     pub(super) fn failed_leaves(&mut self, evaluator: &RootEvaluator) -> Vec<Diagnostic> {
         let session = &evaluator.session;
         let has_failed = |node: &Node| match HostKind::of(session, *node) {
-            Some(_) => matches!(Readiness::of(session, *node), Readiness::Failed { is_final: true }),
+            Some(_) => matches!(
+                Readiness::of(session, *node),
+                Readiness::Failed { is_final: true }
+            ),
             None => nodes::is_final_error(session, *node),
         };
-        std::mem::take(&mut self.leaves).into_iter().filter(has_failed).flat_map(|node| evaluator.errors(node)).collect()
+        std::mem::take(&mut self.leaves)
+            .into_iter()
+            .filter(has_failed)
+            .flat_map(|node| evaluator.errors(node))
+            .collect()
     }
 }
 
-/// A bundle whose `@embed` is missing or has no effect would be empty, and a plan would delete its objects.
+/// A bundle whose `@embed` is missing or has no effect would be empty, and a plan would delete its
+/// objects.
 pub(super) fn bundle_without_files(evaluator: &RootEvaluator, node: Node) -> Option<Diagnostic> {
     let session = &evaluator.session;
     let attributes = session.attributes(node);
     let has = |mark: &str| attributes.iter().any(|attribute| attribute == mark);
     (has(BUNDLE_MARK) && !has(EMBEDDED_MARK)).then(|| {
-        let help = "add @embed(file=NAME,type=kubernetes) to the field, and start its file with @extern(embed)";
-        Diagnostic::error("specification.bundle", format!("the bundle {} has no files", session.path(node)))
-            .at_known(evaluator.span(node))
-            .with_help(help)
+        let help = "add @embed(file=NAME,type=kubernetes) to the field, and start its file with \
+                    @extern(embed)";
+        Diagnostic::error(
+            "specification.bundle",
+            format!("the bundle {} has no files", session.path(node)),
+        )
+        .at_known(evaluator.span(node))
+        .with_help(help)
     })
 }
 
@@ -123,7 +185,11 @@ fn copy_error(session: &Session, CopiedStruct { node, origin }: CopiedStruct) ->
     let (copy, target) = (session.path(node), session.path(origin.target));
     let summary = format!("{copy} copies {target}; make it a definition");
     let help = format!(
-        "a copy would create a second object; move the body of {target} into a definition (#Name: …) and use it in both places, or refer to {target} without changing it"
+        "a copy would create a second object; move the body of {target} into a definition (#Name: \
+         …) and use it in both places, or refer to {target} without changing it"
     );
-    Diagnostic::error("specification.copy", summary).with_path(copy).at(origin.at, "").with_help(help)
+    Diagnostic::error("specification.copy", summary)
+        .with_path(copy)
+        .at(origin.at, "")
+        .with_help(help)
 }

@@ -1,4 +1,5 @@
-//! Hides values that a schema's sensitivity rules match from the source lines that diagnostics quote.
+//! Hides values that a schema's sensitivity rules match from the source lines that diagnostics
+//! quote.
 
 use pravo_diag::SourceMap;
 use pravo_model::Value;
@@ -9,7 +10,13 @@ use crate::kubernetes::secrets::conceal;
 pub(super) fn conceal_secrets(sources: &mut SourceMap, schema: &ResourceSchema, config: &Value) {
     let paths = schema.sensitive_by_rule(config).into_iter();
     let mut open: Vec<&Value> = paths.filter_map(|path| config.get(&path)).collect();
-    open.extend(schema.sensitive_rules.iter().map(|rule| config.attribute(&rule.within)).filter(|part| part.is_unknown()));
+    open.extend(
+        schema
+            .sensitive_rules
+            .iter()
+            .map(|rule| config.attribute(&rule.within))
+            .filter(|part| part.is_unknown()),
+    );
     while let Some(value) = open.pop() {
         match value {
             Value::Map(entries) => open.extend(entries.values()),

@@ -1,4 +1,5 @@
-//! State shared by the parts of a conversation: the evaluation, what has been found in it, and the current batch.
+//! State shared by the parts of a conversation: the evaluation, what has been found in it, and the
+//! current batch.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -43,7 +44,19 @@ impl Context {
         terraform: Option<Arc<Terraform>>,
     ) -> Self {
         let (purpose, registry, groups, edges, events, errors) = Default::default();
-        Self { evaluator, sources, decoded, schemas: Arc::new(schemas), terraform, purpose, registry, groups, edges, events, errors }
+        Self {
+            evaluator,
+            sources,
+            decoded,
+            schemas: Arc::new(schemas),
+            terraform,
+            purpose,
+            registry,
+            groups,
+            edges,
+            events,
+            errors,
+        }
     }
 
     /// Whether objects will be created or updated from the bodies.
@@ -67,7 +80,12 @@ impl Context {
             self.decoded.explain(error, &self.evaluator);
             super::mounts::advise(error, self);
         }
-        errors.sort_by_key(|error| error.labels.first().map(|label| (label.span.file, label.span.start)));
+        errors.sort_by_key(|error| {
+            error
+                .labels
+                .first()
+                .map(|label| (label.span.file, label.span.start))
+        });
         errors.dedup();
         Err(errors)
     }

@@ -17,46 +17,120 @@ use crate::nodes::{self, Readiness};
 const MAXIMUM_LINES: usize = 20;
 
 pub(super) fn explain(cx: &Context, walk: &Walk, mounts: &Mounts) -> Diagnostic {
-    let Context { evaluator, registry, .. } = cx;
-    let resources = registry.resources().iter().map(|resource| (&resource.address, resource.span));
-    let spans: BTreeMap<_, _> = resources.chain(registry.mounts().iter().map(|mount| (&mount.address, mount.span))).collect();
-    let cycle = |graph: &BTreeMap<_, _>| Some(cycle::diagnostic(&cycle::find(graph)?, |address| spans.get(*address).copied()));
+    let Context {
+        evaluator,
+        registry,
+        ..
+    } = cx;
+    let resources = registry
+        .resources()
+        .iter()
+        .map(|resource| (&resource.address, resource.span));
+    let spans: BTreeMap<_, _> = resources
+        .chain(
+            registry
+                .mounts()
+                .iter()
+                .map(|mount| (&mount.address, mount.span)),
+        )
+        .collect();
+    let cycle = |graph: &BTreeMap<_, _>| {
+        Some(cycle::diagnostic(&cycle::find(graph)?, |address| {
+            spans.get(*address).copied()
+        }))
+    };
     let mut graph = wait_graph(&evaluator.session, registry);
     if let Some(error) = cycle(&graph).or_else(|| mounts.cycle()) {
         return error;
     }
-    // A mount is one vertex, so a cycle through it may be harmless. That is why the others come first.
+    // A mount is one vertex, so a cycle through it may be harmless. That is why the others come
+    // first.
     mounts.add_waits(cx, &mut graph);
     if let Some(error) = cycle(&graph) {
-        return error.with_detail(Vec::from_iter(mounts.awaited_inputs(cx).into_iter().take(MAXIMUM_LINES)).join("\n"));
+        return error.with_detail(
+            Vec::from_iter(mounts.awaited_inputs(cx).into_iter().take(MAXIMUM_LINES)).join("\n"),
+        );
     }
-    let bodies = graph.iter().map(|(from, to)| format!("{from} waits for {}", Vec::from_iter(to.iter().map(Address::as_str)).join(", ")));
-    let structs = walk.parked().map(|(id, node)| format!("{} waits for {}", evaluator.session.path(node), evaluator.describe_question(id)));
+    let bodies = graph.iter().map(|(from, to)| {
+        format!(
+            "{from} waits for {}",
+            Vec::from_iter(to.iter().map(Address::as_str)).join(", ")
+        )
+    });
+    let structs = walk.parked().map(|(id, node)| {
+        format!(
+            "{} waits for {}",
+            evaluator.session.path(node),
+            evaluator.describe_question(id)
+        )
+    });
     let lines: Vec<String> = bodies.chain(structs).take(MAXIMUM_LINES).collect();
-    Diagnostic::error("specification.stuck", "the evaluation is deadlocked").with_detail(lines.join("\n"))
+    Diagnostic::error("specification.stuck", "the evaluation is deadlocked")
+        .with_detail(lines.join("\n"))
 }
 
-/// Maps each body that has not been emitted to the resources and mounts whose attributes it or its provider instance is waiting for.
-pub(super) fn wait_graph(session: &Session, registry: &Registry) -> BTreeMap<Address, BTreeSet<Address>> {
+/// Maps each body that has not been emitted to the resources and mounts whose attributes it or its
+/// provider instance is waiting for.
+pub(super) fn wait_graph(
+    session: &Session,
+    registry: &Registry,
+) -> BTreeMap<Address, BTreeSet<Address>> {
     let awaited = |resource: &Resource| {
         let instance = registry.instance(resource.instance);
-        let nodes = instance.dependencies.is_none().then_some(instance.node).into_iter().chain([resource.node]);
-        let held_by = if let BodyState::Held(other) = resource.state { Some(registry.resource(other).address.clone()) } else { None };
-        (resource.address.clone(), nodes.flat_map(|node| awaited_owners(session, registry, node)).chain(held_by).collect())
+        let nodes = instance
+            .dependencies
+            .is_none()
+            .then_some(instance.node)
+            .into_iter()
+            .chain([resource.node]);
+        let held_by = if let BodyState::Held(other) = resource.state {
+            Some(registry.resource(other).address.clone())
+        } else {
+            None
+        };
+        (
+            resource.address.clone(),
+            nodes
+                .flat_map(|node| awaited_owners(session, registry, node))
+                .chain(held_by)
+                .collect(),
+        )
     };
-    registry.resources().iter().filter(|resource| resource.state != BodyState::Emitted).map(awaited).collect()
+    registry
+        .resources()
+        .iter()
+        .filter(|resource| resource.state != BodyState::Emitted)
+        .map(awaited)
+        .collect()
 }
 
 /// The resources and mounts whose attributes a node is waiting for.
-pub(super) fn awaited_owners(session: &Session, registry: &Registry, node: Node) -> BTreeSet<Address> {
+pub(super) fn awaited_owners(
+    session: &Session,
+    registry: &Registry,
+    node: Node,
+) -> BTreeSet<Address> {
     let address = |owner| match registry.mount_at(owner) {
         Some(id) => Some(registry.mount(id).address.clone()),
-        None => Some(registry.resource(registry.resolve(session, owner)?).address.clone()),
+        None => Some(
+            registry
+                .resource(registry.resolve(session, owner)?)
+                .address
+                .clone(),
+        ),
     };
-    awaited_questions(session, node).into_iter().filter_map(|id| address(nodes::question_owner(session, id)?)).collect()
+    awaited_questions(session, node)
+        .into_iter()
+        .filter_map(|id| address(nodes::question_owner(session, id)?))
+        .collect()
 }
 
 pub(super) fn awaited_questions(session: &Session, node: Node) -> Vec<QuestionId> {
-    let Readiness::Waiting(questions) = Readiness::of(session, node) else { return Vec::new() };
-    questions.into_iter().filter(|id| session.is_open(*id)).collect()
+    let Readiness::Waiting(questions) = Readiness::of(session, node) else {
+        return Vec::new();
+    };
+    questions
+        .into_iter()
+        .filter(|id| session.is_open(*id))
+        .collect()
 }

@@ -1,9 +1,10 @@
 //! Converts the evaluator's sets of nodes to sets of addresses, preserving what they share.
 //!
-//! A large set is converted as a difference to a recent one. If 5,000 bodies read the same 5,000 names and one more each, the 5,000 are
-//! looked up once.
+//! A large set is converted as a difference to a recent one. If 5,000 bodies read the same 5,000
+//! names and one more each, the 5,000 are looked up once.
 //!
-//! A reader of a Terraform module depends only on what the outputs that it has read depend on, so those are found by its questions.
+//! A reader of a Terraform module depends only on what the outputs that it has read depend on, so
+//! those are found by its questions.
 
 use std::collections::VecDeque;
 
@@ -45,25 +46,66 @@ impl EdgeCache {
         self.outputs.insert(question, dependencies);
     }
 
-    /// The resources that were read, plus the dependencies of the provider instances and the outputs that were read.
-    pub(super) fn dependencies(&mut self, session: &mut Session, registry: &Registry, scan: &Scan) -> Dependencies {
-        let set = scan.owners.iter().fold(NodeSet::default(), |all, set| session.union(all, *set));
-        let Owners { mut resources, instances, mounts, .. } = self.convert(session, registry, set);
+    /// The resources that were read, plus the dependencies of the provider instances and the
+    /// outputs that were read.
+    pub(super) fn dependencies(
+        &mut self,
+        session: &mut Session,
+        registry: &Registry,
+        scan: &Scan,
+    ) -> Dependencies {
+        let set = scan
+            .owners
+            .iter()
+            .fold(NodeSet::default(), |all, set| session.union(all, *set));
+        let Owners {
+            mut resources,
+            instances,
+            mounts,
+            ..
+        } = self.convert(session, registry, set);
         for questions in scan.questions.iter().filter(|_| mounts > 0) {
-            let of_outputs = || Dependencies::union_of(session.questions(*questions).iter().filter_map(|id| self.outputs.get(id)).cloned());
-            resources = resources.union(self.of_outputs.entry(*questions).or_insert_with(of_outputs));
+            let of_outputs = || {
+                Dependencies::union_of(
+                    session
+                        .questions(*questions)
+                        .iter()
+                        .filter_map(|id| self.outputs.get(id))
+                        .cloned(),
+                )
+            };
+            resources =
+                resources.union(self.of_outputs.entry(*questions).or_insert_with(of_outputs));
         }
-        instances.iter().filter_map(|id| registry.instance(*id).dependencies.as_ref()).fold(resources, |all, more| all.union(more))
+        instances
+            .iter()
+            .filter_map(|id| registry.instance(*id).dependencies.as_ref())
+            .fold(resources, |all, more| all.union(more))
     }
 
     fn convert(&mut self, session: &Session, registry: &Registry, set: NodeSet) -> Owners {
-        let whole = |limit| Some(Owners::default().with(session, registry, &session.difference(set, NodeSet::default(), limit)?));
+        let whole = |limit| {
+            Some(Owners::default().with(
+                session,
+                registry,
+                &session.difference(set, NodeSet::default(), limit)?,
+            ))
+        };
         if let Some(owners) = whole(SMALL).or_else(|| self.cache.get(&set).cloned()) {
             return owners;
         }
         let derived = self.recent.iter().find_map(|base| {
-            let (added, removed) = (session.difference(set, *base, SMALL)?, session.difference(*base, set, SMALL)?);
-            Some(self.cache.get(base)?.clone().without(session, registry, &removed).with(session, registry, &added))
+            let (added, removed) = (
+                session.difference(set, *base, SMALL)?,
+                session.difference(*base, set, SMALL)?,
+            );
+            Some(
+                self.cache
+                    .get(base)?
+                    .clone()
+                    .without(session, registry, &removed)
+                    .with(session, registry, &added),
+            )
         });
         let is_derived = derived.is_some();
         let owners = derived.or_else(|| whole(usize::MAX)).unwrap_or_default();
@@ -88,11 +130,19 @@ impl Owners {
                 self.instances.push(id);
             } else if HostKind::of(session, node) == Some(HostKind::Module) {
                 self.mounts += 1;
-            } else if !session.is_template(node) && !matches!(HostKind::of(session, node), Some(HostKind::Function | HostKind::Unknown)) {
+            } else if !session.is_template(node)
+                && !matches!(
+                    HostKind::of(session, node),
+                    Some(HostKind::Function | HostKind::Unknown)
+                )
+            {
                 self.is_partial = true;
             }
         }
-        Self { resources: self.resources.union(&registry.addresses(&resources)), ..self }
+        Self {
+            resources: self.resources.union(&registry.addresses(&resources)),
+            ..self
+        }
     }
 
     fn without(mut self, session: &Session, registry: &Registry, nodes: &[Node]) -> Self {
@@ -100,7 +150,9 @@ impl Owners {
             match registry.resolve(session, node) {
                 Some(id) => self.resources = self.resources.without(&registry.resource(id).address),
                 None if HostKind::of(session, node) == Some(HostKind::Module) => self.mounts -= 1,
-                None => self.instances.retain(|id| Some(*id) != registry.instance_at(node)),
+                None => self
+                    .instances
+                    .retain(|id| Some(*id) != registry.instance_at(node)),
             }
         }
         self

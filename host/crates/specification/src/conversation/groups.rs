@@ -36,7 +36,12 @@ impl Groups {
     }
 
     /// Resolves the fields in order, stopping at the first one that is waiting for an answer.
-    pub(super) fn resolve(&mut self, evaluator: &RootEvaluator, demand: &Demand, errors: &mut Vec<Diagnostic>) -> Vec<Event> {
+    pub(super) fn resolve(
+        &mut self,
+        evaluator: &RootEvaluator,
+        demand: &Demand,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Vec<Event> {
         let mut events = Vec::new();
         for field in self.fields.iter().skip(self.moves.len()) {
             let moves = match evaluator.session.shape(field.node) {
@@ -46,12 +51,26 @@ impl Groups {
                     Vec::new()
                 }
                 _ => Some(Tree::answered(&evaluator.session, field.node))
-                    .filter(|from| *demand != Demand::Nothing || from.find(Tree::is_unknown).is_none())
-                    .map(|from| MetaReader { evaluator, address: &field.owner, errors }.group(&from))
+                    .filter(|from| {
+                        *demand != Demand::Nothing || from.find(Tree::is_unknown).is_none()
+                    })
+                    .map(|from| {
+                        MetaReader {
+                            evaluator,
+                            address: &field.owner,
+                            errors,
+                        }
+                        .group(&from)
+                    })
                     .unwrap_or_default(),
             };
             if !field.is_resource {
-                events.extend(moves.iter().map(|from| Event::Group(Group { address: field.owner.clone(), from: from.clone() })));
+                events.extend(moves.iter().map(|from| {
+                    Event::Group(Group {
+                        address: field.owner.clone(),
+                        from: from.clone(),
+                    })
+                }));
             }
             self.moves.push(moves);
         }
@@ -62,12 +81,29 @@ impl Groups {
         (id.0 as usize) < self.moves.len()
     }
 
-    /// The moves of a resource in a group. Its provider instance moves along if it is in the group too.
-    pub(super) fn moves_of(&self, id: GroupId, resource: &Address, instance: &Address) -> Vec<Move> {
-        let Some((field, moves)) = self.fields.get(id.0 as usize).zip(self.moves.get(id.0 as usize)) else { return Vec::new() };
+    /// The moves of a resource in a group. Its provider instance moves along if it is in the group
+    /// too.
+    pub(super) fn moves_of(
+        &self,
+        id: GroupId,
+        resource: &Address,
+        instance: &Address,
+    ) -> Vec<Move> {
+        let Some((field, moves)) = self
+            .fields
+            .get(id.0 as usize)
+            .zip(self.moves.get(id.0 as usize))
+        else {
+            return Vec::new();
+        };
         let group = &field.owner;
-        let of_resource =
-            |moved: &Move| Some(Move { from: resource.rebase(group, &moved.from)?, instance: instance.rebase(group, &moved.from), ..*moved });
+        let of_resource = |moved: &Move| {
+            Some(Move {
+                from: resource.rebase(group, &moved.from)?,
+                instance: instance.rebase(group, &moved.from),
+                ..*moved
+            })
+        };
         moves.iter().filter_map(of_resource).collect()
     }
 }

@@ -1,9 +1,12 @@
-//! Prevents the configured value of an ignored attribute from being mistaken for the object's actual value.
+//! Prevents the configured value of an ignored attribute from being mistaken for the object's
+//! actual value.
 //!
-//! A reference to an attribute that the body sets evaluates to the body's value, but under `ignore_changes` the object may have a different
-//! one. The evaluator therefore reports which attributes of such a resource are read. Their actual values are requested from the engine, and a
-//! difference is an error. Bodies that read the resource are held back until the check is done. Outputs show the object's values instead of
-//! failing. Resources without `ignore_changes` cost nothing here.
+//! A reference to an attribute that the body sets evaluates to the body's value, but under
+//! `ignore_changes` the object may have a different one. The evaluator therefore reports which
+//! attributes of such a resource are read. Their actual values are requested from the engine, and a
+//! difference is an error. Bodies that read the resource are held back until the check is done.
+//! Outputs show the object's values instead of failing. Resources without `ignore_changes` cost
+//! nothing here.
 
 use std::collections::BTreeSet;
 
@@ -60,7 +63,8 @@ struct Read {
 impl IgnoredAttributes {
     /// Registers an emitted body.
     pub(super) fn add(&mut self, cx: &Context, id: ResourceId, body: &Body) {
-        self.due.extend(self.unchecked.contains_key(&id).then_some(id));
+        self.due
+            .extend(self.unchecked.contains_key(&id).then_some(id));
         if body.meta.ignore_changes == IgnoreChanges::None {
             return;
         }
@@ -68,7 +72,14 @@ impl IgnoredAttributes {
             self.unread.insert(id, body.meta.ignore_changes.clone());
         } else if let Some(ignoring) = Ignoring::new(cx, id, &body.meta.ignore_changes) {
             for (name, _) in ignoring.configured.as_map().into_iter().flatten() {
-                self.queue(cx, id, Read { path: Path::attribute(name.clone()), reader: None });
+                self.queue(
+                    cx,
+                    id,
+                    Read {
+                        path: Path::attribute(name.clone()),
+                        reader: None,
+                    },
+                );
             }
             self.ignoring.insert(id, ignoring);
         }
@@ -79,27 +90,52 @@ impl IgnoredAttributes {
         if self.awaited.is_empty() {
             return None;
         }
-        let through_instance = cx.registry.instance(body.instance).dependencies.iter().flat_map(|dependencies| dependencies.iter());
+        let through_instance = cx
+            .registry
+            .instance(body.instance)
+            .dependencies
+            .iter()
+            .flat_map(|dependencies| dependencies.iter());
         self.awaited_among(body.references.iter().chain(through_instance))
     }
 
-    pub(super) fn awaited_among<'a>(&self, addresses: impl Iterator<Item = &'a Address>) -> Option<ResourceId> {
-        addresses.take_while(|_| !self.awaited.is_empty()).find_map(|address| self.awaited.get(address).copied())
+    pub(super) fn awaited_among<'a>(
+        &self,
+        addresses: impl Iterator<Item = &'a Address>,
+    ) -> Option<ResourceId> {
+        addresses
+            .take_while(|_| !self.awaited.is_empty())
+            .find_map(|address| self.awaited.get(address).copied())
     }
 
-    /// Checks the reads that the engine has answered, and requests the rest. Returns the resources that have no pending reads
-    /// left.
+    /// Checks the reads that the engine has answered, and requests the rest. Returns the resources
+    /// that have no pending reads left.
     pub(super) fn check(&mut self, cx: &mut Context) -> Result<Vec<ResourceId>, Vec<Diagnostic>> {
         self.collect(cx);
         let mut checked = Vec::new();
         self.due.extend(self.waiting.wake(&cx.evaluator.session));
-        self.due.retain(|id| cx.registry.resource(*id).state == BodyState::Emitted);
+        self.due
+            .retain(|id| cx.registry.resource(*id).state == BodyState::Emitted);
         for id in std::mem::take(&mut self.due) {
-            let Some(mut reads) = self.unchecked.remove(&id) else { continue };
+            let Some(mut reads) = self.unchecked.remove(&id) else {
+                continue;
+            };
             let mut questions = Vec::new();
-            self.ignoring.extend(self.unread.remove(&id).and_then(|ignore| Some((id, Ignoring::new(cx, id, &ignore)?))));
+            self.ignoring.extend(
+                self.unread
+                    .remove(&id)
+                    .and_then(|ignore| Some((id, Ignoring::new(cx, id, &ignore)?))),
+            );
             match self.ignoring.get_mut(&id) {
-                Some(ignoring) => reads = ignoring.check(cx, id, reads, self.has_output || cx.uses_values(), &mut questions)?,
+                Some(ignoring) => {
+                    reads = ignoring.check(
+                        cx,
+                        id,
+                        reads,
+                        self.has_output || cx.uses_values(),
+                        &mut questions,
+                    )?
+                }
                 None => reads.clear(),
             }
             if reads.is_empty() {
@@ -124,7 +160,14 @@ impl IgnoredAttributes {
         for read in std::mem::take(&mut self.early).into_iter().chain(new) {
             match cx.registry.resolve(session, read.owner) {
                 Some(id) if may_ignore(session, cx.registry.resource(id).node) => {
-                    self.queue(cx, id, Read { path: path_from_cue(session, &read.path), reader: Some(read.reader) });
+                    self.queue(
+                        cx,
+                        id,
+                        Read {
+                            path: path_from_cue(session, &read.path),
+                            reader: Some(read.reader),
+                        },
+                    );
                 }
                 Some(_) => {}
                 None => self.early.push(read),
@@ -133,7 +176,8 @@ impl IgnoredAttributes {
     }
 
     fn queue(&mut self, cx: &Context, id: ResourceId, read: Read) {
-        self.awaited.insert(cx.registry.resource(id).address.clone(), id);
+        self.awaited
+            .insert(cx.registry.resource(id).address.clone(), id);
         self.unchecked.entry(id).or_default().push(read);
         self.due.insert(id);
     }
@@ -144,19 +188,38 @@ impl IgnoredAttributes {
             return;
         }
         let session = &cx.evaluator.session;
-        let around = nodes::ancestors(session, tree.node).find_map(|node| Some((node, cx.registry.resolve(session, node)?)));
-        let mut path = around.map_or_else(Path::root, |(node, _)| path_from_cue(session, &nodes::relative_path(session, node, tree.node)));
+        let around = nodes::ancestors(session, tree.node)
+            .find_map(|node| Some((node, cx.registry.resolve(session, node)?)));
+        let mut path = around.map_or_else(Path::root, |(node, _)| {
+            path_from_cue(session, &nodes::relative_path(session, node, tree.node))
+        });
         self.overlay_at(cx, tree, around.map(|(_, id)| id), &mut path);
     }
 
     /// `path` leads to `tree` from the resource `within`.
-    fn overlay_at(&self, cx: &Context, tree: &mut Tree, within: Option<ResourceId>, path: &mut Path) {
+    fn overlay_at(
+        &self,
+        cx: &Context,
+        tree: &mut Tree,
+        within: Option<ResourceId>,
+        path: &mut Path,
+    ) {
         let session = &cx.evaluator.session;
-        if let Some(id) = session.owner(tree.node).and_then(|owner| cx.registry.resource_at(owner)).filter(|id| Some(*id) != within) {
+        if let Some(id) = session
+            .owner(tree.node)
+            .and_then(|owner| cx.registry.resource_at(owner))
+            .filter(|id| Some(*id) != within)
+        {
             return self.overlay_at(cx, tree, Some(id), &mut Path::root());
         }
-        if let Some((answer, value)) = within.and_then(|id| self.ignoring.get(&id)?.differing(cx, id, path)) {
-            let node = if session.trace(answer).marks.sensitive { answer } else { tree.node };
+        if let Some((answer, value)) =
+            within.and_then(|id| self.ignoring.get(&id)?.differing(cx, id, path))
+        {
+            let node = if session.trace(answer).marks.sensitive {
+                answer
+            } else {
+                tree.node
+            };
             *tree = Tree::exported(session, node, to_cue(value.clone()));
             return;
         }
@@ -171,13 +234,23 @@ impl IgnoredAttributes {
 impl Ignoring {
     fn new(cx: &Context, id: ResourceId, ignore: &IgnoreChanges) -> Option<Self> {
         let resource = cx.registry.resource(id);
-        let fields = tree::configured_fields(&cx.evaluator.session, resource.node).into_iter().filter(|(name, _)| !name.starts_with('$'));
-        let configured = Tree { node: resource.node, data: Data::Struct(fields.collect()) }.into_value();
-        Some(Self { ignored: Ignored::new(&cx.registry.schema(resource)?.block, ignore), configured, object: Map::default() })
+        let fields = tree::configured_fields(&cx.evaluator.session, resource.node)
+            .into_iter()
+            .filter(|(name, _)| !name.starts_with('$'));
+        let configured = Tree {
+            node: resource.node,
+            data: Data::Struct(fields.collect()),
+        }
+        .into_value();
+        Some(Self {
+            ignored: Ignored::new(&cx.registry.schema(resource)?.block, ignore),
+            configured,
+            object: Map::default(),
+        })
     }
 
-    /// Compares reads with the object, and reports those that differ if `refuses` is set. Returns the reads that are still
-    /// waiting, and adds what they wait for to `questions`.
+    /// Compares reads with the object, and reports those that differ if `refuses` is set. Returns
+    /// the reads that are still waiting, and adds what they wait for to `questions`.
     fn check(
         &mut self,
         cx: &mut Context,
@@ -188,30 +261,48 @@ impl Ignoring {
     ) -> Result<Vec<Read>, Vec<Diagnostic>> {
         let mut waiting = Vec::new();
         for read in reads {
-            let Some(PathStep::Attribute(name)) = read.path.steps().first() else { continue };
+            let Some(PathStep::Attribute(name)) = read.path.steps().first() else {
+                continue;
+            };
             if !self.ignored.touches(&read.path) || self.configured.get(&read.path).is_none() {
                 continue;
             }
             if let Some(answer) = self.ask(cx, id, name)? {
                 questions.extend(cx.evaluator.session.waits_for(answer));
                 waiting.push(read);
-            } else if let Some(reader) = read.reader.filter(|_| refuses && self.differing(cx, id, &read.path).is_some()) {
+            } else if let Some(reader) = read
+                .reader
+                .filter(|_| refuses && self.differing(cx, id, &read.path).is_some())
+            {
                 cx.errors.push(self.refusal(cx, id, &read.path, reader));
             }
         }
         Ok(waiting)
     }
 
-    /// Requests an attribute of the object. Returns the node of the answer if that is still pending.
-    fn ask(&mut self, cx: &mut Context, id: ResourceId, name: &Name) -> Result<Option<Node>, Vec<Diagnostic>> {
+    /// Requests an attribute of the object. Returns the node of the answer if that is still
+    /// pending.
+    fn ask(
+        &mut self,
+        cx: &mut Context,
+        id: ResourceId,
+        name: &Name,
+    ) -> Result<Option<Node>, Vec<Diagnostic>> {
         if self.object.contains_key(name) {
             return Ok(None);
         }
         let evaluator = &mut cx.evaluator;
-        let Some(view) = evaluator.session.unset_field(cx.registry.resource(id).node, VIEW) else { return Ok(None) };
+        let Some(view) = evaluator
+            .session
+            .unset_field(cx.registry.resource(id).node, VIEW)
+        else {
+            return Ok(None);
+        };
         evaluator.evaluate([view], Want::Value)?;
         // Objects do not contain write-only attributes.
-        let Some(attribute) = evaluator.session.member(view, name) else { return Ok(None) };
+        let Some(attribute) = evaluator.session.member(view, name) else {
+            return Ok(None);
+        };
         evaluator.evaluate([attribute], Want::Value)?;
         // The run reports an exceeded limit.
         let _ = evaluator.session.want_answer(attribute);
@@ -220,38 +311,83 @@ impl Ignoring {
         if evaluator.session.shape(answer) == Shape::Waiting {
             return Ok(Some(answer));
         }
-        self.object.insert(name.clone(), (answer, Tree::answered(&evaluator.session, answer).into_value()));
+        self.object.insert(
+            name.clone(),
+            (
+                answer,
+                Tree::answered(&evaluator.session, answer).into_value(),
+            ),
+        );
         Ok(None)
     }
 
-    /// If the object differs from the body in an ignored value at `path`, returns the node of the answer and the object's value.
+    /// If the object differs from the body in an ignored value at `path`, returns the node of the
+    /// answer and the object's value.
     fn differing(&self, cx: &Context, id: ResourceId, path: &Path) -> Option<(Node, &Value)> {
-        let (PathStep::Attribute(name), below) = path.steps().split_first()? else { return None };
-        let ((answer, object), schema) = (self.object.get(name)?, cx.registry.schema(cx.registry.resource(id))?);
-        let differs = self.ignored.hides_difference(&schema.block, path, self.configured.attribute(name), object);
-        differs.then(|| (*answer, object.get(&Path(below.to_vec())).unwrap_or(&Value::Null)))
+        let (PathStep::Attribute(name), below) = path.steps().split_first()? else {
+            return None;
+        };
+        let ((answer, object), schema) = (
+            self.object.get(name)?,
+            cx.registry.schema(cx.registry.resource(id))?,
+        );
+        let differs = self.ignored.hides_difference(
+            &schema.block,
+            path,
+            self.configured.attribute(name),
+            object,
+        );
+        differs.then(|| {
+            (
+                *answer,
+                object.get(&Path(below.to_vec())).unwrap_or(&Value::Null),
+            )
+        })
     }
 
     fn refusal(&self, cx: &Context, id: ResourceId, path: &Path, reader: Node) -> Diagnostic {
-        let (session, Resource { address, node, .. }) = (&cx.evaluator.session, cx.registry.resource(id));
-        // A field of a copied struct has the position of the original, so the reference is the more useful location.
+        let (session, Resource { address, node, .. }) =
+            (&cx.evaluator.session, cx.registry.resource(id));
+        // A field of a copied struct has the position of the original, so the reference is the more
+        // useful location.
         let mut references = nodes::ancestors(session, reader).flat_map(|at| session.origins(at));
         let reference = references.find(|origin| nodes::is_within(session, origin.target, *node));
-        let (read, actual) = (qualified(address, path), qualified(format!("{address}.{VIEW}"), path));
-        let has = if self.configured.get(path).is_some_and(Value::is_unknown) { "may have" } else { "has" };
-        Diagnostic::error("specification.ignored", format!("{read} is referenced, but because of ignore_changes the object {has} a different value"))
-            .with_path(read)
-            .at_known(reference.map(|reference| reference.at).or_else(|| cx.evaluator.value_span(reader)))
-            .with_help(format!(
-                "use {actual} to get the object's actual value; to use the configured value, move it to a separate field and refer to that"
-            ))
+        let (read, actual) = (
+            qualified(address, path),
+            qualified(format!("{address}.{VIEW}"), path),
+        );
+        let has = if self.configured.get(path).is_some_and(Value::is_unknown) {
+            "may have"
+        } else {
+            "has"
+        };
+        Diagnostic::error(
+            "specification.ignored",
+            format!(
+                "{read} is referenced, but because of ignore_changes the object {has} a different \
+                 value"
+            ),
+        )
+        .with_path(read)
+        .at_known(
+            reference
+                .map(|reference| reference.at)
+                .or_else(|| cx.evaluator.value_span(reader)),
+        )
+        .with_help(format!(
+            "use {actual} to get the object's actual value; to use the configured value, move it \
+             to a separate field and refer to that"
+        ))
     }
 }
 
 /// Whether a resource has `ignore_changes`, or may have it once a question is answered.
 fn may_ignore(session: &Session, resource: Node) -> bool {
     match session.member(resource, "$lifecycle") {
-        Some(lifecycle) => session.shape(lifecycle) == Shape::Waiting || nodes::field(session, lifecycle, "ignore_changes").is_some(),
+        Some(lifecycle) => {
+            session.shape(lifecycle) == Shape::Waiting
+                || nodes::field(session, lifecycle, "ignore_changes").is_some()
+        }
         None => session.shape(resource) == Shape::Waiting,
     }
 }

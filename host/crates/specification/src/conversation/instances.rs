@@ -29,7 +29,8 @@ pub(super) struct InstanceQueue {
 }
 
 impl InstanceQueue {
-    /// Emits the instances whose configuration has been evaluated. Returns whether any were emitted.
+    /// Emits the instances whose configuration has been evaluated. Returns whether any were
+    /// emitted.
     pub(super) fn emit(&mut self, cx: &mut Context, requirements: &Requirements) -> bool {
         let new = std::mem::replace(&mut self.seen, cx.registry.instance_count())..self.seen;
         let mut progressed = false;
@@ -60,7 +61,9 @@ impl InstanceQueue {
 /// Returns the ID of the instance at a node, registering it if it is new, or `None` after an error.
 pub(super) fn register(cx: &mut Context, node: Node) -> Option<InstanceId> {
     cx.registry.instance_at(node).or_else(|| {
-        let instance = describe(cx, node).map_err(|error| cx.errors.push(error)).ok()?;
+        let instance = describe(cx, node)
+            .map_err(|error| cx.errors.push(error))
+            .ok()?;
         cx.evaluator.session.want(node, Want::Final);
         Some(cx.registry.add_instance(instance))
     })
@@ -68,44 +71,102 @@ pub(super) fn register(cx: &mut Context, node: Node) -> Option<InstanceId> {
 
 fn describe(cx: &Context, node: Node) -> Result<RegisteredInstance, Diagnostic> {
     let (session, span) = (&cx.evaluator.session, cx.evaluator.span(node));
-    let error = |summary: String, help| Diagnostic::error("specification.instance", summary).at_known(span).with_help(help);
+    let error = |summary: String, help| {
+        Diagnostic::error("specification.instance", summary)
+            .at_known(span)
+            .with_help(help)
+    };
     let Some(package) = package(session, node) else {
         let help = "import pravo.dev/providers/NAMESPACE/NAME and write $name: NAME.#Provider";
-        return Err(error(format!("{} does not come from a provider package", session.path(node)), help));
+        return Err(error(
+            format!(
+                "{} does not come from a provider package",
+                session.path(node)
+            ),
+            help,
+        ));
     };
-    let (Some(schema), Some(address)) = (cx.schemas.get(&package).cloned(), cx.evaluator.address(node)) else {
-        return Err(error(format!("there is no schema for {package}"), "run pravo init"));
+    let (Some(schema), Some(address)) = (
+        cx.schemas.get(&package).cloned(),
+        cx.evaluator.address(node),
+    ) else {
+        return Err(error(
+            format!("there is no schema for {package}"),
+            "run pravo init",
+        ));
     };
-    Ok(RegisteredInstance { node, address, package, schema, span: span.unwrap_or(NO_SPAN), dependencies: None })
+    Ok(RegisteredInstance {
+        node,
+        address,
+        package,
+        schema,
+        span: span.unwrap_or(NO_SPAN),
+        dependencies: None,
+    })
 }
 
-/// The import path of an instance's package, from the `@provider` attribute of the generated definition.
+/// The import path of an instance's package, from the `@provider` attribute of the generated
+/// definition.
 pub(super) fn package(session: &Session, instance: Node) -> Option<String> {
-    let argument = |attribute: &String| Some(attribute.strip_prefix("@provider(\"")?.strip_suffix("\")")?.to_owned());
-    session.attributes(instance).iter().filter_map(argument).find(|package| package.starts_with(PROVIDERS))
+    let argument = |attribute: &String| {
+        Some(
+            attribute
+                .strip_prefix("@provider(\"")?
+                .strip_suffix("\")")?
+                .to_owned(),
+        )
+    };
+    session
+        .attributes(instance)
+        .iter()
+        .filter_map(argument)
+        .find(|package| package.starts_with(PROVIDERS))
 }
 
 fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option<Instance> {
-    let Context { evaluator, registry, edges, errors, .. } = cx;
+    let Context {
+        evaluator,
+        registry,
+        edges,
+        errors,
+        ..
+    } = cx;
     let instance = registry.instance(id);
     let (address, block) = (&instance.address, &instance.schema.provider);
     let fields = fields(&evaluator.session, instance);
-    let (meta, mut fields): (Vec<Field>, Vec<Field>) = fields.into_iter().partition(|(name, _)| name.starts_with('$'));
+    let (meta, mut fields): (Vec<Field>, Vec<Field>) = fields
+        .into_iter()
+        .partition(|(name, _)| name.starts_with('$'));
     let scan = Scan::of_fields(&evaluator.session, &fields);
     errors.extend(scan.errors(evaluator, address));
     stringify_switches(&instance.schema, &mut fields);
-    let config = typing::config(block, fields).map_err(|all| errors.extend(all.iter().map(|one| one.diagnostic(evaluator, address)))).ok()?;
-    let allow = allow(&evaluator.session, instance).map_err(|error| errors.push(error)).ok()?;
+    let config = typing::config(block, fields)
+        .map_err(|all| errors.extend(all.iter().map(|one| one.diagnostic(evaluator, address))))
+        .ok()?;
+    let allow = allow(&evaluator.session, instance)
+        .map_err(|error| errors.push(error))
+        .ok()?;
     if let Some(requirement) = requirements.of(&instance.package) {
-        errors.extend(meta.iter().filter_map(|field| check_literal(evaluator, instance, requirement, field)));
+        errors.extend(
+            meta.iter()
+                .filter_map(|field| check_literal(evaluator, instance, requirement, field)),
+        );
     }
-    if allow.gateway && !requirements.allows(&instance.package).iter().any(|literal| literal.gateway) {
+    if allow.gateway
+        && !requirements
+            .allows(&instance.package)
+            .iter()
+            .any(|literal| literal.gateway)
+    {
         errors.push(indirect_gateway(instance));
     }
     Some(Instance {
         id,
         address: address.clone(),
-        binding: ProviderBinding { package: instance.package.clone(), allow: allow.canonical() },
+        binding: ProviderBinding {
+            package: instance.package.clone(),
+            allow: allow.canonical(),
+        },
         config,
         ephemeral: schema_paths(block, &scan.ephemeral),
         sensitive: schema_paths(block, &scan.sensitive),
@@ -114,13 +175,17 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
     })
 }
 
-/// While a condition inside the instance is unknown, any unset attribute might still be set, so it counts as unknown.
+/// While a condition inside the instance is unknown, any unset attribute might still be set, so it
+/// counts as unknown.
 fn fields(session: &Session, instance: &RegisteredInstance) -> Vec<Field> {
     let tree = Tree::configured(session, instance.node);
     if !tree.is_unknown() {
         return tree.into_fields();
     }
-    let (mut fields, block) = (configured_fields(session, instance.node), &instance.schema.provider);
+    let (mut fields, block) = (
+        configured_fields(session, instance.node),
+        &instance.schema.provider,
+    );
     fields.retain(|(_, field)| !field.is_null());
     for name in block.attributes.keys().chain(block.blocks.keys()) {
         if fields.iter().all(|(set, _)| set != name) {
@@ -133,14 +198,19 @@ fn fields(session: &Session, instance: &RegisteredInstance) -> Vec<Field> {
 /// Terraform providers declare optional booleans as strings.
 fn stringify_switches(schema: &ProviderSchema, fields: &mut [Field]) {
     for (name, field) in fields.iter_mut().filter(|_| schema.is_terraform()) {
-        let kind = schema.provider.attributes.get(name).map(|attribute| &attribute.kind);
+        let kind = schema
+            .provider
+            .attributes
+            .get(name)
+            .map(|attribute| &attribute.kind);
         if let (Data::Bool(value), Some(AttributeKind::Type(Type::String))) = (&field.data, kind) {
             field.data = Data::String(value.to_string());
         }
     }
 }
 
-/// Rejects a `$version` or `$source` that is not a literal, because it was not taken into account when the package was chosen.
+/// Rejects a `$version` or `$source` that is not a literal, because it was not taken into account
+/// when the package was chosen.
 fn check_literal(
     evaluator: &RootEvaluator,
     instance: &RegisteredInstance,
@@ -152,38 +222,67 @@ fn check_literal(
         ("$source", Data::String(text)) => (&requirement.sources, text),
         _ => return None,
     };
-    literals.iter().all(|literal| literal.value != *text).then(|| {
-        let summary = format!("{}.{name} is set indirectly; it must be a literal next to #Provider", instance.address);
-        let help = format!("write {name}: {text:?} in the struct that unifies with #Provider");
-        Diagnostic::error("specification.literal", summary).at_known(evaluator.value_span(field.node)).with_help(help)
-    })
+    literals
+        .iter()
+        .all(|literal| literal.value != *text)
+        .then(|| {
+            let summary = format!(
+                "{}.{name} is set indirectly; it must be a literal next to #Provider",
+                instance.address
+            );
+            let help = format!("write {name}: {text:?} in the struct that unifies with #Provider");
+            Diagnostic::error("specification.literal", summary)
+                .at_known(evaluator.value_span(field.node))
+                .with_help(help)
+        })
 }
 
-/// `pravo init` has to know about the gateway before it starts the provider for its schema, and so before anything is evaluated.
+/// `pravo init` has to know about the gateway before it starts the provider for its schema, and so
+/// before anything is evaluated.
 fn indirect_gateway(instance: &RegisteredInstance) -> Diagnostic {
-    let summary = format!("{}.$allow.gateway is set indirectly; it must be a literal next to #Provider", instance.address);
+    let summary = format!(
+        "{}.$allow.gateway is set indirectly; it must be a literal next to #Provider",
+        instance.address
+    );
     Diagnostic::error("specification.literal", summary)
         .at(instance.span, "")
         .with_help("write $allow: gateway: true in the struct that unifies with #Provider")
 }
 
 /// An instance's `$allow`.
-pub(super) fn allow(session: &Session, instance: &RegisteredInstance) -> Result<InstanceAllow, Diagnostic> {
-    let Some(node) = session.member(instance.node, "$allow").filter(|node| !session.is_only_declared(*node)) else {
+pub(super) fn allow(
+    session: &Session,
+    instance: &RegisteredInstance,
+) -> Result<InstanceAllow, Diagnostic> {
+    let Some(node) = session
+        .member(instance.node, "$allow")
+        .filter(|node| !session.is_only_declared(*node))
+    else {
         return Ok(InstanceAllow::default());
     };
-    InstanceAllow::parse(&json(&Tree::configured(session, node)).to_string())
-        .map_err(|error| Diagnostic::error("specification.allow", error.to_string()).with_path(instance.address.to_string()).at(instance.span, ""))
+    InstanceAllow::parse(&json(&Tree::configured(session, node)).to_string()).map_err(|error| {
+        Diagnostic::error("specification.allow", error.to_string())
+            .with_path(instance.address.to_string())
+            .at(instance.span, "")
+    })
 }
 
 pub(super) fn json(tree: &Tree) -> serde_json::Value {
     use serde_json::Value;
     match &tree.data {
         Data::Bool(value) => Value::Bool(*value),
-        Data::Number(number) => number.to_string().parse::<u32>().map_or(Value::Null, Value::from),
+        Data::Number(number) => number
+            .to_string()
+            .parse::<u32>()
+            .map_or(Value::Null, Value::from),
         Data::String(text) => Value::String(text.clone()),
         Data::List(elements) => Value::Array(elements.iter().map(json).collect()),
-        Data::Struct(fields) => Value::Object(fields.iter().map(|(name, field)| (name.to_string(), json(field))).collect()),
+        Data::Struct(fields) => Value::Object(
+            fields
+                .iter()
+                .map(|(name, field)| (name.to_string(), json(field)))
+                .collect(),
+        ),
         _ => Value::Null,
     }
 }

@@ -14,7 +14,11 @@ pub(super) fn find<'p>(evaluator: &RootEvaluator, path: &'p [Segment]) -> (Node,
     find_below(evaluator, evaluator.session.root(), path)
 }
 
-pub(super) fn find_below<'p>(evaluator: &RootEvaluator, mut node: Node, mut path: &'p [Segment]) -> (Node, &'p [Segment]) {
+pub(super) fn find_below<'p>(
+    evaluator: &RootEvaluator,
+    mut node: Node,
+    mut path: &'p [Segment],
+) -> (Node, &'p [Segment]) {
     while let [segment, rest @ ..] = path
         && let Some(child) = evaluator.child(node, segment)
     {
@@ -26,16 +30,31 @@ pub(super) fn find_below<'p>(evaluator: &RootEvaluator, mut node: Node, mut path
 /// The position of a path into a hosted struct, or of its longest prefix that exists.
 pub(super) fn span(evaluator: &RootEvaluator, path: &Address) -> Option<Span> {
     let is_hosted = |node| HostKind::of(&evaluator.session, node).is_some();
-    let last = evaluator.nodes_along(&path.segments()).into_iter().skip(1).skip_while(|node| !is_hosted(*node)).last()?;
-    if is_hosted(last) { evaluator.span(last) } else { evaluator.value_span(last) }
+    let last = evaluator
+        .nodes_along(&path.segments())
+        .into_iter()
+        .skip(1)
+        .skip_while(|node| !is_hosted(*node))
+        .last()?;
+    if is_hosted(last) {
+        evaluator.span(last)
+    } else {
+        evaluator.value_span(last)
+    }
 }
 
-/// Converts a provider's path to the user's form by dropping the index of each block that is written as a struct.
+/// Converts a provider's path to the user's form by dropping the index of each block that is
+/// written as a struct.
 pub(super) fn written_path(evaluator: &RootEvaluator, path: &Address) -> Option<Address> {
     let session = &evaluator.session;
     let (mut node, mut written) = (Some(session.root()), Vec::new());
     for segment in path.segments() {
-        let is_struct = node.is_some_and(|node| matches!(session.shape(nodes::resolve_default(session, node)), Shape::Struct { .. }));
+        let is_struct = node.is_some_and(|node| {
+            matches!(
+                session.shape(nodes::resolve_default(session, node)),
+                Shape::Struct { .. }
+            )
+        });
         if !(is_struct && segment == Segment::Index(0)) {
             node = node.and_then(|node| evaluator.child(node, &segment));
             written.push(segment);
@@ -45,11 +64,24 @@ pub(super) fn written_path(evaluator: &RootEvaluator, path: &Address) -> Option<
 }
 
 /// The targets of an alias, or of a struct or list that contains only aliases.
-pub(super) fn originals(evaluator: &RootEvaluator, registry: &Registry, alias: &Address) -> Vec<Address> {
-    let (node, []) = find(evaluator, &alias.segments()) else { return Vec::new() };
-    if let Some(original) = registry.follow_aliases(&evaluator.session, node).filter(|original| *original != node) {
+pub(super) fn originals(
+    evaluator: &RootEvaluator,
+    registry: &Registry,
+    alias: &Address,
+) -> Vec<Address> {
+    let (node, []) = find(evaluator, &alias.segments()) else {
+        return Vec::new();
+    };
+    if let Some(original) = registry
+        .follow_aliases(&evaluator.session, node)
+        .filter(|original| *original != node)
+    {
         return evaluator.address(original).into_iter().collect();
     }
     let below = registry.resources_below(evaluator, node);
-    if below.iter().any(|address| alias.contains(address)) { Vec::new() } else { below.iter().cloned().collect() }
+    if below.iter().any(|address| alias.contains(address)) {
+        Vec::new()
+    } else {
+        below.iter().cloned().collect()
+    }
 }

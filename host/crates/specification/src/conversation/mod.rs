@@ -6,10 +6,13 @@
 //! 2. [`IgnoredAttributes`] compares the ignored attributes that were read with the objects.
 //! 3. [`InstanceQueue`] emits the provider instances whose configuration is evaluated.
 //! 4. [`Bodies`] emits the resources whose configuration is evaluated, each after its instance.
-//! 5. [`Questions`] emits what the evaluator needs from the engine. An answer wakes what waited for it.
-//! 6. [`Mounts`] evaluates Terraform's modules. It gets their inputs after step 3, and answers the questions about their outputs.
+//! 5. [`Questions`] emits what the evaluator needs from the engine. An answer wakes what waited for
+//!    it.
+//! 6. [`Mounts`] evaluates Terraform's modules. It gets their inputs after step 3, and answers the
+//!    questions about their outputs.
 //!
-//! No events are emitted after an error. If no part can make progress and the engine has no answer pending, there is a cycle.
+//! No events are emitted after an error. If no part can make progress and the engine has no answer
+//! pending, there is a cycle.
 
 mod bodies;
 mod body;
@@ -88,10 +91,21 @@ pub(crate) struct CueConversation {
 }
 
 impl CueConversation {
-    pub(crate) fn new(evaluator: RootEvaluator, sources: SourceMap, schemas: HashMap<String, Arc<ProviderSchema>>, root: RootInfo) -> Self {
+    pub(crate) fn new(
+        evaluator: RootEvaluator,
+        sources: SourceMap,
+        schemas: HashMap<String, Arc<ProviderSchema>>,
+        root: RootInfo,
+    ) -> Self {
         Self {
             walk: Walk::new(evaluator.session.root(), Arc::clone(&root.packages)),
-            cx: Context::new(evaluator, sources, DecodedManifests::new(&root.embedded), schemas, root.terraform.clone()),
+            cx: Context::new(
+                evaluator,
+                sources,
+                DecodedManifests::new(&root.embedded),
+                schemas,
+                root.terraform.clone(),
+            ),
             root,
             ignored: IgnoredAttributes::default(),
             instances: InstanceQueue::default(),
@@ -102,7 +116,8 @@ impl CueConversation {
         }
     }
 
-    /// Sets the purpose, which starts as the default one. Nothing changes if the path of an output is malformed.
+    /// Sets the purpose, which starts as the default one. Nothing changes if the path of an output
+    /// is malformed.
     pub(crate) fn set_purpose(&mut self, purpose: &Purpose) -> Result<(), Vec<Diagnostic>> {
         self.outputs.set(&purpose.outputs)?;
         self.ignored.has_output = !purpose.outputs.is_empty();
@@ -123,11 +138,23 @@ impl CueConversation {
             if !cx.errors.is_empty() {
                 return Ok(false);
             }
-            cx.events.extend(cx.groups.resolve(&cx.evaluator, &cx.purpose.demand, &mut cx.errors));
+            cx.events.extend(
+                cx.groups
+                    .resolve(&cx.evaluator, &cx.purpose.demand, &mut cx.errors),
+            );
             let mut progressed = self.instances.emit(cx, &self.root.requirements);
-            self.mounts
-                .feed(cx, Parts { walk: &self.walk, questions: &self.questions, ignored: &self.ignored, requirements: &self.root.requirements });
-            progressed |= self.bodies.emit(cx, &self.walk, &self.questions, &mut self.ignored);
+            self.mounts.feed(
+                cx,
+                Parts {
+                    walk: &self.walk,
+                    questions: &self.questions,
+                    ignored: &self.ignored,
+                    requirements: &self.root.requirements,
+                },
+            );
+            progressed |= self
+                .bodies
+                .emit(cx, &self.walk, &self.questions, &mut self.ignored);
             let mut answered = self.questions.emit(cx, &self.walk, &mut self.mounts);
             progressed |= self.mounts.advance(cx, &mut self.questions, &mut answered);
             for answered in answered {
@@ -168,17 +195,21 @@ impl Conversation for CueConversation {
         let more = self.fill_batch()?;
         let (done, cx) = (!more && self.is_done(), &mut self.cx);
         self.mounts.check_addresses(cx);
-        let expects_answer = || self.questions.can_be_answered(&cx.registry) || self.mounts.has_open_questions();
+        let expects_answer =
+            || self.questions.can_be_answered(&cx.registry) || self.mounts.has_open_questions();
         if done {
             self.walk.finish(cx);
         } else if !more && cx.errors.is_empty() && cx.events.is_empty() && !expects_answer() {
-            cx.errors.push(deadlock::explain(cx, &self.walk, &self.mounts));
+            cx.errors
+                .push(deadlock::explain(cx, &self.walk, &self.mounts));
         }
         Ok(Batch::new(cx.take_batch()?, more, done))
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
-        let Some(answer) = self.mounts.answer(question, answer) else { return };
+        let Some(answer) = self.mounts.answer(question, answer) else {
+            return;
+        };
         let question = pravo_cue::QuestionId(question.0);
         self.questions.answer(&mut self.cx, question, answer);
         self.wake(question);
@@ -199,12 +230,20 @@ impl Conversation for CueConversation {
 
 impl Inputs for CueConversation {
     fn hashes(&self) -> Vec<Input> {
-        let read = self.root.terraform.iter().flat_map(|terraform| terraform.files.inputs());
+        let read = self
+            .root
+            .terraform
+            .iter()
+            .flat_map(|terraform| terraform.files.inputs());
         self.root.inputs.iter().cloned().chain(read).collect()
     }
 
     fn hashes_for(&self, planned: &[Input]) -> Vec<Input> {
-        let read = self.root.terraform.iter().flat_map(|terraform| terraform.files.reread(planned));
+        let read = self
+            .root
+            .terraform
+            .iter()
+            .flat_map(|terraform| terraform.files.reread(planned));
         self.root.inputs.iter().cloned().chain(read).collect()
     }
 }
@@ -221,21 +260,38 @@ impl Outputs for CueConversation {
 
 impl Locator for CueConversation {
     fn incomplete_resources(&self) -> Vec<Diagnostic> {
-        self.walk.presence().incomplete_resources(&self.cx.evaluator)
+        self.walk
+            .presence()
+            .incomplete_resources(&self.cx.evaluator)
     }
 
     fn invalid_bodies(&self) -> Vec<Address> {
-        [bodies::invalid(&self.cx).as_slice(), self.mounts.invalid_bodies()].concat()
+        [
+            bodies::invalid(&self.cx).as_slice(),
+            self.mounts.invalid_bodies(),
+        ]
+        .concat()
     }
 
     fn locate(&self, path: &str) -> Option<Span> {
-        let (Context { evaluator, decoded, .. }, path) = (&self.cx, path.parse().ok()?);
-        let in_cue = || lookup::span(evaluator, &path).map(|written| decoded.locate(&path, evaluator).unwrap_or(written));
+        let (
+            Context {
+                evaluator, decoded, ..
+            },
+            path,
+        ) = (&self.cx, path.parse().ok()?);
+        let in_cue = || {
+            lookup::span(evaluator, &path)
+                .map(|written| decoded.locate(&path, evaluator).unwrap_or(written))
+        };
         self.mounts.locate(&self.cx, &path).or_else(in_cue)
     }
 
     fn written_path(&self, path: &str) -> Option<String> {
-        let path = path.parse().ok().filter(|path| self.mounts.locate(&self.cx, path).is_none())?;
+        let path = path
+            .parse()
+            .ok()
+            .filter(|path| self.mounts.locate(&self.cx, path).is_none())?;
         Some(lookup::written_path(&self.cx.evaluator, &path)?.to_string())
     }
 
@@ -246,6 +302,9 @@ impl Locator for CueConversation {
     fn waits(&self) -> Vec<(Address, Dependencies)> {
         let mut graph = deadlock::wait_graph(&self.cx.evaluator.session, &self.cx.registry);
         self.mounts.add_waits(&self.cx, &mut graph);
-        graph.into_iter().map(|(address, owners)| (address, owners.into_iter().collect())).collect()
+        graph
+            .into_iter()
+            .map(|(address, owners)| (address, owners.into_iter().collect()))
+            .collect()
     }
 }

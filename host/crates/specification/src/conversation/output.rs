@@ -1,6 +1,8 @@
-//! Outputs: the values at CUE paths, without definitions, hidden fields, meta fields, provider instances and ephemerals.
+//! Outputs: the values at CUE paths, without definitions, hidden fields, meta fields, provider
+//! instances and ephemerals.
 //!
-//! The outputs of a Terraform project count as top-level fields, unless CUE has a field of the same name.
+//! The outputs of a Terraform project count as top-level fields, unless CUE has a field of the same
+//! name.
 
 use pravo_cue::session::{Session, Shape, Want};
 use pravo_cue::{Node, Set, Value as CueValue};
@@ -22,7 +24,8 @@ use crate::tree::{Data, Defect, Tree};
 /// Other roots read this field, so nothing may be silently omitted from it.
 const PUBLISH: &str = "$publish";
 
-/// The outputs that will be read. Their computed attributes must be requested during the conversation.
+/// The outputs that will be read. Their computed attributes must be requested during the
+/// conversation.
 #[derive(Default)]
 pub(super) struct WantedOutputs {
     paths: Vec<Vec<Segment>>,
@@ -34,13 +37,19 @@ pub(super) struct WantedOutputs {
 impl WantedOutputs {
     /// `None` is the whole specification, or the expression if there is one.
     pub(super) fn set(&mut self, paths: &[Option<String>]) -> Result<(), Vec<Diagnostic>> {
-        self.paths = paths.iter().map(|path| segments(path.as_deref())).collect::<Result<_, _>>()?;
+        self.paths = paths
+            .iter()
+            .map(|path| segments(path.as_deref()))
+            .collect::<Result<_, _>>()?;
         Ok(())
     }
 
-    /// Raises the questions that the outputs need. Called in every turn, since an answer may add fields.
+    /// Raises the questions that the outputs need. Called in every turn, since an answer may add
+    /// fields.
     pub(super) fn request(&mut self, evaluator: &mut RootEvaluator) {
-        let start = |path: &Vec<Segment>| expression(&mut evaluator.session, path).or_else(|| Some(find(evaluator, path).ok()?.0));
+        let start = |path: &Vec<Segment>| {
+            expression(&mut evaluator.session, path).or_else(|| Some(find(evaluator, path).ok()?.0))
+        };
         let mut nodes: Vec<Node> = self.paths.iter().rev().filter_map(start).collect();
         if self.paths.iter().any(Vec::is_empty) && evaluator.session.asked().is_none() {
             nodes.extend(project(evaluator));
@@ -52,13 +61,18 @@ impl WantedOutputs {
             // The next run reports an exceeded limit.
             let Ok(()) = evaluator.run() else { return };
             let session = &evaluator.session;
-            let (waiting, settled): (Vec<Node>, Vec<Node>) = unsettled.into_iter().partition(|node| session.shape(*node) == Shape::Waiting);
-            waiting.into_iter().for_each(|node| self.unsettled.park(node, &session.waits_for(node)));
+            let (waiting, settled): (Vec<Node>, Vec<Node>) = unsettled
+                .into_iter()
+                .partition(|node| session.shape(*node) == Shape::Waiting);
+            waiting
+                .into_iter()
+                .for_each(|node| self.unsettled.park(node, &session.waits_for(node)));
             nodes = settled;
         }
     }
 
-    /// Requests some nodes, and those below them that are new. Returns the ones that have to be visited again once they have settled.
+    /// Requests some nodes, and those below them that are new. Returns the ones that have to be
+    /// visited again once they have settled.
     fn visit(&mut self, evaluator: &mut RootEvaluator, mut stack: Vec<Node>) -> Vec<Node> {
         let mut unsettled = Vec::new();
         while let Some(node) = stack.pop() {
@@ -67,13 +81,27 @@ impl WantedOutputs {
             want(session, node);
             let shape = session.shape(node);
             unsettled.extend((shape == Shape::Waiting).then_some(node));
-            if !session.is_template(node) && matches!(shape, Shape::Struct { .. } | Shape::List { .. } | Shape::Waiting | Shape::Bottom) {
+            if !session.is_template(node)
+                && matches!(
+                    shape,
+                    Shape::Struct { .. } | Shape::List { .. } | Shape::Waiting | Shape::Bottom
+                )
+            {
                 let is_output = |(segment, child): &(Segment, Node)| match segment {
-                    Segment::Field(name) => !name.starts_with('$') && HostKind::of(&evaluator.session, *child) != Some(HostKind::Provider),
+                    Segment::Field(name) => {
+                        !name.starts_with('$')
+                            && HostKind::of(&evaluator.session, *child) != Some(HostKind::Provider)
+                    }
                     Segment::Index(_) => true,
                     Segment::Hidden(..) => false,
                 };
-                stack.extend(evaluator.children(node).filter(is_output).map(|(_, child)| child).filter(|child| self.found.insert(*child)));
+                stack.extend(
+                    evaluator
+                        .children(node)
+                        .filter(is_output)
+                        .map(|(_, child)| child)
+                        .filter(|child| self.found.insert(*child)),
+                );
             }
         }
         unsettled
@@ -81,10 +109,12 @@ impl WantedOutputs {
 }
 
 fn want(session: &mut Session, node: Node) {
-    let is_hosted = nodes::ancestors(session, node).any(|above| HostKind::of(session, above).is_some());
+    let is_hosted =
+        nodes::ancestors(session, node).any(|above| HostKind::of(session, above).is_some());
     let is_group = session.is_struct(node) || matches!(session.shape(node), Shape::List { .. });
     if is_group && !is_hosted && !session.is_template(node) {
-        // Wanting everything in a group would include its definitions, whose resources have no objects to read.
+        // Wanting everything in a group would include its definitions, whose resources have no
+        // objects to read.
         session.want(node, Want::Value);
     } else {
         // The next run reports an exceeded limit.
@@ -92,38 +122,66 @@ fn want(session: &mut Session, node: Node) {
     }
 }
 
-pub(super) fn read(cx: &mut Context, ignored: &IgnoredAttributes, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
-    let (evaluator, segments, path) = (&mut cx.evaluator, segments(path)?, path.unwrap_or_default());
+pub(super) fn read(
+    cx: &mut Context,
+    ignored: &IgnoredAttributes,
+    path: Option<&str>,
+) -> Result<Output, Vec<Diagnostic>> {
+    let (evaluator, segments, path) =
+        (&mut cx.evaluator, segments(path)?, path.unwrap_or_default());
     if let Some(node) = expression(&mut evaluator.session, &segments) {
         return read_node(cx, ignored, node, "expression");
     }
-    let missing = |help: String| vec![Diagnostic::error("specification.output", format!("there is no field {path}")).with_help(help)];
+    let missing = |help: String| {
+        vec![
+            Diagnostic::error("specification.output", format!("there is no field {path}"))
+                .with_help(help),
+        ]
+    };
     let (node, rest) = find(evaluator, &segments).map_err(|(parent, segment)| {
         let of_project = project(evaluator).filter(|_| parent == evaluator.session.root());
-        let fields: Vec<(String, Node)> = [parent].into_iter().chain(of_project).flat_map(|node| evaluator.fields(node)).collect();
-        missing(nearest(segment, fields.iter().map(|(name, _)| name.as_str())))
+        let fields: Vec<(String, Node)> = [parent]
+            .into_iter()
+            .chain(of_project)
+            .flat_map(|node| evaluator.fields(node))
+            .collect();
+        missing(nearest(
+            segment,
+            fields.iter().map(|(name, _)| name.as_str()),
+        ))
     })?;
-    rest.iter().try_fold(read_node(cx, ignored, node, path)?, select).map_err(missing)
+    rest.iter()
+        .try_fold(read_node(cx, ignored, node, path)?, select)
+        .map_err(missing)
 }
 
-/// The node that a path is read from, and the rest of the path: the parts of a computed attribute exist only in its answer.
-fn find<'p>(evaluator: &mut RootEvaluator, path: &'p [Segment]) -> Result<(Node, &'p [Segment]), (Node, &'p Segment)> {
+/// The node that a path is read from, and the rest of the path: the parts of a computed attribute
+/// exist only in its answer.
+fn find<'p>(
+    evaluator: &mut RootEvaluator,
+    path: &'p [Segment],
+) -> Result<(Node, &'p [Segment]), (Node, &'p Segment)> {
     let (mut node, mut rest) = lookup::find(evaluator, path);
     if node == evaluator.session.root()
-        && let Some(found) =
-            project(evaluator).map(|project| lookup::find_below(evaluator, project, path)).filter(|(_, rest)| rest.len() < path.len())
+        && let Some(found) = project(evaluator)
+            .map(|project| lookup::find_below(evaluator, project, path))
+            .filter(|(_, rest)| rest.len() < path.len())
     {
         (node, rest) = found;
     }
     if let [Segment::Field(name), below @ ..] = rest
-        && let Some(unset) = evaluator.session.unset_field(nodes::resolve_default(&evaluator.session, node), name)
+        && let Some(unset) = evaluator
+            .session
+            .unset_field(nodes::resolve_default(&evaluator.session, node), name)
     {
         // The next run reports an exceeded limit.
         let _ = evaluator.evaluate([unset], Want::Value);
         (node, rest) = lookup::find_below(evaluator, unset, below);
     }
     let session = &evaluator.session;
-    let is_attribute = nodes::ancestors(session, node).skip(1).any(|ancestor| HostKind::of(session, ancestor).is_some());
+    let is_attribute = nodes::ancestors(session, node)
+        .skip(1)
+        .any(|ancestor| HostKind::of(session, ancestor).is_some());
     match rest {
         [missing, ..] if !is_attribute => Err((node, missing)),
         _ => Ok((node, rest)),
@@ -132,11 +190,12 @@ fn find<'p>(evaluator: &mut RootEvaluator, path: &'p [Segment]) -> Result<(Node,
 
 fn project(evaluator: &RootEvaluator) -> Option<Node> {
     let session = &evaluator.session;
-    nodes::field(session, session.root(), PROJECT).filter(|node| HostKind::of(session, *node) == Some(HostKind::Module))
+    nodes::field(session, session.root(), PROJECT)
+        .filter(|node| HostKind::of(session, *node) == Some(HostKind::Module))
 }
 
-/// Selects one member of an output, with its marks. On failure, returns a suggestion, which is empty if the member names are
-/// sensitive.
+/// Selects one member of an output, with its marks. On failure, returns a suggestion, which is
+/// empty if the member names are sensitive.
 fn select(Output { value, sensitive }: Output, segment: &Segment) -> Result<Output, String> {
     let step = match segment {
         Segment::Field(name) => PathStep::Attribute(name.into()),
@@ -149,48 +208,97 @@ fn select(Output { value, sensitive }: Output, segment: &Segment) -> Result<Outp
         (Value::List(elements), PathStep::Index(index)) => elements.get(*index as usize),
         _ => None,
     };
-    let visible = value.as_map().filter(|_| !sensitive.contains(&Path::root())).into_iter().flatten();
+    let visible = value
+        .as_map()
+        .filter(|_| !sensitive.contains(&Path::root()))
+        .into_iter()
+        .flatten();
     let member = member.ok_or_else(|| nearest(segment, visible.map(|(name, _)| name.as_str())))?;
     let marks = sensitive.iter().filter_map(|mark| match mark.steps() {
         [] => Some(Path::root()),
         [first, rest @ ..] => (*first == step).then(|| Path(rest.to_vec())),
     });
-    Ok(Output { value: member.clone(), sensitive: marks.collect() })
+    Ok(Output {
+        value: member.clone(),
+        sensitive: marks.collect(),
+    })
 }
 
-fn read_node(cx: &Context, ignored: &IgnoredAttributes, node: Node, name: &str) -> Result<Output, Vec<Diagnostic>> {
+fn read_node(
+    cx: &Context,
+    ignored: &IgnoredAttributes,
+    node: Node,
+    name: &str,
+) -> Result<Output, Vec<Diagnostic>> {
     let evaluator = &cx.evaluator;
-    let is_incomplete = |field: &Tree| matches!(field.data, Data::Invalid(Defect::Incomplete(_) | Defect::Missing));
+    let is_incomplete = |field: &Tree| {
+        matches!(
+            field.data,
+            Data::Invalid(Defect::Incomplete(_) | Defect::Missing)
+        )
+    };
     let is_published = name == PUBLISH;
-    let mut tree = if is_published { export_whole(evaluator, node, is_incomplete) } else { export(evaluator, node, is_incomplete) };
+    let mut tree = if is_published {
+        export_whole(evaluator, node, is_incomplete)
+    } else {
+        export(evaluator, node, is_incomplete)
+    };
     ignored.overlay(cx, &mut tree);
     let mut scan = Scan::of(&evaluator.session, &tree);
     // Only a value that is asked for by name has to be concrete.
-    scan.defects.retain(|(.., defect)| node != evaluator.session.root() || matches!(defect, Defect::Error));
+    scan.defects
+        .retain(|(.., defect)| node != evaluator.session.root() || matches!(defect, Defect::Error));
     let mut errors = scan.errors(evaluator, name);
     for (path, node) in scan.ephemeral {
-        let summary = format!("{} is ephemeral and cannot be output", qualified(name, &path));
-        errors.push(Diagnostic::error("specification.ephemeral", summary).at_known(evaluator.span(node)));
+        let summary = format!(
+            "{} is ephemeral and cannot be output",
+            qualified(name, &path)
+        );
+        errors.push(
+            Diagnostic::error("specification.ephemeral", summary).at_known(evaluator.span(node)),
+        );
     }
-    if is_published && errors.is_empty() && !matches!(tree.data, Data::Struct(_)) && !tree.is_unknown() {
-        let summary = format!("{PUBLISH} must be a struct of named values, such as {PUBLISH}: network_id: vpc.id");
-        errors.push(Diagnostic::error("specification.publish", summary).at_known(evaluator.span(node)));
+    if is_published
+        && errors.is_empty()
+        && !matches!(tree.data, Data::Struct(_))
+        && !tree.is_unknown()
+    {
+        let summary = format!(
+            "{PUBLISH} must be a struct of named values, such as {PUBLISH}: network_id: vpc.id"
+        );
+        errors.push(
+            Diagnostic::error("specification.publish", summary).at_known(evaluator.span(node)),
+        );
     }
     let mut sensitive: Vec<Path> = scan.sensitive.into_iter().map(|(path, _)| path).collect();
     sensitive.sort();
-    if errors.is_empty() { Ok(Output { value: tree.into_value(), sensitive }) } else { Err(errors) }
+    if errors.is_empty() {
+        Ok(Output {
+            value: tree.into_value(),
+            sensitive,
+        })
+    } else {
+        Err(errors)
+    }
 }
 
 /// The errors for all outputs that are neither concrete nor unknown.
 pub(super) fn not_concrete(evaluator: &RootEvaluator) -> Vec<Diagnostic> {
-    Scan::of(&evaluator.session, &export(evaluator, evaluator.session.root(), |_| false)).errors(evaluator, "")
+    Scan::of(
+        &evaluator.session,
+        &export(evaluator, evaluator.session.root(), |_| false),
+    )
+    .errors(evaluator, "")
 }
 
 fn segments(path: Option<&str>) -> Result<Vec<Segment>, Vec<Diagnostic>> {
     match path.map(str::parse::<Address>) {
         None => Ok(Vec::new()),
         Some(Ok(address)) => Ok(address.segments()),
-        Some(Err(error)) => Err(vec![Diagnostic::error("specification.output", error.to_string())]),
+        Some(Err(error)) => Err(vec![Diagnostic::error(
+            "specification.output",
+            error.to_string(),
+        )]),
     }
 }
 
@@ -209,18 +317,28 @@ fn export(evaluator: &RootEvaluator, node: Node, omit: fn(&Tree) -> bool) -> Tre
     let mut tree = Tree::answered(session, node);
     // The root shows the fields that it has, even if an apply may add more.
     if node == session.root() && matches!(tree.data, Data::UnknownMembers) {
-        tree.data = Data::Struct(evaluator.fields(node).map(|(name, field)| (name.into(), Tree::answered(session, field))).collect());
+        tree.data = Data::Struct(
+            evaluator
+                .fields(node)
+                .map(|(name, field)| (name.into(), Tree::answered(session, field)))
+                .collect(),
+        );
     }
-    if let (Data::Struct(fields), Some(project)) = (&mut tree.data, project(evaluator).filter(|_| node == session.root())) {
-        let outputs = evaluator.fields(project).filter(|(name, _)| nodes::field(session, node, name).is_none());
+    if let (Data::Struct(fields), Some(project)) = (
+        &mut tree.data,
+        project(evaluator).filter(|_| node == session.root()),
+    ) {
+        let outputs = evaluator
+            .fields(project)
+            .filter(|(name, _)| nodes::field(session, node, name).is_none());
         fields.extend(outputs.map(|(name, output)| (name.into(), Tree::answered(session, output))));
     }
     prune(session, &mut tree, omit, false);
     tree
 }
 
-/// Like [`export`], but omits only resource attributes. Other incomplete or ephemeral fields are kept so that they can be
-/// reported.
+/// Like [`export`], but omits only resource attributes. Other incomplete or ephemeral fields are
+/// kept so that they can be reported.
 fn export_whole(evaluator: &RootEvaluator, node: Node, omit: fn(&Tree) -> bool) -> Tree {
     let mut tree = Tree::answered(&evaluator.session, node);
     prune(&evaluator.session, &mut tree, omit, true);
@@ -231,14 +349,31 @@ fn prune(session: &Session, tree: &mut Tree, omit: fn(&Tree) -> bool, is_strict:
     let is_strict = is_strict && HostKind::of(session, tree.node).is_none();
     match &mut tree.data {
         Data::Struct(fields) => {
-            let holds_types = |node| session.is_template(node) && session.parent(node).is_some_and(|parent| !session.is_template(parent));
-            let is_internal =
-                |node| holds_types(node) || matches!(HostKind::of(session, node), Some(HostKind::Provider | HostKind::Body(Kind::Ephemeral)));
-            let is_omitted = |field: &Tree| !is_strict && (omit(field) || field.marks(session).ephemeral);
-            fields.retain(|(name, field)| !(name.starts_with('$') || is_internal(field.node) || is_omitted(field)));
-            fields.iter_mut().for_each(|(_, field)| prune(session, field, omit, is_strict));
+            let holds_types = |node| {
+                session.is_template(node)
+                    && session
+                        .parent(node)
+                        .is_some_and(|parent| !session.is_template(parent))
+            };
+            let is_internal = |node| {
+                holds_types(node)
+                    || matches!(
+                        HostKind::of(session, node),
+                        Some(HostKind::Provider | HostKind::Body(Kind::Ephemeral))
+                    )
+            };
+            let is_omitted =
+                |field: &Tree| !is_strict && (omit(field) || field.marks(session).ephemeral);
+            fields.retain(|(name, field)| {
+                !(name.starts_with('$') || is_internal(field.node) || is_omitted(field))
+            });
+            fields
+                .iter_mut()
+                .for_each(|(_, field)| prune(session, field, omit, is_strict));
         }
-        Data::List(elements) => elements.iter_mut().for_each(|element| prune(session, element, omit, is_strict)),
+        Data::List(elements) => elements
+            .iter_mut()
+            .for_each(|element| prune(session, element, omit, is_strict)),
         Data::Number(number) => {
             if let Some(places) = decimal_places(session, tree.node) {
                 *number = number.with_decimal_places(places);
@@ -250,10 +385,18 @@ fn prune(session: &Session, tree: &mut Tree, omit: fn(&Tree) -> bool, is_strict:
 
 /// CUE's JSON keeps the trailing zeros of `1.50`.
 fn decimal_places(session: &Session, node: Node) -> Option<u16> {
-    let Ok(CueValue::Number(number)) = session.tree(node) else { return None };
-    u16::try_from(number.to_decimal()?.fractional_digit_count()).ok().filter(|places| *places > 0)
+    let Ok(CueValue::Number(number)) = session.tree(node) else {
+        return None;
+    };
+    u16::try_from(number.to_decimal()?.fractional_digit_count())
+        .ok()
+        .filter(|places| *places > 0)
 }
 
 fn nearest<'a>(missing: &Segment, fields: impl Iterator<Item = &'a str>) -> String {
-    if let Segment::Field(name) = missing { suggestion(name, fields) } else { String::new() }
+    if let Segment::Field(name) = missing {
+        suggestion(name, fields)
+    } else {
+        String::new()
+    }
 }

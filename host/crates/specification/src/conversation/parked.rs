@@ -1,4 +1,5 @@
-//! Work that is set aside until a question is answered, so that a turn costs only what its answers have changed.
+//! Work that is set aside until a question is answered, so that a turn costs only what its answers
+//! have changed.
 
 use std::hash::Hash;
 
@@ -8,15 +9,24 @@ use pravo_cue::{Map, QuestionId, Set};
 /// Up to this many questions, it does not matter how often their reader is woken.
 const FEW: usize = 8;
 
-/// A rank that is unrelated to the order of the answers. When the first of many questions by this rank is answered, half of the others have
-/// been too, on average. So something that needs them all and waits for that one is woken a logarithmic number of times.
+/// A rank that is unrelated to the order of the answers. When the first of many questions by this
+/// rank is answered, half of the others have been too, on average. So something that needs them all
+/// and waits for that one is woken a logarithmic number of times.
 pub(super) fn scattered(question: QuestionId) -> u32 {
     question.0.wrapping_add(1).wrapping_mul(0x9E37_79B9)
 }
 
-/// The question at whose answer a reader of all of them should look again. The last of a few is usually answered last.
+/// The question at whose answer a reader of all of them should look again. The last of a few is
+/// usually answered last.
 pub(super) fn awaited(questions: &[QuestionId]) -> Option<QuestionId> {
-    if questions.len() <= FEW { questions.last() } else { questions.iter().min_by_key(|question| scattered(**question)) }.copied()
+    if questions.len() <= FEW {
+        questions.last()
+    } else {
+        questions
+            .iter()
+            .min_by_key(|question| scattered(**question))
+    }
+    .copied()
 }
 
 pub(super) struct Parked<T> {
@@ -31,7 +41,12 @@ pub(super) struct Parked<T> {
 
 impl<T> Default for Parked<T> {
     fn default() -> Self {
-        Self { items: Set::default(), by_question: Map::default(), unattached: Vec::new(), seen: 0 }
+        Self {
+            items: Set::default(),
+            by_question: Map::default(),
+            unattached: Vec::new(),
+            seen: 0,
+        }
     }
 }
 
@@ -41,8 +56,12 @@ impl<T: Copy + Eq + Hash> Parked<T> {
         self.items.insert(item);
         match awaited(questions) {
             None => self.unattached.push(item),
-            Some(question) if questions.len() > FEW => self.by_question.entry(question).or_default().push(item),
-            Some(_) => questions.iter().for_each(|question| self.by_question.entry(*question).or_default().push(item)),
+            Some(question) if questions.len() > FEW => {
+                self.by_question.entry(question).or_default().push(item)
+            }
+            Some(_) => questions
+                .iter()
+                .for_each(|question| self.by_question.entry(*question).or_default().push(item)),
         }
     }
 
@@ -51,7 +70,14 @@ impl<T: Copy + Eq + Hash> Parked<T> {
         let seen = std::mem::replace(&mut self.seen, session.answered().len());
         let mut woken = std::mem::take(&mut self.unattached);
         if !self.by_question.is_empty() {
-            woken.extend(session.answered().iter().skip(seen).filter_map(|question| self.by_question.remove(question)).flatten());
+            woken.extend(
+                session
+                    .answered()
+                    .iter()
+                    .skip(seen)
+                    .filter_map(|question| self.by_question.remove(question))
+                    .flatten(),
+            );
         }
         woken.retain(|item| self.items.remove(item));
         woken

@@ -34,14 +34,29 @@ impl Conversation for PreviewConversation {
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
         let mut batch = self.inner.advance()?;
         batch.events.retain(|event| {
-            let Event::Question(Question { id, kind: QuestionKind::Call { .. }, .. }) = event else { return true };
-            self.inner.answer(*id, Answer::Unknown { sensitive: false, ephemeral: false });
+            let Event::Question(Question {
+                id,
+                kind: QuestionKind::Call { .. },
+                ..
+            }) = event
+            else {
+                return true;
+            };
+            self.inner.answer(
+                *id,
+                Answer::Unknown {
+                    sensitive: false,
+                    ephemeral: false,
+                },
+            );
             batch.more = true;
             false
         });
         if batch.done {
             let cx = &self.inner.cx;
-            self.values.get_or_init(|| Values::of(&cx.evaluator, &cx.registry, &cx.sources, self.is_credential));
+            self.values.get_or_init(|| {
+                Values::of(&cx.evaluator, &cx.registry, &cx.sources, self.is_credential)
+            });
         }
         Ok(batch)
     }
@@ -56,19 +71,41 @@ impl Conversation for PreviewConversation {
 }
 
 /// Evaluates a package that is not a root. Its values may be incomplete.
-pub(crate) fn evaluate_package(mut evaluator: RootEvaluator, sources: &SourceMap, is_credential: IsCredential) -> Result<Values, Vec<Diagnostic>> {
+pub(crate) fn evaluate_package(
+    mut evaluator: RootEvaluator,
+    sources: &SourceMap,
+    is_credential: IsCredential,
+) -> Result<Values, Vec<Diagnostic>> {
     let root = evaluator.session.root();
     evaluator.evaluate([root], Want::Final)?;
     while let questions @ [_, ..] = evaluator.session.open_questions().as_slice() {
-        questions.iter().for_each(|question| evaluator.session.answer(*question, session::Answer::Unknown, Marks::default()));
+        questions.iter().for_each(|question| {
+            evaluator
+                .session
+                .answer(*question, session::Answer::Unknown, Marks::default())
+        });
         evaluator.run()?;
     }
-    let failed = evaluator.session.errors(root).into_iter().filter(|(_, code)| code.is_final()).take(MAXIMUM_FOUND);
+    let failed = evaluator
+        .session
+        .errors(root)
+        .into_iter()
+        .filter(|(_, code)| code.is_final())
+        .take(MAXIMUM_FOUND);
     let mut errors = Vec::new();
     for error in failed.filter_map(|(node, _)| evaluator.session.error(node)) {
         if !errors.contains(&error) {
             errors.push(error);
         }
     }
-    if errors.is_empty() { Ok(Values::of(&evaluator, &Registry::default(), sources, is_credential)) } else { Err(errors) }
+    if errors.is_empty() {
+        Ok(Values::of(
+            &evaluator,
+            &Registry::default(),
+            sources,
+            is_credential,
+        ))
+    } else {
+        Err(errors)
+    }
 }

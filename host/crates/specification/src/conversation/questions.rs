@@ -1,6 +1,7 @@
 //! Passes the evaluator's questions to the engine, and its answers back.
 //!
-//! A question keeps its number. Its node becomes an address, and paths and values are translated by the provider's schema.
+//! A question keeps its number. Its node becomes an address, and paths and values are translated by
+//! the provider's schema.
 
 use pravo_cue::session::{Answer, Marks, Question, QuestionSet, Session};
 use pravo_cue::{Map, Node, QuestionId, Set, Value as CueValue};
@@ -50,14 +51,27 @@ enum Route {
 
 impl Questions {
     /// Emits the new questions. Returns those that could be answered without the engine.
-    pub(super) fn emit(&mut self, cx: &mut Context, walk: &Walk, mounts: &mut Mounts) -> Vec<QuestionId> {
+    pub(super) fn emit(
+        &mut self,
+        cx: &mut Context,
+        walk: &Walk,
+        mounts: &mut Mounts,
+    ) -> Vec<QuestionId> {
         let new = std::mem::replace(&mut self.seen, cx.evaluator.session.raised())..self.seen;
         let mut answered = Vec::new();
-        for id in std::mem::take(&mut self.postponed).into_iter().chain(new.map(QuestionId)) {
+        for id in std::mem::take(&mut self.postponed)
+            .into_iter()
+            .chain(new.map(QuestionId))
+        {
             let session = &cx.evaluator.session;
             let route = match session.question(id) {
-                Some(Question::Attribute { owner, path, .. }) => route_attribute(cx, walk, id, owner, path_from_cue(session, &path)),
-                Some(Question::Call { template, arguments }) => call(cx, template, arguments).map(|kind| Route::Engine(None, kind)),
+                Some(Question::Attribute { owner, path, .. }) => {
+                    route_attribute(cx, walk, id, owner, path_from_cue(session, &path))
+                }
+                Some(Question::Call {
+                    template,
+                    arguments,
+                }) => call(cx, template, arguments).map(|kind| Route::Engine(None, kind)),
                 None => continue,
             };
             match route {
@@ -67,7 +81,10 @@ impl Questions {
                         Some(owner) => cx.registry.open_question(owner),
                         None => self.open_calls += 1,
                     }
-                    cx.events.push(Event::Question(model::Question { id: model::QuestionId(id.0), kind }));
+                    cx.events.push(Event::Question(model::Question {
+                        id: model::QuestionId(id.0),
+                        kind,
+                    }));
                 }
                 Ok(Route::Local(answer)) => {
                     cx.evaluator.session.answer(id, answer, Marks::default());
@@ -82,14 +99,35 @@ impl Questions {
     }
 
     pub(super) fn answer(&mut self, cx: &mut Context, id: QuestionId, answer: model::Answer) {
-        let Some(owner) = self.open.remove(&id) else { return };
+        let Some(owner) = self.open.remove(&id) else {
+            return;
+        };
         match owner {
             Some(owner) => cx.registry.close_question(owner),
             None => self.open_calls -= 1,
         }
         let (value, marks) = match answer {
-            model::Answer::Known { value, sensitive, ephemeral } => (value, Marks { sensitive, ephemeral }),
-            model::Answer::Unknown { sensitive, ephemeral } => (Value::Unknown, Marks { sensitive, ephemeral }),
+            model::Answer::Known {
+                value,
+                sensitive,
+                ephemeral,
+            } => (
+                value,
+                Marks {
+                    sensitive,
+                    ephemeral,
+                },
+            ),
+            model::Answer::Unknown {
+                sensitive,
+                ephemeral,
+            } => (
+                Value::Unknown,
+                Marks {
+                    sensitive,
+                    ephemeral,
+                },
+            ),
             model::Answer::Failed => {
                 self.failed.insert(id);
                 (Value::Unknown, Marks::default())
@@ -111,18 +149,29 @@ impl Questions {
         self.open.is_empty() && self.postponed.is_empty()
     }
 
-    /// Whether the engine can answer any open question, that is, a function call or a question about a body that it has received.
+    /// Whether the engine can answer any open question, that is, a function call or a question
+    /// about a body that it has received.
     pub(super) fn can_be_answered(&self, registry: &Registry) -> bool {
         self.open_calls > 0 || registry.has_answerable_question()
     }
 
     /// Whether the engine failed to answer a question in these sets.
     pub(super) fn any_failed(&self, session: &Session, sets: &[QuestionSet]) -> bool {
-        !self.failed.is_empty() && sets.iter().flat_map(|set| session.questions(*set)).any(|id| self.failed.contains(&id))
+        !self.failed.is_empty()
+            && sets
+                .iter()
+                .flat_map(|set| session.questions(*set))
+                .any(|id| self.failed.contains(&id))
     }
 }
 
-fn route_attribute(cx: &Context, walk: &Walk, id: QuestionId, owner: Node, path: Path) -> Result<Route, Diagnostic> {
+fn route_attribute(
+    cx: &Context,
+    walk: &Walk,
+    id: QuestionId,
+    owner: Node,
+    path: Path,
+) -> Result<Route, Diagnostic> {
     let (session, path) = (&cx.evaluator.session, without_view(path));
     // This comes first, because the path of an unknown in `$roots` looks like that of a meta field.
     if HostKind::of(session, owner) == Some(HostKind::Unknown) {
@@ -132,37 +181,74 @@ fn route_attribute(cx: &Context, walk: &Walk, id: QuestionId, owner: Node, path:
         // A meta field that is not set.
         return Ok(Route::Local(Answer::Known(CueValue::Null)));
     }
-    if let (Some(mount), [PathStep::Attribute(output), ..]) = (cx.registry.mount_at(owner), path.steps()) {
+    if let (Some(mount), [PathStep::Attribute(output), ..]) =
+        (cx.registry.mount_at(owner), path.steps())
+    {
         return Ok(Route::Mount(mount, output.clone()));
     }
     if let Some(owner) = cx.registry.resolve(session, owner) {
         let resource = cx.registry.resource(owner);
-        let path = cx.registry.schema(resource).map(|schema| SchemaPath::resolve(&schema.block, &path).path).unwrap_or(path);
-        return Ok(Route::Engine(Some(owner), QuestionKind::Attribute { owner: resource.address.clone(), path }));
+        let path = cx
+            .registry
+            .schema(resource)
+            .map(|schema| SchemaPath::resolve(&schema.block, &path).path)
+            .unwrap_or(path);
+        return Ok(Route::Engine(
+            Some(owner),
+            QuestionKind::Attribute {
+                owner: resource.address.clone(),
+                path,
+            },
+        ));
     }
     match (HostKind::of(session, owner), session.is_template(owner)) {
         (Some(HostKind::Provider), false) => Ok(Route::Local(Answer::Known(CueValue::Null))),
-        (_, false) if !walk.is_done() && cx.evaluator.address(owner).is_some() => Ok(Route::Postponed),
+        (_, false) if !walk.is_done() && cx.evaluator.address(owner).is_some() => {
+            Ok(Route::Postponed)
+        }
         _ => Err(has_no_object(&cx.evaluator, id, owner, &path)),
     }
 }
 
 /// The error for reading a computed attribute of a template or of an operand.
-fn has_no_object(evaluator: &RootEvaluator, id: QuestionId, owner: Node, path: &Path) -> Diagnostic {
+fn has_no_object(
+    evaluator: &RootEvaluator,
+    id: QuestionId,
+    owner: Node,
+    path: &Path,
+) -> Diagnostic {
     let session = &evaluator.session;
     let (template, reader) = (session.path(owner), session.waiters(id).first().copied());
-    let mut references = reader.into_iter().flat_map(|reader| nodes::origins(session, reader));
+    let mut references = reader
+        .into_iter()
+        .flat_map(|reader| nodes::origins(session, reader));
     let reference = references.find(|origin| nodes::is_within(session, origin.target, owner));
     let (what, help) = if session.is_template(owner) {
-        let attribute = reference.map_or_else(|| qualified(&template, path), |reference| session.path(reference.target));
-        (format!("cannot read {attribute}: {template} is a template"), "refer to a resource that uses the template instead")
+        let attribute = reference.map_or_else(
+            || qualified(&template, path),
+            |reference| session.path(reference.target),
+        );
+        (
+            format!("cannot read {attribute}: {template} is a template"),
+            "refer to a resource that uses the template instead",
+        )
     } else {
-        (format!("cannot read {path}: the resource is not assigned to a field"), "assign the resource to a field, and refer to that field")
+        (
+            format!("cannot read {path}: the resource is not assigned to a field"),
+            "assign the resource to a field, and refer to that field",
+        )
     };
-    Diagnostic::error("specification.template", format!("{what}, so no object is created for it"))
-        .with_path(template)
-        .with_help(help)
-        .at_known(reference.map(|reference| reference.at).or_else(|| evaluator.span(reader?)))
+    Diagnostic::error(
+        "specification.template",
+        format!("{what}, so no object is created for it"),
+    )
+    .with_path(template)
+    .with_help(help)
+    .at_known(
+        reference
+            .map(|reference| reference.at)
+            .or_else(|| evaluator.span(reader?)),
+    )
 }
 
 /// A function call with typed arguments, in the order of the parameters.
@@ -172,37 +258,90 @@ fn call(cx: &Context, node: Node, arguments: CueValue) -> Result<QuestionKind, D
     }
     let session = &cx.evaluator.session;
     let (path, span) = (session.path(node), cx.evaluator.span(node));
-    let error = |summary: String| Diagnostic::error("specification.call", summary).at_known(span).with_path(&path);
+    let error = |summary: String| {
+        Diagnostic::error("specification.call", summary)
+            .at_known(span)
+            .with_path(&path)
+    };
     let Some((template, _)) = templates(session, node).into_iter().next() else {
-        return Err(error(format!("{path} does not select its function from a provider instance")));
+        return Err(error(format!(
+            "{path} does not select its function from a provider instance"
+        )));
     };
     let package = instances::package(session, template.instance).unwrap_or_default();
-    let Some(function) = cx.schemas.get(&package).and_then(|schema| schema.functions.get(&*template.name)) else {
-        return Err(error(format!("{path}: there is no function {:?}", template.name)));
+    let Some(function) = cx
+        .schemas
+        .get(&package)
+        .and_then(|schema| schema.functions.get(&*template.name))
+    else {
+        return Err(error(format!(
+            "{path}: there is no function {:?}",
+            template.name
+        )));
     };
-    let mut fields: Map<_, _> = Tree::exported(session, node, arguments).into_fields().into_iter().collect();
+    let mut fields: Map<_, _> = Tree::exported(session, node, arguments)
+        .into_fields()
+        .into_iter()
+        .collect();
     let arguments = function.parameters.iter().map(|parameter| {
-        let Some(argument) = fields.remove(argument_field(function, &parameter.name).as_str()) else { return Ok(Value::Null) };
+        let Some(argument) = fields.remove(argument_field(function, &parameter.name).as_str())
+        else {
+            return Ok(Value::Null);
+        };
         typing::value(&parameter.kind, argument).map_err(|mismatch| {
-            let at = if mismatch.path.steps().is_empty() { String::new() } else { format!(" at {}", mismatch.path) };
-            error(format!("{path}: the parameter {}{at} must be a {}, not a {}", parameter.name, mismatch.expected, mismatch.found))
+            let at = if mismatch.path.steps().is_empty() {
+                String::new()
+            } else {
+                format!(" at {}", mismatch.path)
+            };
+            error(format!(
+                "{path}: the parameter {}{at} must be a {}, not a {}",
+                parameter.name, mismatch.expected, mismatch.found
+            ))
         })
     });
     let arguments = arguments.collect::<Result<_, _>>()?;
-    let allow = cx.registry.instance_at(template.instance).map(|id| instances::allow(session, cx.registry.instance(id)));
-    let binding = ProviderBinding { package, allow: allow.transpose()?.unwrap_or_default().canonical() };
-    Ok(QuestionKind::Call { binding, function: template.name.to_string(), arguments, at: CallSite { path, span } })
+    let allow = cx
+        .registry
+        .instance_at(template.instance)
+        .map(|id| instances::allow(session, cx.registry.instance(id)));
+    let binding = ProviderBinding {
+        package,
+        allow: allow.transpose()?.unwrap_or_default().canonical(),
+    };
+    Ok(QuestionKind::Call {
+        binding,
+        function: template.name.to_string(),
+        arguments,
+        at: CallSite { path, span },
+    })
 }
 
-/// Converts a provider's value to the form that CUE reads. For a path into a set, the engine returns the whole set and the element is
-/// selected here.
-fn translate(cx: &Context, id: QuestionId, owner: Option<ResourceId>, mut value: Value) -> Result<Value, Diagnostic> {
-    let (Some(owner), Value::List(_) | Value::Map(_)) = (owner, &value) else { return Ok(value) };
+/// Converts a provider's value to the form that CUE reads. For a path into a set, the engine
+/// returns the whole set and the element is selected here.
+fn translate(
+    cx: &Context,
+    id: QuestionId,
+    owner: Option<ResourceId>,
+    mut value: Value,
+) -> Result<Value, Diagnostic> {
+    let (Some(owner), Value::List(_) | Value::Map(_)) = (owner, &value) else {
+        return Ok(value);
+    };
     let (session, resource) = (&cx.evaluator.session, cx.registry.resource(owner));
-    let (Some(schema), Some(Question::Attribute { path, .. })) = (cx.registry.schema(resource), session.question(id)) else { return Ok(value) };
+    let (Some(schema), Some(Question::Attribute { path, .. })) =
+        (cx.registry.schema(resource), session.question(id))
+    else {
+        return Ok(value);
+    };
     let path = without_view(path_from_cue(session, &path));
     let resolved = SchemaPath::resolve(&schema.block, &path);
-    if cx.registry.instance(resource.instance).schema.is_terraform() {
+    if cx
+        .registry
+        .instance(resource.instance)
+        .schema
+        .is_terraform()
+    {
         value = unwrap_singletons(resolved.level, value);
     }
     let (to_set, within) = path.steps().split_at(resolved.steps);
@@ -210,9 +349,22 @@ fn translate(cx: &Context, id: QuestionId, owner: Option<ResourceId>, mut value:
         return Ok(value);
     }
     let configured = Tree::configured(session, resource.node).into_value();
-    select(resolved.level, &value, configured.get(&Path(to_set.to_vec())).unwrap_or(&Value::Null), within).map_err(|Ambiguous| {
-        let summary = format!("{}: several elements of the set match the configuration", qualified(&resource.address, &path));
+    select(
+        resolved.level,
+        &value,
+        configured
+            .get(&Path(to_set.to_vec()))
+            .unwrap_or(&Value::Null),
+        within,
+    )
+    .map_err(|Ambiguous| {
+        let summary = format!(
+            "{}: several elements of the set match the configuration",
+            qualified(&resource.address, &path)
+        );
         let help = "sets are unordered, so configure an attribute that distinguishes the elements";
-        Diagnostic::error("specification.value", summary).at(resource.span, "").with_help(help)
+        Diagnostic::error("specification.value", summary)
+            .at(resource.span, "")
+            .with_help(help)
     })
 }

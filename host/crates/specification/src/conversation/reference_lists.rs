@@ -1,5 +1,5 @@
-//! `$depends_on` and the triggers in `$lifecycle`. Only the targets of their elements matter: the values are never read, so an action may
-//! read the resource that triggers it.
+//! `$depends_on` and the triggers in `$lifecycle`. Only the targets of their elements matter: the
+//! values are never read, so an action may read the resource that triggers it.
 
 use pravo_cue::session::{FieldClass, Session, Shape, Want};
 use pravo_cue::{Map, Node, QuestionId};
@@ -54,8 +54,15 @@ struct Targets {
 
 impl Targets {
     fn union(all: Vec<Self>) -> Self {
-        let mounts = all.iter().flat_map(|targets| &targets.mounts).copied().collect();
-        Self { resources: Dependencies::union_of(all.into_iter().map(|targets| targets.resources)), mounts }
+        let mounts = all
+            .iter()
+            .flat_map(|targets| &targets.mounts)
+            .copied()
+            .collect();
+        Self {
+            resources: Dependencies::union_of(all.into_iter().map(|targets| targets.resources)),
+            mounts,
+        }
     }
 
     fn is_empty(&self) -> bool {
@@ -70,17 +77,35 @@ pub(super) struct DependsOn {
 }
 
 impl DependsOn {
-    pub(super) fn of_resource(&mut self, cx: &mut Context, walk: &Walk, id: ResourceId) -> Result<Dependencies, NotReady> {
-        let Resource { node, ref address, .. } = *cx.registry.resource(id);
+    pub(super) fn of_resource(
+        &mut self,
+        cx: &mut Context,
+        walk: &Walk,
+        id: ResourceId,
+    ) -> Result<Dependencies, NotReady> {
+        let Resource {
+            node, ref address, ..
+        } = *cx.registry.resource(id);
         let address = address.clone();
-        self.read(cx, walk, node, &address, |cx, list, target| is_self_reference(cx, id, list, target))
+        self.read(cx, walk, node, &address, |cx, list, target| {
+            is_self_reference(cx, id, list, target)
+        })
     }
 
-    pub(super) fn of_mount(&mut self, cx: &mut Context, walk: &Walk, id: MountId) -> Result<Dependencies, NotReady> {
-        let RegisteredMount { node, ref address, .. } = *cx.registry.mount(id);
+    pub(super) fn of_mount(
+        &mut self,
+        cx: &mut Context,
+        walk: &Walk,
+        id: MountId,
+    ) -> Result<Dependencies, NotReady> {
+        let RegisteredMount {
+            node, ref address, ..
+        } = *cx.registry.mount(id);
         let address = address.clone();
         self.read(cx, walk, node, &address, |cx, _, target| {
-            target == node || cx.evaluator.session.parent(target) == Some(node) && cx.registry.resource_at(target).is_none()
+            target == node
+                || cx.evaluator.session.parent(target) == Some(node)
+                    && cx.registry.resource_at(target).is_none()
         })
     }
 
@@ -92,7 +117,9 @@ impl DependsOn {
         address: &Address,
         is_self_reference: impl Fn(&Context, Node, Node) -> bool,
     ) -> Result<Dependencies, NotReady> {
-        let Some(list) = cx.evaluator.session.member(owner, "$depends_on") else { return Ok(Dependencies::default()) };
+        let Some(list) = cx.evaluator.session.member(owner, "$depends_on") else {
+            return Ok(Dependencies::default());
+        };
         let elements = elements(cx, address, "$depends_on", list)?;
         evaluate_bindings(cx, list, &elements)?;
 
@@ -114,26 +141,51 @@ impl DependsOn {
         if !questions.is_empty() {
             return Err(NotReady::waiting_for(&questions));
         }
-        let (Targets { resources, mounts }, own) = (Targets::union(found), cx.registry.mount_at(owner));
-        let in_mounts: Vec<_> = mounts.into_iter().filter(|id| Some(*id) != own).map(|id| cx.registry.await_mount(id, address)).collect();
-        let in_mounts = in_mounts.into_iter().collect::<Option<Vec<_>>>().ok_or(NotReady::Blocked)?;
-        Ok(in_mounts.iter().fold(resources.without(address), |all, more| all.union(more)))
+        let (Targets { resources, mounts }, own) =
+            (Targets::union(found), cx.registry.mount_at(owner));
+        let in_mounts: Vec<_> = mounts
+            .into_iter()
+            .filter(|id| Some(*id) != own)
+            .map(|id| cx.registry.await_mount(id, address))
+            .collect();
+        let in_mounts = in_mounts
+            .into_iter()
+            .collect::<Option<Vec<_>>>()
+            .ok_or(NotReady::Blocked)?;
+        Ok(in_mounts
+            .iter()
+            .fold(resources.without(address), |all, more| all.union(more)))
     }
 
     /// The resource or mount that contains a node or, for a group, those in it.
-    fn resolve(&mut self, cx: &Context, walk: &Walk, node: Node, depth: u32) -> Result<Targets, Unresolved> {
+    fn resolve(
+        &mut self,
+        cx: &Context,
+        walk: &Walk,
+        node: Node,
+        depth: u32,
+    ) -> Result<Targets, Unresolved> {
         let (session, registry) = (&cx.evaluator.session, &cx.registry);
-        let node = registry.follow_aliases(session, node).ok_or(Unresolved::NoResource)?;
+        let node = registry
+            .follow_aliases(session, node)
+            .ok_or(Unresolved::NoResource)?;
         for ancestor in nodes::ancestors(session, node) {
             if let Some(id) = registry.resource_at(ancestor) {
-                return Ok(Targets { resources: registry.addresses(&[id]), mounts: Vec::new() });
+                return Ok(Targets {
+                    resources: registry.addresses(&[id]),
+                    mounts: Vec::new(),
+                });
             }
             if let Some(id) = registry.mount_at(ancestor) {
-                return Ok(Targets { resources: Dependencies::default(), mounts: vec![id] });
+                return Ok(Targets {
+                    resources: Dependencies::default(),
+                    mounts: vec![id],
+                });
             }
             // `[for x in [pet, web] {x.id}]`
             if session.is_reference_list(ancestor) {
-                let reference = nodes::ancestors(session, node).find(|node| !nodes::origins(session, *node).is_empty());
+                let reference = nodes::ancestors(session, node)
+                    .find(|node| !nodes::origins(session, *node).is_empty());
                 return self.resolve_origins(cx, walk, reference.unwrap_or(node), depth);
             }
         }
@@ -147,7 +199,10 @@ impl DependsOn {
             return Err(Unresolved::Waiting(question));
         }
         let Members { resources, mounts } = registry.members(&cx.evaluator, node);
-        let found = Targets { resources: registry.addresses(&resources), mounts };
+        let found = Targets {
+            resources: registry.addresses(&resources),
+            mounts,
+        };
         // A command that does not read data sources cannot know whether the group has members.
         let may_be_unknown = matches!(cx.purpose.demand, Demand::Meta | Demand::Nothing);
         if found.is_empty() && !(may_be_unknown && nodes::has_unknown_members(session, node)) {
@@ -158,28 +213,65 @@ impl DependsOn {
     }
 
     /// The resources behind a plain field such as `x: pet.id`.
-    fn resolve_origins(&mut self, cx: &Context, walk: &Walk, node: Node, depth: u32) -> Result<Targets, Unresolved> {
-        let origins = nodes::walked_origins(&cx.evaluator.session, node).filter(|_| depth < MAXIMUM_ALIASES);
-        let found = Targets::union(origins.map(|origin| self.resolve(cx, walk, origin.target, depth + 1)).collect::<Result<_, _>>()?);
-        if found.is_empty() { Err(Unresolved::NoResource) } else { Ok(found) }
+    fn resolve_origins(
+        &mut self,
+        cx: &Context,
+        walk: &Walk,
+        node: Node,
+        depth: u32,
+    ) -> Result<Targets, Unresolved> {
+        let origins =
+            nodes::walked_origins(&cx.evaluator.session, node).filter(|_| depth < MAXIMUM_ALIASES);
+        let found = Targets::union(
+            origins
+                .map(|origin| self.resolve(cx, walk, origin.target, depth + 1))
+                .collect::<Result<_, _>>()?,
+        );
+        if found.is_empty() {
+            Err(Unresolved::NoResource)
+        } else {
+            Ok(found)
+        }
     }
 }
 
 /// The actions that a resource triggers.
-pub(super) fn triggers(cx: &Context, walk: &Walk, id: ResourceId) -> Result<Vec<(Trigger, Address)>, NotReady> {
-    let (session, resource, mut found) = (&cx.evaluator.session, cx.registry.resource(id), Vec::new());
-    let Some(lifecycle) = session.member(resource.node, "$lifecycle") else { return Ok(found) };
+pub(super) fn triggers(
+    cx: &Context,
+    walk: &Walk,
+    id: ResourceId,
+) -> Result<Vec<(Trigger, Address)>, NotReady> {
+    let (session, resource, mut found) =
+        (&cx.evaluator.session, cx.registry.resource(id), Vec::new());
+    let Some(lifecycle) = session.member(resource.node, "$lifecycle") else {
+        return Ok(found);
+    };
     for trigger in Trigger::ALL {
-        let Some(list) = session.member(lifecycle, trigger.name()) else { continue };
+        let Some(list) = session.member(lifecycle, trigger.name()) else {
+            continue;
+        };
         let field = format!("$lifecycle.{}", trigger.name());
         for (span, target) in elements(cx, &resource.address, &field, list)? {
-            match target.and_then(|node| cx.registry.resolve(session, node)).map(|id| cx.registry.resource(id)) {
+            match target
+                .and_then(|node| cx.registry.resolve(session, node))
+                .map(|id| cx.registry.resource(id))
+            {
                 Some(action) if action.is_action => found.push((trigger, action.address.clone())),
-                None if let Some(question) = target.and_then(|node| walk.awaited_below(node)) => return Err(NotReady::Waiting(question)),
+                None if let Some(question) = target.and_then(|node| walk.awaited_below(node)) => {
+                    return Err(NotReady::Waiting(question));
+                }
                 _ => {
-                    let help =
-                        format!("assign the action to a field, restart: $provider.#Action.TYPE & {{…}}, then write {}: [restart]", trigger.name());
-                    let error = invalid_list(&resource.address, &field, span, "has an element that does not refer to an action");
+                    let help = format!(
+                        "assign the action to a field, restart: $provider.#Action.TYPE & {{…}}, \
+                         then write {}: [restart]",
+                        trigger.name()
+                    );
+                    let error = invalid_list(
+                        &resource.address,
+                        &field,
+                        span,
+                        "has an element that does not refer to an action",
+                    );
                     return Err(NotReady::Invalid(vec![error.with_help(help)]));
                 }
             }
@@ -188,57 +280,108 @@ pub(super) fn triggers(cx: &Context, walk: &Walk, id: ResourceId) -> Result<Vec<
     Ok(found)
 }
 
-/// Evaluates the targets that are a `let`, or an inner list as in `[for x in [pet, web] {x}]`. They have no origins before that.
-pub(super) fn evaluate_bindings(cx: &mut Context, list: Node, elements: &[(Span, Option<Node>)]) -> Result<(), NotReady> {
+/// Evaluates the targets that are a `let`, or an inner list as in `[for x in [pet, web] {x}]`. They
+/// have no origins before that.
+pub(super) fn evaluate_bindings(
+    cx: &mut Context,
+    list: Node,
+    elements: &[(Span, Option<Node>)],
+) -> Result<(), NotReady> {
     let session = &cx.evaluator.session;
-    let is_binding = |target: &Node| session.is_binding(*target) || nodes::is_within(session, *target, list);
-    let bindings = elements.iter().filter_map(|(_, target)| *target).filter(is_binding);
-    let unevaluated: Vec<Node> = bindings.filter(|target| nodes::origins(session, *target).is_empty()).collect();
-    if unevaluated.is_empty() { Ok(()) } else { cx.evaluator.evaluate(unevaluated, Want::Value).map_err(NotReady::Invalid) }
+    let is_binding =
+        |target: &Node| session.is_binding(*target) || nodes::is_within(session, *target, list);
+    let bindings = elements
+        .iter()
+        .filter_map(|(_, target)| *target)
+        .filter(is_binding);
+    let unevaluated: Vec<Node> = bindings
+        .filter(|target| nodes::origins(session, *target).is_empty())
+        .collect();
+    if unevaluated.is_empty() {
+        Ok(())
+    } else {
+        cx.evaluator
+            .evaluate(unevaluated, Want::Value)
+            .map_err(NotReady::Invalid)
+    }
 }
 
 /// The position of each element of a list, and its target if it is a reference.
-pub(super) fn elements(cx: &Context, owner: &Address, field: &str, list: Node) -> Result<Vec<(Span, Option<Node>)>, NotReady> {
+pub(super) fn elements(
+    cx: &Context,
+    owner: &Address,
+    field: &str,
+    list: Node,
+) -> Result<Vec<(Span, Option<Node>)>, NotReady> {
     let session = &cx.evaluator.session;
     match session.shape(list) {
         Shape::Waiting => return Err(NotReady::waiting_for(&session.waits_for(list))),
         Shape::Bottom => return Err(NotReady::Invalid(cx.evaluator.errors(list))),
         _ => {}
     }
-    if let Some(open) = session.open_comprehensions(list).first().filter(|_| cx.purpose.demand != Demand::Nothing) {
+    if let Some(open) = session
+        .open_comprehensions(list)
+        .first()
+        .filter(|_| cx.purpose.demand != Demand::Nothing)
+    {
         if open.asks.iter().any(|question| session.is_open(*question)) {
             return Err(NotReady::Blocked);
         }
-        let what = format!("must be known when planning, but it depends on {}", cx.evaluator.describe_unknown(&open.asks));
-        return Err(NotReady::Invalid(vec![invalid_list(owner, field, open.at, &what)]));
+        let what = format!(
+            "must be known when planning, but it depends on {}",
+            cx.evaluator.describe_unknown(&open.asks)
+        );
+        return Err(NotReady::Invalid(vec![invalid_list(
+            owner, field, open.at, &what,
+        )]));
     }
-    Ok(session.arcs(list).into_iter().filter(|arc| arc.class == FieldClass::Element).map(|arc| element(session, arc.node)).collect())
+    Ok(session
+        .arcs(list)
+        .into_iter()
+        .filter(|arc| arc.class == FieldClass::Element)
+        .map(|arc| element(session, arc.node))
+        .collect())
 }
 
 fn element(session: &Session, node: Node) -> (Span, Option<Node>) {
     // The source of a comprehension may not be evaluated yet; then only the direct origin is known.
-    match nodes::origins(session, node).into_iter().next().or_else(|| session.origins(node).into_iter().next()) {
+    match nodes::origins(session, node)
+        .into_iter()
+        .next()
+        .or_else(|| session.origins(node).into_iter().next())
+    {
         Some(origin) => (origin.at, Some(origin.target)),
         None => (session.span(node).unwrap_or(NO_SPAN), None),
     }
 }
 
-/// Whether a target is the resource itself or one of its attributes. Nested resources and parts of `list` are neither.
+/// Whether a target is the resource itself or one of its attributes. Nested resources and parts of
+/// `list` are neither.
 fn is_self_reference(cx: &Context, id: ResourceId, list: Node, target: Node) -> bool {
     let (session, registry) = (&cx.evaluator.session, &cx.registry);
-    registry.follow_aliases(session, target).is_some_and(|target| {
-        nodes::ancestors(session, target).find_map(|node| registry.resource_at(node)) == Some(id)
-            && (target == registry.resource(id).node || registry.resources_below(&cx.evaluator, target).is_empty())
-            && !nodes::is_within(session, target, list)
-    })
+    registry
+        .follow_aliases(session, target)
+        .is_some_and(|target| {
+            nodes::ancestors(session, target).find_map(|node| registry.resource_at(node))
+                == Some(id)
+                && (target == registry.resource(id).node
+                    || registry.resources_below(&cx.evaluator, target).is_empty())
+                && !nodes::is_within(session, target, list)
+        })
 }
 
 fn invalid_list(owner: &Address, field: &str, span: Span, what: &str) -> Diagnostic {
-    Diagnostic::error("specification.meta", format!("{owner}: {field} {what}")).with_path(format!("{owner}.{field}")).at(span, "")
+    Diagnostic::error("specification.meta", format!("{owner}: {field} {what}"))
+        .with_path(format!("{owner}.{field}"))
+        .at(span, "")
 }
 
 fn no_resource(owner: &Address, span: Span) -> Diagnostic {
     let summary = format!("{owner}: an element of $depends_on does not refer to a resource");
-    let help = "elements must refer to resources, data sources, their attributes, or groups of them: $depends_on: [pet, web.server]";
-    Diagnostic::error("specification.depends_on", summary).with_path(format!("{owner}.$depends_on")).at(span, "").with_help(help)
+    let help = "elements must refer to resources, data sources, their attributes, or groups of \
+                them: $depends_on: [pet, web.server]";
+    Diagnostic::error("specification.depends_on", summary)
+        .with_path(format!("{owner}.$depends_on"))
+        .at(span, "")
+        .with_help(help)
 }

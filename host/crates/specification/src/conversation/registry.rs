@@ -1,6 +1,9 @@
 //! The resources, provider instances, mounts and aliases that the walk has found.
 
-#![expect(clippy::indexing_slicing, reason = "ids come from this registry, and nothing is ever removed")]
+#![expect(
+    clippy::indexing_slicing,
+    reason = "ids come from this registry, and nothing is ever removed"
+)]
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -123,7 +126,8 @@ impl Registry {
     }
 
     pub(super) fn add_mount(&mut self, mount: RegisteredMount) {
-        self.mount_ids.insert(mount.node, MountId(self.mounts.len()));
+        self.mount_ids
+            .insert(mount.node, MountId(self.mounts.len()));
         self.mounts.push(mount);
     }
 
@@ -151,7 +155,8 @@ impl Registry {
     /// The resources in a mount, once they are known. The first call has them collected.
     pub(super) fn await_mount(&mut self, id: MountId, dependent: &Address) -> Option<Dependencies> {
         let mount = &mut self.mounts[id.0];
-        self.newly_awaited_mounts.extend(mount.dependents.is_empty().then_some(id));
+        self.newly_awaited_mounts
+            .extend(mount.dependents.is_empty().then_some(id));
         mount.dependents.insert(dependent.clone());
         mount.resources.clone()
     }
@@ -234,26 +239,39 @@ impl Registry {
 
     pub(super) fn schema(&self, resource: &Resource) -> Option<&ResourceSchema> {
         let schema = &self.instance(resource.instance).schema;
-        if resource.is_action { schema.actions.get(&*resource.type_name) } else { schema.get(resource.kind, &resource.type_name) }
+        if resource.is_action {
+            schema.actions.get(&*resource.type_name)
+        } else {
+            schema.get(resource.kind, &resource.type_name)
+        }
     }
 
     pub(super) fn addresses(&self, ids: &[ResourceId]) -> Dependencies {
-        ids.iter().map(|id| self.resource(*id).address.clone()).collect()
+        ids.iter()
+            .map(|id| self.resource(*id).address.clone())
+            .collect()
     }
 
     /// The resource that a node is, or is an alias of.
     pub(super) fn resolve(&self, session: &Session, node: Node) -> Option<ResourceId> {
-        self.resource_at(node).or_else(|| self.resource_at(self.follow_aliases(session, node)?))
+        self.resource_at(node)
+            .or_else(|| self.resource_at(self.follow_aliases(session, node)?))
     }
 
-    /// The original of a node at or below an alias. An attribute that is not set resolves to its owner.
+    /// The original of a node at or below an alias. An attribute that is not set resolves to its
+    /// owner.
     pub(super) fn follow_aliases(&self, session: &Session, mut node: Node) -> Option<Node> {
         for _ in 0..MAXIMUM_ALIASES {
-            let Some((alias, target)) = nodes::ancestors(session, node).find_map(|ancestor| self.aliases.get_key_value(&ancestor)) else {
+            let Some((alias, target)) = nodes::ancestors(session, node)
+                .find_map(|ancestor| self.aliases.get_key_value(&ancestor))
+            else {
                 return Some(nodes::resolve_default(session, node));
             };
             let mut path = nodes::relative_path(session, *alias, node).into_iter();
-            node = std::iter::successors(Some(*target), |node| nodes::member(session, *node, path.next()?)).last()?;
+            node = std::iter::successors(Some(*target), |node| {
+                nodes::member(session, *node, path.next()?)
+            })
+            .last()?;
         }
         None
     }
@@ -261,7 +279,12 @@ impl Registry {
     /// The addresses of all resources and mounts at or below a node, following aliases.
     pub(super) fn resources_below(&self, evaluator: &RootEvaluator, node: Node) -> Dependencies {
         let Members { resources, mounts } = self.members(evaluator, node);
-        self.addresses(&resources).union(&mounts.iter().map(|id| self.mount(*id).address.clone()).collect())
+        self.addresses(&resources).union(
+            &mounts
+                .iter()
+                .map(|id| self.mount(*id).address.clone())
+                .collect(),
+        )
     }
 
     pub(super) fn members(&self, evaluator: &RootEvaluator, node: Node) -> Members {
@@ -272,13 +295,20 @@ impl Registry {
             }
             if let Some(id) = self.resource_at(node) {
                 found.resources.push(id);
-                stack.extend(self.nested(id).iter().map(|nested| self.resource(*nested).node));
+                stack.extend(
+                    self.nested(id)
+                        .iter()
+                        .map(|nested| self.resource(*nested).node),
+                );
             } else if let Some(id) = self.mount_at(node) {
                 found.mounts.push(id);
                 stack.extend(evaluator.session.hidden_fields(node));
             } else if let Some(target) = self.aliases.get(&node) {
                 stack.push(*target);
-            } else if matches!(HostKind::of(&evaluator.session, node), None | Some(HostKind::Body(_))) {
+            } else if matches!(
+                HostKind::of(&evaluator.session, node),
+                None | Some(HostKind::Body(_))
+            ) {
                 stack.extend(evaluator.children(node).map(|(_, child)| child));
             }
         }

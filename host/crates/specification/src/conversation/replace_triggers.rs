@@ -1,4 +1,5 @@
-//! `$lifecycle.replace_triggered_by`: the resources and attributes whose changes replace a resource.
+//! `$lifecycle.replace_triggered_by`: the resources and attributes whose changes replace a
+//! resource.
 
 use pravo_cue::session::{Session, Shape};
 use pravo_cue::{LabelKind, Node, QuestionId};
@@ -17,7 +18,8 @@ use crate::nodes::{self, HostKind};
 use crate::package::{REPLACE_TRIGGERED_BY, without_view};
 use crate::schema::path::{SchemaPath, is_declared};
 
-const FORMS: &str = "refer to a resource, a group of resources, or one attribute: replace_triggered_by: [db, config.version]";
+const FORMS: &str = "refer to a resource, a group of resources, or one attribute: \
+                     replace_triggered_by: [db, config.version]";
 
 /// What an element of the list refers to.
 enum Target {
@@ -34,27 +36,47 @@ enum Target {
 }
 
 /// Returns a resource's triggers, without duplicates.
-pub(super) fn read(cx: &mut Context, walk: &Walk, id: ResourceId) -> Result<Vec<ReplaceTrigger>, NotReady> {
+pub(super) fn read(
+    cx: &mut Context,
+    walk: &Walk,
+    id: ResourceId,
+) -> Result<Vec<ReplaceTrigger>, NotReady> {
     let (session, resource) = (&cx.evaluator.session, cx.registry.resource(id));
-    let list = session.member(resource.node, "$lifecycle").and_then(|lifecycle| nodes::field(session, lifecycle, REPLACE_TRIGGERED_BY));
-    let Some(list) = list else { return Ok(Vec::new()) };
+    let list = session
+        .member(resource.node, "$lifecycle")
+        .and_then(|lifecycle| nodes::field(session, lifecycle, REPLACE_TRIGGERED_BY));
+    let Some(list) = list else {
+        return Ok(Vec::new());
+    };
     let address = resource.address.clone();
-    let elements = elements(cx, &address, &format!("$lifecycle.{REPLACE_TRIGGERED_BY}"), list)?;
+    let elements = elements(
+        cx,
+        &address,
+        &format!("$lifecycle.{REPLACE_TRIGGERED_BY}"),
+        list,
+    )?;
     check_evaluated(cx, list)?;
     evaluate_bindings(cx, list, &elements)?;
 
     let (mut sources, mut errors) = (Vec::new(), Vec::new());
     for (span, node) in elements {
         let found = match node.map_or(Target::Nothing, |node| target(cx, walk, node, 0)) {
-            Target::Resource(source, path) => attribute(cx, id, source, &path).map(|attribute| vec![(source, attribute)]),
+            Target::Resource(source, path) => {
+                attribute(cx, id, source, &path).map(|attribute| vec![(source, attribute)])
+            }
             Target::Group(members) => group(cx, id, members),
             Target::Growing(question) => return Err(NotReady::Waiting(question)),
             Target::Undecided => return Err(NotReady::Blocked),
             Target::Mount => Err(Refusal::new("cannot refer to a Terraform module", FORMS)),
-            Target::Nothing => Err(Refusal::new("has an element that does not refer to a resource", FORMS)),
+            Target::Nothing => Err(Refusal::new(
+                "has an element that does not refer to a resource",
+                FORMS,
+            )),
         };
         match found {
-            Ok(found) => sources.extend(found.into_iter().map(|(source, attribute)| (cx.registry.resource(source).address.clone(), attribute))),
+            Ok(found) => sources.extend(found.into_iter().map(|(source, attribute)| {
+                (cx.registry.resource(source).address.clone(), attribute)
+            })),
             Err(refusal) => errors.push(refusal.diagnostic(&address, span)),
         }
     }
@@ -63,7 +85,10 @@ pub(super) fn read(cx: &mut Context, walk: &Walk, id: ResourceId) -> Result<Vec<
     }
     sources.sort();
     sources.dedup();
-    Ok(sources.into_iter().map(|(source, attribute)| ReplaceTrigger::new(address.clone(), source, attribute)).collect())
+    Ok(sources
+        .into_iter()
+        .map(|(source, attribute)| ReplaceTrigger::new(address.clone(), source, attribute))
+        .collect())
 }
 
 /// An element may have an error, such as a misspelt attribute, or wait for an index.
@@ -83,22 +108,40 @@ fn check_evaluated(cx: &Context, list: Node) -> Result<(), NotReady> {
 fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
     let (session, registry) = (&cx.evaluator.session, &cx.registry);
     if let Some((hosted, path)) = place_in_body(session, node) {
-        let source = registry.resolve(session, hosted).or_else(|| registry.resource_at(session.owner(hosted)?));
+        let source = registry
+            .resolve(session, hosted)
+            .or_else(|| registry.resource_at(session.owner(hosted)?));
         match source {
             Some(source) => return Target::Resource(source, without_view(path)),
-            None if !walk.is_done() && !session.is_template(hosted) && !session.is_binding(hosted) => return Target::Undecided,
+            None if !walk.is_done()
+                && !session.is_template(hosted)
+                && !session.is_binding(hosted) =>
+            {
+                return Target::Undecided;
+            }
             None => return Target::Nothing,
         }
     }
-    let Some(node) = registry.follow_aliases(session, node).filter(|node| !session.is_template(*node)) else { return Target::Nothing };
+    let Some(node) = registry
+        .follow_aliases(session, node)
+        .filter(|node| !session.is_template(*node))
+    else {
+        return Target::Nothing;
+    };
     if let Some(source) = registry.resource_at(node) {
         return Target::Resource(source, Path::root());
     }
     if let Some(question) = walk.awaited_below(node) {
         return Target::Growing(question);
     }
-    let members = if session.is_binding(node) { Members::default() } else { registry.members(&cx.evaluator, node) };
-    if !members.mounts.is_empty() || nodes::ancestors(session, node).any(|above| registry.mount_at(above).is_some()) {
+    let members = if session.is_binding(node) {
+        Members::default()
+    } else {
+        registry.members(&cx.evaluator, node)
+    };
+    if !members.mounts.is_empty()
+        || nodes::ancestors(session, node).any(|above| registry.mount_at(above).is_some())
+    {
         return Target::Mount;
     }
     if !members.resources.is_empty() {
@@ -111,14 +154,22 @@ fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
     }
 }
 
-/// If a node is a resource, an alias of one, or an attribute of either, returns that resource or alias and the path from it to
-/// the node.
+/// If a node is a resource, an alias of one, or an attribute of either, returns that resource or
+/// alias and the path from it to the node.
 fn place_in_body(session: &Session, node: Node) -> Option<(Node, Path)> {
     for ancestor in nodes::ancestors(session, node) {
         if matches!(HostKind::of(session, ancestor), Some(HostKind::Body(_))) {
-            return Some((ancestor, path_from_cue(session, &nodes::relative_path(session, ancestor, node))));
+            return Some((
+                ancestor,
+                path_from_cue(session, &nodes::relative_path(session, ancestor, node)),
+            ));
         }
-        if session.is_reference_list(ancestor) || !matches!(session.label(ancestor).kind(), LabelKind::Regular | LabelKind::Index) {
+        if session.is_reference_list(ancestor)
+            || !matches!(
+                session.label(ancestor).kind(),
+                LabelKind::Regular | LabelKind::Index
+            )
+        {
             break;
         }
     }
@@ -126,34 +177,72 @@ fn place_in_body(session: &Session, node: Node) -> Option<(Node, Path)> {
 }
 
 /// The path of an attribute in the provider's value, if its changes can replace `id`.
-fn attribute(cx: &Context, id: ResourceId, source: ResourceId, path: &Path) -> Result<Path, Refusal> {
+fn attribute(
+    cx: &Context,
+    id: ResourceId,
+    source: ResourceId,
+    path: &Path,
+) -> Result<Path, Refusal> {
     let resource = cx.registry.resource(source);
     let name = qualified(&resource.address, path);
     if source == id {
-        let help = "to replace it whenever a value changes, put the value in the keepers of a random_id and refer to that resource";
-        return Err(Refusal::new(format!("refers to {name}, but a resource cannot trigger its own replacement"), help));
+        let help = "to replace it whenever a value changes, put the value in the keepers of a \
+                    random_id and refer to that resource";
+        return Err(Refusal::new(
+            format!("refers to {name}, but a resource cannot trigger its own replacement"),
+            help,
+        ));
     }
     if let Some(kind) = unmanaged(resource) {
-        let help =
-            "only managed resources can trigger a replacement: put a non-ephemeral value in the keepers of a random_id and refer to that resource";
-        return Err(Refusal::new(format!("refers to {name}, but {} is {kind}", resource.address), help));
+        let help = "only managed resources can trigger a replacement: put a non-ephemeral value \
+                    in the keepers of a random_id and refer to that resource";
+        return Err(Refusal::new(
+            format!("refers to {name}, but {} is {kind}", resource.address),
+            help,
+        ));
     }
-    let Some(schema) = cx.registry.schema(resource).filter(|schema| is_declared(&schema.block, path)) else {
-        return Err(Refusal::new(format!("refers to {name}, but the type {} has no attribute {path}", resource.type_name), FORMS));
+    let Some(schema) = cx
+        .registry
+        .schema(resource)
+        .filter(|schema| is_declared(&schema.block, path))
+    else {
+        return Err(Refusal::new(
+            format!(
+                "refers to {name}, but the type {} has no attribute {path}",
+                resource.type_name
+            ),
+            FORMS,
+        ));
     };
     let resolved = SchemaPath::resolve(&schema.block, path);
     if resolved.write_only {
         let help = "refer to the resource, or to the attribute that holds the version of the value";
-        return Err(Refusal::new(format!("refers to {name}, which is write-only, so a plan cannot detect changes to it"), help));
+        return Err(Refusal::new(
+            format!("refers to {name}, which is write-only, so a plan cannot detect changes to it"),
+            help,
+        ));
     }
     Ok(resolved.path)
 }
 
 /// The managed resources of a group, other than `id`.
-fn group(cx: &Context, id: ResourceId, members: Vec<ResourceId>) -> Result<Vec<(ResourceId, Path)>, Refusal> {
-    let managed = members.into_iter().filter(|member| *member != id && unmanaged(cx.registry.resource(*member)).is_none());
+fn group(
+    cx: &Context,
+    id: ResourceId,
+    members: Vec<ResourceId>,
+) -> Result<Vec<(ResourceId, Path)>, Refusal> {
+    let managed = members
+        .into_iter()
+        .filter(|member| *member != id && unmanaged(cx.registry.resource(*member)).is_none());
     let sources: Vec<_> = managed.map(|member| (member, Path::root())).collect();
-    if sources.is_empty() { Err(Refusal::new("refers to a group that has no other managed resource", FORMS)) } else { Ok(sources) }
+    if sources.is_empty() {
+        Err(Refusal::new(
+            "refers to a group that has no other managed resource",
+            FORMS,
+        ))
+    } else {
+        Ok(sources)
+    }
 }
 
 fn unmanaged(resource: &Resource) -> Option<&'static str> {
@@ -173,12 +262,21 @@ struct Refusal {
 
 impl Refusal {
     fn new(what: impl Into<String>, help: &'static str) -> Self {
-        Self { what: what.into(), help }
+        Self {
+            what: what.into(),
+            help,
+        }
     }
 
     fn diagnostic(self, owner: &Address, span: Span) -> Diagnostic {
         let field = format!("$lifecycle.{REPLACE_TRIGGERED_BY}");
-        let error = Diagnostic::error("specification.meta", format!("{owner}: {field} {}", self.what));
-        error.with_path(format!("{owner}.{field}")).at(span, "").with_help(self.help)
+        let error = Diagnostic::error(
+            "specification.meta",
+            format!("{owner}: {field} {}", self.what),
+        );
+        error
+            .with_path(format!("{owner}.{field}"))
+            .at(span, "")
+            .with_help(self.help)
     }
 }

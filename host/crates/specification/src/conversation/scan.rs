@@ -32,14 +32,18 @@ pub(super) struct Scan {
 impl Scan {
     pub(super) fn of(session: &Session, tree: &Tree) -> Self {
         let mut scan = Self::default();
-        tree.visit(&mut Path::root(), &mut |path, tree| scan.add(session, path, tree));
+        tree.visit(&mut Path::root(), &mut |path, tree| {
+            scan.add(session, path, tree)
+        });
         scan
     }
 
     pub(super) fn of_fields(session: &Session, fields: &[Field]) -> Self {
         let mut scan = Self::default();
         for (name, field) in fields {
-            field.visit(&mut Path::attribute(name.clone()), &mut |path, tree| scan.add(session, path, tree));
+            field.visit(&mut Path::attribute(name.clone()), &mut |path, tree| {
+                scan.add(session, path, tree)
+            });
         }
         scan
     }
@@ -61,7 +65,10 @@ impl Scan {
     fn add(&mut self, session: &Session, path: &Path, tree: &Tree) {
         self.add_reads(session, tree.node);
         let marks = tree.marks(session);
-        for (is_marked, paths) in [(marks.sensitive, &mut self.sensitive), (marks.ephemeral, &mut self.ephemeral)] {
+        for (is_marked, paths) in [
+            (marks.sensitive, &mut self.sensitive),
+            (marks.ephemeral, &mut self.ephemeral),
+        ] {
             // The visit is depth-first, so a marked ancestor can only be the last entry.
             if is_marked && !paths.last().is_some_and(|(last, _)| last.contains(path)) {
                 paths.push((path.clone(), tree.node));
@@ -74,13 +81,21 @@ impl Scan {
 
     /// The errors for the defects. `owner` names the scanned value.
     pub(super) fn errors(&self, evaluator: &RootEvaluator, owner: impl Display) -> Vec<Diagnostic> {
-        self.defects.iter().flat_map(|(path, node, defect)| explain(evaluator, &qualified(&owner, path), *node, *defect)).collect()
+        self.defects
+            .iter()
+            .flat_map(|(path, node, defect)| {
+                explain(evaluator, &qualified(&owner, path), *node, *defect)
+            })
+            .collect()
     }
 }
 
 /// Converts marked paths to paths in the provider's value.
 pub(super) fn schema_paths(block: &Block, marked: &[(Path, Node)]) -> Vec<Path> {
-    marked.iter().map(|(path, _)| SchemaPath::resolve(block, path).path).collect()
+    marked
+        .iter()
+        .map(|(path, _)| SchemaPath::resolve(block, path).path)
+        .collect()
 }
 
 /// Skips empty sets and repetitions: neighbours mostly have the same trace.
@@ -93,35 +108,59 @@ fn push_new<T: PartialEq + Default>(sets: &mut Vec<T>, set: T) {
 fn explain(evaluator: &RootEvaluator, path: &str, node: Node, defect: Defect) -> Vec<Diagnostic> {
     let (what, help) = match defect {
         Defect::Error => return evaluator.errors(node),
-        Defect::Missing => ("the attribute is required, but is not set".to_owned(), "give it a value"),
+        Defect::Missing => (
+            "the attribute is required, but is not set".to_owned(),
+            "give it a value",
+        ),
         Defect::Incomplete(kinds) => {
-            let causes = reference_cycle(evaluator, node).map_or_else(|| evaluator.errors(node), |cycle| vec![cycle]);
+            let causes = reference_cycle(evaluator, node)
+                .map_or_else(|| evaluator.errors(node), |cycle| vec![cycle]);
             if !causes.is_empty() {
                 return causes;
             }
-            (format!("the value is not concrete: {kinds}"), "give it a value, or omit the field")
+            (
+                format!("the value is not concrete: {kinds}"),
+                "give it a value, or omit the field",
+            )
         }
     };
-    vec![Diagnostic::error("specification.value", format!("{path}: {what}")).with_path(path).with_help(help).at_known(evaluator.span(node))]
+    vec![
+        Diagnostic::error("specification.value", format!("{path}: {what}"))
+            .with_path(path)
+            .with_help(help)
+            .at_known(evaluator.span(node)),
+    ]
 }
 
 /// The error for resources whose attributes only refer to each other: `a: x: b.x` and `b: x: a.x`.
 fn reference_cycle(evaluator: &RootEvaluator, node: Node) -> Option<Diagnostic> {
     let session = &evaluator.session;
-    let resource_of = |node| nodes::ancestors(session, node).find(|node| matches!(HostKind::of(session, *node), Some(HostKind::Body(_))));
+    let resource_of = |node| {
+        nodes::ancestors(session, node)
+            .find(|node| matches!(HostKind::of(session, *node), Some(HostKind::Body(_))))
+    };
     let mut edges: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    let (mut resources, mut seen, mut stack) = (BTreeMap::new(), Set::from_iter([node]), vec![(node, resource_of(node)?)]);
+    let (mut resources, mut seen, mut stack) = (
+        BTreeMap::new(),
+        Set::from_iter([node]),
+        vec![(node, resource_of(node)?)],
+    );
     while let Some((node, reader)) = stack.pop() {
         for origin in nodes::walked_origins(session, node) {
             let owner = resource_of(origin.target);
             if let Some(owner) = owner {
                 resources.insert(session.path(owner), owner);
-                edges.entry(session.path(reader)).or_default().insert(session.path(owner));
+                edges
+                    .entry(session.path(reader))
+                    .or_default()
+                    .insert(session.path(owner));
             }
             if seen.insert(origin.target) {
                 stack.push((origin.target, owner.unwrap_or(reader)));
             }
         }
     }
-    Some(cycle::diagnostic(&cycle::find(&edges)?, |name| evaluator.span(*resources.get(*name)?)))
+    Some(cycle::diagnostic(&cycle::find(&edges)?, |name| {
+        evaluator.span(*resources.get(*name)?)
+    }))
 }

@@ -1,4 +1,5 @@
-//! Finds the type and the provider instance of a hosted struct, by following its references to `INSTANCE.#Resource.TYPE`.
+//! Finds the type and the provider instance of a hosted struct, by following its references to
+//! `INSTANCE.#Resource.TYPE`.
 
 use std::sync::Arc;
 
@@ -32,8 +33,16 @@ pub(super) struct Templates {
 
 impl Templates {
     /// The template of a resource, which must have exactly one.
-    pub(super) fn of(&mut self, evaluator: &RootEvaluator, node: Node) -> Result<Template, Diagnostic> {
-        let origin = if let [only] = nodes::origins(&evaluator.session, node)[..] { Some(only.target) } else { None };
+    pub(super) fn of(
+        &mut self,
+        evaluator: &RootEvaluator,
+        node: Node,
+    ) -> Result<Template, Diagnostic> {
+        let origin = if let [only] = nodes::origins(&evaluator.session, node)[..] {
+            Some(only.target)
+        } else {
+            None
+        };
         if let Some(cached) = origin.and_then(|origin| self.by_origin.get(&origin)) {
             return Ok(cached.clone());
         }
@@ -42,12 +51,14 @@ impl Templates {
             Some(shared) => template.name = Arc::clone(shared),
             None => _ = self.names.insert(Arc::clone(&template.name)),
         }
-        self.by_origin.extend(origin.map(|origin| (origin, template.clone())));
+        self.by_origin
+            .extend(origin.map(|origin| (origin, template.clone())));
         Ok(template)
     }
 }
 
-/// The distinct templates that a node's references lead to, each with the position of the reference.
+/// The distinct templates that a node's references lead to, each with the position of the
+/// reference.
 pub(super) fn templates(session: &Session, node: Node) -> Vec<(Template, Span)> {
     let mut found: Vec<(Template, Span)> = Vec::new();
     let (mut seen, mut stack) = (vec![node], vec![(node, 0)]);
@@ -68,18 +79,29 @@ pub(super) fn templates(session: &Session, node: Node) -> Vec<(Template, Span)> 
     found
 }
 
-/// The types that a node denotes, if its parent is a struct of types or a short name for one: `let R = $aws.#Resource`.
+/// The types that a node denotes, if its parent is a struct of types or a short name for one:
+/// `let R = $aws.#Resource`.
 fn as_templates(session: &Session, node: Node) -> Vec<Template> {
-    let Some(parent) = session.parent(node) else { return Vec::new() };
+    let Some(parent) = session.parent(node) else {
+        return Vec::new();
+    };
     match as_template(session, parent, node) {
         Some(template) => vec![template],
-        None => session.origins(parent).into_iter().filter_map(|origin| as_template(session, origin.target, node)).collect(),
+        None => session
+            .origins(parent)
+            .into_iter()
+            .filter_map(|origin| as_template(session, origin.target, node))
+            .collect(),
     }
 }
 
 /// The type in `definition` that has the name of `node`.
 fn as_template(session: &Session, definition: Node, node: Node) -> Option<Template> {
-    let name = |node, kind| Some(session.label(node)).filter(|label| label.kind() == kind).map(|label| session.label_name(label));
+    let name = |node, kind| {
+        Some(session.label(node))
+            .filter(|label| label.kind() == kind)
+            .map(|label| session.label_name(label))
+    };
     let (kind, is_action) = match name(definition, LabelKind::Definition)?.as_str() {
         "#Resource" => (HostKind::Body(Kind::Resource), false),
         "#Data" => (HostKind::Body(Kind::Data), false),
@@ -90,36 +112,65 @@ fn as_template(session: &Session, definition: Node, node: Node) -> Option<Templa
     };
     let holder = session.parent(definition)?;
     // A `let` or an operand is a copy of the instance.
-    let instance = if session.is_binding(holder) { session.owner(holder).unwrap_or(holder) } else { holder };
+    let instance = if session.is_binding(holder) {
+        session.owner(holder).unwrap_or(holder)
+    } else {
+        holder
+    };
     let name = name(node, LabelKind::Regular)?.into();
-    (HostKind::of(session, instance) == Some(HostKind::Provider)).then_some(Template { instance, kind, is_action, name })
+    (HostKind::of(session, instance) == Some(HostKind::Provider)).then_some(Template {
+        instance,
+        kind,
+        is_action,
+        name,
+    })
 }
 
 fn only_template(evaluator: &RootEvaluator, node: Node) -> Result<Template, Diagnostic> {
     let session = &evaluator.session;
-    let error = |what: &str| Diagnostic::error("specification.type", format!("{} {what}", session.path(node))).with_path(session.path(node));
+    let error = |what: &str| {
+        Diagnostic::error(
+            "specification.type",
+            format!("{} {what}", session.path(node)),
+        )
+        .with_path(session.path(node))
+    };
     match templates(session, node).as_slice() {
         [] => {
-            let help = "select the type from an instance: $random: rnd.#Provider, then $random.#Resource.random_pet";
-            Err(error("does not select its type from a provider instance").at_known(evaluator.span(node)).with_help(help))
+            let help = "select the type from an instance: $random: rnd.#Provider, then \
+                        $random.#Resource.random_pet";
+            Err(error("does not select its type from a provider instance")
+                .at_known(evaluator.span(node))
+                .with_help(help))
         }
         [(only, at)] if session.is_template(only.instance) => {
-            let what = format!("selects its type from {}, which is a template, not a provider instance", session.path(only.instance));
-            Err(error(&what)
-                .at(*at, "")
-                .with_help("declare an instance in a regular field, such as $random: rnd.#Provider, and select the type from it"))
+            let what = format!(
+                "selects its type from {}, which is a template, not a provider instance",
+                session.path(only.instance)
+            );
+            Err(error(&what).at(*at, "").with_help(
+                "declare an instance in a regular field, such as $random: rnd.#Provider, and \
+                 select the type from it",
+            ))
         }
         [(only, _)] => Ok(only.clone()),
         [(first, first_at), (second, second_at), ..] => {
             let what = if (first.kind, &first.name) == (second.kind, &second.name) {
-                format!("has two provider instances, {} and {}", session.path(first.instance), session.path(second.instance))
+                format!(
+                    "has two provider instances, {} and {}",
+                    session.path(first.instance),
+                    session.path(second.instance)
+                )
             } else {
                 format!("has two types, {} and {}", first.name, second.name)
             };
             Err(error(&what)
                 .at(*second_at, "")
                 .at(*first_at, "the other")
-                .with_help("a resource has exactly one type and one provider instance; declare two resources instead"))
+                .with_help(
+                    "a resource has exactly one type and one provider instance; declare two \
+                     resources instead",
+                ))
         }
     }
 }

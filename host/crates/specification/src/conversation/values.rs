@@ -1,4 +1,5 @@
-//! A copy of an evaluation's values for display. Its methods never return a sensitive or ephemeral value.
+//! A copy of an evaluation's values for display. Its methods never return a sensitive or ephemeral
+//! value.
 
 use std::collections::BTreeSet;
 
@@ -30,7 +31,8 @@ pub type IsCredential = fn(&str, &str) -> bool;
 #[derive(Default)]
 pub struct Values {
     root: Option<Entry>,
-    /// The strings in hidden values. Marks do not reach the fields that such a value was taken from, so those are recognised by value.
+    /// The strings in hidden values. Marks do not reach the fields that such a value was taken
+    /// from, so those are recognised by value.
     secrets: BTreeSet<String>,
 }
 
@@ -54,7 +56,8 @@ struct Surroundings<'s> {
     depth: usize,
     schema: Option<Level<'s>>,
     is_secret: bool,
-    /// Whether it is in a provider instance or in the settings, where credentials are not always marked.
+    /// Whether it is in a provider instance or in the settings, where credentials are not always
+    /// marked.
     is_setting: bool,
 }
 
@@ -67,16 +70,37 @@ struct Copier<'e> {
 }
 
 impl Values {
-    /// Has no values if there are too many, because the rest might have revealed that one is a secret.
-    pub(super) fn of(evaluator: &RootEvaluator, registry: &Registry, sources: &SourceMap, is_credential: IsCredential) -> Self {
-        let mut copier = Copier { evaluator, registry, is_credential, secrets: sources.secrets().map(str::to_owned).collect(), count: 0 };
+    /// Has no values if there are too many, because the rest might have revealed that one is a
+    /// secret.
+    pub(super) fn of(
+        evaluator: &RootEvaluator,
+        registry: &Registry,
+        sources: &SourceMap,
+        is_credential: IsCredential,
+    ) -> Self {
+        let mut copier = Copier {
+            evaluator,
+            registry,
+            is_credential,
+            secrets: sources.secrets().map(str::to_owned).collect(),
+            count: 0,
+        };
         let root = copier.copy(evaluator.session.root(), "", Surroundings::default());
-        Self { root, secrets: copier.secrets }
+        Self {
+            root,
+            secrets: copier.secrets,
+        }
     }
 
     /// The regular fields of the struct at a path, with their kinds.
     pub fn fields(&self, path: &[Segment]) -> Vec<(String, String)> {
-        let Some(Entry { content: Content::Members(members), .. }) = self.find(path) else { return Vec::new() };
+        let Some(Entry {
+            content: Content::Members(members),
+            ..
+        }) = self.find(path)
+        else {
+            return Vec::new();
+        };
         let field = |(segment, entry): &(Segment, Entry)| match segment {
             Segment::Field(name) => Some((name.clone(), entry.kinds.to_string())),
             _ => None,
@@ -86,7 +110,9 @@ impl Values {
 
     /// The value at a path in the style of CUE, shortened to fit a tooltip.
     pub fn text(&self, path: &[Segment]) -> Option<String> {
-        let entry = self.find(path).filter(|entry| !matches!(entry.content, Content::Open))?;
+        let entry = self
+            .find(path)
+            .filter(|entry| !matches!(entry.content, Content::Open))?;
         let mut lines = Vec::new();
         self.write(entry, "", "", &mut lines);
         Some(lines.join("\n"))
@@ -94,11 +120,15 @@ impl Values {
 
     /// Whatever is below a hidden or unknown value is the same as that value.
     fn find(&self, path: &[Segment]) -> Option<&Entry> {
-        path.iter().try_fold(self.root.as_ref()?, |entry, segment| match &entry.content {
-            Content::Members(members) => members.iter().find(|(other, _)| other == segment).map(|(_, member)| member),
-            Content::Hidden | Content::Unknown => Some(entry),
-            Content::Open | Content::Scalar(_) => None,
-        })
+        path.iter()
+            .try_fold(self.root.as_ref()?, |entry, segment| match &entry.content {
+                Content::Members(members) => members
+                    .iter()
+                    .find(|(other, _)| other == segment)
+                    .map(|(_, member)| member),
+                Content::Hidden | Content::Unknown => Some(entry),
+                Content::Open | Content::Scalar(_) => None,
+            })
     }
 
     fn write(&self, entry: &Entry, indent: &str, label: &str, lines: &mut Vec<String>) {
@@ -108,7 +138,11 @@ impl Values {
             Content::Open => entry.kinds.to_string(),
             Content::Scalar(value) => self.scalar(value),
             Content::Members(members) => {
-                let (open, close) = if entry.kinds == Kinds::LIST { ('[', ']') } else { ('{', '}') };
+                let (open, close) = if entry.kinds == Kinds::LIST {
+                    ('[', ']')
+                } else {
+                    ('{', '}')
+                };
                 if !members.is_empty() {
                     lines.push(format!("{indent}{label}{open}"));
                     self.write_members(members, &format!("{indent}\t"), lines);
@@ -123,14 +157,23 @@ impl Values {
     /// Unknown fields come last, because a resource can have dozens of them.
     fn write_members(&self, members: &[(Segment, Entry)], indent: &str, lines: &mut Vec<String>) {
         let mut members = Vec::from_iter(members);
-        members.sort_by_key(|(segment, entry)| matches!((segment, &entry.content), (Segment::Field(_), Content::Unknown)));
+        members.sort_by_key(|(segment, entry)| {
+            matches!(
+                (segment, &entry.content),
+                (Segment::Field(_), Content::Unknown)
+            )
+        });
         for (segment, member) in members {
             if lines.len() >= MOST_LINES {
                 return lines.push(format!("{indent}…"));
             }
             match segment {
-                Segment::Field(name) if is_identifier(name) => self.write(member, indent, &format!("{name}: "), lines),
-                Segment::Field(name) => self.write(member, indent, &format!("{}: ", quote(name)), lines),
+                Segment::Field(name) if is_identifier(name) => {
+                    self.write(member, indent, &format!("{name}: "), lines)
+                }
+                Segment::Field(name) => {
+                    self.write(member, indent, &format!("{}: ", quote(name)), lines)
+                }
                 Segment::Index(_) => self.write(member, indent, "", lines),
                 Segment::Hidden(..) => {}
             }
@@ -138,8 +181,13 @@ impl Values {
     }
 
     fn scalar(&self, value: &Value) -> String {
-        let contains = |whole: &str, part: &str| part.len() >= SHORTEST_FRAGMENT && whole.contains(part);
-        let is_secret = |text: String| self.secrets.iter().any(|secret| *secret == text || contains(&text, secret) || contains(secret, &text));
+        let contains =
+            |whole: &str, part: &str| part.len() >= SHORTEST_FRAGMENT && whole.contains(part);
+        let is_secret = |text: String| {
+            self.secrets
+                .iter()
+                .any(|secret| *secret == text || contains(&text, secret) || contains(secret, &text))
+        };
         if searchable(value).is_some_and(is_secret) {
             return SENSITIVE.to_owned();
         }
@@ -169,11 +217,18 @@ impl<'e> Copier<'e> {
             return None;
         }
         let session = &self.evaluator.session;
-        let node = nodes::resolve_default(session, session.answered_node(nodes::resolve_default(session, written)));
+        let node = nodes::resolve_default(
+            session,
+            session.answered_node(nodes::resolve_default(session, written)),
+        );
         let mut here = self.surroundings(written, node, above);
         let content = match session.shape(node) {
-            _ if here.schema.is_some() && node == written && session.is_only_declared(node) => Content::Unknown,
-            Shape::Struct { .. } | Shape::List { .. } => Content::Members(self.members(node, here)?),
+            _ if here.schema.is_some() && node == written && session.is_only_declared(node) => {
+                Content::Unknown
+            }
+            Shape::Struct { .. } | Shape::List { .. } => {
+                Content::Members(self.members(node, here)?)
+            }
             Shape::Pending(_) => Content::Unknown,
             _ => session.scalar(node).map_or(Content::Open, Content::Scalar),
         };
@@ -183,16 +238,27 @@ impl<'e> Copier<'e> {
             here.is_secret |= here.is_setting && (self.is_credential)(name, &text);
             self.secrets.extend(here.is_secret.then_some(text));
         }
-        Some(Entry { kinds: session.kinds(node), content: if here.is_secret { Content::Hidden } else { content } })
+        Some(Entry {
+            kinds: session.kinds(node),
+            content: if here.is_secret {
+                Content::Hidden
+            } else {
+                content
+            },
+        })
     }
 
     fn surroundings(&self, written: Node, node: Node, above: Surroundings<'e>) -> Surroundings<'e> {
         let (session, registry) = (&self.evaluator.session, self.registry);
         let marks = session.trace(written).marks.with(session.trace(node).marks);
-        let schema = registry.resource_at(node).and_then(|id| registry.schema(registry.resource(id)));
+        let schema = registry
+            .resource_at(node)
+            .and_then(|id| registry.schema(registry.resource(id)));
         Surroundings {
             depth: above.depth + 1,
-            schema: schema.map(|schema| Level::Object(Fields::Block(&schema.block))).or(above.schema),
+            schema: schema
+                .map(|schema| Level::Object(Fields::Block(&schema.block)))
+                .or(above.schema),
             is_secret: above.is_secret || marks.sensitive || marks.ephemeral,
             is_setting: above.is_setting || HostKind::of(session, node) == Some(HostKind::Provider),
         }
@@ -202,20 +268,50 @@ impl<'e> Copier<'e> {
         let (evaluator, mut members) = (self.evaluator, Vec::new());
         let session = &evaluator.session;
         // The node of an alias is that of its target, so the label has to come from the arc.
-        for arc in session.arcs(node).into_iter().filter(|arc| !session.is_template(arc.node) && !session.is_reference_list(arc.node)) {
+        for arc in session
+            .arcs(node)
+            .into_iter()
+            .filter(|arc| !session.is_template(arc.node) && !session.is_reference_list(arc.node))
+        {
             let name = session.label_name(arc.label);
             let (segment, schema) = match arc.class {
-                FieldClass::Regular => (Segment::Field(name.clone()), here.schema.map(|level| level.field(&name))),
-                FieldClass::Element => (Segment::Index(arc.label.id().into()), here.schema.map(|level| level.element(arc.label.id() as usize))),
+                FieldClass::Regular => (
+                    Segment::Field(name.clone()),
+                    here.schema.map(|level| level.field(&name)),
+                ),
+                FieldClass::Element => (
+                    Segment::Index(arc.label.id().into()),
+                    here.schema
+                        .map(|level| level.element(arc.label.id() as usize)),
+                ),
                 FieldClass::Hidden => (Segment::Hidden(name.clone(), None), None),
                 _ => continue,
             };
-            let is_hidden = here.schema.and_then(|level| level.attribute(&name)).is_some_and(|attribute| attribute.sensitive || attribute.write_only);
-            let is_hidden = is_hidden || session.attributes(arc.node).iter().any(|attribute| attribute == EPHEMERAL_INPUT);
+            let is_hidden = here
+                .schema
+                .and_then(|level| level.attribute(&name))
+                .is_some_and(|attribute| attribute.sensitive || attribute.write_only);
+            let is_hidden = is_hidden
+                || session
+                    .attributes(arc.node)
+                    .iter()
+                    .any(|attribute| attribute == EPHEMERAL_INPUT);
             let guard = session.trace(arc.node).guard_marks;
             let is_guarded = guard.sensitive || guard.ephemeral;
-            let (is_secret, is_setting) = (here.is_secret || is_hidden || is_guarded, here.is_setting || name == "$settings");
-            let entry = self.copy(arc.node, &name, Surroundings { schema, is_secret, is_setting, ..here })?;
+            let (is_secret, is_setting) = (
+                here.is_secret || is_hidden || is_guarded,
+                here.is_setting || name == "$settings",
+            );
+            let entry = self.copy(
+                arc.node,
+                &name,
+                Surroundings {
+                    schema,
+                    is_secret,
+                    is_setting,
+                    ..here
+                },
+            )?;
             // The name of a guarded field may have been computed from the secret.
             members.extend((!is_guarded).then_some((segment, entry)));
         }

@@ -1,6 +1,8 @@
-//! Walks the regular and hidden fields of a specification, and registers what it finds. Templates are not entered.
+//! Walks the regular and hidden fields of a specification, and registers what it finds. Templates
+//! are not entered.
 //!
-//! A struct whose comprehensions wait for an answer is parked, and visited again for its new fields.
+//! A struct whose comprehensions wait for an answer is parked, and visited again for its new
+//! fields.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -53,16 +55,27 @@ impl Enclosing {
         let from = nodes::field(session, node, "$from").filter(|_| node != session.root());
         let group = from.zip(address.clone()).map(|(node, owner)| {
             session.want(node, Want::Final);
-            cx.groups.add(FromField { owner, node, is_resource: resource.is_some() })
+            cx.groups.add(FromField {
+                owner,
+                node,
+                is_resource: resource.is_some(),
+            })
         });
-        Self { address, resource: resource.or(self.resource), group: group.or(self.group), copy: self.copy, depth: self.depth + 1 }
+        Self {
+            address,
+            resource: resource.or(self.resource),
+            group: group.or(self.group),
+            copy: self.copy,
+            depth: self.depth + 1,
+        }
     }
 }
 
 pub(super) struct Walk {
     frontier: Vec<(Node, Enclosing)>,
     parked: Map<QuestionId, Vec<(Node, Enclosing)>>,
-    /// The parked nodes and their ancestors, each with the questions that are awaited at or below it, in the order of [`scattered`].
+    /// The parked nodes and their ancestors, each with the questions that are awaited at or below
+    /// it, in the order of [`scattered`].
     awaited: BTreeSet<(Node, u32, QuestionId)>,
     /// The nodes in `awaited` for each question.
     awaiting: Map<QuestionId, Vec<Node>>,
@@ -91,34 +104,49 @@ impl Walk {
     /// Visits everything that does not need an answer. Fails only if a limit is exceeded.
     pub(super) fn run(&mut self, cx: &mut Context) -> Result<(), Vec<Diagnostic>> {
         while !self.frontier.is_empty() {
-            let chunk = self.frontier.split_off(self.frontier.len().saturating_sub(CHUNK));
-            cx.evaluator.evaluate(chunk.iter().map(|(node, _)| *node), Want::Value)?;
+            let chunk = self
+                .frontier
+                .split_off(self.frontier.len().saturating_sub(CHUNK));
+            cx.evaluator
+                .evaluate(chunk.iter().map(|(node, _)| *node), Want::Value)?;
             for (node, enclosing) in chunk {
                 self.visit(cx, node, enclosing);
             }
         }
         self.frontier.shrink_to_fit();
-        cx.errors.extend(self.checks.copied_resources(&cx.evaluator, &cx.registry));
+        cx.errors
+            .extend(self.checks.copied_resources(&cx.evaluator, &cx.registry));
         Ok(())
     }
 
     /// Runs the checks that need the whole specification.
     pub(super) fn finish(&mut self, cx: &mut Context) {
-        cx.errors.extend(self.presence.undecided_targets(&cx.purpose.demand, &cx.registry));
-        cx.errors.extend(self.checks.misplaced_meta_fields(&cx.evaluator, &cx.registry));
+        cx.errors.extend(
+            self.presence
+                .undecided_targets(&cx.purpose.demand, &cx.registry),
+        );
+        cx.errors.extend(
+            self.checks
+                .misplaced_meta_fields(&cx.evaluator, &cx.registry),
+        );
         cx.errors.extend(self.checks.failed_leaves(&cx.evaluator));
     }
 
     pub(super) fn wake(&mut self, answered: QuestionId) {
-        self.frontier.extend(self.parked.remove(&answered).into_iter().flatten());
+        self.frontier
+            .extend(self.parked.remove(&answered).into_iter().flatten());
         for node in self.awaiting.remove(&answered).unwrap_or_default() {
             self.awaited.remove(&(node, scattered(answered), answered));
         }
     }
 
     fn park(&mut self, session: &Session, question: QuestionId, node: Node, enclosing: Enclosing) {
-        self.parked.entry(question).or_default().push((node, enclosing));
-        let new = nodes::ancestors(session, node).filter(|above| self.awaited.insert((*above, scattered(question), question)));
+        self.parked
+            .entry(question)
+            .or_default()
+            .push((node, enclosing));
+        let new = nodes::ancestors(session, node)
+            .filter(|above| self.awaited.insert((*above, scattered(question), question)));
         self.awaiting.entry(question).or_default().extend(new);
     }
 
@@ -128,7 +156,9 @@ impl Walk {
 
     /// The parked nodes, each with the question that it waits for.
     pub(super) fn parked(&self) -> impl Iterator<Item = (QuestionId, Node)> {
-        self.parked.iter().flat_map(|(question, parked)| parked.iter().map(|(node, _)| (*question, *node)))
+        self.parked
+            .iter()
+            .flat_map(|(question, parked)| parked.iter().map(|(node, _)| (*question, *node)))
     }
 
     /// One of the questions whose answers may still reveal resources at or below a node.
@@ -146,25 +176,44 @@ impl Walk {
         match session.shape(node) {
             Shape::Struct { .. } | Shape::List { .. } => self.visit_composite(cx, node, enclosing),
             // An answer can add fields, but never takes one away.
-            Shape::Waiting if !session.open_comprehensions(node).is_empty() => self.visit_composite(cx, node, enclosing),
+            Shape::Waiting if !session.open_comprehensions(node).is_empty() => {
+                self.visit_composite(cx, node, enclosing)
+            }
             Shape::Waiting => {
                 if let Some(question) = session.waits_for(node).first() {
                     self.park(session, *question, node, enclosing);
                 }
             }
-            Shape::Bottom if nodes::is_final_error(session, node) => cx.errors.extend(cx.evaluator.errors(node)),
-            Shape::Bottom => match self.presence.check_incomplete(&cx.evaluator, &cx.purpose.demand, node) {
-                Err(errors) => cx.errors.extend(errors),
-                Ok(()) if nodes::members(session, node).next().is_some() => self.visit_composite(cx, node, enclosing),
-                Ok(()) => {}
-            },
-            Shape::Scalar(_) | Shape::Constraint { .. } | Shape::Disjunction(_) | Shape::Pending(_) => {
+            Shape::Bottom if nodes::is_final_error(session, node) => {
+                cx.errors.extend(cx.evaluator.errors(node))
+            }
+            Shape::Bottom => {
+                match self
+                    .presence
+                    .check_incomplete(&cx.evaluator, &cx.purpose.demand, node)
+                {
+                    Err(errors) => cx.errors.extend(errors),
+                    Ok(()) if nodes::members(session, node).next().is_some() => {
+                        self.visit_composite(cx, node, enclosing)
+                    }
+                    Ok(()) => {}
+                }
+            }
+            Shape::Scalar(_)
+            | Shape::Constraint { .. }
+            | Shape::Disjunction(_)
+            | Shape::Pending(_) => {
                 let default = nodes::resolve_default(session, node);
                 if default != node {
                     return self.visit(cx, default, enclosing);
                 }
                 for comprehension in session.open_comprehensions(node) {
-                    cx.errors.extend(self.presence.check_unknown(&cx.evaluator, &cx.purpose.demand, node, &comprehension));
+                    cx.errors.extend(self.presence.check_unknown(
+                        &cx.evaluator,
+                        &cx.purpose.demand,
+                        node,
+                        &comprehension,
+                    ));
                 }
                 self.checks.add_leaf(&mut cx.evaluator.session, node);
             }
@@ -183,8 +232,13 @@ impl Walk {
             Relation::Copy(origin) => enclosing.copy = Some(CopiedStruct { node, origin }),
         }
         if enclosing.depth >= MAXIMUM_DEPTH {
-            let summary = format!("{} is nested deeper than {MAXIMUM_DEPTH} levels", session.path(node));
-            return cx.errors.push(Diagnostic::error("specification.depth", summary).at_known(cx.evaluator.span(node)));
+            let summary = format!(
+                "{} is nested deeper than {MAXIMUM_DEPTH} levels",
+                session.path(node)
+            );
+            return cx.errors.push(
+                Diagnostic::error("specification.depth", summary).at_known(cx.evaluator.span(node)),
+            );
         }
         match HostKind::of(session, node) {
             Some(HostKind::Provider) => _ = instances::register(cx, node),
@@ -202,17 +256,38 @@ impl Walk {
         self.checks.add_meta_fields_of(session, node);
         cx.errors.extend(bundle_without_files(&cx.evaluator, node));
 
-        let reserved = if node == session.root() { "$settings" } else { "$from" };
-        let children = cx.evaluator.children(node).filter(|(segment, _)| !matches!(segment, Segment::Field(name) if name == reserved));
+        let reserved = if node == session.root() {
+            "$settings"
+        } else {
+            "$from"
+        };
+        let children = cx
+            .evaluator
+            .children(node)
+            .filter(|(segment, _)| !matches!(segment, Segment::Field(name) if name == reserved));
         let children: Vec<Node> = children.map(|(_, child)| child).collect();
         let visited = self.visited.remove(&node).unwrap_or_default();
-        self.frontier.extend(children.iter().filter(|child| !visited.contains(child)).map(|child| (*child, inner.clone())));
+        self.frontier.extend(
+            children
+                .iter()
+                .filter(|child| !visited.contains(child))
+                .map(|child| (*child, inner.clone())),
+        );
 
         let mut awaited = None;
         for comprehension in session.open_comprehensions(node) {
-            match comprehension.asks.iter().find(|question| session.is_open(**question)) {
+            match comprehension
+                .asks
+                .iter()
+                .find(|question| session.is_open(**question))
+            {
                 Some(question) => awaited = awaited.or(Some(*question)),
-                None => cx.errors.extend(self.presence.check_unknown(&cx.evaluator, &cx.purpose.demand, node, &comprehension)),
+                None => cx.errors.extend(self.presence.check_unknown(
+                    &cx.evaluator,
+                    &cx.purpose.demand,
+                    node,
+                    &comprehension,
+                )),
             }
         }
         if let Some(question) = awaited {
@@ -223,28 +298,59 @@ impl Walk {
 
     /// Registers a resource and queues its hidden fields, which may hold nested ones.
     fn visit_resource(&mut self, cx: &mut Context, node: Node, enclosing: &Enclosing) {
-        let Some(id) = cx.registry.resource_at(node).or_else(|| self.register(cx, node, enclosing)) else { return };
+        let Some(id) = cx
+            .registry
+            .resource_at(node)
+            .or_else(|| self.register(cx, node, enclosing))
+        else {
+            return;
+        };
         let hidden = cx.evaluator.session.hidden_fields(node);
         if !hidden.is_empty() {
             let inner = enclosing.enter(cx, node, Some(id));
-            self.frontier.extend(hidden.into_iter().map(|field| (field, inner.clone())));
+            self.frontier
+                .extend(hidden.into_iter().map(|field| (field, inner.clone())));
         }
     }
 
     /// Registers a Terraform module, which is a group for its `$from` and its hidden fields.
     fn visit_mount(&mut self, cx: &mut Context, node: Node, enclosing: &Enclosing) {
         let inner = enclosing.enter(cx, node, None);
-        let Some(address) = inner.address.clone().filter(|_| cx.registry.mount_at(node).is_none()) else { return };
+        let Some(address) = inner
+            .address
+            .clone()
+            .filter(|_| cx.registry.mount_at(node).is_none())
+        else {
+            return;
+        };
         if let Some(copy) = enclosing.copy {
-            self.checks.add_copied_mount(&mut cx.evaluator.session, node, copy);
+            self.checks
+                .add_copied_mount(&mut cx.evaluator.session, node, copy);
         }
         mounts::register(cx, node, address, inner.group);
-        self.frontier.extend(cx.evaluator.session.hidden_fields(node).into_iter().map(|field| (field, inner.clone())));
+        self.frontier.extend(
+            cx.evaluator
+                .session
+                .hidden_fields(node)
+                .into_iter()
+                .map(|field| (field, inner.clone())),
+        );
     }
 
-    fn register(&mut self, cx: &mut Context, node: Node, enclosing: &Enclosing) -> Option<ResourceId> {
-        let template = self.templates.of(&cx.evaluator, node).map_err(|error| cx.errors.push(error)).ok()?;
-        let HostKind::Body(kind) = template.kind else { return None };
+    fn register(
+        &mut self,
+        cx: &mut Context,
+        node: Node,
+        enclosing: &Enclosing,
+    ) -> Option<ResourceId> {
+        let template = self
+            .templates
+            .of(&cx.evaluator, node)
+            .map_err(|error| cx.errors.push(error))
+            .ok()?;
+        let HostKind::Body(kind) = template.kind else {
+            return None;
+        };
         let resource = Resource {
             node,
             address: enclosing.address_of(&cx.evaluator, node)?,

@@ -32,20 +32,32 @@ struct Member {
 }
 
 impl Bundle {
-    /// Adds the objects of a file. Returns whether it has any documents that are not empty, valid or not.
-    pub(crate) fn add_file(&mut self, shown: &Path, text: &str, hooks: Hooks, sources: &mut SourceMap) -> bool {
+    /// Adds the objects of a file. Returns whether it has any documents that are not empty, valid
+    /// or not.
+    pub(crate) fn add_file(
+        &mut self,
+        shown: &Path,
+        text: &str,
+        hooks: Hooks,
+        sources: &mut SourceMap,
+    ) -> bool {
         let documents = match documents::decode(text) {
             Ok(documents) => documents,
             Err(error) => {
                 let file = sources.add(shown, mask_all(text));
                 let summary = format!("{}: {}", shown.display(), error.message);
-                self.errors.push(Diagnostic::error(CODE, summary).at(decode_error_span(&error, text, file), ""));
+                self.errors.push(
+                    Diagnostic::error(CODE, summary).at(decode_error_span(&error, text, file), ""),
+                );
                 return true;
             }
         };
         let masked = mask_secrets(text, &documents, sources);
         let file = sources.add(shown, masked);
-        let found: Vec<_> = documents.iter().flat_map(|document| objects(document.root(), file)).collect();
+        let found: Vec<_> = documents
+            .iter()
+            .flat_map(|document| objects(document.root(), file))
+            .collect();
         let has_content = !found.is_empty();
         for object in found {
             match object {
@@ -58,23 +70,44 @@ impl Bundle {
 
     fn add_object(&mut self, object: &Object<'_>, hooks: Hooks, file: FileId) {
         let name = || format!("{} {}", object.kind_key(), object.key);
-        let hook = object.manifest.get(&["metadata", "annotations", hooks::ANNOTATION]);
-        match hook.map(|hook| (hooks.decide(hook.value().as_str().unwrap_or_default()), hook)) {
-            Some((Verdict::Refuse, hook)) => return self.refused_hooks.push((name(), span(file, hook.range()))),
+        let hook = object
+            .manifest
+            .get(&["metadata", "annotations", hooks::ANNOTATION]);
+        match hook.map(|hook| {
+            (
+                hooks.decide(hook.value().as_str().unwrap_or_default()),
+                hook,
+            )
+        }) {
+            Some((Verdict::Refuse, hook)) => {
+                return self.refused_hooks.push((name(), span(file, hook.range())));
+            }
             Some((Verdict::Skip, _)) => return,
             Some((Verdict::Apply, _)) | None => {}
         }
-        match self.kinds.entry(object.kind_key()).or_default().entry(object.key.clone()) {
+        match self
+            .kinds
+            .entry(object.kind_key())
+            .or_default()
+            .entry(object.key.clone())
+        {
             Entry::Vacant(entry) => {
-                entry.insert(Member { value: object.manifest.value().clone(), manifest: manifest(object, hook, file), at: object.at });
+                entry.insert(Member {
+                    value: object.manifest.value().clone(),
+                    manifest: manifest(object, hook, file),
+                    at: object.at,
+                });
             }
             // Releases that are put together from several files often repeat their Namespace.
             Entry::Occupied(first) if first.get().value == *object.manifest.value() => {}
             Entry::Occupied(first) => self.errors.push(
-                Diagnostic::error(CODE, format!("{} is defined twice, in different ways", name()))
-                    .at(object.at, "")
-                    .at(first.get().at, "the first definition")
-                    .with_help("remove one of them, and use the bundle's patch to change the other"),
+                Diagnostic::error(
+                    CODE,
+                    format!("{} is defined twice, in different ways", name()),
+                )
+                .at(object.at, "")
+                .at(first.get().at, "the first definition")
+                .with_help("remove one of them, and use the bundle's patch to change the other"),
             ),
         }
     }
@@ -83,31 +116,63 @@ impl Bundle {
     pub(crate) fn finish(mut self, at: Span) -> Result<Expression, Vec<Diagnostic>> {
         self.errors.extend(hooks::refusal(&self.refused_hooks));
         if self.errors.is_empty() && self.kinds.is_empty() {
-            let help = "applying an empty bundle would delete all of its objects; to do that, remove the bundle";
-            self.errors.push(Diagnostic::error(CODE, "the bundle contains nothing but Helm hooks").at(at, "").with_help(help));
+            let help = "applying an empty bundle would delete all of its objects; to do that, \
+                        remove the bundle";
+            self.errors.push(
+                Diagnostic::error(CODE, "the bundle contains nothing but Helm hooks")
+                    .at(at, "")
+                    .with_help(help),
+            );
         }
         if !self.errors.is_empty() {
             return Err(self.errors);
         }
-        let named = |members: BTreeMap<String, Member>| synthetic::structure(members.into_iter().map(|(key, member)| (key, member.manifest)), at);
-        Ok(synthetic::structure(self.kinds.into_iter().map(|(kind, members)| (kind, named(members))), at))
+        let named = |members: BTreeMap<String, Member>| {
+            synthetic::structure(
+                members
+                    .into_iter()
+                    .map(|(key, member)| (key, member.manifest)),
+                at,
+            )
+        };
+        Ok(synthetic::structure(
+            self.kinds
+                .into_iter()
+                .map(|(kind, members)| (kind, named(members))),
+            at,
+        ))
     }
 }
 
-/// An object as CUE: with its type, without the annotations of a hook, and with the values of a Secret marked as sensitive.
+/// An object as CUE: with its type, without the annotations of a hook, and with the values of a
+/// Secret marked as sensitive.
 fn manifest(object: &Object<'_>, hook: Option<Located<'_>>, file: FileId) -> Expression {
     let mut manifest = object.manifest.expression(file);
     if let (Expression::Struct(fields), None) = (&mut manifest, object.manifest.get(&["kind"])) {
         let inherited = [("apiVersion", object.api_version), ("kind", object.kind)];
-        fields.declarations.splice(..0, inherited.map(|(name, text)| synthetic::field(name, synthetic::string(text, object.at), object.at)));
+        fields.declarations.splice(
+            ..0,
+            inherited.map(|(name, text)| {
+                synthetic::field(name, synthetic::string(text, object.at), object.at)
+            }),
+        );
     }
     if hook.is_some()
         && let Some(annotations) = declarations_at(&mut manifest, &["metadata", "annotations"])
     {
-        annotations.retain_mut(|annotation| !as_field(annotation).is_some_and(|(name, _)| name.starts_with(hooks::ANNOTATION)));
+        annotations.retain_mut(|annotation| {
+            !as_field(annotation).is_some_and(|(name, _)| name.starts_with(hooks::ANNOTATION))
+        });
     }
-    for holder in secrets::FIELDS.iter().filter(|_| (object.api_version, object.kind) == ("v1", "Secret")) {
-        for (_, entry) in declarations_at(&mut manifest, &[holder]).into_iter().flatten().filter_map(as_field) {
+    for holder in secrets::FIELDS
+        .iter()
+        .filter(|_| (object.api_version, object.kind) == ("v1", "Secret"))
+    {
+        for (_, entry) in declarations_at(&mut manifest, &[holder])
+            .into_iter()
+            .flatten()
+            .filter_map(as_field)
+        {
             entry.attributes.push(sensitive_mark(entry.span));
         }
     }
@@ -115,14 +180,27 @@ fn manifest(object: &Object<'_>, hook: Option<Located<'_>>, file: FileId) -> Exp
 }
 
 /// The declarations of the struct at a path of fields.
-fn declarations_at<'e>(expression: &'e mut Expression, path: &[&str]) -> Option<&'e mut Vec<Declaration>> {
-    let Expression::Struct(inner) = expression else { return None };
-    let Some((first, rest)) = path.split_first() else { return Some(&mut inner.declarations) };
-    let (_, field) = inner.declarations.iter_mut().filter_map(as_field).find(|(name, _)| name == first)?;
+fn declarations_at<'e>(
+    expression: &'e mut Expression,
+    path: &[&str],
+) -> Option<&'e mut Vec<Declaration>> {
+    let Expression::Struct(inner) = expression else {
+        return None;
+    };
+    let Some((first, rest)) = path.split_first() else {
+        return Some(&mut inner.declarations);
+    };
+    let (_, field) = inner
+        .declarations
+        .iter_mut()
+        .filter_map(as_field)
+        .find(|(name, _)| name == first)?;
     declarations_at(&mut field.value, rest)
 }
 
 fn as_field(declaration: &mut Declaration) -> Option<(String, &mut Field)> {
-    let Declaration::Field(field) = declaration else { return None };
+    let Declaration::Field(field) = declaration else {
+        return None;
+    };
     Some((literals::name(&field.label)?, field))
 }

@@ -30,14 +30,29 @@ pub(crate) struct EmbeddedText {
     pub(crate) is_yaml: bool,
 }
 
-/// The warnings about embedded YAML files and, if `files` use `encoding/yaml`, about embedded text and multi-line strings.
-pub(crate) fn differences<'f>(embedded: &[EmbeddedText], files: impl Iterator<Item = &'f File> + Clone, sources: &SourceMap) -> Vec<Diagnostic> {
-    let decodes_text =
-        files.clone().flat_map(File::imports).any(|import| literals::decode(&import.path.text).is_some_and(|path| path == "encoding/yaml"));
-    let embedded = embedded.iter().filter(|embedded| embedded.is_yaml || decodes_text);
-    let mut warnings: Vec<Diagnostic> = embedded.clone().filter_map(|embedded| if_blank(embedded, sources)).collect();
+/// The warnings about embedded YAML files and, if `files` use `encoding/yaml`, about embedded text
+/// and multi-line strings.
+pub(crate) fn differences<'f>(
+    embedded: &[EmbeddedText],
+    files: impl Iterator<Item = &'f File> + Clone,
+    sources: &SourceMap,
+) -> Vec<Diagnostic> {
+    let decodes_text = files.clone().flat_map(File::imports).any(|import| {
+        literals::decode(&import.path.text).is_some_and(|path| path == "encoding/yaml")
+    });
+    let embedded = embedded
+        .iter()
+        .filter(|embedded| embedded.is_yaml || decodes_text);
+    let mut warnings: Vec<Diagnostic> = embedded
+        .clone()
+        .filter_map(|embedded| if_blank(embedded, sources))
+        .collect();
     warnings.extend(embedded.flat_map(|embedded| in_text(&embedded.text, embedded.file)));
-    warnings.extend(files.filter(|_| decodes_text).flat_map(|file| in_strings(file.span.file, sources)));
+    warnings.extend(
+        files
+            .filter(|_| decodes_text)
+            .flat_map(|file| in_strings(file.span.file, sources)),
+    );
     let omitted = warnings.len().saturating_sub(MOST);
     warnings.truncate(MOST);
     if let Some(last) = warnings.last_mut().filter(|_| omitted > 0) {
@@ -46,10 +61,14 @@ pub(crate) fn differences<'f>(embedded: &[EmbeddedText], files: impl Iterator<It
     warnings
 }
 
-/// kubectl refuses a file without objects, but for CUE it is an empty stream. A failed `helm template > file` leaves such a file.
+/// kubectl refuses a file without objects, but for CUE it is an empty stream. A failed
+/// `helm template > file` leaves such a file.
 fn if_blank(embedded: &EmbeddedText, sources: &SourceMap) -> Option<Diagnostic> {
     let path = sources.get(embedded.file)?.path();
-    (!embedded.is_yaml && embedded.text.trim().is_empty() && Encoding::of(path) == Some(Encoding::Data(Format::Yaml))).then(|| {
+    (!embedded.is_yaml
+        && embedded.text.trim().is_empty()
+        && Encoding::of(path) == Some(Encoding::Data(Format::Yaml)))
+    .then(|| {
         Diagnostic::warning(CODE, format!("{} is empty", path.display()))
             .with_detail("Any resources that were created from its documents will be deleted.")
             .with_help("check that the command that wrote it succeeded")
@@ -58,43 +77,86 @@ fn if_blank(embedded: &EmbeddedText, sources: &SourceMap) -> Option<Diagnostic> 
 
 fn in_text(text: &str, file: FileId) -> Vec<Diagnostic> {
     // If CUE cannot decode it, the evaluation reports that.
-    let Some(Ok(ours)) = text.contains("apiVersion").then(|| Document::cue_yaml(text)) else { return Vec::new() };
-    let is_manifest = |document: &Document| document.root().text(&["apiVersion"]).is_some() && document.root().text(&["kind"]).is_some();
+    let Some(Ok(ours)) = text
+        .contains("apiVersion")
+        .then(|| Document::cue_yaml(text))
+    else {
+        return Vec::new();
+    };
+    let is_manifest = |document: &Document| {
+        document.root().text(&["apiVersion"]).is_some() && document.root().text(&["kind"]).is_some()
+    };
     if !ours.iter().any(is_manifest) {
         return Vec::new();
     }
-    let mut comparison = Comparison { file, warnings: Vec::new() };
+    let mut comparison = Comparison {
+        file,
+        warnings: Vec::new(),
+    };
     match documents::yaml(text) {
         Ok(theirs) => {
-            ours.iter().zip(&theirs).filter(|(ours, _)| is_manifest(ours)).for_each(|(ours, theirs)| comparison.values(ours.root(), theirs.root()));
+            ours.iter()
+                .zip(&theirs)
+                .filter(|(ours, _)| is_manifest(ours))
+                .for_each(|(ours, theirs)| comparison.values(ours.root(), theirs.root()));
         }
         Err(error) => {
-            let warning = Diagnostic::warning(CODE, format!("kubectl would not read this file as CUE does: {}", error.message));
-            comparison.warnings.push(warning.at(decode_error_span(&error, text, file), ""));
+            let warning = Diagnostic::warning(
+                CODE,
+                format!(
+                    "kubectl would not read this file as CUE does: {}",
+                    error.message
+                ),
+            );
+            comparison
+                .warnings
+                .push(warning.at(decode_error_span(&error, text, file), ""));
         }
     }
     comparison.warnings
 }
 
-/// The warnings about the multi-line strings of a CUE file. They point to the start of the string, and give the line within it.
+/// The warnings about the multi-line strings of a CUE file. They point to the start of the string,
+/// and give the line within it.
 fn in_strings(file: FileId, sources: &SourceMap) -> Vec<Diagnostic> {
     const QUOTES: &str = "\"\"\"";
     let source = sources.get(file).map_or("", |source| source.text());
     let starts = source.match_indices(QUOTES).map(|(at, _)| at);
-    let strings =
-        starts.clone().zip(starts.skip(1)).filter_map(|(start, end)| Some((start, literals::decode(source.get(start..end + QUOTES.len())?)?)));
+    let strings = starts
+        .clone()
+        .zip(starts.skip(1))
+        .filter_map(|(start, end)| {
+            Some((
+                start,
+                literals::decode(source.get(start..end + QUOTES.len())?)?,
+            ))
+        });
     let mut warnings = Vec::new();
     for (start, text) in strings {
         for warning in in_text(&format!("{text}\n"), file).into_iter().take(MOST) {
-            let before = warning.labels.first().and_then(|label| text.get(..label.span.start as usize)).unwrap_or_default();
-            let line = format!("in line {} of this string", before.matches('\n').count() + 1);
-            warnings.push(Diagnostic { labels: Vec::new(), ..warning }.at(span(file, start..start + QUOTES.len()), line));
+            let before = warning
+                .labels
+                .first()
+                .and_then(|label| text.get(..label.span.start as usize))
+                .unwrap_or_default();
+            let line = format!(
+                "in line {} of this string",
+                before.matches('\n').count() + 1
+            );
+            warnings.push(
+                Diagnostic {
+                    labels: Vec::new(),
+                    ..warning
+                }
+                .at(span(file, start..start + QUOTES.len()), line),
+            );
         }
     }
     warnings
 }
 
-/// Compares CUE's reading (`ours`) with kubectl's (`theirs`). Messages name types only, because a value may belong to a Secret.
+/// Compares CUE's reading (`ours`) with kubectl's (`theirs`). Messages name types only, because a
+/// value may belong to a Secret.
 struct Comparison {
     file: FileId,
     warnings: Vec<Diagnostic>,
@@ -105,25 +167,46 @@ impl Comparison {
     fn values(&mut self, ours: Located<'_>, theirs: Located<'_>) {
         let (summary, help) = match (ours.value(), theirs.value()) {
             (Value::Struct(_), Value::Struct(_)) => return self.fields(ours, theirs),
-            (Value::List(_), Value::List(_)) => return ours.elements().zip(theirs.elements()).for_each(|(ours, theirs)| self.values(ours, theirs)),
-            (Value::Number(ours), Value::Number(theirs)) if ours.to_f64() == theirs.to_f64() => return,
+            (Value::List(_), Value::List(_)) => {
+                return ours
+                    .elements()
+                    .zip(theirs.elements())
+                    .for_each(|(ours, theirs)| self.values(ours, theirs));
+            }
+            (Value::Number(ours), Value::Number(theirs)) if ours.to_f64() == theirs.to_f64() => {
+                return;
+            }
             (ours, theirs) if ours == theirs => return,
-            (Value::String(_), Value::Bool(_)) => {
-                ("kubectl reads this value as a boolean, but CUE reads it as a string", "write true or false, or put it in quotes")
-            }
-            (Value::String(_), Value::Number(_)) => {
-                ("kubectl reads this value as a number, but CUE reads it as a string", "remove leading zeros, or put it in quotes")
-            }
-            (Value::Bytes(_), _) => ("kubectl decodes this value, but CUE keeps it in Base64", "remove the tag !!binary"),
-            (Value::String(_), Value::String(_)) => ("kubectl ends this value with a line break, but CUE does not", "end the file with a line break"),
-            _ => ("kubectl and CUE read this value differently", "write it as in JSON"),
+            (Value::String(_), Value::Bool(_)) => (
+                "kubectl reads this value as a boolean, but CUE reads it as a string",
+                "write true or false, or put it in quotes",
+            ),
+            (Value::String(_), Value::Number(_)) => (
+                "kubectl reads this value as a number, but CUE reads it as a string",
+                "remove leading zeros, or put it in quotes",
+            ),
+            (Value::Bytes(_), _) => (
+                "kubectl decodes this value, but CUE keeps it in Base64",
+                "remove the tag !!binary",
+            ),
+            (Value::String(_), Value::String(_)) => (
+                "kubectl ends this value with a line break, but CUE does not",
+                "end the file with a line break",
+            ),
+            _ => (
+                "kubectl and CUE read this value differently",
+                "write it as in JSON",
+            ),
         };
         self.warn(summary, ours.range(), help);
     }
 
     /// Pairs fields by the position of their keys. kubectl keeps only the last of a repeated key.
     fn fields(&mut self, ours: Located<'_>, theirs: Located<'_>) {
-        let kept: HashMap<usize, (&str, Located<'_>)> = theirs.fields().map(|field| (field.1.label().start, field)).collect();
+        let kept: HashMap<usize, (&str, Located<'_>)> = theirs
+            .fields()
+            .map(|field| (field.1.label().start, field))
+            .collect();
         let last: HashMap<&str, Located<'_>> = ours.fields().collect();
         for (name, field) in ours.fields() {
             let repeated = last.get(name).filter(|last| last.label() != field.label());
@@ -132,14 +215,17 @@ impl Comparison {
                 (None, Some(last)) if last.value() == field.value() => {}
                 (None, Some(last)) => {
                     let warning = self.warning(
-                        "kubectl ignores this key because it is repeated, but CUE unifies the values",
+                        "kubectl ignores this key because it is repeated, but CUE unifies the \
+                         values",
                         field.label(),
                         "remove one of them",
                     );
-                    self.warnings.push(warning.at(self.span(last.label()), "kubectl uses this one"));
+                    self.warnings
+                        .push(warning.at(self.span(last.label()), "kubectl uses this one"));
                 }
                 _ => self.warn(
-                    "kubectl reads this key as a boolean or a number, and gives it another name than CUE does",
+                    "kubectl reads this key as a boolean or a number, and gives it another name \
+                     than CUE does",
                     field.label(),
                     "put it in quotes",
                 ),
@@ -152,7 +238,9 @@ impl Comparison {
     }
 
     fn warning(&self, summary: &str, bytes: Range<usize>, help: &str) -> Diagnostic {
-        Diagnostic::warning(CODE, summary).at(self.span(bytes), "").with_help(format!("{help}; {BUNDLE_HELP}"))
+        Diagnostic::warning(CODE, summary)
+            .at(self.span(bytes), "")
+            .with_help(format!("{help}; {BUNDLE_HELP}"))
     }
 
     fn span(&self, bytes: Range<usize>) -> Span {

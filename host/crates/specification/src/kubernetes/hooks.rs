@@ -1,10 +1,12 @@
-//! Helm's hooks: objects that `helm template` prints, but that Helm only creates at certain points in the life of a release.
+//! Helm's hooks: objects that `helm template` prints, but that Helm only creates at certain points
+//! in the life of a release.
 
 use pravo_diag::{Diagnostic, Span};
 
 use super::CODE;
 
-/// The annotation that lists the events of a hook. The names of a hook's other annotations start with it.
+/// The annotation that lists the events of a hook. The names of a hook's other annotations start
+/// with it.
 pub(super) const ANNOTATION: &str = "helm.sh/hook";
 
 const TESTS: [&str; 3] = ["test", "test-success", "test-failure"];
@@ -35,13 +37,17 @@ impl Hooks {
         match argument {
             "skip" => Ok(Self::Skip),
             "apply" => Ok(Self::Apply),
-            _ => Err(format!("unknown value hooks={argument}; expected skip or apply")),
+            _ => Err(format!(
+                "unknown value hooks={argument}; expected skip or apply"
+            )),
         }
     }
 
     /// Decides about a hook, given the value of its annotation.
     pub(super) fn decide(self, events: &str) -> Verdict {
-        let mut events = events.split(',').map(|event| event.trim().to_ascii_lowercase());
+        let mut events = events
+            .split(',')
+            .map(|event| event.trim().to_ascii_lowercase());
         match self {
             Self::Refuse if !events.all(|event| TESTS.contains(&event.as_str())) => Verdict::Refuse,
             Self::Apply if events.any(|event| INSTALLS.contains(&event.as_str())) => Verdict::Apply,
@@ -50,14 +56,21 @@ impl Hooks {
     }
 }
 
-/// The error for the hooks that were refused, each with its name and the position of its annotation.
+/// The error for the hooks that were refused, each with its name and the position of its
+/// annotation.
 pub(super) fn refusal(hooks: &[(String, Span)]) -> Option<Diagnostic> {
     let summary = match hooks {
         [] => return None,
         [(name, _)] => format!("{name} is a Helm hook, which pravo does not run"),
-        _ => format!("{} objects are Helm hooks, which pravo does not run", hooks.len()),
+        _ => format!(
+            "{} objects are Helm hooks, which pravo does not run",
+            hooks.len()
+        ),
     };
     let help = "to leave hooks out, add hooks=skip to @embed or use `helm template --no-hooks`\n\
         to manage install and upgrade hooks as ordinary objects, add hooks=apply; other hooks are never applied";
-    Some(hooks.iter().take(MOST_SHOWN).fold(Diagnostic::error(CODE, summary).with_help(help), |error, (name, at)| error.at(*at, name)))
+    Some(hooks.iter().take(MOST_SHOWN).fold(
+        Diagnostic::error(CODE, summary).with_help(help),
+        |error, (name, at)| error.at(*at, name),
+    ))
 }

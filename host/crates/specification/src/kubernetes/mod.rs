@@ -1,12 +1,14 @@
-//! Kubernetes manifests in embedded files: bundles, and the checks on manifests that are read in other ways.
+//! Kubernetes manifests in embedded files: bundles, and the checks on manifests that are read in
+//! other ways.
 //!
-//! `@embed(type=kubernetes)` reads files as kubectl does ([`documents`]), finds their [`objects`], filters Helm's [`hooks`] and builds a
-//! [`Bundle`]. The package `pravo.dev/bundle` applies the user's patches to it, and the provider's `#Bundle` makes resources of the result.
-//! [`positions`] leads from those back to the YAML, and [`errors`] explains their evaluation errors.
+//! `@embed(type=kubernetes)` reads files as kubectl does ([`documents`]), finds their [`objects`],
+//! filters Helm's [`hooks`] and builds a [`Bundle`]. The package `pravo.dev/bundle` applies the
+//! user's patches to it, and the provider's `#Bundle` makes resources of the result. [`positions`]
+//! leads from those back to the YAML, and [`errors`] explains their evaluation errors.
 //!
-//! Diagnostics quote a copy of each file in which Secrets are masked ([`masking`]), and [`secrets`] keeps their values out of messages.
-//! [`differences`] warns if CUE's own YAML decoder reads a manifest differently from kubectl, and [`decoded`] leads from such a
-//! manifest back to its file.
+//! Diagnostics quote a copy of each file in which Secrets are masked ([`masking`]), and [`secrets`]
+//! keeps their values out of messages. [`differences`] warns if CUE's own YAML decoder reads a
+//! manifest differently from kubectl, and [`decoded`] leads from such a manifest back to its file.
 
 mod bundle;
 mod decoded;

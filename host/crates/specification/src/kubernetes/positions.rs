@@ -1,4 +1,5 @@
-//! Leads from the nodes of a bundle to the YAML or the patch that they came from, past the generated code in between.
+//! Leads from the nodes of a bundle to the YAML or the patch that they came from, past the
+//! generated code in between.
 
 use pravo_cue::session::Session;
 use pravo_cue::{Node, Set};
@@ -14,13 +15,18 @@ pub(crate) struct Positions<'e> {
 }
 
 impl Positions<'_> {
-    /// Where the values are written that the package has passed to a node. A resource or a patched manifest is where its kind is.
+    /// Where the values are written that the package has passed to a node. A resource or a patched
+    /// manifest is where its kind is.
     pub(crate) fn of(&self, node: Node) -> Vec<Span> {
         if !self.declares(node) {
             return Vec::new();
         }
         let manifest = nodes::field(self.session, node, "manifest").unwrap_or(node);
-        let kind = nodes::field(self.session, manifest, "apiVersion").and(nodes::field(self.session, manifest, "kind"));
+        let kind = nodes::field(self.session, manifest, "apiVersion").and(nodes::field(
+            self.session,
+            manifest,
+            "kind",
+        ));
         match kind {
             Some(kind) => self.sources(kind, true),
             None => self.sources(node, false),
@@ -29,17 +35,33 @@ impl Positions<'_> {
 
     /// Whether the package gives a value to a node.
     pub(super) fn declares(&self, node: Node) -> bool {
-        self.session.spans(node).iter().any(|span| span.file == self.package)
+        self.session
+            .spans(node)
+            .iter()
+            .any(|span| span.file == self.package)
     }
 
     fn sources(&self, node: Node, includes_own: bool) -> Vec<Span> {
         let (mut found, mut seen, mut open) = (Vec::new(), Set::default(), vec![node]);
         while let Some(next) = open.pop() {
             if includes_own || next != node {
-                found.extend(self.session.spans(next).into_iter().filter(|span| span.file != self.package));
+                found.extend(
+                    self.session
+                        .spans(next)
+                        .into_iter()
+                        .filter(|span| span.file != self.package),
+                );
             }
-            let passed = self.session.origins(next).into_iter().filter(|origin| origin.at.file == self.package);
-            open.extend(passed.map(|origin| origin.target).filter(|target| seen.insert(*target)));
+            let passed = self
+                .session
+                .origins(next)
+                .into_iter()
+                .filter(|origin| origin.at.file == self.package);
+            open.extend(
+                passed
+                    .map(|origin| origin.target)
+                    .filter(|target| seen.insert(*target)),
+            );
         }
         found
     }

@@ -1,4 +1,5 @@
-//! Keeps the values of Secrets out of evaluation errors, which arise before the provider's schema can mark them as sensitive.
+//! Keeps the values of Secrets out of evaluation errors, which arise before the provider's schema
+//! can mark them as sensitive.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -15,7 +16,8 @@ use crate::{literals, nodes};
 /// The fields of a Secret that hold its values.
 pub(super) const FIELDS: [&str; 2] = ["data", "stringData"];
 
-const HIDDEN: &str = "a (sensitive value) is invalid; the reason is hidden because it could reveal the value";
+const HIDDEN: &str =
+    "a (sensitive value) is invalid; the reason is hidden because it could reveal the value";
 
 /// A shorter secret is only recognised in quotes, because it may also be an ordinary word.
 const SHORTEST_UNQUOTED: usize = 8;
@@ -23,10 +25,15 @@ const SHORTEST_UNQUOTED: usize = 8;
 /// How much of a secret is searched for, since long messages are truncated.
 const PREFIX: usize = 32;
 
-/// Conceals a secret and, if it is Base64, the text that it encodes: the source may have it as bytes or as the argument of `base64.Encode`.
+/// Conceals a secret and, if it is Base64, the text that it encodes: the source may have it as
+/// bytes or as the argument of `base64.Encode`.
 pub(crate) fn conceal(sources: &mut SourceMap, secret: &str) {
     sources.conceal(secret);
-    if let Some(decoded) = STANDARD.decode(secret).ok().and_then(|bytes| String::from_utf8(bytes).ok()) {
+    if let Some(decoded) = STANDARD
+        .decode(secret)
+        .ok()
+        .and_then(|bytes| String::from_utf8(bytes).ok())
+    {
         sources.conceal(&decoded);
     }
 }
@@ -37,15 +44,27 @@ pub(crate) fn conceal_literals(file: &mut File, sources: &mut SourceMap) {
         if literals::name(&field.label).is_some_and(|name| name == "stringData") {
             conceal_below(&field.value, sources);
         }
-        let members: Vec<_> = operands(&field.value).into_iter().flat_map(literals::members).collect();
-        if members.iter().any(|(name, value)| name == "kind" && literals::text(value).is_ok_and(|kind| kind == "Secret")) {
-            members.iter().filter(|(name, _)| name == "data").for_each(|(_, data)| conceal_below(data, sources));
+        let members: Vec<_> = operands(&field.value)
+            .into_iter()
+            .flat_map(literals::members)
+            .collect();
+        if members.iter().any(|(name, value)| {
+            name == "kind" && literals::text(value).is_ok_and(|kind| kind == "Secret")
+        }) {
+            members
+                .iter()
+                .filter(|(name, _)| name == "data")
+                .for_each(|(_, data)| conceal_below(data, sources));
         }
     });
 }
 
 fn operands(expression: &Expression) -> Vec<&Expression> {
-    if let Expression::Binary(binary) = expression { binary.operands() } else { vec![expression] }
+    if let Expression::Binary(binary) = expression {
+        binary.operands()
+    } else {
+        vec![expression]
+    }
 }
 
 fn conceal_below(expression: &Expression, sources: &mut SourceMap) {
@@ -53,9 +72,15 @@ fn conceal_below(expression: &Expression, sources: &mut SourceMap) {
     while let Some(expression) = open.pop() {
         match expression {
             Expression::Literal(written) => conceal_literal(&written.text, sources),
-            Expression::Struct(_) => open.extend(literals::members(expression).into_iter().map(|(_, value)| value)),
+            Expression::Struct(_) => open.extend(
+                literals::members(expression)
+                    .into_iter()
+                    .map(|(_, value)| value),
+            ),
             Expression::Binary(binary) => open.extend(binary.operands()),
-            Expression::Unary(unary) if unary.operator == UnaryOperator::Default => open.push(&unary.operand),
+            Expression::Unary(unary) if unary.operator == UnaryOperator::Default => {
+                open.push(&unary.operand)
+            }
             Expression::Parenthesised(inner) => open.push(&inner.inner),
             Expression::Call(call) => open.extend(call.arguments.last()),
             _ => {}
@@ -71,14 +96,24 @@ fn conceal_literal(written: &str, sources: &mut SourceMap) {
     }
 }
 
-/// Hides the reason of an error in the values of a Secret, wherever they came from, and conceals the literals that it points to.
-pub(crate) fn hide_if_in_secret(error: &mut Diagnostic, evaluator: &RootEvaluator, sources: &mut SourceMap) {
-    if !matches!(error.code.as_str(), "cue.eval" | "cue.user") || !is_in_secret(&error.path, evaluator) {
+/// Hides the reason of an error in the values of a Secret, wherever they came from, and conceals
+/// the literals that it points to.
+pub(crate) fn hide_if_in_secret(
+    error: &mut Diagnostic,
+    evaluator: &RootEvaluator,
+    sources: &mut SourceMap,
+) {
+    if !matches!(error.code.as_str(), "cue.eval" | "cue.user")
+        || !is_in_secret(&error.path, evaluator)
+    {
         return;
     }
     hide_reason(error);
     for span in error.labels.iter().map(|label| label.span) {
-        let written = sources.get(span.file).and_then(|source| source.text().get(span.start as usize..span.end as usize)).map(str::to_owned);
+        let written = sources
+            .get(span.file)
+            .and_then(|source| source.text().get(span.start as usize..span.end as usize))
+            .map(str::to_owned);
         conceal_literal(&written.unwrap_or_default(), sources);
     }
 }
@@ -86,12 +121,26 @@ pub(crate) fn hide_if_in_secret(error: &mut Diagnostic, evaluator: &RootEvaluato
 /// A kind that cannot be evaluated may be `Secret`.
 fn is_in_secret(path: &str, evaluator: &RootEvaluator) -> bool {
     let session = &evaluator.session;
-    let may_be_secret = |kind| session.scalar(kind).is_none_or(|kind| kind == Value::string("Secret"));
-    let segments = path.parse::<Address>().map(|path| path.segments()).unwrap_or_default();
-    let is_field = |segment: &Segment, wanted: &str| matches!(segment, Segment::Field(name) if name == wanted);
-    let mut holders = segments.iter().zip(evaluator.nodes_along(&segments)).filter(|(segment, _)| is_field(segment, "data"));
-    segments.iter().any(|segment| is_field(segment, "stringData"))
-        || holders.any(|(_, holder)| nodes::field(session, holder, "kind").is_some_and(may_be_secret))
+    let may_be_secret = |kind| {
+        session
+            .scalar(kind)
+            .is_none_or(|kind| kind == Value::string("Secret"))
+    };
+    let segments = path
+        .parse::<Address>()
+        .map(|path| path.segments())
+        .unwrap_or_default();
+    let is_field =
+        |segment: &Segment, wanted: &str| matches!(segment, Segment::Field(name) if name == wanted);
+    let mut holders = segments
+        .iter()
+        .zip(evaluator.nodes_along(&segments))
+        .filter(|(segment, _)| is_field(segment, "data"));
+    segments
+        .iter()
+        .any(|segment| is_field(segment, "stringData"))
+        || holders
+            .any(|(_, holder)| nodes::field(session, holder, "kind").is_some_and(may_be_secret))
 }
 
 /// Hides the reason of an evaluation error that quotes a concealed value.
@@ -99,8 +148,14 @@ pub(crate) fn hide_if_quoting_secret(error: &mut Diagnostic, sources: &SourceMap
     if !error.code.starts_with("cue.") {
         return;
     }
-    let reason = error.summary.strip_prefix(&error.path).unwrap_or(&error.summary);
-    if sources.secrets().any(|secret| quotes(reason, secret) || quotes(&error.detail, secret)) {
+    let reason = error
+        .summary
+        .strip_prefix(&error.path)
+        .unwrap_or(&error.summary);
+    if sources
+        .secrets()
+        .any(|secret| quotes(reason, secret) || quotes(&error.detail, secret))
+    {
         hide_reason(error);
     }
 }
@@ -110,13 +165,25 @@ fn quotes(message: &str, secret: &str) -> bool {
     let escaped = quoted.get(1..quoted.len() - 1).unwrap_or_default();
     match secret.len() {
         0 => false,
-        1..SHORTEST_UNQUOTED => message.contains(&quoted) || message.contains(&format!("'{escaped}'")),
-        _ => [secret, escaped].iter().any(|spelling| message.contains(spelling.get(..spelling.floor_char_boundary(PREFIX)).unwrap_or(spelling))),
+        1..SHORTEST_UNQUOTED => {
+            message.contains(&quoted) || message.contains(&format!("'{escaped}'"))
+        }
+        _ => [secret, escaped].iter().any(|spelling| {
+            message.contains(
+                spelling
+                    .get(..spelling.floor_char_boundary(PREFIX))
+                    .unwrap_or(spelling),
+            )
+        }),
     }
 }
 
 fn hide_reason(error: &mut Diagnostic) {
-    error.summary = if error.path.is_empty() { HIDDEN.to_owned() } else { format!("{}: {HIDDEN}", error.path) };
+    error.summary = if error.path.is_empty() {
+        HIDDEN.to_owned()
+    } else {
+        format!("{}: {HIDDEN}", error.path)
+    };
     error.detail.clear();
     error.help.clear();
 }

@@ -1,4 +1,5 @@
-//! Finds the values of tags that a specification mentions, so that an edit can be checked for other stages too.
+//! Finds the values of tags that a specification mentions, so that an edit can be checked for other
+//! stages too.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,50 +13,111 @@ use super::{Encoding, Tags};
 
 #[doc(hidden)]
 impl Tags {
-    /// The sets of tags that differ from this one in one tag: an `@if` name is added or removed, or a field gets another of the literals that
-    /// it is declared or compared with. Not all of them have to be valid.
+    /// The sets of tags that differ from this one in one tag: an `@if` name is added or removed, or
+    /// a field gets another of the literals that it is declared or compared with. Not all of them
+    /// have to be valid.
     pub fn alternatives(&self, sources: &SourceMap) -> Vec<Self> {
-        let files = sources.iter().filter(|(_, source)| Encoding::of(source.path()) == Some(Encoding::Cue));
+        let files = sources
+            .iter()
+            .filter(|(_, source)| Encoding::of(source.path()) == Some(Encoding::Cue));
         let tokens = Vec::from_iter(files.flat_map(|(_, source)| tokens(source.text())));
-        let declarations = tokens.split(|token| matches!(token.kind, TokenKind::Comma | TokenKind::LeftBrace | TokenKind::RightBrace));
+        let declarations = tokens.split(|token| {
+            matches!(
+                token.kind,
+                TokenKind::Comma | TokenKind::LeftBrace | TokenKind::RightBrace
+            )
+        });
         let literals = literals_by_name(declarations.clone(), &tokens);
         let mut found = BTreeSet::new();
         for declaration in declarations {
-            for attribute in declaration.iter().filter(|token| token.kind == TokenKind::Attribute) {
+            for attribute in declaration
+                .iter()
+                .filter(|token| token.kind == TokenKind::Attribute)
+            {
                 let body = |start: &str| attribute.text.strip_prefix(start)?.strip_suffix(')');
-                let names = body("@if(").into_iter().flat_map(|condition| condition.split(|c: char| !c.is_alphanumeric() && c != '_'));
-                for tag in names.filter(|name| !name.is_empty()).map(|name| (name.to_owned(), None)) {
+                let names = body("@if(").into_iter().flat_map(|condition| {
+                    condition.split(|c: char| !c.is_alphanumeric() && c != '_')
+                });
+                for tag in names
+                    .filter(|name| !name.is_empty())
+                    .map(|name| (name.to_owned(), None))
+                {
                     found.insert(&self.values ^ &BTreeSet::from([tag]));
                 }
-                let Some(request) = body("@tag(").map(Request::parse) else { continue };
+                let Some(request) = body("@tag(").map(Request::parse) else {
+                    continue;
+                };
                 let mut values = BTreeSet::from_iter(request.listed_values());
-                values.extend(declaration.iter().filter_map(|token| literals.get(&*token.text)).flatten().cloned());
-                let others = self.values.iter().filter(|(name, _)| request.names().all(|own| own != *name)).cloned();
-                found.extend(values.into_iter().map(|value| others.clone().chain([(request.name.clone(), Some(value))]).collect()));
+                values.extend(
+                    declaration
+                        .iter()
+                        .filter_map(|token| literals.get(&*token.text))
+                        .flatten()
+                        .cloned(),
+                );
+                let others = self
+                    .values
+                    .iter()
+                    .filter(|(name, _)| request.names().all(|own| own != *name))
+                    .cloned();
+                found.extend(values.into_iter().map(|value| {
+                    others
+                        .clone()
+                        .chain([(request.name.clone(), Some(value))])
+                        .collect()
+                }));
             }
         }
-        found.into_iter().filter(|values| *values != self.values).map(|values| Self { values }).collect()
+        found
+            .into_iter()
+            .filter(|values| *values != self.values)
+            .map(|values| Self { values })
+            .collect()
     }
 }
 
 fn tokens(text: &str) -> impl Iterator<Item = Token<'_>> {
     let mut lexer = Lexer::new(text);
-    std::iter::repeat_with(move || lexer.token()).take_while(|token| token.kind != TokenKind::EndOfFile)
+    std::iter::repeat_with(move || lexer.token())
+        .take_while(|token| token.kind != TokenKind::EndOfFile)
 }
 
-/// The literals in the disjunctions that each name is declared with, and those that it is compared with.
-fn literals_by_name<'t>(declarations: impl Iterator<Item = &'t [Token<'t>]>, all: &'t [Token<'t>]) -> BTreeMap<&'t str, BTreeSet<String>> {
+/// The literals in the disjunctions that each name is declared with, and those that it is compared
+/// with.
+fn literals_by_name<'t>(
+    declarations: impl Iterator<Item = &'t [Token<'t>]>,
+    all: &'t [Token<'t>],
+) -> BTreeMap<&'t str, BTreeSet<String>> {
     let mut literals = BTreeMap::<_, BTreeSet<_>>::new();
-    for declaration in declarations.filter(|declaration| declaration.iter().any(|token| token.kind == TokenKind::Or)) {
+    for declaration in declarations
+        .filter(|declaration| declaration.iter().any(|token| token.kind == TokenKind::Or))
+    {
         let mut parts = declaration.rsplitn(2, |token| token.kind == TokenKind::Colon);
         if let (Some(value), Some([.., label])) = (parts.next(), parts.next()) {
-            literals.entry(&*label.text).or_default().extend(value.iter().filter_map(literal));
+            literals
+                .entry(&*label.text)
+                .or_default()
+                .extend(value.iter().filter_map(literal));
         }
     }
     for window in all.windows(3) {
-        if let [left, Token { kind: TokenKind::Equal | TokenKind::NotEqual, .. }, right] = window {
-            literals.entry(&*left.text).or_default().extend(literal(right));
-            literals.entry(&*right.text).or_default().extend(literal(left));
+        if let [
+            left,
+            Token {
+                kind: TokenKind::Equal | TokenKind::NotEqual,
+                ..
+            },
+            right,
+        ] = window
+        {
+            literals
+                .entry(&*left.text)
+                .or_default()
+                .extend(literal(right));
+            literals
+                .entry(&*right.text)
+                .or_default()
+                .extend(literal(left));
         }
     }
     literals
@@ -76,8 +138,16 @@ mod tests {
     #[test]
     fn one_tag_differs_at_a_time() {
         let mut sources = SourceMap::new();
-        sources.add("a.cue", "@if(debug && !quiet)\npackage a\n#Zone: \"a\" | \"b\"\nzone: #Zone @tag(zone)\nbig: bool @tag(big,type=bool)");
-        sources.add("b.cue", "env: string @tag(stage,short=dev)\nx: \"\\(env)-x\"\nif env == \"prod\" {}\nother: \"c\" | \"d\"");
+        sources.add(
+            "a.cue",
+            "@if(debug && !quiet)\npackage a\n#Zone: \"a\" | \"b\"\nzone: #Zone @tag(zone)\nbig: \
+             bool @tag(big,type=bool)",
+        );
+        sources.add(
+            "b.cue",
+            "env: string @tag(stage,short=dev)\nx: \"\\(env)-x\"\nif env == \"prod\" {}\nother: \
+             \"c\" | \"d\"",
+        );
         let found = Tags::parse(["dev", "debug"]).alternatives(&sources);
         let expected = [
             "big=false debug dev",
@@ -89,6 +159,9 @@ mod tests {
             "debug stage=prod",
             "dev",
         ];
-        assert_eq!(Vec::from_iter(found.iter().map(|tags| tags.arguments().join(" "))), expected);
+        assert_eq!(
+            Vec::from_iter(found.iter().map(|tags| tags.arguments().join(" "))),
+            expected
+        );
     }
 }

@@ -63,7 +63,9 @@ fn operand(text: &str, depth: usize) -> Option<(Condition, &str)> {
         let (inner, rest) = any(rest, depth + 1)?;
         return Some((inner, rest.trim_start().strip_prefix(')')?));
     }
-    let end = text.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(text.len());
+    let end = text
+        .find(|c: char| !c.is_alphanumeric() && c != '_')
+        .unwrap_or(text.len());
     let (name, rest) = text.split_at_checked(end)?;
     (!name.is_empty()).then(|| (Condition::Name(name.to_owned()), rest))
 }
@@ -74,10 +76,22 @@ mod tests {
 
     #[test]
     fn conditions_combine_names() {
-        let cases =
-            [("prod", true), ("!prod", false), ("prod && test", false), ("prod || test", true), ("!(prod && test)", true), (" test||prod ", true)];
+        let cases = [
+            ("prod", true),
+            ("!prod", false),
+            ("prod && test", false),
+            ("prod || test", true),
+            ("!(prod && test)", true),
+            (" test||prod ", true),
+        ];
         for (text, expected) in cases {
-            assert_eq!(parse_condition(text).unwrap().holds(&mut |name| name == "prod"), expected, "{text}");
+            assert_eq!(
+                parse_condition(text)
+                    .unwrap()
+                    .holds(&mut |name| name == "prod"),
+                expected,
+                "{text}"
+            );
         }
         for text in ["", "a &", "(a", "a b", "a)"] {
             assert_eq!(parse_condition(text), None, "{text}");

@@ -1,7 +1,8 @@
 //! Data files: JSON, YAML, TOML and text as CUE.
 //!
-//! The decoders are the ones that the standard packages use, so a file means the same as a command-line argument, as an embedded file and
-//! in `yaml.Unmarshal`. Positions point into the original file. JSON is parsed directly as CUE.
+//! The decoders are the ones that the standard packages use, so a file means the same as a
+//! command-line argument, as an embedded file and in `yaml.Unmarshal`. Positions point into the
+//! original file. JSON is parsed directly as CUE.
 
 use std::path::Path;
 
@@ -22,7 +23,11 @@ pub enum Encoding {
 impl Encoding {
     /// Looks up an encoding by name, as in the prefix `json:` or in `type=json`.
     pub fn named(name: &str) -> Option<Self> {
-        if name == "cue" { Some(Self::Cue) } else { Format::named(name).map(Self::Data) }
+        if name == "cue" {
+            Some(Self::Cue)
+        } else {
+            Format::named(name).map(Self::Data)
+        }
     }
 
     /// Infers the encoding from a file's extension.
@@ -39,19 +44,27 @@ impl Encoding {
 ///
 /// # Errors
 /// Fails if the file cannot be decoded.
-pub(super) fn expressions(shown: &Path, encoding: Encoding, bytes: Vec<u8>, sources: &mut SourceMap) -> Result<Vec<Expression>, Vec<Diagnostic>> {
+pub(super) fn expressions(
+    shown: &Path,
+    encoding: Encoding,
+    bytes: Vec<u8>,
+    sources: &mut SourceMap,
+) -> Result<Vec<Expression>, Vec<Diagnostic>> {
     let Encoding::Data(format) = encoding else {
         return Err(vec![refusal("it is CUE, not data", shown)]);
     };
     let bytes = &*if format == Format::Binary {
         bytes
     } else {
-        pravo_files::decode_text(bytes).map_err(|error| super::unreadable(shown, &error))?.into_bytes()
+        pravo_files::decode_text(bytes)
+            .map_err(|error| super::unreadable(shown, &error))?
+            .into_bytes()
     };
     let text = String::from_utf8_lossy(bytes);
     let mut trial = sources.clone();
     let file = trial.add(shown, &*text);
-    let values = data::expressions(format, bytes, file).map_err(|error| vec![broken(&error, shown, &text, sources)])?;
+    let values = data::expressions(format, bytes, file)
+        .map_err(|error| vec![broken(&error, shown, &text, sources)])?;
     if matches!(format, Format::Json | Format::JsonLines)
         && let Some(written) = written(&trial, file, values.len())
     {
@@ -59,7 +72,8 @@ pub(super) fn expressions(shown: &Path, encoding: Encoding, bytes: Vec<u8>, sour
         return Ok(written);
     }
     if values.is_empty() && format == Format::Yaml {
-        return syntax::read_expression(sources, shown, "*null | _").map(|expression| vec![expression]);
+        return syntax::read_expression(sources, shown, "*null | _")
+            .map(|expression| vec![expression]);
     }
     *sources = trial;
     Ok(values)
@@ -72,12 +86,18 @@ fn written(sources: &SourceMap, file: FileId, count: usize) -> Option<Vec<Expres
         Declaration::Embedding(embedding) => Some(embedding.value),
         _ => None,
     };
-    let values: Vec<Expression> = parsed.file.declarations.into_iter().map(value).collect::<Option<_>>()?;
+    let values: Vec<Expression> = parsed
+        .file
+        .declarations
+        .into_iter()
+        .map(value)
+        .collect::<Option<_>>()?;
     (parsed.diagnostics.is_empty() && values.len() == count).then_some(values)
 }
 
 fn refusal(why: &str, shown: &Path) -> Diagnostic {
-    let help = "the format is inferred from the file extension; to override it, put the format before the file name, as in `json: NAME`";
+    let help = "the format is inferred from the file extension; to override it, put the format \
+                before the file name, as in `json: NAME`";
     Diagnostic::error("specification.data", format!("{}: {why}", shown.display())).with_help(help)
 }
 
@@ -89,24 +109,42 @@ fn broken(error: &DecodeError, shown: &Path, text: &str, sources: &mut SourceMap
 
 /// The position of an error in `text`, which is the content of `file`.
 pub(crate) fn decode_error_span(error: &DecodeError, text: &str, file: FileId) -> Span {
-    let start: usize = text.split_inclusive('\n').take(error.line.saturating_sub(1)).map(str::len).sum();
+    let start: usize = text
+        .split_inclusive('\n')
+        .take(error.line.saturating_sub(1))
+        .map(str::len)
+        .sum();
     let line = text.get(start..).unwrap_or("");
-    let offset = start + line.char_indices().nth(error.column.saturating_sub(1)).map_or(line.trim_end().len(), |(at, _)| at);
+    let offset = start
+        + line
+            .char_indices()
+            .nth(error.column.saturating_sub(1))
+            .map_or(line.trim_end().len(), |(at, _)| at);
     let at = u32::try_from(offset).unwrap_or(u32::MAX);
     Span::new(file, at, at.saturating_add(1))
 }
 
-/// Wraps a data value as a CUE file. A struct's fields become top-level fields; any other value is embedded.
+/// Wraps a data value as a CUE file. A struct's fields become top-level fields; any other value is
+/// embedded.
 pub(super) fn file(value: Expression) -> File {
     let span = value.span();
     let declarations = match value {
         Expression::Struct(inner) => inner.declarations,
         value => {
-            let embedding = pravo_cue::syntax::ast::Embedding { span, value, comments: Default::default() };
+            let embedding = pravo_cue::syntax::ast::Embedding {
+                span,
+                value,
+                comments: Default::default(),
+            };
             vec![Declaration::Embedding(Box::new(embedding))]
         }
     };
-    File { span, declarations, experiments: Default::default(), comments: Default::default() }
+    File {
+        span,
+        declarations,
+        experiments: Default::default(),
+        comments: Default::default(),
+    }
 }
 
 #[cfg(test)]
@@ -117,19 +155,44 @@ mod tests {
         let mut sources = SourceMap::new();
         let encoding = Encoding::of(Path::new(name)).unwrap();
         let expressions = expressions(Path::new(name), encoding, text.into(), &mut sources)?;
-        let written = |expression| syntax::format_expression(expression, "", syntax::Format::default()).split_whitespace().collect();
+        let written = |expression| {
+            syntax::format_expression(expression, "", syntax::Format::default())
+                .split_whitespace()
+                .collect()
+        };
         Ok(expressions.iter().map(written).collect())
     }
 
     #[test]
     fn every_value_of_a_file_is_read() {
         assert_eq!(read("a.json", "{\"a\": 1}").unwrap(), ["{\"a\":1}"]);
-        assert_eq!(read("a.jsonl", "{\"a\": 1}\n[2]\n").unwrap(), ["{\"a\":1}", "[2]"]);
-        assert_eq!(read("a.yaml", "a: x\n---\n- 1\n").unwrap(), ["{a:\"x\"}", "[1]"]);
+        assert_eq!(
+            read("a.jsonl", "{\"a\": 1}\n[2]\n").unwrap(),
+            ["{\"a\":1}", "[2]"]
+        );
+        assert_eq!(
+            read("a.yaml", "a: x\n---\n- 1\n").unwrap(),
+            ["{a:\"x\"}", "[1]"]
+        );
         assert_eq!(read("a.txt", "a \"b\"").unwrap(), ["\"a\\\"b\\\"\""]);
-        let utf16 = |unit: fn(u16) -> [u8; 2]| "\u{feff}a: ü".encode_utf16().flat_map(unit).collect::<Vec<u8>>();
-        assert_eq!(read("a.yaml", utf16(u16::to_le_bytes)).unwrap(), ["{a:\"ü\"}"]);
-        assert_eq!(read("a.yaml", utf16(u16::to_be_bytes)).unwrap(), ["{a:\"ü\"}"]);
-        assert!(read("a.json", "{\"a\": ").unwrap_err()[0].summary.starts_with("a.json: "));
+        let utf16 = |unit: fn(u16) -> [u8; 2]| {
+            "\u{feff}a: ü"
+                .encode_utf16()
+                .flat_map(unit)
+                .collect::<Vec<u8>>()
+        };
+        assert_eq!(
+            read("a.yaml", utf16(u16::to_le_bytes)).unwrap(),
+            ["{a:\"ü\"}"]
+        );
+        assert_eq!(
+            read("a.yaml", utf16(u16::to_be_bytes)).unwrap(),
+            ["{a:\"ü\"}"]
+        );
+        assert!(
+            read("a.json", "{\"a\": ").unwrap_err()[0]
+                .summary
+                .starts_with("a.json: ")
+        );
     }
 }

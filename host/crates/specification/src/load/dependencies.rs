@@ -1,7 +1,8 @@
 //! Modules from registries: which versions are selected, and which of them has a package.
 //!
-//! As in `cue`, a version in the main module's `deps` always wins. A module that is not listed there can still be imported if a listed
-//! module requires it, and then has the highest version that any of them requires.
+//! As in `cue`, a version in the main module's `deps` always wins. A module that is not listed
+//! there can still be imported if a listed module requires it, and then has the highest version
+//! that any of them requires.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -14,7 +15,10 @@ use pravo_diag::Diagnostic;
 
 use super::module::is_directory;
 use super::module_file::default_major;
-use super::{Dependencies, Dependency, ImportPath, MODULE_FILE, Module, ModuleArchive, ModuleFile, ModuleId, Package, Read, Reader, Release};
+use super::{
+    Dependencies, Dependency, ImportPath, MODULE_FILE, Module, ModuleArchive, ModuleFile, ModuleId,
+    Package, Read, Reader, Release,
+};
 use crate::evaluator::NO_SPAN;
 use crate::literals;
 
@@ -45,14 +49,19 @@ pub(super) struct Supplier {
 #[derive(Clone, Debug)]
 pub(super) struct Graph {
     store: Option<Arc<dyn ModuleStore>>,
-    /// `module.cue` and `local-module.cue`. Errors in their `deps` are reported only when those are needed.
+    /// `module.cue` and `local-module.cue`. Errors in their `deps` are reported only when those are
+    /// needed.
     pub(super) files: Result<[ModuleFile; 2], Diagnostic>,
     mounted: BTreeMap<Release, Arc<Mounted>>,
 }
 
 impl Default for Graph {
     fn default() -> Self {
-        Self { store: None, files: Ok(Default::default()), mounted: BTreeMap::new() }
+        Self {
+            store: None,
+            files: Ok(Default::default()),
+            mounted: BTreeMap::new(),
+        }
     }
 }
 
@@ -83,12 +92,20 @@ impl Reader {
 
     /// The main module's `module.cue`.
     pub fn module_file(&self) -> Read<&ModuleFile> {
-        self.graph.files.as_ref().map(|[main, _]| main).map_err(|error| vec![error.clone()])
+        self.graph
+            .files
+            .as_ref()
+            .map(|[main, _]| main)
+            .map_err(|error| vec![error.clone()])
     }
 
     /// The dependencies in `module.cue` and `local-module.cue`.
     pub fn dependencies(&self) -> Read<Dependencies> {
-        let [main, local] = self.graph.files.as_ref().map_err(|error| vec![error.clone()])?;
+        let [main, local] = self
+            .graph
+            .files
+            .as_ref()
+            .map_err(|error| vec![error.clone()])?;
         let mut dependencies = main.dependencies.clone();
         for (id, own) in &local.dependencies {
             let entry = dependencies.entry(id.clone()).or_default();
@@ -96,26 +113,43 @@ impl Reader {
             entry.is_default |= own.is_default;
             entry.replacement = own.replacement.clone().or(entry.replacement.take());
         }
-        let targets: Vec<Release> = dependencies.values().filter_map(|entry| Release::parse(entry.replacement.as_deref()?)).collect();
-        targets.into_iter().for_each(|target| require(&mut dependencies, target));
+        let targets: Vec<Release> = dependencies
+            .values()
+            .filter_map(|entry| Release::parse(entry.replacement.as_deref()?))
+            .collect();
+        targets
+            .into_iter()
+            .for_each(|target| require(&mut dependencies, target));
         Ok(dependencies)
     }
 
-    /// The versions that the dependencies select, except for those that are vendored or replaced with a directory.
+    /// The versions that the dependencies select, except for those that are vendored or replaced
+    /// with a directory.
     pub fn listed_releases(&self) -> Read<Vec<Release>> {
         let dependencies = self.dependencies()?;
-        let fetched = dependencies.keys().filter(|id| self.vendored(&id.path).is_empty());
-        fetched.filter_map(|id| release_of(&dependencies, id).transpose()).collect()
+        let fetched = dependencies
+            .keys()
+            .filter(|id| self.vendored(&id.path).is_empty());
+        fetched
+            .filter_map(|id| release_of(&dependencies, id).transpose())
+            .collect()
     }
 
     /// The listed dependencies, and those that only their module files list.
     pub fn all_dependencies(&mut self) -> Read<Dependencies> {
-        let mut required: Vec<Release> = self.replacements.iter().flat_map(|replacement| replacement.file.requirements()).collect();
+        let mut required: Vec<Release> = self
+            .replacements
+            .iter()
+            .flat_map(|replacement| replacement.file.requirements())
+            .collect();
         for release in self.listed_releases()? {
             required.extend(self.mount(&release)?.file.requirements());
         }
         let (mut all, main) = (Dependencies::new(), self.module_file()?.id().ok());
-        required.into_iter().filter(|release| Some(release.id()) != main).for_each(|release| require(&mut all, release));
+        required
+            .into_iter()
+            .filter(|release| Some(release.id()) != main)
+            .for_each(|release| require(&mut all, release));
         all.extend(self.dependencies()?);
         Ok(all)
     }
@@ -138,74 +172,167 @@ impl Reader {
             return Ok(Arc::clone(mounted));
         }
         let error = |problem: String| vec![Diagnostic::error("cue.module", problem)];
-        let store = self.graph.store.as_ref().ok_or_else(|| error(format!("{release} is in a registry, so only pravo-workspace can load it")))?;
+        let store = self.graph.store.as_ref().ok_or_else(|| {
+            error(format!(
+                "{release} is in a registry, so only pravo-workspace can load it"
+            ))
+        })?;
         let directory = PathBuf::from(release.to_string());
-        self.tree.mount(directory.clone(), store.open(release).map_err(|error| vec![error])?);
+        self.tree.mount(
+            directory.clone(),
+            store.open(release).map_err(|error| vec![error])?,
+        );
         let syntax = self.file(&directory.join(MODULE_FILE))?;
         let file = ModuleFile::of(&syntax).map_err(|error| vec![error])?;
         if file.id() != Ok(release.id()) {
-            return Err(error(format!("what was published as {release} is the module {:?}", file.name)));
+            return Err(error(format!(
+                "what was published as {release} is the module {:?}",
+                file.name
+            )));
         }
-        let module = Module { directory, path: release.path.clone(), language: file.language.clone() };
-        Ok(Arc::clone(self.graph.mounted.entry(release.clone()).or_insert(Arc::new(Mounted { module, syntax, file }))))
+        let module = Module {
+            directory,
+            path: release.path.clone(),
+            language: file.language.clone(),
+        };
+        Ok(Arc::clone(
+            self.graph
+                .mounted
+                .entry(release.clone())
+                .or_insert(Arc::new(Mounted {
+                    module,
+                    syntax,
+                    file,
+                })),
+        ))
     }
 
-    /// Reads a directory that does not exist as the import path of a package in a dependency, if it can be one.
-    pub(super) fn package_of_dependency(&mut self, directory: &Path, name: Option<&str>) -> Option<Read<Package>> {
-        let path = directory.strip_prefix(&self.directory).ok().filter(|_| !directory.exists())?.to_str()?;
+    /// Reads a directory that does not exist as the import path of a package in a dependency, if it
+    /// can be one.
+    pub(super) fn package_of_dependency(
+        &mut self,
+        directory: &Path,
+        name: Option<&str>,
+    ) -> Option<Read<Package>> {
+        let path = directory
+            .strip_prefix(&self.directory)
+            .ok()
+            .filter(|_| !directory.exists())?
+            .to_str()?;
         candidates(&self.dependencies().ok()?, ImportPath::new(path)).next()?;
-        Some(self.import(&name.map_or_else(|| path.to_owned(), |name| format!("{path}:{name}")), NO_SPAN))
+        Some(self.import(
+            &name.map_or_else(|| path.to_owned(), |name| format!("{path}:{name}")),
+            NO_SPAN,
+        ))
     }
 
-    /// The modules among `dependencies` that come from a registry and have the directory of a package.
-    pub(super) fn suppliers(&mut self, dependencies: &Dependencies, import: ImportPath<'_>) -> Read<Vec<Supplier>> {
+    /// The modules among `dependencies` that come from a registry and have the directory of a
+    /// package.
+    pub(super) fn suppliers(
+        &mut self,
+        dependencies: &Dependencies,
+        import: ImportPath<'_>,
+    ) -> Read<Vec<Supplier>> {
         let mut suppliers = Vec::new();
         for (id, directory) in candidates(dependencies, import) {
-            let Some(release) = release_of(dependencies, &id)? else { continue };
+            let Some(release) = release_of(dependencies, &id)? else {
+                continue;
+            };
             let mounted = self.mount(&release)?;
             let directory = mounted.module.directory.join(directory);
             if self.has_cue_files(&directory) {
-                suppliers.push(Supplier { id, release, mounted, directory });
+                suppliers.push(Supplier {
+                    id,
+                    release,
+                    mounted,
+                    directory,
+                });
             }
         }
         Ok(suppliers)
     }
 
-    /// Adds the major version to the imports of a dependency's files for which it has another default than the main module.
+    /// Adds the major version to the imports of a dependency's files for which it has another
+    /// default than the main module.
     ///
-    /// All other imports stay as they are written, because the import path is part of the address of a resource in a hidden field.
+    /// All other imports stay as they are written, because the import path is part of the address
+    /// of a resource in a hidden field.
     pub(super) fn qualify_imports(&self, files: &mut [File], module_file: &ModuleFile) {
-        let (Ok(main_file), Ok(listed)) = (self.module_file(), self.dependencies()) else { return };
-        let (main, own) = (with_itself(listed, main_file), with_itself(module_file.dependencies.clone(), module_file));
-        let is_fetched =
-            |path: &str| main.keys().any(|id| id.path == path && matches!(release_of(&main, id), Ok(Some(_)))) && self.vendored(path).is_empty();
-        let imports = files.iter_mut().flat_map(|file| &mut file.declarations).filter_map(|declaration| match declaration {
-            Declaration::Import(import) => Some(&mut import.specs),
-            _ => None,
-        });
+        let (Ok(main_file), Ok(listed)) = (self.module_file(), self.dependencies()) else {
+            return;
+        };
+        let (main, own) = (
+            with_itself(listed, main_file),
+            with_itself(module_file.dependencies.clone(), module_file),
+        );
+        let is_fetched = |path: &str| {
+            main.keys()
+                .any(|id| id.path == path && matches!(release_of(&main, id), Ok(Some(_))))
+                && self.vendored(path).is_empty()
+        };
+        let imports = files
+            .iter_mut()
+            .flat_map(|file| &mut file.declarations)
+            .filter_map(|declaration| match declaration {
+                Declaration::Import(import) => Some(&mut import.specs),
+                _ => None,
+            });
         for spec in imports.flatten() {
-            let Some(text) = literals::decode(&spec.path.text) else { continue };
+            let Some(text) = literals::decode(&spec.path.text) else {
+                continue;
+            };
             let import = ImportPath::new(&text);
-            let Some((id, _)) = candidates(&own, import).next().filter(|_| import.version.is_none()) else { continue };
+            let Some((id, _)) = candidates(&own, import)
+                .next()
+                .filter(|_| import.version.is_none())
+            else {
+                continue;
+            };
             if default_major(&main, &id.path) != Some(id.major) && is_fetched(&id.path) {
-                let qualifier = import.qualifier.map(|name| format!(":{name}")).unwrap_or_default();
-                spec.path.text = format!("{:?}", format!("{}@v{}{qualifier}", import.path, id.major));
+                let qualifier = import
+                    .qualifier
+                    .map(|name| format!(":{name}"))
+                    .unwrap_or_default();
+                spec.path.text =
+                    format!("{:?}", format!("{}@v{}{qualifier}", import.path, id.major));
             }
         }
     }
 }
 
 /// The dependencies that could have a package, each with the package's directory in it.
-pub(super) fn candidates<'a>(dependencies: &'a Dependencies, import: ImportPath<'a>) -> impl Iterator<Item = (ModuleId, &'a str)> {
+pub(super) fn candidates<'a>(
+    dependencies: &'a Dependencies,
+    import: ImportPath<'a>,
+) -> impl Iterator<Item = (ModuleId, &'a str)> {
     import.module_paths().filter_map(move |(path, directory)| {
-        let major = if import.version.is_some() { import.major() } else { default_major(dependencies, path) }?;
-        Some((ModuleId { path: path.to_owned(), major }, directory)).filter(|(id, _)| dependencies.contains_key(id))
+        let major = if import.version.is_some() {
+            import.major()
+        } else {
+            default_major(dependencies, path)
+        }?;
+        Some((
+            ModuleId {
+                path: path.to_owned(),
+                major,
+            },
+            directory,
+        ))
+        .filter(|(id, _)| dependencies.contains_key(id))
     })
 }
 
 /// Adds a module to its dependencies, since it is the default for its own path.
 fn with_itself(mut dependencies: Dependencies, file: &ModuleFile) -> Dependencies {
-    dependencies.extend(file.id().map(|id| (id, Dependency { is_default: true, ..Dependency::default() })));
+    dependencies.extend(file.id().map(|id| {
+        (
+            id,
+            Dependency {
+                is_default: true,
+                ..Dependency::default()
+            },
+        )
+    }));
     dependencies
 }
 
@@ -218,18 +345,31 @@ fn require(dependencies: &mut Dependencies, release: Release) {
 /// The release that supplies a dependency, or `None` if a directory replaces it.
 #[doc(hidden)]
 pub fn release_of(dependencies: &Dependencies, id: &ModuleId) -> Read<Option<Release>> {
-    let replacement = dependencies.get(id).and_then(|dependency| dependency.replacement.as_deref());
+    let replacement = dependencies
+        .get(id)
+        .and_then(|dependency| dependency.replacement.as_deref());
     let target = match replacement {
         None => Some(id.clone()),
         Some(text) if is_directory(text) => return Ok(None),
-        Some(text) => Release::parse(text).map(|release| release.id()).or_else(|| {
-            let import = ImportPath::new(text);
-            Some(ModuleId { path: import.path.to_owned(), major: import.major().or_else(|| default_major(dependencies, import.path))? })
-        }),
+        Some(text) => Release::parse(text)
+            .map(|release| release.id())
+            .or_else(|| {
+                let import = ImportPath::new(text);
+                Some(ModuleId {
+                    path: import.path.to_owned(),
+                    major: import
+                        .major()
+                        .or_else(|| default_major(dependencies, import.path))?,
+                })
+            }),
     };
-    let release = target.and_then(|target| Some(target.at(dependencies.get(&target)?.version.clone()?)));
+    let release =
+        target.and_then(|target| Some(target.at(dependencies.get(&target)?.version.clone()?)));
     release.map(Some).ok_or_else(|| {
         let name = replacement.map_or_else(|| id.to_string(), str::to_owned);
-        vec![Diagnostic::error("cue.module", format!("deps has no version for {name}")).with_help(format!("run pravo mod get {name}"))]
+        vec![
+            Diagnostic::error("cue.module", format!("deps has no version for {name}"))
+                .with_help(format!("run pravo mod get {name}")),
+        ]
     })
 }

@@ -18,14 +18,25 @@ use crate::terraform::MODULES;
 impl Reader {
     /// The `.cue` files in a directory that belong to packages, sorted by name.
     pub(super) fn cue_files(&self, directory: &Path) -> Read<Vec<PathBuf>> {
-        let names = self.tree.names(directory).map_err(|error| unreadable(directory, &error))?;
-        Ok(names.iter().map(|name| directory.join(name)).filter(|path| has_package_file_name(path) && self.tree.is_file(path)).collect())
+        let names = self
+            .tree
+            .names(directory)
+            .map_err(|error| unreadable(directory, &error))?;
+        Ok(names
+            .iter()
+            .map(|name| directory.join(name))
+            .filter(|path| has_package_file_name(path) && self.tree.is_file(path))
+            .collect())
     }
 
     /// Like [`package_name`], but also for a file in an archive or the overlay.
     pub(super) fn package_name(&self, path: &Path) -> Option<String> {
         let is_on_disk = !self.tree.is_mounted(path) && self.tree.overlay.get(path).is_none();
-        if is_on_disk { package_name(path) } else { package_name_in(path, self.tree.text(path).ok()?) }
+        if is_on_disk {
+            package_name(path)
+        } else {
+            package_name_in(path, self.tree.text(path).ok()?)
+        }
     }
 }
 
@@ -36,8 +47,14 @@ pub fn is_package_file(path: &Path) -> bool {
 
 /// Like [`is_package_file`], for a file that need not exist.
 pub fn has_package_file_name(path: &Path) -> bool {
-    let stem = path.file_stem().and_then(|stem| stem.to_str()).unwrap_or(".");
-    Encoding::of(path) == Some(Encoding::Cue) && !stem.starts_with(['.', '_']) && !stem.ends_with("_tool") && !stem.ends_with("_test")
+    let stem = path
+        .file_stem()
+        .and_then(|stem| stem.to_str())
+        .unwrap_or(".");
+    Encoding::of(path) == Some(Encoding::Cue)
+        && !stem.starts_with(['.', '_'])
+        && !stem.ends_with("_tool")
+        && !stem.ends_with("_test")
 }
 
 /// The name in a file's package clause, even if the rest of the file has errors.
@@ -48,28 +65,46 @@ pub fn package_name(path: &Path) -> Option<String> {
 fn package_name_in(path: &Path, text: String) -> Option<String> {
     let mut sources = SourceMap::new();
     let id = sources.add(path, text);
-    syntax::parse_file(&sources, id, &Options::default()).file.package().map(|package| package.name.clone())
+    syntax::parse_file(&sources, id, &Options::default())
+        .file
+        .package()
+        .map(|package| package.name.clone())
 }
 
-/// A policy may be in the same directory as the specification that it checks. Packages that import `pravo.dev/policy` are
-/// therefore excluded from a root that has another package.
+/// A policy may be in the same directory as the specification that it checks. Packages that import
+/// `pravo.dev/policy` are therefore excluded from a root that has another package.
 pub(super) fn set_policies_aside(files: &mut Vec<File>) {
     let policies = policy_packages(files);
-    if files.iter().any(|file| !policies.contains(&clause_name(file))) {
+    if files
+        .iter()
+        .any(|file| !policies.contains(&clause_name(file)))
+    {
         files.retain(|file| !policies.contains(&clause_name(file)));
     }
 }
 
-/// Whether all files, if there are any, belong to policies and have nothing that only a specification has.
+/// Whether all files, if there are any, belong to policies and have nothing that only a
+/// specification has.
 pub(super) fn are_only_policies(files: &[File]) -> bool {
     let policies = policy_packages(files);
-    let has_meta_field = |file: &File| literals::fields(&file.declarations).iter().any(|(name, _)| name.starts_with('$'));
-    files.iter().all(|file| policies.contains(&clause_name(file)) && !has_meta_field(file))
-        && imports_of(files).iter().all(|(path, _)| !path.starts_with(PROVIDERS) && !path.starts_with(MODULES))
+    let has_meta_field = |file: &File| {
+        literals::fields(&file.declarations)
+            .iter()
+            .any(|(name, _)| name.starts_with('$'))
+    };
+    files
+        .iter()
+        .all(|file| policies.contains(&clause_name(file)) && !has_meta_field(file))
+        && imports_of(files)
+            .iter()
+            .all(|(path, _)| !path.starts_with(PROVIDERS) && !path.starts_with(MODULES))
 }
 
 fn policy_packages(files: &[File]) -> BTreeSet<Option<String>> {
-    let judges = |file: &&File| file.imports().any(|import| literals::decode(&import.path.text).is_some_and(|path| path == POLICY));
+    let judges = |file: &&File| {
+        file.imports()
+            .any(|import| literals::decode(&import.path.text).is_some_and(|path| path == POLICY))
+    };
     files.iter().filter(judges).map(clause_name).collect()
 }
 
@@ -82,16 +117,27 @@ pub(super) fn one_package(files: &[File], wanted: Option<&str>) -> Read<Option<S
     if let Some(wanted) = wanted {
         return Ok(Some(wanted.to_owned()));
     }
-    let mut names = files.iter().filter_map(File::package).filter(|package| package.name != "_");
+    let mut names = files
+        .iter()
+        .filter_map(File::package)
+        .filter(|package| package.name != "_");
     let Some(first) = names.next() else {
         return Ok(None);
     };
     match names.find(|other| other.name != first.name) {
         None => Ok(Some(first.name.clone())),
         Some(other) => {
-            let summary = format!("the directory contains two packages, {} and {}", first.name, other.name);
+            let summary = format!(
+                "the directory contains two packages, {} and {}",
+                first.name, other.name
+            );
             let help = "all files in a root must have the same package clause";
-            Err(vec![Diagnostic::error("cue.package", summary).at(other.span, "").at(first.span, "the other").with_help(help)])
+            Err(vec![
+                Diagnostic::error("cue.package", summary)
+                    .at(other.span, "")
+                    .at(first.span, "the other")
+                    .with_help(help),
+            ])
         }
     }
 }

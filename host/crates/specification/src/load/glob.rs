@@ -4,8 +4,14 @@ use std::path::{Path, PathBuf};
 
 use super::FileTree;
 
-/// The files with one of the extensions in a directory and below it, sorted by name. Hidden files and directories are left out.
-pub(super) fn below(tree: &FileTree, directory: &Path, name: &str, extensions: &[&str]) -> Result<Vec<String>, String> {
+/// The files with one of the extensions in a directory and below it, sorted by name. Hidden files
+/// and directories are left out.
+pub(super) fn below(
+    tree: &FileTree,
+    directory: &Path,
+    name: &str,
+    extensions: &[&str],
+) -> Result<Vec<String>, String> {
     let (mut names, mut open) = (Vec::new(), vec![PathBuf::from(name)]);
     while let Some(parent) = open.pop() {
         let unreadable = |error| format!("{}: {}", parent.display(), pravo_diag::reason(&error));
@@ -18,8 +24,13 @@ pub(super) fn below(tree: &FileTree, directory: &Path, name: &str, extensions: &
             if is_dir && !tree.is_link(&directory.join(&path)) {
                 open.push(path);
             } else if is_dir {
-                return Err(format!("{} is a link to a directory, which dir= does not follow: embed it separately", path.display()));
-            } else if pravo_files::extension(&path).is_some_and(|extension| extensions.contains(&extension.as_str())) {
+                return Err(format!(
+                    "{} is a link to a directory, which dir= does not follow: embed it separately",
+                    path.display()
+                ));
+            } else if pravo_files::extension(&path)
+                .is_some_and(|extension| extensions.contains(&extension.as_str()))
+            {
                 names.push(path.display().to_string());
             }
         }
@@ -28,8 +39,13 @@ pub(super) fn below(tree: &FileTree, directory: &Path, name: &str, extensions: &
     Ok(names)
 }
 
-/// The files that match a pattern, sorted by name. Hidden files match only if the pattern's segment starts with a dot.
-pub(super) fn matches(tree: &FileTree, directory: &Path, pattern: &str) -> Result<Vec<String>, String> {
+/// The files that match a pattern, sorted by name. Hidden files match only if the pattern's segment
+/// starts with a dot.
+pub(super) fn matches(
+    tree: &FileTree,
+    directory: &Path,
+    pattern: &str,
+) -> Result<Vec<String>, String> {
     let mut found = vec![PathBuf::new()];
     for segment in pattern.split('/') {
         let mut next = Vec::new();
@@ -44,7 +60,11 @@ pub(super) fn matches(tree: &FileTree, directory: &Path, pattern: &str) -> Resul
         }
         found = next;
     }
-    let mut names: Vec<String> = found.iter().filter(|path| tree.is_file(&directory.join(path))).map(|path| path.display().to_string()).collect();
+    let mut names: Vec<String> = found
+        .iter()
+        .filter(|path| tree.is_file(&directory.join(path)))
+        .map(|path| path.display().to_string())
+        .collect();
     names.sort();
     Ok(names)
 }
@@ -67,7 +87,9 @@ impl Token {
         match self {
             Self::Any => false,
             Self::One => true,
-            Self::Class(negated, ranges) => ranges.iter().any(|(low, high)| (*low..=*high).contains(&c)) != *negated,
+            Self::Class(negated, ranges) => {
+                ranges.iter().any(|(low, high)| (*low..=*high).contains(&c)) != *negated
+            }
             Self::Sign(sign) => *sign == c,
         }
     }
@@ -117,7 +139,8 @@ fn class(signs: &mut std::str::Chars<'_>) -> Option<Token> {
 
 /// Whether a name matches a pattern.
 fn matches_name(pattern: &str, name: &str) -> Result<bool, String> {
-    let pattern = tokens(pattern).ok_or_else(|| format!("{pattern:?} is not a valid glob pattern"))?;
+    let pattern =
+        tokens(pattern).ok_or_else(|| format!("{pattern:?} is not a valid glob pattern"))?;
     let name: Vec<char> = name.chars().collect();
     // `star` is where to resume after the last `*`, in the pattern and in the name.
     let (mut at, mut from, mut star) = (0, 0, None);
@@ -160,7 +183,11 @@ mod tests {
             ("[^a-c]x", "bx", false),
         ];
         for (pattern, name, expected) in cases {
-            assert_eq!(matches_name(pattern, name), Ok(expected), "{pattern} {name}");
+            assert_eq!(
+                matches_name(pattern, name),
+                Ok(expected),
+                "{pattern} {name}"
+            );
         }
         assert!(matches_name("[a", "a").is_err());
     }

@@ -1,5 +1,5 @@
-//! Finds imported packages: in the module, in a module that is replaced by a directory, vendored under `cue.mod`, or in a module from a
-//! registry.
+//! Finds imported packages: in the module, in a module that is replaced by a directory, vendored
+//! under `cue.mod`, or in a module from a registry.
 
 use std::path::{Path, PathBuf};
 
@@ -9,7 +9,9 @@ use pravo_diag::{Diagnostic, Span};
 use super::dependencies::{Supplier, candidates};
 use super::module::{Replacement, check_language};
 use super::tags::takes_part_without_tags;
-use super::{Dependencies, ImportPath, MODULE_FILE, Module, Package, Read, Reader, one_package, tool};
+use super::{
+    Dependencies, ImportPath, MODULE_FILE, Module, Package, Read, Reader, one_package, tool,
+};
 
 /// A directory with files of an imported package.
 pub(super) struct Location {
@@ -37,14 +39,22 @@ impl Reader {
     /// # Errors
     /// Fails if the package is not found, or cannot be read or parsed.
     pub fn import(&mut self, import_path: &str, at: Span) -> Read<Package> {
-        let package = |name: String, files: Vec<File>| Package { import_path: import_path.to_owned(), name, files: files.into() };
+        let package = |name: String, files: Vec<File>| Package {
+            import_path: import_path.to_owned(),
+            name,
+            files: files.into(),
+        };
         let is_in_module = self.module.is_some();
         let not_found = |why: &str| not_found(import_path, why, at, is_in_module);
         let import = ImportPath::new(import_path);
         let last = import.path.rsplit('/').next().unwrap_or(import.path);
         if import.path.starts_with("tool/") {
-            let text = tool::source(import.path).ok_or_else(|| not_found("there is no such standard package"))?;
-            return Ok(package(last.to_owned(), vec![self.parse(format!("{}.cue", import.path).into(), text.to_owned())?]));
+            let text = tool::source(import.path)
+                .ok_or_else(|| not_found("there is no such standard package"))?;
+            return Ok(package(
+                last.to_owned(),
+                vec![self.parse(format!("{}.cue", import.path).into(), text.to_owned())?],
+            ));
         }
         let (origin, locations) = match self.locate(import, at)? {
             Located::Found(origin, locations) => (origin, locations),
@@ -52,8 +62,12 @@ impl Reader {
         };
         let (version, module_file) = match &origin {
             Origin::Main | Origin::Vendored => (self.options.version, None),
-            Origin::Replacement(replacement) => (replacement.module.version(), Some(&replacement.file)),
-            Origin::Registry(Supplier { mounted, .. }) => (check_language(&mounted.syntax)?, Some(&mounted.file)),
+            Origin::Replacement(replacement) => {
+                (replacement.module.version(), Some(&replacement.file))
+            }
+            Origin::Registry(Supplier { mounted, .. }) => {
+                (check_language(&mounted.syntax)?, Some(&mounted.file))
+            }
         };
         let own_version = std::mem::replace(&mut self.options.version, version);
         let read = self.files_at(&locations, import.qualifier, last);
@@ -62,21 +76,46 @@ impl Reader {
         if let Some(module_file) = module_file {
             self.qualify_imports(&mut files, module_file);
         }
-        if files.is_empty() { Err(not_found("its directory contains no files of that package")) } else { Ok(package(name, files)) }
+        if files.is_empty() {
+            Err(not_found("its directory contains no files of that package"))
+        } else {
+            Ok(package(name, files))
+        }
     }
 
     pub(super) fn locate(&mut self, import: ImportPath<'_>, at: Span) -> Read<Located> {
         let Some(main) = self.module.clone() else {
-            return Ok(Located::Missing("there is no cue.mod/module.cue in this directory or any parent".to_owned()));
+            return Ok(Located::Missing(
+                "there is no cue.mod/module.cue in this directory or any parent".to_owned(),
+            ));
         };
-        if import.path.split('/').any(|segment| matches!(segment, "" | "." | "..")) {
-            return Err(not_found(import.path, "an import path must start with a module name, and cannot contain . or .. segments", at, true));
+        if import
+            .path
+            .split('/')
+            .any(|segment| matches!(segment, "" | "." | ".."))
+        {
+            return Err(not_found(
+                import.path,
+                "an import path must start with a module name, and cannot contain . or .. segments",
+                at,
+                true,
+            ));
         }
         let listed = self.dependencies();
-        if let Some(found) = self.on_disk(&main, listed.as_ref().unwrap_or(&Dependencies::new()), import) {
+        if let Some(found) = self.on_disk(
+            &main,
+            listed.as_ref().unwrap_or(&Dependencies::new()),
+            import,
+        ) {
             return Ok(found);
         }
-        let imported_here = |errors: Vec<Diagnostic>| Vec::from_iter(errors.into_iter().map(|error| error.at(at, "imported here")));
+        let imported_here = |errors: Vec<Diagnostic>| {
+            Vec::from_iter(
+                errors
+                    .into_iter()
+                    .map(|error| error.at(at, "imported here")),
+            )
+        };
         let listed = listed?;
         let mut suppliers = self.suppliers(&listed, import).map_err(imported_here)?;
         if suppliers.is_empty() {
@@ -85,11 +124,20 @@ impl Reader {
         }
         match (suppliers.pop(), suppliers.pop()) {
             (Some(one), Some(other)) => {
-                let summary = format!("the import of {:?} is ambiguous: both {} and {} have that package", import.path, one.release, other.release);
-                Err(imported_here(vec![Diagnostic::error("cue.import", summary).with_help("remove one of them from deps, or change its version")]))
+                let summary = format!(
+                    "the import of {:?} is ambiguous: both {} and {} have that package",
+                    import.path, one.release, other.release
+                );
+                Err(imported_here(vec![
+                    Diagnostic::error("cue.import", summary)
+                        .with_help("remove one of them from deps, or change its version"),
+                ]))
             }
             (Some(supplier), None) => {
-                let location = Location { directory: supplier.directory.clone(), top: supplier.mounted.module.directory.clone() };
+                let location = Location {
+                    directory: supplier.directory.clone(),
+                    top: supplier.mounted.module.directory.clone(),
+                };
                 Ok(Located::Found(Origin::Registry(supplier), vec![location]))
             }
             (None, _) => Ok(Located::Missing(why_missing(&main, &listed, import))),
@@ -97,55 +145,115 @@ impl Reader {
     }
 
     /// Finds a package in the main module, in a replacement, or vendored.
-    fn on_disk(&self, main: &Module, listed: &Dependencies, import: ImportPath<'_>) -> Option<Located> {
+    fn on_disk(
+        &self,
+        main: &Module,
+        listed: &Dependencies,
+        import: ImportPath<'_>,
+    ) -> Option<Located> {
         let candidates: Vec<_> = candidates(listed, import).map(|(id, _)| id).collect();
-        let is_meant = |module: &Module, major| !candidates.iter().any(|id| id.path == module.path && Some(id.major) != major);
-        let replacements =
-            self.replacements.iter().filter(|replacement| replacement.major.is_none() || is_meant(&replacement.module, replacement.major));
-        let replacements = replacements.map(|replacement| (&replacement.module, Origin::Replacement(Box::new(replacement.clone()))));
-        let own = Some((main, Origin::Main)).filter(|_| import.version.is_none() || is_meant(main, None));
-        let has_package = |module: &Module, directory: &Path| {
-            // A directory that belongs to a nested module, or that only leads to other packages, does not hide a dependency.
-            let is_nested = || directory.ancestors().take_while(|above| *above != module.directory).any(|above| above.join(MODULE_FILE).is_file());
-            directory.is_dir() && (candidates.is_empty() || self.has_cue_files(directory) && !is_nested())
+        let is_meant = |module: &Module, major| {
+            !candidates
+                .iter()
+                .any(|id| id.path == module.path && Some(id.major) != major)
         };
-        let found = replacements.chain(own).filter_map(|(module, origin)| Some((module, origin, module.package_directory(import.path)?)));
-        let found = found.filter(|(module, _, directory)| has_package(module, directory)).max_by_key(|(module, ..)| module.path.len());
+        let replacements = self.replacements.iter().filter(|replacement| {
+            replacement.major.is_none() || is_meant(&replacement.module, replacement.major)
+        });
+        let replacements = replacements.map(|replacement| {
+            (
+                &replacement.module,
+                Origin::Replacement(Box::new(replacement.clone())),
+            )
+        });
+        let own =
+            Some((main, Origin::Main)).filter(|_| import.version.is_none() || is_meant(main, None));
+        let has_package = |module: &Module, directory: &Path| {
+            // A directory that belongs to a nested module, or that only leads to other packages,
+            // does not hide a dependency.
+            let is_nested = || {
+                directory
+                    .ancestors()
+                    .take_while(|above| *above != module.directory)
+                    .any(|above| above.join(MODULE_FILE).is_file())
+            };
+            directory.is_dir()
+                && (candidates.is_empty() || self.has_cue_files(directory) && !is_nested())
+        };
+        let found = replacements.chain(own).filter_map(|(module, origin)| {
+            Some((module, origin, module.package_directory(import.path)?))
+        });
+        let found = found
+            .filter(|(module, _, directory)| has_package(module, directory))
+            .max_by_key(|(module, ..)| module.path.len());
         if let Some((module, origin, directory)) = found {
-            return Some(Located::Found(origin, vec![Location { directory, top: module.directory.clone() }]));
+            return Some(Located::Found(
+                origin,
+                vec![Location {
+                    directory,
+                    top: module.directory.clone(),
+                }],
+            ));
         }
         let vendored = self.vendored(import.path);
-        vendored.iter().any(|location| self.has_cue_files(&location.directory)).then_some(Located::Found(Origin::Vendored, vendored))
+        vendored
+            .iter()
+            .any(|location| self.has_cue_files(&location.directory))
+            .then_some(Located::Found(Origin::Vendored, vendored))
     }
 
     /// The directories of a path in `gen`, `pkg` and `usr`, which are one package.
     pub(super) fn vendored(&self, path: &str) -> Vec<Location> {
-        let tops = self.module.iter().flat_map(|main| ["gen", "pkg", "usr"].map(|kind| main.directory.join("cue.mod").join(kind)));
-        tops.map(|top| Location { directory: top.join(path), top }).filter(|location| location.directory.is_dir()).collect()
+        let tops = self.module.iter().flat_map(|main| {
+            ["gen", "pkg", "usr"].map(|kind| main.directory.join("cue.mod").join(kind))
+        });
+        tops.map(|top| Location {
+            directory: top.join(path),
+            top,
+        })
+        .filter(|location| location.directory.is_dir())
+        .collect()
     }
 
     pub(super) fn has_cue_files(&self, directory: &Path) -> bool {
         // A directory that cannot be listed counts, so that reading it reports the reason.
-        self.tree.is_dir(directory) && !self.cue_files(directory).is_ok_and(|files| files.is_empty())
+        self.tree.is_dir(directory)
+            && !self
+                .cue_files(directory)
+                .is_ok_and(|files| files.is_empty())
     }
 
-    /// Drops the files that their attributes exclude. As in `cue`, tags do not reach modules from registries.
+    /// Drops the files that their attributes exclude. As in `cue`, tags do not reach modules from
+    /// registries.
     pub(super) fn retain_included(&mut self, files: &mut Vec<File>, top: &Path) {
         let is_mounted = self.tree.is_mounted(top);
-        files.retain(|file| if is_mounted { takes_part_without_tags(file) } else { self.injector.takes_part(file) });
+        files.retain(|file| {
+            if is_mounted {
+                takes_part_without_tags(file)
+            } else {
+                self.injector.takes_part(file)
+            }
+        });
     }
 
-    /// The name and files of the package named by `qualifier`. Without a qualifier, uses the package named `last`, or else the
-    /// only one.
-    fn files_at(&mut self, locations: &[Location], qualifier: Option<&str>, last: &str) -> Read<(String, Vec<File>)> {
-        let is_of = |file: &File, name: &str| file.package().is_some_and(|package| package.name == name);
+    /// The name and files of the package named by `qualifier`. Without a qualifier, uses the
+    /// package named `last`, or else the only one.
+    fn files_at(
+        &mut self,
+        locations: &[Location],
+        qualifier: Option<&str>,
+        last: &str,
+    ) -> Read<(String, Vec<File>)> {
+        let is_of =
+            |file: &File, name: &str| file.package().is_some_and(|package| package.name == name);
         let mut files = Vec::new();
         for location in locations {
             let mut found = self.files(&location.directory)?;
             self.retain_included(&mut found, &location.top);
             files.extend(found);
         }
-        let wanted = qualifier.or_else(|| files.iter().any(|file| is_of(file, last)).then_some(last));
+        let wanted =
+            qualifier.or_else(|| files.iter().any(|file| is_of(file, last)).then_some(last));
         let name = one_package(&files, wanted)?.unwrap_or_default();
         files.retain(|file| is_of(file, &name));
         if !files.is_empty() {
@@ -159,16 +267,33 @@ impl Reader {
 
 fn not_found(import_path: &str, why: &str, at: Span, is_in_module: bool) -> Vec<Diagnostic> {
     let first = if is_in_module { "" } else { "pravo mod init, " };
-    let help = format!("if it is in a registry, run {first}pravo mod tidy and pravo init; provider packages start with pravo.dev/providers/");
-    vec![Diagnostic::error("cue.import", format!("cannot find package {import_path:?}: {why}")).at(at, "imported here").with_help(help)]
+    let help = format!(
+        "if it is in a registry, run {first}pravo mod tidy and pravo init; provider packages \
+         start with pravo.dev/providers/"
+    );
+    vec![
+        Diagnostic::error(
+            "cue.import",
+            format!("cannot find package {import_path:?}: {why}"),
+        )
+        .at(at, "imported here")
+        .with_help(help),
+    ]
 }
 
 fn why_missing(main: &Module, listed: &Dependencies, import: ImportPath<'_>) -> String {
-    let named = import.module_paths().find(|(path, _)| listed.keys().any(|id| id.path == *path));
+    let named = import
+        .module_paths()
+        .find(|(path, _)| listed.keys().any(|id| id.path == *path));
     match (candidates(listed, import).next(), named, import.version) {
         (Some((id, _)), ..) => format!("the selected version of {id} does not have it"),
         (None, Some((path, _)), Some(version)) => format!("deps does not list {path}@{version}"),
-        (None, Some((path, _)), None) => format!("deps lists several major versions of {path}, and none has default: true"),
-        (None, None, _) => format!("it is not in the module {:?}, in its dependencies or vendored", main.path),
+        (None, Some((path, _)), None) => {
+            format!("deps lists several major versions of {path}, and none has default: true")
+        }
+        (None, None, _) => format!(
+            "it is not in the module {:?}, in its dependencies or vendored",
+            main.path
+        ),
     }
 }

@@ -1,10 +1,12 @@
-//! Loads specifications from the file system: directories, the module file, imported packages and tags.
+//! Loads specifications from the file system: directories, the module file, imported packages and
+//! tags.
 //!
-//! Every file that is read is recorded with its hash, so that stale saved plans can be detected. Files are read in name order, and nothing outside
-//! the module, its replacements and its dependencies is read.
+//! Every file that is read is recorded with its hash, so that stale saved plans can be detected.
+//! Files are read in name order, and nothing outside the module, its replacements and its
+//! dependencies is read.
 //!
-//! Nothing is downloaded here: the caller supplies the archives of dependencies. Standard packages come from the evaluator, and provider
-//! packages are generated.
+//! Nothing is downloaded here: the caller supplies the archives of dependencies. Standard packages
+//! come from the evaluator, and provider packages are generated.
 
 mod alternatives;
 mod attribute;
@@ -89,7 +91,11 @@ pub struct Package {
 impl Package {
     /// The first line of a file that is generated for this package.
     pub(crate) fn clause(&self) -> String {
-        if self.name.is_empty() { String::new() } else { format!("package {}\n", self.name) }
+        if self.name.is_empty() {
+            String::new()
+        } else {
+            format!("package {}\n", self.name)
+        }
     }
 }
 
@@ -134,7 +140,11 @@ impl Reader {
     pub fn within(directory: &Path, tags: Tags, scope: Scope) -> Result<Self, Rejected> {
         let absolute = fs::canonicalize(directory).map_err(|error| {
             let help = "use -C to specify a directory that contains .cue files";
-            Diagnostic::error("specification.directory", format!("{}: {}", directory.display(), reason(&error))).with_help(help)
+            Diagnostic::error(
+                "specification.directory",
+                format!("{}: {}", directory.display(), reason(&error)),
+            )
+            .with_help(help)
         })?;
         let mut reader = Self {
             directory: absolute,
@@ -153,7 +163,10 @@ impl Reader {
             downloads: None,
         };
         if let Some(home) = module::find(&reader.directory) {
-            reader.enter_module(home).map_err(|diagnostics| Rejected { diagnostics, sources: reader.sources.clone() })?;
+            reader.enter_module(home).map_err(|diagnostics| Rejected {
+                diagnostics,
+                sources: reader.sources.clone(),
+            })?;
         }
         reader.tag_inputs = reader.inputs.len()..reader.inputs.len();
         reader.note_tags();
@@ -199,11 +212,14 @@ impl Reader {
         self
     }
 
-    /// Allows tags that this package does not use, since another package may. The caller must check the combined
-    /// [`Reader::tag_usage`].
+    /// Allows tags that this package does not use, since another package may. The caller must check
+    /// the combined [`Reader::tag_usage`].
     #[must_use]
     pub fn sharing_tags(self) -> Self {
-        Self { shares_tags: true, ..self }
+        Self {
+            shares_tags: true,
+            ..self
+        }
     }
 
     /// The tags that the files read so far use.
@@ -221,7 +237,10 @@ impl Reader {
         if self.injector.usage.is_empty() {
             return BTreeSet::new();
         }
-        let left_out = self.injector.left_out.iter().filter(|file| file.package().is_none_or(|package| package.name == root.name));
+        let left_out = self.injector.left_out.iter().filter(|file| {
+            file.package()
+                .is_none_or(|package| package.name == root.name)
+        });
         state_tags::state_tags(root.files.iter().chain(left_out))
     }
 
@@ -233,7 +252,14 @@ impl Reader {
     /// The directories of that module and of its replacements.
     #[doc(hidden)]
     pub fn module_directories(&self) -> impl Iterator<Item = &Path> {
-        self.module.iter().chain(self.replacements.iter().map(|replacement| &replacement.module)).map(|module| module.directory.as_path())
+        self.module
+            .iter()
+            .chain(
+                self.replacements
+                    .iter()
+                    .map(|replacement| &replacement.module),
+            )
+            .map(|module| module.directory.as_path())
     }
 
     /// The sources read so far.
@@ -261,12 +287,17 @@ impl Reader {
         &self.inputs
     }
 
-    /// Loads the package in the root directory, with tag values injected. For a directory of `.tf` files, that is `$terraform: {}`.
+    /// Loads the package in the root directory, with tag values injected. For a directory of `.tf`
+    /// files, that is `$terraform: {}`.
     ///
     /// # Errors
     /// Fails if a file cannot be read or parsed, or if there is not exactly one package.
     pub fn root(&mut self) -> Read<Package> {
-        let import_path = self.module.as_ref().and_then(|module| module.import_path(&self.directory)).unwrap_or_default();
+        let import_path = self
+            .module
+            .as_ref()
+            .and_then(|module| module.import_path(&self.directory))
+            .unwrap_or_default();
         let directory = self.directory.clone();
         let mut files = self.files(&directory)?;
         if are_only_policies(&files) && pravo_terraform::tree::is_project(&directory) {
@@ -276,18 +307,26 @@ impl Reader {
         files.retain(|file| self.injector.takes_part(file));
         set_policies_aside(&mut files);
         let name = one_package(&files, None)?.unwrap_or_default();
-        files.retain(|file| name.is_empty() || file.package().is_some_and(|package| package.name == name));
+        files.retain(|file| {
+            name.is_empty() || file.package().is_some_and(|package| package.name == name)
+        });
         if !files.is_empty() {
             files = self.with_parents(&directory, &name, files)?;
         }
         self.inject(&mut files)?;
         if files.is_empty() {
-            let help =
-                "a specification is a CUE package: create a .cue file that starts with a package clause, or use -C to specify another directory";
+            let help = "a specification is a CUE package: create a .cue file that starts with a \
+                        package clause, or use -C to specify another directory";
             let summary = format!("there are no .cue files in {}", directory.display());
-            return Err(vec![Diagnostic::error("specification.empty", summary).with_help(help)]);
+            return Err(vec![
+                Diagnostic::error("specification.empty", summary).with_help(help),
+            ]);
         }
-        Ok(Package { import_path, name, files: files.into() })
+        Ok(Package {
+            import_path,
+            name,
+            files: files.into(),
+        })
     }
 
     /// Injects tag values into files.
@@ -300,19 +339,29 @@ impl Reader {
         if !self.shares_tags {
             errors.extend(self.injector.usage.unused(&self.injector.tags));
         }
-        if errors.is_empty() { Ok(()) } else { Err(errors) }
+        if errors.is_empty() {
+            Ok(())
+        } else {
+            Err(errors)
+        }
     }
 
-    /// Records the tags as inputs, in the same position whether they were set explicitly or by default.
+    /// Records the tags as inputs, in the same position whether they were set explicitly or by
+    /// default.
     fn note_tags(&mut self) {
-        let tags = self.injector.tags.values.iter().map(|(name, value)| input(format!("tag:{name}"), value.as_deref().unwrap_or("").as_bytes()));
+        let tags = self.injector.tags.values.iter().map(|(name, value)| {
+            input(
+                format!("tag:{name}"),
+                value.as_deref().unwrap_or("").as_bytes(),
+            )
+        });
         let listed = self.tag_inputs.clone();
         self.tag_inputs.end = listed.start + tags.len();
         self.inputs.splice(listed, tags);
     }
 
-    /// Loads the package in a directory, with tag values injected. If the directory contains several packages, `wanted` selects
-    /// one.
+    /// Loads the package in a directory, with tag values injected. If the directory contains
+    /// several packages, `wanted` selects one.
     ///
     /// # Errors
     /// Fails if a file cannot be read or parsed, or if there is not exactly one package.
@@ -322,36 +371,77 @@ impl Reader {
         }
         let absolute = fs::canonicalize(directory).map_err(|error| {
             let help = "specify a directory that contains .cue files, or list the files";
-            vec![Diagnostic::error("cue.package", format!("cannot find the package {}: {}", directory.display(), reason(&error))).with_help(help)]
+            vec![
+                Diagnostic::error(
+                    "cue.package",
+                    format!(
+                        "cannot find the package {}: {}",
+                        directory.display(),
+                        reason(&error)
+                    ),
+                )
+                .with_help(help),
+            ]
         })?;
         let mut files = self.files(&absolute)?;
         files.retain(|file| self.injector.takes_part(file));
         let name = one_package(&files, wanted)?.unwrap_or_default();
         files.retain(|file| file.package().is_some_and(|package| package.name == name));
         if files.is_empty() {
-            let help = "a package consists of .cue files that start with a package clause; to use files without one, list them explicitly";
-            let summary = format!("there are no .cue files with a matching package clause in {}", directory.display());
-            return Err(vec![Diagnostic::error("specification.empty", summary).with_help(help)]);
+            let help = "a package consists of .cue files that start with a package clause; to use \
+                        files without one, list them explicitly";
+            let summary = format!(
+                "there are no .cue files with a matching package clause in {}",
+                directory.display()
+            );
+            return Err(vec![
+                Diagnostic::error("specification.empty", summary).with_help(help),
+            ]);
         }
         let mut files = self.with_parents(&absolute, &name, files)?;
         self.inject(&mut files)?;
-        let import_path = self.module.as_ref().and_then(|module| module.import_path(&absolute)).unwrap_or_default();
-        Ok(Package { import_path, name, files: files.into() })
+        let import_path = self
+            .module
+            .as_ref()
+            .and_then(|module| module.import_path(&absolute))
+            .unwrap_or_default();
+        Ok(Package {
+            import_path,
+            name,
+            files: files.into(),
+        })
     }
 
     /// Prepends the files of the same package from the parent directories, up to the module's root.
     fn with_parents(&mut self, directory: &Path, name: &str, files: Vec<File>) -> Read<Vec<File>> {
-        let Some(top) = self.module.as_ref().map(|module| module.directory.clone()) else { return Ok(files) };
-        Ok(self.files_above(directory, &top, name)?.into_iter().chain(files).collect())
+        let Some(top) = self.module.as_ref().map(|module| module.directory.clone()) else {
+            return Ok(files);
+        };
+        Ok(self
+            .files_above(directory, &top, name)?
+            .into_iter()
+            .chain(files)
+            .collect())
     }
 
-    /// The files of a package in the directories from `top` down to the parent of `directory`. Files of other packages may be broken.
+    /// The files of a package in the directories from `top` down to the parent of `directory`.
+    /// Files of other packages may be broken.
     fn files_above(&mut self, directory: &Path, top: &Path, name: &str) -> Read<Vec<File>> {
         let mut files = Vec::new();
-        for parent in directory.ancestors().skip(1).take_while(|parent| parent.starts_with(top)) {
+        for parent in directory
+            .ancestors()
+            .skip(1)
+            .take_while(|parent| parent.starts_with(top))
+        {
             let mut paths = self.cue_files(parent)?;
             paths.retain(|path| self.package_name(path).as_deref() == Some(name));
-            files.splice(..0, paths.iter().map(|path| self.file(path)).collect::<Read<Vec<_>>>()?);
+            files.splice(
+                ..0,
+                paths
+                    .iter()
+                    .map(|path| self.file(path))
+                    .collect::<Read<Vec<_>>>()?,
+            );
         }
         self.retain_included(&mut files, top);
         Ok(files)
@@ -366,25 +456,48 @@ impl Reader {
         for path in paths {
             files.push(self.alone(path)?);
         }
-        let left_out = files.extract_if(.., |file| !self.injector.takes_part(file)).last();
+        let left_out = files
+            .extract_if(.., |file| !self.injector.takes_part(file))
+            .last();
         if let (Some(file), true) = (left_out, files.is_empty()) {
             self.inject(&mut files)?;
             let help = "use -t to set the tags that @if(…) requires";
-            let attribute = file.leading_attributes().find(|attribute| matches!(attribute.name(), "if" | "ignore"));
-            let error =
-                Diagnostic::error("specification.empty", "all of the listed files are excluded by their @if or @ignore attributes").with_help(help);
-            return Err(vec![error.at(attribute.map_or(file.span, |attribute| attribute.span), "")]);
+            let attribute = file
+                .leading_attributes()
+                .find(|attribute| matches!(attribute.name(), "if" | "ignore"));
+            let error = Diagnostic::error(
+                "specification.empty",
+                "all of the listed files are excluded by their @if or @ignore attributes",
+            )
+            .with_help(help);
+            return Err(vec![
+                error.at(attribute.map_or(file.span, |attribute| attribute.span), ""),
+            ]);
         }
         let names: Vec<_> = files.iter().filter_map(File::package).collect();
         if let Some(first) = names.first()
             && let Some(other) = names.iter().find(|other| other.name != first.name)
         {
-            let summary = format!("the files belong to two packages, {} and {}", first.name, other.name);
-            return Err(vec![Diagnostic::error("cue.package", summary).at(other.span, "").at(first.span, "the other")]);
+            let summary = format!(
+                "the files belong to two packages, {} and {}",
+                first.name, other.name
+            );
+            return Err(vec![
+                Diagnostic::error("cue.package", summary)
+                    .at(other.span, "")
+                    .at(first.span, "the other"),
+            ]);
         }
-        let name = names.first().map(|name| name.name.clone()).unwrap_or_default();
+        let name = names
+            .first()
+            .map(|name| name.name.clone())
+            .unwrap_or_default();
         self.inject(&mut files)?;
-        Ok(Package { import_path: String::new(), name, files: files.into() })
+        Ok(Package {
+            import_path: String::new(),
+            name,
+            files: files.into(),
+        })
     }
 
     /// Supplies the content for a path that is not a real file, such as standard input.
@@ -399,7 +512,10 @@ impl Reader {
     pub fn data(&mut self, path: &Path, encoding: Encoding) -> Read<Vec<File>> {
         let absolute = fs::canonicalize(path).map_err(|error| unreadable(path, &error))?;
         let shown = self.shown(&absolute);
-        let bytes = self.tree.bytes(&absolute).map_err(|error| unreadable(&shown, &error))?;
+        let bytes = self
+            .tree
+            .bytes(&absolute)
+            .map_err(|error| unreadable(&shown, &error))?;
         self.note(&shown, &bytes);
         self.data_text(&shown, encoding, bytes)
     }
@@ -408,16 +524,37 @@ impl Reader {
     ///
     /// # Errors
     /// Fails if the content is not valid in that encoding.
-    pub fn data_text(&mut self, shown: &Path, encoding: Encoding, bytes: Vec<u8>) -> Read<Vec<File>> {
-        Ok(data::expressions(shown, encoding, bytes, &mut self.sources)?.into_iter().map(data::file).collect())
+    pub fn data_text(
+        &mut self,
+        shown: &Path,
+        encoding: Encoding,
+        bytes: Vec<u8>,
+    ) -> Read<Vec<File>> {
+        Ok(
+            data::expressions(shown, encoding, bytes, &mut self.sources)?
+                .into_iter()
+                .map(data::file)
+                .collect(),
+        )
     }
 
-    /// The display form of a path. Paths within the module are relative to the root directory, so that they are the same in every
-    /// checkout.
+    /// The display form of a path. Paths within the module are relative to the root directory, so
+    /// that they are the same in every checkout.
     fn shown(&self, path: &Path) -> PathBuf {
-        let top = self.module.as_ref().map_or(&self.directory, |module| &module.directory);
-        let mut bases = self.directory.ancestors().take_while(|base| base.starts_with(top)).enumerate();
-        bases.find_map(|(up, base)| Some(Path::new(&"../".repeat(up)).join(path.strip_prefix(base).ok()?))).unwrap_or_else(|| path.to_owned())
+        let top = self
+            .module
+            .as_ref()
+            .map_or(&self.directory, |module| &module.directory);
+        let mut bases = self
+            .directory
+            .ancestors()
+            .take_while(|base| base.starts_with(top))
+            .enumerate();
+        bases
+            .find_map(|(up, base)| {
+                Some(Path::new(&"../".repeat(up)).join(path.strip_prefix(base).ok()?))
+            })
+            .unwrap_or_else(|| path.to_owned())
     }
 
     /// Records a file as an input.
@@ -431,8 +568,15 @@ impl Reader {
     /// Fails if the file cannot be read or parsed.
     pub fn single(&mut self, path: &Path) -> Read<Package> {
         let file = self.alone(path)?;
-        let name = file.package().map(|package| package.name.clone()).unwrap_or_default();
-        Ok(Package { import_path: String::new(), name, files: vec![file].into() })
+        let name = file
+            .package()
+            .map(|package| package.name.clone())
+            .unwrap_or_default();
+        Ok(Package {
+            import_path: String::new(),
+            name,
+            files: vec![file].into(),
+        })
     }
 
     /// Parses an explicitly listed file, or the content that was supplied for it.
@@ -455,7 +599,11 @@ impl Reader {
                 Err(more) => errors.extend(more),
             }
         }
-        if errors.is_empty() { Ok(files) } else { Err(errors) }
+        if errors.is_empty() {
+            Ok(files)
+        } else {
+            Err(errors)
+        }
     }
 
     /// Reads and parses one file.
@@ -464,17 +612,24 @@ impl Reader {
     /// Fails if the file cannot be read, is too large, is not text, or has syntax errors.
     pub fn file(&mut self, path: &Path) -> Read<File> {
         let shown = self.shown(path);
-        let text = self.tree.text(path).map_err(|error| unreadable(&shown, &error))?;
+        let text = self
+            .tree
+            .text(path)
+            .map_err(|error| unreadable(&shown, &error))?;
         self.note(&shown, text.as_bytes());
         let may_have_secrets = text.contains("sensitive");
-        let may_have_kubernetes_secrets = text.contains("stringData") || text.contains("\"Secret\"");
+        let may_have_kubernetes_secrets =
+            text.contains("stringData") || text.contains("\"Secret\"");
         let mut file = self.parse(shown, text)?;
         if may_have_kubernetes_secrets {
             kubernetes::secrets::conceal_literals(&mut file, &mut self.sources);
         }
         embed::resolve(self, path, &mut file)?;
         if may_have_secrets {
-            self.injector.usage.sensitive_labels.extend(sensitive::mark(&mut file));
+            self.injector
+                .usage
+                .sensitive_labels
+                .extend(sensitive::mark(&mut file));
         }
         Ok(file)
     }
@@ -486,14 +641,24 @@ impl Reader {
     pub fn parse(&mut self, shown: PathBuf, text: String) -> Read<File> {
         let id = self.sources.add(shown, text);
         let parsed = syntax::parse_file(&self.sources, id, &self.options);
-        if parsed.diagnostics.iter().any(Diagnostic::is_error) { Err(parsed.diagnostics) } else { Ok(parsed.file) }
+        if parsed.diagnostics.iter().any(Diagnostic::is_error) {
+            Err(parsed.diagnostics)
+        } else {
+            Ok(parsed.file)
+        }
     }
 }
 
 fn input(name: String, bytes: &[u8]) -> Input {
-    Input { name, hash: blake3::hash(bytes).to_hex().to_string() }
+    Input {
+        name,
+        hash: blake3::hash(bytes).to_hex().to_string(),
+    }
 }
 
 fn unreadable(path: &Path, error: &std::io::Error) -> Vec<Diagnostic> {
-    vec![Diagnostic::error("specification.read", format!("{}: {}", path.display(), reason(error)))]
+    vec![Diagnostic::error(
+        "specification.read",
+        format!("{}: {}", path.display(), reason(error)),
+    )]
 }

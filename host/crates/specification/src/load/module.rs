@@ -38,24 +38,43 @@ pub(super) fn is_directory(replacement: &str) -> bool {
 
 /// The nearest directory at or above `directory` that contains a module file.
 pub(super) fn find(directory: &Path) -> Option<PathBuf> {
-    directory.ancestors().find(|ancestor| ancestor.join(MODULE_FILE).is_file()).map(Path::to_owned)
+    directory
+        .ancestors()
+        .find(|ancestor| ancestor.join(MODULE_FILE).is_file())
+        .map(Path::to_owned)
 }
 
 impl Reader {
-    /// Reads the main module's files, and those of the modules that it replaces with local directories.
+    /// Reads the main module's files, and those of the modules that it replaces with local
+    /// directories.
     pub(super) fn enter_module(&mut self, directory: PathBuf) -> Read<()> {
-        // Set the module first, because paths are displayed relative to it, including that of the module file.
-        self.module = Some(Module { directory: directory.clone(), path: String::new(), language: None });
+        // Set the module first, because paths are displayed relative to it, including that of the
+        // module file.
+        self.module = Some(Module {
+            directory: directory.clone(),
+            path: String::new(),
+            language: None,
+        });
         let (module, file) = self.read_module(directory)?;
         let local = module.directory.join("cue.mod/local-module.cue");
         let local = local.is_file().then(|| self.file(&local)).transpose()?;
         // If a module is replaced twice, the later replacement wins.
-        for (name, dependency) in [&file].into_iter().chain(&local).flat_map(|file| lookup(&file.declarations, &["deps"])).flat_map(members) {
-            for (_, target) in members(dependency).into_iter().filter(|(field, _)| matches!(field.as_str(), "replaceWith" | "replace")) {
+        for (name, dependency) in [&file]
+            .into_iter()
+            .chain(&local)
+            .flat_map(|file| lookup(&file.declarations, &["deps"]))
+            .flat_map(members)
+        {
+            for (_, target) in members(dependency)
+                .into_iter()
+                .filter(|(field, _)| matches!(field.as_str(), "replaceWith" | "replace"))
+            {
                 self.replace_module(&module.directory, &name, target)?;
             }
         }
-        let local = local.as_ref().map_or_else(|| Ok(ModuleFile::default()), ModuleFile::of);
+        let local = local
+            .as_ref()
+            .map_or_else(|| Ok(ModuleFile::default()), ModuleFile::of);
         self.graph.files = ModuleFile::of(&file).and_then(|main| Ok([main, local?]));
         self.options.version = module.version();
         self.module = Some(module);
@@ -63,39 +82,87 @@ impl Reader {
     }
 
     fn replace_module(&mut self, home: &Path, name: &str, target: &Expression) -> Read<()> {
-        let Some(path) = literals::text(target).ok().filter(|path| is_directory(path)) else { return Ok(()) };
+        let Some(path) = literals::text(target)
+            .ok()
+            .filter(|path| is_directory(path))
+        else {
+            return Ok(());
+        };
         if !home.join(&path).join(MODULE_FILE).is_file() {
-            let error = Diagnostic::error("cue.module", format!("{name} is replaced by {path}, which has no {MODULE_FILE}"));
-            return Err(vec![error.at(target.span(), "").with_help("the path is relative to the directory that contains cue.mod")]);
+            let error = Diagnostic::error(
+                "cue.module",
+                format!("{name} is replaced by {path}, which has no {MODULE_FILE}"),
+            );
+            return Err(vec![error.at(target.span(), "").with_help(
+                "the path is relative to the directory that contains cue.mod",
+            )]);
         }
         let ((module, file), name) = (self.read_module(home.join(path))?, ImportPath::new(name));
         let file = ModuleFile::of(&file).unwrap_or_default();
-        self.replacements.push(Replacement { module: Module { path: name.path.to_owned(), ..module }, major: name.major(), file });
+        self.replacements.push(Replacement {
+            module: Module {
+                path: name.path.to_owned(),
+                ..module
+            },
+            major: name.major(),
+            file,
+        });
         Ok(())
     }
 
     fn read_module(&mut self, directory: PathBuf) -> Read<(Module, File)> {
         let file = self.file(&directory.join(MODULE_FILE))?;
-        let (path, language) = (text_at(&file, &["module"]).unwrap_or_default(), text_at(&file, &["language", "version"]));
+        let (path, language) = (
+            text_at(&file, &["module"]).unwrap_or_default(),
+            text_at(&file, &["language", "version"]),
+        );
         check_language(&file)?;
-        Ok((Module { directory, path: without_version(&path).to_owned(), language }, file))
+        Ok((
+            Module {
+                directory,
+                path: without_version(&path).to_owned(),
+                language,
+            },
+            file,
+        ))
     }
 }
 
-/// Refuses a language version that is missing, malformed or too new, since it decides what the module's files mean.
+/// Refuses a language version that is missing, malformed or too new, since it decides what the
+/// module's files mean.
 pub(super) fn check_language(file: &File) -> Read<LanguageVersion> {
-    let (current, language) = (LanguageVersion::CURRENT, text_at(file, &["language", "version"]));
-    let (problem, help) = match language.as_deref().map(|text| (text, LanguageVersion::parse(text))) {
+    let (current, language) = (
+        LanguageVersion::CURRENT,
+        text_at(file, &["language", "version"]),
+    );
+    let (problem, help) = match language
+        .as_deref()
+        .map(|text| (text, LanguageVersion::parse(text)))
+    {
         Some((_, Some(version))) if version <= current => return Ok(version),
         Some((text, Some(_))) => (
-            format!("the module needs language version {text}, but pravo supports CUE up to {current}"),
+            format!(
+                "the module needs language version {text}, but pravo supports CUE up to {current}"
+            ),
             "upgrade pravo, or lower the version if the module uses nothing newer".to_owned(),
         ),
-        Some((text, None)) => (format!("the language version {text:?} is not valid"), format!("write it like \"{current}\"")),
-        None => ("the module file has no language.version".to_owned(), format!("add language: version: \"{current}\"")),
+        Some((text, None)) => (
+            format!("the language version {text:?} is not valid"),
+            format!("write it like \"{current}\""),
+        ),
+        None => (
+            "the module file has no language.version".to_owned(),
+            format!("add language: version: \"{current}\""),
+        ),
     };
-    let span = lookup(&file.declarations, &["language", "version"]).first().map_or(file.span, |value| value.span());
-    Err(vec![Diagnostic::error("cue.module", problem).at(span, "").with_help(help)])
+    let span = lookup(&file.declarations, &["language", "version"])
+        .first()
+        .map_or(file.span, |value| value.span());
+    Err(vec![
+        Diagnostic::error("cue.module", problem)
+            .at(span, "")
+            .with_help(help),
+    ])
 }
 
 fn without_version(path: &str) -> &str {
@@ -105,19 +172,28 @@ fn without_version(path: &str) -> &str {
 impl Module {
     /// The directory of the package with this import path, if the path belongs to this module.
     pub fn package_directory(&self, import_path: &str) -> Option<PathBuf> {
-        let rest = without_version(import_path).strip_prefix(&self.path).filter(|rest| rest.is_empty() || rest.starts_with('/'))?;
+        let rest = without_version(import_path)
+            .strip_prefix(&self.path)
+            .filter(|rest| rest.is_empty() || rest.starts_with('/'))?;
         Some(self.directory.join(rest.trim_start_matches('/')))
     }
 
     pub(super) fn version(&self) -> LanguageVersion {
-        self.language.as_deref().and_then(LanguageVersion::parse).unwrap_or_default()
+        self.language
+            .as_deref()
+            .and_then(LanguageVersion::parse)
+            .unwrap_or_default()
     }
 
     /// The import path of a directory of the module.
     #[doc(hidden)]
     pub fn import_path(&self, directory: &Path) -> Option<String> {
         let rest = directory.strip_prefix(&self.directory).ok()?.to_str()?;
-        let path = if rest.is_empty() { self.path.clone() } else { format!("{}/{rest}", self.path) };
+        let path = if rest.is_empty() {
+            self.path.clone()
+        } else {
+            format!("{}/{rest}", self.path)
+        };
         Some(path.replace('\\', "/"))
     }
 }

@@ -1,4 +1,5 @@
-//! The contents of `cue.mod/module.cue`. Like `cue`, pravo reads it as data and does not evaluate it.
+//! The contents of `cue.mod/module.cue`. Like `cue`, pravo reads it as data and does not evaluate
+//! it.
 
 use std::collections::BTreeMap;
 
@@ -47,8 +48,12 @@ impl ModuleFile {
         let mut entries = BTreeMap::<String, (Span, Dependency)>::new();
         for deps in lookup(&file.declarations, &["deps"]) {
             for (name, entry) in data_members(deps)? {
-                let (_, dependency) = entries.entry(name).or_insert_with(|| (entry.span(), Dependency::default()));
-                data_members(entry)?.into_iter().try_for_each(|(field, value)| dependency.set(&field, value))?;
+                let (_, dependency) = entries
+                    .entry(name)
+                    .or_insert_with(|| (entry.span(), Dependency::default()));
+                data_members(entry)?
+                    .into_iter()
+                    .try_for_each(|(field, value)| dependency.set(&field, value))?;
             }
         }
         let mut dependencies = Dependencies::new();
@@ -71,7 +76,9 @@ impl ModuleFile {
 
     /// The versions that it requires.
     pub fn requirements(&self) -> impl Iterator<Item = Release> {
-        self.dependencies.iter().filter_map(|(id, dependency)| Some(id.at(dependency.version.clone()?)))
+        self.dependencies
+            .iter()
+            .filter_map(|(id, dependency)| Some(id.at(dependency.version.clone()?)))
     }
 }
 
@@ -79,19 +86,35 @@ impl Dependency {
     fn set(&mut self, field: &str, value: &Expression) -> Result<(), Diagnostic> {
         let wrong = |problem: String| invalid(problem, value.span());
         let text = || literals::text(value).map_err(|_| wrong(format!("{field} must be a string")));
-        let kind = if let Expression::Literal(literal) = value { Some(literal.kind) } else { None };
+        let kind = if let Expression::Literal(literal) = value {
+            Some(literal.kind)
+        } else {
+            None
+        };
         match (field, kind) {
             ("v", Some(LiteralKind::Null)) => {}
             ("v", _) => {
                 let version = Release::parse_version(&text()?).map_err(wrong)?;
-                if let Some(other) = self.version.replace(version.clone()).filter(|other| *other != version) {
-                    return Err(wrong(format!("the module has two versions, v{other} and v{version}")));
+                if let Some(other) = self
+                    .version
+                    .replace(version.clone())
+                    .filter(|other| *other != version)
+                {
+                    return Err(wrong(format!(
+                        "the module has two versions, v{other} and v{version}"
+                    )));
                 }
             }
-            ("default", Some(LiteralKind::True | LiteralKind::False)) => self.is_default = kind == Some(LiteralKind::True),
+            ("default", Some(LiteralKind::True | LiteralKind::False)) => {
+                self.is_default = kind == Some(LiteralKind::True)
+            }
             ("default", _) => return Err(wrong("default must be true or false".to_owned())),
             ("replaceWith" | "replace", _) => self.replacement = Some(text()?),
-            _ => return Err(wrong(format!("a dependency has the fields v, default and replaceWith, but not {field:?}"))),
+            _ => {
+                return Err(wrong(format!(
+                    "a dependency has the fields v, default and replaceWith, but not {field:?}"
+                )));
+            }
         }
         Ok(())
     }
@@ -101,24 +124,44 @@ fn add(dependencies: &mut Dependencies, name: &str, dependency: Dependency) -> R
     let mut id: ModuleId = name.parse()?;
     match &dependency.version {
         Some(version) if !name.contains('@') => id.major = version.major,
-        Some(version) if version.major != id.major => return Err(format!("v{version} is not a version of {id}")),
+        Some(version) if version.major != id.major => {
+            return Err(format!("v{version} is not a version of {id}"));
+        }
         _ => {}
     }
-    if dependency.is_default && dependencies.iter().any(|(other, entry)| other.path == id.path && entry.is_default) {
-        return Err(format!("two major versions of {} have default: true", id.path));
+    if dependency.is_default
+        && dependencies
+            .iter()
+            .any(|(other, entry)| other.path == id.path && entry.is_default)
+    {
+        return Err(format!(
+            "two major versions of {} have default: true",
+            id.path
+        ));
     }
-    dependencies.insert(id.clone(), dependency).map_or(Ok(()), |_| Err(format!("{id} is listed twice")))
+    dependencies
+        .insert(id.clone(), dependency)
+        .map_or(Ok(()), |_| Err(format!("{id} is listed twice")))
 }
 
-/// The major version that imports of a module path mean if they name none: the one that is marked as the default, or the only one.
+/// The major version that imports of a module path mean if they name none: the one that is marked
+/// as the default, or the only one.
 #[doc(hidden)]
 pub fn default_major(dependencies: &Dependencies, path: &str) -> Option<u64> {
-    let majors: Vec<_> = dependencies.iter().filter(|(id, _)| id.path == path).collect();
-    majors.iter().find(|(_, dependency)| dependency.is_default || majors.len() == 1).map(|(id, _)| id.major)
+    let majors: Vec<_> = dependencies
+        .iter()
+        .filter(|(id, _)| id.path == path)
+        .collect();
+    majors
+        .iter()
+        .find(|(_, dependency)| dependency.is_default || majors.len() == 1)
+        .map(|(id, _)| id.major)
 }
 
 pub(super) fn text_at(file: &File, path: &[&str]) -> Option<String> {
-    lookup(&file.declarations, path).into_iter().find_map(|value| literals::text(value).ok())
+    lookup(&file.declarations, path)
+        .into_iter()
+        .find_map(|value| literals::text(value).ok())
 }
 
 /// The fields of a struct that consists of nothing but fields with literal names.
@@ -126,23 +169,32 @@ fn data_members(expression: &Expression) -> Result<Vec<(String, &Expression)>, D
     let members = literals::members(expression);
     match expression {
         Expression::Struct(inner) if inner.declarations.len() <= members.len() => Ok(members),
-        _ => Err(invalid("expected a struct without references, comprehensions or operators".to_owned(), expression.span())),
+        _ => Err(invalid(
+            "expected a struct without references, comprehensions or operators".to_owned(),
+            expression.span(),
+        )),
     }
 }
 
 fn positions(declarations: &[Declaration]) -> Vec<(String, Span)> {
-    let found = declarations.iter().flat_map(|declaration| match declaration {
-        Declaration::Field(field) => Vec::from_iter(literals::name(&field.label).map(|name| (name, field.span))),
-        Declaration::Embedding(embedding) => match &embedding.value {
-            Expression::Struct(inner) => positions(&inner.declarations),
+    let found = declarations
+        .iter()
+        .flat_map(|declaration| match declaration {
+            Declaration::Field(field) => {
+                Vec::from_iter(literals::name(&field.label).map(|name| (name, field.span)))
+            }
+            Declaration::Embedding(embedding) => match &embedding.value {
+                Expression::Struct(inner) => positions(&inner.declarations),
+                _ => Vec::new(),
+            },
             _ => Vec::new(),
-        },
-        _ => Vec::new(),
-    });
+        });
     found.collect()
 }
 
 fn invalid(problem: String, at: Span) -> Diagnostic {
     let help = r#"a dependency is written like deps: "example.com/lib@v1": v: "v1.2.0""#;
-    Diagnostic::error("cue.module", format!("deps: {problem}")).at(at, "").with_help(help)
+    Diagnostic::error("cue.module", format!("deps: {problem}"))
+        .at(at, "")
+        .with_help(help)
 }

@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 /// Texts that are read instead of, or in addition to, the files on disk.
 ///
-/// Paths are absolute, with the links in their directories resolved, and their directories have to exist.
+/// Paths are absolute, with the links in their directories resolved, and their directories have to
+/// exist.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct Overlay(BTreeMap<PathBuf, Arc<str>>);
@@ -22,12 +23,21 @@ impl Overlay {
 
     /// The names of the files that are directly in a directory.
     pub(super) fn names<'a>(&'a self, directory: &'a Path) -> impl Iterator<Item = PathBuf> + 'a {
-        self.0.keys().filter(move |path| path.parent() == Some(directory)).filter_map(|path| path.file_name()).map(PathBuf::from)
+        self.0
+            .keys()
+            .filter(move |path| path.parent() == Some(directory))
+            .filter_map(|path| path.file_name())
+            .map(PathBuf::from)
     }
 }
 
 impl<T: Into<Arc<str>>> FromIterator<(PathBuf, T)> for Overlay {
     fn from_iter<I: IntoIterator<Item = (PathBuf, T)>>(files: I) -> Self {
-        Self(files.into_iter().map(|(path, text)| (path, text.into())).collect())
+        Self(
+            files
+                .into_iter()
+                .map(|(path, text)| (path, text.into()))
+                .collect(),
+        )
     }
 }

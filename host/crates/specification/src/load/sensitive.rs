@@ -1,4 +1,5 @@
-//! Implements `@sensitive()`, which gives a field the same mark as a provider's sensitive attributes.
+//! Implements `@sensitive()`, which gives a field the same mark as a provider's sensitive
+//! attributes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,28 +9,56 @@ use pravo_diag::Span;
 /// The attribute that the evaluator recognizes.
 const MARK: &str = "@mark(sensitive)";
 
-/// Marks the fields that have `@sensitive()`, and the fields nested inside them. Returns their labels.
+/// Marks the fields that have `@sensitive()`, and the fields nested inside them. Returns their
+/// labels.
 pub(super) fn mark(file: &mut File) -> BTreeSet<String> {
     let mut marked = BTreeMap::new();
     file.visit_fields(&mut |field, _| {
-        if let Some(attribute) = field.attributes.iter().find(|attribute| attribute.name() == "sensitive") {
+        if let Some(attribute) = field
+            .attributes
+            .iter()
+            .find(|attribute| attribute.name() == "sensitive")
+        {
             // Inner fields were visited first; this mark covers them.
             marked.split_off(&field.span.start);
-            marked.insert(field.span.start, Attribute { text: MARK.to_owned(), comments: Default::default(), ..attribute.clone() });
+            marked.insert(
+                field.span.start,
+                Attribute {
+                    text: MARK.to_owned(),
+                    comments: Default::default(),
+                    ..attribute.clone()
+                },
+            );
         }
     });
     let (source, mut labels) = (file.span.file, BTreeSet::new());
     file.visit_fields(&mut |field, _| {
-        let nearest = marked.range(..=field.span.start).next_back().map(|(_, mark)| mark);
-        field.attributes.extend(nearest.filter(|mark| field.span.file == source && field.span.start < mark.span.end).cloned());
-        labels.extend(is_marked(&field.attributes).then(|| crate::literals::name(&field.label)).flatten());
+        let nearest = marked
+            .range(..=field.span.start)
+            .next_back()
+            .map(|(_, mark)| mark);
+        field.attributes.extend(
+            nearest
+                .filter(|mark| field.span.file == source && field.span.start < mark.span.end)
+                .cloned(),
+        );
+        labels.extend(
+            is_marked(&field.attributes)
+                .then(|| crate::literals::name(&field.label))
+                .flatten(),
+        );
     });
     labels
 }
 
 /// The mark, for a generated field.
 pub(crate) fn sensitive_mark(span: Span) -> Attribute {
-    Attribute { span, space: Space::Unset, text: MARK.to_owned(), comments: Default::default() }
+    Attribute {
+        span,
+        space: Space::Unset,
+        text: MARK.to_owned(),
+        comments: Default::default(),
+    }
 }
 
 /// Whether a field with these attributes is marked.

@@ -1,11 +1,15 @@
 //! Determines which tags can select the state.
 //!
-//! Evaluation cannot answer this, because a false condition or a file excluded by `@if` leaves no trace. Instead, references are followed
-//! through the syntax tree, starting at `$settings.state`. The result may include tags that make no difference.
+//! Evaluation cannot answer this, because a false condition or a file excluded by `@if` leaves no
+//! trace. Instead, references are followed through the syntax tree, starting at `$settings.state`.
+//! The result may include tags that make no difference.
 
 use std::collections::{BTreeSet, HashSet};
 
-use pravo_cue::syntax::ast::{Attribute, BinaryOperator, Clause, Comprehension, Declaration, Expression, Field, File, Label, SelectorName};
+use pravo_cue::syntax::ast::{
+    Attribute, BinaryOperator, Clause, Comprehension, Declaration, Expression, Field, File, Label,
+    SelectorName,
+};
 
 use super::condition::parse_condition;
 use super::tags::Request;
@@ -22,20 +26,39 @@ struct Part<'a> {
     attributes: Vec<&'a Attribute>,
 }
 
-/// One set of names for each choice: a `@tag` with its shorthands, or all names in the relevant `@if` conditions.
+/// One set of names for each choice: a `@tag` with its shorthands, or all names in the relevant
+/// `@if` conditions.
 pub(super) fn state_tags<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<BTreeSet<String>> {
     let mut collector = Collector::default();
     for file in files {
-        collector.conditions = file.leading_attributes().filter(|attribute| attribute.name() == "if").collect();
+        collector.conditions = file
+            .leading_attributes()
+            .filter(|attribute| attribute.name() == "if")
+            .collect();
         collector.declarations(&file.declarations);
     }
     let (mut choices, mut conditions) = (BTreeSet::new(), BTreeSet::new());
-    let (mut open, mut seen) = (vec![vec![Some("$settings".to_owned()), Some("state".to_owned())]], HashSet::new());
+    let (mut open, mut seen) = (
+        vec![vec![Some("$settings".to_owned()), Some("state".to_owned())]],
+        HashSet::new(),
+    );
     while let Some(wanted) = open.pop() {
-        for part in collector.parts.extract_if(.., |part| overlap(&part.path, &wanted)) {
-            // Anything that is unified with an enclosing struct may read any of that struct's fields.
-            let enclosing = wanted.get(..part.path.len()).filter(|_| !part.reads.is_empty()).map(<[_]>::to_vec);
-            open.extend(part.reads.into_iter().chain(enclosing).filter(|path| seen.insert(path.clone())));
+        for part in collector
+            .parts
+            .extract_if(.., |part| overlap(&part.path, &wanted))
+        {
+            // Anything that is unified with an enclosing struct may read any of that struct's
+            // fields.
+            let enclosing = wanted
+                .get(..part.path.len())
+                .filter(|_| !part.reads.is_empty())
+                .map(<[_]>::to_vec);
+            open.extend(
+                part.reads
+                    .into_iter()
+                    .chain(enclosing)
+                    .filter(|path| seen.insert(path.clone())),
+            );
             for attribute in part.attributes {
                 if attribute.name() == "tag" {
                     choices.insert(Request::parse(attribute.body()).names().collect());
@@ -49,17 +72,23 @@ pub(super) fn state_tags<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<
     choices
 }
 
-/// Whether one path may be a prefix of the other. Top-level computed labels are assumed to name resources, which settings cannot
-/// read.
+/// Whether one path may be a prefix of the other. Top-level computed labels are assumed to name
+/// resources, which settings cannot read.
 fn overlap(one: &Path, other: &Path) -> bool {
-    one.iter().zip(other).enumerate().all(|(depth, (one, other))| one == other || depth > 0 && (one.is_none() || other.is_none()))
+    one.iter()
+        .zip(other)
+        .enumerate()
+        .all(|(depth, (one, other))| {
+            one == other || depth > 0 && (one.is_none() || other.is_none())
+        })
 }
 
 #[derive(Default)]
 struct Collector<'a> {
     parts: Vec<Part<'a>>,
     path: Path,
-    /// Whether fields belong to an operand, such as the argument of a call, and not to the value at `path`.
+    /// Whether fields belong to an operand, such as the argument of a call, and not to the value at
+    /// `path`.
     is_in_operand: bool,
     /// What the enclosing comprehensions and computed labels read.
     guards: Vec<Path>,
@@ -68,9 +97,20 @@ struct Collector<'a> {
 
 impl<'a> Collector<'a> {
     fn add(&mut self, reads: Vec<Path>, tag: Option<&'a Attribute>) {
-        let (reads, attributes) = ([reads, self.guards.clone()].concat(), self.conditions.iter().copied().chain(tag).collect::<Vec<_>>());
+        let (reads, attributes) = (
+            [reads, self.guards.clone()].concat(),
+            self.conditions
+                .iter()
+                .copied()
+                .chain(tag)
+                .collect::<Vec<_>>(),
+        );
         if !reads.is_empty() || !attributes.is_empty() {
-            self.parts.push(Part { path: self.path.clone(), reads, attributes });
+            self.parts.push(Part {
+                path: self.path.clone(),
+                reads,
+                attributes,
+            });
         }
     }
 
@@ -85,7 +125,12 @@ impl<'a> Collector<'a> {
     fn guarded(&mut self, by: Vec<&'a Expression>, collect: impl FnOnce(&mut Self)) {
         let (first, guards) = (self.parts.len(), self.guards.len());
         self.operands(by);
-        let reads: BTreeSet<Path> = self.parts.drain(first..).flat_map(|part| part.reads).filter(|read| !self.guards.contains(read)).collect();
+        let reads: BTreeSet<Path> = self
+            .parts
+            .drain(first..)
+            .flat_map(|part| part.reads)
+            .filter(|read| !self.guards.contains(read))
+            .collect();
         self.guards.extend(reads);
         collect(self);
         self.guards.truncate(guards);
@@ -95,7 +140,9 @@ impl<'a> Collector<'a> {
         for declaration in declarations {
             match declaration {
                 Declaration::Field(field) => self.field(field),
-                Declaration::Let(binding) => self.below(Some(binding.name.name.clone()), |this| this.value(&binding.value)),
+                Declaration::Let(binding) => self.below(Some(binding.name.name.clone()), |this| {
+                    this.value(&binding.value)
+                }),
                 Declaration::Embedding(embedding) => self.value(&embedding.value),
                 Declaration::Comprehension(comprehension) => self.comprehension(comprehension),
                 _ => {}
@@ -106,10 +153,19 @@ impl<'a> Collector<'a> {
     fn field(&mut self, field: &'a Field) {
         let label = field.label.without_alias();
         let name = literals::name(label);
-        let prefix = if let Label::Alias(alias) = &field.label { Some(&alias.name) } else { None };
-        for alias in prefix.into_iter().chain(field.alias.as_ref().map(|alias| &alias.field)) {
+        let prefix = if let Label::Alias(alias) = &field.label {
+            Some(&alias.name)
+        } else {
+            None
+        };
+        for alias in prefix
+            .into_iter()
+            .chain(field.alias.as_ref().map(|alias| &alias.field))
+        {
             let aliased = self.path.iter().chain([&name]).cloned().collect();
-            self.below(Some(alias.name.clone()), |this| this.add(vec![aliased], None));
+            self.below(Some(alias.name.clone()), |this| {
+                this.add(vec![aliased], None)
+            });
         }
         let computed = match label {
             Label::Interpolation(text) => text.expressions.iter().collect(),
@@ -119,36 +175,53 @@ impl<'a> Collector<'a> {
         };
         self.guarded(computed, |this| {
             this.below(name, |this| {
-                field.attributes.iter().filter(|attribute| attribute.name() == "tag").for_each(|tag| this.add(Vec::new(), Some(tag)));
+                field
+                    .attributes
+                    .iter()
+                    .filter(|attribute| attribute.name() == "tag")
+                    .for_each(|tag| this.add(Vec::new(), Some(tag)));
                 this.value(&field.value);
             });
         });
     }
 
     fn comprehension(&mut self, comprehension: &'a Comprehension) {
-        let clauses = comprehension.clauses.iter().filter_map(|clause| match clause {
-            Clause::For(clause) => Some(&clause.source),
-            Clause::If(clause) => Some(&clause.condition),
-            Clause::Let(clause) => Some(&clause.value),
-            Clause::Try(clause) => clause.binding.as_ref().map(|binding| &binding.value),
-        });
+        let clauses = comprehension
+            .clauses
+            .iter()
+            .filter_map(|clause| match clause {
+                Clause::For(clause) => Some(&clause.source),
+                Clause::If(clause) => Some(&clause.condition),
+                Clause::Let(clause) => Some(&clause.value),
+                Clause::Try(clause) => clause.binding.as_ref().map(|binding| &binding.value),
+            });
         self.guarded(clauses.collect(), |this| {
             this.value(&comprehension.value);
-            comprehension.fallback.iter().for_each(|fallback| this.declarations(&fallback.body.declarations));
+            comprehension
+                .fallback
+                .iter()
+                .for_each(|fallback| this.declarations(&fallback.body.declarations));
         });
     }
 
     /// Collects an expression whose fields are those of the value at `path`.
     fn value(&mut self, expression: &'a Expression) {
         match expression {
-            Expression::Struct(inner) if !inner.declarations.is_empty() => self.declarations(&inner.declarations),
+            Expression::Struct(inner) if !inner.declarations.is_empty() => {
+                self.declarations(&inner.declarations)
+            }
             Expression::Parenthesised(inner) => self.value(&inner.inner),
             Expression::Binary(binary) if binary.operator == BinaryOperator::Unification => {
-                binary.operands().into_iter().for_each(|operand| self.value(operand));
+                binary
+                    .operands()
+                    .into_iter()
+                    .for_each(|operand| self.value(operand));
             }
             Expression::Alias(alias) => {
                 let aliased = self.path.clone();
-                self.below(Some(alias.name.name.clone()), |this| this.add(vec![aliased], None));
+                self.below(Some(alias.name.name.clone()), |this| {
+                    this.add(vec![aliased], None)
+                });
                 self.value(&alias.value);
             }
             other => {
@@ -163,7 +236,9 @@ impl<'a> Collector<'a> {
         let was_in_operand = std::mem::replace(&mut self.is_in_operand, true);
         while let Some(expression) = open.pop() {
             match expression {
-                Expression::Identifier(_) | Expression::Selector(_) => open.extend(self.reference(expression)),
+                Expression::Identifier(_) | Expression::Selector(_) => {
+                    open.extend(self.reference(expression))
+                }
                 Expression::Struct(inner) => self.declarations(&inner.declarations),
                 Expression::Comprehension(comprehension) => self.comprehension(comprehension),
                 Expression::Interpolation(text) => open.extend(&text.expressions),
@@ -172,8 +247,15 @@ impl<'a> Collector<'a> {
                 Expression::Alias(alias) => open.push(&alias.value),
                 Expression::Parenthesised(inner) => open.push(&inner.inner),
                 Expression::Index(index) => open.extend([&index.operand, &index.index]),
-                Expression::Slice(slice) => open.extend([&slice.operand].into_iter().chain(&slice.low).chain(&slice.high)),
-                Expression::Call(call) => open.extend(call.arguments.iter().chain([&call.function])),
+                Expression::Slice(slice) => open.extend(
+                    [&slice.operand]
+                        .into_iter()
+                        .chain(&slice.low)
+                        .chain(&slice.high),
+                ),
+                Expression::Call(call) => {
+                    open.extend(call.arguments.iter().chain([&call.function]))
+                }
                 Expression::Unary(unary) => open.push(&unary.operand),
                 Expression::Binary(binary) => open.extend([&binary.left, &binary.right]),
                 Expression::Postfix(postfix) => open.push(&postfix.operand),
@@ -183,7 +265,8 @@ impl<'a> Collector<'a> {
         self.is_in_operand = was_in_operand;
     }
 
-    /// Records `a.b.c` as read in every enclosing scope. If the innermost operand is not an identifier, returns it instead.
+    /// Records `a.b.c` as read in every enclosing scope. If the innermost operand is not an
+    /// identifier, returns it instead.
     fn reference(&mut self, mut expression: &'a Expression) -> Option<&'a Expression> {
         let mut labels = Vec::new();
         while let Expression::Selector(selector) = expression {
@@ -193,9 +276,20 @@ impl<'a> Collector<'a> {
             });
             expression = &selector.operand;
         }
-        let Expression::Identifier(first) = expression else { return Some(expression) };
+        let Expression::Identifier(first) = expression else {
+            return Some(expression);
+        };
         labels.extend((first.name != "self").then(|| Some(first.name.clone())));
-        let reads = (0..=self.path.len()).map(|depth| self.path.iter().take(depth).chain(labels.iter().rev()).cloned().collect()).collect();
+        let reads = (0..=self.path.len())
+            .map(|depth| {
+                self.path
+                    .iter()
+                    .take(depth)
+                    .chain(labels.iter().rev())
+                    .cloned()
+                    .collect()
+            })
+            .collect();
         self.add(reads, None);
         None
     }
@@ -205,16 +299,24 @@ impl<'a> Collector<'a> {
 mod tests {
     use crate::{Options, Root};
 
-    const TAGS: &str = "stage: *\"dev\" | \"prod\" @tag(stage)\nsize: *1 | int @tag(size,type=int)\n";
+    const TAGS: &str =
+        "stage: *\"dev\" | \"prod\" @tag(stage)\nsize: *1 | int @tag(size,type=int)\n";
 
     fn choices(files: &[&str]) -> Vec<String> {
         let directory = tempfile::tempdir().unwrap();
         for (index, text) in files.iter().enumerate() {
-            let text = if text.starts_with("@if") { text.replacen('\n', "\npackage demo\n", 1) } else { format!("package demo\n{text}") };
+            let text = if text.starts_with("@if") {
+                text.replacen('\n', "\npackage demo\n", 1)
+            } else {
+                format!("package demo\n{text}")
+            };
             std::fs::write(directory.path().join(format!("{index}.cue")), text).unwrap();
         }
         let root = Root::load(directory.path(), &Options::default()).unwrap();
-        root.state_tags().into_iter().map(|names| Vec::from_iter(names).join("|")).collect()
+        root.state_tags()
+            .into_iter()
+            .map(|names| Vec::from_iter(names).join("|"))
+            .collect()
     }
 
     #[test]
@@ -231,13 +333,26 @@ mod tests {
         ] {
             assert_eq!(choices(&[TAGS, settings]), ["stage"], "{settings}");
         }
-        assert_eq!(choices(&[TAGS, r#"$settings: state: redb: path: "one.state", pet: prefix: stage"#]), [""; 0]);
-        assert_eq!(choices(&[r#"$settings: state: redb: path: *"a" | string @tag(file,short=a|b)"#]), ["a|b|file"]);
+        assert_eq!(
+            choices(&[
+                TAGS,
+                r#"$settings: state: redb: path: "one.state", pet: prefix: stage"#
+            ]),
+            [""; 0]
+        );
+        assert_eq!(
+            choices(&[r#"$settings: state: redb: path: *"a" | string @tag(file,short=a|b)"#]),
+            ["a|b|file"]
+        );
     }
 
     #[test]
     fn files_that_are_left_out_count_too() {
-        let files = [TAGS, "@if(live && !test)\n$settings: state: redb: path: \"live.state\"", "@if(debug)\nverbose: true"];
+        let files = [
+            TAGS,
+            "@if(live && !test)\n$settings: state: redb: path: \"live.state\"",
+            "@if(debug)\nverbose: true",
+        ];
         assert_eq!(choices(&files), ["live|test"]);
     }
 }

@@ -1,4 +1,5 @@
-//! Follows the imports of all files in the main module, whatever their packages and tags, to find the dependencies that it needs.
+//! Follows the imports of all files in the main module, whatever their packages and tags, to find
+//! the dependencies that it needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +21,11 @@ pub struct Survey {
 impl Reader {
     #[doc(hidden)]
     pub fn survey(&mut self) -> Read<Survey> {
-        let (mut survey, mut seen, mut open) = (Survey::default(), BTreeSet::new(), self.imports_of_module()?);
+        let (mut survey, mut seen, mut open) = (
+            Survey::default(),
+            BTreeSet::new(),
+            self.imports_of_module()?,
+        );
         let own_major = self.module_file()?.id().ok().map(|id| id.major);
         while let Some((path, at)) = open.pop() {
             if is_built_in(&path) || path.starts_with("tool/") || !seen.insert(path.clone()) {
@@ -28,13 +33,20 @@ impl Reader {
             }
             let import = ImportPath::new(&path);
             match self.locate(import, at)? {
-                Located::Found(Origin::Main, _) if import.version.is_none() || import.major() == own_major => continue,
-                // The main module stands in for its other major versions only until they are listed.
+                Located::Found(Origin::Main, _)
+                    if import.version.is_none() || import.major() == own_major =>
+                {
+                    continue;
+                }
+                // The main module stands in for its other major versions only until they are
+                // listed.
                 Located::Missing(_) | Located::Found(Origin::Main, _) => {
                     survey.missing.insert(path, at);
                     continue;
                 }
-                Located::Found(Origin::Registry(supplier), _) => survey.used.extend([(supplier.id, supplier.release)]),
+                Located::Found(Origin::Registry(supplier), _) => {
+                    survey.used.extend([(supplier.id, supplier.release)])
+                }
                 Located::Found(..) => {}
             }
             open.extend(imports_of(&self.import(&path, at)?.files));
@@ -43,18 +55,39 @@ impl Reader {
     }
 
     fn imports_of_module(&mut self) -> Read<Vec<(String, Span)>> {
-        let (mut imports, mut directories) = (Vec::new(), Vec::from_iter(self.module.as_ref().map(|module| module.directory.clone())));
+        let (mut imports, mut directories) = (
+            Vec::new(),
+            Vec::from_iter(self.module.as_ref().map(|module| module.directory.clone())),
+        );
         while let Some(directory) = directories.pop() {
-            let names = self.tree.names(&directory).map_err(|error| unreadable(&directory, &error))?;
-            for name in names.iter().filter(|name| !name.to_string_lossy().starts_with(['.', '_'])) {
+            let names = self
+                .tree
+                .names(&directory)
+                .map_err(|error| unreadable(&directory, &error))?;
+            for name in names
+                .iter()
+                .filter(|name| !name.to_string_lossy().starts_with(['.', '_']))
+            {
                 let path = directory.join(name);
-                if path.is_dir() && !path.is_symlink() && !path.ends_with("cue.mod") && !path.join("cue.mod").exists() {
+                if path.is_dir()
+                    && !path.is_symlink()
+                    && !path.ends_with("cue.mod")
+                    && !path.join("cue.mod").exists()
+                {
                     directories.push(path);
-                } else if path.is_file() && pravo_files::extension(&path).is_some_and(|extension| extension == "cue") {
+                } else if path.is_file()
+                    && pravo_files::extension(&path).is_some_and(|extension| extension == "cue")
+                {
                     let shown = self.shown(&path);
-                    let text = self.tree.text(&path).map_err(|error| unreadable(&shown, &error))?;
+                    let text = self
+                        .tree
+                        .text(&path)
+                        .map_err(|error| unreadable(&shown, &error))?;
                     let file = self.parse(shown, text)?;
-                    if file.leading_attributes().all(|attribute| attribute.name() != "ignore") {
+                    if file
+                        .leading_attributes()
+                        .all(|attribute| attribute.name() != "ignore")
+                    {
                         imports.extend(imports_of(&[file]));
                     }
                 }

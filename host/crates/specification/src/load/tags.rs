@@ -13,7 +13,8 @@ use crate::synthetic::unify;
 
 const SENSITIVE: &str = "(sensitive value)";
 
-/// The tags set with `-t`. `name=value` sets a field; a bare `name` selects files, and sets a boolean or shorthand field.
+/// The tags set with `-t`. `name=value` sets a field; a bare `name` selects files, and sets a
+/// boolean or shorthand field.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tags {
     /// Tag names and their values. A bare name has no value.
@@ -27,12 +28,21 @@ impl Tags {
             Some((name, value)) => (name.to_owned(), Some(value.to_owned())),
             None => (argument.to_owned(), None),
         };
-        Self { values: arguments.into_iter().map(split).collect() }
+        Self {
+            values: arguments.into_iter().map(split).collect(),
+        }
     }
 
     /// The arguments that [`Tags::parse`] reads as these tags.
     pub fn arguments(&self) -> Vec<String> {
-        self.values.iter().map(|(name, value)| value.as_ref().map_or_else(|| name.clone(), |value| format!("{name}={value}"))).collect()
+        self.values
+            .iter()
+            .map(|(name, value)| {
+                value
+                    .as_ref()
+                    .map_or_else(|| name.clone(), |value| format!("{name}={value}"))
+            })
+            .collect()
     }
 }
 
@@ -47,13 +57,16 @@ pub struct TagDefaults {
 
 impl TagDefaults {
     fn get(&self, request: &Request) -> Option<&String> {
-        self.named(&request.name).or_else(|| self.variables.get(request.variable.as_ref()?))
+        self.named(&request.name)
+            .or_else(|| self.variables.get(request.variable.as_ref()?))
     }
 
     /// The default value for the tag with this name.
     #[doc(hidden)]
     pub fn named(&self, name: &str) -> Option<&String> {
-        self.by_name.get(name).or_else(|| self.by_name.get(&name.to_uppercase()))
+        self.by_name
+            .get(name)
+            .or_else(|| self.by_name.get(&name.to_uppercase()))
     }
 }
 
@@ -73,11 +86,13 @@ pub struct TagUsage {
 }
 
 impl TagUsage {
-    /// Whether a tag may set a sensitive field. This compares labels, because the mark can be on another declaration of the same
-    /// field.
+    /// Whether a tag may set a sensitive field. This compares labels, because the mark can be on
+    /// another declaration of the same field.
     #[doc(hidden)]
     pub fn may_be_sensitive(&self, tag: &str) -> bool {
-        self.labels.get(tag).is_some_and(|labels| !labels.is_disjoint(&self.sensitive_labels))
+        self.labels
+            .get(tag)
+            .is_some_and(|labels| !labels.is_disjoint(&self.sensitive_labels))
     }
 
     /// The tags that set a field for which [`TagDefaults::by_name`] has a different value.
@@ -107,12 +122,25 @@ impl TagUsage {
     /// Returns an error for each tag that no file uses or that is missing its value.
     pub fn unused(&self, tags: &Tags) -> Vec<Diagnostic> {
         let mut errors = Vec::new();
-        for (name, value) in tags.values.iter().filter(|(name, _)| !self.used.contains(name)) {
+        for (name, value) in tags
+            .values
+            .iter()
+            .filter(|(name, _)| !self.used.contains(name))
+        {
             if !self.known.contains(name) {
                 let help = suggestion(name, self.known.iter().map(String::as_str));
-                errors.push(Diagnostic::error("cue.tag", format!("no field has @tag({name}), and no file has @if({name})")).with_help(help));
+                errors.push(
+                    Diagnostic::error(
+                        "cue.tag",
+                        format!("no field has @tag({name}), and no file has @if({name})"),
+                    )
+                    .with_help(help),
+                );
             } else if value.is_none() {
-                errors.push(Diagnostic::error("cue.tag", format!("the tag {name} needs a value")).with_help(format!("set it with -t {name}=VALUE")));
+                errors.push(
+                    Diagnostic::error("cue.tag", format!("the tag {name} needs a value"))
+                        .with_help(format!("set it with -t {name}=VALUE")),
+                );
             }
         }
         errors
@@ -142,17 +170,26 @@ pub(super) fn takes_part_without_tags(file: &File) -> bool {
 
 impl Injector {
     pub(super) fn new(tags: Tags) -> Self {
-        Self { tags, ..Self::default() }
+        Self {
+            tags,
+            ..Self::default()
+        }
     }
 
     /// Whether a file is included, according to the attributes before its package clause.
     pub(super) fn takes_part(&mut self, file: &File) -> bool {
-        let excluding = file.leading_attributes().find(|attribute| match attribute.name() {
-            "ignore" => true,
-            "if" => !self.condition(attribute),
-            _ => false,
-        });
-        self.left_out.extend(excluding.filter(|attribute| attribute.name() == "if").map(|_| file.clone()));
+        let excluding = file
+            .leading_attributes()
+            .find(|attribute| match attribute.name() {
+                "ignore" => true,
+                "if" => !self.condition(attribute),
+                _ => false,
+            });
+        self.left_out.extend(
+            excluding
+                .filter(|attribute| attribute.name() == "if")
+                .map(|_| file.clone()),
+        );
         excluding.is_none()
     }
 
@@ -167,8 +204,13 @@ impl Injector {
                 set
             }),
             None => {
-                let help = "a condition consists of tag names, !, &&, || and parentheses: @if(prod && !test)";
-                let error = Diagnostic::error("cue.tag", format!("{} is not a valid condition", attribute.text)).at(attribute.span, "");
+                let help = "a condition consists of tag names, !, &&, || and parentheses: \
+                            @if(prod && !test)";
+                let error = Diagnostic::error(
+                    "cue.tag",
+                    format!("{} is not a valid condition", attribute.text),
+                )
+                .at(attribute.span, "");
                 self.errors.push(error.with_help(help));
                 false
             }
@@ -183,38 +225,67 @@ impl Injector {
             return;
         }
         file.visit_fields(&mut |field, _| {
-            for (_, tag) in tagged.iter().filter(|(span, _)| span.file == field.span.file && (field.span.start..field.span.end).contains(&span.start))
-            {
-                self.usage.labels.entry(tag.clone()).or_default().extend(crate::literals::name(&field.label));
+            for (_, tag) in tagged.iter().filter(|(span, _)| {
+                span.file == field.span.file
+                    && (field.span.start..field.span.end).contains(&span.start)
+            }) {
+                self.usage
+                    .labels
+                    .entry(tag.clone())
+                    .or_default()
+                    .extend(crate::literals::name(&field.label));
             }
         });
     }
 
     fn field(&mut self, field: &mut Field, around: Around, sources: &mut SourceMap) {
-        let tags: Vec<Attribute> = field.attributes.iter().filter(|attribute| attribute.name() == "tag").cloned().collect();
+        let tags: Vec<Attribute> = field
+            .attributes
+            .iter()
+            .filter(|attribute| attribute.name() == "tag")
+            .cloned()
+            .collect();
         for attribute in tags {
             if let Some(place) = refused(around) {
-                let help = "put the tag on a regular field outside of them, and refer to that field";
-                let error = Diagnostic::error("cue.tag", format!("@tag is not allowed within {place}"));
-                self.errors.push(error.at(attribute.span, "").with_help(help));
+                let help =
+                    "put the tag on a regular field outside of them, and refer to that field";
+                let error =
+                    Diagnostic::error("cue.tag", format!("@tag is not allowed within {place}"));
+                self.errors
+                    .push(error.at(attribute.span, "").with_help(help));
                 continue;
             }
             let request = Request::parse(attribute.body());
             let is_sensitive = super::sensitive::is_marked(&field.attributes);
             self.usage.known.extend(request.names());
-            self.tagged.extend(request.names().map(|name| (field.span, name)));
+            self.tagged
+                .extend(request.names().map(|name| (field.span, name)));
             if self.ephemeral.contains(&request.name) {
-                field.attributes.push(Attribute { text: "@mark(ephemeral)".to_owned(), comments: Comments::default(), ..attribute.clone() });
+                field.attributes.push(Attribute {
+                    text: "@mark(ephemeral)".to_owned(),
+                    comments: Comments::default(),
+                    ..attribute.clone()
+                });
             }
             for text in self.values(&request) {
                 self.usage.has_secret |= is_sensitive;
                 match literal(&text, &request, is_sensitive, sources) {
                     Some(value) => unify(field, value),
                     None => {
-                        let shown = if is_sensitive { SENSITIVE.to_owned() } else { format!("{text:?}") };
-                        let summary = format!("the tag {} expects a value of type {}, not {shown}", request.name, request.kind);
-                        self.errors
-                            .push(Diagnostic::error("cue.tag", summary).at(attribute.span, "the tag").with_help("change -t or the type of the tag"));
+                        let shown = if is_sensitive {
+                            SENSITIVE.to_owned()
+                        } else {
+                            format!("{text:?}")
+                        };
+                        let summary = format!(
+                            "the tag {} expects a value of type {}, not {shown}",
+                            request.name, request.kind
+                        );
+                        self.errors.push(
+                            Diagnostic::error("cue.tag", summary)
+                                .at(attribute.span, "the tag")
+                                .with_help("change -t or the type of the tag"),
+                        );
                     }
                 }
             }
@@ -232,11 +303,18 @@ impl Injector {
                 _ => continue,
             };
             self.usage.used.insert(name.clone());
-            self.usage.overriding.extend(self.defaults.named(&request.name).filter(|default| *default != text).map(|_| name.clone()));
+            self.usage.overriding.extend(
+                self.defaults
+                    .named(&request.name)
+                    .filter(|default| *default != text)
+                    .map(|_| name.clone()),
+            );
             found.push(text.to_owned());
         }
         if let Some(default) = self.defaults.get(request).filter(|_| found.is_empty()) {
-            self.tags.values.insert((request.name.clone(), Some(default.clone())));
+            self.tags
+                .values
+                .insert((request.name.clone(), Some(default.clone())));
             self.usage.used.insert(request.name.clone());
             found.push(default.clone());
         }
@@ -271,10 +349,20 @@ impl Request {
     pub(crate) fn parse(body: &str) -> Self {
         let mut arguments = super::attribute::arguments(body);
         let (name, _) = arguments.next().unwrap_or_default();
-        let mut request = Request { name, short: Vec::new(), kind: "string".to_owned(), variable: None };
+        let mut request = Request {
+            name,
+            short: Vec::new(),
+            kind: "string".to_owned(),
+            variable: None,
+        };
         for (key, value) in arguments {
             match key.as_str() {
-                "short" => request.short = value.split('|').map(|name| name.trim().to_owned()).collect(),
+                "short" => {
+                    request.short = value
+                        .split('|')
+                        .map(|name| name.trim().to_owned())
+                        .collect()
+                }
                 "type" => request.kind = value,
                 "var" => request.variable = Some(value),
                 _ => {}
@@ -290,7 +378,11 @@ impl Request {
 
     /// The values that follow from the attribute alone.
     pub(super) fn listed_values(&self) -> Vec<String> {
-        if self.kind == "bool" { vec!["false".to_owned(), "true".to_owned()] } else { self.short.clone() }
+        if self.kind == "bool" {
+            vec!["false".to_owned(), "true".to_owned()]
+        } else {
+            self.short.clone()
+        }
     }
 
     /// The name of the source that holds the value of the tag.
@@ -300,12 +392,20 @@ impl Request {
 
     /// Whether a source holds the value of a tag.
     pub(crate) fn is_source(source: &Source) -> bool {
-        source.path().to_str().is_some_and(|name| name.starts_with("-t "))
+        source
+            .path()
+            .to_str()
+            .is_some_and(|name| name.starts_with("-t "))
     }
 }
 
 /// Parses a value as a literal of the tag's type, in a source of its own.
-fn literal(text: &str, request: &Request, is_sensitive: bool, sources: &mut SourceMap) -> Option<Expression> {
+fn literal(
+    text: &str,
+    request: &Request,
+    is_sensitive: bool,
+    sources: &mut SourceMap,
+) -> Option<Expression> {
     let written = match request.kind.as_str() {
         "string" => quote(text),
         // Accept the usual spellings of booleans.
@@ -315,14 +415,19 @@ fn literal(text: &str, request: &Request, is_sensitive: bool, sources: &mut Sour
             _ => return None,
         },
         // Numbers use CUE's syntax: `0x10` and `1Ki` are valid, `007` is not.
-        "int" | "number" => match syntax::literal::number(text.strip_prefix(['-', '+']).unwrap_or(text)).ok()? {
-            syntax::literal::Number::Float(_) if request.kind == "int" => return None,
-            _ => text.to_owned(),
-        },
+        "int" | "number" => {
+            match syntax::literal::number(text.strip_prefix(['-', '+']).unwrap_or(text)).ok()? {
+                syntax::literal::Number::Float(_) if request.kind == "int" => return None,
+                _ => text.to_owned(),
+            }
+        }
         _ => return None,
     };
     let value = syntax::read_expression(&mut sources.clone(), request.source_name(), &written).ok();
     // Diagnostics quote the source, so a secret is not kept there.
-    sources.add(request.source_name(), if is_sensitive { SENSITIVE } else { &written });
+    sources.add(
+        request.source_name(),
+        if is_sensitive { SENSITIVE } else { &written },
+    );
     value
 }

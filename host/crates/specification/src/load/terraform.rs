@@ -19,12 +19,25 @@ impl Reader {
     #[must_use]
     #[doc(hidden)]
     pub fn with_downloads(self, downloads: Arc<dyn Downloads>) -> Self {
-        Self { downloads: Some(Arc::new(AssertUnwindSafe(downloads))), ..self }
+        Self {
+            downloads: Some(Arc::new(AssertUnwindSafe(downloads))),
+            ..self
+        }
     }
 
-    pub(crate) fn tree_reader<'a>(&'a mut self, warnings: &'a mut Vec<Diagnostic>) -> TreeReader<'a> {
+    pub(crate) fn tree_reader<'a>(
+        &'a mut self,
+        warnings: &'a mut Vec<Diagnostic>,
+    ) -> TreeReader<'a> {
         let downloads = self.downloads.as_deref().map(|downloads| &*downloads.0);
-        TreeReader { root: &self.directory, scope: &self.tree.scope, downloads, sources: &mut self.sources, inputs: &mut self.inputs, warnings }
+        TreeReader {
+            root: &self.directory,
+            scope: &self.tree.scope,
+            downloads,
+            sources: &mut self.sources,
+            inputs: &mut self.inputs,
+            warnings,
+        }
     }
 
     pub(crate) fn directory(&self) -> &Path {

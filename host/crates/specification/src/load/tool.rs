@@ -1,4 +1,5 @@
-//! Schemas of the `tool/…` packages, so that files that define tasks for `cue cmd` can be evaluated. pravo does not run tasks.
+//! Schemas of the `tool/…` packages, so that files that define tasks for `cue cmd` can be
+//! evaluated. pravo does not run tasks.
 
 /// The source of a package.
 pub(super) fn source(import_path: &str) -> Option<&'static str> {

@@ -1,7 +1,8 @@
 //! Writes attributes and nested blocks as CUE fields.
 //!
-//! Required attributes become `name!:` and purely optional ones `name?:`. Computed and optional-computed attributes become
-//! regular fields, so that they can always be read. `null` means unset, so all but required attributes accept it.
+//! Required attributes become `name!:` and purely optional ones `name?:`. Computed and
+//! optional-computed attributes become regular fields, so that they can always be read. `null`
+//! means unset, so all but required attributes accept it.
 
 use pravo_cue::session::quote;
 use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
@@ -10,8 +11,8 @@ use pravo_model::{Name, Path, PathStep, Type};
 use super::writer::{Writer, label};
 use crate::schema::path::is_singleton;
 
-/// The depth to which nested structs are written out. Anything deeper is left to the provider to validate. Real schemas stay
-/// below 30.
+/// The depth to which nested structs are written out. Anything deeper is left to the provider to
+/// validate. Real schemas stay below 30.
 const MAXIMUM_DEPTH: usize = 60;
 
 /// The field that exposes the object's actual attributes, regardless of what the body sets.
@@ -27,14 +28,35 @@ pub(crate) fn without_view(mut path: Path) -> Path {
 
 /// Writes the [`VIEW`] field. Only scalars are typed, to avoid writing nested blocks twice.
 pub(super) fn view(writer: &mut Writer, block: &Block) {
-    let attributes = block.attributes.iter().filter(|(_, attribute)| !attribute.write_only).map(|(name, attribute)| {
-        let kind = match &attribute.kind {
-            AttributeKind::Type(kind @ (Type::Bool | Type::Number | Type::String)) => element_text(kind, 0),
-            _ => "_".to_owned(),
-        };
-        format!("{}: {kind}{}", label(name), if attribute.sensitive { " @mark(sensitive)" } else { "" })
-    });
-    let fields: Vec<String> = attributes.chain(block.blocks.keys().map(|name| format!("{}: _", label(name)))).collect();
+    let attributes = block
+        .attributes
+        .iter()
+        .filter(|(_, attribute)| !attribute.write_only)
+        .map(|(name, attribute)| {
+            let kind = match &attribute.kind {
+                AttributeKind::Type(kind @ (Type::Bool | Type::Number | Type::String)) => {
+                    element_text(kind, 0)
+                }
+                _ => "_".to_owned(),
+            };
+            format!(
+                "{}: {kind}{}",
+                label(name),
+                if attribute.sensitive {
+                    " @mark(sensitive)"
+                } else {
+                    ""
+                }
+            )
+        });
+    let fields: Vec<String> = attributes
+        .chain(
+            block
+                .blocks
+                .keys()
+                .map(|name| format!("{}: _", label(name))),
+        )
+        .collect();
     writer.line(&format!("{VIEW}?: {{{}}} @view()", fields.join(", ")));
 }
 
@@ -46,13 +68,18 @@ pub(super) fn block(writer: &mut Writer, block: &Block, depth: usize) {
     }
 }
 
-/// Writes the configuration of a Terraform provider, more leniently than its schema declares. A provider that combines two SDKs cannot
-/// declare that a block occurs at most once, and optional booleans are declared as strings.
+/// Writes the configuration of a Terraform provider, more leniently than its schema declares. A
+/// provider that combines two SDKs cannot declare that a block occurs at most once, and optional
+/// booleans are declared as strings.
 pub(super) fn terraform_configuration(writer: &mut Writer, configuration: &Block) {
     for (name, attribute) in &configuration.attributes {
         if attribute.kind == AttributeKind::Type(Type::String) {
             writer.doc(&attribute.description);
-            writer.line(&format!("{}?: null | string | bool{}", label(name), marks(attribute)));
+            writer.line(&format!(
+                "{}?: null | string | bool{}",
+                label(name),
+                marks(attribute)
+            ));
         } else {
             attributes(writer, [(name, attribute)], 0);
         }
@@ -62,16 +89,26 @@ pub(super) fn terraform_configuration(writer: &mut Writer, configuration: &Block
             nested_block(writer, name, nested, 0);
             continue;
         }
-        let element = format!("_#{}", name.replace(|c: char| !c.is_ascii_alphanumeric(), "_"));
+        let element = format!(
+            "_#{}",
+            name.replace(|c: char| !c.is_ascii_alphanumeric(), "_")
+        );
         writer.doc(&nested.block.description);
-        writer.line(&format!("{}?: null | {element} | [...{element}]", label(name)));
+        writer.line(&format!(
+            "{}?: null | {element} | [...{element}]",
+            label(name)
+        ));
         writer.open(&format!("{element}: {{"));
         block(writer, &nested.block, 1);
         writer.close("}");
     }
 }
 
-fn attributes<'s>(writer: &mut Writer, attributes: impl IntoIterator<Item = (&'s Name, &'s Attribute)>, depth: usize) {
+fn attributes<'s>(
+    writer: &mut Writer,
+    attributes: impl IntoIterator<Item = (&'s Name, &'s Attribute)>,
+    depth: usize,
+) {
     for (name, attribute) in attributes {
         writer.doc(&attribute.description);
         let (mark, nullable) = match attribute {
@@ -80,12 +117,20 @@ fn attributes<'s>(writer: &mut Writer, attributes: impl IntoIterator<Item = (&'s
             _ => ("?", true),
         };
         let anything = matches!(attribute.kind, AttributeKind::Type(Type::Dynamic));
-        let head = format!("{}{mark}: {}", label(name), if nullable && !anything { "null | " } else { "" });
+        let head = format!(
+            "{}{mark}: {}",
+            label(name),
+            if nullable && !anything { "null | " } else { "" }
+        );
         let tail = marks(attribute);
         match &attribute.kind {
-            AttributeKind::Type(kind) => writer.line(&format!("{head}{}{tail}", type_text(kind, depth))),
+            AttributeKind::Type(kind) => {
+                writer.line(&format!("{head}{}{tail}", type_text(kind, depth)))
+            }
             AttributeKind::Nested(nesting, inner) => {
-                nested(writer, &head, *nesting, &tail, depth, &|writer| self::attributes(writer, inner, depth + 1));
+                nested(writer, &head, *nesting, &tail, depth, &|writer| {
+                    self::attributes(writer, inner, depth + 1)
+                });
             }
         }
     }
@@ -121,12 +166,30 @@ fn nested_block(writer: &mut Writer, name: &str, nested_block: &NestedBlock, dep
         0 => format!("{}?: null | ", label(name)),
         _ => format!("{}!: ", label(name)),
     };
-    let nesting = if writer.terraform_blocks && is_singleton(nested_block) { Nesting::Single } else { nested_block.nesting };
-    let tail = nested_block.block.deprecated.as_deref().map(deprecated).unwrap_or_default();
-    nested(writer, &head, nesting, &tail, depth, &|writer| block(writer, &nested_block.block, depth + 1));
+    let nesting = if writer.terraform_blocks && is_singleton(nested_block) {
+        Nesting::Single
+    } else {
+        nested_block.nesting
+    };
+    let tail = nested_block
+        .block
+        .deprecated
+        .as_deref()
+        .map(deprecated)
+        .unwrap_or_default();
+    nested(writer, &head, nesting, &tail, depth, &|writer| {
+        block(writer, &nested_block.block, depth + 1)
+    });
 }
 
-fn nested(writer: &mut Writer, head: &str, nesting: Nesting, tail: &str, depth: usize, body: &dyn Fn(&mut Writer)) {
+fn nested(
+    writer: &mut Writer,
+    head: &str,
+    nesting: Nesting,
+    tail: &str,
+    depth: usize,
+    body: &dyn Fn(&mut Writer),
+) {
     let (open, close) = match nesting {
         Nesting::Single | Nesting::Group => ("{", "}"),
         Nesting::List | Nesting::Set => ("[...{", "}]"),
@@ -151,15 +214,24 @@ pub(super) fn type_text(kind: &Type, depth: usize) -> String {
         Type::Number => "number".to_owned(),
         Type::String => "string".to_owned(),
         Type::Dynamic => "_".to_owned(),
-        Type::List(element) | Type::Set(element) => format!("[...{}]", element_text(element, depth)),
+        Type::List(element) | Type::Set(element) => {
+            format!("[...{}]", element_text(element, depth))
+        }
         Type::Map(element) => format!("{{[string]: {}}}", element_text(element, depth)),
         Type::Tuple(elements) => {
-            let elements: Vec<String> = elements.iter().map(|element| element_text(element, depth)).collect();
+            let elements: Vec<String> = elements
+                .iter()
+                .map(|element| element_text(element, depth))
+                .collect();
             format!("[{}]", elements.join(", "))
         }
         Type::Object(attributes) => {
-            let fields: Vec<String> =
-                attributes.iter().map(|(name, attribute)| format!("{}?: {}", label(name), element_text(attribute, depth))).collect();
+            let fields: Vec<String> = attributes
+                .iter()
+                .map(|(name, attribute)| {
+                    format!("{}?: {}", label(name), element_text(attribute, depth))
+                })
+                .collect();
             format!("{{{}}}", fields.join(", "))
         }
     }

@@ -1,4 +1,5 @@
-//! pravo's built-in packages: settings, meta fields of groups, plans for policies, and address arithmetic.
+//! pravo's built-in packages: settings, meta fields of groups, plans for policies, and address
+//! arithmetic.
 
 use pravo_cue::builtin::Package;
 
@@ -137,5 +138,9 @@ pub static NATIVE: &[&Package] = &[&super::cidr::CIDR];
 /// Returns a standard package of CUE, or one of [`NATIVE`].
 #[doc(hidden)]
 pub fn native(import_path: &str) -> Option<&'static Package> {
-    NATIVE.iter().copied().find(|package| package.path == without_qualifier(import_path)).or_else(|| pravo_cue::packages::package(import_path))
+    NATIVE
+        .iter()
+        .copied()
+        .find(|package| package.path == without_qualifier(import_path))
+        .or_else(|| pravo_cue::packages::package(import_path))
 }

@@ -1,4 +1,5 @@
-//! The CUE side of Kubernetes bundles: the package that applies patches, and the provider's `#Bundle`.
+//! The CUE side of Kubernetes bundles: the package that applies patches, and the provider's
+//! `#Bundle`.
 
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;
@@ -23,22 +24,32 @@ pub(super) const OBJECT: &str = "kubernetes_object";
 
 /// Whether a provider's package has `#Bundle`.
 pub(super) fn has_bundles(schema: &ProviderSchema, selection: &Selection) -> bool {
-    selection.contains("Bundle") && !schema.is_terraform() && schema.get(Kind::Resource, OBJECT).is_some()
+    selection.contains("Bundle")
+        && !schema.is_terraform()
+        && schema.get(Kind::Resource, OBJECT).is_some()
 }
 
 pub(super) fn definition(writer: &mut Writer) {
-    writer.doc("The objects in YAML or JSON files: `app: $k8s.#Bundle @embed(file=app.yaml,type=kubernetes)`.");
+    writer.doc(
+        "The objects in YAML or JSON files: `app: $k8s.#Bundle \
+         @embed(file=app.yaml,type=kubernetes)`.",
+    );
     writer.open("#Bundle: {");
     writer.line(BUNDLE_MARK);
     writer.doc("Values that are merged into the manifests, by kind and name.");
     writer.line("patch: [string]: [string]: {...}");
-    writer.line("patch: Secret?: [string]: {data?: _ @mark(sensitive), stringData?: _ @mark(sensitive), ...}");
+    writer.line(
+        "patch: Secret?: [string]: {data?: _ @mark(sensitive), stringData?: _ @mark(sensitive), \
+         ...}",
+    );
     writer.doc("The fields to remove from the manifests, by kind and name.");
     writer.line("remove: [string]: [string]: {...}");
     writer.doc("The objects to leave out, by kind and name.");
     writer.line("exclude: [string]: [string]: bool");
     writer.doc("The resources, by kind and name.");
-    writer.line(&format!("resources: [string]: [string]: #Resource.{OBJECT}"));
+    writer.line(&format!(
+        "resources: [string]: [string]: #Resource.{OBJECT}"
+    ));
     writer.line(FROM_FIELD);
     writer.close("}");
 }

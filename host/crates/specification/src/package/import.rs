@@ -19,21 +19,48 @@ pub struct Import<'a> {
     pub value: &'a Value,
 }
 
-/// Generates a file with a struct that is named after the type and contains one resource per object. Attributes that are read-only,
-/// empty, deprecated or sensitive are omitted.
-pub fn import_file(package: &str, instance: &Address, type_name: &str, block: &Block, objects: &[Import<'_>]) -> String {
-    let (mut writer, level, type_name) = (Writer::default(), Level::Object(Fields::Block(block)), label(type_name));
+/// Generates a file with a struct that is named after the type and contains one resource per
+/// object. Attributes that are read-only, empty, deprecated or sensitive are omitted.
+pub fn import_file(
+    package: &str,
+    instance: &Address,
+    type_name: &str,
+    block: &Block,
+    objects: &[Import<'_>],
+) -> String {
+    let (mut writer, level, type_name) = (
+        Writer::default(),
+        Level::Object(Fields::Block(block)),
+        label(type_name),
+    );
     writer.line(&format!("package {package}"));
     for object in objects {
         writer.line("");
         // The name is quoted so that it cannot shadow the provider instance.
-        writer.open(&format!("{type_name}: {}: {instance}.#Resource.{type_name} & {{", quote(object.name)));
-        let identity = object.identity.as_map().into_iter().flatten().filter(|(_, value)| !value.is_null());
-        writer.line(&format!("$import: {}", literal(&Value::Map(identity.map(|(name, value)| (name.clone(), value.clone())).collect()))));
+        writer.open(&format!(
+            "{type_name}: {}: {instance}.#Resource.{type_name} & {{",
+            quote(object.name)
+        ));
+        let identity = object
+            .identity
+            .as_map()
+            .into_iter()
+            .flatten()
+            .filter(|(_, value)| !value.is_null());
+        writer.line(&format!(
+            "$import: {}",
+            literal(&Value::Map(
+                identity
+                    .map(|(name, value)| (name.clone(), value.clone()))
+                    .collect()
+            ))
+        ));
         let mut value = unwrap_singletons(level, object.value.clone());
         if let Value::Map(entries) = &mut value {
             // Old SDKs declare `id` as optional, but ignore or reject it.
-            entries.retain(|name, _| name != "id" || level.attribute(name).is_some_and(|id| !id.computed));
+            entries.retain(|name, _| {
+                name != "id" || level.attribute(name).is_some_and(|id| !id.computed)
+            });
         }
         members(&mut writer, level, &value);
         writer.close("}");
@@ -47,7 +74,8 @@ fn members(writer: &mut Writer, level: Level<'_>, object: &Value) {
         let is_required = attribute.is_some_and(|attribute| attribute.required);
         let is_offered = match level.block(name) {
             Some(nested) => nested.block.deprecated.is_none(),
-            None => attribute.is_none_or(|attribute| attribute.optional && attribute.deprecated.is_none()),
+            None => attribute
+                .is_none_or(|attribute| attribute.optional && attribute.deprecated.is_none()),
         };
         if !is_required && (!is_offered || is_empty(level.field(name), value)) {
             continue;
@@ -55,18 +83,27 @@ fn members(writer: &mut Writer, level: Level<'_>, object: &Value) {
         if attribute.is_some_and(|attribute| attribute.sensitive) {
             writer.doc(&format!("{name} is sensitive: give it a value."));
         } else {
-            member(writer, &format!("{}: ", label(name)), level.field(name), value, "");
+            member(
+                writer,
+                &format!("{}: ", label(name)),
+                level.field(name),
+                value,
+                "",
+            );
         }
     }
 }
 
-/// An object without members does not count as empty, because the presence of a block can be significant by itself.
+/// An object without members does not count as empty, because the presence of a block can be
+/// significant by itself.
 fn is_empty(level: Level<'_>, value: &Value) -> bool {
     match value {
         Value::Null | Value::Unknown => true,
         Value::String(text) => text.is_empty(),
         Value::List(elements) => elements.is_empty(),
-        Value::Map(entries) => entries.is_empty() && matches!(level, Level::Type(_) | Level::Collection(..)),
+        Value::Map(entries) => {
+            entries.is_empty() && matches!(level, Level::Type(_) | Level::Collection(..))
+        }
         Value::Bool(_) | Value::Number(_) => false,
     }
 }
@@ -75,7 +112,9 @@ fn member(writer: &mut Writer, head: &str, level: Level<'_>, value: &Value, tail
     match (level, value) {
         (Level::Collection(..), Value::List(elements)) => {
             writer.open(&format!("{head}["));
-            elements.iter().for_each(|element| member(writer, "", level.element(0), element, ","));
+            elements
+                .iter()
+                .for_each(|element| member(writer, "", level.element(0), element, ","));
             writer.close(&format!("]{tail}"));
         }
         (Level::Object(_) | Level::Singleton(..) | Level::Collection(..), Value::Map(_)) => {
@@ -94,9 +133,15 @@ pub fn literal(value: &Value) -> String {
         Value::Bool(truth) => truth.to_string(),
         Value::Number(number) => number.to_string(),
         Value::String(text) => quote(text),
-        Value::List(elements) => format!("[{}]", elements.iter().map(literal).collect::<Vec<_>>().join(", ")),
+        Value::List(elements) => format!(
+            "[{}]",
+            elements.iter().map(literal).collect::<Vec<_>>().join(", ")
+        ),
         Value::Map(entries) => {
-            let fields: Vec<String> = entries.iter().map(|(name, value)| format!("{}: {}", label(name), literal(value))).collect();
+            let fields: Vec<String> = entries
+                .iter()
+                .map(|(name, value)| format!("{}: {}", label(name), literal(value)))
+                .collect();
             format!("{{{}}}", fields.join(", "))
         }
     }
@@ -111,10 +156,25 @@ mod tests {
     fn only_what_can_be_configured_is_written_and_text_stays_text() {
         let mut block = legacy().resources["old_server"].block.clone();
         block.attributes.extend([attribute("password string ?*")]);
-        let disks = |key: &str| Value::List(vec![Value::object([("size", 0.into()), ("device", "sda".into()), ("key", key.into())])]);
-        let value = Value::object([("id", "i".into()), ("password", "secret".into()), ("boot", disks("")), ("disk", disks("\\(x)\n"))]);
+        let disks = |key: &str| {
+            Value::List(vec![Value::object([
+                ("size", 0.into()),
+                ("device", "sda".into()),
+                ("key", key.into()),
+            ])])
+        };
+        let value = Value::object([
+            ("id", "i".into()),
+            ("password", "secret".into()),
+            ("boot", disks("")),
+            ("disk", disks("\\(x)\n")),
+        ]);
         let identity = Value::object([("id", "i".into()), ("region", Value::Null)]);
-        let object = Import { name: "a \"b\"", identity: &identity, value: &value };
+        let object = Import {
+            name: "a \"b\"",
+            identity: &identity,
+            value: &value,
+        };
         let expected = r#"package demo
 
 old_server: "a \"b\"": $old.#Resource.old_server & {
@@ -131,6 +191,15 @@ old_server: "a \"b\"": $old.#Resource.old_server & {
 	// password is sensitive: give it a value.
 }
 "#;
-        assert_eq!(import_file("demo", &"$old".parse().unwrap(), "old_server", &block, &[object]), expected);
+        assert_eq!(
+            import_file(
+                "demo",
+                &"$old".parse().unwrap(),
+                "old_server",
+                &block,
+                &[object]
+            ),
+            expected
+        );
     }
 }

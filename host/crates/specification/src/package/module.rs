@@ -1,4 +1,5 @@
-//! The package of a Terraform module or project. It types the inputs as far as CUE can, and leaves defaults and validations to HCL.
+//! The package of a Terraform module or project. It types the inputs as far as CUE can, and leaves
+//! defaults and validations to HCL.
 
 use pravo_terraform::config::{Module, Variable};
 use pravo_terraform::hcl::types::{Constraint, Type};
@@ -11,18 +12,27 @@ use crate::terraform::{Called, PROJECT_PACKAGE, Project, definition_holder};
 /// The attribute of a called module's struct. Its argument is the module's index in the root.
 pub(crate) const CALLED_MARK: &str = "@called(";
 
-/// The attribute of an input that an editor must not show. The module itself keeps the value from being stored.
+/// The attribute of an input that an editor must not show. The module itself keeps the value from
+/// being stored.
 pub(crate) const EPHEMERAL_INPUT: &str = "@input(ephemeral)";
 
 /// The `$lifecycle` field with the refresh age of a module's data sources.
 pub(crate) const DATA_REFRESH: &str = "data_refresh";
 
-/// Generates the package at `import_path`, with a `#Module` for each of the modules that are called through it.
+/// Generates the package at `import_path`, with a `#Module` for each of the modules that are called
+/// through it.
 pub(crate) fn module_package(import_path: &str, called: &[Called]) -> String {
     let mut writer = start(import_path);
-    let own = called.iter().enumerate().filter(|(_, called)| called.selection.package == import_path);
+    let own = called
+        .iter()
+        .enumerate()
+        .filter(|(_, called)| called.selection.package == import_path);
     for (position, (index, called)) in own.enumerate() {
-        writer.open(&if position == 0 { "#Module: {".to_owned() } else { format!("{}: #Module: {{", definition_holder(index)) });
+        writer.open(&if position == 0 {
+            "#Module: {".to_owned()
+        } else {
+            format!("{}: #Module: {{", definition_holder(index))
+        });
         writer.line(&format!("{CALLED_MARK}{index})"));
         writer.doc("Version constraint. Must be a literal.");
         writer.line("$version?: string");
@@ -32,7 +42,9 @@ pub(crate) fn module_package(import_path: &str, called: &[Called]) -> String {
         writer.line(FROM_FIELD);
         writer.doc("The value of terraform.workspace in the module.");
         writer.line("$workspace?: string");
-        body(&mut writer, &called.tree.module, |variable| variable.default.is_none());
+        body(&mut writer, &called.tree.module, |variable| {
+            variable.default.is_none()
+        });
         writer.close("}");
     }
     writer.finish()
@@ -47,9 +59,13 @@ pub(crate) fn project_package(project: &Project) -> String {
     writer.line("$version?: [string]: string");
     writer.doc("Where to get each provider. Must be literals.");
     writer.line("$source?: [string]: string");
-    writer.doc("The capabilities of the project's own configurations, by provider. Must be literals.");
+    writer.doc(
+        "The capabilities of the project's own configurations, by provider. Must be literals.",
+    );
     writer.line("$allow?: [string]: #Allow");
-    writer.doc("Further files and directories that functions such as file() may read. Must be a literal.");
+    writer.doc(
+        "Further files and directories that functions such as file() may read. Must be a literal.",
+    );
     writer.line("$read?: [...string]");
     // A project's variables can also be set from outside.
     body(&mut writer, &project.tree.module, |_| false);
@@ -69,15 +85,32 @@ fn body(writer: &mut Writer, module: &Module, is_required: fn(&Variable) -> bool
     writer.doc("Provider instances, by their names in the module.");
     writer.line("$providers?: {...} @reference()");
     writer.line("$depends_on?: [...] @reference()");
-    writer.doc("The refresh age of its data sources: \"always\", \"never\" or a number with a unit (ms, s, m, h, d).");
+    writer.doc(
+        "The refresh age of its data sources: \"always\", \"never\" or a number with a unit (ms, \
+         s, m, h, d).",
+    );
     writer.line(&format!("$lifecycle?: {DATA_REFRESH}?: string"));
     writer.open("$inputs?: {");
     for variable in module.variables.values() {
         writer.doc(&variable.description);
-        let kind = variable.constraint.as_ref().map_or_else(|| "_".to_owned(), |constraint| type_text(constraint.ty(), Some(constraint)));
-        let marks = [(variable.sensitive, "@mark(sensitive)"), (variable.ephemeral, EPHEMERAL_INPUT)];
-        let mark: String = marks.into_iter().filter(|(applies, _)| *applies).map(|(_, mark)| format!(" {mark}")).collect();
-        writer.line(&format!("{}{}: {kind}{mark}", label(&variable.name), if is_required(variable) { "!" } else { "?" }));
+        let kind = variable.constraint.as_ref().map_or_else(
+            || "_".to_owned(),
+            |constraint| type_text(constraint.ty(), Some(constraint)),
+        );
+        let marks = [
+            (variable.sensitive, "@mark(sensitive)"),
+            (variable.ephemeral, EPHEMERAL_INPUT),
+        ];
+        let mark: String = marks
+            .into_iter()
+            .filter(|(applies, _)| *applies)
+            .map(|(_, mark)| format!(" {mark}"))
+            .collect();
+        writer.line(&format!(
+            "{}{}: {kind}{mark}",
+            label(&variable.name),
+            if is_required(variable) { "!" } else { "?" }
+        ));
     }
     writer.close("}");
     for output in module.outputs.values() {
@@ -86,9 +119,15 @@ fn body(writer: &mut Writer, module: &Module, is_required: fn(&Variable) -> bool
     }
 }
 
-/// Every type includes `null`. The constraint says which attributes are optional. Recursion is bounded by HCL's limit on nesting.
+/// Every type includes `null`. The constraint says which attributes are optional. Recursion is
+/// bounded by HCL's limit on nesting.
 fn type_text(kind: &Type, constraint: Option<&Constraint>) -> String {
-    let element = |index, kind| type_text(kind, constraint.and_then(|constraint| constraint.element(index)));
+    let element = |index, kind| {
+        type_text(
+            kind,
+            constraint.and_then(|constraint| constraint.element(index)),
+        )
+    };
     let text = match kind {
         Type::Dynamic => return "_".to_owned(),
         Type::Bool => "bool".to_owned(),
@@ -96,14 +135,36 @@ fn type_text(kind: &Type, constraint: Option<&Constraint>) -> String {
         Type::String => "string".to_owned(),
         Type::List(kind) | Type::Set(kind) => format!("[...{}]", element(0, kind)),
         Type::Map(kind) => format!("{{[string]: {}}}", element(0, kind)),
-        Type::Tuple(kinds) => format!("[{}]", Vec::from_iter(kinds.iter().enumerate().map(|(index, kind)| element(index, kind))).join(", ")),
+        Type::Tuple(kinds) => format!(
+            "[{}]",
+            Vec::from_iter(
+                kinds
+                    .iter()
+                    .enumerate()
+                    .map(|(index, kind)| element(index, kind))
+            )
+            .join(", ")
+        ),
         Type::Object(attributes) => {
             let attribute = |(name, kind): (&pravo_terraform::hcl::value::Name, _)| {
-                let field = constraint.and_then(Constraint::fields).and_then(|fields| fields.get(name));
-                let mark = if field.is_some_and(|field| field.default.is_some()) { "?" } else { "!" };
-                format!("{}{mark}: {}", label(name), type_text(kind, field.map(|field| &field.constraint)))
+                let field = constraint
+                    .and_then(Constraint::fields)
+                    .and_then(|fields| fields.get(name));
+                let mark = if field.is_some_and(|field| field.default.is_some()) {
+                    "?"
+                } else {
+                    "!"
+                };
+                format!(
+                    "{}{mark}: {}",
+                    label(name),
+                    type_text(kind, field.map(|field| &field.constraint))
+                )
             };
-            format!("{{{}}}", Vec::from_iter(attributes.iter().map(attribute)).join(", "))
+            format!(
+                "{{{}}}",
+                Vec::from_iter(attributes.iter().map(attribute)).join(", ")
+            )
         }
     };
     format!("null | {text}")

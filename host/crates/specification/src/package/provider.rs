@@ -13,10 +13,14 @@ pub(crate) const REPLACE_TRIGGERED_BY: &str = "replace_triggered_by";
 
 pub(super) const FROM_FIELD: &str = "$from?: string | [...string]";
 
-/// The package name for an import path: its last segment, adjusted to be a valid identifier that is not reserved, as `null` is.
+/// The package name for an import path: its last segment, adjusted to be a valid identifier that is
+/// not reserved, as `null` is.
 pub fn package_name(import_path: &str) -> String {
     let last = import_path.rsplit('/').next().unwrap_or(import_path);
-    let name: String = last.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect();
+    let name: String = last
+        .chars()
+        .map(|c| if c.is_ascii_alphanumeric() { c } else { '_' })
+        .collect();
     match name {
         name if RESERVED.contains(&name.as_str()) => format!("{name}_"),
         name if name.starts_with(|c: char| c.is_ascii_alphabetic()) => name,
@@ -25,10 +29,18 @@ pub fn package_name(import_path: &str) -> String {
 }
 
 /// Generates the source of the package at `import_path`, with the selected types.
-pub fn provider_package(import_path: &str, schema: &ProviderSchema, selection: &Selection) -> String {
+pub fn provider_package(
+    import_path: &str,
+    schema: &ProviderSchema,
+    selection: &Selection,
+) -> String {
     let mut writer = Writer::default();
     writer.terraform_blocks = schema.is_terraform();
-    writer.doc(&format!("Package {} describes {import_path} {}.", package_name(import_path), schema.version));
+    writer.doc(&format!(
+        "Package {} describes {import_path} {}.",
+        package_name(import_path),
+        schema.version
+    ));
     writer.line(&format!("package {}", package_name(import_path)));
     writer.line("");
     lifecycle(&mut writer);
@@ -59,7 +71,11 @@ pub fn provider_package(import_path: &str, schema: &ProviderSchema, selection: &
     writer.doc("The functions.");
     writer.open("#Function: {");
     writer.line("@templates()");
-    for (name, signature) in schema.functions.iter().filter(|(name, _)| selection.contains(name)) {
+    for (name, signature) in schema
+        .functions
+        .iter()
+        .filter(|(name, _)| selection.contains(name))
+    {
         function(&mut writer, name, signature);
     }
     writer.close("}");
@@ -78,7 +94,9 @@ fn lifecycle(writer: &mut Writer) {
     writer.line("ignore_changes?: [...string]");
     writer.doc("The refresh age: \"always\", \"never\" or a number with a unit (ms, s, m, h, d).");
     writer.line("refresh?: string");
-    writer.doc("References to resources or attributes. If any of them changes, this resource is replaced.");
+    writer.doc(
+        "References to resources or attributes. If any of them changes, this resource is replaced.",
+    );
     writer.line(&format!("{REPLACE_TRIGGERED_BY}?: [...] @reference()"));
     for trigger in Trigger::ALL {
         writer.doc("References to actions, which run in this order.");
@@ -89,16 +107,25 @@ fn lifecycle(writer: &mut Writer) {
 }
 
 pub(super) fn allow(writer: &mut Writer) {
-    writer.doc("The capabilities of an instance. They replace those that the provider's manifest requests, and must have been approved.");
+    writer.doc(
+        "The capabilities of an instance. They replace those that the provider's manifest \
+         requests, and must have been approved.",
+    );
     writer.open("#Allow: {");
     writer.line("fs?: [...{path!: string, access!: \"read\" | \"write\"}]");
-    writer.line("net?: [...string | {host!: string | {...}, private?: bool, authority?: {...}, credential?: {...}, rate?: int, plain_http?: bool, tcp?: bool}]");
+    writer.line(
+        "net?: [...string | {host!: string | {...}, private?: bool, authority?: {...}, \
+         credential?: {...}, rate?: int, plain_http?: bool, tcp?: bool}]",
+    );
     writer.line("reads?: [...string]");
     writer.line("proxies?: [...string]");
     writer.line("env?: [...string]");
     writer.line("clock?: bool");
     writer.line("random?: bool");
-    writer.doc("Runs a Terraform provider behind the gateway. A component gets the same guarantees without it.");
+    writer.doc(
+        "Runs a Terraform provider behind the gateway. A component gets the same guarantees \
+         without it.",
+    );
     writer.line("gateway?: bool");
     writer.close("}");
     writer.line("");
@@ -124,8 +151,13 @@ fn types(writer: &mut Writer, kind: Kind, schema: &ProviderSchema, selection: &S
     writer.line("@templates()");
     let all = schema.type_names(kind);
     let mut meant = selection.meant(&all);
-    meant.extend((kind == Kind::Resource && bundle::has_bundles(schema, selection)).then_some(bundle::OBJECT));
-    let selected = all.into_iter().filter(|name| selection.contains(name) || meant.contains(name));
+    meant.extend(
+        (kind == Kind::Resource && bundle::has_bundles(schema, selection))
+            .then_some(bundle::OBJECT),
+    );
+    let selected = all
+        .into_iter()
+        .filter(|name| selection.contains(name) || meant.contains(name));
     for (name, schema) in selected.filter_map(|name| Some((name, schema.get(kind, name)?))) {
         resource(writer, kind, marker, name, schema);
     }
@@ -140,8 +172,18 @@ fn actions(writer: &mut Writer, schema: &ProviderSchema, selection: &Selection) 
     writer.doc("The actions.");
     writer.open("#Action: {");
     writer.line("@templates()");
-    for (name, action) in schema.actions.iter().filter(|(name, _)| selection.contains(name)) {
-        resource(writer, Kind::Ephemeral, holder(Kind::Ephemeral).1, name, action);
+    for (name, action) in schema
+        .actions
+        .iter()
+        .filter(|(name, _)| selection.contains(name))
+    {
+        resource(
+            writer,
+            Kind::Ephemeral,
+            holder(Kind::Ephemeral).1,
+            name,
+            action,
+        );
     }
     writer.close("}");
 }
@@ -159,21 +201,30 @@ fn resource(writer: &mut Writer, kind: Kind, marker: &str, name: &str, schema: &
         view(writer, attributes);
     }
     if kind == Kind::Resource {
-        // The identity's attributes are checked along with the other meta fields, so that the error can name them.
-        writer.line(if schema.identity_schema.is_some() { "$import?: string | {...}" } else { "$import?: string" });
+        // The identity's attributes are checked along with the other meta fields, so that the error
+        // can name them.
+        writer.line(if schema.identity_schema.is_some() {
+            "$import?: string | {...}"
+        } else {
+            "$import?: string"
+        });
         writer.line("$lifecycle?: #Lifecycle @watch()");
     } else if kind == Kind::Data {
         writer.line("$lifecycle?: refresh?: string");
     }
-    let tail = attributes.deprecated.as_deref().map(deprecated).unwrap_or_default();
+    let tail = attributes
+        .deprecated
+        .as_deref()
+        .map(deprecated)
+        .unwrap_or_default();
     writer.close(&format!("}}{tail}"));
 }
 
 /// The field of a function's struct that holds the result.
 const RESULT: &str = "result";
 
-/// The field for a function's parameter. It has the parameter's name, with underscores appended if that clashes with the result
-/// field.
+/// The field for a function's parameter. It has the parameter's name, with underscores appended if
+/// that clashes with the result field.
 pub(crate) fn argument_field(signature: &FunctionSchema, parameter: &str) -> String {
     let mut field = parameter.to_owned();
     if parameter == RESULT {
@@ -190,9 +241,20 @@ fn function(writer: &mut Writer, name: &str, signature: &FunctionSchema) {
     writer.line("@host(function)");
     for parameter in &signature.parameters {
         writer.doc(&parameter.description);
-        let mark = if parameter.allow_null { "?: null |" } else { "!:" };
-        writer.line(&format!("{}{mark} {}", label(&argument_field(signature, &parameter.name)), type_text(&parameter.kind, 0)));
+        let mark = if parameter.allow_null {
+            "?: null |"
+        } else {
+            "!:"
+        };
+        writer.line(&format!(
+            "{}{mark} {}",
+            label(&argument_field(signature, &parameter.name)),
+            type_text(&parameter.kind, 0)
+        ));
     }
-    writer.line(&format!("{RESULT}: null | {}", type_text(&signature.result, 0)));
+    writer.line(&format!(
+        "{RESULT}: null | {}",
+        type_text(&signature.result, 0)
+    ));
     writer.close("}");
 }

@@ -1,10 +1,13 @@
-//! Packages generated from real schemas. The converter from Terraform's JSON is here because nothing else in pravo reads that
-//! format.
+//! Packages generated from real schemas. The converter from Terraform's JSON is here because
+//! nothing else in pravo reads that format.
 
 use std::collections::BTreeMap;
 
 use pravo_model::Type;
-use pravo_model::schema::{Attribute, AttributeKind, Block, FunctionSchema, NestedBlock, Nesting, Parameter, ProviderSchema, ResourceSchema};
+use pravo_model::schema::{
+    Attribute, AttributeKind, Block, FunctionSchema, NestedBlock, Nesting, Parameter,
+    ProviderSchema, ResourceSchema,
+};
 use serde_json::Value;
 
 use super::*;
@@ -12,7 +15,12 @@ use super::*;
 /// A schema from the output of `terraform providers schema -json`.
 pub(crate) fn schema_from_json(text: &str, version: &str) -> ProviderSchema {
     let document: Value = serde_json::from_str(text).unwrap();
-    let provider = document["provider_schemas"].as_object().unwrap().values().next().unwrap();
+    let provider = document["provider_schemas"]
+        .as_object()
+        .unwrap()
+        .values()
+        .next()
+        .unwrap();
     let types = |key: &str| -> BTreeMap<String, ResourceSchema> { each(&provider[key], resource) };
     ProviderSchema {
         format: 1,
@@ -26,12 +34,24 @@ pub(crate) fn schema_from_json(text: &str, version: &str) -> ProviderSchema {
     }
 }
 
-fn each<N: Ord + for<'a> From<&'a str>, T>(value: &Value, convert: impl Fn(&Value) -> T) -> BTreeMap<N, T> {
-    value.as_object().into_iter().flatten().map(|(name, value)| (N::from(name), convert(value))).collect()
+fn each<N: Ord + for<'a> From<&'a str>, T>(
+    value: &Value,
+    convert: impl Fn(&Value) -> T,
+) -> BTreeMap<N, T> {
+    value
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(|(name, value)| (N::from(name), convert(value)))
+        .collect()
 }
 
 fn resource(schema: &Value) -> ResourceSchema {
-    ResourceSchema { version: schema["version"].as_u64().unwrap_or(0), block: block(&schema["block"]), ..Default::default() }
+    ResourceSchema {
+        version: schema["version"].as_u64().unwrap_or(0),
+        block: block(&schema["block"]),
+        ..Default::default()
+    }
 }
 
 fn text(value: &Value) -> String {
@@ -39,7 +59,10 @@ fn text(value: &Value) -> String {
 }
 
 fn deprecated(value: &Value) -> Option<String> {
-    value["deprecated"].as_bool().filter(|deprecated| *deprecated).map(|_| "deprecated".to_owned())
+    value["deprecated"]
+        .as_bool()
+        .filter(|deprecated| *deprecated)
+        .map(|_| "deprecated".to_owned())
 }
 
 fn nesting(value: &Value) -> Nesting {
@@ -64,7 +87,10 @@ fn block(value: &Value) -> Block {
 fn attribute(value: &Value) -> Attribute {
     let flag = |name: &str| value[name].as_bool().unwrap_or(false);
     let kind = match value.get("nested_type") {
-        Some(nested) => AttributeKind::Nested(nesting(&nested["nesting_mode"]), each(&nested["attributes"], attribute)),
+        Some(nested) => AttributeKind::Nested(
+            nesting(&nested["nesting_mode"]),
+            each(&nested["attributes"], attribute),
+        ),
         None => AttributeKind::Type(kind(&value["type"])),
     };
     Attribute {
@@ -105,7 +131,12 @@ fn function(value: &Value) -> FunctionSchema {
         description: text(&value["description"]),
     };
     FunctionSchema {
-        parameters: value["parameters"].as_array().into_iter().flatten().map(parameter).collect(),
+        parameters: value["parameters"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(parameter)
+            .collect(),
         result: kind(&value["return_type"]),
         description: text(&value["description"]),
     }
@@ -120,15 +151,24 @@ pub(crate) fn aws() -> ProviderSchema {
 fn parsed(text: &str) -> pravo_cue::syntax::ast::File {
     let mut sources = pravo_diag::SourceMap::new();
     let id = sources.add("package.cue", text);
-    let parsed = pravo_cue::syntax::parse_file(&sources, id, &pravo_cue::syntax::Options::default());
-    assert!(parsed.diagnostics.is_empty(), "{}", pravo_diag::render_all(&parsed.diagnostics, &sources, pravo_diag::Style::default()));
+    let parsed =
+        pravo_cue::syntax::parse_file(&sources, id, &pravo_cue::syntax::Options::default());
+    assert!(
+        parsed.diagnostics.is_empty(),
+        "{}",
+        pravo_diag::render_all(&parsed.diagnostics, &sources, pravo_diag::Style::default())
+    );
     parsed.file
 }
 
 #[test]
 fn packages_of_pravo_parse() {
     for path in [SETTINGS, META, POLICY] {
-        assert!(parsed(builtin(path).unwrap()).package().is_some_and(|package| path.ends_with(&package.name)));
+        assert!(
+            parsed(builtin(path).unwrap())
+                .package()
+                .is_some_and(|package| path.ends_with(&package.name))
+        );
     }
     assert_eq!(builtin("pravo.dev/other"), None);
 }
@@ -138,36 +178,85 @@ fn a_large_schema_gives_a_package_that_parses() {
     let (schema, path) = (aws(), "pravo.dev/providers/hashicorp/aws");
     let all = provider_package(path, &schema, &Selection::All);
     assert_eq!(parsed(&all).package().unwrap().name, "aws");
-    for line in ["aws_instance: {", "aws_lb_listener: {", "aws_ami: {", "arn_parse: {", "ami: null | string", "authenticate_oidc?: null | [...{"] {
+    for line in [
+        "aws_instance: {",
+        "aws_lb_listener: {",
+        "aws_ami: {",
+        "arn_parse: {",
+        "ami: null | string",
+        "authenticate_oidc?: null | [...{",
+    ] {
         assert!(all.contains(line), "{line}");
     }
     // Every attribute and block of every type is there, at any depth.
-    let types = schema.resources.values().chain(schema.data_sources.values()).chain(schema.ephemerals.values());
-    let expected: usize = types.map(|one| field_count(&one.block)).sum::<usize>() + field_count(&schema.provider);
-    let written = all.lines().filter(|line| line.contains(": ") && !line.contains('$') && !line.trim_start().starts_with("//")).count();
+    let types = schema
+        .resources
+        .values()
+        .chain(schema.data_sources.values())
+        .chain(schema.ephemerals.values());
+    let expected: usize =
+        types.map(|one| field_count(&one.block)).sum::<usize>() + field_count(&schema.provider);
+    let written = all
+        .lines()
+        .filter(|line| {
+            line.contains(": ") && !line.contains('$') && !line.trim_start().starts_with("//")
+        })
+        .count();
     assert!(written >= expected, "{written} of {expected}");
-    let one = provider_package(path, &schema, &Selection::Names(["aws_instance".to_owned()].into()));
-    assert!(one.contains("aws_instance: {") && !one.contains("aws_lb_listener") && !one.contains("arn_parse"));
+    let one = provider_package(
+        path,
+        &schema,
+        &Selection::Names(["aws_instance".to_owned()].into()),
+    );
+    assert!(
+        one.contains("aws_instance: {")
+            && !one.contains("aws_lb_listener")
+            && !one.contains("arn_parse")
+    );
     assert!(parsed(&one).package().is_some() && one.len() < all.len());
 }
 
 fn field_count(block: &Block) -> usize {
-    block.attributes.len() + block.blocks.values().map(|nested| 1 + field_count(&nested.block)).sum::<usize>()
+    block.attributes.len()
+        + block
+            .blocks
+            .values()
+            .map(|nested| 1 + field_count(&nested.block))
+            .sum::<usize>()
 }
 
 #[test]
 fn a_parameter_named_result_has_a_field_of_its_own() {
-    let parameter = |name: &str| Parameter { name: name.to_owned(), kind: Type::String, allow_null: false, description: String::new() };
+    let parameter = |name: &str| Parameter {
+        name: name.to_owned(),
+        kind: Type::String,
+        allow_null: false,
+        description: String::new(),
+    };
     let signature = FunctionSchema {
         parameters: vec![parameter("result"), parameter("result_"), parameter("x")],
         result: Type::Bool,
         description: String::new(),
     };
-    let fields: Vec<String> = signature.parameters.iter().map(|one| argument_field(&signature, &one.name)).collect();
+    let fields: Vec<String> = signature
+        .parameters
+        .iter()
+        .map(|one| argument_field(&signature, &one.name))
+        .collect();
     assert_eq!(fields, ["result__", "result_", "x"]);
-    let schema = ProviderSchema { format: 1, functions: [("f".to_owned(), signature)].into(), ..ProviderSchema::default() };
+    let schema = ProviderSchema {
+        format: 1,
+        functions: [("f".to_owned(), signature)].into(),
+        ..ProviderSchema::default()
+    };
     let text = provider_package("pravo.dev/providers/a/b", &schema, &Selection::All);
-    assert!(text.contains("\t\t\tresult__!: string\n\t\t\tresult_!: string\n\t\t\tx!: string\n\t\t\tresult: null | bool\n"), "{text}");
+    assert!(
+        text.contains(
+            "\t\t\tresult__!: string\n\t\t\tresult_!: string\n\t\t\tx!: string\n\t\t\tresult: \
+             null | bool\n"
+        ),
+        "{text}"
+    );
     parsed(&text);
 }
 
@@ -177,9 +266,15 @@ fn a_package_has_a_field_for_each_attribute() {
     let server = schema.resources.get_mut("cloud_server").unwrap();
     server.block.description = "A server.\n\nIt serves.".into();
     server.block.attributes.get_mut("any").unwrap().deprecated = Some("use \"tags\"".into());
-    server.block.attributes.insert("string".into(), crate::fixtures::attribute("string bool ?").1);
-    let text =
-        provider_package("pravo.dev/providers/example/cloud", &schema, &Selection::Names(["cloud_server".to_owned(), "join".to_owned()].into()));
+    server.block.attributes.insert(
+        "string".into(),
+        crate::fixtures::attribute("string bool ?").1,
+    );
+    let text = provider_package(
+        "pravo.dev/providers/example/cloud",
+        &schema,
+        &Selection::Names(["cloud_server".to_owned(), "join".to_owned()].into()),
+    );
     let server: String = text
         .lines()
         .skip_while(|line| !line.contains("// A server"))
@@ -220,10 +315,16 @@ fn a_package_has_a_field_for_each_attribute() {
 "#;
     assert_eq!(server, expected);
     assert!(
-        text.contains("\t\tjoin: {\n\t\t\t@host(function)\n\t\t\tleft!: string\n\t\t\tright!: string\n\t\t\tresult: null | string\n\t\t}\n"),
+        text.contains(
+            "\t\tjoin: {\n\t\t\t@host(function)\n\t\t\tleft!: string\n\t\t\tright!: \
+             string\n\t\t\tresult: null | string\n\t\t}\n"
+        ),
         "{text}"
     );
-    assert!(text.contains("\ttoken?: null | string @mark(sensitive)\n"), "{text}");
+    assert!(
+        text.contains("\ttoken?: null | string @mark(sensitive)\n"),
+        "{text}"
+    );
     assert!(!text.contains("cloud_image"));
     parsed(&text);
 }

@@ -5,15 +5,23 @@ use std::fmt::Write as _;
 use pravo_cue::session::quote;
 use pravo_model::{Path, PathStep, Value};
 
-/// The `@mark` attribute for the field at a path. Only fields can have attributes, so a sensitive element marks its whole list.
+/// The `@mark` attribute for the field at a path. Only fields can have attributes, so a sensitive
+/// element marks its whole list.
 pub(crate) fn mark(path: &Path, sensitive: &[Path]) -> &'static str {
     let is_here = |marked: &Path| {
-        let Some((above, below)) = marked.steps().split_at_checked(path.steps().len()) else { return false };
-        let is_element = matches!(below.first(), Some(PathStep::Element(_))) || below.iter().all(|step| matches!(step, PathStep::Index(_)));
+        let Some((above, below)) = marked.steps().split_at_checked(path.steps().len()) else {
+            return false;
+        };
+        let is_element = matches!(below.first(), Some(PathStep::Element(_)))
+            || below.iter().all(|step| matches!(step, PathStep::Index(_)));
         // A value does not distinguish attributes from keys, but their paths format the same.
         is_element && Path(above.to_vec()).to_string() == path.to_string()
     };
-    if sensitive.iter().any(is_here) { " @mark(sensitive)" } else { "" }
+    if sensitive.iter().any(is_here) {
+        " @mark(sensitive)"
+    } else {
+        ""
+    }
 }
 
 /// Unknowns need the policy package, imported as `pravo_policy`.

@@ -7,11 +7,13 @@ use pravo_cue::session::quote;
 pub(super) struct Writer {
     text: String,
     depth: usize,
-    /// Whether nested blocks use the form for Terraform providers: singletons are structs, and unset blocks can be read.
+    /// Whether nested blocks use the form for Terraform providers: singletons are structs, and
+    /// unset blocks can be read.
     pub(super) terraform_blocks: bool,
 }
 
-/// Names that must be quoted as labels: keywords, and predeclared identifiers that a field of the same name would shadow.
+/// Names that must be quoted as labels: keywords, and predeclared identifiers that a field of the
+/// same name would shadow.
 pub(super) const RESERVED: &[&str] = &[
     "package",
     "import",
@@ -40,8 +42,13 @@ pub(super) const RESERVED: &[&str] = &[
 /// Formats a label, in quotes if necessary.
 pub(super) fn label(name: &str) -> String {
     let mut bytes = name.bytes();
-    let bare = matches!(bytes.next(), Some(b'a'..=b'z' | b'A'..=b'Z')) && bytes.all(|b| b.is_ascii_alphanumeric() || b == b'_');
-    if bare && !RESERVED.contains(&name) { name.to_owned() } else { quote(name) }
+    let bare = matches!(bytes.next(), Some(b'a'..=b'z' | b'A'..=b'Z'))
+        && bytes.all(|b| b.is_ascii_alphanumeric() || b == b'_');
+    if bare && !RESERVED.contains(&name) {
+        name.to_owned()
+    } else {
+        quote(name)
+    }
 }
 
 impl Writer {
@@ -69,7 +76,9 @@ impl Writer {
     /// Documentation as comments.
     pub(super) fn doc(&mut self, text: &str) {
         for line in text.trim().lines() {
-            let line = line.trim_end().replace(|c: char| c.is_control() && c != '\t', " ");
+            let line = line
+                .trim_end()
+                .replace(|c: char| c.is_control() && c != '\t', " ");
             self.line(format!("// {line}").trim_end());
         }
     }
@@ -86,7 +95,14 @@ mod tests {
 
     #[test]
     fn labels_that_would_hide_a_type_are_quoted() {
-        for (name, expected) in [("id", "id"), ("string", "\"string\""), ("for", "\"for\""), ("_x", "\"_x\""), ("a-b", "\"a-b\""), ("", "\"\"")] {
+        for (name, expected) in [
+            ("id", "id"),
+            ("string", "\"string\""),
+            ("for", "\"for\""),
+            ("_x", "\"_x\""),
+            ("a-b", "\"a-b\""),
+            ("", "\"\""),
+        ] {
             assert_eq!(label(name), expected);
         }
     }

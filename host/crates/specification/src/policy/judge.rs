@@ -20,15 +20,28 @@ pub(super) fn violations(evaluator: &mut RootEvaluator) -> Vec<Diagnostic> {
             continue;
         }
         for comprehension in session.open_comprehensions(node) {
-            let summary =
-                format!("{} cannot be decided before apply: a condition depends on a value that is not known yet", name(session.path(node)));
-            found.push(Diagnostic::error("policy.undecided", summary).at(comprehension.at, "").with_path(session.path(node)));
+            let summary = format!(
+                "{} cannot be decided before apply: a condition depends on a value that is not \
+                 known yet",
+                name(session.path(node))
+            );
+            found.push(
+                Diagnostic::error("policy.undecided", summary)
+                    .at(comprehension.at, "")
+                    .with_path(session.path(node)),
+            );
         }
         if nodes::is_final_error(session, node) {
             found.extend(failures(evaluator, node));
-        } else if matches!(session.shape(node), Shape::Pending(_)) && session.is_constrained(node) || session.is_provisional(node) {
+        } else if matches!(session.shape(node), Shape::Pending(_)) && session.is_constrained(node)
+            || session.is_provisional(node)
+        {
             let path = session.path(node);
-            let diagnostic = Diagnostic::error("policy.undecided", format!("{path} cannot be decided before apply")).with_path(path);
+            let diagnostic = Diagnostic::error(
+                "policy.undecided",
+                format!("{path} cannot be decided before apply"),
+            )
+            .with_path(path);
             found.push(diagnostic.at_known(evaluator.span(node)));
         }
         stack.extend(evaluator.children(node).rev().map(|(_, child)| child));
@@ -38,19 +51,33 @@ pub(super) fn violations(evaluator: &mut RootEvaluator) -> Vec<Diagnostic> {
 }
 
 fn name(path: String) -> String {
-    if path.is_empty() { "the policy".to_owned() } else { path }
+    if path.is_empty() {
+        "the policy".to_owned()
+    } else {
+        path
+    }
 }
 
 /// Evaluates all regular and hidden fields, and answers every question with "unknown".
 fn evaluate_all(evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
     let (mut wanted, mut new) = (HashSet::new(), vec![evaluator.session.root()]);
     while !new.is_empty() {
-        evaluator.evaluate(new.into_iter().rev().filter(|node| wanted.insert(*node)), Want::Final)?;
+        evaluator.evaluate(
+            new.into_iter().rev().filter(|node| wanted.insert(*node)),
+            Want::Final,
+        )?;
         for question in evaluator.session.open_questions() {
-            evaluator.session.answer(question, Answer::Unknown, Marks::default());
+            evaluator
+                .session
+                .answer(question, Answer::Unknown, Marks::default());
         }
         evaluator.run()?;
-        new = wanted.iter().flat_map(|node| evaluator.children(*node)).map(|(_, child)| child).filter(|child| !wanted.contains(child)).collect();
+        new = wanted
+            .iter()
+            .flat_map(|node| evaluator.children(*node))
+            .map(|(_, child)| child)
+            .filter(|child| !wanted.contains(child))
+            .collect();
     }
     Ok(())
 }
@@ -59,14 +86,24 @@ fn failures(evaluator: &RootEvaluator, node: pravo_cue::Node) -> Vec<Diagnostic>
     let trace = evaluator.session.trace(node);
     let hidden = trace.marks.with(trace.guard_marks).sensitive;
     let violation = |failure: Diagnostic| {
-        let failure = Diagnostic { code: "policy.violation".to_owned(), ..failure };
+        let failure = Diagnostic {
+            code: "policy.violation".to_owned(),
+            ..failure
+        };
         if !hidden {
             return failure;
         }
         // The message may contain the value.
-        let summary =
-            format!("{} violates the policy; the message is hidden because it is derived from a (sensitive value)", name(failure.path.clone()));
-        Diagnostic { summary, detail: String::new(), ..failure }
+        let summary = format!(
+            "{} violates the policy; the message is hidden because it is derived from a \
+             (sensitive value)",
+            name(failure.path.clone())
+        );
+        Diagnostic {
+            summary,
+            detail: String::new(),
+            ..failure
+        }
     };
     evaluator.errors(node).into_iter().map(violation).collect()
 }

@@ -61,7 +61,11 @@ fn resource(out: &mut String, change: &ResourceChange) {
     for (field, text) in fields {
         let _ = writeln!(out, "\t\t\t{field}: {}", quote(&text));
     }
-    let replaces: Vec<String> = change.replace_paths.iter().map(|path| quote(&path.to_string())).collect();
+    let replaces: Vec<String> = change
+        .replace_paths
+        .iter()
+        .map(|path| quote(&path.to_string()))
+        .collect();
     let _ = writeln!(out, "\t\t\treplaces: [{}]", replaces.join(", "));
     for (field, value) in [("before", &change.before), ("after", &change.after)] {
         let _ = write!(out, "\t\t\t{field}: ");
@@ -77,8 +81,22 @@ fn invocations(out: &mut String, invocations: &[Invocation]) {
         return;
     }
     out.push_str("\tinvocations: [\n");
-    for Invocation { address, type_name, provider, config, sensitive, .. } in invocations {
-        let _ = write!(out, "\t\t{{address: {}, type: {}, provider: {}, config: ", quote(address.as_str()), quote(type_name), quote(provider));
+    for Invocation {
+        address,
+        type_name,
+        provider,
+        config,
+        sensitive,
+        ..
+    } in invocations
+    {
+        let _ = write!(
+            out,
+            "\t\t{{address: {}, type: {}, provider: {}, config: ",
+            quote(address.as_str()),
+            quote(type_name),
+            quote(provider)
+        );
         write_value(out, config, &mut Path::root(), sensitive);
         out.push_str("},\n");
     }
@@ -105,11 +123,24 @@ mod tests {
             import: None,
             deposed: None,
             before: Value::Null,
-            after: Value::object([("id", Value::Unknown), ("secret", "x\"y".into()), ("n", Value::List(vec![Value::integer(-1), true.into()]))]),
+            after: Value::object([
+                ("id", Value::Unknown),
+                ("secret", "x\"y".into()),
+                ("n", Value::List(vec![Value::integer(-1), true.into()])),
+            ]),
             replace_paths: vec![Path::attribute("length")],
             sensitive: vec![Path::attribute("secret")],
         };
-        let plan = PlanDocument { changes: vec![change], summary: Summary { add: 1, change: 0, destroy: 1, import: 0 }, ..PlanDocument::default() };
+        let plan = PlanDocument {
+            changes: vec![change],
+            summary: Summary {
+                add: 1,
+                change: 0,
+                destroy: 1,
+                import: 0,
+            },
+            ..PlanDocument::default()
+        };
         let text = plan_text("policy", &plan, None);
         let expected = r#"package policy
 

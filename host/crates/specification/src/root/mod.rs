@@ -30,7 +30,9 @@ use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::imports::{Imports, parse_generated, without_qualifier};
 use crate::literals;
 use crate::load::{Package, Reader, TagUsage, Tags};
-use crate::package::{POLICY, Selection, builtin, module_package, project_package, provider_package};
+use crate::package::{
+    POLICY, Selection, builtin, module_package, project_package, provider_package,
+};
 use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements, requirements};
 use crate::settings::settings;
 use crate::terraform::{MODULES, PROJECT_PACKAGE, Terraform};
@@ -76,8 +78,8 @@ impl Root {
     /// Reads the root in a directory, and everything that it imports.
     ///
     /// # Errors
-    /// Fails if a file cannot be read or parsed, an import is unknown, or a provider instance's `$version`, `$source` or `$allow`
-    /// is not a literal.
+    /// Fails if a file cannot be read or parsed, an import is unknown, or a provider instance's
+    /// `$version`, `$source` or `$allow` is not a literal.
     pub fn load(directory: &Path, options: &Options) -> Result<Self, Rejected> {
         Self::load_with(Reader::new(directory, options.tags.clone())?, options)
     }
@@ -89,7 +91,10 @@ impl Root {
     pub fn load_with(mut reader: Reader, options: &Options) -> Result<Self, Rejected> {
         match reader.root() {
             Ok(package) => Self::of(reader, package, options),
-            Err(diagnostics) => Err(Rejected { diagnostics, sources: reader.sources().clone() }),
+            Err(diagnostics) => Err(Rejected {
+                diagnostics,
+                sources: reader.sources().clone(),
+            }),
         }
     }
 
@@ -100,7 +105,12 @@ impl Root {
     pub fn of(mut reader: Reader, mut root: Package, options: &Options) -> Result<Self, Rejected> {
         match Self::read(&mut reader, &mut root, options) {
             Ok((imports, requirements, terraform)) => {
-                let own = Arc::new(std::iter::once(&root).chain(imports.packages.values()).cloned().collect());
+                let own = Arc::new(
+                    std::iter::once(&root)
+                        .chain(imports.packages.values())
+                        .cloned()
+                        .collect(),
+                );
                 Ok(Self {
                     has_tf_files: pravo_terraform::tree::is_project(reader.directory()),
                     reader,
@@ -114,29 +124,55 @@ impl Root {
                     started: Mutex::default(),
                 })
             }
-            Err(diagnostics) => Err(Rejected { diagnostics, sources: reader.sources().clone() }),
+            Err(diagnostics) => Err(Rejected {
+                diagnostics,
+                sources: reader.sources().clone(),
+            }),
         }
     }
 
-    fn read(reader: &mut Reader, root: &mut Package, options: &Options) -> Result<(Imports, Requirements, Option<Terraform>), Vec<Diagnostic>> {
+    fn read(
+        reader: &mut Reader,
+        root: &mut Package,
+        options: &Options,
+    ) -> Result<(Imports, Requirements, Option<Terraform>), Vec<Diagnostic>> {
         let mut imports = Imports::read(reader, root)?;
-        let mut requirements = requirements(std::iter::once(&*root).chain(imports.packages.values()).map(|package| package.files.as_slice()))?;
-        let terraform = Terraform::read(reader, root, &mut imports, &mut requirements, &options.limits)?;
+        let mut requirements = requirements(
+            std::iter::once(&*root)
+                .chain(imports.packages.values())
+                .map(|package| package.files.as_slice()),
+        )?;
+        let terraform = Terraform::read(
+            reader,
+            root,
+            &mut imports,
+            &mut requirements,
+            &options.limits,
+        )?;
         Ok((imports, requirements, terraform))
     }
 
-    /// Unifies `$roots.NAME` with the values that the named root publishes, and records them as an input of plans. Individual values,
-    /// or all of them, may be unknown. The declarations in `$roots` for unknown values are then ignored, including their defaults.
+    /// Unifies `$roots.NAME` with the values that the named root publishes, and records them as an
+    /// input of plans. Individual values, or all of them, may be unknown. The declarations in
+    /// `$roots` for unknown values are then ignored, including their defaults.
     ///
     /// # Errors
     /// Fails if the values are nested more deeply than CUE allows.
     pub fn read_root(&mut self, name: &str, published: &Output) -> Result<(), Rejected> {
         self.started = Mutex::default();
         if !published.value.is_wholly_known() {
-            self.imports.paths.entry(POLICY.to_owned()).or_insert(NO_SPAN);
+            self.imports
+                .paths
+                .entry(POLICY.to_owned())
+                .or_insert(NO_SPAN);
         }
-        let added = self.published.add(&mut self.root, self.reader.sources_mut(), name, published);
-        added.map_err(|diagnostics| Rejected { diagnostics, sources: self.sources().clone() })
+        let added = self
+            .published
+            .add(&mut self.root, self.reader.sources_mut(), name, published);
+        added.map_err(|diagnostics| Rejected {
+            diagnostics,
+            sources: self.sources().clone(),
+        })
     }
 
     /// Parses a string that has the form of `$settings.state`.
@@ -145,9 +181,18 @@ impl Root {
     /// Fails if it is not valid CUE, or not a valid state setting.
     pub fn state_settings(directory: &Path, text: &str) -> Result<StateSettings, Rejected> {
         let mut reader = Reader::new(directory, Tags::default())?;
-        let package = parse_generated(reader.sources_mut(), "argument", format!("$settings: state: {{{text}\n}}"));
-        let package = package.map_err(|diagnostics| Rejected { diagnostics, sources: reader.sources().clone() })?;
-        Ok(Self::of(reader, package, &Options::default())?.root_settings(&|_| Ok(Arc::default()))?.state)
+        let package = parse_generated(
+            reader.sources_mut(),
+            "argument",
+            format!("$settings: state: {{{text}\n}}"),
+        );
+        let package = package.map_err(|diagnostics| Rejected {
+            diagnostics,
+            sources: reader.sources().clone(),
+        })?;
+        Ok(Self::of(reader, package, &Options::default())?
+            .root_settings(&|_| Ok(Arc::default()))?
+            .state)
     }
 
     /// The provider packages that it needs, sorted.
@@ -155,7 +200,8 @@ impl Root {
         &self.requirements.packages
     }
 
-    /// Every `$allow` of a provider package, with `gateway`. There is an empty one for each `#Provider` that may lack the gateway.
+    /// Every `$allow` of a provider package, with `gateway`. There is an empty one for each
+    /// `#Provider` that may lack the gateway.
     #[doc(hidden)]
     pub fn allows(&self, package: &str) -> &[InstanceAllow] {
         self.requirements.allows(package)
@@ -171,8 +217,8 @@ impl Root {
         self.reader.tags()
     }
 
-    /// The tags that `$settings.state` may depend on, regardless of their values. Each set is one choice, and setting any
-    /// tag in it makes that choice.
+    /// The tags that `$settings.state` may depend on, regardless of their values. Each set is one
+    /// choice, and setting any tag in it makes that choice.
     #[doc(hidden)]
     pub fn state_tags(&self) -> BTreeSet<BTreeSet<String>> {
         self.reader.state_tags(&self.root)
@@ -181,13 +227,24 @@ impl Root {
     /// Warnings about valid CUE that is probably not what the author meant.
     pub fn warnings(&self) -> Vec<Diagnostic> {
         let files = self.own.iter().flat_map(|package| package.files.iter());
-        let differences = crate::kubernetes::differences(self.reader.embedded(), files, self.sources());
-        [crate::advice::warnings(&self.root.files, self.sources()), differences, self.terraform_warnings()].concat()
+        let differences =
+            crate::kubernetes::differences(self.reader.embedded(), files, self.sources());
+        [
+            crate::advice::warnings(&self.root.files, self.sources()),
+            differences,
+            self.terraform_warnings(),
+        ]
+        .concat()
     }
 
     /// The names of the top-level fields in its files.
     pub fn field_names(&self) -> BTreeSet<String> {
-        self.root.files.iter().flat_map(|file| literals::fields(&file.declarations)).map(|(name, _)| name).collect()
+        self.root
+            .files
+            .iter()
+            .flat_map(|file| literals::fields(&file.declarations))
+            .map(|(name, _)| name)
+            .collect()
     }
 
     /// Whether a tag set a sensitive field.
@@ -210,7 +267,11 @@ impl Root {
     ///
     /// # Errors
     /// Fails if a provider package has no schema.
-    pub fn packages(&self, sources: &mut SourceMap, schemas: Schemas<'_>) -> Result<Vec<Package>, Vec<Diagnostic>> {
+    pub fn packages(
+        &self,
+        sources: &mut SourceMap,
+        schemas: Schemas<'_>,
+    ) -> Result<Vec<Package>, Vec<Diagnostic>> {
         let mut packages: Vec<Package> = self.imports.packages.values().cloned().collect();
         // This scans all sources, so it is skipped if no provider is imported.
         let selection = LazyCell::new(|| self.selection());
@@ -221,13 +282,22 @@ impl Root {
                 None if path.starts_with(PROVIDERS) => match schemas(without_qualifier(path)) {
                     Ok(schema) => provider_package(without_qualifier(path), &schema, &selection),
                     Err(failure) => {
-                        errors.push(Diagnostic::error("specification.provider", failure.message).at(*at, "").with_detail(failure.detail));
+                        errors.push(
+                            Diagnostic::error("specification.provider", failure.message)
+                                .at(*at, "")
+                                .with_detail(failure.detail),
+                        );
                         continue;
                     }
                 },
                 None => match self.terraform.as_ref() {
-                    Some(terraform) if path.starts_with(MODULES) => module_package(without_qualifier(path), &terraform.called),
-                    Some(Terraform { project: Some(project), .. }) if path == PROJECT_PACKAGE => project_package(project),
+                    Some(terraform) if path.starts_with(MODULES) => {
+                        module_package(without_qualifier(path), &terraform.called)
+                    }
+                    Some(Terraform {
+                        project: Some(project),
+                        ..
+                    }) if path == PROJECT_PACKAGE => project_package(project),
                     _ => continue,
                 },
             };
@@ -236,11 +306,16 @@ impl Root {
                 Err(more) => errors.extend(more),
             }
         }
-        if errors.is_empty() { Ok(packages) } else { Err(errors) }
+        if errors.is_empty() {
+            Ok(packages)
+        } else {
+            Err(errors)
+        }
     }
 
-    /// Evaluates the settings. They cannot depend on a provider, but their sibling fields can (`if pet.id == "x" {…}` at the top
-    /// level). If no schemas are available yet, empty ones work for most specifications.
+    /// Evaluates the settings. They cannot depend on a provider, but their sibling fields can
+    /// (`if pet.id == "x" {…}` at the top level). If no schemas are available yet, empty ones work
+    /// for most specifications.
     ///
     /// # Errors
     /// Fails if the settings cannot be evaluated.
@@ -252,14 +327,22 @@ impl Root {
         Ok(settings)
     }
 
-    /// Starts a conversation. Each is a separate evaluation of the same files, and must use the schemas that the settings were read with.
+    /// Starts a conversation. Each is a separate evaluation of the same files, and must use the
+    /// schemas that the settings were read with.
     ///
-    /// If there is an `expression`, its value is the output without a path. It can refer to the root's fields and the standard packages.
+    /// If there is an `expression`, its value is the output without a path. It can refer to the
+    /// root's fields and the standard packages.
     ///
     /// # Errors
-    /// Fails if a provider package has no schema, the expression or the path of an output is malformed, or the settings are invalid.
+    /// Fails if a provider package has no schema, the expression or the path of an output is
+    /// malformed, or the settings are invalid.
     #[doc(hidden)]
-    pub fn converse(&self, schemas: Schemas<'_>, purpose: &Purpose, expression: Option<&str>) -> Result<Box<dyn Conversation>, Rejected> {
+    pub fn converse(
+        &self,
+        schemas: Schemas<'_>,
+        purpose: &Purpose,
+        expression: Option<&str>,
+    ) -> Result<Box<dyn Conversation>, Rejected> {
         with_purpose(self.new_conversation(schemas, expression)?.0, purpose)
     }
 
@@ -271,19 +354,34 @@ impl Root {
         purpose: &Purpose,
         inventory: &SharedInventory,
     ) -> Result<Box<dyn Conversation>, Rejected> {
-        let terraform = self.terraform.clone().map(|terraform| Terraform { inventory: Some(inventory.clone()), ..terraform });
+        let terraform = self.terraform.clone().map(|terraform| Terraform {
+            inventory: Some(inventory.clone()),
+            ..terraform
+        });
         with_purpose(self.conversation_of(terraform, schemas, None)?.0, purpose)
     }
 
-    /// Like [`Root::converse`]. Terraform's code is checked for any values of the variables that are not set.
+    /// Like [`Root::converse`]. Terraform's code is checked for any values of the variables that
+    /// are not set.
     #[doc(hidden)]
-    pub fn converse_to_validate(&self, schemas: Schemas<'_>, purpose: &Purpose) -> Result<Box<dyn Conversation>, Rejected> {
-        let terraform = self.terraform.clone().map(|terraform| Terraform { is_validation: true, ..terraform });
+    pub fn converse_to_validate(
+        &self,
+        schemas: Schemas<'_>,
+        purpose: &Purpose,
+    ) -> Result<Box<dyn Conversation>, Rejected> {
+        let terraform = self.terraform.clone().map(|terraform| Terraform {
+            is_validation: true,
+            ..terraform
+        });
         with_purpose(self.conversation_of(terraform, schemas, None)?.0, purpose)
     }
 
     /// A conversation with the default purpose, and the settings that it was evaluated with.
-    pub(crate) fn new_conversation(&self, schemas: Schemas<'_>, expression: Option<&str>) -> Result<(CueConversation, RootSettings), Rejected> {
+    pub(crate) fn new_conversation(
+        &self,
+        schemas: Schemas<'_>,
+        expression: Option<&str>,
+    ) -> Result<(CueConversation, RootSettings), Rejected> {
         self.conversation_of(self.terraform.clone(), schemas, expression)
     }
 
@@ -293,11 +391,24 @@ impl Root {
         schemas: Schemas<'_>,
         expression: Option<&str>,
     ) -> Result<(CueConversation, RootSettings), Rejected> {
-        let started = self.started.lock().unwrap_or_else(PoisonError::into_inner).take().filter(|_| expression.is_none());
-        let Started { evaluator, sources, settings } = started.map_or_else(|| self.evaluate(schemas, expression), Ok)?;
-        let packages = self.requirements().iter().map(|requirement| requirement.package.as_str());
+        let started = self
+            .started
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .take()
+            .filter(|_| expression.is_none());
+        let Started {
+            evaluator,
+            sources,
+            settings,
+        } = started.map_or_else(|| self.evaluate(schemas, expression), Ok)?;
+        let packages = self
+            .requirements()
+            .iter()
+            .map(|requirement| requirement.package.as_str());
         let packages = packages.chain(self.has_terraform().then_some(BUILTIN_PROVIDER));
-        let found = packages.filter_map(|package| Some((package.to_owned(), schemas(package).ok()?)));
+        let found =
+            packages.filter_map(|package| Some((package.to_owned(), schemas(package).ok()?)));
         let root = RootInfo {
             inputs: [self.reader.inputs(), &self.published.inputs].concat(),
             settings: settings.engine,
@@ -306,33 +417,69 @@ impl Root {
             embedded: self.reader.embedded().to_vec(),
             terraform: terraform.map(Arc::new),
         };
-        Ok((CueConversation::new(evaluator, sources, found.collect(), root), settings))
+        Ok((
+            CueConversation::new(evaluator, sources, found.collect(), root),
+            settings,
+        ))
     }
 
-    fn evaluate(&self, schemas: Schemas<'_>, expression: Option<&str>) -> Result<Started, Rejected> {
+    fn evaluate(
+        &self,
+        schemas: Schemas<'_>,
+        expression: Option<&str>,
+    ) -> Result<Started, Rejected> {
         let mut sources = self.reader.sources().clone();
         let result = self.packages(&mut sources, schemas).and_then(|packages| {
-            let expression = expression.map(|text| read_expression(&mut sources, "expression", text)).transpose()?;
-            let mut evaluator = RootEvaluator::new(&self.root, expression, packages, &mut sources, &self.limits)?;
+            let expression = expression
+                .map(|text| read_expression(&mut sources, "expression", text))
+                .transpose()?;
+            let mut evaluator =
+                RootEvaluator::new(&self.root, expression, packages, &mut sources, &self.limits)?;
             let settings = settings(&mut evaluator)?;
             self.check_project_field(&mut evaluator)?;
-            self.published.check(&mut evaluator).map(|()| (settings, evaluator))
+            self.published
+                .check(&mut evaluator)
+                .map(|()| (settings, evaluator))
         });
         match result {
-            Ok((settings, evaluator)) => Ok(Started { evaluator, sources, settings }),
-            Err(diagnostics) => Err(Rejected { diagnostics, sources }),
+            Ok((settings, evaluator)) => Ok(Started {
+                evaluator,
+                sources,
+                settings,
+            }),
+            Err(diagnostics) => Err(Rejected {
+                diagnostics,
+                sources,
+            }),
         }
     }
 
     /// The types that the sources may use.
     fn selection(&self) -> Selection {
-        let files = self.root.files.iter().chain(self.imports.packages.values().flat_map(|package| package.files.iter()));
+        let files = self.root.files.iter().chain(
+            self.imports
+                .packages
+                .values()
+                .flat_map(|package| package.files.iter()),
+        );
         let ids: BTreeSet<_> = files.map(|file| file.span.file).collect();
-        Selection::of_sources(ids.into_iter().filter_map(|id| self.reader.sources().get(id)).map(|source| &**source.text()))
+        Selection::of_sources(
+            ids.into_iter()
+                .filter_map(|id| self.reader.sources().get(id))
+                .map(|source| &**source.text()),
+        )
     }
 }
 
-fn with_purpose(mut conversation: CueConversation, purpose: &Purpose) -> Result<Box<dyn Conversation>, Rejected> {
-    conversation.set_purpose(purpose).map_err(|diagnostics| Rejected { diagnostics, sources: conversation.sources().clone() })?;
+fn with_purpose(
+    mut conversation: CueConversation,
+    purpose: &Purpose,
+) -> Result<Box<dyn Conversation>, Rejected> {
+    conversation
+        .set_purpose(purpose)
+        .map_err(|diagnostics| Rejected {
+            diagnostics,
+            sources: conversation.sources().clone(),
+        })?;
     Ok(Box::new(conversation))
 }

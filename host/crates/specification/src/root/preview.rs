@@ -20,24 +20,44 @@ const UNKNOWN_IMPORT: &str = "pravoUnknown";
 
 #[doc(hidden)]
 impl Root {
-    /// Whether it has a top-level field such as `$settings` or a provider instance, or mounts Terraform code.
+    /// Whether it has a top-level field such as `$settings` or a provider instance, or mounts
+    /// Terraform code.
     pub fn has_meta_fields(&self) -> bool {
         self.has_terraform() || self.field_names().iter().any(|name| name.starts_with('$'))
     }
 
-    /// Gives an unknown value to the fields of the selected tags that are not set. Returns those tags, each with one of its attributes.
+    /// Gives an unknown value to the fields of the selected tags that are not set. Returns those
+    /// tags, each with one of its attributes.
     ///
-    /// Settings cannot be unknown, so all but the names of other roots are removed. The root must not be used with a state afterwards.
-    pub fn assume_unknown_tags(&mut self, is_selected: impl Fn(&str) -> bool) -> BTreeMap<String, Span> {
+    /// Settings cannot be unknown, so all but the names of other roots are removed. The root must
+    /// not be used with a state afterwards.
+    pub fn assume_unknown_tags(
+        &mut self,
+        is_selected: impl Fn(&str) -> bool,
+    ) -> BTreeMap<String, Span> {
         let (given, mut assumed) = (self.reader.tags().clone(), BTreeMap::new());
-        let is_given = |tag: &TagRequest| tag.names().any(|name| given.values.iter().any(|(other, _)| *other == name));
+        let is_given = |tag: &TagRequest| {
+            tag.names()
+                .any(|name| given.values.iter().any(|(other, _)| *other == name))
+        };
         for file in Arc::make_mut(&mut self.root.files) {
             let mut first = None;
             file.visit_fields(&mut |field, _| {
-                let tags = field.attributes.iter().filter(|attribute| attribute.name() == "tag");
-                let mut tags = tags.map(|attribute| (TagRequest::parse(attribute.body()), attribute.span));
-                let Some((tag, at)) = tags.find(|(tag, _)| is_selected(&tag.name) && !is_given(tag)) else { return };
-                let unknown = synthetic::select(synthetic::select(synthetic::reference(UNKNOWN_IMPORT, at), "#Unknown"), "value");
+                let tags = field
+                    .attributes
+                    .iter()
+                    .filter(|attribute| attribute.name() == "tag");
+                let mut tags =
+                    tags.map(|attribute| (TagRequest::parse(attribute.body()), attribute.span));
+                let Some((tag, at)) =
+                    tags.find(|(tag, _)| is_selected(&tag.name) && !is_given(tag))
+                else {
+                    return;
+                };
+                let unknown = synthetic::select(
+                    synthetic::select(synthetic::reference(UNKNOWN_IMPORT, at), "#Unknown"),
+                    "value",
+                );
                 synthetic::unify(field, unknown);
                 assumed.entry(tag.name).or_insert(at);
                 first.get_or_insert(at);
@@ -47,14 +67,20 @@ impl Root {
             }
         }
         if !assumed.is_empty() {
-            Arc::make_mut(&mut self.root.files).iter_mut().for_each(remove_settings);
-            self.imports.paths.entry(POLICY.to_owned()).or_insert(NO_SPAN);
+            Arc::make_mut(&mut self.root.files)
+                .iter_mut()
+                .for_each(remove_settings);
+            self.imports
+                .paths
+                .entry(POLICY.to_owned())
+                .or_insert(NO_SPAN);
             self.started = Mutex::default();
         }
         assumed
     }
 
-    /// Like [`Root::converse_to_validate`], but the results of provider functions are unknown. Sets `values` if the evaluation finishes.
+    /// Like [`Root::converse_to_validate`], but the results of provider functions are unknown. Sets
+    /// `values` if the evaluation finishes.
     pub fn converse_to_preview(
         &self,
         schemas: Schemas<'_>,
@@ -62,39 +88,80 @@ impl Root {
         values: Arc<OnceLock<Values>>,
         is_credential: IsCredential,
     ) -> Result<Box<dyn Conversation>, Rejected> {
-        let terraform = self.terraform.clone().map(|terraform| Terraform { is_validation: true, ..terraform });
+        let terraform = self.terraform.clone().map(|terraform| Terraform {
+            is_validation: true,
+            ..terraform
+        });
         let (mut inner, _) = self.conversation_of(terraform, schemas, None)?;
-        inner.set_purpose(purpose).map_err(|diagnostics| Rejected { diagnostics, sources: inner.sources().clone() })?;
-        Ok(Box::new(PreviewConversation { inner, values, is_credential }))
+        inner.set_purpose(purpose).map_err(|diagnostics| Rejected {
+            diagnostics,
+            sources: inner.sources().clone(),
+        })?;
+        Ok(Box::new(PreviewConversation {
+            inner,
+            values,
+            is_credential,
+        }))
     }
 
     /// Evaluates it as plain CUE, as a package that roots import.
-    pub fn preview_package(&self, schemas: Schemas<'_>, is_credential: IsCredential) -> Result<Values, Rejected> {
+    pub fn preview_package(
+        &self,
+        schemas: Schemas<'_>,
+        is_credential: IsCredential,
+    ) -> Result<Values, Rejected> {
         let mut sources = self.sources().clone();
         let packages = self.packages(&mut sources, schemas);
-        let evaluator = packages.and_then(|packages| RootEvaluator::new(&self.root, None, packages, &mut sources, &self.limits));
-        let values = evaluator.and_then(|evaluator| evaluate_package(evaluator, &sources, is_credential));
-        values.map_err(|diagnostics| Rejected { diagnostics, sources })
+        let evaluator = packages.and_then(|packages| {
+            RootEvaluator::new(&self.root, None, packages, &mut sources, &self.limits)
+        });
+        let values =
+            evaluator.and_then(|evaluator| evaluate_package(evaluator, &sources, is_credential));
+        values.map_err(|diagnostics| Rejected {
+            diagnostics,
+            sources,
+        })
     }
 }
 
-/// The written value stays in an operand that nothing evaluates, so that the imports and `let`s that they use are still used.
+/// The written value stays in an operand that nothing evaluates, so that the imports and `let`s
+/// that they use are still used.
 fn remove_settings(file: &mut File) {
     for declaration in &mut file.declarations {
-        let Declaration::Field(field) = declaration else { continue };
+        let Declaration::Field(field) = declaration else {
+            continue;
+        };
         if literals::name(&field.label).as_deref() != Some("$settings") {
             continue;
         }
         let span = field.span;
-        let roots = literals::members(&field.value).into_iter().filter(|(name, _)| name == "roots").flat_map(|(_, roots)| literals::members(roots));
+        let roots = literals::members(&field.value)
+            .into_iter()
+            .filter(|(name, _)| name == "roots")
+            .flat_map(|(_, roots)| literals::members(roots));
         let roots = Vec::from_iter(roots.map(|(name, _)| (name.clone(), local_state(&name, span))));
-        let kept = synthetic::structure([("roots".to_owned(), synthetic::structure(roots, span))], span);
+        let kept = synthetic::structure(
+            [("roots".to_owned(), synthetic::structure(roots, span))],
+            span,
+        );
         let written = std::mem::replace(&mut field.value, synthetic::reference("_", span));
-        field.value = synthetic::select(synthetic::structure([("kept".to_owned(), kept), ("written".to_owned(), written)], span), "kept");
+        field.value = synthetic::select(
+            synthetic::structure(
+                [("kept".to_owned(), kept), ("written".to_owned(), written)],
+                span,
+            ),
+            "kept",
+        );
     }
 }
 
 fn local_state(name: &str, span: Span) -> Expression {
-    let path = synthetic::structure([("path".to_owned(), synthetic::string(&format!("{name}/pravo.state"), span))], span);
+    let path = synthetic::structure(
+        [(
+            "path".to_owned(),
+            synthetic::string(&format!("{name}/pravo.state"), span),
+        )],
+        span,
+    );
     synthetic::structure([("redb".to_owned(), path)], span)
 }

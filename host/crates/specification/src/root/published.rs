@@ -1,4 +1,5 @@
-//! Values that other roots publish. They are added to this root's package as generated files that fill `$roots`.
+//! Values that other roots publish. They are added to this root's package as generated files that
+//! fill `$roots`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -38,96 +39,209 @@ pub(super) struct Published {
 
 impl Published {
     /// Adds a file to `package` for each value that the root `name` publishes.
-    pub(super) fn add(&mut self, package: &mut Package, sources: &mut SourceMap, name: &str, published: &Output) -> Result<(), Vec<Diagnostic>> {
+    pub(super) fn add(
+        &mut self,
+        package: &mut Package,
+        sources: &mut SourceMap,
+        name: &str,
+        published: &Output,
+    ) -> Result<(), Vec<Diagnostic>> {
         // CUE has no attributes on elements: a list with a secret is sensitive as a whole.
-        let fields = |path: &Path| Path(path.steps().iter().take_while(|step| matches!(step, PathStep::Attribute(_))).cloned().collect());
+        let fields = |path: &Path| {
+            Path(
+                path.steps()
+                    .iter()
+                    .take_while(|step| matches!(step, PathStep::Attribute(_)))
+                    .cloned()
+                    .collect(),
+            )
+        };
         let (mut hash, mut names) = (blake3::Hasher::new(), Vec::new());
         if published.value.is_unknown() {
-            hash.update(self.add_unknown(package, sources, &[ROOTS, name])?.as_bytes());
+            hash.update(
+                self.add_unknown(package, sources, &[ROOTS, name])?
+                    .as_bytes(),
+            );
         }
-        for (field, value) in published.value.as_map().into_iter().flat_map(|entries| entries.iter()) {
+        for (field, value) in published
+            .value
+            .as_map()
+            .into_iter()
+            .flat_map(|entries| entries.iter())
+        {
             names.push(field.to_string());
             if value.is_unknown() {
-                hash.update(self.add_unknown(package, sources, &[ROOTS, name, field])?.as_bytes());
+                hash.update(
+                    self.add_unknown(package, sources, &[ROOTS, name, field])?
+                        .as_bytes(),
+                );
                 continue;
             }
             let own = Path::attribute(field.clone());
-            let marks = published.sensitive.iter().map(|path| if path.steps().is_empty() { own.clone() } else { fields(path) });
-            let marks: Vec<Path> = marks.filter(|path| path.steps().starts_with(own.steps())).collect();
+            let marks = published.sensitive.iter().map(|path| {
+                if path.steps().is_empty() {
+                    own.clone()
+                } else {
+                    fields(path)
+                }
+            });
+            let marks: Vec<Path> = marks
+                .filter(|path| path.steps().starts_with(own.steps()))
+                .collect();
             let mut text = format!("{}{ROOTS}: {}: ", package.clause(), quote(name));
-            // Diagnostics quote sources, so the source map gets a redacted version of the text that is parsed.
-            let shown = (!marks.is_empty()).then(|| format!("{text}{{{}: (sensitive value)}}", quote(field)));
-            write_value(&mut text, &Value::object([(field.clone(), value.clone())]), &mut Path::root(), &marks);
+            // Diagnostics quote sources, so the source map gets a redacted version of the text that
+            // is parsed.
+            let shown = (!marks.is_empty())
+                .then(|| format!("{text}{{{}: (sensitive value)}}", quote(field)));
+            write_value(
+                &mut text,
+                &Value::object([(field.clone(), value.clone())]),
+                &mut Path::root(),
+                &marks,
+            );
             hash.update(text.as_bytes());
             let parsed = parse_generated(&mut sources.clone(), name, text.clone());
             let file = sources.add(format!("published by {name}"), shown.unwrap_or(text));
-            self.secret_files.extend((!marks.is_empty()).then_some(file));
+            self.secret_files
+                .extend((!marks.is_empty()).then_some(file));
             Arc::make_mut(&mut package.files).extend(parsed?.files.iter().cloned());
         }
         self.names.insert(name.to_owned(), names);
-        self.inputs.push(Input { name: format!("what the root {name} publishes"), hash: hash.finalize().to_string() });
+        self.inputs.push(Input {
+            name: format!("what the root {name} publishes"),
+            hash: hash.finalize().to_string(),
+        });
         Ok(())
     }
 
     /// Adds a file that makes the value at a path unknown, and returns its text.
-    fn add_unknown(&mut self, package: &mut Package, sources: &mut SourceMap, path: &[&str]) -> Result<String, Vec<Diagnostic>> {
-        let labels: String = path.iter().skip(1).map(|name| format!("{}: ", quote(name))).collect();
-        let mut text = format!("{}import pravo_policy {}\n{ROOTS}: {labels}", package.clause(), quote(POLICY));
+    fn add_unknown(
+        &mut self,
+        package: &mut Package,
+        sources: &mut SourceMap,
+        path: &[&str],
+    ) -> Result<String, Vec<Diagnostic>> {
+        let labels: String = path
+            .iter()
+            .skip(1)
+            .map(|name| format!("{}: ", quote(name)))
+            .collect();
+        let mut text = format!(
+            "{}import pravo_policy {}\n{ROOTS}: {labels}",
+            package.clause(),
+            quote(POLICY)
+        );
         write_value(&mut text, &Value::Unknown, &mut Path::root(), &[]);
         let generated = parse_generated(sources, "pravo.dev/roots", text.clone())?;
         let files = Arc::make_mut(&mut package.files);
-        files.iter_mut().for_each(|file| set_aside(&mut file.declarations, path, self.unknown.len()));
+        files
+            .iter_mut()
+            .for_each(|file| set_aside(&mut file.declarations, path, self.unknown.len()));
         files.extend(generated.files.iter().cloned());
-        self.unknown.push(path.iter().map(|name| (*name).to_owned()).collect());
+        self.unknown
+            .push(path.iter().map(|name| (*name).to_owned()).collect());
         Ok(text)
     }
 
-    /// Rejects values that conflict with `$roots`, and fields of `$roots` that have neither a value nor a default.
+    /// Rejects values that conflict with `$roots`, and fields of `$roots` that have neither a value
+    /// nor a default.
     pub(super) fn check(&self, evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
-        let Some(roots) = nodes::field(&evaluator.session, evaluator.session.root(), ROOTS).filter(|_| !self.names.is_empty()) else { return Ok(()) };
+        let Some(roots) = nodes::field(&evaluator.session, evaluator.session.root(), ROOTS)
+            .filter(|_| !self.names.is_empty())
+        else {
+            return Ok(());
+        };
         evaluator.evaluate([roots], Want::Final)?;
         let mut errors = Vec::new();
         for path in &self.unknown {
-            let node = path.iter().try_fold(evaluator.session.root(), |node, name| nodes::field(&evaluator.session, node, name));
+            let node = path
+                .iter()
+                .try_fold(evaluator.session.root(), |node, name| {
+                    nodes::field(&evaluator.session, node, name)
+                });
             if node.is_none_or(|node| evaluator.session.shape(node) != Shape::Waiting) {
-                errors.push(has_own_value(&path.join(".")).at_known(node.and_then(|node| evaluator.span(node))));
+                errors.push(
+                    has_own_value(&path.join("."))
+                        .at_known(node.and_then(|node| evaluator.span(node))),
+                );
             }
         }
         for (root, names) in &self.names {
-            for (name, node) in nodes::field(&evaluator.session, roots, root).into_iter().flat_map(|node| evaluator.fields(node)) {
+            for (name, node) in nodes::field(&evaluator.session, roots, root)
+                .into_iter()
+                .flat_map(|node| evaluator.fields(node))
+            {
                 if names.contains(&name) {
-                    errors.extend(evaluator.errors(node).into_iter().map(|error| conflict(root, &name, self.redact(error))));
+                    errors.extend(
+                        evaluator
+                            .errors(node)
+                            .into_iter()
+                            .map(|error| conflict(root, &name, self.redact(error))),
+                    );
                 } else if lacks_value(&Tree::answered(&evaluator.session, node)) {
-                    errors.push(not_published(root, &name, names).at_known(evaluator.span(node)).with_path(evaluator.session.path(node)));
+                    errors.push(
+                        not_published(root, &name, names)
+                            .at_known(evaluator.span(node))
+                            .with_path(evaluator.session.path(node)),
+                    );
                 }
             }
         }
         if errors.is_empty() {
-            errors.extend(evaluator.errors(roots).into_iter().map(|error| self.redact(error)));
+            errors.extend(
+                evaluator
+                    .errors(roots)
+                    .into_iter()
+                    .map(|error| self.redact(error)),
+            );
         }
-        if errors.is_empty() { Ok(()) } else { Err(errors) }
+        if errors.is_empty() {
+            Ok(())
+        } else {
+            Err(errors)
+        }
     }
 
     /// A conflict error quotes both sides, which may include a struct that contains a secret.
     fn redact(&self, error: Diagnostic) -> Diagnostic {
-        if error.labels.iter().all(|label| !self.secret_files.contains(&label.span.file)) {
+        if error
+            .labels
+            .iter()
+            .all(|label| !self.secret_files.contains(&label.span.file))
+        {
             return error;
         }
-        let hidden = Diagnostic::error(error.code, "a published (sensitive value) does not match $roots");
-        error.labels.iter().fold(hidden, |hidden, label| hidden.at(label.span, ""))
+        let hidden = Diagnostic::error(
+            error.code,
+            "a published (sensitive value) does not match $roots",
+        );
+        error
+            .labels
+            .iter()
+            .fold(hidden, |hidden, label| hidden.at(label.span, ""))
     }
 }
 
-/// Turns the declarations of the field at a path into hidden fields. Removing them could leave an import unused.
+/// Turns the declarations of the field at a path into hidden fields. Removing them could leave an
+/// import unused.
 fn set_aside(declarations: &mut [Declaration], path: &[&str], number: usize) {
-    let Some((first, rest)) = path.split_first() else { return };
+    let Some((first, rest)) = path.split_first() else {
+        return;
+    };
     for declaration in declarations {
-        let Declaration::Field(field) = declaration else { continue };
+        let Declaration::Field(field) = declaration else {
+            continue;
+        };
         match &mut field.value {
             _ if literals::name(&field.label).as_deref() != Some(first) => {}
             _ if rest.is_empty() => {
                 let name = format!("_set_aside_{number}");
-                field.label = Label::Identifier(Identifier { span: field.span, space: Default::default(), name, comments: Default::default() });
+                field.label = Label::Identifier(Identifier {
+                    span: field.span,
+                    space: Default::default(),
+                    name,
+                    comments: Default::default(),
+                });
                 field.constraint = None;
             }
             Expression::Struct(inner) => set_aside(&mut inner.declarations, rest, number),
@@ -138,12 +252,18 @@ fn set_aside(declarations: &mut [Declaration], path: &[&str], number: usize) {
 
 /// A struct is never unknown as a whole, so its defaults would be mistaken for the real values.
 fn has_own_value(path: &str) -> Diagnostic {
-    Diagnostic::error("specification.roots", format!("{path} is no longer published, and its declaration cannot be ignored"))
-        .with_help(format!("declare {path} directly, without a reference or a pattern around it, or apply the other root again"))
+    Diagnostic::error(
+        "specification.roots",
+        format!("{path} is no longer published, and its declaration cannot be ignored"),
+    )
+    .with_help(format!(
+        "declare {path} directly, without a reference or a pattern around it, or apply the other \
+         root again"
+    ))
 }
 
-/// `[...string]` defaults to an empty list, but is meant as a type. Treating it as a value would destroy the resources that are
-/// generated from its elements.
+/// `[...string]` defaults to an empty list, but is meant as a type. Treating it as a value would
+/// destroy the resources that are generated from its elements.
 fn lacks_value(tree: &Tree) -> bool {
     match &tree.data {
         Data::List(elements) if elements.is_empty() => true,
@@ -154,7 +274,9 @@ fn lacks_value(tree: &Tree) -> bool {
 
 fn is_incomplete(tree: &Tree) -> bool {
     match &tree.data {
-        Data::Unknown | Data::UnknownMembers | Data::Invalid(Defect::Missing | Defect::Incomplete(_)) => true,
+        Data::Unknown
+        | Data::UnknownMembers
+        | Data::Invalid(Defect::Missing | Defect::Incomplete(_)) => true,
         Data::List(elements) => elements.iter().any(is_incomplete),
         Data::Struct(fields) => fields.iter().any(|(_, field)| is_incomplete(field)),
         _ => false,
@@ -162,20 +284,36 @@ fn is_incomplete(tree: &Tree) -> bool {
 }
 
 fn conflict(root: &str, name: &str, cause: Diagnostic) -> Diagnostic {
-    let error = Diagnostic::error("specification.roots", format!("the value that root {root} publishes as {name} does not match {ROOTS}"))
-        .with_detail([cause.summary, cause.detail].join("\n").trim_end())
-        .with_help(format!("change what {ROOTS} expects, or change $publish in the root {root} and apply it"));
-    Diagnostic { labels: cause.labels, path: cause.path, ..error }
+    let error = Diagnostic::error(
+        "specification.roots",
+        format!("the value that root {root} publishes as {name} does not match {ROOTS}"),
+    )
+    .with_detail([cause.summary, cause.detail].join("\n").trim_end())
+    .with_help(format!(
+        "change what {ROOTS} expects, or change $publish in the root {root} and apply it"
+    ));
+    Diagnostic {
+        labels: cause.labels,
+        path: cause.path,
+        ..error
+    }
 }
 
 fn not_published(root: &str, name: &str, published: &[String]) -> Diagnostic {
     let help = match suggestion(name, published.iter().map(String::as_str)) {
         _ if published.is_empty() => "add $publish to that root and apply it".to_owned(),
         near if near.is_empty() && published.len() > MOST_LISTED => {
-            format!("it publishes {}, …", published.get(..MOST_LISTED).unwrap_or_default().join(", "))
+            format!(
+                "it publishes {}, …",
+                published.get(..MOST_LISTED).unwrap_or_default().join(", ")
+            )
         }
         near if near.is_empty() => format!("it publishes {}", published.join(", ")),
         near => near,
     };
-    Diagnostic::error("specification.roots", format!("the root {root} does not publish {name}")).with_help(help)
+    Diagnostic::error(
+        "specification.roots",
+        format!("the root {root} does not publish {name}"),
+    )
+    .with_help(help)
 }

@@ -30,8 +30,17 @@ impl Root {
 
     /// The provider packages that the project and the called modules require.
     pub fn terraform_providers(&self) -> BTreeSet<&str> {
-        let called = self.terraform.iter().flat_map(|terraform| &terraform.called).map(|called| &called.tree);
-        self.project().into_iter().chain(called).flat_map(|tree| tree.required_providers()).map(|required| required.package.as_str()).collect()
+        let called = self
+            .terraform
+            .iter()
+            .flat_map(|terraform| &terraform.called)
+            .map(|called| &called.tree);
+        self.project()
+            .into_iter()
+            .chain(called)
+            .flat_map(|tree| tree.required_providers())
+            .map(|required| required.package.as_str())
+            .collect()
     }
 
     /// Whether its directory has `.tf` files that it does not mount.
@@ -39,13 +48,22 @@ impl Root {
         self.project().is_none() && self.has_tf_files
     }
 
-    /// The variables that `$terraform.$inputs` sets directly. Comprehensions and references may set more.
+    /// The variables that `$terraform.$inputs` sets directly. Comprehensions and references may set
+    /// more.
     pub fn project_inputs(&self) -> BTreeSet<String> {
-        let written = self.root.files.iter().flat_map(|file| literals::lookup(&file.declarations, &[PROJECT, "$inputs"]));
-        written.flat_map(literals::members).map(|(name, _)| name).collect()
+        let written = self
+            .root
+            .files
+            .iter()
+            .flat_map(|file| literals::lookup(&file.declarations, &[PROJECT, "$inputs"]));
+        written
+            .flat_map(literals::members)
+            .map(|(name, _)| name)
+            .collect()
     }
 
-    /// Sets the project's variables, each with the place where its value is written. One that is also in `$inputs` is an error.
+    /// Sets the project's variables, each with the place where its value is written. One that is
+    /// also in `$inputs` is an error.
     pub fn set_variables(&mut self, variables: BTreeMap<Name, (Value, Option<Span>)>) {
         if let Some(terraform) = self.terraform.as_mut() {
             terraform.variables = variables;
@@ -54,7 +72,9 @@ impl Root {
 
     /// `terraform.workspace`.
     pub fn workspace(&self) -> &str {
-        self.terraform.as_ref().map_or("default", |terraform| &terraform.workspace)
+        self.terraform
+            .as_ref()
+            .map_or("default", |terraform| &terraform.workspace)
     }
 
     /// Sets `terraform.workspace`, which starts as `default`.
@@ -64,7 +84,8 @@ impl Root {
         }
     }
 
-    /// Sets the home directory for functions such as `pathexpand`, and the files that no module may read.
+    /// Sets the home directory for functions such as `pathexpand`, and the files that no module may
+    /// read.
     pub fn set_paths(&mut self, home: Option<&Path>, secret: Vec<PathBuf>) {
         if let Some(terraform) = self.terraform.as_mut() {
             terraform.set_paths(&self.reader, home, secret);
@@ -84,25 +105,46 @@ impl Root {
 }
 
 impl Root {
-    /// A root without providers manages nothing, so it was probably meant to accompany the `.tf` files.
+    /// A root without providers manages nothing, so it was probably meant to accompany the `.tf`
+    /// files.
     pub(super) fn terraform_warnings(&self) -> Vec<Diagnostic> {
-        let is_forgotten = self.terraform.is_none() && self.requirements().is_empty() && self.ignores_project();
+        let is_forgotten =
+            self.terraform.is_none() && self.requirements().is_empty() && self.ignores_project();
         let forgotten = is_forgotten.then(|| {
-            Diagnostic::warning("specification.terraform", "the .tf files in this directory are not used, because it has a specification in CUE")
-                .with_help(format!("to use them, add {PROJECT}: {{}} to a .cue file"))
+            Diagnostic::warning(
+                "specification.terraform",
+                "the .tf files in this directory are not used, because it has a specification in \
+                 CUE",
+            )
+            .with_help(format!("to use them, add {PROJECT}: {{}} to a .cue file"))
         });
-        self.terraform.iter().flat_map(|terraform| terraform.warnings.clone()).chain(forgotten).collect()
+        self.terraform
+            .iter()
+            .flat_map(|terraform| terraform.warnings.clone())
+            .chain(forgotten)
+            .collect()
     }
 
-    /// Refuses a `$terraform` that only the evaluation has produced. The files that it is meant to mount have not been read.
-    pub(super) fn check_project_field(&self, evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
+    /// Refuses a `$terraform` that only the evaluation has produced. The files that it is meant to
+    /// mount have not been read.
+    pub(super) fn check_project_field(
+        &self,
+        evaluator: &mut RootEvaluator,
+    ) -> Result<(), Vec<Diagnostic>> {
         let field = nodes::field(&evaluator.session, evaluator.session.root(), PROJECT);
-        let Some(field) = field.filter(|_| self.ignores_project()) else { return Ok(()) };
+        let Some(field) = field.filter(|_| self.ignores_project()) else {
+            return Ok(());
+        };
         evaluator.evaluate([field], Want::Value)?;
         if HostKind::of(&evaluator.session, field).is_some() {
             return Ok(());
         }
-        let error = Diagnostic::error("specification.terraform", format!("{PROJECT} is declared indirectly, so the .tf files were not read"));
-        Err(vec![error.at_known(evaluator.span(field)).with_help(format!("write {PROJECT}: {{}} at the top level, outside any condition"))])
+        let error = Diagnostic::error(
+            "specification.terraform",
+            format!("{PROJECT} is declared indirectly, so the .tf files were not read"),
+        );
+        Err(vec![error.at_known(evaluator.span(field)).with_help(
+            format!("write {PROJECT}: {{}} at the top level, outside any condition"),
+        )])
     }
 }

@@ -1,4 +1,5 @@
-//! Translates between what CUE writes and what a provider's schema describes: configurations one way, answers the other.
+//! Translates between what CUE writes and what a provider's schema describes: configurations one
+//! way, answers the other.
 
 pub(crate) mod answer;
 pub(crate) mod ignored;

@@ -24,55 +24,112 @@ const FORGET: &str = "$forget";
 pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<RootSettings, Vec<Diagnostic>> {
     let root = evaluator.session.root();
     evaluator.evaluate([root], Want::Value)?;
-    let (written, forget) = (root_field(evaluator, SETTINGS)?, root_field(evaluator, FORGET)?);
+    let (written, forget) = (
+        root_field(evaluator, SETTINGS)?,
+        root_field(evaluator, FORGET)?,
+    );
     if written.is_none() && nodes::is_final_error(&evaluator.session, root) {
         return Err(evaluator.errors(root));
     }
-    let mut reader = SettingsReader { evaluator, errors: Vec::new() };
-    let mut of_root = written.map(|tree| reader.settings(&tree)).unwrap_or_default();
+    let mut reader = SettingsReader {
+        evaluator,
+        errors: Vec::new(),
+    };
+    let mut of_root = written
+        .map(|tree| reader.settings(&tree))
+        .unwrap_or_default();
     if let Some(forget) = forget {
         for text in reader.texts(&[FORGET], &forget) {
             match text.parse() {
-                Ok(address) => of_root.forget.push((address, evaluator.value_span(forget.node))),
+                Ok(address) => of_root
+                    .forget
+                    .push((address, evaluator.value_span(forget.node))),
                 Err(error) => reader.error(&[FORGET], format!("{FORGET}: {error}"), String::new()),
             }
         }
     }
     of_root.publishes = nodes::field(&evaluator.session, root, "$publish").is_some();
-    if reader.errors.is_empty() { Ok(of_root) } else { Err(reader.errors) }
+    if reader.errors.is_empty() {
+        Ok(of_root)
+    } else {
+        Err(reader.errors)
+    }
 }
 
 fn root_field(evaluator: &mut RootEvaluator, name: &str) -> Result<Option<Tree>, Vec<Diagnostic>> {
-    let Some(node) = nodes::field(&evaluator.session, evaluator.session.root(), name) else { return Ok(None) };
+    let Some(node) = nodes::field(&evaluator.session, evaluator.session.root(), name) else {
+        return Ok(None);
+    };
     evaluator.evaluate([node], Want::Final)?;
     let errors = evaluator.errors(node);
-    if errors.is_empty() { Ok(Some(Tree::answered(&evaluator.session, node))) } else { Err(errors) }
+    if errors.is_empty() {
+        Ok(Some(Tree::answered(&evaluator.session, node)))
+    } else {
+        Err(errors)
+    }
 }
 
 impl SettingsReader<'_> {
     fn settings(&mut self, tree: &Tree) -> RootSettings {
         let mut root = RootSettings::default();
-        for (field, tree) in self.fields(&[SETTINGS], tree, &["refresh", "refresh_all", "parallelism", "policies", "state", "roots", "pravo"]) {
+        for (field, tree) in self.fields(
+            &[SETTINGS],
+            tree,
+            &[
+                "refresh",
+                "refresh_all",
+                "parallelism",
+                "policies",
+                "state",
+                "roots",
+                "pravo",
+            ],
+        ) {
             let path = &[SETTINGS, field];
             match (field.as_str(), &tree.data) {
                 ("refresh", Data::String(text)) => match text.parse() {
                     Ok(age) => root.engine.refresh = age,
-                    Err(error) => {
-                        self.error(path, format!("$settings.refresh: {error}"), if text == "all" { READ_ALL.to_owned() } else { String::new() })
-                    }
+                    Err(error) => self.error(
+                        path,
+                        format!("$settings.refresh: {error}"),
+                        if text == "all" {
+                            READ_ALL.to_owned()
+                        } else {
+                            String::new()
+                        },
+                    ),
                 },
-                ("parallelism", Data::Number(number)) => match number.as_i64().and_then(|number| usize::try_from(number).ok()) {
-                    Some(parallelism) if (1..=1_000).contains(&parallelism) => root.engine.parallelism = parallelism,
-                    _ => self.error(path, format!("$settings.parallelism must be a number from 1 to 1000, not {number}"), String::new()),
+                ("parallelism", Data::Number(number)) => match number
+                    .as_i64()
+                    .and_then(|number| usize::try_from(number).ok())
+                {
+                    Some(parallelism) if (1..=1_000).contains(&parallelism) => {
+                        root.engine.parallelism = parallelism
+                    }
+                    _ => self.error(
+                        path,
+                        format!(
+                            "$settings.parallelism must be a number from 1 to 1000, not {number}"
+                        ),
+                        String::new(),
+                    ),
                 },
                 ("pravo", Data::String(text)) => {
-                    root.pravo = Some(VersionConstraint { constraint: text.clone(), span: self.evaluator.value_span(tree.node) })
+                    root.pravo = Some(VersionConstraint {
+                        constraint: text.clone(),
+                        span: self.evaluator.value_span(tree.node),
+                    })
                 }
                 ("refresh_all", Data::Bool(all)) => root.refresh_all = *all,
                 ("policies", _) => root.policies = self.texts(path, tree),
                 ("state", _) => root.state = self.state(path, tree),
                 ("roots", Data::Struct(roots)) => {
-                    root.roots = roots.iter().map(|(name, tree)| (name.to_string(), self.state(&below(path, name), tree))).collect()
+                    root.roots = roots
+                        .iter()
+                        .map(|(name, tree)| {
+                            (name.to_string(), self.state(&below(path, name), tree))
+                        })
+                        .collect()
                 }
                 ("refresh" | "pravo", _) => self.mistyped(path, "string", tree),
                 ("parallelism", _) => self.mistyped(path, "number", tree),
@@ -93,34 +150,75 @@ mod tests {
 
     fn read(text: &str) -> Result<RootSettings, Vec<String>> {
         let (evaluator, tree) = crate::fixtures::tree(text);
-        let mut reader = SettingsReader { evaluator: &evaluator, errors: Vec::new() };
+        let mut reader = SettingsReader {
+            evaluator: &evaluator,
+            errors: Vec::new(),
+        };
         let settings = reader.settings(&tree);
-        if reader.errors.is_empty() { Ok(settings) } else { Err(reader.errors.into_iter().map(|error| error.summary).collect()) }
+        if reader.errors.is_empty() {
+            Ok(settings)
+        } else {
+            Err(reader
+                .errors
+                .into_iter()
+                .map(|error| error.summary)
+                .collect())
+        }
     }
 
     #[test]
     fn settings_are_read() {
-        let settings = read(r#"{refresh: "15m", parallelism: 4, state: redb: path: "x.state", pravo: ">=0.1"}"#).unwrap();
-        assert_eq!((settings.engine.refresh.to_string().as_str(), settings.engine.parallelism), ("15m", 4));
-        assert_eq!(settings.state.location, Location::File("x.state".to_owned()));
+        let settings = read(
+            r#"{refresh: "15m", parallelism: 4, state: redb: path: "x.state", pravo: ">=0.1"}"#,
+        )
+        .unwrap();
+        assert_eq!(
+            (
+                settings.engine.refresh.to_string().as_str(),
+                settings.engine.parallelism
+            ),
+            ("15m", 4)
+        );
+        assert_eq!(
+            settings.state.location,
+            Location::File("x.state".to_owned())
+        );
         assert_eq!(read("{}"), Ok(RootSettings::default()));
     }
 
     #[test]
     fn what_is_wrong_is_named() {
         let cases = [
-            (r#"refresh: "soon""#, "$settings.refresh: \"soon\" is not a refresh age"),
-            ("refresh: pet.id", "$settings.refresh must be a string, but its value is unknown"),
-            (r#"parallelism: "4""#, "$settings.parallelism must be a number, not a string"),
-            ("parallelism: 0", "$settings.parallelism must be a number from 1 to 1000, not 0"),
+            (
+                r#"refresh: "soon""#,
+                "$settings.refresh: \"soon\" is not a refresh age",
+            ),
+            (
+                "refresh: pet.id",
+                "$settings.refresh must be a string, but its value is unknown",
+            ),
+            (
+                r#"parallelism: "4""#,
+                "$settings.parallelism must be a number, not a string",
+            ),
+            (
+                "parallelism: 0",
+                "$settings.parallelism must be a number from 1 to 1000, not 0",
+            ),
             ("paralelism: 1", "$settings has no field \"paralelism\""),
             ("state: s4: null", "$settings.state has no field \"s4\""),
             ("state: s3: {}", "$settings.state.s3 needs the field bucket"),
-            (r#"state: lease: "5ms""#, "$settings.state.lease must be a duration from"),
+            (
+                r#"state: lease: "5ms""#,
+                "$settings.state.lease must be a duration from",
+            ),
         ];
         for (field, expected) in cases {
             let errors = read(field).unwrap_err();
-            assert!(errors.len() == 1 && errors[0].starts_with(expected), "{errors:?}");
+            assert!(
+                errors.len() == 1 && errors[0].starts_with(expected),
+                "{errors:?}"
+            );
         }
     }
 }

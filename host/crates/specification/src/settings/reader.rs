@@ -17,11 +17,18 @@ impl SettingsReader<'_> {
     /// The node at a path, or the last one on the way.
     fn node(&self, path: &[&str]) -> Node {
         let session = &self.evaluator.session;
-        path.iter().fold(session.root(), |node, name| nodes::field(session, node, name).unwrap_or(node))
+        path.iter().fold(session.root(), |node, name| {
+            nodes::field(session, node, name).unwrap_or(node)
+        })
     }
 
     pub(super) fn error(&mut self, path: &[&str], summary: String, help: String) {
-        self.report(self.evaluator.value_span(self.node(path)), path, summary, help);
+        self.report(
+            self.evaluator.value_span(self.node(path)),
+            path,
+            summary,
+            help,
+        );
     }
 
     pub(super) fn error_at_label(&mut self, path: &[&str], summary: String, help: String) {
@@ -29,30 +36,56 @@ impl SettingsReader<'_> {
     }
 
     fn report(&mut self, span: Option<Span>, path: &[&str], summary: String, help: String) {
-        self.errors.push(Diagnostic::error("specification.settings", summary).with_path(name(path)).with_help(help).at_known(span));
+        self.errors.push(
+            Diagnostic::error("specification.settings", summary)
+                .with_path(name(path))
+                .with_help(help)
+                .at_known(span),
+        );
     }
 
     pub(super) fn mistyped(&mut self, path: &[&str], expected: &str, tree: &Tree) {
         let (what, help) = match &tree.data {
             Data::Unknown | Data::UnknownMembers => (
                 "but its value is unknown".to_owned(),
-                "settings cannot depend on a resource: write the value in the specification, or set it with a tag (-t NAME=VALUE)",
+                "settings cannot depend on a resource: write the value in the specification, or \
+                 set it with a tag (-t NAME=VALUE)",
             ),
             Data::Null | Data::Invalid(_) => ("but has no value".to_owned(), ""),
             _ => (format!("not a {}", tree.kind()), ""),
         };
-        self.error(path, format!("{} must be a {expected}, {what}", name(path)), help.to_owned());
+        self.error(
+            path,
+            format!("{} must be a {expected}, {what}", name(path)),
+            help.to_owned(),
+        );
     }
 
-    pub(super) fn fields<'r>(&mut self, path: &[&str], tree: &'r Tree, known: &[&str]) -> &'r [Field] {
+    pub(super) fn fields<'r>(
+        &mut self,
+        path: &[&str],
+        tree: &'r Tree,
+        known: &[&str],
+    ) -> &'r [Field] {
         let Data::Struct(fields) = &tree.data else {
             self.mistyped(path, "struct", tree);
             return &[];
         };
-        for (field, _) in fields.iter().filter(|(field, _)| !known.contains(&field.as_str())) {
+        for (field, _) in fields
+            .iter()
+            .filter(|(field, _)| !known.contains(&field.as_str()))
+        {
             let near = suggestion(field, known.iter().copied());
-            let help = if near.is_empty() && !known.is_empty() { format!("its fields are {}", known.join(", ")) } else { near };
-            self.error_at_label(&below(path, field), format!("{} has no field {field:?}", name(path)), help);
+            let help = if near.is_empty() && !known.is_empty() {
+                format!("its fields are {}", known.join(", "))
+            } else {
+                near
+            };
+            self.error_at_label(
+                &below(path, field),
+                format!("{} has no field {field:?}", name(path)),
+                help,
+            );
         }
         fields
     }
@@ -77,7 +110,11 @@ impl SettingsReader<'_> {
                 Data::String(text) => texts.push(text.clone()),
                 _ => self.error(
                     path,
-                    format!("{} must be a list of strings, but contains a value of kind {}", name(path), element.kind()),
+                    format!(
+                        "{} must be a list of strings, but contains a value of kind {}",
+                        name(path),
+                        element.kind()
+                    ),
                     String::new(),
                 ),
             }

@@ -11,7 +11,20 @@ impl SettingsReader<'_> {
     pub(super) fn state(&mut self, path: &[&str], tree: &Tree) -> StateSettings {
         let mut state = StateSettings::default();
         let mut stores = Vec::new();
-        for (field, tree) in self.fields(path, tree, &["redb", "s3", "gcs", "azure", "postgres", "lease", "timeout", "encryption"]) {
+        for (field, tree) in self.fields(
+            path,
+            tree,
+            &[
+                "redb",
+                "s3",
+                "gcs",
+                "azure",
+                "postgres",
+                "lease",
+                "timeout",
+                "encryption",
+            ],
+        ) {
             let at = below(path, field);
             match field.as_str() {
                 "lease" => state.lease = self.duration(&at, tree).unwrap_or(state.lease),
@@ -19,17 +32,29 @@ impl SettingsReader<'_> {
                 "encryption" => state.keys = self.keys(&at, tree),
                 "postgres" => {
                     let fields = self.fields(&at, tree, &["url", "name", "schema"]);
-                    let (url, name) = (self.optional(&at, fields, "url"), self.required(&at, fields, "name"));
+                    let (url, name) = (
+                        self.optional(&at, fields, "url"),
+                        self.required(&at, fields, "name"),
+                    );
                     state.schema = self.optional(&at, fields, "schema");
                     stores.extend(name.map(|name| ("postgres", Location::Postgres { url, name })));
                 }
                 // `#Settings` sets the default file even if another store is configured.
-                store => stores.extend(self.location(&at, store, tree).filter(|location| *location != state.location).map(|found| (store, found))),
+                store => stores.extend(
+                    self.location(&at, store, tree)
+                        .filter(|location| *location != state.location)
+                        .map(|found| (store, found)),
+                ),
             }
         }
         if let [(one, _), (other, _), ..] = stores.as_slice() {
-            let help = "keep only one; to move a state from one store to another, use pravo state move-to";
-            self.error_at_label(&below(path, other), format!("{} configures two stores, {one} and {other}", name(path)), help.to_owned());
+            let help =
+                "keep only one; to move a state from one store to another, use pravo state move-to";
+            self.error_at_label(
+                &below(path, other),
+                format!("{} configures two stores, {one} and {other}", name(path)),
+                help.to_owned(),
+            );
         }
         if let Some((_, location)) = stores.pop() {
             state.location = location;
@@ -45,51 +70,120 @@ impl SettingsReader<'_> {
             }
             "s3" => self.s3(path, tree).map(Location::S3),
             "gcs" => self.bucket(path, tree, "bucket", &[]).map(Location::Gcs),
-            "azure" => self.bucket(path, tree, "container", &["account"]).map(Location::Azure),
+            "azure" => self
+                .bucket(path, tree, "container", &["account"])
+                .map(Location::Azure),
             _ => None,
         }
     }
 
     fn s3(&mut self, path: &[&str], tree: &Tree) -> Option<Bucket> {
-        let bucket = self.bucket(path, tree, "bucket", &["region", "profile", "server_side_encryption", "kms_key_id"])?;
+        let bucket = self.bucket(
+            path,
+            tree,
+            "bucket",
+            &["region", "profile", "server_side_encryption", "kms_key_id"],
+        )?;
         let at = below(path, "server_side_encryption");
         match bucket.server_side_encryption.as_deref() {
             Some("AES256") if bucket.kms_key_id.is_some() => {
-                self.error(&at, format!(r#"{} is "AES256", which cannot be used with kms_key_id"#, name(&at)), r#"use "aws:kms""#.to_owned());
+                self.error(
+                    &at,
+                    format!(
+                        r#"{} is "AES256", which cannot be used with kms_key_id"#,
+                        name(&at)
+                    ),
+                    r#"use "aws:kms""#.to_owned(),
+                );
             }
             None | Some("AES256" | "aws:kms" | "aws:kms:dsse") => {}
-            Some(other) => self.error(&at, format!(r#"{} must be "AES256", "aws:kms" or "aws:kms:dsse", not {other:?}"#, name(&at)), String::new()),
+            Some(other) => self.error(
+                &at,
+                format!(
+                    r#"{} must be "AES256", "aws:kms" or "aws:kms:dsse", not {other:?}"#,
+                    name(&at)
+                ),
+                String::new(),
+            ),
         }
         Some(bucket)
     }
 
-    fn bucket(&mut self, path: &[&str], tree: &Tree, container: &str, more: &[&str]) -> Option<Bucket> {
-        let fields = self.fields(path, tree, &[&[container, "key", "endpoint"], more].concat());
+    fn bucket(
+        &mut self,
+        path: &[&str],
+        tree: &Tree,
+        container: &str,
+        more: &[&str],
+    ) -> Option<Bucket> {
+        let fields = self.fields(
+            path,
+            tree,
+            &[&[container, "key", "endpoint"], more].concat(),
+        );
         let mut bucket = Bucket::default();
         bucket.name = self.required(path, fields, container)?;
         bucket.key = self.required(path, fields, "key")?;
-        [bucket.endpoint, bucket.region, bucket.profile, bucket.account, bucket.server_side_encryption, bucket.kms_key_id] =
-            ["endpoint", "region", "profile", "account", "server_side_encryption", "kms_key_id"].map(|field| self.optional(path, fields, field));
+        [
+            bucket.endpoint,
+            bucket.region,
+            bucket.profile,
+            bucket.account,
+            bucket.server_side_encryption,
+            bucket.kms_key_id,
+        ] = [
+            "endpoint",
+            "region",
+            "profile",
+            "account",
+            "server_side_encryption",
+            "kms_key_id",
+        ]
+        .map(|field| self.optional(path, fields, field));
         Some(bucket)
     }
 
     fn keys(&mut self, path: &[&str], tree: &Tree) -> Vec<KeySource> {
         let at = below(path, "keys");
-        match self.fields(path, tree, &["keys"]).iter().find(|(field, _)| field == "keys") {
-            Some((_, Tree { data: Data::List(keys), .. })) if (1..=16).contains(&keys.len()) => {
+        match self
+            .fields(path, tree, &["keys"])
+            .iter()
+            .find(|(field, _)| field == "keys")
+        {
+            Some((
+                _,
+                Tree {
+                    data: Data::List(keys),
+                    ..
+                },
+            )) if (1..=16).contains(&keys.len()) => {
                 keys.iter().filter_map(|key| self.key(&at, key)).collect()
             }
             _ => {
-                let help = r#"for example: encryption: keys: [{passphrase_env: "STATE_PASSPHRASE"}]"#;
-                self.error(&at, format!("{} must be a list of 1 to 16 keys", name(&at)), help.to_owned());
+                let help =
+                    r#"for example: encryption: keys: [{passphrase_env: "STATE_PASSPHRASE"}]"#;
+                self.error(
+                    &at,
+                    format!("{} must be a list of 1 to 16 keys", name(&at)),
+                    help.to_owned(),
+                );
                 Vec::new()
             }
         }
     }
 
     fn key(&mut self, path: &[&str], tree: &Tree) -> Option<KeySource> {
-        let [(field, tree)] = self.fields(path, tree, &["passphrase_env", "file", "command"]) else {
-            self.error(path, format!("each element of {} must have exactly one field: passphrase_env, file or command", name(path)), String::new());
+        let [(field, tree)] = self.fields(path, tree, &["passphrase_env", "file", "command"])
+        else {
+            self.error(
+                path,
+                format!(
+                    "each element of {} must have exactly one field: passphrase_env, file or \
+                     command",
+                    name(path)
+                ),
+                String::new(),
+            );
             return None;
         };
         let at = below(path, field);
@@ -103,9 +197,18 @@ impl SettingsReader<'_> {
 
     fn duration(&mut self, path: &[&str], tree: &Tree) -> Option<Duration> {
         let text = self.text(path, tree)?;
-        let duration = humantime::parse_duration(&text).ok().filter(|duration| (1..=86_400).contains(&duration.as_secs()));
+        let duration = humantime::parse_duration(&text)
+            .ok()
+            .filter(|duration| (1..=86_400).contains(&duration.as_secs()));
         if duration.is_none() {
-            self.error(path, format!("{} must be a duration from \"1s\" to \"24h\", not {text:?}", name(path)), String::new());
+            self.error(
+                path,
+                format!(
+                    "{} must be a duration from \"1s\" to \"24h\", not {text:?}",
+                    name(path)
+                ),
+                String::new(),
+            );
         }
         duration
     }
@@ -117,7 +220,11 @@ impl SettingsReader<'_> {
 
     fn required(&mut self, path: &[&str], fields: &[Field], wanted: &str) -> Option<String> {
         if fields.iter().all(|(field, _)| field != wanted) {
-            self.error_at_label(path, format!("{} needs the field {wanted}", name(path)), String::new());
+            self.error_at_label(
+                path,
+                format!("{} needs the field {wanted}", name(path)),
+                String::new(),
+            );
         }
         self.optional(path, fields, wanted)
     }

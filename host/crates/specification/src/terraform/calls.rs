@@ -1,7 +1,8 @@
 //! The modules that CUE calls, found in the syntax.
 //!
-//! `$source` and `$version` choose the module, and so the type of `PACKAGE.#Module`. Like those of a provider, they must be literals next
-//! to it. Unlike those, they hold only for that one use, so a package can stand for several modules.
+//! `$source` and `$version` choose the module, and so the type of `PACKAGE.#Module`. Like those of
+//! a provider, they must be literals next to it. Unlike those, they hold only for that one use, so
+//! a package can stand for several modules.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -44,15 +45,20 @@ pub(crate) fn definition_holder(index: usize) -> String {
     format!("#Call{index}")
 }
 
-/// Reads each module that is called, and points each use of `#Module` to the definition for its module.
+/// Reads each module that is called, and points each use of `#Module` to the definition for its
+/// module.
 pub(super) fn read(
     reader: &mut Reader,
     root: &mut Package,
     imports: &mut Imports,
     warnings: &mut Vec<Diagnostic>,
 ) -> Result<Vec<Called>, Vec<Diagnostic>> {
-    let imported: BTreeMap<&str, Span> =
-        imports.paths.iter().filter(|(path, _)| path.starts_with(MODULES)).map(|(path, span)| (without_qualifier(path), *span)).collect();
+    let imported: BTreeMap<&str, Span> = imports
+        .paths
+        .iter()
+        .filter(|(path, _)| path.starts_with(MODULES))
+        .map(|(path, span)| (without_qualifier(path), *span))
+        .collect();
     if imported.is_empty() {
         return Ok(Vec::new());
     }
@@ -60,32 +66,67 @@ pub(super) fn read(
     for package in std::iter::once(root).chain(imports.packages.values_mut()) {
         let redirected = find(&package.files, &mut calls).map_err(|error| vec![error])?;
         if !redirected.is_empty() {
-            Arc::make_mut(&mut package.files).iter_mut().for_each(|file| redirect(file, &redirected));
+            Arc::make_mut(&mut package.files)
+                .iter_mut()
+                .for_each(|file| redirect(file, &redirected));
         }
     }
     for (package, span) in imported {
         if calls.iter().all(|call| call.selection.package != package) {
-            add(&mut calls, Selection { package: package.to_owned(), source: None, version: None }, &[], span);
+            add(
+                &mut calls,
+                Selection {
+                    package: package.to_owned(),
+                    source: None,
+                    version: None,
+                },
+                &[],
+                span,
+            );
         }
     }
     let (mut called, mut errors) = (Vec::new(), Vec::new());
     for call in calls {
         match call.read(reader, warnings) {
-            Ok(tree) => called.push(Called { selection: call.selection, tree }),
+            Ok(tree) => called.push(Called {
+                selection: call.selection,
+                tree,
+            }),
             Err(more) => errors.extend(more),
         }
     }
-    if errors.is_empty() { Ok(called) } else { Err(errors) }
+    if errors.is_empty() {
+        Ok(called)
+    } else {
+        Err(errors)
+    }
 }
 
-/// Adds the calls in the files of a package. Returns the uses of `#Module` that are not for the first module of their package.
+/// Adds the calls in the files of a package. Returns the uses of `#Module` that are not for the
+/// first module of their package.
 fn find(files: &[File], calls: &mut Vec<Call>) -> Result<HashMap<Span, usize>, Diagnostic> {
     let mut redirected = HashMap::new();
     for (path, declared) in uses(files, MODULES, "#Module") {
         for used in &declared.uses {
-            let (source, version) = (literal(&declared, used, "$source")?, literal(&declared, used, "$version")?);
-            let index = add(calls, Selection { package: used.package.clone(), source, version }, &path, used.span);
-            if calls.iter().take(index).any(|earlier| earlier.selection.package == used.package) {
+            let (source, version) = (
+                literal(&declared, used, "$source")?,
+                literal(&declared, used, "$version")?,
+            );
+            let index = add(
+                calls,
+                Selection {
+                    package: used.package.clone(),
+                    source,
+                    version,
+                },
+                &path,
+                used.span,
+            );
+            if calls
+                .iter()
+                .take(index)
+                .any(|earlier| earlier.selection.package == used.package)
+            {
                 redirected.insert(used.span, index);
             }
         }
@@ -95,46 +136,101 @@ fn find(files: &[File], calls: &mut Vec<Call>) -> Result<HashMap<Span, usize>, D
 
 /// The value of a field that applies whenever the use does.
 fn literal(declared: &Declared<'_>, used: &Use, name: &str) -> Result<Option<String>, Diagnostic> {
-    let mut applying = declared.fields.iter().filter(|(_, conditions)| used.conditions.starts_with(conditions));
-    applying.find(|(field, _)| literals::name(&field.label).as_deref() == Some(name)).map(|(field, _)| literals::text(&field.value)).transpose()
+    let mut applying = declared
+        .fields
+        .iter()
+        .filter(|(_, conditions)| used.conditions.starts_with(conditions));
+    applying
+        .find(|(field, _)| literals::name(&field.label).as_deref() == Some(name))
+        .map(|(field, _)| literals::text(&field.value))
+        .transpose()
 }
 
-/// Returns the index of a module. Its key comes from the path of its first use, so `vpc: …` has the key of Terraform's `module "vpc"`.
+/// Returns the index of a module. Its key comes from the path of its first use, so `vpc: …` has the
+/// key of Terraform's `module "vpc"`.
 fn add(calls: &mut Vec<Call>, selection: Selection, path: &[String], span: Span) -> usize {
     if let Some(index) = calls.iter().position(|call| call.selection == selection) {
         return index;
     }
-    let is_plain = |name: &&str| name.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '-'));
-    let names: Vec<&str> = path.iter().map(|label| label.trim_start_matches(['_', '#', '$'])).filter(is_plain).collect();
-    let name = Some(names.join("-")).filter(|name| !name.is_empty()).unwrap_or_else(|| "module".to_owned());
-    let key = if calls.iter().any(|call| call.key == name) { format!("{name}-{}", calls.len()) } else { name };
-    calls.push(Call { selection, key, span });
+    let is_plain = |name: &&str| {
+        name.chars()
+            .all(|c| c.is_alphanumeric() || matches!(c, '_' | '-'))
+    };
+    let names: Vec<&str> = path
+        .iter()
+        .map(|label| label.trim_start_matches(['_', '#', '$']))
+        .filter(is_plain)
+        .collect();
+    let name = Some(names.join("-"))
+        .filter(|name| !name.is_empty())
+        .unwrap_or_else(|| "module".to_owned());
+    let key = if calls.iter().any(|call| call.key == name) {
+        format!("{name}-{}", calls.len())
+    } else {
+        name
+    };
+    calls.push(Call {
+        selection,
+        key,
+        span,
+    });
     calls.len() - 1
 }
 
 impl Call {
-    fn read(&self, reader: &mut Reader, warnings: &mut Vec<Diagnostic>) -> Result<Arc<Tree>, Vec<Diagnostic>> {
-        let Selection { package, source, version } = &self.selection;
-        let source = source.clone().or_else(|| registry_source(package)).ok_or_else(|| {
-            let help = format!("import {MODULES}NAMESPACE/NAME/SYSTEM, or set $source next to #Module");
-            vec![
-                Diagnostic::error("specification.source", format!("{package} does not name a module in a registry"))
+    fn read(
+        &self,
+        reader: &mut Reader,
+        warnings: &mut Vec<Diagnostic>,
+    ) -> Result<Arc<Tree>, Vec<Diagnostic>> {
+        let Selection {
+            package,
+            source,
+            version,
+        } = &self.selection;
+        let source = source
+            .clone()
+            .or_else(|| registry_source(package))
+            .ok_or_else(|| {
+                let help = format!(
+                    "import {MODULES}NAMESPACE/NAME/SYSTEM, or set $source next to #Module"
+                );
+                vec![
+                    Diagnostic::error(
+                        "specification.source",
+                        format!("{package} does not name a module in a registry"),
+                    )
                     .at(self.span, "")
                     .with_help(help),
-            ]
-        })?;
-        reader.tree_reader(warnings).module(&Request { key: &self.key, source: &source, version: version.as_deref(), span: self.span })
+                ]
+            })?;
+        reader.tree_reader(warnings).module(&Request {
+            key: &self.key,
+            source: &source,
+            version: version.as_deref(),
+            span: self.span,
+        })
     }
 }
 
-/// The source that an import path stands for: `[HOST/]NAMESPACE/NAME/SYSTEM`, and a directory in that module.
+/// The source that an import path stands for: `[HOST/]NAMESPACE/NAME/SYSTEM`, and a directory in
+/// that module.
 fn registry_source(package: &str) -> Option<String> {
     let segments: Vec<&str> = package.strip_prefix(MODULES)?.split('/').collect();
-    let (address, directory) = segments.split_at_checked(if segments.first()?.contains('.') { 4 } else { 3 })?;
-    Some(if directory.is_empty() { address.join("/") } else { format!("{}//{}", address.join("/"), directory.join("/")) })
+    let (address, directory) = segments.split_at_checked(if segments.first()?.contains('.') {
+        4
+    } else {
+        3
+    })?;
+    Some(if directory.is_empty() {
+        address.join("/")
+    } else {
+        format!("{}//{}", address.join("/"), directory.join("/"))
+    })
 }
 
-/// Replaces `PACKAGE.#Module` at the given positions with `PACKAGE.#CallN.#Module`. It looks wherever [`uses`] does.
+/// Replaces `PACKAGE.#Module` at the given positions with `PACKAGE.#CallN.#Module`. It looks
+/// wherever [`uses`] does.
 fn redirect(file: &mut File, redirected: &HashMap<Span, usize>) {
     let mut open: Vec<&mut Expression> = values(&mut file.declarations);
     while let Some(expression) = open.pop() {
@@ -147,11 +243,17 @@ fn redirect(file: &mut File, redirected: &HashMap<Span, usize>) {
             Expression::List(list) => open.extend(&mut list.elements),
             Expression::Comprehension(inner) => {
                 open.push(&mut inner.value);
-                open.extend(inner.fallback.iter_mut().flat_map(|fallback| values(&mut fallback.body.declarations)));
+                open.extend(
+                    inner
+                        .fallback
+                        .iter_mut()
+                        .flat_map(|fallback| values(&mut fallback.body.declarations)),
+                );
             }
             Expression::Selector(selector) => {
                 if let Some(index) = redirected.get(&selector.span) {
-                    selector.operand = synthetic::select(selector.operand.clone(), &definition_holder(*index));
+                    selector.operand =
+                        synthetic::select(selector.operand.clone(), &definition_holder(*index));
                 }
             }
             _ => {}
@@ -168,7 +270,12 @@ fn values(declarations: &mut [Declaration]) -> Vec<&mut Expression> {
             Declaration::Embedding(embedding) => found.push(&mut embedding.value),
             Declaration::Comprehension(inner) => {
                 found.push(&mut inner.value);
-                found.extend(inner.fallback.iter_mut().flat_map(|fallback| values(&mut fallback.body.declarations)));
+                found.extend(
+                    inner
+                        .fallback
+                        .iter_mut()
+                        .flat_map(|fallback| values(&mut fallback.body.declarations)),
+                );
             }
             _ => {}
         }
@@ -184,12 +291,22 @@ mod tests {
     fn an_import_path_is_a_source_in_a_registry() {
         for (path, expected) in [
             ("acme/vpc/aws", Some("acme/vpc/aws")),
-            ("acme/vpc/aws/modules/endpoints", Some("acme/vpc/aws//modules/endpoints")),
-            ("tf.example.com/acme/vpc/aws", Some("tf.example.com/acme/vpc/aws")),
+            (
+                "acme/vpc/aws/modules/endpoints",
+                Some("acme/vpc/aws//modules/endpoints"),
+            ),
+            (
+                "tf.example.com/acme/vpc/aws",
+                Some("tf.example.com/acme/vpc/aws"),
+            ),
             ("tf.example.com/acme/vpc", None),
             ("net", None),
         ] {
-            assert_eq!(registry_source(&format!("{MODULES}{path}")).as_deref(), expected, "{path}");
+            assert_eq!(
+                registry_source(&format!("{MODULES}{path}")).as_deref(),
+                expected,
+                "{path}"
+            );
         }
     }
 }

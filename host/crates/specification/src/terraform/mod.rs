@@ -1,4 +1,5 @@
-//! The Terraform code that a root mounts, read before anything is evaluated: its own `.tf` files, and the modules that CUE calls.
+//! The Terraform code that a root mounts, read before anything is evaluated: its own `.tf` files,
+//! and the modules that CUE calls.
 
 mod calls;
 mod project;
@@ -83,21 +84,48 @@ impl Terraform {
     }
 }
 
-fn files(reader: &Reader, project: Option<&Project>, called: &[Called], home: Option<&Path>, secret: Vec<PathBuf>) -> Arc<Files> {
+fn files(
+    reader: &Reader,
+    project: Option<&Project>,
+    called: &[Called],
+    home: Option<&Path>,
+    secret: Vec<PathBuf>,
+) -> Arc<Files> {
     let resolve = |path: &String| match path.strip_prefix("~/").zip(home) {
         Some((below, home)) => home.join(below),
         None => reader.directory().join(path),
     };
-    let granted = project.iter().flat_map(|project| &project.readable).map(resolve).collect();
-    let trees = project.map(|project| &project.tree).into_iter().chain(called.iter().map(|called| &called.tree));
-    let modules = trees.flat_map(|tree| tree.local_directories()).map(|directory| reader.directory().join(directory)).collect();
-    Arc::new(Files::new(reader.directory(), home, Paths { scope: reader.scope().clone(), modules, granted, secret }))
+    let granted = project
+        .iter()
+        .flat_map(|project| &project.readable)
+        .map(resolve)
+        .collect();
+    let trees = project
+        .map(|project| &project.tree)
+        .into_iter()
+        .chain(called.iter().map(|called| &called.tree));
+    let modules = trees
+        .flat_map(|tree| tree.local_directories())
+        .map(|directory| reader.directory().join(directory))
+        .collect();
+    Arc::new(Files::new(
+        reader.directory(),
+        home,
+        Paths {
+            scope: reader.scope().clone(),
+            modules,
+            granted,
+            secret,
+        },
+    ))
 }
 
 /// HCL's limits rise and fall in proportion to CUE's.
 fn scaled(limits: &Limits) -> hcl::limits::Limits {
     let (cue, hcl) = (Limits::default(), hcl::limits::Limits::default());
-    let scale = |limit: usize, given: u128, default: u128| usize::try_from(limit as u128 * given / default).unwrap_or(usize::MAX);
+    let scale = |limit: usize, given: u128, default: u128| {
+        usize::try_from(limit as u128 * given / default).unwrap_or(usize::MAX)
+    };
     hcl::limits::Limits {
         work: scale(hcl.work, limits.steps.into(), cue.steps.into()),
         size: scale(hcl.size, limits.bytes as u128, cue.bytes as u128),

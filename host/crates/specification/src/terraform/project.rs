@@ -1,4 +1,5 @@
-//! `$terraform`, which mounts the root's own `.tf` files, and those of its fields that must be literals.
+//! `$terraform`, which mounts the root's own `.tf` files, and those of its fields that must be
+//! literals.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -35,24 +36,39 @@ pub(crate) struct Project {
 
 /// The package of a directory that has `.tf` files and no specification in CUE.
 pub(crate) fn implied_package(sources: &mut SourceMap) -> Result<Package, Vec<Diagnostic>> {
-    let generated = parse_generated(sources, "pravo.dev/root", format!("package main\n\n{PROJECT}: {{}}\n"))?;
-    Ok(Package { import_path: String::new(), name: "main".to_owned(), ..generated })
+    let generated = parse_generated(
+        sources,
+        "pravo.dev/root",
+        format!("package main\n\n{PROJECT}: {{}}\n"),
+    )?;
+    Ok(Package {
+        import_path: String::new(),
+        name: "main".to_owned(),
+        ..generated
+    })
 }
 
 impl Project {
-    /// Reads the `.tf` files if the root mounts them, and adds a file that gives `$terraform` its type.
+    /// Reads the `.tf` files if the root mounts them, and adds a file that gives `$terraform` its
+    /// type.
     pub(super) fn read(
         reader: &mut Reader,
         root: &mut Package,
         imports: &mut Imports,
         warnings: &mut Vec<Diagnostic>,
     ) -> Result<Option<Self>, Vec<Diagnostic>> {
-        let Some(span) = written(root, &[PROJECT]).next().map(Expression::span) else { return Ok(None) };
+        let Some(span) = written(root, &[PROJECT]).next().map(Expression::span) else {
+            return Ok(None);
+        };
         if !is_project(reader.directory()) || is_provider_instance(root) {
             return Ok(None);
         }
-        let project = Self::of(root, reader.tree_reader(warnings).project()?).map_err(|error| vec![error])?;
-        let text = format!("{}import pravo_terraform {PROJECT_PACKAGE:?}\n{PROJECT}: pravo_terraform.#Module\n", root.clause());
+        let project =
+            Self::of(root, reader.tree_reader(warnings).project()?).map_err(|error| vec![error])?;
+        let text = format!(
+            "{}import pravo_terraform {PROJECT_PACKAGE:?}\n{PROJECT}: pravo_terraform.#Module\n",
+            root.clause()
+        );
         let generated = parse_generated(reader.sources_mut(), "pravo.dev/project", text)?;
         Arc::make_mut(&mut root.files).extend(generated.files.iter().cloned());
         imports.paths.insert(PROJECT_PACKAGE.to_owned(), span);
@@ -60,28 +76,55 @@ impl Project {
     }
 
     fn of(root: &Package, tree: Arc<Tree>) -> Result<Self, Diagnostic> {
-        let readable = written(root, &[PROJECT, "$read"]).map(literals::paths).collect::<Result<Vec<_>, _>>()?;
+        let readable = written(root, &[PROJECT, "$read"])
+            .map(literals::paths)
+            .collect::<Result<Vec<_>, _>>()?;
         Ok(Self {
             tree,
             readable: readable.concat(),
             versions: by_provider(root, "$version", literals::text)?,
             sources: by_provider(root, "$source", literals::text)?,
             allows: by_provider(root, "$allow", allow)?,
-            replaced: written(root, &[PROJECT, "$providers"]).flat_map(literals::members).map(|(name, _)| name).collect(),
+            replaced: written(root, &[PROJECT, "$providers"])
+                .flat_map(literals::members)
+                .map(|(name, _)| name)
+                .collect(),
         })
     }
 }
 
 fn written<'a>(root: &'a Package, path: &[&str]) -> impl Iterator<Item = &'a Expression> + use<'a> {
-    Vec::from_iter(root.files.iter().flat_map(|file| literals::lookup(&file.declarations, path))).into_iter()
+    Vec::from_iter(
+        root.files
+            .iter()
+            .flat_map(|file| literals::lookup(&file.declarations, path)),
+    )
+    .into_iter()
 }
 
-fn by_provider<T>(root: &Package, field: &str, read: fn(&Expression) -> Result<T, Diagnostic>) -> Result<ByProvider<T>, Diagnostic> {
-    let entry = |(name, value): (String, &Expression)| Ok((name, Written { value: read(value)?, span: value.span() }));
-    written(root, &[PROJECT, field]).flat_map(literals::members).map(entry).collect()
+fn by_provider<T>(
+    root: &Package,
+    field: &str,
+    read: fn(&Expression) -> Result<T, Diagnostic>,
+) -> Result<ByProvider<T>, Diagnostic> {
+    let entry = |(name, value): (String, &Expression)| {
+        Ok((
+            name,
+            Written {
+                value: read(value)?,
+                span: value.span(),
+            },
+        ))
+    };
+    written(root, &[PROJECT, field])
+        .flat_map(literals::members)
+        .map(entry)
+        .collect()
 }
 
 /// A provider instance may have this name like any other.
 fn is_provider_instance(root: &Package) -> bool {
-    uses(&root.files, PROVIDERS, "#Provider").get([PROJECT.to_owned()].as_slice()).is_some_and(|declared| !declared.uses.is_empty())
+    uses(&root.files, PROVIDERS, "#Provider")
+        .get([PROJECT.to_owned()].as_slice())
+        .is_some_and(|declared| !declared.uses.is_empty())
 }

@@ -14,102 +14,231 @@ use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements, Written}
 /// They have the same providers, so naming one of them is like naming no host.
 const PUBLIC_REGISTRIES: [&str; 2] = ["registry.terraform.io", "registry.opentofu.org"];
 
-/// The configurations that `$providers` can set, by their names there. In a project, that includes every alias that it uses.
+/// The configurations that `$providers` can set, by their names there. In a project, that includes
+/// every alias that it uses.
 pub(crate) fn slots(tree: &Tree, is_project: bool) -> BTreeMap<String, Slot> {
     let (module, mut packages) = (&tree.module, tree.provider_slots());
     let of_resources = module.resources.values().map(|resource| &resource.provider);
-    let used = module.providers.keys().chain(of_resources).chain(module.calls.values().flat_map(|call| call.providers.values()));
-    let package = |name: &ProviderName| Some((name.clone(), module.required_providers.get(&name.local)?.package.clone()));
+    let used = module.providers.keys().chain(of_resources).chain(
+        module
+            .calls
+            .values()
+            .flat_map(|call| call.providers.values()),
+    );
+    let package = |name: &ProviderName| {
+        Some((
+            name.clone(),
+            module.required_providers.get(&name.local)?.package.clone(),
+        ))
+    };
     packages.extend(used.filter(|_| is_project).filter_map(package));
-    packages.into_iter().map(|(name, package)| (name.to_string(), Slot { package, alias: name.alias })).collect()
+    packages
+        .into_iter()
+        .map(|(name, package)| {
+            (
+                name.to_string(),
+                Slot {
+                    package,
+                    alias: name.alias,
+                },
+            )
+        })
+        .collect()
 }
 
 /// Adds the providers of the project and of the called modules.
-pub(super) fn require(requirements: &mut Requirements, project: Option<&Project>, called: &[Called]) -> Result<(), Vec<Diagnostic>> {
-    let trees: Vec<&Tree> = project.map(|project| &*project.tree).into_iter().chain(called.iter().map(|called| &*called.tree)).collect();
+pub(super) fn require(
+    requirements: &mut Requirements,
+    project: Option<&Project>,
+    called: &[Called],
+) -> Result<(), Vec<Diagnostic>> {
+    let trees: Vec<&Tree> = project
+        .map(|project| &*project.tree)
+        .into_iter()
+        .chain(called.iter().map(|called| &*called.tree))
+        .collect();
     let mut by_package: BTreeMap<&str, Vec<&RequiredProvider>> = BTreeMap::new();
-    for required in trees.iter().flat_map(|tree| tree.required_providers()).filter(|required| required.package != BUILTIN_PROVIDER) {
-        by_package.entry(&required.package).or_default().push(required);
+    for required in trees
+        .iter()
+        .flat_map(|tree| tree.required_providers())
+        .filter(|required| required.package != BUILTIN_PROVIDER)
+    {
+        by_package
+            .entry(&required.package)
+            .or_default()
+            .push(required);
     }
     if let Some(project) = project {
         project.require(requirements).map_err(|error| vec![error])?;
     }
-    for package in called.iter().flat_map(|called| configured(&called.tree)).filter(|package| *package != BUILTIN_PROVIDER) {
+    for package in called
+        .iter()
+        .flat_map(|called| configured(&called.tree))
+        .filter(|package| *package != BUILTIN_PROVIDER)
+    {
         requirements.add_instance(package, &[]);
     }
     for (package, all) in by_package {
         let requirement = requirements.entry(package);
         choose_source(requirement, &all).map_err(|error| vec![error])?;
-        requirement.imports.extend(all.iter().map(|required| required.span));
+        requirement
+            .imports
+            .extend(all.iter().map(|required| required.span));
         let versions = all.iter().flat_map(|required| &required.versions);
-        requirement.versions.extend(versions.map(|(value, span)| Written { value: value.clone(), span: *span }));
+        requirement
+            .versions
+            .extend(versions.map(|(value, span)| Written {
+                value: value.clone(),
+                span: *span,
+            }));
     }
     requirements.check_sources()
 }
 
-/// A package has one source. Without `$source`, all who name it must agree, or a module could redirect the providers of its caller.
-fn choose_source(requirement: &mut ProviderRequirement, all: &[&RequiredProvider]) -> Result<(), Diagnostic> {
-    let hosts = all.iter().map(|required| (required.host.as_deref().filter(|host| !PUBLIC_REGISTRIES.contains(host)), required.span));
+/// A package has one source. Without `$source`, all who name it must agree, or a module could
+/// redirect the providers of its caller.
+fn choose_source(
+    requirement: &mut ProviderRequirement,
+    all: &[&RequiredProvider],
+) -> Result<(), Diagnostic> {
+    let hosts = all.iter().map(|required| {
+        (
+            required
+                .host
+                .as_deref()
+                .filter(|host| !PUBLIC_REGISTRIES.contains(host)),
+            required.span,
+        )
+    });
     let mut hosts = hosts.chain(requirement.imports.iter().map(|span| (None, *span)));
-    let Some((host, span)) = hosts.clone().find_map(|(host, span)| Some((host?, span))).filter(|_| requirement.sources.is_empty()) else {
+    let Some((host, span)) = hosts
+        .clone()
+        .find_map(|(host, span)| Some((host?, span)))
+        .filter(|_| requirement.sources.is_empty())
+    else {
         return Ok(());
     };
-    let name = requirement.package.trim_start_matches(PROVIDERS).trim_start_matches(&format!("{host}/"));
+    let name = requirement
+        .package
+        .trim_start_matches(PROVIDERS)
+        .trim_start_matches(&format!("{host}/"));
     if let Some((_, other)) = hosts.find(|(other, _)| *other != Some(host)) {
-        return Err(Diagnostic::error("specification.source", format!("the provider {name} is required from {host} and from another registry"))
-            .at(span, "")
-            .at(other, "the other")
-            .with_help("a provider can have only one source: choose it with $source"));
+        return Err(Diagnostic::error(
+            "specification.source",
+            format!("the provider {name} is required from {host} and from another registry"),
+        )
+        .at(span, "")
+        .at(other, "the other")
+        .with_help("a provider can have only one source: choose it with $source"));
     }
-    requirement.sources.push(Written { value: format!("terraform://{host}/{name}"), span });
+    requirement.sources.push(Written {
+        value: format!("terraform://{host}/{name}"),
+        span,
+    });
     Ok(())
 }
 
 /// The packages that have a `provider` block anywhere in a tree.
 fn configured(tree: &Tree) -> BTreeSet<&str> {
     let (mut packages, mut seen, mut open) = (BTreeSet::new(), BTreeSet::new(), vec![tree]);
-    while let Some(Tree { module, children, .. }) = open.pop() {
-        packages.extend(module.providers.keys().filter_map(|name| Some(module.required_providers.get(&name.local)?.package.as_str())));
-        open.extend(children.values().map(|child| &**child).filter(|child| seen.insert(std::ptr::from_ref(*child))));
+    while let Some(Tree {
+        module, children, ..
+    }) = open.pop()
+    {
+        packages.extend(
+            module.providers.keys().filter_map(|name| {
+                Some(module.required_providers.get(&name.local)?.package.as_str())
+            }),
+        );
+        open.extend(
+            children
+                .values()
+                .map(|child| &**child)
+                .filter(|child| seen.insert(std::ptr::from_ref(*child))),
+        );
     }
     packages
 }
 
 impl Project {
-    /// The packages of the project's providers, by their names in `$allow`, `$version` and `$source`.
+    /// The packages of the project's providers, by their names in `$allow`, `$version` and
+    /// `$source`.
     pub(crate) fn packages(&self) -> BTreeMap<String, String> {
-        let of_modules = self.tree.required_providers().into_iter().map(|required| &required.package);
-        let of_modules = of_modules.map(|package| (package.rsplit('/').next().unwrap_or_default().to_owned(), package.clone()));
-        let own = self.tree.module.required_providers.iter().map(|(name, required)| (name.to_string(), required.package.clone()));
-        of_modules.chain(own).filter(|(_, package)| package != BUILTIN_PROVIDER).collect()
+        let of_modules = self
+            .tree
+            .required_providers()
+            .into_iter()
+            .map(|required| &required.package);
+        let of_modules = of_modules.map(|package| {
+            (
+                package.rsplit('/').next().unwrap_or_default().to_owned(),
+                package.clone(),
+            )
+        });
+        let own = self
+            .tree
+            .module
+            .required_providers
+            .iter()
+            .map(|(name, required)| (name.to_string(), required.package.clone()));
+        of_modules
+            .chain(own)
+            .filter(|(_, package)| package != BUILTIN_PROVIDER)
+            .collect()
     }
 
-    /// Adds what `$terraform` says about providers, and an instance for each package that the project configures itself.
+    /// Adds what `$terraform` says about providers, and an instance for each package that the
+    /// project configures itself.
     fn require(&self, requirements: &mut Requirements) -> Result<(), Diagnostic> {
         let packages = self.packages();
         let package = |name: &str, span| {
             packages.get(name).ok_or_else(|| {
                 let help = suggestion(name, packages.keys().map(String::as_str));
-                Diagnostic::error("specification.provider", format!("the project has no provider {name}")).at(span, "").with_help(help)
+                Diagnostic::error(
+                    "specification.provider",
+                    format!("the project has no provider {name}"),
+                )
+                .at(span, "")
+                .with_help(help)
             })
         };
         for (name, version) in &self.versions {
-            requirements.entry(package(name, version.span)?).versions.push(version.clone());
+            requirements
+                .entry(package(name, version.span)?)
+                .versions
+                .push(version.clone());
         }
         for (name, source) in &self.sources {
-            requirements.entry(package(name, source.span)?).sources.push(source.clone());
+            requirements
+                .entry(package(name, source.span)?)
+                .sources
+                .push(source.clone());
         }
-        let empty = slots(&self.tree, true).into_iter().filter(|(name, slot)| slot.alias.is_none() && !self.replaced.contains(name));
-        let own = empty.map(|(_, slot)| slot.package).chain(configured(&self.tree).into_iter().map(str::to_owned));
-        let mut allows: BTreeMap<String, Vec<_>> = own.filter(|package| package != BUILTIN_PROVIDER).map(|package| (package, Vec::new())).collect();
+        let empty = slots(&self.tree, true)
+            .into_iter()
+            .filter(|(name, slot)| slot.alias.is_none() && !self.replaced.contains(name));
+        let own = empty
+            .map(|(_, slot)| slot.package)
+            .chain(configured(&self.tree).into_iter().map(str::to_owned));
+        let mut allows: BTreeMap<String, Vec<_>> = own
+            .filter(|package| package != BUILTIN_PROVIDER)
+            .map(|package| (package, Vec::new()))
+            .collect();
         for (name, allow) in &self.allows {
             let Some(written) = allows.get_mut(package(name, allow.span)?) else {
-                let summary = format!("this $allow has no effect, because $providers replaces the project's configuration of {name}");
-                return Err(Diagnostic::error("specification.allow", summary).at(allow.span, "").with_help("move it to that instance"));
+                let summary = format!(
+                    "this $allow has no effect, because $providers replaces the project's \
+                     configuration of {name}"
+                );
+                return Err(Diagnostic::error("specification.allow", summary)
+                    .at(allow.span, "")
+                    .with_help("move it to that instance"));
             };
             written.push(allow.clone());
         }
-        allows.iter().for_each(|(package, written)| requirements.add_instance(package, written));
+        allows
+            .iter()
+            .for_each(|(package, written)| requirements.add_instance(package, written));
         Ok(())
     }
 }

@@ -1,7 +1,8 @@
 //! Finds where a result fails its expectation.
 //!
-//! Unification alone would accept too much: it adds the fields that the result lacks, and fills in what is unknown. CUE's own messages are
-//! not used for conflicts either, because they quote values that may be sensitive.
+//! Unification alone would accept too much: it adds the fields that the result lacks, and fills in
+//! what is unknown. CUE's own messages are not used for conflicts either, because they quote values
+//! that may be sensitive.
 
 use std::collections::BTreeSet;
 
@@ -56,7 +57,8 @@ pub(super) struct Matcher<'a> {
     sources: &'a SourceMap,
     result: &'a StepResult,
     mismatches: Vec<Mismatch>,
-    /// Optional fields that cannot exist where they are expected. Each is a mismatch unless a pattern also applies it to a field that exists.
+    /// Optional fields that cannot exist where they are expected. Each is a mismatch unless a
+    /// pattern also applies it to a field that exists.
     impossible: Vec<Mismatch>,
     /// The positions of the expectations that have met a value.
     applied: BTreeSet<(u32, u32)>,
@@ -65,26 +67,76 @@ pub(super) struct Matcher<'a> {
 type Evaluated<T = ()> = Result<T, Vec<Diagnostic>>;
 
 impl<'a> Matcher<'a> {
-    pub(super) fn new(evaluator: &'a mut RootEvaluator, sources: &'a SourceMap, result: &'a StepResult) -> Self {
-        Self { evaluator, sources, result, mismatches: Vec::new(), impossible: Vec::new(), applied: BTreeSet::new() }
+    pub(super) fn new(
+        evaluator: &'a mut RootEvaluator,
+        sources: &'a SourceMap,
+        result: &'a StepResult,
+    ) -> Self {
+        Self {
+            evaluator,
+            sources,
+            result,
+            mismatches: Vec::new(),
+            impossible: Vec::new(),
+            applied: BTreeSet::new(),
+        }
     }
 
-    pub(super) fn compare(mut self, found: &Value, expected: Node, unified: Node) -> Evaluated<Vec<Mismatch>> {
-        self.check(Place { path: &Path::root(), actual: found, expected: Some(expected), unified })?;
-        self.impossible.retain(|mismatch| mismatch.span.is_none_or(|span| !self.applied.contains(&(span.file.0, span.start))));
+    pub(super) fn compare(
+        mut self,
+        found: &Value,
+        expected: Node,
+        unified: Node,
+    ) -> Evaluated<Vec<Mismatch>> {
+        self.check(Place {
+            path: &Path::root(),
+            actual: found,
+            expected: Some(expected),
+            unified,
+        })?;
+        self.impossible.retain(|mismatch| {
+            mismatch
+                .span
+                .is_none_or(|span| !self.applied.contains(&(span.file.0, span.start)))
+        });
         self.mismatches.append(&mut self.impossible);
         Ok(self.mismatches)
     }
 
     fn check(&mut self, place: Place<'_>) -> Evaluated {
         let (before, spans) = (self.mismatches.len(), self.spans(place.unified));
-        self.applied.extend(spans.iter().map(|span| (span.file.0, span.start)));
+        self.applied
+            .extend(spans.iter().map(|span| (span.file.0, span.start)));
         self.check_value(place)?;
         // Even the names of the fields in a sensitive value are secret.
-        if self.mismatches.len() > before && self.result.found.sensitive.iter().any(|mark| is_within(place.path, mark)) {
-            let span = self.mismatches.drain(before..).find_map(|mismatch| mismatch.span);
-            let (expected, actual) = (SENSITIVE.to_owned(), if place.actual.is_unknown() { UNKNOWN } else { SENSITIVE }.to_owned());
-            self.mismatches.push(Mismatch { path: place.path.clone(), expected, actual, help: String::new(), span });
+        if self.mismatches.len() > before
+            && self
+                .result
+                .found
+                .sensitive
+                .iter()
+                .any(|mark| is_within(place.path, mark))
+        {
+            let span = self
+                .mismatches
+                .drain(before..)
+                .find_map(|mismatch| mismatch.span);
+            let (expected, actual) = (
+                SENSITIVE.to_owned(),
+                if place.actual.is_unknown() {
+                    UNKNOWN
+                } else {
+                    SENSITIVE
+                }
+                .to_owned(),
+            );
+            self.mismatches.push(Mismatch {
+                path: place.path.clone(),
+                expected,
+                actual,
+                help: String::new(),
+                span,
+            });
         }
         Ok(())
     }
@@ -93,7 +145,8 @@ impl<'a> Matcher<'a> {
         let session = &self.evaluator.session;
         // A field that only the result has can fail for no other reason.
         if nodes::is_final_error(session, place.unified) && self.spans(place.unified).is_empty() {
-            let help = "the expected struct is closed; if it comes from a definition, add ... to allow other fields";
+            let help = "the expected struct is closed; if it comes from a definition, add ... to \
+                        allow other fields";
             self.mismatch(place, MISSING.to_owned(), help);
             return Ok(());
         }
@@ -101,15 +154,24 @@ impl<'a> Matcher<'a> {
             self.check_unknown(place);
             return Ok(());
         }
-        let default = place.expected.and_then(|node| session.default_choice(node).map(|_| self.concrete(node)));
+        let default = place
+            .expected
+            .and_then(|node| session.default_choice(node).map(|_| self.concrete(node)));
         if default.is_some_and(|default| default.as_ref() != Some(place.actual)) {
-            self.differs(place, "a disjunction with a default matches only the default");
+            self.differs(
+                place,
+                "a disjunction with a default matches only the default",
+            );
             return Ok(());
         }
         match (session.shape(place.unified), place.actual) {
-            (Shape::Struct { open_ended: false }, Value::Map(entries)) => self.check_fields(place, entries)?,
+            (Shape::Struct { open_ended: false }, Value::Map(entries)) => {
+                self.check_fields(place, entries)?
+            }
             (Shape::List { .. }, Value::List(elements)) => self.check_elements(place, elements)?,
-            (Shape::Disjunction(choices), Value::Map(_) | Value::List(_)) => self.check_choices(place, &choices)?,
+            (Shape::Disjunction(choices), Value::Map(_) | Value::List(_)) => {
+                self.check_choices(place, &choices)?
+            }
             (Shape::Scalar(_), _) if !session.is_provisional(place.unified) => {}
             _ => self.differs(place, ""),
         }
@@ -118,12 +180,28 @@ impl<'a> Matcher<'a> {
 
     fn check_unknown(&mut self, place: Place<'_>) {
         let session = &self.evaluator.session;
-        let is_top = matches!(session.shape(place.unified), Shape::Constraint { kinds: Kinds::TOP, .. }) && !session.is_constrained(place.unified);
+        let is_top = matches!(
+            session.shape(place.unified),
+            Shape::Constraint {
+                kinds: Kinds::TOP,
+                ..
+            }
+        ) && !session.is_constrained(place.unified);
         // A reference to another unknown value is `_` too.
-        if is_top && self.spans(place.unified).iter().all(|span| self.text(*span) == Some("_")) {
+        if is_top
+            && self
+                .spans(place.unified)
+                .iter()
+                .all(|span| self.text(*span) == Some("_"))
+        {
             return;
         }
-        match self.result.undecided.iter().find(|(path, _)| path == place.path) {
+        match self
+            .result
+            .undecided
+            .iter()
+            .find(|(path, _)| path == place.path)
+        {
             Some((_, reason)) => self.differs(place, reason),
             None if self.is_unknown(place.unified) => {}
             None => self.differs(place, "expect test.#Unknown, or use a step that applies"),
@@ -136,26 +214,55 @@ impl<'a> Matcher<'a> {
 
     fn check_fields(&mut self, place: Place<'_>, entries: &Entries) -> Evaluated {
         for arc in self.evaluator.session.arcs(place.unified) {
-            if arc.class != FieldClass::Regular || !matches!(arc.presence, Presence::Member | Presence::Required) {
+            if arc.class != FieldClass::Regular
+                || !matches!(arc.presence, Presence::Member | Presence::Required)
+            {
                 continue;
             }
             let name = self.evaluator.session.label_name(arc.label);
             let path = place.path.then(PathStep::Attribute(name.as_str().into()));
-            let expected = place.expected.and_then(|node| nodes::field(&self.evaluator.session, node, &name));
+            let expected = place
+                .expected
+                .and_then(|node| nodes::field(&self.evaluator.session, node, &name));
             let actual = entries.get(name.as_str());
-            let below = Place { path: &path, actual: actual.unwrap_or(&Value::Null), expected, unified: arc.node };
+            let below = Place {
+                path: &path,
+                actual: actual.unwrap_or(&Value::Null),
+                expected,
+                unified: arc.node,
+            };
             if actual.is_some() {
                 self.check(below)?;
             } else {
                 let help = suggestion(&name, entries.keys().map(|name| name.as_str()));
-                self.mismatches.push(Mismatch { expected: self.expected(below), actual: MISSING.to_owned(), help, span: self.span(below), path });
+                self.mismatches.push(Mismatch {
+                    expected: self.expected(below),
+                    actual: MISSING.to_owned(),
+                    help,
+                    span: self.span(below),
+                    path,
+                });
             }
         }
         for hidden in self.evaluator.session.hidden_fields(place.unified) {
-            let name = self.evaluator.session.label_name(self.evaluator.session.label(hidden));
-            let help = "hidden fields are not compared; use resources for a hidden resource, and let for a helper".to_owned();
-            let (path, span) = (place.path.then(PathStep::Attribute(name.into())), self.spans(hidden).first().copied());
-            self.mismatches.push(Mismatch { path, expected: "a hidden field".to_owned(), actual: MISSING.to_owned(), help, span });
+            let name = self
+                .evaluator
+                .session
+                .label_name(self.evaluator.session.label(hidden));
+            let help = "hidden fields are not compared; use resources for a hidden resource, and \
+                        let for a helper"
+                .to_owned();
+            let (path, span) = (
+                place.path.then(PathStep::Attribute(name.into())),
+                self.spans(hidden).first().copied(),
+            );
+            self.mismatches.push(Mismatch {
+                path,
+                expected: "a hidden field".to_owned(),
+                actual: MISSING.to_owned(),
+                help,
+                span,
+            });
         }
         self.check_optional(place, entries)?;
         self.check_patterns(place, entries)
@@ -165,54 +272,123 @@ impl<'a> Matcher<'a> {
     fn check_optional(&mut self, place: Place<'_>, entries: &Entries) -> Evaluated {
         let result = self.result;
         let is_by_address = matches!(place.path.steps(), [PathStep::Attribute(name)] if matches!(name.as_str(), "actions" | "resources"));
-        let optional = self.evaluator.session.constraints(place.unified).map_err(|limit| vec![Diagnostic::error("cue.limit", limit.to_string())])?;
-        for arc in optional.into_iter().filter(|arc| arc.class == FieldClass::Regular && place.expected.is_some()) {
+        let optional = self
+            .evaluator
+            .session
+            .constraints(place.unified)
+            .map_err(|limit| vec![Diagnostic::error("cue.limit", limit.to_string())])?;
+        for arc in optional
+            .into_iter()
+            .filter(|arc| arc.class == FieldClass::Regular && place.expected.is_some())
+        {
             let name = self.evaluator.session.label_name(arc.label);
-            let is_instance = |address: &&pravo_model::Name| address.as_str().strip_prefix(name.as_str()).is_some_and(|rest| rest.starts_with('['));
-            let help = match result.attributes.iter().find(|(path, _)| path == place.path) {
+            let is_instance = |address: &&pravo_model::Name| {
+                address
+                    .as_str()
+                    .strip_prefix(name.as_str())
+                    .is_some_and(|rest| rest.starts_with('['))
+            };
+            let help = match result
+                .attributes
+                .iter()
+                .find(|(path, _)| path == place.path)
+            {
                 _ if name.starts_with('$') || entries.get(name.as_str()).is_some() => None,
                 Some((_, names)) if names.iter().all(|other| other.as_str() != name) => {
-                    let near = Some(suggestion(&name, names.iter().map(|name| name.as_str()))).filter(|help| !help.is_empty());
+                    let near = Some(suggestion(&name, names.iter().map(|name| name.as_str())))
+                        .filter(|help| !help.is_empty());
                     Some(near.unwrap_or_else(|| "the resource has no such attribute".to_owned()))
                 }
-                _ if is_by_address => entries.keys().find(is_instance).map(|address| format!("did you mean {:?}?", address.as_str())),
+                _ if is_by_address => entries
+                    .keys()
+                    .find(is_instance)
+                    .map(|address| format!("did you mean {:?}?", address.as_str())),
                 _ => None,
             };
             let Some(help) = help else { continue };
-            let (path, span) = (place.path.then(PathStep::Attribute(name.as_str().into())), self.spans(arc.node).first().copied());
-            self.impossible.push(Mismatch { path, expected: "an optional field".to_owned(), actual: "(cannot exist)".to_owned(), help, span });
+            let (path, span) = (
+                place.path.then(PathStep::Attribute(name.as_str().into())),
+                self.spans(arc.node).first().copied(),
+            );
+            self.impossible.push(Mismatch {
+                path,
+                expected: "an optional field".to_owned(),
+                actual: "(cannot exist)".to_owned(),
+                help,
+                span,
+            });
         }
         Ok(())
     }
 
     /// A pattern that applies to some field has left its position among that field's conjuncts.
     fn check_patterns(&mut self, place: Place<'_>, entries: &Entries) -> Evaluated {
-        let patterns = self.evaluator.session.patterns(place.unified).map_err(|limit| vec![Diagnostic::error("cue.limit", limit.to_string())])?;
+        let patterns = self
+            .evaluator
+            .session
+            .patterns(place.unified)
+            .map_err(|limit| vec![Diagnostic::error("cue.limit", limit.to_string())])?;
         for (label, value) in patterns {
             self.evaluator.evaluate([label, value], Want::Value)?;
             let spans = self.spans(value);
-            let fields = entries.keys().filter_map(|name| nodes::field(&self.evaluator.session, place.unified, name));
+            let fields = entries
+                .keys()
+                .filter_map(|name| nodes::field(&self.evaluator.session, place.unified, name));
             // `[string]: _` and `[=~"^x"]: _|_` check nothing of any field's value.
-            let is_absence = spans.iter().all(|span| matches!(self.text(*span), Some("_" | "_|_")));
-            if !is_absence && !fields.flat_map(|field| self.spans(field)).any(|span| spans.contains(&span)) {
-                let (expected, actual) = (format!("a field that matches [{}]", self.source(label)), MISSING.to_owned());
+            let is_absence = spans
+                .iter()
+                .all(|span| matches!(self.text(*span), Some("_" | "_|_")));
+            if !is_absence
+                && !fields
+                    .flat_map(|field| self.spans(field))
+                    .any(|span| spans.contains(&span))
+            {
+                let (expected, actual) = (
+                    format!("a field that matches [{}]", self.source(label)),
+                    MISSING.to_owned(),
+                );
                 let help = "a pattern that matches no field checks nothing".to_owned();
-                self.mismatches.push(Mismatch { path: place.path.clone(), expected, actual, help, span: spans.first().copied() });
+                self.mismatches.push(Mismatch {
+                    path: place.path.clone(),
+                    expected,
+                    actual,
+                    help,
+                    span: spans.first().copied(),
+                });
             }
         }
         Ok(())
     }
 
     fn check_elements(&mut self, place: Place<'_>, elements: &[Value]) -> Evaluated {
-        let constrains_elements =
-            |text: &str| text.strip_prefix('[').and_then(|rest| rest.trim_start().strip_prefix("...")).is_some_and(|rest| rest.trim() != "]");
-        if elements.is_empty() && self.spans(place.unified).iter().filter_map(|span| self.text(*span)).any(constrains_elements) {
-            self.mismatch(place, self.source(place.unified), "a constraint on the elements of an empty list checks nothing");
+        let constrains_elements = |text: &str| {
+            text.strip_prefix('[')
+                .and_then(|rest| rest.trim_start().strip_prefix("..."))
+                .is_some_and(|rest| rest.trim() != "]")
+        };
+        if elements.is_empty()
+            && self
+                .spans(place.unified)
+                .iter()
+                .filter_map(|span| self.text(*span))
+                .any(constrains_elements)
+        {
+            self.mismatch(
+                place,
+                self.source(place.unified),
+                "a constraint on the elements of an empty list checks nothing",
+            );
         }
         for (index, actual) in (0..).zip(elements) {
-            let [expected, unified] = [place.expected, Some(place.unified)].map(|list| self.evaluator.child(list?, &Segment::Index(index)));
+            let [expected, unified] = [place.expected, Some(place.unified)]
+                .map(|list| self.evaluator.child(list?, &Segment::Index(index)));
             match unified {
-                Some(unified) => self.check(Place { path: &place.path.then(PathStep::Index(index)), actual, expected, unified })?,
+                Some(unified) => self.check(Place {
+                    path: &place.path.then(PathStep::Index(index)),
+                    actual,
+                    expected,
+                    unified,
+                })?,
                 None => self.differs(place, ""),
             }
         }
@@ -223,10 +399,26 @@ impl<'a> Matcher<'a> {
     fn check_choices(&mut self, place: Place<'_>, choices: &[(Choice, bool)]) -> Evaluated {
         let before = self.mismatches.len();
         for (choice, _) in choices {
-            let Choice::Node(unified) = *choice else { continue };
+            let Choice::Node(unified) = *choice else {
+                continue;
+            };
             match place.actual {
-                Value::Map(entries) => self.check_fields(Place { expected: None, unified, ..place }, entries)?,
-                actual => self.check_elements(Place { expected: None, unified, ..place }, actual.as_list().unwrap_or_default())?,
+                Value::Map(entries) => self.check_fields(
+                    Place {
+                        expected: None,
+                        unified,
+                        ..place
+                    },
+                    entries,
+                )?,
+                actual => self.check_elements(
+                    Place {
+                        expected: None,
+                        unified,
+                        ..place
+                    },
+                    actual.as_list().unwrap_or_default(),
+                )?,
             }
             if self.mismatches.drain(before..).count() == 0 {
                 return Ok(());
@@ -239,18 +431,33 @@ impl<'a> Matcher<'a> {
     fn differs(&mut self, place: Place<'_>, help: &str) {
         let session = &self.evaluator.session;
         // A mistake in the expectation itself, such as a reference to a field that does not exist.
-        let is_mistake = session.shape(place.unified) == Shape::Bottom && !nodes::is_final_error(session, place.unified);
-        let mistake = session.error(place.unified).filter(|_| is_mistake && !self.may_quote_secret(place));
+        let is_mistake = session.shape(place.unified) == Shape::Bottom
+            && !nodes::is_final_error(session, place.unified);
+        let mistake = session
+            .error(place.unified)
+            .filter(|_| is_mistake && !self.may_quote_secret(place));
         let help = mistake.map_or_else(
             || help.to_owned(),
-            |error| error.summary.rsplit_once(".expect.").map_or(&*error.summary, |(_, rest)| rest).replace("pravo_unified.", ""),
+            |error| {
+                error
+                    .summary
+                    .rsplit_once(".expect.")
+                    .map_or(&*error.summary, |(_, rest)| rest)
+                    .replace("pravo_unified.", "")
+            },
         );
         self.mismatch(place, self.expected(place), &help);
     }
 
     fn mismatch(&mut self, place: Place<'_>, expected: String, help: &str) {
         let actual = show(place.actual, place.path, &self.result.found.sensitive);
-        self.mismatches.push(Mismatch { path: place.path.clone(), expected, actual, help: help.to_owned(), span: self.span(place) });
+        self.mismatches.push(Mismatch {
+            path: place.path.clone(),
+            expected,
+            actual,
+            help: help.to_owned(),
+            span: self.span(place),
+        });
     }
 
     /// Whether the value at a place has sensitive parts, or its expectation is derived from one.
@@ -258,9 +465,17 @@ impl<'a> Matcher<'a> {
         let session = &self.evaluator.session;
         let mut is_marked = false;
         for node in place.expected.into_iter().chain([place.unified]) {
-            Tree::answered(session, node).visit(&mut Path::root(), &mut |_, tree| is_marked |= tree.marks(session).sensitive);
+            Tree::answered(session, node).visit(&mut Path::root(), &mut |_, tree| {
+                is_marked |= tree.marks(session).sensitive
+            });
         }
-        is_marked || self.result.found.sensitive.iter().any(|mark| is_within(mark, place.path))
+        is_marked
+            || self
+                .result
+                .found
+                .sensitive
+                .iter()
+                .any(|mark| is_within(mark, place.path))
     }
 
     /// The expected value if it is concrete, and its source otherwise.
@@ -271,39 +486,70 @@ impl<'a> Matcher<'a> {
         if place.expected.is_some_and(|node| self.is_unknown(node)) {
             return UNKNOWN.to_owned();
         }
-        place.expected.and_then(|node| self.concrete(node)).map_or_else(|| self.source(place.unified), |value| show(&value, place.path, &[]))
+        place
+            .expected
+            .and_then(|node| self.concrete(node))
+            .map_or_else(
+                || self.source(place.unified),
+                |value| show(&value, place.path, &[]),
+            )
     }
 
     fn concrete(&self, node: Node) -> Option<Value> {
         let tree = Tree::answered(&self.evaluator.session, node);
-        tree.find(|tree| tree.is_unknown() || matches!(tree.data, Data::Invalid(_) | Data::Bytes(_))).is_none().then(|| tree.into_value())
+        tree.find(|tree| {
+            tree.is_unknown() || matches!(tree.data, Data::Invalid(_) | Data::Bytes(_))
+        })
+        .is_none()
+        .then(|| tree.into_value())
     }
 
     fn source(&self, node: Node) -> String {
-        let texts: Vec<&str> = self.spans(node).into_iter().filter_map(|span| self.text(span)).collect();
-        shorten(texts.join(" & ").lines().map(str::trim).collect::<Vec<_>>().join(" "))
+        let texts: Vec<&str> = self
+            .spans(node)
+            .into_iter()
+            .filter_map(|span| self.text(span))
+            .collect();
+        shorten(
+            texts
+                .join(" & ")
+                .lines()
+                .map(str::trim)
+                .collect::<Vec<_>>()
+                .join(" "),
+        )
     }
 
     fn span(&self, place: Place<'_>) -> Option<Span> {
-        nodes::ancestors(&self.evaluator.session, place.unified).find_map(|node| self.spans(node).first().copied())
+        nodes::ancestors(&self.evaluator.session, place.unified)
+            .find_map(|node| self.spans(node).first().copied())
     }
 
     /// The positions of the conjuncts that the author has written.
     fn spans(&self, node: Node) -> Vec<Span> {
         let mut spans = self.evaluator.session.spans(node);
-        spans.retain(|span| self.sources.get(span.file).is_some() && self.evaluator.is_written(*span));
+        spans.retain(|span| {
+            self.sources.get(span.file).is_some() && self.evaluator.is_written(*span)
+        });
         spans
     }
 
     fn text(&self, span: Span) -> Option<&str> {
-        self.sources.get(span.file)?.text().get(span.start as usize..span.end as usize)
+        self.sources
+            .get(span.file)?
+            .text()
+            .get(span.start as usize..span.end as usize)
     }
 }
 
-/// Whether `path` is at or below `above`. An element of a set has no position, so it stands for every index.
+/// Whether `path` is at or below `above`. An element of a set has no position, so it stands for
+/// every index.
 fn is_within(path: &Path, above: &Path) -> bool {
     let is_same = |pair: (&PathStep, &PathStep)| match pair {
-        (PathStep::Attribute(one) | PathStep::Key(one), PathStep::Attribute(other) | PathStep::Key(other)) => one == other,
+        (
+            PathStep::Attribute(one) | PathStep::Key(one),
+            PathStep::Attribute(other) | PathStep::Key(other),
+        ) => one == other,
         (PathStep::Element(_), _) | (_, PathStep::Element(_)) => true,
         (one, other) => one == other,
     };
@@ -317,13 +563,28 @@ fn show(value: &Value, path: &Path, sensitive: &[Path]) -> String {
         Value::Unknown => out.push_str(UNKNOWN),
         _ if sensitive.iter().any(|mark| is_within(path, mark)) => out.push_str(SENSITIVE),
         Value::List(elements) => {
-            out = format!("[{}]", Vec::from_iter((0..).zip(elements).map(|(index, one)| below(PathStep::Index(index), one))).join(", "))
+            out = format!(
+                "[{}]",
+                Vec::from_iter(
+                    (0..)
+                        .zip(elements)
+                        .map(|(index, one)| below(PathStep::Index(index), one))
+                )
+                .join(", ")
+            )
         }
         Value::Map(entries) => {
             let entry = |(name, one): (&pravo_model::Name, _)| {
-                format!("{}: {}", Path::attribute(name.clone()), below(PathStep::Attribute(name.clone()), one))
+                format!(
+                    "{}: {}",
+                    Path::attribute(name.clone()),
+                    below(PathStep::Attribute(name.clone()), one)
+                )
             };
-            out = format!("{{{}}}", Vec::from_iter(entries.iter().map(entry)).join(", "));
+            out = format!(
+                "{{{}}}",
+                Vec::from_iter(entries.iter().map(entry)).join(", ")
+            );
         }
         scalar => write_value(&mut out, scalar, &mut Path::root(), &[]),
     }

@@ -1,4 +1,5 @@
-//! Files with tests: their steps as data, and their expectations as CUE that is unified with what a step found.
+//! Files with tests: their steps as data, and their expectations as CUE that is unified with what a
+//! step found.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -32,7 +33,8 @@ use crate::tree::{Data, Tree};
 
 /// The import path of the package for tests.
 pub const TEST: &str = "pravo.dev/test";
-pub(crate) const TEST_TEXT: &str = concat!(include_str!("schema.cue"), "\n", include_str!("mock.cue"));
+pub(crate) const TEST_TEXT: &str =
+    concat!(include_str!("schema.cue"), "\n", include_str!("mock.cue"));
 
 const CODE: &str = "test.file";
 const TESTS: &str = "tests";
@@ -95,11 +97,25 @@ impl TestFile {
     pub fn load(mut reader: Reader, path: &FilePath, limits: Limits) -> Result<Self, Rejected> {
         let read = read(&mut reader, path);
         let sources = reader.sources().clone();
-        let (package, imported) = read.map_err(|diagnostics| Rejected { diagnostics, sources: sources.clone() })?;
-        let mut file = Self { package, imported, sources, limits, tests: Vec::new() };
+        let (package, imported) = read.map_err(|diagnostics| Rejected {
+            diagnostics,
+            sources: sources.clone(),
+        })?;
+        let mut file = Self {
+            package,
+            imported,
+            sources,
+            limits,
+            tests: Vec::new(),
+        };
         let mut sources = file.sources.clone();
-        let tests = file.evaluator(&mut sources, None).and_then(|mut evaluator| tests(&mut evaluator));
-        file.tests = tests.map_err(|diagnostics| Rejected { diagnostics, sources })?;
+        let tests = file
+            .evaluator(&mut sources, None)
+            .and_then(|mut evaluator| tests(&mut evaluator));
+        file.tests = tests.map_err(|diagnostics| Rejected {
+            diagnostics,
+            sources,
+        })?;
         Ok(file)
     }
 
@@ -108,76 +124,160 @@ impl TestFile {
         &self.sources
     }
 
-    /// Whether a word occurs in the file or its imports. If not, no expectation can refer to a field of that name.
+    /// Whether a word occurs in the file or its imports. If not, no expectation can refer to a
+    /// field of that name.
     pub fn mentions(&self, word: &str) -> bool {
-        self.sources.iter().any(|(_, source)| !source.path().starts_with("pravo.dev") && source.text().contains(word))
+        self.sources.iter().any(|(_, source)| {
+            !source.path().starts_with("pravo.dev") && source.text().contains(word)
+        })
     }
 
-    /// Whether the step after `earlier` has an expectation, which a condition on their results may have produced.
+    /// Whether the step after `earlier` has an expectation, which a condition on their results may
+    /// have produced.
     ///
     /// # Errors
     /// Fails if those results change any other field of the step.
     pub fn expects(&self, test: &WrittenTest, earlier: &[StepResult]) -> Result<bool, Rejected> {
-        let Some(step) = test.steps.get(earlier.len()) else { return Ok(false) };
+        let Some(step) = test.steps.get(earlier.len()) else {
+            return Ok(false);
+        };
         if earlier.is_empty() || !self.mentions("result") {
             return Ok(step.expected.is_some());
         }
         let expects = || {
-            let mut evaluator = self.evaluator(&mut self.sources.clone(), Some(text::next_step(&self.package.clause(), &test.name, earlier)))?;
+            let mut evaluator = self.evaluator(
+                &mut self.sources.clone(),
+                Some(text::next_step(&self.package.clause(), &test.name, earlier)),
+            )?;
             // The cause is left out, because it could quote a sensitive value.
             match field(&mut evaluator, None, text::STEP)? {
-                Some(node) if data(&mut evaluator, node, "expect").is_ok_and(|fields| fields == step.fields) => {
-                    Ok(step.expected.is_some() || evaluator.fields(node).any(|(name, _)| name == "expect"))
+                Some(node)
+                    if data(&mut evaluator, node, "expect")
+                        .is_ok_and(|fields| fields == step.fields) =>
+                {
+                    Ok(step.expected.is_some()
+                        || evaluator.fields(node).any(|(name, _)| name == "expect"))
                 }
                 _ => {
-                    let error = Diagnostic::error(CODE, "only expect can depend on the result of a step").at_known(step.span);
-                    Err(vec![error.with_help("move the condition or the loop into expect")])
+                    let error =
+                        Diagnostic::error(CODE, "only expect can depend on the result of a step")
+                            .at_known(step.span);
+                    Err(vec![
+                        error.with_help("move the condition or the loop into expect"),
+                    ])
                 }
             }
         };
-        expects().map_err(|diagnostics| Rejected { diagnostics, sources: self.sources.clone() })
+        expects().map_err(|diagnostics| Rejected {
+            diagnostics,
+            sources: self.sources.clone(),
+        })
     }
 
-    /// Compares the expectation of a step with its result. `earlier` has an entry for each step before it.
+    /// Compares the expectation of a step with its result. `earlier` has an entry for each step
+    /// before it.
     ///
     /// # Errors
     /// Fails if the expectation is empty, or if its evaluation exceeds a limit.
-    pub fn compare(&self, test: &WrittenTest, earlier: &[StepResult], result: &StepResult) -> Result<Vec<Mismatch>, Rejected> {
-        let mut names = test.steps.get(earlier.len()).and_then(|step| step.expected.clone()).unwrap_or_default();
+    pub fn compare(
+        &self,
+        test: &WrittenTest,
+        earlier: &[StepResult],
+        result: &StepResult,
+    ) -> Result<Vec<Mismatch>, Rejected> {
+        let mut names = test
+            .steps
+            .get(earlier.len())
+            .and_then(|step| step.expected.clone())
+            .unwrap_or_default();
         let mut compare = || loop {
-            let Comparison { mut evaluator, found, expected, unified } = self.unify(test, earlier, result, &names)?;
-            // A comprehension may have added fields, and their values may make another one add more.
-            let added = Vec::from_iter(evaluator.fields(unified).map(|(name, _)| name).filter(|name| !names.contains(name)));
+            let Comparison {
+                mut evaluator,
+                found,
+                expected,
+                unified,
+            } = self.unify(test, earlier, result, &names)?;
+            // A comprehension may have added fields, and their values may make another one add
+            // more.
+            let added = Vec::from_iter(
+                evaluator
+                    .fields(unified)
+                    .map(|(name, _)| name)
+                    .filter(|name| !names.contains(name)),
+            );
             if added.is_empty() {
-                return Matcher::new(&mut evaluator, &self.sources, result).compare(&found, expected, unified);
+                return Matcher::new(&mut evaluator, &self.sources, result)
+                    .compare(&found, expected, unified);
             }
             names.extend(added);
         };
         // The generated source has sensitive values, so it is never handed out.
-        compare().map_err(|diagnostics| Rejected { diagnostics, sources: self.sources.clone() })
+        compare().map_err(|diagnostics| Rejected {
+            diagnostics,
+            sources: self.sources.clone(),
+        })
     }
 
     /// Unifies the expectation with only these fields of the result, because it may be closed.
-    fn unify(&self, test: &WrittenTest, earlier: &[StepResult], result: &StepResult, names: &[String]) -> Result<Comparison, Vec<Diagnostic>> {
-        let found = Value::object(names.iter().filter_map(|name| Some((name.as_str(), result.found.value.as_map()?.get(name.as_str())?.clone()))));
+    fn unify(
+        &self,
+        test: &WrittenTest,
+        earlier: &[StepResult],
+        result: &StepResult,
+        names: &[String],
+    ) -> Result<Comparison, Vec<Diagnostic>> {
+        let found = Value::object(names.iter().filter_map(|name| {
+            Some((
+                name.as_str(),
+                result.found.value.as_map()?.get(name.as_str())?.clone(),
+            ))
+        }));
         let text = text::comparison(&self.package.clause(), &test.name, earlier, &found);
         let mut evaluator = self.evaluator(&mut self.sources.clone(), Some(text))?;
-        let [expected, unified] = [text::EXPECTED, text::UNIFIED].map(|name| field(&mut evaluator, None, name));
-        let (expected, unified) = expected?.zip(unified?).ok_or_else(|| vec![Diagnostic::error(CODE, "the expectation cannot be evaluated")])?;
+        let [expected, unified] =
+            [text::EXPECTED, text::UNIFIED].map(|name| field(&mut evaluator, None, name));
+        let (expected, unified) = expected?.zip(unified?).ok_or_else(|| {
+            vec![Diagnostic::error(
+                CODE,
+                "the expectation cannot be evaluated",
+            )]
+        })?;
         evaluator.evaluate([expected, unified], Want::Final)?;
         if evaluator.fields(unified).next().is_none() {
             // The message of a conflict could quote a sensitive value.
-            let cause = evaluator.session.error(unified).filter(|_| !nodes::is_final_error(&evaluator.session, unified));
-            let detail = cause.map(|error| error.summary.replace(text::UNIFIED, "expect")).unwrap_or_default();
-            return Err(vec![Diagnostic::error(CODE, "expect has no fields, so it checks nothing").with_detail(detail)]);
+            let cause = evaluator
+                .session
+                .error(unified)
+                .filter(|_| !nodes::is_final_error(&evaluator.session, unified));
+            let detail = cause
+                .map(|error| error.summary.replace(text::UNIFIED, "expect"))
+                .unwrap_or_default();
+            return Err(vec![
+                Diagnostic::error(CODE, "expect has no fields, so it checks nothing")
+                    .with_detail(detail),
+            ]);
         }
-        Ok(Comparison { evaluator, found, expected, unified })
+        Ok(Comparison {
+            evaluator,
+            found,
+            expected,
+            unified,
+        })
     }
 
-    fn evaluator(&self, sources: &mut SourceMap, generated: Option<String>) -> Result<RootEvaluator, Vec<Diagnostic>> {
+    fn evaluator(
+        &self,
+        sources: &mut SourceMap,
+        generated: Option<String>,
+    ) -> Result<RootEvaluator, Vec<Diagnostic>> {
         let mut package = self.package.clone();
         if let Some(text) = generated {
-            Arc::make_mut(&mut package.files).extend(parse_generated(sources, "pravo.dev/results", text)?.files.iter().cloned());
+            Arc::make_mut(&mut package.files).extend(
+                parse_generated(sources, "pravo.dev/results", text)?
+                    .files
+                    .iter()
+                    .cloned(),
+            );
         }
         RootEvaluator::new(&package, None, self.imported.clone(), sources, &self.limits)
     }
@@ -187,38 +287,77 @@ fn read(reader: &mut Reader, path: &FilePath) -> Result<(Package, Vec<Package>),
     let mut package = reader.single(path)?;
     let mut imports = Imports::read(reader, &package)?;
     imports.paths.entry(TEST.to_owned()).or_insert(NO_SPAN);
-    let schema = parse_generated(reader.sources_mut(), "pravo.dev/tests", text::schema(&package.clause()))?;
+    let schema = parse_generated(
+        reader.sources_mut(),
+        "pravo.dev/tests",
+        text::schema(&package.clause()),
+    )?;
     Arc::make_mut(&mut package.files).extend(schema.files.iter().cloned());
     Ok((package, imports.with_builtins(reader.sources_mut())?))
 }
 
 /// Evaluates a struct, or the root, far enough to find a field.
-fn field(evaluator: &mut RootEvaluator, parent: Option<Node>, name: &str) -> Result<Option<Node>, Vec<Diagnostic>> {
+fn field(
+    evaluator: &mut RootEvaluator,
+    parent: Option<Node>,
+    name: &str,
+) -> Result<Option<Node>, Vec<Diagnostic>> {
     let parent = parent.unwrap_or(evaluator.session.root());
     evaluator.evaluate([parent], Want::Value)?;
-    evaluator.session.error(parent).map_or_else(|| Ok(nodes::field(&evaluator.session, parent, name)), |error| Err(vec![error]))
+    evaluator.session.error(parent).map_or_else(
+        || Ok(nodes::field(&evaluator.session, parent, name)),
+        |error| Err(vec![error]),
+    )
 }
 
 fn tests(evaluator: &mut RootEvaluator) -> Result<Vec<WrittenTest>, Vec<Diagnostic>> {
     let node = field(evaluator, None, TESTS)?;
-    if let Some((name, other)) = evaluator.fields(evaluator.session.root()).find(|(name, _)| name != TESTS) {
-        let help = Some(suggestion(&name, [TESTS])).filter(|help| !help.is_empty()).unwrap_or_else(|| format!("to share a value, name it _{name}"));
-        let error = Diagnostic::error(CODE, format!("a test file has no field {name}, only {TESTS}")).with_help(help);
+    if let Some((name, other)) = evaluator
+        .fields(evaluator.session.root())
+        .find(|(name, _)| name != TESTS)
+    {
+        let help = Some(suggestion(&name, [TESTS]))
+            .filter(|help| !help.is_empty())
+            .unwrap_or_else(|| format!("to share a value, name it _{name}"));
+        let error = Diagnostic::error(
+            CODE,
+            format!("a test file has no field {name}, only {TESTS}"),
+        )
+        .with_help(help);
         return Err(vec![error.at_known(evaluator.span(other))]);
     }
-    let named = node.map(|node| members(evaluator, node)).transpose()?.unwrap_or_default();
+    let named = node
+        .map(|node| members(evaluator, node))
+        .transpose()?
+        .unwrap_or_default();
     if named.is_empty() {
-        return Err(vec![Diagnostic::error(CODE, "the file has no tests").with_help("write them as tests: NAME: steps: […]")]);
+        return Err(vec![
+            Diagnostic::error(CODE, "the file has no tests")
+                .with_help("write them as tests: NAME: steps: […]"),
+        ]);
     }
-    named.into_iter().map(|(name, node)| test(evaluator, name, node)).collect()
+    named
+        .into_iter()
+        .map(|(name, node)| test(evaluator, name, node))
+        .collect()
 }
 
-fn members(evaluator: &mut RootEvaluator, node: Node) -> Result<Vec<(String, Node)>, Vec<Diagnostic>> {
+fn members(
+    evaluator: &mut RootEvaluator,
+    node: Node,
+) -> Result<Vec<(String, Node)>, Vec<Diagnostic>> {
     evaluator.evaluate([node], Want::Value)?;
-    evaluator.session.error(node).map_or_else(|| Ok(evaluator.fields(node).collect()), |error| Err(vec![error]))
+    evaluator.session.error(node).map_or_else(
+        || Ok(evaluator.fields(node).collect()),
+        |error| Err(vec![error]),
+    )
 }
 
-fn test(evaluator: &mut RootEvaluator, name: String, node: Node) -> Result<WrittenTest, Vec<Diagnostic>> {
+fn test(
+    evaluator: &mut RootEvaluator,
+    name: String,
+    node: Node,
+) -> Result<WrittenTest, Vec<Diagnostic>> {
     let (fields, span) = (data(evaluator, node, "steps")?, evaluator.span(node));
     let mut steps = Vec::new();
     if let Some(list) = field(evaluator, Some(node), "steps")? {
@@ -228,44 +367,77 @@ fn test(evaluator: &mut RootEvaluator, name: String, node: Node) -> Result<Writt
         }
     }
     if steps.is_empty() {
-        return Err(vec![Diagnostic::error(CODE, format!("the test {name:?} has no steps")).at_known(span)]);
+        return Err(vec![
+            Diagnostic::error(CODE, format!("the test {name:?} has no steps")).at_known(span),
+        ]);
     }
-    Ok(WrittenTest { name, fields, span, steps })
+    Ok(WrittenTest {
+        name,
+        fields,
+        span,
+        steps,
+    })
 }
 
 fn step(evaluator: &mut RootEvaluator, node: Node) -> Result<WrittenStep, Vec<Diagnostic>> {
     let fields = data(evaluator, node, "expect")?;
-    let span = nodes::field(&evaluator.session, node, "command").and_then(|command| evaluator.written_conjunct(command)).or(evaluator.span(node));
+    let span = nodes::field(&evaluator.session, node, "command")
+        .and_then(|command| evaluator.written_conjunct(command))
+        .or(evaluator.span(node));
     if !fields.attribute("result").is_null() {
-        return Err(vec![Diagnostic::error(CODE, "only pravo sets the result of a step").at_known(span).with_help("did you mean \"expect\"?")]);
+        return Err(vec![
+            Diagnostic::error(CODE, "only pravo sets the result of a step")
+                .at_known(span)
+                .with_help("did you mean \"expect\"?"),
+        ]);
     }
-    let expect = evaluator.fields(node).find(|(name, _)| name == "expect").map(|(_, expect)| expect);
+    let expect = evaluator
+        .fields(node)
+        .find(|(name, _)| name == "expect")
+        .map(|(_, expect)| expect);
     if let Some(expect) = expect {
         // Without the results of earlier steps, only the names of its fields can be checked.
         evaluator.evaluate([expect], Want::Final)?;
         let is_misspelt = |(name, _): &(String, Node)| !text::SECTIONS.contains(&name.as_str());
         if let Some((name, field)) = evaluator.fields(expect).find(is_misspelt) {
-            let error = Diagnostic::error(CODE, format!("expect has no field {name}")).at_known(evaluator.span(field));
+            let error = Diagnostic::error(CODE, format!("expect has no field {name}"))
+                .at_known(evaluator.span(field));
             let near = Some(suggestion(&name, text::SECTIONS)).filter(|help| !help.is_empty());
-            return Err(vec![error.with_help(near.unwrap_or_else(|| format!("its fields are {}", text::SECTIONS.join(", "))))]);
+            return Err(vec![error.with_help(near.unwrap_or_else(|| {
+                format!("its fields are {}", text::SECTIONS.join(", "))
+            }))]);
         }
     }
-    Ok(WrittenStep { fields, span, expected: expect.map(|expect| evaluator.fields(expect).map(|(name, _)| name).collect()) })
+    Ok(WrittenStep {
+        fields,
+        span,
+        expected: expect.map(|expect| evaluator.fields(expect).map(|(name, _)| name).collect()),
+    })
 }
 
 /// The fields of a struct except one. They must be concrete.
 fn data(evaluator: &mut RootEvaluator, node: Node, except: &str) -> Result<Value, Vec<Diagnostic>> {
     let mut fields = Vec::new();
-    for (name, field) in members(evaluator, node)?.into_iter().filter(|(name, _)| name != except) {
+    for (name, field) in members(evaluator, node)?
+        .into_iter()
+        .filter(|(name, _)| name != except)
+    {
         evaluator.evaluate([field], Want::Final)?;
         let errors = evaluator.errors(field);
         if !errors.is_empty() {
             return Err(errors);
         }
         let tree = Tree::answered(&evaluator.session, field);
-        if let Some((path, open)) = tree.find(|tree| tree.is_unknown() || matches!(tree.data, Data::Invalid(_))) {
-            let summary = format!("{} is not concrete", qualified(evaluator.session.path(field), &path));
-            return Err(vec![Diagnostic::error(CODE, summary).at_known(evaluator.value_span(open))]);
+        if let Some((path, open)) =
+            tree.find(|tree| tree.is_unknown() || matches!(tree.data, Data::Invalid(_)))
+        {
+            let summary = format!(
+                "{} is not concrete",
+                qualified(evaluator.session.path(field), &path)
+            );
+            return Err(vec![
+                Diagnostic::error(CODE, summary).at_known(evaluator.value_span(open)),
+            ]);
         }
         fields.push((name, tree.into_value()));
     }

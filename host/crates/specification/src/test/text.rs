@@ -9,9 +9,18 @@ use super::{StepResult, TEST};
 use crate::package::value::write_value;
 
 /// The fields of `#Expectation`.
-pub(super) const SECTIONS: [&str; 7] = ["values", "actions", "resources", "summary", "no_changes", "published", "invocations"];
+pub(super) const SECTIONS: [&str; 7] = [
+    "values",
+    "actions",
+    "resources",
+    "summary",
+    "no_changes",
+    "published",
+    "invocations",
+];
 
-/// The expectation unified with the result's fields and elements, but not with their values. It shows what is expected of each.
+/// The expectation unified with the result's fields and elements, but not with their values. It
+/// shows what is expected of each.
 pub(super) const EXPECTED: &str = "pravo_expected";
 /// The expectation unified with the result, in which unknown values are `_`.
 pub(super) const UNIFIED: &str = "pravo_unified";
@@ -19,7 +28,10 @@ pub(super) const UNIFIED: &str = "pravo_unified";
 pub(super) const STEP: &str = "pravo_step";
 
 pub(super) fn schema(clause: &str) -> String {
-    format!("{clause}import pravo_test {}\ntests: [string]: pravo_test.#Test\n", quote(TEST))
+    format!(
+        "{clause}import pravo_test {}\ntests: [string]: pravo_test.#Test\n",
+        quote(TEST)
+    )
 }
 
 /// Sets the results of the earlier steps.
@@ -39,14 +51,29 @@ fn results(clause: &str, test: &str, earlier: &[StepResult]) -> String {
 
 /// Sets the results of the earlier steps, and names the next one.
 pub(super) fn next_step(clause: &str, test: &str, earlier: &[StepResult]) -> String {
-    format!("{}{STEP}: tests[{}].steps[{}]\n", results(clause, test, earlier), quote(test), earlier.len())
+    format!(
+        "{}{STEP}: tests[{}].steps[{}]\n",
+        results(clause, test, earlier),
+        quote(test),
+        earlier.len()
+    )
 }
 
 /// Sets the results of the earlier steps, and unifies the next one's expectation with `found`.
-pub(super) fn comparison(clause: &str, test: &str, earlier: &[StepResult], found: &Value) -> String {
+pub(super) fn comparison(
+    clause: &str,
+    test: &str,
+    earlier: &[StepResult],
+    found: &Value,
+) -> String {
     let mut out = results(clause, test, earlier);
     for (name, with_values) in [(EXPECTED, false), (UNIFIED, true)] {
-        let _ = write!(out, "{name}: tests[{}].steps[{}].expect & ", quote(test), earlier.len());
+        let _ = write!(
+            out,
+            "{name}: tests[{}].steps[{}].expect & ",
+            quote(test),
+            earlier.len()
+        );
         write_found(&mut out, found, with_values);
         out.push('\n');
     }
@@ -57,8 +84,16 @@ pub(super) fn comparison(clause: &str, test: &str, earlier: &[StepResult], found
 fn known(value: &Value) -> Option<Value> {
     match value {
         Value::Unknown => None,
-        Value::List(elements) => elements.iter().map(known).collect::<Option<_>>().map(Value::List),
-        Value::Map(entries) => Some(Value::object(entries.iter().filter_map(|(name, entry)| Some((name.clone(), known(entry)?))))),
+        Value::List(elements) => elements
+            .iter()
+            .map(known)
+            .collect::<Option<_>>()
+            .map(Value::List),
+        Value::Map(entries) => {
+            Some(Value::object(entries.iter().filter_map(|(name, entry)| {
+                Some((name.clone(), known(entry)?))
+            })))
+        }
         scalar => Some(scalar.clone()),
     }
 }
@@ -82,7 +117,9 @@ fn write_found(out: &mut String, value: &Value, with_values: bool) {
             }
             out.push('}');
         }
-        scalar if with_values && !scalar.is_unknown() => write_value(out, scalar, &mut Path::root(), &[]),
+        scalar if with_values && !scalar.is_unknown() => {
+            write_value(out, scalar, &mut Path::root(), &[])
+        }
         _ => out.push('_'),
     }
 }

@@ -24,10 +24,20 @@ impl Keyring {
     pub(super) fn new(seals: &Seals, secrets: &[&[u8]]) -> Result<Self, StateError> {
         let mut encoder = Encoder::default();
         encoder.list(&seals.all().collect::<Vec<_>>(), |encoder, seal| {
-            encoder.option(if let Seal::Encryption(key) = seal { Some(**key) } else { None }, Encoder::array);
+            encoder.option(
+                if let Seal::Encryption(key) = seal {
+                    Some(**key)
+                } else {
+                    None
+                },
+                Encoder::array,
+            );
         });
         let (plain, salt) = (Zeroizing::new(encoder.finish()), random()?);
-        let slots = secrets.iter().map(|secret| derive(secret, &salt)?.seal(CONTEXT, &plain)).collect::<Result<_, _>>()?;
+        let slots = secrets
+            .iter()
+            .map(|secret| derive(secret, &salt)?.seal(CONTEXT, &plain))
+            .collect::<Result<_, _>>()?;
         Ok(Self { salt, slots })
     }
 
@@ -42,21 +52,44 @@ impl Keyring {
 
     /// How many slots none of the stretched secrets opens.
     pub(super) fn slots_beyond(&self, seals: &[Seal]) -> usize {
-        self.slots.iter().filter(|slot| seals.iter().all(|seal| seal.open(CONTEXT, slot).map(Zeroizing::new).is_none())).count()
+        self.slots
+            .iter()
+            .filter(|slot| {
+                seals
+                    .iter()
+                    .all(|seal| seal.open(CONTEXT, slot).map(Zeroizing::new).is_none())
+            })
+            .count()
     }
 
     /// Returns `None` if this stretched secret opens none of the slots.
     pub(super) fn open(&self, seal: &Seal) -> Result<Option<Seals>, StateError> {
-        let Some(plain) = self.slots.iter().find_map(|slot| seal.open(CONTEXT, slot)).map(Zeroizing::new) else { return Ok(None) };
-        let keys = Decoder::new(&plain).list(|decoder| decoder.option(|decoder| decoder.array().map(Zeroizing::new))).map_err(failed)?;
-        let mut seals = keys.into_iter().map(|key| key.map_or(Seal::Checksum, Seal::Encryption));
-        Ok(seals.next().map(|current| Seals { current, earlier: seals.collect() }))
+        let Some(plain) = self
+            .slots
+            .iter()
+            .find_map(|slot| seal.open(CONTEXT, slot))
+            .map(Zeroizing::new)
+        else {
+            return Ok(None);
+        };
+        let keys = Decoder::new(&plain)
+            .list(|decoder| decoder.option(|decoder| decoder.array().map(Zeroizing::new)))
+            .map_err(failed)?;
+        let mut seals = keys
+            .into_iter()
+            .map(|key| key.map_or(Seal::Checksum, Seal::Encryption));
+        Ok(seals.next().map(|current| Seals {
+            current,
+            earlier: seals.collect(),
+        }))
     }
 }
 
 fn derive(secret: &[u8], salt: &[u8; 16]) -> Result<Seal, StateError> {
     let mut key = Key::default();
     let params = Params::new(MEMORY_KIB, PASSES, 1, None).map_err(failed)?;
-    Argon2::new(Algorithm::Argon2id, Version::V0x13, params).hash_password_into(secret, salt, key.as_mut()).map_err(failed)?;
+    Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
+        .hash_password_into(secret, salt, key.as_mut())
+        .map_err(failed)?;
     Ok(Seal::Encryption(key))
 }

@@ -22,8 +22,8 @@ const MIN_SECRET: usize = 16;
 
 type Secret = Zeroizing<Vec<u8>>;
 
-/// The keys that are configured in the settings. Each one is fetched on first use and cached. A key command is run again before new data is
-/// encrypted with its output.
+/// The keys that are configured in the settings. Each one is fetched on first use and cached. A key
+/// command is run again before new data is encrypted with its output.
 pub struct Keys {
     root: PathBuf,
     environment: Environment,
@@ -34,8 +34,16 @@ pub struct Keys {
 
 impl Keys {
     pub(crate) fn new(sources: &[KeySource], root: &Path, environment: &Environment) -> Self {
-        let sources = sources.iter().map(|source| (source.clone(), OnceLock::new())).collect();
-        Self { root: root.to_owned(), environment: environment.clone(), sources, stretched: Mutex::default() }
+        let sources = sources
+            .iter()
+            .map(|source| (source.clone(), OnceLock::new()))
+            .collect();
+        Self {
+            root: root.to_owned(),
+            environment: environment.clone(),
+            sources,
+            stretched: Mutex::default(),
+        }
     }
 
     /// Returns `true` if no keys are configured, which means no encryption.
@@ -45,24 +53,41 @@ impl Keys {
 
     /// Each source with its secret, or with the reason why it is unavailable.
     fn secrets(&self) -> impl Iterator<Item = (&KeySource, Result<&[u8], &str>)> {
-        self.sources.iter().map(|(source, secret)| (source, self.secret(source, secret)))
+        self.sources
+            .iter()
+            .map(|(source, secret)| (source, self.secret(source, secret)))
     }
 
-    fn secret<'s>(&self, source: &KeySource, secret: &'s OnceLock<Result<Secret, String>>) -> Result<&'s [u8], &'s str> {
-        let secret = secret
-            .get_or_init(|| fetch(source, &self.root, &self.environment).map_err(|error| format!("{} cannot be used: {error}", describe(source))));
-        secret.as_ref().map(|secret| secret.as_slice()).map_err(String::as_str)
+    fn secret<'s>(
+        &self,
+        source: &KeySource,
+        secret: &'s OnceLock<Result<Secret, String>>,
+    ) -> Result<&'s [u8], &'s str> {
+        let secret = secret.get_or_init(|| {
+            fetch(source, &self.root, &self.environment)
+                .map_err(|error| format!("{} cannot be used: {error}", describe(source)))
+        });
+        secret
+            .as_ref()
+            .map(|secret| secret.as_slice())
+            .map_err(String::as_str)
     }
 
     fn stretch(&self, keyring: &Keyring, index: usize, secret: &[u8]) -> Result<Seal, StateError> {
         let mut stretched = locked(&self.stretched);
-        if let Some((.., seal)) = stretched.iter().find(|(known, at, _)| known == keyring && *at == index) {
+        if let Some((.., seal)) = stretched
+            .iter()
+            .find(|(known, at, _)| known == keyring && *at == index)
+        {
             return Ok(seal.clone());
         }
-        keyring.stretch(secret).inspect(|seal| stretched.push((keyring.clone(), index, seal.clone())))
+        keyring
+            .stretch(secret)
+            .inspect(|seal| stretched.push((keyring.clone(), index, seal.clone())))
     }
 
-    /// Whether a key other than these can open a keyring. Unavailable keys are assumed to be in the keyring, and no command is run to find out.
+    /// Whether a key other than these can open a keyring. Unavailable keys are assumed to be in the
+    /// keyring, and no command is run to find out.
     pub(crate) fn is_opened_by_others(&self, keyring: &Keyring) -> Result<bool, StateError> {
         if keyring.slots() < 2 {
             return Ok(false);
@@ -87,20 +112,34 @@ impl Keys {
     }
 
     pub(crate) fn all(&self) -> Result<Vec<&[u8]>, StateError> {
-        let help = "To encrypt a state, every key in its encryption.keys must be available. After that, one is enough.";
+        let help = "To encrypt a state, every key in its encryption.keys must be available. After \
+                    that, one is enough.";
         let usable = |(source, secret): (_, Result<_, &str>)| {
-            self.repeatable(source, secret.map_err(|why| state_error(StateErrorKind::System, why.to_owned(), help))?)
+            self.repeatable(
+                source,
+                secret.map_err(|why| state_error(StateErrorKind::System, why.to_owned(), help))?,
+            )
         };
         self.secrets().map(usable).collect()
     }
 
-    /// Runs a key's command again to check that its output is stable. Data that was encrypted with a one-time output would be lost.
+    /// Runs a key's command again to check that its output is stable. Data that was encrypted with
+    /// a one-time output would be lost.
     fn repeatable<'s>(&self, source: &KeySource, secret: &'s [u8]) -> Result<&'s [u8], StateError> {
-        if !matches!(source, KeySource::Command(_)) || fetch(source, &self.root, &self.environment).is_ok_and(|again| *again == secret) {
+        if !matches!(source, KeySource::Command(_))
+            || fetch(source, &self.root, &self.environment).is_ok_and(|again| *again == secret)
+        {
             return Ok(secret);
         }
-        let message = format!("{} cannot be used as a key: it was different on a second run", describe(source));
-        Err(state_error(StateErrorKind::System, message, "Make the command print only the key on stdout."))
+        let message = format!(
+            "{} cannot be used as a key: it was different on a second run",
+            describe(source)
+        );
+        Err(state_error(
+            StateErrorKind::System,
+            message,
+            "Make the command print only the key on stdout.",
+        ))
     }
 
     /// Opens a keyring with the first key that works. `what` names its owner in messages.
@@ -118,8 +157,13 @@ impl Keys {
                 Err(why) => reasons.push(why.to_owned()),
             }
         }
-        let help = "Provide a key that it was encrypted with. To add a new key, run pravo state rekey with both the old and the new key.";
-        Err(state_error(StateErrorKind::System, format!("{what} cannot be decrypted: {}", reasons.join("; ")), help))
+        let help = "Provide a key that it was encrypted with. To add a new key, run pravo state \
+                    rekey with both the old and the new key.";
+        Err(state_error(
+            StateErrorKind::System,
+            format!("{what} cannot be decrypted: {}", reasons.join("; ")),
+            help,
+        ))
     }
 
     /// Whether the bytes start like an encrypted file.
@@ -127,13 +171,16 @@ impl Keys {
         bytes.starts_with(MAGIC.as_bytes())
     }
 
-    /// Encrypts a file for all available keys. If no keys are configured, the file is returned unchanged.
+    /// Encrypts a file for all available keys. If no keys are configured, the file is returned
+    /// unchanged.
     ///
     /// # Errors
     /// Fails if none of the keys is available.
     pub fn encrypt(&self, plain: Vec<u8>) -> Result<Vec<u8>, StateError> {
-        let secrets: Vec<&[u8]> =
-            self.secrets().filter_map(|(source, secret)| Some(self.repeatable(source, secret.ok()?))).collect::<Result<_, _>>()?;
+        let secrets: Vec<&[u8]> = self
+            .secrets()
+            .filter_map(|(source, secret)| Some(self.repeatable(source, secret.ok()?)))
+            .collect::<Result<_, _>>()?;
         if secrets.is_empty() {
             return self.all().map(|_| plain);
         }
@@ -145,15 +192,30 @@ impl Keys {
         Ok(encoder.finish())
     }
 
-    /// Decrypts a file, which messages refer to as `what`. An unencrypted file is returned unchanged.
+    /// Decrypts a file, which messages refer to as `what`. An unencrypted file is returned
+    /// unchanged.
     ///
     /// # Errors
     /// Fails if none of the keys can decrypt the file, or the file is damaged.
     pub fn decrypt(&self, bytes: Vec<u8>, what: &str) -> Result<Vec<u8>, StateError> {
-        let Some(mut decoder) = bytes.strip_prefix(MAGIC.as_bytes()).map(Decoder::new) else { return Ok(bytes) };
-        let damaged = || state_error(StateErrorKind::Damaged, format!("{what} is damaged: it was modified or truncated"), "");
-        let keyring = decoder.bytes().ok().and_then(|json| serde_json::from_slice(json).ok()).ok_or_else(damaged)?;
-        self.unlock(&keyring, what)?.open(MAGIC, decoder.rest()).ok_or_else(damaged)
+        let Some(mut decoder) = bytes.strip_prefix(MAGIC.as_bytes()).map(Decoder::new) else {
+            return Ok(bytes);
+        };
+        let damaged = || {
+            state_error(
+                StateErrorKind::Damaged,
+                format!("{what} is damaged: it was modified or truncated"),
+                "",
+            )
+        };
+        let keyring = decoder
+            .bytes()
+            .ok()
+            .and_then(|json| serde_json::from_slice(json).ok())
+            .ok_or_else(damaged)?;
+        self.unlock(&keyring, what)?
+            .open(MAGIC, decoder.rest())
+            .ok_or_else(damaged)
     }
 }
 
@@ -161,25 +223,51 @@ fn describe(source: &KeySource) -> String {
     match source {
         KeySource::Passphrase(name) => format!("the passphrase in ${name}"),
         KeySource::File(path) => format!("the file {path}"),
-        KeySource::Command(words) => format!("the output of {}", words.first().map_or("the command", String::as_str)),
+        KeySource::Command(words) => format!(
+            "the output of {}",
+            words.first().map_or("the command", String::as_str)
+        ),
     }
 }
 
 fn fetch(source: &KeySource, root: &Path, environment: &Environment) -> io::Result<Secret> {
     let bytes = match source {
-        KeySource::Passphrase(name) => Zeroizing::new(environment.text(name).ok_or_else(|| io::Error::other("the variable is not set"))?.into()),
-        KeySource::File(path) => Zeroizing::new(pravo_files::read_bytes(&root.join(path), MAX_SECRET)?),
+        KeySource::Passphrase(name) => Zeroizing::new(
+            environment
+                .text(name)
+                .ok_or_else(|| io::Error::other("the variable is not set"))?
+                .into(),
+        ),
+        KeySource::File(path) => {
+            Zeroizing::new(pravo_files::read_bytes(&root.join(path), MAX_SECRET)?)
+        }
         KeySource::Command(words) => {
-            let (program, arguments) = words.split_first().ok_or_else(|| io::Error::other("the command is empty"))?;
-            // There is no time limit, because the command may be waiting for a passphrase or a hardware token.
-            SecretCommand::new(program, environment).args(arguments).current_dir(root).blocking_output(MAX_SECRET)?
+            let (program, arguments) = words
+                .split_first()
+                .ok_or_else(|| io::Error::other("the command is empty"))?;
+            // There is no time limit, because the command may be waiting for a passphrase or a
+            // hardware token.
+            SecretCommand::new(program, environment)
+                .args(arguments)
+                .current_dir(root)
+                .blocking_output(MAX_SECRET)?
         }
     };
-    // A text key is the same key in any encoding and with any line endings. Binary keys are used unchanged.
+    // A text key is the same key in any encoding and with any line endings. Binary keys are used
+    // unchanged.
     let text = pravo_files::decode_text(bytes.to_vec()).map(Zeroizing::new);
-    let secret = text.map_or(bytes, |text| Zeroizing::new(text.trim_end_matches(['\r', '\n']).replace("\r\n", "\n").into_bytes()));
+    let secret = text.map_or(bytes, |text| {
+        Zeroizing::new(
+            text.trim_end_matches(['\r', '\n'])
+                .replace("\r\n", "\n")
+                .into_bytes(),
+        )
+    });
     if secret.len() < MIN_SECRET {
-        return Err(io::Error::other(format!("a key must have at least {MIN_SECRET} bytes, but this one has {}", secret.len())));
+        return Err(io::Error::other(format!(
+            "a key must have at least {MIN_SECRET} bytes, but this one has {}",
+            secret.len()
+        )));
     }
     Ok(secret)
 }
@@ -191,12 +279,30 @@ mod tests {
     #[test]
     fn nothing_is_encrypted_with_a_key_that_changes_from_run_to_run() {
         let environment = Environment::from_iter([("PATH", "/usr/bin:/bin")]);
-        let keys = |script: &str| Keys::new(&[KeySource::Command(["sh", "-c", script].map(str::to_owned).into())], Path::new("."), &environment);
+        let keys = |script: &str| {
+            Keys::new(
+                &[KeySource::Command(
+                    ["sh", "-c", script].map(str::to_owned).into(),
+                )],
+                Path::new("."),
+                &environment,
+            )
+        };
         let seals = Seals::from(Seal::new_key().unwrap());
-        assert!(keys("echo plum-lantern-orbit-saddle").keyring(&seals).is_ok());
+        assert!(
+            keys("echo plum-lantern-orbit-saddle")
+                .keyring(&seals)
+                .is_ok()
+        );
         let changing = keys("echo request $$; echo plum-lantern-orbit-saddle");
-        for error in [changing.keyring(&seals).err(), changing.encrypt(Vec::new()).err()] {
-            assert_eq!(error.unwrap().message, "the output of sh cannot be used as a key: it was different on a second run");
+        for error in [
+            changing.keyring(&seals).err(),
+            changing.encrypt(Vec::new()).err(),
+        ] {
+            assert_eq!(
+                error.unwrap().message,
+                "the output of sh cannot be used as a key: it was different on a second run"
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Commits as bytes (log format 1). The junctions that a commit refers to come first, so that it can be read on its own.
+//! Commits as bytes (log format 1). The junctions that a commit refers to come first, so that it
+//! can be read on its own.
 
 use std::collections::{HashMap, HashSet};
 
@@ -22,10 +23,16 @@ const REMOVE_INSTANCE: u8 = 7;
 
 pub(crate) fn write_commit(encoder: &mut Encoder, commit: &Commit) {
     let (mut seen, mut junctions) = (HashSet::new(), Vec::new());
-    commit.changes.iter().filter_map(dependencies).for_each(|set| collect_junctions(set, &mut seen, &mut junctions));
+    commit
+        .changes
+        .iter()
+        .filter_map(dependencies)
+        .for_each(|set| collect_junctions(set, &mut seen, &mut junctions));
     encoder.list(&junctions, |encoder, halves| encoder.bytes(halves));
     encoder.number(commit.transaction);
-    encoder.option(commit.image.as_ref(), |encoder, image| encoder.bytes(&image.0));
+    encoder.option(commit.image.as_ref(), |encoder, image| {
+        encoder.bytes(&image.0)
+    });
     encoder.list(&commit.changes, write_change);
     encoder.list(&commit.annotations, |encoder, (name, value)| {
         encoder.text(name);
@@ -40,7 +47,10 @@ pub(crate) fn write_commit(encoder: &mut Encoder, commit: &Commit) {
 pub(crate) fn read_commit(decoder: &mut Decoder<'_>) -> Result<Commit, Broken> {
     let mut junctions: HashMap<JunctionId, Dependencies> = HashMap::new();
     for bytes in decoder.list(Decoder::bytes)? {
-        let joined = Dependencies::joined(super::halves(bytes, &DecodeContext::new(&|id| junctions.get(&id).cloned()))?);
+        let joined = Dependencies::joined(super::halves(
+            bytes,
+            &DecodeContext::new(&|id| junctions.get(&id).cloned()),
+        )?);
         if let Parts::Junction(junction) = joined.parts() {
             junctions.insert(junction.id(), joined.clone());
         }
@@ -50,10 +60,22 @@ pub(crate) fn read_commit(decoder: &mut Decoder<'_>) -> Result<Commit, Broken> {
     let transaction = decoder.number()?;
     Ok(Commit {
         transaction,
-        image: decoder.option(Decoder::bytes)?.map(|bytes| Image(bytes.to_vec())),
+        image: decoder
+            .option(Decoder::bytes)?
+            .map(|bytes| Image(bytes.to_vec())),
         changes: decoder.list(|decoder| read_change(decoder, &context))?,
-        annotations: decoder.list(|decoder| Ok((decoder.text()?.to_owned(), decoder.option(Decoder::bytes)?.map(<[u8]>::to_vec))))?,
-        record: decoder.option(|decoder| Ok((super::transaction(transaction, decoder.bytes()?)?, origin(decoder.bytes()?)?)))?,
+        annotations: decoder.list(|decoder| {
+            Ok((
+                decoder.text()?.to_owned(),
+                decoder.option(Decoder::bytes)?.map(<[u8]>::to_vec),
+            ))
+        })?,
+        record: decoder.option(|decoder| {
+            Ok((
+                super::transaction(transaction, decoder.bytes()?)?,
+                origin(decoder.bytes()?)?,
+            ))
+        })?,
     })
 }
 
@@ -61,18 +83,30 @@ fn dependencies(change: &Change) -> Option<&Dependencies> {
     match change {
         Change::Put(record) => Some(&record.head.dependencies),
         Change::Head(_, head) => Some(&head.dependencies),
-        Change::Open(intent) => intent.record.as_ref().map(|record| &record.head.dependencies),
+        Change::Open(intent) => intent
+            .record
+            .as_ref()
+            .map(|record| &record.head.dependencies),
         Change::PutInstance(_, instance) => Some(&instance.dependencies),
-        Change::Remove(_) | Change::Move { .. } | Change::Close(..) | Change::RemoveInstance(_) => None,
+        Change::Remove(_) | Change::Move { .. } | Change::Close(..) | Change::RemoveInstance(_) => {
+            None
+        }
     }
 }
 
 /// Halves come before the junction that joins them.
-fn collect_junctions(set: &Dependencies, seen: &mut HashSet<JunctionId>, junctions: &mut Vec<Vec<u8>>) {
+fn collect_junctions(
+    set: &Dependencies,
+    seen: &mut HashSet<JunctionId>,
+    junctions: &mut Vec<Vec<u8>>,
+) {
     if let Parts::Junction(junction) = set.parts()
         && seen.insert(junction.id())
     {
-        junction.halves().iter().for_each(|half| collect_junctions(half, seen, junctions));
+        junction
+            .halves()
+            .iter()
+            .for_each(|half| collect_junctions(half, seen, junctions));
         junctions.push(super::halves_bytes(junction.halves()));
     }
 }
@@ -88,10 +122,18 @@ fn write_change(encoder: &mut Encoder, change: &Change) {
         Change::Put(record) => write_record(tagged(encoder, PUT, &record.address), record),
         Change::Remove(address) => _ = tagged(encoder, REMOVE, address),
         Change::Move { from, to } => tagged(encoder, MOVE, from).text(to.as_str()),
-        Change::Head(address, head) => write_head(tagged(encoder, HEAD, address), address.as_str(), head),
-        Change::Open(intent) => tagged(encoder, OPEN, &intent.address).bytes(&super::intent_bytes(intent)),
-        Change::Close(address, deposed) => tagged(encoder, CLOSE, address).option(deposed.as_deref(), Encoder::text),
-        Change::PutInstance(address, instance) => tagged(encoder, PUT_INSTANCE, address).bytes(&super::instance_bytes(instance)),
+        Change::Head(address, head) => {
+            write_head(tagged(encoder, HEAD, address), address.as_str(), head)
+        }
+        Change::Open(intent) => {
+            tagged(encoder, OPEN, &intent.address).bytes(&super::intent_bytes(intent))
+        }
+        Change::Close(address, deposed) => {
+            tagged(encoder, CLOSE, address).option(deposed.as_deref(), Encoder::text)
+        }
+        Change::PutInstance(address, instance) => {
+            tagged(encoder, PUT_INSTANCE, address).bytes(&super::instance_bytes(instance))
+        }
         Change::RemoveInstance(address) => _ = tagged(encoder, REMOVE_INSTANCE, address),
     }
 }
@@ -101,11 +143,20 @@ fn read_change(decoder: &mut Decoder<'_>, context: &DecodeContext<'_>) -> Result
     Ok(match tag {
         PUT => Change::Put(Box::new(read_record(decoder, address, context)?)),
         REMOVE => Change::Remove(address),
-        MOVE => Change::Move { from: address, to: read_address(decoder)? },
-        HEAD => Change::Head(address.clone(), Box::new(read_head(decoder, address.as_str(), context)?)),
+        MOVE => Change::Move {
+            from: address,
+            to: read_address(decoder)?,
+        },
+        HEAD => Change::Head(
+            address.clone(),
+            Box::new(read_head(decoder, address.as_str(), context)?),
+        ),
         OPEN => Change::Open(Box::new(super::intent(address, decoder.bytes()?, context)?)),
         CLOSE => Change::Close(address, decoder.option(Decoder::text)?.map(str::to_owned)),
-        PUT_INSTANCE => Change::PutInstance(address, Box::new(super::instance(decoder.bytes()?, context)?)),
+        PUT_INSTANCE => Change::PutInstance(
+            address,
+            Box::new(super::instance(decoder.bytes()?, context)?),
+        ),
         REMOVE_INSTANCE => Change::RemoveInstance(address),
         _ => return Err(Broken("a change is unknown")),
     })

@@ -1,6 +1,7 @@
 //! History entries, which record the new value at an address.
 //!
-//! A record's body is stored only once. The newest entry shares it with the current record until that record changes.
+//! A record's body is stored only once. The newest entry shares it with the current record until
+//! that record changes.
 
 use pravo_model::Address;
 use pravo_model::state::{Head, Record};
@@ -33,7 +34,8 @@ pub(crate) fn entry_bytes(record: Option<&Record>) -> Vec<u8> {
     encoder.finish()
 }
 
-/// Adds the record's body to an entry, before that body is replaced. Returns `None` if the entry does not need it.
+/// Adds the record's body to an entry, before that body is replaced. Returns `None` if the entry
+/// does not need it.
 pub(crate) fn whole_entry(entry: &[u8], body: &[u8]) -> Option<Vec<u8>> {
     match entry.split_first() {
         Some((&HEAD_ONLY, head)) => Some([&[WHOLE], head, body].concat()),
@@ -48,10 +50,16 @@ pub(crate) fn is_removal(entry: &[u8]) -> bool {
 /// A self-contained entry, for a record that has moved or is not the current one.
 pub(crate) fn moved_entry_bytes(record: Option<&Record>) -> Vec<u8> {
     let entry = entry_bytes(record);
-    record.and_then(|record| whole_entry(&entry, &body_bytes(record))).unwrap_or(entry)
+    record
+        .and_then(|record| whole_entry(&entry, &body_bytes(record)))
+        .unwrap_or(entry)
 }
 
-pub(crate) fn entry(address: Address, bytes: &[u8], context: &DecodeContext<'_>) -> Result<Entry, Broken> {
+pub(crate) fn entry(
+    address: Address,
+    bytes: &[u8],
+    context: &DecodeContext<'_>,
+) -> Result<Entry, Broken> {
     let mut decoder = Decoder::new(bytes);
     let kind = decoder.byte()?;
     let entry = match kind {
@@ -60,7 +68,8 @@ pub(crate) fn entry(address: Address, bytes: &[u8], context: &DecodeContext<'_>)
         HEAD_ONLY => Entry::HeadOnly(read_head(&mut decoder, address.as_str(), context)?),
         WHOLE => {
             let head = read_head(&mut decoder, address.as_str(), context)?;
-            return body(address, head, decoder.rest()).map(|record| Entry::Record(Box::new(record)));
+            return body(address, head, decoder.rest())
+                .map(|record| Entry::Record(Box::new(record)));
         }
         _ => return Err(Broken("an entry is unknown")),
     };
@@ -69,11 +78,17 @@ pub(crate) fn entry(address: Address, bytes: &[u8], context: &DecodeContext<'_>)
 
 impl Entry {
     /// Returns the record. `body` is called if the entry does not contain the body itself.
-    pub(crate) fn record(self, address: Address, body: impl FnOnce() -> Option<Vec<u8>>) -> Result<Option<Record>, Broken> {
+    pub(crate) fn record(
+        self,
+        address: Address,
+        body: impl FnOnce() -> Option<Vec<u8>>,
+    ) -> Result<Option<Record>, Broken> {
         match self {
             Entry::Removed => Ok(None),
             Entry::Record(record) => Ok(Some(*record)),
-            Entry::HeadOnly(head) => super::body(address, head, &body().ok_or(Broken("it has no body"))?).map(Some),
+            Entry::HeadOnly(head) => {
+                super::body(address, head, &body().ok_or(Broken("it has no body"))?).map(Some)
+            }
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Removes a secret from the tables. Earlier versions of records are redacted. Current data is never changed.
+//! Removes a secret from the tables. Earlier versions of records are redacted. Current data is
+//! never changed.
 
 use std::collections::BTreeSet;
 
@@ -19,9 +20,11 @@ use crate::tables::{ANNOTATIONS, ORIGINS, TRANSACTIONS, Tables};
 pub(crate) struct Purged {
     /// The addresses whose earlier versions were redacted.
     pub(crate) redacted: BTreeSet<Address>,
-    /// The provider instances that still contain the secret, because records need their configuration.
+    /// The provider instances that still contain the secret, because records need their
+    /// configuration.
     pub(crate) instances: Vec<Address>,
-    /// The places that contain the secret and cannot be changed. If there are any, the purge has failed.
+    /// The places that contain the secret and cannot be changed. If there are any, the purge has
+    /// failed.
     pub(crate) obstacles: BTreeSet<String>,
 }
 
@@ -34,12 +37,16 @@ pub(crate) fn purge(to: &WriteTransaction, secret: &Secret) -> Result<Purged, Fa
     purged.redact_imports(to, secret)?;
     for row in to.open_table(ANNOTATIONS)?.iter()? {
         let (name, value) = row?;
-        purged.obstacle_if(secret.is_in(value.value()), || format!("the {} values", printable(name.value())));
+        purged.obstacle_if(secret.is_in(value.value()), || {
+            format!("the {} values", printable(name.value()))
+        });
     }
     for table in [TRANSACTIONS, ORIGINS] {
         for row in to.open_table(table)?.iter()? {
             let (id, value) = row?;
-            purged.obstacle_if(secret.is_in(value.value()), || format!("the description of transaction {}", id.value()));
+            purged.obstacle_if(secret.is_in(value.value()), || {
+                format!("the description of transaction {}", id.value())
+            });
         }
     }
     for row in tables.moves.iter()? {
@@ -60,33 +67,60 @@ impl Purged {
         self.obstacles.extend(holds_secret.then(describe));
     }
 
-    /// Checks the current records and open intents, and returns the provider instances that they use.
-    fn check_records(&mut self, tables: &Tables<'_>, secret: &Secret) -> Result<BTreeSet<Address>, Failure> {
+    /// Checks the current records and open intents, and returns the provider instances that they
+    /// use.
+    fn check_records(
+        &mut self,
+        tables: &Tables<'_>,
+        secret: &Secret,
+    ) -> Result<BTreeSet<Address>, Failure> {
         let mut used = BTreeSet::new();
         let mut check = |record: Record, what: &str| {
             self.obstacle_if(is_in_names(&record, secret), in_an_address);
             if !secret.is_in(record.address.as_str()) {
-                self.obstacle_if(record.objects().any(|object| is_in_object(object, secret)), || format!("{what} {}", record.address));
+                self.obstacle_if(
+                    record.objects().any(|object| is_in_object(object, secret)),
+                    || format!("{what} {}", record.address),
+                );
             }
             used.insert(record.instance);
         };
         for address in tables.addresses()? {
-            tables.record(&address)?.into_iter().for_each(|record| check(record, "the current record of"));
+            tables
+                .record(&address)?
+                .into_iter()
+                .for_each(|record| check(record, "the current record of"));
         }
-        tables.open_intents()?.into_iter().filter_map(|(_, intent)| intent.record).for_each(|record| check(*record, "the unfinished change of"));
+        tables
+            .open_intents()?
+            .into_iter()
+            .filter_map(|(_, intent)| intent.record)
+            .for_each(|record| check(*record, "the unfinished change of"));
         Ok(used)
     }
 
-    /// If an instance has been removed from the specification, its stored configuration is needed to destroy its resources. So it is kept
-    /// while it has any.
-    fn remove_instances(&mut self, tables: &mut Tables<'_>, used: &BTreeSet<Address>, secret: &Secret) -> Result<(), Failure> {
+    /// If an instance has been removed from the specification, its stored configuration is needed
+    /// to destroy its resources. So it is kept while it has any.
+    fn remove_instances(
+        &mut self,
+        tables: &mut Tables<'_>,
+        used: &BTreeSet<Address>,
+        secret: &Secret,
+    ) -> Result<(), Failure> {
         let mut holders = Vec::new();
         for row in tables.instances.iter()? {
             let (key, bytes) = row?;
             let broken = || Failure::broken("the provider instance", key.value());
-            let instance = encode::instance(bytes.value(), &DecodeContext::new(&|id| tables.resolve_junction(id))).map_err(broken())?;
+            let instance = encode::instance(
+                bytes.value(),
+                &DecodeContext::new(&|id| tables.resolve_junction(id)),
+            )
+            .map_err(broken())?;
 
-            if secret.is_in(instance.config) || secret.is_in(bytes.value()) || secret.is_in(key.value()) {
+            if secret.is_in(instance.config)
+                || secret.is_in(bytes.value())
+                || secret.is_in(key.value())
+            {
                 holders.push(encode::address(key.value()).map_err(broken())?);
             }
         }
@@ -108,13 +142,21 @@ impl Purged {
         }
         for text in addresses {
             self.obstacle_if(secret.is_in(&text), in_an_address);
-            let address = encode::address(&text).map_err(Failure::broken("the history", text.as_str()))?;
+            let address =
+                encode::address(&text).map_err(Failure::broken("the history", text.as_str()))?;
             for (transaction, record) in tables.history_of(&address)? {
                 let Some(mut record) = record else { continue };
                 self.obstacle_if(is_in_names(&record, secret), in_an_address);
                 if record.objects().any(|object| is_in_object(object, secret)) {
-                    record.object.iter_mut().chain(record.deposed.iter_mut().map(|old| &mut old.object)).for_each(|object| redact(object, secret));
-                    tables.history.insert((text.as_str(), transaction), encode::moved_entry_bytes(Some(&record)).as_slice())?;
+                    record
+                        .object
+                        .iter_mut()
+                        .chain(record.deposed.iter_mut().map(|old| &mut old.object))
+                        .for_each(|object| redact(object, secret));
+                    tables.history.insert(
+                        (text.as_str(), transaction),
+                        encode::moved_entry_bytes(Some(&record)).as_slice(),
+                    )?;
                     self.redacted.insert(address.clone());
                 }
             }
@@ -140,13 +182,28 @@ impl Purged {
 }
 
 fn is_in_names(record: &Record, secret: &Secret) -> bool {
-    let names = [record.address.as_str(), record.instance.as_str(), &record.type_name, &record.binding.package, &record.binding.allow];
-    names.into_iter().chain(encode::few(&record.head.dependencies).iter().map(Address::as_str)).any(|name| secret.is_in(name))
+    let names = [
+        record.address.as_str(),
+        record.instance.as_str(),
+        &record.type_name,
+        &record.binding.package,
+        &record.binding.allow,
+    ];
+    names
+        .into_iter()
+        .chain(
+            encode::few(&record.head.dependencies)
+                .iter()
+                .map(Address::as_str),
+        )
+        .any(|name| secret.is_in(name))
 }
 
 fn is_in_object(object: &Object, secret: &Secret) -> bool {
     let mut steps = object.sensitive.iter().flat_map(Path::steps);
-    secret.is_in(&object.attributes) || secret.is_in(&object.private) || steps.any(|step| is_in_step(step, secret))
+    secret.is_in(&object.attributes)
+        || secret.is_in(&object.private)
+        || steps.any(|step| is_in_step(step, secret))
 }
 
 fn is_in_step(step: &PathStep, secret: &Secret) -> bool {
@@ -168,20 +225,30 @@ fn redact(object: &mut Object, secret: &Secret) {
     }
     // A shorter path hides more. An element of a set is named by its value, which may have changed.
     for Path(steps) in &mut object.sensitive {
-        let end = steps.iter().position(|step| matches!(step, PathStep::Element(_)) || is_in_step(step, secret));
+        let end = steps
+            .iter()
+            .position(|step| matches!(step, PathStep::Element(_)) || is_in_step(step, secret));
         steps.truncate(end.unwrap_or(steps.len()));
     }
 }
 
-/// Replaces the JSON strings that contain the secret. The JSON is not parsed, so numbers keep all their digits.
+/// Replaces the JSON strings that contain the secret. The JSON is not parsed, so numbers keep all
+/// their digits.
 fn without_strings(json: &[u8], secret: &Secret) -> Vec<u8> {
-    let (mut redacted, mut string_start, mut is_escaped) = (Vec::with_capacity(json.len()), None, false);
+    let (mut redacted, mut string_start, mut is_escaped) =
+        (Vec::with_capacity(json.len()), None, false);
     for &byte in json {
         redacted.push(byte);
         if byte == b'"' && !is_escaped {
             match string_start.take() {
                 None => string_start = Some(redacted.len() - 1),
-                Some(start) if redacted.get(start..).is_some_and(|string| secret.is_in(string)) => _ = redacted.splice(start.., PURGED.bytes()),
+                Some(start)
+                    if redacted
+                        .get(start..)
+                        .is_some_and(|string| secret.is_in(string)) =>
+                {
+                    _ = redacted.splice(start.., PURGED.bytes())
+                }
                 Some(_) => {}
             }
         }
@@ -195,15 +262,25 @@ mod tests {
     use super::*;
 
     fn redacted(attributes: &str, secret: &str) -> String {
-        let mut object = Object { attributes: attributes.into(), schema_version: 0, private: Vec::new(), sensitive: Vec::new() };
+        let mut object = Object {
+            attributes: attributes.into(),
+            schema_version: 0,
+            private: Vec::new(),
+            sensitive: Vec::new(),
+        };
         redact(&mut object, &Secret::new(secret.as_bytes()).unwrap());
-        String::from_utf8(object.attributes).unwrap().replace(PURGED, "X")
+        String::from_utf8(object.attributes)
+            .unwrap()
+            .replace(PURGED, "X")
     }
 
     #[test]
     fn only_values_that_hold_the_secret_are_replaced() {
         let attributes = r#"{"a":"\\","b":["say \"hunter2\"",1.00000000000000000001],"c":{"hunter2":"aHVudGVyMg=="}}"#;
-        assert_eq!(redacted(attributes, "hunter2"), r#"{"a":"\\","b":[X,1.00000000000000000001],"c":{X:X}}"#);
+        assert_eq!(
+            redacted(attributes, "hunter2"),
+            r#"{"a":"\\","b":[X,1.00000000000000000001],"c":{X:X}}"#
+        );
         assert_eq!(redacted(r#"{"pin":12345678}"#, "12345678"), "{X:true}");
     }
 }

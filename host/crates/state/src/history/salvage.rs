@@ -1,7 +1,8 @@
-//! The history of a log that has lost old entries, rebuilt from its current tables and the commits after the last gap.
+//! The history of a log that has lost old entries, rebuilt from its current tables and the commits
+//! after the last gap.
 //!
-//! Those commits show the new value of each record, but not its value before the first change. That version is marked as lost, unless the
-//! commits show that the object was created.
+//! Those commits show the new value of each record, but not its value before the first change. That
+//! version is marked as lost, unless the commits show that the object was created.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -31,20 +32,49 @@ pub(crate) fn salvage(current: &Image, commits: Vec<Commit>) -> Result<(Database
     let database = in_memory([0; 32])?;
     transact(&database, |to| current.restore(to))?;
     let start = match commits.iter().find(|commit| commit.transaction > 0) {
-        Some(first) if first.record.as_ref().is_some_and(|(record, _)| record.ended.is_none()) => first.transaction - 1,
+        Some(first)
+            if first
+                .record
+                .as_ref()
+                .is_some_and(|(record, _)| record.ended.is_none()) =>
+        {
+            first.transaction - 1
+        }
         Some(first) => first.transaction,
-        None => database.begin_read()?.open_table(TRANSACTIONS)?.last()?.map_or(0, |(id, _)| id.value()),
+        None => database
+            .begin_read()?
+            .open_table(TRANSACTIONS)?
+            .last()?
+            .map_or(0, |(id, _)| id.value()),
     };
-    let unknown = if start == 0 { BTreeSet::new() } else { changed_from_unknown(&commits) };
-    let marks = unknown.into_iter().map(|address| Change::Put(Box::new(lost(address)))).collect();
+    let unknown = if start == 0 {
+        BTreeSet::new()
+    } else {
+        changed_from_unknown(&commits)
+    };
+    let marks = unknown
+        .into_iter()
+        .map(|address| Change::Put(Box::new(lost(address))))
+        .collect();
     let (replayed, mut junctions) = (in_memory([0; 32])?, Junctions::default());
-    let mut commits = std::iter::once(Commit { transaction: start, changes: marks, ..Commit::default() }).chain(commits);
-    transact(&replayed, |to| commits.try_for_each(|commit| commit.apply(to, &mut junctions)))?;
+    let mut commits = std::iter::once(Commit {
+        transaction: start,
+        changes: marks,
+        ..Commit::default()
+    })
+    .chain(commits);
+    transact(&replayed, |to| {
+        commits.try_for_each(|commit| commit.apply(to, &mut junctions))
+    })?;
     let history = Image::of(&replayed.begin_read()?, Extent::WithHistory)?;
     transact(&database, |to| {
         history.restore_history(to)?;
         add_unchanged(&mut Tables::open(to, &Junctions::default())?, start)?;
-        if start == 0 { Ok(()) } else { super::set_start(to, start) }
+        if start == 0 {
+            Ok(())
+        } else {
+            super::set_start(to, start)
+        }
     })?;
     Ok((database, start))
 }
@@ -61,8 +91,12 @@ fn changed_from_unknown(commits: &[Commit]) -> BTreeSet<Address> {
                 }
                 Change::Put(record) => {
                     let may_replace = record.create_before_destroy || !record.deposed.is_empty();
-                    let is_created = creating.get(&record.address) == Some(&commit.transaction) && !may_replace;
-                    (&record.address, is_created || record.head.kind == Kind::Data)
+                    let is_created =
+                        creating.get(&record.address) == Some(&commit.transaction) && !may_replace;
+                    (
+                        &record.address,
+                        is_created || record.head.kind == Kind::Data,
+                    )
                 }
                 Change::Remove(address) => (address, false),
                 Change::Move { from, to } => {
@@ -85,8 +119,18 @@ fn lost(address: Address) -> Record {
         instance: address.clone(),
         address,
         type_name: LOST.to_owned(),
-        head: Head { fingerprint: None, read_at: Timestamp(0), status: Status::Ready, kind: Kind::Resource, has_deposed: false, dependencies },
-        binding: ProviderBinding { package: String::new(), allow: String::new() },
+        head: Head {
+            fingerprint: None,
+            read_at: Timestamp(0),
+            status: Status::Ready,
+            kind: Kind::Resource,
+            has_deposed: false,
+            dependencies,
+        },
+        binding: ProviderBinding {
+            package: String::new(),
+            allow: String::new(),
+        },
         object: None,
         deposed: Vec::new(),
         create_before_destroy: false,
@@ -97,8 +141,14 @@ fn lost(address: Address) -> Record {
 /// If a record was last written before the start, its current value is also its value at the start.
 fn add_unchanged(tables: &mut Tables<'_>, start: u64) -> Result<(), Failure> {
     for address in tables.addresses()? {
-        if let Some(record) = tables.record(&address)?.filter(|record| record.transaction.0 <= start) {
-            tables.history.insert((address.as_str(), start), encode::moved_entry_bytes(Some(&record)).as_slice())?;
+        if let Some(record) = tables
+            .record(&address)?
+            .filter(|record| record.transaction.0 <= start)
+        {
+            tables.history.insert(
+                (address.as_str(), start),
+                encode::moved_entry_bytes(Some(&record)).as_slice(),
+            )?;
         }
     }
     Ok(())

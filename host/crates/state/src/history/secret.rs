@@ -22,7 +22,8 @@ pub struct Secret {
 }
 
 impl Secret {
-    /// Takes the secret from the contents of a file. For a text file, the encoding, line endings and surrounding whitespace are ignored.
+    /// Takes the secret from the contents of a file. For a text file, the encoding, line endings
+    /// and surrounding whitespace are ignored.
     ///
     /// # Errors
     /// Fails if the secret is too short to be identified reliably.
@@ -35,20 +36,39 @@ impl Secret {
             Err(_) => vec![contents.to_vec()],
         };
         if spellings.iter().any(|spelling| spelling.len() < MIN_LENGTH) {
-            let message = format!("the secret has fewer than {MIN_LENGTH} bytes, so it cannot be distinguished from other data");
-            return Err(state_error(StateErrorKind::System, message, "Use --before to drop the transactions that contain it instead."));
+            let message = format!(
+                "the secret has fewer than {MIN_LENGTH} bytes, so it cannot be distinguished from \
+                 other data"
+            );
+            return Err(state_error(
+                StateErrorKind::System,
+                message,
+                "Use --before to drop the transactions that contain it instead.",
+            ));
         }
-        let mut forms: Vec<Vec<u8>> = spellings.iter().flat_map(|spelling| encoded(spelling)).map(String::into_bytes).collect();
+        let mut forms: Vec<Vec<u8>> = spellings
+            .iter()
+            .flat_map(|spelling| encoded(spelling))
+            .map(String::into_bytes)
+            .collect();
         forms.extend(spellings);
         forms.sort();
         forms.dedup();
-        Ok(Self { forms: forms.iter().map(|form| Finder::new(form).into_owned()).collect() })
+        Ok(Self {
+            forms: forms
+                .iter()
+                .map(|form| Finder::new(form).into_owned())
+                .collect(),
+        })
     }
 
     pub(crate) fn is_in(&self, bytes: impl AsRef<[u8]>) -> bool {
         let mut text = bytes.as_ref().to_vec();
         for _ in 0..MAX_NESTING {
-            if self.is_literally_in(&text) || text.contains(&b'%') && self.is_literally_in(&percent_decode(&text).collect::<Vec<_>>()) {
+            if self.is_literally_in(&text)
+                || text.contains(&b'%')
+                    && self.is_literally_in(&percent_decode(&text).collect::<Vec<_>>())
+            {
                 return true;
             }
             match unescaped(&text) {
@@ -64,13 +84,20 @@ impl Secret {
     }
 }
 
-/// The secret in hexadecimal and Base64. Inside a longer string, its Base64 form depends on its offset, and the adjacent bytes affect both ends.
+/// The secret in hexadecimal and Base64. Inside a longer string, its Base64 form depends on its
+/// offset, and the adjacent bytes affect both ends.
 fn encoded(secret: &[u8]) -> Vec<String> {
     let hexadecimal: String = secret.iter().map(|byte| format!("{byte:02x}")).collect();
     let mut forms = vec![hexadecimal.to_uppercase(), hexadecimal];
-    for (engine, offset) in [STANDARD, URL_SAFE].iter().flat_map(|engine| (0..3).map(move |offset| (engine, offset))) {
+    for (engine, offset) in [STANDARD, URL_SAFE]
+        .iter()
+        .flat_map(|engine| (0..3).map(move |offset| (engine, offset)))
+    {
         let text = engine.encode([vec![0; offset].as_slice(), secret].concat());
-        forms.extend(text.get((offset * 4).div_ceil(3)..(offset + secret.len()) * 4 / 3).map(str::to_owned));
+        forms.extend(
+            text.get((offset * 4).div_ceil(3)..(offset + secret.len()) * 4 / 3)
+                .map(str::to_owned),
+        );
     }
     forms.retain(|form| form.len() >= MIN_ENCODED_LENGTH);
     forms
@@ -83,7 +110,10 @@ fn unescaped(mut rest: &[u8]) -> Vec<u8> {
         // `\n`, `\u00e9`, or a surrogate pair.
         let escape = |length: usize| {
             let (escape, after) = rest.split_at_checked(length)?;
-            Some((serde_json::from_slice::<char>(&[b"\"", escape, b"\""].concat()).ok()?, after))
+            Some((
+                serde_json::from_slice::<char>(&[b"\"", escape, b"\""].concat()).ok()?,
+                after,
+            ))
         };
         if *byte == b'\\'
             && let Some((character, after)) = [2, 6, 12].into_iter().find_map(escape)
@@ -110,7 +140,14 @@ mod tests {
         let quoted = |text: &str| serde_json::to_string(text).unwrap();
         let by_go = r#""p\"a\u003cs\/s\\\u00e9\ud83d\ude00 word""#;
         let in_url = "db://me:p%22a%3Cs%2Fs%5C%C3%A9%F0%9F%98%80%20word@host";
-        let mut forms = vec![SECRET.to_owned(), quoted(SECRET), quoted(&quoted(&quoted(SECRET))), by_go.into(), quoted(by_go), quoted(in_url)];
+        let mut forms = vec![
+            SECRET.to_owned(),
+            quoted(SECRET),
+            quoted(&quoted(&quoted(SECRET))),
+            by_go.into(),
+            quoted(by_go),
+            quoted(in_url),
+        ];
         forms.extend(["", "a", "ab"].map(|prefix| STANDARD.encode(format!("{prefix}{SECRET}!"))));
         for form in forms {
             assert!(secret.is_in(&form), "{form}");
@@ -121,7 +158,11 @@ mod tests {
     #[test]
     fn line_ends_do_not_count_and_short_secrets_are_refused() {
         let secret = Secret::new(b"first\r\nsecond\r\n").unwrap();
-        assert!(secret.is_in(r#""first\nsecond""#) && secret.is_in(r#""first\r\nsecond""#) && !secret.is_in("first"));
+        assert!(
+            secret.is_in(r#""first\nsecond""#)
+                && secret.is_in(r#""first\r\nsecond""#)
+                && !secret.is_in("first")
+        );
         assert!(Secret::new(b"").is_err() && Secret::new(b"  abc   \n").is_err());
     }
 }

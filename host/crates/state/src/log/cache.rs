@@ -1,7 +1,9 @@
-//! Local copies of entries, segments and the newest snapshot. They are verified just like objects from the store, so nothing here needs to
-//! be durable or atomic, and every failure is treated as a cache miss.
+//! Local copies of entries, segments and the newest snapshot. They are verified just like objects
+//! from the store, so nothing here needs to be durable or atomic, and every failure is treated as a
+//! cache miss.
 //!
-//! Files are removed only if they are named like such copies, and directories only if they are empty.
+//! Files are removed only if they are named like such copies, and directories only if they are
+//! empty.
 
 use std::fs;
 use std::io::Write as _;
@@ -21,7 +23,8 @@ const SNAPSHOT: &str = "snapshot";
 pub(super) struct Cache(Option<PathBuf>);
 
 impl Cache {
-    /// Opens the cache, and removes anything that was cached with earlier keys, without encryption, or before the log was pruned.
+    /// Opens the cache, and removes anything that was cached with earlier keys, without encryption,
+    /// or before the log was pruned.
     pub(super) fn open(log: &Log, manifest: &Manifest) -> Self {
         let mut generation = json_bytes(&manifest.keyring);
         if manifest.first > 1 {
@@ -29,13 +32,17 @@ impl Cache {
         }
         let of_state = directory_of(&log.context.root, &manifest.id);
         let directory = of_state.join(file_name(&generation));
-        generations(&of_state).filter(|other| *other != directory).for_each(|outdated| remove_copies(&outdated));
+        generations(&of_state)
+            .filter(|other| *other != directory)
+            .for_each(|outdated| remove_copies(&outdated));
         Self(matches!(log.locking, Locking::Lease(_)).then_some(directory))
     }
 
     fn path(&self, name: &str) -> Option<PathBuf> {
         let file = entry_number(name).map(|number| number.to_string());
-        Some(self.0.as_ref()?.join(file.or_else(|| Some(name.strip_prefix(SNAPSHOTS)?.strip_prefix('/')?.to_owned()))?))
+        Some(self.0.as_ref()?.join(
+            file.or_else(|| Some(name.strip_prefix(SNAPSHOTS)?.strip_prefix('/')?.to_owned()))?,
+        ))
     }
 
     pub(super) fn get(&self, name: &str) -> Option<Vec<u8>> {
@@ -46,15 +53,25 @@ impl Cache {
         if let Some((directory, path)) = self.0.as_ref().zip(self.path(name)) {
             // If there is a symbolic link at this path, it is replaced, not followed.
             let _ = fs::remove_file(&path);
-            let _ = fs::create_dir_all(directory).and_then(|()| sidecar::private().create_new(true).open(path)?.write_all(bytes));
+            let _ = fs::create_dir_all(directory).and_then(|()| {
+                sidecar::private()
+                    .create_new(true)
+                    .open(path)?
+                    .write_all(bytes)
+            });
         }
     }
 
     /// Removes the snapshots and segments that a manifest no longer names.
     pub(super) fn trim(&self, manifest: &Manifest) {
         let Some(directory) = &self.0 else { return };
-        let named: Vec<PathBuf> = manifest.objects().filter_map(|name| self.path(name)).collect();
-        children(directory, is_snapshot_copy).filter(|path| !named.contains(path)).for_each(|path| _ = fs::remove_file(path));
+        let named: Vec<PathBuf> = manifest
+            .objects()
+            .filter_map(|name| self.path(name))
+            .collect();
+        children(directory, is_snapshot_copy)
+            .filter(|path| !named.contains(path))
+            .for_each(|path| _ = fs::remove_file(path));
     }
 
     pub(super) fn clear(&self) {
@@ -74,7 +91,10 @@ fn directory_of(root: &Path, id: &str) -> PathBuf {
 }
 
 fn generations(of_state: &Path) -> impl Iterator<Item = PathBuf> {
-    children(of_state, |name| name.len() == 16 && name.bytes().all(|byte| byte.is_ascii_hexdigit())).filter(|path| !path.is_symlink())
+    children(of_state, |name| {
+        name.len() == 16 && name.bytes().all(|byte| byte.is_ascii_hexdigit())
+    })
+    .filter(|path| !path.is_symlink())
 }
 
 fn is_snapshot_copy(name: &str) -> bool {
@@ -82,11 +102,19 @@ fn is_snapshot_copy(name: &str) -> bool {
 }
 
 fn remove_copies(directory: &Path) {
-    children(directory, |name| is_snapshot_copy(name) || name.parse::<u64>().is_ok()).for_each(|path| _ = fs::remove_file(path));
+    children(directory, |name| {
+        is_snapshot_copy(name) || name.parse::<u64>().is_ok()
+    })
+    .for_each(|path| _ = fs::remove_file(path));
     let _ = fs::remove_dir(directory);
 }
 
-fn children(directory: &Path, is_wanted: fn(&str) -> bool) -> impl Iterator<Item = PathBuf> + use<> {
+fn children(
+    directory: &Path,
+    is_wanted: fn(&str) -> bool,
+) -> impl Iterator<Item = PathBuf> + use<> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
-    entries.filter(move |entry| entry.file_name().to_str().is_some_and(is_wanted)).map(|entry| entry.path())
+    entries
+        .filter(move |entry| entry.file_name().to_str().is_some_and(is_wanted))
+        .map(|entry| entry.path())
 }

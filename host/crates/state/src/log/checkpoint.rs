@@ -1,4 +1,5 @@
-//! What a run writes in addition to its entries: the length of the log, a snapshot and segments. The objects that these replace are deleted.
+//! What a run writes in addition to its entries: the length of the log, a snapshot and segments.
+//! The objects that these replace are deleted.
 
 use pravo_model::state::{StateError, StateErrorKind};
 
@@ -9,21 +10,35 @@ use crate::crypto::random_id;
 use crate::remote::Object;
 
 impl Session {
-    /// Records the length of the log in the manifest, so that missing entries at the end are detected. Optionally writes a new snapshot.
+    /// Records the length of the log in the manifest, so that missing entries at the end are
+    /// detected. Optionally writes a new snapshot.
     pub(super) fn checkpoint(&mut self, with_snapshot: bool) -> Result<(), StateError> {
         let mut written = Vec::new();
-        let mut obsolete = if with_snapshot { self.orphans()? } else { Vec::new() };
+        let mut obsolete = if with_snapshot {
+            self.orphans()?
+        } else {
+            Vec::new()
+        };
         obsolete.extend(self.replica.manifest.objects().cloned());
         let segments = self.write_segments(&mut written).unwrap_or_else(|error| {
             // A damaged old entry must not keep snapshots from being written.
             tracing::warn!(%error, "no segment was written");
             self.replica.manifest.segments.clone()
         });
-        let snapshot = if with_snapshot { Some(self.write_snapshot(&mut written)?) } else { self.replica.manifest.snapshot.clone() };
-        self.publish(written, obsolete, |manifest| (manifest.snapshot, manifest.segments, manifest.awaited) = (snapshot, segments, None))
+        let snapshot = if with_snapshot {
+            Some(self.write_snapshot(&mut written)?)
+        } else {
+            self.replica.manifest.snapshot.clone()
+        };
+        self.publish(written, obsolete, |manifest| {
+            (manifest.snapshot, manifest.segments, manifest.awaited) = (snapshot, segments, None)
+        })
     }
 
-    pub(super) fn write_snapshot(&mut self, written: &mut Vec<String>) -> Result<String, StateError> {
+    pub(super) fn write_snapshot(
+        &mut self,
+        written: &mut Vec<String>,
+    ) -> Result<String, StateError> {
         let name = snapshot_name(self.replica.tip.number, &random_id()?);
         let snapshot = self.replica.tip.snapshot(&self.image()?);
         (self.replica.snapshot_cost, self.replica.entries_cost) = (snapshot.len(), 0);
@@ -32,11 +47,17 @@ impl Session {
         Ok(name)
     }
 
-    /// Updates the manifest, and then deletes the objects in `written` and `earlier` that it does not list.
-    pub(super) fn publish(&mut self, written: Vec<String>, earlier: Vec<String>, change: impl FnOnce(&mut Manifest)) -> Result<(), StateError> {
+    /// Updates the manifest, and then deletes the objects in `written` and `earlier` that it does
+    /// not list.
+    pub(super) fn publish(
+        &mut self,
+        written: Vec<String>,
+        earlier: Vec<String>,
+        change: impl FnOnce(&mut Manifest),
+    ) -> Result<(), StateError> {
         if let Err(error) = self.update_manifest(change) {
-            // Another run has taken over, and may have purged or encrypted the data in these objects. After any other error, the manifest
-            // may list them.
+            // Another run has taken over, and may have purged or encrypted the data in these
+            // objects. After any other error, the manifest may list them.
             if error.kind == StateErrorKind::Locked {
                 let current = Manifest::read(&self.log)?;
                 self.delete_unnamed(written, &current)?;
@@ -48,16 +69,29 @@ impl Session {
     }
 
     fn delete_unnamed(&self, names: Vec<String>, manifest: &Manifest) -> Result<(), StateError> {
-        names.into_iter().filter(|name| !manifest.objects().any(|named| named == name)).try_for_each(|name| self.log.client.delete(name))
+        names
+            .into_iter()
+            .filter(|name| !manifest.objects().any(|named| named == name))
+            .try_for_each(|name| self.log.client.delete(name))
     }
 
-    /// The snapshots and segments that interrupted runs left behind. Other programs may use the same folder, so an object counts only if it
-    /// is named like a snapshot and has this log's seal.
+    /// The snapshots and segments that interrupted runs left behind. Other programs may use the
+    /// same folder, so an object counts only if it is named like a snapshot and has this log's
+    /// seal.
     pub(super) fn orphans(&self) -> Result<Vec<String>, StateError> {
         let mut own = Vec::new();
-        for name in self.log.client.list(SNAPSHOTS, format!("{SNAPSHOTS}/0"))?.into_iter().filter(|name| is_snapshot_name(name)) {
-            let is_sealed = |object: Object| self.replica.open(&self.log, &name, &object.bytes).is_ok();
-            if !self.replica.manifest.objects().any(|named| *named == name) && self.log.client.get(&name)?.is_some_and(is_sealed) {
+        for name in self
+            .log
+            .client
+            .list(SNAPSHOTS, format!("{SNAPSHOTS}/0"))?
+            .into_iter()
+            .filter(|name| is_snapshot_name(name))
+        {
+            let is_sealed =
+                |object: Object| self.replica.open(&self.log, &name, &object.bytes).is_ok();
+            if !self.replica.manifest.objects().any(|named| *named == name)
+                && self.log.client.get(&name)?.is_some_and(is_sealed)
+            {
                 own.push(name);
             }
         }

@@ -17,7 +17,11 @@ pub(super) fn entry_name(number: u64) -> String {
 }
 
 pub(super) fn entry_number(name: &str) -> Option<u64> {
-    name.split_once('/')?.1.parse().ok().filter(|number| *number <= MAX_NUMBER && entry_name(*number) == name)
+    name.split_once('/')?
+        .1
+        .parse()
+        .ok()
+        .filter(|number| *number <= MAX_NUMBER && entry_name(*number) == name)
 }
 
 pub(super) fn snapshot_name(number: u64, id: &str) -> String {
@@ -25,13 +29,20 @@ pub(super) fn snapshot_name(number: u64, id: &str) -> String {
 }
 
 pub(super) fn is_snapshot_name(name: &str) -> bool {
-    let parts = name.split_once('/').and_then(|(_, file)| file.split_once('-'));
+    let parts = name
+        .split_once('/')
+        .and_then(|(_, file)| file.split_once('-'));
     parts.is_some_and(|(number, id)| {
-        id.len() == 16 && id.bytes().all(|byte| byte.is_ascii_hexdigit()) && number.parse().is_ok_and(|number| snapshot_name(number, id) == name)
+        id.len() == 16
+            && id.bytes().all(|byte| byte.is_ascii_hexdigit())
+            && number
+                .parse()
+                .is_ok_and(|number| snapshot_name(number, id) == name)
     })
 }
 
-/// The last entry of a log. The hash covers the entry's plaintext, so it does not change when the keys do.
+/// The last entry of a log. The hash covers the entry's plaintext, so it does not change when the
+/// keys do.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Tip {
     pub(super) number: u64,
@@ -41,12 +52,19 @@ pub(crate) struct Tip {
 impl Tip {
     /// The tip of an empty log whose first entry will have the number `number + 1`.
     pub(super) fn at(number: u64) -> Self {
-        Self { number, hash: [0; 32] }
+        Self {
+            number,
+            hash: [0; 32],
+        }
     }
 
-    /// The tip that an entry claims to follow. This is needed if the earlier entries no longer exist.
+    /// The tip that an entry claims to follow. This is needed if the earlier entries no longer
+    /// exist.
     pub(super) fn before(number: u64, entry: &[u8]) -> Self {
-        Self { number: number.saturating_sub(1), hash: entry.first_chunk().copied().unwrap_or_default() }
+        Self {
+            number: number.saturating_sub(1),
+            hash: entry.first_chunk().copied().unwrap_or_default(),
+        }
     }
 
     pub(super) fn is_followed_by(self, entry: &[u8]) -> bool {
@@ -73,7 +91,10 @@ impl Tip {
     }
 
     pub(super) fn after(self, entry: &[u8]) -> Self {
-        Self { number: self.number.saturating_add(1), hash: blake3::hash(entry).into() }
+        Self {
+            number: self.number.saturating_add(1),
+            hash: blake3::hash(entry).into(),
+        }
     }
 
     pub(super) fn snapshot(self, image: &Image) -> Vec<u8> {
@@ -86,6 +107,12 @@ impl Tip {
 
     pub(super) fn read_snapshot(snapshot: &[u8]) -> Result<(Self, Image), Broken> {
         let mut decoder = Decoder::new(snapshot);
-        Ok((Self { number: decoder.number()?, hash: decoder.array()? }, Image(decoder.rest().to_vec())))
+        Ok((
+            Self {
+                number: decoder.number()?,
+                hash: decoder.array()?,
+            },
+            Image(decoder.rest().to_vec()),
+        ))
     }
 }

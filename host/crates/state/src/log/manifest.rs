@@ -14,8 +14,8 @@ use crate::state::Arrival;
 
 pub(super) const MANIFEST: &str = "manifest";
 const FORMAT: u32 = 1;
-/// The format of a log that does not start at entry 1, or is waiting for a move or restore. Other logs keep format 1, so older releases can
-/// still use them.
+/// The format of a log that does not start at entry 1, or is waiting for a move or restore. Other
+/// logs keep format 1, so older releases can still use them.
 const PRUNED_FORMAT: u32 = 2;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -41,7 +41,8 @@ pub(super) struct Manifest {
     /// Sorted by their entries. Older releases drop this list.
     #[serde(default)]
     pub(super) segments: Vec<Segment>,
-    /// The move or restore that has started to fill this log. It is ignored once there is a transaction.
+    /// The move or restore that has started to fill this log. It is ignored once there is a
+    /// transaction.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) awaited: Option<Arrival>,
     /// `None` until it is stored.
@@ -84,15 +85,30 @@ impl Manifest {
         let unreadable = |_| log.damaged("its manifest was not written by pravo");
         let stamp: Stamp = serde_json::from_slice(&object.bytes).map_err(unreadable)?;
         if stamp.format > PRUNED_FORMAT {
-            return Err(Failure::Newer { format: stamp.format, known: PRUNED_FORMAT, by: printable(&stamp.written_by) }.about(log.name()));
+            return Err(Failure::Newer {
+                format: stamp.format,
+                known: PRUNED_FORMAT,
+                by: printable(&stamp.written_by),
+            }
+            .about(log.name()));
         }
-        let manifest = Self { written_by, version: Some(object.version), ..serde_json::from_slice(&object.bytes).map_err(unreadable)? };
-        if manifest.is_consistent() { Ok(manifest) } else { Err(log.damaged("its manifest is inconsistent")) }
+        let manifest = Self {
+            written_by,
+            version: Some(object.version),
+            ..serde_json::from_slice(&object.bytes).map_err(unreadable)?
+        };
+        if manifest.is_consistent() {
+            Ok(manifest)
+        } else {
+            Err(log.damaged("its manifest is inconsistent"))
+        }
     }
 
-    /// This must be checked because its numbers are used in arithmetic, and the objects that it lists are eventually deleted.
+    /// This must be checked because its numbers are used in arithmetic, and the objects that it
+    /// lists are eventually deleted.
     fn is_consistent(&self) -> bool {
-        let is_in_log = |segment: &Segment| [self.first, segment.first, segment.last, self.entries].is_sorted();
+        let is_in_log =
+            |segment: &Segment| [self.first, segment.first, segment.last, self.entries].is_sorted();
         self.entries <= MAX_NUMBER
             && self.erased < self.first
             && self.first <= self.entries + 1
@@ -101,16 +117,26 @@ impl Manifest {
     }
 
     pub(super) fn bytes(&self) -> Vec<u8> {
-        let format = if self.first > 1 || self.is_pruning || self.awaited.is_some() { PRUNED_FORMAT } else { FORMAT };
-        json_bytes(&Self { format, ..self.clone() })
+        let format = if self.first > 1 || self.is_pruning || self.awaited.is_some() {
+            PRUNED_FORMAT
+        } else {
+            FORMAT
+        };
+        json_bytes(&Self {
+            format,
+            ..self.clone()
+        })
     }
 
     /// The names of the snapshot and the segments.
     pub(super) fn objects(&self) -> impl Iterator<Item = &String> {
-        self.snapshot.iter().chain(self.segments.iter().map(|segment| &segment.name))
+        self.snapshot
+            .iter()
+            .chain(self.segments.iter().map(|segment| &segment.name))
     }
 
-    /// If keys are configured, an unencrypted log is rejected, because anyone with access to the store could have put it there.
+    /// If keys are configured, an unencrypted log is rejected, because anyone with access to the
+    /// store could have put it there.
     pub(super) fn seals(&self, log: &Log) -> Result<Seals, StateError> {
         let keys = &log.context.keys;
         match &self.keyring {

@@ -17,20 +17,40 @@ use crate::operator::Warning;
 use crate::view::{Source, View};
 
 impl Log {
-    /// Returns the state at `tip` with its history. `current` returns the same state without history, which is needed if entries are missing.
-    pub(crate) fn past(&self, tip: Tip, current: impl Fn() -> Result<Image, StateError>) -> Result<View, StateError> {
+    /// Returns the state at `tip` with its history. `current` returns the same state without
+    /// history, which is needed if entries are missing.
+    pub(crate) fn past(
+        &self,
+        tip: Tip,
+        current: impl Fn() -> Result<Image, StateError>,
+    ) -> Result<View, StateError> {
         self.with_retry(|| {
             let replica = Replica::empty(self)?;
             replica.or_clear_cache(self.replay(&replica, tip, &current))
         })
     }
 
-    fn replay(&self, replica: &Replica, end: Tip, current: impl Fn() -> Result<Image, StateError>) -> Result<View, StateError> {
+    fn replay(
+        &self,
+        replica: &Replica,
+        end: Tip,
+        current: impl Fn() -> Result<Image, StateError>,
+    ) -> Result<View, StateError> {
         if end.number < replica.tip.number {
-            let message = format!("the history of the state {} was rewritten while this command ran", self.client.state);
-            return Err(state_error(StateErrorKind::System, message, "Run the command again."));
+            let message = format!(
+                "the history of the state {} was rewritten while this command ran",
+                self.client.state
+            );
+            return Err(state_error(
+                StateErrorKind::System,
+                message,
+                "Run the command again.",
+            ));
         }
-        let (transaction, mut junctions) = (self.catch_panics(|| Ok(replica.database.begin_write()?))?, Junctions::default());
+        let (transaction, mut junctions) = (
+            self.catch_panics(|| Ok(replica.database.begin_write()?))?,
+            Junctions::default(),
+        );
         let first = replica.manifest.first;
         // The last missing entry, and the commits after it.
         let (mut tip, mut gap) = (replica.tip, None);
@@ -53,17 +73,35 @@ impl Log {
         if tip.number < end.number {
             gap = Some((end.number, Vec::new()));
         } else if tip != end {
-            return Err(self.damaged(format!("{} is not the entry that was read before", entry_name(end.number))));
+            return Err(self.damaged(format!(
+                "{} is not the entry that was read before",
+                entry_name(end.number)
+            )));
         }
         self.catch_panics(|| Ok(transaction.commit()?))?;
-        let Some((missing, commits)) = gap else { return replica.view(self, Source::Whole) };
+        let Some((missing, commits)) = gap else {
+            return replica.view(self, Source::Whole);
+        };
         let current = current()?;
         let (database, start) = self.catch_panics(|| salvage(&current, commits))?;
         if start > 0 {
-            let message = format!("the state {} has lost {}: its history starts after transaction {start}", self.client.state, entry_name(missing));
-            let help = "The current records are complete. Restore the missing objects, or discard that history with pravo state prune --before";
-            self.warn(Warning { code: "state.history", message, help: format!("{help} {}.", start + 1) });
+            let message = format!(
+                "the state {} has lost {}: its history starts after transaction {start}",
+                self.client.state,
+                entry_name(missing)
+            );
+            let help = "The current records are complete. Restore the missing objects, or discard \
+                        that history with pravo state prune --before";
+            self.warn(Warning {
+                code: "state.history",
+                message,
+                help: format!("{help} {}.", start + 1),
+            });
         }
-        View::new(Readable::Memory(Arc::new(database)), self.name(), Source::Whole)
+        View::new(
+            Readable::Memory(Arc::new(database)),
+            self.name(),
+            Source::Whole,
+        )
     }
 }

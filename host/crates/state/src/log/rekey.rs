@@ -1,7 +1,8 @@
 //! Changes the keys of a remote log while others may be reading it.
 //!
-//! First a new data key is added to the keyring, then every object is sealed again, and only then are the old keys removed. The log is
-//! therefore readable at all times, and an interrupted run can simply be repeated.
+//! First a new data key is added to the keyring, then every object is sealed again, and only then
+//! are the old keys removed. The log is therefore readable at all times, and an interrupted run can
+//! simply be repeated.
 
 use std::sync::Arc;
 
@@ -15,18 +16,37 @@ use crate::remote::Version;
 impl Log {
     /// The same log, opened even if it is not encrypted yet.
     pub(crate) fn accepting_plain(&self) -> Result<Arc<Self>, StateError> {
-        Self::new(self.client.clone(), self.locking.clone(), self.context.clone(), true)
+        Self::new(
+            self.client.clone(),
+            self.locking.clone(),
+            self.context.clone(),
+            true,
+        )
     }
 
     pub(crate) fn rekey(self: &Arc<Self>, command: &str, seal: Seal) -> Result<(), StateError> {
         let mut session = Session::lock(self, command)?;
         let entries = session.replica.manifest.erased + 1..session.replica.tip.number + 1;
-        let segments: Vec<String> = session.replica.manifest.segments.iter().map(|segment| segment.name.clone()).collect();
-        // Check everything first: a damaged object would stop every attempt at the same point, with the keys half changed.
-        in_parallel(entries.clone(), |name| session.unsealed(&name).map(|_| None::<()>))?;
-        segments.iter().try_for_each(|name| session.unsealed(name).map(drop))?;
+        let segments: Vec<String> = session
+            .replica
+            .manifest
+            .segments
+            .iter()
+            .map(|segment| segment.name.clone())
+            .collect();
+        // Check everything first: a damaged object would stop every attempt at the same point, with
+        // the keys half changed.
+        in_parallel(entries.clone(), |name| {
+            session.unsealed(&name).map(|_| None::<()>)
+        })?;
+        segments
+            .iter()
+            .try_for_each(|name| session.unsealed(name).map(drop))?;
         let earlier = session.replica.seals.all().cloned().collect();
-        session.use_seals(Seals { current: seal.clone(), earlier })?;
+        session.use_seals(Seals {
+            current: seal.clone(),
+            earlier,
+        })?;
         in_parallel(entries, |name| session.reseal(&name).map(|()| None::<()>))?;
         segments.iter().try_for_each(|name| session.reseal(name))?;
         session.checkpoint(!session.replica.is_empty())?;
@@ -37,12 +57,25 @@ impl Log {
 impl Session {
     /// Returns the plaintext of an object, unless it is missing or pruned.
     fn unsealed(&self, name: &str) -> Result<Option<(Vec<u8>, Version)>, StateError> {
-        let object = self.log.client.get(name)?.filter(|object| object.bytes != TOMBSTONE);
-        object.map(|object| Ok((self.replica.open(&self.log, name, &object.bytes)?, object.version))).transpose()
+        let object = self
+            .log
+            .client
+            .get(name)?
+            .filter(|object| object.bytes != TOMBSTONE);
+        object
+            .map(|object| {
+                Ok((
+                    self.replica.open(&self.log, name, &object.bytes)?,
+                    object.version,
+                ))
+            })
+            .transpose()
     }
 
     fn reseal(&self, name: &str) -> Result<(), StateError> {
-        self.unsealed(name)?.map_or(Ok(()), |(plain, version)| self.store(name, plain, Some(version)))
+        self.unsealed(name)?.map_or(Ok(()), |(plain, version)| {
+            self.store(name, plain, Some(version))
+        })
     }
 
     fn use_seals(&mut self, seals: Seals) -> Result<(), StateError> {

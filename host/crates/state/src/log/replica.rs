@@ -38,9 +38,14 @@ impl Replica {
     /// Reads the log, continuing from an earlier replica if that is still valid.
     pub(super) fn load(log: &Log, earlier: Option<Self>) -> Result<Self, StateError> {
         let manifest = Manifest::read(log)?;
-        let fits = |Self { manifest: old, .. }: &Self| (&old.id, &old.keyring, old.first) == (&manifest.id, &manifest.keyring, manifest.first);
+        let fits = |Self { manifest: old, .. }: &Self| {
+            (&old.id, &old.keyring, old.first) == (&manifest.id, &manifest.keyring, manifest.first)
+        };
         let mut replica = match earlier.filter(fits) {
-            Some(earlier) => Self { manifest, ..earlier },
+            Some(earlier) => Self {
+                manifest,
+                ..earlier
+            },
             None => Self::of(log, manifest)?,
         };
         if replica.is_empty() {
@@ -58,8 +63,19 @@ impl Replica {
     fn of(log: &Log, manifest: Manifest) -> Result<Self, StateError> {
         // A cache from before the state was encrypted is removed even if no key is available.
         let cache = Cache::open(log, &manifest);
-        let (seals, database) = (manifest.seals(log)?, Arc::new(log.catch_panics(|| open::in_memory(log.new_key))?));
-        Ok(Self { database, tip: Tip::at(manifest.first - 1), manifest, seals, cache, snapshot_cost: 0, entries_cost: 0 })
+        let (seals, database) = (
+            manifest.seals(log)?,
+            Arc::new(log.catch_panics(|| open::in_memory(log.new_key))?),
+        );
+        Ok(Self {
+            database,
+            tip: Tip::at(manifest.first - 1),
+            manifest,
+            seals,
+            cache,
+            snapshot_cost: 0,
+            entries_cost: 0,
+        })
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -68,7 +84,10 @@ impl Replica {
 
     /// Apparent corruption may be caused by the cache, so this clears it.
     pub(super) fn or_clear_cache<T>(&self, read: Result<T, StateError>) -> Result<T, StateError> {
-        if read.as_ref().is_err_and(|error| error.kind == StateErrorKind::Damaged) {
+        if read
+            .as_ref()
+            .is_err_and(|error| error.kind == StateErrorKind::Damaged)
+        {
             self.cache.clear();
         }
         read
@@ -76,21 +95,34 @@ impl Replica {
 
     /// A missing snapshot is harmless, because the entries contain the same data.
     fn read_snapshot(&mut self, log: &Log) -> Result<(), StateError> {
-        let Some(name) = self.manifest.snapshot.clone() else { return Ok(()) };
-        let Some(bytes) = self.fetch_one(log, &name)? else { return Ok(()) };
-        let (tip, image) = Tip::read_snapshot(&bytes).map_err(|broken| log.damaged(format!("{name:?}: {broken}")))?;
-        log.catch_panics(|| open::transact(&self.database, |transaction| image.restore(transaction)))?;
+        let Some(name) = self.manifest.snapshot.clone() else {
+            return Ok(());
+        };
+        let Some(bytes) = self.fetch_one(log, &name)? else {
+            return Ok(());
+        };
+        let (tip, image) = Tip::read_snapshot(&bytes)
+            .map_err(|broken| log.damaged(format!("{name:?}: {broken}")))?;
+        log.catch_panics(|| {
+            open::transact(&self.database, |transaction| image.restore(transaction))
+        })?;
         (self.tip, self.snapshot_cost) = (tip, bytes.len());
         Ok(())
     }
 
     fn read_entries(&mut self, log: &Log) -> Result<(), StateError> {
         let listed = log.client.list(ENTRIES, entry_name(self.tip.number))?;
-        let last = listed.iter().filter_map(|name| entry_number(name)).fold(self.manifest.entries, u64::max);
+        let last = listed
+            .iter()
+            .filter_map(|name| entry_number(name))
+            .fold(self.manifest.entries, u64::max);
         if last > 0 && self.manifest.version.is_none() {
             return Err(log.damaged("it has entries, but its manifest is missing"));
         }
-        let (transaction, mut junctions) = (log.catch_panics(|| Ok(self.database.begin_write()?))?, Junctions::default());
+        let (transaction, mut junctions) = (
+            log.catch_panics(|| Ok(self.database.begin_write()?))?,
+            Junctions::default(),
+        );
         let before = self.clone();
         for entry in Walk::new(log, &before, self.tip.number + 1..=last) {
             let (number, entry) = entry?;
@@ -111,10 +143,20 @@ impl Replica {
     }
 
     /// Decodes the entry that follows `tip`.
-    pub(super) fn commit_after(&self, log: &Log, tip: Tip, entry: &[u8]) -> Result<Commit, StateError> {
-        let damaged = |reason: &str| log.damaged(format!("{}: {reason}", entry_name(tip.number + 1)));
+    pub(super) fn commit_after(
+        &self,
+        log: &Log,
+        tip: Tip,
+        entry: &[u8],
+    ) -> Result<Commit, StateError> {
+        let damaged =
+            |reason: &str| log.damaged(format!("{}: {reason}", entry_name(tip.number + 1)));
         let commit = tip.read_entry(entry).map_err(|broken| damaged(broken.0))?;
-        if tip.number < self.manifest.first && commit.image.is_none() { Err(damaged("a log cannot begin with it")) } else { Ok(commit) }
+        if tip.number < self.manifest.first && commit.image.is_none() {
+            Err(damaged("a log cannot begin with it"))
+        } else {
+            Ok(commit)
+        }
     }
 
     pub(super) fn cached(&self, log: &Log, name: &str) -> Option<Vec<u8>> {
@@ -127,15 +169,33 @@ impl Replica {
             return Ok(Some(bytes));
         }
         self.cache.trim(&self.manifest);
-        Ok(self.fetch(log, &[name.to_owned()], |_| false)?.pop().flatten())
+        Ok(self
+            .fetch(log, &[name.to_owned()], |_| false)?
+            .pop()
+            .flatten())
     }
 
     /// Returns the plaintext of several objects.
-    pub(super) fn fetch(&self, log: &Log, names: &[String], may_be_cached: impl Fn(&str) -> bool) -> Result<Vec<Option<Vec<u8>>>, StateError> {
-        let cached = |name: &String| may_be_cached(name).then(|| self.cached(log, name)).flatten();
+    pub(super) fn fetch(
+        &self,
+        log: &Log,
+        names: &[String],
+        may_be_cached: impl Fn(&str) -> bool,
+    ) -> Result<Vec<Option<Vec<u8>>>, StateError> {
+        let cached = |name: &String| {
+            may_be_cached(name)
+                .then(|| self.cached(log, name))
+                .flatten()
+        };
         let mut found: Vec<_> = names.iter().map(cached).collect();
-        let misses: Vec<_> = names.iter().zip(&mut found).filter(|(_, plain)| plain.is_none()).collect();
-        let objects = log.client.get_all(misses.iter().map(|(name, _)| (*name).clone()).collect())?;
+        let misses: Vec<_> = names
+            .iter()
+            .zip(&mut found)
+            .filter(|(_, plain)| plain.is_none())
+            .collect();
+        let objects = log
+            .client
+            .get_all(misses.iter().map(|(name, _)| (*name).clone()).collect())?;
         for ((name, plain), object) in misses.into_iter().zip(objects) {
             let Some(object) = object else { continue };
             *plain = Some(self.open(log, name, &object.bytes)?);
@@ -149,8 +209,8 @@ impl Replica {
         self.entries_cost += REQUEST_COST + entry.len();
     }
 
-    /// A snapshot is written once it is cheaper to read than the entries since the last one. Snapshots therefore at most double the cost of
-    /// changes.
+    /// A snapshot is written once it is cheaper to read than the entries since the last one.
+    /// Snapshots therefore at most double the cost of changes.
     pub(super) fn needs_snapshot(&self) -> bool {
         self.entries_cost > self.snapshot_cost.max(WINDOW * REQUEST_COST)
     }
@@ -160,8 +220,13 @@ impl Replica {
     }
 
     pub(super) fn open(&self, log: &Log, name: &str, sealed: &[u8]) -> Result<Vec<u8>, StateError> {
-        let plain = self.seals.open(&self.context(name), sealed).and_then(|bytes| Some(unpacked(&bytes).ok()?.into_owned()));
-        plain.ok_or_else(|| log.damaged(format!("{} was modified or truncated", name.escape_debug())))
+        let plain = self
+            .seals
+            .open(&self.context(name), sealed)
+            .and_then(|bytes| Some(unpacked(&bytes).ok()?.into_owned()));
+        plain.ok_or_else(|| {
+            log.damaged(format!("{} was modified or truncated", name.escape_debug()))
+        })
     }
 
     fn context(&self, name: &str) -> String {

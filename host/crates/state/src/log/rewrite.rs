@@ -1,7 +1,8 @@
-//! Restarts a log (log format 2) with an entry that contains all tables. Nothing before that entry is read.
+//! Restarts a log (log format 2) with an entry that contains all tables. Nothing before that entry
+//! is read.
 //!
-//! Earlier entries are overwritten with a tombstone instead of being deleted. Their numbers stay taken, so a writer that wakes up late is
-//! rejected.
+//! Earlier entries are overwritten with a tombstone instead of being deleted. Their numbers stay
+//! taken, so a writer that wakes up late is rejected.
 
 use std::ops::Range;
 
@@ -20,40 +21,68 @@ pub(super) const TOMBSTONE: &[u8] = b"pravo pruned\n";
 const MAX_FIRST: u64 = 900_000_000_000;
 
 impl Session {
-    /// Replaces the state and all history in the log. Returns the entries that were left untouched because they do not have this log's seal.
+    /// Replaces the state and all history in the log. Returns the entries that were left untouched
+    /// because they do not have this log's seal.
     pub(crate) fn rewrite(&mut self, image: Image) -> Result<Vec<String>, StateError> {
         self.update_manifest(|manifest| manifest.is_pruning = true)?;
-        self.append(Commit { image: Some(image), ..Commit::default() })?;
+        self.append(Commit {
+            image: Some(image),
+            ..Commit::default()
+        })?;
         let (first, mut written) = (self.replica.tip.number, Vec::new());
-        let earlier = self.orphans()?.into_iter().chain(self.replica.manifest.objects().cloned()).collect();
+        let earlier = self
+            .orphans()?
+            .into_iter()
+            .chain(self.replica.manifest.objects().cloned())
+            .collect();
         let snapshot = self.write_snapshot(&mut written)?;
-        self.publish(written, earlier, |manifest| (manifest.first, manifest.snapshot, manifest.segments) = (first, Some(snapshot), Vec::new()))?;
-        let unknown = in_parallel(self.replica.manifest.erased + 1..first, |name| self.erase(name))?;
-        self.update_manifest(|manifest| (manifest.erased, manifest.is_pruning) = (first - 1, false))?;
+        self.publish(written, earlier, |manifest| {
+            (manifest.first, manifest.snapshot, manifest.segments) =
+                (first, Some(snapshot), Vec::new())
+        })?;
+        let unknown = in_parallel(self.replica.manifest.erased + 1..first, |name| {
+            self.erase(name)
+        })?;
+        self.update_manifest(|manifest| {
+            (manifest.erased, manifest.is_pruning) = (first - 1, false)
+        })?;
         Ok(unknown)
     }
 
     /// Overwrites an entry of this log. Returns the name if the object is something else.
     fn erase(&self, name: String) -> Result<Option<String>, StateError> {
-        let Some(object) = self.log.client.get(&name)?.filter(|object| object.bytes != TOMBSTONE) else { return Ok(None) };
+        let Some(object) = self
+            .log
+            .client
+            .get(&name)?
+            .filter(|object| object.bytes != TOMBSTONE)
+        else {
+            return Ok(None);
+        };
         if self.replica.open(&self.log, &name, &object.bytes).is_err() {
             return Ok(Some(name));
         }
-        match self.log.client.put(&name, TOMBSTONE.to_vec(), Some(object.version))? {
+        match self
+            .log
+            .client
+            .put(&name, TOMBSTONE.to_vec(), Some(object.version))?
+        {
             Put::Written(_) | Put::Conflict(None) => Ok(None),
             Put::Conflict(Some(_)) => Err(self.taken_over(&name)),
         }
     }
 
-    /// Gives a new log the ID of one that was lost or replaced, so that the saved results and caches of that log are found.
+    /// Gives a new log the ID of one that was lost or replaced, so that the saved results and
+    /// caches of that log are found.
     pub(crate) fn adopt(&mut self, id: Option<String>) {
         if let Some(id) = id.filter(|_| self.replica.manifest.version.is_none()) {
             self.replica.manifest.id = id;
         }
     }
 
-    /// Starts a new log above every number that a lost log in the same place can have used, namely at the current time in hundredths of a
-    /// second. This keeps late writers out of its way. They are rejected anyway when they read the manifest.
+    /// Starts a new log above every number that a lost log in the same place can have used, namely
+    /// at the current time in hundredths of a second. This keeps late writers out of its way. They
+    /// are rejected anyway when they read the manifest.
     pub(crate) fn skip_used_numbers(&mut self) {
         if self.replica.manifest.version.is_none() {
             let skipped = (Timestamp::now().0 / 10).clamp(1, MAX_FIRST);
@@ -64,12 +93,25 @@ impl Session {
 }
 
 /// Processes several entries concurrently, and collects the results.
-pub(super) fn in_parallel<T: Send>(numbers: Range<u64>, work: impl Fn(String) -> Result<Option<T>, StateError> + Sync) -> Result<Vec<T>, StateError> {
+pub(super) fn in_parallel<T: Send>(
+    numbers: Range<u64>,
+    work: impl Fn(String) -> Result<Option<T>, StateError> + Sync,
+) -> Result<Vec<T>, StateError> {
     let (work, mut results) = (&work, Vec::new());
     for first in numbers.clone().step_by(WINDOW) {
         let window: Result<Vec<_>, _> = std::thread::scope(|scope| {
-            let threads: Vec<_> = (first..numbers.end).take(WINDOW).map(|number| scope.spawn(move || work(entry_name(number)))).collect();
-            threads.into_iter().map(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect()
+            let threads: Vec<_> = (first..numbers.end)
+                .take(WINDOW)
+                .map(|number| scope.spawn(move || work(entry_name(number))))
+                .collect();
+            threads
+                .into_iter()
+                .map(|thread| {
+                    thread
+                        .join()
+                        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+                })
+                .collect()
         });
         results.extend(window?.into_iter().flatten());
     }

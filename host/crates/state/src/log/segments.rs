@@ -1,8 +1,10 @@
-//! Segments: copies of consecutive entries in one object, so that a long history takes few requests to read.
+//! Segments: copies of consecutive entries in one object, so that a long history takes few requests
+//! to read.
 //!
-//! A new segment absorbs the preceding ones unless they are several times as long, so the number of segments is logarithmic in the length
-//! of the log. Segments are optional. They are named like snapshots, so that a release that does not know about them deletes them, in
-//! particular when it changes keys.
+//! A new segment absorbs the preceding ones unless they are several times as long, so the number of
+//! segments is logarithmic in the length of the log. Segments are optional. They are named like
+//! snapshots, so that a release that does not know about them deletes them, in particular when it
+//! changes keys.
 
 use pravo_model::state::StateError;
 use serde::{Deserialize, Serialize};
@@ -32,24 +34,42 @@ pub(super) struct Segment {
 
 impl Segment {
     /// Returns its entries with their numbers, or nothing if the segment no longer exists.
-    pub(super) fn read(&self, log: &Log, replica: &Replica) -> Result<Vec<(u64, Vec<u8>)>, StateError> {
-        let Some(bytes) = replica.fetch_one(log, &self.name)? else { return Ok(Vec::new()) };
-        let entries = Decoder::new(&bytes).list(|decoder| Ok((decoder.number()?, decoder.bytes()?.to_vec())));
+    pub(super) fn read(
+        &self,
+        log: &Log,
+        replica: &Replica,
+    ) -> Result<Vec<(u64, Vec<u8>)>, StateError> {
+        let Some(bytes) = replica.fetch_one(log, &self.name)? else {
+            return Ok(Vec::new());
+        };
+        let entries =
+            Decoder::new(&bytes).list(|decoder| Ok((decoder.number()?, decoder.bytes()?.to_vec())));
         entries.map_err(|broken| log.damaged(format!("{}: {broken}", self.name)))
     }
 }
 
 impl Session {
-    /// Writes any new segments that are needed, and returns all segments that the manifest should list.
-    pub(super) fn write_segments(&self, written: &mut Vec<String>) -> Result<Vec<Segment>, StateError> {
-        let (mut segments, tip) = (self.replica.manifest.segments.clone(), self.replica.tip.number);
-        let mut first = segments.last().map_or(self.replica.manifest.first, |segment| segment.last + 1);
+    /// Writes any new segments that are needed, and returns all segments that the manifest should
+    /// list.
+    pub(super) fn write_segments(
+        &self,
+        written: &mut Vec<String>,
+    ) -> Result<Vec<Segment>, StateError> {
+        let (mut segments, tip) = (
+            self.replica.manifest.segments.clone(),
+            self.replica.tip.number,
+        );
+        let mut first = segments
+            .last()
+            .map_or(self.replica.manifest.first, |segment| segment.last + 1);
         if matches!(self.log.locking, Locking::File(_)) || first + MIN_ENTRIES > tip + 1 {
             return Ok(segments);
         }
-        while let Some(absorbed) =
-            segments.pop_if(|older| older.last + 1 == first && older.bytes < FULL_BYTES && first - older.first < GROWTH * (tip + 1 - first))
-        {
+        while let Some(absorbed) = segments.pop_if(|older| {
+            older.last + 1 == first
+                && older.bytes < FULL_BYTES
+                && first - older.first < GROWTH * (tip + 1 - first)
+        }) {
             first = absorbed.first;
         }
         let (mut entries, mut bytes, mut chain) = (Vec::new(), 0, None::<Tip>);
@@ -57,12 +77,20 @@ impl Session {
             let (number, entry) = entry?;
             let before = chain.filter(|chain| chain.number + 1 == number);
             let after = Tip::before(number, &entry).after(&entry);
-            if before.is_some_and(|before| !before.is_followed_by(&entry)) || number == tip && after != self.replica.tip {
+            if before.is_some_and(|before| !before.is_followed_by(&entry))
+                || number == tip && after != self.replica.tip
+            {
                 self.replica.cache.clear();
-                return Err(self.log.damaged(format!("entry {number} does not match the adjacent entries")));
+                return Err(self.log.damaged(format!(
+                    "entry {number} does not match the adjacent entries"
+                )));
             }
             if before.is_none() || bytes >= FULL_BYTES {
-                segments.extend(self.write_segment(&std::mem::take(&mut entries), std::mem::take(&mut bytes), written)?);
+                segments.extend(self.write_segment(
+                    &std::mem::take(&mut entries),
+                    std::mem::take(&mut bytes),
+                    written,
+                )?);
             }
             (chain, bytes) = (Some(after), bytes + entry.len());
             entries.push((number, entry));
@@ -71,8 +99,15 @@ impl Session {
         Ok(segments)
     }
 
-    fn write_segment(&self, entries: &[(u64, Vec<u8>)], bytes: usize, written: &mut Vec<String>) -> Result<Option<Segment>, StateError> {
-        let Some((&(first, _), &(last, _))) = entries.first().zip(entries.last()) else { return Ok(None) };
+    fn write_segment(
+        &self,
+        entries: &[(u64, Vec<u8>)],
+        bytes: usize,
+        written: &mut Vec<String>,
+    ) -> Result<Option<Segment>, StateError> {
+        let Some((&(first, _), &(last, _))) = entries.first().zip(entries.last()) else {
+            return Ok(None);
+        };
         let mut encoder = Encoder::default();
         encoder.list(entries, |encoder, (number, entry)| {
             encoder.number(*number);
@@ -81,6 +116,11 @@ impl Session {
         let name = snapshot_name(last, &random_id()?);
         self.store(&name, encoder.finish(), None)?;
         written.push(name.clone());
-        Ok(Some(Segment { name, first, last, bytes }))
+        Ok(Some(Segment {
+            name,
+            first,
+            last,
+            bytes,
+        }))
     }
 }

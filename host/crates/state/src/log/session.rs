@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use pravo_model::state::{Change, Intent, StateError, StateErrorKind, StateLock, StateView as _, StateWriter};
+use pravo_model::state::{
+    Change, Intent, StateError, StateErrorKind, StateLock, StateView as _, StateWriter,
+};
 use redb::ReadableDatabase as _;
 
 use super::cache::Cache;
@@ -44,7 +46,8 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    /// Takes the lock and, if the state exists, claims the log. From then on, an earlier writer cannot append to it.
+    /// Takes the lock and, if the state exists, claims the log. From then on, an earlier writer
+    /// cannot append to it.
     pub(crate) fn lock(log: &Arc<Log>, command: &str) -> Result<Self, StateError> {
         // An unreadable state is rejected before anything is written, even a lease.
         log.current(&mut locked(&log.known))?;
@@ -66,31 +69,49 @@ impl Session {
             session.recover()?;
         }
         if let Some(from) = lapsed {
-            log.context.operator.notice(Notice::TookOver { from, open: log.view()?.intents()? });
+            log.context.operator.notice(Notice::TookOver {
+                from,
+                open: log.view()?.intents()?,
+            });
         }
         Ok(session)
     }
 
     pub(crate) fn new(log: &Arc<Log>, holder: Holder, lock: HeldLock) -> Result<Self, StateError> {
         let replica = log.current(&mut locked(&log.known))?.clone();
-        Ok(Self { log: log.clone(), holder, replica, junctions: Junctions::default(), lock })
+        Ok(Self {
+            log: log.clone(),
+            holder,
+            replica,
+            junctions: Junctions::default(),
+            lock,
+        })
     }
 
-    /// The claim also closes the intents for which a killed run on this machine never called a provider.
+    /// The claim also closes the intents for which a killed run on this machine never called a
+    /// provider.
     fn claim(&mut self) -> Result<(), StateError> {
         let view = self.replica.view(&self.log, crate::view::Source::Whole)?;
         let (mut changes, mut spent) = (Vec::new(), Vec::new());
         let mut intents = view.intents()?;
         intents.sort_by_key(|intent| intent.transaction);
         for of_run in intents.chunk_by(|one, other| one.transaction == other.transaction) {
-            let Some(origin) = of_run.first().map_or(Ok(None), |intent| view.origin(intent.transaction))? else { continue };
+            let Some(origin) = of_run
+                .first()
+                .map_or(Ok(None), |intent| view.origin(intent.transaction))?
+            else {
+                continue;
+            };
             let notes = self.log.notes(&origin.run);
             if let Some(noted) = CallNotes::of_ended_run(&notes) {
                 changes.extend(uncalled(of_run, &noted));
                 spent.push(notes);
             }
         }
-        self.append(Commit { changes, ..Commit::default() })?;
+        self.append(Commit {
+            changes,
+            ..Commit::default()
+        })?;
         spent.iter().for_each(|notes| calls::remove(notes));
         Ok(())
     }
@@ -99,13 +120,22 @@ impl Session {
         let log = self.log.clone();
         let view = log.view()?;
         let files = Unrecorded::all(&log.context, log.id(), &view)?;
-        unrecorded::recover(&files, &view, |commit, record| self.append(Commit { record: Some((record, self.holder.origin.clone())), ..commit }))
+        unrecorded::recover(&files, &view, |commit, record| {
+            self.append(Commit {
+                record: Some((record, self.holder.origin.clone())),
+                ..commit
+            })
+        })
     }
 
     /// Marks a log without transactions as the destination of a move or restore.
     pub(crate) fn reserve(&mut self, arrival: Arrival) -> Result<(), StateError> {
         self.replica.manifest.awaited = Some(arrival);
-        if self.replica.manifest.version.is_none() { self.create_manifest() } else { self.update_manifest(|_| {}) }
+        if self.replica.manifest.version.is_none() {
+            self.create_manifest()
+        } else {
+            self.update_manifest(|_| {})
+        }
     }
 
     fn create_manifest(&mut self) -> Result<(), StateError> {
@@ -115,11 +145,15 @@ impl Session {
 
     /// Replaces the state with an image.
     pub(crate) fn replace(&mut self, image: Image) -> Result<(), StateError> {
-        self.append(Commit { image: Some(image), ..Commit::default() })?;
+        self.append(Commit {
+            image: Some(image),
+            ..Commit::default()
+        })?;
         self.checkpoint(true)
     }
 
-    /// Appends a commit. It is applied locally first, so the log never gets an entry that readers would fail on.
+    /// Appends a commit. It is applied locally first, so the log never gets an entry that readers
+    /// would fail on.
     pub(super) fn append(&mut self, commit: Commit) -> Result<(), StateError> {
         if self.replica.manifest.version.is_none() {
             self.create_manifest()?;
@@ -128,7 +162,9 @@ impl Session {
         let entry = self.replica.tip.entry(&self.holder.origin.run, &commit);
         let transaction = log.catch_panics(|| {
             let transaction = self.replica.database.begin_write()?;
-            commit.apply(&transaction, &mut self.junctions).map(|()| transaction)
+            commit
+                .apply(&transaction, &mut self.junctions)
+                .map(|()| transaction)
         })?;
         self.store_entry(&entry)?;
         let mut known = locked(&log.known);
@@ -140,15 +176,20 @@ impl Session {
     }
 
     /// Seals an object, and writes it to the store and the cache.
-    pub(super) fn store(&self, name: &str, plain: Vec<u8>, expected: Option<Version>) -> Result<(), StateError> {
+    pub(super) fn store(
+        &self,
+        name: &str,
+        plain: Vec<u8>,
+        expected: Option<Version>,
+    ) -> Result<(), StateError> {
         let sealed = self.replica.seal(name, plain)?;
         self.put(name, sealed.clone(), expected)?;
         self.replica.cache.put(name, &sealed);
         Ok(())
     }
 
-    /// Writes the next entry, and verifies that readers will find it. Its number may be free only because objects were deleted, and the
-    /// state may have been restored or recreated since then.
+    /// Writes the next entry, and verifies that readers will find it. Its number may be free only
+    /// because objects were deleted, and the state may have been restored or recreated since then.
     fn store_entry(&self, entry: &[u8]) -> Result<(), StateError> {
         let (log, tip) = (&self.log, self.replica.tip.after(entry));
         let name = entry_name(tip.number);
@@ -157,8 +198,14 @@ impl Session {
         if let Locking::Lease(_) = log.locking {
             let now = Manifest::read(log)?;
             let is_followed = || {
-                let next = self.replica.fetch(log, &[entry_name(tip.number + 1)], |_| false);
-                next.is_ok_and(|mut next| next.pop().flatten().is_some_and(|next| tip.is_followed_by(&next)))
+                let next = self
+                    .replica
+                    .fetch(log, &[entry_name(tip.number + 1)], |_| false);
+                next.is_ok_and(|mut next| {
+                    next.pop()
+                        .flatten()
+                        .is_some_and(|next| tip.is_followed_by(&next))
+                })
             };
             if now.id != self.replica.manifest.id {
                 // The other log would treat this entry as corruption.
@@ -177,7 +224,12 @@ impl Session {
         Ok(())
     }
 
-    fn put(&self, name: &str, bytes: Vec<u8>, expected: Option<Version>) -> Result<Version, StateError> {
+    fn put(
+        &self,
+        name: &str,
+        bytes: Vec<u8>,
+        expected: Option<Version>,
+    ) -> Result<Version, StateError> {
         match self.log.client.put(name, bytes, expected)? {
             Put::Written(version) => Ok(version),
             Put::Conflict(_) => Err(self.taken_over(name)),
@@ -185,16 +237,35 @@ impl Session {
     }
 
     pub(super) fn taken_over(&self, name: &str) -> StateError {
-        let message = format!("another run has taken over the state {}: it wrote {name} first, so this run stops", self.log.client.state);
-        state_error(StateErrorKind::Locked, message, "Use pravo state lock and pravo state log to see who it is. Then run this command again.")
+        let message = format!(
+            "another run has taken over the state {}: it wrote {name} first, so this run stops",
+            self.log.client.state
+        );
+        state_error(
+            StateErrorKind::Locked,
+            message,
+            "Use pravo state lock and pravo state log to see who it is. Then run this command \
+             again.",
+        )
     }
 
     fn replaced(&self) -> StateError {
-        let message = format!("the state {} was pruned, restored or deleted while this run held it, so this run stops", self.log.client.state);
-        state_error(StateErrorKind::Locked, message, "Use pravo state log to see what it contains now. Then run this command again.")
+        let message = format!(
+            "the state {} was pruned, restored or deleted while this run held it, so this run \
+             stops",
+            self.log.client.state
+        );
+        state_error(
+            StateErrorKind::Locked,
+            message,
+            "Use pravo state log to see what it contains now. Then run this command again.",
+        )
     }
 
-    pub(super) fn update_manifest(&mut self, change: impl FnOnce(&mut Manifest)) -> Result<(), StateError> {
+    pub(super) fn update_manifest(
+        &mut self,
+        change: impl FnOnce(&mut Manifest),
+    ) -> Result<(), StateError> {
         let mut manifest = self.replica.manifest.clone();
         manifest.entries = self.replica.tip.number;
         change(&mut manifest);
@@ -205,20 +276,32 @@ impl Session {
     }
 
     pub(super) fn image(&self) -> Result<Image, StateError> {
-        self.log.catch_panics(|| Image::of(&self.replica.database.begin_read()?, Extent::Current))
+        self.log
+            .catch_panics(|| Image::of(&self.replica.database.begin_read()?, Extent::Current))
     }
 
     fn next_transaction(&self) -> Result<u64, StateError> {
-        Ok(self.log.view()?.last_transaction()?.map_or(1, |last| last.id.saturating_add(1)))
+        Ok(self
+            .log
+            .view()?
+            .last_transaction()?
+            .map_or(1, |last| last.id.saturating_add(1)))
     }
 
     fn validity(&self) -> Option<Validity> {
-        if let HeldLock::Lease(lease) = &self.lock { Some(lease.validity.clone()) } else { None }
+        if let HeldLock::Lease(lease) = &self.lock {
+            Some(lease.validity.clone())
+        } else {
+            None
+        }
     }
 }
 
 fn uncalled(intents: &[Intent], noted: &CallNotes) -> impl Iterator<Item = Change> {
-    intents.iter().filter(|intent| !noted.may_be_called(intent)).map(|intent| Change::Close(intent.address.clone(), intent.deposed.clone()))
+    intents
+        .iter()
+        .filter(|intent| !noted.may_be_called(intent))
+        .map(|intent| Change::Close(intent.address.clone(), intent.deposed.clone()))
 }
 
 impl Drop for Session {
@@ -237,19 +320,33 @@ impl StateLock for Session {
     fn write(mut self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError> {
         if self.replica.is_empty() {
             // The first entry holds the fingerprint key.
-            self.append(Commit { image: Some(self.image()?), ..Commit::default() })?;
+            self.append(Commit {
+                image: Some(self.image()?),
+                ..Commit::default()
+            })?;
         }
-        let (transaction, notes) = (self.next_transaction()?, self.log.notes(&self.holder.origin.run));
-        let calls = std::fs::create_dir_all(self.log.local_directory()).and_then(|()| Calls::begin(&notes, transaction));
+        let (transaction, notes) = (
+            self.next_transaction()?,
+            self.log.notes(&self.holder.origin.run),
+        );
+        let calls = std::fs::create_dir_all(self.log.local_directory())
+            .and_then(|()| Calls::begin(&notes, transaction));
         let calls = calls.map_err(|error| system("keep notes for", self.log.name(), &error))?;
-        let start = Start { transaction, holder: self.holder.clone(), calls, lease: self.validity(), name: self.log.name().to_owned() };
+        let start = Start {
+            transaction,
+            holder: self.holder.clone(),
+            calls,
+            lease: self.validity(),
+            name: self.log.name().to_owned(),
+        };
         Ok(Box::new(Writer::start(self, start)?))
     }
 }
 
 impl Sink for Session {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError> {
-        self.append(commit.clone()).inspect_err(|_| self.rescue(commit))
+        self.append(commit.clone())
+            .inspect_err(|_| self.rescue(commit))
     }
 
     fn rescue(&mut self, commit: Commit) {
@@ -261,7 +358,9 @@ impl Sink for Session {
         if self.validity().is_some_and(|lease| lease.check().is_err())
             && let Some(noted) = CallNotes::read(&self.log.notes(&self.holder.origin.run))
         {
-            commit.changes.extend(uncalled(&self.log.view()?.intents()?, &noted));
+            commit
+                .changes
+                .extend(uncalled(&self.log.view()?.intents()?, &noted));
         }
         self.append(commit)?;
         if let Err(error) = self.checkpoint(self.replica.needs_snapshot()) {

@@ -1,17 +1,21 @@
 //! Provider results that could not be written to the log.
 //!
-//! They are saved to a file in the root directory, with the same encryption as the state. The next run in that directory records the
-//! results that the state is still waiting for. The others were superseded by another run, and stay in the file until the user discards
-//! them.
+//! They are saved to a file in the root directory, with the same encryption as the state. The next
+//! run in that directory records the results that the state is still waiting for. The others were
+//! superseded by another run, and stay in the file until the user discards them.
 //!
-//! The file is named after the ID of the log, so a state that has moved also looks for the files of its earlier logs.
+//! The file is named after the ID of the log, so a state that has moved also looks for the files of
+//! its earlier logs.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use pravo_model::Address;
-use pravo_model::state::{Change, Intent, Record, StateError, StateErrorKind, StateView, Status, Timestamp, TransactionRecord};
+use pravo_model::state::{
+    Change, Intent, Record, StateError, StateErrorKind, StateView, Status, Timestamp,
+    TransactionRecord,
+};
 
 use super::{Context, Session, file_name};
 use crate::codec::{Decoder, Encoder};
@@ -33,15 +37,25 @@ pub(crate) struct Unrecorded<'a> {
 }
 
 impl<'a> Unrecorded<'a> {
-    /// The possible files of a state, which need not exist. `log` is the ID of its current log, if it has one.
-    pub(crate) fn all(context: &'a Context, log: Option<String>, view: &View) -> Result<Vec<Self>, StateError> {
+    /// The possible files of a state, which need not exist. `log` is the ID of its current log, if
+    /// it has one.
+    pub(crate) fn all(
+        context: &'a Context,
+        log: Option<String>,
+        view: &View,
+    ) -> Result<Vec<Self>, StateError> {
         let mut logs = earlier_logs(view)?;
         logs.extend(log);
         Ok(logs.iter().map(|log| Self::new(context, log)).collect())
     }
 
     fn new(context: &'a Context, log: &str) -> Self {
-        Self { context, path: context.root.join(format!("{PREFIX}{}", file_name(log.as_bytes()))) }
+        Self {
+            context,
+            path: context
+                .root
+                .join(format!("{PREFIX}{}", file_name(log.as_bytes()))),
+        }
     }
 
     pub(crate) fn has_name(&self, name: &str) -> bool {
@@ -59,8 +73,16 @@ impl<'a> Unrecorded<'a> {
         };
         let shown = self.path.to_string_lossy();
         let bytes = self.context.keys.decrypt(bytes, &shown)?;
-        let results = bytes.strip_prefix(MAGIC).and_then(|bytes| Decoder::new(bytes).list(read_commit).ok());
-        results.ok_or_else(|| state_error(StateErrorKind::Damaged, format!("{shown} is damaged"), "Move it away. The state itself is intact."))
+        let results = bytes
+            .strip_prefix(MAGIC)
+            .and_then(|bytes| Decoder::new(bytes).list(read_commit).ok());
+        results.ok_or_else(|| {
+            state_error(
+                StateErrorKind::Damaged,
+                format!("{shown} is damaged"),
+                "Move it away. The state itself is intact.",
+            )
+        })
     }
 
     pub(crate) fn write(&self, results: &[Commit]) -> Result<(), StateError> {
@@ -70,7 +92,10 @@ impl<'a> Unrecorded<'a> {
         let written = match results {
             [] if !self.path.exists() => Ok(()),
             [] => std::fs::remove_file(&self.path),
-            _ => pravo_files::replace_private(&self.path, &self.context.keys.encrypt(encoder.finish())?),
+            _ => pravo_files::replace_private(
+                &self.path,
+                &self.context.keys.encrypt(encoder.finish())?,
+            ),
         };
         written.map_err(|error| system("write", &self.path, &error))
     }
@@ -78,7 +103,11 @@ impl<'a> Unrecorded<'a> {
 
 /// The names of all such files in a root directory, in order.
 pub(crate) fn names(root: &Path) -> Vec<String> {
-    let all = std::fs::read_dir(root).into_iter().flatten().flatten().map(|entry| printable(&entry.file_name().to_string_lossy()));
+    let all = std::fs::read_dir(root)
+        .into_iter()
+        .flatten()
+        .flatten()
+        .map(|entry| printable(&entry.file_name().to_string_lossy()));
     let mut names: Vec<String> = all.filter(|name| name.starts_with(PREFIX)).collect();
     names.sort();
     names
@@ -93,14 +122,24 @@ fn address(change: &Change) -> Option<&Address> {
 }
 
 fn addresses(results: &[Commit]) -> Vec<Address> {
-    results.iter().filter_map(|result| address(result.changes.first()?).cloned()).collect()
+    results
+        .iter()
+        .filter_map(|result| address(result.changes.first()?).cloned())
+        .collect()
 }
 
 fn record(result: &Commit) -> Option<&Record> {
-    result.changes.iter().rev().find_map(|change| if let Change::Put(record) = change { Some(&**record) } else { None })
+    result.changes.iter().rev().find_map(|change| {
+        if let Change::Put(record) = change {
+            Some(&**record)
+        } else {
+            None
+        }
+    })
 }
 
-/// Saves the results from a failed commit, which are the changes to the addresses whose intents it closes.
+/// Saves the results from a failed commit, which are the changes to the addresses whose intents it
+/// closes.
 pub(super) fn keep(session: &Session, commit: Commit) {
     let mut by_address: BTreeMap<Address, Vec<Change>> = BTreeMap::new();
     for change in commit.changes {
@@ -108,23 +147,44 @@ pub(super) fn keep(session: &Session, commit: Commit) {
             by_address.entry(address.clone()).or_default().push(change);
         }
     }
-    let results = by_address.into_values().filter(|changes| changes.iter().any(|change| matches!(change, Change::Close(..))));
-    let results: Vec<Commit> = results.map(|changes| Commit { transaction: commit.transaction, changes, ..Commit::default() }).collect();
+    let results = by_address.into_values().filter(|changes| {
+        changes
+            .iter()
+            .any(|change| matches!(change, Change::Close(..)))
+    });
+    let results: Vec<Commit> = results
+        .map(|changes| Commit {
+            transaction: commit.transaction,
+            changes,
+            ..Commit::default()
+        })
+        .collect();
     if results.is_empty() {
         return;
     }
-    let (file, addresses) = (Unrecorded::new(&session.log.context, &session.replica.manifest.id), addresses(&results));
-    let kept = file.read().and_then(|earlier| file.write(&[earlier, results].concat()));
-    session.log.context.operator.notice(Notice::NotRecorded { addresses, kept: kept.map(|()| file.path) });
+    let (file, addresses) = (
+        Unrecorded::new(&session.log.context, &session.replica.manifest.id),
+        addresses(&results),
+    );
+    let kept = file
+        .read()
+        .and_then(|earlier| file.write(&[earlier, results].concat()));
+    session.log.context.operator.notice(Notice::NotRecorded {
+        addresses,
+        kept: kept.map(|()| file.path),
+    });
 }
 
-/// Records the saved results that the state is waiting for, in a separate transaction that `write` makes durable.
+/// Records the saved results that the state is waiting for, in a separate transaction that `write`
+/// makes durable.
 pub(crate) fn recover(
     files: &[Unrecorded<'_>],
     view: &View,
     write: impl FnOnce(Commit, TransactionRecord) -> Result<(), StateError>,
 ) -> Result<(), StateError> {
-    let Some(operator) = files.first().map(|file| &file.context.operator) else { return Ok(()) };
+    let Some(operator) = files.first().map(|file| &file.context.operator) else {
+        return Ok(());
+    };
     if view.annotation(FROZEN)?.is_some() {
         return Ok(());
     }
@@ -141,10 +201,29 @@ pub(crate) fn recover(
         left.push(overtaken);
     }
     if !awaited.is_empty() {
-        let (transaction, now) = (view.last_transaction()?.map_or(1, |last| last.id.saturating_add(1)), Timestamp::now().0);
-        let record = TransactionRecord { command: "state recover".to_owned(), begun: now, ended: Some(now), ..TransactionRecord::default() };
-        let changes = awaited.iter().flat_map(|result| result.changes.clone()).collect();
-        write(Commit { transaction, changes, ..Commit::default() }, record)?;
+        let (transaction, now) = (
+            view.last_transaction()?
+                .map_or(1, |last| last.id.saturating_add(1)),
+            Timestamp::now().0,
+        );
+        let record = TransactionRecord {
+            command: "state recover".to_owned(),
+            begun: now,
+            ended: Some(now),
+            ..TransactionRecord::default()
+        };
+        let changes = awaited
+            .iter()
+            .flat_map(|result| result.changes.clone())
+            .collect();
+        write(
+            Commit {
+                transaction,
+                changes,
+                ..Commit::default()
+            },
+            record,
+        )?;
         operator.notice(Notice::Recovered(addresses(&awaited)));
     }
     for (file, overtaken) in files.iter().zip(left) {
@@ -164,14 +243,19 @@ enum Fate {
 }
 
 fn fate(result: &Commit, view: &dyn StateView, intents: &[Intent]) -> Result<Fate, StateError> {
-    let Some(address) = result.changes.first().and_then(address) else { return Ok(Fate::Settled) };
+    let Some(address) = result.changes.first().and_then(address) else {
+        return Ok(Fate::Settled);
+    };
     let now = view.record(address)?;
     let is_awaited = match intents.iter().find(|intent| intent.address == *address) {
         Some(intent) => intent.transaction.0 == result.transaction,
         // The next run turned the intent into an uncertain record, and no run has retried it since.
         None => {
             record(result).is_some()
-                && now.as_ref().is_some_and(|now| now.head.status == Status::Uncertain && now.transaction.0 == result.transaction.saturating_add(1))
+                && now.as_ref().is_some_and(|now| {
+                    now.head.status == Status::Uncertain
+                        && now.transaction.0 == result.transaction.saturating_add(1)
+                })
         }
     };
     let attributes = |record: Option<&Record>| Some(record?.object.as_ref()?.attributes.clone());

@@ -1,4 +1,5 @@
-//! Reads a range of entries from the cheapest source that has them: the cache, a segment, or the individual objects.
+//! Reads a range of entries from the cheapest source that has them: the cache, a segment, or the
+//! individual objects.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -16,11 +17,13 @@ pub(super) struct Walk<'a> {
     replica: &'a Replica,
     next: u64,
     last: u64,
-    /// The entry that must come from the store, or from a segment that the store lists. Its hash chain authenticates the cached entries.
+    /// The entry that must come from the store, or from a segment that the store lists. Its hash
+    /// chain authenticates the cached entries.
     uncached: Option<u64>,
     /// The segments that have not been tried yet.
     segments: Vec<&'a Segment>,
-    /// The entries that exist. They are listed only after a miss, in order to skip a long gap with few requests.
+    /// The entries that exist. They are listed only after a miss, in order to skip a long gap with
+    /// few requests.
     listed: Option<BTreeSet<u64>>,
     ready: std::vec::IntoIter<(u64, Vec<u8>)>,
 }
@@ -29,28 +32,54 @@ impl<'a> Walk<'a> {
     pub(super) fn new(log: &'a Log, replica: &'a Replica, range: RangeInclusive<u64>) -> Self {
         let (next, last) = range.into_inner();
         let segments = replica.manifest.segments.iter().collect();
-        Self { log, replica, next, last, uncached: Some(last), segments, listed: None, ready: Vec::new().into_iter() }
+        Self {
+            log,
+            replica,
+            next,
+            last,
+            uncached: Some(last),
+            segments,
+            listed: None,
+            ready: Vec::new().into_iter(),
+        }
     }
 
     /// Allows the last entry to come from the cache. The caller must know its hash and check it.
     pub(super) fn with_known_end(self) -> Self {
-        Self { uncached: None, ..self }
+        Self {
+            uncached: None,
+            ..self
+        }
     }
 
     fn read_some(&mut self) -> Result<Vec<(u64, Vec<u8>)>, StateError> {
         let (log, replica, first) = (self.log, self.replica, self.next);
-        if let Some(entry) = (Some(first) != self.uncached).then(|| replica.cached(log, &entry_name(first))).flatten() {
+        if let Some(entry) = (Some(first) != self.uncached)
+            .then(|| replica.cached(log, &entry_name(first)))
+            .flatten()
+        {
             self.next += 1;
             return Ok(vec![(first, entry)]);
         }
         self.segments.retain(|segment| segment.last >= first);
-        if let Some(index) = self.segments.iter().position(|segment| segment.first <= first) {
+        if let Some(index) = self
+            .segments
+            .iter()
+            .position(|segment| segment.first <= first)
+        {
             let entries = self.segments.remove(index).read(log, replica)?;
-            let entries: Vec<_> = entries.into_iter().filter(|(number, _)| (first..=self.last).contains(number)).collect();
+            let entries: Vec<_> = entries
+                .into_iter()
+                .filter(|(number, _)| (first..=self.last).contains(number))
+                .collect();
             self.next = entries.last().map_or(first, |(number, _)| number + 1);
             return Ok(entries);
         }
-        let end = self.segments.iter().map(|segment| segment.first).fold(self.last + 1, u64::min);
+        let end = self
+            .segments
+            .iter()
+            .map(|segment| segment.first)
+            .fold(self.last + 1, u64::min);
         let names: Vec<String> = (first..end).take(WINDOW).map(entry_name).collect();
         let uncached = self.uncached.map(entry_name);
         let fetched = replica.fetch(log, &names, |name| Some(name) != uncached.as_deref())?;
@@ -58,14 +87,27 @@ impl<'a> Walk<'a> {
         if self.next < end && fetched.last().is_some_and(Option::is_none) {
             self.next = self.next_existing()?.map_or(end, |number| number.min(end));
         }
-        Ok((first..).zip(fetched).filter_map(|(number, entry)| Some((number, entry?))).collect())
+        Ok((first..)
+            .zip(fetched)
+            .filter_map(|(number, entry)| Some((number, entry?)))
+            .collect())
     }
 
     fn next_existing(&mut self) -> Result<Option<u64>, StateError> {
         if self.listed.is_none() {
-            self.listed = Some(self.log.client.list(ENTRIES, entry_name(self.next - 1))?.iter().filter_map(|name| entry_number(name)).collect());
+            self.listed = Some(
+                self.log
+                    .client
+                    .list(ENTRIES, entry_name(self.next - 1))?
+                    .iter()
+                    .filter_map(|name| entry_number(name))
+                    .collect(),
+            );
         }
-        Ok(self.listed.as_ref().and_then(|listed| listed.range(self.next..).next().copied()))
+        Ok(self
+            .listed
+            .as_ref()
+            .and_then(|listed| listed.range(self.next..).next().copied()))
     }
 }
 

@@ -26,26 +26,59 @@ impl Log {
     /// Checks the log as it was last read, without sending a request.
     pub(crate) fn warn_of_unfinished_work(&self) -> Result<(), StateError> {
         let known = locked(&self.known);
-        let Some(replica) = &known.replica else { return Ok(()) };
+        let Some(replica) = &known.replica else {
+            return Ok(());
+        };
         let warn = |code, what: &str, help: &str| {
-            self.warn(Warning { code, message: format!("the state {} {what}", self.client.state), help: help.to_owned() });
+            self.warn(Warning {
+                code,
+                message: format!("the state {} {what}", self.client.state),
+                help: help.to_owned(),
+            });
         };
         if !replica.seals.earlier.is_empty() {
-            let is_partly_plain = replica.seals.all().any(|seal| matches!(seal, Seal::Checksum));
-            let what = if is_partly_plain { "is partly unencrypted" } else { "is partly encrypted with its earlier data key" };
-            let option = if matches!(replica.seals.current, Seal::Checksum) { " --decrypt" } else { "" };
-            warn(UNFINISHED_REKEY, what, &format!("A key change was interrupted, or is still running. Run pravo state rekey{option} to finish it."));
+            let is_partly_plain = replica
+                .seals
+                .all()
+                .any(|seal| matches!(seal, Seal::Checksum));
+            let what = if is_partly_plain {
+                "is partly unencrypted"
+            } else {
+                "is partly encrypted with its earlier data key"
+            };
+            let option = if matches!(replica.seals.current, Seal::Checksum) {
+                " --decrypt"
+            } else {
+                ""
+            };
+            warn(
+                UNFINISHED_REKEY,
+                what,
+                &format!(
+                    "A key change was interrupted, or is still running. Run pravo state \
+                     rekey{option} to finish it."
+                ),
+            );
         }
         if let Some(keyring) = &replica.manifest.keyring
             && !locked(&self.warned).contains(REMOVED_KEY)
             && self.context.keys.is_opened_by_others(keyring)?
         {
             let help = "Run pravo state rekey to encrypt it with only the keys in $settings.state.";
-            warn(REMOVED_KEY, "can still be opened with a key that is not in its settings", help);
+            warn(
+                REMOVED_KEY,
+                "can still be opened with a key that is not in its settings",
+                help,
+            );
         }
         if replica.manifest.is_pruning {
-            let help = "A prune was interrupted, or is still running. Run the same pravo state prune again.";
-            warn(UNFINISHED_PRUNE, "may still contain history that should have been pruned", help);
+            let help = "A prune was interrupted, or is still running. Run the same pravo state \
+                        prune again.";
+            warn(
+                UNFINISHED_PRUNE,
+                "may still contain history that should have been pruned",
+                help,
+            );
         }
         Ok(())
     }

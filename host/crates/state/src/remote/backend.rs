@@ -1,4 +1,5 @@
-//! Reads a Terraform state from one of Terraform's remote backends. Nothing here can write, not even a lock.
+//! Reads a Terraform state from one of Terraform's remote backends. Nothing here can write, not
+//! even a lock.
 
 mod settings;
 
@@ -18,7 +19,8 @@ use super::{Client, Fault, MAX_OBJECT, aws, azure, google, postgres, too_large};
 use crate::error::{printable, state_error};
 
 const TIMEOUT: Duration = Duration::from_secs(90);
-const CHECK_SETTINGS: &str = "Check the settings of the backend, and that the credentials may read the state.";
+const CHECK_SETTINGS: &str =
+    "Check the settings of the backend, and that the credentials may read the state.";
 
 /// A backend that is set up for one workspace. No request has been sent to it yet.
 #[doc(hidden)]
@@ -29,7 +31,8 @@ pub(crate) trait Reader: Send + Sync {
     /// Where the state is, without credentials.
     fn place(&self) -> String;
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault>;
-    /// The description that Terraform stores with its lock, if the state is locked. It is empty if the backend has none.
+    /// The description that Terraform stores with its lock, if the state is locked. It is empty if
+    /// the backend has none.
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault>;
 }
 
@@ -41,14 +44,31 @@ impl TerraformBackend {
     ///
     /// # Errors
     /// If pravo does not support the backend or one of the settings. The message names it.
-    pub fn new(kind: &str, settings: &Map<String, Json>, workspace: &str, environment: &Environment) -> Result<Self, String> {
+    pub fn new(
+        kind: &str,
+        settings: &Map<String, Json>,
+        workspace: &str,
+        environment: &Environment,
+    ) -> Result<Self, String> {
         let mut settings = Settings::new(settings.clone());
         let reader: Arc<dyn Reader> = match kind {
             "s3" => Arc::new(aws::backend::open(&mut settings, workspace, environment)?),
-            "gcs" => Arc::new(google::backend::open(&mut settings, workspace, environment)?),
+            "gcs" => Arc::new(google::backend::open(
+                &mut settings,
+                workspace,
+                environment,
+            )?),
             "azurerm" => Arc::new(azure::backend::open(&mut settings, workspace, environment)?),
-            "pg" => Arc::new(postgres::backend::open(&mut settings, workspace, environment)?),
-            _ => return Err("pravo reads only the backends local, s3, gcs, azurerm and pg".to_owned()),
+            "pg" => Arc::new(postgres::backend::open(
+                &mut settings,
+                workspace,
+                environment,
+            )?),
+            _ => {
+                return Err(
+                    "pravo reads only the backends local, s3, gcs, azurerm and pg".to_owned(),
+                );
+            }
         };
         settings.finish()?;
         let place = printable(&reader.place());
@@ -65,7 +85,11 @@ impl TerraformBackend {
     /// # Errors
     /// If the backend cannot be reached, or refuses.
     pub fn state(&self) -> Result<Option<Vec<u8>>, StateError> {
-        self.0.wait("read", |this| async move { this.retry("get", "state", || this.objects.state()).await }).map_err(advised)
+        self.0
+            .wait("read", |this| async move {
+                this.retry("get", "state", || this.objects.state()).await
+            })
+            .map_err(advised)
     }
 
     /// Describes who holds Terraform's lock, if anybody does.
@@ -73,8 +97,12 @@ impl TerraformBackend {
     /// # Errors
     /// If the backend cannot be reached, or refuses.
     pub fn lock_holder(&self) -> Result<Option<String>, StateError> {
-        let lock = self.0.wait("check the lock of", |this| async move { this.retry("get", "lock", || this.objects.lock()).await });
-        Ok(lock.map_err(advised)?.map(|description| Self::describe_lock(&description)))
+        let lock = self.0.wait("check the lock of", |this| async move {
+            this.retry("get", "lock", || this.objects.lock()).await
+        });
+        Ok(lock
+            .map_err(advised)?
+            .map(|description| Self::describe_lock(&description)))
     }
 
     /// Summarises the description that Terraform stores with a lock.
@@ -88,20 +116,30 @@ impl TerraformBackend {
             created: String,
         }
 
-        let known = |Lock { id, who, created }| printable(&format!("{who} since {created} (lock {id})"));
+        let known =
+            |Lock { id, who, created }| printable(&format!("{who} since {created} (lock {id})"));
         serde_json::from_slice(description).map_or_else(|_| "a run of Terraform".to_owned(), known)
     }
 }
 
 /// Replaces advice that is about pravo's own state.
 fn advised(error: StateError) -> StateError {
-    let is_misleading = ["$settings", "An apply", "an apply"].iter().any(|words| error.help.contains(words));
-    if is_misleading { state_error(StateErrorKind::System, error.message, CHECK_SETTINGS) } else { error }
+    let is_misleading = ["$settings", "An apply", "an apply"]
+        .iter()
+        .any(|words| error.help.contains(words));
+    if is_misleading {
+        state_error(StateErrorKind::System, error.message, CHECK_SETTINGS)
+    } else {
+        error
+    }
 }
 
 /// Checks that a key is sent exactly as it is written.
 pub(super) fn object_path(key: &str) -> Result<Path, String> {
-    Path::parse(key).ok().filter(|path| path.as_ref() == key).ok_or_else(|| format!("pravo cannot use the key {key:?}"))
+    Path::parse(key)
+        .ok()
+        .filter(|path| path.as_ref() == key)
+        .ok_or_else(|| format!("pravo cannot use the key {key:?}"))
 }
 
 pub(super) async fn find(bucket: &dyn ObjectStore, key: &Path) -> Result<Option<GetResult>, Fault> {
@@ -112,8 +150,13 @@ pub(super) async fn find(bucket: &dyn ObjectStore, key: &Path) -> Result<Option<
     }
 }
 
-pub(super) async fn download(bucket: &dyn ObjectStore, key: &Path) -> Result<Option<Vec<u8>>, Fault> {
-    let Some(found) = find(bucket, key).await? else { return Ok(None) };
+pub(super) async fn download(
+    bucket: &dyn ObjectStore,
+    key: &Path,
+) -> Result<Option<Vec<u8>>, Fault> {
+    let Some(found) = find(bucket, key).await? else {
+        return Ok(None);
+    };
     Ok(Some(found.bytes().await?.into()))
 }
 
@@ -124,9 +167,15 @@ mod tests {
     use super::*;
 
     fn place(kind: &str, settings: &Json, workspace: &str, variables: &[(&str, &str)]) -> String {
-        let logins = [("AWS_EC2_METADATA_DISABLED", "true"), ("GOOGLE_OAUTH_ACCESS_TOKEN", "t"), ("ARM_ACCESS_KEY", "a2V5"), ("HOME", "/nowhere")];
+        let logins = [
+            ("AWS_EC2_METADATA_DISABLED", "true"),
+            ("GOOGLE_OAUTH_ACCESS_TOKEN", "t"),
+            ("ARM_ACCESS_KEY", "a2V5"),
+            ("HOME", "/nowhere"),
+        ];
         let environment = Environment::from_iter(logins.iter().chain(variables).copied());
-        TerraformBackend::new(kind, settings.as_object().unwrap(), workspace, &environment).map_or_else(|why| why, |backend| backend.place().into())
+        TerraformBackend::new(kind, settings.as_object().unwrap(), workspace, &environment)
+            .map_or_else(|why| why, |backend| backend.place().into())
     }
 
     #[test]
@@ -139,13 +188,38 @@ mod tests {
         for (kind, settings, workspace, expected) in [
             ("s3", &s3, "default", "s3://b/p/k"),
             ("s3", &s3, "dev", "s3://b/env:/dev/p/k"),
-            ("s3", &prefixed, "dev", "s3://b/w/x/dev/k at http://127.0.0.1:1"),
-            ("s3", &json!({"bucket": "b", "key": "k", "workspace_key_prefix": "", "session_name": ""}), "dev", "s3://b/dev/k"),
+            (
+                "s3",
+                &prefixed,
+                "dev",
+                "s3://b/w/x/dev/k at http://127.0.0.1:1",
+            ),
+            (
+                "s3",
+                &json!({"bucket": "b", "key": "k", "workspace_key_prefix": "", "session_name": ""}),
+                "dev",
+                "s3://b/dev/k",
+            ),
             ("gcs", &gcs, "default", "gs://b/p/default.tfstate"),
             ("gcs", &json!({"bucket": "b"}), "dev", "gs://b/dev.tfstate"),
-            ("azurerm", &azure, "default", "https://a.blob.core.chinacloudapi.cn/c/k"),
-            ("azurerm", &azure, "dev", "https://a.blob.core.chinacloudapi.cn/c/kenv:dev"),
-            ("pg", &pg, "dev", "dev in h:5432/d, schema terraform_remote_state"),
+            (
+                "azurerm",
+                &azure,
+                "default",
+                "https://a.blob.core.chinacloudapi.cn/c/k",
+            ),
+            (
+                "azurerm",
+                &azure,
+                "dev",
+                "https://a.blob.core.chinacloudapi.cn/c/kenv:dev",
+            ),
+            (
+                "pg",
+                &pg,
+                "dev",
+                "dev in h:5432/d, schema terraform_remote_state",
+            ),
         ] {
             assert_eq!(place(kind, settings, workspace, &[]), expected);
         }
@@ -156,14 +230,49 @@ mod tests {
         let (s3, gcs) = (json!({"bucket": "b", "key": "k"}), json!({"bucket": "b"}));
         let azure = json!({"storage_account_name": "a", "container_name": "c", "key": "k"});
         for (kind, settings, variable, expected) in [
-            ("s3", &s3, ("AWS_S3_ENDPOINT", "http://h"), "s3://b/k at http://h"),
-            ("s3", &s3, ("AWS_ENDPOINT_URL_S3", "http://h"), "s3://b/k at http://h"),
+            (
+                "s3",
+                &s3,
+                ("AWS_S3_ENDPOINT", "http://h"),
+                "s3://b/k at http://h",
+            ),
+            (
+                "s3",
+                &s3,
+                ("AWS_ENDPOINT_URL_S3", "http://h"),
+                "s3://b/k at http://h",
+            ),
             ("s3", &s3, ("AWS_ENDPOINT", "http://h"), "s3://b/k"),
-            ("gcs", &gcs, ("GOOGLE_STORAGE_CUSTOM_ENDPOINT", "https://h/storage/v1/"), "gs://b/default.tfstate at https://h"),
-            ("gcs", &gcs, ("GOOGLE_BASE_URL", "http://h"), "gs://b/default.tfstate"),
-            ("azurerm", &azure, ("AZURE_STORAGE_ENDPOINT", "http://h/other"), "https://a.blob.core.windows.net/c/k"),
-            ("azurerm", &azure, ("AZURE_STORAGE_ENDPOINT", "http://h/a"), "http://h/a/c/k"),
-            ("pg", &json!({}), ("PG_CONN_STR", "postgres://u@h/d"), "default in h:5432/d, schema terraform_remote_state"),
+            (
+                "gcs",
+                &gcs,
+                ("GOOGLE_STORAGE_CUSTOM_ENDPOINT", "https://h/storage/v1/"),
+                "gs://b/default.tfstate at https://h",
+            ),
+            (
+                "gcs",
+                &gcs,
+                ("GOOGLE_BASE_URL", "http://h"),
+                "gs://b/default.tfstate",
+            ),
+            (
+                "azurerm",
+                &azure,
+                ("AZURE_STORAGE_ENDPOINT", "http://h/other"),
+                "https://a.blob.core.windows.net/c/k",
+            ),
+            (
+                "azurerm",
+                &azure,
+                ("AZURE_STORAGE_ENDPOINT", "http://h/a"),
+                "http://h/a/c/k",
+            ),
+            (
+                "pg",
+                &json!({}),
+                ("PG_CONN_STR", "postgres://u@h/d"),
+                "default in h:5432/d, schema terraform_remote_state",
+            ),
         ] {
             assert_eq!(place(kind, settings, "default", &[variable]), expected);
         }
@@ -173,17 +282,41 @@ mod tests {
     fn what_cannot_be_honoured_is_refused_by_name() {
         for (kind, settings, expected) in [
             ("s3", json!({"bucket": "b"}), "key is not set"),
-            ("s3", json!({"bucket": "b", "key": "a//b"}), "pravo cannot use the key \"a//b\""),
-            ("s3", json!({"bucket": "b", "key": "k", "allowed_account_ids": ["1"]}), "pravo does not support allowed_account_ids"),
-            ("s3", json!({"bucket": "b", "key": "k", "assume_role": {"role_arn": "r", "new": 1}}), "pravo does not support assume_role.new"),
-            ("s3", json!({"bucket": "b", "key": "k", "use_lockfile": "maybe"}), "use_lockfile must be true or false"),
-            ("gcs", json!({"bucket": "b", "encryption_key": "secret"}), "pravo does not support encryption_key"),
+            (
+                "s3",
+                json!({"bucket": "b", "key": "a//b"}),
+                "pravo cannot use the key \"a//b\"",
+            ),
+            (
+                "s3",
+                json!({"bucket": "b", "key": "k", "allowed_account_ids": ["1"]}),
+                "pravo does not support allowed_account_ids",
+            ),
+            (
+                "s3",
+                json!({"bucket": "b", "key": "k", "assume_role": {"role_arn": "r", "new": 1}}),
+                "pravo does not support assume_role.new",
+            ),
+            (
+                "s3",
+                json!({"bucket": "b", "key": "k", "use_lockfile": "maybe"}),
+                "use_lockfile must be true or false",
+            ),
+            (
+                "gcs",
+                json!({"bucket": "b", "encryption_key": "secret"}),
+                "pravo does not support encryption_key",
+            ),
             (
                 "azurerm",
                 json!({"storage_account_name": "a", "container_name": "c", "key": "k", "metadata_host": "h"}),
                 "pravo does not support metadata_host",
             ),
-            ("consul", json!({}), "pravo reads only the backends local, s3, gcs, azurerm and pg"),
+            (
+                "consul",
+                json!({}),
+                "pravo reads only the backends local, s3, gcs, azurerm and pg",
+            ),
         ] {
             assert_eq!(place(kind, &settings, "default", &[]), expected);
         }

@@ -20,32 +20,61 @@ use super::{Fault, MAX_OBJECT, Object, Objects, Version, causes, root_cause, too
 
 /// Retries are left to the [`Client`](super::Client).
 pub(super) fn no_retries() -> RetryConfig {
-    RetryConfig { max_retries: 0, ..RetryConfig::default() }
+    RetryConfig {
+        max_retries: 0,
+        ..RetryConfig::default()
+    }
 }
 
 pub(super) struct Prefix {
     store: Box<dyn ObjectStore>,
     key: KeyInBucket,
-    /// The same objects, accessed through a client that sends checksums. It handles uploads once checksums are required.
+    /// The same objects, accessed through a client that sends checksums. It handles uploads once
+    /// checksums are required.
     checksummed: Option<Box<Prefix>>,
     needs_checksums: AtomicBool,
 }
 
 impl Prefix {
-    pub(super) fn new(bucket: &Bucket, store: object_store::Result<impl ObjectStore>) -> Result<Self, String> {
+    pub(super) fn new(
+        bucket: &Bucket,
+        store: object_store::Result<impl ObjectStore>,
+    ) -> Result<Self, String> {
         label("bucket", &bucket.name)?;
-        let prefix = Path::parse(&bucket.key).map_err(|error| format!("its key cannot be used: {error}"))?;
-        let key = KeyInBucket { bucket: Arc::new(store.map_err(|error| root_cause(&error))?), key: prefix.clone() };
-        Ok(Self { store: Box::new(PrefixStore::new(key.bucket.clone(), prefix)), key, checksummed: None, needs_checksums: AtomicBool::new(false) })
+        let prefix =
+            Path::parse(&bucket.key).map_err(|error| format!("its key cannot be used: {error}"))?;
+        let key = KeyInBucket {
+            bucket: Arc::new(store.map_err(|error| root_cause(&error))?),
+            key: prefix.clone(),
+        };
+        Ok(Self {
+            store: Box::new(PrefixStore::new(key.bucket.clone(), prefix)),
+            key,
+            checksummed: None,
+            needs_checksums: AtomicBool::new(false),
+        })
     }
 
     pub(super) fn with_checksums(self, checksummed: Self, is_from_start: bool) -> Self {
-        Self { checksummed: Some(Box::new(checksummed)), needs_checksums: AtomicBool::new(is_from_start), ..self }
+        Self {
+            checksummed: Some(Box::new(checksummed)),
+            needs_checksums: AtomicBool::new(is_from_start),
+            ..self
+        }
     }
 
-    async fn upload(&self, name: &str, bytes: &[u8], expected: Option<&Version>) -> Result<Option<Version>, Fault> {
+    async fn upload(
+        &self,
+        name: &str,
+        bytes: &[u8],
+        expected: Option<&Version>,
+    ) -> Result<Option<Version>, Fault> {
         let mode = expected.cloned().map_or(PutMode::Create, PutMode::Update);
-        match self.store.put_opts(&name.into(), bytes.to_vec().into(), mode.into()).await {
+        match self
+            .store
+            .put_opts(&name.into(), bytes.to_vec().into(), mode.into())
+            .await
+        {
             Err(Error::AlreadyExists { .. } | Error::Precondition { .. }) => Ok(None),
             written => Ok(Some(written?.into())),
         }
@@ -56,11 +85,18 @@ impl From<Error> for Fault {
     fn from(error: Error) -> Self {
         match causes(&error).find_map(|cause| cause.downcast_ref::<Fault>()) {
             Some(fault) => fault.clone(),
-            None if is_certificate_error(&root_cause(&error)) => {
-                Fault::Explained { reason: root_cause(&error), help: UNKNOWN_AUTHORITY.to_owned(), is_transient: true }
+            None if is_certificate_error(&root_cause(&error)) => Fault::Explained {
+                reason: root_cause(&error),
+                help: UNKNOWN_AUTHORITY.to_owned(),
+                is_transient: true,
+            },
+            None if causes(&error).any(|cause| cause.is::<HttpError>()) => {
+                Fault::Unavailable(root_cause(&error))
             }
-            None if causes(&error).any(|cause| cause.is::<HttpError>()) => Fault::Unavailable(root_cause(&error)),
-            None => Fault::Refused(format!("the server did not respond like an object store: {}", root_cause(&error))),
+            None => Fault::Refused(format!(
+                "the server did not respond like an object store: {}",
+                root_cause(&error)
+            )),
         }
     }
 }
@@ -75,15 +111,34 @@ impl Objects for Prefix {
         if found.meta.size > MAX_OBJECT as u64 {
             return Err(too_large(name));
         }
-        let version = Version { e_tag: found.meta.e_tag.clone(), version: found.meta.version.clone() };
+        let version = Version {
+            e_tag: found.meta.e_tag.clone(),
+            version: found.meta.version.clone(),
+        };
         // A missing Last-Modified is reported as 1970, and both times are truncated to seconds.
-        let now = found.extensions.get::<StoreTime>().filter(|_| found.meta.last_modified.timestamp() > 0);
-        let age = now.and_then(|now| now.0.duration_since(found.meta.last_modified.into()).ok()).unwrap_or_default();
-        Ok(Some(Object { bytes: found.bytes().await?.into(), version, age: age.saturating_sub(Duration::from_secs(1)) }))
+        let now = found
+            .extensions
+            .get::<StoreTime>()
+            .filter(|_| found.meta.last_modified.timestamp() > 0);
+        let age = now
+            .and_then(|now| now.0.duration_since(found.meta.last_modified.into()).ok())
+            .unwrap_or_default();
+        Ok(Some(Object {
+            bytes: found.bytes().await?.into(),
+            version,
+            age: age.saturating_sub(Duration::from_secs(1)),
+        }))
     }
 
-    async fn put(&self, name: &str, bytes: &[u8], expected: Option<&Version>) -> Result<Option<Version>, Fault> {
-        let Some(checksummed) = &self.checksummed else { return self.upload(name, bytes, expected).await };
+    async fn put(
+        &self,
+        name: &str,
+        bytes: &[u8],
+        expected: Option<&Version>,
+    ) -> Result<Option<Version>, Fault> {
+        let Some(checksummed) = &self.checksummed else {
+            return self.upload(name, bytes, expected).await;
+        };
         if !self.needs_checksums.load(Ordering::Relaxed) {
             match self.upload(name, bytes, expected).await {
                 Err(Fault::Checksum(_)) => self.needs_checksums.store(true, Ordering::Relaxed),
@@ -94,7 +149,12 @@ impl Objects for Prefix {
     }
 
     async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, Fault> {
-        Ok(self.store.list_with_offset(Some(&folder.into()), &after.into()).map_ok(|object| object.location.into()).try_collect().await?)
+        Ok(self
+            .store
+            .list_with_offset(Some(&folder.into()), &after.into())
+            .map_ok(|object| object.location.into())
+            .try_collect()
+            .await?)
     }
 
     async fn delete(&self, name: &str) -> Result<(), Fault> {

@@ -1,4 +1,5 @@
-//! Blocking access to a store, with timeouts and retries. Requests run on a separate runtime, so a busy plan cannot delay the renewal of a lease.
+//! Blocking access to a store, with timeouts and retries. Requests run on a separate runtime, so a
+//! busy plan cannot delay the renewal of a lease.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock, mpsc};
@@ -11,8 +12,13 @@ use tokio::runtime::{Builder, Runtime};
 use super::{Fault, MAX_OBJECT, Object, Objects, Version, too_large};
 use crate::error::{printable, state_error};
 
-static RUNTIME: LazyLock<std::io::Result<Runtime>> =
-    LazyLock::new(|| Builder::new_multi_thread().worker_threads(1).thread_name("pravo-store").enable_all().build());
+static RUNTIME: LazyLock<std::io::Result<Runtime>> = LazyLock::new(|| {
+    Builder::new_multi_thread()
+        .worker_threads(1)
+        .thread_name("pravo-store")
+        .enable_all()
+        .build()
+});
 
 const FIRST_PAUSE: Duration = Duration::from_millis(25);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
@@ -36,7 +42,12 @@ pub(crate) struct Client<Store: ?Sized = dyn Objects> {
 
 impl<Store: ?Sized> Clone for Client<Store> {
     fn clone(&self) -> Self {
-        Self { objects: self.objects.clone(), state: self.state.clone(), timeout: self.timeout, has_answered: self.has_answered.clone() }
+        Self {
+            objects: self.objects.clone(),
+            state: self.state.clone(),
+            timeout: self.timeout,
+            has_answered: self.has_answered.clone(),
+        }
     }
 }
 
@@ -51,17 +62,40 @@ impl Client {
 
     /// Reads objects concurrently.
     pub(crate) fn get_all(&self, names: Vec<String>) -> Result<Vec<Option<Object>>, StateError> {
-        self.wait("read", |this| async move { try_join_all(names.iter().map(|name| this.retry("get", name, || this.objects.get(name)))).await })
+        self.wait("read", |this| async move {
+            try_join_all(
+                names
+                    .iter()
+                    .map(|name| this.retry("get", name, || this.objects.get(name))),
+            )
+            .await
+        })
     }
 
-    /// Writes an object conditionally. No other writer may ever write the same bytes: if they are found in the store, that proves that an
-    /// earlier attempt succeeded and only its response was lost.
-    pub(crate) fn put(&self, name: &str, bytes: Vec<u8>, expected: Option<Version>) -> Result<Put, StateError> {
+    /// Writes an object conditionally. No other writer may ever write the same bytes: if they are
+    /// found in the store, that proves that an earlier attempt succeeded and only its response was
+    /// lost.
+    pub(crate) fn put(
+        &self,
+        name: &str,
+        bytes: Vec<u8>,
+        expected: Option<Version>,
+    ) -> Result<Put, StateError> {
         let name = name.to_owned();
-        self.wait("write", |this| async move { this.retry("put", &name, || this.put_once(&name, &bytes, expected.as_ref())).await })
+        self.wait("write", |this| async move {
+            this.retry("put", &name, || {
+                this.put_once(&name, &bytes, expected.as_ref())
+            })
+            .await
+        })
     }
 
-    async fn put_once(&self, name: &str, bytes: &[u8], expected: Option<&Version>) -> Result<Put, Fault> {
+    async fn put_once(
+        &self,
+        name: &str,
+        bytes: &[u8],
+        expected: Option<&Version>,
+    ) -> Result<Put, Fault> {
         if bytes.len() > MAX_OBJECT {
             return Err(too_large(name));
         }
@@ -72,35 +106,70 @@ impl Client {
             Some(found) if found.bytes == bytes => Ok(Put::Written(found.version)),
             // S3 also rejects a write while another write to the same name is in progress.
             found if found.as_ref().map(|found| &found.version) == expected => {
-                Err(Fault::Unavailable(format!("it rejected the write of {name} for no apparent reason")))
+                Err(Fault::Unavailable(format!(
+                    "it rejected the write of {name} for no apparent reason"
+                )))
             }
             found => Ok(Put::Conflict(found)),
         }
     }
 
     /// Returns whether the store accepts a write whose condition is known to be false.
-    pub(crate) fn accepts(&self, name: &'static str, bytes: Vec<u8>, expected: Option<Version>) -> Result<bool, StateError> {
-        self.wait("write", |this| async move { Ok(this.retry("put", name, || this.objects.put(name, &bytes, expected.as_ref())).await?.is_some()) })
+    pub(crate) fn accepts(
+        &self,
+        name: &'static str,
+        bytes: Vec<u8>,
+        expected: Option<Version>,
+    ) -> Result<bool, StateError> {
+        self.wait("write", |this| async move {
+            Ok(this
+                .retry("put", name, || {
+                    this.objects.put(name, &bytes, expected.as_ref())
+                })
+                .await?
+                .is_some())
+        })
     }
 
-    pub(crate) fn list(&self, folder: &'static str, after: String) -> Result<Vec<String>, StateError> {
-        self.wait("read", |this| async move { this.retry("list", folder, || this.objects.list(folder, &after)).await })
+    pub(crate) fn list(
+        &self,
+        folder: &'static str,
+        after: String,
+    ) -> Result<Vec<String>, StateError> {
+        self.wait("read", |this| async move {
+            this.retry("list", folder, || this.objects.list(folder, &after))
+                .await
+        })
     }
 
     pub(crate) fn delete(&self, name: String) -> Result<(), StateError> {
-        self.wait("write", |this| async move { this.retry("delete", &name, || this.objects.delete(&name)).await })
+        self.wait("write", |this| async move {
+            this.retry("delete", &name, || this.objects.delete(&name))
+                .await
+        })
     }
 
     /// Tries only once, and returns nothing if that fails.
     pub(crate) fn terraform_states(&self) -> Vec<crate::Trace> {
-        let search = |this: Self| async move { Ok(tokio::time::timeout(this.timeout, this.objects.terraform_states()).await.unwrap_or_default()) };
+        let search = |this: Self| async move {
+            Ok(
+                tokio::time::timeout(this.timeout, this.objects.terraform_states())
+                    .await
+                    .unwrap_or_default(),
+            )
+        };
         self.wait("read", search).unwrap_or_default()
     }
 }
 
 impl<Store: ?Sized> Client<Store> {
     pub(super) fn of(objects: Arc<Store>, state: &str, timeout: Duration) -> Self {
-        Self { objects, state: state.into(), timeout, has_answered: Arc::default() }
+        Self {
+            objects,
+            state: state.into(),
+            timeout,
+            has_answered: Arc::default(),
+        }
     }
 
     pub(super) async fn retry<T, F: Future<Output = Result<T, Fault>>>(
@@ -114,11 +183,25 @@ impl<Store: ?Sized> Client<Store> {
             attempts += 1;
             tracing::debug!(request, name, attempts, "asking the store");
             // The first attempt may hang on a connection that was dropped silently.
-            let limit = if attempts == 1 { self.timeout / 3 } else { self.timeout };
-            let silent = |_| Err(Fault::Unavailable(format!("the store did not respond within {}", humantime::format_duration(self.timeout))));
-            let result = tokio::time::timeout(limit, attempt()).await.unwrap_or_else(silent);
-            let has_answered = self.has_answered.fetch_or(result.is_ok(), Ordering::Relaxed);
-            let may_retry = begun.elapsed() < self.timeout && (has_answered || attempts < ATTEMPTS_AT_FIRST_CONTACT);
+            let limit = if attempts == 1 {
+                self.timeout / 3
+            } else {
+                self.timeout
+            };
+            let silent = |_| {
+                Err(Fault::Unavailable(format!(
+                    "the store did not respond within {}",
+                    humantime::format_duration(self.timeout)
+                )))
+            };
+            let result = tokio::time::timeout(limit, attempt())
+                .await
+                .unwrap_or_else(silent);
+            let has_answered = self
+                .has_answered
+                .fetch_or(result.is_ok(), Ordering::Relaxed);
+            let may_retry = begun.elapsed() < self.timeout
+                && (has_answered || attempts < ATTEMPTS_AT_FIRST_CONTACT);
             if !(may_retry && result.as_ref().is_err_and(Fault::is_transient)) {
                 return result;
             }
@@ -127,14 +210,24 @@ impl<Store: ?Sized> Client<Store> {
         }
     }
 
-    pub(super) fn wait<T: Send + 'static, F>(&self, doing: &str, request: impl FnOnce(Self) -> F) -> Result<T, StateError>
+    pub(super) fn wait<T: Send + 'static, F>(
+        &self,
+        doing: &str,
+        request: impl FnOnce(Self) -> F,
+    ) -> Result<T, StateError>
     where
         F: Future<Output = Result<T, Fault>> + Send + 'static,
     {
-        let runtime = RUNTIME.as_ref().map_err(|error| self.error(doing, Fault::Refused(error.to_string())))?;
+        let runtime = RUNTIME
+            .as_ref()
+            .map_err(|error| self.error(doing, Fault::Refused(error.to_string())))?;
         let ((sender, receiver), request) = (mpsc::channel(), request(self.clone()));
         runtime.spawn(async move { sender.send(request.await).is_ok() });
-        let result = receiver.recv().unwrap_or_else(|_| Err(Fault::Refused("the request ended without a response".to_owned())));
+        let result = receiver.recv().unwrap_or_else(|_| {
+            Err(Fault::Refused(
+                "the request ended without a response".to_owned(),
+            ))
+        });
         result.map_err(|fault| self.error(doing, fault))
     }
 
@@ -142,12 +235,31 @@ impl<Store: ?Sized> Client<Store> {
         let help = match &fault {
             Fault::Described(error) => return error.clone(),
             Fault::Explained { help, .. } => help,
-            Fault::Checksum(_) => "pravo sends SHA-256 checksums to a store that asks for them. Check AWS_CHECKSUM_ALGORITHM if it is set.",
-            Fault::Unavailable(_) => "Check the address of the store and the network. $settings.state.timeout sets how long pravo keeps trying.",
-            Fault::Denied(_) => "Check the credentials. A plan reads and lists; an apply also writes and deletes.",
-            Fault::Full(_) => "Free some space and run the command again. Everything that was committed earlier is in the state.",
+            Fault::Checksum(_) => {
+                "pravo sends SHA-256 checksums to a store that asks for them. Check \
+                 AWS_CHECKSUM_ALGORITHM if it is set."
+            }
+            Fault::Unavailable(_) => {
+                "Check the address of the store and the network. $settings.state.timeout sets how \
+                 long pravo keeps trying."
+            }
+            Fault::Denied(_) => {
+                "Check the credentials. A plan reads and lists; an apply also writes and deletes."
+            }
+            Fault::Full(_) => {
+                "Free some space and run the command again. Everything that was committed earlier \
+                 is in the state."
+            }
             Fault::Refused(_) => "Check $settings.state. The bucket or the database must exist.",
         };
-        state_error(StateErrorKind::System, format!("cannot {doing} the state {}: {}", self.state, printable(&fault.to_string())), help)
+        state_error(
+            StateErrorKind::System,
+            format!(
+                "cannot {doing} the state {}: {}",
+                self.state,
+                printable(&fault.to_string())
+            ),
+            help,
+        )
     }
 }

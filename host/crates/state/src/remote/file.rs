@@ -1,4 +1,5 @@
-//! An object store in a local redb file, which holds the log of an encrypted local state. Its writer holds the lock file.
+//! An object store in a local redb file, which holds the log of an encrypted local state. Its
+//! writer holds the lock file.
 
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -29,7 +30,10 @@ struct Handles {
 
 impl FileObjects {
     pub(crate) fn new(path: &Path) -> Self {
-        Self { path: path.to_owned(), handles: Mutex::default() }
+        Self {
+            path: path.to_owned(),
+            handles: Mutex::default(),
+        }
     }
 
     /// Makes the next read open the file again, in case it has been replaced.
@@ -41,7 +45,10 @@ impl FileObjects {
         *locked(&self.handles) = Handles::default();
     }
 
-    fn read<T: Default>(&self, read: impl FnOnce(ReadOnlyTable<&'static str, &'static [u8]>) -> Result<T, Failure>) -> Result<T, StateError> {
+    fn read<T: Default>(
+        &self,
+        read: impl FnOnce(ReadOnlyTable<&'static str, &'static [u8]>) -> Result<T, Failure>,
+    ) -> Result<T, StateError> {
         let mut handles = locked(&self.handles);
         if handles.writer.is_none() && handles.reader.is_none() {
             handles.reader = open::read_any(&self.path)?;
@@ -52,19 +59,31 @@ impl FileObjects {
                 (None, Some(readable)) => readable.begin()?,
                 (None, None) => return Ok(Some(T::default())),
             };
-            optional(transaction.open_table(OBJECTS))?.map(read).transpose()
+            optional(transaction.open_table(OBJECTS))?
+                .map(read)
+                .transpose()
         });
-        found.map_err(|failure| failure.about(&self.path))?.ok_or_else(|| not_encrypted(self.path.display()))
+        found
+            .map_err(|failure| failure.about(&self.path))?
+            .ok_or_else(|| not_encrypted(self.path.display()))
     }
 
-    fn write(&self, write: impl FnOnce(Table<'_, &'static str, &'static [u8]>) -> Result<(), Failure>) -> Result<(), StateError> {
+    fn write(
+        &self,
+        write: impl FnOnce(Table<'_, &'static str, &'static [u8]>) -> Result<(), Failure>,
+    ) -> Result<(), StateError> {
         let mut handles = locked(&self.handles);
         handles.reader = None;
         let database = match &mut handles.writer {
             Some(database) => database,
             closed => closed.insert(open::write_any(&self.path, write_encrypted_header)?),
         };
-        catch_panics(|| open::transact(database, |transaction| write(transaction.open_table(OBJECTS)?))).map_err(|failure| failure.about(&self.path))
+        catch_panics(|| {
+            open::transact(database, |transaction| {
+                write(transaction.open_table(OBJECTS)?)
+            })
+        })
+        .map_err(|failure| failure.about(&self.path))
     }
 }
 
@@ -76,10 +95,19 @@ fn version(bytes: &[u8]) -> Version {
 impl Objects for FileObjects {
     async fn get(&self, name: &str) -> Result<Option<Object>, Fault> {
         let bytes = self.read(|table| Ok(table.get(name)?.map(|bytes| bytes.value().to_vec())))?;
-        Ok(bytes.map(|bytes| Object { version: version(&bytes), bytes, age: Duration::ZERO }))
+        Ok(bytes.map(|bytes| Object {
+            version: version(&bytes),
+            bytes,
+            age: Duration::ZERO,
+        }))
     }
 
-    async fn put(&self, name: &str, bytes: &[u8], expected: Option<&Version>) -> Result<Option<Version>, Fault> {
+    async fn put(
+        &self,
+        name: &str,
+        bytes: &[u8],
+        expected: Option<&Version>,
+    ) -> Result<Option<Version>, Fault> {
         if self.get(name).await?.map(|found| found.version).as_ref() != expected {
             return Ok(None);
         }
@@ -90,7 +118,12 @@ impl Objects for FileObjects {
     async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, Fault> {
         // `0` is the character after `/`.
         let (first, end) = (format!("{after}\0"), format!("{folder}0"));
-        Ok(self.read(|table| table.range(first.as_str()..end.as_str())?.map(|row| Ok(row?.0.value().to_owned())).collect())?)
+        Ok(self.read(|table| {
+            table
+                .range(first.as_str()..end.as_str())?
+                .map(|row| Ok(row?.0.value().to_owned()))
+                .collect()
+        })?)
     }
 
     async fn delete(&self, name: &str) -> Result<(), Fault> {

@@ -1,5 +1,5 @@
-//! The HTTP client that `object_store` uses. It preserves what that crate would drop: the store's clock, and the reason why a request was
-//! rejected.
+//! The HTTP client that `object_store` uses. It preserves what that crate would drop: the store's
+//! clock, and the reason why a request was rejected.
 
 use std::time::SystemTime;
 
@@ -7,7 +7,9 @@ use async_trait::async_trait;
 use http::Method;
 use http_body_util::{BodyExt as _, Limited};
 use object_store::ClientOptions;
-use object_store::client::{HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService};
+use object_store::client::{
+    HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService,
+};
 use pravo_net::login::Refusal;
 
 use super::Fault;
@@ -18,7 +20,9 @@ use super::transport::{Transport, failed};
 const MAX_ERROR_BODY: usize = 64 << 10;
 
 /// S3 does not say which statement of a policy denies a request.
-const UPLOAD_DENIED: &str = "Check that the credentials may write. If the bucket's policy requires encryption, set server_side_encryption or kms_key_id in $settings.state.s3.";
+const UPLOAD_DENIED: &str = "Check that the credentials may write. If the bucket's policy \
+                             requires encryption, set server_side_encryption or kms_key_id in \
+                             $settings.state.s3.";
 
 /// The `Date` of a response.
 #[derive(Clone, Copy)]
@@ -46,17 +50,28 @@ struct Service(Transport);
 #[async_trait]
 impl HttpService for Service {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let is_s3_upload = request.method() == Method::PUT && request.headers().contains_key("x-amz-content-sha256");
+        let is_s3_upload = request.method() == Method::PUT
+            && request.headers().contains_key("x-amz-content-sha256");
         let (mut parts, body) = self.0.call(request).await?.into_parts();
-        if let Some(time) = parts.headers.get("date").and_then(|date| httpdate::parse_http_date(date.to_str().ok()?).ok()) {
+        if let Some(time) = parts
+            .headers
+            .get("date")
+            .and_then(|date| httpdate::parse_http_date(date.to_str().ok()?).ok())
+        {
             parts.extensions.insert(StoreTime(time));
         }
         if parts.status.is_success() {
             return Ok(HttpResponse::from_parts(parts, body));
         }
-        let body = Limited::new(body, MAX_ERROR_BODY).collect().await.map(|body| body.to_bytes()).unwrap_or_default();
+        let body = Limited::new(body, MAX_ERROR_BODY)
+            .collect()
+            .await
+            .map(|body| body.to_bytes())
+            .unwrap_or_default();
         match fault(&Refusal::new(parts.status, &parts.headers, &body)) {
-            Some(denied @ Fault::Denied(_)) if is_s3_upload => Err(failed(Fault::explained(denied.to_string(), UPLOAD_DENIED))),
+            Some(denied @ Fault::Denied(_)) if is_s3_upload => {
+                Err(failed(Fault::explained(denied.to_string(), UPLOAD_DENIED)))
+            }
             Some(fault) => Err(failed(fault)),
             None => Ok(HttpResponse::from_parts(parts, body.into())),
         }

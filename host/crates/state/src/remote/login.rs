@@ -1,4 +1,5 @@
-//! Code that the logins to all three clouds share: requests to login services, error handling, and the renewal of credentials.
+//! Code that the logins to all three clouds share: requests to login services, error handling, and
+//! the renewal of credentials.
 
 mod cache;
 
@@ -8,7 +9,9 @@ use std::time::{Duration, SystemTime};
 use async_trait::async_trait;
 use http_body_util::{BodyExt as _, Limited};
 use object_store::ClientOptions;
-use object_store::client::{HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService};
+use object_store::client::{
+    HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService,
+};
 use pravo_files::Environment;
 use pravo_net::command::SecretCommand;
 pub(super) use pravo_net::login::{LoginError, Refusal, parse_time, without_quotes};
@@ -24,8 +27,8 @@ use super::variables::check_credential;
 use super::{Fault, root_cause};
 use crate::system::MAX_SECRET;
 
-/// The timeout for one request. It is shorter than the default `$settings.state.timeout`, so that the error names the login service if it
-/// does not respond.
+/// The timeout for one request. It is shorter than the default `$settings.state.timeout`, so that
+/// the error names the login service if it does not respond.
 pub(super) const TIME_LIMIT: Duration = Duration::from_secs(20);
 
 /// Turns a failed step of a login into the failure of a request to the store.
@@ -33,7 +36,8 @@ pub(super) trait Explain {
     /// Describes what failed. `help` is used if the login was rejected.
     fn explain(self, what: impl AsRef<str>, help: impl Into<String>) -> Fault;
 
-    /// Describes a failure of the metadata service, which is tried if no login is configured. Usually the user has simply not logged in.
+    /// Describes a failure of the metadata service, which is tried if no login is configured.
+    /// Usually the user has simply not logged in.
     fn no_credentials(self, help: &str) -> Fault;
 }
 
@@ -42,18 +46,32 @@ impl Explain for LoginError {
         let reason = format!("{}: {self}", what.as_ref());
         match self {
             Self::Refused(_) => Fault::explained(reason, help),
-            _ if is_certificate_error(&reason) => Fault::Explained { reason, help: UNKNOWN_AUTHORITY.to_owned(), is_transient: true },
-            _ => Fault::Explained { reason, help: "Check the network and the address of the login service.".to_owned(), is_transient: true },
+            _ if is_certificate_error(&reason) => Fault::Explained {
+                reason,
+                help: UNKNOWN_AUTHORITY.to_owned(),
+                is_transient: true,
+            },
+            _ => Fault::Explained {
+                reason,
+                help: "Check the network and the address of the login service.".to_owned(),
+                is_transient: true,
+            },
         }
     }
 
     fn no_credentials(self, help: &str) -> Fault {
-        let reason = format!("no credentials were found, and no metadata service provided any ({self})");
-        Fault::Explained { reason, help: help.to_owned(), is_transient: matches!(self, Self::Busy(_)) }
+        let reason =
+            format!("no credentials were found, and no metadata service provided any ({self})");
+        Fault::Explained {
+            reason,
+            help: help.to_owned(),
+            is_transient: matches!(self, Self::Busy(_)),
+        }
     }
 }
 
-/// An HTTP client for login services. It limits the size of responses, and turns every unsuccessful one into a [`LoginError`].
+/// An HTTP client for login services. It limits the size of responses, and turns every unsuccessful
+/// one into a [`LoginError`].
 #[derive(Clone, Debug)]
 pub(super) struct LoginClient(HttpClient);
 
@@ -67,36 +85,79 @@ impl LoginClient {
         Ok(Self(HttpClient::new(metadata_client()?)))
     }
 
-    pub(super) async fn send(&self, request: http::Request<Vec<u8>>) -> Result<Vec<u8>, LoginError> {
+    pub(super) async fn send(
+        &self,
+        request: http::Request<Vec<u8>>,
+    ) -> Result<Vec<u8>, LoginError> {
         Ok(self.exchange(request.map(Into::into)).await?.into_body())
     }
 
     /// Returns the trimmed response body.
-    pub(super) async fn text(&self, request: http::request::Builder, body: String) -> Result<String, LoginError> {
-        let request = request.body(body.into()).map_err(|error| format!("the request is not valid: {error}"))?;
-        Ok(String::from_utf8_lossy(self.exchange(request).await?.body()).trim().to_owned())
+    pub(super) async fn text(
+        &self,
+        request: http::request::Builder,
+        body: String,
+    ) -> Result<String, LoginError> {
+        let request = request
+            .body(body.into())
+            .map_err(|error| format!("the request is not valid: {error}"))?;
+        Ok(
+            String::from_utf8_lossy(self.exchange(request).await?.body())
+                .trim()
+                .to_owned(),
+        )
     }
 
-    pub(super) async fn json<T: DeserializeOwned>(&self, request: http::request::Builder, body: String) -> Result<T, LoginError> {
+    pub(super) async fn json<T: DeserializeOwned>(
+        &self,
+        request: http::request::Builder,
+        body: String,
+    ) -> Result<T, LoginError> {
         parse(self.text(request, body).await?.as_bytes())
     }
 
     /// Posts a form to a token endpoint.
-    pub(super) async fn oauth(&self, url: &str, form: &[(&str, &str)]) -> Result<OAuthToken, LoginError> {
-        let body = url::form_urlencoded::Serializer::new(String::new()).extend_pairs(form).finish();
-        self.json(http::Request::post(url).header("Content-Type", "application/x-www-form-urlencoded"), body).await
+    pub(super) async fn oauth(
+        &self,
+        url: &str,
+        form: &[(&str, &str)],
+    ) -> Result<OAuthToken, LoginError> {
+        let body = url::form_urlencoded::Serializer::new(String::new())
+            .extend_pairs(form)
+            .finish();
+        self.json(
+            http::Request::post(url).header("Content-Type", "application/x-www-form-urlencoded"),
+            body,
+        )
+        .await
     }
 
     async fn exchange(&self, request: HttpRequest) -> Result<http::Response<Vec<u8>>, LoginError> {
-        let url = url::Url::parse(&request.uri().to_string()).map_err(|_| "the address of the login service is not a URL".to_owned())?;
+        let url = url::Url::parse(&request.uri().to_string())
+            .map_err(|_| "the address of the login service is not a URL".to_owned())?;
         let server = url.origin().ascii_serialization();
-        let unreachable = |error: &(dyn Error + 'static)| LoginError::Unreachable(format!("{server}: {}", root_cause(error)));
-        let answer = async {
-            let (parts, body) = self.0.execute(request).await.map_err(|error| unreachable(&error))?.into_parts();
-            Ok::<_, LoginError>((parts, Limited::new(body, MAX_SECRET as usize).collect().await.map_err(|error| unreachable(&*error))?.to_bytes()))
+        let unreachable = |error: &(dyn Error + 'static)| {
+            LoginError::Unreachable(format!("{server}: {}", root_cause(error)))
         };
-        let (parts, body) =
-            tokio::time::timeout(TIME_LIMIT, answer).await.map_err(|_| LoginError::Unreachable(format!("{server} did not respond")))??;
+        let answer = async {
+            let (parts, body) = self
+                .0
+                .execute(request)
+                .await
+                .map_err(|error| unreachable(&error))?
+                .into_parts();
+            Ok::<_, LoginError>((
+                parts,
+                Limited::new(body, MAX_SECRET as usize)
+                    .collect()
+                    .await
+                    .map_err(|error| unreachable(&*error))?
+                    .to_bytes(),
+            ))
+        };
+        let (parts, body) = tokio::time::timeout(TIME_LIMIT, answer)
+            .await
+            .map_err(|_| LoginError::Unreachable(format!("{server} did not respond")))??;
         if !parts.status.is_success() {
             return Err(Refusal::new(parts.status, &parts.headers, &body).into());
         }
@@ -107,7 +168,11 @@ impl LoginClient {
 #[async_trait]
 impl HttpService for LoginClient {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        Ok(self.exchange(request).await.map_err(failed)?.map(Into::into))
+        Ok(self
+            .exchange(request)
+            .await
+            .map_err(failed)?
+            .map(Into::into))
     }
 }
 
@@ -117,13 +182,22 @@ pub(super) struct LoginConnector(pub(super) Environment);
 
 impl HttpConnector for LoginConnector {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
-        Ok(HttpClient::new(LoginClient::new(&Network { options: options.clone(), authorities: Vec::new(), environment: self.0.clone() })))
+        Ok(HttpClient::new(LoginClient::new(&Network {
+            options: options.clone(),
+            authorities: Vec::new(),
+            environment: self.0.clone(),
+        })))
     }
 }
 
 /// Runs a program and parses the JSON that it prints.
 pub(super) async fn run<T: DeserializeOwned>(command: SecretCommand) -> Result<T, LoginError> {
-    parse(&command.output(MAX_SECRET).await.map_err(|error| LoginError::of_program(&error))?)
+    parse(
+        &command
+            .output(MAX_SECRET)
+            .await
+            .map_err(|error| LoginError::of_program(&error))?,
+    )
 }
 
 /// The response of an OAuth token endpoint.
@@ -134,8 +208,14 @@ pub(super) struct OAuthToken {
 }
 
 impl OAuthToken {
-    pub(super) fn issue<T>(self, credential: impl FnOnce(String) -> T) -> Result<Issued<T>, LoginError> {
+    pub(super) fn issue<T>(
+        self,
+        credential: impl FnOnce(String) -> T,
+    ) -> Result<Issued<T>, LoginError> {
         check_credential("the access token", &self.access_token)?;
-        Ok(Issued::until(credential(self.access_token), Some(SystemTime::now() + Duration::from_secs(self.expires_in.into()))))
+        Ok(Issued::until(
+            credential(self.access_token),
+            Some(SystemTime::now() + Duration::from_secs(self.expires_in.into())),
+        ))
     }
 }

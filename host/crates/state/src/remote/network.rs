@@ -1,7 +1,8 @@
-//! How a bucket and its login services are reached: proxies, certificate authorities and connection options.
+//! How a bucket and its login services are reached: proxies, certificate authorities and connection
+//! options.
 //!
-//! `object_store` can build a client from the same options, but that client takes proxies and authorities from the process's environment,
-//! and its redirects cannot be restricted.
+//! `object_store` can build a client from the same options, but that client takes proxies and
+//! authorities from the process's environment, and its redirects cannot be restricted.
 
 use std::error::Error;
 use std::str::FromStr;
@@ -31,33 +32,64 @@ pub(super) struct Network {
 impl Network {
     /// Takes the options from variables with a prefix, such as `AWS_PROXY_URL`.
     ///
-    /// The [`Client`](super::Client) enforces the overall timeout. Plain HTTP is used only if an endpoint asks for it.
+    /// The [`Client`](super::Client) enforces the overall timeout. Plain HTTP is used only if an
+    /// endpoint asks for it.
     pub(super) fn new(prefix: &str, environment: &Environment) -> Self {
-        let known = environment.prefixed(prefix).filter_map(|(name, value)| Some((name.get(prefix.len()..)?.parse().ok()?, value)));
-        let options = known.fold(ClientOptions::new(), |options, (key, value): (Key, _)| options.with_config(key, value));
-        Self { options: options.with_allow_http(true).with_timeout_disabled(), authorities: Vec::new(), environment: environment.clone() }
+        let known = environment
+            .prefixed(prefix)
+            .filter_map(|(name, value)| Some((name.get(prefix.len()..)?.parse().ok()?, value)));
+        let options = known.fold(ClientOptions::new(), |options, (key, value): (Key, _)| {
+            options.with_config(key, value)
+        });
+        Self {
+            options: options.with_allow_http(true).with_timeout_disabled(),
+            authorities: Vec::new(),
+            environment: environment.clone(),
+        }
     }
 
     pub(super) fn client_builder(&self) -> Result<ClientBuilder, Box<dyn Error>> {
         // Compression would hide the size of an object.
-        let builder = reqwest::Client::builder().no_gzip().user_agent(self.option(Key::UserAgent).unwrap_or_else(|| "pravo".to_owned()));
-        let builder = self.proxies()?.into_iter().fold(builder.no_proxy(), ClientBuilder::proxy);
+        let builder = reqwest::Client::builder().no_gzip().user_agent(
+            self.option(Key::UserAgent)
+                .unwrap_or_else(|| "pravo".to_owned()),
+        );
+        let builder = self
+            .proxies()?
+            .into_iter()
+            .fold(builder.no_proxy(), ClientBuilder::proxy);
         self.with_tls(self.with_connection_options(builder)?)
     }
 
     fn proxies(&self) -> reqwest::Result<Vec<Proxy>> {
-        let Some(url) = self.option(Key::ProxyUrl) else { return system::proxies(&self.environment) };
-        Ok(vec![Proxy::all(url)?.no_proxy(self.option(Key::ProxyExcludes).and_then(|hosts| NoProxy::from_string(&hosts)))])
+        let Some(url) = self.option(Key::ProxyUrl) else {
+            return system::proxies(&self.environment);
+        };
+        Ok(vec![
+            Proxy::all(url)?.no_proxy(
+                self.option(Key::ProxyExcludes)
+                    .and_then(|hosts| NoProxy::from_string(&hosts)),
+            ),
+        ])
     }
 
     fn with_connection_options(&self, mut builder: ClientBuilder) -> Result<ClientBuilder, String> {
         let timeouts = [
-            (Key::Timeout, ClientBuilder::timeout as fn(_, std::time::Duration) -> _),
+            (
+                Key::Timeout,
+                ClientBuilder::timeout as fn(_, std::time::Duration) -> _,
+            ),
             (Key::ConnectTimeout, ClientBuilder::connect_timeout),
             (Key::ReadTimeout, ClientBuilder::read_timeout),
             (Key::PoolIdleTimeout, ClientBuilder::pool_idle_timeout),
-            (Key::Http2KeepAliveInterval, ClientBuilder::http2_keep_alive_interval),
-            (Key::Http2KeepAliveTimeout, ClientBuilder::http2_keep_alive_timeout),
+            (
+                Key::Http2KeepAliveInterval,
+                ClientBuilder::http2_keep_alive_interval,
+            ),
+            (
+                Key::Http2KeepAliveTimeout,
+                ClientBuilder::http2_keep_alive_timeout,
+            ),
         ];
         for (key, set) in timeouts {
             if let Some(timeout) = self.parsed::<Duration>(key)? {
@@ -81,19 +113,41 @@ impl Network {
         if self.is_on(Key::AllowInvalidCertificates)? {
             return Ok(builder.tls_danger_accept_invalid_certs(true));
         }
-        let of_proxy = self.option(Key::ProxyUrl).and(self.option(Key::ProxyCaCertificate)).unwrap_or_default();
-        let own: Vec<_> = self.authorities.iter().cloned().chain(CertificateDer::pem_slice_iter(of_proxy.as_bytes()).flatten()).collect();
+        let of_proxy = self
+            .option(Key::ProxyUrl)
+            .and(self.option(Key::ProxyCaCertificate))
+            .unwrap_or_default();
+        let own: Vec<_> = self
+            .authorities
+            .iter()
+            .cloned()
+            .chain(CertificateDer::pem_slice_iter(of_proxy.as_bytes()).flatten())
+            .collect();
         let trusts_system = !self.is_on(Key::NoSystemCertificates)?;
-        if own.is_empty() && trusts_system && ["SSL_CERT_FILE", "SSL_CERT_DIR"].iter().all(|name| self.environment.get(name).is_none()) {
+        if own.is_empty()
+            && trusts_system
+            && ["SSL_CERT_FILE", "SSL_CERT_DIR"]
+                .iter()
+                .all(|name| self.environment.get(name).is_none())
+        {
             // reqwest asks the operating system to verify the server.
             return Ok(builder);
         }
-        // reqwest's verifier would reject a server whose certificate is its own authority, which is what `openssl req -x509` creates.
-        let system = if trusts_system { system::authorities(&self.environment) } else { Vec::new() };
+        // reqwest's verifier would reject a server whose certificate is its own authority, which is
+        // what `openssl req -x509` creates.
+        let system = if trusts_system {
+            system::authorities(&self.environment)
+        } else {
+            Vec::new()
+        };
         let provider = Arc::new(aws_lc_rs::default_provider());
         let verifier = Arc::new(Verifier::new(Check::Full, own, system, &provider));
-        let tls = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
-        let mut tls = tls.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth();
+        let tls =
+            ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
+        let mut tls = tls
+            .dangerous()
+            .with_custom_certificate_verifier(verifier)
+            .with_no_client_auth();
         tls.alpn_protocols = match (self.is_on(Key::Http2Only)?, self.is_on(Key::Http1Only)?) {
             (true, _) => vec![b"h2".into()],
             (false, true) => vec![b"http/1.1".into()],
@@ -107,16 +161,27 @@ impl Network {
     }
 
     fn parsed<T: FromStr>(&self, key: Key) -> Result<Option<T>, String> {
-        self.option(key).map(|value| value.parse().map_err(|_| invalid(key, &value))).transpose()
+        self.option(key)
+            .map(|value| value.parse().map_err(|_| invalid(key, &value)))
+            .transpose()
     }
 
     fn is_on(&self, key: Key) -> Result<bool, String> {
         self.option(key)
             .filter(|value| !is_false(value))
-            .map_or(Ok(false), |value| if is_true(&value) { Ok(true) } else { Err(invalid(key, &value)) })
+            .map_or(Ok(false), |value| {
+                if is_true(&value) {
+                    Ok(true)
+                } else {
+                    Err(invalid(key, &value))
+                }
+            })
     }
 }
 
 fn invalid(key: Key, value: &str) -> String {
-    format!("{value:?} is not a valid value for the option {}", key.as_ref())
+    format!(
+        "{value:?} is not a valid value for the option {}",
+        key.as_ref()
+    )
 }

@@ -1,5 +1,5 @@
-//! PostgreSQL: the objects of all states are rows of one table. Every request is one unnamed statement that relies on no session
-//! state, so poolers work.
+//! PostgreSQL: the objects of all states are rows of one table. Every request is one unnamed
+//! statement that relies on no session state, so poolers work.
 
 pub(super) mod backend;
 mod connect;
@@ -25,8 +25,10 @@ use self::parameters::Parameters;
 use self::table::{Search, Table};
 use super::{Fault, Object, Objects, Store, Version, root_cause, tagged};
 
-/// Added to every write, because acknowledged data must be on disk regardless of the server's default. The setting lasts until the write commits.
-const DURABLY: &str = "CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END";
+/// Added to every write, because acknowledged data must be on disk regardless of the server's
+/// default. The setting lasts until the write commits.
+const DURABLY: &str = "CASE current_setting('synchronous_commit') WHEN 'off' THEN \
+                       set_config('synchronous_commit', 'on', true) END";
 
 /// The messages with which PgBouncer rejects a login.
 const POOLER_DENIALS: [&str; 3] = ["authentication failed", "no such user", "login rejected"];
@@ -42,7 +44,8 @@ struct Postgres {
 
 #[derive(Default)]
 struct Session {
-    /// Removed for each request and put back after the response, so a connection that hangs is not reused.
+    /// Removed for each request and put back after the response, so a connection that hangs is not
+    /// reused.
     idle: Option<Client>,
     /// Looked up on each request until it is found, and then cached.
     table: Option<Table>,
@@ -55,36 +58,74 @@ enum IfAbsent {
     CreateTable,
 }
 
-pub(crate) fn postgres(url: Option<&str>, schema: Option<&str>, state: &str, environment: &Environment) -> Store {
+pub(crate) fn postgres(
+    url: Option<&str>,
+    schema: Option<&str>,
+    state: &str,
+    environment: &Environment,
+) -> Store {
     match Parameters::resolve(url.unwrap_or_default(), environment) {
-        Ok(parameters) => Store { server: describe(&parameters, schema), objects: Postgres::open(parameters, schema, state) },
+        Ok(parameters) => Store {
+            server: describe(&parameters, schema),
+            objects: Postgres::open(parameters, schema, state),
+        },
         Err(reason) => Store::unusable(reason),
     }
 }
 
 /// The servers, the database and the schema.
 fn describe(parameters: &Parameters, schema: Option<&str>) -> Option<String> {
-    let servers: Vec<String> = parameters.servers().ok()?.iter().map(ToString::to_string).collect();
-    let schema = schema.map(|schema| format!(", schema {schema}")).unwrap_or_default();
-    Some(format!("{}/{}{schema}", servers.join(","), parameters.database()))
+    let servers: Vec<String> = parameters
+        .servers()
+        .ok()?
+        .iter()
+        .map(ToString::to_string)
+        .collect();
+    let schema = schema
+        .map(|schema| format!(", schema {schema}"))
+        .unwrap_or_default();
+    Some(format!(
+        "{}/{}{schema}",
+        servers.join(","),
+        parameters.database()
+    ))
 }
 
 impl Postgres {
-    fn open(parameters: Parameters, schema: Option<&str>, state: &str) -> Result<Arc<dyn Objects>, String> {
+    fn open(
+        parameters: Parameters,
+        schema: Option<&str>,
+        state: &str,
+    ) -> Result<Arc<dyn Objects>, String> {
         schema.map_or(Ok(()), table::check_schema)?;
         let connector = Connector::new(parameters)?;
-        Ok(Arc::new(Self { connector, schema: schema.map(str::to_owned), state: state.to_owned(), session: Mutex::default() }))
+        Ok(Arc::new(Self {
+            connector,
+            schema: schema.map(str::to_owned),
+            state: state.to_owned(),
+            session: Mutex::default(),
+        }))
     }
 
     /// Runs a statement whose first two parameters are the state and `name`.
-    async fn query(&self, statement: impl Fn(&Table) -> String, name: &str, more: &[Parameter<'_>], if_absent: IfAbsent) -> Result<Vec<Row>, Fault> {
+    async fn query(
+        &self,
+        statement: impl Fn(&Table) -> String,
+        name: &str,
+        more: &[Parameter<'_>],
+        if_absent: IfAbsent,
+    ) -> Result<Vec<Row>, Fault> {
         let mut session = self.session.lock().await;
         let client = match session.idle.take() {
             Some(client) => client,
             None => self.connector.connect().await?,
         };
         if session.table.is_none() {
-            let search = Search { client: &client, schema: self.schema.as_deref(), state: &self.state };
+            let search = Search {
+                client: &client,
+                schema: self.schema.as_deref(),
+                state: &self.state,
+            };
             session.table = match (search.find().await?, if_absent) {
                 (None, IfAbsent::CreateTable) => Some(search.create().await?),
                 (found, _) => found,
@@ -92,7 +133,11 @@ impl Postgres {
         }
         let first: [Parameter<'_>; 2] = [(&self.state, Type::TEXT), (&name, Type::TEXT)];
         let rows = match &session.table {
-            Some(table) => client.query_typed(&statement(table), &[&first, more].concat()).await?,
+            Some(table) => {
+                client
+                    .query_typed(&statement(table), &[&first, more].concat())
+                    .await?
+            }
             None => Vec::new(),
         };
         session.idle = Some(client);
@@ -100,10 +145,13 @@ impl Postgres {
     }
 }
 
-/// The certificate, key and password files that a PostgreSQL connection string names, directly or through a service or variables.
+/// The certificate, key and password files that a PostgreSQL connection string names, directly or
+/// through a service or variables.
 #[doc(hidden)]
 pub fn postgres_files(url: Option<&str>, environment: &Environment) -> Vec<PathBuf> {
-    let Ok(parameters) = Parameters::resolve(url.unwrap_or_default(), environment) else { return Vec::new() };
+    let Ok(parameters) = Parameters::resolve(url.unwrap_or_default(), environment) else {
+        return Vec::new();
+    };
     ["sslrootcert", "sslcert", "sslkey", "passfile"]
         .into_iter()
         .filter_map(|key| parameters.get(key))
@@ -113,7 +161,10 @@ pub fn postgres_files(url: Option<&str>, environment: &Environment) -> Vec<PathB
 
 impl From<Error> for Fault {
     fn from(error: Error) -> Self {
-        error.as_db_error().map_or_else(|| Fault::Unavailable(root_cause(&error)), |refusal| fault(refusal.code(), refusal.message().to_owned()))
+        error.as_db_error().map_or_else(
+            || Fault::Unavailable(root_cause(&error)),
+            |refusal| fault(refusal.code(), refusal.message().to_owned()),
+        )
     }
 }
 
@@ -121,14 +172,26 @@ fn fault(code: &SqlState, message: String) -> Fault {
     match (code, code.code().get(..2).unwrap_or_default()) {
         (&SqlState::DISK_FULL, _) => Fault::Full(message),
         // Class 28: authorization.
-        (&SqlState::INSUFFICIENT_PRIVILEGE | &SqlState::READ_ONLY_SQL_TRANSACTION, _) | (_, "28") => Fault::Denied(message),
-        // PgBouncer uses this code for all of its own errors, and does not translate their messages.
-        (&SqlState::PROTOCOL_VIOLATION, _) if POOLER_DENIALS.iter().any(|denial| message.contains(denial)) => Fault::Denied(message),
-        (&SqlState::PROTOCOL_VIOLATION, _) if message.starts_with("no such database") => Fault::Refused(message),
-        // Two runs are creating the table at the same time.
-        (&SqlState::UNIQUE_VIOLATION | &SqlState::DUPLICATE_TABLE | &SqlState::DUPLICATE_SCHEMA | &SqlState::DUPLICATE_OBJECT, _) => {
-            Fault::Unavailable(message)
+        (&SqlState::INSUFFICIENT_PRIVILEGE | &SqlState::READ_ONLY_SQL_TRANSACTION, _)
+        | (_, "28") => Fault::Denied(message),
+        // PgBouncer uses this code for all of its own errors, and does not translate their
+        // messages.
+        (&SqlState::PROTOCOL_VIOLATION, _)
+            if POOLER_DENIALS.iter().any(|denial| message.contains(denial)) =>
+        {
+            Fault::Denied(message)
         }
+        (&SqlState::PROTOCOL_VIOLATION, _) if message.starts_with("no such database") => {
+            Fault::Refused(message)
+        }
+        // Two runs are creating the table at the same time.
+        (
+            &SqlState::UNIQUE_VIOLATION
+            | &SqlState::DUPLICATE_TABLE
+            | &SqlState::DUPLICATE_SCHEMA
+            | &SqlState::DUPLICATE_OBJECT,
+            _,
+        ) => Fault::Unavailable(message),
         // Connection, rollback, resources, shutdown.
         (_, "08" | "40" | "53" | "57") => Fault::Unavailable(message),
         _ => Fault::Refused(message),
@@ -139,41 +202,103 @@ fn fault(code: &SqlState, message: String) -> Fault {
 impl Objects for Postgres {
     async fn get(&self, name: &str) -> Result<Option<Object>, Fault> {
         let select = |table: &Table| {
-            format!("SELECT body, xmin::text, extract(epoch FROM now() - written)::float8 FROM {table} WHERE state = $1 AND name = $2")
+            format!(
+                "SELECT body, xmin::text, extract(epoch FROM now() - written)::float8 FROM \
+                 {table} WHERE state = $1 AND name = $2"
+            )
         };
-        let Some(row) = self.query(select, name, &[], IfAbsent::FindNothing).await?.pop() else { return Ok(None) };
+        let Some(row) = self
+            .query(select, name, &[], IfAbsent::FindNothing)
+            .await?
+            .pop()
+        else {
+            return Ok(None);
+        };
         let age = Duration::try_from_secs_f64(row.try_get(2)?).unwrap_or_default();
-        Ok(Some(Object { bytes: row.try_get(0)?, version: tagged(row.try_get(1)?), age }))
+        Ok(Some(Object {
+            bytes: row.try_get(0)?,
+            version: tagged(row.try_get(1)?),
+            age,
+        }))
     }
 
-    async fn put(&self, name: &str, bytes: &[u8], expected: Option<&Version>) -> Result<Option<Version>, Fault> {
-        let insert = |table: &Table| format!("INSERT INTO {table} VALUES ($1, $2, $3, now()) ON CONFLICT DO NOTHING RETURNING xmin::text, {DURABLY}");
+    async fn put(
+        &self,
+        name: &str,
+        bytes: &[u8],
+        expected: Option<&Version>,
+    ) -> Result<Option<Version>, Fault> {
+        let insert = |table: &Table| {
+            format!(
+                "INSERT INTO {table} VALUES ($1, $2, $3, now()) ON CONFLICT DO NOTHING RETURNING \
+                 xmin::text, {DURABLY}"
+            )
+        };
         let update = |table: &Table| {
             format!(
-                "UPDATE {table} SET body = $3, written = now() WHERE state = $1 AND name = $2 AND xmin::text = $4 RETURNING xmin::text, {DURABLY}"
+                "UPDATE {table} SET body = $3, written = now() WHERE state = $1 AND name = $2 AND \
+                 xmin::text = $4 RETURNING xmin::text, {DURABLY}"
             )
         };
         let rows = match expected {
-            None => self.query(insert, name, &[(&bytes, Type::BYTEA)], IfAbsent::CreateTable).await?,
-            Some(version) => self.query(update, name, &[(&bytes, Type::BYTEA), (&version.e_tag, Type::TEXT)], IfAbsent::FindNothing).await?,
+            None => {
+                self.query(
+                    insert,
+                    name,
+                    &[(&bytes, Type::BYTEA)],
+                    IfAbsent::CreateTable,
+                )
+                .await?
+            }
+            Some(version) => {
+                self.query(
+                    update,
+                    name,
+                    &[(&bytes, Type::BYTEA), (&version.e_tag, Type::TEXT)],
+                    IfAbsent::FindNothing,
+                )
+                .await?
+            }
         };
-        Ok(rows.first().map(|row| row.try_get(0)).transpose()?.map(tagged))
+        Ok(rows
+            .first()
+            .map(|row| row.try_get(0))
+            .transpose()?
+            .map(tagged))
     }
 
     async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, Fault> {
         // `0` is the character after `/`.
-        let select = |table: &Table| format!("SELECT name FROM {table} WHERE state = $1 AND name > $2 AND name < $3 || '0'");
-        let rows = self.query(select, after, &[(&folder, Type::TEXT)], IfAbsent::FindNothing).await?;
-        Ok(rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?)
+        let select = |table: &Table| {
+            format!("SELECT name FROM {table} WHERE state = $1 AND name > $2 AND name < $3 || '0'")
+        };
+        let rows = self
+            .query(
+                select,
+                after,
+                &[(&folder, Type::TEXT)],
+                IfAbsent::FindNothing,
+            )
+            .await?;
+        Ok(rows
+            .iter()
+            .map(|row| row.try_get(0))
+            .collect::<Result<_, _>>()?)
     }
 
     async fn delete(&self, name: &str) -> Result<(), Fault> {
-        let delete = |table: &Table| format!("DELETE FROM {table} WHERE state = $1 AND name = $2 RETURNING {DURABLY}");
-        self.query(delete, name, &[], IfAbsent::FindNothing).await.map(drop)
+        let delete = |table: &Table| {
+            format!("DELETE FROM {table} WHERE state = $1 AND name = $2 RETURNING {DURABLY}")
+        };
+        self.query(delete, name, &[], IfAbsent::FindNothing)
+            .await
+            .map(drop)
     }
 
     async fn terraform_states(&self) -> Vec<crate::Trace> {
-        let Ok(client) = self.connector.connect().await else { return Vec::new() };
+        let Ok(client) = self.connector.connect().await else {
+            return Vec::new();
+        };
         super::terraform::in_database(&client).await
     }
 }
@@ -185,8 +310,14 @@ mod tests {
     #[test]
     fn a_login_that_a_pooler_refuses_is_not_retried() {
         let of_pooler = |message: &str| fault(&SqlState::from_code("08P01"), message.to_owned());
-        assert!(matches!(of_pooler("SASL authentication failed"), Fault::Denied(_)));
-        assert!(matches!(of_pooler("no such database: shop"), Fault::Refused(_)));
+        assert!(matches!(
+            of_pooler("SASL authentication failed"),
+            Fault::Denied(_)
+        ));
+        assert!(matches!(
+            of_pooler("no such database: shop"),
+            Fault::Refused(_)
+        ));
         assert!(of_pooler("no more connections allowed (max_client_conn)").is_transient());
     }
 }

@@ -4,42 +4,80 @@ use pravo_net::login::Refusal;
 
 use super::Fault;
 
-const LOG_IN_AGAIN: &str = "The credentials have expired or are not valid. Log in again, or replace them.";
-const NO_RETENTION: &str = "pravo overwrites its lock and its manifest. Use a bucket that keeps old versions, not one that forbids changes.";
+const LOG_IN_AGAIN: &str =
+    "The credentials have expired or are not valid. Log in again, or replace them.";
+const NO_RETENTION: &str = "pravo overwrites its lock and its manifest. Use a bucket that keeps \
+                            old versions, not one that forbids changes.";
 
-/// Classifies a store's error response. Returns `None` for failed conditions and missing objects, which the caller handles.
+/// Classifies a store's error response. Returns `None` for failed conditions and missing objects,
+/// which the caller handles.
 pub(super) fn fault(refusal: &Refusal) -> Option<Fault> {
     let said = refusal.to_string();
     let code = refusal.code.as_deref().unwrap_or_default();
-    let is_about_checksums = ["checksum", "md5", "object lock"].iter().any(|word| said.to_lowercase().contains(word));
+    let is_about_checksums = ["checksum", "md5", "object lock"]
+        .iter()
+        .any(|word| said.to_lowercase().contains(word));
     Some(match (refusal.status.as_u16(), code) {
-        (_, "RequestTimeTooSkewed") => {
-            Fault::explained(format!("the clock of this machine is wrong, so the store rejects its signature ({said})"), "Set the clock.")
-        }
+        (_, "RequestTimeTooSkewed") => Fault::explained(
+            format!(
+                "the clock of this machine is wrong, so the store rejects its signature ({said})"
+            ),
+            "Set the clock.",
+        ),
         (_, "NoSuchBucket" | "ContainerNotFound") => Fault::Refused(said),
         (507, _) | (_, "QuotaExceeded" | "XMinioAdminBucketQuotaExceeded") => Fault::Full(said),
-        (_, "BlobImmutableDueToPolicy" | "BlobImmutableDueToLegalHold" | "RetentionPolicyNotMet" | "ObjectUnderActiveHold") => {
-            Fault::explained(format!("the bucket does not allow objects to be changed: {said}"), NO_RETENTION)
-        }
-        (_, code) if code.starts_with("KMS.") && !refusal.is_transient() && !code.contains("Throttling") => Fault::explained(
-            format!("the bucket's KMS key cannot be used: {said}"),
-            "Check kms_key_id in $settings.state.s3, and that the credentials may call kms:Decrypt and kms:GenerateDataKey.",
+        (
+            _,
+            "BlobImmutableDueToPolicy"
+            | "BlobImmutableDueToLegalHold"
+            | "RetentionPolicyNotMet"
+            | "ObjectUnderActiveHold",
+        ) => Fault::explained(
+            format!("the bucket does not allow objects to be changed: {said}"),
+            NO_RETENTION,
         ),
+        (_, code)
+            if code.starts_with("KMS.")
+                && !refusal.is_transient()
+                && !code.contains("Throttling") =>
+        {
+            Fault::explained(
+                format!("the bucket's KMS key cannot be used: {said}"),
+                "Check kms_key_id in $settings.state.s3, and that the credentials may call \
+                 kms:Decrypt and kms:GenerateDataKey.",
+            )
+        }
         (304 | 404 | 409 | 412, _) => return None,
         (301, _) | (_, "IllegalLocationConstraintException") => other_region(refusal),
-        (400, "AuthorizationHeaderMalformed" | "InvalidRegion") if refusal.region.is_some() => other_region(refusal),
-        (401, _)
-        | (_, "ExpiredToken" | "TokenRefreshRequired" | "InvalidToken" | "InvalidAccessKeyId" | "SignatureDoesNotMatch")
-        | (_, "AuthorizationHeaderMalformed" | "AuthenticationFailed" | "InvalidAuthenticationInfo" | "InvalidSecurity") => {
-            Fault::explained(format!("access is denied: {said}"), LOG_IN_AGAIN)
+        (400, "AuthorizationHeaderMalformed" | "InvalidRegion") if refusal.region.is_some() => {
+            other_region(refusal)
         }
+        (401, _)
+        | (
+            _,
+            "ExpiredToken"
+            | "TokenRefreshRequired"
+            | "InvalidToken"
+            | "InvalidAccessKeyId"
+            | "SignatureDoesNotMatch",
+        )
+        | (
+            _,
+            "AuthorizationHeaderMalformed"
+            | "AuthenticationFailed"
+            | "InvalidAuthenticationInfo"
+            | "InvalidSecurity",
+        ) => Fault::explained(format!("access is denied: {said}"), LOG_IN_AGAIN),
         (403, "AuthorizationPermissionMismatch") => Fault::explained(
             format!("access is denied: {said}"),
-            "The credentials need the role Storage Blob Data Contributor, or Storage Blob Data Reader for a plan.",
+            "The credentials need the role Storage Blob Data Contributor, or Storage Blob Data \
+             Reader for a plan.",
         ),
         (403, _) => Fault::Denied(said),
         (400, _) if is_about_checksums => Fault::Checksum(said),
-        (501, _) => Fault::Refused(format!("the store lacks a feature that pravo needs, probably conditional writes ({said})")),
+        (501, _) => Fault::Refused(format!(
+            "the store lacks a feature that pravo needs, probably conditional writes ({said})"
+        )),
         _ if refusal.is_transient() || code.contains("Throttling") => Fault::Unavailable(said),
         _ => Fault::explained(said, "Check $settings.state."),
     })
@@ -47,9 +85,13 @@ pub(super) fn fault(refusal: &Refusal) -> Option<Fault> {
 
 fn other_region(refusal: &Refusal) -> Fault {
     match &refusal.region {
-        Some(region) => {
-            Fault::explained(format!("the bucket is in the region {region} ({refusal})"), format!("Set region: {region:?} in $settings.state.s3."))
-        }
-        None => Fault::explained(format!("the bucket is in another region ({refusal})"), "Set the bucket's region in $settings.state.s3."),
+        Some(region) => Fault::explained(
+            format!("the bucket is in the region {region} ({refusal})"),
+            format!("Set region: {region:?} in $settings.state.s3."),
+        ),
+        None => Fault::explained(
+            format!("the bucket is in another region ({refusal})"),
+            "Set the bucket's region in $settings.state.s3.",
+        ),
     }
 }

@@ -1,5 +1,5 @@
-//! Finds Terraform states in the places that its backends use. Failed requests are ignored, because the credentials often cover only
-//! pravo's own state.
+//! Finds Terraform states in the places that its backends use. Failed requests are ignored, because
+//! the credentials often cover only pravo's own state.
 
 use std::sync::Arc;
 
@@ -27,7 +27,9 @@ const TABLES: &str = "SELECT c.relnamespace::regnamespace::text FROM pg_catalog.
 pub(super) async fn in_database(client: &tokio_postgres::Client) -> Vec<Trace> {
     let rows = client.query_typed(TABLES, &[]).await.unwrap_or_default();
     let schemas = rows.iter().filter_map(|row| row.try_get::<_, &str>(0).ok());
-    schemas.map(|schema| Trace::TerraformNearby(format!("the table {}.states", printable(schema)))).collect()
+    schemas
+        .map(|schema| Trace::TerraformNearby(format!("the table {}.states", printable(schema))))
+        .collect()
 }
 
 /// A whole bucket, and the key of a state in it.
@@ -45,21 +47,38 @@ impl KeyInBucket {
         let is_s3_workspace = |name: &str| name.splitn(3, '/').nth(2) == Some(key.as_ref());
         let (s3, azure, below) = future::join3(
             matching(store.list(Some(&workspaces)), is_s3_workspace),
-            matching(store.list_with_offset(Some(&parent), &first_azure), |name| name.starts_with(&azure_prefix)),
+            matching(
+                store.list_with_offset(Some(&parent), &first_azure),
+                |name| name.starts_with(&azure_prefix),
+            ),
             // The `gcs` backend keeps `PREFIX/NAME.tfstate`.
             matching(store.list(Some(key)), |name| name.ends_with(".tfstate")),
         )
         .await;
         let same_key = self.states_among([vec![key.clone()], s3, azure].concat());
-        let nearby = self.states_among(Path::parse(format!("{key}.tfstate")).into_iter().chain(below).collect());
+        let nearby = self.states_among(
+            Path::parse(format!("{key}.tfstate"))
+                .into_iter()
+                .chain(below)
+                .collect(),
+        );
         let (same_key, nearby) = future::join(same_key, nearby).await;
-        same_key.into_iter().map(Trace::TerraformKey).chain(nearby.into_iter().map(Trace::TerraformNearby)).collect()
+        same_key
+            .into_iter()
+            .map(Trace::TerraformKey)
+            .chain(nearby.into_iter().map(Trace::TerraformNearby))
+            .collect()
     }
 
     async fn states_among(&self, names: Vec<Path>) -> Vec<String> {
         let mut states = Vec::new();
         for name in names.iter().take(OPENED) {
-            if self.bucket.get_range(name, 0..HEAD_BYTES).await.is_ok_and(|head| may_have_resources(&head)) {
+            if self
+                .bucket
+                .get_range(name, 0..HEAD_BYTES)
+                .await
+                .is_ok_and(|head| may_have_resources(&head))
+            {
                 states.push(format!("the object {}", printable(name.as_ref())));
             }
         }
@@ -67,14 +86,25 @@ impl KeyInBucket {
     }
 }
 
-async fn matching(listing: BoxStream<'static, object_store::Result<ObjectMeta>>, is_wanted: impl Fn(&str) -> bool) -> Vec<Path> {
+async fn matching(
+    listing: BoxStream<'static, object_store::Result<ObjectMeta>>,
+    is_wanted: impl Fn(&str) -> bool,
+) -> Vec<Path> {
     let listed: Vec<ObjectMeta> = listing.take(LISTED).try_collect().await.unwrap_or_default();
-    listed.into_iter().map(|object| object.location).filter(|name| is_wanted(name.as_ref())).collect()
+    listed
+        .into_iter()
+        .map(|object| object.location)
+        .filter(|name| is_wanted(name.as_ref()))
+        .collect()
 }
 
-/// Whether these bytes are the start of a state that may have resources. OpenTofu leaves `serial` and `lineage` unencrypted.
+/// Whether these bytes are the start of a state that may have resources. OpenTofu leaves `serial`
+/// and `lineage` unencrypted.
 fn may_have_resources(head: &[u8]) -> bool {
     let text: String = String::from_utf8_lossy(head).split_whitespace().collect();
     let has_field = |name: &str| text.contains(&format!("\"{name}\":"));
-    ["lineage", "terraform_version", "resources"].into_iter().any(has_field) && !text.contains(r#""resources":[]"#)
+    ["lineage", "terraform_version", "resources"]
+        .into_iter()
+        .any(has_field)
+        && !text.contains(r#""resources":[]"#)
 }

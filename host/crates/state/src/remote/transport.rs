@@ -1,7 +1,9 @@
-//! Sends HTTP requests to a bucket or a login service, and follows redirects without passing credentials to another server.
+//! Sends HTTP requests to a bucket or a login service, and follows redirects without passing
+//! credentials to another server.
 //!
-//! reqwest's own rules are not enough. It restores `Authorization` on the second redirect within another server, keeps
-//! `x-amz-security-token` and the body, and puts a signed URL into `Referer`. So reqwest only follows redirects within one origin.
+//! reqwest's own rules are not enough. It restores `Authorization` on the second redirect within
+//! another server, keeps `x-amz-security-token` and the body, and puts a signed URL into `Referer`.
+//! So reqwest only follows redirects within one origin.
 
 use std::error::Error;
 use std::sync::OnceLock;
@@ -9,15 +11,18 @@ use std::sync::OnceLock;
 use async_trait::async_trait;
 use http::Method;
 use http::header::{LOCATION, RANGE};
-use object_store::client::{HttpClient, HttpError, HttpErrorKind, HttpRequest, HttpRequestBody, HttpResponse, HttpService};
+use object_store::client::{
+    HttpClient, HttpError, HttpErrorKind, HttpRequest, HttpRequestBody, HttpResponse, HttpService,
+};
 use reqwest::redirect::{Action, Attempt, Policy};
 use url::Url;
 
 use super::network::Network;
 use super::{Fault, root_cause};
 
-pub(super) const UNKNOWN_AUTHORITY: &str =
-    "Check the server's certificate. To trust your own certificate authority, set SSL_CERT_FILE, or AWS_CA_BUNDLE for S3.";
+pub(super) const UNKNOWN_AUTHORITY: &str = "Check the server's certificate. To trust your own \
+                                            certificate authority, set SSL_CERT_FILE, or \
+                                            AWS_CA_BUNDLE for S3.";
 
 /// The most redirects within one server, and the most changes of server.
 const MAX_REDIRECTS: usize = 10;
@@ -36,7 +41,8 @@ pub(super) fn failed(error: impl Error + Send + Sync + 'static) -> HttpError {
     HttpError::new(HttpErrorKind::Unknown, error)
 }
 
-/// An HTTP client that is built on its first request, because loading the system's certificates takes time.
+/// An HTTP client that is built on its first request, because loading the system's certificates
+/// takes time.
 #[derive(Debug)]
 pub(super) struct Transport {
     network: Network,
@@ -45,21 +51,39 @@ pub(super) struct Transport {
 
 impl Transport {
     pub(super) fn new(network: &Network) -> Self {
-        Self { network: network.clone(), client: OnceLock::new() }
+        Self {
+            network: network.clone(),
+            client: OnceLock::new(),
+        }
     }
 
     fn client(&self) -> Result<&HttpClient, HttpError> {
-        let build = || -> Result<_, Box<dyn Error>> { Ok(self.network.client_builder()?.redirect(Policy::custom(within_origin)).build()?) };
-        let client = self.client.get_or_init(|| build().map(HttpClient::new).map_err(|error| root_cause(&*error)));
+        let build = || -> Result<_, Box<dyn Error>> {
+            Ok(self
+                .network
+                .client_builder()?
+                .redirect(Policy::custom(within_origin))
+                .build()?)
+        };
+        let client = self.client.get_or_init(|| {
+            build()
+                .map(HttpClient::new)
+                .map_err(|error| root_cause(&*error))
+        });
         let help = "Check the variables for proxies and certificates.";
-        client.as_ref().map_err(|why| failed(Fault::explained(format!("cannot set up the HTTP client: {why}"), help)))
+        client.as_ref().map_err(|why| {
+            failed(Fault::explained(
+                format!("cannot set up the HTTP client: {why}"),
+                help,
+            ))
+        })
     }
 }
 
 #[async_trait]
 impl HttpService for Transport {
-    /// Only a `GET` follows a redirect to another server, and it keeps no header except `Range`. For any other request, the
-    /// redirect is the response.
+    /// Only a `GET` follows a redirect to another server, and it keeps no header except `Range`.
+    /// For any other request, the redirect is the response.
     async fn call(&self, mut request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let client = self.client()?;
         if request.method() != Method::GET {
@@ -69,9 +93,15 @@ impl HttpService for Transport {
         for _ in 0..=MAX_REDIRECTS {
             let uri = request.uri().clone();
             let response = client.execute(request).await?;
-            let Some(target) = redirect_target(&uri, &response) else { return Ok(response) };
-            request = http::Request::get(target.as_str()).body(HttpRequestBody::empty()).map_err(failed)?;
-            request.headers_mut().extend(range.clone().map(|range| (RANGE, range)));
+            let Some(target) = redirect_target(&uri, &response) else {
+                return Ok(response);
+            };
+            request = http::Request::get(target.as_str())
+                .body(HttpRequestBody::empty())
+                .map_err(failed)?;
+            request
+                .headers_mut()
+                .extend(range.clone().map(|range| (RANGE, range)));
         }
         Err(failed(TooManyRedirects))
     }
@@ -88,8 +118,14 @@ fn within_origin(attempt: Attempt<'_>) -> Action {
 }
 
 fn redirect_target(requested: &http::Uri, response: &HttpResponse) -> Option<Url> {
-    let location = response.headers().get(LOCATION).filter(|_| matches!(response.status().as_u16(), 301..=303 | 307 | 308))?;
-    let target = Url::parse(&requested.to_string()).ok()?.join(location.to_str().ok()?).ok()?;
+    let location = response
+        .headers()
+        .get(LOCATION)
+        .filter(|_| matches!(response.status().as_u16(), 301..=303 | 307 | 308))?;
+    let target = Url::parse(&requested.to_string())
+        .ok()?
+        .join(location.to_str().ok()?)
+        .ok()?;
     matches!(target.scheme(), "http" | "https").then_some(target)
 }
 
@@ -103,7 +139,8 @@ mod tests {
 
     use super::*;
 
-    /// A server on loopback that records its requests. It redirects `/to/LOCATION` to `LOCATION`, and `/loop` to itself.
+    /// A server on loopback that records its requests. It redirects `/to/LOCATION` to `LOCATION`,
+    /// and `/loop` to itself.
     struct Server {
         url: String,
         requests: Arc<Mutex<Vec<String>>>,
@@ -112,20 +149,41 @@ mod tests {
     impl Server {
         fn start() -> Self {
             let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-            let server = Self { url: format!("http://{}", listener.local_addr().unwrap()), requests: Arc::default() };
+            let server = Self {
+                url: format!("http://{}", listener.local_addr().unwrap()),
+                requests: Arc::default(),
+            };
             let requests = server.requests.clone();
             std::thread::spawn(move || {
                 for stream in listener.incoming() {
                     let mut stream = BufReader::new(stream.unwrap());
-                    let head: Vec<String> = (&mut stream).lines().map(Result::unwrap).take_while(|line| !line.is_empty()).collect();
-                    let length = head.iter().find_map(|line| line.strip_prefix("content-length: ")).map_or(0, |length| length.parse().unwrap());
+                    let head: Vec<String> = (&mut stream)
+                        .lines()
+                        .map(Result::unwrap)
+                        .take_while(|line| !line.is_empty())
+                        .collect();
+                    let length = head
+                        .iter()
+                        .find_map(|line| line.strip_prefix("content-length: "))
+                        .map_or(0, |length| length.parse().unwrap());
                     let mut request = head.join("\n");
-                    (&mut stream).take(length).read_to_string(&mut request).unwrap();
+                    (&mut stream)
+                        .take(length)
+                        .read_to_string(&mut request)
+                        .unwrap();
                     requests.lock().unwrap().push(request);
                     let path = head[0].split([' ', '?']).nth(1).unwrap();
-                    let location = path.strip_prefix("/to/").or((path == "/loop").then_some(path));
-                    let answer = location.map_or("200 OK".to_owned(), |location| format!("307 Temporary Redirect\r\nLocation: {location}"));
-                    write!(stream.get_mut(), "HTTP/1.1 {answer}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n").unwrap();
+                    let location = path
+                        .strip_prefix("/to/")
+                        .or((path == "/loop").then_some(path));
+                    let answer = location.map_or("200 OK".to_owned(), |location| {
+                        format!("307 Temporary Redirect\r\nLocation: {location}")
+                    });
+                    write!(
+                        stream.get_mut(),
+                        "HTTP/1.1 {answer}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
+                    )
+                    .unwrap();
                 }
             });
             server
@@ -133,15 +191,27 @@ mod tests {
 
         /// For each request so far, whether a secret was in it.
         fn secrets_seen(&self) -> Vec<bool> {
-            self.requests.lock().unwrap().iter().map(|request| request.contains("s3cr3t")).collect()
+            self.requests
+                .lock()
+                .unwrap()
+                .iter()
+                .map(|request| request.contains("s3cr3t"))
+                .collect()
         }
     }
 
     async fn send(method: &str, url: &str, environment: &Environment) -> Result<u16, HttpError> {
-        let request = http::Request::builder().method(method).uri(format!("{url}?sig=s3cr3t")).header("range", "bytes=0-9");
-        let request = request.header("authorization", "Bearer s3cr3t").header("x-amz-security-token", "s3cr3t");
+        let request = http::Request::builder()
+            .method(method)
+            .uri(format!("{url}?sig=s3cr3t"))
+            .header("range", "bytes=0-9");
+        let request = request
+            .header("authorization", "Bearer s3cr3t")
+            .header("x-amz-security-token", "s3cr3t");
         let body = if method == "GET" { "" } else { "s3cr3t" };
-        let response = Transport::new(&Network::new("AWS_", environment)).call(request.body(body.to_owned().into()).unwrap()).await?;
+        let response = Transport::new(&Network::new("AWS_", environment))
+            .call(request.body(body.to_owned().into()).unwrap())
+            .await?;
         Ok(response.status().as_u16())
     }
 
@@ -149,17 +219,53 @@ mod tests {
     async fn a_read_follows_redirects_to_another_server_without_credentials() {
         let (store, other) = (Server::start(), Server::start());
         let url = format!("{}/to/{}/to//object", store.url, other.url);
-        assert_eq!(send("GET", &url, &Environment::default()).await.unwrap(), 200);
-        assert_eq!((store.secrets_seen(), other.secrets_seen()), (vec![true], vec![false, false]), "{:?}", other.requests);
-        assert!(other.requests.lock().unwrap().iter().all(|request| request.contains("range: bytes=0-9")));
+        assert_eq!(
+            send("GET", &url, &Environment::default()).await.unwrap(),
+            200
+        );
+        assert_eq!(
+            (store.secrets_seen(), other.secrets_seen()),
+            (vec![true], vec![false, false]),
+            "{:?}",
+            other.requests
+        );
+        assert!(
+            other
+                .requests
+                .lock()
+                .unwrap()
+                .iter()
+                .all(|request| request.contains("range: bytes=0-9"))
+        );
     }
 
     #[tokio::test]
     async fn a_write_follows_redirects_only_within_its_server() {
         let (store, other) = (Server::start(), Server::start());
-        assert_eq!(send("PUT", &format!("{}/to//object", store.url), &Environment::default()).await.unwrap(), 200);
-        assert_eq!(send("POST", &format!("{}/to/{}/token", store.url, other.url), &Environment::default()).await.unwrap(), 307);
-        assert_eq!((store.secrets_seen(), other.secrets_seen()), (vec![true; 3], vec![]));
+        assert_eq!(
+            send(
+                "PUT",
+                &format!("{}/to//object", store.url),
+                &Environment::default()
+            )
+            .await
+            .unwrap(),
+            200
+        );
+        assert_eq!(
+            send(
+                "POST",
+                &format!("{}/to/{}/token", store.url, other.url),
+                &Environment::default()
+            )
+            .await
+            .unwrap(),
+            307
+        );
+        assert_eq!(
+            (store.secrets_seen(), other.secrets_seen()),
+            (vec![true; 3], vec![])
+        );
     }
 
     #[tokio::test]
@@ -167,18 +273,45 @@ mod tests {
         let (store, other) = (Server::start(), Server::start());
         let back_and_forth = format!("{}/to/{}/to/", store.url, other.url).repeat(8) + "/object";
         for url in [format!("{}/loop", store.url), back_and_forth] {
-            assert_eq!(root_cause(&send("GET", &url, &Environment::default()).await.unwrap_err()), "too many redirects");
+            assert_eq!(
+                root_cause(
+                    &send("GET", &url, &Environment::default())
+                        .await
+                        .unwrap_err()
+                ),
+                "too many redirects"
+            );
         }
     }
 
     #[tokio::test]
     async fn the_proxy_and_the_options_come_from_the_environment() {
         let (store, proxy) = (Server::start(), Server::start());
-        let environment = Environment::from_iter([("HTTP_PROXY", proxy.url.as_str()), ("AWS_USER_AGENT", "mine")]);
+        let environment = Environment::from_iter([
+            ("HTTP_PROXY", proxy.url.as_str()),
+            ("AWS_USER_AGENT", "mine"),
+        ]);
         send("GET", &store.url, &environment).await.unwrap();
-        assert!(store.secrets_seen().is_empty() && proxy.requests.lock().unwrap()[0].contains("user-agent: mine"));
-        send("GET", &store.url, &environment.clone().with_variable("NO_PROXY", "127.0.0.1")).await.unwrap();
+        assert!(
+            store.secrets_seen().is_empty()
+                && proxy.requests.lock().unwrap()[0].contains("user-agent: mine")
+        );
+        send(
+            "GET",
+            &store.url,
+            &environment.clone().with_variable("NO_PROXY", "127.0.0.1"),
+        )
+        .await
+        .unwrap();
         assert_eq!(store.secrets_seen(), [true]);
-        assert!(send("GET", &store.url, &environment.with_variable("AWS_CONNECT_TIMEOUT", "soon")).await.is_err());
+        assert!(
+            send(
+                "GET",
+                &store.url,
+                &environment.with_variable("AWS_CONNECT_TIMEOUT", "soon")
+            )
+            .await
+            .is_err()
+        );
     }
 }

@@ -1,7 +1,9 @@
-//! The destination of a move or restore. It is marked first, so that it is not mistaken for a new state if the operation is interrupted.
+//! The destination of a move or restore. It is marked first, so that it is not mistaken for a new
+//! state if the operation is interrupted.
 //!
-//! A remote store has the mark in its manifest, which is the first object to be written. A file is created in the frozen state. Releases
-//! that do not know about the mark reject both. The first transaction at the destination clears the mark.
+//! A remote store has the mark in its manifest, which is the first object to be written. A file is
+//! created in the frozen state. Releases that do not know about the mark reject both. The first
+//! transaction at the destination clears the mark.
 
 use pravo_model::state::{StateError, StateView as _};
 use serde::{Deserialize, Serialize};
@@ -24,32 +26,49 @@ pub(crate) enum Arrival {
 impl Arrival {
     pub(super) fn refusal(&self, place: &State) -> StateError {
         let (what, repeat) = match self {
-            Self::Move { from } => (format!("the move from {}", printable(from)), "Set $settings.state to the old store and run pravo state move-to"),
+            Self::Move { from } => (
+                format!("the move from {}", printable(from)),
+                "Set $settings.state to the old store and run pravo state move-to",
+            ),
             Self::Restore => ("a restore".to_owned(), "Run pravo state restore"),
         };
         refused(
-            format!("the state {place} has not arrived yet: {what} was interrupted, or is still running"),
-            &format!("{repeat} again. To start with an empty state instead, run pravo state create."),
+            format!(
+                "the state {place} has not arrived yet: {what} was interrupted, or is still \
+                 running"
+            ),
+            &format!(
+                "{repeat} again. To start with an empty state instead, run pravo state create."
+            ),
         )
     }
 }
 
 impl State {
-    /// Marks this location as a destination. An existing frozen copy is left unchanged, because it already cannot be used.
-    pub(super) fn reserve(&self, exclusive: &mut Exclusive<'_>, arrival: Arrival) -> Result<(), StateError> {
+    /// Marks this location as a destination. An existing frozen copy is left unchanged, because it
+    /// already cannot be used.
+    pub(super) fn reserve(
+        &self,
+        exclusive: &mut Exclusive<'_>,
+        arrival: Arrival,
+    ) -> Result<(), StateError> {
         if self.any_view()?.last_transaction()?.is_some() {
             return Ok(());
         }
         match exclusive {
             Exclusive::File(path, lock) => {
-                let image = self.annotated(&view::empty(path, random()?)?, Frozen::annotation(Some(&Frozen::Awaiting(arrival))))?;
+                let image = self.annotated(
+                    &view::empty(path, random()?)?,
+                    Frozen::annotation(Some(&Frozen::Awaiting(arrival))),
+                )?;
                 self.write_file(path, lock, image, !self.keys().is_empty(), None)
             }
             Exclusive::Remote(session) => session.reserve(arrival),
         }
     }
 
-    /// Writes an empty first transaction, even if a move or restore to this location was interrupted.
+    /// Writes an empty first transaction, even if a move or restore to this location was
+    /// interrupted.
     ///
     /// # Errors
     /// Fails if a state already exists, or the store cannot be written.
@@ -67,6 +86,9 @@ impl State {
         if view.last_transaction()?.is_none() {
             return Ok(());
         }
-        Err(Frozen::of(self, &view)?.map_or_else(|| refused(format!("there is already a state at {self}"), ""), |frozen| frozen.refusal(self)))
+        Err(Frozen::of(self, &view)?.map_or_else(
+            || refused(format!("there is already a state at {self}"), ""),
+            |frozen| frozen.refusal(self),
+        ))
     }
 }

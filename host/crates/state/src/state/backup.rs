@@ -1,7 +1,8 @@
-//! Backups. A backup is one file (`pravo backup 1`) with all tables of a state and their history. It can be restored to any store.
+//! Backups. A backup is one file (`pravo backup 1`) with all tables of a state and their history.
+//! It can be restored to any store.
 //!
-//! The first line is followed by a checksum and the compressed contents: the ID of the log, if any, and an [`Image`]. If the state has
-//! keys, that part is an encrypted file.
+//! The first line is followed by a checksum and the compressed contents: the ID of the log, if any,
+//! and an [`Image`]. If the state has keys, that part is an encrypted file.
 
 use pravo_model::state::{StateError, StateErrorKind, StateView as _, TransactionId};
 
@@ -30,14 +31,18 @@ impl State {
         let mut encoder = Encoder::default();
         encoder.option(self.log_id().as_deref(), Encoder::text);
         encoder.raw(&view.image()?.0);
-        let contents = self.keys().encrypt(Seal::Checksum.seal(MAGIC, &packed(encoder.finish()))?)?;
+        let contents = self
+            .keys()
+            .encrypt(Seal::Checksum.seal(MAGIC, &packed(encoder.finish()))?)?;
         Ok(([MAGIC.as_bytes(), &contents].concat(), TransactionId(last)))
     }
 
-    /// Restores a backup into an empty state, and returns its last transaction. Messages refer to the backup as `what`.
+    /// Restores a backup into an empty state, and returns its last transaction. Messages refer to
+    /// the backup as `what`.
     ///
     /// # Errors
-    /// Fails if the state is not empty or cannot be written, or if the backup is damaged or cannot be decrypted.
+    /// Fails if the state is not empty or cannot be written, or if the backup is damaged or cannot
+    /// be decrypted.
     #[doc(hidden)]
     pub fn restore(&self, backup: &[u8], what: &str) -> Result<TransactionId, StateError> {
         let (id, image, last) = self.read_backup(backup, what)?;
@@ -62,27 +67,51 @@ impl State {
     }
 
     fn check_empty(&self) -> Result<(), StateError> {
-        let help = "A restore never replaces a state. Set $settings.state to an empty location, or move this state away first.";
+        let help = "A restore never replaces a state. Set $settings.state to an empty location, \
+                    or move this state away first.";
         let view = self.any_view().map_err(|error| match error.kind {
-            StateErrorKind::Damaged => StateError { help: help.to_owned(), ..error },
+            StateErrorKind::Damaged => StateError {
+                help: help.to_owned(),
+                ..error
+            },
             _ => error,
         })?;
-        let Some(last) = view.last_transaction()? else { return Ok(()) };
-        let holds = if Frozen::of(self, &view)?.is_some() { "is frozen".to_owned() } else { format!("is at transaction {}", last.id) };
-        Err(refused(format!("the state {self} is not empty: it {holds}"), help))
+        let Some(last) = view.last_transaction()? else {
+            return Ok(());
+        };
+        let holds = if Frozen::of(self, &view)?.is_some() {
+            "is frozen".to_owned()
+        } else {
+            format!("is at transaction {}", last.id)
+        };
+        Err(refused(
+            format!("the state {self} is not empty: it {holds}"),
+            help,
+        ))
     }
 
-    fn read_backup(&self, backup: &[u8], what: &str) -> Result<(Option<String>, Image, TransactionId), StateError> {
+    fn read_backup(
+        &self,
+        backup: &[u8],
+        what: &str,
+    ) -> Result<(Option<String>, Image, TransactionId), StateError> {
         let Some(contents) = backup.strip_prefix(MAGIC.as_bytes()) else {
             return Err(match backup.strip_prefix(MAGIC_OF_ANY_VERSION) {
-                Some([b'2'..=b'9', ..]) => {
-                    state_error(StateErrorKind::Newer, format!("{what} was written by a newer pravo"), "Use that pravo, or a newer one.")
-                }
+                Some([b'2'..=b'9', ..]) => state_error(
+                    StateErrorKind::Newer,
+                    format!("{what} was written by a newer pravo"),
+                    "Use that pravo, or a newer one.",
+                ),
                 Some(_) => damaged(what),
-                None => refused(format!("{what} is not a state backup"), "Backups are written by pravo state backup, not by pravo state pull."),
+                None => refused(
+                    format!("{what} is not a state backup"),
+                    "Backups are written by pravo state backup, not by pravo state pull.",
+                ),
             });
         };
-        let contents = Seals::from(Seal::Checksum).open(MAGIC, &self.keys().decrypt(contents.to_vec(), what)?).ok_or_else(|| damaged(what))?;
+        let contents = Seals::from(Seal::Checksum)
+            .open(MAGIC, &self.keys().decrypt(contents.to_vec(), what)?)
+            .ok_or_else(|| damaged(what))?;
         let (id, image) = decode(&contents).map_err(|_| damaged(what))?;
         let view = crate::view::of_image(&image, what.as_ref())?;
         view.records()?;
@@ -94,9 +123,16 @@ impl State {
 fn decode(contents: &[u8]) -> Result<(Option<String>, Image), Broken> {
     let contents = unpacked(contents)?;
     let mut decoder = Decoder::new(&contents);
-    Ok((decoder.option(Decoder::text)?.map(str::to_owned), Image(decoder.rest().to_vec())))
+    Ok((
+        decoder.option(Decoder::text)?.map(str::to_owned),
+        Image(decoder.rest().to_vec()),
+    ))
 }
 
 fn damaged(what: &str) -> StateError {
-    state_error(StateErrorKind::Damaged, format!("{what} is damaged: it was modified or truncated"), "Use another copy. A backup is a binary file.")
+    state_error(
+        StateErrorKind::Damaged,
+        format!("{what} is damaged: it was modified or truncated"),
+        "Use another copy. A backup is a binary file.",
+    )
 }

@@ -29,19 +29,35 @@ impl Exclusive<'_> {
 impl State {
     pub(super) fn exclusive(&self, command: &str) -> Result<Exclusive<'_>, StateError> {
         self.retry_while_locked(|| match self.storage() {
-            Storage::File(path) => Ok(Exclusive::File(path, Box::new(Lock::take(path, command, &self.context.environment)?))),
-            Storage::Remote(log, _) => Ok(Exclusive::Remote(Box::new(Session::lock(log, command)?))),
+            Storage::File(path) => Ok(Exclusive::File(
+                path,
+                Box::new(Lock::take(path, command, &self.context.environment)?),
+            )),
+            Storage::Remote(log, _) => {
+                Ok(Exclusive::Remote(Box::new(Session::lock(log, command)?)))
+            }
         })
     }
 
-    /// Replaces the state file with a new one, because the free pages of the old file still contain old data. If the file is encrypted, its
-    /// log keeps the ID `log`.
-    pub(super) fn write_file(&self, path: &Path, lock: &Lock, image: Image, encrypt: bool, log: Option<String>) -> Result<(), StateError> {
+    /// Replaces the state file with a new one, because the free pages of the old file still contain
+    /// old data. If the file is encrypted, its log keeps the ID `log`.
+    pub(super) fn write_file(
+        &self,
+        path: &Path,
+        lock: &Lock,
+        image: Image,
+        encrypt: bool,
+        log: Option<String>,
+    ) -> Result<(), StateError> {
         if !encrypt {
             return open::create(path, |transaction| image.restore(transaction));
         }
         open::replace_with(path, |new| {
-            let mut session = Session::new(&Log::in_file(new, self.context.clone())?, lock.holder.clone(), HeldLock::File { _lock: None })?;
+            let mut session = Session::new(
+                &Log::in_file(new, self.context.clone())?,
+                lock.holder.clone(),
+                HeldLock::File { _lock: None },
+            )?;
             session.adopt(log);
             session.replace(image)
         })

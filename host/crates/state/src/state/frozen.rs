@@ -1,8 +1,11 @@
-//! No transaction can span two stores, so an operation on two states first freezes the source. Nothing can read or write a frozen state
-//! until the same operation is run again and finishes. Two usable states therefore never contain the same object.
+//! No transaction can span two stores, so an operation on two states first freezes the source.
+//! Nothing can read or write a frozen state until the same operation is run again and finishes. Two
+//! usable states therefore never contain the same object.
 
 use pravo_model::Address;
-use pravo_model::state::{Annotation, Change, StateError, StateView, StateWriter, TransactionRecord};
+use pravo_model::state::{
+    Annotation, Change, StateError, StateView, StateWriter, TransactionRecord,
+};
 use serde::{Deserialize, Serialize};
 
 use super::{Arrival, Backend, State, refused};
@@ -17,7 +20,12 @@ pub(super) enum Frozen {
     /// It has moved permanently to another store.
     Moved { to: String },
     /// Records are being transferred to the state that expects this ID.
-    Giving { id: String, from: Address, to: Address, state: String },
+    Giving {
+        id: String,
+        from: Address,
+        to: Address,
+        state: String,
+    },
     /// It has no transaction yet, and is the destination of a move or restore.
     Awaiting(Arrival),
 }
@@ -30,8 +38,13 @@ impl Frozen {
         {
             return Ok(Some(Self::Awaiting(arrival)));
         }
-        let unknown = |_| Failure::Foreign("it is frozen for a reason that this pravo does not know").about(state.name.as_ref());
-        view.annotation(FROZEN)?.map(|bytes| serde_json::from_slice(&bytes).map_err(unknown)).transpose()
+        let unknown = |_| {
+            Failure::Foreign("it is frozen for a reason that this pravo does not know")
+                .about(state.name.as_ref())
+        };
+        view.annotation(FROZEN)?
+            .map(|bytes| serde_json::from_slice(&bytes).map_err(unknown))
+            .transpose()
     }
 
     pub(super) fn annotation(frozen: Option<&Self>) -> Vec<Annotation> {
@@ -42,11 +55,19 @@ impl Frozen {
         match self {
             Self::Moved { to } => refused(
                 format!("the state {frozen} has moved to {to}"),
-                "Set $settings.state to that store. If pravo state move-to was interrupted, run it again first.",
+                "Set $settings.state to that store. If pravo state move-to was interrupted, run \
+                 it again first.",
             ),
-            Self::Giving { from, to, state, .. } => refused(
-                format!("the state {frozen} is in the middle of moving {from} to the state {state}"),
-                &format!("If that move was interrupted, finish it with: pravo state mv '{from}' '{to}' --to-root DIR"),
+            Self::Giving {
+                from, to, state, ..
+            } => refused(
+                format!(
+                    "the state {frozen} is in the middle of moving {from} to the state {state}"
+                ),
+                &format!(
+                    "If that move was interrupted, finish it with: pravo state mv '{from}' '{to}' \
+                     --to-root DIR"
+                ),
             ),
             Self::Awaiting(arrival) => arrival.refusal(frozen),
         }
@@ -54,7 +75,11 @@ impl Frozen {
 }
 
 /// Writes the last commit of a transaction.
-pub(super) async fn conclude(writer: Box<dyn StateWriter>, changes: Vec<Change>, annotations: Vec<Annotation>) -> Result<(), StateError> {
+pub(super) async fn conclude(
+    writer: Box<dyn StateWriter>,
+    changes: Vec<Change>,
+    annotations: Vec<Annotation>,
+) -> Result<(), StateError> {
     writer.commit_annotated(changes, annotations).await?;
     writer.finish(TransactionRecord::default()).await
 }
@@ -69,7 +94,9 @@ impl State {
         match Frozen::of(self, &self.any_view()?)? {
             None => Ok(false),
             Some(Frozen::Awaiting(arrival)) => Err(arrival.refusal(self)),
-            Some(_) => conclude(lock.write()?, Vec::new(), Frozen::annotation(None)).await.map(|()| true),
+            Some(_) => conclude(lock.write()?, Vec::new(), Frozen::annotation(None))
+                .await
+                .map(|()| true),
         }
     }
 }

@@ -29,8 +29,8 @@ pub struct Prune {
     pub older_than: Option<Duration>,
     /// A secret to remove from the remaining history.
     pub secret: Option<Secret>,
-    /// Annotations that describe data outside the tables, such as replaced provider configurations. A prune discards that data, so it
-    /// removes them too.
+    /// Annotations that describe data outside the tables, such as replaced provider configurations.
+    /// A prune discards that data, so it removes them too.
     pub outdated_annotations: Vec<String>,
     /// Only reports what would happen.
     pub dry_run: bool,
@@ -47,19 +47,24 @@ pub struct Pruned {
     pub dropped: usize,
     /// The history is available after this transaction. It is 0 if the history is complete.
     pub start: u64,
-    /// The records whose earlier versions contained the secret, and the unused provider instances that contained it.
+    /// The records whose earlier versions contained the secret, and the unused provider instances
+    /// that contained it.
     pub purged: BTreeSet<Address>,
-    /// The provider instances whose stored configuration still contains the secret, because records need it.
+    /// The provider instances whose stored configuration still contains the secret, because records
+    /// need it.
     pub kept_instances: Vec<Address>,
-    /// Objects that are named like old entries but were left untouched, because they are damaged or do not belong to this state.
+    /// Objects that are named like old entries but were left untouched, because they are damaged or
+    /// do not belong to this state.
     pub unknown_objects: Vec<String>,
 }
 
 impl State {
-    /// Drops old history and purges a secret, in a separate transaction. Current records are not changed.
+    /// Drops old history and purges a secret, in a separate transaction. Current records are not
+    /// changed.
     ///
     /// # Errors
-    /// Fails if current data contains the secret, the transaction does not exist, or the state cannot be read or written.
+    /// Fails if current data contains the secret, the transaction does not exist, or the state
+    /// cannot be read or written.
     #[doc(hidden)]
     pub fn prune(&self, request: &Prune) -> Result<Pruned, StateError> {
         let view = self.usable_view()?;
@@ -72,11 +77,19 @@ impl State {
             self.keys().all()?;
         }
         let exclusive = self.exclusive(COMMAND)?;
-        let (image, mut pruned) = self.pruned(&self.usable_view()?, request, exclusive.holder().origin.clone())?;
+        let (image, mut pruned) = self.pruned(
+            &self.usable_view()?,
+            request,
+            exclusive.holder().origin.clone(),
+        )?;
         match (image, exclusive) {
             (None, _) => {}
-            (Some(image), Exclusive::File(path, lock)) => self.write_file(path, &lock, image, !self.keys().is_empty(), self.log_id())?,
-            (Some(image), Exclusive::Remote(mut session)) => pruned.unknown_objects = session.rewrite(image)?,
+            (Some(image), Exclusive::File(path, lock)) => {
+                self.write_file(path, &lock, image, !self.keys().is_empty(), self.log_id())?
+            }
+            (Some(image), Exclusive::Remote(mut session)) => {
+                pruned.unknown_objects = session.rewrite(image)?
+            }
         }
         Ok(pruned)
     }
@@ -85,44 +98,116 @@ impl State {
     fn cutoff(&self, view: &View, request: &Prune) -> Result<u64, StateError> {
         let last = self.last_transaction(view)?;
         if let Some(before) = request.before.filter(|before| *before > last + 1) {
-            return Err(refused(format!("there is no transaction {before}: the last one is {last}"), "Run pravo state log to list them."));
+            return Err(refused(
+                format!("there is no transaction {before}: the last one is {last}"),
+                "Run pravo state log to list them.",
+            ));
         }
-        let limit = request.older_than.and_then(|age| Timestamp::now().0.checked_sub(u64::try_from(age.as_millis()).ok()?));
-        // Stop at the first recent transaction, so that a later one with a wrong clock does not cause it to be dropped.
-        let old = view.transactions()?.into_iter().take_while(|run| limit.is_some_and(|limit| run.ended.unwrap_or(run.begun) <= limit));
-        Ok(old.last().map_or(0, |run| run.id).max(request.before.unwrap_or(0).saturating_sub(1)))
+        let limit = request.older_than.and_then(|age| {
+            Timestamp::now()
+                .0
+                .checked_sub(u64::try_from(age.as_millis()).ok()?)
+        });
+        // Stop at the first recent transaction, so that a later one with a wrong clock does not
+        // cause it to be dropped.
+        let old = view
+            .transactions()?
+            .into_iter()
+            .take_while(|run| limit.is_some_and(|limit| run.ended.unwrap_or(run.begun) <= limit));
+        Ok(old
+            .last()
+            .map_or(0, |run| run.id)
+            .max(request.before.unwrap_or(0).saturating_sub(1)))
     }
 
     /// The new tables, unless there is nothing to do.
-    fn pruned(&self, view: &View, request: &Prune, origin: Origin) -> Result<(Option<Image>, Pruned), StateError> {
+    fn pruned(
+        &self,
+        view: &View,
+        request: &Prune,
+        origin: Origin,
+    ) -> Result<(Option<Image>, Pruned), StateError> {
         let until = self.cutoff(view, request)?;
-        let dropped = view.transactions()?.iter().filter(|run| run.id <= until).count();
+        let dropped = view
+            .transactions()?
+            .iter()
+            .filter(|run| run.id <= until)
+            .count();
         let is_unfinished = matches!(&self.backend, Backend::Log(log) if log.is_pruning());
         if dropped == 0 && request.secret.is_none() && !is_unfinished {
             return Ok((None, Pruned::default()));
         }
         let (transaction, now) = (self.last_transaction(view)? + 1, Timestamp::now().0);
-        let record = TransactionRecord { command: COMMAND.to_owned(), begun: now, ended: Some(now), ..TransactionRecord::default() };
-        let annotations = request.outdated_annotations.iter().map(|name| (name.clone(), None)).collect();
-        let commit = Commit { transaction, annotations, record: Some((record, origin)), ..Commit::default() };
+        let record = TransactionRecord {
+            command: COMMAND.to_owned(),
+            begun: now,
+            ended: Some(now),
+            ..TransactionRecord::default()
+        };
+        let annotations = request
+            .outdated_annotations
+            .iter()
+            .map(|name| (name.clone(), None))
+            .collect();
+        let commit = Commit {
+            transaction,
+            annotations,
+            record: Some((record, origin)),
+            ..Commit::default()
+        };
         let edited = view.image()?.edited(|tables| {
             commit.apply(tables, &mut Junctions::default())?;
             let start = history::drop_until(tables, until)?;
-            Ok((start, request.secret.as_ref().map(|secret| history::purge(tables, secret)).transpose()?.unwrap_or_default()))
+            Ok((
+                start,
+                request
+                    .secret
+                    .as_ref()
+                    .map(|secret| history::purge(tables, secret))
+                    .transpose()?
+                    .unwrap_or_default(),
+            ))
         });
-        let (image, (start, Purged { redacted, instances, obstacles })) = edited.map_err(|failure| failure.about(self.name.as_ref()))?;
+        let (
+            image,
+            (
+                start,
+                Purged {
+                    redacted,
+                    instances,
+                    obstacles,
+                },
+            ),
+        ) = edited.map_err(|failure| failure.about(self.name.as_ref()))?;
         if !obstacles.is_empty() {
             return Err(still_held(&obstacles));
         }
-        let pruned = Pruned { is_rewritten: true, dropped, start, purged: redacted, kept_instances: instances, unknown_objects: Vec::new() };
+        let pruned = Pruned {
+            is_rewritten: true,
+            dropped,
+            start,
+            purged: redacted,
+            kept_instances: instances,
+            unknown_objects: Vec::new(),
+        };
         Ok((Some(image), pruned))
     }
 }
 
 fn still_held(obstacles: &BTreeSet<String>) -> StateError {
-    let named = obstacles.iter().take(NAMED).cloned().collect::<Vec<_>>().join(", ");
-    let more = if obstacles.len() > NAMED { format!(" and {} more", obstacles.len() - NAMED) } else { String::new() };
-    let help = "Nothing was pruned. A purge changes only earlier values: rotate the secret, apply the new one, and purge again. \
-                If it was in an address or a name, also drop those transactions with --before.";
+    let named = obstacles
+        .iter()
+        .take(NAMED)
+        .cloned()
+        .collect::<Vec<_>>()
+        .join(", ");
+    let more = if obstacles.len() > NAMED {
+        format!(" and {} more", obstacles.len() - NAMED)
+    } else {
+        String::new()
+    };
+    let help = "Nothing was pruned. A purge changes only earlier values: rotate the secret, apply \
+                the new one, and purge again. If it was in an address or a name, also drop those \
+                transactions with --before.";
     refused(format!("the secret is still in {named}{more}"), help)
 }

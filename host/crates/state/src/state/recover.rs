@@ -24,7 +24,8 @@ pub struct KeptFiles {
 }
 
 impl State {
-    /// Records the results that were saved in the root directory. Returns those that cannot be recorded, and deletes them if `discard` is set.
+    /// Records the results that were saved in the root directory. Returns those that cannot be
+    /// recorded, and deletes them if `discard` is set.
     ///
     /// # Errors
     /// Fails if the state cannot be written.
@@ -53,7 +54,9 @@ impl State {
             return Ok(KeptFiles::default());
         }
         let taken = self.unrecorded(&self.usable_view()?)?;
-        let (own, foreign) = names.into_iter().partition(|name| taken.iter().any(|file| file.has_name(name)));
+        let (own, foreign) = names
+            .into_iter()
+            .partition(|name| taken.iter().any(|file| file.has_name(name)));
         Ok(KeptFiles { own, foreign })
     }
 
@@ -61,11 +64,17 @@ impl State {
         Unrecorded::all(&self.context, self.log_id(), view)
     }
 
-    /// Records the results that were saved before the state moved to an unencrypted file. The caller holds the lock. A log does this when
-    /// it is claimed.
+    /// Records the results that were saved before the state moved to an unencrypted file. The
+    /// caller holds the lock. A log does this when it is claimed.
     pub(super) fn recover_into(&self, file: &RedbStore, view: &View) -> Result<(), StateError> {
         unrecorded::recover(&self.unrecorded(view)?, view, |commit, record| {
-            let commit = Commit { record: Some((record, Holder::new("state recover", &self.context.environment)?.origin)), ..commit };
+            let commit = Commit {
+                record: Some((
+                    record,
+                    Holder::new("state recover", &self.context.environment)?.origin,
+                )),
+                ..commit
+            };
             let database = open::write(&file.target, file.new_key)?;
             let written = catch_panics(|| {
                 open::transact(&database, |to| commit.apply(to, &mut Junctions::default()))?;

@@ -30,7 +30,8 @@ enum Progress {
 }
 
 impl State {
-    /// Moves the state and its history to `target`, and leaves this copy frozen. It also finishes an interrupted move.
+    /// Moves the state and its history to `target`, and leaves this copy frozen. It also finishes
+    /// an interrupted move.
     ///
     /// # Errors
     /// Fails if the target contains a different state, or either state cannot be written.
@@ -39,53 +40,90 @@ impl State {
         // Taking a lock writes to a log, so run all checks before that as well.
         self.progress(target)?;
         let (lock, mut destination) = (self.any_lock(MOVE)?, target.exclusive(MOVE)?);
-        let arrival = Arrival::Move { from: self.name.clone() };
+        let arrival = Arrival::Move {
+            from: self.name.clone(),
+        };
         match self.progress(target)? {
             Progress::Done => return Ok(()),
             Progress::Frozen => target.reserve(&mut destination, arrival)?,
             Progress::NotBegun => {
                 // Do not freeze a state whose history cannot be read.
                 self.any_view()?.image()?;
-                // The frozen state directs users to the destination, so that must not look like a new state by then.
+                // The frozen state directs users to the destination, so that must not look like a
+                // new state by then.
                 target.reserve(&mut destination, arrival)?;
-                conclude(lock.write()?, Vec::new(), Frozen::annotation(Some(&Frozen::Moved { to: target.name.clone() }))).await?;
+                conclude(
+                    lock.write()?,
+                    Vec::new(),
+                    Frozen::annotation(Some(&Frozen::Moved {
+                        to: target.name.clone(),
+                    })),
+                )
+                .await?;
             }
         }
         let arrived = self.thawed().and_then(|image| match destination {
-            Exclusive::File(path, lock) => target.write_file(path, &lock, image, !target.keys().is_empty(), None),
+            Exclusive::File(path, lock) => {
+                target.write_file(path, &lock, image, !target.keys().is_empty(), None)
+            }
             Exclusive::Remote(mut session) => session.replace(image),
         });
-        let advice = format!("The state {self} is frozen now. Run the same command again, or abandon the move with pravo state unfreeze.");
-        arrived.map_err(|error| StateError { help: format!("{} {advice}", error.help).trim_start().to_owned(), ..error })?;
-        self.log_id().inspect(|id| remove_cache(&self.context.root, id));
+        let advice = format!(
+            "The state {self} is frozen now. Run the same command again, or abandon the move with \
+             pravo state unfreeze."
+        );
+        arrived.map_err(|error| StateError {
+            help: format!("{} {advice}", error.help).trim_start().to_owned(),
+            ..error
+        })?;
+        self.log_id()
+            .inspect(|id| remove_cache(&self.context.root, id));
         Ok(())
     }
 
     fn progress(&self, target: &State) -> Result<Progress, StateError> {
         let here = self.any_view()?;
         let Some(last) = here.last_transaction()? else {
-            return Err(refused(format!("there is no state at {self}"), "Move the state first, and change $settings.state afterwards."));
+            return Err(refused(
+                format!("there is no state at {self}"),
+                "Move the state first, and change $settings.state afterwards.",
+            ));
         };
         let frozen = Frozen::of(self, &here)?;
         let has_begun = matches!(&frozen, Some(Frozen::Moved { to }) if *to == target.name);
         let taken = |which: &str| {
             let help = if has_begun {
                 format!(
-                    "The state {self} is frozen for this move. If it never arrived, abandon the move with pravo state unfreeze, and choose an unused location."
+                    "The state {self} is frozen for this move. If it never arrived, abandon the \
+                     move with pravo state unfreeze, and choose an unused location."
                 )
             } else {
                 "Nothing was moved. Choose an unused location.".to_owned()
             };
-            refused(format!("there is already a state at {target}{which}"), &help)
+            refused(
+                format!("there is already a state at {target}{which}"),
+                &help,
+            )
         };
-        let there = target.any_view().map_err(|error| if target.has_other_keys() { taken(", whose encryption differs") } else { error })?;
+        let there = target.any_view().map_err(|error| {
+            if target.has_other_keys() {
+                taken(", whose encryption differs")
+            } else {
+                error
+            }
+        })?;
         let (is_same, theirs) = (here.key() == there.key(), there.last_transaction()?);
         let is_free = match &theirs {
             None => true,
             // This is the frozen copy that remained when this state moved away from there.
-            Some(theirs) => is_same && theirs.id <= last.id && matches!(Frozen::of(target, &there)?, Some(Frozen::Moved { .. })),
+            Some(theirs) => {
+                is_same
+                    && theirs.id <= last.id
+                    && matches!(Frozen::of(target, &there)?, Some(Frozen::Moved { .. }))
+            }
         };
-        // A backup that was restored there has the same key, but lacks the transaction that recorded the move.
+        // A backup that was restored there has the same key, but lacks the transaction that
+        // recorded the move.
         let has_arrived = is_same && !is_free && theirs.is_some_and(|theirs| theirs.id >= last.id);
         match frozen {
             Some(Frozen::Moved { .. }) if has_arrived => Ok(Progress::Done),
@@ -98,7 +136,11 @@ impl State {
 
     /// Whether this location contains a state whose encryption does not match the settings.
     fn has_other_keys(&self) -> bool {
-        let is_plain = if let Storage::File(path) = self.storage() { open::is_plain(path).ok() } else { None };
+        let is_plain = if let Storage::File(path) = self.storage() {
+            open::is_plain(path).ok()
+        } else {
+            None
+        };
         match &self.backend {
             Backend::Tables(_) | Backend::Memory(_) => is_plain == Some(false),
             Backend::Log(log) => is_plain == Some(true) || log.rejects_keys(),
@@ -109,39 +151,75 @@ impl State {
     fn thawed(&self) -> Result<Image, StateError> {
         let (view, mut annotations) = (self.any_view()?, Frozen::annotation(None));
         if let Some(id) = self.log_id() {
-            annotations.push((EARLIER_LOGS.to_owned(), Some(json_bytes(&(&earlier_logs(&view)? | &[id].into())))));
+            annotations.push((
+                EARLIER_LOGS.to_owned(),
+                Some(json_bytes(&(&earlier_logs(&view)? | &[id].into()))),
+            ));
         }
         self.annotated(&view, annotations)
     }
 
-    pub(super) fn annotated(&self, view: &View, annotations: Vec<Annotation>) -> Result<Image, StateError> {
-        let edited = view.image()?.edited(|to| Commit { annotations, ..Commit::default() }.apply(to, &mut Junctions::default()));
-        edited.map(|(image, ())| image).map_err(|failure| failure.about(self.name.as_ref()))
+    pub(super) fn annotated(
+        &self,
+        view: &View,
+        annotations: Vec<Annotation>,
+    ) -> Result<Image, StateError> {
+        let edited = view.image()?.edited(|to| {
+            Commit {
+                annotations,
+                ..Commit::default()
+            }
+            .apply(to, &mut Junctions::default())
+        });
+        edited
+            .map(|(image, ())| image)
+            .map_err(|failure| failure.about(self.name.as_ref()))
     }
 
-    /// A checkout never opens the old store again, so its cache of that store would survive every rekey and purge.
+    /// A checkout never opens the old store again, so its cache of that store would survive every
+    /// rekey and purge.
     pub(super) fn remove_earlier_caches(&self, view: &View) -> Result<(), StateError> {
-        earlier_logs(view)?.into_iter().filter(|id| Some(id) != self.log_id().as_ref()).for_each(|id| remove_cache(&self.context.root, &id));
+        earlier_logs(view)?
+            .into_iter()
+            .filter(|id| Some(id) != self.log_id().as_ref())
+            .for_each(|id| remove_cache(&self.context.root, &id));
         Ok(())
     }
 
-    /// Encrypts the state and its history with a new data key that only the configured keys can open. If `encrypt` is false, decrypts it instead.
+    /// Encrypts the state and its history with a new data key that only the configured keys can
+    /// open. If `encrypt` is false, decrypts it instead.
     ///
     /// # Errors
     /// Fails if the state does not exist, a key is missing, or the state cannot be written.
     pub fn rekey(&self, encrypt: bool) -> Result<(), StateError> {
         if self.keys().all()?.is_empty() {
             let help = r#"For example: $settings: state: encryption: keys: [{passphrase_env: "STATE_PASSPHRASE"}]"#;
-            return Err(refused(format!("the settings list no encryption keys for the state {self}"), help));
+            return Err(refused(
+                format!("the settings list no encryption keys for the state {self}"),
+                help,
+            ));
         }
         self.retry_while_locked(|| match self.storage() {
             Storage::Remote(log, _) => {
                 let log = log.accepting_plain()?;
                 self.last_transaction(&log.view()?)?;
-                log.rekey(REKEY, if encrypt { Seal::new_key()? } else { Seal::Checksum })
+                log.rekey(
+                    REKEY,
+                    if encrypt {
+                        Seal::new_key()?
+                    } else {
+                        Seal::Checksum
+                    },
+                )
             }
             Storage::File(path) => {
-                let view = || if open::is_plain(path)? { view::open(path, [0; 32]) } else { self.any_view() };
+                let view = || {
+                    if open::is_plain(path)? {
+                        view::open(path, [0; 32])
+                    } else {
+                        self.any_view()
+                    }
+                };
                 self.last_transaction(&view()?)?;
                 let lock = Lock::take(path, REKEY, &self.context.environment)?;
                 let image = view()?.image()?;
@@ -152,5 +230,8 @@ impl State {
 }
 
 pub(crate) fn earlier_logs(view: &View) -> Result<BTreeSet<String>, StateError> {
-    Ok(view.annotation(EARLIER_LOGS)?.and_then(|ids| serde_json::from_slice(&ids).ok()).unwrap_or_default())
+    Ok(view
+        .annotation(EARLIER_LOGS)?
+        .and_then(|ids| serde_json::from_slice(&ids).ok())
+        .unwrap_or_default())
 }

@@ -18,7 +18,8 @@ pub enum Trace {
 }
 
 impl State {
-    /// Looks for traces of other states near a state that has no transactions. This takes several requests. Anything unreadable is skipped.
+    /// Looks for traces of other states near a state that has no transactions. This takes several
+    /// requests. Anything unreadable is skipped.
     #[doc(hidden)]
     pub fn traces(&self) -> Vec<Trace> {
         let mut traces = match self.storage() {

@@ -1,8 +1,8 @@
 //! Moves records from one state to another.
 //!
-//! A transfer holds both locks and takes four commits. The target records an ID that it expects. The source is frozen with that ID. The
-//! target adds the records and marks the ID as taken. The source removes the records and is unfrozen. After a crash, the two marks show
-//! where to resume.
+//! A transfer holds both locks and takes four commits. The target records an ID that it expects.
+//! The source is frozen with that ID. The target adds the records and marks the ID as taken. The
+//! source removes the records and is unfrozen. After a crash, the two marks show where to resume.
 
 use std::collections::BTreeSet;
 
@@ -22,28 +22,47 @@ fn receipt(id: &str) -> String {
 }
 
 impl State {
-    /// Moves the records at and under `from` to `to` in another state. Returns their old and new addresses.
+    /// Moves the records at and under `from` to `to` in another state. Returns their old and new
+    /// addresses.
     ///
     /// # Errors
-    /// Fails if there are no such records, an address is already in use, or either state cannot be written.
-    pub async fn transfer(&self, from: &Address, target: &State, to: &Address) -> Result<Vec<(Address, Address)>, StateError> {
+    /// Fails if there are no such records, an address is already in use, or either state cannot be
+    /// written.
+    pub async fn transfer(
+        &self,
+        from: &Address,
+        target: &State,
+        to: &Address,
+    ) -> Result<Vec<(Address, Address)>, StateError> {
         let (giver, taker) = (self.any_lock(COMMAND)?, target.lock(COMMAND)?);
         let (here, there) = (self.any_view()?, target.any_view()?);
         let begun = match &Frozen::of(self, &here)? {
             None => None,
-            Some(Frozen::Giving { id, from: a, to: b, .. }) if (a, b) == (from, to) && there.annotation(&receipt(id))?.is_some() => Some(id.clone()),
+            Some(Frozen::Giving {
+                id, from: a, to: b, ..
+            }) if (a, b) == (from, to) && there.annotation(&receipt(id))?.is_some() => {
+                Some(id.clone())
+            }
             Some(frozen) => return Err(frozen.refusal(self)),
         };
         let id = begun.clone().map_or_else(random_id, Ok)?;
         let note = |value: &[u8]| vec![(receipt(&id), Some(value.to_vec()))];
         let records = self.leaving(&here, from)?;
-        let moves: Vec<_> = records.iter().filter_map(|record| Some((record.address.clone(), record.address.rebase(from, to)?))).collect();
+        let moves: Vec<_> = records
+            .iter()
+            .filter_map(|record| Some((record.address.clone(), record.address.rebase(from, to)?)))
+            .collect();
         let is_taken = there.annotation(&receipt(&id))?.as_deref() == Some(TAKEN);
         if !is_taken && let Some((old, new)) = occupied(&there, &moves)? {
             if begun.is_some() {
                 conclude(giver.write()?, Vec::new(), Frozen::annotation(None)).await?;
             }
-            return Err(refused(format!("{old} cannot move to {new}: the state {target} already has a record there"), "Nothing was moved."));
+            return Err(refused(
+                format!(
+                    "{old} cannot move to {new}: the state {target} already has a record there"
+                ),
+                "Nothing was moved.",
+            ));
         }
         let arrivals = arrivals(records, &here, &there, from, to)?;
         drop((here, there));
@@ -51,45 +70,98 @@ impl State {
         if !is_taken {
             let taker = taker.write()?;
             taker.commit_annotated(Vec::new(), note(EXPECTED)).await?;
-            let frozen = Frozen::Giving { id: id.clone(), from: from.clone(), to: to.clone(), state: target.name.clone() };
-            giver.commit_annotated(Vec::new(), Frozen::annotation(Some(&frozen))).await?;
+            let frozen = Frozen::Giving {
+                id: id.clone(),
+                from: from.clone(),
+                to: to.clone(),
+                state: target.name.clone(),
+            };
+            giver
+                .commit_annotated(Vec::new(), Frozen::annotation(Some(&frozen)))
+                .await?;
             conclude(taker, arrivals, note(TAKEN)).await?;
         }
-        conclude(giver, moves.iter().map(|(old, _)| Change::Remove(old.clone())).collect(), Frozen::annotation(None)).await?;
+        conclude(
+            giver,
+            moves
+                .iter()
+                .map(|(old, _)| Change::Remove(old.clone()))
+                .collect(),
+            Frozen::annotation(None),
+        )
+        .await?;
         Ok(moves)
     }
 
     fn leaving(&self, view: &dyn StateView, from: &Address) -> Result<Vec<Record>, StateError> {
-        if let Some(intent) = view.abandoned()?.into_iter().find(|intent| from.contains(&intent.address)) {
+        if let Some(intent) = view
+            .abandoned()?
+            .into_iter()
+            .find(|intent| from.contains(&intent.address))
+        {
             return Err(refused(
-                format!("a run was interrupted while it was changing {}", intent.address),
+                format!(
+                    "a run was interrupted while it was changing {}",
+                    intent.address
+                ),
                 "Run pravo apply to resolve that, and then move it.",
             ));
         }
-        let heads = view.heads()?.into_iter().filter(|(address, _)| from.contains(address));
-        let records: Vec<Record> = heads.filter_map(|(address, head)| view.record_of(&address, &head).transpose()).collect::<Result<_, _>>()?;
+        let heads = view
+            .heads()?
+            .into_iter()
+            .filter(|(address, _)| from.contains(address));
+        let records: Vec<Record> = heads
+            .filter_map(|(address, head)| view.record_of(&address, &head).transpose())
+            .collect::<Result<_, _>>()?;
         if records.is_empty() {
-            return Err(refused(format!("there is no record at or under {from}"), "Run pravo state list to see the addresses."));
+            return Err(refused(
+                format!("there is no record at or under {from}"),
+                "Run pravo state list to see the addresses.",
+            ));
         }
         Ok(records)
     }
 }
 
-fn occupied<'m>(view: &dyn StateView, moves: &'m [(Address, Address)]) -> Result<Option<&'m (Address, Address)>, StateError> {
+fn occupied<'m>(
+    view: &dyn StateView,
+    moves: &'m [(Address, Address)],
+) -> Result<Option<&'m (Address, Address)>, StateError> {
     let recorded = view.heads()?.into_iter().map(|(address, _)| address);
-    let taken: BTreeSet<Address> = recorded.chain(view.intents()?.into_iter().map(|intent| intent.address)).collect();
+    let taken: BTreeSet<Address> = recorded
+        .chain(view.intents()?.into_iter().map(|intent| intent.address))
+        .collect();
     Ok(moves.iter().find(|(_, new)| taken.contains(new)))
 }
 
-/// The changes that add the records to the target, along with any provider instances that it lacks. Dependencies on records that stay
-/// behind are dropped. So are fingerprints, because each state has its own fingerprint key.
-fn arrivals(records: Vec<Record>, here: &dyn StateView, there: &dyn StateView, from: &Address, to: &Address) -> Result<Vec<Change>, StateError> {
+/// The changes that add the records to the target, along with any provider instances that it lacks.
+/// Dependencies on records that stay behind are dropped. So are fingerprints, because each state
+/// has its own fingerprint key.
+fn arrivals(
+    records: Vec<Record>,
+    here: &dyn StateView,
+    there: &dyn StateView,
+    from: &Address,
+    to: &Address,
+) -> Result<Vec<Change>, StateError> {
     let moved = |address: &Address| address.rebase(from, to);
     let renamed = |address: &Address| moved(address).unwrap_or_else(|| address.clone());
-    let known: BTreeSet<Address> = there.instances()?.into_iter().map(|(address, _)| address).collect();
-    let used: BTreeSet<Address> = records.iter().map(|record| record.instance.clone()).collect();
+    let known: BTreeSet<Address> = there
+        .instances()?
+        .into_iter()
+        .map(|(address, _)| address)
+        .collect();
+    let used: BTreeSet<Address> = records
+        .iter()
+        .map(|record| record.instance.clone())
+        .collect();
     let mut changes = Vec::new();
-    for (address, mut instance) in here.instances()?.into_iter().filter(|(address, _)| used.contains(address) && !known.contains(&renamed(address))) {
+    for (address, mut instance) in here
+        .instances()?
+        .into_iter()
+        .filter(|(address, _)| used.contains(address) && !known.contains(&renamed(address)))
+    {
         instance.dependencies = instance.dependencies.iter().filter_map(moved).collect();
         changes.push(Change::PutInstance(renamed(&address), Box::new(instance)));
     }

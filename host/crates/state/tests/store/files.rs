@@ -17,8 +17,16 @@ fn refused(path: &Path, kind: StateErrorKind, part: &str) {
     let store = RedbStore::new(path).unwrap();
     let check = |error: StateError| {
         assert_eq!(error.kind, kind, "{}", error.message);
-        assert!(error.message.contains(part), "{part:?} in {:?}", error.message);
-        assert!(error.message.contains(&path.display().to_string()), "{:?} names the file", error.message);
+        assert!(
+            error.message.contains(part),
+            "{part:?} in {:?}",
+            error.message
+        );
+        assert!(
+            error.message.contains(&path.display().to_string()),
+            "{:?} names the file",
+            error.message
+        );
     };
     check(store.view().map(drop).unwrap_err());
     check(store.write("test").map(drop).unwrap_err());
@@ -30,7 +38,11 @@ fn foreign_files_are_refused() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("pravo.state");
     fs::write(&path, "{\"version\": 4, \"terraform_version\": \"1.11.4\"}").unwrap();
-    refused(&path, StateErrorKind::Damaged, "is not a pravo state: it does not have the header of a redb database");
+    refused(
+        &path,
+        StateErrorKind::Damaged,
+        "is not a pravo state: it does not have the header of a redb database",
+    );
     fs::write(&path, "").unwrap();
     refused(&path, StateErrorKind::Damaged, "it is empty");
     fs::remove_file(&path).unwrap();
@@ -38,9 +50,22 @@ fn foreign_files_are_refused() {
     refused(&path, StateErrorKind::Damaged, "it is not a regular file");
     // Opening a pipe must not block.
     fs::remove_dir(&path).unwrap();
-    assert!(std::process::Command::new("mkfifo").arg(&path).status().unwrap().success());
+    assert!(
+        std::process::Command::new("mkfifo")
+            .arg(&path)
+            .status()
+            .unwrap()
+            .success()
+    );
     let store = RedbStore::new(&path).unwrap();
-    assert!(store.view().map(drop).unwrap_err().message.contains("it is not a regular file"));
+    assert!(
+        store
+            .view()
+            .map(drop)
+            .unwrap_err()
+            .message
+            .contains("it is not a regular file")
+    );
 }
 
 #[test]
@@ -49,36 +74,71 @@ fn another_database_is_refused() {
     let path = directory.path().join("other.redb");
     let database = Database::create(&path).unwrap();
     let transaction = database.begin_write().unwrap();
-    transaction.open_table(TableDefinition::<u64, u64>::new("x")).unwrap().insert(1, 1).unwrap();
+    transaction
+        .open_table(TableDefinition::<u64, u64>::new("x"))
+        .unwrap()
+        .insert(1, 1)
+        .unwrap();
     transaction.commit().unwrap();
     drop(database);
     let store = RedbStore::new(&path).unwrap();
-    for error in [store.view().map(drop).unwrap_err(), store.write("test").map(drop).unwrap_err()] {
+    for error in [
+        store.view().map(drop).unwrap_err(),
+        store.write("test").map(drop).unwrap_err(),
+    ] {
         assert_eq!(error.kind, StateErrorKind::Damaged);
-        assert!(error.message.ends_with("is not a pravo state: it is another program's redb database"), "{}", error.message);
+        assert!(
+            error
+                .message
+                .ends_with("is not a pravo state: it is another program's redb database"),
+            "{}",
+            error.message
+        );
     }
 }
 
 #[test]
 fn truncated_files_are_refused() {
     let (directory, store) = store();
-    transact(&store, (0..50).map(|i| vec![put(&format!("r{i}"), i, &[])]).collect());
+    transact(
+        &store,
+        (0..50)
+            .map(|i| vec![put(&format!("r{i}"), i, &[])])
+            .collect(),
+    );
     let whole = fs::read(store.path()).unwrap();
     let path = directory.path().join("cut.state");
     for length in [10, 100, 320, 4096, 8192, whole.len() / 2, whole.len() - 1] {
         fs::write(&path, &whole[..length]).unwrap();
         let cut = RedbStore::new(&path).unwrap();
-        for error in [cut.view().map(drop).unwrap_err(), cut.write("test").map(drop).unwrap_err()] {
-            assert_eq!(error.kind, StateErrorKind::Damaged, "{length} bytes: {}", error.message);
+        for error in [
+            cut.view().map(drop).unwrap_err(),
+            cut.write("test").map(drop).unwrap_err(),
+        ] {
+            assert_eq!(
+                error.kind,
+                StateErrorKind::Damaged,
+                "{length} bytes: {}",
+                error.message
+            );
         }
-        assert_eq!(fs::read(&path).unwrap(), &whole[..length], "{length} bytes: changed");
+        assert_eq!(
+            fs::read(&path).unwrap(),
+            &whole[..length],
+            "{length} bytes: changed"
+        );
     }
 }
 
 #[test]
 fn flipped_bytes_never_end_in_a_panic() {
     let (directory, store) = store();
-    transact(&store, (0..40).map(|i| vec![put(&format!("r{i}"), i, &["a"])]).collect());
+    transact(
+        &store,
+        (0..40)
+            .map(|i| vec![put(&format!("r{i}"), i, &["a"])])
+            .collect(),
+    );
     let whole = fs::read(store.path()).unwrap();
     let path = directory.path().join("flipped.state");
     let flipped = RedbStore::new(&path).unwrap();
@@ -91,7 +151,10 @@ fn flipped_bytes_never_end_in_a_panic() {
             let view = flipped.view()?;
             view.records()?;
             view.dependents(&[address("a")])?;
-            view.history(pravo_model::state::TransactionId(0), pravo_model::state::TransactionId(9))?;
+            view.history(
+                pravo_model::state::TransactionId(0),
+                pravo_model::state::TransactionId(9),
+            )?;
             view.transactions().map(drop)
         };
         errors += usize::from(read().is_err());
@@ -108,15 +171,23 @@ fn newer_formats_are_refused() {
     let database = Database::open(store.path()).unwrap();
     let transaction = database.begin_write().unwrap();
     let mut table = transaction.open_table(META).unwrap();
-    table.insert("format", 4u32.to_le_bytes().as_slice()).unwrap();
+    table
+        .insert("format", 4u32.to_le_bytes().as_slice())
+        .unwrap();
     table.insert("written by", b"9.9.9".as_slice()).unwrap();
     drop(table);
     transaction.commit().unwrap();
     drop(database);
-    for error in [store.view().map(drop).unwrap_err(), store.write("test").map(drop).unwrap_err()] {
+    for error in [
+        store.view().map(drop).unwrap_err(),
+        store.write("test").map(drop).unwrap_err(),
+    ] {
         assert_eq!(error.kind, StateErrorKind::Newer);
         assert!(
-            error.message.contains("was written by a newer pravo: it has format 4, and this pravo supports formats up to 3 (written by pravo 9.9.9)"),
+            error.message.contains(
+                "was written by a newer pravo: it has format 4, and this pravo supports formats \
+                 up to 3 (written by pravo 9.9.9)"
+            ),
             "{}",
             error.message
         );
@@ -131,13 +202,22 @@ fn states_of_format_1_are_read_and_written() {
     let read = |store: &RedbStore| {
         let view = store.view().unwrap();
         assert_eq!(view.records().unwrap(), expected_of_format_1());
-        assert_eq!(dependents(&*view, "pet"), [address("note"), address("servers[10]")]);
+        assert_eq!(
+            dependents(&*view, "pet"),
+            [address("note"), address("servers[10]")]
+        );
         assert_eq!(view.intents().unwrap().len(), 1);
         assert_eq!(
-            view.record_at(&address("gone"), pravo_model::state::TransactionId(1)).unwrap().map(|record| record.type_name),
+            view.record_at(&address("gone"), pravo_model::state::TransactionId(1))
+                .unwrap()
+                .map(|record| record.type_name),
             Some("random_pet".to_owned())
         );
-        assert_eq!(view.record_at(&address("gone"), pravo_model::state::TransactionId(2)).unwrap(), None);
+        assert_eq!(
+            view.record_at(&address("gone"), pravo_model::state::TransactionId(2))
+                .unwrap(),
+            None
+        );
         view.last_transaction().unwrap().unwrap().id
     };
     assert_eq!(read(&store), 2);
@@ -147,7 +227,11 @@ fn states_of_format_1_are_read_and_written() {
 
 fn expected_of_format_1() -> Vec<pravo_model::state::Record> {
     use pravo_model::state::TransactionId;
-    let records = [("note", 7, vec!["pet"]), ("pet", 4, vec![]), ("servers[10]", 11, vec!["note", "pet"])];
+    let records = [
+        ("note", 7, vec!["pet"]),
+        ("pet", 4, vec![]),
+        ("servers[10]", 11, vec!["note", "pet"]),
+    ];
     let record = |(text, seed, on): (&str, u64, Vec<&str>)| {
         let mut record = crate::support::record(text, seed, &on);
         record.head.has_deposed = !record.deposed.is_empty();
@@ -157,17 +241,35 @@ fn expected_of_format_1() -> Vec<pravo_model::state::Record> {
     records.into_iter().map(record).collect()
 }
 
-/// Writes the fixture. Run it manually when a format is released: `cargo test -p pravo-state -- --ignored write_the_fixture`.
+/// Writes the fixture. Run it manually when a format is released:
+/// `cargo test -p pravo-state -- --ignored write_the_fixture`.
 #[test]
 #[ignore = "writes tests/fixtures"]
 fn write_the_fixture() {
     let (_directory, store) = store();
-    transact(&store, vec![vec![put("pet", 4, &[]), put("gone", 1, &["pet"]), put("servers[10]", 11, &["note", "pet"])]]);
     transact(
         &store,
-        vec![vec![put("note", 7, &["pet"]), pravo_model::state::Change::Remove(address("gone"))], vec![crate::support::open("web.new", 3)]],
+        vec![vec![
+            put("pet", 4, &[]),
+            put("gone", 1, &["pet"]),
+            put("servers[10]", 11, &["note", "pet"]),
+        ]],
     );
-    fs::copy(store.path(), concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-1.state")).unwrap();
+    transact(
+        &store,
+        vec![
+            vec![
+                put("note", 7, &["pet"]),
+                pravo_model::state::Change::Remove(address("gone")),
+            ],
+            vec![crate::support::open("web.new", 3)],
+        ],
+    );
+    fs::copy(
+        store.path(),
+        concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-1.state"),
+    )
+    .unwrap();
 }
 
 #[test]
@@ -176,11 +278,29 @@ fn directories_that_cannot_be_written_are_reported() {
     let missing = RedbStore::new(directory.path().join("no/pravo.state")).unwrap();
     assert!(missing.view().unwrap().heads().unwrap().is_empty());
     let error = missing.write("test").map(drop).unwrap_err();
-    assert_eq!((error.kind, error.help.as_str()), (StateErrorKind::System, "The directory of the state must exist."), "{}", error.message);
+    assert_eq!(
+        (error.kind, error.help.as_str()),
+        (
+            StateErrorKind::System,
+            "The directory of the state must exist."
+        ),
+        "{}",
+        error.message
+    );
     // No user can create files there, not even root.
-    let error = RedbStore::new("/proc/pravo.state").unwrap().write("test").map(drop).unwrap_err();
+    let error = RedbStore::new("/proc/pravo.state")
+        .unwrap()
+        .write("test")
+        .map(drop)
+        .unwrap_err();
     assert_eq!(error.kind, StateErrorKind::System, "{}", error.message);
-    assert!(error.message.starts_with("cannot lock the state /proc/pravo.state: "), "{}", error.message);
+    assert!(
+        error
+            .message
+            .starts_with("cannot lock the state /proc/pravo.state: "),
+        "{}",
+        error.message
+    );
 }
 
 #[cfg(unix)]
@@ -189,8 +309,10 @@ fn only_the_owner_can_read_the_files() {
     use std::os::unix::fs::PermissionsExt as _;
     let (directory, store) = store();
     let writer = crate::support::writer(&store);
-    let modes: Vec<_> =
-        fs::read_dir(directory.path()).unwrap().map(|entry| entry.unwrap().metadata().unwrap().permissions().mode() & 0o777).collect();
+    let modes: Vec<_> = fs::read_dir(directory.path())
+        .unwrap()
+        .map(|entry| entry.unwrap().metadata().unwrap().permissions().mode() & 0o777)
+        .collect();
     assert_eq!(modes, [0o600; 3], "the state, its lock and its notes");
     drop(writer);
 }
@@ -198,9 +320,20 @@ fn only_the_owner_can_read_the_files() {
 #[test]
 fn a_dangling_link_gets_its_file_and_shares_its_lock() {
     let directory = tempfile::tempdir().unwrap();
-    let (link, target) = (directory.path().join("pravo.state"), directory.path().join("shared.state"));
+    let (link, target) = (
+        directory.path().join("pravo.state"),
+        directory.path().join("shared.state"),
+    );
     std::os::unix::fs::symlink("shared.state", &link).unwrap();
     let _writer = RedbStore::new(&link).unwrap().write("apply").unwrap();
     assert!(link.is_symlink() && target.is_file());
-    assert_eq!(RedbStore::new(&target).unwrap().lock("apply").err().unwrap().kind, StateErrorKind::Locked);
+    assert_eq!(
+        RedbStore::new(&target)
+            .unwrap()
+            .lock("apply")
+            .err()
+            .unwrap()
+            .kind,
+        StateErrorKind::Locked
+    );
 }

@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 
 use pravo_model::provider::ProviderBinding;
-use pravo_model::state::{Change, Head, HistoryEntry, InstanceRecord, Intent, IntentAction, Record, StateStore, TransactionId};
+use pravo_model::state::{
+    Change, Head, HistoryEntry, InstanceRecord, Intent, IntentAction, Record, StateStore,
+    TransactionId,
+};
 use pravo_model::{Address, Dependencies};
 use proptest::prelude::*;
 
@@ -22,7 +25,10 @@ struct Plain {
 }
 
 fn rename(addresses: &Dependencies, from: &Address, to: &Address) -> Dependencies {
-    addresses.iter().map(|one| if one == from { to.clone() } else { one.clone() }).collect()
+    addresses
+        .iter()
+        .map(|one| if one == from { to.clone() } else { one.clone() })
+        .collect()
 }
 
 impl Plain {
@@ -32,26 +38,38 @@ impl Plain {
                 record.transaction = transaction;
                 record.head.has_deposed = !record.deposed.is_empty();
                 let text = record.address.to_string();
-                self.history.insert((transaction.0, text.clone()), Some((*record).clone()));
+                self.history
+                    .insert((transaction.0, text.clone()), Some((*record).clone()));
                 self.records.insert(text, *record);
             }
             Change::Remove(address) => {
                 if self.records.remove(address.as_str()).is_some() {
-                    self.history.insert((transaction.0, address.to_string()), None);
+                    self.history
+                        .insert((transaction.0, address.to_string()), None);
                 }
             }
             Change::Move { from, to } => self.relocate(&from, &to, transaction.0),
             Change::Head(address, head) => {
                 if let Some(record) = self.records.get_mut(address.as_str()) {
-                    record.head = Head { has_deposed: record.head.has_deposed, ..*head };
+                    record.head = Head {
+                        has_deposed: record.head.has_deposed,
+                        ..*head
+                    };
                 }
             }
             Change::Open(mut intent) => {
                 intent.transaction = transaction;
-                self.intents.insert((intent.address.to_string(), intent.deposed.clone().unwrap_or_default()), *intent);
+                self.intents.insert(
+                    (
+                        intent.address.to_string(),
+                        intent.deposed.clone().unwrap_or_default(),
+                    ),
+                    *intent,
+                );
             }
             Change::Close(address, deposed) => {
-                self.intents.remove(&(address.to_string(), deposed.unwrap_or_default()));
+                self.intents
+                    .remove(&(address.to_string(), deposed.unwrap_or_default()));
             }
             Change::PutInstance(address, instance) => {
                 self.instances.insert(address.to_string(), *instance);
@@ -66,20 +84,32 @@ impl Plain {
         if from == to {
             return;
         }
-        let Some(mut moved) = self.records.remove(from.as_str()) else { return };
+        let Some(mut moved) = self.records.remove(from.as_str()) else {
+            return;
+        };
         moved.address = to.clone();
         self.records.insert(to.to_string(), moved);
         for ((transaction, text), entry) in std::mem::take(&mut self.history) {
             if text == from.as_str() {
-                self.history.insert((transaction, to.to_string()), entry.map(|record| Record { address: to.clone(), ..record }));
+                self.history.insert(
+                    (transaction, to.to_string()),
+                    entry.map(|record| Record {
+                        address: to.clone(),
+                        ..record
+                    }),
+                );
             } else {
                 self.history.entry((transaction, text)).or_insert(entry);
             }
         }
-        let (own, mut moves): (BTreeMap<_, _>, BTreeMap<_, _>) =
-            std::mem::take(&mut self.moves).into_iter().partition(|((text, _), _)| text == from.as_str());
+        let (own, mut moves): (BTreeMap<_, _>, BTreeMap<_, _>) = std::mem::take(&mut self.moves)
+            .into_iter()
+            .partition(|((text, _), _)| text == from.as_str());
         moves.insert((to.to_string(), transaction), from.to_string());
-        moves.extend(own.into_iter().map(|((_, transaction), before)| ((to.to_string(), transaction), before)));
+        moves.extend(
+            own.into_iter()
+                .map(|((_, transaction), before)| ((to.to_string(), transaction), before)),
+        );
         self.moves = moves;
         for record in self.records.values_mut() {
             record.head.dependencies = rename(&record.head.dependencies, from, to);
@@ -91,7 +121,11 @@ impl Plain {
         // A moved intent replaces any that was open at its new address.
         intents.sort_by_key(|((text, _), _)| text == from.as_str());
         for ((text, key), mut intent) in intents {
-            let at = if text == from.as_str() { to.to_string() } else { text };
+            let at = if text == from.as_str() {
+                to.to_string()
+            } else {
+                text
+            };
             intent.address = address(&at);
             if let Some(record) = &mut intent.record {
                 record.head.dependencies = rename(&record.head.dependencies, from, to);
@@ -106,38 +140,82 @@ impl Plain {
     fn check(&self, view: &dyn pravo_model::state::StateView, last: TransactionId) {
         let records: Vec<Record> = self.records.values().cloned().collect();
         assert_eq!(view.records().unwrap(), records);
-        assert_eq!(view.heads().unwrap(), records.iter().map(|record| (record.address.clone(), record.head.clone())).collect::<Vec<_>>());
-        for text in ADDRESSES.map(address).into_iter().chain([address("m0"), address("m19")]) {
+        assert_eq!(
+            view.heads().unwrap(),
+            records
+                .iter()
+                .map(|record| (record.address.clone(), record.head.clone()))
+                .collect::<Vec<_>>()
+        );
+        for text in ADDRESSES
+            .map(address)
+            .into_iter()
+            .chain([address("m0"), address("m19")])
+        {
             let record = view.record(&text).unwrap();
             assert_eq!(record, self.records.get(text.as_str()).cloned());
             if let Some(record) = record {
                 assert_eq!(view.record_of(&text, &record.head).unwrap(), Some(record));
             }
-            let dependents = records.iter().filter(|record| record.head.dependencies.contains(&text));
-            let dependents: Vec<_> = dependents.map(|record| (record.address.clone(), record.head.dependencies.clone())).collect();
-            assert_eq!(view.dependents(std::slice::from_ref(&text)).unwrap(), dependents, "dependents of {text}");
+            let dependents = records
+                .iter()
+                .filter(|record| record.head.dependencies.contains(&text));
+            let dependents: Vec<_> = dependents
+                .map(|record| (record.address.clone(), record.head.dependencies.clone()))
+                .collect();
+            assert_eq!(
+                view.dependents(std::slice::from_ref(&text)).unwrap(),
+                dependents,
+                "dependents of {text}"
+            );
             for until in 0..=last.0 {
-                let then = self.history.iter().rfind(|((transaction, at), _)| *transaction <= until && at == text.as_str());
-                assert_eq!(view.record_at(&text, TransactionId(until)).unwrap(), then.and_then(|(_, entry)| entry.clone()));
+                let then = self
+                    .history
+                    .iter()
+                    .rfind(|((transaction, at), _)| *transaction <= until && at == text.as_str());
+                assert_eq!(
+                    view.record_at(&text, TransactionId(until)).unwrap(),
+                    then.and_then(|(_, entry)| entry.clone())
+                );
             }
         }
-        assert_eq!(view.intents().unwrap(), self.intents.values().cloned().collect::<Vec<_>>());
-        let instances: Vec<_> = self.instances.iter().map(|(text, instance)| (address(text), instance.clone())).collect();
+        assert_eq!(
+            view.intents().unwrap(),
+            self.intents.values().cloned().collect::<Vec<_>>()
+        );
+        let instances: Vec<_> = self
+            .instances
+            .iter()
+            .map(|(text, instance)| (address(text), instance.clone()))
+            .collect();
         assert_eq!(view.instances().unwrap(), instances);
-        let entry = |((transaction, text), record): (&(u64, String), &Option<Record>)| HistoryEntry {
-            transaction: TransactionId(*transaction),
-            address: address(text),
-            record: record.clone(),
-        };
+        let entry =
+            |((transaction, text), record): (&(u64, String), &Option<Record>)| HistoryEntry {
+                transaction: TransactionId(*transaction),
+                address: address(text),
+                record: record.clone(),
+            };
         for after in 0..=last.0 {
-            let expected: Vec<_> = self.history.iter().filter(|((transaction, _), _)| *transaction > after).map(entry).collect();
+            let expected: Vec<_> = self
+                .history
+                .iter()
+                .filter(|((transaction, _), _)| *transaction > after)
+                .map(entry)
+                .collect();
             assert_eq!(view.history(TransactionId(after), last).unwrap(), expected);
             let mut moves: BTreeMap<&str, &str> = BTreeMap::new();
-            for ((now, _), before) in self.moves.iter().filter(|((_, transaction), _)| *transaction > after) {
+            for ((now, _), before) in self
+                .moves
+                .iter()
+                .filter(|((_, transaction), _)| *transaction > after)
+            {
                 moves.entry(now).or_insert(before);
             }
-            let moves: Vec<_> =
-                moves.into_iter().filter(|(now, before)| now != before).map(|(now, before)| (address(before), address(now))).collect();
+            let moves: Vec<_> = moves
+                .into_iter()
+                .filter(|(now, before)| now != before)
+                .map(|(now, before)| (address(before), address(now)))
+                .collect();
             assert_eq!(view.moves(TransactionId(after), last).unwrap(), moves);
         }
         assert_eq!(view.last_transaction().unwrap().unwrap().id, last.0);

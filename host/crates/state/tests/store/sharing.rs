@@ -11,7 +11,11 @@ fn a_missing_file_is_an_empty_state_and_is_not_created() {
     assert!(view.heads().unwrap().is_empty() && view.last_transaction().unwrap().is_none());
     assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0);
     transact(&store, vec![vec![put("a", 1, &[])]]);
-    assert_eq!(store.view().unwrap().key(), view.key(), "the key of the empty view is the key of the file");
+    assert_eq!(
+        store.view().unwrap().key(),
+        view.key(),
+        "the key of the empty view is the key of the file"
+    );
 }
 
 #[test]
@@ -30,10 +34,23 @@ fn a_second_writer_is_told_who_holds_the_lock() {
     let error = store.write("pravo destroy").map(drop).unwrap_err();
     assert_eq!(error.kind, StateErrorKind::Locked);
     let process = std::process::id().to_string();
-    for part in ["is locked by \"pravo apply\"", &format!("process {process} of "), " on ", ", since 20"] {
-        assert!(error.message.contains(part), "{part:?} in {:?}", error.message);
+    for part in [
+        "is locked by \"pravo apply\"",
+        &format!("process {process} of "),
+        " on ",
+        ", since 20",
+    ] {
+        assert!(
+            error.message.contains(part),
+            "{part:?} in {:?}",
+            error.message
+        );
     }
-    assert!(error.help.contains("Wait for it to finish"), "{}", error.help);
+    assert!(
+        error.help.contains("Wait for it to finish"),
+        "{}",
+        error.help
+    );
     drop(first);
     drop(store.write("pravo destroy").unwrap());
 }
@@ -47,10 +64,16 @@ fn the_lock_alone_writes_nothing() {
     transact(&store, vec![vec![put("a", 1, &[])]]);
     let before = std::fs::read(&state).unwrap();
     let held = store.lock("pravo apply").unwrap();
-    assert_eq!(store.write("pravo destroy").map(drop).unwrap_err().kind, StateErrorKind::Locked);
+    assert_eq!(
+        store.write("pravo destroy").map(drop).unwrap_err().kind,
+        StateErrorKind::Locked
+    );
     assert_eq!(store.view().unwrap().heads().unwrap().len(), 1);
     drop(held);
-    assert!(before == std::fs::read(&state).unwrap(), "the state was written");
+    assert!(
+        before == std::fs::read(&state).unwrap(),
+        "the state was written"
+    );
     drop(store.lock("pravo apply").unwrap().write().unwrap());
 }
 
@@ -74,7 +97,10 @@ fn a_writer_waits_for_readers_that_copy_the_file() {
     lock.lock_shared().unwrap();
     let writing = std::thread::spawn(move || store.write("pravo apply").map(drop));
     std::thread::sleep(std::time::Duration::from_millis(600));
-    assert!(!writing.is_finished(), "the writer did not wait for the reader");
+    assert!(
+        !writing.is_finished(),
+        "the writer did not wait for the reader"
+    );
     drop(lock);
     writing.join().unwrap().unwrap();
 }
@@ -92,12 +118,36 @@ fn readers_see_whole_commits_while_a_writer_works() {
     assert_eq!(dependents(&*after, "a"), [address("b")]);
     assert_eq!(store.view().unwrap().heads().unwrap().len(), 3);
     let running = store.view().unwrap().last_transaction().unwrap().unwrap();
-    assert_eq!((running.id, running.command.as_str(), running.ended), (1, "pravo apply", None));
-    wait(writer.finish(TransactionRecord { added: 3, ..TransactionRecord::default() })).unwrap();
+    assert_eq!(
+        (running.id, running.command.as_str(), running.ended),
+        (1, "pravo apply", None)
+    );
+    wait(writer.finish(TransactionRecord {
+        added: 3,
+        ..TransactionRecord::default()
+    }))
+    .unwrap();
     let ended = store.view().unwrap().last_transaction().unwrap().unwrap();
-    assert_eq!((ended.id, ended.command.as_str(), ended.added, ended.ended.is_some()), (1, "pravo apply", 3, true));
-    assert!(wait(writer.commit(vec![])).unwrap_err().message.contains("has already ended"));
-    assert_eq!(after.heads().unwrap().len(), 2, "a view stays at its moment");
+    assert_eq!(
+        (
+            ended.id,
+            ended.command.as_str(),
+            ended.added,
+            ended.ended.is_some()
+        ),
+        (1, "pravo apply", 3, true)
+    );
+    assert!(
+        wait(writer.commit(vec![]))
+            .unwrap_err()
+            .message
+            .contains("has already ended")
+    );
+    assert_eq!(
+        after.heads().unwrap().len(),
+        2,
+        "a view stays at its moment"
+    );
 }
 
 #[test]
@@ -105,13 +155,19 @@ fn calls_at_the_same_time_share_commits() {
     let (_directory, store) = store();
     let writer = writer(&store);
     wait(async {
-        let calls: Vec<_> = (0..500).map(|i| writer.commit(vec![put(&format!("r{i}"), i, &[])])).collect();
+        let calls: Vec<_> = (0..500)
+            .map(|i| writer.commit(vec![put(&format!("r{i}"), i, &[])]))
+            .collect();
         for done in futures(calls).await {
             done.unwrap();
         }
     });
     assert_eq!(store.view().unwrap().heads().unwrap().len(), 500);
-    assert!(writer.commits() < 250, "{} commits for 500 calls", writer.commits());
+    assert!(
+        writer.commits() < 250,
+        "{} commits for 500 calls",
+        writer.commits()
+    );
 }
 
 /// Polls all futures once before it waits for any.
@@ -126,7 +182,11 @@ async fn futures<F: Future + Unpin>(mut futures: Vec<F>) -> Vec<F::Output> {
                 *result = Some(output);
             }
         }
-        if results.iter().all(Option::is_some) { Poll::Ready(()) } else { Poll::Pending }
+        if results.iter().all(Option::is_some) {
+            Poll::Ready(())
+        } else {
+            Poll::Pending
+        }
     })
     .await;
     results.into_iter().flatten().collect()
@@ -138,9 +198,21 @@ fn a_dropped_writer_releases_the_lock_and_leaves_its_transaction_open() {
     let writer = writer(&store);
     wait(writer.commit(vec![put("a", 1, &[])])).unwrap();
     drop(writer);
-    let names: Vec<_> = std::fs::read_dir(directory.path()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+    let names: Vec<_> = std::fs::read_dir(directory.path())
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name())
+        .collect();
     assert_eq!(names, ["pravo.state"]);
-    assert_eq!(store.view().unwrap().last_transaction().unwrap().unwrap().ended, None);
+    assert_eq!(
+        store
+            .view()
+            .unwrap()
+            .last_transaction()
+            .unwrap()
+            .unwrap()
+            .ended,
+        None
+    );
     assert_eq!(transact(&store, vec![]).0, 2);
     assert_eq!(store.view().unwrap().transactions().unwrap().len(), 2);
 }

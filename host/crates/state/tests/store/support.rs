@@ -5,8 +5,8 @@ use std::future::Future;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::Kind;
 use pravo_model::state::{
-    Change, Deposed, Fingerprint, Head, Intent, IntentAction, Object, Record, StateStore, StateView, StateWriter, Status, Timestamp, TransactionId,
-    TransactionRecord,
+    Change, Deposed, Fingerprint, Head, Intent, IntentAction, Object, Record, StateStore,
+    StateView, StateWriter, Status, Timestamp, TransactionId, TransactionRecord,
 };
 use pravo_model::{Address, Dependencies, Path, PathStep};
 use pravo_state::RedbStore;
@@ -23,7 +23,12 @@ pub fn object(seed: u64) -> Object {
         sensitive: if seed.is_multiple_of(2) {
             vec![]
         } else {
-            vec![Path(vec![PathStep::Attribute("tags".into()), PathStep::Key("k".into()), PathStep::Index(seed), PathStep::Element("1".into())])]
+            vec![Path(vec![
+                PathStep::Attribute("tags".into()),
+                PathStep::Key("k".into()),
+                PathStep::Index(seed),
+                PathStep::Element("1".into()),
+            ])]
         },
     }
 }
@@ -33,7 +38,11 @@ pub fn head(seed: u64, dependencies: Dependencies) -> Head {
         fingerprint: (!seed.is_multiple_of(3)).then_some(Fingerprint([seed as u8; 16])),
         read_at: Timestamp(seed * 1_000_003),
         status: [Status::Ready, Status::Tainted, Status::Uncertain][(seed % 3) as usize],
-        kind: if seed.is_multiple_of(4) { Kind::Data } else { Kind::Resource },
+        kind: if seed.is_multiple_of(4) {
+            Kind::Data
+        } else {
+            Kind::Resource
+        },
         has_deposed: false,
         dependencies,
     }
@@ -43,14 +52,28 @@ pub fn record(text: &str, seed: u64, dependencies: &[&str]) -> Record {
     Record {
         address: address(text),
         type_name: "random_pet".into(),
-        head: head(seed, dependencies.iter().map(|text| address(text)).collect()),
+        head: head(
+            seed,
+            dependencies.iter().map(|text| address(text)).collect(),
+        ),
         binding: ProviderBinding {
             package: "pravo.dev/providers/hashicorp/random".into(),
-            allow: if seed.is_multiple_of(7) { "{\"fs\":[]}".into() } else { String::new() },
+            allow: if seed.is_multiple_of(7) {
+                "{\"fs\":[]}".into()
+            } else {
+                String::new()
+            },
         },
         instance: address("$random"),
         object: (!seed.is_multiple_of(5)).then(|| object(seed)),
-        deposed: if seed.is_multiple_of(4) { vec![Deposed { key: format!("{seed:08x}"), object: object(seed + 1) }] } else { vec![] },
+        deposed: if seed.is_multiple_of(4) {
+            vec![Deposed {
+                key: format!("{seed:08x}"),
+                object: object(seed + 1),
+            }]
+        } else {
+            vec![]
+        },
         create_before_destroy: seed.is_multiple_of(2),
         transaction: TransactionId(0),
     }
@@ -72,11 +95,18 @@ pub fn open(text: &str, seed: u64) -> Change {
 
 /// The records that depend on an address.
 pub fn dependents(view: &dyn StateView, text: &str) -> Vec<Address> {
-    view.dependents(&[address(text)]).unwrap().into_iter().map(|(address, _)| address).collect()
+    view.dependents(&[address(text)])
+        .unwrap()
+        .into_iter()
+        .map(|(address, _)| address)
+        .collect()
 }
 
 pub fn wait<T>(future: impl Future<Output = T>) -> T {
-    tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(future)
+    tokio::runtime::Builder::new_current_thread()
+        .build()
+        .unwrap()
+        .block_on(future)
 }
 
 /// Runs one transaction of several commits.

@@ -11,7 +11,8 @@ use super::{InstancePath, Key, ModulePath, ResourceName, Target};
 /// Why a string is not an address.
 type Reason = &'static str;
 
-const KEY: Reason = "a key is a number or a string in double quotes, which the shell may have removed";
+const KEY: Reason =
+    "a key is a number or a string in double quotes, which the shell may have removed";
 
 impl FromStr for Target {
     type Err = Reason;
@@ -29,9 +30,19 @@ impl FromStr for Target {
             [("ephemeral", None), tail @ ..] => (Kind::Ephemeral, tail),
             _ => (Kind::Resource, rest),
         };
-        let [(type_name, None), (name, key)] = rest else { return Err("a resource is TYPE.NAME or data.TYPE.NAME, and a module is module.NAME") };
-        let resource = ResourceName { kind, type_name: Name::from(*type_name), name: Name::from(*name) };
-        Ok(Self::Resource(InstancePath { module, resource, key: key.clone() }))
+        let [(type_name, None), (name, key)] = rest else {
+            return Err("a resource is TYPE.NAME or data.TYPE.NAME, and a module is module.NAME");
+        };
+        let resource = ResourceName {
+            kind,
+            type_name: Name::from(*type_name),
+            name: Name::from(*name),
+        };
+        Ok(Self::Resource(InstancePath {
+            module,
+            resource,
+            key: key.clone(),
+        }))
     }
 }
 
@@ -65,17 +76,23 @@ fn steps(mut rest: &str) -> Result<Vec<(&str, Option<Key>)>, Reason> {
     loop {
         let (name, after) = rest.split_at(rest.find(['.', '[']).unwrap_or(rest.len()));
         if !is_identifier(name) {
-            return Err("a name starts with a letter or `_`, and has only letters, digits, `_` and `-`");
+            return Err(
+                "a name starts with a letter or `_`, and has only letters, digits, `_` and `-`",
+            );
         }
         let (key, after) = match after.strip_prefix('[') {
-            Some(inside) => key(inside).map(|(key, after)| (Some(key), after)).ok_or(KEY)?,
+            Some(inside) => key(inside)
+                .map(|(key, after)| (Some(key), after))
+                .ok_or(KEY)?,
             None => (None, after),
         };
         steps.push((name, key));
         if after.is_empty() {
             return Ok(steps);
         }
-        rest = after.strip_prefix('.').ok_or("names are separated by dots")?;
+        rest = after
+            .strip_prefix('.')
+            .ok_or("names are separated by dots")?;
     }
 }
 
@@ -85,18 +102,30 @@ fn key(text: &str) -> Option<(Key, &str)> {
         let (name, after) = unquote(quoted)?;
         return Some((Key::Name(normalized(&name)), after.strip_prefix(']')?));
     }
-    let (digits, after) = text.split_once(']').filter(|(digits, _)| digits.bytes().all(|byte| byte.is_ascii_digit()))?;
+    let (digits, after) = text
+        .split_once(']')
+        .filter(|(digits, _)| digits.bytes().all(|byte| byte.is_ascii_digit()))?;
     Some((Key::Index(digits.parse().ok()?), after))
 }
 
-/// Decodes a string up to its closing quote. Terraform uses HCL's quoting rules, but the states of old versions have Go's.
+/// Decodes a string up to its closing quote. Terraform uses HCL's quoting rules, but the states of
+/// old versions have Go's.
 fn unquote(text: &str) -> Option<(String, &str)> {
     let (mut key, mut chars) = (String::new(), text.chars());
-    let code_point = |chars: &mut Chars<'_>, digits| char::from_u32(u32::from_str_radix(&chars.take(digits).collect::<String>(), 16).ok()?);
+    let code_point = |chars: &mut Chars<'_>, digits| {
+        char::from_u32(u32::from_str_radix(&chars.take(digits).collect::<String>(), 16).ok()?)
+    };
     loop {
         key.push(match chars.next()? {
             '"' => return Some((key, chars.as_str())),
-            sign @ ('$' | '%') if chars.as_str().strip_prefix(sign).is_some_and(|rest| rest.starts_with('{')) => continue,
+            sign @ ('$' | '%')
+                if chars
+                    .as_str()
+                    .strip_prefix(sign)
+                    .is_some_and(|rest| rest.starts_with('{')) =>
+            {
+                continue;
+            }
             '\\' => match chars.next()? {
                 'a' => '\x07',
                 'b' => '\x08',
@@ -123,14 +152,40 @@ mod tests {
     #[test]
     fn addresses_are_translated() {
         for (written, address) in [
-            (r#"module.web["eu"].module.db[0].data.t.n[2]"#, "web.eu.db[0].data.t.n[2]"),
-            (r#"aws_subnet.my-net["10.0.0.0/8"]"#, r#"aws_subnet."my-net"."10.0.0.0/8""#),
+            (
+                r#"module.web["eu"].module.db[0].data.t.n[2]"#,
+                "web.eu.db[0].data.t.n[2]",
+            ),
+            (
+                r#"aws_subnet.my-net["10.0.0.0/8"]"#,
+                r#"aws_subnet."my-net"."10.0.0.0/8""#,
+            ),
             ("module.module.module.data", "module.data"),
             ("ephemeral.t._n", r#"ephemeral.t."_n""#),
         ] {
-            assert_eq!(written.parse::<Target>().unwrap().address(None).unwrap().as_str(), address);
+            assert_eq!(
+                written
+                    .parse::<Target>()
+                    .unwrap()
+                    .address(None)
+                    .unwrap()
+                    .as_str(),
+                address
+            );
         }
-        for malformed in ["", "web", "module", "data.t", "t[0].n", "t.n.id", "t.n[eu]", "t.n[+1]", "t.n[0][1]", "module.a.", r#"t.n["\ud800"]"#] {
+        for malformed in [
+            "",
+            "web",
+            "module",
+            "data.t",
+            "t[0].n",
+            "t.n.id",
+            "t.n[eu]",
+            "t.n[+1]",
+            "t.n[0][1]",
+            "module.a.",
+            r#"t.n["\ud800"]"#,
+        ] {
             assert!(malformed.parse::<Target>().is_err(), "{malformed}");
         }
     }
@@ -146,7 +201,11 @@ mod tests {
             ("", ""),
         ] {
             let path = ModulePath(vec![("m".into(), Some(Key::Name(key.into())))]);
-            assert_eq!(format!("module.m[\"{quoted}\"]").parse(), Ok(path.clone()), "{quoted}");
+            assert_eq!(
+                format!("module.m[\"{quoted}\"]").parse(),
+                Ok(path.clone()),
+                "{quoted}"
+            );
             assert_eq!(path.to_string().parse(), Ok(path));
         }
     }

@@ -11,12 +11,14 @@ use super::Expr;
 
 pub(super) type Decoded<T> = Result<T, Diagnostic>;
 
-/// The block whose contents go to the provider or the module even if they are named like meta-arguments.
+/// The block whose contents go to the provider or the module even if they are named like
+/// meta-arguments.
 pub(super) const ESCAPE: &str = "_";
 
 const LATER: &str = "a version of Terraform after 1.11";
 
-/// Arguments and blocks that are not mistakes, but that pravo lacks: where they stand, their name, and where they come from.
+/// Arguments and blocks that are not mistakes, but that pravo lacks: where they stand, their name,
+/// and where they come from.
 const UNSUPPORTED: &[(&str, &str, &str)] = &[
     ("a file", "action", LATER),
     ("a file", "list", LATER),
@@ -25,7 +27,11 @@ const UNSUPPORTED: &[(&str, &str, &str)] = &[
     ("a `lifecycle` block", "destroy", "OpenTofu"),
     ("a `lifecycle` block", "enabled", "OpenTofu"),
     ("a `terraform` block", "encryption", "OpenTofu"),
-    ("a `terraform` block", "experiments", "Terraform's experimental builds"),
+    (
+        "a `terraform` block",
+        "experiments",
+        "Terraform's experimental builds",
+    ),
     ("a `terraform` block", "state_store", LATER),
     ("a `variable` block", "const", LATER),
     ("a `variable` block", "deprecated", LATER),
@@ -38,12 +44,16 @@ pub(super) fn invalid(span: Span, summary: impl Into<String>) -> Diagnostic {
 }
 
 pub(super) fn duplicate(what: impl std::fmt::Display, span: Span, first: Span) -> Diagnostic {
-    Diagnostic::error("terraform.duplicate", format!("{what} is declared twice")).at(span, "").at(first, "first declared here")
+    Diagnostic::error("terraform.duplicate", format!("{what} is declared twice"))
+        .at(span, "")
+        .at(first, "first declared here")
 }
 
 /// The help for a misspelt name. It is empty if no name is close.
 pub(crate) fn suggestion<'a>(name: &str, names: impl IntoIterator<Item = &'a str>) -> String {
-    nearest(name, names).map(|near| format!("did you mean `{near}`?")).unwrap_or_default()
+    nearest(name, names)
+        .map(|near| format!("did you mean `{near}`?"))
+        .unwrap_or_default()
 }
 
 /// The names that Terraform itself defines in a kind of block.
@@ -58,7 +68,10 @@ pub(super) struct Schema {
 
 impl Schema {
     fn labels(&self, name: &str) -> Option<usize> {
-        self.blocks.iter().find(|(kind, _)| *kind == name).map(|(_, labels)| *labels)
+        self.blocks
+            .iter()
+            .find(|(kind, _)| *kind == name)
+            .map(|(_, labels)| *labels)
     }
 
     fn has_attribute(&self, attribute: &Attribute) -> bool {
@@ -72,21 +85,49 @@ impl Schema {
     /// The contents of a body that may have no other names.
     pub(super) fn content(&self, body: &Body) -> Decoded<Arc<Content>> {
         let content = body.content(|name| self.labels(name))?;
-        let attributes = content.attributes.iter().filter(|attribute| !self.has_attribute(attribute)).map(|attribute| (&attribute.name, "argument"));
-        let blocks = content.blocks.iter().filter(|block| !self.has_block(block)).map(|block| (&block.kind, "block"));
-        let unknown = attributes.chain(blocks).next().map(|(name, kind)| self.unknown(name, kind));
+        let attributes = content
+            .attributes
+            .iter()
+            .filter(|attribute| !self.has_attribute(attribute))
+            .map(|attribute| (&attribute.name, "argument"));
+        let blocks = content
+            .blocks
+            .iter()
+            .filter(|block| !self.has_block(block))
+            .map(|block| (&block.kind, "block"));
+        let unknown = attributes
+            .chain(blocks)
+            .next()
+            .map(|(name, kind)| self.unknown(name, kind));
         unknown.map_or(Ok(content), Err)
     }
 
     fn unknown(&self, Label { text: name, span }: &Label, kind: &str) -> Diagnostic {
-        if let Some((.., origin)) = UNSUPPORTED.iter().find(|(what, known, _)| *what == self.what && *known == &**name) {
-            let error = Diagnostic::error("terraform.unsupported", format!("`{name}` is not supported")).at(*span, "");
-            return error.with_help(format!("it comes from {origin}, and pravo reads the language of Terraform 1.11"));
+        if let Some((.., origin)) = UNSUPPORTED
+            .iter()
+            .find(|(what, known, _)| *what == self.what && *known == &**name)
+        {
+            let error = Diagnostic::error(
+                "terraform.unsupported",
+                format!("`{name}` is not supported"),
+            )
+            .at(*span, "");
+            return error.with_help(format!(
+                "it comes from {origin}, and pravo reads the language of Terraform 1.11"
+            ));
         }
         let help = match self.labels(name) {
             Some(_) => format!("it is a block: write `{name} {{ … }}`, without `=`"),
-            None if self.attributes.contains(&&**name) => format!("it is an argument: write `{name} = …`"),
-            None => suggestion(name, self.attributes.iter().copied().chain(self.blocks.iter().map(|(kind, _)| *kind))),
+            None if self.attributes.contains(&&**name) => {
+                format!("it is an argument: write `{name} = …`")
+            }
+            None => suggestion(
+                name,
+                self.attributes
+                    .iter()
+                    .copied()
+                    .chain(self.blocks.iter().map(|(kind, _)| *kind)),
+            ),
         };
         invalid(*span, format!("{} has no {kind} `{name}`", self.what)).with_help(help)
     }
@@ -103,42 +144,87 @@ pub(super) struct Merged {
 
 impl From<&Block> for Merged {
     fn from(block: &Block) -> Self {
-        Self { span: header(block), labels: block.labels.clone(), bodies: vec![block.body.clone()] }
+        Self {
+            span: header(block),
+            labels: block.labels.clone(),
+            bodies: vec![block.body.clone()],
+        }
     }
 }
 
 pub(super) fn header(block: &Block) -> Span {
-    block.labels.last().map_or(block.kind.span, |last| block.kind.span.to(last.span))
+    block
+        .labels
+        .last()
+        .map_or(block.kind.span, |last| block.kind.span.to(last.span))
 }
 
 impl Merged {
     /// A label, which must be an identifier.
     pub(super) fn name(&self, index: usize) -> Decoded<Name> {
-        let label = self.labels.get(index).ok_or_else(|| invalid(self.span, "this block lacks a label"))?;
+        let label = self
+            .labels
+            .get(index)
+            .ok_or_else(|| invalid(self.span, "this block lacks a label"))?;
         identifier(&label.text, label.span)
     }
 
     /// The contents of a block that may have only the names in the schema.
     pub(super) fn fields(&self, schema: &Schema) -> Decoded<Fields> {
-        let layers = self.bodies.iter().map(|body| schema.content(body).map(Arc::unwrap_or_clone));
-        Ok(Fields { span: self.span, content: overlay(layers)? })
+        let layers = self
+            .bodies
+            .iter()
+            .map(|body| schema.content(body).map(Arc::unwrap_or_clone));
+        Ok(Fields {
+            span: self.span,
+            content: overlay(layers)?,
+        })
     }
 
     /// The meta-arguments, which the schema names, and the rest.
     pub(super) fn split(&self, meta: &'static Schema) -> Decoded<(Fields, Arguments)> {
         let layers = self.bodies.iter().map(|body| {
             let content = body.content(|name| meta.labels(name))?;
-            let attributes = content.attributes.iter().filter(|attribute| meta.has_attribute(attribute)).cloned().collect();
-            Ok(Content { attributes, blocks: content.blocks.iter().filter(|block| meta.has_block(block)).cloned().collect() })
+            let attributes = content
+                .attributes
+                .iter()
+                .filter(|attribute| meta.has_attribute(attribute))
+                .cloned()
+                .collect();
+            Ok(Content {
+                attributes,
+                blocks: content
+                    .blocks
+                    .iter()
+                    .filter(|block| meta.has_block(block))
+                    .cloned()
+                    .collect(),
+            })
         });
-        Ok((Fields { span: self.span, content: overlay(layers)? }, Arguments { bodies: self.bodies.clone(), meta }))
+        Ok((
+            Fields {
+                span: self.span,
+                content: overlay(layers)?,
+            },
+            Arguments {
+                bodies: self.bodies.clone(),
+                meta,
+            },
+        ))
     }
 
     /// A nested block that an override changes argument by argument, and does not replace.
     pub(super) fn nested(&self, schema: &Schema, kind: &str) -> Decoded<Self> {
-        let mut nested = Self { span: self.span, labels: Vec::new(), bodies: Vec::new() };
+        let mut nested = Self {
+            span: self.span,
+            labels: Vec::new(),
+            bodies: Vec::new(),
+        };
         for body in &self.bodies {
-            nested.bodies.extend(single(&*body.content(|name| schema.labels(name))?, kind)?.map(|block| block.body.clone()));
+            nested.bodies.extend(
+                single(&*body.content(|name| schema.labels(name))?, kind)?
+                    .map(|block| block.body.clone()),
+            );
         }
         Ok(nested)
     }
@@ -148,14 +234,22 @@ pub(super) fn identifier(name: &str, span: Span) -> Decoded<Name> {
     if is_identifier(name) {
         return Ok(name.into());
     }
-    let help = "a name starts with a letter or an underscore, and has only letters, digits, underscores and dashes";
+    let help = "a name starts with a letter or an underscore, and has only letters, digits, \
+                underscores and dashes";
     Err(invalid(span, format!("{name:?} is not a valid name")).with_help(help))
 }
 
 fn single<'c>(content: &'c Content, kind: &str) -> Decoded<Option<&'c Block>> {
-    let mut blocks = content.blocks.iter().filter(|block| *block.kind.text == *kind);
+    let mut blocks = content
+        .blocks
+        .iter()
+        .filter(|block| *block.kind.text == *kind);
     match (blocks.next(), blocks.next()) {
-        (Some(first), Some(second)) => Err(duplicate(format_args!("`{kind}`"), header(second), header(first))),
+        (Some(first), Some(second)) => Err(duplicate(
+            format_args!("`{kind}`"),
+            header(second),
+            header(first),
+        )),
         (only, _) => Ok(only),
     }
 }
@@ -163,14 +257,26 @@ fn single<'c>(content: &'c Content, kind: &str) -> Decoded<Option<&'c Block>> {
 /// Each layer replaces the attributes that it sets, and all blocks of the kinds that it has.
 fn overlay(mut layers: impl Iterator<Item = Decoded<Content>>) -> Decoded<Content> {
     fn kind(block: &Block) -> &str {
-        &block.labels.first().filter(|_| &*block.kind.text == "dynamic").unwrap_or(&block.kind).text
+        &block
+            .labels
+            .first()
+            .filter(|_| &*block.kind.text == "dynamic")
+            .unwrap_or(&block.kind)
+            .text
     }
     let mut merged = layers.next().transpose()?.unwrap_or_default();
     for layer in layers {
         let layer = layer?;
-        let names: HashSet<&str> = layer.attributes.iter().map(|attribute| &*attribute.name.text).chain(layer.blocks.iter().map(kind)).collect();
+        let names: HashSet<&str> = layer
+            .attributes
+            .iter()
+            .map(|attribute| &*attribute.name.text)
+            .chain(layer.blocks.iter().map(kind))
+            .collect();
         // Without a schema, JSON's dynamic blocks look like one attribute, whatever they generate.
-        merged.attributes.retain(|attribute| &*attribute.name.text == "dynamic" || !names.contains(&*attribute.name.text));
+        merged.attributes.retain(|attribute| {
+            &*attribute.name.text == "dynamic" || !names.contains(&*attribute.name.text)
+        });
         merged.blocks.retain(|block| !names.contains(kind(block)));
         merged.attributes.extend(layer.attributes);
         merged.blocks.extend(layer.blocks);
@@ -187,15 +293,24 @@ pub(super) struct Fields {
 
 impl Fields {
     pub(super) fn get(&self, name: &str) -> Option<&Expr> {
-        self.content.attributes.iter().find(|attribute| *attribute.name.text == *name).map(|attribute| &attribute.value)
+        self.content
+            .attributes
+            .iter()
+            .find(|attribute| *attribute.name.text == *name)
+            .map(|attribute| &attribute.value)
     }
 
     pub(super) fn required(&self, name: &str) -> Decoded<&Expr> {
-        self.get(name).ok_or_else(|| invalid(self.span, format!("this block needs the argument `{name}`")))
+        self.get(name)
+            .ok_or_else(|| invalid(self.span, format!("this block needs the argument `{name}`")))
     }
 
     pub(super) fn blocks(&self, kind: &str) -> impl Iterator<Item = Merged> {
-        self.content.blocks.iter().filter(move |block| *block.kind.text == *kind).map(Merged::from)
+        self.content
+            .blocks
+            .iter()
+            .filter(move |block| *block.kind.text == *kind)
+            .map(Merged::from)
     }
 
     /// A block of which there may be at most one.
@@ -205,14 +320,29 @@ impl Fields {
 
     /// Refuses names that have no meaning in Terraform 1.11, but that it does not pass on either.
     pub(super) fn refuse_reserved(&self, reserved: &[&str]) -> Decoded<()> {
-        let mut names = self.content.attributes.iter().map(|attribute| &attribute.name).chain(self.content.blocks.iter().map(|block| &block.kind));
-        let Some(name) = names.find(|name| reserved.contains(&&*name.text)) else { return Ok(()) };
-        let error = Diagnostic::error("terraform.unsupported", format!("`{}` is not supported in this block", name.text)).at(name.span, "");
-        Err(error.with_help("Terraform 1.11 reserves the name; to set an argument that has it, put that in a `_ { … }` block"))
+        let mut names = self
+            .content
+            .attributes
+            .iter()
+            .map(|attribute| &attribute.name)
+            .chain(self.content.blocks.iter().map(|block| &block.kind));
+        let Some(name) = names.find(|name| reserved.contains(&&*name.text)) else {
+            return Ok(());
+        };
+        let error = Diagnostic::error(
+            "terraform.unsupported",
+            format!("`{}` is not supported in this block", name.text),
+        )
+        .at(name.span, "");
+        Err(error.with_help(
+            "Terraform 1.11 reserves the name; to set an argument that has it, put that in a `_ { \
+             … }` block",
+        ))
     }
 }
 
-/// The part of a block that goes to a provider. Which of its names are blocks is known only with the schema.
+/// The part of a block that goes to a provider. Which of its names are blocks is known only with
+/// the schema.
 #[derive(Debug)]
 pub struct Arguments {
     bodies: Vec<Body>,
@@ -220,20 +350,53 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    /// The attributes and blocks without the meta-arguments, with overrides applied. `labels` is as for [`Body::content`].
-    pub fn content(&self, labels: &dyn Fn(&str) -> Option<usize>) -> Result<Arc<Content>, Diagnostic> {
+    /// The attributes and blocks without the meta-arguments, with overrides applied. `labels` is as
+    /// for [`Body::content`].
+    pub fn content(
+        &self,
+        labels: &dyn Fn(&str) -> Option<usize>,
+    ) -> Result<Arc<Content>, Diagnostic> {
         overlay(self.bodies.iter().map(|body| self.layer(body, labels))).map(Arc::new)
     }
 
     fn layer(&self, body: &Body, labels: &dyn Fn(&str) -> Option<usize>) -> Decoded<Content> {
-        let all = body.content(|name| if self.meta.attributes.contains(&name) { None } else { self.meta.labels(name).or_else(|| labels(name)) })?;
-        let mut attributes: Vec<Attribute> = all.attributes.iter().filter(|attribute| !self.meta.has_attribute(attribute)).cloned().collect();
-        let mut blocks: Vec<Block> = all.blocks.iter().filter(|block| !self.meta.has_block(block)).cloned().collect();
+        let all = body.content(|name| {
+            if self.meta.attributes.contains(&name) {
+                None
+            } else {
+                self.meta.labels(name).or_else(|| labels(name))
+            }
+        })?;
+        let mut attributes: Vec<Attribute> = all
+            .attributes
+            .iter()
+            .filter(|attribute| !self.meta.has_attribute(attribute))
+            .cloned()
+            .collect();
+        let mut blocks: Vec<Block> = all
+            .blocks
+            .iter()
+            .filter(|block| !self.meta.has_block(block))
+            .cloned()
+            .collect();
         if let Some(escape) = single(&all, ESCAPE)? {
             let escaped = escape.body.content(labels)?;
-            let plain: HashSet<&Name> = attributes.iter().map(|attribute| &attribute.name.text).collect();
-            if let Some(Attribute { name, .. }) = escaped.attributes.iter().find(|attribute| plain.contains(&attribute.name.text)) {
-                return Err(invalid(name.span, format!("`{}` is set both inside and outside the `_` block", name.text)));
+            let plain: HashSet<&Name> = attributes
+                .iter()
+                .map(|attribute| &attribute.name.text)
+                .collect();
+            if let Some(Attribute { name, .. }) = escaped
+                .attributes
+                .iter()
+                .find(|attribute| plain.contains(&attribute.name.text))
+            {
+                return Err(invalid(
+                    name.span,
+                    format!(
+                        "`{}` is set both inside and outside the `_` block",
+                        name.text
+                    ),
+                ));
             }
             attributes.extend_from_slice(&escaped.attributes);
             blocks.extend_from_slice(&escaped.blocks);

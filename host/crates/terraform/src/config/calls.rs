@@ -11,7 +11,14 @@ use super::{Call, Constants, ProviderName};
 
 const CALL: Schema = Schema {
     what: "a `module` block",
-    attributes: &["source", "version", "count", "for_each", "depends_on", "providers"],
+    attributes: &[
+        "source",
+        "version",
+        "count",
+        "for_each",
+        "depends_on",
+        "providers",
+    ],
     blocks: &[("lifecycle", 0), ("locals", 0), (ESCAPE, 0)],
 };
 
@@ -20,8 +27,14 @@ pub(super) fn call(block: &Merged, constants: &Constants) -> Decoded<Call> {
     fields.refuse_reserved(&["lifecycle", "locals"])?;
     let content = arguments.content(&|_| None)?;
     if let Some(nested) = content.blocks.first() {
-        let error = invalid(nested.kind.span, format!("{} cannot contain blocks", CALL.what));
-        return Err(error.with_help(format!("to set a variable, write `{} = …`", nested.kind.text)));
+        let error = invalid(
+            nested.kind.span,
+            format!("{} cannot contain blocks", CALL.what),
+        );
+        return Err(error.with_help(format!(
+            "to set a variable, write `{} = …`",
+            nested.kind.text
+        )));
     }
     let source = fields.required("source")?;
     Ok(Call {
@@ -29,20 +42,39 @@ pub(super) fn call(block: &Merged, constants: &Constants) -> Decoded<Call> {
         span: block.span,
         repetition: repetition(&fields)?,
         depends_on: depends_on(&fields)?,
-        arguments: content.attributes.iter().map(|argument| (argument.name.text.clone(), argument.clone())).collect(),
-        providers: fields.get("providers").map(|written| passed_providers(written)).transpose()?.unwrap_or_default(),
+        arguments: content
+            .attributes
+            .iter()
+            .map(|argument| (argument.name.text.clone(), argument.clone()))
+            .collect(),
+        providers: fields
+            .get("providers")
+            .map(|written| passed_providers(written))
+            .transpose()?
+            .unwrap_or_default(),
         source: (constants.string(source)?, source.span),
         version: constants.text(&fields, "version")?,
     })
 }
 
 fn passed_providers(written: &Expression) -> Decoded<BTreeMap<ProviderName, ProviderName>> {
-    let items = written.as_map().ok_or_else(|| invalid(written.span, "`providers` must be a map that is written out: { aws = aws.west }"))?;
+    let items = written.as_map().ok_or_else(|| {
+        invalid(
+            written.span,
+            "`providers` must be a map that is written out: { aws = aws.west }",
+        )
+    })?;
     let mut passed = BTreeMap::new();
     for item in items {
         let inner = provider_name(&item.key)?;
-        if passed.insert(inner.clone(), provider_name(&item.value)?).is_some() {
-            return Err(invalid(item.key.span, format!("the provider {inner} is passed twice")));
+        if passed
+            .insert(inner.clone(), provider_name(&item.value)?)
+            .is_some()
+        {
+            return Err(invalid(
+                item.key.span,
+                format!("the provider {inner} is passed twice"),
+            ));
         }
     }
     Ok(passed)

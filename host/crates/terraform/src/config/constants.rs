@@ -16,7 +16,9 @@ pub struct Constants {
 
 impl Default for Constants {
     fn default() -> Self {
-        Self { evaluator: Evaluator::new(&NoHost, Limits::default()) }
+        Self {
+            evaluator: Evaluator::new(&NoHost, Limits::default()),
+        }
     }
 }
 
@@ -26,20 +28,36 @@ impl Constants {
     }
 
     fn typed(&self, expression: &Expression, ty: &Type) -> Decoded<Value> {
-        self.evaluator.convert(&self.value(expression)?, ty, expression.span)
+        self.evaluator
+            .convert(&self.value(expression)?, ty, expression.span)
     }
 
     pub(super) fn string(&self, expression: &Expression) -> Decoded<String> {
-        self.typed(expression, &Type::String)?.as_str().map(str::to_owned).ok_or_else(|| invalid(expression.span, "this must be a string, not null"))
+        self.typed(expression, &Type::String)?
+            .as_str()
+            .map(str::to_owned)
+            .ok_or_else(|| invalid(expression.span, "this must be a string, not null"))
     }
 
     pub(super) fn text(&self, fields: &Fields, name: &str) -> Decoded<Option<String>> {
-        fields.get(name).map(|expression| self.string(expression)).transpose()
+        fields
+            .get(name)
+            .map(|expression| self.string(expression))
+            .transpose()
     }
 
     pub(super) fn flag(&self, fields: &Fields, name: &str, default: bool) -> Decoded<bool> {
-        let Some(expression) = fields.get(name) else { return Ok(default) };
-        self.typed(expression, &Type::Bool)?.as_bool().ok_or_else(|| invalid(expression.span, format!("`{name}` must be true or false, not null")))
+        let Some(expression) = fields.get(name) else {
+            return Ok(default);
+        };
+        self.typed(expression, &Type::Bool)?
+            .as_bool()
+            .ok_or_else(|| {
+                invalid(
+                    expression.span,
+                    format!("`{name}` must be true or false, not null"),
+                )
+            })
     }
 }
 

@@ -1,4 +1,5 @@
-//! Collects the blocks of a directory's files, pairs overrides with what they change, and decodes the result.
+//! Collects the blocks of a directory's files, pairs overrides with what they change, and decodes
+//! the result.
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -37,21 +38,44 @@ pub(crate) struct File {
     pub(crate) is_override: bool,
 }
 
-/// Decodes the files of a directory, which are in the order of their names. Each block gives at most one error.
-pub(crate) fn decode(mut files: Vec<File>, constants: &Constants) -> Result<Module, Vec<Diagnostic>> {
-    let mut decoder = Decoder { constants, module: Module::default(), settings: Settings::default(), blocks: Vec::new(), named: HashMap::new() };
+/// Decodes the files of a directory, which are in the order of their names. Each block gives at
+/// most one error.
+pub(crate) fn decode(
+    mut files: Vec<File>,
+    constants: &Constants,
+) -> Result<Module, Vec<Diagnostic>> {
+    let mut decoder = Decoder {
+        constants,
+        module: Module::default(),
+        settings: Settings::default(),
+        blocks: Vec::new(),
+        named: HashMap::new(),
+    };
     let mut errors = Vec::new();
     files.sort_by_key(|file| file.is_override);
     for File { body, is_override } in files {
         match FILE.content(&body) {
-            Ok(content) => errors.extend(content.blocks.iter().filter_map(|block| decoder.collect(block, is_override).err())),
+            Ok(content) => errors.extend(
+                content
+                    .blocks
+                    .iter()
+                    .filter_map(|block| decoder.collect(block, is_override).err()),
+            ),
             Err(error) => errors.push(error),
         }
     }
     let mut blocks = std::mem::take(&mut decoder.blocks);
     blocks.sort_by_key(|(kind, _)| &**kind == "import");
-    errors.extend(blocks.iter().filter_map(|(kind, block)| decoder.add(kind, block).err()));
-    if errors.is_empty() { Ok(decoder.module) } else { Err(errors) }
+    errors.extend(
+        blocks
+            .iter()
+            .filter_map(|(kind, block)| decoder.add(kind, block).err()),
+    );
+    if errors.is_empty() {
+        Ok(decoder.module)
+    } else {
+        Err(errors)
+    }
 }
 
 struct Decoder<'a> {
@@ -68,39 +92,61 @@ impl Decoder<'_> {
     fn collect(&mut self, block: &Block, is_override: bool) -> Decoded<()> {
         let (kind, merged) = (&*block.kind.text, Merged::from(block));
         let (name, needs_original) = match kind {
-            "terraform" => return self.settings.add(&mut self.module, block, is_override, self.constants),
+            "terraform" => {
+                return self
+                    .settings
+                    .add(&mut self.module, block, is_override, self.constants);
+            }
             "locals" => return self.add_locals(block, is_override),
             "moved" | "removed" | "import" | "check" if is_override => {
-                return Err(invalid(merged.span, format!("`{kind}` blocks cannot be in an override file")).with_help("move it to another file"));
+                return Err(invalid(
+                    merged.span,
+                    format!("`{kind}` blocks cannot be in an override file"),
+                )
+                .with_help("move it to another file"));
             }
             "moved" | "removed" | "import" => {
                 self.blocks.push((block.kind.text.clone(), merged));
                 return Ok(());
             }
-            "provider" => providers::declared_name(&merged, self.constants).map(|name| (name.to_string(), name.alias.is_some()))?,
-            _ => (Vec::from_iter(block.labels.iter().map(|label| &*label.text)).join("."), true),
+            "provider" => providers::declared_name(&merged, self.constants)
+                .map(|name| (name.to_string(), name.alias.is_some()))?,
+            _ => (
+                Vec::from_iter(block.labels.iter().map(|label| &*label.text)).join("."),
+                true,
+            ),
         };
         match self.named.entry(format!("{kind} `{name}`")) {
-            Entry::Vacant(entry) if is_override && needs_original => Err(no_original(entry.key(), merged.span)),
+            Entry::Vacant(entry) if is_override && needs_original => {
+                Err(no_original(entry.key(), merged.span))
+            }
             Entry::Vacant(entry) => {
                 entry.insert(self.blocks.len());
                 self.blocks.push((block.kind.text.clone(), merged));
                 Ok(())
             }
-            Entry::Occupied(entry) => self.blocks.get_mut(*entry.get()).into_iter().try_for_each(|(_, original)| {
-                if !is_override {
-                    return Err(duplicate(entry.key(), merged.span, original.span));
-                }
-                check_override(block)?;
-                original.bodies.push(block.body.clone());
-                Ok(())
-            }),
+            Entry::Occupied(entry) => {
+                self.blocks
+                    .get_mut(*entry.get())
+                    .into_iter()
+                    .try_for_each(|(_, original)| {
+                        if !is_override {
+                            return Err(duplicate(entry.key(), merged.span, original.span));
+                        }
+                        check_override(block)?;
+                        original.bodies.push(block.body.clone());
+                        Ok(())
+                    })
+            }
         }
     }
 
     fn add_locals(&mut self, block: &Block, is_override: bool) -> Decoded<()> {
         for local in block.body.attributes()? {
-            let (what, span) = (format!("the local value `{}`", local.name.text), local.name.span);
+            let (what, span) = (
+                format!("the local value `{}`", local.name.text),
+                local.name.span,
+            );
             match self.module.locals.insert(local.name.text.clone(), local) {
                 Some(first) if !is_override => return Err(duplicate(what, span, first.name.span)),
                 None if is_override => return Err(no_original(&what, span)),
@@ -114,24 +160,43 @@ impl Decoder<'_> {
         let (module, constants) = (&mut self.module, self.constants);
         match kind {
             "provider" => module.add_provider(block, constants)?,
-            "variable" => _ = module.variables.insert(block.name(0)?, values::variable(block, constants)?.into()),
-            "output" => _ = module.outputs.insert(block.name(0)?, values::output(block, constants)?.into()),
+            "variable" => {
+                _ = module
+                    .variables
+                    .insert(block.name(0)?, values::variable(block, constants)?.into())
+            }
+            "output" => {
+                _ = module
+                    .outputs
+                    .insert(block.name(0)?, values::output(block, constants)?.into())
+            }
             "module" => {
                 let call = calls::call(block, constants)?;
-                call.providers.values().try_for_each(|outer| module.require(&outer.local, call.span).map(drop))?;
+                call.providers
+                    .values()
+                    .try_for_each(|outer| module.require(&outer.local, call.span).map(drop))?;
                 module.calls.insert(call.name.clone(), call.into());
             }
-            "resource" => module.add_resource(resources::resource(Kind::Resource, block, constants)?)?,
+            "resource" => {
+                module.add_resource(resources::resource(Kind::Resource, block, constants)?)?
+            }
             "data" => module.add_resource(resources::resource(Kind::Data, block, constants)?)?,
-            "ephemeral" => module.add_resource(resources::resource(Kind::Ephemeral, block, constants)?)?,
+            "ephemeral" => {
+                module.add_resource(resources::resource(Kind::Ephemeral, block, constants)?)?
+            }
             "check" => {
                 let (check, data) = resources::check(block, constants)?;
                 module.checks.insert(check.name.clone(), check.into());
-                data.into_iter().try_for_each(|data| module.add_resource(data))?;
+                data.into_iter()
+                    .try_for_each(|data| module.add_resource(data))?;
             }
             "moved" => module.moves.push(refactoring::moved(block)?),
-            "removed" => module.removals.push(refactoring::removed(block, constants)?),
-            "import" => module.imports.push(refactoring::import(block, module)?.into()),
+            "removed" => module
+                .removals
+                .push(refactoring::removed(block, constants)?),
+            "import" => module
+                .imports
+                .push(refactoring::import(block, module)?.into()),
             _ => return Err(invalid(block.span, format!("a file has no block `{kind}`"))),
         }
         Ok(())
@@ -142,27 +207,48 @@ impl Module {
     fn add_resource(&mut self, resource: Resource) -> Decoded<()> {
         let (name, span) = (resource.name.clone(), resource.span);
         self.require(&resource.provider.local, span)?;
-        self.resources.insert(name.clone(), resource.into()).map_or(Ok(()), |first| Err(duplicate(format_args!("`{name}`"), span, first.span)))
+        self.resources
+            .insert(name.clone(), resource.into())
+            .map_or(Ok(()), |first| {
+                Err(duplicate(format_args!("`{name}`"), span, first.span))
+            })
     }
 }
 
 fn no_original(what: &str, span: pravo_diag::Span) -> Diagnostic {
-    invalid(span, format!("{what} overrides nothing")).with_help("an override file can only change what another file of the directory declares")
+    invalid(span, format!("{what} overrides nothing"))
+        .with_help("an override file can only change what another file of the directory declares")
 }
 
 /// Refuses what an override may not change.
 fn check_override(block: &Block) -> Decoded<()> {
     let is_condition = |kind: &str| matches!(kind, "validation" | "precondition" | "postcondition");
-    let refuse = |name: &str, span| Err(invalid(span, format!("`{name}` cannot be overridden")).with_help("change it in the original block"));
+    let refuse = |name: &str, span| {
+        Err(invalid(span, format!("`{name}` cannot be overridden"))
+            .with_help("change it in the original block"))
+    };
     let holds_conditions = matches!(&*block.kind.text, "variable" | "output" | "lifecycle");
-    let content = block.body.content(|kind| (kind == "lifecycle" || holds_conditions && is_condition(kind)).then_some(0))?;
-    let mut orders = content.attributes.iter().filter(|attribute| &*attribute.name.text == "depends_on");
-    if let Some(order) = orders.find(|order| order.value.as_list().is_none_or(|entries| !entries.is_empty())) {
+    let content = block.body.content(|kind| {
+        (kind == "lifecycle" || holds_conditions && is_condition(kind)).then_some(0)
+    })?;
+    let mut orders = content
+        .attributes
+        .iter()
+        .filter(|attribute| &*attribute.name.text == "depends_on");
+    if let Some(order) = orders.find(|order| {
+        order
+            .value
+            .as_list()
+            .is_none_or(|entries| !entries.is_empty())
+    }) {
         return refuse("depends_on", order.name.span);
     }
-    content.blocks.iter().try_for_each(|nested| match &*nested.kind.text {
-        "lifecycle" => check_override(nested),
-        kind if holds_conditions && is_condition(kind) => refuse(kind, header(nested)),
-        _ => Ok(()),
-    })
+    content
+        .blocks
+        .iter()
+        .try_for_each(|nested| match &*nested.kind.text {
+            "lifecycle" => check_override(nested),
+            kind if holds_conditions && is_condition(kind) => refuse(kind, header(nested)),
+            _ => Ok(()),
+        })
 }

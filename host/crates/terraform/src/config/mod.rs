@@ -1,4 +1,5 @@
-//! What the files of one directory declare, with overrides applied. Nothing here depends on a provider's schema or on a variable's value.
+//! What the files of one directory declare, with overrides applied. Nothing here depends on a
+//! provider's schema or on a variable's value.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -47,7 +48,8 @@ pub struct Module {
     pub resources: BTreeMap<ResourceName, Arc<Resource>>,
     pub calls: BTreeMap<Name, Arc<Call>>,
     pub providers: BTreeMap<ProviderName, Arc<Provider>>,
-    /// Every provider that the module names, by its local name, including those that are only implied.
+    /// Every provider that the module names, by its local name, including those that are only
+    /// implied.
     pub required_providers: BTreeMap<Name, RequiredProvider>,
     pub checks: BTreeMap<Name, Arc<Check>>,
     pub imports: Vec<Arc<Import>>,
@@ -163,7 +165,9 @@ pub struct ProviderName {
 impl fmt::Display for ProviderName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.local)?;
-        self.alias.iter().try_for_each(|alias| write!(f, ".{alias}"))
+        self.alias
+            .iter()
+            .try_for_each(|alias| write!(f, ".{alias}"))
     }
 }
 
@@ -173,7 +177,8 @@ pub struct Provider {
     pub name: ProviderName,
     pub span: Span,
     pub arguments: Arguments,
-    /// Whether it sets nothing but an alias. In a called module, that is the old way to say that the caller may pass a configuration.
+    /// Whether it sets nothing but an alias. In a called module, that is the old way to say that
+    /// the caller may pass a configuration.
     pub(crate) is_proxy: bool,
 }
 
@@ -191,7 +196,8 @@ pub struct RequiredProvider {
     pub span: Span,
 }
 
-/// The package of the provider `terraform.io/builtin/terraform`, which is part of pravo and needs no installation.
+/// The package of the provider `terraform.io/builtin/terraform`, which is part of pravo and needs
+/// no installation.
 pub const BUILTIN_PROVIDER: &str = "pravo.dev/providers/builtin/terraform";
 
 #[derive(Debug)]
@@ -235,7 +241,8 @@ impl Part {
     }
 }
 
-/// An address in a `moved` or `removed` block. It is not empty, and only its last step can be a resource.
+/// An address in a `moved` or `removed` block. It is not empty, and only its last step can be a
+/// resource.
 pub(crate) type Endpoint = Vec<(Part, Option<Key>)>;
 
 /// A `moved` block, whose addresses are both modules or both resources.
@@ -248,7 +255,9 @@ pub(crate) struct Moved {
 
 impl Moved {
     pub(crate) fn moves_all_instances(&self) -> bool {
-        [&self.from, &self.to].into_iter().all(|endpoint| matches!(endpoint.last(), Some((_, None))))
+        [&self.from, &self.to]
+            .into_iter()
+            .all(|endpoint| matches!(endpoint.last(), Some((_, None))))
     }
 }
 

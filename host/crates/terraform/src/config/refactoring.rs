@@ -9,34 +9,70 @@ use super::resources::provisioners;
 use super::traversal::Traversal;
 use super::{Constants, Endpoint, Import, ImportKey, Module, Moved, Part, Removed};
 
-const MOVED: Schema = Schema { what: "a `moved` block", attributes: &["from", "to"], blocks: &[] };
-const REMOVED: Schema =
-    Schema { what: "a `removed` block", attributes: &["from"], blocks: &[("lifecycle", 0), ("provisioner", 1), ("connection", 0)] };
-const REMOVED_LIFECYCLE: Schema = Schema { what: "the `lifecycle` of a `removed` block", attributes: &["destroy"], blocks: &[] };
-const IMPORT: Schema = Schema { what: "an `import` block", attributes: &["to", "id", "identity", "for_each", "provider"], blocks: &[] };
+const MOVED: Schema = Schema {
+    what: "a `moved` block",
+    attributes: &["from", "to"],
+    blocks: &[],
+};
+const REMOVED: Schema = Schema {
+    what: "a `removed` block",
+    attributes: &["from"],
+    blocks: &[("lifecycle", 0), ("provisioner", 1), ("connection", 0)],
+};
+const REMOVED_LIFECYCLE: Schema = Schema {
+    what: "the `lifecycle` of a `removed` block",
+    attributes: &["destroy"],
+    blocks: &[],
+};
+const IMPORT: Schema = Schema {
+    what: "an `import` block",
+    attributes: &["to", "id", "identity", "for_each", "provider"],
+    blocks: &[],
+};
 
 fn whole_address(traversal: Option<Traversal>) -> Option<Endpoint> {
-    traversal?.address().filter(|(_, rest)| rest.is_empty()).map(|(address, _)| address)
+    traversal?
+        .address()
+        .filter(|(_, rest)| rest.is_empty())
+        .map(|(address, _)| address)
 }
 
 fn endpoint(written: &Expression) -> Decoded<Endpoint> {
     whole_address(Traversal::constant(written)).ok_or_else(|| {
-        invalid(written.span, "this must be the address of a resource or a module").with_help("write it without quotes, and with only constant keys")
+        invalid(
+            written.span,
+            "this must be the address of a resource or a module",
+        )
+        .with_help("write it without quotes, and with only constant keys")
     })
 }
 
 /// `None` for a module.
 fn kind(address: &Endpoint) -> Option<Kind> {
-    if let Some((Part::Resource(name), _)) = address.last() { Some(name.kind) } else { None }
+    if let Some((Part::Resource(name), _)) = address.last() {
+        Some(name.kind)
+    } else {
+        None
+    }
 }
 
 pub(super) fn moved(block: &Merged) -> Decoded<Moved> {
     let fields = block.fields(&MOVED)?;
-    let (from, to) = (endpoint(fields.required("from")?)?, endpoint(fields.required("to")?)?);
+    let (from, to) = (
+        endpoint(fields.required("from")?)?,
+        endpoint(fields.required("to")?)?,
+    );
     if kind(&from) != kind(&to) {
-        return Err(invalid(block.span, "`from` and `to` must both be resources, both data sources, or both modules"));
+        return Err(invalid(
+            block.span,
+            "`from` and `to` must both be resources, both data sources, or both modules",
+        ));
     }
-    Ok(Moved { span: block.span, from, to })
+    Ok(Moved {
+        span: block.span,
+        from,
+        to,
+    })
 }
 
 pub(super) fn removed(block: &Merged, constants: &Constants) -> Decoded<Removed> {
@@ -44,37 +80,98 @@ pub(super) fn removed(block: &Merged, constants: &Constants) -> Decoded<Removed>
     let written = fields.required("from")?;
     let from = endpoint(written)?;
     if from.iter().any(|(_, key)| key.is_some()) {
-        return Err(invalid(written.span, "the address in a `removed` block cannot have keys, because it stands for all instances"));
+        return Err(invalid(
+            written.span,
+            "the address in a `removed` block cannot have keys, because it stands for all \
+             instances",
+        ));
     }
     if kind(&from).is_some_and(|kind| kind != Kind::Resource) {
-        return Err(invalid(written.span, "only a managed resource or a module needs a `removed` block"));
+        return Err(invalid(
+            written.span,
+            "only a managed resource or a module needs a `removed` block",
+        ));
     }
     let provisioners = provisioners(&fields)?;
-    if let Some(other) = provisioners.iter().find(|provisioner| !provisioner.is_for_destroy || kind(&from).is_none()) {
-        return Err(invalid(other.span, "a provisioner in a `removed` block must be for a resource, and have `when = destroy`"));
+    if let Some(other) = provisioners
+        .iter()
+        .find(|provisioner| !provisioner.is_for_destroy || kind(&from).is_none())
+    {
+        return Err(invalid(
+            other.span,
+            "a provisioner in a `removed` block must be for a resource, and have `when = destroy`",
+        ));
     }
-    let destroys = constants.flag(&block.nested(&REMOVED, "lifecycle")?.fields(&REMOVED_LIFECYCLE)?, "destroy", true)?;
-    Ok(Removed { span: block.span, from, destroys, provisioners })
+    let destroys = constants.flag(
+        &block
+            .nested(&REMOVED, "lifecycle")?
+            .fields(&REMOVED_LIFECYCLE)?,
+        "destroy",
+        true,
+    )?;
+    Ok(Removed {
+        span: block.span,
+        from,
+        destroys,
+        provisioners,
+    })
 }
 
 /// The module's resources are known.
 pub(super) fn import(block: &Merged, module: &Module) -> Decoded<Import> {
     let fields = block.fields(&IMPORT)?;
     let to = fields.required("to")?;
-    let mut address = whole_address(Traversal::of(to)).filter(|address| kind(address) == Some(Kind::Resource)).unwrap_or_default();
-    let Some((Part::Resource(resource), _)) = address.pop() else { return Err(invalid(to.span, "`to` must be the address of a managed resource")) };
-    let calls: Vec<_> = address.into_iter().filter_map(|(part, _)| if let Part::Call(name) = part { Some(name) } else { None }).collect();
+    let mut address = whole_address(Traversal::of(to))
+        .filter(|address| kind(address) == Some(Kind::Resource))
+        .unwrap_or_default();
+    let Some((Part::Resource(resource), _)) = address.pop() else {
+        return Err(invalid(
+            to.span,
+            "`to` must be the address of a managed resource",
+        ));
+    };
+    let calls: Vec<_> = address
+        .into_iter()
+        .filter_map(|(part, _)| {
+            if let Part::Call(name) = part {
+                Some(name)
+            } else {
+                None
+            }
+        })
+        .collect();
     if let Some(written) = fields.get("provider") {
         let provider = provider_name(written)?;
-        if !calls.is_empty() || module.resources.get(&resource).is_some_and(|target| target.provider != provider) {
-            let error = invalid(written.span, "an object is imported with the provider of its resource");
-            return Err(error.with_help("set `provider` in the `resource` block, or `providers` in the `module` block"));
+        if !calls.is_empty()
+            || module
+                .resources
+                .get(&resource)
+                .is_some_and(|target| target.provider != provider)
+        {
+            let error = invalid(
+                written.span,
+                "an object is imported with the provider of its resource",
+            );
+            return Err(error.with_help(
+                "set `provider` in the `resource` block, or `providers` in the `module` block",
+            ));
         }
     }
     let key = match (fields.get("id"), fields.get("identity")) {
         (Some(id), None) => ImportKey::Id(id.clone()),
         (None, Some(identity)) => ImportKey::Identity(identity.clone()),
-        _ => return Err(invalid(block.span, "an `import` block needs either `id` or `identity`")),
+        _ => {
+            return Err(invalid(
+                block.span,
+                "an `import` block needs either `id` or `identity`",
+            ));
+        }
     };
-    Ok(Import { span: block.span, to: to.clone(), target: (calls, resource), for_each: fields.get("for_each").cloned(), key })
+    Ok(Import {
+        span: block.span,
+        to: to.clone(),
+        target: (calls, resource),
+        for_each: fields.get("for_each").cloned(),
+        key,
+    })
 }

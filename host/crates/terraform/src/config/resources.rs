@@ -1,4 +1,5 @@
-//! `resource`, `data`, `ephemeral` and `check` blocks, and the meta-arguments that they share with others.
+//! `resource`, `data`, `ephemeral` and `check` blocks, and the meta-arguments that they share with
+//! others.
 
 use pravo_hcl::syntax::{Expression, ExpressionKind};
 use pravo_model::specification::{IgnoreChanges, Kind};
@@ -8,40 +9,89 @@ use super::blocks::{Decoded, ESCAPE, Fields, Merged, Schema, invalid};
 use super::providers::provider_name;
 use super::traversal::{Step, Traversal, list};
 use super::values::conditions;
-use super::{Check, Constants, Expr, Lifecycle, Part, ProviderName, Provisioner, Repetition, Resource};
+use super::{
+    Check, Constants, Expr, Lifecycle, Part, ProviderName, Provisioner, Repetition, Resource,
+};
 use crate::address::ResourceName;
 
 const META: &[&str] = &["count", "for_each", "provider", "depends_on"];
 const MANAGED: Schema = Schema {
     what: "a `resource` block",
     attributes: META,
-    blocks: &[("lifecycle", 0), ("provisioner", 1), ("connection", 0), ("locals", 0), (ESCAPE, 0)],
+    blocks: &[
+        ("lifecycle", 0),
+        ("provisioner", 1),
+        ("connection", 0),
+        ("locals", 0),
+        (ESCAPE, 0),
+    ],
 };
-const UNMANAGED: Schema = Schema { what: "a `data` or `ephemeral` block", attributes: META, blocks: &[("lifecycle", 0), ("locals", 0), (ESCAPE, 0)] };
+const UNMANAGED: Schema = Schema {
+    what: "a `data` or `ephemeral` block",
+    attributes: META,
+    blocks: &[("lifecycle", 0), ("locals", 0), (ESCAPE, 0)],
+};
 const CONDITIONS: &[(&str, usize)] = &[("precondition", 0), ("postcondition", 0)];
 const LIFECYCLE: Schema = Schema {
     what: "a `lifecycle` block",
-    attributes: &["create_before_destroy", "prevent_destroy", "ignore_changes", "replace_triggered_by"],
+    attributes: &[
+        "create_before_destroy",
+        "prevent_destroy",
+        "ignore_changes",
+        "replace_triggered_by",
+    ],
     blocks: CONDITIONS,
 };
-const UNMANAGED_LIFECYCLE: Schema = Schema { what: "the `lifecycle` of a `data` or `ephemeral` block", attributes: &[], blocks: CONDITIONS };
-const PROVISIONER: Schema = Schema { what: "a `provisioner` block", attributes: &["when"], blocks: &[] };
-const CHECK: Schema = Schema { what: "a `check` block", attributes: &[], blocks: &[("data", 2), ("assert", 0)] };
+const UNMANAGED_LIFECYCLE: Schema = Schema {
+    what: "the `lifecycle` of a `data` or `ephemeral` block",
+    attributes: &[],
+    blocks: CONDITIONS,
+};
+const PROVISIONER: Schema = Schema {
+    what: "a `provisioner` block",
+    attributes: &["when"],
+    blocks: &[],
+};
+const CHECK: Schema = Schema {
+    what: "a `check` block",
+    attributes: &[],
+    blocks: &[("data", 2), ("assert", 0)],
+};
 
 pub(super) fn resource(kind: Kind, block: &Merged, constants: &Constants) -> Decoded<Resource> {
-    let name = ResourceName { kind, type_name: block.name(0)?, name: block.name(1)? };
-    let (schema, lifecycle_schema) = if kind == Kind::Resource { (&MANAGED, &LIFECYCLE) } else { (&UNMANAGED, &UNMANAGED_LIFECYCLE) };
+    let name = ResourceName {
+        kind,
+        type_name: block.name(0)?,
+        name: block.name(1)?,
+    };
+    let (schema, lifecycle_schema) = if kind == Kind::Resource {
+        (&MANAGED, &LIFECYCLE)
+    } else {
+        (&UNMANAGED, &UNMANAGED_LIFECYCLE)
+    };
     let (fields, arguments) = block.split(schema)?;
     fields.refuse_reserved(&["locals"])?;
-    let implied = || ProviderName { local: name.type_name.split('_').next().unwrap_or_default().into(), alias: None };
+    let implied = || ProviderName {
+        local: name.type_name.split('_').next().unwrap_or_default().into(),
+        alias: None,
+    };
     Ok(Resource {
-        provider: fields.get("provider").map(|written| provider_name(written)).transpose()?.unwrap_or_else(implied),
+        provider: fields
+            .get("provider")
+            .map(|written| provider_name(written))
+            .transpose()?
+            .unwrap_or_else(implied),
         name,
         span: block.span,
         repetition: repetition(&fields)?,
         depends_on: depends_on(&fields)?,
         arguments,
-        lifecycle: lifecycle(&block.nested(schema, "lifecycle")?.fields(lifecycle_schema)?, constants)?,
+        lifecycle: lifecycle(
+            &block
+                .nested(schema, "lifecycle")?
+                .fields(lifecycle_schema)?,
+            constants,
+        )?,
         is_in_check: false,
         provisioners: provisioners(&fields)?,
     })
@@ -50,20 +100,47 @@ pub(super) fn resource(kind: Kind, block: &Merged, constants: &Constants) -> Dec
 /// A `check` block and its data source.
 pub(super) fn check(block: &Merged, constants: &Constants) -> Decoded<(Check, Option<Resource>)> {
     let fields = block.fields(&CHECK)?;
-    let check = Check { name: block.name(0)?, span: block.span, assertions: conditions(&fields, "assert")? };
+    let check = Check {
+        name: block.name(0)?,
+        span: block.span,
+        assertions: conditions(&fields, "assert")?,
+    };
     if check.assertions.is_empty() {
-        return Err(invalid(block.span, "a `check` block needs at least one `assert` block"));
+        return Err(invalid(
+            block.span,
+            "a `check` block needs at least one `assert` block",
+        ));
     }
-    let data = fields.block("data")?.map(|data| resource(Kind::Data, &data, constants)).transpose()?;
-    if let Some(Resource { repetition: Repetition::Count(written) | Repetition::ForEach(written), .. }) = &data {
-        return Err(invalid(written.span, "the data source of a `check` block cannot have `count` or `for_each`"));
+    let data = fields
+        .block("data")?
+        .map(|data| resource(Kind::Data, &data, constants))
+        .transpose()?;
+    if let Some(Resource {
+        repetition: Repetition::Count(written) | Repetition::ForEach(written),
+        ..
+    }) = &data
+    {
+        return Err(invalid(
+            written.span,
+            "the data source of a `check` block cannot have `count` or `for_each`",
+        ));
     }
-    Ok((check, data.map(|data| Resource { is_in_check: true, ..data })))
+    Ok((
+        check,
+        data.map(|data| Resource {
+            is_in_check: true,
+            ..data
+        }),
+    ))
 }
 
 pub(super) fn repetition(fields: &Fields) -> Decoded<Repetition> {
     match (fields.get("count"), fields.get("for_each")) {
-        (Some(count), Some(each)) => Err(invalid(each.span, "a block cannot have both `count` and `for_each`").at(count.span, "")),
+        (Some(count), Some(each)) => Err(invalid(
+            each.span,
+            "a block cannot have both `count` and `for_each`",
+        )
+        .at(count.span, "")),
         (Some(count), None) => Ok(Repetition::Count(count.clone())),
         (None, Some(each)) => Ok(Repetition::ForEach(each.clone())),
         (None, None) => Ok(Repetition::Single),
@@ -72,27 +149,54 @@ pub(super) fn repetition(fields: &Fields) -> Decoded<Repetition> {
 
 /// The list, with the quotes taken off its entries. `None` if it is empty.
 pub(super) fn depends_on(fields: &Fields) -> Decoded<Option<Expr>> {
-    let Some(written) = fields.get("depends_on") else { return Ok(None) };
+    let Some(written) = fields.get("depends_on") else {
+        return Ok(None);
+    };
     let entry = |entry: &Expression| {
         let whole = Traversal::legacy(entry).filter(|traversal| match traversal.address() {
             Some((address, rest)) => rest.is_empty() || address.len() > 1,
             None => true,
         });
-        let help = "write `TYPE.NAME` or `module.NAME`, without an attribute, and with no key or a constant one";
-        let error = || invalid(entry.span, "an entry of `depends_on` must refer to a whole object").with_help(help);
-        whole.and_then(|traversal| traversal.expression()).ok_or_else(error)
+        let help = "write `TYPE.NAME` or `module.NAME`, without an attribute, and with no key or \
+                    a constant one";
+        let error = || {
+            invalid(
+                entry.span,
+                "an entry of `depends_on` must refer to a whole object",
+            )
+            .with_help(help)
+        };
+        whole
+            .and_then(|traversal| traversal.expression())
+            .ok_or_else(error)
     };
-    let entries: Vec<Expression> = list(written, "depends_on")?.iter().map(entry).collect::<Decoded<_>>()?;
-    Ok((!entries.is_empty()).then(|| Expression { kind: ExpressionKind::Tuple(entries), span: written.span }.into()))
+    let entries: Vec<Expression> = list(written, "depends_on")?
+        .iter()
+        .map(entry)
+        .collect::<Decoded<_>>()?;
+    Ok((!entries.is_empty()).then(|| {
+        Expression {
+            kind: ExpressionKind::Tuple(entries),
+            span: written.span,
+        }
+        .into()
+    }))
 }
 
 fn lifecycle(fields: &Fields, constants: &Constants) -> Decoded<Lifecycle> {
     let triggers = fields.get("replace_triggered_by");
-    triggers.into_iter().try_for_each(|triggers| list(triggers, "replace_triggered_by")?.iter().try_for_each(check_trigger))?;
+    triggers.into_iter().try_for_each(|triggers| {
+        list(triggers, "replace_triggered_by")?
+            .iter()
+            .try_for_each(check_trigger)
+    })?;
     Ok(Lifecycle {
         create_before_destroy: constants.flag(fields, "create_before_destroy", false)?,
         prevent_destroy: constants.flag(fields, "prevent_destroy", false)?,
-        ignore_changes: fields.get("ignore_changes").map(|written| ignore_changes(written).map(|ignored| (ignored, written.span))).transpose()?,
+        ignore_changes: fields
+            .get("ignore_changes")
+            .map(|written| ignore_changes(written).map(|ignored| (ignored, written.span)))
+            .transpose()?,
         replace_triggered_by: triggers.cloned(),
         preconditions: conditions(fields, "precondition")?,
         postconditions: conditions(fields, "postcondition")?,
@@ -101,12 +205,36 @@ fn lifecycle(fields: &Fields, constants: &Constants) -> Decoded<Lifecycle> {
 
 fn check_trigger(entry: &Expression) -> Decoded<()> {
     let address = Traversal::of(entry).and_then(|traversal| Some(traversal.address()?.0));
-    if !matches!(address.as_deref(), Some([(Part::Resource(ResourceName { kind: Kind::Resource, .. }), _)])) {
-        let error = invalid(entry.span, "an entry of `replace_triggered_by` must refer to a managed resource of this module, or to its attribute");
-        return Err(error.with_help("to watch another value, make it the `input` of a `terraform_data` resource, and refer to that"));
+    if !matches!(
+        address.as_deref(),
+        Some([(
+            Part::Resource(ResourceName {
+                kind: Kind::Resource,
+                ..
+            }),
+            _
+        )])
+    ) {
+        let error = invalid(
+            entry.span,
+            "an entry of `replace_triggered_by` must refer to a managed resource of this module, \
+             or to its attribute",
+        );
+        return Err(error.with_help(
+            "to watch another value, make it the `input` of a `terraform_data` resource, and \
+             refer to that",
+        ));
     }
-    match entry.references().iter().skip(1).find(|reference| !matches!(reference.root, "count" | "each")) {
-        Some(other) => Err(invalid(other.span, "a key in `replace_triggered_by` can use only `count.index` and `each.key`")),
+    match entry
+        .references()
+        .iter()
+        .skip(1)
+        .find(|reference| !matches!(reference.root, "count" | "each"))
+    {
+        Some(other) => Err(invalid(
+            other.span,
+            "a key in `replace_triggered_by` can use only `count.index` and `each.key`",
+        )),
         None => Ok(()),
     }
 }
@@ -121,26 +249,51 @@ fn ignore_changes(written: &Expression) -> Decoded<IgnoreChanges> {
         Step::Computed => None,
     };
     let path = |entry: &Expression| {
-        let segments: Option<Vec<Segment>> = Traversal::legacy(entry).and_then(|traversal| traversal.steps.iter().map(segment).collect());
-        segments.and_then(|segments| Some(Address::from_segments(&segments).ok()?.to_string())).ok_or_else(|| {
-            invalid(entry.span, "an entry of `ignore_changes` must name an attribute, with only constant keys")
-                .with_help("write `tags` or `tags[\"Name\"]`; to ignore everything, write `ignore_changes = all`")
-        })
+        let segments: Option<Vec<Segment>> = Traversal::legacy(entry)
+            .and_then(|traversal| traversal.steps.iter().map(segment).collect());
+        segments
+            .and_then(|segments| Some(Address::from_segments(&segments).ok()?.to_string()))
+            .ok_or_else(|| {
+                invalid(
+                    entry.span,
+                    "an entry of `ignore_changes` must name an attribute, with only constant keys",
+                )
+                .with_help(
+                    "write `tags` or `tags[\"Name\"]`; to ignore everything, write \
+                     `ignore_changes = all`",
+                )
+            })
     };
-    let paths: Vec<String> = list(written, "ignore_changes")?.iter().map(path).collect::<Decoded<_>>()?;
-    Ok(if paths.is_empty() { IgnoreChanges::None } else { IgnoreChanges::Names(paths) })
+    let paths: Vec<String> = list(written, "ignore_changes")?
+        .iter()
+        .map(path)
+        .collect::<Decoded<_>>()?;
+    Ok(if paths.is_empty() {
+        IgnoreChanges::None
+    } else {
+        IgnoreChanges::Names(paths)
+    })
 }
 
 pub(super) fn provisioners(fields: &Fields) -> Decoded<Vec<Provisioner>> {
     let provisioner = |block: Merged| {
         let is_for_destroy = match block.split(&PROVISIONER)?.0.get("when") {
             None => false,
-            Some(when) => match Traversal::legacy(when).as_ref().map(|traversal| &traversal.steps[..]) {
-                Some([Step::Name(name)]) if matches!(&**name, "create" | "destroy") => &**name == "destroy",
+            Some(when) => match Traversal::legacy(when)
+                .as_ref()
+                .map(|traversal| &traversal.steps[..])
+            {
+                Some([Step::Name(name)]) if matches!(&**name, "create" | "destroy") => {
+                    &**name == "destroy"
+                }
                 _ => return Err(invalid(when.span, "`when` must be `create` or `destroy`")),
             },
         };
-        Ok(Provisioner { name: block.name(0)?, span: block.span, is_for_destroy })
+        Ok(Provisioner {
+            name: block.name(0)?,
+            span: block.span,
+            is_for_destroy,
+        })
     };
     fields.blocks("provisioner").map(provisioner).collect()
 }

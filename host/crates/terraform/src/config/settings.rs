@@ -14,7 +14,12 @@ use super::{Backend, Constants, Module};
 const SETTINGS: Schema = Schema {
     what: "a `terraform` block",
     attributes: &["required_version", "language"],
-    blocks: &[("required_providers", 0), ("backend", 1), ("cloud", 0), ("provider_meta", 1)],
+    blocks: &[
+        ("required_providers", 0),
+        ("backend", 1),
+        ("cloud", 0),
+        ("provider_meta", 1),
+    ],
 };
 
 /// Where the settings that a module may have only once were first seen, outside its override files.
@@ -25,15 +30,32 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    /// Adds a block. Overrides come last, and replace each setting and each required provider by itself.
-    pub(super) fn add(&mut self, module: &mut Module, block: &Block, is_override: bool, constants: &Constants) -> Decoded<()> {
+    /// Adds a block. Overrides come last, and replace each setting and each required provider by
+    /// itself.
+    pub(super) fn add(
+        &mut self,
+        module: &mut Module,
+        block: &Block,
+        is_override: bool,
+        constants: &Constants,
+    ) -> Decoded<()> {
         let fields = Merged::from(block).fields(&SETTINGS)?;
-        if let Some(language) = fields.get("language").filter(|language| language.as_keyword() != Some("TF2021")) {
-            return Err(invalid(language.span, "the only edition of the language is TF2021"));
+        if let Some(language) = fields
+            .get("language")
+            .filter(|language| language.as_keyword() != Some("TF2021"))
+        {
+            return Err(invalid(
+                language.span,
+                "the only edition of the language is TF2021",
+            ));
         }
         if let Some(written) = fields.get("required_version") {
-            let allowed = allows_1_11(&constants.string(written)?).ok_or_else(|| invalid(written.span, "this is not a version constraint"))?;
-            module.other_version = module.other_version.filter(|_| !is_override).or((!allowed).then_some(written.span));
+            let allowed = allows_1_11(&constants.string(written)?)
+                .ok_or_else(|| invalid(written.span, "this is not a version constraint"))?;
+            module.other_version = module
+                .other_version
+                .filter(|_| !is_override)
+                .or((!allowed).then_some(written.span));
         }
         let once = |first: &mut Option<Span>, what: &str, span: Span| match first.replace(span) {
             Some(first) if !is_override => Err(duplicate(what, span, first)),
@@ -42,15 +64,25 @@ impl Settings {
         for nested in &SETTINGS.content(&block.body)?.blocks {
             match &*nested.kind.text {
                 "required_providers" => {
-                    once(&mut self.requirements, "`required_providers`", header(nested))?;
+                    once(
+                        &mut self.requirements,
+                        "`required_providers`",
+                        header(nested),
+                    )?;
                     for entry in nested.body.attributes()? {
-                        module.required_providers.insert(entry.name.text.clone(), requirement(&entry, constants)?);
+                        module
+                            .required_providers
+                            .insert(entry.name.text.clone(), requirement(&entry, constants)?);
                     }
                 }
                 "backend" | "cloud" => {
                     once(&mut self.backend, "the backend", header(nested))?;
                     let kind = nested.labels.first().unwrap_or(&nested.kind).text.clone();
-                    module.backend = Some(Backend { kind, span: header(nested), settings: backend_settings(&nested.body, constants)? });
+                    module.backend = Some(Backend {
+                        kind,
+                        span: header(nested),
+                        settings: backend_settings(&nested.body, constants)?,
+                    });
                 }
                 // `provider_meta` only tells a provider's vendor which module is in use.
                 _ => {}
@@ -62,10 +94,18 @@ impl Settings {
 
 fn backend_settings(body: &Body, constants: &Constants) -> Decoded<BTreeMap<Name, Value>> {
     let content = body.content(|_| None)?;
-    let attributes = content.attributes.iter().map(|attribute| Ok((attribute.name.text.clone(), constants.evaluator.constant(&attribute.value)?)));
+    let attributes = content.attributes.iter().map(|attribute| {
+        Ok((
+            attribute.name.text.clone(),
+            constants.evaluator.constant(&attribute.value)?,
+        ))
+    });
     let blocks = content.blocks.iter().map(|block| {
         let settings = backend_settings(&block.body, constants)?;
-        Ok((block.kind.text.clone(), Value::object(settings.into_iter().collect())))
+        Ok((
+            block.kind.text.clone(),
+            Value::object(settings.into_iter().collect()),
+        ))
     });
     attributes.chain(blocks).collect()
 }
@@ -75,19 +115,28 @@ fn allows_1_11(constraint: &str) -> Option<bool> {
     let mut releases = Vec::from_iter((0..=4).map(|patch| [1, 11, patch]));
     for term in constraint.split(',') {
         let (operator, version) = term.split_at(term.find(|c: char| c.is_ascii_digit())?);
-        let written: Vec<u64> = version.trim().split(['-', '+']).next()?.split('.').map(|part| part.parse().ok()).collect::<Option<_>>()?;
+        let written: Vec<u64> = version
+            .trim()
+            .split(['-', '+'])
+            .next()?
+            .split('.')
+            .map(|part| part.parse().ok())
+            .collect::<Option<_>>()?;
         let bound = [0, 1, 2].map(|index| written.get(index).copied().unwrap_or(0));
-        let (accepts, fixed): (fn(Ordering) -> bool, usize) = match operator.trim_end_matches('v').trim() {
-            "" | "=" => (Ordering::is_eq, 0),
-            "!=" => (Ordering::is_ne, 0),
-            ">" => (Ordering::is_gt, 0),
-            ">=" => (Ordering::is_ge, 0),
-            "<" => (Ordering::is_lt, 0),
-            "<=" => (Ordering::is_le, 0),
-            "~>" => (Ordering::is_ge, written.len().saturating_sub(1)),
-            _ => return None,
-        };
-        releases.retain(|release| accepts(release.cmp(&bound)) && release.get(..fixed) == bound.get(..fixed));
+        let (accepts, fixed): (fn(Ordering) -> bool, usize) =
+            match operator.trim_end_matches('v').trim() {
+                "" | "=" => (Ordering::is_eq, 0),
+                "!=" => (Ordering::is_ne, 0),
+                ">" => (Ordering::is_gt, 0),
+                ">=" => (Ordering::is_ge, 0),
+                "<" => (Ordering::is_lt, 0),
+                "<=" => (Ordering::is_le, 0),
+                "~>" => (Ordering::is_ge, written.len().saturating_sub(1)),
+                _ => return None,
+            };
+        releases.retain(|release| {
+            accepts(release.cmp(&bound)) && release.get(..fixed) == bound.get(..fixed)
+        });
     }
     Some(!releases.is_empty())
 }

@@ -9,7 +9,8 @@ use pravo_hcl::host::FileError;
 /// What decides about access, besides the root. All paths are absolute.
 #[derive(Debug, Default)]
 pub struct Paths {
-    /// Nothing outside it can be read, whatever is granted. The module's own download is the exception.
+    /// Nothing outside it can be read, whatever is granted. The module's own download is the
+    /// exception.
     pub scope: Scope,
     /// The directories of the modules that are the user's own code.
     pub modules: Vec<PathBuf>,
@@ -31,7 +32,15 @@ pub(super) struct Access {
 }
 
 impl Access {
-    pub(super) fn new(root: &Path, Paths { scope, modules, granted, secret }: Paths) -> Self {
+    pub(super) fn new(
+        root: &Path,
+        Paths {
+            scope,
+            modules,
+            granted,
+            secret,
+        }: Paths,
+    ) -> Self {
         let resolve_all = |paths: Vec<PathBuf>| {
             let mut paths = Vec::from_iter(paths.iter().map(|path| resolve(path)));
             paths.sort();
@@ -39,39 +48,68 @@ impl Access {
             paths
         };
         let root = resolve(root);
-        let repository = root.ancestors().find(|directory| directory.join(".git").exists()).unwrap_or(&root).to_owned();
+        let repository = root
+            .ancestors()
+            .find(|directory| directory.join(".git").exists())
+            .unwrap_or(&root)
+            .to_owned();
         let own = resolve_all([modules, vec![repository]].concat());
-        Self { root, scope, own, granted: resolve_all(granted), secret: resolve_all(secret) }
+        Self {
+            root,
+            scope,
+            own,
+            granted: resolve_all(granted),
+            secret: resolve_all(secret),
+        }
     }
 
     /// Where a path leads, if the module may read that.
     pub(super) fn admit(&self, download: Option<&Path>, path: &str) -> Result<PathBuf, FileError> {
-        let (path, refuse) = (resolve(&self.root.join(path)), |why: &str| Err(FileError::Refused(why.to_owned())));
+        let (path, refuse) = (resolve(&self.root.join(path)), |why: &str| {
+            Err(FileError::Refused(why.to_owned()))
+        });
         if self.is_secret(&path) {
             return refuse("it belongs to Git, or is a state of pravo or a key");
         }
-        // A pull request can present any directory of its checkout as a download, so only one outside it is exempt from the scope.
+        // A pull request can present any directory of its checkout as a download, so only one
+        // outside it is exempt from the scope.
         let own_download = download.filter(|top| path.starts_with(top));
         if own_download.is_none_or(|top| self.scope.check(top).is_ok()) {
-            self.scope.check(&path).map_err(|error| FileError::Refused(error.to_string()))?;
+            self.scope
+                .check(&path)
+                .map_err(|error| FileError::Refused(error.to_string()))?;
         }
-        let is_in = |directories: &[PathBuf]| directories.iter().any(|directory| path.starts_with(directory));
+        let is_in = |directories: &[PathBuf]| {
+            directories
+                .iter()
+                .any(|directory| path.starts_with(directory))
+        };
         match download {
             _ if own_download.is_some() || is_in(&self.granted) => Ok(path),
             None if is_in(&self.own) => Ok(path),
-            None => refuse("it is outside the repository; to allow it, list it in $terraform: $read in a .cue file"),
-            Some(_) if path.starts_with(&self.root) && !path.file_name().is_some_and(holds_secrets) => Ok(path),
+            None => refuse(
+                "it is outside the repository; to allow it, list it in $terraform: $read in a \
+                 .cue file",
+            ),
+            Some(_)
+                if path.starts_with(&self.root) && !path.file_name().is_some_and(holds_secrets) =>
+            {
+                Ok(path)
+            }
             Some(_) => refuse(
-                "a downloaded module can read only its own files and the root's, without states, variables and .env files; \
-                 to allow more, list it in $terraform: $read in a .cue file",
+                "a downloaded module can read only its own files and the root's, without states, \
+                 variables and .env files; to allow more, list it in $terraform: $read in a .cue \
+                 file",
             ),
         }
     }
 
     pub(super) fn is_secret(&self, path: &Path) -> bool {
         let below_root = path.strip_prefix(&self.root).unwrap_or(path);
-        let is_private = |name: &OsStr| name.eq_ignore_ascii_case(".git") || name.eq_ignore_ascii_case(".pravo");
-        below_root.iter().any(is_private) || self.secret.iter().any(|secret| path.starts_with(secret))
+        let is_private =
+            |name: &OsStr| name.eq_ignore_ascii_case(".git") || name.eq_ignore_ascii_case(".pravo");
+        below_root.iter().any(is_private)
+            || self.secret.iter().any(|secret| path.starts_with(secret))
     }
 
     pub(super) fn root(&self) -> &Path {
@@ -80,11 +118,22 @@ impl Access {
 }
 
 fn holds_secrets(name: &OsStr) -> bool {
-    name.to_string_lossy().to_ascii_lowercase().split('.').skip(1).any(|part| matches!(part, "tfstate" | "tfvars" | "env" | "envrc"))
+    name.to_string_lossy()
+        .to_ascii_lowercase()
+        .split('.')
+        .skip(1)
+        .any(|part| matches!(part, "tfstate" | "tfvars" | "env" | "envrc"))
 }
 
 /// Resolves the links in a path whose last components need not exist.
 fn resolve(path: &Path) -> PathBuf {
-    let resolved = path.ancestors().find_map(|above| Some(above.canonicalize().ok()?.join(path.strip_prefix(above).ok()?)));
+    let resolved = path.ancestors().find_map(|above| {
+        Some(
+            above
+                .canonicalize()
+                .ok()?
+                .join(path.strip_prefix(above).ok()?),
+        )
+    });
     crate::paths::clean(resolved.as_deref().unwrap_or(path))
 }

@@ -1,7 +1,7 @@
 //! The files that functions such as `file` and `fileset` read.
 //!
-//! What a module has seen is remembered, so that a plan and its apply see the same. It is also what makes a saved plan stale, except for
-//! the files of a download, which the lock file pins.
+//! What a module has seen is remembered, so that a plan and its apply see the same. It is also what
+//! makes a saved plan stale, except for the files of a download, which the lock file pins.
 
 mod access;
 mod recheck;
@@ -20,14 +20,16 @@ use self::access::Access;
 pub use self::access::Paths;
 use crate::paths::relative;
 
-/// The names of inputs start with one of these. The last is followed by a directory, a line break and a pattern.
+/// The names of inputs start with one of these. The last is followed by a directory, a line break
+/// and a pattern.
 const CONTENTS: &str = "file:";
 const PRESENCE: &str = "fileexists:";
 const MATCHES: &str = "fileset:";
 
 type Listing = Vec<(String, FileKind)>;
 
-/// Decides what a module may read, and remembers it, so that all conversations with one root see the same files.
+/// Decides what a module may read, and remembers it, so that all conversations with one root see
+/// the same files.
 #[derive(Debug)]
 pub struct Files {
     access: Access,
@@ -43,24 +45,37 @@ struct Seen {
     inputs: BTreeMap<String, String>,
 }
 
-/// In each method, `download` is that of the module that asks, and `path` is as [`pravo_hcl::host::Host`] describes.
+/// In each method, `download` is that of the module that asks, and `path` is as
+/// [`pravo_hcl::host::Host`] describes.
 impl Files {
     /// `root` is absolute.
     pub fn new(root: &Path, home: Option<&Path>, paths: Paths) -> Self {
-        Self { access: Access::new(root, paths), home: home.map(Path::to_owned), seen: Mutex::default() }
+        Self {
+            access: Access::new(root, paths),
+            home: home.map(Path::to_owned),
+            seen: Mutex::default(),
+        }
     }
 
-    pub(crate) fn read(&self, download: Option<&Path>, path: &str, limit: usize) -> Result<Vec<u8>, FileError> {
+    pub(crate) fn read(
+        &self,
+        download: Option<&Path>,
+        path: &str,
+        limit: usize,
+    ) -> Result<Vec<u8>, FileError> {
         let real = self.access.admit(download, path)?;
         // Reading a pipe or a device might never end.
         if self.admitted_kind(download, path, &real)? != FileKind::File {
             return Err(FileError::Failed("it is not a regular file".to_owned()));
         }
-        let bytes = pravo_files::read_bytes(&real, limit as u64).map_err(|error| file_error(&error))?;
+        let bytes =
+            pravo_files::read_bytes(&real, limit as u64).map_err(|error| file_error(&error))?;
         if self.note(download, &real, self.name(CONTENTS, path), &bytes) {
             return Ok(bytes);
         }
-        Err(FileError::Refused("the file has changed since it was read for the plan".to_owned()))
+        Err(FileError::Refused(
+            "the file has changed since it was read for the plan".to_owned(),
+        ))
     }
 
     pub(crate) fn kind(&self, download: Option<&Path>, path: &str) -> Result<FileKind, FileError> {
@@ -68,28 +83,71 @@ impl Files {
     }
 
     /// `real` is where `path` leads.
-    fn admitted_kind(&self, download: Option<&Path>, path: &str, real: &Path) -> Result<FileKind, FileError> {
-        let kind = self.seen().kinds.entry(real.to_owned()).or_insert_with(|| kind_of(real)).clone();
-        self.note(download, real, self.name(PRESENCE, path), format!("{kind:?}").as_bytes());
+    fn admitted_kind(
+        &self,
+        download: Option<&Path>,
+        path: &str,
+        real: &Path,
+    ) -> Result<FileKind, FileError> {
+        let kind = self
+            .seen()
+            .kinds
+            .entry(real.to_owned())
+            .or_insert_with(|| kind_of(real))
+            .clone();
+        self.note(
+            download,
+            real,
+            self.name(PRESENCE, path),
+            format!("{kind:?}").as_bytes(),
+        );
         kind
     }
 
-    /// Leaves out what no module may read, so that a pattern with `**` can be used at the top of a repository.
+    /// Leaves out what no module may read, so that a pattern with `**` can be used at the top of a
+    /// repository.
     pub(crate) fn list(&self, download: Option<&Path>, path: &str) -> Result<Listing, FileError> {
         let real = self.access.admit(download, path)?;
         let list = |directory: &PathBuf| {
-            let entries = directory.read_dir().and_then(Iterator::collect::<io::Result<Vec<_>>>).map_err(|error| file_error(&error))?;
-            let visible = entries.into_iter().filter(|entry| !self.access.is_secret(&entry.path()));
-            Ok(visible.map(|entry| (entry.file_name().to_string_lossy().into_owned(), kind_of(&entry.path()).unwrap_or(FileKind::Other))).collect())
+            let entries = directory
+                .read_dir()
+                .and_then(Iterator::collect::<io::Result<Vec<_>>>)
+                .map_err(|error| file_error(&error))?;
+            let visible = entries
+                .into_iter()
+                .filter(|entry| !self.access.is_secret(&entry.path()));
+            Ok(visible
+                .map(|entry| {
+                    (
+                        entry.file_name().to_string_lossy().into_owned(),
+                        kind_of(&entry.path()).unwrap_or(FileKind::Other),
+                    )
+                })
+                .collect())
         };
-        self.seen().listings.entry(real.clone()).or_insert_with_key(list).clone()
+        self.seen()
+            .listings
+            .entry(real.clone())
+            .or_insert_with_key(list)
+            .clone()
     }
 
-    pub(crate) fn note_matches(&self, download: Option<&Path>, directory: &str, pattern: &str, matches: &[Value]) {
+    pub(crate) fn note_matches(
+        &self,
+        download: Option<&Path>,
+        directory: &str,
+        pattern: &str,
+        matches: &[Value],
+    ) {
         let mut names = Vec::from_iter(matches.iter().filter_map(Value::as_str));
         names.sort_unstable();
         if let Ok(real) = self.access.admit(download, directory) {
-            self.note(download, &real, format!("{}\n{pattern}", self.name(MATCHES, directory)), names.join("\0").as_bytes());
+            self.note(
+                download,
+                &real,
+                format!("{}\n{pattern}", self.name(MATCHES, directory)),
+                names.join("\0").as_bytes(),
+            );
         }
     }
 
@@ -98,17 +156,31 @@ impl Files {
     }
 
     pub(crate) fn home_directory(&self) -> Result<String, FileError> {
-        self.home.as_ref().map(|home| home.display().to_string()).ok_or_else(|| FileError::Failed("HOME is not set".to_owned()))
+        self.home
+            .as_ref()
+            .map(|home| home.display().to_string())
+            .ok_or_else(|| FileError::Failed("HOME is not set".to_owned()))
     }
 
     /// All that has been read so far, sorted by name.
     pub fn inputs(&self) -> Vec<Input> {
-        self.seen().inputs.iter().map(|(name, hash)| Input { name: name.clone(), hash: hash.clone() }).collect()
+        self.seen()
+            .inputs
+            .iter()
+            .map(|(name, hash)| Input {
+                name: name.clone(),
+                hash: hash.clone(),
+            })
+            .collect()
     }
 
     /// Paths are relative to the root, so that a plan can be applied in another checkout.
     fn name(&self, prefix: &str, path: &str) -> String {
-        let path = if Path::new(path).is_absolute() { relative(self.access.root(), Path::new(path)) } else { path.into() };
+        let path = if Path::new(path).is_absolute() {
+            relative(self.access.root(), Path::new(path))
+        } else {
+            path.into()
+        };
         format!("{prefix}{}", path.display())
     }
 
@@ -118,7 +190,12 @@ impl Files {
             return true;
         }
         let hash = blake3::hash(contents).to_hex();
-        *self.seen().inputs.entry(name).or_insert_with(|| hash.to_string()) == *hash
+        *self
+            .seen()
+            .inputs
+            .entry(name)
+            .or_insert_with(|| hash.to_string())
+            == *hash
     }
 
     fn seen(&self) -> MutexGuard<'_, Seen> {

@@ -13,11 +13,17 @@ use pravo_model::specification::Input;
 use super::{CONTENTS, Files, Listing, MATCHES, PRESENCE};
 
 impl Files {
-    /// Returns those inputs of a plan that [`Files::inputs`] has produced, as they are now. One that cannot be read is left out.
-    /// From then on, modules see what was found here.
+    /// Returns those inputs of a plan that [`Files::inputs`] has produced, as they are now. One
+    /// that cannot be read is left out. From then on, modules see what was found here.
     pub fn reread(&self, planned: &[Input]) -> Vec<Input> {
-        let fresh = Self { access: self.access.clone(), home: None, seen: Mutex::default() };
-        planned.iter().for_each(|input| _ = fresh.look_at(&input.name));
+        let fresh = Self {
+            access: self.access.clone(),
+            home: None,
+            seen: Mutex::default(),
+        };
+        planned
+            .iter()
+            .for_each(|input| _ = fresh.look_at(&input.name));
         let inputs = fresh.inputs();
         std::mem::swap(&mut *self.seen(), &mut *fresh.seen());
         inputs
@@ -30,14 +36,21 @@ impl Files {
             self.read(None, path, HASHED_BYTES).ok().map(drop)
         } else {
             let (directory, pattern) = name.strip_prefix(MATCHES)?.split_once('\n')?;
-            let scope = Entries::from_iter([("directory".into(), Value::string(directory)), ("pattern".into(), Value::string(pattern))]);
+            let scope = Entries::from_iter([
+                ("directory".into(), Value::string(directory)),
+                ("pattern".into(), Value::string(pattern)),
+            ]);
             let call = parse_expression(FileId(0), "fileset(directory, pattern)").ok()?;
-            Evaluator::new(self, Limits::default()).evaluate(&call, &scope).ok().map(drop)
+            Evaluator::new(self, Limits::default())
+                .evaluate(&call, &scope)
+                .ok()
+                .map(drop)
         }
     }
 }
 
-/// The files as the user's own code sees them. That includes all that a download may read outside itself.
+/// The files as the user's own code sees them. That includes all that a download may read outside
+/// itself.
 impl Host for Files {
     fn read(&self, path: &str, limit: usize) -> Result<Vec<u8>, FileError> {
         self.read(None, path, limit)

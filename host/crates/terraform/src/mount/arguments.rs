@@ -1,6 +1,7 @@
 //! Evaluates the arguments of a block to the configuration that a provider's schema describes.
 //!
-//! Unset attributes are absent at the top level and null below it, as in the bodies that CUE produces.
+//! Unset attributes are absent at the top level and null below it, as in the bodies that CUE
+//! produces.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +29,11 @@ pub(super) struct Configured {
 
 impl Configured {
     pub(super) fn empty() -> Self {
-        Self { value: model::Value::Map(Entries::new()), marked: MarkedPaths::default(), types: DynamicTypes::new() }
+        Self {
+            value: model::Value::Map(Entries::new()),
+            marked: MarkedPaths::default(),
+            types: DynamicTypes::new(),
+        }
     }
 }
 
@@ -79,51 +84,116 @@ fn invalid(span: Span, summary: impl Into<String>) -> Diagnostic {
 
 impl<'a> Names<'a> {
     /// `header` is where a missing argument is reported.
-    pub(super) fn configuration(&self, block: &Block, arguments: &Arguments, header: Span) -> Decoded<Configured> {
+    pub(super) fn configuration(
+        &self,
+        block: &Block,
+        arguments: &Arguments,
+        header: Span,
+    ) -> Decoded<Configured> {
         let (members, mut position) = (Members::Block(block), Position::default());
-        let mut entries = self.entries(members, &*arguments.content(&|name| members.labels(name))?, header, &mut position)?;
+        let mut entries = self.entries(
+            members,
+            &*arguments.content(&|name| members.labels(name))?,
+            header,
+            &mut position,
+        )?;
         entries.retain(|_, value| !value.is_null());
-        Ok(Configured { value: model::Value::Map(entries), marked: position.marked.sorted(), types: position.types })
+        Ok(Configured {
+            value: model::Value::Map(entries),
+            marked: position.marked.sorted(),
+            types: position.types,
+        })
     }
 
     /// The attributes and blocks that are written.
-    fn entries(&self, members: Members<'_>, content: &Content, header: Span, position: &mut Position) -> Decoded<Entries> {
+    fn entries(
+        &self,
+        members: Members<'_>,
+        content: &Content,
+        header: Span,
+        position: &mut Position,
+    ) -> Decoded<Entries> {
         let mut entries = Entries::new();
-        for syntax::Attribute { name, value: expression } in &content.attributes {
+        for syntax::Attribute {
+            name,
+            value: expression,
+        } in &content.attributes
+        {
             let (member, value) = (members.attribute(name)?, self.value(expression)?);
             if member.is_read_only() && !value.is_null() {
-                return Err(invalid(name.span, format!("`{}` cannot be set, because the provider computes it", name.text)));
+                return Err(invalid(
+                    name.span,
+                    format!(
+                        "`{}` cannot be set, because the provider computes it",
+                        name.text
+                    ),
+                ));
             }
             let key = model::Name::new(&name.text);
-            let value = position.at(PathStep::Attribute(key.clone()), |position| self.attribute(member, &value, expression, position));
-            entries.insert(key, value.map_err(|error| Diagnostic { summary: format!("`{}`: {}", name.text, error.summary), ..error })?);
+            let value = position.at(PathStep::Attribute(key.clone()), |position| {
+                self.attribute(member, &value, expression, position)
+            });
+            entries.insert(
+                key,
+                value.map_err(|error| Diagnostic {
+                    summary: format!("`{}`: {}", name.text, error.summary),
+                    ..error
+                })?,
+            );
         }
         for (name, group) in self.groups(members, content)? {
             let key = model::Name::new(&name);
             if entries.contains_key(&key) {
-                return Err(invalid(group.span, format!("`{name}` is written both as an attribute and as a block")));
+                return Err(invalid(
+                    group.span,
+                    format!("`{name}` is written both as an attribute and as a block"),
+                ));
             }
-            let value = position.at(PathStep::Attribute(key.clone()), |position| blocks(members, &name, group, position))?;
+            let value = position.at(PathStep::Attribute(key.clone()), |position| {
+                blocks(members, &name, group, position)
+            })?;
             entries.insert(key, value);
         }
-        match members.required().find(|name| entries.get(*name).is_none_or(model::Value::is_null)) {
-            Some(name) => Err(invalid(header, format!("`{name}` is required, but it is not set or is null"))),
+        match members
+            .required()
+            .find(|name| entries.get(*name).is_none_or(model::Value::is_null))
+        {
+            Some(name) => Err(invalid(
+                header,
+                format!("`{name}` is required, but it is not set or is null"),
+            )),
             None => Ok(entries),
         }
     }
 
-    fn attribute(&self, member: Member<'_>, value: &Value, expression: &Expression, position: &mut Position) -> Decoded {
+    fn attribute(
+        &self,
+        member: Member<'_>,
+        value: &Value,
+        expression: &Expression,
+        position: &mut Position,
+    ) -> Decoded {
         let ty = match member {
-            Member::Attribute(Attribute { kind: AttributeKind::Nested(nesting, attributes), .. }) => {
+            Member::Attribute(Attribute {
+                kind: AttributeKind::Nested(nesting, attributes),
+                ..
+            }) => {
                 return self.nested_attribute(*nesting, attributes, value, expression, position);
             }
-            Member::Attribute(Attribute { kind: AttributeKind::Type(ty), .. }) | Member::Field(ty) => hcl_type(ty),
+            Member::Attribute(Attribute {
+                kind: AttributeKind::Type(ty),
+                ..
+            })
+            | Member::Field(ty) => hcl_type(ty),
         };
         let converted = self.evaluator.convert(value, &ty, expression.span)?;
         if let (Type::Dynamic, [PathStep::Attribute(name)]) = (&ty, position.path.steps()) {
-            position.types.insert(name.as_str().into(), converted.ty().clone());
+            position
+                .types
+                .insert(name.as_str().into(), converted.ty().clone());
         }
-        to_model(&converted, &mut position.path, &mut position.marked).map_err(|_| invalid(expression.span, "a number is out of range"))
+        to_model(&converted, &mut position.path, &mut position.marked)
+            .map_err(|_| invalid(expression.span, "a number is out of range"))
     }
 
     /// Unlike an object type, a nested attribute lets the optional parts be left out.
@@ -137,45 +207,96 @@ impl<'a> Names<'a> {
     ) -> Decoded {
         position.mark(value.marks());
         if value.is_null() || !value.is_known() {
-            return Ok(if value.is_null() { model::Value::Null } else { model::Value::Unknown });
+            return Ok(if value.is_null() {
+                model::Value::Null
+            } else {
+                model::Value::Unknown
+            });
         }
-        let element = |value: &Value, position: &mut Position| self.nested_attribute(Nesting::Single, attributes, value, expression, position);
+        let element = |value: &Value, position: &mut Position| {
+            self.nested_attribute(Nesting::Single, attributes, value, expression, position)
+        };
         match (nesting, value.as_sequence(), value.as_mapping()) {
-            (Nesting::List | Nesting::Set, Some(elements), _) => sequence(nesting, elements, position, element),
-            (Nesting::Map, _, Some(entries)) => mapping(entries.iter().map(|(key, entry)| (model::Name::new(key), entry)), position, element),
+            (Nesting::List | Nesting::Set, Some(elements), _) => {
+                sequence(nesting, elements, position, element)
+            }
+            (Nesting::Map, _, Some(entries)) => mapping(
+                entries
+                    .iter()
+                    .map(|(key, entry)| (model::Name::new(key), entry)),
+                position,
+                element,
+            ),
             (Nesting::Single | Nesting::Group, _, Some(entries)) => {
                 let part = |(name, attribute): (&model::Name, &Attribute)| {
                     let converted = match entries.get(name.as_str()) {
-                        Some(part) => position.at(PathStep::Attribute(name.clone()), |position| {
-                            self.attribute(Member::Attribute(attribute), part, expression, position)
-                        })?,
-                        None if attribute.required => return Err(invalid(expression.span, format!("the attribute `{name}` is required"))),
+                        Some(part) => {
+                            position.at(PathStep::Attribute(name.clone()), |position| {
+                                self.attribute(
+                                    Member::Attribute(attribute),
+                                    part,
+                                    expression,
+                                    position,
+                                )
+                            })?
+                        }
+                        None if attribute.required => {
+                            return Err(invalid(
+                                expression.span,
+                                format!("the attribute `{name}` is required"),
+                            ));
+                        }
                         None => model::Value::Null,
                     };
                     Ok((name.clone(), converted))
                 };
-                attributes.iter().map(part).collect::<Decoded<_>>().map(model::Value::Map)
+                attributes
+                    .iter()
+                    .map(part)
+                    .collect::<Decoded<_>>()
+                    .map(model::Value::Map)
             }
-            (Nesting::List | Nesting::Set, ..) => Err(invalid(expression.span, "a list of objects is required")),
+            (Nesting::List | Nesting::Set, ..) => {
+                Err(invalid(expression.span, "a list of objects is required"))
+            }
             _ => Err(invalid(expression.span, "an object is required")),
         }
     }
 
     /// The nested blocks by name, with those that `dynamic` blocks generate.
-    fn groups(&self, members: Members<'_>, content: &Content) -> Decoded<BTreeMap<Name, Group<'a>>> {
+    fn groups(
+        &self,
+        members: Members<'_>,
+        content: &Content,
+    ) -> Decoded<BTreeMap<Name, Group<'a>>> {
         let mut groups = BTreeMap::new();
         for block in &content.blocks {
-            let generated = block.labels.first().filter(|_| &*block.kind.text == "dynamic");
+            let generated = block
+                .labels
+                .first()
+                .filter(|_| &*block.kind.text == "dynamic");
             let Label { text: name, span } = generated.unwrap_or(&block.kind);
             members.blocks(name, *span)?;
             let (blocks, marks) = match generated {
                 Some(_) => self.generate(name, block)?,
                 None => {
                     let key = block.labels.first().map(|label| label.text.clone());
-                    (Some(vec![Nested { names: self.clone(), body: block.body.clone(), key, span: *span }]), Marks::NONE)
+                    (
+                        Some(vec![Nested {
+                            names: self.clone(),
+                            body: block.body.clone(),
+                            key,
+                            span: *span,
+                        }]),
+                        Marks::NONE,
+                    )
                 }
             };
-            let group = groups.entry(name.clone()).or_insert(Group { blocks: Some(Vec::new()), marks, span: *span });
+            let group = groups.entry(name.clone()).or_insert(Group {
+                blocks: Some(Vec::new()),
+                marks,
+                span: *span,
+            });
             group.marks |= marks;
             group.blocks = group.blocks.take().zip(blocks).map(|(mut all, more)| {
                 all.extend(more);
@@ -185,42 +306,101 @@ impl<'a> Names<'a> {
         Ok(groups)
     }
 
-    /// The blocks that a `dynamic` block stands for, unless they are unknown, and the marks of its collection.
-    fn generate(&self, name: &Name, dynamic: &syntax::Block) -> Decoded<(Option<Vec<Nested<'a>>>, Marks)> {
-        let (span, content) = (dynamic.kind.span, dynamic.body.content(|name| (name == "content").then_some(0))?);
-        let setting = |name: &str| content.attributes.iter().find(|attribute| *attribute.name.text == *name).map(|attribute| &*attribute.value);
-        if let Some(other) = content.attributes.iter().find(|attribute| !["for_each", "iterator", "labels"].contains(&&*attribute.name.text)) {
-            return Err(invalid(other.name.span, format!("`{}` belongs in the `content` block", other.name.text)));
+    /// The blocks that a `dynamic` block stands for, unless they are unknown, and the marks of its
+    /// collection.
+    fn generate(
+        &self,
+        name: &Name,
+        dynamic: &syntax::Block,
+    ) -> Decoded<(Option<Vec<Nested<'a>>>, Marks)> {
+        let (span, content) = (
+            dynamic.kind.span,
+            dynamic
+                .body
+                .content(|name| (name == "content").then_some(0))?,
+        );
+        let setting = |name: &str| {
+            content
+                .attributes
+                .iter()
+                .find(|attribute| *attribute.name.text == *name)
+                .map(|attribute| &*attribute.value)
+        };
+        if let Some(other) = content
+            .attributes
+            .iter()
+            .find(|attribute| !["for_each", "iterator", "labels"].contains(&&*attribute.name.text))
+        {
+            return Err(invalid(
+                other.name.span,
+                format!("`{}` belongs in the `content` block", other.name.text),
+            ));
         }
         let (Some(for_each), [template]) = (setting("for_each"), &content.blocks[..]) else {
-            return Err(invalid(span, "a dynamic block needs `for_each` and exactly one `content` block"));
+            return Err(invalid(
+                span,
+                "a dynamic block needs `for_each` and exactly one `content` block",
+            ));
         };
         if &*template.kind.text != "content" {
-            return Err(invalid(template.kind.span, format!("`{}` belongs in a `content` block", template.kind.text)));
+            return Err(invalid(
+                template.kind.span,
+                format!("`{}` belongs in a `content` block", template.kind.text),
+            ));
         }
         let iterator = match setting("iterator") {
-            Some(iterator) => iterator.as_keyword().ok_or_else(|| invalid(iterator.span, "`iterator` must be a name without quotes"))?.into(),
+            Some(iterator) => iterator
+                .as_keyword()
+                .ok_or_else(|| invalid(iterator.span, "`iterator` must be a name without quotes"))?
+                .into(),
             None => name.clone(),
         };
         let collection = self.value(for_each)?;
         if collection.is_null() || collection.ty().is_primitive() {
-            return Err(invalid(for_each.span, "the `for_each` of a dynamic block must be a list, a set or a map, and not null"));
+            return Err(invalid(
+                for_each.span,
+                "the `for_each` of a dynamic block must be a list, a set or a map, and not null",
+            ));
         }
         if !collection.is_known() {
             return Ok((None, collection.marks()));
         }
         let block = |(key, value): (Value, &Value)| {
-            let names = self.with([(Name::clone(&iterator), object([("key", key), ("value", value.clone())]).marked(collection.marks()))]);
-            let key = setting("labels").map(|labels| names.label(labels)).transpose()?;
-            Ok(Nested { names, body: template.body.clone(), key, span })
+            let names = self.with([(
+                Name::clone(&iterator),
+                object([("key", key), ("value", value.clone())]).marked(collection.marks()),
+            )]);
+            let key = setting("labels")
+                .map(|labels| names.label(labels))
+                .transpose()?;
+            Ok(Nested {
+                names,
+                body: template.body.clone(),
+                key,
+                span,
+            })
         };
-        Ok((Some(collection.items().map(block).collect::<Decoded<_>>()?), collection.marks()))
+        Ok((
+            Some(collection.items().map(block).collect::<Decoded<_>>()?),
+            collection.marks(),
+        ))
     }
 
     fn label(&self, labels: &Expression) -> Decoded<Name> {
-        let list = self.evaluator.convert(&self.value(labels)?, &Type::list(Type::String), labels.span)?;
-        let label = if let Some([label]) = list.as_sequence() { label.as_str().filter(|_| !list.all_marks().any()) } else { None };
-        label.map(Name::from).ok_or_else(|| invalid(labels.span, "`labels` must be one string that is known and not sensitive"))
+        let list =
+            self.evaluator
+                .convert(&self.value(labels)?, &Type::list(Type::String), labels.span)?;
+        let label = if let Some([label]) = list.as_sequence() {
+            label.as_str().filter(|_| !list.all_marks().any())
+        } else {
+            None
+        };
+        label.map(Name::from).ok_or_else(|| {
+            invalid(
+                labels.span,
+                "`labels` must be one string that is known and not sensitive",
+            )
+        })
     }
 }
 
@@ -228,17 +408,38 @@ impl<'a> Names<'a> {
 fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Position) -> Decoded {
     let schema = members.blocks(name, group.span)?;
     position.mark(group.marks);
-    let Some(blocks) = group.blocks else { return Ok(model::Value::Unknown) };
+    let Some(blocks) = group.blocks else {
+        return Ok(model::Value::Unknown);
+    };
     if let Some(excess) = schema.maximum.and_then(|maximum| blocks.get(maximum)) {
-        return Err(invalid(excess.span, format!("there are {} `{name}` blocks, and the limit is {}", blocks.len(), schema.maximum.unwrap_or(0))));
+        return Err(invalid(
+            excess.span,
+            format!(
+                "there are {} `{name}` blocks, and the limit is {}",
+                blocks.len(),
+                schema.maximum.unwrap_or(0)
+            ),
+        ));
     }
     if blocks.len() < schema.minimum {
-        return Err(invalid(group.span, format!("there are {} `{name}` blocks, and at least {} are required", blocks.len(), schema.minimum)));
+        return Err(invalid(
+            group.span,
+            format!(
+                "there are {} `{name}` blocks, and at least {} are required",
+                blocks.len(),
+                schema.minimum
+            ),
+        ));
     }
     let element = |block: &Nested<'_>, position: &mut Position| {
         let content = block.body.content(|name| schema.members.labels(name))?;
-        let mut entries = block.names.entries(schema.members, &content, block.span, position)?;
-        schema.members.names().for_each(|name| _ = entries.entry(name.clone()).or_default());
+        let mut entries = block
+            .names
+            .entries(schema.members, &content, block.span, position)?;
+        schema
+            .members
+            .names()
+            .for_each(|name| _ = entries.entry(name.clone()).or_default());
         let mut value = model::Value::Map(entries);
         if let Members::Block(block) = schema.members {
             fill_blocks(&mut value, block);
@@ -252,8 +453,15 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
         (Nesting::Map, _) => {
             let mut by_label = BTreeMap::new();
             for block in &blocks {
-                if block.key.as_ref().is_none_or(|key| by_label.insert(model::Name::new(key), block).is_some()) {
-                    return Err(invalid(block.span, format!("each `{name}` block needs a label of its own")));
+                if block
+                    .key
+                    .as_ref()
+                    .is_none_or(|key| by_label.insert(model::Name::new(key), block).is_some())
+                {
+                    return Err(invalid(
+                        block.span,
+                        format!("each `{name}` block needs a label of its own"),
+                    ));
                 }
             }
             mapping(by_label.into_iter(), position, element)
@@ -261,14 +469,24 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
     }
 }
 
-fn sequence<T>(nesting: Nesting, elements: &[T], position: &mut Position, element: impl Fn(&T, &mut Position) -> Decoded) -> Decoded {
+fn sequence<T>(
+    nesting: Nesting,
+    elements: &[T],
+    position: &mut Position,
+    element: impl Fn(&T, &mut Position) -> Decoded,
+) -> Decoded {
     if nesting == Nesting::List {
-        let converted = (0..).zip(elements).map(|(index, one)| position.at(PathStep::Index(index), |position| element(one, position)));
+        let converted = (0..).zip(elements).map(|(index, one)| {
+            position.at(PathStep::Index(index), |position| element(one, position))
+        });
         return converted.collect::<Decoded<_>>().map(model::Value::List);
     }
     // The elements of a set have no paths, so the set takes their marks.
     let mut inside = Position::default();
-    let converted = elements.iter().map(|one| element(one, &mut inside)).collect::<Decoded<_>>()?;
+    let converted = elements
+        .iter()
+        .map(|one| element(one, &mut inside))
+        .collect::<Decoded<_>>()?;
     position.mark(inside.marked.all());
     Ok(model::Value::set(converted))
 }
@@ -278,6 +496,11 @@ fn mapping<'e, T: 'e>(
     position: &mut Position,
     element: impl Fn(&T, &mut Position) -> Decoded,
 ) -> Decoded {
-    let converted = entries.map(|(key, one)| Ok((key.clone(), position.at(PathStep::Key(key), |position| element(one, position))?)));
+    let converted = entries.map(|(key, one)| {
+        Ok((
+            key.clone(),
+            position.at(PathStep::Key(key), |position| element(one, position))?,
+        ))
+    });
     converted.collect::<Decoded<_>>().map(model::Value::Map)
 }

@@ -1,4 +1,5 @@
-//! Validations, pre- and postconditions, and `check` blocks. An unknown condition passes, and is judged again in the apply.
+//! Validations, pre- and postconditions, and `check` blocks. An unknown condition passes, and is
+//! judged again in the apply.
 
 use std::fmt::Display;
 
@@ -16,19 +17,33 @@ use crate::config::Condition;
 
 impl Names<'_> {
     /// Fails at the first condition that is false, with `summary` and the condition's own message.
-    pub(super) fn require(&self, conditions: &[Condition], summary: &dyn Display) -> Result<(), Diagnostic> {
+    pub(super) fn require(
+        &self,
+        conditions: &[Condition],
+        summary: &dyn Display,
+    ) -> Result<(), Diagnostic> {
         for Condition { condition, message } in conditions {
-            let error = |summary: String| Diagnostic::error("terraform.condition", summary).at(condition.span, "");
-            let holds = self.evaluator.convert(&self.value(condition)?, &Type::Bool, condition.span)?;
+            let error = |summary: String| {
+                Diagnostic::error("terraform.condition", summary).at(condition.span, "")
+            };
+            let holds =
+                self.evaluator
+                    .convert(&self.value(condition)?, &Type::Bool, condition.span)?;
             if holds.is_null() {
-                return Err(error("a condition must be true or false, not null".to_owned()));
+                return Err(error(
+                    "a condition must be true or false, not null".to_owned(),
+                ));
             }
             if holds.as_bool() != Some(false) {
                 continue;
             }
-            let message = self.evaluator.convert(&self.value(message)?, &Type::String, message.span)?;
+            let message =
+                self.evaluator
+                    .convert(&self.value(message)?, &Type::String, message.span)?;
             let detail = match message.as_str() {
-                _ if message.marks().any() => "The message is not shown, because it could reveal a secret.",
+                _ if message.marks().any() => {
+                    "The message is not shown, because it could reveal a secret."
+                }
                 Some(text) => text.trim(),
                 None => "The message is not known yet.",
             };
@@ -40,14 +55,37 @@ impl Names<'_> {
 
 impl Mount {
     /// Whatever goes wrong in a `check` block is only a warning.
-    pub(super) fn check(&mut self, id: NodeId, module: ModuleId, name: &Name, turn: &mut Turn<'_>) -> Step {
+    pub(super) fn check(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        name: &Name,
+        turn: &mut Turn<'_>,
+    ) -> Step {
         let declarations = self.declarations(module);
         let assertions = &declared(&declarations.checks, name)?.assertions;
-        let trace = self.graph.need_trace(id, Edges::new(module, &declarations).conditions(assertions).items)?;
+        let trace = self.graph.need_trace(
+            id,
+            Edges::new(module, &declarations)
+                .conditions(assertions)
+                .items,
+        )?;
         let summary = format!("the check {name} has failed");
-        let failures = |names: &Names<'_>| Ok(Vec::from_iter(assertions.chunks(1).filter_map(|one| names.require(one, &summary).err())));
+        let failures = |names: &Names<'_>| {
+            Ok(Vec::from_iter(
+                assertions
+                    .chunks(1)
+                    .filter_map(|one| names.require(one, &summary).err()),
+            ))
+        };
         for failure in self.evaluate(id, module, turn, failures)? {
-            turn.events.push(Event::Warning(Diagnostic { severity: Severity::Warning, ..self.in_context(id, failure) }.into()));
+            turn.events.push(Event::Warning(
+                Diagnostic {
+                    severity: Severity::Warning,
+                    ..self.in_context(id, failure)
+                }
+                .into(),
+            ));
         }
         Ok(trace.into())
     }

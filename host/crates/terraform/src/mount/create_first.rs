@@ -1,9 +1,13 @@
 //! Finds the resources that are replaced as with `create_before_destroy`.
 //!
-//! As in Terraform, a block passes the setting on to all that it depends on, whether or not it changes or has any instances. That has to be
-//! known before the first body is emitted, so it is read from the references in the text.
+//! As in Terraform, a block passes the setting on to all that it depends on, whether or not it
+//! changes or has any instances. That has to be known before the first body is emitted, so it is
+//! read from the references in the text.
 
-#![expect(clippy::indexing_slicing, reason = "ids are positions in the list of places")]
+#![expect(
+    clippy::indexing_slicing,
+    reason = "ids are positions in the list of places"
+)]
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -26,21 +30,44 @@ impl CreateFirst {
         let places = Places::new(top);
         let mut pending = Vec::new();
         for (index, place) in places.0.iter().enumerate() {
-            let declared = place.tree.module.resources.values().filter(|resource| resource.lifecycle.create_before_destroy);
-            pending.extend(declared.map(|resource| (ModuleId(index), Item::Resource(resource.name.clone()))));
+            let declared = place
+                .tree
+                .module
+                .resources
+                .values()
+                .filter(|resource| resource.lifecycle.create_before_destroy);
+            pending.extend(
+                declared.map(|resource| (ModuleId(index), Item::Resource(resource.name.clone()))),
+            );
         }
-        let (mut seen, mut found) = (HashSet::<_>::from_iter(pending.iter().cloned()), HashMap::<_, BTreeSet<_>>::new());
+        let (mut seen, mut found) = (
+            HashSet::<_>::from_iter(pending.iter().cloned()),
+            HashMap::<_, BTreeSet<_>>::new(),
+        );
         while let Some((id, item)) = pending.pop() {
-            pending.extend(places.dependencies(id, &item).unwrap_or_default().into_iter().filter(|next| seen.insert(next.clone())));
+            pending.extend(
+                places
+                    .dependencies(id, &item)
+                    .unwrap_or_default()
+                    .into_iter()
+                    .filter(|next| seen.insert(next.clone())),
+            );
             if let Item::Resource(name) = item {
-                found.entry(places.0[id.0].calls.clone()).or_default().insert(name);
+                found
+                    .entry(places.0[id.0].calls.clone())
+                    .or_default()
+                    .insert(name);
             }
         }
         Self(found)
     }
 
     pub(super) fn contains(&self, module: &ModulePath, resource: &ResourceName) -> bool {
-        self.0.get(&Vec::from_iter(module.0.iter().map(|(name, _)| name.clone()))).is_some_and(|resources| resources.contains(resource))
+        self.0
+            .get(&Vec::from_iter(
+                module.0.iter().map(|(name, _)| name.clone()),
+            ))
+            .is_some_and(|resources| resources.contains(resource))
     }
 }
 
@@ -56,12 +83,25 @@ struct Places<'t>(Vec<Place<'t>>);
 
 impl<'t> Places<'t> {
     fn new(top: &'t Tree) -> Self {
-        let mut places = vec![Place { tree: top, calls: Vec::new(), caller: None, children: BTreeMap::new() }];
+        let mut places = vec![Place {
+            tree: top,
+            calls: Vec::new(),
+            caller: None,
+            children: BTreeMap::new(),
+        }];
         let mut index = 0;
         while let Some(&Place { tree, .. }) = places.get(index) {
             for ((name, child), call) in tree.children.iter().zip(tree.module.calls.values()) {
-                let (id, calls) = (ModuleId(places.len()), [&places[index].calls[..], std::slice::from_ref(name)].concat());
-                places.push(Place { tree: child, calls, caller: Some((ModuleId(index), call)), children: BTreeMap::new() });
+                let (id, calls) = (
+                    ModuleId(places.len()),
+                    [&places[index].calls[..], std::slice::from_ref(name)].concat(),
+                );
+                places.push(Place {
+                    tree: child,
+                    calls,
+                    caller: Some((ModuleId(index), call)),
+                    children: BTreeMap::new(),
+                });
                 places[index].children.insert(name, id);
             }
             index += 1;
@@ -71,40 +111,88 @@ impl<'t> Places<'t> {
 
     /// What an item directly depends on. `None` if it is not valid, which its evaluation reports.
     fn dependencies(&self, id: ModuleId, item: &Item) -> Option<Vec<(ModuleId, Item)>> {
-        let Place { tree, caller, children, .. } = &self.0[id.0];
+        let Place {
+            tree,
+            caller,
+            children,
+            ..
+        } = &self.0[id.0];
         let (module, edges) = (&tree.module, Edges::new(id, &tree.module));
         let outer = caller.map(|(outer, call)| (outer, &self.0[outer.0].tree.module, call));
         let mut items = match item {
-            Item::Variable(name) => {
-                outer.map(|(id, module, call)| Some(Edges::new(id, module).expression(&call.arguments.get(name)?.value).items))??
-            }
-            Item::ValidVariable(name) => {
-                [edges.conditions(&module.variables.get(name)?.validations).items, vec![(id, Item::Variable(name.clone()))]].concat()
-            }
+            Item::Variable(name) => outer.map(|(id, module, call)| {
+                Some(
+                    Edges::new(id, module)
+                        .expression(&call.arguments.get(name)?.value)
+                        .items,
+                )
+            })??,
+            Item::ValidVariable(name) => [
+                edges
+                    .conditions(&module.variables.get(name)?.validations)
+                    .items,
+                vec![(id, Item::Variable(name.clone()))],
+            ]
+            .concat(),
             Item::Local(name) => edges.expression(&module.locals.get(name)?.value).items,
             Item::Output(name) => edges.output(module.outputs.get(name)?).items,
-            Item::Call(name) => module.calls.get(name).map(|call| edges.repetition(&call.repetition).order(call.depends_on.as_ref()).items)?,
-            Item::CallOutputs(name, Some(output)) => vec![(*children.get(name)?, Item::Output(output.clone()))],
-            Item::CallOutputs(name, None) | Item::CallContents(name) => vec![(*children.get(name)?, Item::Contents)],
+            Item::Call(name) => module.calls.get(name).map(|call| {
+                edges
+                    .repetition(&call.repetition)
+                    .order(call.depends_on.as_ref())
+                    .items
+            })?,
+            Item::CallOutputs(name, Some(output)) => {
+                vec![(*children.get(name)?, Item::Output(output.clone()))]
+            }
+            Item::CallOutputs(name, None) | Item::CallContents(name) => {
+                vec![(*children.get(name)?, Item::Contents)]
+            }
             Item::Contents => {
                 let resources = module.resources.keys().cloned().map(Item::Resource);
-                let others = module.variables.keys().cloned().map(Item::Variable).chain(module.calls.keys().cloned().map(Item::CallContents));
+                let others = module
+                    .variables
+                    .keys()
+                    .cloned()
+                    .map(Item::Variable)
+                    .chain(module.calls.keys().cloned().map(Item::CallContents));
                 resources.chain(others).map(|item| (id, item)).collect()
             }
             Item::Provider(slot) => {
-                match (outer.and_then(|(id, outer, call)| Some((id, passed_for(slot, module, call, outer)?))), block_for(slot, module)) {
-                    (Some((outer, passed)), _) => return Some(vec![(outer, Item::Provider(passed))]),
+                match (
+                    outer.and_then(|(id, outer, call)| {
+                        Some((id, passed_for(slot, module, call, outer)?))
+                    }),
+                    block_for(slot, module),
+                ) {
+                    (Some((outer, passed)), _) => {
+                        return Some(vec![(outer, Item::Provider(passed))]);
+                    }
                     (None, Some(block)) => edges.arguments(&block.arguments).ok()?.items,
                     (None, None) => return Some(vec![(outer?.0, item.clone())]),
                 }
             }
             Item::Objects(name) => vec![(id, Item::Resource(name.clone()))],
             Item::Resource(name) => {
-                let (resource, lifecycle) = module.resources.get(name).map(|resource| (resource, &resource.lifecycle))?;
-                let edges = edges.repetition(&resource.repetition).arguments(&resource.arguments).ok()?;
-                let edges = edges.conditions(&lifecycle.preconditions).conditions(&lifecycle.postconditions);
-                let edges = edges.order(resource.depends_on.as_ref()).order(lifecycle.replace_triggered_by.as_ref());
-                [edges.items, vec![(id, Item::Provider(Slot::of(module, &resource.provider)?))]].concat()
+                let (resource, lifecycle) = module
+                    .resources
+                    .get(name)
+                    .map(|resource| (resource, &resource.lifecycle))?;
+                let edges = edges
+                    .repetition(&resource.repetition)
+                    .arguments(&resource.arguments)
+                    .ok()?;
+                let edges = edges
+                    .conditions(&lifecycle.preconditions)
+                    .conditions(&lifecycle.postconditions);
+                let edges = edges
+                    .order(resource.depends_on.as_ref())
+                    .order(lifecycle.replace_triggered_by.as_ref());
+                [
+                    edges.items,
+                    vec![(id, Item::Provider(Slot::of(module, &resource.provider)?))],
+                ]
+                .concat()
             }
             Item::Import(_) | Item::Check(_) => Vec::new(),
         };

@@ -17,7 +17,8 @@ use super::{Mount, Turn, references};
 /// What the provider functions of an evaluation have left behind.
 #[derive(Default)]
 pub(super) struct CallLog {
-    /// Calls without a result. The evaluation has used unknown values for them, so it has to be repeated.
+    /// Calls without a result. The evaluation has used unknown values for them, so it has to be
+    /// repeated.
     pub(super) unanswered: RefCell<Vec<Call>>,
     pub(super) has_failed: Cell<bool>,
 }
@@ -41,11 +42,17 @@ impl Names<'_> {
     }
 
     pub(super) fn with(&self, bindings: impl IntoIterator<Item = (Name, Value)>) -> Self {
-        Self { bindings: self.bindings.iter().cloned().chain(bindings).collect(), ..self.clone() }
+        Self {
+            bindings: self.bindings.iter().cloned().chain(bindings).collect(),
+            ..self.clone()
+        }
     }
 
     pub(super) fn for_validation(&self) -> Self {
-        Self { is_validation: true, ..self.clone() }
+        Self {
+            is_validation: true,
+            ..self.clone()
+        }
     }
 
     pub(super) fn module(&self) -> &ModuleInstance {
@@ -60,36 +67,59 @@ impl Names<'_> {
     /// The values that do not come from a block.
     fn built_in(&self, reference: &Reference<'_>) -> Result<Value, Diagnostic> {
         let setup = &self.mount.setup;
-        let error = |summary: String| Diagnostic::error("terraform.reference", summary).at(reference.span, "");
+        let error = |summary: String| {
+            Diagnostic::error("terraform.reference", summary).at(reference.span, "")
+        };
         match (reference.root, reference.name(0).unwrap_or_default()) {
             ("path", "module") => Ok(Value::string(&self.module().tree.path)),
             ("path", "root") => Ok(Value::string(".")),
-            ("path", "cwd") => setup.files.working_directory().map(Value::string).map_err(|_| error("the working directory is not known".into())),
+            ("path", "cwd") => setup
+                .files
+                .working_directory()
+                .map(Value::string)
+                .map_err(|_| error("the working directory is not known".into())),
             ("path", _) => Err(error("`path` has only `module`, `root` and `cwd`".into())),
             (_, "workspace") => setup.workspace.as_ref().map(Value::string).ok_or_else(|| {
-                error("the module reads `terraform.workspace`, but this root has no workspaces".into()).with_help("set $workspace in the call")
+                error(
+                    "the module reads `terraform.workspace`, but this root has no workspaces"
+                        .into(),
+                )
+                .with_help("set $workspace in the call")
             }),
             (_, "applying") => Ok(Value::from(setup.purpose.is_apply).marked(Marks::EPHEMERAL)),
-            (root, _) => Err(error(format!("`{root}` has only `workspace` and `applying`"))),
+            (root, _) => Err(error(format!(
+                "`{root}` has only `workspace` and `applying`"
+            ))),
         }
     }
 }
 
 impl Scope for Names<'_> {
     fn resolve(&self, reference: &Reference<'_>) -> Result<(Value, usize), Diagnostic> {
-        if let Some((_, value)) = self.bindings.iter().rev().find(|(name, _)| **name == *reference.root) {
+        if let Some((_, value)) = self
+            .bindings
+            .iter()
+            .rev()
+            .find(|(name, _)| **name == *reference.root)
+        {
             return Ok((value.clone(), 0));
         }
         if matches!(reference.root, "path" | "terraform" | "tofu") {
             return Ok((self.built_in(reference)?, 1));
         }
         let (item, steps) = match references::item(&self.module().tree.module, reference)? {
-            (Item::ValidVariable(name), steps) if self.is_validation => (Item::Variable(name), steps),
+            (Item::ValidVariable(name), steps) if self.is_validation => {
+                (Item::Variable(name), steps)
+            }
             found => found,
         };
         match self.find(item).and_then(|id| self.mount.graph.result(id)) {
             Some(result) => Ok((result.value.clone(), steps)),
-            None => Err(Diagnostic::error("terraform.reference", "this cannot be referred to here").at(reference.span, "")),
+            None => Err(Diagnostic::error(
+                "terraform.reference",
+                "this cannot be referred to here",
+            )
+            .at(reference.span, "")),
         }
     }
 
@@ -99,7 +129,8 @@ impl Scope for Names<'_> {
 }
 
 impl Mount {
-    /// Runs `work` in a module instance. If that calls provider functions whose results are missing, the node waits for them.
+    /// Runs `work` in a module instance. If that calls provider functions whose results are
+    /// missing, the node waits for them.
     pub(super) fn evaluate<T>(
         &mut self,
         id: NodeId,
@@ -107,11 +138,32 @@ impl Mount {
         turn: &mut Turn<'_>,
         work: impl FnOnce(&Names<'_>) -> Result<T, Diagnostic>,
     ) -> Step<T> {
-        let (templates, calls) = (std::mem::take(&mut self.templates).into(), CallLog::default());
+        let (templates, calls) = (
+            std::mem::take(&mut self.templates).into(),
+            CallLog::default(),
+        );
         let download = self.modules.get(module).tree.download.as_deref();
-        let host = ModuleHost { setup: &self.setup, download, sources: RefCell::new(turn.sources), templates };
-        let evaluator = Evaluator::new(&host, Limits { work: self.work, ..self.setup.limits });
-        let result = work(&Names { mount: self, evaluator: &evaluator, calls: &calls, module, bindings: Vec::new(), is_validation: false });
+        let host = ModuleHost {
+            setup: &self.setup,
+            download,
+            sources: RefCell::new(turn.sources),
+            templates,
+        };
+        let evaluator = Evaluator::new(
+            &host,
+            Limits {
+                work: self.work,
+                ..self.setup.limits
+            },
+        );
+        let result = work(&Names {
+            mount: self,
+            evaluator: &evaluator,
+            calls: &calls,
+            module,
+            bindings: Vec::new(),
+            is_validation: false,
+        });
         let spent = evaluator.work();
         self.templates = host.templates.into_inner();
         self.work = self.work.saturating_sub(spent);

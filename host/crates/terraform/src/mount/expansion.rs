@@ -18,7 +18,8 @@ use crate::config::Repetition;
 
 /// How many instances of resources and modules a mount may have.
 const MAXIMUM_INSTANCES: usize = 500_000;
-/// The work that each of them adds to the limit, so that a large project does not need a higher one.
+/// The work that each of them adds to the limit, so that a large project does not need a higher
+/// one.
 const WORK_PER_INSTANCE: usize = 5_000;
 
 /// One instance of a block.
@@ -35,27 +36,61 @@ pub(super) type Repeats = Arc<[Repeat]>;
 
 impl Repeat {
     fn new<const N: usize>(key: Key, name: &str, attributes: [(&str, Value); N]) -> Self {
-        Self { key: Some(key), binding: Some((name.into(), object(attributes))), is_placeholder: false }
+        Self {
+            key: Some(key),
+            binding: Some((name.into(), object(attributes))),
+            is_placeholder: false,
+        }
     }
 
     fn placeholder(repetition: &Repetition) -> Self {
         let repeat = match repetition {
-            Repetition::Count(_) => Self::new(Key::Index(0), "count", [("index", Value::unknown(Type::Number))]),
-            _ => Self::new(Key::Name("*".into()), "each", [("key", Value::unknown(Type::String)), ("value", Value::untyped())]),
+            Repetition::Count(_) => Self::new(
+                Key::Index(0),
+                "count",
+                [("index", Value::unknown(Type::Number))],
+            ),
+            _ => Self::new(
+                Key::Name("*".into()),
+                "each",
+                [
+                    ("key", Value::unknown(Type::String)),
+                    ("value", Value::untyped()),
+                ],
+            ),
         };
-        Self { is_placeholder: true, ..repeat }
+        Self {
+            is_placeholder: true,
+            ..repeat
+        }
     }
 }
 
 pub(super) fn object<const N: usize>(attributes: [(&str, Value); N]) -> Value {
-    Value::object(attributes.into_iter().map(|(name, value)| (name.into(), value)).collect())
+    Value::object(
+        attributes
+            .into_iter()
+            .map(|(name, value)| (name.into(), value))
+            .collect(),
+    )
 }
 
 /// The value of a whole block, given those of its instances.
-pub(super) fn combined<'a>(repetition: &Repetition, mut instances: impl Iterator<Item = (&'a Repeat, Value)>) -> Value {
-    let entry = |(repeat, value): (&Repeat, Value)| if let Some(Key::Name(name)) = &repeat.key { Some((name.clone(), value)) } else { None };
+pub(super) fn combined<'a>(
+    repetition: &Repetition,
+    mut instances: impl Iterator<Item = (&'a Repeat, Value)>,
+) -> Value {
+    let entry = |(repeat, value): (&Repeat, Value)| {
+        if let Some(Key::Name(name)) = &repeat.key {
+            Some((name.clone(), value))
+        } else {
+            None
+        }
+    };
     match repetition {
-        Repetition::Single => instances.next().map_or_else(Value::untyped, |(_, value)| value),
+        Repetition::Single => instances
+            .next()
+            .map_or_else(Value::untyped, |(_, value)| value),
         Repetition::Count(_) => Value::tuple(instances.map(|(_, value)| value).collect()),
         Repetition::ForEach(_) => Value::object(instances.filter_map(entry).collect()),
     }
@@ -66,24 +101,45 @@ fn invalid(expression: &Expression, summary: impl Into<String>) -> Diagnostic {
 }
 
 fn too_many() -> Diagnostic {
-    Diagnostic::error("terraform.limit", format!("there would be more than {MAXIMUM_INSTANCES} instances of resources and modules"))
-        .with_help("split the project into several roots")
+    Diagnostic::error(
+        "terraform.limit",
+        format!("there would be more than {MAXIMUM_INSTANCES} instances of resources and modules"),
+    )
+    .with_help("split the project into several roots")
 }
 
 impl Names<'_> {
     /// `None` if the number is unknown.
     fn count(&self, expression: &Expression) -> Result<Option<Vec<Repeat>>, Diagnostic> {
-        let value = self.evaluator.convert(&self.value(expression)?, &Type::Number, expression.span)?;
+        let value =
+            self.evaluator
+                .convert(&self.value(expression)?, &Type::Number, expression.span)?;
         if value.marks().ephemeral {
-            return Err(invalid(expression, "`count` cannot depend on an ephemeral value, because addresses are stored"));
+            return Err(invalid(
+                expression,
+                "`count` cannot depend on an ephemeral value, because addresses are stored",
+            ));
         }
         if !value.is_known() {
             return Ok(None);
         }
-        let count = value.as_number().and_then(|number| usize::try_from(number.to_i64()?).ok());
-        match count.ok_or_else(|| invalid(expression, "`count` must be a whole number that is not negative"))? {
+        let count = value
+            .as_number()
+            .and_then(|number| usize::try_from(number.to_i64()?).ok());
+        match count.ok_or_else(|| {
+            invalid(
+                expression,
+                "`count` must be a whole number that is not negative",
+            )
+        })? {
             count if count > MAXIMUM_INSTANCES => Err(too_many().at(expression.span, "")),
-            count => Ok(Some((0..count).map(|index| Repeat::new(Key::Index(index as u64), "count", [("index", index.into())])).collect())),
+            count => Ok(Some(
+                (0..count)
+                    .map(|index| {
+                        Repeat::new(Key::Index(index as u64), "count", [("index", index.into())])
+                    })
+                    .collect(),
+            )),
         }
     }
 
@@ -91,30 +147,60 @@ impl Names<'_> {
     fn for_each(&self, expression: &Expression) -> Result<Option<Vec<Repeat>>, Diagnostic> {
         let value = self.value(expression)?;
         if value.marks().any() {
-            let error = invalid(expression, "`for_each` cannot depend on a sensitive or ephemeral value, because addresses are shown and stored");
-            return Err(error.with_help("if the keys are not secret, iterate over `nonsensitive(toset(keys(…)))` and look the values up"));
+            let error = invalid(
+                expression,
+                "`for_each` cannot depend on a sensitive or ephemeral value, because addresses \
+                 are shown and stored",
+            );
+            return Err(error.with_help(
+                "if the keys are not secret, iterate over `nonsensitive(toset(keys(…)))` and look \
+                 the values up",
+            ));
         }
         let is_set = matches!(value.ty(), Type::Set(_));
         if value.is_null() {
-            return Err(invalid(expression, "`for_each` must be a map or a set of strings, not null"));
+            return Err(invalid(
+                expression,
+                "`for_each` must be a map or a set of strings, not null",
+            ));
         }
         if !(is_set || value.ty().is_mapping() || *value.ty() == Type::Dynamic) {
-            let help = if value.ty().is_sequence() { "convert a list with `toset`" } else { "" };
-            return Err(invalid(expression, "`for_each` must be a map or a set of strings").with_help(help));
+            let help = if value.ty().is_sequence() {
+                "convert a list with `toset`"
+            } else {
+                ""
+            };
+            return Err(
+                invalid(expression, "`for_each` must be a map or a set of strings").with_help(help),
+            );
         }
         if !value.is_known() || is_set && !value.is_wholly_known() {
             return Ok(None);
         }
         let repeat = |(key, value): (Value, &Value)| {
-            let name = key.as_str().ok_or_else(|| invalid(expression, "the elements of a set in `for_each` must be strings, and not null"))?;
-            Ok(Repeat::new(Key::Name(name.into()), "each", [("key", key.clone()), ("value", value.clone())]))
+            let name = key.as_str().ok_or_else(|| {
+                invalid(
+                    expression,
+                    "the elements of a set in `for_each` must be strings, and not null",
+                )
+            })?;
+            Ok(Repeat::new(
+                Key::Name(name.into()),
+                "each",
+                [("key", key.clone()), ("value", value.clone())],
+            ))
         };
-        value.items().map(repeat).collect::<Result<_, _>>().map(Some)
+        value
+            .items()
+            .map(repeat)
+            .collect::<Result<_, _>>()
+            .map(Some)
     }
 }
 
 impl Mount {
-    /// The instances of the block whose addresses start with `prefix`. If they are unknown and the purpose allows that, this is `None`.
+    /// The instances of the block whose addresses start with `prefix`. If they are unknown and the
+    /// purpose allows that, this is `None`.
     pub(super) fn expand(
         &mut self,
         (id, module): (NodeId, ModuleId),
@@ -128,19 +214,35 @@ impl Mount {
         }
         let (name, expression, repeats) = match repetition {
             Repetition::Single => return Ok(Some(self.admit(id, vec![Repeat::default()])?)),
-            Repetition::Count(count) => ("count", count, self.evaluate(id, module, turn, |names| names.count(count))?),
-            Repetition::ForEach(each) => ("for_each", each, self.evaluate(id, module, turn, |names| names.for_each(each))?),
+            Repetition::Count(count) => (
+                "count",
+                count,
+                self.evaluate(id, module, turn, |names| names.count(count))?,
+            ),
+            Repetition::ForEach(each) => (
+                "for_each",
+                each,
+                self.evaluate(id, module, turn, |names| names.for_each(each))?,
+            ),
         };
         match repeats {
             Some(repeats) => Ok(Some(self.admit(id, repeats)?)),
-            None if self.setup.is_validation => Ok(Some(self.admit(id, vec![Repeat::placeholder(repetition)])?)),
+            None if self.setup.is_validation => {
+                Ok(Some(self.admit(id, vec![Repeat::placeholder(repetition)])?))
+            }
             // The engine reports the cause, and no plan results.
             None if trace.has_failed || self.graph.has_failed(id) => Ok(None),
             None => {
-                let summary =
-                    format!("the instances of {} must be known when planning, but its `{name}` is known only after an apply", self.describe(id).0);
-                let help = "use a value that is written in the configuration, or first apply the resource that it depends on (--target)";
-                let error = Diagnostic::error("specification.presence", summary).at(expression.span, "").with_help(help);
+                let summary = format!(
+                    "the instances of {} must be known when planning, but its `{name}` is known \
+                     only after an apply",
+                    self.describe(id).0
+                );
+                let help = "use a value that is written in the configuration, or first apply the \
+                            resource that it depends on (--target)";
+                let error = Diagnostic::error("specification.presence", summary)
+                    .at(expression.span, "")
+                    .with_help(help);
                 if Address::from_segments(prefix).is_ok_and(|block| !self.must_be_known(&block)) {
                     trace.undecided = Some(Arc::new(error));
                     return Ok(None);
@@ -152,7 +254,9 @@ impl Mount {
 
     /// The instances of a block that has been expanded, if they are known.
     pub(super) fn known_repeats(&self, id: NodeId) -> Option<&Repeats> {
-        self.expansions.get(&id).filter(|repeats| !repeats.first().is_some_and(|repeat| repeat.is_placeholder))
+        self.expansions
+            .get(&id)
+            .filter(|repeats| !repeats.first().is_some_and(|repeat| repeat.is_placeholder))
     }
 
     fn admit(&mut self, id: NodeId, repeats: Vec<Repeat>) -> Result<Repeats, Diagnostic> {
@@ -164,12 +268,16 @@ impl Mount {
         Ok(self.expansions.entry(id).or_insert(repeats.into()).clone())
     }
 
-    /// Whether a plan may cover addresses below this one. It would delete their objects if it took them to be gone.
+    /// Whether a plan may cover addresses below this one. It would delete their objects if it took
+    /// them to be gone.
     fn must_be_known(&self, block: &Address) -> bool {
         match &self.setup.purpose.demand {
             Demand::All => true,
             Demand::Part { targets, excludes } => {
-                let is_targeted = targets.is_empty() || targets.iter().any(|target| target.contains(block) || block.contains(target));
+                let is_targeted = targets.is_empty()
+                    || targets
+                        .iter()
+                        .any(|target| target.contains(block) || block.contains(target));
                 is_targeted && !excludes.iter().any(|excluded| excluded.contains(block))
             }
             Demand::Meta | Demand::Nothing => false,
@@ -179,7 +287,11 @@ impl Mount {
     /// Refuses a target that depends on a block whose instances are unknown.
     pub(super) fn check_target(&self, address: &Address, trace: &Trace) -> Result<(), Diagnostic> {
         match (&self.setup.purpose.demand, &trace.undecided) {
-            (Demand::Part { targets, .. }, Some(error)) if targets.iter().any(|target| target.contains(address)) => Err((**error).clone()),
+            (Demand::Part { targets, .. }, Some(error))
+                if targets.iter().any(|target| target.contains(address)) =>
+            {
+                Err((**error).clone())
+            }
             _ => Ok(()),
         }
     }

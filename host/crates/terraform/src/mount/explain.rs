@@ -37,34 +37,65 @@ impl Origin {
 }
 
 impl Mount {
-    /// The position of the argument at a path, or else of the closest block around it. `None` if the path is in no body of this mount.
+    /// The position of the argument at a path, or else of the closest block around it. `None` if
+    /// the path is in no body of this mount.
     pub fn locate(&self, path: &Address) -> Option<Span> {
         let segments = path.segments();
         let (origin, rest) = (1..=segments.len()).rev().find_map(|length| {
             let (owner, rest) = segments.split_at_checked(length)?;
-            Some((self.origins.get(&Address::from_segments(owner).ok()?)?, rest))
+            Some((
+                self.origins.get(&Address::from_segments(owner).ok()?)?,
+                rest,
+            ))
         })?;
-        Some(origin.content().and_then(|content| argument(&content, rest)).unwrap_or_else(|| origin.span()))
+        Some(
+            origin
+                .content()
+                .and_then(|content| argument(&content, rest))
+                .unwrap_or_else(|| origin.span()),
+        )
     }
 
     /// The addresses of the bodies that have been emitted, in no particular order.
     pub fn addresses(&self) -> impl Iterator<Item = &Address> {
-        self.origins.iter().filter(|(_, origin)| matches!(origin, Origin::Resource(_))).map(|(address, _)| address)
+        self.origins
+            .iter()
+            .filter(|(_, origin)| matches!(origin, Origin::Resource(_)))
+            .map(|(address, _)| address)
     }
 
-    /// The error for blocks that wait for each other. It takes time in proportion to the mount, so ask only when nothing is left to do.
+    /// The error for blocks that wait for each other. It takes time in proportion to the mount, so
+    /// ask only when nothing is left to do.
     pub fn cycle(&self) -> Option<Diagnostic> {
-        let mut members: Vec<(String, Option<Span>)> = self.graph.cycle()?.into_iter().map(|id| self.describe(id)).collect();
+        let mut members: Vec<(String, Option<Span>)> = self
+            .graph
+            .cycle()?
+            .into_iter()
+            .map(|id| self.describe(id))
+            .collect();
         members.dedup();
         if members.len() > 1 && members.first() == members.last() {
             members.pop();
         }
-        let names: Vec<&str> = members.iter().chain(members.first()).map(|(name, _)| name.as_str()).collect();
-        let error = Diagnostic::error("specification.cycle", format!("cycle: {}", names.join(" -> "))).with_help("remove one of these references");
-        Some(members.iter().fold(error, |error, (_, span)| error.at_known(*span)))
+        let names: Vec<&str> = members
+            .iter()
+            .chain(members.first())
+            .map(|(name, _)| name.as_str())
+            .collect();
+        let error = Diagnostic::error(
+            "specification.cycle",
+            format!("cycle: {}", names.join(" -> ")),
+        )
+        .with_help("remove one of these references");
+        Some(
+            members
+                .iter()
+                .fold(error, |error, (_, span)| error.at_known(*span)),
+        )
     }
 
-    /// The inputs and provider configurations that the mount waits for, as they are written in the module.
+    /// The inputs and provider configurations that the mount waits for, as they are written in the
+    /// module.
     pub fn awaited(&self) -> Vec<String> {
         let name = |item: &Item| match item {
             Item::Variable(name) => Some(format!("var.{name}")),
@@ -74,12 +105,22 @@ impl Mount {
         self.graph.awaited_inputs().filter_map(name).collect()
     }
 
-    /// Reserves an address. Two blocks can ask for the same one, for example if a module has the name of a resource type.
+    /// Reserves an address. Two blocks can ask for the same one, for example if a module has the
+    /// name of a resource type.
     pub(super) fn claim(&mut self, address: &Address, origin: Origin) -> Result<(), Diagnostic> {
         let span = origin.span();
-        let Some(other) = self.origins.insert(address.clone(), origin) else { return Ok(()) };
-        let error = Diagnostic::error("terraform.address", format!("two blocks would have the address {address}")).at(span, "");
-        Err(error.at(other.span(), "the other one").with_help("rename one of them, and add a `moved` block").with_path(address.to_string()))
+        let Some(other) = self.origins.insert(address.clone(), origin) else {
+            return Ok(());
+        };
+        let error = Diagnostic::error(
+            "terraform.address",
+            format!("two blocks would have the address {address}"),
+        )
+        .at(span, "");
+        Err(error
+            .at(other.span(), "the other one")
+            .with_help("rename one of them, and add a `moved` block")
+            .with_path(address.to_string()))
     }
 
     /// A node as Terraform would name it, and its position.
@@ -88,19 +129,50 @@ impl Mount {
         let instance = self.modules.get(module);
         let declared = &instance.tree.module;
         let (name, span) = match &item {
-            Item::Variable(name) | Item::ValidVariable(name) => (format!("var.{name}"), declared.variables.get(name).map(|one| one.span)),
-            Item::Local(name) => (format!("local.{name}"), declared.locals.get(name).map(|one| one.name.span)),
-            Item::Output(name) => (format!("output.{name}"), declared.outputs.get(name).map(|one| one.span)),
-            Item::Call(name) | Item::CallOutputs(name, _) | Item::CallContents(name) => {
-                (format!("module.{name}"), declared.calls.get(name).map(|one| one.span))
+            Item::Variable(name) | Item::ValidVariable(name) => (
+                format!("var.{name}"),
+                declared.variables.get(name).map(|one| one.span),
+            ),
+            Item::Local(name) => (
+                format!("local.{name}"),
+                declared.locals.get(name).map(|one| one.name.span),
+            ),
+            Item::Output(name) => (
+                format!("output.{name}"),
+                declared.outputs.get(name).map(|one| one.span),
+            ),
+            Item::Call(name) | Item::CallOutputs(name, _) | Item::CallContents(name) => (
+                format!("module.{name}"),
+                declared.calls.get(name).map(|one| one.span),
+            ),
+            Item::Contents => {
+                return (
+                    instance.path.to_string(),
+                    instance.caller.as_ref().map(|caller| caller.call.span),
+                );
             }
-            Item::Contents => return (instance.path.to_string(), instance.caller.as_ref().map(|caller| caller.call.span)),
             Item::Provider(slot) => (format!("provider.{}", slot.name()), None),
-            Item::Resource(name) | Item::Objects(name) => (name.to_string(), declared.resources.get(name).map(|one| one.span)),
-            Item::Import(index) => ("import".to_owned(), declared.imports.get(*index).map(|one| one.span)),
-            Item::Check(name) => (format!("check.{name}"), declared.checks.get(name).map(|one| one.span)),
+            Item::Resource(name) | Item::Objects(name) => (
+                name.to_string(),
+                declared.resources.get(name).map(|one| one.span),
+            ),
+            Item::Import(index) => (
+                "import".to_owned(),
+                declared.imports.get(*index).map(|one| one.span),
+            ),
+            Item::Check(name) => (
+                format!("check.{name}"),
+                declared.checks.get(name).map(|one| one.span),
+            ),
         };
-        (if instance.path.0.is_empty() { name } else { format!("{}.{name}", instance.path) }, span)
+        (
+            if instance.path.0.is_empty() {
+                name
+            } else {
+                format!("{}.{name}", instance.path)
+            },
+            span,
+        )
     }
 
     /// Says which instance of a module an error is in, unless it names an address already.
@@ -113,15 +185,41 @@ impl Mount {
 }
 
 fn argument(content: &Content, path: &[Segment]) -> Option<Span> {
-    let [Segment::Field(name), rest @ ..] = path else { return None };
-    if let Some(attribute) = content.attributes.iter().find(|attribute| *attribute.name.text == **name) {
+    let [Segment::Field(name), rest @ ..] = path else {
+        return None;
+    };
+    if let Some(attribute) = content
+        .attributes
+        .iter()
+        .find(|attribute| *attribute.name.text == **name)
+    {
         return Some(attribute.value.span);
     }
-    let (index, rest) = if let [Segment::Index(index), rest @ ..] = rest { (usize::try_from(*index).ok()?, rest) } else { (0, rest) };
-    let is_generated = |block: &&pravo_hcl::syntax::Block| block.labels.first().is_some_and(|label| *label.text == **name);
+    let (index, rest) = if let [Segment::Index(index), rest @ ..] = rest {
+        (usize::try_from(*index).ok()?, rest)
+    } else {
+        (0, rest)
+    };
+    let is_generated = |block: &&pravo_hcl::syntax::Block| {
+        block
+            .labels
+            .first()
+            .is_some_and(|label| *label.text == **name)
+    };
     if let Some(dynamic) = content.blocks.iter().find(is_generated) {
         return Some(dynamic.kind.span);
     }
-    let block = content.blocks.iter().filter(|block| *block.kind.text == **name).nth(index)?;
-    Some(block.body.content(|_| None).ok().and_then(|content| argument(&content, rest)).unwrap_or(block.kind.span))
+    let block = content
+        .blocks
+        .iter()
+        .filter(|block| *block.kind.text == **name)
+        .nth(index)?;
+    Some(
+        block
+            .body
+            .content(|_| None)
+            .ok()
+            .and_then(|content| argument(&content, rest))
+            .unwrap_or(block.kind.span),
+    )
 }

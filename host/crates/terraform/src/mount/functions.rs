@@ -37,39 +37,89 @@ impl Calls {
 }
 
 impl Names<'_> {
-    pub(super) fn provider_function(&self, name: &str, arguments: &[Value]) -> Option<Result<Value, String>> {
+    pub(super) fn provider_function(
+        &self,
+        name: &str,
+        arguments: &[Value],
+    ) -> Option<Result<Value, String>> {
         let (provider, function) = name.strip_prefix("provider::")?.split_once("::")?;
         let Some(required) = self.module().tree.module.required_providers.get(provider) else {
-            return Some(Err(format!("add `{provider}` to the `required_providers` of this module")));
+            return Some(Err(format!(
+                "add `{provider}` to the `required_providers` of this module"
+            )));
         };
         let schema = self.mount.setup.schemas.get(&required.package)?;
         let signature = schema.functions.get(function)?;
-        let is_variadic = schema.terraform.as_ref().is_some_and(|features| features.variadic.contains(function));
-        let call = |arguments| Call { package: required.package.clone(), function: function.to_owned(), arguments };
+        let is_variadic = schema
+            .terraform
+            .as_ref()
+            .is_some_and(|features| features.variadic.contains(function));
+        let call = |arguments| Call {
+            package: required.package.clone(),
+            function: function.to_owned(),
+            arguments,
+        };
         let arguments = self.typed_arguments(signature, is_variadic, arguments, required.span);
         Some(arguments.map(|arguments| self.result(call(arguments), hcl_type(&signature.result))))
     }
 
-    fn typed_arguments(&self, signature: &FunctionSchema, is_variadic: bool, given: &[Value], at: Span) -> Result<Vec<model::Value>, String> {
-        let fixed = signature.parameters.len().saturating_sub(is_variadic.into());
-        let Some((first, rest)) = given.split_at_checked(fixed).filter(|(_, rest)| is_variadic || rest.is_empty()) else {
-            return Err(format!("it takes {}{fixed} arguments, not {}", if is_variadic { "at least " } else { "" }, given.len()));
+    fn typed_arguments(
+        &self,
+        signature: &FunctionSchema,
+        is_variadic: bool,
+        given: &[Value],
+        at: Span,
+    ) -> Result<Vec<model::Value>, String> {
+        let fixed = signature
+            .parameters
+            .len()
+            .saturating_sub(is_variadic.into());
+        let Some((first, rest)) = given
+            .split_at_checked(fixed)
+            .filter(|(_, rest)| is_variadic || rest.is_empty())
+        else {
+            return Err(format!(
+                "it takes {}{fixed} arguments, not {}",
+                if is_variadic { "at least " } else { "" },
+                given.len()
+            ));
         };
-        let typed = |(Parameter { name, kind, allow_null, .. }, argument): (&Parameter, Value)| {
+        let typed = |(
+            Parameter {
+                name,
+                kind,
+                allow_null,
+                ..
+            },
+            argument,
+        ): (&Parameter, Value)| {
             if argument.is_null() && !allow_null {
                 return Err(format!("`{name}` must not be null"));
             }
-            let converted = self.evaluator.convert(&argument, &hcl_type(kind), at).map_err(|_| format!("`{name}` must be of the type {kind}"))?;
-            to_model(&converted, &mut Path::root(), &mut MarkedPaths::default()).map_err(|_| format!("a number in `{name}` is out of range"))
+            let converted = self
+                .evaluator
+                .convert(&argument, &hcl_type(kind), at)
+                .map_err(|_| format!("`{name}` must be of the type {kind}"))?;
+            to_model(&converted, &mut Path::root(), &mut MarkedPaths::default())
+                .map_err(|_| format!("a number in `{name}` is out of range"))
         };
-        signature.parameters.iter().zip(first.iter().cloned().chain([Value::tuple(rest.to_vec())])).map(typed).collect()
+        signature
+            .parameters
+            .iter()
+            .zip(first.iter().cloned().chain([Value::tuple(rest.to_vec())]))
+            .map(typed)
+            .collect()
     }
 
     fn result(&self, call: Call, ty: Type) -> Value {
         match self.mount.calls.answers.get(&call) {
-            Some(Answer::Known { value, .. }) => return from_model(value, &ty, &MarkedPaths::default()),
+            Some(Answer::Known { value, .. }) => {
+                return from_model(value, &ty, &MarkedPaths::default());
+            }
             Some(Answer::Failed) => self.calls.has_failed.set(true),
-            None if call.arguments.iter().all(model::Value::is_wholly_known) => self.calls.unanswered.borrow_mut().push(call),
+            None if call.arguments.iter().all(model::Value::is_wholly_known) => {
+                self.calls.unanswered.borrow_mut().push(call)
+            }
             Some(Answer::Unknown { .. }) | None => {}
         }
         Value::unknown(ty)
@@ -84,8 +134,17 @@ impl Mount {
             waiters.push(id);
             if waiters.len() == 1 {
                 let (path, span) = self.describe(id);
-                let Call { package, function, arguments } = call.clone();
-                let question = QuestionKind::Call { binding: self.binding(&package), function, arguments, at: CallSite { path, span } };
+                let Call {
+                    package,
+                    function,
+                    arguments,
+                } = call.clone();
+                let question = QuestionKind::Call {
+                    binding: self.binding(&package),
+                    function,
+                    arguments,
+                    at: CallSite { path, span },
+                };
                 self.ask(question, Asked::Call(call), turn);
             }
         }

@@ -1,6 +1,9 @@
 //! The nodes of a mount, and how they wait for each other.
 
-#![expect(clippy::indexing_slicing, reason = "ids come from this graph, and nothing is ever removed")]
+#![expect(
+    clippy::indexing_slicing,
+    reason = "ids come from this graph, and nothing is ever removed"
+)]
 
 use std::collections::{HashMap, HashSet, VecDeque};
 
@@ -78,18 +81,36 @@ pub(super) struct Graph {
 impl Graph {
     /// The node of an item, which is queued if it is new.
     pub(super) fn want(&mut self, module: ModuleId, item: Item) -> NodeId {
-        *self.ids.entry((module, item)).or_insert_with_key(|(_, item)| {
-            let id = NodeId(self.nodes.len());
-            self.nodes.push(Node { module, item: item.clone(), result: None, open: 0, awaits_input: false, has_failed: false, waiters: Vec::new() });
-            self.ready.push_back(id);
-            self.unfinished += 1;
-            id
-        })
+        *self
+            .ids
+            .entry((module, item))
+            .or_insert_with_key(|(_, item)| {
+                let id = NodeId(self.nodes.len());
+                self.nodes.push(Node {
+                    module,
+                    item: item.clone(),
+                    result: None,
+                    open: 0,
+                    awaits_input: false,
+                    has_failed: false,
+                    waiters: Vec::new(),
+                });
+                self.ready.push_back(id);
+                self.unfinished += 1;
+                id
+            })
     }
 
     /// Returns the nodes of the items if all are finished. Otherwise `waiter` waits for the rest.
-    pub(super) fn need(&mut self, waiter: NodeId, items: impl IntoIterator<Item = (ModuleId, Item)>) -> Step<Vec<NodeId>> {
-        let mut ids: Vec<NodeId> = items.into_iter().map(|(module, item)| self.want(module, item)).collect();
+    pub(super) fn need(
+        &mut self,
+        waiter: NodeId,
+        items: impl IntoIterator<Item = (ModuleId, Item)>,
+    ) -> Step<Vec<NodeId>> {
+        let mut ids: Vec<NodeId> = items
+            .into_iter()
+            .map(|(module, item)| self.want(module, item))
+            .collect();
         let mut seen = HashSet::new();
         ids.retain(|id| seen.insert(*id));
         for id in &ids {
@@ -98,19 +119,36 @@ impl Graph {
                 self.hold(waiter);
             }
         }
-        if self.nodes[waiter.0].open == 0 { Ok(ids) } else { Err(Stop::Waiting) }
+        if self.nodes[waiter.0].open == 0 {
+            Ok(ids)
+        } else {
+            Err(Stop::Waiting)
+        }
     }
 
     /// Like [`Graph::need`], for one item.
-    pub(super) fn need_one(&mut self, waiter: NodeId, module: ModuleId, item: Item) -> Step<NodeId> {
+    pub(super) fn need_one(
+        &mut self,
+        waiter: NodeId,
+        module: ModuleId,
+        item: Item,
+    ) -> Step<NodeId> {
         self.need(waiter, [(module, item.clone())])?;
         Ok(self.want(module, item))
     }
 
     /// Like [`Graph::need`], but returns what the items depend on.
-    pub(super) fn need_trace(&mut self, waiter: NodeId, items: impl IntoIterator<Item = (ModuleId, Item)>) -> Step<Trace> {
+    pub(super) fn need_trace(
+        &mut self,
+        waiter: NodeId,
+        items: impl IntoIterator<Item = (ModuleId, Item)>,
+    ) -> Step<Trace> {
         let ids = self.need(waiter, items)?;
-        Ok(Trace::union(ids.iter().filter_map(|id| self.result(*id)).map(|result| &result.trace)))
+        Ok(Trace::union(
+            ids.iter()
+                .filter_map(|id| self.result(*id))
+                .map(|result| &result.trace),
+        ))
     }
 
     /// Makes a node wait for one more call of [`Graph::release`].
@@ -156,7 +194,9 @@ impl Graph {
         result.trace.has_failed |= self.has_failed(id);
         self.nodes[id.0].result = Some(result);
         self.unfinished -= 1;
-        std::mem::take(&mut self.nodes[id.0].waiters).into_iter().for_each(|waiter| self.release(waiter));
+        std::mem::take(&mut self.nodes[id.0].waiters)
+            .into_iter()
+            .for_each(|waiter| self.release(waiter));
     }
 
     pub(super) fn is_done(&self) -> bool {
@@ -177,12 +217,17 @@ impl Graph {
 
     /// The trace of a finished node.
     pub(super) fn trace(&self, id: NodeId) -> Trace {
-        self.result(id).map(|result| result.trace.clone()).unwrap_or_default()
+        self.result(id)
+            .map(|result| result.trace.clone())
+            .unwrap_or_default()
     }
 
     /// The items that wait for the caller of the mount.
     pub(super) fn awaited_inputs(&self) -> impl Iterator<Item = &Item> {
-        self.nodes.iter().filter(|node| node.awaits_input).map(|node| &node.item)
+        self.nodes
+            .iter()
+            .filter(|node| node.awaits_input)
+            .map(|node| &node.item)
     }
 
     /// Nodes that each wait for the next, and the last for the first.
@@ -201,7 +246,11 @@ impl Graph {
                 };
                 *followed += 1;
                 if is_on_path[waiter] {
-                    let others = path.iter().rev().map(|(node, _)| *node).take_while(|node| *node != waiter);
+                    let others = path
+                        .iter()
+                        .rev()
+                        .map(|(node, _)| *node)
+                        .take_while(|node| *node != waiter);
                     return Some([waiter].into_iter().chain(others).map(NodeId).collect());
                 }
                 path.extend((!is_visited[waiter]).then_some((waiter, 0)));

@@ -34,7 +34,9 @@ impl Host for ModuleHost<'_> {
     }
 
     fn note_matches(&self, directory: &str, pattern: &str, matches: &[Value]) {
-        self.setup.files.note_matches(self.download, directory, pattern, matches);
+        self.setup
+            .files
+            .note_matches(self.download, directory, pattern, matches);
     }
 
     fn working_directory(&self) -> Result<String, FileError> {
@@ -46,7 +48,11 @@ impl Host for ModuleHost<'_> {
     }
 
     fn add_source(&self, path: &str, text: Arc<str>) -> FileId {
-        *self.templates.borrow_mut().entry(path.to_owned()).or_insert_with(|| self.sources.borrow_mut().add(path, text))
+        *self
+            .templates
+            .borrow_mut()
+            .entry(path.to_owned())
+            .or_insert_with(|| self.sources.borrow_mut().add(path, text))
     }
 
     fn plan_time(&self) -> Option<SystemTime> {

@@ -33,8 +33,17 @@ fn invalid(span: Span, summary: impl Into<String>) -> Diagnostic {
 impl Imports {
     pub(super) fn new(module: &Module) -> Self {
         let mut blocks = HashMap::<_, Vec<_>>::new();
-        module.imports.iter().enumerate().for_each(|(index, import)| blocks.entry(import.target.clone()).or_default().push(index));
-        Self { blocks, unused: BTreeMap::new() }
+        module
+            .imports
+            .iter()
+            .enumerate()
+            .for_each(|(index, import)| {
+                blocks.entry(import.target.clone()).or_default().push(index)
+            });
+        Self {
+            blocks,
+            unused: BTreeMap::new(),
+        }
     }
 
     pub(super) fn apply_to(&mut self, instance: &InstancePath, meta: &mut Meta) {
@@ -45,38 +54,86 @@ impl Imports {
         }
     }
 
-    /// Errors for imports to instances that do not exist. The object that was meant would otherwise be created a second time.
+    /// Errors for imports to instances that do not exist. The object that was meant would otherwise
+    /// be created a second time.
     pub(super) fn take_unused(&mut self) -> impl Iterator<Item = Diagnostic> + use<> {
         let unused = std::mem::take(&mut self.unused).into_iter();
         unused.map(|(target, (_, span))| {
-            invalid(span, format!("cannot import to {target}: there is no such instance")).with_help("check the keys in `to`")
+            invalid(
+                span,
+                format!("cannot import to {target}: there is no such instance"),
+            )
+            .with_help("check the keys in `to`")
         })
     }
 }
 
 impl Mount {
     /// Waits for the `import` blocks that may be for instances of a resource.
-    pub(super) fn need_imports(&mut self, id: NodeId, module: ModuleId, name: &ResourceName) -> Step<()> {
+    pub(super) fn need_imports(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        name: &ResourceName,
+    ) -> Step<()> {
         if !self.imports.blocks.is_empty() {
-            let calls = self.modules.get(module).path.0.iter().map(|(call, _)| call.clone()).collect();
-            let blocks = self.imports.blocks.get(&(calls, name.clone())).into_iter().flatten();
-            self.graph.need(id, blocks.map(|index| (ModuleId::TOP, Item::Import(*index))))?;
+            let calls = self
+                .modules
+                .get(module)
+                .path
+                .0
+                .iter()
+                .map(|(call, _)| call.clone())
+                .collect();
+            let blocks = self
+                .imports
+                .blocks
+                .get(&(calls, name.clone()))
+                .into_iter()
+                .flatten();
+            self.graph.need(
+                id,
+                blocks.map(|index| (ModuleId::TOP, Item::Import(*index))),
+            )?;
         }
         Ok(())
     }
 
     pub(super) fn import(&mut self, id: NodeId, index: usize, turn: &mut Turn<'_>) -> Step {
         let declarations = self.declarations(ModuleId::TOP);
-        let Some(import) = declarations.imports.get(index).filter(|_| self.provisions()) else { return Ok(Trace::default().into()) };
+        let Some(import) = declarations
+            .imports
+            .get(index)
+            .filter(|_| self.provisions())
+        else {
+            return Ok(Trace::default().into());
+        };
         let (ImportKey::Id(key) | ImportKey::Identity(key)) = &import.key;
-        let edges = Edges::new(ModuleId::TOP, &declarations).expression(key).keys(&import.to);
-        let trace = self.graph.need_trace(id, import.for_each.iter().fold(edges, |edges, each| edges.expression(each)).items)?;
+        let edges = Edges::new(ModuleId::TOP, &declarations)
+            .expression(key)
+            .keys(&import.to);
+        let trace = self.graph.need_trace(
+            id,
+            import
+                .for_each
+                .iter()
+                .fold(edges, |edges, each| edges.expression(each))
+                .items,
+        )?;
         if trace.has_failed {
             return Ok(trace.into());
         }
-        for (target, key) in self.evaluate(id, ModuleId::TOP, turn, |names| names.imports(import))? {
-            if let Some((_, first)) = self.imports.unused.insert(target.clone(), (key, import.span)) {
-                return Err(invalid(import.span, format!("{target} is imported twice")).at(first, "the other import").into());
+        for (target, key) in
+            self.evaluate(id, ModuleId::TOP, turn, |names| names.imports(import))?
+        {
+            if let Some((_, first)) = self
+                .imports
+                .unused
+                .insert(target.clone(), (key, import.span))
+            {
+                return Err(invalid(import.span, format!("{target} is imported twice"))
+                    .at(first, "the other import")
+                    .into());
             }
         }
         Ok(trace.into())
@@ -85,21 +142,48 @@ impl Mount {
 
 impl Names<'_> {
     fn imports(&self, import: &Import) -> Result<Vec<(InstancePath, model::Value)>, Diagnostic> {
-        let one = |names: &Names<'_>| Ok((names.import_target(import)?, names.import_key(&import.key)?));
-        let Some(for_each) = &import.for_each else { return Ok(vec![one(self)?]) };
+        let one =
+            |names: &Names<'_>| Ok((names.import_target(import)?, names.import_key(&import.key)?));
+        let Some(for_each) = &import.for_each else {
+            return Ok(vec![one(self)?]);
+        };
         let collection = self.value(for_each)?;
-        if collection.marks().any() || collection.as_sequence().is_none() && collection.as_mapping().is_none() {
-            return Err(invalid(for_each.span, "`for_each` must be a list, a set or a map that is known when planning, and not sensitive"));
+        if collection.marks().any()
+            || collection.as_sequence().is_none() && collection.as_mapping().is_none()
+        {
+            return Err(invalid(
+                for_each.span,
+                "`for_each` must be a list, a set or a map that is known when planning, and not \
+                 sensitive",
+            ));
         }
-        let each = |(key, value): (Value, &Value)| ("each".into(), object([("key", key), ("value", value.clone())]));
-        collection.items().map(|item| one(&self.with([each(item)]))).collect()
+        let each = |(key, value): (Value, &Value)| {
+            (
+                "each".into(),
+                object([("key", key), ("value", value.clone())]),
+            )
+        };
+        collection
+            .items()
+            .map(|item| one(&self.with([each(item)])))
+            .collect()
     }
 
     /// The reader has found the names in `to`, so only the keys between them are left.
-    fn import_target(&self, Import { to, target: (calls, resource), .. }: &Import) -> Result<InstancePath, Diagnostic> {
-        let (reference, rest) = to.as_traversal().ok_or_else(|| invalid(to.span, "`to` must be the address of a resource"))?;
+    fn import_target(
+        &self,
+        Import {
+            to,
+            target: (calls, resource),
+            ..
+        }: &Import,
+    ) -> Result<InstancePath, Diagnostic> {
+        let (reference, rest) = to
+            .as_traversal()
+            .ok_or_else(|| invalid(to.span, "`to` must be the address of a resource"))?;
         let mut keys = vec![None; calls.len() + 1];
-        // Each call and the resource take two names, and the first of all is the root of the reference.
+        // Each call and the resource take two names, and the first of all is the root of the
+        // reference.
         let mut names = 1;
         for step in reference.steps.iter().chain(rest) {
             if step.name().is_some() {
@@ -109,19 +193,43 @@ impl Names<'_> {
             }
         }
         let key = keys.pop().flatten();
-        Ok(InstancePath { module: ModulePath(calls.iter().cloned().zip(keys).collect()), resource: resource.clone(), key })
+        Ok(InstancePath {
+            module: ModulePath(calls.iter().cloned().zip(keys).collect()),
+            resource: resource.clone(),
+            key,
+        })
     }
 
     fn import_key(&self, key: &ImportKey) -> Result<model::Value, Diagnostic> {
         let known = |expression: &Expression, value: Value| {
-            let is_plain = value.is_wholly_known() && !value.is_null() && !value.all_marks().any() && value.as_str() != Some("");
-            let converted = to_model(&value, &mut Path::root(), &mut MarkedPaths::default()).ok().filter(|_| is_plain);
-            let help = "plans show it, so if it may be shown, wrap it in nonsensitive(); once the object is imported, remove the block";
-            let help = if value.all_marks().sensitive { help } else { "" };
-            converted.ok_or_else(|| invalid(expression.span, "this must be known when planning, and neither empty nor sensitive").with_help(help))
+            let is_plain = value.is_wholly_known()
+                && !value.is_null()
+                && !value.all_marks().any()
+                && value.as_str() != Some("");
+            let converted = to_model(&value, &mut Path::root(), &mut MarkedPaths::default())
+                .ok()
+                .filter(|_| is_plain);
+            let help = "plans show it, so if it may be shown, wrap it in nonsensitive(); once the \
+                        object is imported, remove the block";
+            let help = if value.all_marks().sensitive {
+                help
+            } else {
+                ""
+            };
+            converted.ok_or_else(|| {
+                invalid(
+                    expression.span,
+                    "this must be known when planning, and neither empty nor sensitive",
+                )
+                .with_help(help)
+            })
         };
         match key {
-            ImportKey::Id(id) => known(id, self.evaluator.convert(&self.value(id)?, &Type::String, id.span)?),
+            ImportKey::Id(id) => known(
+                id,
+                self.evaluator
+                    .convert(&self.value(id)?, &Type::String, id.span)?,
+            ),
             ImportKey::Identity(identity) => match known(identity, self.value(identity)?)? {
                 identity @ model::Value::Map(_) => Ok(identity),
                 _ => Err(invalid(identity.span, "`identity` must be an object")),

@@ -7,15 +7,39 @@ use crate::config::BUILTIN_PROVIDER;
 use crate::inventory::{Inventory, SharedInventory};
 
 impl Mount {
-    /// Starts a new inventory. Every provider gets its default instance, because a state may have objects whose blocks are gone.
+    /// Starts a new inventory. Every provider gets its default instance, because a state may have
+    /// objects whose blocks are gone.
     pub fn keep_inventory(&mut self, shared: SharedInventory) {
         let tree = self.setup.tree.clone();
-        for package in tree.required_providers().into_iter().map(|required| required.package.as_str()).chain([BUILTIN_PROVIDER]) {
-            self.graph.want(ModuleId::TOP, Item::Provider(Slot { package: package.to_owned(), alias: None }));
+        for package in tree
+            .required_providers()
+            .into_iter()
+            .map(|required| required.package.as_str())
+            .chain([BUILTIN_PROVIDER])
+        {
+            self.graph.want(
+                ModuleId::TOP,
+                Item::Provider(Slot {
+                    package: package.to_owned(),
+                    alias: None,
+                }),
+            );
         }
-        let required = tree.module.variables.values().filter(|variable| variable.default.is_none() && !variable.ephemeral);
-        let unset_variables = required.map(|variable| variable.name.clone()).filter(|name| !self.setup.inputs.contains(name)).collect();
-        shared.update(|inventory| *inventory = Inventory { unset_variables, ..Inventory::default() });
+        let required = tree
+            .module
+            .variables
+            .values()
+            .filter(|variable| variable.default.is_none() && !variable.ephemeral);
+        let unset_variables = required
+            .map(|variable| variable.name.clone())
+            .filter(|name| !self.setup.inputs.contains(name))
+            .collect();
+        shared.update(|inventory| {
+            *inventory = Inventory {
+                unset_variables,
+                ..Inventory::default()
+            }
+        });
         self.inventory = Some(shared);
     }
 

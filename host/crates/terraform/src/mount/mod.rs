@@ -1,8 +1,11 @@
-//! Evaluates a module at an address: takes inputs and the engine's answers, and produces events and outputs.
+//! Evaluates a module at an address: takes inputs and the engine's answers, and produces events and
+//! outputs.
 //!
-//! The order is that of Terraform's static graph. Each variable, local, output and block of a module instance is a node, whose edges are
-//! the references in its text. It is evaluated once, when all of those are ready, so an expression never waits and `try` never meets an
-//! open question. A node exists only if a resource, a local value, a condition or a wanted output needs it.
+//! The order is that of Terraform's static graph. Each variable, local, output and block of a
+//! module instance is a node, whose edges are the references in its text. It is evaluated once,
+//! when all of those are ready, so an expression never waits and `try` never meets an open
+//! question. A node exists only if a resource, a local value, a condition or a wanted output needs
+//! it.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -45,7 +48,9 @@ use pravo_hcl::limits::Limits;
 use pravo_hcl::value::{Name, Value};
 use pravo_model::front_end::{Event, Purpose};
 use pravo_model::schema::ProviderSchema;
-use pravo_model::specification::{Answer, Demand, InstanceId, Move, Question, QuestionId, QuestionKind};
+use pravo_model::specification::{
+    Answer, Demand, InstanceId, Move, Question, QuestionId, QuestionKind,
+};
 use pravo_model::{Address, Dependencies, RefreshAge};
 
 use self::create_first::CreateFirst;
@@ -65,7 +70,8 @@ pub use crate::rules::foreign_targets;
 use crate::rules::rules;
 use crate::tree::Tree;
 
-/// A mount stops when there are this many events, since the engine works on one batch while the next is evaluated.
+/// A mount stops when there are this many events, since the engine works on one batch while the
+/// next is evaluated.
 const BATCH: usize = 100;
 
 /// What has to be known before a module can be evaluated.
@@ -77,7 +83,8 @@ pub struct Setup {
     pub span: Span,
     /// The variables that [`Mount::set_input`] will set.
     pub inputs: BTreeSet<Name>,
-    /// The configurations that [`Mount::set_provider`] will set. In a project, the others come from its blocks or are empty.
+    /// The configurations that [`Mount::set_provider`] will set. In a project, the others come from
+    /// its blocks or are empty.
     pub providers: BTreeSet<Slot>,
     /// What everything in the module comes after.
     pub depends_on: Dependencies,
@@ -91,8 +98,9 @@ pub struct Setup {
     pub data_refresh: Option<RefreshAge>,
     pub files: Arc<Files>,
     pub purpose: Purpose,
-    /// Whether the code is checked for any values, as by `terraform validate`. The defaults of a project's variables are then not used, and
-    /// a block whose instances are unknown gets one that stands for all.
+    /// Whether the code is checked for any values, as by `terraform validate`. The defaults of a
+    /// project's variables are then not used, and a block whose instances are unknown gets one that
+    /// stands for all.
     pub is_validation: bool,
     /// `terraform.workspace`. Without one, reading it is an error.
     pub workspace: Option<String>,
@@ -109,7 +117,8 @@ pub struct Turn<'a> {
     pub numbers: &'a mut Numbers,
 }
 
-/// Numbers questions and provider instances from the top down, so that the caller can number its own from zero.
+/// Numbers questions and provider instances from the top down, so that the caller can number its
+/// own from zero.
 #[derive(Debug, Default)]
 pub struct Numbers {
     used: u32,
@@ -131,19 +140,32 @@ pub struct Trace {
     ancestors: Dependencies,
     /// Whether the engine has failed to answer on the way. `try` does not hide that.
     pub has_failed: bool,
-    /// The error for a block on the way whose instances are unknown, if a targeted plan has passed over it.
+    /// The error for a block on the way whose instances are unknown, if a targeted plan has passed
+    /// over it.
     undecided: Option<Arc<Diagnostic>>,
 }
 
 impl Trace {
     pub fn new(resources: Dependencies, has_failed: bool) -> Self {
-        Self { ancestors: resources.clone(), resources, has_failed, undecided: None }
+        Self {
+            ancestors: resources.clone(),
+            resources,
+            has_failed,
+            undecided: None,
+        }
     }
 
     fn union<'a>(traces: impl IntoIterator<Item = &'a Self>) -> Self {
         let traces = Vec::from_iter(traces);
-        let union =
-            |of: fn(&Self) -> &Dependencies| Dependencies::union_of(traces.iter().map(|trace| of(trace)).filter(|set| !set.is_empty()).cloned());
+        let union = |of: fn(&Self) -> &Dependencies| {
+            Dependencies::union_of(
+                traces
+                    .iter()
+                    .map(|trace| of(trace))
+                    .filter(|set| !set.is_empty())
+                    .cloned(),
+            )
+        };
         Self {
             resources: union(|trace| &trace.resources),
             ancestors: union(|trace| &trace.ancestors),
@@ -162,7 +184,10 @@ pub struct Traced {
 /// The result of a node that only orders others.
 impl From<Trace> for Traced {
     fn from(trace: Trace) -> Self {
-        Self { value: Value::untyped(), trace }
+        Self {
+            value: Value::untyped(),
+            trace,
+        }
     }
 }
 
@@ -231,33 +256,41 @@ impl Mount {
     /// Sets a variable that is among [`Setup::inputs`].
     pub fn set_input(&mut self, name: &str, input: Traced, span: Option<Span>) {
         self.inputs.insert(name.into(), (input, span));
-        self.graph.supply(ModuleId::TOP, Item::Variable(name.into()));
+        self.graph
+            .supply(ModuleId::TOP, Item::Variable(name.into()));
     }
 
-    /// Sets a configuration that is among [`Setup::providers`] to an instance that has been emitted.
+    /// Sets a configuration that is among [`Setup::providers`] to an instance that has been
+    /// emitted.
     pub fn set_provider(&mut self, slot: Slot, instance: InstanceId) {
         let item = Item::Provider(slot);
-        self.instances.insert(self.graph.want(ModuleId::TOP, item.clone()), instance);
+        self.instances
+            .insert(self.graph.want(ModuleId::TOP, item.clone()), instance);
         self.graph.supply(ModuleId::TOP, item);
     }
 
-    /// The value of an output, once it is known. The first call has it evaluated. The module must declare it.
+    /// The value of an output, once it is known. The first call has it evaluated. The module must
+    /// declare it.
     pub fn output(&mut self, name: &str) -> Option<&Traced> {
         let id = self.graph.want(ModuleId::TOP, Item::Output(name.into()));
         self.graph.result(id)
     }
 
-    /// All resources in the module and below it, once they have been emitted. The first call has them collected.
+    /// All resources in the module and below it, once they have been emitted. The first call has
+    /// them collected.
     pub fn resources(&mut self) -> Option<&Trace> {
         let id = self.graph.want(ModuleId::TOP, Item::Contents);
         self.graph.result(id).map(|contents| &contents.trace)
     }
 
-    /// Evaluates until the batch is full or nothing is ready. Returns whether anything was evaluated.
+    /// Evaluates until the batch is full or nothing is ready. Returns whether anything was
+    /// evaluated.
     pub fn advance(&mut self, turn: &mut Turn<'_>) -> bool {
         if !std::mem::replace(&mut self.has_started, true) {
             match rules(&self.setup, &self.moves) {
-                Ok(rules) => turn.events.extend(rules.into_iter().map(|rule| Event::Rule(rule.into()))),
+                Ok(rules) => turn
+                    .events
+                    .extend(rules.into_iter().map(|rule| Event::Rule(rule.into()))),
                 Err(error) => turn.errors.push(error),
             }
         }
@@ -285,7 +318,11 @@ impl Mount {
                 self.objects.answer(id, index, answer);
                 self.graph.release(id);
             }
-            Some(Asked::Call(call)) => self.calls.answer(call, answer).into_iter().for_each(|id| self.graph.release(id)),
+            Some(Asked::Call(call)) => self
+                .calls
+                .answer(call, answer)
+                .into_iter()
+                .for_each(|id| self.graph.release(id)),
             None => return Some(answer),
         }
         None
@@ -301,7 +338,8 @@ impl Mount {
         !self.questions.is_empty()
     }
 
-    /// Evaluates a node, or finds what it has to wait for. In that case it starts over later, so it emits nothing before it has all it needs.
+    /// Evaluates a node, or finds what it has to wait for. In that case it starts over later, so it
+    /// emits nothing before it has all it needs.
     fn step(&mut self, id: NodeId, turn: &mut Turn<'_>) -> Step {
         let (module, item) = self.graph.place(id);
         match item {
@@ -310,7 +348,9 @@ impl Mount {
             Item::Local(name) => self.local(id, module, &name, turn),
             Item::Output(name) => self.module_output(id, module, &name, turn),
             Item::Call(name) => self.call(id, module, &name, turn),
-            Item::CallOutputs(name, output) => self.call_outputs(id, module, &name, output.as_ref()),
+            Item::CallOutputs(name, output) => {
+                self.call_outputs(id, module, &name, output.as_ref())
+            }
             Item::CallContents(name) => self.call_contents(id, module, &name),
             Item::Contents => self.contents(id, module),
             Item::Provider(slot) => self.provider(id, module, &slot, turn),
@@ -327,13 +367,19 @@ impl Mount {
         turn.events.push(Event::Question(Question { id, kind }));
     }
 
-    /// Whether objects will be created or updated from the bodies. Conditions are checked only then.
+    /// Whether objects will be created or updated from the bodies. Conditions are checked only
+    /// then.
     fn provisions(&self) -> bool {
         self.setup.purpose.demand != Demand::Nothing && !self.setup.purpose.inspects_only
     }
 }
 
 /// The error for a name that the reader should have rejected.
-fn declared<'a, K: Ord + std::fmt::Display, V>(declarations: &'a BTreeMap<K, V>, name: &K) -> Result<&'a V, Diagnostic> {
-    declarations.get(name).ok_or_else(|| Diagnostic::error("terraform.reference", format!("`{name}` is not declared")))
+fn declared<'a, K: Ord + std::fmt::Display, V>(
+    declarations: &'a BTreeMap<K, V>,
+    name: &K,
+) -> Result<&'a V, Diagnostic> {
+    declarations.get(name).ok_or_else(|| {
+        Diagnostic::error("terraform.reference", format!("`{name}` is not declared"))
+    })
 }

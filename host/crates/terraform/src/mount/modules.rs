@@ -1,4 +1,5 @@
-//! Module instances, and the values that go in and out of them: variables, locals, outputs and calls.
+//! Module instances, and the values that go in and out of them: variables, locals, outputs and
+//! calls.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -29,7 +30,8 @@ pub(super) struct ModuleInstance {
     pub(super) tree: Arc<Tree>,
     pub(super) path: ModulePath,
     pub(super) caller: Option<Caller>,
-    /// What everything in it depends on: the `count`, `for_each` and `depends_on` of the calls that lead to it.
+    /// What everything in it depends on: the `count`, `for_each` and `depends_on` of the calls that
+    /// lead to it.
     pub(super) trace: Trace,
     /// The part of that which comes from `depends_on`.
     pub(super) depends_on: Trace,
@@ -51,11 +53,23 @@ pub(super) struct Modules {
 impl Modules {
     pub(super) fn new(setup: &Setup) -> Self {
         let trace = Trace::new(setup.depends_on.clone(), false);
-        let top = ModuleInstance { tree: setup.tree.clone(), path: ModulePath::default(), caller: None, depends_on: trace.clone(), trace };
-        Self { instances: vec![top], called: HashMap::new() }
+        let top = ModuleInstance {
+            tree: setup.tree.clone(),
+            path: ModulePath::default(),
+            caller: None,
+            depends_on: trace.clone(),
+            trace,
+        };
+        Self {
+            instances: vec![top],
+            called: HashMap::new(),
+        }
     }
 
-    #[expect(clippy::indexing_slicing, reason = "ids come from this list, and nothing is ever removed")]
+    #[expect(
+        clippy::indexing_slicing,
+        reason = "ids come from this list, and nothing is ever removed"
+    )]
     pub(super) fn get(&self, id: ModuleId) -> &ModuleInstance {
         &self.instances[id.0]
     }
@@ -68,119 +82,321 @@ impl Mount {
     }
 
     /// The start of the addresses of a block in a module instance.
-    pub(super) fn prefix(&self, module: ModuleId, block: impl IntoIterator<Item = Segment>) -> Vec<Segment> {
-        self.modules.get(module).path.segments(self.setup.address.as_ref()).into_iter().chain(block).collect()
+    pub(super) fn prefix(
+        &self,
+        module: ModuleId,
+        block: impl IntoIterator<Item = Segment>,
+    ) -> Vec<Segment> {
+        self.modules
+            .get(module)
+            .path
+            .segments(self.setup.address.as_ref())
+            .into_iter()
+            .chain(block)
+            .collect()
     }
 
     /// Creates the nodes of a new instance that have an effect even if nothing refers to them.
     pub(super) fn start_module(&mut self, id: ModuleId) {
         let (module, is_top) = (self.declarations(id), id == ModuleId::TOP);
         let mut items = Vec::new();
-        let checked = module.variables.values().filter(|variable| is_top || !variable.validations.is_empty());
+        let checked = module
+            .variables
+            .values()
+            .filter(|variable| is_top || !variable.validations.is_empty());
         items.extend(checked.map(|variable| Item::ValidVariable(variable.name.clone())));
-        items.extend(module.providers.keys().filter_map(|name| Slot::of(&module, name)).map(Item::Provider));
-        items.extend(module.resources.keys().map(|name| completion(&module, name)));
+        items.extend(
+            module
+                .providers
+                .keys()
+                .filter_map(|name| Slot::of(&module, name))
+                .map(Item::Provider),
+        );
+        items.extend(
+            module
+                .resources
+                .keys()
+                .map(|name| completion(&module, name)),
+        );
         items.extend(module.calls.keys().cloned().map(Item::Call));
-        // A mistake in one of a project's outputs should stop the plan, and not be found after the apply.
+        // A mistake in one of a project's outputs should stop the plan, and not be found after the
+        // apply.
         let is_project = is_top && self.setup.address.is_none();
-        let checked = module.outputs.values().filter(|output| is_project || !output.preconditions.is_empty());
+        let checked = module
+            .outputs
+            .values()
+            .filter(|output| is_project || !output.preconditions.is_empty());
         items.extend(checked.map(|output| Item::Output(output.name.clone())));
         if self.provisions() {
             items.extend(module.checks.keys().cloned().map(Item::Check));
             // Older modules check their inputs with a local value that fails on purpose.
             items.extend(module.locals.keys().cloned().map(Item::Local));
-            items.extend(self.modules.get(id).caller.iter().flat_map(|caller| caller.call.arguments.keys().cloned()).map(Item::Variable));
+            items.extend(
+                self.modules
+                    .get(id)
+                    .caller
+                    .iter()
+                    .flat_map(|caller| caller.call.arguments.keys().cloned())
+                    .map(Item::Variable),
+            );
         }
         // A deletion may need its provider before the resources that use it can be evaluated.
         if is_top && self.setup.purpose.is_apply {
-            let packages = self.setup.tree.provider_slots().into_iter().filter(|(name, _)| is_project && name.alias.is_none());
-            let packages = packages.map(|(_, package)| package).chain([BUILTIN_PROVIDER.to_owned()]);
-            items.extend(packages.map(|package| Item::Provider(Slot { package, alias: None })));
+            let packages = self
+                .setup
+                .tree
+                .provider_slots()
+                .into_iter()
+                .filter(|(name, _)| is_project && name.alias.is_none());
+            let packages = packages
+                .map(|(_, package)| package)
+                .chain([BUILTIN_PROVIDER.to_owned()]);
+            items.extend(packages.map(|package| {
+                Item::Provider(Slot {
+                    package,
+                    alias: None,
+                })
+            }));
         }
-        items.into_iter().for_each(|item| _ = self.graph.want(id, item));
+        items
+            .into_iter()
+            .for_each(|item| _ = self.graph.want(id, item));
     }
 
-    pub(super) fn variable(&mut self, id: NodeId, module: ModuleId, name: &Name, turn: &mut Turn<'_>) -> Step {
+    pub(super) fn variable(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        name: &Name,
+        turn: &mut Turn<'_>,
+    ) -> Step {
         let variable = declared(&self.declarations(module).variables, name)?.clone();
         let (given, span) = match self.modules.get(module).caller.clone() {
             Some(caller) => self.argument(id, &caller, name, turn)?,
-            None if self.setup.inputs.contains(name) => {
-                self.inputs.get(name).cloned().ok_or_else(|| self.graph.await_input(id)).map(|(input, span)| (Some(input), span))?
-            }
+            None if self.setup.inputs.contains(name) => self
+                .inputs
+                .get(name)
+                .cloned()
+                .ok_or_else(|| self.graph.await_input(id))
+                .map(|(input, span)| (Some(input), span))?,
             None => (None, None),
         };
-        let (given, trace) = given.map_or_else(Default::default, |given| (Some(given.value), given.trace));
-        let marks = Marks { sensitive: variable.sensitive, ephemeral: variable.ephemeral };
-        let value = self.evaluate(id, module, turn, |names| names.variable(&variable, given.map(|value| value.marked(marks)), span))?;
-        Ok(Traced { value: value.marked(marks), trace })
+        let (given, trace) =
+            given.map_or_else(Default::default, |given| (Some(given.value), given.trace));
+        let marks = Marks {
+            sensitive: variable.sensitive,
+            ephemeral: variable.ephemeral,
+        };
+        let value = self.evaluate(id, module, turn, |names| {
+            names.variable(&variable, given.map(|value| value.marked(marks)), span)
+        })?;
+        Ok(Traced {
+            value: value.marked(marks),
+            trace,
+        })
     }
 
     /// The argument of a call and its position, if there is one.
-    fn argument(&mut self, id: NodeId, caller: &Caller, name: &Name, turn: &mut Turn<'_>) -> Step<(Option<Traced>, Option<Span>)> {
-        let Some(argument) = caller.call.arguments.get(name) else { return Ok((None, None)) };
-        let trace = self.graph.need_trace(id, Edges::new(caller.module, &self.declarations(caller.module)).expression(&argument.value).items)?;
-        let value = self.evaluate(id, caller.module, turn, |names| names.with(caller.repeat.binding.clone()).value(&argument.value))?;
+    fn argument(
+        &mut self,
+        id: NodeId,
+        caller: &Caller,
+        name: &Name,
+        turn: &mut Turn<'_>,
+    ) -> Step<(Option<Traced>, Option<Span>)> {
+        let Some(argument) = caller.call.arguments.get(name) else {
+            return Ok((None, None));
+        };
+        let trace = self.graph.need_trace(
+            id,
+            Edges::new(caller.module, &self.declarations(caller.module))
+                .expression(&argument.value)
+                .items,
+        )?;
+        let value = self.evaluate(id, caller.module, turn, |names| {
+            names
+                .with(caller.repeat.binding.clone())
+                .value(&argument.value)
+        })?;
         Ok((Some(Traced { value, trace }), Some(argument.value.span)))
     }
 
-    pub(super) fn valid_variable(&mut self, id: NodeId, module: ModuleId, name: &Name, turn: &mut Turn<'_>) -> Step {
+    pub(super) fn valid_variable(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        name: &Name,
+        turn: &mut Turn<'_>,
+    ) -> Step {
         let declarations = self.declarations(module);
         let variable = declared(&declarations.variables, name)?;
-        let named = Edges::new(module, &declarations).conditions(&variable.validations).items.into_iter();
-        let unvalidated = named.map(|(module, item)| (module, if let Item::ValidVariable(name) = item { Item::Variable(name) } else { item }));
-        let trace = self.graph.need_trace(id, unvalidated.chain([(module, Item::Variable(name.clone()))]))?;
-        let own = self.graph.need_one(id, module, Item::Variable(name.clone()))?;
+        let named = Edges::new(module, &declarations)
+            .conditions(&variable.validations)
+            .items
+            .into_iter();
+        let unvalidated = named.map(|(module, item)| {
+            (
+                module,
+                if let Item::ValidVariable(name) = item {
+                    Item::Variable(name)
+                } else {
+                    item
+                },
+            )
+        });
+        let trace = self.graph.need_trace(
+            id,
+            unvalidated.chain([(module, Item::Variable(name.clone()))]),
+        )?;
+        let own = self
+            .graph
+            .need_one(id, module, Item::Variable(name.clone()))?;
         let given_at = match &self.modules.get(module).caller {
-            Some(caller) => caller.call.arguments.get(name).map(|argument| argument.value.span),
+            Some(caller) => caller
+                .call
+                .arguments
+                .get(name)
+                .map(|argument| argument.value.span),
             None => self.inputs.get(name).and_then(|(_, span)| *span),
         };
         self.evaluate(id, module, turn, |names| {
-            let checked = names.for_validation().require(&variable.validations, &format_args!("the value of var.{name} is not valid"));
-            checked.map_err(|error| given_at.into_iter().fold(error, |error, span| error.at(span, "the value is set here")))
+            let checked = names.for_validation().require(
+                &variable.validations,
+                &format_args!("the value of var.{name} is not valid"),
+            );
+            checked.map_err(|error| {
+                given_at
+                    .into_iter()
+                    .fold(error, |error, span| error.at(span, "the value is set here"))
+            })
         })?;
-        Ok(Traced { value: self.graph.result(own).map_or_else(Value::untyped, |own| own.value.clone()), trace })
+        Ok(Traced {
+            value: self
+                .graph
+                .result(own)
+                .map_or_else(Value::untyped, |own| own.value.clone()),
+            trace,
+        })
     }
 
-    pub(super) fn local(&mut self, id: NodeId, module: ModuleId, name: &Name, turn: &mut Turn<'_>) -> Step {
+    pub(super) fn local(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        name: &Name,
+        turn: &mut Turn<'_>,
+    ) -> Step {
         let declarations = self.declarations(module);
         let expression = &declared(&declarations.locals, name)?.value;
-        let trace = self.graph.need_trace(id, Edges::new(module, &declarations).expression(expression).items)?;
-        Ok(Traced { value: self.evaluate(id, module, turn, |names| names.value(expression))?, trace })
+        let trace = self.graph.need_trace(
+            id,
+            Edges::new(module, &declarations)
+                .expression(expression)
+                .items,
+        )?;
+        Ok(Traced {
+            value: self.evaluate(id, module, turn, |names| names.value(expression))?,
+            trace,
+        })
     }
 
-    pub(super) fn module_output(&mut self, id: NodeId, module: ModuleId, name: &Name, turn: &mut Turn<'_>) -> Step {
+    pub(super) fn module_output(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        name: &Name,
+        turn: &mut Turn<'_>,
+    ) -> Step {
         let declarations = self.declarations(module);
         let output = declared(&declarations.outputs, name)?;
         let edges = Edges::new(module, &declarations).output(output);
-        let trace = Trace::union([&self.graph.need_trace(id, edges.items)?, &self.modules.get(module).trace]);
-        let preconditions = if self.provisions() { &output.preconditions[..] } else { &[] };
+        let trace = Trace::union([
+            &self.graph.need_trace(id, edges.items)?,
+            &self.modules.get(module).trace,
+        ]);
+        let preconditions = if self.provisions() {
+            &output.preconditions[..]
+        } else {
+            &[]
+        };
         let value = self.evaluate(id, module, turn, |names| {
-            names.require(preconditions, &format_args!("a precondition of the output {name} has failed"))?;
+            names.require(
+                preconditions,
+                &format_args!("a precondition of the output {name} has failed"),
+            )?;
             names.value(&output.value)
         })?;
         if module == ModuleId::TOP {
             self.list(|inventory| _ = inventory.outputs.insert(name.clone(), value.clone()));
         }
-        Ok(Traced { value: value.marked(Marks { sensitive: output.sensitive, ephemeral: output.ephemeral }), trace })
+        Ok(Traced {
+            value: value.marked(Marks {
+                sensitive: output.sensitive,
+                ephemeral: output.ephemeral,
+            }),
+            trace,
+        })
     }
 
-    pub(super) fn call(&mut self, id: NodeId, module: ModuleId, name: &Name, turn: &mut Turn<'_>) -> Step {
+    pub(super) fn call(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        name: &Name,
+        turn: &mut Turn<'_>,
+    ) -> Step {
         let declarations = self.declarations(module);
         let call = declared(&declarations.calls, name)?;
-        let read = self.graph.need_trace(id, Edges::new(module, &declarations).repetition(&call.repetition).items)?;
-        let after = self.graph.need_trace(id, Edges::new(module, &declarations).order(call.depends_on.as_ref()).items)?;
+        let read = self.graph.need_trace(
+            id,
+            Edges::new(module, &declarations)
+                .repetition(&call.repetition)
+                .items,
+        )?;
+        let after = self.graph.need_trace(
+            id,
+            Edges::new(module, &declarations)
+                .order(call.depends_on.as_ref())
+                .items,
+        )?;
         let parent = self.modules.get(module);
-        let (tree, path) = (declared(&parent.tree.children, name)?.clone(), parent.path.clone());
-        let (mut trace, depends_on) = (Trace::union([&read, &after, &parent.trace]), Trace::union([&parent.depends_on, &after]));
+        let (tree, path) = (
+            declared(&parent.tree.children, name)?.clone(),
+            parent.path.clone(),
+        );
+        let (mut trace, depends_on) = (
+            Trace::union([&read, &after, &parent.trace]),
+            Trace::union([&parent.depends_on, &after]),
+        );
         let prefix = self.prefix(module, [Segment::Field(name.to_string())]);
-        let Some(repeats) = self.expand((id, module), &call.repetition, &prefix, &mut trace, turn)? else { return Ok(trace.into()) };
+        let Some(repeats) =
+            self.expand((id, module), &call.repetition, &prefix, &mut trace, turn)?
+        else {
+            return Ok(trace.into());
+        };
 
         let mut called = Vec::new();
         for repeat in repeats.iter() {
-            let path = ModulePath(path.0.iter().cloned().chain([(name.clone(), repeat.key.clone())]).collect());
-            let caller = Some(Caller { module, call: call.clone(), repeat: repeat.clone() });
+            let path = ModulePath(
+                path.0
+                    .iter()
+                    .cloned()
+                    .chain([(name.clone(), repeat.key.clone())])
+                    .collect(),
+            );
+            let caller = Some(Caller {
+                module,
+                call: call.clone(),
+                repeat: repeat.clone(),
+            });
             let instance = ModuleId(self.modules.instances.len());
-            self.modules.instances.push(ModuleInstance { tree: tree.clone(), path, caller, trace: trace.clone(), depends_on: depends_on.clone() });
+            self.modules.instances.push(ModuleInstance {
+                tree: tree.clone(),
+                path,
+                caller,
+                trace: trace.clone(),
+                depends_on: depends_on.clone(),
+            });
             self.start_module(instance);
             called.push(instance);
         }
@@ -189,66 +405,160 @@ impl Mount {
     }
 
     /// As in Terraform, whatever refers to a whole module comes after everything in it.
-    pub(super) fn call_outputs(&mut self, id: NodeId, module: ModuleId, name: &Name, only: Option<&Name>) -> Step {
+    pub(super) fn call_outputs(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        name: &Name,
+        only: Option<&Name>,
+    ) -> Step {
         let call = self.graph.need_one(id, module, Item::Call(name.clone()))?;
-        let Some((called, repeats)) = self.modules.called.get(&call).zip(self.known_repeats(call).cloned()) else {
+        let Some((called, repeats)) = self
+            .modules
+            .called
+            .get(&call)
+            .zip(self.known_repeats(call).cloned())
+        else {
             return Ok(self.graph.trace(call).into());
         };
         let tree = &self.modules.get(module).tree;
         let all = declared(&tree.children, name)?.module.outputs.keys();
-        let outputs: Vec<&Name> = all.filter(|output| only.is_none_or(|only| only == *output)).collect();
+        let outputs: Vec<&Name> = all
+            .filter(|output| only.is_none_or(|only| only == *output))
+            .collect();
 
-        let items = called.iter().flat_map(|instance| outputs.iter().map(|output| (*instance, Item::Output((*output).clone()))));
-        let around = if only.is_some() { Item::Call(name.clone()) } else { Item::CallContents(name.clone()) };
-        let trace = self.graph.need_trace(id, items.chain([(module, around)]))?;
-        let value = |instance, output: &Name| Some(self.graph.result(self.graph.find(instance, Item::Output(output.clone()))?)?.value.clone());
-        let object = |instance: &ModuleId| {
-            Value::object(Entries::from_iter(outputs.iter().filter_map(|output| Some(((*output).clone(), value(*instance, output)?)))))
+        let items = called.iter().flat_map(|instance| {
+            outputs
+                .iter()
+                .map(|output| (*instance, Item::Output((*output).clone())))
+        });
+        let around = if only.is_some() {
+            Item::Call(name.clone())
+        } else {
+            Item::CallContents(name.clone())
         };
-        Ok(Traced { value: combined(&declared(&tree.module.calls, name)?.repetition, repeats.iter().zip(called.iter().map(object))), trace })
+        let trace = self.graph.need_trace(id, items.chain([(module, around)]))?;
+        let value = |instance, output: &Name| {
+            Some(
+                self.graph
+                    .result(self.graph.find(instance, Item::Output(output.clone()))?)?
+                    .value
+                    .clone(),
+            )
+        };
+        let object = |instance: &ModuleId| {
+            Value::object(Entries::from_iter(outputs.iter().filter_map(|output| {
+                Some(((*output).clone(), value(*instance, output)?))
+            })))
+        };
+        Ok(Traced {
+            value: combined(
+                &declared(&tree.module.calls, name)?.repetition,
+                repeats.iter().zip(called.iter().map(object)),
+            ),
+            trace,
+        })
     }
 
     pub(super) fn call_contents(&mut self, id: NodeId, module: ModuleId, name: &Name) -> Step {
         let call = self.graph.need_one(id, module, Item::Call(name.clone()))?;
         let declarations = self.declarations(module);
-        let arguments = declared(&declarations.calls, name)?.arguments.keys().cloned().map(Item::Variable);
-        let items = |instance: &ModuleId| Vec::from_iter(arguments.clone().chain([Item::Contents]).map(|item| (*instance, item)));
-        let instances = self.modules.called.get(&call).into_iter().flatten().flat_map(items);
-        Ok(self.graph.need_trace(id, instances.chain([(module, Item::Call(name.clone()))]))?.into())
+        let arguments = declared(&declarations.calls, name)?
+            .arguments
+            .keys()
+            .cloned()
+            .map(Item::Variable);
+        let items = |instance: &ModuleId| {
+            Vec::from_iter(
+                arguments
+                    .clone()
+                    .chain([Item::Contents])
+                    .map(|item| (*instance, item)),
+            )
+        };
+        let instances = self
+            .modules
+            .called
+            .get(&call)
+            .into_iter()
+            .flatten()
+            .flat_map(items);
+        Ok(self
+            .graph
+            .need_trace(id, instances.chain([(module, Item::Call(name.clone()))]))?
+            .into())
     }
 
     pub(super) fn contents(&mut self, id: NodeId, module: ModuleId) -> Step {
         let declarations = self.declarations(module);
-        let resources =
-            declarations.resources.values().filter(|resource| !resource.is_in_check).map(|resource| completion(&declarations, &resource.name));
+        let resources = declarations
+            .resources
+            .values()
+            .filter(|resource| !resource.is_in_check)
+            .map(|resource| completion(&declarations, &resource.name));
         let items = resources.chain(declarations.calls.keys().cloned().map(Item::CallContents));
-        let trace = self.graph.need_trace(id, items.map(|item| (module, item)))?;
+        let trace = self
+            .graph
+            .need_trace(id, items.map(|item| (module, item)))?;
         Ok(Trace::union([&trace, &self.modules.get(module).trace]).into())
     }
 }
 
 impl Names<'_> {
     /// The value of a variable, with its type and its default. `span` is where `given` is written.
-    fn variable(&self, variable: &Variable, given: Option<Value>, span: Option<Span>) -> Result<Value, Diagnostic> {
+    fn variable(
+        &self,
+        variable: &Variable,
+        given: Option<Value>,
+        span: Option<Span>,
+    ) -> Result<Value, Diagnostic> {
         let name = &variable.name;
-        let invalid = |summary: String| Diagnostic::error("terraform.variable", summary).at_known(span).at(variable.span, "");
+        let invalid = |summary: String| {
+            Diagnostic::error("terraform.variable", summary)
+                .at_known(span)
+                .at(variable.span, "")
+        };
         let value = match (given, &variable.default) {
             (Some(given), _) if variable.nullable || !given.is_null() => given,
-            (None, _) if self.mount.setup.is_validation && self.module().caller.is_none() && self.mount.setup.address.is_none() => Value::untyped(),
+            (None, _)
+                if self.mount.setup.is_validation
+                    && self.module().caller.is_none()
+                    && self.mount.setup.address.is_none() =>
+            {
+                Value::untyped()
+            }
             (_, Some(default)) => return Ok(default.clone()),
             (Some(_), None) => return Err(invalid(format!("var.{name} must not be null"))),
             // Looking at a project needs no values, as with `terraform validate`.
-            (None, None) if self.mount.setup.purpose.demand == Demand::Nothing && self.mount.setup.address.is_none() => Value::untyped(),
+            (None, None)
+                if self.mount.setup.purpose.demand == Demand::Nothing
+                    && self.mount.setup.address.is_none() =>
+            {
+                Value::untyped()
+            }
             (None, None) if self.mount.setup.address.is_some() => {
-                return Err(invalid(format!("the input {name} is required")).at(self.mount.setup.span, "").with_help("set it in $inputs"));
+                return Err(invalid(format!("the input {name} is required"))
+                    .at(self.mount.setup.span, "")
+                    .with_help("set it in $inputs"));
             }
             (None, None) => {
-                let help = format!("set it with -var {name}=VALUE, in a .tfvars file, or with TF_VAR_{name}");
-                return Err(invalid(format!("var.{name} has no value and no default")).with_help(help));
+                let help = format!(
+                    "set it with -var {name}=VALUE, in a .tfvars file, or with TF_VAR_{name}"
+                );
+                return Err(
+                    invalid(format!("var.{name} has no value and no default")).with_help(help)
+                );
             }
         };
-        let Some(constraint) = &variable.constraint else { return Ok(value) };
-        let converted = self.evaluator.constrain(&value, constraint, span.unwrap_or(variable.span));
-        converted.map_err(|error| Diagnostic { summary: format!("var.{name}: {}", error.summary), ..error })
+        let Some(constraint) = &variable.constraint else {
+            return Ok(value);
+        };
+        let converted = self
+            .evaluator
+            .constrain(&value, constraint, span.unwrap_or(variable.span));
+        converted.map_err(|error| Diagnostic {
+            summary: format!("var.{name}: {}", error.summary),
+            ..error
+        })
     }
 }

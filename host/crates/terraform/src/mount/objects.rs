@@ -1,13 +1,16 @@
 //! The value of a block: the engine is asked for each of its objects as a whole.
 //!
-//! An answer says only whether anything in it is sensitive. So the marks are derived here as Terraform does, from the schema and the body.
+//! An answer says only whether anything in it is sensitive. So the marks are derived here as
+//! Terraform does, from the schema and the body.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use pravo_hcl::types::Type;
 use pravo_hcl::value::Value;
-use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting, ProviderSchema, ResourceSchema, fill_blocks};
+use pravo_model::schema::{
+    Attribute, AttributeKind, Block, Nesting, ProviderSchema, ResourceSchema, fill_blocks,
+};
 use pravo_model::specification::{Answer, Kind, QuestionKind};
 use pravo_model::{self as model, Address, Path, PathStep};
 
@@ -39,59 +42,145 @@ pub(super) struct Objects {
 }
 
 impl Objects {
-    pub(super) fn add(&mut self, block: NodeId, schema: Arc<ProviderSchema>, instances: Vec<Emitted>) {
+    pub(super) fn add(
+        &mut self,
+        block: NodeId,
+        schema: Arc<ProviderSchema>,
+        instances: Vec<Emitted>,
+    ) {
         self.blocks.insert(block, (schema, instances));
     }
 
     pub(super) fn emitted(&self, block: NodeId) -> &[Emitted] {
-        self.blocks.get(&block).map_or(&[], |(_, instances)| instances)
+        self.blocks
+            .get(&block)
+            .map_or(&[], |(_, instances)| instances)
     }
 
-    pub(super) fn lacks_attribute(&self, block: NodeId, name: &ResourceName, attribute: &str) -> bool {
-        let schema = self.blocks.get(&block).and_then(|(provider, _)| provider.get(name.kind, &name.type_name));
-        schema.is_some_and(|schema| !schema.block.attributes.contains_key(attribute) && !schema.block.blocks.contains_key(attribute))
+    pub(super) fn lacks_attribute(
+        &self,
+        block: NodeId,
+        name: &ResourceName,
+        attribute: &str,
+    ) -> bool {
+        let schema = self
+            .blocks
+            .get(&block)
+            .and_then(|(provider, _)| provider.get(name.kind, &name.type_name));
+        schema.is_some_and(|schema| {
+            !schema.block.attributes.contains_key(attribute)
+                && !schema.block.blocks.contains_key(attribute)
+        })
     }
 
     pub(super) fn answer(&mut self, asker: NodeId, index: usize, answer: Answer) {
-        if let Some(entry) = self.answers.get_mut(&asker).and_then(|answers| answers.get_mut(index)) {
+        if let Some(entry) = self
+            .answers
+            .get_mut(&asker)
+            .and_then(|answers| answers.get_mut(index))
+        {
             *entry = answer;
         }
     }
 
     /// The values of the instances of a block, from the answers that a node has received.
-    fn values(&self, asker: NodeId, block: NodeId, name: &ResourceName, secrets: Secrets) -> Vec<Value> {
-        let Some(((provider, instances), answers)) = self.blocks.get(&block).zip(self.answers.get(&asker)) else { return Vec::new() };
-        let Some(schema) = provider.get(name.kind, &name.type_name) else { return Vec::new() };
+    fn values(
+        &self,
+        asker: NodeId,
+        block: NodeId,
+        name: &ResourceName,
+        secrets: Secrets,
+    ) -> Vec<Value> {
+        let Some(((provider, instances), answers)) =
+            self.blocks.get(&block).zip(self.answers.get(&asker))
+        else {
+            return Vec::new();
+        };
+        let Some(schema) = provider.get(name.kind, &name.type_name) else {
+            return Vec::new();
+        };
         let ty = hcl_type(&schema.block.value_type());
-        instances.iter().zip(answers).map(|(instance, answer)| object(schema, &ty, name, instance, answer, secrets)).collect()
+        instances
+            .iter()
+            .zip(answers)
+            .map(|(instance, answer)| object(schema, &ty, name, instance, answer, secrets))
+            .collect()
     }
 }
 
 impl Mount {
-    pub(super) fn objects(&mut self, id: NodeId, module: ModuleId, name: &ResourceName, turn: &mut Turn<'_>) -> Step {
+    pub(super) fn objects(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        name: &ResourceName,
+        turn: &mut Turn<'_>,
+    ) -> Step {
         let declarations = self.declarations(module);
         let resource = declared(&declarations.resources, name)?;
-        let postconditions = if self.provisions() { &resource.lifecycle.postconditions[..] } else { &[] };
-        let block = self.graph.need_one(id, module, Item::Resource(name.clone()))?;
-        let read = self.graph.need_trace(id, Edges::new(module, &declarations).conditions(postconditions).items)?;
+        let postconditions = if self.provisions() {
+            &resource.lifecycle.postconditions[..]
+        } else {
+            &[]
+        };
+        let block = self
+            .graph
+            .need_one(id, module, Item::Resource(name.clone()))?;
+        let read = self.graph.need_trace(
+            id,
+            Edges::new(module, &declarations)
+                .conditions(postconditions)
+                .items,
+        )?;
         let trace = Trace::union([&self.graph.trace(block), &read]);
-        let Some(repeats) = self.known_repeats(block).cloned() else { return Ok(trace.into()) };
+        let Some(repeats) = self.known_repeats(block).cloned() else {
+            return Ok(trace.into());
+        };
         self.ask_for_objects(id, block, turn)?;
 
-        let values = self.objects.values(id, block, name, if self.inventory.is_some() { Secrets::Unmarked } else { Secrets::Marked });
+        let values = self.objects.values(
+            id,
+            block,
+            name,
+            if self.inventory.is_some() {
+                Secrets::Unmarked
+            } else {
+                Secrets::Marked
+            },
+        );
         if !postconditions.is_empty() {
             self.evaluate(id, module, turn, |names| {
-                for ((repeat, value), instance) in repeats.iter().zip(&values).zip(names.mount.objects.emitted(block)) {
-                    let names = names.with(repeat.binding.clone().into_iter().chain([("self".into(), value.clone())]));
-                    names.require(postconditions, &"a postcondition has failed").map_err(|error| about(&instance.address, error))?;
+                for ((repeat, value), instance) in repeats
+                    .iter()
+                    .zip(&values)
+                    .zip(names.mount.objects.emitted(block))
+                {
+                    let names = names.with(
+                        repeat
+                            .binding
+                            .clone()
+                            .into_iter()
+                            .chain([("self".into(), value.clone())]),
+                    );
+                    names
+                        .require(postconditions, &"a postcondition has failed")
+                        .map_err(|error| about(&instance.address, error))?;
                 }
                 Ok(())
             })?;
         }
-        if self.objects.answers.remove(&id).is_some_and(|answers| answers.contains(&Answer::Failed)) {
+        if self
+            .objects
+            .answers
+            .remove(&id)
+            .is_some_and(|answers| answers.contains(&Answer::Failed))
+        {
             self.graph.note_failure(id);
         }
-        Ok(Traced { value: combined(&resource.repetition, repeats.iter().zip(values)), trace })
+        Ok(Traced {
+            value: combined(&resource.repetition, repeats.iter().zip(values)),
+            trace,
+        })
     }
 
     /// Asks for the objects of a block, and waits, unless that has happened already.
@@ -99,28 +188,66 @@ impl Mount {
         if self.objects.answers.contains_key(&id) || self.objects.emitted(block).is_empty() {
             return Ok(());
         }
-        let owners: Vec<Address> = self.objects.emitted(block).iter().map(|instance| instance.address.clone()).collect();
-        self.objects.answers.insert(id, vec![Answer::Failed; owners.len()]);
+        let owners: Vec<Address> = self
+            .objects
+            .emitted(block)
+            .iter()
+            .map(|instance| instance.address.clone())
+            .collect();
+        self.objects
+            .answers
+            .insert(id, vec![Answer::Failed; owners.len()]);
         for (index, owner) in owners.into_iter().enumerate() {
             self.graph.hold(id);
-            self.ask(QuestionKind::Attribute { owner, path: Path::root() }, Asked::Object(id, index), turn);
+            self.ask(
+                QuestionKind::Attribute {
+                    owner,
+                    path: Path::root(),
+                },
+                Asked::Object(id, index),
+                turn,
+            );
         }
         Err(Stop::Waiting)
     }
 }
 
-fn object(schema: &ResourceSchema, ty: &Type, name: &ResourceName, instance: &Emitted, answer: &Answer, secrets: Secrets) -> Value {
+fn object(
+    schema: &ResourceSchema,
+    ty: &Type,
+    name: &ResourceName,
+    instance: &Emitted,
+    answer: &Answer,
+    secrets: Secrets,
+) -> Value {
     let mut value = match answer {
-        Answer::Known { value: value @ model::Value::Map(_), .. } => value.clone(),
+        Answer::Known {
+            value: value @ model::Value::Map(_),
+            ..
+        } => value.clone(),
         // Each attribute is unknown on its own, so that a sensitive one does not mark the others.
-        _ => model::Value::object(schema.block.attributes.keys().chain(schema.block.blocks.keys()).map(|name| (name.clone(), model::Value::Unknown))),
+        _ => model::Value::object(
+            schema
+                .block
+                .attributes
+                .keys()
+                .chain(schema.block.blocks.keys())
+                .map(|name| (name.clone(), model::Value::Unknown)),
+        ),
     };
     fill_blocks(&mut value, &schema.block);
     let mut sensitive = [instance.sensitive.clone(), schema.sensitive_by_rule(&value)].concat();
     in_block(&schema.block, &value, &Path::root(), &mut sensitive);
-    let marked = MarkedPaths { sensitive, ephemeral: Vec::from_iter((name.kind == Kind::Ephemeral).then(Path::root)) };
+    let marked = MarkedPaths {
+        sensitive,
+        ephemeral: Vec::from_iter((name.kind == Kind::Ephemeral).then(Path::root)),
+    };
     let object = from_model(&value, &refined(ty, &value, &instance.types), &marked);
-    if *name.type_name == *remote_state::TYPE_NAME { remote_state::object(&object, &value, secrets) } else { object }
+    if *name.type_name == *remote_state::TYPE_NAME {
+        remote_state::object(&object, &value, secrets)
+    } else {
+        object
+    }
 }
 
 /// Collects the paths that the schema declares sensitive.
@@ -133,7 +260,12 @@ fn in_block(block: &Block, value: &model::Value, path: &Path, found: &mut Vec<Pa
     }
 }
 
-fn in_attributes(attributes: &BTreeMap<model::Name, Attribute>, value: &model::Value, path: &Path, found: &mut Vec<Path>) {
+fn in_attributes(
+    attributes: &BTreeMap<model::Name, Attribute>,
+    value: &model::Value,
+    path: &Path,
+    found: &mut Vec<Path>,
+) {
     for (name, attribute) in attributes {
         if attribute.sensitive {
             found.push(path.then(PathStep::Attribute(name.clone())));
@@ -146,11 +278,22 @@ fn in_attributes(attributes: &BTreeMap<model::Name, Attribute>, value: &model::V
 }
 
 /// The objects in the member `name` of the object at `parent`, with their paths.
-fn elements<'v>(nesting: Nesting, value: &'v model::Value, parent: &Path, name: &model::Name) -> Vec<(Path, &'v model::Value)> {
+fn elements<'v>(
+    nesting: Nesting,
+    value: &'v model::Value,
+    parent: &Path,
+    name: &model::Name,
+) -> Vec<(Path, &'v model::Value)> {
     let path = || parent.then(PathStep::Attribute(name.clone()));
     match (nesting, value) {
-        (Nesting::Map, model::Value::Map(entries)) => entries.iter().map(|(key, entry)| (path().then(PathStep::Key(key.clone())), entry)).collect(),
-        (_, model::Value::List(elements)) => (0..).zip(elements).map(|(index, element)| (path().then(PathStep::Index(index)), element)).collect(),
+        (Nesting::Map, model::Value::Map(entries)) => entries
+            .iter()
+            .map(|(key, entry)| (path().then(PathStep::Key(key.clone())), entry))
+            .collect(),
+        (_, model::Value::List(elements)) => (0..)
+            .zip(elements)
+            .map(|(index, element)| (path().then(PathStep::Index(index)), element))
+            .collect(),
         (_, model::Value::Map(_)) => vec![(path(), value)],
         _ => Vec::new(),
     }

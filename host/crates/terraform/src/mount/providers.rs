@@ -1,4 +1,5 @@
-//! Finds the provider configuration of a resource: a block in its module, one that a caller passes or has, or an empty one.
+//! Finds the provider configuration of a resource: a block in its module, one that a caller passes
+//! or has, or an empty one.
 
 use std::sync::Arc;
 
@@ -22,7 +23,8 @@ use crate::config::{BUILTIN_PROVIDER, Call, Module, Provider, ProviderName};
 /// The group that a module's provider instances are in: `$provider.aws.west`.
 pub const PROVIDER_GROUP: &str = "$provider";
 
-/// A provider configuration within a module. Modules may call one provider by different names, so it is identified by its package.
+/// A provider configuration within a module. Modules may call one provider by different names, so
+/// it is identified by its package.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Slot {
     pub package: String,
@@ -31,59 +33,128 @@ pub struct Slot {
 
 impl Slot {
     pub(super) fn of(module: &Module, name: &ProviderName) -> Option<Self> {
-        Some(Self { package: module.required_providers.get(&name.local)?.package.clone(), alias: name.alias.clone() })
+        Some(Self {
+            package: module.required_providers.get(&name.local)?.package.clone(),
+            alias: name.alias.clone(),
+        })
     }
 
     /// As it is written in a module that uses the default name.
     pub(super) fn name(&self) -> ProviderName {
-        ProviderName { local: self.package.rsplit('/').next().unwrap_or_default().into(), alias: self.alias.clone() }
+        ProviderName {
+            local: self.package.rsplit('/').next().unwrap_or_default().into(),
+            alias: self.alias.clone(),
+        }
     }
 }
 
 /// The module's own block for a slot.
 pub(super) fn block_for<'m>(slot: &Slot, module: &'m Module) -> Option<&'m Arc<Provider>> {
-    module.providers.values().find(|block| Slot::of(module, &block.name).as_ref() == Some(slot))
+    module
+        .providers
+        .values()
+        .find(|block| Slot::of(module, &block.name).as_ref() == Some(slot))
 }
 
 /// The caller's slot that a call passes for one of the module.
-pub(super) fn passed_for(slot: &Slot, module: &Module, call: &Call, caller: &Module) -> Option<Slot> {
-    let (_, outer) = call.providers.iter().find(|(inner, _)| Slot::of(module, inner).as_ref() == Some(slot))?;
+pub(super) fn passed_for(
+    slot: &Slot,
+    module: &Module,
+    call: &Call,
+    caller: &Module,
+) -> Option<Slot> {
+    let (_, outer) = call
+        .providers
+        .iter()
+        .find(|(inner, _)| Slot::of(module, inner).as_ref() == Some(slot))?;
     Slot::of(caller, outer)
 }
 
 impl Mount {
-    pub(super) fn schema(&self, package: &str, at: Span) -> Result<Arc<ProviderSchema>, Diagnostic> {
-        let missing =
-            || Diagnostic::error("specification.provider", format!("there is no schema for {package}")).at(at, "").with_help("run pravo init");
+    pub(super) fn schema(
+        &self,
+        package: &str,
+        at: Span,
+    ) -> Result<Arc<ProviderSchema>, Diagnostic> {
+        let missing = || {
+            Diagnostic::error(
+                "specification.provider",
+                format!("there is no schema for {package}"),
+            )
+            .at(at, "")
+            .with_help("run pravo init")
+        };
         self.setup.schemas.get(package).cloned().ok_or_else(missing)
     }
 
     pub(super) fn binding(&self, package: &str) -> ProviderBinding {
-        let allow = self.setup.grants.get(package).cloned().unwrap_or_else(|| InstanceAllow::default().canonical());
-        ProviderBinding { package: package.to_owned(), allow }
+        let allow = self
+            .setup
+            .grants
+            .get(package)
+            .cloned()
+            .unwrap_or_else(|| InstanceAllow::default().canonical());
+        ProviderBinding {
+            package: package.to_owned(),
+            allow,
+        }
     }
 
     /// The instance in a slot, once it has been emitted, and what its configuration reads.
-    pub(super) fn need_provider(&mut self, waiter: NodeId, module: ModuleId, slot: Slot) -> Step<(InstanceId, Trace)> {
+    pub(super) fn need_provider(
+        &mut self,
+        waiter: NodeId,
+        module: ModuleId,
+        slot: Slot,
+    ) -> Step<(InstanceId, Trace)> {
         let id = self.graph.need_one(waiter, module, Item::Provider(slot))?;
-        let instance = self.instances.get(&id).ok_or_else(|| Diagnostic::error("terraform.provider", "the provider has no instance"))?;
+        let instance = self.instances.get(&id).ok_or_else(|| {
+            Diagnostic::error("terraform.provider", "the provider has no instance")
+        })?;
         Ok((*instance, self.graph.trace(id)))
     }
 
-    pub(super) fn provider(&mut self, id: NodeId, module: ModuleId, slot: &Slot, turn: &mut Turn<'_>) -> Step {
-        let (declarations, caller) = (self.declarations(module), self.modules.get(module).caller.clone());
-        let passed = caller.as_ref().and_then(|caller| passed_for(slot, &declarations, &caller.call, &self.declarations(caller.module)));
+    pub(super) fn provider(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        slot: &Slot,
+        turn: &mut Turn<'_>,
+    ) -> Step {
+        let (declarations, caller) = (
+            self.declarations(module),
+            self.modules.get(module).caller.clone(),
+        );
+        let passed = caller.as_ref().and_then(|caller| {
+            passed_for(
+                slot,
+                &declarations,
+                &caller.call,
+                &self.declarations(caller.module),
+            )
+        });
         let (outer, slot) = match (caller, passed, block_for(slot, &declarations)) {
             (Some(caller), Some(passed), _) => (caller.module, passed),
             (None, ..) if self.setup.providers.contains(slot) => {
-                return if self.instances.contains_key(&id) { Ok(Trace::default().into()) } else { Err(self.graph.await_input(id)) };
+                return if self.instances.contains_key(&id) {
+                    Ok(Trace::default().into())
+                } else {
+                    Err(self.graph.await_input(id))
+                };
             }
             (_, _, Some(block)) => return self.configure(id, module, slot, Some(block), turn),
             (Some(caller), ..) if slot.alias.is_none() => (caller.module, slot.clone()),
-            (None, ..) if slot.alias.is_none() && (self.setup.address.is_none() || slot.package == BUILTIN_PROVIDER) => {
+            (None, ..)
+                if slot.alias.is_none()
+                    && (self.setup.address.is_none() || slot.package == BUILTIN_PROVIDER) =>
+            {
                 return self.configure(id, module, slot, None, turn);
             }
-            (caller, ..) => return Err(self.not_passed(slot, caller.map(|caller| caller.call.span)).into()),
+            (caller, ..) => {
+                return Err(self
+                    .not_passed(slot, caller.map(|caller| caller.call.span))
+                    .into());
+            }
         };
         let (instance, trace) = self.need_provider(id, outer, slot)?;
         self.instances.insert(id, instance);
@@ -94,32 +165,71 @@ impl Mount {
         let name = slot.name();
         let help = match (call, &self.setup.address) {
             (Some(_), _) => format!("pass one in the call: providers = {{ {name} = … }}"),
-            (None, Some(_)) => format!("pass an instance of {}: $providers: {:?}: $NAME", slot.package, name.to_string()),
+            (None, Some(_)) => format!(
+                "pass an instance of {}: $providers: {:?}: $NAME",
+                slot.package,
+                name.to_string()
+            ),
             (None, None) => "add a provider block with that alias".to_owned(),
         };
-        Diagnostic::error("terraform.provider", format!("the module needs a configuration for the provider {name}"))
-            .at(call.unwrap_or(self.setup.span), "")
-            .with_help(help)
+        Diagnostic::error(
+            "terraform.provider",
+            format!("the module needs a configuration for the provider {name}"),
+        )
+        .at(call.unwrap_or(self.setup.span), "")
+        .with_help(help)
     }
 
     /// Emits an instance for a block, or one with an empty configuration.
-    fn configure(&mut self, id: NodeId, module: ModuleId, slot: &Slot, block: Option<&Arc<Provider>>, turn: &mut Turn<'_>) -> Step {
+    fn configure(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        slot: &Slot,
+        block: Option<&Arc<Provider>>,
+        turn: &mut Turn<'_>,
+    ) -> Step {
         let declarations = self.declarations(module);
-        let required = declarations.required_providers.iter().find(|(_, required)| required.package == slot.package);
-        let span = block.map(|block| block.span).or(required.map(|(_, required)| required.span)).unwrap_or(self.setup.span);
+        let required = declarations
+            .required_providers
+            .iter()
+            .find(|(_, required)| required.package == slot.package);
+        let span = block
+            .map(|block| block.span)
+            .or(required.map(|(_, required)| required.span))
+            .unwrap_or(self.setup.span);
         let (configured, trace) = match block {
             Some(block) => {
-                let trace = self.graph.need_trace(id, Edges::new(module, &declarations).arguments(&block.arguments)?.items)?;
+                let trace = self.graph.need_trace(
+                    id,
+                    Edges::new(module, &declarations)
+                        .arguments(&block.arguments)?
+                        .items,
+                )?;
                 let schema = self.schema(&slot.package, span)?;
-                (self.evaluate(id, module, turn, |names| names.configuration(&schema.provider, &block.arguments, span))?, trace)
+                (
+                    self.evaluate(id, module, turn, |names| {
+                        names.configuration(&schema.provider, &block.arguments, span)
+                    })?,
+                    trace,
+                )
             }
             None => (Configured::empty(), Trace::default()),
         };
         let local = required.map_or_else(|| slot.name().local, |(local, _)| local.clone());
-        let names = [PROVIDER_GROUP, &local].into_iter().chain(slot.alias.as_deref());
+        let names = [PROVIDER_GROUP, &local]
+            .into_iter()
+            .chain(slot.alias.as_deref());
         let segments = self.prefix(module, names.map(|name| Segment::Field(name.to_owned())));
-        let address = Address::from_segments(&segments).map_err(|error| Diagnostic::error("terraform.address", error.to_string()).at(span, ""))?;
-        self.claim(&address, block.map_or(Origin::Implied(span), |block| Origin::Provider(block.clone())))?;
+        let address = Address::from_segments(&segments).map_err(|error| {
+            Diagnostic::error("terraform.address", error.to_string()).at(span, "")
+        })?;
+        self.claim(
+            &address,
+            block.map_or(Origin::Implied(span), |block| {
+                Origin::Provider(block.clone())
+            }),
+        )?;
 
         let instance = InstanceId(turn.numbers.next());
         self.instances.insert(id, instance);

@@ -44,92 +44,235 @@ struct Evaluated {
 }
 
 impl Mount {
-    pub(super) fn resource(&mut self, id: NodeId, module: ModuleId, name: &ResourceName, turn: &mut Turn<'_>) -> Step {
+    pub(super) fn resource(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        name: &ResourceName,
+        turn: &mut Turn<'_>,
+    ) -> Step {
         let declarations = self.declarations(module);
         let resource = declared(&declarations.resources, name)?;
         let (lifecycle, edges) = (&resource.lifecycle, || Edges::new(module, &declarations));
-        let read = edges().repetition(&resource.repetition).arguments(&resource.arguments)?.conditions(&lifecycle.preconditions).items;
-        let ordered = edges().order(resource.depends_on.as_ref()).order(lifecycle.replace_triggered_by.as_ref()).items;
-        let (read_trace, ordered_trace) = (self.graph.need_trace(id, read.clone())?, self.graph.need_trace(id, ordered.clone())?);
-        let mut trace = Trace::union([&read_trace, &ordered_trace, &self.modules.get(module).trace]);
+        let read = edges()
+            .repetition(&resource.repetition)
+            .arguments(&resource.arguments)?
+            .conditions(&lifecycle.preconditions)
+            .items;
+        let ordered = edges()
+            .order(resource.depends_on.as_ref())
+            .order(lifecycle.replace_triggered_by.as_ref())
+            .items;
+        let (read_trace, ordered_trace) = (
+            self.graph.need_trace(id, read.clone())?,
+            self.graph.need_trace(id, ordered.clone())?,
+        );
+        let mut trace =
+            Trace::union([&read_trace, &ordered_trace, &self.modules.get(module).trace]);
 
         // A block without instances passes on what it depends on.
         let prefix = self.prefix(module, name.segments());
-        let repeats = self.expand((id, module), &resource.repetition, &prefix, &mut trace, turn)?;
-        let Some(repeats) = repeats.filter(|repeats| !repeats.is_empty()) else { return Ok(trace.into()) };
+        let repeats = self.expand(
+            (id, module),
+            &resource.repetition,
+            &prefix,
+            &mut trace,
+            turn,
+        )?;
+        let Some(repeats) = repeats.filter(|repeats| !repeats.is_empty()) else {
+            return Ok(trace.into());
+        };
 
         self.need_imports(id, module, name)?;
-        let slot = Slot::of(&declarations, &resource.provider).ok_or_else(|| unknown_type(resource, None))?;
+        let slot = Slot::of(&declarations, &resource.provider)
+            .ok_or_else(|| unknown_type(resource, None))?;
         let provider_schema = self.schema(&slot.package, resource.span)?;
-        let schema = provider_schema.get(name.kind, &name.type_name).ok_or_else(|| unknown_type(resource, Some(&provider_schema)))?;
+        let schema = provider_schema
+            .get(name.kind, &name.type_name)
+            .ok_or_else(|| unknown_type(resource, Some(&provider_schema)))?;
         check_ignored(resource, &schema.block)?;
-        if slot.package == BUILTIN_PROVIDER && *name.type_name == *remote_state::TYPE_NAME && self.modules.get(module).tree.download.is_some() {
+        if slot.package == BUILTIN_PROVIDER
+            && *name.type_name == *remote_state::TYPE_NAME
+            && self.modules.get(module).tree.download.is_some()
+        {
             return Err(remote_state::in_download(resource.span).into());
         }
         let (provider, configuration) = self.need_provider(id, module, slot)?;
         let evaluated: Vec<Evaluated> = self.evaluate(id, module, turn, |names| {
-            repeats.iter().map(|repeat| names.with(repeat.binding.clone()).instance(resource, schema, &prefix, repeat)).collect()
+            repeats
+                .iter()
+                .map(|repeat| {
+                    names
+                        .with(repeat.binding.clone())
+                        .instance(resource, schema, &prefix, repeat)
+                })
+                .collect()
         })?;
 
         let (around, none) = (self.modules.get(module), Dependencies::default);
         let (references, depends_on, after) = if name.kind == Kind::Resource {
-            (read_trace.resources.union(&around.trace.resources), ordered_trace.resources.union(&around.depends_on.resources), none())
+            (
+                read_trace.resources.union(&around.trace.resources),
+                ordered_trace.resources.union(&around.depends_on.resources),
+                none(),
+            )
         } else if lifecycle.preconditions.is_empty() && lifecycle.postconditions.is_empty() {
-            (self.deferring(module, &read, &ordered), none(), trace.resources.clone())
+            (
+                self.deferring(module, &read, &ordered),
+                none(),
+                trace.resources.clone(),
+            )
         } else {
             (trace.ancestors.clone(), none(), trace.resources.clone())
         };
         trace.has_failed |= self.graph.has_failed(id);
         trace.undecided = trace.undecided.or(configuration.undecided);
-        let shared = Shared { resource: resource.clone(), provider, references, depends_on, after, trace };
-        let emitted = evaluated.into_iter().map(|instance| self.emit(&shared, instance, turn)).collect::<Result<Vec<_>, _>>()?;
-        let resources: Dependencies = emitted.iter().map(|instance| instance.address.clone()).collect();
-        let ancestors = if name.kind == Kind::Resource { shared.trace.ancestors.union(&resources) } else { shared.trace.ancestors.clone() };
+        let shared = Shared {
+            resource: resource.clone(),
+            provider,
+            references,
+            depends_on,
+            after,
+            trace,
+        };
+        let emitted = evaluated
+            .into_iter()
+            .map(|instance| self.emit(&shared, instance, turn))
+            .collect::<Result<Vec<_>, _>>()?;
+        let resources: Dependencies = emitted
+            .iter()
+            .map(|instance| instance.address.clone())
+            .collect();
+        let ancestors = if name.kind == Kind::Resource {
+            shared.trace.ancestors.union(&resources)
+        } else {
+            shared.trace.ancestors.clone()
+        };
         self.objects.add(id, provider_schema.clone(), emitted);
-        Ok(Trace { resources, ancestors, ..shared.trace }.into())
+        Ok(Trace {
+            resources,
+            ancestors,
+            ..shared.trace
+        }
+        .into())
     }
 
-    /// The resources whose changes defer the read of a block without conditions, as in Terraform: the managed ones that it names, and all
-    /// that are behind the other entries of its `depends_on` and behind that of its module.
-    fn deferring(&self, module: ModuleId, read: &[(ModuleId, Item)], ordered: &[(ModuleId, Item)]) -> Dependencies {
-        let block = |(_, item): &(ModuleId, Item)| if let Item::Objects(name) | Item::Resource(name) = item { Some(name.clone()) } else { None };
-        let named = read.iter().chain(ordered).filter_map(block).filter(|name| name.kind == Kind::Resource);
-        let named = named.filter_map(|name| self.graph.find(module, Item::Resource(name))).filter(|id| !self.objects.emitted(*id).is_empty());
-        let others = ordered.iter().filter(|entry| block(entry).is_none()).filter_map(|(module, item)| self.graph.find(*module, item.clone()));
-        let sets = named.map(|id| self.graph.trace(id).resources).chain(others.map(|id| self.graph.trace(id).ancestors));
-        Dependencies::union_of(sets.chain([self.modules.get(module).depends_on.ancestors.clone()]).filter(|set| !set.is_empty()))
+    /// The resources whose changes defer the read of a block without conditions, as in Terraform:
+    /// the managed ones that it names, and all that are behind the other entries of its
+    /// `depends_on` and behind that of its module.
+    fn deferring(
+        &self,
+        module: ModuleId,
+        read: &[(ModuleId, Item)],
+        ordered: &[(ModuleId, Item)],
+    ) -> Dependencies {
+        let block = |(_, item): &(ModuleId, Item)| {
+            if let Item::Objects(name) | Item::Resource(name) = item {
+                Some(name.clone())
+            } else {
+                None
+            }
+        };
+        let named = read
+            .iter()
+            .chain(ordered)
+            .filter_map(block)
+            .filter(|name| name.kind == Kind::Resource);
+        let named = named
+            .filter_map(|name| self.graph.find(module, Item::Resource(name)))
+            .filter(|id| !self.objects.emitted(*id).is_empty());
+        let others = ordered
+            .iter()
+            .filter(|entry| block(entry).is_none())
+            .filter_map(|(module, item)| self.graph.find(*module, item.clone()));
+        let sets = named
+            .map(|id| self.graph.trace(id).resources)
+            .chain(others.map(|id| self.graph.trace(id).ancestors));
+        Dependencies::union_of(
+            sets.chain([self.modules.get(module).depends_on.ancestors.clone()])
+                .filter(|set| !set.is_empty()),
+        )
     }
 
-    fn emit(&mut self, shared: &Shared, instance: Evaluated, turn: &mut Turn<'_>) -> Result<Emitted, Diagnostic> {
-        let (Shared { resource, .. }, Evaluated { path, address, configured, triggers }) = (shared, instance);
+    fn emit(
+        &mut self,
+        shared: &Shared,
+        instance: Evaluated,
+        turn: &mut Turn<'_>,
+    ) -> Result<Emitted, Diagnostic> {
+        let (
+            Shared { resource, .. },
+            Evaluated {
+                path,
+                address,
+                configured,
+                triggers,
+            },
+        ) = (shared, instance);
         self.check_target(&address, &shared.trace)?;
         self.claim(&address, Origin::Resource(resource.clone()))?;
         let (kind, mount) = (resource.name.kind, self.setup.address.as_ref());
-        let mut previous = if kind == Kind::Resource { self.moves.previous(&path, mount, resource.span)? } else { Vec::new() };
+        let mut previous = if kind == Kind::Resource {
+            self.moves.previous(&path, mount, resource.span)?
+        } else {
+            Vec::new()
+        };
         let with_mount = |address: &Address| {
-            let rebased = |from: &Move| Some(Move { from: address.rebase(mount?, &from.from)?, group: true, ..from.clone() });
+            let rebased = |from: &Move| {
+                Some(Move {
+                    from: address.rebase(mount?, &from.from)?,
+                    group: true,
+                    ..from.clone()
+                })
+            };
             Vec::from_iter(self.setup.from.iter().filter_map(rebased))
         };
-        previous.extend(Vec::from_iter(previous.iter().flat_map(|earlier| with_mount(&earlier.from))));
-        let mut mount_moves = with_mount(&address).into_iter().filter(|_| kind != Kind::Ephemeral);
+        previous.extend(Vec::from_iter(
+            previous
+                .iter()
+                .flat_map(|earlier| with_mount(&earlier.from)),
+        ));
+        let mut mount_moves = with_mount(&address)
+            .into_iter()
+            .filter(|_| kind != Kind::Ephemeral);
         let from = mount_moves.next();
         previous.extend(mount_moves);
         let mut meta = Meta {
-            create_before_destroy: kind == Kind::Resource && self.create_first.contains(&path.module, &resource.name),
+            create_before_destroy: kind == Kind::Resource
+                && self.create_first.contains(&path.module, &resource.name),
             prevent_destroy: resource.lifecycle.prevent_destroy,
-            ignore_changes: resource.lifecycle.ignore_changes.as_ref().map(|(ignored, _)| ignored.clone()).unwrap_or_default(),
+            ignore_changes: resource
+                .lifecycle
+                .ignore_changes
+                .as_ref()
+                .map(|(ignored, _)| ignored.clone())
+                .unwrap_or_default(),
             from,
             refresh: self.setup.data_refresh.filter(|_| kind == Kind::Data),
             ..Meta::default()
         };
         self.imports.apply_to(&path, &mut meta);
         let types = with_copies(configured.types, &resource.name.type_name);
-        self.list(|inventory| _ = inventory.resources.insert(address.clone(), Listed { path: path.clone(), types: types.clone() }));
+        self.list(|inventory| {
+            _ = inventory.resources.insert(
+                address.clone(),
+                Listed {
+                    path: path.clone(),
+                    types: types.clone(),
+                },
+            )
+        });
 
-        turn.events.extend(triggers.into_iter().map(Event::ReplaceTrigger));
+        turn.events
+            .extend(triggers.into_iter().map(Event::ReplaceTrigger));
         if !previous.is_empty() || !shared.after.is_empty() || resource.is_in_check {
-            let relations =
-                Relations { resource: address.clone(), after: shared.after.clone(), previous, may_fail: resource.is_in_check, is_block: true };
+            let relations = Relations {
+                resource: address.clone(),
+                after: shared.after.clone(),
+                previous,
+                may_fail: resource.is_in_check,
+                is_block: true,
+            };
             turn.events.push(Event::Relations(relations.into()));
         }
         turn.events.push(Event::Body(Box::new(Body {
@@ -146,60 +289,122 @@ impl Mount {
             reads_failed: shared.trace.has_failed,
             span: resource.span,
         })));
-        Ok(Emitted { address, sensitive: configured.marked.sensitive, types })
+        Ok(Emitted {
+            address,
+            sensitive: configured.marked.sensitive,
+            types,
+        })
     }
 }
 
 impl Names<'_> {
-    fn instance(&self, resource: &Resource, schema: &ResourceSchema, prefix: &[Segment], repeat: &Repeat) -> Result<Evaluated, Diagnostic> {
-        let path = InstancePath { module: self.module().path.clone(), resource: resource.name.clone(), key: repeat.key.clone() };
-        let segments: Vec<Segment> = prefix.iter().cloned().chain(repeat.key.iter().map(|key| key.segment())).collect();
-        let address =
-            Address::from_segments(&segments).map_err(|error| Diagnostic::error("terraform.address", error.to_string()).at(resource.span, ""))?;
-        let evaluate = || {
-            if self.mount.provisions() {
-                self.require(&resource.lifecycle.preconditions, &"a precondition has failed")?;
-            }
-            let configured = self.configuration(&schema.block, &resource.arguments, resource.span)?;
-            if resource.name.kind != Kind::Ephemeral {
-                configured.marked.ephemeral.iter().try_for_each(|path| check_write_only(&schema.block, path, resource.span))?;
-            }
-            let triggers = resource.lifecycle.replace_triggered_by.as_deref().filter(|_| !self.mount.setup.is_validation);
-            Ok((configured, self.triggers(triggers, &address)?))
+    fn instance(
+        &self,
+        resource: &Resource,
+        schema: &ResourceSchema,
+        prefix: &[Segment],
+        repeat: &Repeat,
+    ) -> Result<Evaluated, Diagnostic> {
+        let path = InstancePath {
+            module: self.module().path.clone(),
+            resource: resource.name.clone(),
+            key: repeat.key.clone(),
         };
+        let segments: Vec<Segment> = prefix
+            .iter()
+            .cloned()
+            .chain(repeat.key.iter().map(|key| key.segment()))
+            .collect();
+        let address = Address::from_segments(&segments).map_err(|error| {
+            Diagnostic::error("terraform.address", error.to_string()).at(resource.span, "")
+        })?;
+        let evaluate =
+            || {
+                if self.mount.provisions() {
+                    self.require(
+                        &resource.lifecycle.preconditions,
+                        &"a precondition has failed",
+                    )?;
+                }
+                let configured =
+                    self.configuration(&schema.block, &resource.arguments, resource.span)?;
+                if resource.name.kind != Kind::Ephemeral {
+                    configured.marked.ephemeral.iter().try_for_each(|path| {
+                        check_write_only(&schema.block, path, resource.span)
+                    })?;
+                }
+                let triggers = resource
+                    .lifecycle
+                    .replace_triggered_by
+                    .as_deref()
+                    .filter(|_| !self.mount.setup.is_validation);
+                Ok((configured, self.triggers(triggers, &address)?))
+            };
         let (configured, triggers) = evaluate().map_err(|error| about(&address, error))?;
-        Ok(Evaluated { path, address, configured, triggers })
+        Ok(Evaluated {
+            path,
+            address,
+            configured,
+            triggers,
+        })
     }
 }
 
 /// Says which instance an error is about.
 pub(super) fn about(address: &Address, error: Diagnostic) -> Diagnostic {
-    Diagnostic { summary: format!("{address}: {}", error.summary), ..error }.with_path(address.to_string())
+    Diagnostic {
+        summary: format!("{address}: {}", error.summary),
+        ..error
+    }
+    .with_path(address.to_string())
 }
 
 fn unknown_type(resource: &Resource, schema: Option<&ProviderSchema>) -> Diagnostic {
-    let ResourceName { kind, type_name, .. } = &resource.name;
+    let ResourceName {
+        kind, type_name, ..
+    } = &resource.name;
     let what = match kind {
         Kind::Resource => "resource type",
         Kind::Data => "data source",
         Kind::Ephemeral => "ephemeral resource",
     };
-    let help = schema.map(|schema| suggestion(type_name, schema.type_names(*kind))).unwrap_or_default();
-    Diagnostic::error("specification.type", format!("the provider {} has no {what} `{type_name}`", resource.provider))
-        .at(resource.span, "")
-        .with_help(help)
+    let help = schema
+        .map(|schema| suggestion(type_name, schema.type_names(*kind)))
+        .unwrap_or_default();
+    Diagnostic::error(
+        "specification.type",
+        format!(
+            "the provider {} has no {what} `{type_name}`",
+            resource.provider
+        ),
+    )
+    .at(resource.span, "")
+    .with_help(help)
 }
 
 /// A misspelt name would let a change through that was meant to be ignored.
 fn check_ignored(resource: &Resource, block: &Block) -> Result<(), Diagnostic> {
-    let Some((IgnoreChanges::Names(paths), span)) = &resource.lifecycle.ignore_changes else { return Ok(()) };
-    let members = || block.attributes.keys().chain(block.blocks.keys()).map(|name| name.as_str());
+    let Some((IgnoreChanges::Names(paths), span)) = &resource.lifecycle.ignore_changes else {
+        return Ok(());
+    };
+    let members = || {
+        block
+            .attributes
+            .keys()
+            .chain(block.blocks.keys())
+            .map(|name| name.as_str())
+    };
     for path in paths.iter().filter_map(|path| path.parse::<Address>().ok()) {
         if let Some(Segment::Field(name)) = path.segments().first()
             && members().all(|member| member != name)
         {
-            let summary = format!("`ignore_changes`: {} has no attribute `{name}`", resource.name.type_name);
-            return Err(Diagnostic::error("terraform.argument", summary).at(*span, "").with_help(suggestion(name, members())));
+            let summary = format!(
+                "`ignore_changes`: {} has no attribute `{name}`",
+                resource.name.type_name
+            );
+            return Err(Diagnostic::error("terraform.argument", summary)
+                .at(*span, "")
+                .with_help(suggestion(name, members())));
         }
     }
     Ok(())
@@ -208,18 +413,35 @@ fn check_ignored(resource: &Resource, block: &Block) -> Result<(), Diagnostic> {
 /// Refuses an ephemeral value at a path that would be stored.
 fn check_write_only(block: &Block, path: &Path, span: Span) -> Result<(), Diagnostic> {
     let (mut attributes, mut blocks) = (&block.attributes, Some(&block.blocks));
-    for name in path.steps().iter().filter_map(|step| if let PathStep::Attribute(name) = step { Some(name) } else { None }) {
-        match (attributes.get(name), blocks.and_then(|blocks| blocks.get(name))) {
+    for name in path.steps().iter().filter_map(|step| {
+        if let PathStep::Attribute(name) = step {
+            Some(name)
+        } else {
+            None
+        }
+    }) {
+        match (
+            attributes.get(name),
+            blocks.and_then(|blocks| blocks.get(name)),
+        ) {
             (Some(attribute), _) if attribute.write_only => return Ok(()),
             (Some(attribute), _) => match &attribute.kind {
                 AttributeKind::Nested(_, inner) => (attributes, blocks) = (inner, None),
                 AttributeKind::Type(_) => break,
             },
-            (None, Some(nested)) => (attributes, blocks) = (&nested.block.attributes, Some(&nested.block.blocks)),
+            (None, Some(nested)) => {
+                (attributes, blocks) = (&nested.block.attributes, Some(&nested.block.blocks))
+            }
             (None, None) => break,
         }
     }
-    Err(Diagnostic::error("specification.ephemeral", format!("an ephemeral value would be stored in `{path}`"))
-        .at(span, "")
-        .with_help("ephemeral values can only be used in provider configurations, other ephemeral resources and write-only attributes"))
+    Err(Diagnostic::error(
+        "specification.ephemeral",
+        format!("an ephemeral value would be stored in `{path}`"),
+    )
+    .at(span, "")
+    .with_help(
+        "ephemeral values can only be used in provider configurations, other ephemeral resources \
+         and write-only attributes",
+    ))
 }

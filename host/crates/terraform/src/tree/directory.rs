@@ -24,13 +24,19 @@ pub(super) struct Place {
     pub(super) download: Option<PathBuf>,
 }
 
-/// The names of the files that make up a module, in order. Hidden files are ignored, as editors leave them behind.
+/// The names of the files that make up a module, in order. Hidden files are ignored, as editors
+/// leave them behind.
 pub(super) fn names(directory: &Path) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in std::fs::read_dir(directory)? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        if [".tf", ".tofu"].iter().any(|suffix| without_json(&name).ends_with(suffix)) && !name.starts_with('.') && !entry.path().is_dir() {
+        if [".tf", ".tofu"]
+            .iter()
+            .any(|suffix| without_json(&name).ends_with(suffix))
+            && !name.starts_with('.')
+            && !entry.path().is_dir()
+        {
             names.push(name);
         }
     }
@@ -43,35 +49,68 @@ fn without_json(name: &str) -> &str {
 }
 
 pub(super) fn unreadable(shown: &Path, error: &io::Error) -> Diagnostic {
-    Diagnostic::error("terraform.read", format!("{}: {}", shown.display(), reason(error)))
+    Diagnostic::error(
+        "terraform.read",
+        format!("{}: {}", shown.display(), reason(error)),
+    )
 }
 
 impl TreeReader<'_> {
     /// `bytes_left` is how much more source code the tree may have.
-    pub(super) fn file(&mut self, place: &Place, name: &str, bytes_left: &mut usize) -> Result<File, Diagnostic> {
+    pub(super) fn file(
+        &mut self,
+        place: &Place,
+        name: &str,
+        bytes_left: &mut usize,
+    ) -> Result<File, Diagnostic> {
         let shown = clean(&place.path.join(name));
         let Some(stem) = without_json(name).strip_suffix(".tf") else {
-            let error = Diagnostic::error("terraform.unsupported", format!("{}: OpenTofu's .tofu files are not supported", shown.display()));
-            return Err(error.with_help("rename it to .tf, or remove it if a .tf file takes its place"));
+            let error = Diagnostic::error(
+                "terraform.unsupported",
+                format!(
+                    "{}: OpenTofu's .tofu files are not supported",
+                    shown.display()
+                ),
+            );
+            return Err(
+                error.with_help("rename it to .tf, or remove it if a .tf file takes its place")
+            );
         };
-        let bytes = self.bytes(place, name).map_err(|error| unreadable(&shown, &error))?;
+        let bytes = self
+            .bytes(place, name)
+            .map_err(|error| unreadable(&shown, &error))?;
         *bytes_left = bytes_left.saturating_sub(bytes.len());
         if place.download.is_none() {
-            self.inputs.push(Input { name: shown.display().to_string(), hash: blake3::hash(&bytes).to_hex().to_string() });
+            self.inputs.push(Input {
+                name: shown.display().to_string(),
+                hash: blake3::hash(&bytes).to_hex().to_string(),
+            });
         }
         let text = decode_text(bytes).map_err(|error| unreadable(&shown, &error))?;
         let id = self.sources.add(shown, text.as_str());
-        let body = if name.ends_with(".json") { parse_json(id, &text) } else { parse(id, &text) }?;
-        Ok(File { body, is_override: stem == "override" || stem.ends_with("_override") })
+        let body = if name.ends_with(".json") {
+            parse_json(id, &text)
+        } else {
+            parse(id, &text)
+        }?;
+        Ok(File {
+            body,
+            is_override: stem == "override" || stem.ends_with("_override"),
+        })
     }
 
     fn bytes(&self, place: &Place, name: &str) -> io::Result<Vec<u8>> {
         let path = place.directory.join(name);
-        // A download may be in a cache outside the scope. The lock file admits it, but nothing that its links lead to.
+        // A download may be in a cache outside the scope. The lock file admits it, but nothing that
+        // its links lead to.
         let scope = match &place.download {
             None => self.scope,
             Some(top) if path.canonicalize()?.starts_with(top) => &Scope::default(),
-            Some(_) => return Err(io::Error::other("it is a link that leads out of the downloaded module")),
+            Some(_) => {
+                return Err(io::Error::other(
+                    "it is a link that leads out of the downloaded module",
+                ));
+            }
         };
         scope.check(&path)?;
         if !path.metadata()?.is_file() {

@@ -41,7 +41,8 @@ pub struct Tree {
 /// A call of a module.
 #[derive(Clone, Copy, Debug)]
 pub struct Request<'a> {
-    /// The names of the calls that lead to it, as in Terraform's `.terraform/modules`: `eks.kms`. For a mount in CUE, the caller chooses the first.
+    /// The names of the calls that lead to it, as in Terraform's `.terraform/modules`: `eks.kms`.
+    /// For a mount in CUE, the caller chooses the first.
     pub key: &'a str,
     pub source: &'a str,
     /// A constraint in Terraform's syntax.
@@ -60,7 +61,8 @@ pub struct Download {
     pub path: PathBuf,
 }
 
-/// Supplies the modules whose source is not a local path, and has checked them against the lock file.
+/// Supplies the modules whose source is not a local path, and has checked them against the lock
+/// file.
 pub trait Downloads: Send + Sync + std::fmt::Debug {
     fn find(&self, request: &Request<'_>) -> Result<Download, Diagnostic>;
 }
@@ -73,12 +75,14 @@ pub struct TreeReader<'a> {
     /// Without it, only local paths can be called.
     pub downloads: Option<&'a dyn Downloads>,
     pub sources: &'a mut SourceMap,
-    /// Receives every file of the user's own that is read. The lock file stands for those in downloads.
+    /// Receives every file of the user's own that is read. The lock file stands for those in
+    /// downloads.
     pub inputs: &'a mut Vec<Input>,
     pub warnings: &'a mut Vec<Diagnostic>,
 }
 
-/// Whether a directory has `.tf` or `.tf.json` files. OpenTofu's files count too, so that they are refused by name.
+/// Whether a directory has `.tf` or `.tf.json` files. OpenTofu's files count too, so that they are
+/// refused by name.
 pub fn is_project(directory: &Path) -> bool {
     directory::names(directory).is_ok_and(|names| !names.is_empty())
 }
@@ -99,25 +103,38 @@ impl Tree {
     /// The requirements of all modules. A package occurs once for each module that names it.
     pub fn required_providers(&self) -> Vec<&RequiredProvider> {
         let mut seen = HashSet::new();
-        let modules = self.all().into_iter().map(|(_, tree)| &tree.module).filter(|module| seen.insert(Arc::as_ptr(module)));
-        modules.flat_map(|module| module.required_providers.values()).collect()
+        let modules = self
+            .all()
+            .into_iter()
+            .map(|(_, tree)| &tree.module)
+            .filter(|module| seen.insert(Arc::as_ptr(module)));
+        modules
+            .flat_map(|module| module.required_providers.values())
+            .collect()
     }
 
-    /// The configurations that a caller can pass, with their packages. They include the default ones that only nested modules use.
+    /// The configurations that a caller can pass, with their packages. They include the default
+    /// ones that only nested modules use.
     pub fn provider_slots(&self) -> BTreeMap<ProviderName, String> {
         calls::slots(self)
     }
 
     /// The directories of the modules that are the user's own code, relative to the root.
     pub fn local_directories(&self) -> impl Iterator<Item = &str> {
-        self.all().into_iter().filter(|(_, tree)| tree.download.is_none()).map(|(_, tree)| tree.path.as_str())
+        self.all()
+            .into_iter()
+            .filter(|(_, tree)| tree.download.is_none())
+            .map(|(_, tree)| tree.path.as_str())
     }
 
-    /// This module and those below it, each with the calls that lead to it. A caller comes before what it calls.
+    /// This module and those below it, each with the calls that lead to it. A caller comes before
+    /// what it calls.
     pub(crate) fn all(&self) -> Vec<(Vec<Name>, &Self)> {
         let (mut all, mut pending) = (Vec::new(), vec![(Vec::new(), self)]);
         while let Some((calls, tree)) = pending.pop() {
-            pending.extend(tree.children.iter().rev().map(|(name, child)| ([&calls[..], std::slice::from_ref(name)].concat(), &**child)));
+            pending.extend(tree.children.iter().rev().map(|(name, child)| {
+                ([&calls[..], std::slice::from_ref(name)].concat(), &**child)
+            }));
             all.push((calls, tree));
         }
         all

@@ -11,28 +11,65 @@ type Checked = Result<(), Diagnostic>;
 
 /// At most one error for each block.
 pub(super) fn undeclared(module: &Module) -> Vec<Diagnostic> {
-    let names = &Names { module, bound: vec!["path", "terraform", "tofu"] };
-    let variables = module.variables.values().map(|variable| names.conditions(&variable.validations));
-    let locals = module.locals.values().map(|local| names.all([&local.value]));
+    let names = &Names {
+        module,
+        bound: vec!["path", "terraform", "tofu"],
+    };
+    let variables = module
+        .variables
+        .values()
+        .map(|variable| names.conditions(&variable.validations));
+    let locals = module
+        .locals
+        .values()
+        .map(|local| names.all([&local.value]));
     let outputs = module.outputs.values().map(|output| {
         names.all([&output.value].into_iter().chain(&output.depends_on))?;
         names.conditions(&output.preconditions)
     });
-    let providers = module.providers.values().map(|provider| names.arguments(&provider.arguments));
-    let resources = module.resources.values().map(|resource| names.resource(resource));
+    let providers = module
+        .providers
+        .values()
+        .map(|provider| names.arguments(&provider.arguments));
+    let resources = module
+        .resources
+        .values()
+        .map(|resource| names.resource(resource));
     let calls = module.calls.values().map(|call| {
         names.all(&call.depends_on)?;
-        names.repeated(&call.repetition)?.all(call.arguments.values().map(|argument| &argument.value))
+        names
+            .repeated(&call.repetition)?
+            .all(call.arguments.values().map(|argument| &argument.value))
     });
-    let checks = module.checks.values().map(|check| names.conditions(&check.assertions));
+    let checks = module
+        .checks
+        .values()
+        .map(|check| names.conditions(&check.assertions));
     let imports = module.imports.iter().map(|import| {
-        let names = names.repeated(&import.for_each.clone().map_or(Repetition::Single, Repetition::ForEach))?;
+        let names = names.repeated(
+            &import
+                .for_each
+                .clone()
+                .map_or(Repetition::Single, Repetition::ForEach),
+        )?;
         let (ImportKey::Id(key) | ImportKey::Identity(key)) = &import.key;
         names.all([key])?;
         // The first reference is the target, which may be in another module.
-        import.to.references().iter().skip(1).try_for_each(|reference| names.reference(reference))
+        import
+            .to
+            .references()
+            .iter()
+            .skip(1)
+            .try_for_each(|reference| names.reference(reference))
     });
-    let all = variables.chain(locals).chain(outputs).chain(providers).chain(resources).chain(calls).chain(checks).chain(imports);
+    let all = variables
+        .chain(locals)
+        .chain(outputs)
+        .chain(providers)
+        .chain(resources)
+        .chain(calls)
+        .chain(checks)
+        .chain(imports);
     all.filter_map(Result::err).take(MAXIMUM_ERRORS).collect()
 }
 
@@ -47,19 +84,33 @@ impl<'a> Names<'a> {
     where
         'a: 'b,
     {
-        Names { module: self.module, bound: self.bound.iter().copied().chain(name).collect() }
+        Names {
+            module: self.module,
+            bound: self.bound.iter().copied().chain(name).collect(),
+        }
     }
 
     fn reference(&self, reference: &Reference<'_>) -> Checked {
-        if self.bound.contains(&reference.root) { Ok(()) } else { check_reference(self.module, reference) }
+        if self.bound.contains(&reference.root) {
+            Ok(())
+        } else {
+            check_reference(self.module, reference)
+        }
     }
 
     fn all<'e>(&self, expressions: impl IntoIterator<Item = &'e Expr>) -> Checked {
-        expressions.into_iter().flat_map(|expression| expression.references()).try_for_each(|reference| self.reference(&reference))
+        expressions
+            .into_iter()
+            .flat_map(|expression| expression.references())
+            .try_for_each(|reference| self.reference(&reference))
     }
 
     fn conditions(&self, conditions: &[Condition]) -> Checked {
-        self.all(conditions.iter().flat_map(|condition| [&condition.condition, &condition.message]))
+        self.all(
+            conditions
+                .iter()
+                .flat_map(|condition| [&condition.condition, &condition.message]),
+        )
     }
 
     /// Checks `count` or `for_each`, and returns the names for the rest of the block.
@@ -71,15 +122,32 @@ impl<'a> Names<'a> {
         }
     }
 
-    fn resource(&self, Resource { repetition, depends_on, arguments, lifecycle, .. }: &Resource) -> Checked {
+    fn resource(
+        &self,
+        Resource {
+            repetition,
+            depends_on,
+            arguments,
+            lifecycle,
+            ..
+        }: &Resource,
+    ) -> Checked {
         self.all(depends_on)?;
         let names = self.repeated(repetition)?;
         names.arguments(arguments)?;
-        let triggers = lifecycle.replace_triggered_by.iter().flat_map(|list| list.as_list()).flatten();
-        triggers.filter_map(Expression::as_traversal).try_for_each(|(reference, _)| names.reference(&reference))?;
+        let triggers = lifecycle
+            .replace_triggered_by
+            .iter()
+            .flat_map(|list| list.as_list())
+            .flatten();
+        triggers
+            .filter_map(Expression::as_traversal)
+            .try_for_each(|(reference, _)| names.reference(&reference))?;
         names.all(&lifecycle.replace_triggered_by)?;
         names.conditions(&lifecycle.preconditions)?;
-        names.with(Some("self")).conditions(&lifecycle.postconditions)
+        names
+            .with(Some("self"))
+            .conditions(&lifecycle.postconditions)
     }
 
     fn arguments(&self, arguments: &Arguments) -> Checked {
@@ -87,10 +155,20 @@ impl<'a> Names<'a> {
     }
 
     fn content(&self, content: &Content) -> Checked {
-        self.all(content.attributes.iter().map(|attribute| &attribute.value).filter(|value| !may_be_block(value)))?;
+        self.all(
+            content
+                .attributes
+                .iter()
+                .map(|attribute| &attribute.value)
+                .filter(|value| !may_be_block(value)),
+        )?;
         content.blocks.iter().try_for_each(|block| {
             let inside = block.body.content(|_| None)?;
-            match block.labels.first().filter(|_| &*block.kind.text == "dynamic") {
+            match block
+                .labels
+                .first()
+                .filter(|_| &*block.kind.text == "dynamic")
+            {
                 Some(generated) => self.dynamic(&generated.text, &inside),
                 None => self.content(&inside),
             }
@@ -98,15 +176,33 @@ impl<'a> Names<'a> {
     }
 
     fn dynamic(&self, generated: &str, content: &Content) -> Checked {
-        let setting = |name: &str| content.attributes.iter().find(|attribute| *attribute.name.text == *name).map(|attribute| &attribute.value);
+        let setting = |name: &str| {
+            content
+                .attributes
+                .iter()
+                .find(|attribute| *attribute.name.text == *name)
+                .map(|attribute| &attribute.value)
+        };
         self.all(setting("for_each"))?;
-        let names = self.with(Some(setting("iterator").and_then(|iterator| iterator.as_keyword()).unwrap_or(generated)));
+        let names = self.with(Some(
+            setting("iterator")
+                .and_then(|iterator| iterator.as_keyword())
+                .unwrap_or(generated),
+        ));
         names.all(setting("labels"))?;
-        content.blocks.iter().try_for_each(|block| names.content(&*block.body.content(|_| None)?))
+        content
+            .blocks
+            .iter()
+            .try_for_each(|block| names.content(&*block.body.content(|_| None)?))
     }
 }
 
-/// Only a schema can tell whether an object in JSON is a block, which may have iterators and comments.
+/// Only a schema can tell whether an object in JSON is a block, which may have iterators and
+/// comments.
 fn may_be_block(value: &Expression) -> bool {
-    value.as_list().unwrap_or(std::slice::from_ref(value)).iter().any(|value| matches!(value.kind, ExpressionKind::JsonObject(_)))
+    value
+        .as_list()
+        .unwrap_or(std::slice::from_ref(value))
+        .iter()
+        .any(|value| matches!(value.kind, ExpressionKind::JsonObject(_)))
 }

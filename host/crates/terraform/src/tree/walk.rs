@@ -13,7 +13,8 @@ use crate::paths::{clean, relative};
 
 /// How deep calls may be nested.
 const MAXIMUM_DEPTH: usize = 50;
-/// How many calls and how many blocks a tree may have. Those of a module count once for each chain of calls that leads to it.
+/// How many calls and how many blocks a tree may have. Those of a module count once for each chain
+/// of calls that leads to it.
 const MAXIMUM_CALLS: usize = 50_000;
 const MAXIMUM_BLOCKS: usize = 5_000_000;
 /// How many bytes the files of a tree may have.
@@ -45,9 +46,19 @@ fn invalid_source(request: &Request<'_>, summary: String) -> Diagnostic {
 
 impl<'r, 'a> Walk<'r, 'a> {
     /// Reads the module that a request names, or else the project.
-    pub(super) fn read(reader: &'r mut TreeReader<'a>, request: Option<&Request<'_>>) -> Result<Arc<Tree>, Vec<Diagnostic>> {
-        let root = reader.root.canonicalize().map_err(|error| vec![unreadable(reader.root, &error)])?;
-        let top = Place { directory: root.clone(), path: PathBuf::from("."), download: None };
+    pub(super) fn read(
+        reader: &'r mut TreeReader<'a>,
+        request: Option<&Request<'_>>,
+    ) -> Result<Arc<Tree>, Vec<Diagnostic>> {
+        let root = reader
+            .root
+            .canonicalize()
+            .map_err(|error| vec![unreadable(reader.root, &error)])?;
+        let top = Place {
+            directory: root.clone(),
+            path: PathBuf::from("."),
+            download: None,
+        };
         let mut walk = Self {
             reader,
             root,
@@ -69,7 +80,9 @@ impl<'r, 'a> Walk<'r, 'a> {
         }
         // An earlier tree of the same root may have read some of the files.
         let mut seen = HashSet::new();
-        walk.reader.inputs.retain(|input| seen.insert((input.name.clone(), input.hash.clone())));
+        walk.reader
+            .inputs
+            .retain(|input| seen.insert((input.name.clone(), input.hash.clone())));
         tree.filter(|_| walk.errors.is_empty()).ok_or(walk.errors)
     }
 
@@ -84,7 +97,9 @@ impl<'r, 'a> Walk<'r, 'a> {
     }
 
     fn exceed<T>(&mut self, what: String, span: Option<Span>) -> Option<T> {
-        self.report([Diagnostic::error("terraform.limit", what).at_known(span).with_help("split the project into several roots")]);
+        self.report([Diagnostic::error("terraform.limit", what)
+            .at_known(span)
+            .with_help("split the project into several roots")]);
         self.is_stopped = true;
         None
     }
@@ -94,14 +109,30 @@ impl<'r, 'a> Walk<'r, 'a> {
         if self.is_stopped {
             return None;
         } else if self.callers.len() > MAXIMUM_DEPTH {
-            return self.exceed(format!("modules are nested deeper than {MAXIMUM_DEPTH} levels"), Some(request.span));
+            return self.exceed(
+                format!("modules are nested deeper than {MAXIMUM_DEPTH} levels"),
+                Some(request.span),
+            );
         } else if self.calls > MAXIMUM_CALLS || self.blocks > MAXIMUM_BLOCKS {
-            return self.exceed(format!("the modules have more than {MAXIMUM_CALLS} calls or {MAXIMUM_BLOCKS} blocks in all"), Some(request.span));
+            return self.exceed(
+                format!(
+                    "the modules have more than {MAXIMUM_CALLS} calls or {MAXIMUM_BLOCKS} blocks \
+                     in all"
+                ),
+                Some(request.span),
+            );
         }
-        let place = self.locate(caller, request).map_err(|error| self.report([error])).ok()?;
+        let place = self
+            .locate(caller, request)
+            .map_err(|error| self.report([error]))
+            .ok()?;
         let tree = self.tree(&place, request.key)?;
         let imports = tree.module.imports.iter().map(|import| {
-            Diagnostic::error("terraform.import", "only a project can have `import` blocks, not a module that is called").at(import.span, "")
+            Diagnostic::error(
+                "terraform.import",
+                "only a project can have `import` blocks, not a module that is called",
+            )
+            .at(import.span, "")
         });
         self.report(imports);
         Some(tree)
@@ -110,62 +141,148 @@ impl<'r, 'a> Walk<'r, 'a> {
     fn locate(&self, caller: &Place, request: &Request<'_>) -> Result<Place, Diagnostic> {
         let source = request.source.replace('\\', "/");
         let is_local = matches!(source.split('/').next(), Some("." | ".."));
-        let place = if is_local { self.local(caller, &source, request)? } else { self.downloaded(request)? };
-        if place.download.as_ref().is_some_and(|top| !place.directory.starts_with(top)) {
-            return Err(invalid_source(request, format!("the source {:?} leads out of the downloaded module", request.source)));
+        let place = if is_local {
+            self.local(caller, &source, request)?
+        } else {
+            self.downloaded(request)?
+        };
+        if place
+            .download
+            .as_ref()
+            .is_some_and(|top| !place.directory.starts_with(top))
+        {
+            return Err(invalid_source(
+                request,
+                format!(
+                    "the source {:?} leads out of the downloaded module",
+                    request.source
+                ),
+            ));
         }
         if self.callers.contains(&place.directory) {
-            return Err(invalid_source(request, format!("the module in {} calls itself, directly or through others", place.path.display())));
+            return Err(invalid_source(
+                request,
+                format!(
+                    "the module in {} calls itself, directly or through others",
+                    place.path.display()
+                ),
+            ));
         }
         Ok(place)
     }
 
-    fn local(&self, caller: &Place, source: &str, request: &Request<'_>) -> Result<Place, Diagnostic> {
+    fn local(
+        &self,
+        caller: &Place,
+        source: &str,
+        request: &Request<'_>,
+    ) -> Result<Place, Diagnostic> {
         if request.version.is_some() {
-            return Err(invalid_source(request, "a module at a local path cannot have a version".to_owned()));
+            return Err(invalid_source(
+                request,
+                "a module at a local path cannot have a version".to_owned(),
+            ));
         }
         let written = clean(&caller.path.join(source));
         let expected = clean(&self.root.join(&written));
-        let failed = |error: std::io::Error| invalid_source(request, format!("cannot read the module in {}: {}", written.display(), reason(&error)));
+        let failed = |error: std::io::Error| {
+            invalid_source(
+                request,
+                format!(
+                    "cannot read the module in {}: {}",
+                    written.display(),
+                    reason(&error)
+                ),
+            )
+        };
         if caller.download.is_none() {
             self.reader.scope.check(&expected).map_err(failed)?;
         }
         let directory = expected.canonicalize().map_err(failed)?;
         // Terraform resolves links, but otherwise keeps the path as it is written.
-        let path = if directory == expected { written } else { relative(&self.root, &directory) };
-        Ok(Place { directory, path, download: caller.download.clone() })
+        let path = if directory == expected {
+            written
+        } else {
+            relative(&self.root, &directory)
+        };
+        Ok(Place {
+            directory,
+            path,
+            download: caller.download.clone(),
+        })
     }
 
     fn downloaded(&self, request: &Request<'_>) -> Result<Place, Diagnostic> {
         let Some(downloads) = self.reader.downloads else {
-            let error = invalid_source(request, "this module has to be downloaded, which is not possible here".to_owned());
+            let error = invalid_source(
+                request,
+                "this module has to be downloaded, which is not possible here".to_owned(),
+            );
             return Err(error.with_help("a local path starts with ./ or ../"));
         };
         let download = downloads.find(request)?;
-        let real = |path: &Path| path.canonicalize().map_err(|error| unreadable(path, &error).at(request.span, ""));
-        Ok(Place { path: clean(&download.path), directory: real(&download.directory)?, download: Some(real(&download.top)?) })
+        let real = |path: &Path| {
+            path.canonicalize()
+                .map_err(|error| unreadable(path, &error).at(request.span, ""))
+        };
+        Ok(Place {
+            path: clean(&download.path),
+            directory: real(&download.directory)?,
+            download: Some(real(&download.top)?),
+        })
     }
 
     fn tree(&mut self, place: &Place, key: &str) -> Option<Arc<Tree>> {
         let module = self.module(place)?;
-        let arguments: usize = module.calls.values().map(|call| call.arguments.len() + call.providers.len()).sum();
-        let providers = module.required_providers.values().map(|required| 1 + required.aliases.len()).sum::<usize>() + module.providers.len();
-        self.blocks += module.variables.len() + module.resources.len() + module.moves.len() + module.removals.len() + arguments + providers;
+        let arguments: usize = module
+            .calls
+            .values()
+            .map(|call| call.arguments.len() + call.providers.len())
+            .sum();
+        let providers = module
+            .required_providers
+            .values()
+            .map(|required| 1 + required.aliases.len())
+            .sum::<usize>()
+            + module.providers.len();
+        self.blocks += module.variables.len()
+            + module.resources.len()
+            + module.moves.len()
+            + module.removals.len()
+            + arguments
+            + providers;
 
         let mut children = BTreeMap::new();
         self.callers.push(place.directory.clone());
         for (name, call) in &module.calls {
-            let key = if key.is_empty() { name.to_string() } else { format!("{key}.{name}") };
-            let request = Request { key: &key, source: &call.source.0, version: call.version.as_deref(), span: call.source.1 };
+            let key = if key.is_empty() {
+                name.to_string()
+            } else {
+                format!("{key}.{name}")
+            };
+            let request = Request {
+                key: &key,
+                source: &call.source.0,
+                version: call.version.as_deref(),
+                span: call.source.1,
+            };
             if let Some(child) = self.follow(place, &request) {
-                self.report(calls::check(&module, call, &child).into_iter().take(MAXIMUM_ERRORS));
+                self.report(
+                    calls::check(&module, call, &child)
+                        .into_iter()
+                        .take(MAXIMUM_ERRORS),
+                );
                 children.insert(name.clone(), child);
             }
         }
         self.callers.pop();
         let is_complete = children.len() == module.calls.len();
-        let tree =
-            is_complete.then(|| Tree { module, path: place.path.to_string_lossy().into_owned(), download: place.download.clone(), children })?;
+        let tree = is_complete.then(|| Tree {
+            module,
+            path: place.path.to_string_lossy().into_owned(),
+            download: place.download.clone(),
+            children,
+        })?;
         self.report(refactoring::check(&tree).take(MAXIMUM_ERRORS));
         Some(tree.into())
     }
@@ -181,11 +298,21 @@ impl<'r, 'a> Walk<'r, 'a> {
     }
 
     fn decode(&mut self, place: &Place) -> Option<Module> {
-        let names = directory::names(&place.directory).map_err(|error| self.report([unreadable(&place.path, &error)])).ok()?;
+        let names = directory::names(&place.directory)
+            .map_err(|error| self.report([unreadable(&place.path, &error)]))
+            .ok()?;
         let mut files = Vec::new();
         for name in &names {
             match self.reader.file(place, name, &mut self.bytes_left) {
-                _ if self.bytes_left == 0 => return self.exceed(format!("the modules have more than {} MiB of code", MAXIMUM_BYTES >> 20), None),
+                _ if self.bytes_left == 0 => {
+                    return self.exceed(
+                        format!(
+                            "the modules have more than {} MiB of code",
+                            MAXIMUM_BYTES >> 20
+                        ),
+                        None,
+                    );
+                }
                 Ok(file) => files.push(file),
                 Err(error) => self.report([error]),
             }
@@ -193,7 +320,9 @@ impl<'r, 'a> Walk<'r, 'a> {
         if files.len() < names.len() {
             return None;
         }
-        let module = config::decode(files, &self.constants).map_err(|errors| self.report(errors)).ok()?;
+        let module = config::decode(files, &self.constants)
+            .map_err(|errors| self.report(errors))
+            .ok()?;
         self.report(references::undeclared(&module));
         self.warn(&module, place, names.is_empty());
         Some(module)
@@ -202,13 +331,35 @@ impl<'r, 'a> Walk<'r, 'a> {
     fn warn(&mut self, module: &Module, place: &Place, is_empty: bool) {
         let warnings = &mut *self.reader.warnings;
         if is_empty {
-            warnings.push(Diagnostic::warning("terraform.source", format!("the module in {} has no .tf files", place.path.display())));
+            warnings.push(Diagnostic::warning(
+                "terraform.source",
+                format!("the module in {} has no .tf files", place.path.display()),
+            ));
         }
-        if let Some(span) = module.other_version.filter(|_| warnings.iter().all(|warning| warning.code != VERSION)) {
-            warnings.push(Diagnostic::warning(VERSION, "`required_version` excludes Terraform 1.11, whose language pravo reads").at(span, ""));
+        if let Some(span) = module
+            .other_version
+            .filter(|_| warnings.iter().all(|warning| warning.code != VERSION))
+        {
+            warnings.push(
+                Diagnostic::warning(
+                    VERSION,
+                    "`required_version` excludes Terraform 1.11, whose language pravo reads",
+                )
+                .at(span, ""),
+            );
         }
-        if let Some(backend) = module.backend.as_ref().filter(|_| place.directory != self.root) {
-            warnings.push(Diagnostic::warning("terraform.backend", "the backend of a module that is called has no effect").at(backend.span, ""));
+        if let Some(backend) = module
+            .backend
+            .as_ref()
+            .filter(|_| place.directory != self.root)
+        {
+            warnings.push(
+                Diagnostic::warning(
+                    "terraform.backend",
+                    "the backend of a module that is called has no effect",
+                )
+                .at(backend.span, ""),
+            );
         }
     }
 }

@@ -6,18 +6,36 @@ use pravo_hcl::value::Value;
 
 use crate::config::Module;
 
-/// A copy of a file with the same lines and columns. An undeclared name counts as secret, since it may be a misspelt one or belong to
-/// another project. Without `attributes`, the file has a syntax error, and any part of it may be a secret.
+/// A copy of a file with the same lines and columns. An undeclared name counts as secret, since it
+/// may be a misspelt one or belong to another project. Without `attributes`, the file has a syntax
+/// error, and any part of it may be a secret.
 pub(super) fn file(module: &Module, text: &str, attributes: Option<&[Attribute]>) -> String {
     let Some(attributes) = attributes else {
-        return if module.variables.values().any(|variable| variable.is_secret()) { masked(text) } else { text.to_owned() };
+        return if module
+            .variables
+            .values()
+            .any(|variable| variable.is_secret())
+        {
+            masked(text)
+        } else {
+            text.to_owned()
+        };
     };
     let (mut copy, mut copied) = (String::with_capacity(text.len()), 0);
     let part = |start: usize, end: usize| text.get(start..end).unwrap_or_default();
     for (index, Attribute { name, value }) in attributes.iter().enumerate() {
-        if module.variables.get(&name.text).is_none_or(|variable| variable.is_secret()) {
+        if module
+            .variables
+            .get(&name.text)
+            .is_none_or(|variable| variable.is_secret())
+        {
             // A comment after a secret may have an earlier one.
-            let (start, end) = (value.span.start as usize, attributes.get(index + 1).map_or(text.len(), |next| next.name.span.start as usize));
+            let (start, end) = (
+                value.span.start as usize,
+                attributes
+                    .get(index + 1)
+                    .map_or(text.len(), |next| next.name.span.start as usize),
+            );
             copy.extend([part(copied, start), &masked(part(start, end))]);
             copied = end;
         }
@@ -26,15 +44,31 @@ pub(super) fn file(module: &Module, text: &str, attributes: Option<&[Attribute]>
 }
 
 fn masked(text: &str) -> String {
-    text.bytes().map(|byte| if matches!(byte, b'\n' | b'\r') { char::from(byte) } else { '*' }).collect()
+    text.bytes()
+        .map(|byte| {
+            if matches!(byte, b'\n' | b'\r') {
+                char::from(byte)
+            } else {
+                '*'
+            }
+        })
+        .collect()
 }
 
 /// The defaults are in the module's own files, so they are concealed by their values.
 pub(super) fn conceal_defaults(module: &Module, sources: &mut SourceMap) {
-    let secret = module.variables.values().filter(|variable| variable.is_secret());
-    let mut open: Vec<&Value> = secret.filter_map(|variable| variable.default.as_ref()).collect();
+    let secret = module
+        .variables
+        .values()
+        .filter(|variable| variable.is_secret());
+    let mut open: Vec<&Value> = secret
+        .filter_map(|variable| variable.default.as_ref())
+        .collect();
     while let Some(value) = open.pop() {
-        value.as_str().into_iter().for_each(|text| sources.conceal(text));
+        value
+            .as_str()
+            .into_iter()
+            .for_each(|text| sources.conceal(text));
         open.extend(value.items().map(|(_, part)| part));
     }
 }

@@ -17,28 +17,63 @@ variable "token" { ephemeral = true }
 "#;
 
 fn text(name: &str, text: &str) -> Source {
-    Source::Text { origin: format!("-var {name}"), name: name.to_owned(), text: text.to_owned() }
+    Source::Text {
+        origin: format!("-var {name}"),
+        name: name.to_owned(),
+        text: text.to_owned(),
+    }
 }
 
 fn file(text: &str) -> Source {
-    Source::File { path: "a.tfvars".to_owned(), text: text.into(), is_json: text.starts_with('{') }
+    Source::File {
+        path: "a.tfvars".to_owned(),
+        text: text.into(),
+        is_json: text.starts_with('{'),
+    }
 }
 
 /// The variables, if they are valid, and the errors or warnings as they are shown.
 fn read(given: &[Source]) -> (Option<Variables>, String) {
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("main.tf"), DECLARED).unwrap();
-    let (root, scope, mut sources) = (directory.path().canonicalize().unwrap(), Scope::default(), SourceMap::new());
+    let (root, scope, mut sources) = (
+        directory.path().canonicalize().unwrap(),
+        Scope::default(),
+        SourceMap::new(),
+    );
     let (inputs, warnings) = (&mut Vec::new(), &mut Vec::new());
-    let tree = TreeReader { root: &root, scope: &scope, downloads: None, sources: &mut sources, inputs, warnings }.project().unwrap();
+    let tree = TreeReader {
+        root: &root,
+        scope: &scope,
+        downloads: None,
+        sources: &mut sources,
+        inputs,
+        warnings,
+    }
+    .project()
+    .unwrap();
     let result = Variables::read(&tree.module, given, &mut sources);
-    let shown = render_all(result.as_ref().map_or_else(|errors| errors, |variables| &variables.warnings), &sources, Style { color: false });
+    let shown = render_all(
+        result
+            .as_ref()
+            .map_or_else(|errors| errors, |variables| &variables.warnings),
+        &sources,
+        Style { color: false },
+    );
     (result.ok(), shown)
 }
 
 fn value(given: &[Source]) -> String {
     let (variables, shown) = read(given);
-    literal(&variables.expect(&shown).values.values().next().unwrap().value)
+    literal(
+        &variables
+            .expect(&shown)
+            .values
+            .values()
+            .next()
+            .unwrap()
+            .value,
+    )
 }
 
 #[test]
@@ -49,7 +84,11 @@ fn the_type_decides_whether_a_text_is_an_expression() {
         ("number", "1+1", r#""1+1""#),
         ("any", "1+1", "2"),
         ("any", "null", "null"),
-        ("list", r#"["$${a}", {b = true}]"#, r#"["$${a}", {"b" = true}]"#),
+        (
+            "list",
+            r#"["$${a}", {b = true}]"#,
+            r#"["$${a}", {"b" = true}]"#,
+        ),
     ] {
         assert_eq!(value(&[text(name, given)]), expected);
     }
@@ -60,16 +99,32 @@ fn the_type_decides_whether_a_text_is_an_expression() {
 
 #[test]
 fn only_the_last_value_is_evaluated() {
-    assert_eq!(value(&[text("any", "["), file("any = var.other"), text("any", "1")]), "1");
-    assert_eq!(value(&[file("any = {a = 1}"), file(r#"{"//": "comment", "any": {"b": "${c}"}}"#)]), r#"{"b" = "$${c}"}"#);
+    assert_eq!(
+        value(&[text("any", "["), file("any = var.other"), text("any", "1")]),
+        "1"
+    );
+    assert_eq!(
+        value(&[
+            file("any = {a = 1}"),
+            file(r#"{"//": "comment", "any": {"b": "${c}"}}"#)
+        ]),
+        r#"{"b" = "$${c}"}"#
+    );
 }
 
 #[test]
 fn an_undeclared_name_is_an_error_only_on_the_command_line() {
     let (variables, shown) = read(&[text("lisst", "[]")]);
-    assert!(variables.is_none() && shown.contains("did you mean `list`?"), "{shown}");
+    assert!(
+        variables.is_none() && shown.contains("did you mean `list`?"),
+        "{shown}"
+    );
     let (variables, shown) = read(&[file("lisst = []")]);
-    assert!(variables.is_some() && shown.contains("a.tfvars sets `lisst`, which the project does not declare"), "{shown}");
+    assert!(
+        variables.is_some()
+            && shown.contains("a.tfvars sets `lisst`, which the project does not declare"),
+        "{shown}"
+    );
 }
 
 #[test]
@@ -91,6 +146,12 @@ fn secrets_are_not_quoted() {
 
 #[test]
 fn an_ephemeral_value_is_not_even_hashed() {
-    let inputs = read(&[text("token", "a"), text("number", "1")]).0.unwrap().inputs;
-    assert_eq!(Vec::from_iter(inputs.iter().map(|input| input.name.as_str())), ["var.number"]);
+    let inputs = read(&[text("token", "a"), text("number", "1")])
+        .0
+        .unwrap()
+        .inputs;
+    assert_eq!(
+        Vec::from_iter(inputs.iter().map(|input| input.name.as_str())),
+        ["var.number"]
+    );
 }

@@ -1,4 +1,5 @@
-//! Finds the differences between an object and its configuration, and decides which of them force a replacement.
+//! Finds the differences between an object and its configuration, and decides which of them force a
+//! replacement.
 
 use std::collections::BTreeSet;
 
@@ -22,16 +23,28 @@ pub(super) struct Change {
 
 impl Change {
     fn below(&self, step: PathStep) -> Self {
-        Self { path: self.path.then(step), attribute: self.attribute.clone(), name: self.name.clone() }
+        Self {
+            path: self.path.then(step),
+            attribute: self.attribute.clone(),
+            name: self.name.clone(),
+        }
     }
 
     fn member(&self, name: &Name) -> Self {
         let joined = join(&self.attribute, name);
-        Self { path: self.path.then(PathStep::Attribute(name.clone())), attribute: joined.clone(), name: joined }
+        Self {
+            path: self.path.then(PathStep::Attribute(name.clone())),
+            attribute: joined.clone(),
+            name: joined,
+        }
     }
 
     fn root() -> Self {
-        Self { path: Path::root(), attribute: String::new(), name: String::new() }
+        Self {
+            path: Path::root(),
+            attribute: String::new(),
+            name: String::new(),
+        }
     }
 }
 
@@ -42,32 +55,71 @@ pub(super) fn between(shape: Shape<'_>, prior: &Value, config: &Value) -> Vec<Ch
     found
 }
 
-fn in_object(shape: Shape<'_>, prior: &Value, config: &Value, at: &Change, found: &mut Vec<Change>) {
+fn in_object(
+    shape: Shape<'_>,
+    prior: &Value,
+    config: &Value,
+    at: &Change,
+    found: &mut Vec<Change>,
+) {
     for (name, member) in members(shape) {
         let (prior, config) = (prior.attribute(name), config.attribute(name));
         match (member, member.nested()) {
             _ if prior == config => {}
             (Member::Attribute(attribute), _) if attribute.computed && config.is_null() => {}
-            (Member::Attribute(attribute), None) if !matches!(attribute.value_type(), Type::Set(_)) => {
+            (Member::Attribute(attribute), None)
+                if !matches!(attribute.value_type(), Type::Set(_)) =>
+            {
                 in_value(prior, config, at.member(name), found)
             }
-            (_, Some((nesting, inner))) if !config.is_unknown() => in_nested(nesting, inner, prior, config, at.member(name), found),
+            (_, Some((nesting, inner))) if !config.is_unknown() => {
+                in_nested(nesting, inner, prior, config, at.member(name), found)
+            }
             _ => found.push(at.member(name)),
         }
     }
 }
 
-fn in_nested(nesting: Nesting, shape: Shape<'_>, prior: &Value, config: &Value, at: Change, found: &mut Vec<Change>) {
-    let (old, new) = (prior.as_list().unwrap_or_default(), config.as_list().unwrap_or_default());
+fn in_nested(
+    nesting: Nesting,
+    shape: Shape<'_>,
+    prior: &Value,
+    config: &Value,
+    at: Change,
+    found: &mut Vec<Change>,
+) {
+    let (old, new) = (
+        prior.as_list().unwrap_or_default(),
+        config.as_list().unwrap_or_default(),
+    );
     let pairs: Vec<(Option<PathStep>, &Value, &Value)> = match nesting {
         Nesting::Single | Nesting::Group => vec![(None, prior, config)],
-        Nesting::Map => keys(prior, config).map(|key| (Some(PathStep::Key(key.clone())), prior.attribute(key), config.attribute(key))).collect(),
-        Nesting::List => (0..).zip(padded(old.iter(), new.iter())).map(|(index, (old, new))| (Some(PathStep::Index(index)), old, new)).collect(),
+        Nesting::Map => keys(prior, config)
+            .map(|key| {
+                (
+                    Some(PathStep::Key(key.clone())),
+                    prior.attribute(key),
+                    config.attribute(key),
+                )
+            })
+            .collect(),
+        Nesting::List => (0..)
+            .zip(padded(old.iter(), new.iter()))
+            .map(|(index, (old, new))| (Some(PathStep::Index(index)), old, new))
+            .collect(),
         Nesting::Set => {
-            let is_same = |old: &Value, new: &Value| old == new || !new.is_unknown() && between(shape, old, new).is_empty();
-            let removed = old.iter().filter(|old| new.binary_search(old).is_err() && !new.iter().any(|new| is_same(old, new)));
-            let added = new.iter().filter(|new| old.binary_search(new).is_err() && !old.iter().any(|old| is_same(old, new)));
-            padded(removed, added).map(|(old, new)| (Some(PathStep::Element(String::new())), old, new)).collect()
+            let is_same = |old: &Value, new: &Value| {
+                old == new || !new.is_unknown() && between(shape, old, new).is_empty()
+            };
+            let removed = old.iter().filter(|old| {
+                new.binary_search(old).is_err() && !new.iter().any(|new| is_same(old, new))
+            });
+            let added = new.iter().filter(|new| {
+                old.binary_search(new).is_err() && !old.iter().any(|old| is_same(old, new))
+            });
+            padded(removed, added)
+                .map(|(old, new)| (Some(PathStep::Element(String::new())), old, new))
+                .collect()
         }
     };
     let before = found.len();
@@ -89,7 +141,10 @@ fn in_value(prior: &Value, config: &Value, at: Change, found: &mut Vec<Change>) 
     let before = found.len();
     if let (Value::Map(_) | Value::Null, Value::Map(_) | Value::Null) = (prior, config) {
         for key in keys(prior, config).filter(|key| prior.attribute(key) != config.attribute(key)) {
-            let entry = Change { name: join(&at.name, key), ..at.below(PathStep::Key(key.clone())) };
+            let entry = Change {
+                name: join(&at.name, key),
+                ..at.below(PathStep::Key(key.clone()))
+            };
             in_value(prior.attribute(key), config.attribute(key), entry, found);
         }
     }
@@ -99,18 +154,27 @@ fn in_value(prior: &Value, config: &Value, at: Change, found: &mut Vec<Change>) 
 }
 
 fn keys<'v>(one: &'v Value, other: &'v Value) -> impl Iterator<Item = &'v Name> {
-    [one, other].into_iter().filter_map(Value::as_map).flat_map(|entries| entries.keys()).collect::<BTreeSet<_>>().into_iter()
+    [one, other]
+        .into_iter()
+        .filter_map(Value::as_map)
+        .flat_map(|entries| entries.keys())
+        .collect::<BTreeSet<_>>()
+        .into_iter()
 }
 
 /// Pairs elements in order. The shorter side is continued with nulls.
-fn padded<'v>(mut old: impl Iterator<Item = &'v Value>, mut new: impl Iterator<Item = &'v Value>) -> impl Iterator<Item = (&'v Value, &'v Value)> {
+fn padded<'v>(
+    mut old: impl Iterator<Item = &'v Value>,
+    mut new: impl Iterator<Item = &'v Value>,
+) -> impl Iterator<Item = (&'v Value, &'v Value)> {
     std::iter::from_fn(move || match (old.next(), new.next()) {
         (None, None) => None,
         (old, new) => Some((old.unwrap_or(&Value::Null), new.unwrap_or(&Value::Null))),
     })
 }
 
-/// What is known about the effect of changes, as names joined by dots. A name covers everything below it.
+/// What is known about the effect of changes, as names joined by dots. A name covers everything
+/// below it.
 #[derive(Default)]
 pub(super) struct Rules {
     pub(super) replaces: Vec<String>,
@@ -118,19 +182,33 @@ pub(super) struct Rules {
 }
 
 fn covers(outer: &str, inner: &str) -> bool {
-    inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    inner
+        .strip_prefix(outer)
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
 impl Rules {
-    /// Whether a change forces a replacement, if that is known. The longest name that covers it decides.
+    /// Whether a change forces a replacement, if that is known. The longest name that covers it
+    /// decides.
     pub(super) fn replaces(&self, name: &str) -> Option<bool> {
-        // A change is only reported as a whole if its parts cannot be compared, so any of them may differ.
+        // A change is only reported as a whole if its parts cannot be compared, so any of them may
+        // differ.
         if self.replaces.iter().any(|rule| covers(name, rule)) {
             return Some(true);
         }
-        let longest = |rules: &[String]| rules.iter().filter(|rule| covers(rule, name)).map(String::len).max();
+        let longest = |rules: &[String]| {
+            rules
+                .iter()
+                .filter(|rule| covers(rule, name))
+                .map(String::len)
+                .max()
+        };
         match (longest(&self.replaces), longest(&self.updates)) {
-            (None, None) => self.updates.iter().any(|rule| rule == ALL_OTHERS).then_some(false),
+            (None, None) => self
+                .updates
+                .iter()
+                .any(|rule| rule == ALL_OTHERS)
+                .then_some(false),
             (replaces, updates) => Some(replaces >= updates),
         }
     }

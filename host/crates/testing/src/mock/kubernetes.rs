@@ -1,5 +1,5 @@
-//! `kubernetes_object`, whose schema says little because its manifest is dynamic. Its identity has to be the real one, since the engine
-//! moves, orders and deletes objects by it.
+//! `kubernetes_object`, whose schema says little because its manifest is dynamic. Its identity has
+//! to be the real one, since the engine moves, orders and deletes objects by it.
 
 use pravo_diag::Diagnostic;
 use pravo_model::contract::shape::part;
@@ -35,16 +35,32 @@ const CLUSTER_SCOPED: [&str; 20] = [
     "ValidatingWebhookConfiguration",
 ];
 
-/// The kinds whose deletion loses data. The provider assumes that an unknown name of theirs stays the same.
-const HOLD_DATA: [&str; 4] = ["Namespace", "PersistentVolume", "PersistentVolumeClaim", "CustomResourceDefinition.apiextensions.k8s.io"];
+/// The kinds whose deletion loses data. The provider assumes that an unknown name of theirs stays
+/// the same.
+const HOLD_DATA: [&str; 4] = [
+    "Namespace",
+    "PersistentVolume",
+    "PersistentVolumeClaim",
+    "CustomResourceDefinition.apiextensions.k8s.io",
+];
 
 pub(super) fn is_object(schema: &ProviderSchema, type_name: &str) -> bool {
-    type_name == "kubernetes_object" && schema.features(type_name).is_some_and(|features| features.identifies_objects)
+    type_name == "kubernetes_object"
+        && schema
+            .features(type_name)
+            .is_some_and(|features| features.identifies_objects)
 }
 
 pub(super) fn check_values(values: &Value, place: &Path) -> Result<(), Diagnostic> {
-    match fields(values, place)?.into_iter().find(|(name, value, _)| *name != "object" || value.as_map().is_none()) {
-        Some((.., place)) => Err(invalid(&place, "only fields of `object` can be given, because everything else follows from the manifest")),
+    match fields(values, place)?
+        .into_iter()
+        .find(|(name, value, _)| *name != "object" || value.as_map().is_none())
+    {
+        Some((.., place)) => Err(invalid(
+            &place,
+            "only fields of `object` can be given, because everything else follows from the \
+             manifest",
+        )),
         None => Ok(()),
     }
 }
@@ -59,64 +75,120 @@ fn text<'v>(value: &'v Value, path: &str) -> Option<&'v str> {
 
 /// Empty for the core group.
 fn group(manifest: &Value) -> Option<&str> {
-    Some(text(manifest, "apiVersion")?.split_once('/').map_or("", |(group, _)| group))
+    Some(
+        text(manifest, "apiVersion")?
+            .split_once('/')
+            .map_or("", |(group, _)| group),
+    )
 }
 
 /// `Kind[.group]`.
 fn qualified_kind(manifest: &Value) -> Option<String> {
     let (kind, group) = (text(manifest, "kind")?, group(manifest)?);
-    Some(if group.is_empty() { kind.to_owned() } else { format!("{kind}.{group}") })
+    Some(if group.is_empty() {
+        kind.to_owned()
+    } else {
+        format!("{kind}.{group}")
+    })
 }
 
 fn has_namespace(manifest: &Value) -> bool {
-    let is_built_in = group(manifest).is_some_and(|group| !group.contains('.') || group.ends_with(".k8s.io"));
+    let is_built_in =
+        group(manifest).is_some_and(|group| !group.contains('.') || group.ends_with(".k8s.io"));
     !is_built_in || text(manifest, "kind").is_none_or(|kind| !CLUSTER_SCOPED.contains(&kind))
 }
 
 /// The first field that a manifest needs but lacks.
 pub(super) fn missing_field(config: &Value) -> Option<&'static str> {
     let manifest = config.attribute("manifest");
-    ["apiVersion", "kind", "metadata.name"].into_iter().find(|path| !field(manifest, path).is_unknown() && text(manifest, path).is_none())
+    ["apiVersion", "kind", "metadata.name"]
+        .into_iter()
+        .find(|path| !field(manifest, path).is_unknown() && text(manifest, path).is_none())
 }
 
 /// The pattern for the IDs of the objects that are deleted with this one.
 fn contents(manifest: &Value) -> Option<String> {
     match qualified_kind(manifest)?.as_str() {
         "Namespace" => Some(format!("*/{}/*", text(manifest, "metadata.name")?)),
-        "CustomResourceDefinition.apiextensions.k8s.io" => {
-            Some(format!("{}.{}/*", text(manifest, "spec.names.kind")?, text(manifest, "spec.group")?))
-        }
+        "CustomResourceDefinition.apiextensions.k8s.io" => Some(format!(
+            "{}.{}/*",
+            text(manifest, "spec.names.kind")?,
+            text(manifest, "spec.group")?
+        )),
         _ => None,
     }
 }
 
 pub(super) fn is_kept(object: &Value) -> bool {
-    let policy = field(object, "manifest.metadata.annotations").attribute("helm.sh/resource-policy").as_str();
-    object.attribute("keep").as_bool().unwrap_or_else(|| policy.is_some_and(|policy| policy.trim().eq_ignore_ascii_case("keep")))
+    let policy = field(object, "manifest.metadata.annotations")
+        .attribute("helm.sh/resource-policy")
+        .as_str();
+    object
+        .attribute("keep")
+        .as_bool()
+        .unwrap_or_else(|| policy.is_some_and(|policy| policy.trim().eq_ignore_ascii_case("keep")))
 }
 
 /// The configuration with its computed attributes. `seed` is `None` in a plan.
-pub(super) fn complete(mock: &MockType<'_>, prior: &Value, config: &Value, seed: Option<Seed>) -> Value {
+pub(super) fn complete(
+    mock: &MockType<'_>,
+    prior: &Value,
+    config: &Value,
+    seed: Option<Seed>,
+) -> Value {
     let manifest = config.attribute("manifest");
-    let namespaces = [(manifest, "metadata.namespace"), (prior, "object.metadata.namespace"), (mock.provider, "namespace")];
-    let namespace = has_namespace(manifest).then(|| namespaces.into_iter().find_map(|(value, path)| text(value, path)).unwrap_or("default"));
-    let id = match (prior.attribute("id"), qualified_kind(manifest), text(manifest, "metadata.name")) {
+    let namespaces = [
+        (manifest, "metadata.namespace"),
+        (prior, "object.metadata.namespace"),
+        (mock.provider, "namespace"),
+    ];
+    let namespace = has_namespace(manifest).then(|| {
+        namespaces
+            .into_iter()
+            .find_map(|(value, path)| text(value, path))
+            .unwrap_or("default")
+    });
+    let id = match (
+        prior.attribute("id"),
+        qualified_kind(manifest),
+        text(manifest, "metadata.name"),
+    ) {
         (id @ Value::String(_), ..) => id.clone(),
         (_, Some(kind), Some(name)) if !field(manifest, "metadata.namespace").is_unknown() => {
-            [Some(kind.as_str()), namespace, Some(name)].into_iter().flatten().collect::<Vec<_>>().join("/").into()
+            [Some(kind.as_str()), namespace, Some(name)]
+                .into_iter()
+                .flatten()
+                .collect::<Vec<_>>()
+                .join("/")
+                .into()
         }
         _ => Value::Unknown,
     };
     let mut object = Value::Unknown;
     if manifest.is_wholly_known() && (seed.is_some() || !prior.is_null() || mock.is_known()) {
-        let uid = text(prior, "object.metadata.uid").map(Value::from).or_else(|| Some(seed?.uuid().into())).unwrap_or(Value::Unknown);
-        let metadata = Value::object(namespace.map(|namespace| ("namespace", namespace.into())).into_iter().chain([("uid", uid)]));
+        let uid = text(prior, "object.metadata.uid")
+            .map(Value::from)
+            .or_else(|| Some(seed?.uuid().into()))
+            .unwrap_or(Value::Unknown);
+        let metadata = Value::object(
+            namespace
+                .map(|namespace| ("namespace", namespace.into()))
+                .into_iter()
+                .chain([("uid", uid)]),
+        );
         object = Value::object([("metadata", metadata)]);
         merge(&mut object, mock.given.values.attribute("object"));
         merge(&mut object, manifest);
     }
     let mut entries = config.as_map().cloned().unwrap_or_default();
-    entries.extend([("id".into(), id), ("object".into(), object), ("contains".into(), contents(manifest).map_or(Value::Null, Value::from))]);
+    entries.extend([
+        ("id".into(), id),
+        ("object".into(), object),
+        (
+            "contains".into(),
+            contents(manifest).map_or(Value::Null, Value::from),
+        ),
+    ]);
     Value::Map(entries)
 }
 
@@ -125,13 +197,25 @@ pub(super) fn renamed(prior: &Value, config: &Value) -> Vec<Path> {
     let (old, new) = (prior.attribute("object"), config.attribute("manifest"));
     let holds_data = qualified_kind(old).is_some_and(|kind| HOLD_DATA.contains(&kind.as_str()));
     let differs = |path: &&str| match (*path, text(new, path)) {
-        ("metadata.namespace", namespace) => has_namespace(old) && namespace.is_some_and(|namespace| Some(namespace) != text(old, path)),
+        ("metadata.namespace", namespace) => {
+            has_namespace(old)
+                && namespace.is_some_and(|namespace| Some(namespace) != text(old, path))
+        }
         (_, None) => !new.is_unknown() && !holds_data,
         ("apiVersion", _) => group(old) != group(new),
         (_, name) => name != text(old, path),
     };
-    let to_path = |path: &str| path.split('.').fold(Path::attribute("manifest"), |path, key| path.then(PathStep::Key(key.into())));
-    ["apiVersion", "kind", "metadata.name", "metadata.namespace"].into_iter().filter(differs).map(to_path).collect()
+    let to_path = |path: &str| {
+        path.split('.')
+            .fold(Path::attribute("manifest"), |path, key| {
+                path.then(PathStep::Key(key.into()))
+            })
+    };
+    ["apiVersion", "kind", "metadata.name", "metadata.namespace"]
+        .into_iter()
+        .filter(differs)
+        .map(to_path)
+        .collect()
 }
 
 /// Adds what the API server allows for the common built-in kinds.
@@ -139,24 +223,65 @@ pub(super) fn add_rules(rules: &mut Rules, prior: &Value, config: &Value) {
     const CONTENT: &[&str] = &["data", "binaryData", "stringData", "immutable"];
     let manifest = prior.attribute("manifest");
     let is_immutable = manifest.attribute("immutable").as_bool() == Some(true);
-    let (replaces, updates): (&[&str], &[&str]) = match qualified_kind(manifest).unwrap_or_default().as_str() {
+    let (replaces, updates): (&[&str], &[&str]) = match qualified_kind(manifest)
+        .unwrap_or_default()
+        .as_str()
+    {
         // The provider cannot check an unknown manifest, and plans an update.
         _ if config.attribute("manifest").is_unknown() => (&[], &[]),
-        "ConfigMap" | "Secret" if is_immutable => (&["data", "binaryData", "stringData", "immutable", "type"], &[]),
+        "ConfigMap" | "Secret" if is_immutable => (
+            &["data", "binaryData", "stringData", "immutable", "type"],
+            &[],
+        ),
         "ConfigMap" | "Secret" => (&["type"], CONTENT),
         "Deployment.apps" | "DaemonSet.apps" | "ReplicaSet.apps" => (&["spec.selector"], &["spec"]),
         "StatefulSet.apps" => (
-            &["spec.selector", "spec.serviceName", "spec.podManagementPolicy", "spec.volumeClaimTemplates"],
-            &["spec.replicas", "spec.template", "spec.updateStrategy", "spec.minReadySeconds", "spec.persistentVolumeClaimRetentionPolicy"],
+            &[
+                "spec.selector",
+                "spec.serviceName",
+                "spec.podManagementPolicy",
+                "spec.volumeClaimTemplates",
+            ],
+            &[
+                "spec.replicas",
+                "spec.template",
+                "spec.updateStrategy",
+                "spec.minReadySeconds",
+                "spec.persistentVolumeClaimRetentionPolicy",
+            ],
         ),
         "Job.batch" => (
             &["spec.selector", "spec.template", "spec.completionMode"],
-            &["spec.parallelism", "spec.suspend", "spec.activeDeadlineSeconds", "spec.ttlSecondsAfterFinished"],
+            &[
+                "spec.parallelism",
+                "spec.suspend",
+                "spec.activeDeadlineSeconds",
+                "spec.ttlSecondsAfterFinished",
+            ],
         ),
-        "Service" => (&[], &["spec.ports", "spec.selector", "spec.type", "spec.sessionAffinity", "spec.externalTrafficPolicy"]),
-        "ServiceAccount" => (&[], &["secrets", "imagePullSecrets", "automountServiceAccountToken"]),
-        "Role.rbac.authorization.k8s.io" | "ClusterRole.rbac.authorization.k8s.io" => (&[], &["rules", "aggregationRule"]),
-        "RoleBinding.rbac.authorization.k8s.io" | "ClusterRoleBinding.rbac.authorization.k8s.io" => (&["roleRef"], &["subjects"]),
+        "Service" => (
+            &[],
+            &[
+                "spec.ports",
+                "spec.selector",
+                "spec.type",
+                "spec.sessionAffinity",
+                "spec.externalTrafficPolicy",
+            ],
+        ),
+        "ServiceAccount" => (
+            &[],
+            &[
+                "secrets",
+                "imagePullSecrets",
+                "automountServiceAccountToken",
+            ],
+        ),
+        "Role.rbac.authorization.k8s.io" | "ClusterRole.rbac.authorization.k8s.io" => {
+            (&[], &["rules", "aggregationRule"])
+        }
+        "RoleBinding.rbac.authorization.k8s.io"
+        | "ClusterRoleBinding.rbac.authorization.k8s.io" => (&["roleRef"], &["subjects"]),
         "CronJob.batch"
         | "HorizontalPodAutoscaler.autoscaling"
         | "Ingress.networking.k8s.io"
@@ -167,6 +292,18 @@ pub(super) fn add_rules(rules: &mut Rules, prior: &Value, config: &Value) {
     };
     let in_manifest = |name: &&str| format!("manifest.{name}");
     rules.replaces.extend(replaces.iter().map(in_manifest));
-    rules.updates.extend(updates.iter().chain(&["apiVersion", "kind", "metadata"]).map(in_manifest));
-    rules.updates.extend(prior.as_map().into_iter().flat_map(|entries| entries.keys()).filter(|name| *name != "manifest").map(ToString::to_string));
+    rules.updates.extend(
+        updates
+            .iter()
+            .chain(&["apiVersion", "kind", "metadata"])
+            .map(in_manifest),
+    );
+    rules.updates.extend(
+        prior
+            .as_map()
+            .into_iter()
+            .flat_map(|entries| entries.keys())
+            .filter(|name| *name != "manifest")
+            .map(ToString::to_string),
+    );
 }

@@ -1,4 +1,5 @@
-//! Made-up values for computed attributes. They depend only on a seed, the attribute's name and its type.
+//! Made-up values for computed attributes. They depend only on a seed, the attribute's name and its
+//! type.
 
 use std::hash::{Hash, Hasher};
 
@@ -38,16 +39,31 @@ impl Seed {
     }
 
     fn number(self) -> u64 {
-        self.0.iter().take(8).fold(0, |number, byte| number << 8 | u64::from(*byte))
+        self.0
+            .iter()
+            .take(8)
+            .fold(0, |number, byte| number << 8 | u64::from(*byte))
     }
 
     fn hex(self, digits: usize) -> String {
-        blake3::Hash::from(self.0).to_hex().chars().cycle().take(digits).collect()
+        blake3::Hash::from(self.0)
+            .to_hex()
+            .chars()
+            .cycle()
+            .take(digits)
+            .collect()
     }
 
     pub(super) fn uuid(self) -> String {
         let part = |index: u8, digits| self.and(index).hex(digits);
-        format!("{}-{}-4{}-8{}-{}", part(0, 8), part(1, 4), part(2, 3), part(3, 3), part(4, 12))
+        format!(
+            "{}-{}-4{}-8{}-{}",
+            part(0, 8),
+            part(1, 4),
+            part(2, 3),
+            part(3, 3),
+            part(4, 12)
+        )
     }
 }
 
@@ -60,7 +76,8 @@ pub(super) struct Origin<'a> {
 }
 
 impl Origin<'_> {
-    /// A list has one element. Booleans and dynamic values are null, because either choice would look like a real answer.
+    /// A list has one element. Booleans and dynamic values are null, because either choice would
+    /// look like a real answer.
     pub(super) fn value(self, name: &str, kind: &Type, seed: Seed) -> Value {
         match kind {
             Type::Bool | Type::Dynamic => Value::Null,
@@ -68,11 +85,26 @@ impl Origin<'_> {
             Type::String => self.string(name, seed).into(),
             Type::List(element) | Type::Set(element) => {
                 let element = self.value(singular(name), element, seed);
-                Value::List(if element.is_null() { Vec::new() } else { vec![element] })
+                Value::List(if element.is_null() {
+                    Vec::new()
+                } else {
+                    vec![element]
+                })
             }
             Type::Map(_) => Value::Map(Entries::new()),
-            Type::Tuple(kinds) => Value::List(kinds.iter().enumerate().map(|(index, kind)| self.value(name, kind, seed.and(index))).collect()),
-            Type::Object(kinds) => Value::Map(kinds.iter().map(|(name, kind)| (name.clone(), self.value(name, kind, seed.and(name)))).collect()),
+            Type::Tuple(kinds) => Value::List(
+                kinds
+                    .iter()
+                    .enumerate()
+                    .map(|(index, kind)| self.value(name, kind, seed.and(index)))
+                    .collect(),
+            ),
+            Type::Object(kinds) => Value::Map(
+                kinds
+                    .iter()
+                    .map(|(name, kind)| (name.clone(), self.value(name, kind, seed.and(name))))
+                    .collect(),
+            ),
         }
     }
 
@@ -85,21 +117,36 @@ impl Origin<'_> {
             ("partition", _) if type_name.starts_with("aws_") => "aws".to_owned(),
             ("dns_suffix", _) if type_name.starts_with("aws_") => "amazonaws.com".to_owned(),
             ("name" | "id", _) if type_name == "aws_region" => region.to_owned(),
-            ("id" | "result", _) if type_name.contains("_uuid") || type_name == "terraform_data" => seed.uuid(),
+            ("id" | "result", _)
+                if type_name.contains("_uuid") || type_name == "terraform_data" =>
+            {
+                seed.uuid()
+            }
             ("availability_zone", _) => format!("{region}a"),
             (_, "region") => region.to_owned(),
             (_, "arn") => self.arn(&token),
             (_, "json") | ("policy", _) => format!(r#"{{"mock":"{token}"}}"#),
-            (_, "uuid" | "guid" | "uid") | ("tenant_id" | "subscription_id" | "client_id" | "object_id" | "principal_id", _) => seed.uuid(),
-            (_, "cidr" | "block") if has("cidr") && has("ipv6") => format!("2001:db8:{a:x}{b:02x}:{c:x}00::/56"),
+            (_, "uuid" | "guid" | "uid")
+            | ("tenant_id" | "subscription_id" | "client_id" | "object_id" | "principal_id", _) => {
+                seed.uuid()
+            }
+            (_, "cidr" | "block") if has("cidr") && has("ipv6") => {
+                format!("2001:db8:{a:x}{b:02x}:{c:x}00::/56")
+            }
             (_, "cidr" | "block") if has("cidr") => format!("10.{a}.0.0/16"),
             (_, "ipv6" | "address") if has("ipv6") => format!("2001:db8::{a:x}:{b:x}:{c:x}"),
-            (_, "ip" | "ipv4" | "address") if has("ip") || has("ipv4") => format!("10.{a}.{b}.{}", c.clamp(1, 254)),
+            (_, "ip" | "ipv4" | "address") if has("ip") || has("ipv4") => {
+                format!("10.{a}.{b}.{}", c.clamp(1, 254))
+            }
             (_, "url" | "uri" | "issuer") => format!("https://{token}.example.com"),
-            (_, "endpoint" | "host" | "hostname" | "fqdn" | "dns" | "domain" | "address") => format!("{token}.example.com"),
+            (_, "endpoint" | "host" | "hostname" | "fqdn" | "dns" | "domain" | "address") => {
+                format!("{token}.example.com")
+            }
             (_, "name") if has("dns") || has("domain") => format!("{token}.example.com"),
             (_, "email") => format!("{token}@example.com"),
-            (_, "at" | "date" | "time" | "timestamp" | "rfc3339") => format!("2000-01-01T{:02}:{:02}:{:02}Z", a % 24, b % 60, c % 60),
+            (_, "at" | "date" | "time" | "timestamp" | "rfc3339") => {
+                format!("2000-01-01T{:02}:{:02}:{:02}Z", a % 24, b % 60, c % 60)
+            }
             (_, "md5") => seed.hex(32),
             (_, "sha1") => seed.hex(40),
             (_, "sha256") => seed.hex(64),
@@ -117,11 +164,17 @@ impl Origin<'_> {
         match service {
             "s3" if resource == "bucket" => format!("arn:aws:s3:::{token}"),
             "iam" => format!("arn:aws:iam::{ACCOUNT}:{resource}/{token}"),
-            _ => format!("arn:aws:{service}:{}:{ACCOUNT}:{resource}/{token}", self.region),
+            _ => format!(
+                "arn:aws:{service}:{}:{ACCOUNT}:{resource}/{token}",
+                self.region
+            ),
         }
     }
 }
 
 fn singular(name: &str) -> &str {
-    name.strip_suffix("es").filter(|stem| stem.ends_with("ss")).or_else(|| name.strip_suffix('s')).unwrap_or(name)
+    name.strip_suffix("es")
+        .filter(|stem| stem.ends_with("ss"))
+        .or_else(|| name.strip_suffix('s'))
+        .unwrap_or(name)
 }

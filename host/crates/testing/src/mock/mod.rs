@@ -1,4 +1,5 @@
-//! Mock providers, made from cached schemas. They start no process, and use neither files nor the network.
+//! Mock providers, made from cached schemas. They start no process, and use neither files nor the
+//! network.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -76,37 +77,67 @@ pub struct UncertainChange {
 impl UncertainChange {
     /// The error for an expectation that depends on this change.
     pub fn diagnostic(&self) -> Diagnostic {
-        let Self { address, type_name, attributes } = self;
-        let summary = format!("{address}: the mock cannot know whether a change to {} replaces it", attributes.join(", "));
-        Diagnostic::error("mock.uncertain", summary).with_detail(format!("The schema of {type_name} does not say.")).with_help(format!(
-            "look it up in the provider's documentation, and declare either mock: resources: {type_name}: replaces: {attributes:?} \
-             or mock: resources: {type_name}: updates: {attributes:?}"
-        ))
+        let Self {
+            address,
+            type_name,
+            attributes,
+        } = self;
+        let summary = format!(
+            "{address}: the mock cannot know whether a change to {} replaces it",
+            attributes.join(", ")
+        );
+        Diagnostic::error("mock.uncertain", summary)
+            .with_detail(format!("The schema of {type_name} does not say."))
+            .with_help(format!(
+                "look it up in the provider's documentation, and declare either mock: resources: \
+                 {type_name}: replaces: {attributes:?} or mock: resources: {type_name}: updates: \
+                 {attributes:?}"
+            ))
     }
 }
 
 impl Mocks {
     pub fn new(schemas: Arc<CachedSchemas>) -> Self {
-        let packages = schemas.packages().chain([BUILTIN_PROVIDER]).map(str::to_owned).collect();
+        let packages = schemas
+            .packages()
+            .chain([BUILTIN_PROVIDER])
+            .map(str::to_owned)
+            .collect();
         Self::with_source(packages, Box::new(move |package| schemas.schema(package)))
     }
 
     fn with_source(packages: Vec<String>, source: SchemaSource) -> Self {
-        Self(Arc::new(Shared { packages, source, schemas: Mutex::default(), session: Mutex::default() }))
+        Self(Arc::new(Shared {
+            packages,
+            source,
+            schemas: Mutex::default(),
+            session: Mutex::default(),
+        }))
     }
 
     fn session(&self) -> MutexGuard<'_, Session> {
-        self.0.session.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0
+            .session
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Starts a step with these settings.
     ///
     /// # Errors
-    /// If they do not fit the schemas. The path of the error starts with `mock`. An override by address is checked when it is first used.
+    /// If they do not fit the schemas. The path of the error starts with `mock`. An override by
+    /// address is checked when it is first used.
     pub fn set(&self, settings: Settings) -> Result<(), Diagnostic> {
-        check::settings(&settings, || self.0.packages.iter().map(|package| self.schema(package)))?;
+        check::settings(&settings, || {
+            self.0.packages.iter().map(|package| self.schema(package))
+        })?;
         let mut session = self.session();
-        session.patterns.extend(settings.addresses.iter().map(|(pattern, _)| pattern.clone()));
+        session.patterns.extend(
+            settings
+                .addresses
+                .iter()
+                .map(|(pattern, _)| pattern.clone()),
+        );
         session.settings = Arc::new(settings);
         session.uncertain.clear();
         session.missing.clear();
@@ -116,44 +147,72 @@ impl Mocks {
     /// Refuses this step's overrides for types that only the providers in `unmocked` have.
     pub(crate) fn check_mocked(&self, unmocked: &BTreeSet<String>) -> Result<(), Diagnostic> {
         let settings = Arc::clone(&self.session().settings);
-        let schemas = || self.0.packages.iter().filter(|package| !unmocked.contains(*package)).filter_map(|package| self.schema(package).ok());
-        match settings.types.iter().find(|((section, name), _)| !schemas().any(|schema| section.get(&schema, name).is_some())) {
-            Some(((_, name), given)) => Err(settings::invalid(&given.place, format!("the provider of {name} is not mocked in this test"))
-                .with_help("remove the override, or mock the provider")),
+        let schemas = || {
+            self.0
+                .packages
+                .iter()
+                .filter(|package| !unmocked.contains(*package))
+                .filter_map(|package| self.schema(package).ok())
+        };
+        match settings.types.iter().find(|((section, name), _)| {
+            !schemas().any(|schema| section.get(&schema, name).is_some())
+        }) {
+            Some(((_, name), given)) => Err(settings::invalid(
+                &given.place,
+                format!("the provider of {name} is not mocked in this test"),
+            )
+            .with_help("remove the override, or mock the provider")),
             None => Ok(()),
         }
     }
 
-    /// The changes of this step that might be replacements, sorted by address. Ask right after the plan. The plan may show no change at such
-    /// an address, if an attribute that the provider can compute is no longer configured.
+    /// The changes of this step that might be replacements, sorted by address. Ask right after the
+    /// plan. The plan may show no change at such an address, if an attribute that the provider can
+    /// compute is no longer configured.
     pub fn uncertain_changes(&self) -> Vec<UncertainChange> {
         self.session().uncertain.values().cloned().collect()
     }
 
-    /// An error for each override by address that no call of any step has matched. Ask after the last step.
+    /// An error for each override by address that no call of any step has matched. Ask after the
+    /// last step.
     pub fn unused_overrides(&self) -> Vec<Diagnostic> {
         let session = self.session();
-        let unused = session.patterns.iter().filter(|pattern| !session.called.iter().any(|address| pattern.matches(address)));
+        let unused = session.patterns.iter().filter(|pattern| {
+            !session
+                .called
+                .iter()
+                .any(|address| pattern.matches(address))
+        });
         let error = |pattern: &Pattern| {
             let help = match nearest(pattern.as_str(), session.called.iter().map(Address::as_str)) {
                 Some(address) => format!("did you mean {address}?"),
                 None => "write the address as a plan shows it, or remove the override".to_owned(),
             };
-            let summary = format!("there is an override for {}, but nothing that is mocked has that address", pattern.as_str());
-            Diagnostic::error("mock.unused", summary).with_path(pattern.place().to_string()).with_help(help)
+            let summary = format!(
+                "there is an override for {}, but nothing that is mocked has that address",
+                pattern.as_str()
+            );
+            Diagnostic::error("mock.unused", summary)
+                .with_path(pattern.place().to_string())
+                .with_help(help)
         };
         unused.map(error).collect()
     }
 
-    /// Advice for a step whose evaluation has failed, if that may be because a mock has left an attribute of a data source null.
+    /// Advice for a step whose evaluation has failed, if that may be because a mock has left an
+    /// attribute of a data source null.
     pub fn advice(&self) -> Option<String> {
         const MOST_NAMED: usize = 5;
         let session = self.session();
         let (first, _) = session.missing.first_key_value()?;
-        let named = session.missing.iter().take(MOST_NAMED).map(|(address, names)| format!("{} of {address}", names.join(", ")));
+        let named = session
+            .missing
+            .iter()
+            .take(MOST_NAMED)
+            .map(|(address, names)| format!("{} of {address}", names.join(", ")));
         Some(format!(
-            "mocks do not make up lists, booleans or dynamic values for data sources, so these are null: {}. \
-             Set the ones that you use, as in mock: addresses: {:?}: values: {{…}}",
+            "mocks do not make up lists, booleans or dynamic values for data sources, so these \
+             are null: {}. Set the ones that you use, as in mock: addresses: {:?}: values: {{…}}",
             named.collect::<Vec<_>>().join("; "),
             first.as_str()
         ))
@@ -163,7 +222,10 @@ impl Mocks {
 /// The engine would combine the calls for a `bulk` type, and a mock needs the address of each.
 fn without_bulk(mut schema: Arc<ProviderSchema>) -> Arc<ProviderSchema> {
     if schema.resources.values().any(|resource| resource.bulk) {
-        Arc::make_mut(&mut schema).resources.values_mut().for_each(|resource| resource.bulk = false);
+        Arc::make_mut(&mut schema)
+            .resources
+            .values_mut()
+            .for_each(|resource| resource.bulk = false);
     }
     schema
 }
@@ -171,7 +233,11 @@ fn without_bulk(mut schema: Arc<ProviderSchema>) -> Arc<ProviderSchema> {
 #[async_trait]
 impl Providers for Mocks {
     fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {
-        let mut schemas = self.0.schemas.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut schemas = self
+            .0
+            .schemas
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
         if let Some(schema) = schemas.get(package) {
             return Ok(Arc::clone(schema));
         }
@@ -190,6 +256,10 @@ impl Providers for Mocks {
     }
 
     async fn start(&self, binding: &ProviderBinding) -> Result<Arc<dyn Provider>, ProviderFailure> {
-        Ok(Arc::new(MockProvider::new(self.clone(), &binding.package, self.schema(&binding.package)?)))
+        Ok(Arc::new(MockProvider::new(
+            self.clone(),
+            &binding.package,
+            self.schema(&binding.package)?,
+        )))
     }
 }

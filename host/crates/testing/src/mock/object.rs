@@ -25,7 +25,10 @@ impl<'s> Member<'s> {
     /// The schema of its objects, if they have one.
     pub(super) fn nested(self) -> Option<(Nesting, Shape<'s>)> {
         match self {
-            Self::Attribute(Attribute { kind: AttributeKind::Nested(nesting, attributes), .. }) => Some((*nesting, attributes.into())),
+            Self::Attribute(Attribute {
+                kind: AttributeKind::Nested(nesting, attributes),
+                ..
+            }) => Some((*nesting, attributes.into())),
             Self::Attribute(_) => None,
             Self::Block(nested) => Some((nested.nesting, (&nested.block).into())),
         }
@@ -33,16 +36,29 @@ impl<'s> Member<'s> {
 }
 
 pub(super) fn members(shape: Shape<'_>) -> impl Iterator<Item = (&Name, Member<'_>)> {
-    let attributes = shape.attributes().map(|(name, attribute)| (name, Member::Attribute(attribute)));
-    attributes.chain(shape.blocks().map(|(name, nested)| (name, Member::Block(nested))))
+    let attributes = shape
+        .attributes()
+        .map(|(name, attribute)| (name, Member::Attribute(attribute)));
+    attributes.chain(
+        shape
+            .blocks()
+            .map(|(name, nested)| (name, Member::Block(nested))),
+    )
 }
 
 pub(super) fn member<'s>(shape: Shape<'s>, name: &str) -> Option<Member<'s>> {
-    shape.attribute(name).map(Member::Attribute).or_else(|| shape.block(name).map(Member::Block))
+    shape
+        .attribute(name)
+        .map(Member::Attribute)
+        .or_else(|| shape.block(name).map(Member::Block))
 }
 
 pub(super) fn join(path: &str, name: &str) -> String {
-    if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") }
+    if path.is_empty() {
+        name.to_owned()
+    } else {
+        format!("{path}.{name}")
+    }
 }
 
 /// A computed attribute somewhere in an object.
@@ -61,22 +77,56 @@ struct Slot<'a> {
 type Fill<'f> = &'f dyn Fn(&Slot<'_>) -> Option<Value>;
 
 /// Visits the computed attributes of an object and of the objects in it.
-fn rewrite(shape: Shape<'_>, object: &Value, path: &str, given: &Value, seed: Seed, fill: Fill<'_>) -> Value {
-    let Value::Map(entries) = object else { return object.clone() };
+fn rewrite(
+    shape: Shape<'_>,
+    object: &Value,
+    path: &str,
+    given: &Value,
+    seed: Seed,
+    fill: Fill<'_>,
+) -> Value {
+    let Value::Map(entries) = object else {
+        return object.clone();
+    };
     let rewritten = |name: &Name, value: &Value| {
         let member = member(shape, name)?;
         let given = given.as_map().and_then(|given| given.get(name));
         if let Member::Attribute(attribute @ Attribute { computed: true, .. }) = member
-            && let Some(filled) = fill(&Slot { name, path: &join(path, name), attribute, value, given, seed: seed.and(name) })
+            && let Some(filled) = fill(&Slot {
+                name,
+                path: &join(path, name),
+                attribute,
+                value,
+                given,
+                seed: seed.and(name),
+            })
         {
             return Some(filled);
         }
         let (nesting, inner) = member.nested()?;
-        let element =
-            |element: &Value| rewrite(inner, element, &join(path, name), given.unwrap_or(&Value::Null), seed.and((name, known_part(element))), fill);
+        let element = |element: &Value| {
+            rewrite(
+                inner,
+                element,
+                &join(path, name),
+                given.unwrap_or(&Value::Null),
+                seed.and((name, known_part(element))),
+                fill,
+            )
+        };
         Some(each(nesting, value, element))
     };
-    Value::Map(entries.iter().map(|(name, value)| (name.clone(), rewritten(name, value).unwrap_or_else(|| value.clone()))).collect())
+    Value::Map(
+        entries
+            .iter()
+            .map(|(name, value)| {
+                (
+                    name.clone(),
+                    rewritten(name, value).unwrap_or_else(|| value.clone()),
+                )
+            })
+            .collect(),
+    )
 }
 
 /// A type, with the overrides for one address.
@@ -104,7 +154,9 @@ impl MockType<'_> {
         match (slot.given, &kind) {
             // The overrides have been checked.
             (Some(given), _) => check::complete(given, &kind, &Path::root()).unwrap_or_default(),
-            (None, Type::List(_) | Type::Set(_)) if slot.attribute.optional => Value::List(Vec::new()),
+            (None, Type::List(_) | Type::Set(_)) if slot.attribute.optional => {
+                Value::List(Vec::new())
+            }
             (None, Type::Object(_)) if slot.attribute.optional => Value::Null,
             (None, _) => self.origin.value(slot.name, &kind, slot.seed),
         }
@@ -113,7 +165,12 @@ impl MockType<'_> {
     /// A configuration with the defaults of the schema.
     fn with_defaults(&self, config: &Value) -> Value {
         self.rewrite(config, Seed::of(()), &|slot| {
-            let default = self.docs?.get(slot.path)?.default.as_ref().filter(|_| slot.value.is_null() && slot.given.is_none())?;
+            let default = self
+                .docs?
+                .get(slot.path)?
+                .default
+                .as_ref()
+                .filter(|_| slot.value.is_null() && slot.given.is_none())?;
             json::decode_bytes(default.as_bytes(), &slot.attribute.value_type()).ok()
         })
     }
@@ -129,31 +186,87 @@ impl MockType<'_> {
 
     /// Policies often check these, so made-up ones would not do.
     fn all_tags(&self, config: &Value) -> Option<Value> {
-        let is_strings = |name| self.shape.attribute(name).filter(|found| found.kind == AttributeKind::Type(Type::Map(Box::new(Type::String))));
-        is_strings("tags").and(is_strings(ALL_TAGS)).filter(|all| all.computed && config.attribute(ALL_TAGS).is_null())?;
-        if self.given.values.as_map().is_some_and(|given| given.contains_key(ALL_TAGS)) {
+        let is_strings = |name| {
+            self.shape.attribute(name).filter(|found| {
+                found.kind == AttributeKind::Type(Type::Map(Box::new(Type::String)))
+            })
+        };
+        is_strings("tags")
+            .and(is_strings(ALL_TAGS))
+            .filter(|all| all.computed && config.attribute(ALL_TAGS).is_null())?;
+        if self
+            .given
+            .values
+            .as_map()
+            .is_some_and(|given| given.contains_key(ALL_TAGS))
+        {
             return None;
         }
-        let (own, defaults) = (config.attribute("tags"), self.provider.attribute("default_tags").as_list().unwrap_or_default());
+        let (own, defaults) = (
+            config.attribute("tags"),
+            self.provider
+                .attribute("default_tags")
+                .as_list()
+                .unwrap_or_default(),
+        );
         let mut all = Value::Map(Entries::new());
-        defaults.iter().map(|block| block.attribute("tags")).chain([own]).for_each(|tags| merge(&mut all, tags));
-        Some(if own.is_unknown() { Value::Unknown } else { all })
+        defaults
+            .iter()
+            .map(|block| block.attribute("tags"))
+            .chain([own])
+            .for_each(|tags| merge(&mut all, tags));
+        Some(if own.is_unknown() {
+            Value::Unknown
+        } else {
+            all
+        })
     }
 
     pub(super) fn plan_create(&self, desired: &Value) -> Value {
         let is_known = |slot: &Slot<'_>| self.is_known() && slot.given.is_some();
-        self.rewrite(desired, Seed::of(()), &|slot| slot.value.is_null().then(|| if is_known(slot) { self.value(slot) } else { Value::Unknown }))
+        self.rewrite(desired, Seed::of(()), &|slot| {
+            slot.value.is_null().then(|| {
+                if is_known(slot) {
+                    self.value(slot)
+                } else {
+                    Value::Unknown
+                }
+            })
+        })
     }
 
     /// Keeps the computed values. Only those of new nested objects are unknown.
     pub(super) fn plan_update(&self, prior: &Value, desired: &Value, changes: &[Change]) -> Value {
-        let proposed = self.rewrite(&proposed_new(self.shape, prior, desired), Seed::of(()), &|slot| {
-            let value = slot.value.is_null().then(|| self.value(slot))?;
-            Some(if value.is_null() || self.is_known() && slot.given.is_some() { value } else { Value::Unknown })
-        });
-        let is_changed = |name: &Name| changes.iter().any(|change| change.path.steps().first() == Some(&PathStep::Attribute(name.clone())));
+        let proposed = self.rewrite(
+            &proposed_new(self.shape, prior, desired),
+            Seed::of(()),
+            &|slot| {
+                let value = slot.value.is_null().then(|| self.value(slot))?;
+                Some(
+                    if value.is_null() || self.is_known() && slot.given.is_some() {
+                        value
+                    } else {
+                        Value::Unknown
+                    },
+                )
+            },
+        );
+        let is_changed = |name: &Name| {
+            changes.iter().any(|change| {
+                change.path.steps().first() == Some(&PathStep::Attribute(name.clone()))
+            })
+        };
         Value::Map(
-            members(self.shape).map(|(name, _)| (name.clone(), if is_changed(name) { &proposed } else { prior }.attribute(name).clone())).collect(),
+            members(self.shape)
+                .map(|(name, _)| {
+                    (
+                        name.clone(),
+                        if is_changed(name) { &proposed } else { prior }
+                            .attribute(name)
+                            .clone(),
+                    )
+                })
+                .collect(),
         )
     }
 
@@ -163,35 +276,68 @@ impl MockType<'_> {
 
     /// What the schema and the test say about replacement.
     pub(super) fn rules(&self) -> Rules {
-        let documented = self.docs.into_iter().flatten().filter(|(_, docs)| docs.forces_replacement).map(|(path, _)| path.clone());
-        let updates = self.given.updates.iter().cloned().chain([ALL_TAGS.to_owned()]).collect();
-        Rules { replaces: documented.chain(self.given.replaces.iter().cloned()).collect(), updates }
+        let documented = self
+            .docs
+            .into_iter()
+            .flatten()
+            .filter(|(_, docs)| docs.forces_replacement)
+            .map(|(path, _)| path.clone());
+        let updates = self
+            .given
+            .updates
+            .iter()
+            .cloned()
+            .chain([ALL_TAGS.to_owned()])
+            .collect();
+        Rules {
+            replaces: documented
+                .chain(self.given.replaces.iter().cloned())
+                .collect(),
+            updates,
+        }
     }
 
     /// Gives a value to what a plan has left unknown.
     pub(super) fn apply(&self, planned: &Value, seed: Seed) -> Value {
-        self.rewrite(planned, seed, &|slot| slot.value.is_unknown().then(|| self.value(slot)))
+        self.rewrite(planned, seed, &|slot| {
+            slot.value.is_unknown().then(|| self.value(slot))
+        })
     }
 
     /// Gives a value to the computed attributes that have none.
     pub(super) fn fill(&self, object: &Value, seed: Seed) -> Value {
-        self.rewrite(&self.with_defaults(object), seed, &|slot| slot.value.is_null().then(|| self.value(slot)))
+        self.rewrite(&self.with_defaults(object), seed, &|slot| {
+            slot.value.is_null().then(|| self.value(slot))
+        })
     }
 
-    /// The result of a data source, and the attributes that it lacks. Its lists are null unless the test gives them: a specification may
-    /// create a resource for each element, and would silently get the wrong number.
+    /// The result of a data source, and the attributes that it lacks. Its lists are null unless the
+    /// test gives them: a specification may create a resource for each element, and would silently
+    /// get the wrong number.
     pub(super) fn read(&self, config: &Value, seed: Seed) -> (Value, Vec<String>) {
-        let is_list = |attribute: &Attribute| matches!(attribute.value_type(), Type::List(_) | Type::Set(_));
-        let is_missing = |slot: &Slot<'_>| slot.given.is_none() && slot.path == slot.name && is_list(slot.attribute);
-        let result = self.rewrite(&self.with_defaults(config), seed, &|slot| (slot.value.is_null() && !is_missing(slot)).then(|| self.value(slot)));
-        let missing = self.shape.attributes().filter(|(name, attribute)| attribute.computed && result.attribute(name).is_null());
+        let is_list =
+            |attribute: &Attribute| matches!(attribute.value_type(), Type::List(_) | Type::Set(_));
+        let is_missing = |slot: &Slot<'_>| {
+            slot.given.is_none() && slot.path == slot.name && is_list(slot.attribute)
+        };
+        let result = self.rewrite(&self.with_defaults(config), seed, &|slot| {
+            (slot.value.is_null() && !is_missing(slot)).then(|| self.value(slot))
+        });
+        let missing = self
+            .shape
+            .attributes()
+            .filter(|(name, attribute)| attribute.computed && result.attribute(name).is_null());
         let missing = missing.map(|(name, _)| name.to_string()).collect();
         (result, missing)
     }
 }
 
 /// The computed attributes that a configuration sets, as names joined by dots.
-pub(super) fn configured_computed(shape: Shape<'_>, config: &Value, path: &str) -> BTreeSet<String> {
+pub(super) fn configured_computed(
+    shape: Shape<'_>,
+    config: &Value,
+    path: &str,
+) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for (name, member) in members(shape).filter(|(name, _)| !config.attribute(name).is_null()) {
         if matches!(member, Member::Attribute(Attribute { computed: true, .. })) {
@@ -199,7 +345,9 @@ pub(super) fn configured_computed(shape: Shape<'_>, config: &Value, path: &str) 
         }
         if let Some((nesting, inner)) = member.nested() {
             found.extend(
-                elements(nesting, config.attribute(name)).into_iter().flat_map(|element| configured_computed(inner, element, &join(path, name))),
+                elements(nesting, config.attribute(name))
+                    .into_iter()
+                    .flat_map(|element| configured_computed(inner, element, &join(path, name))),
             );
         }
     }

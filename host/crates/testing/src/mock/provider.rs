@@ -8,8 +8,8 @@ use pravo_diag::Diagnostic;
 use pravo_engine::current_address;
 use pravo_model::contract::shape::{Shape, without_write_only};
 use pravo_model::provider::{
-    ApplyRequest, Called, CurrentObject, MoveRequest, OpenedEphemeral, PlanRequest, PlannedObject, Progress, Provider, ProviderDiagnostic,
-    ProviderFailure, Reply, StoredObject, Subject,
+    ApplyRequest, Called, CurrentObject, MoveRequest, OpenedEphemeral, PlanRequest, PlannedObject,
+    Progress, Provider, ProviderDiagnostic, ProviderFailure, Reply, StoredObject, Subject,
 };
 use pravo_model::schema::{Documented, Kind, ProviderSchema};
 use pravo_model::{Address, Path, Type, Value, json};
@@ -48,23 +48,45 @@ fn error(summary: impl Into<String>) -> Diagnostic {
 }
 
 fn reply<T>(answer: Answer<T>) -> Reply<T> {
-    let convert = |Diagnostic { summary, help, .. }| ProviderDiagnostic { error: true, summary, detail: help, path: Path::root() };
-    answer.map_or_else(|error| Reply { value: None, diagnostics: vec![convert(error)] }, Reply::of)
+    let convert = |Diagnostic { summary, help, .. }| ProviderDiagnostic {
+        error: true,
+        summary,
+        detail: help,
+        path: Path::root(),
+    };
+    answer.map_or_else(
+        |error| Reply {
+            value: None,
+            diagnostics: vec![convert(error)],
+        },
+        Reply::of,
+    )
 }
 
 fn current(value: Value) -> CurrentObject {
-    CurrentObject { value, private: Vec::new() }
+    CurrentObject {
+        value,
+        private: Vec::new(),
+    }
 }
 
 impl MockProvider {
     pub(super) fn new(mocks: Mocks, package: &str, schema: Arc<ProviderSchema>) -> Self {
-        Self { mocks, schema, config: OnceLock::new(), builtin: (package == BUILTIN_PROVIDER).then(offline_builtin) }
+        Self {
+            mocks,
+            schema,
+            config: OnceLock::new(),
+            builtin: (package == BUILTIN_PROVIDER).then(offline_builtin),
+        }
     }
 
     /// Finds the overrides for the call in progress. `name` is its name in `fail`.
     fn begin<'a>(&'a self, section: Section, type_name: &'a str, name: &str) -> Answer<Call<'a>> {
-        let address = current_address().ok_or_else(|| error("a mock was called without an address"))?;
-        let found = section.get(&self.schema, type_name).ok_or_else(|| error(format!("there is no {} {type_name}", section.noun())))?;
+        let address =
+            current_address().ok_or_else(|| error("a mock was called without an address"))?;
+        let found = section
+            .get(&self.schema, type_name)
+            .ok_or_else(|| error(format!("there is no {} {type_name}", section.noun())))?;
         let settings = {
             let mut session = self.mocks.session();
             session.called.insert(address.clone());
@@ -79,10 +101,29 @@ impl MockProvider {
             return Err(error(message));
         }
         let provider = self.config.get().unwrap_or(&Value::Null);
-        let origin = Origin { type_name, region: provider.attribute("region").as_str().unwrap_or(DEFAULT_REGION) };
-        let docs = section.kind().and_then(|kind| self.schema.docs(Documented::Type(kind, type_name)));
-        let is_kubernetes = section == Section::Resources && kubernetes::is_object(&self.schema, type_name);
-        Ok(Call { address, mock: MockType { shape: Shape::from(&found.block), docs, origin, given, provider }, is_kubernetes })
+        let origin = Origin {
+            type_name,
+            region: provider
+                .attribute("region")
+                .as_str()
+                .unwrap_or(DEFAULT_REGION),
+        };
+        let docs = section
+            .kind()
+            .and_then(|kind| self.schema.docs(Documented::Type(kind, type_name)));
+        let is_kubernetes =
+            section == Section::Resources && kubernetes::is_object(&self.schema, type_name);
+        Ok(Call {
+            address,
+            mock: MockType {
+                shape: Shape::from(&found.block),
+                docs,
+                origin,
+                given,
+                provider,
+            },
+            is_kubernetes,
+        })
     }
 
     /// Counting by address keeps the values independent of the order of calls.
@@ -99,64 +140,147 @@ impl MockProvider {
         let mut session = self.mocks.session();
         session.uncertain.remove(&call.address);
         if requires_replace.is_empty() && !uncertain.is_empty() {
-            let change = UncertainChange { address: call.address.clone(), type_name: type_name.to_owned(), attributes: Vec::from_iter(uncertain) };
+            let change = UncertainChange {
+                address: call.address.clone(),
+                type_name: type_name.to_owned(),
+                attributes: Vec::from_iter(uncertain),
+            };
             session.uncertain.insert(call.address, change);
         }
-        Ok(PlannedObject { planned, requires_replace, private: request.private.clone() })
+        Ok(PlannedObject {
+            planned,
+            requires_replace,
+            private: request.private.clone(),
+        })
     }
 
-    fn apply_one(&self, type_name: &str, ApplyRequest { prior, planned, config, .. }: &ApplyRequest) -> Answer<CurrentObject> {
+    fn apply_one(
+        &self,
+        type_name: &str,
+        ApplyRequest {
+            prior,
+            planned,
+            config,
+            ..
+        }: &ApplyRequest,
+    ) -> Answer<CurrentObject> {
         if planned.is_null() {
-            return self.begin(Section::Resources, type_name, "delete").map(|_| current(Value::Null));
+            return self
+                .begin(Section::Resources, type_name, "delete")
+                .map(|_| current(Value::Null));
         }
-        let Call { address, mock, is_kubernetes } = self.begin(Section::Resources, type_name, if prior.is_null() { "create" } else { "update" })?;
+        let Call {
+            address,
+            mock,
+            is_kubernetes,
+        } = self.begin(
+            Section::Resources,
+            type_name,
+            if prior.is_null() { "create" } else { "update" },
+        )?;
         let seed = self.seed(&address, prior.is_null());
-        let mut value = if is_kubernetes { kubernetes::complete(&mock, prior, planned, Some(seed)) } else { mock.apply(planned, seed) };
+        let mut value = if is_kubernetes {
+            kubernetes::complete(&mock, prior, planned, Some(seed))
+        } else {
+            mock.apply(planned, seed)
+        };
         if let (Some(_), Value::Map(entries)) = (&self.builtin, &mut value) {
             entries.insert("output".into(), planned.attribute("input").clone());
         }
-        // The private bytes list the computed attributes that are configured, so that a plan can tell when one no longer is.
-        let private = Vec::from_iter(configured_computed(mock.shape, config, "")).join("\n").into_bytes();
+        // The private bytes list the computed attributes that are configured, so that a plan can
+        // tell when one no longer is.
+        let private = Vec::from_iter(configured_computed(mock.shape, config, ""))
+            .join("\n")
+            .into_bytes();
         Ok(CurrentObject { value, private })
     }
 
     /// `key` holds the attributes that the ID or the identity gives.
     fn import_one(&self, type_name: &str, key: &Value) -> Answer<CurrentObject> {
-        let Call { address, mock, is_kubernetes } = self.begin(Section::Resources, type_name, "import")?;
-        let mut found = self.compatible_attributes(type_name, |name, kind| check::complete(key.attribute(name), kind, &Path::root()).ok());
+        let Call {
+            address,
+            mock,
+            is_kubernetes,
+        } = self.begin(Section::Resources, type_name, "import")?;
+        let mut found = self.compatible_attributes(type_name, |name, kind| {
+            check::complete(key.attribute(name), kind, &Path::root()).ok()
+        });
         merge(&mut found, &mock.given.imported);
-        let (found, seed) = (without_write_only(mock.shape, &mock.shape.complete(&found)), self.seed(&address, true));
+        let (found, seed) = (
+            without_write_only(mock.shape, &mock.shape.complete(&found)),
+            self.seed(&address, true),
+        );
         match kubernetes::missing_field(&found) {
             _ if !is_kubernetes => Ok(current(mock.fill(&mock.desired(&found), seed))),
-            None => Ok(current(kubernetes::complete(&mock, &Value::Null, &found, Some(seed)))),
-            Some(_) => Err(error("the mock does not know the object that is imported")
-                .with_help(format!("give its manifest: mock: addresses: {:?}: imported: manifest: {{…}}", address.as_str()))),
+            None => Ok(current(kubernetes::complete(
+                &mock,
+                &Value::Null,
+                &found,
+                Some(seed),
+            ))),
+            Some(_) => Err(
+                error("the mock does not know the object that is imported").with_help(format!(
+                    "give its manifest: mock: addresses: {:?}: imported: manifest: {{…}}",
+                    address.as_str()
+                )),
+            ),
         }
     }
 
     /// An object with those attributes of a resource type for which `find` has a value.
-    fn compatible_attributes(&self, type_name: &str, find: impl Fn(&str, &Type) -> Option<Value>) -> Value {
-        let Type::Object(kinds) = self.value_type(type_name) else { return Value::Null };
-        Value::object(kinds.iter().filter_map(|(name, kind)| Some((name.clone(), find(name, kind)?))))
+    fn compatible_attributes(
+        &self,
+        type_name: &str,
+        find: impl Fn(&str, &Type) -> Option<Value>,
+    ) -> Value {
+        let Type::Object(kinds) = self.value_type(type_name) else {
+            return Value::Null;
+        };
+        Value::object(
+            kinds
+                .iter()
+                .filter_map(|(name, kind)| Some((name.clone(), find(name, kind)?))),
+        )
     }
 
     fn value_type(&self, type_name: &str) -> Type {
-        self.schema.get(Kind::Resource, type_name).map_or(Type::Dynamic, |found| found.block.value_type())
+        self.schema
+            .get(Kind::Resource, type_name)
+            .map_or(Type::Dynamic, |found| found.block.value_type())
     }
 
     fn convert(&self, type_name: &str, stored: &StoredObject) -> Answer<CurrentObject> {
         let Call { address, mock, .. } = self.begin(Section::Resources, type_name, "import")?;
-        let old = json::parse(&stored.json).map_err(|problem| error(format!("the record is not JSON: {problem}")))?;
-        let kept = self.compatible_attributes(type_name, |name, kind| json::decode(old.get(name)?, kind).ok());
-        Ok(current(mock.fill(&mock.desired(&mock.shape.complete(&kept)), self.seed(&address, false))))
+        let old = json::parse(&stored.json)
+            .map_err(|problem| error(format!("the record is not JSON: {problem}")))?;
+        let kept = self.compatible_attributes(type_name, |name, kind| {
+            json::decode(old.get(name)?, kind).ok()
+        });
+        Ok(current(mock.fill(
+            &mock.desired(&mock.shape.complete(&kept)),
+            self.seed(&address, false),
+        )))
     }
 
     /// The same arguments give the same result at any address, as they do with a real provider.
-    fn query(&self, section: Section, type_name: &str, name: &str, config: &Value) -> Answer<Value> {
+    fn query(
+        &self,
+        section: Section,
+        type_name: &str,
+        name: &str,
+        config: &Value,
+    ) -> Answer<Value> {
         let Call { address, mock, .. } = self.begin(section, type_name, name)?;
-        let (result, missing) = mock.read(config, Seed::of((type_name, mock.origin.region, config)));
-        if self.builtin.is_some() && type_name == REMOTE_STATE && result.attribute("outputs").as_map().is_none() {
-            let help = format!("give its outputs: mock: addresses: {:?}: values: outputs: {{…}}", address.as_str());
+        let (result, missing) =
+            mock.read(config, Seed::of((type_name, mock.origin.region, config)));
+        if self.builtin.is_some()
+            && type_name == REMOTE_STATE
+            && result.attribute("outputs").as_map().is_none()
+        {
+            let help = format!(
+                "give its outputs: mock: addresses: {:?}: values: outputs: {{…}}",
+                address.as_str()
+            );
             return Err(error("a test does not read other states").with_help(help));
         }
         if self.builtin.is_none() && !missing.is_empty() {
@@ -167,22 +291,52 @@ impl MockProvider {
 
     fn given_result(&self, name: &str, arguments: &[Value]) -> Option<Answer<Value>> {
         let settings = Arc::clone(&self.mocks.session().settings);
-        let found = settings.functions.get(name)?.iter().find(|entry| entry.arguments.as_ref().is_none_or(|given| given == arguments))?;
+        let found = settings.functions.get(name)?.iter().find(|entry| {
+            entry
+                .arguments
+                .as_ref()
+                .is_none_or(|given| given == arguments)
+        })?;
         let place = below(&below(&Path::attribute("mock"), "functions"), name);
-        Some(check::complete(&found.result, &self.schema.functions.get(name)?.result, &place))
+        Some(check::complete(
+            &found.result,
+            &self.schema.functions.get(name)?.result,
+            &place,
+        ))
     }
 }
 
 impl Call<'_> {
-    /// The planned object, the paths that force a replacement, and the attributes for which that is not known.
-    fn plan(&self, PlanRequest { prior, config, private, .. }: &PlanRequest) -> (Value, Vec<Path>, BTreeSet<String>) {
+    /// The planned object, the paths that force a replacement, and the attributes for which that is
+    /// not known.
+    fn plan(
+        &self,
+        PlanRequest {
+            prior,
+            config,
+            private,
+            ..
+        }: &PlanRequest,
+    ) -> (Value, Vec<Path>, BTreeSet<String>) {
         let (mock, mut replacing, mut uncertain) = (&self.mock, Vec::new(), BTreeSet::new());
         if config.is_null() {
-            return (if self.is_kubernetes && kubernetes::is_kept(prior) { prior.clone() } else { Value::Null }, replacing, uncertain);
+            return (
+                if self.is_kubernetes && kubernetes::is_kept(prior) {
+                    prior.clone()
+                } else {
+                    Value::Null
+                },
+                replacing,
+                uncertain,
+            );
         }
         let desired = mock.desired(config);
         if prior.is_null() {
-            let planned = if self.is_kubernetes { kubernetes::complete(mock, prior, &desired, None) } else { mock.plan_create(&desired) };
+            let planned = if self.is_kubernetes {
+                kubernetes::complete(mock, prior, &desired, None)
+            } else {
+                mock.plan_create(&desired)
+            };
             return (planned, replacing, uncertain);
         }
         let (changes, mut rules) = (mock.changes(prior, &desired), mock.rules());
@@ -194,14 +348,26 @@ impl Call<'_> {
             match rules.replaces(&change.name) {
                 Some(true) => replacing.push(change.path.clone()),
                 Some(false) => {}
-                None if self.is_kubernetes => drop(uncertain.insert(Vec::from_iter(change.name.split('.').take(MANIFEST_DEPTH)).join("."))),
+                None if self.is_kubernetes => {
+                    drop(uncertain.insert(
+                        Vec::from_iter(change.name.split('.').take(MANIFEST_DEPTH)).join("."),
+                    ))
+                }
                 None => drop(uncertain.insert(change.attribute.clone())),
             }
         }
-        // If a computed attribute is no longer configured, the real provider may keep its value or return to a default.
+        // If a computed attribute is no longer configured, the real provider may keep its value or
+        // return to a default.
         let configured = configured_computed(mock.shape, &desired, "");
-        let withdrawn = std::str::from_utf8(private).unwrap_or_default().lines().filter(|name| !configured.contains(*name));
-        uncertain.extend(withdrawn.filter(|name| rules.replaces(name) != Some(false)).map(str::to_owned));
+        let withdrawn = std::str::from_utf8(private)
+            .unwrap_or_default()
+            .lines()
+            .filter(|name| !configured.contains(*name));
+        uncertain.extend(
+            withdrawn
+                .filter(|name| rules.replaces(name) != Some(false))
+                .map(str::to_owned),
+        );
         let planned = match self.is_kubernetes && !changes.is_empty() {
             true => kubernetes::complete(mock, prior, &desired, None),
             false => mock.plan_update(prior, &desired, &changes),
@@ -219,7 +385,9 @@ impl Provider for MockProvider {
     async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()> {
         let is_kubernetes = matches!(subject, Subject::Body(Kind::Resource, type_name) if kubernetes::is_object(&self.schema, type_name));
         let missing = kubernetes::missing_field(config).filter(|_| is_kubernetes);
-        Ok(missing.map_or(Reply::of(()), |field| Reply::error(format!("the manifest needs {field}"))))
+        Ok(missing.map_or(Reply::of(()), |field| {
+            Reply::error(format!("the manifest needs {field}"))
+        }))
     }
 
     async fn configure(&self, config: &Value) -> Called<()> {
@@ -229,26 +397,57 @@ impl Provider for MockProvider {
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
         let decoded = json::decode_bytes(&stored.json, &self.value_type(&stored.type_name));
-        Ok(reply(decoded.map_err(|problem| error(format!("the record does not match the schema: {problem}")))))
+        Ok(reply(decoded.map_err(|problem| {
+            error(format!("the record does not match the schema: {problem}"))
+        })))
     }
 
-    async fn read(&self, type_name: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
-        Ok(objects.iter().map(|object| reply(self.begin(Section::Resources, type_name, "read").map(|_| object.clone()))).collect())
+    async fn read(
+        &self,
+        type_name: &str,
+        objects: &[CurrentObject],
+    ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
+        Ok(objects
+            .iter()
+            .map(|object| {
+                reply(
+                    self.begin(Section::Resources, type_name, "read")
+                        .map(|_| object.clone()),
+                )
+            })
+            .collect())
     }
 
-    async fn plan(&self, type_name: &str, requests: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
+    async fn plan(
+        &self,
+        type_name: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         match &self.builtin {
-            Some(builtin) if self.begin(Section::Resources, type_name, "plan").is_ok() => builtin.plan(type_name, requests).await,
-            _ => Ok(requests.iter().map(|request| reply(self.plan_one(type_name, request))).collect()),
+            Some(builtin) if self.begin(Section::Resources, type_name, "plan").is_ok() => {
+                builtin.plan(type_name, requests).await
+            }
+            _ => Ok(requests
+                .iter()
+                .map(|request| reply(self.plan_one(type_name, request)))
+                .collect()),
         }
     }
 
-    async fn apply(&self, type_name: &str, request: &ApplyRequest, _: Progress) -> Called<CurrentObject> {
+    async fn apply(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        _: Progress,
+    ) -> Called<CurrentObject> {
         Ok(reply(self.apply_one(type_name, request)))
     }
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {
-        Ok(reply(self.import_one(type_name, &Value::object([("id", id.into())]))))
+        Ok(reply(self.import_one(
+            type_name,
+            &Value::object([("id", id.into())]),
+        )))
     }
 
     async fn import_identity(&self, type_name: &str, identity: &Value) -> Called<CurrentObject> {
@@ -267,12 +466,23 @@ impl Provider for MockProvider {
     }
 
     async fn open(&self, type_name: &str, config: &Value) -> Called<OpenedEphemeral> {
-        let opened = |value| OpenedEphemeral { value, private: Vec::new(), renew_after: None };
-        Ok(reply(self.query(Section::Ephemerals, type_name, "open", config).map(opened)))
+        let opened = |value| OpenedEphemeral {
+            value,
+            private: Vec::new(),
+            renew_after: None,
+        };
+        Ok(reply(
+            self.query(Section::Ephemerals, type_name, "open", config)
+                .map(opened),
+        ))
     }
 
     async fn renew(&self, _: &str, _: &[u8]) -> Called<OpenedEphemeral> {
-        Ok(Reply::of(OpenedEphemeral { value: Value::Null, private: Vec::new(), renew_after: None }))
+        Ok(Reply::of(OpenedEphemeral {
+            value: Value::Null,
+            private: Vec::new(),
+            renew_after: None,
+        }))
     }
 
     async fn close(&self, _: &str, _: &[u8]) -> Called<()> {
@@ -284,18 +494,28 @@ impl Provider for MockProvider {
             (Some(result), _) => Ok(reply(result)),
             (None, Some(builtin)) => builtin.call_function(name, arguments).await,
             (None, None) => {
-                let help = format!("give one: mock: functions: {name}: [{{arguments: […], result: …}}], where arguments is optional");
-                Ok(reply(Err(error("the mock has no result for these arguments").with_help(help))))
+                let help = format!(
+                    "give one: mock: functions: {name}: [{{arguments: […], result: …}}], where \
+                     arguments is optional"
+                );
+                Ok(reply(Err(error(
+                    "the mock has no result for these arguments",
+                )
+                .with_help(help))))
             }
         }
     }
 
     async fn plan_action(&self, type_name: &str, _: &Value) -> Called<()> {
-        Ok(reply(self.begin(Section::Actions, type_name, "plan").map(drop)))
+        Ok(reply(
+            self.begin(Section::Actions, type_name, "plan").map(drop),
+        ))
     }
 
     async fn invoke_action(&self, type_name: &str, _: &Value, _: Progress) -> Called<()> {
-        Ok(reply(self.begin(Section::Actions, type_name, "invoke").map(drop)))
+        Ok(reply(
+            self.begin(Section::Actions, type_name, "invoke").map(drop),
+        ))
     }
 
     async fn stop(&self) {}

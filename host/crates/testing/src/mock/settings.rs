@@ -86,12 +86,22 @@ impl Section {
         }
     }
 
-    pub(super) fn get<'s>(self, schema: &'s ProviderSchema, type_name: &str) -> Option<&'s ResourceSchema> {
-        self.kind().map_or_else(|| schema.actions.get(type_name), |kind| schema.get(kind, type_name))
+    pub(super) fn get<'s>(
+        self,
+        schema: &'s ProviderSchema,
+        type_name: &str,
+    ) -> Option<&'s ResourceSchema> {
+        self.kind().map_or_else(
+            || schema.actions.get(type_name),
+            |kind| schema.get(kind, type_name),
+        )
     }
 
     pub(super) fn names(self, schema: &ProviderSchema) -> Vec<&str> {
-        self.kind().map_or_else(|| schema.actions.keys().map(String::as_str).collect(), |kind| schema.type_names(kind))
+        self.kind().map_or_else(
+            || schema.actions.keys().map(String::as_str).collect(),
+            |kind| schema.type_names(kind),
+        )
     }
 }
 
@@ -99,28 +109,56 @@ impl Settings {
     /// Decodes the field `mock`, which is null if it is not set.
     ///
     /// # Errors
-    /// If it does not have the form of `#Mock`, or an address is malformed. The path of the error starts with `mock`.
+    /// If it does not have the form of `#Mock`, or an address is malformed. The path of the error
+    /// starts with `mock`.
     pub fn decode(mock: &Value) -> Result<Self, Diagnostic> {
         let mut settings = Self::default();
         for (field, value, place) in fields(mock, &Path::attribute("mock"))? {
-            let section = Section::ALL.into_iter().find(|section| section.field() == field);
+            let section = Section::ALL
+                .into_iter()
+                .find(|section| section.field() == field);
             for (name, value, entry) in fields(value, &place)? {
                 match (section, field) {
-                    (Some(section), _) => drop(settings.types.insert((section, name.to_owned()), Override::decode(value, entry)?)),
-                    (None, "addresses") => settings.addresses.push((pattern(name, &entry)?, Override::decode(value, entry)?)),
-                    (None, "functions") => drop(settings.functions.insert(name.to_owned(), results(value, &entry)?)),
+                    (Some(section), _) => drop(
+                        settings
+                            .types
+                            .insert((section, name.to_owned()), Override::decode(value, entry)?),
+                    ),
+                    (None, "addresses") => settings
+                        .addresses
+                        .push((pattern(name, &entry)?, Override::decode(value, entry)?)),
+                    (None, "functions") => drop(
+                        settings
+                            .functions
+                            .insert(name.to_owned(), results(value, &entry)?),
+                    ),
                     (None, _) => return Err(invalid(&place, "there is no such setting")),
                 }
             }
         }
-        settings.addresses.sort_by(|(one, _), (other, _)| one.cmp(other));
+        settings
+            .addresses
+            .sort_by(|(one, _), (other, _)| one.cmp(other));
         Ok(settings)
     }
 
     /// The overrides that apply to an address, in ascending order of precedence.
-    pub(super) fn overrides(&self, section: Section, type_name: &str, address: &Address) -> Vec<&Override> {
-        let by_address = self.addresses.iter().filter(|(pattern, _)| pattern.matches(address)).map(|(_, found)| found);
-        self.types.get(&(section, type_name.to_owned())).into_iter().chain(by_address).collect()
+    pub(super) fn overrides(
+        &self,
+        section: Section,
+        type_name: &str,
+        address: &Address,
+    ) -> Vec<&Override> {
+        let by_address = self
+            .addresses
+            .iter()
+            .filter(|(pattern, _)| pattern.matches(address))
+            .map(|(_, found)| found);
+        self.types
+            .get(&(section, type_name.to_owned()))
+            .into_iter()
+            .chain(by_address)
+            .collect()
     }
 }
 
@@ -132,14 +170,29 @@ impl Override {
                 ("values", Value::Map(_)) => decoded.values = value.clone(),
                 ("imported", Value::Map(_)) => decoded.imported = value.clone(),
                 ("known", Value::Bool(known)) => decoded.known = Some(*known),
-                ("replaces", Value::List(names)) => decoded.replaces = names.iter().map(|name| text(name, &place)).collect::<Result<_, _>>()?,
-                ("updates", Value::List(names)) => decoded.updates = names.iter().map(|name| text(name, &place)).collect::<Result<_, _>>()?,
+                ("replaces", Value::List(names)) => {
+                    decoded.replaces = names
+                        .iter()
+                        .map(|name| text(name, &place))
+                        .collect::<Result<_, _>>()?
+                }
+                ("updates", Value::List(names)) => {
+                    decoded.updates = names
+                        .iter()
+                        .map(|name| text(name, &place))
+                        .collect::<Result<_, _>>()?
+                }
                 ("fail", _) => {
                     for (call, message, place) in fields(value, &place)? {
                         decoded.fail.insert(call.into(), text(message, &place)?);
                     }
                 }
-                _ => return Err(invalid(&place, "there is no such setting, or it has another type")),
+                _ => {
+                    return Err(invalid(
+                        &place,
+                        "there is no such setting, or it has another type",
+                    ));
+                }
             }
         }
         Ok(Self { place, ..decoded })
@@ -175,26 +228,46 @@ pub(super) fn merge(value: &mut Value, other: &Value) {
 
 fn pattern(text: &str, place: &Path) -> Result<Pattern, Diagnostic> {
     let help = r#"write it as a plan shows it, such as web.server, web."a-b" or servers[0], with * for any one label or index"#;
-    Pattern::parse(text).map_err(|reason| invalid(place, format!("this is not an address: {reason}")).with_help(help))
+    Pattern::parse(text).map_err(|reason| {
+        invalid(place, format!("this is not an address: {reason}")).with_help(help)
+    })
 }
 
 fn results(value: &Value, place: &Path) -> Result<Vec<FunctionResult>, Diagnostic> {
     let result = |entry: &Value| {
-        let arguments = entry.attribute("arguments").as_list().map(<[Value]>::to_vec);
-        Some(FunctionResult { arguments, result: entry.as_map()?.get("result")?.clone() })
+        let arguments = entry
+            .attribute("arguments")
+            .as_list()
+            .map(<[Value]>::to_vec);
+        Some(FunctionResult {
+            arguments,
+            result: entry.as_map()?.get("result")?.clone(),
+        })
     };
-    value.as_list().and_then(|entries| entries.iter().map(result).collect()).ok_or_else(|| invalid(place, "it must be a list such as [{result: …}]"))
+    value
+        .as_list()
+        .and_then(|entries| entries.iter().map(result).collect())
+        .ok_or_else(|| invalid(place, "it must be a list such as [{result: …}]"))
 }
 
 fn text(value: &Value, place: &Path) -> Result<String, Diagnostic> {
-    value.as_str().map(str::to_owned).ok_or_else(|| invalid(place, "a string is needed here"))
+    value
+        .as_str()
+        .map(str::to_owned)
+        .ok_or_else(|| invalid(place, "a string is needed here"))
 }
 
 /// The fields of a struct, with their positions. Null has none.
-pub(super) fn fields<'v>(value: &'v Value, place: &Path) -> Result<Vec<(&'v str, &'v Value, Path)>, Diagnostic> {
+pub(super) fn fields<'v>(
+    value: &'v Value,
+    place: &Path,
+) -> Result<Vec<(&'v str, &'v Value, Path)>, Diagnostic> {
     match value {
         Value::Null => Ok(Vec::new()),
-        Value::Map(entries) => Ok(entries.iter().map(|(name, value)| (name.as_str(), value, below(place, name))).collect()),
+        Value::Map(entries) => Ok(entries
+            .iter()
+            .map(|(name, value)| (name.as_str(), value, below(place, name)))
+            .collect()),
         _ => Err(invalid(place, "it must be a struct")),
     }
 }
@@ -208,7 +281,12 @@ pub(super) fn invalid(place: &Path, problem: impl std::fmt::Display) -> Diagnost
 }
 
 /// The error for a name that is not among `names`.
-pub(super) fn unknown<'a>(place: &Path, what: &str, name: &str, names: impl IntoIterator<Item = &'a str>) -> Diagnostic {
+pub(super) fn unknown<'a>(
+    place: &Path,
+    what: &str,
+    name: &str,
+    names: impl IntoIterator<Item = &'a str>,
+) -> Diagnostic {
     let error = invalid(place, format!("there is no {what} {name}"));
     match nearest(name, names) {
         Some(similar) => error.with_help(format!("did you mean {similar}?")),

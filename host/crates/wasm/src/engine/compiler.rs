@@ -1,12 +1,15 @@
-//! The settings that determine the compiled code. The build script of `pravo-bundled` includes this file too.
+//! The settings that determine the compiled code. The build script of `pravo-bundled` includes this
+//! file too.
 //!
-//! Features that providers do not need are off: memory64 and relaxed SIMD. Multiple memories stay on, because wasmtime uses them to connect
-//! the parts of a composed component. Floating-point results are the same on every machine, and every loop in a guest checks the epoch.
+//! Features that providers do not need are off: memory64 and relaxed SIMD. Multiple memories stay
+//! on, because wasmtime uses them to connect the parts of a composed component. Floating-point
+//! results are the same on every machine, and every loop in a guest checks the epoch.
 
 use wasmtime::Config;
 
-/// Address space for everything that a 32-bit pointer can reach. With that much reserved, the processor catches an access outside of a
-/// linear memory, and the code needs no bounds checks. That makes it smaller, faster, and quicker to compile.
+/// Address space for everything that a 32-bit pointer can reach. With that much reserved, the
+/// processor catches an access outside of a linear memory, and the code needs no bounds checks.
+/// That makes it smaller, faster, and quicker to compile.
 pub(super) const FULL_RESERVATION: u64 = 1 << 32;
 
 /// `reservation` is the address space for each linear memory. A memory that outgrows it is moved.

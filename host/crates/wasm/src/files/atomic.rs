@@ -1,8 +1,9 @@
 //! Replaces a file atomically.
 //!
-//! If the system supports it, the new contents have no name until they are complete, so that a killed process leaves nothing behind. No
-//! system call can link over an existing file, so in that case the contents briefly get a fixed name, which the next write reuses. That
-//! name is in `.pravo`, or next to the file if `.pravo` is on another file system.
+//! If the system supports it, the new contents have no name until they are complete, so that a
+//! killed process leaves nothing behind. No system call can link over an existing file, so in that
+//! case the contents briefly get a fixed name, which the next write reuses. That name is in
+//! `.pravo`, or next to the file if `.pravo` is on another file system.
 
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
@@ -16,7 +17,8 @@ use super::error::{During, FileError, Step};
 use super::{Files, Last};
 use crate::bindings::files::ErrorCode;
 
-/// Held for writing while a fixed name is in use, so that no other provider opens the contents by it.
+/// Held for writing while a fixed name is in use, so that no other provider opens the contents by
+/// it.
 pub(super) static STAGING: RwLock<()> = RwLock::new(());
 
 /// The new contents of a file, which are invisible until they are committed.
@@ -34,19 +36,47 @@ pub(crate) struct Replacement {
 }
 
 impl Files {
-    /// Starts to replace a file, which keeps its mode. If the path is a link, its target is replaced.
-    pub(crate) fn begin_replacement(&self, path: &str, mode: u32) -> Result<Replacement, FileError> {
+    /// Starts to replace a file, which keeps its mode. If the path is a link, its target is
+    /// replaced.
+    pub(crate) fn begin_replacement(
+        &self,
+        path: &str,
+        mode: u32,
+    ) -> Result<Replacement, FileError> {
         let Entry { directory, name } = self.entry("open", path, Last::Followed)?;
-        Replacement::begin(path, directory, name, mode, Path::new(&self.root()).join(".pravo")).map_err(|step| step.about(path))
+        Replacement::begin(
+            path,
+            directory,
+            name,
+            mode,
+            Path::new(&self.root()).join(".pravo"),
+        )
+        .map_err(|step| step.about(path))
     }
 }
 
 impl Replacement {
-    fn begin(path: &str, holder: Dir, name: PathBuf, mode: u32, cache: PathBuf) -> Result<Self, Step> {
+    fn begin(
+        path: &str,
+        holder: Dir,
+        name: PathBuf,
+        mode: u32,
+        cache: PathBuf,
+    ) -> Result<Self, Step> {
         let existing = match holder.symlink_metadata(&name) {
-            Ok(metadata) if metadata.is_dir() => return Err(Step::host("open", ErrorCode::IsADirectory, "is a directory")),
+            Ok(metadata) if metadata.is_dir() => {
+                return Err(Step::host(
+                    "open",
+                    ErrorCode::IsADirectory,
+                    "is a directory",
+                ));
+            }
             Ok(metadata) if !metadata.is_file() => {
-                return Err(Step::host("open", ErrorCode::Other, "it is not a regular file, and only regular files can be read and written"));
+                return Err(Step::host(
+                    "open",
+                    ErrorCode::Other,
+                    "it is not a regular file, and only regular files can be read and written",
+                ));
             }
             Ok(metadata) => Some(metadata.permissions()),
             Err(error) if error.kind() == ErrorKind::NotFound => None,
@@ -56,11 +86,34 @@ impl Replacement {
             Some(file) => (file, None),
             None => {
                 let temporary = beside(&name, &format!("{:016x}", fastrand::u64(..)));
-                (holder.open_with(&temporary, OpenOptions::new().write(true).create_new(true).mode(mode & MODE)).during("open")?, Some(temporary))
+                (
+                    holder
+                        .open_with(
+                            &temporary,
+                            OpenOptions::new()
+                                .write(true)
+                                .create_new(true)
+                                .mode(mode & MODE),
+                        )
+                        .during("open")?,
+                    Some(temporary),
+                )
             }
         };
-        let replacement = Self { path: path.to_owned(), holder, name, file, existed: existing.is_some(), cache, temporary };
-        existing.map_or(Ok(()), |permissions| replacement.file.set_permissions(permissions)).during("chmod")?;
+        let replacement = Self {
+            path: path.to_owned(),
+            holder,
+            name,
+            file,
+            existed: existing.is_some(),
+            cache,
+            temporary,
+        };
+        existing
+            .map_or(Ok(()), |permissions| {
+                replacement.file.set_permissions(permissions)
+            })
+            .during("chmod")?;
         Ok(replacement)
     }
 
@@ -71,33 +124,49 @@ impl Replacement {
 
     /// Appends `rest` and puts the file in place. Returns the number of files created.
     pub(crate) fn commit(mut self, rest: &[u8]) -> Result<u64, FileError> {
-        let synced = self.file.write_all(rest).during("write").and_then(|()| self.file.sync_data().during("sync"));
-        synced.and_then(|()| self.rename().during("rename")).map_err(|step| step.about(&self.path))?;
+        let synced = self
+            .file
+            .write_all(rest)
+            .during("write")
+            .and_then(|()| self.file.sync_data().during("sync"));
+        synced
+            .and_then(|()| self.rename().during("rename"))
+            .map_err(|step| step.about(&self.path))?;
         Ok(u64::from(!self.existed))
     }
 
     fn rename(&mut self) -> io::Result<()> {
         if let Some(temporary) = &self.temporary {
-            return self.holder.rename(temporary, &self.holder, &self.name).map(|()| self.temporary = None);
+            return self
+                .holder
+                .rename(temporary, &self.holder, &self.name)
+                .map(|()| self.temporary = None);
         }
         if !self.existed && unnamed::link(&self.file, &self.holder, &self.name).is_ok() {
             return Ok(());
         }
         let _staging = STAGING.write().unwrap_or_else(PoisonError::into_inner);
         let (directory, staged) = self.stage()?;
-        directory.rename(&staged, &self.holder, &self.name).inspect_err(|_| drop(directory.remove_file(&staged)))
+        directory
+            .rename(&staged, &self.holder, &self.name)
+            .inspect_err(|_| drop(directory.remove_file(&staged)))
     }
 
     /// Gives unnamed contents the name from which they are renamed.
     fn stage(&self) -> io::Result<(Dir, PathBuf)> {
-        let target = [&self.holder.dir_metadata()?.ino().to_le_bytes(), self.name.as_os_str().as_encoded_bytes()].concat();
+        let target = [
+            &self.holder.dir_metadata()?.ino().to_le_bytes(),
+            self.name.as_os_str().as_encoded_bytes(),
+        ]
+        .concat();
         let mark = format!("{:.16}", blake3::hash(&target).to_hex());
         let link = |directory: Dir, name: PathBuf| {
             // Usually there is nothing to remove. Any other failure will make the link fail too.
             drop(directory.remove_file(&name));
             unnamed::link(&self.file, &directory, &name).map(|()| (directory, name))
         };
-        let in_cache = Dir::open_ambient_dir(&self.cache, ambient_authority()).and_then(|cache| link(cache, format!("staged-{mark}").into()));
+        let in_cache = Dir::open_ambient_dir(&self.cache, ambient_authority())
+            .and_then(|cache| link(cache, format!("staged-{mark}").into()));
         in_cache.or_else(|_| link(self.holder.try_clone()?, beside(&self.name, &mark)))
     }
 }
@@ -128,12 +197,25 @@ mod unnamed {
     }
 
     pub(super) fn create(holder: &Dir, mode: u32) -> Option<File> {
-        let file = rustix::fs::openat(holder, ".", OFlags::TMPFILE | OFlags::WRONLY | OFlags::CLOEXEC, Mode::from_raw_mode(mode & 0o777));
-        file.ok().map(File::from).filter(|file| Path::new(&descriptor(file)).exists())
+        let file = rustix::fs::openat(
+            holder,
+            ".",
+            OFlags::TMPFILE | OFlags::WRONLY | OFlags::CLOEXEC,
+            Mode::from_raw_mode(mode & 0o777),
+        );
+        file.ok()
+            .map(File::from)
+            .filter(|file| Path::new(&descriptor(file)).exists())
     }
 
     pub(super) fn link(file: &File, holder: &Dir, name: &Path) -> io::Result<()> {
-        Ok(rustix::fs::linkat(CWD, descriptor(file), holder, name, AtFlags::SYMLINK_FOLLOW)?)
+        Ok(rustix::fs::linkat(
+            CWD,
+            descriptor(file),
+            holder,
+            name,
+            AtFlags::SYMLINK_FOLLOW,
+        )?)
     }
 }
 
@@ -159,7 +241,10 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let (out, cache) = (root.path().join("out"), root.path().join(".pravo"));
         std::fs::create_dir(&cache).unwrap();
-        let files = Files::new(root.path(), &serde_json::from_str(r#"{"fs": [{"path": "out", "access": "write"}]}"#).unwrap());
+        let files = Files::new(
+            root.path(),
+            &serde_json::from_str(r#"{"fs": [{"path": "out", "access": "write"}]}"#).unwrap(),
+        );
         let begin = || files.begin_replacement("out/file", 0o644).unwrap();
         let entries = || [&out, &cache].map(|directory| directory.read_dir().unwrap().count());
         begin().commit(b"old").unwrap();
@@ -169,6 +254,9 @@ mod tests {
         killed.stage().unwrap();
         assert_eq!(entries(), [1, 1]);
         begin().commit(b"new").unwrap();
-        assert_eq!((entries(), std::fs::read(out.join("file")).unwrap()), ([1, 0], b"new".to_vec()));
+        assert_eq!(
+            (entries(), std::fs::read(out.join("file")).unwrap()),
+            ([1, 0], b"new".to_vec())
+        );
     }
 }

@@ -1,6 +1,8 @@
-//! A name in an opened directory. The guard checks this entry, and the change is then applied to the same entry.
+//! A name in an opened directory. The guard checks this entry, and the change is then applied to
+//! the same entry.
 //!
-//! No link is followed after the guard's check, so another call cannot redirect a change by moving a link in the meantime.
+//! No link is followed after the guard's check, so another call cannot redirect a change by moving
+//! a link in the meantime.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -22,24 +24,52 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// Finds the entry for a path inside a granted directory. If the path does not end in a name, the entry is `.` in the directory that it
-    /// refers to.
-    pub(super) fn find(verb: &'static str, granted: &Dir, relative: &Path, last: Last) -> Result<Self, Step> {
+    /// Finds the entry for a path inside a granted directory. If the path does not end in a name,
+    /// the entry is `.` in the directory that it refers to.
+    pub(super) fn find(
+        verb: &'static str,
+        granted: &Dir,
+        relative: &Path,
+        last: Last,
+    ) -> Result<Self, Step> {
         let mut relative = Path::new(".").join(relative);
         for _ in 0..MAX_LINKS {
-            let (parent, name) = relative.parent().zip(relative.file_name()).unwrap_or((&relative, ".".as_ref()));
+            let (parent, name) = relative
+                .parent()
+                .zip(relative.file_name())
+                .unwrap_or((&relative, ".".as_ref()));
             let directory = granted.open_dir(parent).during(verb)?;
             match directory.read_link_contents(name) {
                 Ok(target) if last == Last::Followed => relative = parent.join(target),
-                _ => return Ok(Self { directory, name: name.into() }),
+                _ => {
+                    return Ok(Self {
+                        directory,
+                        name: name.into(),
+                    });
+                }
             }
         }
-        Err(Step::host(verb, ErrorCode::Other, "too many levels of symbolic links"))
+        Err(Step::host(
+            verb,
+            ErrorCode::Other,
+            "too many levels of symbolic links",
+        ))
     }
 
     /// Opens it for writing, without blocking and without following a link.
     pub(super) fn open(&self, flags: OFlags, mode: u32) -> io::Result<File> {
-        let flags = flags | OFlags::WRONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
-        Ok(openat(&self.directory, &self.name, flags, Mode::from_raw_mode(mode as RawMode))?.into())
+        let flags = flags
+            | OFlags::WRONLY
+            | OFlags::NOFOLLOW
+            | OFlags::NONBLOCK
+            | OFlags::NOCTTY
+            | OFlags::CLOEXEC;
+        Ok(openat(
+            &self.directory,
+            &self.name,
+            flags,
+            Mode::from_raw_mode(mode as RawMode),
+        )?
+        .into())
     }
 }

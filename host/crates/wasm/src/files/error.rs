@@ -39,13 +39,19 @@ pub(crate) trait During<T> {
 
 impl<T> During<T> for io::Result<T> {
     fn during(self, verb: &'static str) -> Result<T, Step> {
-        self.map_err(|error| Step { verb, error: Fault::System(error) })
+        self.map_err(|error| Step {
+            verb,
+            error: Fault::System(error),
+        })
     }
 }
 
 impl Step {
     pub(crate) fn host(verb: &'static str, code: ErrorCode, text: impl Into<String>) -> Self {
-        Self { verb, error: Fault::Host(code, text.into()) }
+        Self {
+            verb,
+            error: Fault::Host(code, text.into()),
+        }
     }
 
     /// Whether a link, or `..`, led out of a granted directory.
@@ -60,26 +66,56 @@ impl Step {
             Fault::System(error) => (code(&error), words(&error)),
             Fault::Host(code, text) => (code, text),
         };
-        FileError { code, message: format!("{} {path}: {text}", self.verb) }
+        FileError {
+            code,
+            message: format!("{} {path}: {text}", self.verb),
+        }
     }
 }
 
-/// The error for a path outside the grants. `wanted` is the grant that would allow it. The advice repeats what is already `granted`,
-/// because `$allow` replaces the whole list.
-pub(crate) fn denied<'g>(verb: &str, path: &str, wanted: &'g FileGrant, granted: impl Iterator<Item = &'g FileGrant>) -> FileError {
+/// The error for a path outside the grants. `wanted` is the grant that would allow it. The advice
+/// repeats what is already `granted`, because `$allow` replaces the whole list.
+pub(crate) fn denied<'g>(
+    verb: &str,
+    path: &str,
+    wanted: &'g FileGrant,
+    granted: impl Iterator<Item = &'g FileGrant>,
+) -> FileError {
     let what = match wanted.access {
         Access::Read => "may not be read",
         Access::Write => "may not be written",
     };
-    let entry = |grant: &FileGrant| format!("{{path: {}, access: \"{}\"}}", serde_json::Value::from(grant.path.as_str()), grant.access);
-    let list: Vec<String> = granted.filter(|grant| grant.path != wanted.path).chain([wanted]).map(entry).collect();
-    let allow = format!("$allow: fs: [{}] on its instance, then run pravo init", list.join(", "));
-    FileError { code: ErrorCode::Denied, message: format!("{verb} {path}: permission denied: it {what} by this provider; allow it with {allow}") }
+    let entry = |grant: &FileGrant| {
+        format!(
+            "{{path: {}, access: \"{}\"}}",
+            serde_json::Value::from(grant.path.as_str()),
+            grant.access
+        )
+    };
+    let list: Vec<String> = granted
+        .filter(|grant| grant.path != wanted.path)
+        .chain([wanted])
+        .map(entry)
+        .collect();
+    let allow = format!(
+        "$allow: fs: [{}] on its instance, then run pravo init",
+        list.join(", ")
+    );
+    FileError {
+        code: ErrorCode::Denied,
+        message: format!(
+            "{verb} {path}: permission denied: it {what} by this provider; allow it with {allow}"
+        ),
+    }
 }
 
 /// The error for a file that exceeds the transfer limit.
 pub(crate) fn too_large(verb: &'static str, exceeded: Exceeded) -> Step {
-    Step::host(verb, ErrorCode::TooLarge, format!("file too large: {exceeded}"))
+    Step::host(
+        verb,
+        ErrorCode::TooLarge,
+        format!("file too large: {exceeded}"),
+    )
 }
 
 fn code(error: &io::Error) -> ErrorCode {
@@ -102,5 +138,8 @@ fn code(error: &io::Error) -> ErrorCode {
 fn words(error: &io::Error) -> String {
     let text = pravo_diag::reason(error);
     let mut characters = text.chars();
-    characters.next().map(|first| first.to_lowercase().chain(characters).collect()).unwrap_or_default()
+    characters
+        .next()
+        .map(|first| first.to_lowercase().chain(characters).collect())
+        .unwrap_or_default()
 }

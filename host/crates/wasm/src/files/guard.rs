@@ -1,8 +1,10 @@
-//! Prevents providers from changing pravo's own files, whatever they were granted. These are the state, the lock file, the caches and the
-//! specification. Otherwise a provider could approve itself, or control what the next run does.
+//! Prevents providers from changing pravo's own files, whatever they were granted. These are the
+//! state, the lock file, the caches and the specification. Otherwise a provider could approve
+//! itself, or control what the next run does.
 //!
-//! The guard never looks at the path that a guest wrote. It checks the opened directory that the operation will use, by device and inode,
-//! and one name in it. The directories and links that lead to a protected file cannot be moved. Reading is not restricted.
+//! The guard never looks at the path that a guest wrote. It checks the opened directory that the
+//! operation will use, by device and inode, and one name in it. The directories and links that lead
+//! to a protected file cannot be moved. Reading is not restricted.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -16,13 +18,14 @@ use super::entry::Entry;
 use super::error::Step;
 use crate::bindings::files::ErrorCode;
 
-/// How many levels above an entry the guard looks for a protected directory. Protected directories are shallow, and a guest cannot make
-/// them deeper.
+/// How many levels above an entry the guard looks for a protected directory. Protected directories
+/// are shallow, and a guest cannot make them deeper.
 const MAX_DEPTH: usize = 128;
 
 const TERRAFORM_SUFFIXES: [&str; 4] = [".tf", ".tf.json", ".tfvars", ".tfvars.json"];
 
-/// Something that no provider may change, in addition to the files that pravo has in every root directory. Paths are absolute.
+/// Something that no provider may change, in addition to the files that pravo has in every root
+/// directory. Paths are absolute.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Protected {
     /// A file, or a directory with everything in it. It need not exist.
@@ -37,7 +40,9 @@ struct FileId(i128, i128);
 
 impl FileId {
     fn at(directory: impl AsFd, path: &Path, flags: AtFlags) -> Option<Self> {
-        statat(directory, path, flags).ok().map(|stat| Self(stat.st_dev.into(), stat.st_ino.into()))
+        statat(directory, path, flags)
+            .ok()
+            .map(|stat| Self(stat.st_dev.into(), stat.st_ino.into()))
     }
 
     fn of(path: &Path) -> Option<Self> {
@@ -68,7 +73,8 @@ impl Pattern {
 pub(super) struct Guard {
     /// Names that are reserved in a directory, whether they exist or not.
     reserved: Vec<(PathBuf, Pattern)>,
-    /// The files and directories that had those names at the start, so that they are also recognized through a hard link or a short name.
+    /// The files and directories that had those names at the start, so that they are also
+    /// recognized through a hard link or a short name.
     existing: HashMap<FileId, PathBuf>,
     /// Paths that must keep pointing to the same place.
     pinned: Vec<PathBuf>,
@@ -76,15 +82,25 @@ pub(super) struct Guard {
 
 impl Guard {
     /// The `granted` directories may be written to, but not replaced with others.
-    pub(super) fn new(root: &Path, protected: &[Protected], granted: impl IntoIterator<Item = PathBuf>) -> Self {
-        let mut guard = Self { pinned: granted.into_iter().collect(), ..Self::default() };
+    pub(super) fn new(
+        root: &Path,
+        protected: &[Protected],
+        granted: impl IntoIterator<Item = PathBuf>,
+    ) -> Self {
+        let mut guard = Self {
+            pinned: granted.into_iter().collect(),
+            ..Self::default()
+        };
         guard.reserve_pattern(root, Pattern::Prefix(reserved::STATE_PREFIX));
         for name in reserved::IN_ROOT {
             guard.reserve(&root.join(name));
         }
-        // A package includes the directories above it up to the module root, which a new cue.mod would move.
+        // A package includes the directories above it up to the module root, which a new cue.mod
+        // would move.
         let real = root.canonicalize().unwrap_or_else(|_| root.to_owned());
-        let module = real.ancestors().position(|directory| directory.join("cue.mod/module.cue").is_file());
+        let module = real
+            .ancestors()
+            .position(|directory| directory.join("cue.mod/module.cue").is_file());
         for (level, directory) in real.ancestors().enumerate() {
             guard.reserve(&directory.join(reserved::MODULE));
             if level <= module.unwrap_or(0) {
@@ -94,24 +110,36 @@ impl Guard {
         for one in protected {
             match one {
                 Protected::Path(path) => guard.reserve(path),
-                Protected::Package(directory) => guard.reserve_pattern(directory, Pattern::Suffix(reserved::SOURCE_SUFFIX)),
+                Protected::Package(directory) => {
+                    guard.reserve_pattern(directory, Pattern::Suffix(reserved::SOURCE_SUFFIX))
+                }
             }
         }
-        for directory in protected.iter().filter_map(terraform_module).collect::<BTreeSet<_>>() {
-            TERRAFORM_SUFFIXES.into_iter().for_each(|suffix| guard.reserve_pattern(directory, Pattern::Suffix(suffix)));
+        for directory in protected
+            .iter()
+            .filter_map(terraform_module)
+            .collect::<BTreeSet<_>>()
+        {
+            TERRAFORM_SUFFIXES
+                .into_iter()
+                .for_each(|suffix| guard.reserve_pattern(directory, Pattern::Suffix(suffix)));
         }
         guard
     }
 
     /// Reserves a path and, if it is a link, its target.
     fn reserve(&mut self, path: &Path) {
-        let target = pravo_files::follow_links(path).ok().filter(|target| target != path);
+        let target = pravo_files::follow_links(path)
+            .ok()
+            .filter(|target| target != path);
         for path in target.as_deref().into_iter().chain([path]) {
             if let (Some(directory), Some(name)) = (path.parent(), path.file_name()) {
-                self.reserved.push((directory.to_owned(), Pattern::Exact(fold(name))));
+                self.reserved
+                    .push((directory.to_owned(), Pattern::Exact(fold(name))));
             }
         }
-        self.existing.extend(FileId::of(path).map(|id| (id, path.to_owned())));
+        self.existing
+            .extend(FileId::of(path).map(|id| (id, path.to_owned())));
         self.pinned.push(path.to_owned());
     }
 
@@ -120,7 +148,9 @@ impl Guard {
             match entry.file_type() {
                 _ if !pattern.matches(&fold(&entry.file_name())) => {}
                 Ok(kind) if kind.is_dir() => {}
-                Ok(kind) if kind.is_file() => self.existing.extend(FileId::of(&entry.path()).map(|id| (id, entry.path()))),
+                Ok(kind) if kind.is_file() => self
+                    .existing
+                    .extend(FileId::of(&entry.path()).map(|id| (id, entry.path()))),
                 _ => self.reserve(&entry.path()),
             }
         }
@@ -131,40 +161,62 @@ impl Guard {
     /// Refuses to create, write or remove a protected entry.
     pub(super) fn check(&self, verb: &'static str, entry: &Entry) -> Result<(), Step> {
         let name = fold(entry.name.as_os_str());
-        let is_reserved = self.reserved.iter().any(|(directory, pattern)| pattern.matches(&name) && lies_in(entry, directory));
+        let is_reserved = self
+            .reserved
+            .iter()
+            .any(|(directory, pattern)| pattern.matches(&name) && lies_in(entry, directory));
         // An inode may since have been freed and reused for another file.
-        let is_protected = |id: FileId| self.existing.get(&id).is_some_and(|path| FileId::of(path) == Some(id));
-        if is_reserved || identity(entry).into_iter().chain(ancestors(entry).take(MAX_DEPTH)).any(is_protected) {
+        let is_protected = |id: FileId| {
+            self.existing
+                .get(&id)
+                .is_some_and(|path| FileId::of(path) == Some(id))
+        };
+        if is_reserved
+            || identity(entry)
+                .into_iter()
+                .chain(ancestors(entry).take(MAX_DEPTH))
+                .any(is_protected)
+        {
             return Err(Step::host(verb, ErrorCode::Denied, reserved::DENIAL));
         }
         Ok(())
     }
 
-    /// Refuses to remove or replace a directory or link on the path to something that is protected or granted.
+    /// Refuses to remove or replace a directory or link on the path to something that is protected
+    /// or granted.
     pub(super) fn check_move(&self, verb: &'static str, entry: &Entry) -> Result<(), Step> {
         let (name, id) = (fold(entry.name.as_os_str()), identity(entry));
         let is_entry = |step: &Path| match FileId::at(CWD, step, AtFlags::SYMLINK_NOFOLLOW) {
             Some(found) => Some(found) == id,
-            None => step.file_name().is_some_and(|other| fold(other) == name) && step.parent().is_some_and(|parent| lies_in(entry, parent)),
+            None => {
+                step.file_name().is_some_and(|other| fold(other) == name)
+                    && step.parent().is_some_and(|parent| lies_in(entry, parent))
+            }
         };
         if steps(&self.pinned).iter().any(|step| is_entry(step)) {
-            let text = "permission denied: it leads to pravo's own files or to a granted directory, and no provider may move it";
+            let text = "permission denied: it leads to pravo's own files or to a granted \
+                        directory, and no provider may move it";
             return Err(Step::host(verb, ErrorCode::Denied, text));
         }
         Ok(())
     }
 }
 
-/// The directory of a protected `.tf` file. A new file next to it would become part of the same module.
+/// The directory of a protected `.tf` file. A new file next to it would become part of the same
+/// module.
 fn terraform_module(protected: &Protected) -> Option<&Path> {
-    let Protected::Path(path) = protected else { return None };
+    let Protected::Path(path) = protected else {
+        return None;
+    };
     let name = path.file_name()?.to_str()?;
-    path.parent().filter(|_| name.trim_end_matches(".json").ends_with(".tf"))
+    path.parent()
+        .filter(|_| name.trim_end_matches(".json").ends_with(".tf"))
 }
 
 /// Whether a path leads to an open file.
 pub(super) fn is_same_file(file: impl AsFd, path: &Path) -> bool {
-    rustix::fs::fstat(file).is_ok_and(|stat| FileId::of(path) == Some(FileId(stat.st_dev.into(), stat.st_ino.into())))
+    rustix::fs::fstat(file)
+        .is_ok_and(|stat| FileId::of(path) == Some(FileId(stat.st_dev.into(), stat.st_ino.into())))
 }
 
 fn identity(entry: &Entry) -> Option<FileId> {
@@ -178,10 +230,13 @@ fn lies_in(entry: &Entry, directory: &Path) -> bool {
 /// The directory of an entry, and its ancestors.
 fn ancestors(entry: &Entry) -> impl Iterator<Item = FileId> {
     let mut path = PathBuf::from(".");
-    std::iter::successors(FileId::at(&entry.directory, &path, AtFlags::empty()), move |below| {
-        path.push("..");
-        FileId::at(&entry.directory, &path, AtFlags::empty()).filter(|above| above != below)
-    })
+    std::iter::successors(
+        FileId::at(&entry.directory, &path, AtFlags::empty()),
+        move |below| {
+            path.push("..");
+            FileId::at(&entry.directory, &path, AtFlags::empty()).filter(|above| above != below)
+        },
+    )
 }
 
 /// Every directory and link that the system passes when it resolves the paths.
@@ -189,9 +244,15 @@ fn steps(paths: &[PathBuf]) -> HashSet<PathBuf> {
     let mut found = HashSet::new();
     let mut open: Vec<(PathBuf, usize)> = paths.iter().map(|path| (path.clone(), 0)).collect();
     while let Some((path, links)) = open.pop() {
-        for step in path.ancestors().take_while(|step| found.insert(step.to_path_buf())) {
+        for step in path
+            .ancestors()
+            .take_while(|step| found.insert(step.to_path_buf()))
+        {
             if let (Ok(target), true) = (step.read_link(), links < MAX_LINKS) {
-                open.push((step.with_file_name(target).components().collect(), links + 1));
+                open.push((
+                    step.with_file_name(target).components().collect(),
+                    links + 1,
+                ));
             }
         }
     }

@@ -1,5 +1,5 @@
-//! The import `pravo:provider/files`. Operations run on threads that may block, so that a call which is waiting for a disk can be
-//! cancelled.
+//! The import `pravo:provider/files`. Operations run on threads that may block, so that a call
+//! which is waiting for a disk can be cancelled.
 
 use crate::bindings::files::{Error, Host, Metadata, WriteMode};
 use crate::guest::Guest;
@@ -12,16 +12,24 @@ type Outcome<T> = wasmtime::Result<Result<T, Error>>;
 
 impl From<FileError> for Error {
     fn from(error: FileError) -> Self {
-        Error { code: error.code, message: error.message }
+        Error {
+            code: error.code,
+            message: error.message,
+        }
     }
 }
 
 impl Guest {
     /// Runs an operation on a thread that may block.
-    async fn on_files<T: Send + 'static>(&mut self, run: impl FnOnce(&Files) -> Result<T, FileError> + Send + 'static) -> Outcome<T> {
+    async fn on_files<T: Send + 'static>(
+        &mut self,
+        run: impl FnOnce(&Files) -> Result<T, FileError> + Send + 'static,
+    ) -> Outcome<T> {
         self.call.waiting.note_io();
         let files = self.shared.files.clone();
-        let outcome = tokio::task::spawn_blocking(move || run(&files)).await.map_err(wasmtime::Error::new)?;
+        let outcome = tokio::task::spawn_blocking(move || run(&files))
+            .await
+            .map_err(wasmtime::Error::new)?;
         Ok(outcome.map_err(Error::from))
     }
 
@@ -29,13 +37,21 @@ impl Guest {
     fn count_written(&mut self, contents: &[u8]) -> wasmtime::Result<()> {
         let bytes = u64::try_from(contents.len()).unwrap_or(u64::MAX);
         self.call.written = self.call.written.saturating_add(bytes);
-        if self.call.written > self.shared.limits.get(Limit::Written) { Err(self.exceeded(Limit::Written)) } else { Ok(()) }
+        if self.call.written > self.shared.limits.get(Limit::Written) {
+            Err(self.exceeded(Limit::Written))
+        } else {
+            Ok(())
+        }
     }
 
-    /// Counts files and directories after they were created, so the one that exceeds the limit already exists.
+    /// Counts files and directories after they were created, so the one that exceeds the limit
+    /// already exists.
     fn count_made(&mut self, outcome: Outcome<u64>) -> Outcome<()> {
         let outcome = outcome?;
-        self.call.created = self.call.created.saturating_add(*outcome.as_ref().unwrap_or(&0));
+        self.call.created = self
+            .call
+            .created
+            .saturating_add(*outcome.as_ref().unwrap_or(&0));
         if self.call.created > self.shared.limits.get(Limit::Files) {
             return Err(self.exceeded(Limit::Files));
         }
@@ -53,9 +69,17 @@ impl Host for Guest {
         self.on_files(move |files| files.read(&path, &limits)).await
     }
 
-    async fn write(&mut self, path: String, contents: Vec<u8>, how: WriteMode, mode: u32) -> Outcome<()> {
+    async fn write(
+        &mut self,
+        path: String,
+        contents: Vec<u8>,
+        how: WriteMode,
+        mode: u32,
+    ) -> Outcome<()> {
         self.count_written(&contents)?;
-        let outcome = self.on_files(move |files| files.write(&path, &contents, how, mode)).await;
+        let outcome = self
+            .on_files(move |files| files.write(&path, &contents, how, mode))
+            .await;
         self.count_made(outcome)
     }
 
@@ -64,7 +88,9 @@ impl Host for Guest {
     }
 
     async fn create_directory(&mut self, path: String, mode: u32, recursive: bool) -> Outcome<()> {
-        let outcome = self.on_files(move |files| files.create_directory(&path, mode, recursive)).await;
+        let outcome = self
+            .on_files(move |files| files.create_directory(&path, mode, recursive))
+            .await;
         self.count_made(outcome)
     }
 
@@ -73,7 +99,8 @@ impl Host for Guest {
     }
 
     async fn remove_directory(&mut self, path: String) -> Outcome<()> {
-        self.on_files(move |files| files.remove_directory(&path)).await
+        self.on_files(move |files| files.remove_directory(&path))
+            .await
     }
 
     async fn rename(&mut self, old: String, new: String) -> Outcome<()> {
@@ -81,6 +108,7 @@ impl Host for Guest {
     }
 
     async fn list_directory(&mut self, path: String) -> Outcome<Vec<String>> {
-        self.on_files(move |files| files.list_directory(&path)).await
+        self.on_files(move |files| files.list_directory(&path))
+            .await
     }
 }

@@ -2,15 +2,19 @@
 //!
 //! These rules hold for every version of the world:
 //!
-//! - Every operation states the access that it needs and goes through [`Files::at`], the only code that uses the opened directories.
+//! - Every operation states the access that it needs and goes through [`Files::at`], the only code
+//!   that uses the opened directories.
 //! - A symbolic link is followed only if its target is granted.
 //! - Every change goes through [`Files::entry`], whose guard protects pravo's own files.
-//! - Only regular files are read and written, because a pipe or a device could block the host forever.
-//! - An existing file keeps its mode. A new one gets the requested mode, limited to `0777` and then reduced by the umask.
+//! - Only regular files are read and written, because a pipe or a device could block the host
+//!   forever.
+//! - An existing file keeps its mode. A new one gets the requested mode, limited to `0777` and then
+//!   reduced by the umask.
 //!
-//! Guests get no file handles, so they cannot exhaust descriptors: each operation opens and closes its file. They cannot create links. Hard
-//! links are checked only against pravo's own files. Any other hard link in a granted directory counts as a file of that directory,
-//! whatever other names it has.
+//! Guests get no file handles, so they cannot exhaust descriptors: each operation opens and closes
+//! its file. They cannot create links. Hard links are checked only against pravo's own files. Any
+//! other hard link in a granted directory counts as a file of that directory, whatever other names
+//! it has.
 
 mod atomic;
 mod entry;
@@ -87,12 +91,27 @@ pub(crate) enum Last {
 impl Files {
     /// The directories of the grants. Nothing is opened yet.
     pub(crate) fn new(root_directory: &Path, grants: &Grants) -> Self {
-        let root = spellings(root_directory).into_iter().next().unwrap_or_else(|| Steps::written("/"));
+        let root = spellings(root_directory)
+            .into_iter()
+            .next()
+            .unwrap_or_else(|| Steps::written("/"));
         let granted = grants.fs.iter().map(|grant| {
             let path = Path::new(&root.absolute()).join(grant.path.as_str());
-            Granted { spellings: spellings(&path), path, written: grant.clone(), directory: Mutex::default() }
+            Granted {
+                spellings: spellings(&path),
+                path,
+                written: grant.clone(),
+                directory: Mutex::default(),
+            }
         });
-        Self { granted: granted.collect(), root, protected: Vec::new(), concealed: Vec::new(), scope: Scope::default(), guard: OnceLock::new() }
+        Self {
+            granted: granted.collect(),
+            root,
+            protected: Vec::new(),
+            concealed: Vec::new(),
+            scope: Scope::default(),
+            guard: OnceLock::new(),
+        }
     }
 
     /// Protects these files in addition to pravo's own files in the root directory.
@@ -111,8 +130,15 @@ impl Files {
     }
 
     fn guard(&self) -> &Guard {
-        self.guard
-            .get_or_init(|| Guard::new(Path::new(&self.root()), &self.protected, self.granted.iter().map(|grant| grant.path.components().collect())))
+        self.guard.get_or_init(|| {
+            Guard::new(
+                Path::new(&self.root()),
+                &self.protected,
+                self.granted
+                    .iter()
+                    .map(|grant| grant.path.components().collect()),
+            )
+        })
     }
 
     /// The absolute path of the root directory.
@@ -120,7 +146,8 @@ impl Files {
         self.root.absolute()
     }
 
-    /// Runs an operation on a path inside its grant. Links from one grant into another are followed.
+    /// Runs an operation on a path inside its grant. Links from one grant into another are
+    /// followed.
     fn at<T>(
         &self,
         verb: &'static str,
@@ -133,8 +160,13 @@ impl Files {
         let mut target = self.absolute(path);
         for _ in 0..MAX_LINKS {
             let found = self.locate(verb, path, &target, access)?;
-            let out_of_scope = |error| FileError { code: ErrorCode::Denied, message: format!("{verb} {path}: permission denied: {error}") };
-            self.scope.check(&Path::new(&found.above.absolute()).join(&found.relative)).map_err(out_of_scope)?;
+            let out_of_scope = |error| FileError {
+                code: ErrorCode::Denied,
+                message: format!("{verb} {path}: permission denied: {error}"),
+            };
+            self.scope
+                .check(&Path::new(&found.above.absolute()).join(&found.relative))
+                .map_err(out_of_scope)?;
             match run(&found.directory, &found.relative) {
                 Err(step) if step.is_escape() => match found.first_link(last) {
                     Some(next) => target = next,
@@ -158,53 +190,109 @@ impl Files {
     /// The entry of a path that is about to be removed, renamed, or replaced by a rename.
     fn movable_entry(&self, verb: &'static str, path: &str) -> Result<Entry, FileError> {
         check_text(verb, path)?;
-        if matches!(path.trim_end_matches('/').rsplit('/').next(), Some("" | "." | "..")) {
-            return Err(Step::host(verb, ErrorCode::InvalidPath, "invalid argument: the path has no name at its end").about(path));
+        if matches!(
+            path.trim_end_matches('/').rsplit('/').next(),
+            Some("" | "." | "..")
+        ) {
+            return Err(Step::host(
+                verb,
+                ErrorCode::InvalidPath,
+                "invalid argument: the path has no name at its end",
+            )
+            .about(path));
         }
         let target = self.absolute(path).normal();
-        if self.granted.iter().any(|grant| grant.spellings.contains(&target)) {
-            return Err(Step::host(verb, ErrorCode::Denied, "permission denied: it is a granted directory itself").about(path));
+        if self
+            .granted
+            .iter()
+            .any(|grant| grant.spellings.contains(&target))
+        {
+            return Err(Step::host(
+                verb,
+                ErrorCode::Denied,
+                "permission denied: it is a granted directory itself",
+            )
+            .about(path));
         }
         let entry = self.entry(verb, path, Last::Itself)?;
-        self.guard().check_move(verb, &entry).map_err(|step| step.about(path))?;
+        self.guard()
+            .check_move(verb, &entry)
+            .map_err(|step| step.about(path))?;
         Ok(entry)
     }
 
     /// The error for a path that no grant covers.
     fn refusal(&self, verb: &str, path: &str, target: &Steps, access: Access) -> FileError {
-        denied(verb, path, &grant_for(path, target, &self.root, access), self.granted.iter().map(|grant| &grant.written))
+        denied(
+            verb,
+            path,
+            &grant_for(path, target, &self.root, access),
+            self.granted.iter().map(|grant| &grant.written),
+        )
     }
 
     /// The absolute form of a path.
     fn absolute(&self, path: &str) -> Steps {
-        if path.starts_with('/') { Steps::written(path) } else { Steps::written(&format!("{}/{path}", self.root.absolute())) }
+        if path.starts_with('/') {
+            Steps::written(path)
+        } else {
+            Steps::written(&format!("{}/{path}", self.root.absolute()))
+        }
     }
 
     /// The narrowest grant that covers a path.
-    fn locate(&self, verb: &'static str, path: &str, target: &Steps, access: Access) -> Result<GrantedPath, FileError> {
-        let candidates = self
-            .granted
-            .iter()
-            .filter(|grant| grant.written.access >= access)
-            .flat_map(|grant| grant.spellings.iter().filter_map(move |spelling| Some((grant, spelling, below(target, spelling)?))));
-        let Some((grant, spelling, relative)) = candidates.max_by_key(|(_, spelling, _)| spelling.len()) else {
+    fn locate(
+        &self,
+        verb: &'static str,
+        path: &str,
+        target: &Steps,
+        access: Access,
+    ) -> Result<GrantedPath, FileError> {
+        let candidates =
+            self.granted
+                .iter()
+                .filter(|grant| grant.written.access >= access)
+                .flat_map(|grant| {
+                    grant.spellings.iter().filter_map(move |spelling| {
+                        Some((grant, spelling, below(target, spelling)?))
+                    })
+                });
+        let Some((grant, spelling, relative)) =
+            candidates.max_by_key(|(_, spelling, _)| spelling.len())
+        else {
             return Err(self.refusal(verb, path, target, access));
         };
-        let directory = grant.open(access).during("open the granted directory").map_err(|step| step.about(&grant.path.to_string_lossy()))?;
-        Ok(GrantedPath { directory, above: spelling.clone(), relative })
+        let directory = grant
+            .open(access)
+            .during("open the granted directory")
+            .map_err(|step| step.about(&grant.path.to_string_lossy()))?;
+        Ok(GrantedPath {
+            directory,
+            above: spelling.clone(),
+            relative,
+        })
     }
 }
 
 impl Granted {
-    /// Opens the directory. A writable one does not have to exist, and is created on the first write.
+    /// Opens the directory. A writable one does not have to exist, and is created on the first
+    /// write.
     fn open(&self, access: Access) -> std::io::Result<Arc<Dir>> {
-        let mut directory = self.directory.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut directory = self
+            .directory
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
         if let Some(directory) = &*directory {
             return Ok(directory.clone());
         }
-        // This is the only place where a granted path is opened with the user's own permissions. The path comes from the operator.
+        // This is the only place where a granted path is opened with the user's own permissions.
+        // The path comes from the operator.
         let mut opened = Dir::open_ambient_dir(&self.path, ambient_authority());
-        if access == Access::Write && opened.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
+        if access == Access::Write
+            && opened
+                .as_ref()
+                .is_err_and(|error| error.kind() == ErrorKind::NotFound)
+        {
             std::fs::create_dir_all(&self.path)?;
             opened = Dir::open_ambient_dir(&self.path, ambient_authority());
         }
@@ -215,10 +303,15 @@ impl Granted {
 }
 
 impl GrantedPath {
-    /// The path with its first link replaced by the link's target. The result has to be resolved from the beginning.
+    /// The path with its first link replaced by the link's target. The result has to be resolved
+    /// from the beginning.
     fn first_link(&self, last: Last) -> Option<Steps> {
         let steps: Vec<_> = self.relative.components().collect();
-        let followed = if last == Last::Followed { steps.len() } else { steps.len().saturating_sub(1) };
+        let followed = if last == Last::Followed {
+            steps.len()
+        } else {
+            steps.len().saturating_sub(1)
+        };
         (1..=followed).find_map(|end| {
             let (way, rest) = steps.split_at_checked(end)?;
             let way: PathBuf = way.iter().collect();
@@ -235,7 +328,8 @@ impl GrantedPath {
 
 /// Rejects a string that cannot be a path.
 fn check_text(verb: &'static str, path: &str) -> Result<(), FileError> {
-    let refuse = |code, text| Err(Step::host(verb, code, text).about(&crate::text::one_line(path, 200)));
+    let refuse =
+        |code, text| Err(Step::host(verb, code, text).about(&crate::text::one_line(path, 200)));
     if path.is_empty() {
         return refuse(ErrorCode::NotFound, "no such file or directory");
     }
@@ -243,13 +337,19 @@ fn check_text(verb: &'static str, path: &str) -> Result<(), FileError> {
         return refuse(ErrorCode::InvalidPath, "file name too long");
     }
     if path.contains('\0') {
-        return refuse(ErrorCode::InvalidPath, "invalid argument: the path contains a NUL");
+        return refuse(
+            ErrorCode::InvalidPath,
+            "invalid argument: the path contains a NUL",
+        );
     }
     Ok(())
 }
 
 /// Rewrites an error about a parent directory so that it names the path itself.
 fn rename_path(message: &str, verb: &str, path: &str) -> String {
-    let reason = message.strip_prefix(verb).and_then(|rest| rest.split_once(": ")).map_or(message, |(_, reason)| reason);
+    let reason = message
+        .strip_prefix(verb)
+        .and_then(|rest| rest.split_once(": "))
+        .map_or(message, |(_, reason)| reason);
     format!("{verb} {path}: {reason}")
 }

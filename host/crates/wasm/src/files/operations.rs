@@ -22,26 +22,43 @@ const MAX_ENTRIES: usize = 100_000;
 impl Files {
     /// A regular file, opened for reading.
     pub(crate) fn open(&self, path: &str) -> Result<std::fs::File, FileError> {
-        self.at("open", path, Access::Read, Last::Followed, |directory, relative| {
-            let _nothing_staged = STAGING.read().unwrap_or_else(PoisonError::into_inner);
-            let file = directory.open_with(relative, &options(OpenOptions::new().read(true))).during("open")?;
-            check_regular("read", &file, path)?;
-            if self.concealed.iter().any(|concealed| is_same_file(&file, concealed)) {
-                return Err(Step::host(
-                    "open",
-                    ErrorCode::Denied,
-                    "permission denied: it supplies a provider's credential, which only pravo may read",
-                ));
-            }
-            Ok(file.into_std())
-        })
+        self.at(
+            "open",
+            path,
+            Access::Read,
+            Last::Followed,
+            |directory, relative| {
+                let _nothing_staged = STAGING.read().unwrap_or_else(PoisonError::into_inner);
+                let file = directory
+                    .open_with(relative, &options(OpenOptions::new().read(true)))
+                    .during("open")?;
+                check_regular("read", &file, path)?;
+                if self
+                    .concealed
+                    .iter()
+                    .any(|concealed| is_same_file(&file, concealed))
+                {
+                    return Err(Step::host(
+                        "open",
+                        ErrorCode::Denied,
+                        "permission denied: it supplies a provider's credential, which only pravo \
+                         may read",
+                    ));
+                }
+                Ok(file.into_std())
+            },
+        )
     }
 
     /// The contents of a file.
     pub(crate) fn read(&self, path: &str, limits: &Limits) -> Result<Vec<u8>, FileError> {
         let most = limits.get(Limit::Transfer);
         let mut contents = Vec::new();
-        self.open(path)?.take(most.saturating_add(1)).read_to_end(&mut contents).during("read").map_err(|step| step.about(path))?;
+        self.open(path)?
+            .take(most.saturating_add(1))
+            .read_to_end(&mut contents)
+            .during("read")
+            .map_err(|step| step.about(path))?;
         if u64::try_from(contents.len()).is_ok_and(|length| length > most) {
             return Err(too_large("read", limits.exceeded(Limit::Transfer)).about(path));
         }
@@ -49,16 +66,38 @@ impl Files {
     }
 
     /// Writes a file. Returns the number of files created.
-    pub(crate) fn write(&self, path: &str, contents: &[u8], how: WriteMode, mode: u32) -> Result<u64, FileError> {
+    pub(crate) fn write(
+        &self,
+        path: &str,
+        contents: &[u8],
+        how: WriteMode,
+        mode: u32,
+    ) -> Result<u64, FileError> {
         if path.ends_with('/') {
-            let refused = |_: &Dir, _: &Path| Err(Step { verb: "open", error: super::error::Fault::System(io::ErrorKind::IsADirectory.into()) });
-            return self.at("open", path, Access::Write, Last::Followed, refused).map_err(|error| is_a_directory(error, path));
+            let refused = |_: &Dir, _: &Path| {
+                Err(Step {
+                    verb: "open",
+                    error: super::error::Fault::System(io::ErrorKind::IsADirectory.into()),
+                })
+            };
+            return self
+                .at("open", path, Access::Write, Last::Followed, refused)
+                .map_err(|error| is_a_directory(error, path));
         }
         if how == WriteMode::Atomic {
             return self.begin_replacement(path, mode)?.commit(contents);
         }
-        // A link is kept, and its target is written. A file that must be new cannot have the name of a link.
-        let entry = self.entry("open", path, if how == WriteMode::CreateNew { Last::Itself } else { Last::Followed })?;
+        // A link is kept, and its target is written. A file that must be new cannot have the name
+        // of a link.
+        let entry = self.entry(
+            "open",
+            path,
+            if how == WriteMode::CreateNew {
+                Last::Itself
+            } else {
+                Last::Followed
+            },
+        )?;
         let in_place = || {
             let (mut file, made) = open_to_write(&entry, how, mode).during("open")?;
             check_regular("open", &file, path)?;
@@ -69,21 +108,43 @@ impl Files {
 
     /// The metadata of a file.
     pub(crate) fn stat(&self, path: &str, follow: bool) -> Result<files::Metadata, FileError> {
-        let (verb, last) = if follow { ("stat", Last::Followed) } else { ("lstat", Last::Itself) };
+        let (verb, last) = if follow {
+            ("stat", Last::Followed)
+        } else {
+            ("lstat", Last::Itself)
+        };
         self.at(verb, path, Access::Read, last, |directory, relative| {
-            let metadata = if follow { directory.metadata(relative) } else { directory.symlink_metadata(relative) }.during(verb)?;
+            let metadata = if follow {
+                directory.metadata(relative)
+            } else {
+                directory.symlink_metadata(relative)
+            }
+            .during(verb)?;
             if path.ends_with('/') && !metadata.is_dir() {
-                return Err(Step::host(verb, ErrorCode::NotADirectory, "not a directory"));
+                return Err(Step::host(
+                    verb,
+                    ErrorCode::NotADirectory,
+                    "not a directory",
+                ));
             }
             Ok(describe(&metadata))
         })
     }
 
     /// Creates a directory. Returns the number of directories created.
-    pub(crate) fn create_directory(&self, path: &str, mode: u32, recursive: bool) -> Result<u64, FileError> {
+    pub(crate) fn create_directory(
+        &self,
+        path: &str,
+        mode: u32,
+        recursive: bool,
+    ) -> Result<u64, FileError> {
         if !recursive {
             let Entry { directory, name } = self.entry("mkdir", path, Last::Itself)?;
-            return directory.create_dir_with(name, &directory_builder(mode)).during("mkdir").map(|()| 1).map_err(|step| step.about(path));
+            return directory
+                .create_dir_with(name, &directory_builder(mode))
+                .during("mkdir")
+                .map(|()| 1)
+                .map_err(|step| step.about(path));
         }
         if !path.is_empty() {
             super::check_text("mkdir", path)?;
@@ -92,21 +153,42 @@ impl Files {
         for part in prefixes(path) {
             match self.stat(part, true) {
                 Ok(metadata) if metadata.file_type == FileType::Directory => continue,
-                Ok(_) => return Err(Step::host("mkdir", ErrorCode::NotADirectory, "not a directory").about(part)),
+                Ok(_) => {
+                    return Err(
+                        Step::host("mkdir", ErrorCode::NotADirectory, "not a directory")
+                            .about(part),
+                    );
+                }
                 // Directories above the granted one are not visible, and do not have to be created.
                 Err(error) if error.code == ErrorCode::Denied && part != path => continue,
-                // The error for a link that leads out names the grant that would allow access to its target.
+                // The error for a link that leads out names the grant that would allow access to
+                // its target.
                 Err(error) if error.code == ErrorCode::Denied => {
-                    let look = |directory: &Dir, relative: &Path| directory.symlink_metadata(relative).during("mkdir");
-                    let refused = self.at("mkdir", &format!("{part}/new"), Access::Write, Last::Itself, look).err().unwrap_or(error);
-                    return Err(FileError { message: rename_path(&refused.message, "mkdir", part), ..refused });
+                    let look = |directory: &Dir, relative: &Path| {
+                        directory.symlink_metadata(relative).during("mkdir")
+                    };
+                    let refused = self
+                        .at(
+                            "mkdir",
+                            &format!("{part}/new"),
+                            Access::Write,
+                            Last::Itself,
+                            look,
+                        )
+                        .err()
+                        .unwrap_or(error);
+                    return Err(FileError {
+                        message: rename_path(&refused.message, "mkdir", part),
+                        ..refused
+                    });
                 }
                 Err(_) => {}
             }
             match self.create_directory(part, mode, false) {
                 Ok(count) => made += count,
                 // Another call has created it in the meantime.
-                Err(error) if error.code == ErrorCode::AlreadyExists && self.is_directory(part) => {}
+                Err(error) if error.code == ErrorCode::AlreadyExists && self.is_directory(part) => {
+                }
                 Err(error) => return Err(error),
             }
         }
@@ -114,63 +196,101 @@ impl Files {
     }
 
     fn is_directory(&self, path: &str) -> bool {
-        self.stat(path, true).is_ok_and(|metadata| metadata.file_type == FileType::Directory)
+        self.stat(path, true)
+            .is_ok_and(|metadata| metadata.file_type == FileType::Directory)
     }
 
     /// Removes a file or a link.
     pub(crate) fn remove_file(&self, path: &str) -> Result<(), FileError> {
         if path.ends_with('/') {
-            return Err(Step::host("remove", ErrorCode::NotADirectory, "not a directory").about(path));
+            return Err(
+                Step::host("remove", ErrorCode::NotADirectory, "not a directory").about(path),
+            );
         }
         let Entry { directory, name } = self.movable_entry("remove", path)?;
-        directory.remove_file(name).during("remove").map_err(|step| step.about(path))
+        directory
+            .remove_file(name)
+            .during("remove")
+            .map_err(|step| step.about(path))
     }
 
     /// Removes an empty directory.
     pub(crate) fn remove_directory(&self, path: &str) -> Result<(), FileError> {
         let Entry { directory, name } = self.movable_entry("remove", path)?;
-        directory.remove_dir(name).during("remove").map_err(|step| step.about(path))
+        directory
+            .remove_dir(name)
+            .during("remove")
+            .map_err(|step| step.about(path))
     }
 
     /// Renames a file or a directory.
     pub(crate) fn rename(&self, old: &str, new: &str) -> Result<(), FileError> {
-        let (from, to) = (self.movable_entry("rename", old)?, self.movable_entry("rename", new)?);
-        from.directory.rename(from.name, &to.directory, to.name).during("rename").map_err(|step| step.about(&format!("{old} {new}")))
+        let (from, to) = (
+            self.movable_entry("rename", old)?,
+            self.movable_entry("rename", new)?,
+        );
+        from.directory
+            .rename(from.name, &to.directory, to.name)
+            .during("rename")
+            .map_err(|step| step.about(&format!("{old} {new}")))
     }
 
     /// The names in a directory, sorted.
     pub(crate) fn list_directory(&self, path: &str) -> Result<Vec<String>, FileError> {
-        self.at("open", path, Access::Read, Last::Followed, |directory, relative| {
-            let mut names = Vec::new();
-            for entry in directory.read_dir(relative).during("open")? {
-                let name = entry.during("read")?.file_name();
-                names.push(name.to_string_lossy().into_owned());
-                if names.len() > MAX_ENTRIES {
-                    return Err(Step::host("read", ErrorCode::TooLarge, format!("the directory has more than {MAX_ENTRIES} entries")));
+        self.at(
+            "open",
+            path,
+            Access::Read,
+            Last::Followed,
+            |directory, relative| {
+                let mut names = Vec::new();
+                for entry in directory.read_dir(relative).during("open")? {
+                    let name = entry.during("read")?.file_name();
+                    names.push(name.to_string_lossy().into_owned());
+                    if names.len() > MAX_ENTRIES {
+                        return Err(Step::host(
+                            "read",
+                            ErrorCode::TooLarge,
+                            format!("the directory has more than {MAX_ENTRIES} entries"),
+                        ));
+                    }
                 }
-            }
-            names.sort_unstable();
-            Ok(names)
-        })
+                names.sort_unstable();
+                Ok(names)
+            },
+        )
     }
 }
 
-/// Writing to a name that ends in a slash fails with the usual error, unless the parent directory is missing or not granted.
+/// Writing to a name that ends in a slash fails with the usual error, unless the parent directory
+/// is missing or not granted.
 fn is_a_directory(error: FileError, path: &str) -> FileError {
-    if error.code == ErrorCode::IsADirectory { Step::host("open", ErrorCode::IsADirectory, "is a directory").about(path) } else { error }
+    if error.code == ErrorCode::IsADirectory {
+        Step::host("open", ErrorCode::IsADirectory, "is a directory").about(path)
+    } else {
+        error
+    }
 }
 
 /// A path and its ancestors, from the top down: `a`, `a/b`, `a/b/c`.
 fn prefixes(path: &str) -> impl Iterator<Item = &str> {
-    let ends = path.char_indices().filter(|(at, c)| *c == '/' && *at > 0).map(|(at, _)| at);
+    let ends = path
+        .char_indices()
+        .filter(|(at, c)| *c == '/' && *at > 0)
+        .map(|(at, _)| at);
     let whole = (!path.ends_with('/') || path.len() == 1).then_some(path.len());
-    ends.chain(whole).filter_map(move |end| path.get(..end)).filter(|part| !part.ends_with('/') || part.len() == 1)
+    ends.chain(whole)
+        .filter_map(move |end| path.get(..end))
+        .filter(|part| !part.ends_with('/') || part.len() == 1)
 }
 
 /// Options with which opening a file never blocks.
 fn options(options: &mut OpenOptions) -> OpenOptions {
     #[cfg(unix)]
-    cap_std::fs::OpenOptionsExt::custom_flags(options, i32::try_from(OFlags::NONBLOCK.bits()).unwrap_or_default());
+    cap_std::fs::OpenOptionsExt::custom_flags(
+        options,
+        i32::try_from(OFlags::NONBLOCK.bits()).unwrap_or_default(),
+    );
     options.clone()
 }
 
@@ -183,7 +303,11 @@ fn directory_builder(mode: u32) -> DirBuilder {
 
 /// Opens a file for writing. Also returns whether it was created.
 fn open_to_write(entry: &Entry, how: WriteMode, mode: u32) -> io::Result<(File, u64)> {
-    let create = |flags| entry.open(flags | OFlags::CREATE, mode & MODE).map(|file| (file, 1));
+    let create = |flags| {
+        entry
+            .open(flags | OFlags::CREATE, mode & MODE)
+            .map(|file| (file, 1))
+    };
     let flags = match how {
         WriteMode::CreateNew => return create(OFlags::EXCL),
         WriteMode::Append => OFlags::APPEND,
@@ -201,10 +325,18 @@ fn check_regular(verb: &'static str, file: &File, path: &str) -> Result<(), Step
         return Err(Step::host(verb, ErrorCode::IsADirectory, "is a directory"));
     }
     if !metadata.is_file() {
-        return Err(Step::host(verb, ErrorCode::Other, "it is not a regular file, and only regular files can be read and written"));
+        return Err(Step::host(
+            verb,
+            ErrorCode::Other,
+            "it is not a regular file, and only regular files can be read and written",
+        ));
     }
     if path.ends_with('/') {
-        return Err(Step::host("open", ErrorCode::NotADirectory, "not a directory"));
+        return Err(Step::host(
+            "open",
+            ErrorCode::NotADirectory,
+            "not a directory",
+        ));
     }
     Ok(())
 }
@@ -222,6 +354,14 @@ fn describe(metadata: &Metadata) -> files::Metadata {
     #[cfg(unix)]
     let mode = cap_std::fs::MetadataExt::mode(metadata) & 0o7777;
     #[cfg(not(unix))]
-    let mode = if metadata.permissions().readonly() { 0o444 } else { 0o644 };
-    files::Metadata { file_type, size: metadata.len(), mode }
+    let mode = if metadata.permissions().readonly() {
+        0o444
+    } else {
+        0o644
+    };
+    files::Metadata {
+        file_type,
+        size: metadata.len(),
+        mode,
+    }
 }

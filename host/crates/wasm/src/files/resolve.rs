@@ -1,8 +1,9 @@
 //! Resolves a guest's path to a granted directory and a path inside it.
 //!
-//! Which grant covers a path is decided from the string alone, component by component. The file is then opened relative to that directory's
-//! descriptor, by a sandbox that follows no link or `..` out of it. A path is never checked and then opened by name. If a link leads out,
-//! its target is treated as a new path, which needs a grant of its own.
+//! Which grant covers a path is decided from the string alone, component by component. The file is
+//! then opened relative to that directory's descriptor, by a sandbox that follows no link or `..`
+//! out of it. A path is never checked and then opened by name. If a link leads out, its target is
+//! treated as a new path, which needs a grant of its own.
 
 use std::path::{Path, PathBuf};
 
@@ -18,7 +19,12 @@ pub(crate) struct Steps(Vec<String>);
 impl Steps {
     /// The components of an absolute path as written, including `..`.
     pub(crate) fn written(path: &str) -> Self {
-        Self(path.split('/').filter(|step| !step.is_empty() && *step != ".").map(str::to_owned).collect())
+        Self(
+            path.split('/')
+                .filter(|step| !step.is_empty() && *step != ".")
+                .map(str::to_owned)
+                .collect(),
+        )
     }
 
     /// Removes each `..` together with the component before it.
@@ -49,15 +55,20 @@ impl Steps {
     }
 }
 
-/// The path relative to a granted directory, or `.` for the directory itself. If the path as written never leaves the directory, it is kept
-/// as it is, so that `..` means what it does to the operating system (`missing/../file` does not exist). Otherwise it is normalized.
+/// The path relative to a granted directory, or `.` for the directory itself. If the path as
+/// written never leaves the directory, it is kept as it is, so that `..` means what it does to the
+/// operating system (`missing/../file` does not exist). Otherwise it is normalized.
 pub(crate) fn below(written: &Steps, above: &Steps) -> Option<PathBuf> {
     let normal = written.normal();
     let rest = match written.below(above) {
         Some(rest) if stays_below(rest) => rest,
         _ => normal.below(above)?,
     };
-    Some(if rest.is_empty() { PathBuf::from(".") } else { rest.iter().collect() })
+    Some(if rest.is_empty() {
+        PathBuf::from(".")
+    } else {
+        rest.iter().collect()
+    })
 }
 
 fn stays_below(rest: &[String]) -> bool {
@@ -72,24 +83,41 @@ fn stays_below(rest: &[String]) -> bool {
     true
 }
 
-/// The grant for the directory that contains a path. It is relative, so that it also works in another checkout, unless the guest gave an
-/// absolute path outside the root.
+/// The grant for the directory that contains a path. It is relative, so that it also works in
+/// another checkout, unless the guest gave an absolute path outside the root.
 pub(crate) fn grant_for(path: &str, target: &Steps, root: &Steps, access: Access) -> FileGrant {
     let mut parent = target.normal();
     parent.0.pop();
-    let shared = parent.0.iter().zip(&root.0).take_while(|(a, b)| a == b).count();
+    let shared = parent
+        .0
+        .iter()
+        .zip(&root.0)
+        .take_while(|(a, b)| a == b)
+        .count();
     let text = if shared < root.len() && (shared == 0 || path.starts_with('/')) {
         parent.absolute()
     } else {
-        format!("./{}{}", "../".repeat(root.len() - shared), parent.0.split_off(shared).join("/"))
+        format!(
+            "./{}{}",
+            "../".repeat(root.len() - shared),
+            parent.0.split_off(shared).join("/")
+        )
     };
-    FileGrant { path: text.parse().unwrap_or_else(|_| GrantPath::root()), access }
+    FileGrant {
+        path: text.parse().unwrap_or_else(|_| GrantPath::root()),
+        access,
+    }
 }
 
 /// The absolute path of a directory, both as written and with links resolved.
 pub(crate) fn spellings(directory: &Path) -> Vec<Steps> {
-    let spelled = std::path::absolute(directory).ok().and_then(|path| path.to_str().map(|text| Steps::written(text).normal()));
-    let real = directory.canonicalize().ok().and_then(|path| path.to_str().map(Steps::written));
+    let spelled = std::path::absolute(directory)
+        .ok()
+        .and_then(|path| path.to_str().map(|text| Steps::written(text).normal()));
+    let real = directory
+        .canonicalize()
+        .ok()
+        .and_then(|path| path.to_str().map(Steps::written));
     let mut spellings: Vec<_> = spelled.into_iter().chain(real).collect();
     spellings.dedup();
     spellings
@@ -130,7 +158,17 @@ mod tests {
             ("../out/x", "/p/r/../out/x", "../out"),
             ("/p/out/x", "/p/out/x", "/p/out"),
         ] {
-            assert_eq!(grant_for(path, &Steps::written(target), &Steps::written("/p/r"), Access::Write).path.as_str(), expected);
+            assert_eq!(
+                grant_for(
+                    path,
+                    &Steps::written(target),
+                    &Steps::written("/p/r"),
+                    Access::Write
+                )
+                .path
+                .as_str(),
+                expected
+            );
         }
     }
 }

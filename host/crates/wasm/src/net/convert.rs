@@ -25,13 +25,27 @@ pub(super) fn tls(from: Option<http::TlsOptions>) -> TlsOptions {
     let mut options = TlsOptions::default();
     if let Some(from) = from {
         (options.roots, options.insecure) = (from.roots, from.insecure);
-        options.identity = from.identity.map(|identity| Identity::new(&identity.certificate, &identity.key));
+        options.identity = from
+            .identity
+            .map(|identity| Identity::new(&identity.certificate, &identity.key));
     }
     options
 }
 
 pub(super) fn outcome(from: Result<Response, Error>) -> Result<http::Response, http::Error> {
-    from.map(|Response { status, headers, body, .. }| http::Response { status, headers, body }).map_err(error)
+    from.map(
+        |Response {
+             status,
+             headers,
+             body,
+             ..
+         }| http::Response {
+            status,
+            headers,
+            body,
+        },
+    )
+    .map_err(error)
 }
 
 pub(super) fn error(from: Error) -> http::Error {
@@ -49,5 +63,8 @@ pub(super) fn error(from: Error) -> http::Error {
         ErrorCode::Cancelled => http::ErrorCode::Cancelled,
         _ => http::ErrorCode::Other,
     };
-    http::Error { code, message: from.message }
+    http::Error {
+        code,
+        message: from.message,
+    }
 }

@@ -13,7 +13,10 @@ impl BodyFiles for Files {
     }
 
     fn replace(&self, path: &str) -> Result<Box<dyn PendingFile>, String> {
-        Ok(Box::new(self.begin_replacement(path, 0o666).map_err(|error| error.message)?))
+        Ok(Box::new(
+            self.begin_replacement(path, 0o666)
+                .map_err(|error| error.message)?,
+        ))
     }
 }
 

@@ -1,4 +1,5 @@
-//! The imports that world 0.2 adds: HTTP, the project's ID and sleeping. `pravo_net` checks and sends the requests.
+//! The imports that world 0.2 adds: HTTP, the project's ID and sleeping. `pravo_net` checks and
+//! sends the requests.
 
 mod convert;
 mod files;
@@ -21,13 +22,21 @@ type Outcome<T> = wasmtime::Result<Result<T, Error>>;
 
 impl Guest {
     /// Runs the requests of one host call, and charges them to the guest's call.
-    async fn with_sender<T>(&mut self, run: impl for<'s> FnOnce(&'s Sender<'s>) -> BoxFuture<'s, T>) -> T {
+    async fn with_sender<T>(
+        &mut self,
+        run: impl for<'s> FnOnce(&'s Sender<'s>) -> BoxFuture<'s, T>,
+    ) -> T {
         let (call, mut usage) = (&mut self.call, Usage::default());
         (usage.written, usage.created, usage.effect) = (call.written, call.created, call.effect);
         let sender = Sender::new(&self.shared.egress, call.phase, usage);
         let outcome = run(&sender).await;
         call.waiting.note_io();
-        Usage { written: call.written, created: call.created, effect: call.effect, .. } = sender.usage();
+        Usage {
+            written: call.written,
+            created: call.created,
+            effect: call.effect,
+            ..
+        } = sender.usage();
         outcome
     }
 }
@@ -36,30 +45,51 @@ impl http::Host for Guest {
     async fn send(&mut self, request: Request) -> Outcome<Response> {
         let mut request = convert::request(request);
         request.replace_only_placeholders = self.call.is_terraform;
-        let outcome = self.with_sender(|sender| sender.send(request).boxed()).await;
+        let outcome = self
+            .with_sender(|sender| sender.send(request).boxed())
+            .await;
         // A retry can make up for a failed connection, but not for a refusal.
-        if !self.call.failed_request.as_ref().is_some_and(|error| matches!(error.code, ErrorCode::Denied | ErrorCode::Credential)) {
+        if !self
+            .call
+            .failed_request
+            .as_ref()
+            .is_some_and(|error| matches!(error.code, ErrorCode::Denied | ErrorCode::Credential))
+        {
             self.call.failed_request = outcome.as_ref().err().cloned();
         }
         Ok(convert::outcome(outcome))
     }
 
-    async fn send_all(&mut self, requests: Vec<Request>) -> wasmtime::Result<Vec<Result<Response, Error>>> {
+    async fn send_all(
+        &mut self,
+        requests: Vec<Request>,
+    ) -> wasmtime::Result<Vec<Result<Response, Error>>> {
         let at_once = self.shared.limits.size(Limit::Requests);
         let outcomes = self.with_sender(|sender| {
-            let sending = futures::stream::iter(requests).map(|request| sender.send(convert::request(request)).boxed());
-            sending.buffered(at_once).map(convert::outcome).collect().boxed()
+            let sending = futures::stream::iter(requests)
+                .map(|request| sender.send(convert::request(request)).boxed());
+            sending
+                .buffered(at_once)
+                .map(convert::outcome)
+                .collect()
+                .boxed()
         });
         Ok(outcomes.await)
     }
 
     async fn peer_certificates(&mut self, url: String, verify: bool) -> Outcome<Vec<Vec<u8>>> {
-        Ok(self.with_sender(|sender| sender.peer_certificates(url, verify, None).boxed()).await.map_err(convert::error))
+        Ok(self
+            .with_sender(|sender| sender.peer_certificates(url, verify, None).boxed())
+            .await
+            .map_err(convert::error))
     }
 
     async fn current_cluster(&mut self) -> wasmtime::Result<Option<Cluster>> {
         let context = self.shared.egress.cluster();
-        Ok(context.map(|context| Cluster { server: context.cluster().server.clone(), namespace: context.namespace().map(str::to_owned) }))
+        Ok(context.map(|context| Cluster {
+            server: context.cluster().server.clone(),
+            namespace: context.namespace().map(str::to_owned),
+        }))
     }
 }
 
@@ -67,11 +97,21 @@ impl transport::Host for Guest {
     async fn send_encoded(&mut self, request: Request) -> Outcome<Response> {
         let mut request = convert::request(request);
         request.keep_encoding = true;
-        Ok(convert::outcome(self.with_sender(|sender| sender.send(request).boxed()).await))
+        Ok(convert::outcome(
+            self.with_sender(|sender| sender.send(request).boxed())
+                .await,
+        ))
     }
 
-    async fn peer_certificates_via(&mut self, proxy: String, url: String, verify: bool) -> Outcome<Vec<Vec<u8>>> {
-        let chain = self.with_sender(|sender| async move { sender.peer_certificates(url, verify, Some(&proxy)).await }.boxed());
+    async fn peer_certificates_via(
+        &mut self,
+        proxy: String,
+        url: String,
+        verify: bool,
+    ) -> Outcome<Vec<Vec<u8>>> {
+        let chain = self.with_sender(|sender| {
+            async move { sender.peer_certificates(url, verify, Some(&proxy)).await }.boxed()
+        });
         Ok(chain.await.map_err(convert::error))
     }
 }
@@ -80,14 +120,30 @@ impl project::Host for Guest {
     async fn id(&mut self) -> wasmtime::Result<Option<String>> {
         let run = &self.shared.run;
         // A recording is played back with a different state, and the requests must still match.
-        Ok(if run.network.cassette().is_some() { Some("recorded".to_owned()) } else { run.project() })
+        Ok(if run.network.cassette().is_some() {
+            Some("recorded".to_owned())
+        } else {
+            run.project()
+        })
     }
 }
 
 impl wait::Host for Guest {
     async fn sleep(&mut self, milliseconds: u64) -> wasmtime::Result<bool> {
         self.note_sleep(milliseconds.saturating_mul(1_000_000));
-        let is_playing = self.shared.run.network.cassette().is_some_and(Cassette::is_playing);
-        Ok(self.shared.sleep(Duration::from_millis(if is_playing { 0 } else { milliseconds })).await)
+        let is_playing = self
+            .shared
+            .run
+            .network
+            .cassette()
+            .is_some_and(Cassette::is_playing);
+        Ok(self
+            .shared
+            .sleep(Duration::from_millis(if is_playing {
+                0
+            } else {
+                milliseconds
+            }))
+            .await)
     }
 }

@@ -12,12 +12,16 @@ use crate::bindings::tcp;
 use crate::guest::Guest;
 
 impl Guest {
-    fn connection(&mut self, handle: &Resource<TcpConnection>) -> wasmtime::Result<&mut TcpConnection> {
+    fn connection(
+        &mut self,
+        handle: &Resource<TcpConnection>,
+    ) -> wasmtime::Result<&mut TcpConnection> {
         self.call.waiting.note_io();
         Ok(self.ctx().table.get_mut(handle)?)
     }
 
-    /// Any bytes that are sent during an apply may change something. If the connection then fails, the outcome is unknown.
+    /// Any bytes that are sent during an apply may change something. If the connection then fails,
+    /// the outcome is unknown.
     fn note_lost_connection(&mut self) {
         if self.call.effect != Effect::None {
             self.call.effect = Effect::Unanswered;
@@ -29,7 +33,9 @@ impl tcp::Host for Guest {}
 
 impl tcp::HostConnection for Guest {
     async fn open(&mut self, host: String, port: u16) -> Outcome<Resource<TcpConnection>> {
-        let opened = Sender::new(&self.shared.egress, self.call.phase, Usage::default()).connect(&host, port).await;
+        let opened = Sender::new(&self.shared.egress, self.call.phase, Usage::default())
+            .connect(&host, port)
+            .await;
         self.call.waiting.note_io();
         match opened {
             Ok(connection) => Ok(Ok(self.ctx().table.push(connection)?)),
@@ -37,17 +43,32 @@ impl tcp::HostConnection for Guest {
         }
     }
 
-    async fn start_tls(&mut self, handle: Resource<TcpConnection>, options: Option<TlsOptions>) -> Outcome<()> {
+    async fn start_tls(
+        &mut self,
+        handle: Resource<TcpConnection>,
+        options: Option<TlsOptions>,
+    ) -> Outcome<()> {
         let shared = self.shared.clone();
         let sender = Sender::new(&shared.egress, self.call.phase, Usage::default());
-        Ok(sender.start_tls(self.connection(&handle)?, convert::tls(options)).await.map_err(convert::error))
+        Ok(sender
+            .start_tls(self.connection(&handle)?, convert::tls(options))
+            .await
+            .map_err(convert::error))
     }
 
-    async fn read(&mut self, handle: Resource<TcpConnection>, max: u32, timeout_ms: Option<u64>) -> Outcome<Vec<u8>> {
+    async fn read(
+        &mut self,
+        handle: Resource<TcpConnection>,
+        max: u32,
+        timeout_ms: Option<u64>,
+    ) -> Outcome<Vec<u8>> {
         if max == 0 {
             return Ok(Ok(Vec::new()));
         }
-        let outcome = self.connection(&handle)?.read(max as usize, timeout_ms.map(Duration::from_millis)).await;
+        let outcome = self
+            .connection(&handle)?
+            .read(max as usize, timeout_ms.map(Duration::from_millis))
+            .await;
         if !outcome.as_ref().is_ok_and(|bytes| !bytes.is_empty()) {
             self.note_lost_connection();
         }
@@ -59,11 +80,19 @@ impl tcp::HostConnection for Guest {
             self.call.effect = self.call.effect.max(Effect::Possible);
         }
         let shared = self.shared.clone();
-        let outcome = self.connection(&handle)?.write(&shared.egress, &bytes).await;
-        Ok(outcome.inspect_err(|_| self.note_lost_connection()).map_err(convert::error))
+        let outcome = self
+            .connection(&handle)?
+            .write(&shared.egress, &bytes)
+            .await;
+        Ok(outcome
+            .inspect_err(|_| self.note_lost_connection())
+            .map_err(convert::error))
     }
 
-    async fn peer_certificates(&mut self, handle: Resource<TcpConnection>) -> wasmtime::Result<Vec<Vec<u8>>> {
+    async fn peer_certificates(
+        &mut self,
+        handle: Resource<TcpConnection>,
+    ) -> wasmtime::Result<Vec<Vec<u8>>> {
         Ok(self.connection(&handle)?.peer_certificates())
     }
 

@@ -18,28 +18,73 @@ use crate::{Limit, Limits};
 
 #[tokio::test]
 async fn bodies_come_from_and_go_to_granted_files() {
-    let server = Server::plain(&[Answer::new(200, "", &[b'x'; 5_000]), Answer::new(404, "", b"no"), Answer::Endless]).await;
+    let server = Server::plain(&[
+        Answer::new(200, "", &[b'x'; 5_000]),
+        Answer::new(404, "", b"no"),
+        Answer::Endless,
+    ])
+    .await;
     let root = tempfile::tempdir().unwrap();
     std::fs::write(root.path().join("up"), "contents").unwrap();
-    let grants = serde_json::from_value(json!({"net": [server.grant()], "fs": [{"path": ".", "access": "write"}]})).unwrap();
-    let (files, limits) = (Files::new(root.path(), &grants), Limits::default().with(Limit::Transfer, 1_000).with(Limit::Written, 10_000));
+    let grants = serde_json::from_value(
+        json!({"net": [server.grant()], "fs": [{"path": ".", "access": "write"}]}),
+    )
+    .unwrap();
+    let (files, limits) = (
+        Files::new(root.path(), &grants),
+        Limits::default()
+            .with(Limit::Transfer, 1_000)
+            .with(Limit::Written, 10_000),
+    );
     let run = Arc::new(RunContext::new(root.path(), &Environment::default()));
-    let mut guest = Guest::new(Arc::new(Shared::new("test/guest", grants, limits, files, run)));
+    let mut guest = Guest::new(Arc::new(Shared::new(
+        "test/guest",
+        grants,
+        limits,
+        files,
+        run,
+    )));
     guest.call.phase = Phase::Apply;
     let mut copy = async |from: &str, to: &str| {
-        let (method, url, body, save_to) = ("PUT".to_owned(), server.url("/"), Some(Body::File(from.into())), Some(to.into()));
-        guest.send(http::Request { method, url, headers: Vec::new(), body, timeout_ms: None, retry: false, save_to, tls: None }).await.unwrap()
+        let (method, url, body, save_to) = (
+            "PUT".to_owned(),
+            server.url("/"),
+            Some(Body::File(from.into())),
+            Some(to.into()),
+        );
+        guest
+            .send(http::Request {
+                method,
+                url,
+                headers: Vec::new(),
+                body,
+                timeout_ms: None,
+                retry: false,
+                save_to,
+                tls: None,
+            })
+            .await
+            .unwrap()
     };
     for (from, to) in [("../up", "down"), ("up", "../down"), ("up", "pravo.lock")] {
         let error = copy(from, to).await.unwrap_err();
-        assert!(error.code == ErrorCode::File && error.message.contains("permission denied"), "{error:?}");
+        assert!(
+            error.code == ErrorCode::File && error.message.contains("permission denied"),
+            "{error:?}"
+        );
     }
     assert_eq!(copy("up", "down").await.unwrap().body, b"");
     assert!(server.requests()[0].ends_with("\r\n\r\ncontents"));
     assert_eq!(copy("up", "down").await.unwrap().body, b"no");
     let error = copy("up", "down").await.unwrap_err();
-    assert!(error.code == ErrorCode::TooLarge && error.message.contains("PRAVO_LIMIT_WRITTEN"), "{error:?}");
-    assert_eq!(std::fs::read(root.path().join("down")).unwrap().len(), 5_000);
+    assert!(
+        error.code == ErrorCode::TooLarge && error.message.contains("PRAVO_LIMIT_WRITTEN"),
+        "{error:?}"
+    );
+    assert_eq!(
+        std::fs::read(root.path().join("down")).unwrap().len(),
+        5_000
+    );
     assert_eq!(root.path().read_dir().unwrap().count(), 2);
     assert_eq!((guest.call.written, guest.call.created), (5_000, 1));
 }

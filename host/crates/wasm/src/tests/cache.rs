@@ -1,4 +1,5 @@
-//! The cache of compiled components: who can put code into it, and what happens to what does not belong there.
+//! The cache of compiled components: who can put code into it, and what happens to what does not
+//! belong there.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -10,13 +11,28 @@ use crate::machine::Machine;
 use crate::{HostOptions, Limits, LoadError, WasmHost, inspect};
 
 fn component() -> Vec<u8> {
-    GuestText::default().declare(r#"(data (i32.const 4096) "\a3abc")"#).call(&answer(4096, 4)).component()
+    GuestText::default()
+        .declare(r#"(data (i32.const 4096) "\a3abc")"#)
+        .call(&answer(4096, 4))
+        .component()
 }
 
 async fn run(cache: &Path, component: &[u8]) {
-    let options = HostOptions { cache_directory: Some(cache.to_owned()), limits: Limits::default(), root_directory: cache.to_owned() };
-    let loaded = WasmHost::new(options).load(component, &hash(component)).unwrap();
-    assert_eq!(call(&loaded.provider("test/guest", &Default::default())).await.unwrap().value, Some("abc".into()));
+    let options = HostOptions {
+        cache_directory: Some(cache.to_owned()),
+        limits: Limits::default(),
+        root_directory: cache.to_owned(),
+    };
+    let loaded = WasmHost::new(options)
+        .load(component, &hash(component))
+        .unwrap();
+    assert_eq!(
+        call(&loaded.provider("test/guest", &Default::default()))
+            .await
+            .unwrap()
+            .value,
+        Some("abc".into())
+    );
 }
 
 fn entries(cache: &Path, extension: &str) -> Vec<PathBuf> {
@@ -39,12 +55,31 @@ async fn a_component_is_compiled_once() {
     let component = component();
     run(cache.path(), &component).await;
     let compiled = entries(cache.path(), "cwasm");
-    assert_eq!((compiled.len(), entries(cache.path(), "mac").len(), entries(cache.path(), "tmp").len()), (1, 1, 0));
+    assert_eq!(
+        (
+            compiled.len(),
+            entries(cache.path(), "mac").len(),
+            entries(cache.path(), "tmp").len()
+        ),
+        (1, 1, 0)
+    );
     let before = inode(&compiled[0]);
     run(cache.path(), &component).await;
-    assert_eq!((entries(cache.path(), "cwasm"), inode(&compiled[0])), (compiled, before));
-    let private = |name: &str| fs::metadata(cache.path().join(name)).unwrap().permissions().mode() & 0o7777;
-    assert_eq!((private("compiled"), private("compiled/key")), (0o700, 0o600));
+    assert_eq!(
+        (entries(cache.path(), "cwasm"), inode(&compiled[0])),
+        (compiled, before)
+    );
+    let private = |name: &str| {
+        fs::metadata(cache.path().join(name))
+            .unwrap()
+            .permissions()
+            .mode()
+            & 0o7777
+    };
+    assert_eq!(
+        (private("compiled"), private("compiled/key")),
+        (0o700, 0o600)
+    );
 }
 
 #[tokio::test]
@@ -62,7 +97,11 @@ async fn what_was_changed_is_a_miss() {
     for contents in [flipped, cut, Vec::new(), b"\x7fELF".to_vec()] {
         fs::write(&entry, contents).unwrap();
         run(cache.path(), &component).await;
-        assert_eq!(fs::read(&entry).unwrap().len(), good.len(), "it was compiled anew and replaced");
+        assert_eq!(
+            fs::read(&entry).unwrap().len(),
+            good.len(),
+            "it was compiled anew and replaced"
+        );
     }
     for contents in ["", "0123", &"f".repeat(64), &"ü".repeat(40)] {
         fs::write(&mac, contents).unwrap();
@@ -82,7 +121,11 @@ async fn an_entry_of_another_cache_is_a_miss() {
     run(other.path(), &component).await;
     run(cache.path(), &component).await;
     for extension in ["cwasm", "mac"] {
-        fs::copy(entries(other.path(), extension).remove(0), entries(cache.path(), extension).remove(0)).unwrap();
+        fs::copy(
+            entries(other.path(), extension).remove(0),
+            entries(cache.path(), extension).remove(0),
+        )
+        .unwrap();
     }
     let entry = entries(cache.path(), "cwasm").remove(0);
     let forged = inode(&entry);
@@ -94,12 +137,20 @@ async fn an_entry_of_another_cache_is_a_miss() {
 #[tokio::test]
 async fn an_entry_under_another_name_is_a_miss() {
     let cache = tempfile::tempdir().unwrap();
-    let (one, two) =
-        (component(), GuestText::default().declare(r#"(data (i32.const 4096) "\a3abc") (func (unreachable))"#).call(&answer(4096, 4)).component());
+    let (one, two) = (
+        component(),
+        GuestText::default()
+            .declare(r#"(data (i32.const 4096) "\a3abc") (func (unreachable))"#)
+            .call(&answer(4096, 4))
+            .component(),
+    );
     run(cache.path(), &one).await;
     let first = entries(cache.path(), "cwasm").remove(0);
     run(cache.path(), &two).await;
-    let second = entries(cache.path(), "cwasm").into_iter().find(|path| *path != first).unwrap();
+    let second = entries(cache.path(), "cwasm")
+        .into_iter()
+        .find(|path| *path != first)
+        .unwrap();
     fs::copy(&first, &second).unwrap();
     fs::copy(first.with_extension("mac"), second.with_extension("mac")).unwrap();
     let forged = inode(&second);
@@ -113,14 +164,26 @@ async fn a_directory_that_others_can_enter_is_not_used() {
     for mode in [0o777, 0o750, 0o701] {
         let cache = tempfile::tempdir().unwrap();
         fs::create_dir(cache.path().join("compiled")).unwrap();
-        fs::set_permissions(cache.path().join("compiled"), fs::Permissions::from_mode(mode)).unwrap();
+        fs::set_permissions(
+            cache.path().join("compiled"),
+            fs::Permissions::from_mode(mode),
+        )
+        .unwrap();
         run(cache.path(), &component).await;
-        assert_eq!(fs::read_dir(cache.path().join("compiled")).unwrap().count(), 0, "{mode:o}");
+        assert_eq!(
+            fs::read_dir(cache.path().join("compiled")).unwrap().count(),
+            0,
+            "{mode:o}"
+        );
     }
     let (cache, elsewhere) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     symlink(elsewhere.path(), cache.path().join("compiled")).unwrap();
     run(cache.path(), &component).await;
-    assert_eq!(fs::read_dir(elsewhere.path()).unwrap().count(), 0, "a link is not the user's directory");
+    assert_eq!(
+        fs::read_dir(elsewhere.path()).unwrap().count(),
+        0,
+        "a link is not the user's directory"
+    );
 }
 
 #[tokio::test]
@@ -130,8 +193,14 @@ async fn a_cache_that_cannot_be_used_is_done_without() {
     fs::write(cache.path().join("compiled"), "").unwrap();
     run(cache.path(), &component).await;
     let cache = tempfile::tempdir().unwrap();
-    fs::DirBuilder::new().create(cache.path().join("compiled")).unwrap();
-    fs::set_permissions(cache.path().join("compiled"), fs::Permissions::from_mode(0o700)).unwrap();
+    fs::DirBuilder::new()
+        .create(cache.path().join("compiled"))
+        .unwrap();
+    fs::set_permissions(
+        cache.path().join("compiled"),
+        fs::Permissions::from_mode(0o700),
+    )
+    .unwrap();
     fs::write(cache.path().join("compiled/key"), "short").unwrap();
     run(cache.path(), &component).await;
 }
@@ -146,7 +215,12 @@ async fn many_entries_are_evicted() {
     for i in 0..100 {
         let path = cache.path().join(format!("compiled/{i}.cwasm"));
         fs::write(&path, "").unwrap();
-        fs::File::options().write(true).open(&path).unwrap().set_modified(old).unwrap();
+        fs::File::options()
+            .write(true)
+            .open(&path)
+            .unwrap()
+            .set_modified(old)
+            .unwrap();
     }
     // Storing the next entry triggers the eviction.
     fs::remove_file(&own).unwrap();
@@ -161,7 +235,11 @@ fn bundled_components_need_no_compiler() {
     assert_eq!(pravo_bundled::PROVIDERS.len(), 7);
     for provider in pravo_bundled::PROVIDERS {
         // Bytes that cannot be compiled show that the code comes from the binary.
-        assert!(machine.component(provider.sha256, || b"").is_ok(), "{}", provider.name);
+        assert!(
+            machine.component(provider.sha256, || b"").is_ok(),
+            "{}",
+            provider.name
+        );
     }
     assert!(machine.component(&hash(&component()), || b"").is_err());
 }
@@ -171,14 +249,24 @@ fn the_outline_and_the_hash_of_a_bundled_component_match_its_bytes() {
     for provider in pravo_bundled::PROVIDERS {
         let component = provider.component();
         assert_eq!(hash(&component), provider.sha256);
-        assert_eq!(inspect(provider.outline, &Limits::default()).unwrap(), inspect(&component, &Limits::default()).unwrap());
+        assert_eq!(
+            inspect(provider.outline, &Limits::default()).unwrap(),
+            inspect(&component, &Limits::default()).unwrap()
+        );
     }
 }
 
 #[test]
 fn the_hash_of_a_bundled_component_does_not_vouch_for_other_bytes() {
     let root = tempfile::tempdir().unwrap();
-    let host = WasmHost::new(HostOptions { cache_directory: None, limits: Limits::default(), root_directory: root.path().to_owned() });
+    let host = WasmHost::new(HostOptions {
+        cache_directory: None,
+        limits: Limits::default(),
+        root_directory: root.path().to_owned(),
+    });
     let loaded = host.load(&component(), pravo_bundled::PROVIDERS[0].sha256);
-    assert!(matches!(loaded, Err(LoadError::Tampered { .. })), "{loaded:?}");
+    assert!(
+        matches!(loaded, Err(LoadError::Tampered { .. })),
+        "{loaded:?}"
+    );
 }

@@ -6,7 +6,9 @@ use crate::{Limit, Limits, LoadError};
 use pravo_model::provider::FailureKind;
 
 fn text() -> GuestText {
-    GuestText::default().declare(r#"(data (i32.const 4096) "\a3abc")"#).call(&answer(4096, 4))
+    GuestText::default()
+        .declare(r#"(data (i32.const 4096) "\a3abc")"#)
+        .call(&answer(4096, 4))
 }
 
 fn refusal(bytes: &[u8]) -> String {
@@ -20,8 +22,17 @@ fn refusal(bytes: &[u8]) -> String {
 async fn a_component_is_called() {
     let bench = Bench::new(Limits::default());
     let loaded = bench.load(&text().component()).unwrap();
-    assert_eq!((loaded.manifest().name.as_str(), loaded.manifest().version.as_str()), ("test/guest", "1.2.3"));
-    assert_eq!(loaded.imports().iter().collect::<Vec<_>>(), ["pravo:provider/types@0.1.0"]);
+    assert_eq!(
+        (
+            loaded.manifest().name.as_str(),
+            loaded.manifest().version.as_str()
+        ),
+        ("test/guest", "1.2.3")
+    );
+    assert_eq!(
+        loaded.imports().iter().collect::<Vec<_>>(),
+        ["pravo:provider/types@0.1.0"]
+    );
     let provider = loaded.provider("test/guest", &Default::default());
     assert_eq!(*provider.schema().await.unwrap(), schema());
     assert_eq!(call(&provider).await.unwrap().value, Some("abc".into()));
@@ -53,7 +64,11 @@ fn no_cut_or_flipped_component_panics() {
     for end in (0..component.len()).step_by(7) {
         // Only what follows the exports may be missing: sections with notes.
         let accepted = bench.load(&component[..end]).is_ok();
-        assert!(!accepted || end > component.len() * 3 / 4, "cut at {end} of {}", component.len());
+        assert!(
+            !accepted || end > component.len() * 3 / 4,
+            "cut at {end} of {}",
+            component.len()
+        );
     }
     for at in (0..component.len()).step_by(101) {
         let mut flipped = component.clone();
@@ -66,44 +81,92 @@ fn no_cut_or_flipped_component_panics() {
 #[test]
 fn compiled_code_from_outside_is_never_accepted() {
     let engine = crate::engine::new(&Limits::default()).unwrap();
-    let compiled = wasmtime::component::Component::from_binary(&engine, &text().component()).unwrap().serialize().unwrap();
-    assert!(refusal(&compiled).contains("native code"), "{}", refusal(&compiled));
+    let compiled = wasmtime::component::Component::from_binary(&engine, &text().component())
+        .unwrap()
+        .serialize()
+        .unwrap();
+    assert!(
+        refusal(&compiled).contains("native code"),
+        "{}",
+        refusal(&compiled)
+    );
 }
 
 #[test]
 fn a_changed_component_is_refused_before_it_is_compiled() {
     let component = text().component();
-    let error = Bench::new(Limits::default()).host.load(&component, &hash(b"other")).unwrap_err();
-    assert!(matches!(&error, LoadError::Tampered { expected, found } if *expected == hash(b"other") && *found == hash(&component)), "{error}");
+    let error = Bench::new(Limits::default())
+        .host
+        .load(&component, &hash(b"other"))
+        .unwrap_err();
+    assert!(
+        matches!(&error, LoadError::Tampered { expected, found } if *expected == hash(b"other") && *found == hash(&component)),
+        "{error}"
+    );
     // The case of the hash does not matter.
-    assert!(Bench::new(Limits::default()).host.load(&component, &hash(&component).to_uppercase()).is_ok());
+    assert!(
+        Bench::new(Limits::default())
+            .host
+            .load(&component, &hash(&component).to_uppercase())
+            .is_ok()
+    );
 }
 
 #[test]
 fn a_component_that_is_too_large_is_refused() {
-    let error = Bench::new(Limits::default().with(Limit::Component, 4096)).load(&text().component()).unwrap_err();
-    assert_eq!(error.to_string(), "the component is too large: it exceeded its component limit of 4KiB; raise it with PRAVO_LIMIT_COMPONENT=8KiB");
+    let error = Bench::new(Limits::default().with(Limit::Component, 4096))
+        .load(&text().component())
+        .unwrap_err();
+    assert_eq!(
+        error.to_string(),
+        "the component is too large: it exceeded its component limit of 4KiB; raise it with \
+         PRAVO_LIMIT_COMPONENT=8KiB"
+    );
 }
 
 #[test]
 fn manifests_are_checked() {
     for (text, expected) in [
-        (r#"{"world":"0.3","answer":42}"#, "built for version 0.3 of the provider world, this pravo runs versions 0.1 and 0.2"),
+        (
+            r#"{"world":"0.3","answer":42}"#,
+            "built for version 0.3 of the provider world, this pravo runs versions 0.1 and 0.2",
+        ),
         (r#"{"name":"a/b"}"#, "cannot be read: missing field `world`"),
         ("", "cannot be read"),
         ("\u{0}", "cannot be read"),
-        (r#"{"world":"0.1","name":"A/b","version":"1.0.0"}"#, "has the name \"A/b\""),
-        (r#"{"world":"0.1","name":"../x","version":"1.0.0"}"#, "has the name \"../x\""),
-        (r#"{"world":"0.1","name":"a","version":"1.0.0"}"#, "has the name \"a\""),
-        (r#"{"world":"0.1","name":"a/b","version":"1"}"#, "has the version \"1\""),
-        (r#"{"world":"0.1","name":"a/b","version":"1.0.0","needs":{"shell":true}}"#, "unknown field `shell`"),
-        (r#"{"world":"0.1","name":"a/b","version":"1.0.0","needs":{"fs":[{"path":"/../x","access":"read"}]}}"#, "grant path"),
+        (
+            r#"{"world":"0.1","name":"A/b","version":"1.0.0"}"#,
+            "has the name \"A/b\"",
+        ),
+        (
+            r#"{"world":"0.1","name":"../x","version":"1.0.0"}"#,
+            "has the name \"../x\"",
+        ),
+        (
+            r#"{"world":"0.1","name":"a","version":"1.0.0"}"#,
+            "has the name \"a\"",
+        ),
+        (
+            r#"{"world":"0.1","name":"a/b","version":"1"}"#,
+            "has the version \"1\"",
+        ),
+        (
+            r#"{"world":"0.1","name":"a/b","version":"1.0.0","needs":{"shell":true}}"#,
+            "unknown field `shell`",
+        ),
+        (
+            r#"{"world":"0.1","name":"a/b","version":"1.0.0","needs":{"fs":[{"path":"/../x","access":"read"}]}}"#,
+            "grant path",
+        ),
     ] {
         let refused = refusal(&GuestText::default().manifest(text).component());
         assert!(refused.contains(expected), "{text}: {refused}");
     }
     let large = format!("{}{}", manifest("{}"), " ".repeat(70_000));
-    assert!(refusal(&GuestText::default().manifest(&large).component()).contains("larger than 65536 bytes"));
+    assert!(
+        refusal(&GuestText::default().manifest(&large).component())
+            .contains("larger than 65536 bytes")
+    );
     let twice = GuestText::default().declare(r#"(@custom "pravo:manifest" "{}")"#);
     assert!(refusal(&twice.component()).contains("more than once"));
 }
@@ -130,7 +193,9 @@ fn undeclared_imports_are_refused_by_name() {
             "imports wasi:keyvalue/store@0.2.0",
         ),
     ] {
-        let guest = GuestText::default().world(package, import).import(import, name, "$steal");
+        let guest = GuestText::default()
+            .world(package, import)
+            .import(import, name, "$steal");
         let refused = refusal(&guest.component());
         assert!(refused.contains(expected), "{refused}");
     }
@@ -140,15 +205,25 @@ fn undeclared_imports_are_refused_by_name() {
 #[test]
 fn an_unknown_function_of_a_known_interface_is_refused() {
     let package = "package wasi:cli@0.2.0 { interface environment { steal: func(); } }";
-    let guest = GuestText::default().world(package, "wasi:cli/environment@0.2.0").import("wasi:cli/environment@0.2.0", "steal", "$steal");
+    let guest = GuestText::default()
+        .world(package, "wasi:cli/environment@0.2.0")
+        .import("wasi:cli/environment@0.2.0", "steal", "$steal");
     let refused = refusal(&guest.component());
-    assert!(refused.contains("cannot be compiled") && refused.contains("steal"), "{refused}");
+    assert!(
+        refused.contains("cannot be compiled") && refused.contains("steal"),
+        "{refused}"
+    );
 }
 
 #[test]
 fn an_import_needs_no_stated_need() {
-    let guest = GuestText::default().import("pravo:provider/files@0.1.0", "root", "$root (param i32)");
-    assert!(Bench::new(Limits::default()).load(&guest.component()).is_ok());
+    let guest =
+        GuestText::default().import("pravo:provider/files@0.1.0", "root", "$root (param i32)");
+    assert!(
+        Bench::new(Limits::default())
+            .load(&guest.component())
+            .is_ok()
+    );
 }
 
 #[tokio::test]
@@ -157,27 +232,59 @@ async fn wasi_http_can_be_imported_but_not_called() {
         package wasi:http@0.2.6 { interface types { use wasi:io/poll@0.2.6.{pollable}; resource fields; wait: func(on: fields) -> pollable; send: func(); } }";
     let guest = GuestText::default()
         .world(packages, "wasi:http/types@0.2.6")
-        .import("wasi:http/types@0.2.6", "wait", "$wait (param i32) (result i32)")
+        .import(
+            "wasi:http/types@0.2.6",
+            "wait",
+            "$wait (param i32) (result i32)",
+        )
         .import("wasi:http/types@0.2.6", "send", "$send")
         .call("(call $send) (unreachable)");
     let provider = Bench::new(Limits::default()).provider(&guest, "{}");
     provider.schema().await.unwrap();
     let failure = call(&provider).await.unwrap_err();
-    assert!(failure.message.contains("it called wasi:http"), "{failure:?}");
+    assert!(
+        failure.message.contains("it called wasi:http"),
+        "{failure:?}"
+    );
 }
 
 #[tokio::test]
 async fn a_runtime_can_seed_itself_and_read_the_clock_before_it_returns_its_schema() {
-    let packages = "package wasi:clocks@0.2.6 { interface monotonic-clock { now: func() -> u64; } }";
+    let packages =
+        "package wasi:clocks@0.2.6 { interface monotonic-clock { now: func() -> u64; } }";
     let guest = GuestText::default()
         .world(packages, "wasi:clocks/monotonic-clock@0.2.6")
-        .import("wasi:random/random@0.2.6", "get-random-u64", "$seed (result i64)")
-        .import("wasi:clocks/monotonic-clock@0.2.6", "now", "$now (result i64)")
-        .declare("(func $start (drop (call $seed)) (if (i64.eqz (call $now)) (then unreachable))) (export \"_initialize\" (func $start))");
-    let loaded = Bench::new(Limits::default()).load(&guest.component()).unwrap();
-    let denied = loaded.provider("test/guest", &Default::default()).schema().await.unwrap_err();
-    assert!(denied.message.contains("asked for randomness"), "{denied:?}");
-    loaded.provider_for_schema("test/guest").schema().await.unwrap();
+        .import(
+            "wasi:random/random@0.2.6",
+            "get-random-u64",
+            "$seed (result i64)",
+        )
+        .import(
+            "wasi:clocks/monotonic-clock@0.2.6",
+            "now",
+            "$now (result i64)",
+        )
+        .declare(
+            "(func $start (drop (call $seed)) (if (i64.eqz (call $now)) (then unreachable))) \
+             (export \"_initialize\" (func $start))",
+        );
+    let loaded = Bench::new(Limits::default())
+        .load(&guest.component())
+        .unwrap();
+    let denied = loaded
+        .provider("test/guest", &Default::default())
+        .schema()
+        .await
+        .unwrap_err();
+    assert!(
+        denied.message.contains("asked for randomness"),
+        "{denied:?}"
+    );
+    loaded
+        .provider_for_schema("test/guest")
+        .schema()
+        .await
+        .unwrap();
 }
 
 #[test]
@@ -203,18 +310,28 @@ fn a_composed_component_compiles() {
         manifest("{}")
     );
     let refused = refusal(&wat::parse_str(composed).unwrap());
-    assert!(refused.contains("pravo:provider/provider"), "it only lacks the provider's exports: {refused}");
+    assert!(
+        refused.contains("pravo:provider/provider"),
+        "it only lacks the provider's exports: {refused}"
+    );
 }
 
 #[test]
 fn wide_memories_do_not_compile() {
-    let module = wat::parse_str(format!("(module (memory i64 1) (@custom \"pravo:manifest\" {:?}))", manifest("{}"))).unwrap();
+    let module = wat::parse_str(format!(
+        "(module (memory i64 1) (@custom \"pravo:manifest\" {:?}))",
+        manifest("{}")
+    ))
+    .unwrap();
     let mut component = wat::parse_str("(component)").unwrap();
     component.push(1);
     leb(&mut component, module.len());
     component.extend(module);
     let refused = refusal(&component);
-    assert!(refused.contains("cannot be compiled") && refused.contains("memory64"), "{refused}");
+    assert!(
+        refused.contains("cannot be compiled") && refused.contains("memory64"),
+        "{refused}"
+    );
 }
 
 fn leb(bytes: &mut Vec<u8>, mut value: usize) {
@@ -228,24 +345,40 @@ fn leb(bytes: &mut Vec<u8>, mut value: usize) {
 /// A component that exports nothing of the world.
 #[test]
 fn a_component_of_another_kind_is_refused() {
-    let module = wat::parse_str(format!("(module (@custom \"pravo:manifest\" {:?}))", manifest("{}"))).unwrap();
+    let module = wat::parse_str(format!(
+        "(module (@custom \"pravo:manifest\" {:?}))",
+        manifest("{}")
+    ))
+    .unwrap();
     let mut component = wat::parse_str("(component)").unwrap();
     component.push(1);
     leb(&mut component, module.len());
     component.extend(module);
     let refused = refusal(&component);
-    assert!(refused.contains("cannot be compiled") && refused.contains("pravo:provider/provider"), "{refused}");
+    assert!(
+        refused.contains("cannot be compiled") && refused.contains("pravo:provider/provider"),
+        "{refused}"
+    );
 }
 
 #[tokio::test]
 async fn a_schema_of_nonsense_is_refused() {
-    for bytes in [&b""[..], b"\xc1", b"\xdf\xff\xff\xff\xff", b"\x81\xa6format\x09", &[0x91; 5_000]] {
+    for bytes in [
+        &b""[..],
+        b"\xc1",
+        b"\xdf\xff\xff\xff\xff",
+        b"\x81\xa6format\x09",
+        &[0x91; 5_000],
+    ] {
         let bench = Bench::new(Limits::default());
         let provider = bench.provider(&GuestText::default().schema(bytes), "{}");
         let failure = provider.schema().await.unwrap_err();
         assert_eq!(failure.kind, FailureKind::Invalid, "{failure}");
         assert!(
-            failure.message.starts_with("the provider test/guest failed to return its schema: it returned an invalid response: a schema"),
+            failure.message.starts_with(
+                "the provider test/guest failed to return its schema: it returned an invalid \
+                 response: a schema"
+            ),
             "{failure}"
         );
     }
@@ -256,14 +389,23 @@ async fn a_schema_of_nonsense_is_refused() {
 async fn compile_bombs_do_not_kill() {
     let deep = format!("(func {} {})", "(block ".repeat(10_000), ")".repeat(10_000));
     let wide = "(func (result i32) (i32.add (i32.const 1) (i32.const 2)))".repeat(5_000);
-    let long = format!("(func (param i32) (result i32) (local.get 0) {})", "(i32.const 3) (i32.mul) (i32.const 7) (i32.add)".repeat(10_000));
+    let long = format!(
+        "(func (param i32) (result i32) (local.get 0) {})",
+        "(i32.const 3) (i32.mul) (i32.const 7) (i32.add)".repeat(10_000)
+    );
     for declarations in [deep, wide, long] {
         let bench = Bench::new(Limits::default());
         let guest = text().declare(&declarations);
         let start = std::time::Instant::now();
         // Refusing it is fine, too.
         if let Ok(loaded) = bench.load(&guest.component()) {
-            assert_eq!(call(&loaded.provider("test/guest", &Default::default())).await.unwrap().value, Some("abc".into()));
+            assert_eq!(
+                call(&loaded.provider("test/guest", &Default::default()))
+                    .await
+                    .unwrap()
+                    .value,
+                Some("abc".into())
+            );
         }
         assert!(start.elapsed().as_secs() < 60, "{:?}", start.elapsed());
     }

@@ -1,6 +1,8 @@
-//! Guests written as text: a core module in which single functions of the world are replaced, made into a component.
+//! Guests written as text: a core module in which single functions of the world are replaced, made
+//! into a component.
 //!
-//! Every function answers "nothing" unless it is replaced: results are read from an area of zeros at [`ZEROS`].
+//! Every function answers "nothing" unless it is replaced: results are read from an area of zeros
+//! at [`ZEROS`].
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -32,7 +34,10 @@ const EXPORTS: [(&str, &str); 14] = [
     ("configure", "i32 i32"),
     ("[method]configured.read", "i32 i32 i32 i32 i32"),
     ("[method]configured.plan", "i32 i32 i32 i32 i32"),
-    ("[method]configured.apply", "i32 i32 i32 i32 i32 i32 i32 i32 i32 i32 i32"),
+    (
+        "[method]configured.apply",
+        "i32 i32 i32 i32 i32 i32 i32 i32 i32 i32 i32",
+    ),
     ("[method]configured.import", "i32 i32 i32 i32 i32"),
     ("[method]configured.read-data", "i32 i32 i32 i32 i32"),
     ("[method]configured.open", "i32 i32 i32 i32 i32"),
@@ -78,7 +83,11 @@ pub fn manifest(needs: &str) -> String {
 
 /// A schema with a resource `thing` and a function `f` that returns a string.
 pub fn schema() -> ProviderSchema {
-    let function = FunctionSchema { parameters: Vec::new(), result: Type::String, description: String::new() };
+    let function = FunctionSchema {
+        parameters: Vec::new(),
+        result: Type::String,
+        description: String::new(),
+    };
     ProviderSchema {
         format: SCHEMA_FORMAT,
         version: "1.2.3".into(),
@@ -108,10 +117,14 @@ impl GuestText {
         self
     }
 
-    /// Imports a function: `import("pravo:provider/host@0.1.0", "log", "$log (param i32 i32 i32)")`.
+    /// Imports a function:
+    /// `import("pravo:provider/host@0.1.0", "log", "$log (param i32 i32 i32)")`.
     pub fn import(mut self, interface: &str, name: &str, function: &str) -> Self {
         let (identifier, signature) = function.split_once(' ').unwrap_or((function, ""));
-        self.imports.push((interface.to_owned(), format!("(import {interface:?} {name:?} (func {identifier} {signature}))")));
+        self.imports.push((
+            interface.to_owned(),
+            format!("(import {interface:?} {name:?} (func {identifier} {signature}))"),
+        ));
         self
     }
 
@@ -148,21 +161,32 @@ impl GuestText {
 
     /// The core module.
     pub fn module(&self) -> Vec<u8> {
-        let imports: String = self.imports.iter().map(|(_, import)| import.as_str()).collect();
+        let imports: String = self
+            .imports
+            .iter()
+            .map(|(_, import)| import.as_str())
+            .collect();
         let mut functions = String::new();
         for (name, parameters) in EXPORTS {
             let default = match name {
                 "schema" => format!(
-                    "(i32.store (i32.const {AREA}) (i32.const {SCHEMA})) (i32.store offset=4 (i32.const {AREA}) (i32.const {})) (i32.const {AREA})",
+                    "(i32.store (i32.const {AREA}) (i32.const {SCHEMA})) (i32.store offset=4 \
+                     (i32.const {AREA}) (i32.const {})) (i32.const {AREA})",
                     self.schema.len()
                 ),
                 "configure" => format!(
-                    "(i32.store8 (i32.const {AREA}) (i32.const 1)) (i32.store offset=4 (i32.const {AREA}) (call $new (i32.const 7))) (i32.store offset=8 (i32.const {AREA}) (i32.const 0)) (i32.store offset=12 (i32.const {AREA}) (i32.const 0)) (i32.const {AREA})"
+                    "(i32.store8 (i32.const {AREA}) (i32.const 1)) (i32.store offset=4 (i32.const \
+                     {AREA}) (call $new (i32.const 7))) (i32.store offset=8 (i32.const {AREA}) \
+                     (i32.const 0)) (i32.store offset=12 (i32.const {AREA}) (i32.const 0)) \
+                     (i32.const {AREA})"
                 ),
                 _ => format!("(i32.const {ZEROS})"),
             };
             let body = self.bodies.get(name).unwrap_or(&default);
-            functions += &format!("(func (export \"pravo:provider/provider@0.1.0#{name}\") (param {parameters}) (result i32) {body})\n");
+            functions += &format!(
+                "(func (export \"pravo:provider/provider@0.1.0#{name}\") (param {parameters}) \
+                 (result i32) {body})\n"
+            );
         }
         let text = format!(
             r#"(module
@@ -195,15 +219,31 @@ impl GuestText {
         let mut resolve = Resolve::new();
         let wit = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../wit/provider/v0_2");
         resolve.push_path(wit).unwrap();
-        let interfaces: std::collections::BTreeSet<_> = self.imports.iter().map(|(interface, _)| interface.as_str()).collect();
-        let imports: String =
-            interfaces.iter().filter(|interface| !interface.starts_with("pravo:")).map(|interface| format!("import {interface};\n")).collect();
-        let world = format!("package test:guest;\n{WASI}\n{}\nworld guest {{ include pravo:provider/provider-world@0.2.0;\n{imports} }}", self.world);
+        let interfaces: std::collections::BTreeSet<_> = self
+            .imports
+            .iter()
+            .map(|(interface, _)| interface.as_str())
+            .collect();
+        let imports: String = interfaces
+            .iter()
+            .filter(|interface| !interface.starts_with("pravo:"))
+            .map(|interface| format!("import {interface};\n"))
+            .collect();
+        let world = format!(
+            "package test:guest;\n{WASI}\n{}\nworld guest {{ include \
+             pravo:provider/provider-world@0.2.0;\n{imports} }}",
+            self.world
+        );
         let package = resolve.push_str("guest.wit", &world).unwrap();
         let world = resolve.select_world(&[package], Some("guest")).unwrap();
         embed_component_metadata(&mut module, &resolve, world, StringEncoding::UTF8).unwrap();
-        let encoder = ComponentEncoder::default().module(&module).unwrap_or_else(|error| panic!("{error:?}"));
-        encoder.validate(false).encode().unwrap_or_else(|error| panic!("{error:?}"))
+        let encoder = ComponentEncoder::default()
+            .module(&module)
+            .unwrap_or_else(|error| panic!("{error:?}"));
+        encoder
+            .validate(false)
+            .encode()
+            .unwrap_or_else(|error| panic!("{error:?}"))
     }
 }
 
@@ -214,7 +254,9 @@ fn escaped(bytes: &[u8]) -> String {
 /// Stores an outcome with these bytes as its value, and leaves its address.
 pub fn answer(address: u32, length: u32) -> String {
     format!(
-        "(i32.store (i32.const {AREA}) (i32.const 1)) (i32.store offset=4 (i32.const {AREA}) (i32.const {address})) (i32.store offset=8 (i32.const {AREA}) (i32.const {length})) \
-         (i32.store offset=12 (i32.const {AREA}) (i32.const 0)) (i32.store offset=16 (i32.const {AREA}) (i32.const 0)) (i32.const {AREA})"
+        "(i32.store (i32.const {AREA}) (i32.const 1)) (i32.store offset=4 (i32.const {AREA}) \
+         (i32.const {address})) (i32.store offset=8 (i32.const {AREA}) (i32.const {length})) \
+         (i32.store offset=12 (i32.const {AREA}) (i32.const 0)) (i32.store offset=16 (i32.const \
+         {AREA}) (i32.const 0)) (i32.const {AREA})"
     )
 }

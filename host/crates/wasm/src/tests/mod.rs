@@ -51,7 +51,11 @@ pub struct Bench {
 impl Bench {
     pub fn new(limits: Limits) -> Self {
         let root = tempfile::tempdir().unwrap();
-        let host = WasmHost::new(HostOptions { cache_directory: None, limits, root_directory: root.path().to_owned() });
+        let host = WasmHost::new(HostOptions {
+            cache_directory: None,
+            limits,
+            root_directory: root.path().to_owned(),
+        });
         Self { root, host }
     }
 
@@ -61,12 +65,17 @@ impl Bench {
 
     pub fn provider(&self, guest: &GuestText, grants: &str) -> Arc<dyn Provider> {
         let grants: Grants = serde_json::from_str(grants).unwrap();
-        self.load(&guest.component()).unwrap_or_else(|error| panic!("{error}")).provider("test/guest", &grants)
+        self.load(&guest.component())
+            .unwrap_or_else(|error| panic!("{error}"))
+            .provider("test/guest", &grants)
     }
 }
 
 pub fn hash(bytes: &[u8]) -> String {
-    Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect()
+    Sha256::digest(bytes)
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }
 
 /// Calls the function `f` of a guest.

@@ -5,13 +5,15 @@ use std::sync::{Arc, OnceLock};
 use async_trait::async_trait;
 use pravo_model::Address;
 use pravo_model::specification::Output;
-use pravo_model::state::{Annotation, Change, StateError, StateWriter, TransactionId, TransactionRecord};
+use pravo_model::state::{
+    Annotation, Change, StateError, StateWriter, TransactionId, TransactionRecord,
+};
 
 use crate::published::{self, PUBLISHED};
 use crate::{Error, Workspace};
 
-/// A writer that keeps its transaction open after the engine has finished, so that values are published in the same transaction and under the
-/// same lock.
+/// A writer that keeps its transaction open after the engine has finished, so that values are
+/// published in the same transaction and under the same lock.
 pub(super) struct Publisher {
     writer: Box<dyn StateWriter>,
     outcome: OnceLock<TransactionRecord>,
@@ -19,7 +21,10 @@ pub(super) struct Publisher {
 
 impl Publisher {
     pub(super) fn new(writer: Box<dyn StateWriter>) -> Arc<Self> {
-        Arc::new(Self { writer, outcome: OnceLock::new() })
+        Arc::new(Self {
+            writer,
+            outcome: OnceLock::new(),
+        })
     }
 
     /// Whether the engine has begun and finished a transaction.
@@ -28,37 +33,54 @@ impl Publisher {
     }
 
     /// Replaces the published values, if they differ.
-    pub(super) async fn publish(&self, workspace: &Workspace, values: Option<&Output>) -> Result<(), Error> {
+    pub(super) async fn publish(
+        &self,
+        workspace: &Workspace,
+        values: Option<&Output>,
+    ) -> Result<(), Error> {
         let bytes = values.map(published::encode).transpose()?;
         if bytes != workspace.view()?.annotation(PUBLISHED)? {
-            self.writer.commit_annotated(Vec::new(), vec![(PUBLISHED.to_owned(), bytes)]).await?;
+            self.writer
+                .commit_annotated(Vec::new(), vec![(PUBLISHED.to_owned(), bytes)])
+                .await?;
         }
         Ok(())
     }
 
-    /// Remembers the values that were read from other roots, in case those roots are destroyed before this one.
+    /// Remembers the values that were read from other roots, in case those roots are destroyed
+    /// before this one.
     pub(super) async fn remember_roots(&self, workspace: &Workspace) -> Result<(), Error> {
         if workspace.settings().roots.is_empty() {
             return Ok(());
         }
         let annotation = workspace.roots.annotation(&*workspace.view()?)?;
         if let Some(annotation) = annotation {
-            self.writer.commit_annotated(Vec::new(), vec![annotation]).await?;
+            self.writer
+                .commit_annotated(Vec::new(), vec![annotation])
+                .await?;
         }
         Ok(())
     }
 
     /// Stores the outputs of a Terraform project, if a later command could not evaluate them.
-    pub(super) async fn remember_outputs(&self, workspace: &Workspace, remain: bool) -> Result<(), Error> {
+    pub(super) async fn remember_outputs(
+        &self,
+        workspace: &Workspace,
+        remain: bool,
+    ) -> Result<(), Error> {
         if let Some(annotation) = workspace.outputs_to_store(remain).await? {
-            self.writer.commit_annotated(Vec::new(), vec![annotation]).await?;
+            self.writer
+                .commit_annotated(Vec::new(), vec![annotation])
+                .await?;
         }
         Ok(())
     }
 
     /// Ends the transaction, if there is one.
     pub(super) async fn conclude(&self) -> Result<(), Error> {
-        let Some(outcome) = self.outcome.get() else { return Ok(()) };
+        let Some(outcome) = self.outcome.get() else {
+            return Ok(());
+        };
         Ok(self.writer.finish(outcome.clone()).await?)
     }
 }
@@ -73,7 +95,11 @@ impl StateWriter for Publisher {
         self.writer.commit(changes).await
     }
 
-    async fn commit_annotated(&self, changes: Vec<Change>, annotations: Vec<Annotation>) -> Result<(), StateError> {
+    async fn commit_annotated(
+        &self,
+        changes: Vec<Change>,
+        annotations: Vec<Annotation>,
+    ) -> Result<(), StateError> {
         self.writer.commit_annotated(changes, annotations).await
     }
 

@@ -1,4 +1,5 @@
-//! The last step of an apply, which stores the values that the root publishes and the values that it has read from other roots.
+//! The last step of an apply, which stores the values that the root publishes and the values that
+//! it has read from other roots.
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{PUBLISH, Plan, Publication, PublishAction};
@@ -10,8 +11,13 @@ use super::rounds::Review;
 use crate::values::{require_known, some_of};
 use crate::{Error, Workspace};
 
-/// Stores both kinds of values. After an incomplete apply, the previously published values are kept, because the new ones may be wrong.
-pub(super) async fn run(review: &Review<'_>, publisher: &Publisher, is_complete: bool) -> Result<(), Error> {
+/// Stores both kinds of values. After an incomplete apply, the previously published values are
+/// kept, because the new ones may be wrong.
+pub(super) async fn run(
+    review: &Review<'_>,
+    publisher: &Publisher,
+    is_complete: bool,
+) -> Result<(), Error> {
     let (workspace, plan) = (review.workspace, &review.first.plan);
     if !publisher.has_transaction() || matches!(review.origin, Origin::Undo(_)) {
         return Ok(());
@@ -19,22 +25,40 @@ pub(super) async fn run(review: &Review<'_>, publisher: &Publisher, is_complete:
     if !plan.is_destroy() {
         publisher.remember_roots(workspace).await?;
     }
-    publisher.remember_outputs(workspace, !plan.is_destroy() || plan.is_partial() || !is_complete).await?;
+    publisher
+        .remember_outputs(
+            workspace,
+            !plan.is_destroy() || plan.is_partial() || !is_complete,
+        )
+        .await?;
     // A plan file in format 1 does not record what it publishes.
-    let publishes = plan.publication().is_some() || plan.provenance().is_none() && !plan.is_partial();
+    let publishes =
+        plan.publication().is_some() || plan.provenance().is_none() && !plan.is_partial();
     if !is_complete || !publishes {
         if is_complete && !plan.is_empty() {
             workspace.loader.warn(outdated(workspace).await?.as_slice());
         }
         return Ok(());
     }
-    let values = if plan.is_destroy() { None } else { evaluate(workspace).await? };
-    if plan.publication().is_some_and(|planned| !planned.matches(values.as_ref())) {
+    let values = if plan.is_destroy() {
+        None
+    } else {
+        evaluate(workspace).await?
+    };
+    if plan
+        .publication()
+        .is_some_and(|planned| !planned.matches(values.as_ref()))
+    {
         let before = crate::published::read(&*workspace.view()?)?;
         let actual = Plan::of_publication(Publication::between(before.as_ref(), values.as_ref()));
         if !actual.is_empty() && !review.approve_publication(actual).await {
-            let error = Diagnostic::error("apply.incomplete", "the values of $publish are not those that were planned, and were not published");
-            return Err(Error::of(error.with_help("all other changes are recorded; plan and apply again to publish them")));
+            let error = Diagnostic::error(
+                "apply.incomplete",
+                "the values of $publish are not those that were planned, and were not published",
+            );
+            return Err(Error::of(error.with_help(
+                "all other changes are recorded; plan and apply again to publish them",
+            )));
         }
     }
     publisher.publish(workspace, values.as_ref()).await
@@ -52,10 +76,30 @@ async fn evaluate(workspace: &Workspace) -> Result<Option<Output>, Error> {
 
 /// Warns if other roots still read values that a partial apply has made outdated.
 async fn outdated(workspace: &Workspace) -> Result<Option<Diagnostic>, Error> {
-    let Some(published) = crate::published::read(&*workspace.view()?)?.filter(|_| workspace.settings().publishes) else { return Ok(None) };
-    let Ok(current) = workspace.field(PUBLISH).await else { return Ok(None) };
+    let Some(published) =
+        crate::published::read(&*workspace.view()?)?.filter(|_| workspace.settings().publishes)
+    else {
+        return Ok(None);
+    };
+    let Ok(current) = workspace.field(PUBLISH).await else {
+        return Ok(None);
+    };
     let publication = Publication::between(Some(&published), Some(&current));
-    let names: Vec<&str> = publication.changes().iter().filter(|change| change.action == PublishAction::Update).map(|change| &*change.name).collect();
-    let warning = || Diagnostic::warning("publish.outdated", format!("other roots still read the old value of {}", some_of(&names, 10)));
-    Ok((!names.is_empty()).then(|| warning().with_help("only an apply of the whole specification publishes values")))
+    let names: Vec<&str> = publication
+        .changes()
+        .iter()
+        .filter(|change| change.action == PublishAction::Update)
+        .map(|change| &*change.name)
+        .collect();
+    let warning = || {
+        Diagnostic::warning(
+            "publish.outdated",
+            format!(
+                "other roots still read the old value of {}",
+                some_of(&names, 10)
+            ),
+        )
+    };
+    Ok((!names.is_empty())
+        .then(|| warning().with_help("only an apply of the whole specification publishes values")))
 }

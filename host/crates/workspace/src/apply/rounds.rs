@@ -19,7 +19,8 @@ pub enum FollowUp {
 /// Decides whether the follow-up plans of an apply are applied too.
 #[async_trait]
 pub trait Reviewer: Send + Sync {
-    /// Receives every follow-up plan, including one that cannot be approved because it violates a policy.
+    /// Receives every follow-up plan, including one that cannot be approved because it violates a
+    /// policy.
     fn show(&self, _reason: FollowUp, _plan: &CheckedPlan) {}
 
     /// Returns whether to apply the plan that was just shown. If not, the apply ends as incomplete.
@@ -47,13 +48,20 @@ pub(super) struct Review<'a> {
 
 impl Review<'_> {
     pub(super) async fn approve_publication(&self, plan: Plan) -> bool {
-        self.ask(FollowUp::Publication, &CheckedPlan::new(plan, self.first.policies.clone())).await
+        self.ask(
+            FollowUp::Publication,
+            &CheckedPlan::new(plan, self.first.policies.clone()),
+        )
+        .await
     }
 
-    /// Shows a follow-up plan and asks for approval. A saved plan must be applied exactly as it is, so its follow-ups are never approved.
+    /// Shows a follow-up plan and asks for approval. A saved plan must be applied exactly as it is,
+    /// so its follow-ups are never approved.
     async fn ask(&self, reason: FollowUp, plan: &CheckedPlan) -> bool {
         self.reviewer.show(reason, plan);
-        !matches!(self.origin, Origin::Saved(_)) && !plan.is_refused() && self.reviewer.approve(plan).await
+        !matches!(self.origin, Origin::Saved(_))
+            && !plan.is_refused()
+            && self.reviewer.approve(plan).await
     }
 }
 
@@ -64,10 +72,20 @@ impl pravo_engine::Reviewer for Review<'_> {
         if let Origin::Undo(undo) = self.origin
             && let Err(refusal) = undo.review(&mut plan.clone())
         {
-            self.workspace.loader.reporter.warn(&refusal.diagnostics, &refusal.sources);
+            self.workspace
+                .loader
+                .reporter
+                .warn(&refusal.diagnostics, &refusal.sources);
             return false;
         }
         // The engine has already checked this plan against the policies.
-        self.ask(FollowUp::Round(round), &CheckedPlan { plan: plan.clone(), policies: self.first.policies.clone() }).await
+        self.ask(
+            FollowUp::Round(round),
+            &CheckedPlan {
+                plan: plan.clone(),
+                policies: self.first.policies.clone(),
+            },
+        )
+        .await
     }
 }

@@ -1,4 +1,5 @@
-//! Rolls back transactions by planning the changes that restore the records from before those transactions.
+//! Rolls back transactions by planning the changes that restore the records from before those
+//! transactions.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -23,14 +24,22 @@ pub struct Undo<'w> {
 }
 
 impl Workspace {
-    /// Prepares to roll back a transaction and all later ones. Unless this is a dry run, lock the state first.
+    /// Prepares to roll back a transaction and all later ones. Unless this is a dry run, lock the
+    /// state first.
     #[doc(hidden)]
     pub async fn prepare_undo(&self, transaction: u64) -> Result<Undo<'_>, Error> {
         self.loaded.verify_providers()?;
         let view = self.view()?;
         self.state_check().report(&*view)?;
-        let inner = self.quiet_engine(&self.loaded.front_end()).prepare_undo(&*view, undoable(&*view, transaction)?).await?;
-        Ok(Undo { workspace: self, inner, consent: Consent::default() })
+        let inner = self
+            .quiet_engine(&self.loaded.front_end())
+            .prepare_undo(&*view, undoable(&*view, transaction)?)
+            .await?;
+        Ok(Undo {
+            workspace: self,
+            inner,
+            consent: Consent::default(),
+        })
     }
 }
 
@@ -38,44 +47,102 @@ impl Undo<'_> {
     /// `--force-conflicts`.
     #[must_use]
     pub fn with_force_conflicts(self, force_conflicts: bool) -> Self {
-        Self { consent: Consent { force_conflicts, ..self.consent }, ..self }
+        Self {
+            consent: Consent {
+                force_conflicts,
+                ..self.consent
+            },
+            ..self
+        }
     }
 
     pub async fn plan(&self, policies: &[PathBuf]) -> Result<CheckedPlan, Error> {
-        let Self { workspace, inner, consent } = self;
+        let Self {
+            workspace,
+            inner,
+            consent,
+        } = self;
         let policies = workspace.protect_policies(policies);
-        let options = PlanOptions { departures: inner.departures.clone(), lock: workspace.lock_file_hash.clone(), ..PlanOptions::default() };
-        let mut plan = workspace.engine(inner).plan(&*workspace.view()?, options).with_consent(*consent).run().await.map_err(with_way_out)?;
+        let options = PlanOptions {
+            departures: inner.departures.clone(),
+            lock: workspace.lock_file_hash.clone(),
+            ..PlanOptions::default()
+        };
+        let mut plan = workspace
+            .engine(inner)
+            .plan(&*workspace.view()?, options)
+            .with_consent(*consent)
+            .run()
+            .await
+            .map_err(with_way_out)?;
         inner.review(&mut plan)?;
-        Ok(CheckedPlan::new(plan, Policies::load(&workspace.loader, &policies)?))
+        Ok(CheckedPlan::new(
+            plan,
+            Policies::load(&workspace.loader, &policies)?,
+        ))
     }
 
     /// Combines the plan from [`Undo::plan`] with the lock.
-    pub fn pending<'a>(&'a self, locked: LockedWorkspace<'a>, plan: CheckedPlan) -> PendingApply<'a> {
-        PendingApply { locked, plan, origin: Origin::Undo(&self.inner) }
+    pub fn pending<'a>(
+        &'a self,
+        locked: LockedWorkspace<'a>,
+        plan: CheckedPlan,
+    ) -> PendingApply<'a> {
+        PendingApply {
+            locked,
+            plan,
+            origin: Origin::Undo(&self.inner),
+        }
     }
 
     /// Closes the ephemeral resources that were opened, and reports any problems.
     pub async fn close(self) {
-        self.workspace.loader.reporter.warn(&self.inner.close().await, self.workspace.loaded.sources());
+        self.workspace
+            .loader
+            .reporter
+            .warn(&self.inner.close().await, self.workspace.loaded.sources());
     }
 }
 
 /// A provider's advice is meant for an apply.
 fn with_way_out(mut failure: pravo_engine::Failure) -> pravo_engine::Failure {
-    for error in failure.diagnostics.iter_mut().filter(|error| error.code == "plan.rejected" && error.help.is_empty()) {
-        "undo has neither --replace nor --adopt; if this change needs one, apply the earlier specification instead".clone_into(&mut error.help);
+    for error in failure
+        .diagnostics
+        .iter_mut()
+        .filter(|error| error.code == "plan.rejected" && error.help.is_empty())
+    {
+        "undo has neither --replace nor --adopt; if this change needs one, apply the earlier \
+         specification instead"
+            .clone_into(&mut error.help);
     }
     failure
 }
 
-/// Checks that a transaction exists, and that no secret has been purged from any of the records that would be restored.
+/// Checks that a transaction exists, and that no secret has been purged from any of the records
+/// that would be restored.
 fn undoable(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Error> {
-    let (transaction, before) = (existing(view, transaction)?, TransactionId(transaction.saturating_sub(1)));
-    for address in view.history(before, TransactionId(u64::MAX))?.into_iter().map(|entry| entry.address).collect::<BTreeSet<_>>() {
-        if view.record_at(&address, before)?.is_some_and(|record| record.head.kind == Kind::Resource && is_purged(&record)) {
-            let text = format!("transaction {transaction} cannot be undone: a secret was purged from the earlier version of {address}");
-            return Err(Error::of(Diagnostic::error("undo.purged", text).with_help("revert the specification and apply it instead")));
+    let (transaction, before) = (
+        existing(view, transaction)?,
+        TransactionId(transaction.saturating_sub(1)),
+    );
+    for address in view
+        .history(before, TransactionId(u64::MAX))?
+        .into_iter()
+        .map(|entry| entry.address)
+        .collect::<BTreeSet<_>>()
+    {
+        if view
+            .record_at(&address, before)?
+            .is_some_and(|record| record.head.kind == Kind::Resource && is_purged(&record))
+        {
+            let text = format!(
+                "transaction {transaction} cannot be undone: a secret was purged from the earlier \
+                 version of {address}"
+            );
+            return Err(Error::of(
+                Diagnostic::error("undo.purged", text)
+                    .with_help("revert the specification and apply it instead"),
+            ));
         }
     }
     Ok(transaction)

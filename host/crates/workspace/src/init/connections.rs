@@ -1,9 +1,14 @@
-//! Approval of clusters, proxies and the hosts that providers' settings name. These grants depend on the operator's environment and on tags.
+//! Approval of clusters, proxies and the hosts that providers' settings name. These grants depend
+//! on the operator's environment and on tags.
 //!
-//! `init` asks about them last, because it needs the providers' schemas to evaluate which cluster an instance selects. Other machines and other tags
-//! may select other clusters, so an approval is kept until its selector resolves to a different cluster.
+//! `init` asks about them last, because it needs the providers' schemas to evaluate which cluster
+//! an instance selects. Other machines and other tags may select other clusters, so an approval is
+//! kept until its selector resolves to a different cluster.
 
-use pravo_model::capability::{Capabilities, Capability, ClusterSelector, Grants, Host, HostSetting, InstanceAllow, SettingError};
+use pravo_model::capability::{
+    Capabilities, Capability, ClusterSelector, Grants, Host, HostSetting, InstanceAllow,
+    SettingError,
+};
 use pravo_model::schema::Block;
 use pravo_net::egress::Proxies;
 use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
@@ -30,18 +35,26 @@ pub(super) struct Changes {
 
 impl Changes {
     pub(super) fn new(needed: Vec<String>, withdrawn: Vec<String>) -> Self {
-        Self { need_approval: !needed.is_empty(), lines: [needed, withdrawn].concat() }
+        Self {
+            need_approval: !needed.is_empty(),
+            lines: [needed, withdrawn].concat(),
+        }
     }
 
     fn add(&mut self, package: &Package, other: Self) {
-        self.lines.extend(other.lines.iter().map(|line| format!("{} {line}", package.short())));
+        self.lines.extend(
+            other
+                .lines
+                .iter()
+                .map(|line| format!("{} {line}", package.short())),
+        );
         self.need_approval |= other.need_approval;
     }
 }
 
 impl Connections {
-    /// Finds the clusters and proxies that need approval, or returns `None` if there are none. For a pull request, this fails unless the target
-    /// branch approves them.
+    /// Finds the clusters and proxies that need approval, or returns `None` if there are none. For
+    /// a pull request, this fails unless the target branch approves them.
     pub async fn propose(loader: &Loader, lock: &LockFile) -> Result<Option<Self>, Error> {
         let (lock, changes) = extended(loader, lock).await?;
         if changes.lines.is_empty() {
@@ -67,33 +80,63 @@ impl Connections {
     }
 }
 
-/// Returns a line for each cluster and proxy that a lock file lacks. Returns none if that cannot be determined, because a job that only installs
-/// providers may lack the files and credentials for that.
+/// Returns a line for each cluster and proxy that a lock file lacks. Returns none if that cannot be
+/// determined, because a job that only installs providers may lack the files and credentials for
+/// that.
 pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
-    extended(loader, lock).await.map(|(_, changes)| changes.lines).unwrap_or_default()
+    extended(loader, lock)
+        .await
+        .map(|(_, changes)| changes.lines)
+        .unwrap_or_default()
 }
 
-/// Returns a copy of the lock file with this environment's clusters and proxies added, and a line that describes each change.
+/// Returns a copy of the lock file with this environment's clusters and proxies added, and a line
+/// that describes each change.
 async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Changes), Error> {
     let mut entries: Vec<_> = lock.components().cloned().collect();
-    let depends_on_settings = |entry: &LockedComponent| entry.needs.kubeconfig || entry.approved.net.iter().any(Host::is_template);
-    let is_evaluated = entries.iter().any(depends_on_settings) || lock.binaries().any(|entry| entry.gateway.is_some());
-    let (root, instances) =
-        if is_evaluated { instances(loader, &entries).await.map(|(root, found)| (Some(root), found))? } else { Default::default() };
+    let depends_on_settings = |entry: &LockedComponent| {
+        entry.needs.kubeconfig || entry.approved.net.iter().any(Host::is_template)
+    };
+    let is_evaluated = entries.iter().any(depends_on_settings)
+        || lock.binaries().any(|entry| entry.gateway.is_some());
+    let (root, instances) = if is_evaluated {
+        instances(loader, &entries)
+            .await
+            .map(|(root, found)| (Some(root), found))?
+    } else {
+        Default::default()
+    };
     let (mut changes, proxies) = (Changes::default(), Proxies::new(loader.environment()));
     for entry in &mut entries {
-        let mut usage = Usage { is_partial: instances.is_partial, ..Usage::default() };
+        let mut usage = Usage {
+            is_partial: instances.is_partial,
+            ..Usage::default()
+        };
         let (mut new, mut contexts) = (Vec::new(), Vec::new());
         for instance in instances.of(entry.package.to_string()) {
-            let later = |unknown: &str| loader.reporter.note(&format!("{}: {unknown} is not known yet; {}", instance.address, instances.advice()));
+            let later = |unknown: &str| {
+                loader.reporter.note(&format!(
+                    "{}: {unknown} is not known yet; {}",
+                    instance.address,
+                    instances.advice()
+                ))
+            };
             contexts.extend(selected(loader, entry, instance, &mut usage, later)?);
-            new.extend(pin_hosts(entry, instance, &mut usage, later)?.iter().map(|capability| format!("needs {capability}")));
+            new.extend(
+                pin_hosts(entry, instance, &mut usage, later)?
+                    .iter()
+                    .map(|capability| format!("needs {capability}")),
+            );
         }
         new.extend(extend(&mut entry.approved, &contexts, &proxies));
         changes.add(&entry.package, Changes::new(new, Vec::new()));
         usage.note_unused(loader, &entry.approved);
     }
-    let mut binaries: Vec<_> = lock.binaries().filter(|entry| entry.gateway.is_some()).cloned().collect();
+    let mut binaries: Vec<_> = lock
+        .binaries()
+        .filter(|entry| entry.gateway.is_some())
+        .cloned()
+        .collect();
     if let Some(root) = &root {
         for entry in &mut binaries {
             let new = gateway::extend(loader, root, &instances, entry)?;
@@ -101,7 +144,12 @@ async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Changes
         }
     }
     let mut lock = lock.clone();
-    lock.extend(entries.into_iter().map(Entry::Component).chain(binaries.into_iter().map(Entry::Binary)));
+    lock.extend(
+        entries
+            .into_iter()
+            .map(Entry::Component)
+            .chain(binaries.into_iter().map(Entry::Binary)),
+    );
     Ok((lock, changes))
 }
 
@@ -115,37 +163,72 @@ struct Usage {
 
 impl Usage {
     fn note_unused(&self, loader: &Loader, approved: &Grants) {
-        let hosts = approved.net.difference(&self.used.net).filter(|host| host.is_pin()).map(|host| format!("host {host}{}", host.terms()));
-        let clusters = approved.clusters.difference(&self.used.clusters).map(ToString::to_string);
-        hosts.chain(clusters).filter(|_| !self.is_partial).for_each(|unused| note_unused(loader, &unused));
+        let hosts = approved
+            .net
+            .difference(&self.used.net)
+            .filter(|host| host.is_pin())
+            .map(|host| format!("host {host}{}", host.terms()));
+        let clusters = approved
+            .clusters
+            .difference(&self.used.clusters)
+            .map(ToString::to_string);
+        hosts
+            .chain(clusters)
+            .filter(|_| !self.is_partial)
+            .for_each(|unused| note_unused(loader, &unused));
     }
 }
 
 pub(super) fn note_unused(loader: &Loader, unused: &str) {
-    loader.reporter.note(&format!("Note: pravo.lock also approves the {unused}, which this run does not use; delete its entry to withdraw that."));
+    loader.reporter.note(&format!(
+        "Note: pravo.lock also approves the {unused}, which this run does not use; delete its \
+         entry to withdraw that."
+    ));
 }
 
-async fn instances(loader: &Loader, entries: &[LockedComponent]) -> Result<(LoadedRoot, Instances), Error> {
+async fn instances(
+    loader: &Loader,
+    entries: &[LockedComponent],
+) -> Result<(LoadedRoot, Instances), Error> {
     let (root, instances) = Instances::find(loader).await?;
-    for entry in entries.iter().filter(|entry| entry.approved.net.iter().any(Host::is_template)) {
-        check_settings(entry, &root.providers.schema(&entry.package.to_string())?.provider)?;
+    for entry in entries
+        .iter()
+        .filter(|entry| entry.approved.net.iter().any(Host::is_template))
+    {
+        check_settings(
+            entry,
+            &root.providers.schema(&entry.package.to_string())?.provider,
+        )?;
     }
     Ok((root, instances))
 }
 
-/// Checks that the provider has the settings that its grants take hosts from. A misspelt one would count as not set.
+/// Checks that the provider has the settings that its grants take hosts from. A misspelt one would
+/// count as not set.
 fn check_settings(entry: &LockedComponent, schema: &Block) -> Result<(), Error> {
-    let paths = entry.approved.net.iter().filter_map(|host| host.terms().setting.as_ref()).flat_map(HostSetting::attributes);
+    let paths = entry
+        .approved
+        .net
+        .iter()
+        .filter_map(|host| host.terms().setting.as_ref())
+        .flat_map(HostSetting::attributes);
     let mut names = paths.filter_map(|path| path.split('.').next());
-    names.find(|name| !schema.attributes.contains_key(*name) && !schema.blocks.contains_key(*name)).map_or(Ok(()), |name| {
-        Err(Error::message(
-            "init.host",
-            format!("a grant of {} takes its host from {name}, but the provider has no such setting", entry.package.short()),
-        ))
-    })
+    names
+        .find(|name| !schema.attributes.contains_key(*name) && !schema.blocks.contains_key(*name))
+        .map_or(Ok(()), |name| {
+            Err(Error::message(
+                "init.host",
+                format!(
+                    "a grant of {} takes its host from {name}, but the provider has no such \
+                     setting",
+                    entry.package.short()
+                ),
+            ))
+        })
 }
 
-/// The context that an instance needs. A missing kubeconfig is not an error, because an apply may have to create it first.
+/// The context that an instance needs. A missing kubeconfig is not an error, because an apply may
+/// have to create it first.
 fn selected(
     loader: &Loader,
     entry: &LockedComponent,
@@ -163,35 +246,62 @@ fn selected(
             return Ok((instance.origin != Origin::Applied).then_some(found));
         }
         _ if instance.origin != Origin::Specification => {}
-        Some(Err(missing @ KubeconfigError::Missing(_))) => {
-            loader.reporter.note(&format!("{}: {missing}; then run pravo init again", instance.address))
+        Some(Err(missing @ KubeconfigError::Missing(_))) => loader.reporter.note(&format!(
+            "{}: {missing}; then run pravo init again",
+            instance.address
+        )),
+        Some(Err(error)) => {
+            return Err(Error::message(
+                "init.kubeconfig",
+                format!("{}: {error}", instance.address),
+            ));
         }
-        Some(Err(error)) => return Err(Error::message("init.kubeconfig", format!("{}: {error}", instance.address))),
         None => later("its cluster"),
     }
     usage.is_partial = true;
     Ok(None)
 }
 
-/// Approves the hosts that an instance's settings name, and returns what is new. Earlier hosts stay approved, because other tags may select them.
-fn pin_hosts(entry: &mut LockedComponent, instance: &Instance, usage: &mut Usage, later: impl Fn(&str)) -> Result<Capabilities, Error> {
+/// Approves the hosts that an instance's settings name, and returns what is new. Earlier hosts stay
+/// approved, because other tags may select them.
+fn pin_hosts(
+    entry: &mut LockedComponent,
+    instance: &Instance,
+    usage: &mut Usage,
+    later: impl Fn(&str),
+) -> Result<Capabilities, Error> {
     // An invalid `$allow` was refused when the providers were resolved.
-    let allow = InstanceAllow::parse(&instance.binding.allow).unwrap_or_default().capabilities;
+    let allow = InstanceAllow::parse(&instance.binding.allow)
+        .unwrap_or_default()
+        .capabilities;
     let mut new = Capabilities::default();
     if instance.origin == Origin::Removed {
         new = allow.asked().beyond(&entry.approved);
         entry.approved = entry.approved.union(&new);
     }
-    let mut grants = allow.effective(&entry.needs, &entry.approved).unwrap_or_default();
+    let mut grants = allow
+        .effective(&entry.needs, &entry.approved)
+        .unwrap_or_default();
     let pins = grants.pins_for(&instance.config).and_then(|pins| {
-        // As in a plan, only the pins of the instance's own templates count, even if that of another template would cover the host.
-        let missing = pins.iter().cloned().map(Capability::Net).collect::<Capabilities>().beyond(&grants);
+        // As in a plan, only the pins of the instance's own templates count, even if that of
+        // another template would cover the host.
+        let missing = pins
+            .iter()
+            .cloned()
+            .map(Capability::Net)
+            .collect::<Capabilities>()
+            .beyond(&grants);
         grants = grants.union(&missing);
         grants.configured(&instance.config).map(|_| (pins, missing))
     });
     match pins {
         Ok((pins, missing)) => {
-            usage.used.net.extend(grants.net.into_iter().filter(|host| pins.iter().any(|pin| host.covers(pin))));
+            usage.used.net.extend(
+                grants
+                    .net
+                    .into_iter()
+                    .filter(|host| pins.iter().any(|pin| host.covers(pin))),
+            );
             if instance.origin != Origin::Applied {
                 entry.approved = entry.approved.union(&missing);
                 new = new.union(&missing);
@@ -200,7 +310,12 @@ fn pin_hosts(entry: &mut LockedComponent, instance: &Instance, usage: &mut Usage
         }
         Err(_) if instance.origin != Origin::Specification => {}
         Err(SettingError::Unknown(setting)) => later(&format!("the setting {setting}")),
-        Err(error) => return Err(Error::message("init.host", format!("{}: {error}", instance.address))),
+        Err(error) => {
+            return Err(Error::message(
+                "init.host",
+                format!("{}: {error}", instance.address),
+            ));
+        }
     }
     usage.is_partial = true;
     Ok(new)
@@ -213,23 +328,43 @@ fn extend(approved: &mut Grants, contexts: &[KubeContext], configured: &Proxies)
         let new = context.cluster();
         if approved.clusters.insert(new.clone()) {
             lines.push(format!("needs {new}"));
-            lines.extend(context.command_line().map(|words| format!("needs pravo to run {words:?}")));
-            // People connect to the same cluster with different plugins and proxies, so those approvals coexist.
-            let moved = approved
-                .clusters
-                .extract_if(.., |old| old.selector == new.selector && (&old.server, &old.authority) != (&new.server, &new.authority));
+            lines.extend(
+                context
+                    .command_line()
+                    .map(|words| format!("needs pravo to run {words:?}")),
+            );
+            // People connect to the same cluster with different plugins and proxies, so those
+            // approvals coexist.
+            let moved = approved.clusters.extract_if(.., |old| {
+                old.selector == new.selector
+                    && (&old.server, &old.authority) != (&new.server, &new.authority)
+            });
             lines.extend(moved.map(|old| format!("no longer uses {old}")));
         }
     }
-    let proxies = proxies_for(approved.net.iter().chain(contexts.iter().filter_map(KubeContext::direct_host)), configured).beyond(approved);
+    let proxies = proxies_for(
+        approved
+            .net
+            .iter()
+            .chain(contexts.iter().filter_map(KubeContext::direct_host)),
+        configured,
+    )
+    .beyond(approved);
     lines.extend(proxies.iter().map(|proxy| format!("needs {proxy}")));
     approved.proxies.extend(proxies.proxies);
     lines
 }
 
 /// The proxies that requests to these hosts and to their token endpoints would go through.
-pub(super) fn proxies_for<'h>(hosts: impl Iterator<Item = &'h Host>, configured: &Proxies) -> Capabilities {
+pub(super) fn proxies_for<'h>(
+    hosts: impl Iterator<Item = &'h Host>,
+    configured: &Proxies,
+) -> Capabilities {
     let over_http = hosts.filter(|host| !host.is_template() && !host.terms().tcp);
-    let with_token_servers = over_http.flat_map(|host| host.token_server().into_iter().chain([host.clone()]));
-    with_token_servers.flat_map(|host| configured.before(&host)).map(Capability::Proxy).collect()
+    let with_token_servers =
+        over_http.flat_map(|host| host.token_server().into_iter().chain([host.clone()]));
+    with_token_servers
+        .flat_map(|host| configured.before(&host))
+        .map(Capability::Proxy)
+        .collect()
 }

@@ -1,7 +1,9 @@
-//! Approval of what a binary's instances need behind the gateway, and of the instances that run without it.
+//! Approval of what a binary's instances need behind the gateway, and of the instances that run
+//! without it.
 //!
-//! The hosts and logins of a well-known provider follow from its settings, and only the evaluation shows whether a `#Provider` without
-//! `gateway: true` is an instance. So `init` asks about both along with the connections of components.
+//! The hosts and logins of a well-known provider follow from its settings, and only the evaluation
+//! shows whether a `#Provider` without `gateway: true` is an instance. So `init` asks about both
+//! along with the connections of components.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -26,7 +28,8 @@ use crate::{Error, LoadedRoot, Loader};
 struct Usage {
     /// `None` if no instance runs behind the gateway.
     behind_gateway: Option<Needs>,
-    /// What the removed instances without the gateway ask for, or `None` if no instance runs without it.
+    /// What the removed instances without the gateway ask for, or `None` if no instance runs
+    /// without it.
     without_gateway: Option<Capabilities>,
     /// The commands that the logins would run which are not approved yet.
     commands: BTreeSet<Vec<String>>,
@@ -35,19 +38,45 @@ struct Usage {
 }
 
 /// Approves what the instances of a binary need, and withdraws a way of running it that none uses.
-pub(super) fn extend(loader: &Loader, root: &LoadedRoot, instances: &Instances, entry: &mut LockedBinary) -> Result<Changes, Error> {
+pub(super) fn extend(
+    loader: &Loader,
+    root: &LoadedRoot,
+    instances: &Instances,
+    entry: &mut LockedBinary,
+) -> Result<Changes, Error> {
     let package = entry.package.to_string();
-    let Some(mut gateway) = entry.gateway.clone() else { return Ok(Changes::default()) };
-    let usage = Usage::of(loader, instances, entry, &gateway, &root.providers.schema(&package)?)?;
-    let is_written = |behind_gateway| root.root.allows(&package).iter().any(|allow| allow.gateway == behind_gateway);
-    let mut lines = usage.without_gateway.as_ref().map(|asked| approve_without(entry, &mut gateway, asked)).unwrap_or_default();
+    let Some(mut gateway) = entry.gateway.clone() else {
+        return Ok(Changes::default());
+    };
+    let usage = Usage::of(
+        loader,
+        instances,
+        entry,
+        &gateway,
+        &root.providers.schema(&package)?,
+    )?;
+    let is_written = |behind_gateway| {
+        root.root
+            .allows(&package)
+            .iter()
+            .any(|allow| allow.gateway == behind_gateway)
+    };
+    let mut lines = usage
+        .without_gateway
+        .as_ref()
+        .map(|asked| approve_without(entry, &mut gateway, asked))
+        .unwrap_or_default();
     let mut withdrawn = Vec::new();
     if gateway.optional && !instances.is_partial {
         match (&usage.without_gateway, &usage.behind_gateway) {
             // Other tags may turn that `#Provider` into an instance.
             (None, _) if is_written(false) => {
-                let note = "without the gateway, which this run does not use; set optional = false in its entry to withdraw that";
-                loader.reporter.note(&format!("Note: pravo.lock also approves running {} {note}.", entry.package.short()));
+                let note = "without the gateway, which this run does not use; set optional = \
+                            false in its entry to withdraw that";
+                loader.reporter.note(&format!(
+                    "Note: pravo.lock also approves running {} {note}.",
+                    entry.package.short()
+                ));
             }
             (None, _) => {
                 gateway.optional = false;
@@ -55,14 +84,26 @@ pub(super) fn extend(loader: &Loader, root: &LoadedRoot, instances: &Instances, 
             }
             (Some(_), None) if !is_written(true) => {
                 entry.gateway = None;
-                return Ok(Changes::new(lines, vec!["no longer runs behind the gateway".to_owned()]));
+                return Ok(Changes::new(
+                    lines,
+                    vec!["no longer runs behind the gateway".to_owned()],
+                ));
             }
             (Some(_), _) => {}
         }
     }
     let needs = usage.behind_gateway.unwrap_or_default();
-    lines.extend(connect(&mut gateway, &needs, &Proxies::new(loader.environment())));
-    lines.extend(usage.commands.iter().map(|words| format!("needs pravo to run {words:?}")));
+    lines.extend(connect(
+        &mut gateway,
+        &needs,
+        &Proxies::new(loader.environment()),
+    ));
+    lines.extend(
+        usage
+            .commands
+            .iter()
+            .map(|words| format!("needs pravo to run {words:?}")),
+    );
     if !usage.is_partial {
         withdrawn.extend(record_narrower(&mut gateway, &needs));
         unused(&gateway, &needs).for_each(|unused| note_unused(loader, &unused));
@@ -72,27 +113,59 @@ pub(super) fn extend(loader: &Loader, root: &LoadedRoot, instances: &Instances, 
 }
 
 /// Approves running a binary without the gateway. Returns a line for each change.
-fn approve_without(entry: &mut LockedBinary, gateway: &mut LockedGateway, asked: &Capabilities) -> Vec<String> {
+fn approve_without(
+    entry: &mut LockedBinary,
+    gateway: &mut LockedGateway,
+    asked: &Capabilities,
+) -> Vec<String> {
     let is_new = !std::mem::replace(&mut gateway.optional, true);
-    let defaults = is_new.then(|| format!("needs to run without the gateway, with {}", pravo_legacy::default_grants(&entry.package.short())));
+    let defaults = is_new.then(|| {
+        format!(
+            "needs to run without the gateway, with {}",
+            pravo_legacy::default_grants(&entry.package.short())
+        )
+    });
     let new = entry.unapproved(asked);
     entry.approved = entry.approved.union(&new);
-    defaults.into_iter().chain(new.iter().map(|capability| format!("needs {capability}"))).collect()
+    defaults
+        .into_iter()
+        .chain(new.iter().map(|capability| format!("needs {capability}")))
+        .collect()
 }
 
-/// Checks that this machine can give what `$allow` asks for behind the gateway, before anything is approved or started.
-pub(super) fn check_machine(loader: &Loader, root: &Root, resolution: &Resolution) -> Result<(), Error> {
+/// Checks that this machine can give what `$allow` asks for behind the gateway, before anything is
+/// approved or started.
+pub(super) fn check_machine(
+    loader: &Loader,
+    root: &Root,
+    resolution: &Resolution,
+) -> Result<(), Error> {
     for package in resolution.binaries().map(|binary| &binary.locked.package) {
-        let mut allows = root.allows(&package.to_string()).iter().filter(|allow| allow.gateway).map(|allow| &allow.capabilities);
+        let mut allows = root
+            .allows(&package.to_string())
+            .iter()
+            .filter(|allow| allow.gateway)
+            .map(|allow| &allow.capabilities);
         allows.try_for_each(|allow| check_isolation(loader, package, allow, &allow.asked()))?;
     }
     Ok(())
 }
 
-fn check_isolation(loader: &Loader, package: &Package, allow: &Allow, needs: &Needs) -> Result<(), Error> {
+fn check_isolation(
+    loader: &Loader,
+    package: &Package,
+    allow: &Allow,
+    needs: &Needs,
+) -> Result<(), Error> {
     let (name, is_reviewed) = (package.short(), loader.trust().is_reviewed());
-    let isolation = pravo_legacy::instance_isolation(loader.environment(), &name, allow, needs, is_reviewed);
-    isolation.map(drop).map_err(|reason| Error::message("init.gateway", format!("provider {name} cannot run behind the gateway: {reason}")))
+    let isolation =
+        pravo_legacy::instance_isolation(loader.environment(), &name, allow, needs, is_reviewed);
+    isolation.map(drop).map_err(|reason| {
+        Error::message(
+            "init.gateway",
+            format!("provider {name} cannot run behind the gateway: {reason}"),
+        )
+    })
 }
 
 impl Usage {
@@ -104,14 +177,36 @@ impl Usage {
         schema: &Arc<ProviderSchema>,
     ) -> Result<Self, Error> {
         // Nothing is started, so the executable is not needed.
-        let binary = program(loader, entry, PathBuf::new()).behind_gateway(gateway_options(loader, &wasm_host(loader)?, gateway));
-        let inputs = Inputs::new(&entry.package.short(), loader.directory(), Arc::clone(schema), loader.environment());
-        let is_settled = |config| Value::is_wholly_known(config) && !(loader.trust().is_reviewed() && inputs.names_missing_file(config));
-        let mut usage = Self { is_partial: instances.is_partial, ..Self::default() };
-        // The configuration at the last apply is not used for as long as the specification has the instance.
-        for instance in instances.of(entry.package.to_string()).filter(|instance| instance.origin != Origin::Applied) {
-            let failed = |reason: String| Error::message("init.gateway", format!("{}: {reason}", instance.address));
-            let allow = InstanceAllow::parse(&instance.binding.allow).map_err(|error| failed(error.to_string()))?;
+        let binary = program(loader, entry, PathBuf::new()).behind_gateway(gateway_options(
+            loader,
+            &wasm_host(loader)?,
+            gateway,
+        ));
+        let inputs = Inputs::new(
+            &entry.package.short(),
+            loader.directory(),
+            Arc::clone(schema),
+            loader.environment(),
+        );
+        let is_settled = |config| {
+            Value::is_wholly_known(config)
+                && !(loader.trust().is_reviewed() && inputs.names_missing_file(config))
+        };
+        let mut usage = Self {
+            is_partial: instances.is_partial,
+            ..Self::default()
+        };
+        // The configuration at the last apply is not used for as long as the specification has the
+        // instance.
+        for instance in instances
+            .of(entry.package.to_string())
+            .filter(|instance| instance.origin != Origin::Applied)
+        {
+            let failed = |reason: String| {
+                Error::message("init.gateway", format!("{}: {reason}", instance.address))
+            };
+            let allow = InstanceAllow::parse(&instance.binding.allow)
+                .map_err(|error| failed(error.to_string()))?;
             if !allow.gateway {
                 let asked = usage.without_gateway.get_or_insert_default();
                 if instance.origin == Origin::Removed {
@@ -122,7 +217,11 @@ impl Usage {
             let asked = allow.capabilities.asked();
             let needs = match binary.gateway_needs(schema, &allow.capabilities, &instance.config) {
                 Ok(needs) => needs,
-                Err(reason) if instance.origin == Origin::Specification && is_settled(&instance.config) => return Err(failed(reason)),
+                Err(reason)
+                    if instance.origin == Origin::Specification && is_settled(&instance.config) =>
+                {
+                    return Err(failed(reason));
+                }
                 Err(reason) => {
                     loader.reporter.note(&later(instance, instances, &reason));
                     usage.is_partial = true;
@@ -131,7 +230,11 @@ impl Usage {
             };
             check_isolation(loader, &entry.package, &allow.capabilities, &needs)?;
             if !gateway.unapproved(&needs).net.is_empty() {
-                usage.commands.extend(binary.login_command(schema, &allow.capabilities, &instance.config));
+                usage.commands.extend(binary.login_command(
+                    schema,
+                    &allow.capabilities,
+                    &instance.config,
+                ));
             }
             usage.behind_gateway = Some(usage.behind_gateway.unwrap_or_default().union(&needs));
         }
@@ -141,9 +244,16 @@ impl Usage {
 
 fn later(instance: &Instance, instances: &Instances, reason: &str) -> String {
     if instance.origin == Origin::Removed {
-        format!("{}: the hosts of this removed instance are not known: {reason}", instance.address)
+        format!(
+            "{}: the hosts of this removed instance are not known: {reason}",
+            instance.address
+        )
     } else {
-        format!("{}: its hosts are not known yet ({reason}); {}", instance.address, instances.advice())
+        format!(
+            "{}: its hosts are not known yet ({reason}); {}",
+            instance.address,
+            instances.advice()
+        )
     }
 }
 
@@ -151,30 +261,51 @@ fn later(instance: &Instance, instances: &Instances, reason: &str) -> String {
 fn connect(gateway: &mut LockedGateway, needs: &Needs, configured: &Proxies) -> Vec<String> {
     let new = gateway.unapproved(&needs.union(&proxies_for(needs.net.iter(), configured)));
     gateway.connections = gateway.connections.union(&new);
-    new.iter().map(|capability| format!("needs {}", pravo_legacy::describe_need(&capability))).collect()
+    new.iter()
+        .map(|capability| format!("needs {}", pravo_legacy::describe_need(&capability)))
+        .collect()
 }
 
-/// Records the needs that only a wider, unused connection covers, so that this one can be deleted. Returns a line for each.
+/// Records the needs that only a wider, unused connection covers, so that this one can be deleted.
+/// Returns a line for each.
 fn record_narrower(gateway: &mut LockedGateway, needs: &Needs) -> Vec<String> {
     let mut used = gateway.clone();
-    used.connections = gateway.connections.iter().filter(|approved| is_needed(approved, needs)).collect();
+    used.connections = gateway
+        .connections
+        .iter()
+        .filter(|approved| is_needed(approved, needs))
+        .collect();
     let narrower = used.unapproved(needs);
     gateway.connections = gateway.connections.union(&narrower);
-    narrower.iter().map(|capability| format!("now only needs {}", pravo_legacy::describe_need(&capability))).collect()
+    narrower
+        .iter()
+        .map(|capability| {
+            format!(
+                "now only needs {}",
+                pravo_legacy::describe_need(&capability)
+            )
+        })
+        .collect()
 }
 
-/// It is not enough that an approval covers a need: a wildcard covers a narrower host, and a host with a login covers one without.
+/// It is not enough that an approval covers a need: a wildcard covers a narrower host, and a host
+/// with a login covers one without.
 fn is_needed(approved: &Capability, needs: &Needs) -> bool {
     needs.iter().any(|need| need == *approved)
 }
 
-/// The approved connections that are none of these needs. Proxies are left out, because other machines use other ones.
+/// The approved connections that are none of these needs. Proxies are left out, because other
+/// machines use other ones.
 fn unused(gateway: &LockedGateway, needs: &Needs) -> impl Iterator<Item = String> {
-    gateway.connections.iter().filter(|approved| !is_needed(approved, needs)).filter_map(|approved| match approved {
-        Capability::Proxy(_) => None,
-        Capability::Net(host) => Some(format!("host {host}{}", host.terms())),
-        other => Some(other.to_string()),
-    })
+    gateway
+        .connections
+        .iter()
+        .filter(|approved| !is_needed(approved, needs))
+        .filter_map(|approved| match approved {
+            Capability::Proxy(_) => None,
+            Capability::Net(host) => Some(format!("host {host}{}", host.terms())),
+            other => Some(other.to_string()),
+        })
 }
 
 #[cfg(test)]
@@ -182,7 +313,9 @@ mod tests {
     use super::*;
 
     fn aws(host: &str, role: &str) -> String {
-        format!(r#"{{"host": "{host}", "credential": {{"provider": {{"service": "aws", "settings": {{"role": "{role}"}}}}}}}}"#)
+        format!(
+            r#"{{"host": "{host}", "credential": {{"provider": {{"service": "aws", "settings": {{"role": "{role}"}}}}}}}}"#
+        )
     }
 
     /// Approves each of these lists of hosts in turn, and returns what the last one leaves unused.
@@ -190,12 +323,23 @@ mod tests {
         let (mut gateway, mut needs) = (LockedGateway::default(), Needs::default());
         for hosts in runs {
             needs = serde_json::from_str(&format!(r#"{{"net": [{hosts}]}}"#)).unwrap();
-            connect(&mut gateway, &needs, &Proxies::new(&crate::Environment::default()));
+            connect(
+                &mut gateway,
+                &needs,
+                &Proxies::new(&crate::Environment::default()),
+            );
             record_narrower(&mut gateway, &needs);
         }
         let unused = unused(&gateway, &needs).collect();
-        gateway.connections = gateway.connections.iter().filter(|approved| is_needed(approved, &needs)).collect();
-        assert!(gateway.unapproved(&needs).is_empty(), "deleting {unused:?} withdraws too much");
+        gateway.connections = gateway
+            .connections
+            .iter()
+            .filter(|approved| is_needed(approved, &needs))
+            .collect();
+        assert!(
+            gateway.unapproved(&needs).is_empty(),
+            "deleting {unused:?} withdraws too much"
+        );
         unused
     }
 
@@ -204,7 +348,10 @@ mod tests {
         let wide = |role| format!(r#"{}, "ranges.a.example""#, aws("*.a.example", role));
         let stale = [r#"host *.a.example with your AWS credentials (role "admin")"#];
         assert_eq!(unused_after([wide("admin"), wide("reader")]), stale);
-        assert_eq!(unused_after([wide("admin"), aws("sts.a.example:443", "admin")]), [stale[0], "host ranges.a.example"]);
+        assert_eq!(
+            unused_after([wide("admin"), aws("sts.a.example:443", "admin")]),
+            [stale[0], "host ranges.a.example"]
+        );
         assert_eq!(unused_after([wide("admin"), wide("admin")]), [""; 0]);
     }
 }

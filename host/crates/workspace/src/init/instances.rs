@@ -1,4 +1,5 @@
-//! The provider instances whose connections `init` approves: those in the specification, and those that the state still has records of.
+//! The provider instances whose connections `init` approves: those in the specification, and those
+//! that the state still has records of.
 
 use std::collections::HashSet;
 
@@ -25,41 +26,70 @@ pub(super) enum Origin {
     Specification,
     /// Only the state has the instance, so a plan uses this configuration to delete its objects.
     Removed,
-    /// The configuration at the last apply, of an instance that is or may be in the specification. Its objects are still where that points.
+    /// The configuration at the last apply, of an instance that is or may be in the specification.
+    /// Its objects are still where that points.
     Applied,
 }
 
 #[derive(Default)]
 pub(super) struct Instances {
     all: Vec<Instance>,
-    /// Whether some may be missing, because the specification has errors or the state cannot be read.
+    /// Whether some may be missing, because the specification has errors or the state cannot be
+    /// read.
     pub(super) is_partial: bool,
     lacks_state: bool,
 }
 
 impl Instances {
-    /// Evaluates the specification against the state. If that cannot be read, whatever depends on it is unknown, because a job that only updates
-    /// the lock file has neither its key nor its credentials.
+    /// Evaluates the specification against the state. If that cannot be read, whatever depends on
+    /// it is unknown, because a job that only updates the lock file has neither its key nor its
+    /// credentials.
     pub(super) async fn find(loader: &Loader) -> Result<(LoadedRoot, Self), Error> {
-        match loader.open().and_then(|workspace| Ok((workspace.view()?, workspace))) {
+        match loader
+            .open()
+            .and_then(|workspace| Ok((workspace.view()?, workspace)))
+        {
             Ok((view, workspace)) => {
-                let mut found = Self::of_specification(loader, &workspace.loaded, &*view, Known::Records).await;
+                let mut found =
+                    Self::of_specification(loader, &workspace.loaded, &*view, Known::Records).await;
                 found.add_stored(&workspace.loaded, &*view)?;
                 Ok((workspace.loaded, found))
             }
             Err(error) => {
                 let (root, empty) = (loader.load()?, pravo_state::empty()?);
-                let reason = error.diagnostics.first().map(|error| error.summary.clone()).unwrap_or_default();
-                loader.reporter.note(&format!("Note: the providers' settings were evaluated without the state: {reason}"));
+                let reason = error
+                    .diagnostics
+                    .first()
+                    .map(|error| error.summary.clone())
+                    .unwrap_or_default();
+                loader.reporter.note(&format!(
+                    "Note: the providers' settings were evaluated without the state: {reason}"
+                ));
                 let found = Self::of_specification(loader, &root, &*empty, Known::Nothing).await;
-                Ok((root, Self { is_partial: true, lacks_state: true, ..found }))
+                Ok((
+                    root,
+                    Self {
+                        is_partial: true,
+                        lacks_state: true,
+                        ..found
+                    },
+                ))
             }
         }
     }
 
-    async fn of_specification(loader: &Loader, root: &LoadedRoot, state: &dyn StateView, known: Known) -> Self {
+    async fn of_specification(
+        loader: &Loader,
+        root: &LoadedRoot,
+        state: &dyn StateView,
+        known: Known,
+    ) -> Self {
         let front_end = root.front_end();
-        let evaluation = Engine::new(&front_end, root.providers.shared()).evaluation(state, known, Wanted::Nothing);
+        let evaluation = Engine::new(&front_end, root.providers.shared()).evaluation(
+            state,
+            known,
+            Wanted::Nothing,
+        );
         let (instances, failure) = evaluation.instances_and_failure().await;
         let is_partial = failure.is_some();
         if let Some(failure) = failure {
@@ -71,47 +101,116 @@ impl Instances {
             config: one.config,
             origin: Origin::Specification,
         });
-        Self { all: all.collect(), is_partial, lacks_state: false }
+        Self {
+            all: all.collect(),
+            is_partial,
+            lacks_state: false,
+        }
     }
 
     fn add_stored(&mut self, root: &LoadedRoot, state: &dyn StateView) -> Result<(), Error> {
-        let with_records: HashSet<Address> = state.records()?.into_iter().map(|record| record.instance).collect();
-        let specified: HashSet<Address> = self.all.iter().map(|instance| instance.address.clone()).collect();
-        for (address, record) in state.instances()?.into_iter().filter(|(address, _)| with_records.contains(address)) {
+        let with_records: HashSet<Address> = state
+            .records()?
+            .into_iter()
+            .map(|record| record.instance)
+            .collect();
+        let specified: HashSet<Address> = self
+            .all
+            .iter()
+            .map(|instance| instance.address.clone())
+            .collect();
+        for (address, record) in state
+            .instances()?
+            .into_iter()
+            .filter(|(address, _)| with_records.contains(address))
+        {
             let schema = root.providers.schema(&record.binding.package).ok();
-            let config = schema.and_then(|schema| json::decode_bytes(record.config.as_bytes(), &schema.provider.value_type()).ok());
-            let config = config.map_or(Value::Unknown, |config| without_gaps(config, &record.sensitive));
-            let origin = if self.is_partial || specified.contains(&address) { Origin::Applied } else { Origin::Removed };
-            self.all.push(Instance { address, binding: record.binding, config, origin });
+            let config = schema.and_then(|schema| {
+                json::decode_bytes(record.config.as_bytes(), &schema.provider.value_type()).ok()
+            });
+            let config = config.map_or(Value::Unknown, |config| {
+                without_gaps(config, &record.sensitive)
+            });
+            let origin = if self.is_partial || specified.contains(&address) {
+                Origin::Applied
+            } else {
+                Origin::Removed
+            };
+            self.all.push(Instance {
+                address,
+                binding: record.binding,
+                config,
+                origin,
+            });
         }
         Ok(())
     }
 
     /// The instances of a provider.
     pub(super) fn of(&self, package: String) -> impl Iterator<Item = &Instance> {
-        self.all.iter().filter(move |instance| instance.binding.package == package)
+        self.all
+            .iter()
+            .filter(move |instance| instance.binding.package == package)
     }
 
     /// What to do about a setting that is not known.
     pub(super) fn advice(&self) -> &'static str {
-        if self.lacks_state { "run pravo init again with access to the state" } else { "apply what it depends on; then run pravo init again" }
+        if self.lacks_state {
+            "run pravo init again with access to the state"
+        } else {
+            "apply what it depends on; then run pravo init again"
+        }
     }
 }
 
-/// Shows the errors as warnings. They must not fail `init`, because they are normal between upgrading a provider and adapting to its schema.
+/// Shows the errors as warnings. They must not fail `init`, because they are normal between
+/// upgrading a provider and adapting to its schema.
 fn report(loader: &Loader, error: Error) {
-    let notice = Diagnostic::warning("init.settings", "the specification has errors, so pravo could not evaluate all settings of its providers")
-        .with_detail("pravo.lock may lack the hosts and clusters that they name.")
-        .with_help("correct the errors, and run pravo init again");
-    let errors = error.diagnostics.into_iter().filter(Diagnostic::is_error).take(MAX_ERRORS);
-    let warnings: Vec<_> = errors.map(|error| Diagnostic { severity: Severity::Warning, ..error }).chain([notice]).collect();
+    let notice = Diagnostic::warning(
+        "init.settings",
+        "the specification has errors, so pravo could not evaluate all settings of its providers",
+    )
+    .with_detail("pravo.lock may lack the hosts and clusters that they name.")
+    .with_help("correct the errors, and run pravo init again");
+    let errors = error
+        .diagnostics
+        .into_iter()
+        .filter(Diagnostic::is_error)
+        .take(MAX_ERRORS);
+    let warnings: Vec<_> = errors
+        .map(|error| Diagnostic {
+            severity: Severity::Warning,
+            ..error
+        })
+        .chain([notice])
+        .collect();
     loader.reporter.warn(&warnings, &error.sources);
 }
 
-/// Makes the attributes unknown from which the state has left something out, so that no default is assumed for them.
+/// Makes the attributes unknown from which the state has left something out, so that no default is
+/// assumed for them.
 fn without_gaps(config: Value, sensitive: &[Path]) -> Value {
-    let gaps: Vec<&Path> = sensitive.iter().filter(|path| config.get(path).is_none_or(Value::is_null)).collect();
-    let Value::Map(entries) = config else { return config };
+    let gaps: Vec<&Path> = sensitive
+        .iter()
+        .filter(|path| config.get(path).is_none_or(Value::is_null))
+        .collect();
+    let Value::Map(entries) = config else {
+        return config;
+    };
     let has_gap = |attribute: Path| gaps.iter().any(|gap| attribute.contains(gap));
-    Value::Map(entries.into_iter().map(|(name, value)| (name.clone(), if has_gap(Path::attribute(name)) { Value::Unknown } else { value })).collect())
+    Value::Map(
+        entries
+            .into_iter()
+            .map(|(name, value)| {
+                (
+                    name.clone(),
+                    if has_gap(Path::attribute(name)) {
+                        Value::Unknown
+                    } else {
+                        value
+                    },
+                )
+            })
+            .collect(),
+    )
 }

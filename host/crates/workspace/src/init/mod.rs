@@ -1,4 +1,5 @@
-//! The non-interactive core of `pravo init`. Whatever needs approval is returned as data, and the caller decides.
+//! The non-interactive core of `pravo init`. Whatever needs approval is returned as data, and the
+//! caller decides.
 
 pub mod connections;
 mod gateway;
@@ -35,7 +36,8 @@ pub struct InitOptions {
     pub platforms: Vec<Platform>,
 }
 
-/// The providers and modules that a root needs. Only Terraform's modules have been installed yet, and the lock file is unchanged.
+/// The providers and modules that a root needs. Only Terraform's modules have been installed yet,
+/// and the lock file is unchanged.
 #[non_exhaustive]
 pub struct Installation {
     /// The existing lock file, if there is one.
@@ -50,7 +52,8 @@ pub struct Installation {
 }
 
 impl Installation {
-    /// Finds the providers. For a pull request, this fails if they need more than the target branch approves.
+    /// Finds the providers. For a pull request, this fails if they need more than the target branch
+    /// approves.
     pub async fn resolve(loader: &Loader, options: &InitOptions) -> Result<Self, Error> {
         let previous = LockFile::read(loader.directory())?;
         let lock = previous.clone().unwrap_or_default();
@@ -61,28 +64,47 @@ impl Installation {
         let mut approved = found.clone();
         approved.approve();
         loader.check_lock(&approved.lock())?;
-        loader.guarded(|guard| approved.binaries().try_for_each(|binary| guard.check_package(binary)))?;
+        loader.guarded(|guard| {
+            approved
+                .binaries()
+                .try_for_each(|binary| guard.check_package(binary))
+        })?;
         gateway::check_machine(loader, &root, &approved)?;
-        Ok(Self { previous, found, approved, has_imports: !root.requirements().is_empty(), modules })
+        Ok(Self {
+            previous,
+            found,
+            approved,
+            has_imports: !root.requirements().is_empty(),
+            modules,
+        })
     }
 
-    /// Fetches the missing schemas and fills `.pravo`. The providers are started first, so nothing is written if one cannot run.
+    /// Fetches the missing schemas and fills `.pravo`. The providers are started first, so nothing
+    /// is written if one cannot run.
     pub async fn fill_cache(&self, loader: &Loader) -> Result<(), Error> {
         let (host, mut schemas) = (wasm_host(loader)?, Vec::new());
         for provider in &self.approved.providers {
             schemas.push(match &provider.artifact {
                 _ if provider.has_schema() => None,
-                Artifact::Component(component) => Some(Arc::unwrap_or_clone(component_schema(&host, component).await?)),
+                Artifact::Component(component) => Some(Arc::unwrap_or_clone(
+                    component_schema(&host, component).await?,
+                )),
                 // A pull request could have committed a schema, so each command asks the binary.
                 Artifact::Binary(_) if !loader.trust().is_reviewed() => None,
                 Artifact::Binary(binary) => Some(binary_schema(loader, &host, binary).await?),
             });
         }
         self.modules.of_cue.store()?;
-        Ok(self.approved.providers.iter().zip(schemas).try_for_each(|(provider, schema)| provider.store(schema))?)
+        Ok(self
+            .approved
+            .providers
+            .iter()
+            .zip(schemas)
+            .try_for_each(|(provider, schema)| provider.store(schema))?)
     }
 
-    /// Writes the lock file with everything approved, unless it is up to date. Returns whether it was written.
+    /// Writes the lock file with everything approved, unless it is up to date. Returns whether it
+    /// was written.
     pub fn write_lock(&self, loader: &Loader) -> Result<bool, Error> {
         let lock = self.approved.lock();
         let is_outdated = self.previous.as_ref() != Some(&lock);
@@ -94,17 +116,32 @@ impl Installation {
 }
 
 /// Starts a component, and returns its schema.
-async fn component_schema(host: &WasmHost, one: &VerifiedComponent) -> Result<Arc<ProviderSchema>, Error> {
+async fn component_schema(
+    host: &WasmHost,
+    one: &VerifiedComponent,
+) -> Result<Arc<ProviderSchema>, Error> {
     let name = one.locked.package.short();
     let loaded = blocking(|| host.load(one.component.bytes(), &one.locked.hash.hex()));
-    let loaded = loaded.map_err(|error| Error::message("provider.component", format!("provider {name}: {error}")))?;
+    let loaded = loaded.map_err(|error| {
+        Error::message("provider.component", format!("provider {name}: {error}"))
+    })?;
     Ok(loaded.provider_for_schema(&name).schema().await?)
 }
 
-/// Starts a binary provider, behind the gateway unless the default grants are approved, and returns its schema.
-async fn binary_schema(loader: &Loader, host: &WasmHost, binary: &Binary) -> Result<ProviderSchema, Error> {
+/// Starts a binary provider, behind the gateway unless the default grants are approved, and returns
+/// its schema.
+async fn binary_schema(
+    loader: &Loader,
+    host: &WasmHost,
+    binary: &Binary,
+) -> Result<ProviderSchema, Error> {
     let mut program = program(loader, &binary.locked, blocking(|| binary.executable())?);
-    if let Some(gateway) = binary.locked.gateway.as_ref().filter(|gateway| !gateway.optional) {
+    if let Some(gateway) = binary
+        .locked
+        .gateway
+        .as_ref()
+        .filter(|gateway| !gateway.optional)
+    {
         program = program.behind_gateway(gateway_options(loader, host, gateway));
     }
     Ok(program.schema(&Allow::default()).await?)

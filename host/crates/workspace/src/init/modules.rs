@@ -1,4 +1,5 @@
-//! Fetches the modules of a root, both CUE's and Terraform's. That comes first, because they may require providers.
+//! Fetches the modules of a root, both CUE's and Terraform's. That comes first, because they may
+//! require providers.
 
 use std::sync::Arc;
 
@@ -24,33 +25,46 @@ impl Modules {
     pub(super) fn new(loader: &Loader, previous: &LockFile, upgrade: bool) -> Self {
         let (reporter, environment) = (loader.reporter.clone(), loader.environment().clone());
         let options = InstallOptions {
-            environment: if loader.guard().is_some() { environment.with_working_directory(OUTSIDE) } else { environment },
+            environment: if loader.guard().is_some() {
+                environment.with_working_directory(OUTSIDE)
+            } else {
+                environment
+            },
             stamps: loader.stamps(),
             pins: previous.terraform_modules().to_vec(),
             upgrade,
             review: loader.guard().map(Guard::review_of_downloads),
             progress: Arc::new(move |line| reporter.note(line)),
         };
-        Self { of_cue: Arc::new(loader.new_fetcher().checking_tags(upgrade)), of_terraform: Arc::new(Installer::new(loader.directory(), options)) }
+        Self {
+            of_cue: Arc::new(loader.new_fetcher().checking_tags(upgrade)),
+            of_terraform: Arc::new(Installer::new(loader.directory(), options)),
+        }
     }
 
     /// A loader that reads the root with these modules.
     pub(super) fn loader(&self, loader: &Loader) -> Loader {
         let mut loader = loader.clone();
-        (loader.fetcher, loader.installer) = (Some(self.of_cue.clone()), Some(self.of_terraform.clone()));
+        (loader.fetcher, loader.installer) =
+            (Some(self.of_cue.clone()), Some(self.of_terraform.clone()));
         loader
     }
 
     /// Fetches the dependencies, and reads the root with them.
     pub(super) fn fetch(&self, loader: &Loader, previous: &LockFile) -> Result<Root, Error> {
-        let Some(guard) = loader.guard() else { return self.read(loader, previous) };
-        // The guard evaluates the target branch's settings, and nothing is installed in that checkout.
+        let Some(guard) = loader.guard() else {
+            return self.read(loader, previous);
+        };
+        // The guard evaluates the target branch's settings, and nothing is installed in that
+        // checkout.
         blocking(|| self.of_cue.prefetch(&guard.pins_of_target())).map_err(Error::of)?;
         self.of_cue.store()?;
         let (root, trusted) = (self.read(loader, previous)?, guard.lock_of_target());
         if guard.has_target_root() && !trusted.terraform_modules().is_empty() {
             let installer = Arc::new(self.of_terraform.for_target(trusted.terraform_modules()));
-            installing(&installer, || guard.parse_target(loader.parameters(), installer.clone()))?;
+            installing(&installer, || {
+                guard.parse_target(loader.parameters(), installer.clone())
+            })?;
         }
         Ok(root)
     }
@@ -58,13 +72,29 @@ impl Modules {
     fn read(&self, loader: &Loader, previous: &LockFile) -> Result<Root, Error> {
         let loader = self.loader(loader);
         let mut reader = loader.reader()?;
-        let warnings = with_reader(&mut reader, |reader| pravo_modules::install(reader, &Pins::of(previous)))?;
+        let warnings = with_reader(&mut reader, |reader| {
+            pravo_modules::install(reader, &Pins::of(previous))
+        })?;
         // A library may have packages only in its subdirectories, and still need its dependencies.
-        let is_top = reader.module().is_some_and(|module| module.directory == loader.directory());
-        let may_be_empty = is_top && previous.packages().next().is_none() && !(previous.modules().is_empty() && self.of_cue.pins().is_empty());
+        let is_top = reader
+            .module()
+            .is_some_and(|module| module.directory == loader.directory());
+        let may_be_empty = is_top
+            && previous.packages().next().is_none()
+            && !(previous.modules().is_empty() && self.of_cue.pins().is_empty());
         let root = match installing(&self.of_terraform, || loader.parse()) {
-            Err(error) if may_be_empty && error.diagnostics.iter().all(|diagnostic| diagnostic.code == "specification.empty") => {
-                let empty = Package { import_path: String::new(), name: String::new(), files: Arc::default() };
+            Err(error)
+                if may_be_empty
+                    && error
+                        .diagnostics
+                        .iter()
+                        .all(|diagnostic| diagnostic.code == "specification.empty") =>
+            {
+                let empty = Package {
+                    import_path: String::new(),
+                    name: String::new(),
+                    files: Arc::default(),
+                };
                 Root::of(reader.clone(), empty, &loader.parameters().options())?
             }
             root => root?,
@@ -74,8 +104,12 @@ impl Modules {
     }
 }
 
-/// Reads a root, which installs the Terraform modules that it calls. They are recorded even if it has errors.
-fn installing(installer: &Installer, parse: impl FnOnce() -> Result<Root, Error>) -> Result<Root, Error> {
+/// Reads a root, which installs the Terraform modules that it calls. They are recorded even if it
+/// has errors.
+fn installing(
+    installer: &Installer,
+    parse: impl FnOnce() -> Result<Root, Error>,
+) -> Result<Root, Error> {
     let (root, stored) = blocking(|| (parse(), installer.store()));
     root.and_then(|root| stored.map(|()| root).map_err(Error::of))
 }

@@ -9,33 +9,75 @@ use crate::providers::{import_error, inventory, reattached, required_by, require
 use crate::trust::Guard;
 use crate::{Error, Loader};
 
-/// Resolves the providers that the specification imports, and the locked ones that the state still has records of.
-pub(super) async fn resolve(loader: &Loader, options: &InitOptions, root: &Root, lock: LockFile) -> Result<Resolution, Error> {
+/// Resolves the providers that the specification imports, and the locked ones that the state still
+/// has records of.
+pub(super) async fn resolve(
+    loader: &Loader,
+    options: &InitOptions,
+    root: &Root,
+    lock: LockFile,
+) -> Result<Resolution, Error> {
     let failed = |error| import_error(&error, root, loader.environment());
     let mut required = required_by(root);
-    let sources = required.iter().flat_map(|requirement| &requirement.sources).filter_map(|source| source.parse().ok());
-    loader.guarded(|guard| guard.check_sources(sources.chain(lock.components().map(|entry| entry.source.clone()))))?;
-    if lock.packages().any(|package| required.iter().all(|requirement| requirement.package != package.to_string())) {
+    let sources = required
+        .iter()
+        .flat_map(|requirement| &requirement.sources)
+        .filter_map(|source| source.parse().ok());
+    loader.guarded(|guard| {
+        guard.check_sources(sources.chain(lock.components().map(|entry| entry.source.clone())))
+    })?;
+    if lock.packages().any(|package| {
+        required
+            .iter()
+            .all(|requirement| requirement.package != package.to_string())
+    }) {
         let of_state = required_by_state(&*loader.open_state()?.store().view()?, &lock, &required)?;
-        required.extend(of_state.into_iter().map(|requirement| lock.with_locked_kind(requirement)));
+        required.extend(
+            of_state
+                .into_iter()
+                .map(|requirement| lock.with_locked_kind(requirement)),
+        );
     }
     let mut options = resolve_options(loader, options).map_err(failed)?;
     loader.guarded(|guard| guard.check_signature_files(&options.signatures))?;
-    let packages = required.iter().filter_map(|requirement| requirement.package.parse().ok()).chain(lock.packages().cloned());
+    let packages = required
+        .iter()
+        .filter_map(|requirement| requirement.package.parse().ok())
+        .chain(lock.packages().cloned());
     options.reattached = reattached(loader, packages);
-    options.of_modules = root.terraform_providers().into_iter().filter_map(|package| package.parse().ok()).collect();
-    let resolver = Resolver::new(inventory(loader)?, options, &required, lock.clone()).map_err(failed)?;
+    options.of_modules = root
+        .terraform_providers()
+        .into_iter()
+        .filter_map(|package| package.parse().ok())
+        .collect();
+    let resolver =
+        Resolver::new(inventory(loader)?, options, &required, lock.clone()).map_err(failed)?;
     loader.guarded(|guard| guard.check_downloads(&resolver, &lock))?;
     let reporter = loader.reporter.clone();
     let task = tokio::task::spawn_blocking(move || resolver.resolve(&|line| reporter.note(line)));
-    task.await.map_err(|error| Error::message("provider.registry", format!("installing the providers failed: {error}")))?.map_err(failed)
+    task.await
+        .map_err(|error| {
+            Error::message(
+                "provider.registry",
+                format!("installing the providers failed: {error}"),
+            )
+        })?
+        .map_err(failed)
 }
 
 /// Combines the caller's options with the user's configuration.
-fn resolve_options(loader: &Loader, given: &InitOptions) -> Result<ResolveOptions, pravo_registry::Error> {
+fn resolve_options(
+    loader: &Loader,
+    given: &InitOptions,
+) -> Result<ResolveOptions, pravo_registry::Error> {
     let user = UserSettings::read_in(loader.environment())?;
     let mut options = ResolveOptions::default();
-    options.provider_dirs = given.provider_dirs.iter().cloned().chain(user.provider_dirs).collect();
+    options.provider_dirs = given
+        .provider_dirs
+        .iter()
+        .cloned()
+        .chain(user.provider_dirs)
+        .collect();
     options.upgrade = given.upgrade;
     options.upgraded = given.upgraded.iter().cloned().collect();
     (options.oci, options.signatures) = (user.oci, user.signatures);

@@ -1,6 +1,7 @@
 //! The states that a checkout has seen, which are listed in `.pravo/known-states.json`.
 //!
-//! The file is only used as evidence, and may be deleted like the rest of that directory. If it cannot be read or written, it is treated as empty.
+//! The file is only used as evidence, and may be deleted like the rest of that directory. If it
+//! cannot be read or written, it is treated as empty.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -34,13 +35,22 @@ pub(super) struct KnownPlace {
 impl KnownPlace {
     pub(super) fn of(settings: &StateSettings, state: &State) -> Self {
         match &settings.location {
-            Location::File(path) => Self { name: path.clone(), remote: None },
-            _ => Self { name: state.to_string(), remote: Some(state.place()) },
+            Location::File(path) => Self {
+                name: path.clone(),
+                remote: None,
+            },
+            _ => Self {
+                name: state.to_string(),
+                remote: Some(state.place()),
+            },
         }
     }
 
     pub(super) fn default_file(workspace: &str) -> Self {
-        Self { name: workspaces::file_of(crate::DEFAULT_STATE, workspace), remote: None }
+        Self {
+            name: workspaces::file_of(crate::DEFAULT_STATE, workspace),
+            remote: None,
+        }
     }
 
     pub(super) fn file(&self) -> Option<&str> {
@@ -54,13 +64,20 @@ impl fmt::Display for KnownPlace {
     }
 }
 
-/// The tags that can select the state. Only a short hash of each value is stored, because one may be the store's password.
+/// The tags that can select the state. Only a short hash of each value is stored, because one may
+/// be the store's password.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Stage(BTreeMap<String, String>);
 
 impl Stage {
     pub(super) fn of(root: &Root) -> Self {
-        Self(root.state_tags().into_iter().flatten().map(|name| (name.clone(), value_hash(root, &name))).collect())
+        Self(
+            root.state_tags()
+                .into_iter()
+                .flatten()
+                .map(|name| (name.clone(), value_hash(root, &name)))
+                .collect(),
+        )
     }
 
     /// Whether the root has only one state, whatever its tags are.
@@ -70,13 +87,24 @@ impl Stage {
 
     /// Whether a root has the same values for these tags, even if other tags choose its state now.
     pub(super) fn applies_to(&self, root: &Root) -> bool {
-        self.0.iter().all(|(name, hash)| value_hash(root, name) == *hash)
+        self.0
+            .iter()
+            .all(|(name, hash)| value_hash(root, name) == *hash)
     }
 }
 
 fn value_hash(root: &Root, tag: &str) -> String {
-    let values: Vec<_> = root.tags().values.iter().filter(|(name, _)| name == tag).map(|(_, value)| value).collect();
-    format!("{:.8}", ContentHash::of(serde_json::json!(values).to_string().as_bytes()).hex())
+    let values: Vec<_> = root
+        .tags()
+        .values
+        .iter()
+        .filter(|(name, _)| name == tag)
+        .map(|(_, value)| value)
+        .collect();
+    format!(
+        "{:.8}",
+        ContentHash::of(serde_json::json!(values).to_string().as_bytes()).hex()
+    )
 }
 
 /// A state as it was last seen.
@@ -89,7 +117,8 @@ pub(super) struct Known {
     workspace: Option<String>,
     pub(super) id: String,
     pub(super) transaction: u64,
-    /// The time at which that transaction began. After a restore, the same number may refer to a different transaction.
+    /// The time at which that transaction began. After a restore, the same number may refer to a
+    /// different transaction.
     #[serde(default)]
     pub(super) begun: Option<u64>,
     pub(super) has_records: bool,
@@ -100,11 +129,22 @@ impl Known {
         self.workspace.as_deref().unwrap_or(workspaces::DEFAULT)
     }
 
-    /// Whether the remembered transaction number now refers to a different transaction. Returns `false` if the transaction has been pruned, because
-    /// it can no longer be compared. No request is sent to the store.
-    pub(super) fn is_superseded(&self, view: &dyn StateView, last: &TransactionRecord) -> Result<bool, StateError> {
-        let differs = |now: &TransactionRecord| now.id == self.transaction && self.begun.is_some_and(|begun| begun != now.begun);
-        Ok(if last.id > self.transaction { view.transactions()?.iter().any(differs) } else { differs(last) })
+    /// Whether the remembered transaction number now refers to a different transaction. Returns
+    /// `false` if the transaction has been pruned, because it can no longer be compared. No request
+    /// is sent to the store.
+    pub(super) fn is_superseded(
+        &self,
+        view: &dyn StateView,
+        last: &TransactionRecord,
+    ) -> Result<bool, StateError> {
+        let differs = |now: &TransactionRecord| {
+            now.id == self.transaction && self.begun.is_some_and(|begun| begun != now.begun)
+        };
+        Ok(if last.id > self.transaction {
+            view.transactions()?.iter().any(differs)
+        } else {
+            differs(last)
+        })
     }
 }
 
@@ -115,7 +155,8 @@ struct Document {
 }
 
 pub(super) struct KnownStates {
-    /// The path of the file. This is `None` for a pull request, which could have committed its own version.
+    /// The path of the file. This is `None` for a pull request, which could have committed its own
+    /// version.
     file: Option<PathBuf>,
     /// Oldest first.
     states: Vec<Known>,
@@ -123,10 +164,20 @@ pub(super) struct KnownStates {
 
 impl KnownStates {
     pub(super) fn read(loader: &Loader) -> Self {
-        let file = loader.trust().is_reviewed().then(|| loader.directory().join(FILE));
-        let bytes = file.as_ref().and_then(|file| pravo_files::read_bytes(file, MAX_BYTES).ok());
-        let document = bytes.and_then(|bytes| serde_json::from_slice::<Document>(&bytes).ok()).filter(|document| document.format == FORMAT);
-        Self { file, states: document.map(|document| document.states).unwrap_or_default() }
+        let file = loader
+            .trust()
+            .is_reviewed()
+            .then(|| loader.directory().join(FILE));
+        let bytes = file
+            .as_ref()
+            .and_then(|file| pravo_files::read_bytes(file, MAX_BYTES).ok());
+        let document = bytes
+            .and_then(|bytes| serde_json::from_slice::<Document>(&bytes).ok())
+            .filter(|document| document.format == FORMAT);
+        Self {
+            file,
+            states: document.map(|document| document.states).unwrap_or_default(),
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -143,30 +194,58 @@ impl KnownStates {
     }
 
     /// Remembers a state if it has transactions and has changed since it was last seen.
-    pub(super) fn remember(&mut self, place: KnownPlace, root: &Root, view: &dyn StateView) -> Result<(), StateError> {
-        let Some(last) = view.last_transaction()?.filter(|_| self.file.is_some()) else { return Ok(()) };
+    pub(super) fn remember(
+        &mut self,
+        place: KnownPlace,
+        root: &Root,
+        view: &dyn StateView,
+    ) -> Result<(), StateError> {
+        let Some(last) = view.last_transaction()?.filter(|_| self.file.is_some()) else {
+            return Ok(());
+        };
         let (id, begun) = (view.project_id(), Some(last.begun));
         // A transaction that is still running may add the first record, or remove the last.
-        if self.at(&place).is_some_and(|known| known.id == id && (known.transaction, known.begun) == (last.id, begun) && known.has_records) {
+        if self.at(&place).is_some_and(|known| {
+            known.id == id
+                && (known.transaction, known.begun) == (last.id, begun)
+                && known.has_records
+        }) {
             return Ok(());
         }
-        let workspace = (root.workspace() != workspaces::DEFAULT).then(|| root.workspace().to_owned());
-        let seen = Known { place, stage: Stage::of(root), workspace, id, transaction: last.id, begun, has_records: !view.heads()?.is_empty() };
+        let workspace =
+            (root.workspace() != workspaces::DEFAULT).then(|| root.workspace().to_owned());
+        let seen = Known {
+            place,
+            stage: Stage::of(root),
+            workspace,
+            id,
+            transaction: last.id,
+            begun,
+            has_records: !view.heads()?.is_empty(),
+        };
         if self.at(&seen.place) != Some(&seen) {
-            let has_moved_here = |known: &Known| known.id == seen.id && known.stage.applies_to(root);
-            self.states.retain(|known| known.place != seen.place && !has_moved_here(known));
+            let has_moved_here =
+                |known: &Known| known.id == seen.id && known.stage.applies_to(root);
+            self.states
+                .retain(|known| known.place != seen.place && !has_moved_here(known));
             self.states.push(seen);
             // `pravo init` creates the directory only for providers, which a project may not need.
-            if let Some(directory) = root.project().and(self.file.as_deref()).and_then(Path::parent) {
+            if let Some(directory) = root
+                .project()
+                .and(self.file.as_deref())
+                .and_then(Path::parent)
+            {
                 _ = std::fs::create_dir(directory);
             }
-            self.states.drain(..self.states.len().saturating_sub(MAX_STATES));
+            self.states
+                .drain(..self.states.len().saturating_sub(MAX_STATES));
             self.write();
         }
         Ok(())
     }
 
-    /// Marks the states of the root's stage and workspace as having no records, so that they are no longer reported as left behind.
+    /// Marks the states of the root's stage and workspace as having no records, so that they are no
+    /// longer reported as left behind.
     pub(super) fn forget(&mut self, root: &Root) {
         let stage = Stage::of(root);
         self.states
@@ -178,7 +257,11 @@ impl KnownStates {
 
     fn write(&self) {
         let Some(file) = &self.file else { return };
-        let bytes = serde_json::to_vec(&Document { format: FORMAT, states: self.states.clone() }).map_err(std::io::Error::from);
+        let bytes = serde_json::to_vec(&Document {
+            format: FORMAT,
+            states: self.states.clone(),
+        })
+        .map_err(std::io::Error::from);
         if let Err(error) = bytes.and_then(|bytes| pravo_files::replace_private(file, &bytes)) {
             tracing::debug!(%error, file = %file.display(), "the known states were not written");
         }
@@ -194,13 +277,23 @@ mod tests {
         let stored = r#"{"format":1,"states":[{"place":{"name":"pravo.state","remote":null},"stage":{"stage":"0a1b2c3d"},"id":"00ff","transaction":3,"has_records":true}]}"#;
         let directory = tempfile::tempdir().unwrap();
         std::fs::create_dir(directory.path().join(".pravo")).unwrap();
-        let loader = Loader::new(directory.path(), crate::Trust::Reviewed, crate::Environment::default()).unwrap();
+        let loader = Loader::new(
+            directory.path(),
+            crate::Trust::Reviewed,
+            crate::Environment::default(),
+        )
+        .unwrap();
         let read = |text: &str| {
             std::fs::write(directory.path().join(FILE), text).unwrap();
-            KnownStates::read(&loader).at(&KnownPlace::default_file(workspaces::DEFAULT)).map(|known| known.transaction)
+            KnownStates::read(&loader)
+                .at(&KnownPlace::default_file(workspaces::DEFAULT))
+                .map(|known| known.transaction)
         };
         assert_eq!(read(stored), Some(3));
-        assert_eq!(read(&stored.replace(r#""format":1"#, r#""format":2"#)), None);
+        assert_eq!(
+            read(&stored.replace(r#""format":1"#, r#""format":2"#)),
+            None
+        );
         assert_eq!(read(&stored[..40]), None);
     }
 }

@@ -12,7 +12,8 @@ use crate::parameters::workspaces;
 const STATE: &str = "terraform.tfstate";
 /// The directory in which the local backend keeps one subdirectory for each workspace.
 const WORKSPACES: &str = "terraform.tfstate.d";
-/// `terraform init` stores the backend's settings in this directory, in a file that is also called `terraform.tfstate`.
+/// `terraform init` stores the backend's settings in this directory, in a file that is also called
+/// `terraform.tfstate`.
 const WORKING_DIRECTORY: &str = ".terraform";
 /// A larger file is assumed to have resources.
 const MAX_BYTES: u64 = 16 << 20;
@@ -26,51 +27,99 @@ struct File {
     backend: Option<IgnoredAny>,
 }
 
-/// Where Terraform keeps the state of the project in this workspace, unless it is certain that there is none.
+/// Where Terraform keeps the state of the project in this workspace, unless it is certain that
+/// there is none.
 pub(super) fn of_project(directory: &Path, root: &Root) -> Option<String> {
     match &root.project()?.module.backend {
         Some(backend) if &*backend.kind == "cloud" => Some("HCP Terraform".to_owned()),
-        Some(backend) if &*backend.kind != "local" || !backend.settings.is_empty() => Some(format!("the backend {}", backend.kind)),
+        Some(backend) if &*backend.kind != "local" || !backend.settings.is_empty() => {
+            Some(format!("the backend {}", backend.kind))
+        }
         // `terraform init -backend-config` may have given it a path.
-        Some(_) if may_have(&directory.join(WORKING_DIRECTORY).join(STATE), |file| file.backend.is_some()) => Some("the backend local".to_owned()),
+        Some(_)
+            if may_have(&directory.join(WORKING_DIRECTORY).join(STATE), |file| {
+                file.backend.is_some()
+            }) =>
+        {
+            Some("the backend local".to_owned())
+        }
         _ => {
-            let file = if root.workspace() == workspaces::DEFAULT { STATE.to_owned() } else { format!("{WORKSPACES}/{}/{STATE}", root.workspace()) };
+            let file = if root.workspace() == workspaces::DEFAULT {
+                STATE.to_owned()
+            } else {
+                format!("{WORKSPACES}/{}/{STATE}", root.workspace())
+            };
             may_have(&directory.join(&file), has_resources).then_some(file)
         }
     }
 }
 
-/// The commands that give a project its first state. They name the workspace, which may have been selected for one command only.
+/// The commands that give a project its first state. They name the workspace, which may have been
+/// selected for one command only.
 pub(super) fn ways_to_start(root: &Root) -> String {
-    let selection = if root.workspace() == workspaces::DEFAULT { String::new() } else { format!("TF_WORKSPACE='{}' ", root.workspace()) };
-    let import = match root.project().and_then(|tree| tree.module.backend.as_ref()).map(|backend| &*backend.kind) {
-        None | Some("local" | "s3" | "gcs" | "azurerm" | "pg") => format!("{selection}pravo state import-tfstate"),
-        Some(_) => format!("{selection}terraform state pull | {selection}pravo state import-tfstate -"),
+    let selection = if root.workspace() == workspaces::DEFAULT {
+        String::new()
+    } else {
+        format!("TF_WORKSPACE='{}' ", root.workspace())
     };
-    format!("to take them over, run {import}\nto start with an empty state, run {selection}pravo state create")
+    let import = match root
+        .project()
+        .and_then(|tree| tree.module.backend.as_ref())
+        .map(|backend| &*backend.kind)
+    {
+        None | Some("local" | "s3" | "gcs" | "azurerm" | "pg") => {
+            format!("{selection}pravo state import-tfstate")
+        }
+        Some(_) => {
+            format!("{selection}terraform state pull | {selection}pravo state import-tfstate -")
+        }
+    };
+    format!(
+        "to take them over, run {import}\nto start with an empty state, run {selection}pravo \
+         state create"
+    )
 }
 
 fn has_resources(file: File) -> bool {
-    file.encrypted_data.is_some() || file.resources.or(file.modules).is_some_and(|list| !list.is_empty())
+    file.encrypted_data.is_some()
+        || file
+            .resources
+            .or(file.modules)
+            .is_some_and(|list| !list.is_empty())
 }
 
 /// Finds the first Terraform state or backend, and describes its location for use in a message.
 pub(super) fn in_directory(root: &Path) -> Option<String> {
-    let workspaces = std::fs::read_dir(root.join(WORKSPACES)).into_iter().flatten().flatten();
-    let mut states: Vec<PathBuf> = workspaces.map(|entry| Path::new(WORKSPACES).join(entry.file_name()).join(STATE)).collect();
+    let workspaces = std::fs::read_dir(root.join(WORKSPACES))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let mut states: Vec<PathBuf> = workspaces
+        .map(|entry| Path::new(WORKSPACES).join(entry.file_name()).join(STATE))
+        .collect();
     states.sort();
-    let state = [PathBuf::from(STATE)].into_iter().chain(states).find(|state| may_have(&root.join(state), has_resources));
+    let state = [PathBuf::from(STATE)]
+        .into_iter()
+        .chain(states)
+        .find(|state| may_have(&root.join(state), has_resources));
     let backend = Path::new(WORKING_DIRECTORY).join(STATE);
-    let in_backend =
-        || may_have(&root.join(&backend), |file| file.backend.is_some()).then(|| format!("the backend that {} names", backend.display()));
-    state.map(|state| state.display().to_string()).or_else(in_backend)
+    let in_backend = || {
+        may_have(&root.join(&backend), |file| file.backend.is_some())
+            .then(|| format!("the backend that {} names", backend.display()))
+    };
+    state
+        .map(|state| state.display().to_string())
+        .or_else(in_backend)
 }
 
-/// Whether a file may have a property. A file that exists but cannot be read or parsed is assumed to have it.
+/// Whether a file may have a property. A file that exists but cannot be read or parsed is assumed
+/// to have it.
 fn may_have(path: &Path, property: impl Fn(File) -> bool) -> bool {
     path.is_file()
         && match pravo_files::read_text(path, MAX_BYTES) {
-            Ok(text) => !text.trim().is_empty() && serde_json::from_str(&text).map_or(true, property),
+            Ok(text) => {
+                !text.trim().is_empty() && serde_json::from_str(&text).map_or(true, property)
+            }
             Err(error) => error.kind() != ErrorKind::NotFound,
         }
 }

@@ -1,4 +1,5 @@
-//! Writes the packages that pravo supplies to `cue.mod/gen`, where other CUE tools find them. pravo never reads these copies.
+//! Writes the packages that pravo supplies to `cue.mod/gen`, where other CUE tools find them. pravo
+//! never reads these copies.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -27,35 +28,62 @@ impl MainModule {
     /// The packages for the loader's directory whose copies are missing or out of date.
     pub fn outdated_packages(&self) -> Result<Vec<GeneratedPackage>, Error> {
         let (root, schemas) = (self.loader.parse()?, CachedSchemas::load(&self.loader)?);
-        inventory(&self.loader)?.load(&required_by(&root)).map_err(|error| import_error(&error, &root, self.loader.environment()))?;
+        inventory(&self.loader)?
+            .load(&required_by(&root))
+            .map_err(|error| import_error(&error, &root, self.loader.environment()))?;
         let mut sources = BTreeMap::from_iter(root.generated_packages());
         for package in schemas.packages() {
-            sources.insert(package.to_owned(), provider_package(package, &*schemas.schema(package)?, &Selection::All));
+            sources.insert(
+                package.to_owned(),
+                provider_package(package, &*schemas.schema(package)?, &Selection::All),
+            );
         }
         let packages = sources.into_iter().map(|(import_path, text)| {
             let name = import_path.rsplit('/').next().unwrap_or_default();
-            GeneratedPackage { file: format!("{DIRECTORY}/{import_path}/{name}.cue").into(), text: HEADER.to_owned() + &text, import_path }
+            GeneratedPackage {
+                file: format!("{DIRECTORY}/{import_path}/{name}.cue").into(),
+                text: HEADER.to_owned() + &text,
+                import_path,
+            }
         });
         let mut outdated = Vec::new();
         for package in packages {
             self.check_destination(&package.file)?;
-            let written = pravo_files::read_text(&self.directory.join(&package.file), MAXIMUM_BYTES);
-            outdated.extend(Some(package).filter(|package| !written.is_ok_and(|written| written.lines().eq(package.text.lines()))));
+            let written =
+                pravo_files::read_text(&self.directory.join(&package.file), MAXIMUM_BYTES);
+            outdated.extend(Some(package).filter(|package| {
+                !written.is_ok_and(|written| written.lines().eq(package.text.lines()))
+            }));
         }
         Ok(outdated)
     }
 
     pub fn write_package(&self, package: &GeneratedPackage) -> Result<(), Error> {
         let path = self.directory.join(&package.file);
-        let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| pravo_files::replace(&path, package.text.as_bytes()));
+        let written = path
+            .parent()
+            .map_or(Ok(()), fs::create_dir_all)
+            .and_then(|()| pravo_files::replace(&path, package.text.as_bytes()));
         written.map_err(|error| Error::file("write", &path, &error))
     }
 
     /// An import path or a link in a repository must not send a write to another place.
     fn check_destination(&self, file: &Path) -> Result<(), Error> {
-        let is_detour = |part: &&Path| part.ends_with("..") || self.directory.join(part).is_symlink();
-        let Some(detour) = file.ancestors().find(is_detour) else { return Ok(()) };
-        let error = Diagnostic::error("module.gen", format!("cannot write {}: {} leads to another place", file.display(), detour.display()));
-        Err(Error::of(error.with_help("remove that link, and run pravo mod gen again")))
+        let is_detour =
+            |part: &&Path| part.ends_with("..") || self.directory.join(part).is_symlink();
+        let Some(detour) = file.ancestors().find(is_detour) else {
+            return Ok(());
+        };
+        let error = Diagnostic::error(
+            "module.gen",
+            format!(
+                "cannot write {}: {} leads to another place",
+                file.display(),
+                detour.display()
+            ),
+        );
+        Err(Error::of(
+            error.with_help("remove that link, and run pravo mod gen again"),
+        ))
     }
 }

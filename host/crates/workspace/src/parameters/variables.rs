@@ -1,7 +1,8 @@
 //! The sources of a Terraform project's variables.
 //!
-//! From lowest to highest precedence: `TF_VAR_NAME`, `terraform.tfvars`, `terraform.tfvars.json`, the `.auto.tfvars` and
-//! `.auto.tfvars.json` files by name, and `-var` and `-var-file` as they are given.
+//! From lowest to highest precedence: `TF_VAR_NAME`, `terraform.tfvars`, `terraform.tfvars.json`,
+//! the `.auto.tfvars` and `.auto.tfvars.json` files by name, and `-var` and `-var-file` as they are
+//! given.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -35,16 +36,31 @@ pub struct VariableFile {
 
 impl VariableFile {
     pub fn new(path: PathBuf) -> Self {
-        Self { path, text: Arc::default() }
+        Self {
+            path,
+            text: Arc::default(),
+        }
     }
 
     /// A file that is not on disk.
     pub fn with_text(path: PathBuf, text: String) -> Self {
-        Self { path, text: Arc::new(OnceLock::from(Ok(text.into()))) }
+        Self {
+            path,
+            text: Arc::new(OnceLock::from(Ok(text.into()))),
+        }
     }
 
     pub(crate) fn source(&self, environment: &Environment) -> Result<Source, Error> {
-        let text = self.text.get_or_init(|| read(environment.working_directory(), &self.path, &Scope::default())).clone()?;
+        let text = self
+            .text
+            .get_or_init(|| {
+                read(
+                    environment.working_directory(),
+                    &self.path,
+                    &Scope::default(),
+                )
+            })
+            .clone()?;
         Ok(file(&self.path, text))
     }
 }
@@ -64,7 +80,8 @@ pub(crate) struct ProjectVariables {
     /// The tags that stand for them in a plan.
     pub(crate) tags: Vec<String>,
     pub(crate) warnings: Vec<Diagnostic>,
-    /// Whether a value comes from the environment or the command line, so that the next command may not have it.
+    /// Whether a value comes from the environment or the command line, so that the next command may
+    /// not have it.
     pub(crate) are_given: bool,
     /// The required ones that have no value, except for ephemeral ones.
     pub(crate) unset: Vec<Name>,
@@ -73,75 +90,151 @@ pub(crate) struct ProjectVariables {
 /// Reads the variables from all sources, and sets them in the root's project.
 pub(crate) fn set(loader: &Loader, root: &mut Root) -> Result<ProjectVariables, Error> {
     let Some(module) = root.project().map(|tree| tree.module.clone()) else {
-        return if loader.parameters.variables.is_empty() { Ok(ProjectVariables::default()) } else { Err(not_a_project()) };
+        return if loader.parameters.variables.is_empty() {
+            Ok(ProjectVariables::default())
+        } else {
+            Err(not_a_project())
+        };
     };
-    let (origins, given): (Vec<Origin>, Vec<Source>) = sources(loader, &module)?.into_iter().unzip();
-    let variables = Variables::read(&module, &given, root.sources_mut()).map_err(|errors| Error::new(errors, root.sources().clone()))?;
-    loader.parameters.saved_variables.require_ephemerals(&variables)?;
+    let (origins, given): (Vec<Origin>, Vec<Source>) =
+        sources(loader, &module)?.into_iter().unzip();
+    let variables = Variables::read(&module, &given, root.sources_mut())
+        .map_err(|errors| Error::new(errors, root.sources().clone()))?;
+    loader
+        .parameters
+        .saved_variables
+        .require_ephemerals(&variables)?;
     let tags = SavedVariables::tags(&module, origins.iter().copied().zip(&given), &variables);
-    let are_given = variables.values.values().any(|setting| origins.get(setting.source) != Some(&Origin::Automatic));
-    let (Variables { values, inputs, warnings }, in_cue) = (variables, root.project_inputs());
-    let required = module.variables.values().filter(|variable| variable.default.is_none() && !variable.ephemeral);
-    let unset = required.map(|variable| variable.name.clone()).filter(|name| !values.contains_key(name) && !in_cue.contains(&**name)).collect();
+    let are_given = variables
+        .values
+        .values()
+        .any(|setting| origins.get(setting.source) != Some(&Origin::Automatic));
+    let (
+        Variables {
+            values,
+            inputs,
+            warnings,
+        },
+        in_cue,
+    ) = (variables, root.project_inputs());
+    let required = module
+        .variables
+        .values()
+        .filter(|variable| variable.default.is_none() && !variable.ephemeral);
+    let unset = required
+        .map(|variable| variable.name.clone())
+        .filter(|name| !values.contains_key(name) && !in_cue.contains(&**name))
+        .collect();
     root.add_inputs(inputs);
-    root.set_variables(values.into_iter().map(|(name, setting)| (name, (setting.value, Some(setting.span)))).collect());
-    Ok(ProjectVariables { tags, warnings, are_given, unset })
+    root.set_variables(
+        values
+            .into_iter()
+            .map(|(name, setting)| (name, (setting.value, Some(setting.span))))
+            .collect(),
+    );
+    Ok(ProjectVariables {
+        tags,
+        warnings,
+        are_given,
+        unset,
+    })
 }
 
 fn not_a_project() -> Error {
-    let error = Diagnostic::error("terraform.variable", "-var and -var-file set the variables of a Terraform project, and this root has none");
-    Error::of(error.with_help("-t NAME=VALUE and --tag-file FILE set the fields that have @tag(NAME)"))
+    let error = Diagnostic::error(
+        "terraform.variable",
+        "-var and -var-file set the variables of a Terraform project, and this root has none",
+    );
+    Error::of(
+        error.with_help("-t NAME=VALUE and --tag-file FILE set the fields that have @tag(NAME)"),
+    )
 }
 
 /// From the lowest precedence to the highest.
 fn sources(loader: &Loader, module: &Module) -> Result<Vec<(Origin, Source)>, Error> {
     let (saved, environment) = (&loader.parameters.saved_variables, loader.environment());
-    let options = loader.parameters.variables.iter().map(|option| match option {
-        VariableOption::Value { name, text } => Ok(text_source("-var ", name, text)),
-        VariableOption::File(file) => file.source(environment),
-    });
+    let options = loader
+        .parameters
+        .variables
+        .iter()
+        .map(|option| match option {
+            VariableOption::Value { name, text } => Ok(text_source("-var ", name, text)),
+            VariableOption::File(file) => file.source(environment),
+        });
     let groups = [
         (Origin::Environment, vec![saved.environment()]),
         (Origin::Environment, from_environment(module, environment)?),
-        (Origin::Automatic, automatic_files(loader.source(), &loader.scope())?),
+        (
+            Origin::Automatic,
+            automatic_files(loader.source(), &loader.scope())?,
+        ),
         (Origin::CommandLine, saved.options(loader)?),
         (Origin::CommandLine, options.collect::<Result<_, _>>()?),
     ];
-    Ok(groups.into_iter().flat_map(|(origin, sources)| sources.into_iter().map(move |source| (origin, source))).collect())
+    Ok(groups
+        .into_iter()
+        .flat_map(|(origin, sources)| sources.into_iter().map(move |source| (origin, source)))
+        .collect())
 }
 
 fn text_source(prefix: &str, name: &str, text: &str) -> Source {
-    Source::Text { origin: format!("{prefix}{name}"), name: name.to_owned(), text: text.to_owned() }
+    Source::Text {
+        origin: format!("{prefix}{name}"),
+        name: name.to_owned(),
+        text: text.to_owned(),
+    }
 }
 
 /// Only declared names are looked up, because one environment may serve many projects.
 fn from_environment(module: &Module, environment: &Environment) -> Result<Vec<Source>, Error> {
-    let set = module.variables.keys().filter_map(|name| Some((name, environment.get(format!("TF_VAR_{name}"))?)));
+    let set = module
+        .variables
+        .keys()
+        .filter_map(|name| Some((name, environment.get(format!("TF_VAR_{name}"))?)));
     set.map(|(name, value)| match value.to_str() {
         Some(text) => Ok(text_source("TF_VAR_", name, text)),
-        None => Err(Error::message("terraform.variable", format!("the value of TF_VAR_{name} is not UTF-8"))),
+        None => Err(Error::message(
+            "terraform.variable",
+            format!("the value of TF_VAR_{name} is not UTF-8"),
+        )),
     })
     .collect()
 }
 
 fn automatic_files(root: &Path, scope: &Scope) -> Result<Vec<Source>, Error> {
-    let entries = root.read_dir().and_then(|entries| entries.map(|entry| Ok(entry?.file_name())).collect::<Result<Vec<_>, _>>());
+    let entries = root.read_dir().and_then(|entries| {
+        entries
+            .map(|entry| Ok(entry?.file_name()))
+            .collect::<Result<Vec<_>, _>>()
+    });
     let mut ranked = Vec::new();
     for name in entries.map_err(|error| Error::file("read", root, &error))? {
         match name.as_encoded_bytes() {
             b"terraform.tfvars" | b"terraform.tfvars.json" => ranked.push((0, name)),
-            other if other.ends_with(b".auto.tfvars") || other.ends_with(b".auto.tfvars.json") => ranked.push((1, name)),
+            other if other.ends_with(b".auto.tfvars") || other.ends_with(b".auto.tfvars.json") => {
+                ranked.push((1, name))
+            }
             _ => {}
         }
     }
     ranked.sort();
-    ranked.iter().map(|(_, name)| Ok(file(name.as_ref(), read(root, name.as_ref(), scope)?))).collect()
+    ranked
+        .iter()
+        .map(|(_, name)| Ok(file(name.as_ref(), read(root, name.as_ref(), scope)?)))
+        .collect()
 }
 
 fn read(directory: &Path, path: &Path, scope: &Scope) -> Result<Arc<str>, Error> {
-    scope.read_text(&directory.join(path), SOURCE_BYTES as u64).map(Arc::from).map_err(|error| Error::file("read the variables in", path, &error))
+    scope
+        .read_text(&directory.join(path), SOURCE_BYTES as u64)
+        .map(Arc::from)
+        .map_err(|error| Error::file("read the variables in", path, &error))
 }
 
 fn file(path: &Path, text: Arc<str>) -> Source {
-    Source::File { path: path.display().to_string(), text, is_json: pravo_files::extension(path).is_some_and(|extension| extension == "json") }
+    Source::File {
+        path: path.display().to_string(),
+        text,
+        is_json: pravo_files::extension(path).is_some_and(|extension| extension == "json"),
+    }
 }

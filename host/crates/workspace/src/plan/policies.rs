@@ -15,17 +15,27 @@ use pravo_specification::policy::CuePolicy;
 use crate::values::marks_below;
 use crate::{Error, Loader, Workspace, protected};
 
-/// The policies, each with its source files. The paths of those files start with the policy's path as the user wrote it.
+/// The policies, each with its source files. The paths of those files start with the policy's path
+/// as the user wrote it.
 #[derive(Clone, Default)]
 pub(crate) struct Policies(Vec<(Arc<CuePolicy>, SourceMap)>);
 
 impl Workspace {
-    /// Returns the policies in `$settings` followed by `extra`, without duplicates, and prevents components from changing them.
+    /// Returns the policies in `$settings` followed by `extra`, without duplicates, and prevents
+    /// components from changing them.
     pub(crate) fn protect_policies(&self, extra: &[PathBuf]) -> Vec<PathBuf> {
-        let mut paths: Vec<PathBuf> = self.settings().policies.iter().map(PathBuf::from).chain(extra.iter().cloned()).collect();
+        let mut paths: Vec<PathBuf> = self
+            .settings()
+            .policies
+            .iter()
+            .map(PathBuf::from)
+            .chain(extra.iter().cloned())
+            .collect();
         let mut absolute = BTreeSet::new();
         paths.retain(|path| absolute.insert(self.loader.directory().join(path)));
-        self.loaded.providers.protect(absolute.into_iter().map(protected::policy));
+        self.loaded
+            .providers
+            .protect(absolute.into_iter().map(protected::policy));
         paths
     }
 }
@@ -34,14 +44,26 @@ impl Policies {
     pub(crate) fn load(loader: &Loader, paths: &[PathBuf]) -> Result<Self, Error> {
         let load = |path: &PathBuf| {
             let file = loader.directory().join(path);
-            let shown = if file.is_dir() { path } else { path.parent().unwrap_or(Path::new("")) };
-            let scope = loader.guard().map(|guard| guard.scope_of_policy(&file)).unwrap_or_default();
-            match pravo_specification::policy::load_within(&file, scope, |reader| reader.with_store(Arc::new(loader.modules_of_policy(&file)))) {
+            let shown = if file.is_dir() {
+                path
+            } else {
+                path.parent().unwrap_or(Path::new(""))
+            };
+            let scope = loader
+                .guard()
+                .map(|guard| guard.scope_of_policy(&file))
+                .unwrap_or_default();
+            match pravo_specification::policy::load_within(&file, scope, |reader| {
+                reader.with_store(Arc::new(loader.modules_of_policy(&file)))
+            }) {
                 Ok(policy) => {
                     let sources = below(shown, policy.sources());
                     Ok((Arc::new(policy), sources))
                 }
-                Err(rejected) => Err(Error::new(rejected.diagnostics, below(shown, &rejected.sources))),
+                Err(rejected) => Err(Error::new(
+                    rejected.diagnostics,
+                    below(shown, &rejected.sources),
+                )),
             }
         };
         paths.iter().map(load).collect::<Result<_, _>>().map(Self)
@@ -52,7 +74,11 @@ impl Policies {
         let published = published_value(plan.published());
         for (index, (policy, _)) in self.0.iter().enumerate() {
             let violations = policy.judge_publishing(&plan.document, published.as_ref());
-            plan.violations.extend(violations.into_iter().map(|diagnostic| Violation { policy: index, diagnostic }));
+            plan.violations
+                .extend(violations.into_iter().map(|diagnostic| Violation {
+                    policy: index,
+                    diagnostic,
+                }));
         }
     }
 
@@ -61,17 +87,31 @@ impl Policies {
     }
 
     pub(crate) fn for_engine(&self) -> Vec<Arc<dyn Policy>> {
-        self.0.iter().map(|(policy, _)| Arc::clone(policy) as Arc<dyn Policy>).collect()
+        self.0
+            .iter()
+            .map(|(policy, _)| Arc::clone(policy) as Arc<dyn Policy>)
+            .collect()
     }
 }
 
-/// Prefixes the paths of source files with a directory. Generated files and those from registries keep their paths.
+/// Prefixes the paths of source files with a directory. Generated files and those from registries
+/// keep their paths.
 fn below(directory: &Path, sources: &SourceMap) -> SourceMap {
     let mut renamed = SourceMap::new();
     for (_, source) in sources.iter() {
         let is_generated = source.path().starts_with("pravo.dev");
-        let is_fetched = source.path().ancestors().any(|top| top.to_str().and_then(Release::parse).is_some());
-        renamed.add(if is_generated || is_fetched { source.path().to_owned() } else { directory.join(source.path()) }, source.text().clone());
+        let is_fetched = source
+            .path()
+            .ancestors()
+            .any(|top| top.to_str().and_then(Release::parse).is_some());
+        renamed.add(
+            if is_generated || is_fetched {
+                source.path().to_owned()
+            } else {
+                directory.join(source.path())
+            },
+            source.text().clone(),
+        );
     }
     renamed
 }
@@ -79,9 +119,20 @@ fn below(directory: &Path, sources: &SourceMap) -> SourceMap {
 /// The value that a policy sees as `plan.published`, or `None` if nothing changes.
 fn published_value(changes: &[PublishedChange]) -> Option<Output> {
     let entry = |change: &PublishedChange| {
-        let fields = [("action", change.action.name().into()), ("before", change.before.clone()), ("after", change.after.clone())];
+        let fields = [
+            ("action", change.action.name().into()),
+            ("before", change.before.clone()),
+            ("after", change.after.clone()),
+        ];
         (change.name.clone(), Value::object(fields))
     };
-    let marks = |change: &PublishedChange| ["before", "after"].map(|side| marks_below(&[&change.name, side], &change.sensitive)).concat();
-    (!changes.is_empty()).then(|| Output { value: Value::object(changes.iter().map(entry)), sensitive: changes.iter().flat_map(marks).collect() })
+    let marks = |change: &PublishedChange| {
+        ["before", "after"]
+            .map(|side| marks_below(&[&change.name, side], &change.sensitive))
+            .concat()
+    };
+    (!changes.is_empty()).then(|| Output {
+        value: Value::object(changes.iter().map(entry)),
+        sensitive: changes.iter().flat_map(marks).collect(),
+    })
 }

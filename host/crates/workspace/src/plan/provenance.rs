@@ -13,21 +13,35 @@ use crate::{Error, Workspace};
 /// Longer tags are left out, because they are data rather than the name of a stage.
 const LONGEST_TAG: usize = 100;
 
-/// Shorter secrets are not masked in the name of a state, because they cannot be distinguished from an ordinary part of it.
+/// Shorter secrets are not masked in the name of a state, because they cannot be distinguished from
+/// an ordinary part of it.
 const SHORTEST_SECRET: usize = 8;
 
 /// Where the state of a workspace is.
 pub(crate) fn place(workspace: &Workspace) -> Place {
     let full = workspace.store.place();
     let is_file = matches!(workspace.settings().state.location, Location::File(_));
-    let relative = is_file.then(|| relative_to(workspace.loader.directory(), Path::new(&full)).display().to_string());
+    let relative = is_file.then(|| {
+        relative_to(workspace.loader.directory(), Path::new(&full))
+            .display()
+            .to_string()
+    });
     Place::new(full, relative)
 }
 
 /// The provenance of a plan that was just computed from `state`.
-pub(crate) fn of(workspace: &Workspace, state: &dyn StateView, plan: &Plan) -> Result<Provenance, Error> {
+pub(crate) fn of(
+    workspace: &Workspace,
+    state: &dyn StateView,
+    plan: &Plan,
+) -> Result<Provenance, Error> {
     let mut id = [0; 16];
-    getrandom::fill(&mut id).map_err(|error| Error::message("plan.id", format!("cannot get random numbers from the system: {error}")))?;
+    getrandom::fill(&mut id).map_err(|error| {
+        Error::message(
+            "plan.id",
+            format!("cannot get random numbers from the system: {error}"),
+        )
+    })?;
     let mut provenance = Provenance::new(u128::from_le_bytes(id), state, place(workspace))?;
     for tag in &SavedVariables::split(plan.tags()).1 {
         let (name, value) = tag.split_once('=').unwrap_or((tag, ""));
@@ -46,7 +60,8 @@ pub(crate) fn of(workspace: &Workspace, state: &dyn StateView, plan: &Plan) -> R
     Ok(provenance)
 }
 
-/// Whether a string appears in the URL of a state but not in the store's `place`, which omits the credentials.
+/// Whether a string appears in the URL of a state but not in the store's `place`, which omits the
+/// credentials.
 fn is_state_credential(workspace: &Workspace, text: &str) -> bool {
     let settings = workspace.settings();
     let mut states = settings.roots.values().chain([&settings.state]);
@@ -57,8 +72,21 @@ fn is_state_credential(workspace: &Workspace, text: &str) -> bool {
 /// The path of a file relative to a directory. The file need not exist.
 fn relative_to(directory: &Path, file: &Path) -> PathBuf {
     let resolved = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let (directory, file) =
-        (resolved(directory), file.parent().zip(file.file_name()).map_or_else(|| file.into(), |(parent, name)| resolved(parent).join(name)));
-    let shared = directory.components().zip(file.components()).take_while(|(one, other)| one == other).count();
-    directory.components().skip(shared).map(|_| Component::ParentDir).chain(file.components().skip(shared)).collect()
+    let (directory, file) = (
+        resolved(directory),
+        file.parent()
+            .zip(file.file_name())
+            .map_or_else(|| file.into(), |(parent, name)| resolved(parent).join(name)),
+    );
+    let shared = directory
+        .components()
+        .zip(file.components())
+        .take_while(|(one, other)| one == other)
+        .count();
+    directory
+        .components()
+        .skip(shared)
+        .map(|_| Component::ParentDir)
+        .chain(file.components().skip(shared))
+        .collect()
 }

@@ -1,4 +1,5 @@
-//! The resources and provider instances that a root declares, for comparing two versions of its code.
+//! The resources and provider instances that a root declares, for comparing two versions of its
+//! code.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -37,10 +38,23 @@ impl Preview {
     /// The same package with each of the other sets of tags that its code mentions.
     pub fn with_other_tags(&self) -> Result<Vec<Self>, Error> {
         let (loader, mut parameters) = (self.without_secrets(), self.loader.parameters.clone());
-        let alternatives = parameters.given_tags(loader.environment())?.alternatives(self.read(&loader)?.0.sources());
+        let alternatives = parameters
+            .given_tags(loader.environment())?
+            .alternatives(self.read(&loader)?.0.sources());
         parameters.tag_files.clear();
-        let with_tags = |tags: Tags| self.loader.clone().with_parameters(Parameters { tags: tags.arguments(), ..parameters.clone() });
-        Ok(alternatives.into_iter().map(|tags| Self { loader: with_tags(tags), ..self.clone() }).collect())
+        let with_tags = |tags: Tags| {
+            self.loader.clone().with_parameters(Parameters {
+                tags: tags.arguments(),
+                ..parameters.clone()
+            })
+        };
+        Ok(alternatives
+            .into_iter()
+            .map(|tags| Self {
+                loader: with_tags(tags),
+                ..self.clone()
+            })
+            .collect())
     }
 
     /// Evaluates the package. Returns `None` if it is not a root.
@@ -58,48 +72,116 @@ impl Preview {
         self.declarations_without(&missing)
     }
 
-    fn declarations_without(&self, missing: &BTreeSet<String>) -> Result<Option<Declarations>, Error> {
+    fn declarations_without(
+        &self,
+        missing: &BTreeSet<String>,
+    ) -> Result<Option<Declarations>, Error> {
         let loader = self.without_secrets();
-        let (mut root, true) = self.read(&loader)? else { return Ok(None) };
+        let (mut root, true) = self.read(&loader)? else {
+            return Ok(None);
+        };
         self.assume_unknown_tags(&mut root, missing);
-        let loader = loader.with_providers(Arc::new(SchemasOnly(self.installation.schemas.clone()?)));
+        let loader =
+            loader.with_providers(Arc::new(SchemasOnly(self.installation.schemas.clone()?)));
         let loaded = UnlinkedRoot::of(&loader, root)?.link_unknown(&loader)?;
-        let (schemas, purpose) = (|package: &str| loaded.providers.schema(package), Purpose::inspect(Demand::Nothing));
-        let mut conversation = loaded.root.converse_to_preview(&schemas, &purpose, Arc::default(), looks_like_credential)?;
-        let declarations = collect(&mut *conversation).map_err(|errors| Error::new(errors, conversation.sources().clone()))?;
-        let is_declared = |forgotten: &&Address| declarations.keys().any(|address| forgotten.contains(address));
-        match loaded.root_settings.forget.iter().map(|(address, _)| address).find(is_declared) {
-            Some(address) => Err(Error::message("plan.forget", format!("$forget names {address}, which is in the specification"))),
+        let (schemas, purpose) = (
+            |package: &str| loaded.providers.schema(package),
+            Purpose::inspect(Demand::Nothing),
+        );
+        let mut conversation = loaded.root.converse_to_preview(
+            &schemas,
+            &purpose,
+            Arc::default(),
+            looks_like_credential,
+        )?;
+        let declarations = collect(&mut *conversation)
+            .map_err(|errors| Error::new(errors, conversation.sources().clone()))?;
+        let is_declared = |forgotten: &&Address| {
+            declarations
+                .keys()
+                .any(|address| forgotten.contains(address))
+        };
+        match loaded
+            .root_settings
+            .forget
+            .iter()
+            .map(|(address, _)| address)
+            .find(is_declared)
+        {
+            Some(address) => Err(Error::message(
+                "plan.forget",
+                format!("$forget names {address}, which is in the specification"),
+            )),
             None => Ok(Some(declarations)),
         }
     }
 }
 
 fn collect(conversation: &mut dyn Conversation) -> Result<Declarations, Vec<Diagnostic>> {
-    let (mut declarations, mut instances, mut previous) = (Declarations::new(), HashMap::new(), BTreeSet::new());
+    let (mut declarations, mut instances, mut previous) =
+        (Declarations::new(), HashMap::new(), BTreeSet::new());
     loop {
         let batch = conversation.advance()?;
         if batch.events.is_empty() && !batch.more && !batch.done {
-            return Err(vec![Diagnostic::error("specification.cycle", "the evaluation cannot finish")]);
+            return Err(vec![Diagnostic::error(
+                "specification.cycle",
+                "the evaluation cannot finish",
+            )]);
         }
         for event in batch.events {
             match event {
-                Event::Question(question) => conversation.answer(question.id, Answer::Unknown { sensitive: false, ephemeral: false }),
-                Event::Relations(relations) => previous.extend(relations.previous.into_iter().map(|moved| moved.from)),
+                Event::Question(question) => conversation.answer(
+                    question.id,
+                    Answer::Unknown {
+                        sensitive: false,
+                        ephemeral: false,
+                    },
+                ),
+                Event::Relations(relations) => {
+                    previous.extend(relations.previous.into_iter().map(|moved| moved.from))
+                }
                 Event::Instance(instance) => {
-                    let Instance { id, address, binding, config, .. } = *instance;
+                    let Instance {
+                        id,
+                        address,
+                        binding,
+                        config,
+                        ..
+                    } = *instance;
                     instances.insert(id, address.clone());
-                    let declaration =
-                        Declaration { is_managed: false, type_name: binding.package, config, instance: None, previous: BTreeSet::new() };
+                    let declaration = Declaration {
+                        is_managed: false,
+                        type_name: binding.package,
+                        config,
+                        instance: None,
+                        previous: BTreeSet::new(),
+                    };
                     declarations.insert(address, declaration);
                 }
                 Event::Body(body) | Event::Action(body) => {
-                    let Body { address, kind, type_name, instance, config, meta, .. } = *body;
+                    let Body {
+                        address,
+                        kind,
+                        type_name,
+                        instance,
+                        config,
+                        meta,
+                        ..
+                    } = *body;
                     previous.extend(meta.from.map(|moved| moved.from));
-                    let (instance, previous) = (instances.get(&instance).cloned(), std::mem::take(&mut previous));
+                    let (instance, previous) = (
+                        instances.get(&instance).cloned(),
+                        std::mem::take(&mut previous),
+                    );
                     declarations.insert(
                         address,
-                        Declaration { is_managed: kind == Kind::Resource, type_name: type_name.to_string(), config, instance, previous },
+                        Declaration {
+                            is_managed: kind == Kind::Resource,
+                            type_name: type_name.to_string(),
+                            config,
+                            instance,
+                            previous,
+                        },
                     );
                 }
                 _ => {}
@@ -108,7 +190,11 @@ fn collect(conversation: &mut dyn Conversation) -> Result<Declarations, Vec<Diag
         if batch.done {
             // A missing tag shows as a value that might be a resource.
             let incomplete = conversation.locator().incomplete_resources();
-            return if incomplete.is_empty() { Ok(declarations) } else { Err(incomplete) };
+            return if incomplete.is_empty() {
+                Ok(declarations)
+            } else {
+                Err(incomplete)
+            };
         }
     }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use pravo_model::Value;
 use pravo_model::provider::{
-    ApplyRequest, Called, CurrentObject, FailureKind, OpenedEphemeral, PlanRequest, PlannedObject, Progress, Provider, ProviderBinding,
-    ProviderFailure, Providers, Reply, StoredObject, Subject,
+    ApplyRequest, Called, CurrentObject, FailureKind, OpenedEphemeral, PlanRequest, PlannedObject,
+    Progress, Provider, ProviderBinding, ProviderFailure, Providers, Reply, StoredObject, Subject,
 };
 use pravo_model::schema::ProviderSchema;
 
@@ -33,7 +33,11 @@ impl Providers for SchemasOnly {
 struct Lenient(Arc<ProviderSchema>);
 
 fn not_running<T>() -> Result<T, ProviderFailure> {
-    Err(ProviderFailure { kind: FailureKind::Unavailable, message: "providers do not run in an editor".to_owned(), detail: String::new() })
+    Err(ProviderFailure {
+        kind: FailureKind::Unavailable,
+        message: "providers do not run in an editor".to_owned(),
+        detail: String::new(),
+    })
 }
 
 #[async_trait]
@@ -56,11 +60,19 @@ impl Provider for Lenient {
         not_running()
     }
 
-    async fn read(&self, _: &str, _: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
+    async fn read(
+        &self,
+        _: &str,
+        _: &[CurrentObject],
+    ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         not_running()
     }
 
-    async fn plan(&self, _: &str, _: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
+    async fn plan(
+        &self,
+        _: &str,
+        _: &[PlanRequest],
+    ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         not_running()
     }
 

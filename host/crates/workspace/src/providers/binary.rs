@@ -33,7 +33,11 @@ pub(super) struct BinaryPackage {
 }
 
 impl BinaryPackage {
-    pub(super) fn new(package: &Package, installed: Option<binary::Binary>, sandbox: Arc<Sandbox>) -> Self {
+    pub(super) fn new(
+        package: &Package,
+        installed: Option<binary::Binary>,
+        sandbox: Arc<Sandbox>,
+    ) -> Self {
         Self {
             name: package.short(),
             sandbox,
@@ -58,31 +62,71 @@ impl BinaryPackage {
     }
 
     pub(super) fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
-        // The cache is not used for a pull request, which could have committed a schema that marks nothing as sensitive.
-        let cached = || self.installed.as_ref().filter(|_| self.is_reviewed()).and_then(binary::Binary::schema);
-        self.schema.get_or_init(|| cached().map_or_else(|| self.ask_schema(), Ok).map(Arc::new)).clone()
+        // The cache is not used for a pull request, which could have committed a schema that marks
+        // nothing as sensitive.
+        let cached = || {
+            self.installed
+                .as_ref()
+                .filter(|_| self.is_reviewed())
+                .and_then(binary::Binary::schema)
+        };
+        self.schema
+            .get_or_init(|| cached().map_or_else(|| self.ask_schema(), Ok).map(Arc::new))
+            .clone()
     }
 
     pub(super) fn hash(&self) -> String {
-        // A reattached provider has a new socket each time that it is started, and may have new code.
-        let reattached = || ContentHash::of(self.environment().text("TF_REATTACH_PROVIDERS").unwrap_or_default().as_bytes()).hex();
-        self.installed.as_ref().map_or_else(reattached, binary::Binary::fingerprint)
+        // A reattached provider has a new socket each time that it is started, and may have new
+        // code.
+        let reattached = || {
+            ContentHash::of(
+                self.environment()
+                    .text("TF_REATTACH_PROVIDERS")
+                    .unwrap_or_default()
+                    .as_bytes(),
+            )
+            .hex()
+        };
+        self.installed
+            .as_ref()
+            .map_or_else(reattached, binary::Binary::fingerprint)
     }
 
     pub(super) fn selectors(&self, allow: &str) -> Vec<(String, String)> {
         // An instance with an invalid `$allow` is never started.
-        let allow = InstanceAllow::parse(allow).ok().filter(|allow| self.may_inspect(allow, &Value::Null));
-        allow.map(|allow| pravo_legacy::selectors_in(&self.name, &allow.capabilities, self.environment())).unwrap_or_default()
+        let allow = InstanceAllow::parse(allow)
+            .ok()
+            .filter(|allow| self.may_inspect(allow, &Value::Null));
+        allow
+            .map(|allow| {
+                pravo_legacy::selectors_in(&self.name, &allow.capabilities, self.environment())
+            })
+            .unwrap_or_default()
     }
 
     pub(super) fn location(&self, allow: &InstanceAllow, config: &Value) -> Option<Location> {
-        let schema = self.schema().ok().filter(|_| self.may_inspect(allow, config))?;
-        pravo_legacy::location(&self.name, &allow.capabilities, self.root(), &schema.provider, config, self.environment())
+        let schema = self
+            .schema()
+            .ok()
+            .filter(|_| self.may_inspect(allow, config))?;
+        pravo_legacy::location(
+            &self.name,
+            &allow.capabilities,
+            self.root(),
+            &schema.provider,
+            config,
+            self.environment(),
+        )
     }
 
-    /// Keeps the components that start from now on away from the files that an instance's login comes from.
+    /// Keeps the components that start from now on away from the files that an instance's login
+    /// comes from.
     pub(super) fn conceal_login(&self, allow: &InstanceAllow, config: &Value) {
-        let has_file_grants = self.sandbox.approvals.iter().any(|approved| !approved.fs.is_empty());
+        let has_file_grants = self
+            .sandbox
+            .approvals
+            .iter()
+            .any(|approved| !approved.fs.is_empty());
         if allow.gateway
             && has_file_grants
             && self.may_inspect(allow, config)
@@ -95,41 +139,78 @@ impl BinaryPackage {
 
     /// The binary behind the gateway, for questions that do not start it.
     fn unverified(&self) -> Option<Binary> {
-        let (locked, Sandbox { loader, host, .. }) = (&self.installed.as_ref()?.locked, &*self.sandbox);
-        Some(program(loader, locked, PathBuf::new()).behind_gateway(gateway_options(loader, host, locked.gateway.as_ref()?)))
+        let (locked, Sandbox { loader, host, .. }) =
+            (&self.installed.as_ref()?.locked, &*self.sandbox);
+        Some(
+            program(loader, locked, PathBuf::new()).behind_gateway(gateway_options(
+                loader,
+                host,
+                locked.gateway.as_ref()?,
+            )),
+        )
     }
 
-    /// Whether pravo may read the variables and files that an instance names. A pull request could learn their contents from a plan, so they
-    /// have to be approved. If they are not, the provider refuses to start and says why.
+    /// Whether pravo may read the variables and files that an instance names. A pull request could
+    /// learn their contents from a plan, so they have to be approved. If they are not, the provider
+    /// refuses to start and says why.
     fn may_inspect(&self, allow: &InstanceAllow, config: &Value) -> bool {
-        let is_approved = || Some(self.unverified()?.may_inspect(&*self.schema().ok()?, &allow.capabilities, config));
+        let is_approved = || {
+            Some(
+                self.unverified()?
+                    .may_inspect(&*self.schema().ok()?, &allow.capabilities, config),
+            )
+        };
         self.is_reviewed() || (allow.gateway && is_approved() == Some(true))
     }
 
     /// A development override or a reattached provider may have any code, whatever its address.
     pub(super) fn is_pure(&self, allow: &str, config: &Value, data_source: &str) -> bool {
-        let Some(release) = self.installed.as_ref().filter(|installed| !installed.is_override()) else { return false };
-        pravo_legacy::is_pure(&release.locked.source.to_string(), data_source, || self.location(&InstanceAllow::parse(allow).ok()?, config))
+        let Some(release) = self
+            .installed
+            .as_ref()
+            .filter(|installed| !installed.is_override())
+        else {
+            return false;
+        };
+        pravo_legacy::is_pure(&release.locked.source.to_string(), data_source, || {
+            self.location(&InstanceAllow::parse(allow).ok()?, config)
+        })
     }
 
     pub(super) fn input_digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
-        let inputs = self.inputs.get_or_init(|| Some(Inputs::new(&self.name, self.root(), self.schema().ok()?, self.environment())));
-        let Some(guard) = self.sandbox.loader.guard() else { return inputs.as_ref()?.digest(type_name, config) };
+        let inputs = self.inputs.get_or_init(|| {
+            Some(Inputs::new(
+                &self.name,
+                self.root(),
+                self.schema().ok()?,
+                self.environment(),
+            ))
+        });
+        let Some(guard) = self.sandbox.loader.guard() else {
+            return inputs.as_ref()?.digest(type_name, config);
+        };
         // A hash would let a pull request guess the contents of any file.
         let granted = self.installed.as_ref()?.locked.readable_behind_gateway();
-        inputs.as_ref()?.digest_within(type_name, config, &granted, |path| guard.controls(path))
+        inputs
+            .as_ref()?
+            .digest_within(type_name, config, &granted, |path| guard.controls(path))
     }
 
     /// Creates a provider with the grants in `allow`. This blocks if the package has to be hashed.
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let allow = parse_allow(&self.name, allow)?;
         self.check_approvals(&allow)?;
-        Ok(self.runnable(allow.gateway)?.provider(self.schema()?, allow.capabilities))
+        Ok(self
+            .runnable(allow.gateway)?
+            .provider(self.schema()?, allow.capabilities))
     }
 
-    /// Checks what `$allow` asks for. What the configuration needs behind the gateway is checked when the provider is configured.
+    /// Checks what `$allow` asks for. What the configuration needs behind the gateway is checked
+    /// when the provider is configured.
     fn check_approvals(&self, allow: &InstanceAllow) -> Result<(), ProviderFailure> {
-        let Some(binary::Binary { locked, .. }) = &self.installed else { return Ok(()) };
+        let Some(binary::Binary { locked, .. }) = &self.installed else {
+            return Ok(());
+        };
         if !allow.gateway && !self.is_reviewed() {
             return Err(failure(without_gateway(&self.name)));
         }
@@ -138,33 +219,73 @@ impl BinaryPackage {
             Some(gateway) if allow.gateway => gateway.unapproved(&asked),
             _ => locked.unapproved(&asked),
         };
-        if beyond.is_empty() { Ok(()) } else { Err(not_approved(&self.name, &beyond)) }
+        if beyond.is_empty() {
+            Ok(())
+        } else {
+            Err(not_approved(&self.name, &beyond))
+        }
     }
 
     fn runnable(&self, behind_gateway: bool) -> Result<Binary, ProviderFailure> {
-        let (name, Sandbox { loader, host, approvals, .. }) = (&self.name, &*self.sandbox);
+        let (
+            name,
+            Sandbox {
+                loader,
+                host,
+                approvals,
+                ..
+            },
+        ) = (&self.name, &*self.sandbox);
         let verify = || match &self.installed {
-            None if behind_gateway => Err(unavailable(format!("provider {name} is in TF_REATTACH_PROVIDERS, so it cannot run behind the gateway"))),
-            None => Ok(Binary::new_in(name, "0.0.0", "", loader.directory(), loader.environment())),
+            None if behind_gateway => Err(unavailable(format!(
+                "provider {name} is in TF_REATTACH_PROVIDERS, so it cannot run behind the gateway"
+            ))),
+            None => Ok(Binary::new_in(
+                name,
+                "0.0.0",
+                "",
+                loader.directory(),
+                loader.environment(),
+            )),
             Some(installed) => match (&installed.locked.gateway, behind_gateway) {
                 (Some(gateway), true) => {
-                    let options = GatewayOptions { others: approvals.clone(), ..gateway_options(loader, host, gateway) };
+                    let options = GatewayOptions {
+                        others: approvals.clone(),
+                        ..gateway_options(loader, host, gateway)
+                    };
                     Ok(runnable(loader, installed)?.behind_gateway(options))
                 }
-                (None, true) => Err(unavailable(format!("provider {name}: pravo.lock has no approvals for it behind the gateway; run pravo init"))),
+                (None, true) => Err(unavailable(format!(
+                    "provider {name}: pravo.lock has no approvals for it behind the gateway; run \
+                     pravo init"
+                ))),
                 (_, false) if installed.locked.requires_gateway() => Err(unavailable(format!(
-                    "provider {name}: an instance lacks $allow: gateway: true, and pravo.lock only approves it behind the gateway; run pravo init"
+                    "provider {name}: an instance lacks $allow: gateway: true, and pravo.lock \
+                     only approves it behind the gateway; run pravo init"
                 ))),
                 (_, false) => runnable(loader, installed),
             },
         };
-        if behind_gateway { &self.behind_gateway } else { &self.without_gateway }.get_or_init(verify).clone()
+        if behind_gateway {
+            &self.behind_gateway
+        } else {
+            &self.without_gateway
+        }
+        .get_or_init(verify)
+        .clone()
     }
 
-    /// Requests the schema from the provider itself, which is necessary if the provider is reattached or was rebuilt.
+    /// Requests the schema from the provider itself, which is necessary if the provider is
+    /// reattached or was rebuilt.
     fn ask_schema(&self) -> Result<ProviderSchema, ProviderFailure> {
-        let requires_gateway = self.installed.as_ref().is_some_and(|installed| installed.locked.requires_gateway());
-        let schema = wait_for(self.runnable(requires_gateway || !self.is_reviewed())?.schema(&Allow::default()))?;
+        let requires_gateway = self
+            .installed
+            .as_ref()
+            .is_some_and(|installed| installed.locked.requires_gateway());
+        let schema = wait_for(
+            self.runnable(requires_gateway || !self.is_reviewed())?
+                .schema(&Allow::default()),
+        )?;
         if let Some(installed) = self.installed.as_ref().filter(|_| self.is_reviewed()) {
             // If the schema cannot be cached, the next run requests it again.
             let _ = installed.store_schema(schema.clone());
@@ -173,29 +294,60 @@ impl BinaryPackage {
     }
 }
 
-/// Verifies an installed binary, and returns it ready to run. This blocks if the package has to be hashed.
+/// Verifies an installed binary, and returns it ready to run. This blocks if the package has to be
+/// hashed.
 fn runnable(loader: &Loader, installed: &binary::Binary) -> Result<Binary, ProviderFailure> {
-    let executable = installed.executable().map_err(|error| match loader.guard() {
-        None => ProviderFailure { detail: error.help_in(loader.environment()), ..unavailable(error.to_string()) },
-        // A pull request can name any directory in a receipt, and the error would show its hash.
-        Some(_) => unavailable(format!("provider {}: the installed package is not the pinned one; run pravo init", installed.locked.package.short())),
-    })?;
+    let executable = installed
+        .executable()
+        .map_err(|error| match loader.guard() {
+            None => ProviderFailure {
+                detail: error.help_in(loader.environment()),
+                ..unavailable(error.to_string())
+            },
+            // A pull request can name any directory in a receipt, and the error would show its
+            // hash.
+            Some(_) => unavailable(format!(
+                "provider {}: the installed package is not the pinned one; run pravo init",
+                installed.locked.package.short()
+            )),
+        })?;
     Ok(program(loader, &installed.locked, executable))
 }
 
 pub(crate) fn program(loader: &Loader, locked: &LockedBinary, executable: PathBuf) -> Binary {
-    Binary::new_in(locked.package.short(), locked.version.to_string(), executable, loader.directory(), loader.environment())
-        .with_inputs(locked.inputs.clone())
+    Binary::new_in(
+        locked.package.short(),
+        locked.version.to_string(),
+        executable,
+        loader.directory(),
+        loader.environment(),
+    )
+    .with_inputs(locked.inputs.clone())
 }
 
 /// Binaries share the network and the limits of the components in `host`.
-pub(crate) fn gateway_options(loader: &Loader, host: &WasmHost, locked: &LockedGateway) -> GatewayOptions {
+pub(crate) fn gateway_options(
+    loader: &Loader,
+    host: &WasmHost,
+    locked: &LockedGateway,
+) -> GatewayOptions {
     let (network, limits) = (host.network().clone(), host.limits().clone());
-    GatewayOptions { network, limits, approved: locked.grants(), others: Vec::new(), is_reviewed: loader.trust().is_reviewed() }
+    GatewayOptions {
+        network,
+        limits,
+        approved: locked.grants(),
+        others: Vec::new(),
+        is_reviewed: loader.trust().is_reviewed(),
+    }
 }
 
 /// The guard's refusal as the failure of a provider.
 fn failure(refusal: Error) -> ProviderFailure {
-    let Some(diagnostic) = refusal.diagnostics.into_iter().next() else { return unavailable(String::new()) };
-    ProviderFailure { detail: diagnostic.help, ..unavailable(diagnostic.summary) }
+    let Some(diagnostic) = refusal.diagnostics.into_iter().next() else {
+        return unavailable(String::new());
+    };
+    ProviderFailure {
+        detail: diagnostic.help,
+        ..unavailable(diagnostic.summary)
+    }
 }

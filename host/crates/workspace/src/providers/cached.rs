@@ -13,7 +13,8 @@ use crate::{Error, Loader};
 
 /// The schemas of the providers in a root's lock file. Each is read when it is first needed.
 ///
-/// A pull request can commit a cache whose schemas mark nothing as sensitive, so these must not be used for real objects.
+/// A pull request can commit a cache whose schemas mark nothing as sensitive, so these must not be
+/// used for real objects.
 pub struct CachedSchemas {
     cache: Cache,
     packages: BTreeMap<String, Package>,
@@ -30,10 +31,25 @@ impl CachedSchemas {
         loader.check_lock_file()?;
         // Without requirements, the inventory takes an invalid lock file for a missing one.
         pravo_registry::LockFile::read(loader.directory())?;
-        let package = |LoadedProvider { package, artifact, .. }| {
-            (package.to_string(), Package { artifact: artifact.map_err(|error| error.to_string()), schema: OnceLock::new() })
+        let package = |LoadedProvider {
+                           package, artifact, ..
+                       }| {
+            (
+                package.to_string(),
+                Package {
+                    artifact: artifact.map_err(|error| error.to_string()),
+                    schema: OnceLock::new(),
+                },
+            )
         };
-        Ok(Self { cache: Cache::new(loader.directory()), packages: inventory(loader)?.load(&[])?.into_iter().map(package).collect() })
+        Ok(Self {
+            cache: Cache::new(loader.directory()),
+            packages: inventory(loader)?
+                .load(&[])?
+                .into_iter()
+                .map(package)
+                .collect(),
+        })
     }
 
     /// The import paths of the locked providers, sorted.
@@ -45,13 +61,24 @@ impl CachedSchemas {
         if package == BUILTIN_PROVIDER {
             return Ok(builtin::schema());
         }
-        let found = self.packages.get(package).ok_or_else(|| unavailable(format!("provider {package}: it is not in pravo.lock: run pravo init")))?;
-        let artifact = found.artifact.as_ref().map_err(|why| unavailable(why.clone()))?;
+        let found = self.packages.get(package).ok_or_else(|| {
+            unavailable(format!(
+                "provider {package}: it is not in pravo.lock: run pravo init"
+            ))
+        })?;
+        let artifact = found
+            .artifact
+            .as_ref()
+            .map_err(|why| unavailable(why.clone()))?;
         let read = || match artifact {
             Artifact::Component(pinned) => self.cache.schema(pinned.locked.hash),
             Artifact::Binary(binary) => binary.schema(),
         };
         let schema = found.schema.get_or_init(|| read().map(Arc::new)).clone();
-        schema.ok_or_else(|| unavailable(format!("provider {package}: its schema is not in the cache: run pravo init")))
+        schema.ok_or_else(|| {
+            unavailable(format!(
+                "provider {package}: its schema is not in the cache: run pravo init"
+            ))
+        })
     }
 }

@@ -1,4 +1,5 @@
-//! A provider that is a component. It is compiled when it is first started, and may do what the lock file approves and `$allow` asks for.
+//! A provider that is a component. It is compiled when it is first started, and may do what the
+//! lock file approves and `$allow` asks for.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -15,16 +16,19 @@ use pravo_wasm::{LoadedComponent, Protected, WasmHost};
 use super::{not_approved, parse_allow, schema, unavailable};
 use crate::{Error, Loader};
 
-/// The attributes that select a kubeconfig context and its default namespace. They are not part of the location; only the selected server is.
+/// The attributes that select a kubeconfig context and its default namespace. They are not part of
+/// the location; only the selected server is.
 const CLUSTER_SETTINGS: [&str; 3] = ["kubeconfig", "context", "namespace"];
 
 /// What all providers of a root share.
 pub(super) struct Sandbox {
     pub(super) loader: Loader,
     pub(super) host: WasmHost,
-    /// The grants that are approved for each provider, by the lock file or, for a pull request, by the target branch.
+    /// The grants that are approved for each provider, by the lock file or, for a pull request, by
+    /// the target branch.
     pub(super) approvals: Vec<Grants>,
-    /// The files that the logins of binaries behind the gateway come from. Their settings choose them, so the lock file lacks some.
+    /// The files that the logins of binaries behind the gateway come from. Their settings choose
+    /// them, so the lock file lacks some.
     pub(super) logins: Mutex<Vec<CredentialFiles>>,
 }
 
@@ -33,11 +37,21 @@ impl Sandbox {
         self.logins.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The files that the credential commands of any provider refer to. These commands run outside the sandbox.
+    /// The files that the credential commands of any provider refer to. These commands run outside
+    /// the sandbox.
     fn credential_scripts(&self) -> impl Iterator<Item = Protected> {
-        let files = self.approvals.iter().map(|approved| CredentialFiles::of(approved, self.loader.directory(), self.loader.environment()));
-        let of_logins: Vec<_> = self.logins().iter().flat_map(|files| files.scripts.clone()).collect();
-        files.flat_map(|files| files.scripts).chain(of_logins).map(Protected::Path)
+        let files = self.approvals.iter().map(|approved| {
+            CredentialFiles::of(approved, self.loader.directory(), self.loader.environment())
+        });
+        let of_logins: Vec<_> = self
+            .logins()
+            .iter()
+            .flat_map(|files| files.scripts.clone())
+            .collect();
+        files
+            .flat_map(|files| files.scripts)
+            .chain(of_logins)
+            .map(Protected::Path)
     }
 }
 
@@ -51,7 +65,13 @@ pub(super) struct ComponentPackage {
 
 impl ComponentPackage {
     pub(super) fn new(pinned: PinnedComponent, sandbox: Arc<Sandbox>) -> Self {
-        Self { name: pinned.locked.package.short(), pinned, sandbox, schema: OnceLock::new(), compiled: OnceLock::new() }
+        Self {
+            name: pinned.locked.package.short(),
+            pinned,
+            sandbox,
+            schema: OnceLock::new(),
+            compiled: OnceLock::new(),
+        }
     }
 
     /// Waits until the component has been verified against the lock file.
@@ -64,7 +84,8 @@ impl ComponentPackage {
             return Ok(schema.clone());
         }
         let Sandbox { loader, host, .. } = &*self.sandbox;
-        // The cache is not used for a pull request, which could have committed a schema that marks nothing as sensitive.
+        // The cache is not used for a pull request, which could have committed a schema that marks
+        // nothing as sensitive.
         let schema = if loader.trust().is_reviewed() {
             schema::of_component(&self.pinned.locked, &Cache::new(loader.directory()), host)?
         } else {
@@ -74,61 +95,128 @@ impl ComponentPackage {
     }
 
     pub(super) fn hash(&self) -> Result<String, ProviderFailure> {
-        self.pinned.verify().map(|()| self.pinned.pin().hex()).map_err(|error| unavailable(error.to_string()))
+        self.pinned
+            .verify()
+            .map(|()| self.pinned.pin().hex())
+            .map_err(|error| unavailable(error.to_string()))
     }
 
-    /// The approved clusters that are currently selected. They are included in fingerprints, so that after a change to the kubeconfig, a plan does
-    /// not report "no changes" based on the records of another cluster.
+    /// The approved clusters that are currently selected. They are included in fingerprints, so
+    /// that after a change to the kubeconfig, a plan does not report "no changes" based on the
+    /// records of another cluster.
     pub(super) fn selectors(&self) -> Vec<(String, String)> {
         let (approved, loader) = (&self.pinned.locked.approved, &self.sandbox.loader);
-        let selectors: BTreeSet<_> = approved.clusters.iter().map(|cluster| &cluster.selector).collect();
+        let selectors: BTreeSet<_> = approved
+            .clusters
+            .iter()
+            .map(|cluster| &cluster.selector)
+            .collect();
         let contexts = selectors
             .into_iter()
-            .filter_map(|selector| KubeContext::load(selector, loader.directory(), loader.environment()).ok())
+            .filter_map(|selector| {
+                KubeContext::load(selector, loader.directory(), loader.environment()).ok()
+            })
             .filter(|context| context.check(approved).is_ok());
         let selected = |context: KubeContext| {
-            let namespace = context.namespace().map(|namespace| ("namespace".to_owned(), namespace.to_owned()));
-            [(context.cluster().server.clone(), context.cluster().authority.clone())].into_iter().chain(namespace)
+            let namespace = context
+                .namespace()
+                .map(|namespace| ("namespace".to_owned(), namespace.to_owned()));
+            [(
+                context.cluster().server.clone(),
+                context.cluster().authority.clone(),
+            )]
+            .into_iter()
+            .chain(namespace)
         };
         contexts.flat_map(selected).collect()
     }
 
     pub(super) fn location(&self, allow: &Allow, config: &Value) -> Option<Location> {
-        let (schema, locked, loader) = (self.schema().ok()?, &self.pinned.locked, &self.sandbox.loader);
-        let grants = allow.effective(&locked.needs, &locked.approved).unwrap_or_else(|_| locked.approved.clone());
+        let (schema, locked, loader) = (
+            self.schema().ok()?,
+            &self.pinned.locked,
+            &self.sandbox.loader,
+        );
+        let grants = allow
+            .effective(&locked.needs, &locked.approved)
+            .unwrap_or_else(|_| locked.approved.clone());
         if !locked.needs.kubeconfig {
-            let location = pravo_legacy::component_location(&self.name, &grants, &schema.provider, config, loader.environment());
+            let location = pravo_legacy::component_location(
+                &self.name,
+                &grants,
+                &schema.provider,
+                config,
+                loader.environment(),
+            );
             return self.with_servers(location, allow, &schema, config);
         }
         let mut others = schema.provider.clone();
-        others.attributes.retain(|name, _| !CLUSTER_SETTINGS.contains(&name.as_str()));
-        let mut location = pravo_legacy::component_location(&self.name, &grants, &others, config, loader.environment()).unwrap_or_default();
-        let context = ClusterSelector::of(config).and_then(|selector| loader.select_cluster(&selector, &locked.approved).ok());
-        location.address.extend(context.map(|context| ("server".to_owned(), context.cluster().server.clone())));
+        others
+            .attributes
+            .retain(|name, _| !CLUSTER_SETTINGS.contains(&name.as_str()));
+        let mut location = pravo_legacy::component_location(
+            &self.name,
+            &grants,
+            &others,
+            config,
+            loader.environment(),
+        )
+        .unwrap_or_default();
+        let context = ClusterSelector::of(config)
+            .and_then(|selector| loader.select_cluster(&selector, &locked.approved).ok());
+        location
+            .address
+            .extend(context.map(|context| ("server".to_owned(), context.cluster().server.clone())));
         self.with_servers(Some(location), allow, &schema, config)
     }
 
-    /// The hosts that are granted to a bundled provider, such as `http`, say nothing about where its objects are.
-    fn with_servers(&self, location: Option<Location>, allow: &Allow, schema: &ProviderSchema, config: &Value) -> Option<Location> {
+    /// The hosts that are granted to a bundled provider, such as `http`, say nothing about where
+    /// its objects are.
+    fn with_servers(
+        &self,
+        location: Option<Location>,
+        allow: &Allow,
+        schema: &ProviderSchema,
+        config: &Value,
+    ) -> Option<Location> {
         let locked = &self.pinned.locked;
-        if locked.source == Origin::Bundled { location } else { pravo_legacy::with_servers(location, &locked.needs, allow, &schema.provider, config) }
+        if locked.source == Origin::Bundled {
+            location
+        } else {
+            pravo_legacy::with_servers(location, &locked.needs, allow, &schema.provider, config)
+        }
     }
 
-    /// Creates a provider with the grants in `allow`. This blocks if the component has to be compiled.
+    /// Creates a provider with the grants in `allow`. This blocks if the component has to be
+    /// compiled.
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let (name, locked, sandbox) = (&self.name, &self.pinned.locked, &self.sandbox);
-        let grants =
-            parse_allow(name, allow)?.capabilities.effective(&locked.needs, &locked.approved).map_err(|beyond| not_approved(name, &beyond))?;
-        // A reviewed specification may create a kubeconfig with the bundled `local` provider, which only opens the files that it is asked to open.
-        let may_manage_credentials = locked.source == Origin::Bundled && sandbox.loader.trust().is_reviewed();
-        // For all other providers, `provider_beside` protects the scripts along with the credentials.
+        let grants = parse_allow(name, allow)?
+            .capabilities
+            .effective(&locked.needs, &locked.approved)
+            .map_err(|beyond| not_approved(name, &beyond))?;
+        // A reviewed specification may create a kubeconfig with the bundled `local` provider, which
+        // only opens the files that it is asked to open.
+        let may_manage_credentials =
+            locked.source == Origin::Bundled && sandbox.loader.trust().is_reviewed();
+        // For all other providers, `provider_beside` protects the scripts along with the
+        // credentials.
         if may_manage_credentials && !grants.fs.is_empty() {
             sandbox.host.protect(sandbox.credential_scripts());
         }
         let others = sandbox.approvals.iter().filter(|_| !may_manage_credentials);
         let (compiled, logins) = (self.compiled()?, sandbox.logins());
-        let logins = if may_manage_credentials { &[] } else { logins.as_slice() };
-        Ok(compiled.provider_beside_logins(name, &sandbox.loader.trust().restrict(grants), others, logins))
+        let logins = if may_manage_credentials {
+            &[]
+        } else {
+            logins.as_slice()
+        };
+        Ok(compiled.provider_beside_logins(
+            name,
+            &sandbox.loader.trust().restrict(grants),
+            others,
+            logins,
+        ))
     }
 
     fn compiled(&self) -> Result<&LoadedComponent, ProviderFailure> {
@@ -138,9 +226,16 @@ impl ComponentPackage {
         let (host, locked) = (&self.sandbox.host, &self.pinned.locked);
         let compiled = match locked.bundled_hash() {
             Some(hash) => host.load_bundled(&hash.hex()),
-            None => host.load(self.pinned.component().map_err(|error| unavailable(error.to_string()))?.bytes(), &locked.hash.hex()),
+            None => host.load(
+                self.pinned
+                    .component()
+                    .map_err(|error| unavailable(error.to_string()))?
+                    .bytes(),
+                &locked.hash.hex(),
+            ),
         };
-        let compiled = compiled.map_err(|error| unavailable(format!("provider {}: {error}", self.name)))?;
+        let compiled =
+            compiled.map_err(|error| unavailable(format!("provider {}: {error}", self.name)))?;
         Ok(self.compiled.get_or_init(|| compiled))
     }
 }

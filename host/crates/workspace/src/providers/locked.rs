@@ -25,7 +25,8 @@ use crate::{Error, Loader};
 /// The providers that a root may start.
 pub(super) struct LockedProviders {
     sandbox: Arc<Sandbox>,
-    /// The packages, by import path. If a package is unavailable but is needed at most by the state, its entry holds the reason.
+    /// The packages, by import path. If a package is unavailable but is needed at most by the
+    /// state, its entry holds the reason.
     packages: BTreeMap<String, Result<ProviderPackage, String>>,
 }
 
@@ -36,31 +37,83 @@ enum ProviderPackage {
 }
 
 impl LockedProviders {
-    /// Looks up the requirements in the lock file and the cache. A component is verified before its hash is returned or it is started.
+    /// Looks up the requirements in the lock file and the cache. A component is verified before its
+    /// hash is returned or it is started.
     pub(super) fn load(loader: &Loader, mut requirements: Vec<Requirement>) -> Result<Self, Error> {
         // Reattached providers are started by their developer, so they are not installed.
-        let running = reattached(loader, requirements.iter().filter_map(|requirement| requirement.package.parse().ok()));
-        requirements.retain(|requirement| !requirement.package.parse().is_ok_and(|package: Package| running.contains(&package)));
+        let running = reattached(
+            loader,
+            requirements
+                .iter()
+                .filter_map(|requirement| requirement.package.parse().ok()),
+        );
+        requirements.retain(|requirement| {
+            !requirement
+                .package
+                .parse()
+                .is_ok_and(|package: Package| running.contains(&package))
+        });
         let loaded = inventory(loader)?.load(&requirements)?;
-        let binaries = loaded.iter().filter_map(|provider| provider.artifact.as_ref().ok()?.as_binary());
-        loader.guarded(|guard| binaries.clone().try_for_each(|binary| guard.check_package(binary)))?;
-        loader.guarded(|_| running.first().map_or(Ok(()), |package| Err(without_gateway(&package.short()))))?;
+        let binaries = loaded
+            .iter()
+            .filter_map(|provider| provider.artifact.as_ref().ok()?.as_binary());
+        loader.guarded(|guard| {
+            binaries
+                .clone()
+                .try_for_each(|binary| guard.check_package(binary))
+        })?;
+        loader.guarded(|_| {
+            running
+                .first()
+                .map_or(Ok(()), |package| Err(without_gateway(&package.short())))
+        })?;
 
         let host = wasm_host(loader)?;
-        let components = loaded.iter().filter_map(|provider| provider.artifact.as_ref().ok()?.as_component());
-        let behind_gateway = binaries.filter_map(|binary| binary.locked.gateway.as_ref()).map(LockedGateway::grants);
-        let approvals = components.map(|pinned| pinned.locked.approved.clone()).chain(behind_gateway).chain(loader.target_approvals()?).collect();
-        let sandbox = Arc::new(Sandbox { loader: loader.clone(), host, approvals, logins: Default::default() });
-        let binary = |package: &Package, installed| ProviderPackage::Binary(Box::new(BinaryPackage::new(package, installed, sandbox.clone())));
+        let components = loaded
+            .iter()
+            .filter_map(|provider| provider.artifact.as_ref().ok()?.as_component());
+        let behind_gateway = binaries
+            .filter_map(|binary| binary.locked.gateway.as_ref())
+            .map(LockedGateway::grants);
+        let approvals = components
+            .map(|pinned| pinned.locked.approved.clone())
+            .chain(behind_gateway)
+            .chain(loader.target_approvals()?)
+            .collect();
+        let sandbox = Arc::new(Sandbox {
+            loader: loader.clone(),
+            host,
+            approvals,
+            logins: Default::default(),
+        });
+        let binary = |package: &Package, installed| {
+            ProviderPackage::Binary(Box::new(BinaryPackage::new(
+                package,
+                installed,
+                sandbox.clone(),
+            )))
+        };
         let mut packages = BTreeMap::new();
-        for LoadedProvider { package, artifact, .. } in loaded {
-            let provider = artifact.map_err(|error| error.to_string()).map(|artifact| match artifact {
-                Artifact::Component(pinned) => ProviderPackage::Component(Box::new(ComponentPackage::new(pinned, sandbox.clone()))),
-                Artifact::Binary(installed) => binary(&package, Some(installed)),
-            });
+        for LoadedProvider {
+            package, artifact, ..
+        } in loaded
+        {
+            let provider =
+                artifact
+                    .map_err(|error| error.to_string())
+                    .map(|artifact| match artifact {
+                        Artifact::Component(pinned) => ProviderPackage::Component(Box::new(
+                            ComponentPackage::new(pinned, sandbox.clone()),
+                        )),
+                        Artifact::Binary(installed) => binary(&package, Some(installed)),
+                    });
             packages.insert(package.to_string(), provider);
         }
-        packages.extend(running.iter().map(|package| (package.to_string(), Ok(binary(package, None)))));
+        packages.extend(
+            running
+                .iter()
+                .map(|package| (package.to_string(), Ok(binary(package, None)))),
+        );
         packages.insert(BUILTIN_PROVIDER.to_owned(), Ok(ProviderPackage::Builtin));
         Ok(Self { sandbox, packages })
     }
@@ -74,19 +127,27 @@ impl LockedProviders {
         self.sandbox.host.network().observe();
     }
 
-    /// Waits until the required components have been verified. A binary is verified only when it is about to run.
+    /// Waits until the required components have been verified. A binary is verified only when it is
+    /// about to run.
     pub(super) fn verify(&self, required: &[ProviderRequirement]) -> Result<(), Error> {
-        required.iter().try_for_each(|requirement| match self.packages.get(&requirement.package) {
-            Some(Ok(ProviderPackage::Component(component))) => component.verify(),
-            _ => Ok(()),
-        })
+        required.iter().try_for_each(
+            |requirement| match self.packages.get(&requirement.package) {
+                Some(Ok(ProviderPackage::Component(component))) => component.verify(),
+                _ => Ok(()),
+            },
+        )
     }
 
     fn package(&self, package: &str) -> Result<&ProviderPackage, ProviderFailure> {
         match self.packages.get(package) {
             Some(Ok(found)) => Ok(found),
-            Some(Err(why)) => Err(unavailable(format!("the state has records of {package}: {why}"))),
-            None => Err(unavailable(format!("provider {package}: it is not in pravo.lock: import it in the specification and run pravo init"))),
+            Some(Err(why)) => Err(unavailable(format!(
+                "the state has records of {package}: {why}"
+            ))),
+            None => Err(unavailable(format!(
+                "provider {package}: it is not in pravo.lock: import it in the specification and \
+                 run pravo init"
+            ))),
         }
     }
 }
@@ -121,9 +182,12 @@ impl Providers for LockedProviders {
     fn location(&self, binding: &ProviderBinding, config: &Value) -> Option<Location> {
         let allow = InstanceAllow::parse(&binding.allow).ok()?;
         match self.package(&binding.package).ok()? {
-            ProviderPackage::Component(component) => component.location(&allow.capabilities, config),
+            ProviderPackage::Component(component) => {
+                component.location(&allow.capabilities, config)
+            }
             ProviderPackage::Binary(binary) => {
-                // The engine asks as soon as it has evaluated an instance, which is the first time that its settings are seen here.
+                // The engine asks as soon as it has evaluated an instance, which is the first time
+                // that its settings are seen here.
                 binary.conceal_login(&allow, config);
                 binary.location(&allow, config)
             }
@@ -131,7 +195,12 @@ impl Providers for LockedProviders {
         }
     }
 
-    fn input_digest(&self, binding: &ProviderBinding, type_name: &str, config: &Value) -> Option<[u8; 32]> {
+    fn input_digest(
+        &self,
+        binding: &ProviderBinding,
+        type_name: &str,
+        config: &Value,
+    ) -> Option<[u8; 32]> {
         match self.package(&binding.package).ok()? {
             ProviderPackage::Component(_) | ProviderPackage::Builtin => None,
             ProviderPackage::Binary(binary) => binary.input_digest(type_name, config),
@@ -140,18 +209,26 @@ impl Providers for LockedProviders {
 
     fn is_pure(&self, binding: &ProviderBinding, config: &Value, data_source: &str) -> bool {
         match self.package(&binding.package) {
-            Ok(ProviderPackage::Component(component)) => component.schema().is_ok_and(|schema| schema.is_pure(data_source)),
-            Ok(ProviderPackage::Binary(binary)) => binary.is_pure(&binding.allow, config, data_source),
+            Ok(ProviderPackage::Component(component)) => component
+                .schema()
+                .is_ok_and(|schema| schema.is_pure(data_source)),
+            Ok(ProviderPackage::Binary(binary)) => {
+                binary.is_pure(&binding.allow, config, data_source)
+            }
             Ok(ProviderPackage::Builtin) | Err(_) => false,
         }
     }
 
     fn credentials(&self, package: &str) -> Vec<Path> {
-        self.schema(package).map(|schema| pravo_legacy::credentials(&schema.provider)).unwrap_or_default()
+        self.schema(package)
+            .map(|schema| pravo_legacy::credentials(&schema.provider))
+            .unwrap_or_default()
     }
 
     fn credentials_in(&self, package: &str, config: &Value) -> Vec<Path> {
-        self.schema(package).map(|schema| pravo_legacy::credentials_in(&schema.provider, config)).unwrap_or_default()
+        self.schema(package)
+            .map(|schema| pravo_legacy::credentials_in(&schema.provider, config))
+            .unwrap_or_default()
     }
 
     fn set_project(&self, id: String) {
@@ -164,7 +241,9 @@ impl Providers for LockedProviders {
         blocking(|| match package {
             ProviderPackage::Component(component) => component.provider(&binding.allow),
             ProviderPackage::Binary(binary) => binary.provider(&binding.allow),
-            ProviderPackage::Builtin => Ok(Arc::new(Builtin::new(self.sandbox.loader.clone())) as Arc<dyn Provider>),
+            ProviderPackage::Builtin => {
+                Ok(Arc::new(Builtin::new(self.sandbox.loader.clone())) as Arc<dyn Provider>)
+            }
         })
     }
 }

@@ -27,25 +27,48 @@ impl ProviderSet {
     }
 
     pub fn load(loader: &Loader, required: Vec<Requirement>) -> Result<Self, Error> {
-        // This check also prevents the specification from embedding credential files, so it runs even if the caller supplies the providers.
+        // This check also prevents the specification from embedding credential files, so it runs
+        // even if the caller supplies the providers.
         loader.check_lock_file()?;
         if let Some(scratch) = &loader.scratch {
             return Self::of_test(loader, scratch, required);
         }
         if let Some(providers) = &loader.custom_providers {
-            return Ok(Self { providers: providers.clone(), locked: None });
+            return Ok(Self {
+                providers: providers.clone(),
+                locked: None,
+            });
         }
         let locked = Arc::new(LockedProviders::load(loader, required)?);
-        Ok(Self { providers: locked.clone(), locked: Some(locked) })
+        Ok(Self {
+            providers: locked.clone(),
+            locked: Some(locked),
+        })
     }
 
     /// Does not even load the locked providers if all are mocked.
-    fn of_test(loader: &Loader, scratch: &Arc<Scratch>, mut required: Vec<Requirement>) -> Result<Self, Error> {
+    fn of_test(
+        loader: &Loader,
+        scratch: &Arc<Scratch>,
+        mut required: Vec<Requirement>,
+    ) -> Result<Self, Error> {
         required.retain(|requirement| scratch.unmocked.contains(&requirement.package));
-        let load = || scratch::check_unmocked(loader, &scratch.access, &required).and_then(|()| LockedProviders::load(loader, required.clone()));
-        let locked = (!scratch.unmocked.is_empty()).then(load).transpose()?.map(Arc::new);
-        let mixed = Mixed { scratch: scratch.clone(), locked: locked.clone().map(|locked| locked as _) };
-        Ok(Self { providers: Arc::new(mixed), locked })
+        let load = || {
+            scratch::check_unmocked(loader, &scratch.access, &required)
+                .and_then(|()| LockedProviders::load(loader, required.clone()))
+        };
+        let locked = (!scratch.unmocked.is_empty())
+            .then(load)
+            .transpose()?
+            .map(Arc::new);
+        let mixed = Mixed {
+            scratch: scratch.clone(),
+            locked: locked.clone().map(|locked| locked as _),
+        };
+        Ok(Self {
+            providers: Arc::new(mixed),
+            locked,
+        })
     }
 
     pub fn shared(&self) -> Arc<dyn Providers> {
@@ -72,6 +95,8 @@ impl ProviderSet {
 
     /// Waits until the required components have been verified against the lock file.
     pub fn verify(&self, required: &[ProviderRequirement]) -> Result<(), Error> {
-        self.locked.as_ref().map_or(Ok(()), |locked| locked.verify(required))
+        self.locked
+            .as_ref()
+            .map_or(Ok(()), |locked| locked.verify(required))
     }
 }

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting};
 use pravo_model::{Name, Path, PathStep, Value};
 
-/// Returns the paths in an object that its schema marks. The recursion is bounded, because the decoders limit the depth of values and schemas.
+/// Returns the paths in an object that its schema marks. The recursion is bounded, because the
+/// decoders limit the depth of values and schemas.
 pub fn marked(block: &Block, object: &Value) -> Vec<Path> {
     let mut found = Vec::new();
     in_block(block, object, &Path::root(), &mut found);
@@ -23,7 +24,12 @@ fn in_block(block: &Block, object: &Value, at: &Path, found: &mut Vec<Path>) {
     }
 }
 
-fn in_attributes(attributes: &BTreeMap<Name, Attribute>, object: &Value, at: &Path, found: &mut Vec<Path>) {
+fn in_attributes(
+    attributes: &BTreeMap<Name, Attribute>,
+    object: &Value,
+    at: &Path,
+    found: &mut Vec<Path>,
+) {
     for (name, attribute) in attributes {
         let at = at.then(PathStep::Attribute(name.clone()));
         if attribute.sensitive || attribute.write_only {
@@ -43,9 +49,16 @@ fn elements(nesting: Nesting, value: &Value) -> Vec<(Option<PathStep>, &Value)> 
         (Nesting::Single | Nesting::Group, value) => vec![(None, value)],
         (_, Value::List(elements)) => {
             let index = |index: usize| u64::try_from(index).ok().map(PathStep::Index);
-            elements.iter().enumerate().map(|(at, element)| (index(at), element)).collect()
+            elements
+                .iter()
+                .enumerate()
+                .map(|(at, element)| (index(at), element))
+                .collect()
         }
-        (_, Value::Map(entries)) => entries.iter().map(|(key, element)| (Some(PathStep::Key(key.clone())), element)).collect(),
+        (_, Value::Map(entries)) => entries
+            .iter()
+            .map(|(key, element)| (Some(PathStep::Key(key.clone())), element))
+            .collect(),
         _ => Vec::new(),
     }
 }
@@ -56,23 +69,36 @@ mod tests {
     use pravo_model::Type;
 
     fn attribute(kind: AttributeKind, sensitive: bool) -> Attribute {
-        Attribute { optional: true, sensitive, ..Attribute::new(kind) }
+        Attribute {
+            optional: true,
+            sensitive,
+            ..Attribute::new(kind)
+        }
     }
 
     #[test]
     fn marks_are_found_in_every_element() {
         let text = || AttributeKind::Type(Type::String);
-        let inner = BTreeMap::from([("open".into(), attribute(text(), false)), ("secret".into(), attribute(text(), true))]);
+        let inner = BTreeMap::from([
+            ("open".into(), attribute(text(), false)),
+            ("secret".into(), attribute(text(), true)),
+        ]);
         let block = Block {
             attributes: BTreeMap::from([
                 ("token".into(), attribute(text(), true)),
-                ("users".into(), attribute(AttributeKind::Nested(Nesting::List, inner), false)),
+                (
+                    "users".into(),
+                    attribute(AttributeKind::Nested(Nesting::List, inner), false),
+                ),
             ]),
             ..Block::default()
         };
         let user = || Value::object([("open", Value::from("o")), ("secret", Value::from("s"))]);
         let object = Value::object([("users", Value::List(vec![user(), user()]))]);
-        let paths: Vec<String> = marked(&block, &object).iter().map(ToString::to_string).collect();
+        let paths: Vec<String> = marked(&block, &object)
+            .iter()
+            .map(ToString::to_string)
+            .collect();
         assert_eq!(paths, ["token", "users[0].secret", "users[1].secret"]);
     }
 }

@@ -1,7 +1,8 @@
-//! A saved plan is applied with the tags that it was planned with, except that credentials may differ.
+//! A saved plan is applied with the tags that it was planned with, except that credentials may
+//! differ.
 //!
-//! A tag supplies credentials if its new value changes how pravo logs in to a store or a provider, and nothing else. To find that out, the
-//! specification is evaluated with both values.
+//! A tag supplies credentials if its new value changes how pravo logs in to a store or a provider,
+//! and nothing else. To find that out, the specification is evaluated with both values.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,21 +18,39 @@ use crate::parameters::workspaces::Selection;
 use crate::{Error, LoadedRoot, Loader, Parameters, Workspace, protected, settings};
 
 impl Loader {
-    /// Opens the root with the tags of a saved plan. The loader's own tags may differ from those only if they supply credentials.
+    /// Opens the root with the tags of a saved plan. The loader's own tags may differ from those
+    /// only if they supply credentials.
     #[doc(hidden)]
     pub async fn open_for_plan(&self, plan: &mut Plan) -> Result<Workspace, Error> {
         let (variables, tags) = SavedVariables::split(plan.tags());
         let loader = with_saved_variables(self, variables)?;
-        if plan.provenance().is_some() { open(&loader, plan, &tags).await } else { with_saved_tags(&loader, &tags)?.open_with(plan.is_destroy()) }
+        if plan.provenance().is_some() {
+            open(&loader, plan, &tags).await
+        } else {
+            with_saved_tags(&loader, &tags)?.open_with(plan.is_destroy())
+        }
     }
 }
 
 /// The plan selects its workspace, unless the operator has selected another.
 fn with_saved_variables(loader: &Loader, saved: SavedVariables) -> Result<Loader, Error> {
-    let Some(planned) = &saved.workspace else { return Ok(loader.clone()) };
-    if let Some(Selection { name, by, .. }) = loader.selected_workspace()?.filter(|selected| selected.name != *planned) {
-        let error = Diagnostic::error("plan.state", format!("the plan is for the workspace {}, but {by} selects {name}", planned.escape_debug()));
-        return Err(Error::of(error.with_help("select the workspace of the plan, or create a new plan")));
+    let Some(planned) = &saved.workspace else {
+        return Ok(loader.clone());
+    };
+    if let Some(Selection { name, by, .. }) = loader
+        .selected_workspace()?
+        .filter(|selected| selected.name != *planned)
+    {
+        let error = Diagnostic::error(
+            "plan.state",
+            format!(
+                "the plan is for the workspace {}, but {by} selects {name}",
+                planned.escape_debug()
+            ),
+        );
+        return Err(Error::of(error.with_help(
+            "select the workspace of the plan, or create a new plan",
+        )));
     }
     let mut loader = loader.in_workspace(Some(planned))?;
     loader.parameters.saved_variables = saved;
@@ -39,35 +58,80 @@ fn with_saved_variables(loader: &Loader, saved: SavedVariables) -> Result<Loader
 }
 
 fn with_saved_tags(loader: &Loader, saved: &[String]) -> Result<Loader, Error> {
-    Ok(loader.clone().with_parameters(loader.parameters.with_saved_tags(saved, loader.environment())?))
+    Ok(loader.clone().with_parameters(
+        loader
+            .parameters
+            .with_saved_tags(saved, loader.environment())?,
+    ))
 }
 
 async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Workspace, Error> {
-    let (mut saved, variables) = (Tags::parse(tags.iter().map(String::as_str)), crate::tags::from_environment(loader.environment())?);
-    let current =
-        |(name, value): &(String, Option<String>)| (name.clone(), value.as_ref().map(|value| variables.named(name).unwrap_or(value).clone()));
-    let tags = Tags { values: saved.values.iter().map(current).collect() }.arguments();
+    let (mut saved, variables) = (
+        Tags::parse(tags.iter().map(String::as_str)),
+        crate::tags::from_environment(loader.environment())?,
+    );
+    let current = |(name, value): &(String, Option<String>)| {
+        (
+            name.clone(),
+            value
+                .as_ref()
+                .map(|value| variables.named(name).unwrap_or(value).clone()),
+        )
+    };
+    let tags = Tags {
+        values: saved.values.iter().map(current).collect(),
+    }
+    .arguments();
     let mut workspace = with_saved_tags(loader, &tags)?.open_with(plan.is_destroy())?;
 
     // A tag without a value, such as `-t prod`, may set the same field as a variable.
     let given = loader.parameters.given_tags(loader.environment())?;
-    if let Some(tag) = workspace.root().tag_usage().overriding().find(|tag| given.values.iter().all(|(name, _)| name != tag)) {
-        return Err(refusal(tag, "A PRAVO_TAG_ variable gives its field another value."));
+    if let Some(tag) = workspace
+        .root()
+        .tag_usage()
+        .overriding()
+        .find(|tag| given.values.iter().all(|(name, _)| name != tag))
+    {
+        return Err(refusal(
+            tag,
+            "A PRAVO_TAG_ variable gives its field another value.",
+        ));
     }
     // The plan stores only a hash of a withheld tag, and the apply checks that hash.
     let now = workspace.root().tags().clone();
-    let is_withheld =
-        |name: &str| saved.values.iter().all(|(saved, _)| saved != name) && plan.inputs().iter().any(|input| input.name == format!("tag:{name}"));
-    let withheld: Vec<_> = now.values.iter().filter(|(name, _)| is_withheld(name)).cloned().collect();
+    let is_withheld = |name: &str| {
+        saved.values.iter().all(|(saved, _)| saved != name)
+            && plan
+                .inputs()
+                .iter()
+                .any(|input| input.name == format!("tag:{name}"))
+    };
+    let withheld: Vec<_> = now
+        .values
+        .iter()
+        .filter(|(name, _)| is_withheld(name))
+        .cloned()
+        .collect();
     saved.values.extend(withheld);
 
-    let changed: BTreeSet<String> = saved.values.symmetric_difference(&now.values).map(|(name, _)| name.clone()).collect();
+    let changed: BTreeSet<String> = saved
+        .values
+        .symmetric_difference(&now.values)
+        .map(|(name, _)| name.clone())
+        .collect();
     if changed.is_empty() {
         return Ok(workspace);
     }
-    let (changed, comparison) = (Vec::from_iter(changed), Comparison { workspace: &workspace, plan });
+    let (changed, comparison) = (
+        Vec::from_iter(changed),
+        Comparison {
+            workspace: &workspace,
+            plan,
+        },
+    );
     comparison.check(&saved, &now, &changed).await?;
-    // The tags stay marked as ephemeral, because some parts can only be evaluated during the apply, once their unknown values are known.
+    // The tags stay marked as ephemeral, because some parts can only be evaluated during the apply,
+    // once their unknown values are known.
     workspace.loaded.root = comparison.load(&now, &changed)?.root;
     plan.allow_other_credentials(changed);
     Ok(workspace)
@@ -79,28 +143,52 @@ struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    /// Checks each changed tag on its own, so that a credential cannot mask a change in another tag.
+    /// Checks each changed tag on its own, so that a credential cannot mask a change in another
+    /// tag.
     async fn check(&self, saved: &Tags, now: &Tags, changed: &[String]) -> Result<(), Error> {
         let planned = self.load(saved, &[])?;
         // Old records may break a constraint that the planned values will satisfy.
         let (known, outline) = match self.outline(&planned, Known::Records).await {
             Ok(outline) => (Known::Records, outline),
-            Err(_) => (Known::Nothing, self.outline(&planned, Known::Nothing).await?),
+            Err(_) => (
+                Known::Nothing,
+                self.outline(&planned, Known::Nothing).await?,
+            ),
         };
         for tag in changed {
-            let value = Tags { values: now.values.iter().filter(|(name, _)| name == tag).cloned().collect() };
-            let variant = self.load(&crate::tags::overlay(saved.clone(), value), std::slice::from_ref(tag))?;
+            let value = Tags {
+                values: now
+                    .values
+                    .iter()
+                    .filter(|(name, _)| name == tag)
+                    .cloned()
+                    .collect(),
+            };
+            let variant = self.load(
+                &crate::tags::overlay(saved.clone(), value),
+                std::slice::from_ref(tag),
+            )?;
             let of_settings = self.compare_settings(&planned, &variant)?;
             let of_providers = match self.outline(&variant, known).await {
                 Ok(other) => outline.compare(&other, self.plan, &*self.workspace.providers()),
                 Err(failure) => {
-                    let path = failure.diagnostics.into_iter().map(|error| error.path).find(|path| !path.is_empty());
-                    Difference::At(path.unwrap_or_else(|| "the resources or the published values".to_owned()))
+                    let path = failure
+                        .diagnostics
+                        .into_iter()
+                        .map(|error| error.path)
+                        .find(|path| !path.is_empty());
+                    Difference::At(
+                        path.unwrap_or_else(|| "the resources or the published values".to_owned()),
+                    )
                 }
             };
             match (of_settings, of_providers) {
-                (Difference::At(path), _) | (_, Difference::At(path)) => return Err(refusal(tag, &format!("It affects {path}."))),
-                (Difference::None, Difference::None) => return Err(refusal(tag, "It supplies no credentials.")),
+                (Difference::At(path), _) | (_, Difference::At(path)) => {
+                    return Err(refusal(tag, &format!("It affects {path}.")));
+                }
+                (Difference::None, Difference::None) => {
+                    return Err(refusal(tag, "It supplies no credentials."));
+                }
                 _ => {}
             }
         }
@@ -109,36 +197,86 @@ impl Comparison<'_> {
 
     /// Loads the root with exactly these tags, and marks some of them as ephemeral.
     fn load(&self, tags: &Tags, marked: &[String]) -> Result<LoadedRoot, Error> {
-        let (loader, providers) = (&self.workspace.loader, self.workspace.loaded.providers.clone());
-        let loader = loader.clone().with_parameters(Parameters { tags: tags.arguments(), tag_files: Vec::new(), ..loader.parameters.clone() });
+        let (loader, providers) = (
+            &self.workspace.loader,
+            self.workspace.loaded.providers.clone(),
+        );
+        let loader = loader.clone().with_parameters(Parameters {
+            tags: tags.arguments(),
+            tag_files: Vec::new(),
+            ..loader.parameters.clone()
+        });
         let planned = self.workspace.root();
-        let loader = if planned.project().is_some() { loader.in_workspace(Some(planned.workspace()))? } else { loader };
-        let mut root = loader.parse_with(|reader| reader.with_defaults(TagDefaults::default()).with_ephemeral_tags(marked))?;
+        let loader = if planned.project().is_some() {
+            loader.in_workspace(Some(planned.workspace()))?
+        } else {
+            loader
+        };
+        let mut root = loader.parse_with(|reader| {
+            reader
+                .with_defaults(TagDefaults::default())
+                .with_ephemeral_tags(marked)
+        })?;
         let variables = variables::set(&loader, &mut root)?;
-        let root_settings = settings::in_workspace(root.root_settings(&|package| providers.schema(package))?, &root);
+        let root_settings = settings::in_workspace(
+            root.root_settings(&|package| providers.schema(package))?,
+            &root,
+        );
         self.workspace.roots.fill_in(&mut root)?;
         protected::hide_from_modules(&loader, &mut root, &root_settings);
-        Ok(LoadedRoot { root: Arc::new(root), providers, root_settings, variables, is_clean_up: false })
+        Ok(LoadedRoot {
+            root: Arc::new(root),
+            providers,
+            root_settings,
+            variables,
+            is_clean_up: false,
+        })
     }
 
     async fn outline(&self, variant: &LoadedRoot, known: Known) -> Result<Outline, Error> {
         let (front_end, state) = (variant.front_end(), self.workspace.view()?);
-        let publishes = variant.root_settings.publishes && self.plan.publication().is_some() && !self.plan.is_destroy();
-        let wanted = if publishes { Wanted::Path(PUBLISH.to_owned()) } else { Wanted::Nothing };
-        Ok(self.workspace.quiet_engine(&front_end).evaluation(&*state, known, wanted).outline().await?)
+        let publishes = variant.root_settings.publishes
+            && self.plan.publication().is_some()
+            && !self.plan.is_destroy();
+        let wanted = if publishes {
+            Wanted::Path(PUBLISH.to_owned())
+        } else {
+            Wanted::Nothing
+        };
+        Ok(self
+            .workspace
+            .quiet_engine(&front_end)
+            .evaluation(&*state, known, wanted)
+            .outline()
+            .await?)
     }
 
-    fn compare_settings(&self, planned: &LoadedRoot, variant: &LoadedRoot) -> Result<Difference, Error> {
+    fn compare_settings(
+        &self,
+        planned: &LoadedRoot,
+        variant: &LoadedRoot,
+    ) -> Result<Difference, Error> {
         let (then, now) = (&planned.root_settings, &variant.root_settings);
         let mut rest = now.clone();
         (rest.state, rest.roots) = (then.state.clone(), then.roots.clone());
         if rest != *then || !then.roots.keys().eq(now.roots.keys()) {
             return Ok(Difference::At("$settings".to_owned()));
         }
-        let place = |state: &StateSettings| self.workspace.loader.store(state).map(|state| state.place());
-        let roots = then.roots.iter().zip(now.roots.values()).map(|((name, then), now)| (format!("$settings.roots.{name}"), then, now));
+        let place = |state: &StateSettings| {
+            self.workspace
+                .loader
+                .store(state)
+                .map(|state| state.place())
+        };
+        let roots = then
+            .roots
+            .iter()
+            .zip(now.roots.values())
+            .map(|((name, then), now)| (format!("$settings.roots.{name}"), then, now));
         let mut difference = Difference::None;
-        for (path, then, now) in roots.chain([("$settings.state".to_owned(), &then.state, &now.state)]) {
+        for (path, then, now) in
+            roots.chain([("$settings.state".to_owned(), &then.state, &now.state)])
+        {
             if place(then)? != place(now)? {
                 return Ok(Difference::At(format!("the location of {path}")));
             }
@@ -151,6 +289,14 @@ impl Comparison<'_> {
 }
 
 fn refusal(tag: &str, detail: &str) -> Error {
-    let help = "only tags that supply credentials may differ; check -t, --tag-file and the PRAVO_TAG_ variables, or create a new plan";
-    Error::of(Diagnostic::error("plan.stale", format!("the plan is stale: the tag {tag} has another value")).with_detail(detail).with_help(help))
+    let help = "only tags that supply credentials may differ; check -t, --tag-file and the \
+                PRAVO_TAG_ variables, or create a new plan";
+    Error::of(
+        Diagnostic::error(
+            "plan.stale",
+            format!("the plan is stale: the tag {tag} has another value"),
+        )
+        .with_detail(detail)
+        .with_help(help),
+    )
 }

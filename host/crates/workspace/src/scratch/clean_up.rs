@@ -1,6 +1,8 @@
-//! Hides a specification's resources from the engine, and with them `prevent_destroy` and every other rule about their deletion.
+//! Hides a specification's resources from the engine, and with them `prevent_destroy` and every
+//! other rule about their deletion.
 //!
-//! What remains are the provider instances and what they are configured from. References to resources are still answered from the records.
+//! What remains are the provider instances and what they are configured from. References to
+//! resources are still answered from the records.
 
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::front_end::{Batch, Conversation, Event, Inputs, Locator, Outputs};
@@ -8,7 +10,10 @@ use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Kind, QuestionId};
 
 pub(crate) fn without_resources(conversation: Box<dyn Conversation>) -> Box<dyn Conversation> {
-    Box::new(WithoutResources { conversation, relations: None })
+    Box::new(WithoutResources {
+        conversation,
+        relations: None,
+    })
 }
 
 struct WithoutResources {
@@ -33,7 +38,9 @@ impl Conversation for WithoutResources {
                 Event::Relations(_) => self.relations = Some(event),
                 Event::Body(body) if body.kind == Kind::Resource => self.relations = None,
                 Event::Action(_) | Event::ReplaceTrigger(_) | Event::Group(_) | Event::Rule(_) => {}
-                _ => batch.events.extend(self.relations.take().into_iter().chain([event])),
+                _ => batch
+                    .events
+                    .extend(self.relations.take().into_iter().chain([event])),
             }
         }
         Ok(batch)

@@ -1,6 +1,7 @@
 //! Opens a root for a test, with a state of its own.
 //!
-//! A loader that has a [`Scratch`] cannot open any other state: `Loader::store_with` and `Loader::admit_backend` refuse.
+//! A loader that has a [`Scratch`] cannot open any other state: `Loader::store_with` and
+//! `Loader::admit_backend` refuse.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -33,7 +34,8 @@ use crate::{Error, Loader, Workspace};
 #[derive(Clone)]
 pub struct Scratch {
     pub state: ScratchState,
-    /// The directory of the specification. The lock file and the cache stay those of the loader's directory.
+    /// The directory of the specification. The lock file and the cache stay those of the loader's
+    /// directory.
     pub source: PathBuf,
     /// What the roots in `$settings.roots` publish.
     pub roots: BTreeMap<String, Value>,
@@ -43,7 +45,8 @@ pub struct Scratch {
     pub access: Access,
     /// Takes the place of the state's project ID.
     pub project: Option<String>,
-    /// Whether the root's resources, policies and `$forget` are ignored, so that a destroy deletes every object in the state.
+    /// Whether the root's resources, policies and `$forget` are ignored, so that a destroy deletes
+    /// every object in the state.
     pub is_clean_up: bool,
 }
 
@@ -76,7 +79,11 @@ impl Scratch {
     }
 
     pub(crate) fn directory(&self) -> Option<&Path> {
-        if let ScratchState::Directory(directory) = &self.state { Some(directory) } else { None }
+        if let ScratchState::Directory(directory) = &self.state {
+            Some(directory)
+        } else {
+            None
+        }
     }
 
     /// Policies are relative to the specification that names them.
@@ -85,8 +92,14 @@ impl Scratch {
             settings.policies.clear();
             settings.forget.clear();
         }
-        let source = self.source.strip_prefix(loader.directory()).unwrap_or(&self.source);
-        settings.policies.iter_mut().for_each(|policy| *policy = source.join(&policy).display().to_string());
+        let source = self
+            .source
+            .strip_prefix(loader.directory())
+            .unwrap_or(&self.source);
+        settings
+            .policies
+            .iter_mut()
+            .for_each(|policy| *policy = source.join(&policy).display().to_string());
         settings
     }
 }
@@ -97,10 +110,19 @@ impl ScratchState {
         self.open_with(loader, loader.state_operator())
     }
 
-    pub(crate) fn open_with(&self, loader: &Loader, operator: Arc<StateOperator>) -> Result<State, Error> {
+    pub(crate) fn open_with(
+        &self,
+        loader: &Loader,
+        operator: Arc<StateOperator>,
+    ) -> Result<State, Error> {
         Ok(match self {
             Self::Memory(store) => State::in_memory(store.clone(), operator, loader.environment()),
-            Self::Directory(directory) => State::new_in(&Location::File("state".to_owned()).into(), directory, operator, loader.environment())?,
+            Self::Directory(directory) => State::new_in(
+                &Location::File("state".to_owned()).into(),
+                directory,
+                operator,
+                loader.environment(),
+            )?,
         })
     }
 }
@@ -122,34 +144,63 @@ impl Loader {
 
     /// The directory that the specification is read from.
     pub(crate) fn source(&self) -> &Path {
-        self.scratch.as_ref().map_or(self.directory(), |scratch| &scratch.source)
+        self.scratch
+            .as_ref()
+            .map_or(self.directory(), |scratch| &scratch.source)
     }
 
     pub(crate) fn refuse_in_test(&self) -> Result<(), Error> {
         match self.scratch {
-            Some(_) => Err(Error::of(Diagnostic::error("test.state", "a test cannot open any state but its own"))),
+            Some(_) => Err(Error::of(Diagnostic::error(
+                "test.state",
+                "a test cannot open any state but its own",
+            ))),
             None => Ok(()),
         }
     }
 
     /// Fails for a pull request, unless the apply is only simulated.
     pub(crate) fn allow_apply(&self) -> Result<(), Error> {
-        if self.scratch.as_ref().is_some_and(|scratch| scratch.is_simulation()) { Ok(()) } else { self.trust().allow_apply() }
+        if self
+            .scratch
+            .as_ref()
+            .is_some_and(|scratch| scratch.is_simulation())
+        {
+            Ok(())
+        } else {
+            self.trust().allow_apply()
+        }
     }
 }
 
 #[doc(hidden)]
 impl Workspace {
     /// The objects that the state would have after `plan`, or has now if there is none.
-    pub fn objects(&self, state: &dyn StateView, plan: Option<&Plan>) -> Result<KnownObjects, Error> {
-        Ok(self.quiet_engine(&self.loaded.front_end()).objects(state, plan)?)
+    pub fn objects(
+        &self,
+        state: &dyn StateView,
+        plan: Option<&Plan>,
+    ) -> Result<KnownObjects, Error> {
+        Ok(self
+            .quiet_engine(&self.loaded.front_end())
+            .objects(state, plan)?)
     }
 
     /// Evaluates a field, or the whole specification, as if the state had these objects.
-    pub async fn output_with(&self, objects: &KnownObjects, path: Option<&str>) -> Result<Output, Error> {
+    pub async fn output_with(
+        &self,
+        objects: &KnownObjects,
+        path: Option<&str>,
+    ) -> Result<Output, Error> {
         let (view, front_end) = (self.view()?, self.loaded.front_end());
         let wanted = path.map_or(Wanted::All, |path| Wanted::Path(path.to_owned()));
-        let evaluation = self.quiet_engine(&front_end).evaluation(&*view, Known::Records, wanted).with_objects(objects);
-        evaluation.output(path).await.map_err(|failure| self.loaded.with_sources(failure))
+        let evaluation = self
+            .quiet_engine(&front_end)
+            .evaluation(&*view, Known::Records, wanted)
+            .with_objects(objects);
+        evaluation
+            .output(path)
+            .await
+            .map_err(|failure| self.loaded.with_sources(failure))
     }
 }

@@ -17,28 +17,66 @@ use crate::providers::reattached;
 use crate::{Error, Loader};
 
 /// Refuses the providers that could reach more than the test's [`Access`].
-pub(crate) fn check_unmocked(loader: &Loader, access: &Access, required: &[Requirement]) -> Result<(), Error> {
-    loader.trust().require_review("run a test with providers that are not mocks")?;
+pub(crate) fn check_unmocked(
+    loader: &Loader,
+    access: &Access,
+    required: &[Requirement],
+) -> Result<(), Error> {
+    loader
+        .trust()
+        .require_review("run a test with providers that are not mocks")?;
     let lock = LockFile::read(loader.directory())?.unwrap_or_default();
     for requirement in required {
-        let Ok(package) = requirement.package.parse::<Package>() else { continue };
-        let component = lock.component(&package).filter(|_| reattached(loader, [package.clone()].into_iter()).is_empty());
-        let refusal =
-            |why: &str, help: &str| Err(Error::of(Diagnostic::error("test.provider", format!("{} {why}", package.short())).with_help(help)));
+        let Ok(package) = requirement.package.parse::<Package>() else {
+            continue;
+        };
+        let component = lock
+            .component(&package)
+            .filter(|_| reattached(loader, [package.clone()].into_iter()).is_empty());
+        let refusal = |why: &str, help: &str| {
+            Err(Error::of(
+                Diagnostic::error("test.provider", format!("{} {why}", package.short()))
+                    .with_help(help),
+            ))
+        };
         match access {
             Access::Nothing if component.is_none_or(|locked| !is_contained(&locked.approved)) => {
                 let help = "remove it from the list real, or give the test providers: \"real\"";
-                return refusal("cannot run next to mocks: only a component that is granted nothing but the clock and random numbers can", help);
+                return refusal(
+                    "cannot run next to mocks: only a component that is granted nothing but the \
+                     clock and random numbers can",
+                    help,
+                );
             }
             Access::Replay { .. } | Access::Record(_) => {
-                let uses_gateway = requirement.allows.iter().all(|allow| InstanceAllow::parse(allow).is_ok_and(|allow| allow.gateway));
-                let gateway = lock.binary(&package).and_then(|locked| locked.gateway.as_ref()).filter(|_| uses_gateway);
-                let Some(grants) = component.map(|locked| locked.approved.clone()).or_else(|| gateway.map(|gateway| gateway.grants())) else {
-                    let help = "give all its instances $allow: gateway: true and run pravo init, or add it to the test's list mocked";
-                    return refusal("cannot be replayed, because its requests do not go through the gateway", help);
+                let uses_gateway = requirement
+                    .allows
+                    .iter()
+                    .all(|allow| InstanceAllow::parse(allow).is_ok_and(|allow| allow.gateway));
+                let gateway = lock
+                    .binary(&package)
+                    .and_then(|locked| locked.gateway.as_ref())
+                    .filter(|_| uses_gateway);
+                let Some(grants) = component
+                    .map(|locked| locked.approved.clone())
+                    .or_else(|| gateway.map(|gateway| gateway.grants()))
+                else {
+                    let help = "give all its instances $allow: gateway: true and run pravo init, \
+                                or add it to the test's list mocked";
+                    return refusal(
+                        "cannot be replayed, because its requests do not go through the gateway",
+                        help,
+                    );
                 };
-                if grants.fs.iter().any(|grant| grant.access != FileAccess::Read) {
-                    return refusal("cannot be replayed, because it may write files", "add it to the test's list mocked");
+                if grants
+                    .fs
+                    .iter()
+                    .any(|grant| grant.access != FileAccess::Read)
+                {
+                    return refusal(
+                        "cannot be replayed, because it may write files",
+                        "add it to the test's list mocked",
+                    );
                 }
             }
             Access::Nothing | Access::Real => {}
@@ -48,23 +86,35 @@ pub(crate) fn check_unmocked(loader: &Loader, access: &Access, required: &[Requi
 }
 
 fn is_contained(grants: &Grants) -> bool {
-    Grants { clock: false, random: false, ..grants.clone() }.is_empty()
+    Grants {
+        clock: false,
+        random: false,
+        ..grants.clone()
+    }
+    .is_empty()
 }
 
 impl Access {
     pub(crate) fn cassette(&self) -> Result<Option<Cassette>, Error> {
         let (cassette, verb, file) = match self {
             Self::Nothing | Self::Real => return Ok(None),
-            Self::Replay { recording, sent } => (Cassette::play(recording).and_then(|playing| playing.recording_to(sent)), "replay", recording),
+            Self::Replay { recording, sent } => (
+                Cassette::play(recording).and_then(|playing| playing.recording_to(sent)),
+                "replay",
+                recording,
+            ),
             Self::Record(file) => (Cassette::record(file), "record to", file),
         };
-        cassette.map(Some).map_err(|error| Error::file(verb, file, &error))
+        cassette
+            .map(Some)
+            .map_err(|error| Error::file(verb, file, &error))
     }
 }
 
 /// The write requests of a recording that were not sent in its replay.
 pub fn missing_writes(recording: &FilePath, sent: &FilePath) -> Result<Vec<String>, Error> {
-    Cassette::missing_writes(recording, sent).map_err(|error| Error::file("read the recording", recording, &error))
+    Cassette::missing_writes(recording, sent)
+        .map_err(|error| Error::file("read the recording", recording, &error))
 }
 
 /// Passes each question to the mocks or to the locked providers, depending on its package.
@@ -75,7 +125,10 @@ pub(crate) struct Mixed {
 
 impl Mixed {
     fn of(&self, package: &str) -> &dyn Providers {
-        self.locked.as_deref().filter(|_| self.scratch.unmocked.contains(package)).unwrap_or(&*self.scratch.mocks)
+        self.locked
+            .as_deref()
+            .filter(|_| self.scratch.unmocked.contains(package))
+            .unwrap_or(&*self.scratch.mocks)
     }
 }
 
@@ -93,12 +146,19 @@ impl Providers for Mixed {
         self.of(&binding.package).location(binding, config)
     }
 
-    fn input_digest(&self, binding: &ProviderBinding, type_name: &str, config: &Value) -> Option<[u8; 32]> {
-        self.of(&binding.package).input_digest(binding, type_name, config)
+    fn input_digest(
+        &self,
+        binding: &ProviderBinding,
+        type_name: &str,
+        config: &Value,
+    ) -> Option<[u8; 32]> {
+        self.of(&binding.package)
+            .input_digest(binding, type_name, config)
     }
 
     fn is_pure(&self, binding: &ProviderBinding, config: &Value, data_source: &str) -> bool {
-        self.of(&binding.package).is_pure(binding, config, data_source)
+        self.of(&binding.package)
+            .is_pure(binding, config, data_source)
     }
 
     fn credentials(&self, package: &str) -> Vec<Path> {

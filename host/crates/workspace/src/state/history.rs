@@ -16,22 +16,40 @@ pub fn existing(view: &dyn StateView, transaction: u64) -> Result<TransactionId,
         return Ok(TransactionId(transaction));
     }
     let text = format!("there is no transaction {transaction}: the last one is {last}");
-    Err(Error::of(Diagnostic::error("state.transaction", text).with_help("pravo state log lists them")))
+    Err(Error::of(
+        Diagnostic::error("state.transaction", text).with_help("pravo state log lists them"),
+    ))
 }
 
 /// Returns a record as it is now, or as it was after a transaction.
-pub fn record(view: &dyn StateView, address: &Address, after: Option<u64>) -> Result<Record, Error> {
-    let Some(transaction) = after else { return view.record(address)?.ok_or_else(|| no_record(address, "")) };
-    record_at(view, address, existing(view, transaction)?)?.ok_or_else(|| no_record(address, &format!(" after transaction {transaction}")))
+pub fn record(
+    view: &dyn StateView,
+    address: &Address,
+    after: Option<u64>,
+) -> Result<Record, Error> {
+    let Some(transaction) = after else {
+        return view.record(address)?.ok_or_else(|| no_record(address, ""));
+    };
+    record_at(view, address, existing(view, transaction)?)?
+        .ok_or_else(|| no_record(address, &format!(" after transaction {transaction}")))
 }
 
-/// Returns a record as it was after a transaction. `address` may be the record's current address, or the one that it had at the time.
-fn record_at(view: &dyn StateView, address: &Address, transaction: TransactionId) -> Result<Option<Record>, Error> {
+/// Returns a record as it was after a transaction. `address` may be the record's current address,
+/// or the one that it had at the time.
+fn record_at(
+    view: &dyn StateView,
+    address: &Address,
+    transaction: TransactionId,
+) -> Result<Option<Record>, Error> {
     if let Some(record) = view.record_at(address, transaction)? {
         return Ok(Some(record));
     }
-    let last = view.last_transaction()?.map_or(transaction, |last| TransactionId(last.id));
+    let last = view
+        .last_transaction()?
+        .map_or(transaction, |last| TransactionId(last.id));
     let moves = view.moves(transaction, last)?;
-    let Some((_, now)) = moves.into_iter().find(|(before, _)| before == address) else { return Ok(None) };
+    let Some((_, now)) = moves.into_iter().find(|(before, _)| before == address) else {
+        return Ok(None);
+    };
     Ok(view.record_at(&now, transaction)?)
 }

@@ -13,7 +13,8 @@ use crate::{Error, Workspace};
 
 const COMMAND: &str = "state import-tfstate";
 
-/// The outcome for the resources in a Terraform state. Data sources are not counted, because a plan reads any that were not imported.
+/// The outcome for the resources in a Terraform state. Data sources are not counted, because a plan
+/// reads any that were not imported.
 #[non_exhaustive]
 pub struct Imported {
     /// The Terraform address and the new address of each resource that was imported now.
@@ -34,13 +35,36 @@ impl Workspace {
         let state_check = self.state_check().importing(true);
         state_check.report(&*self.view()?)?;
         let lock = self.store.lock(COMMAND)?;
-        let (records, providers) = (&tfstate.records, self.root().project().map(|tree| tfstate.providers(tree)));
+        let (records, providers) = (
+            &tfstate.records,
+            self.root().project().map(|tree| tfstate.providers(tree)),
+        );
         let (front_end, inventory) = self.loaded.front_end_with_inventory();
-        let migration = self.quiet_engine(&front_end).migrate_with(&*self.view()?, records, providers.as_ref()).await;
-        let Migration { changes, fates, undeclared, diagnostics, sources, .. } = migration.map_err(|failure| self.loaded.with_sources(failure))?;
-        let mut result = Imported { imported: Vec::new(), present: 0, remaining: 0, diagnostics, sources };
+        let migration = self
+            .quiet_engine(&front_end)
+            .migrate_with(&*self.view()?, records, providers.as_ref())
+            .await;
+        let Migration {
+            changes,
+            fates,
+            undeclared,
+            diagnostics,
+            sources,
+            ..
+        } = migration.map_err(|failure| self.loaded.with_sources(failure))?;
+        let mut result = Imported {
+            imported: Vec::new(),
+            present: 0,
+            remaining: 0,
+            diagnostics,
+            sources,
+        };
         let mut unplaced = Vec::new();
-        for (record, fate) in records.iter().zip(fates).filter(|(record, _)| record.kind == Kind::Resource) {
+        for (record, fate) in records
+            .iter()
+            .zip(fates)
+            .filter(|(record, _)| record.kind == Kind::Resource)
+        {
             result.remaining += usize::from(matches!(fate, Fate::Unplaced | Fate::Refused(_)));
             match fate {
                 Fate::Imported(address) => result.imported.push((record.name.clone(), address)),
@@ -49,18 +73,27 @@ impl Workspace {
                 Fate::Refused(reason) => result.diagnostics.push(reason),
             }
         }
-        result.diagnostics.extend(unplaced.chunk_by(|one, other| one.block == other.block).filter_map(left_out));
+        result.diagnostics.extend(
+            unplaced
+                .chunk_by(|one, other| one.block == other.block)
+                .filter_map(left_out),
+        );
         let mut annotations = Vec::new();
         if providers.is_some() {
             if !result.imported.is_empty() {
                 refuse_outdated(tfstate, &*self.view()?)?;
             }
             require_complete(&result)?;
-            result.diagnostics.extend(without_resource(&undeclared, &inventory.take()));
+            result
+                .diagnostics
+                .extend(without_resource(&undeclared, &inventory.take()));
             annotations.extend(Origin::annotation(tfstate, &*self.view()?)?);
         }
         if !changes.is_empty() || !annotations.is_empty() {
-            let entry = TransactionRecord { imported: result.imported.len() as u64, ..entry(COMMAND) };
+            let entry = TransactionRecord {
+                imported: result.imported.len() as u64,
+                ..entry(COMMAND)
+            };
             commit_annotated(&*lock.write()?, changes, annotations, entry).await?;
             state_check.accept();
         }
@@ -68,15 +101,28 @@ impl Workspace {
     }
 }
 
-/// An object that pravo has since moved or forgotten would get a second record, and the next apply would destroy it.
+/// An object that pravo has since moved or forgotten would get a second record, and the next apply
+/// would destroy it.
 fn refuse_outdated(tfstate: &Tfstate, state: &dyn StateView) -> Result<(), Error> {
-    let has_moved_on = state.last_transaction()?.is_some_and(|last| last.command != COMMAND) && !state.heads()?.is_empty();
+    let has_moved_on = state
+        .last_transaction()?
+        .is_some_and(|last| last.command != COMMAND)
+        && !state.heads()?.is_empty();
     if !has_moved_on || !Origin::is_continued(tfstate, state)? {
         return Ok(());
     }
-    let error = Diagnostic::error("tfstate.outdated", "nothing was imported, because pravo has already taken this state over and changed its own")
-        .with_detail("Terraform's state has objects that pravo's does not. They may have been moved, forgotten or destroyed since.");
-    Err(Error::of(error.with_help("if Terraform has created objects since, add import blocks for them, or import into a new, empty state")))
+    let error = Diagnostic::error(
+        "tfstate.outdated",
+        "nothing was imported, because pravo has already taken this state over and changed its own",
+    )
+    .with_detail(
+        "Terraform's state has objects that pravo's does not. They may have been moved, forgotten \
+         or destroyed since.",
+    );
+    Err(Error::of(error.with_help(
+        "if Terraform has created objects since, add import blocks for them, or import into a \
+         new, empty state",
+    )))
 }
 
 /// With a part of its state, a project would create the other objects a second time.
@@ -84,27 +130,63 @@ fn require_complete(result: &Imported) -> Result<(), Error> {
     if result.remaining == 0 {
         return Ok(());
     }
-    let error = Diagnostic::error("tfstate.incomplete", "nothing was imported, because a project needs all of its objects");
-    Err(Error::new(result.diagnostics.iter().cloned().chain([error]).collect(), result.sources.clone()))
+    let error = Diagnostic::error(
+        "tfstate.incomplete",
+        "nothing was imported, because a project needs all of its objects",
+    );
+    Err(Error::new(
+        result.diagnostics.iter().cloned().chain([error]).collect(),
+        result.sources.clone(),
+    ))
 }
 
-/// A warning about the objects that the project does not declare. The usual cause is a wrong workspace or a wrong variable.
-/// If a variable has no value, it is not known which instances there are.
+/// A warning about the objects that the project does not declare. The usual cause is a wrong
+/// workspace or a wrong variable. If a variable has no value, it is not known which instances there
+/// are.
 fn without_resource(names: &[String], inventory: &Inventory) -> Option<Diagnostic> {
-    let warning = Diagnostic::warning("tfstate.undeclared", "the project does not declare these objects, so the next plan may destroy them");
-    let help = "if you do not expect that, check the variables and the workspace; for a block that has moved to CUE, check its $from";
-    (!names.is_empty() && inventory.unset_variables.is_empty()).then(|| warning.with_detail(names.join("\n")).with_help(help))
+    let warning = Diagnostic::warning(
+        "tfstate.undeclared",
+        "the project does not declare these objects, so the next plan may destroy them",
+    );
+    let help = "if you do not expect that, check the variables and the workspace; for a block \
+                that has moved to CUE, check its $from";
+    (!names.is_empty() && inventory.unset_variables.is_empty())
+        .then(|| warning.with_detail(names.join("\n")).with_help(help))
 }
 
-/// A single warning for all instances of a resource block that have no matching resource in the specification.
+/// A single warning for all instances of a resource block that have no matching resource in the
+/// specification.
 fn left_out(instances: &[&ForeignRecord]) -> Option<Diagnostic> {
-    let (ForeignRecord { name, places, type_name, .. }, others) = instances.split_first()?;
+    let (
+        ForeignRecord {
+            name,
+            places,
+            type_name,
+            ..
+        },
+        others,
+    ) = instances.split_first()?;
     let (typed, plain) = (places.first()?, places.last()?);
-    let summary = format!("{name} was left out: the specification has no {} at {plain} or {typed}", type_name.escape_debug());
-    let others: Vec<String> = others.iter().map(|other| format!("{} was left out too", other.name)).collect();
+    let summary = format!(
+        "{name} was left out: the specification has no {} at {plain} or {typed}",
+        type_name.escape_debug()
+    );
+    let others: Vec<String> = others
+        .iter()
+        .map(|other| format!("{} was left out too", other.name))
+        .collect();
     let help = match type_name.as_str() {
-        "terraform_data" => "this type is built into Terraform and has no real object: use a plain field or a null_resource instead".to_owned(),
-        _ => format!("add the resource there, or anywhere with $from: {}, and import again", pravo_cue::session::quote(typed.as_str())),
+        "terraform_data" => "this type is built into Terraform and has no real object: use a \
+                             plain field or a null_resource instead"
+            .to_owned(),
+        _ => format!(
+            "add the resource there, or anywhere with $from: {}, and import again",
+            pravo_cue::session::quote(typed.as_str())
+        ),
     };
-    Some(Diagnostic::warning("tfstate.left", summary).with_detail(others.join("\n")).with_help(help))
+    Some(
+        Diagnostic::warning("tfstate.left", summary)
+            .with_detail(others.join("\n"))
+            .with_help(help),
+    )
 }

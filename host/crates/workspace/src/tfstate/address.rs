@@ -15,59 +15,113 @@ const PACKAGES: &str = "pravo.dev/providers/";
 const BUILTIN_SOURCE: &str = "terraform.io/builtin/terraform";
 const DEFAULT_REGISTRY: &str = "registry.terraform.io";
 
-/// The candidate addresses, with and without the type: `web.eu.random_pet.name[0]` and `web.eu.name[0]`.
+/// The candidate addresses, with and without the type: `web.eu.random_pet.name[0]` and
+/// `web.eu.name[0]`.
 pub(super) fn places(path: &InstancePath) -> Result<Vec<Address>, String> {
     let mut plain = path.module.segments(None);
-    plain.extend([Segment::Field(path.resource.name.to_string())].into_iter().chain(path.key.as_ref().map(Key::segment)));
-    [path.address(None), Address::from_segments(&plain)].into_iter().map(|place| place.map_err(|error| error.to_string())).collect()
+    plain.extend(
+        [Segment::Field(path.resource.name.to_string())]
+            .into_iter()
+            .chain(path.key.as_ref().map(Key::segment)),
+    );
+    [path.address(None), Address::from_segments(&plain)]
+        .into_iter()
+        .map(|place| place.map_err(|error| error.to_string()))
+        .collect()
 }
 
 /// The address without any keys, which is the form used in `dependencies`.
 pub(super) fn block(path: &InstancePath) -> String {
-    let module = ModulePath(path.module.0.iter().map(|(name, _)| (name.clone(), None)).collect());
-    InstancePath { module, resource: path.resource.clone(), key: None }.to_string()
+    let module = ModulePath(
+        path.module
+            .0
+            .iter()
+            .map(|(name, _)| (name.clone(), None))
+            .collect(),
+    );
+    InstancePath {
+        module,
+        resource: path.resource.clone(),
+        key: None,
+    }
+    .to_string()
 }
 
 /// Escapes the control characters that a malformed state may have in its names.
 pub(super) fn printable(name: &str) -> String {
     name.chars().fold(String::new(), |mut text, c| {
-        let _ = if c.is_control() { write!(text, "\\u{:04x}", u32::from(c)) } else { text.write_char(c) };
+        let _ = if c.is_control() {
+            write!(text, "\\u{:04x}", u32::from(c))
+        } else {
+            text.write_char(c)
+        };
         text
     })
 }
 
-/// Reads an address such as `module.db.provider["registry.terraform.io/hashicorp/aws"].west`, or `provider.aws` before Terraform 0.13.
+/// Reads an address such as `module.db.provider["registry.terraform.io/hashicorp/aws"].west`, or
+/// `provider.aws` before Terraform 0.13.
 pub(super) fn provider(text: &str, tree: &Tree) -> Option<ForeignProvider> {
     let (module, source, alias) = match text.split_once("provider[\"") {
-        Some((module, rest)) => rest.split_once("\"]").map(|(source, alias)| (module, source, alias))?,
+        Some((module, rest)) => rest
+            .split_once("\"]")
+            .map(|(source, alias)| (module, source, alias))?,
         None => text.rsplit_once("provider.").map(|(module, rest)| {
             let (name, alias) = rest.split_at(rest.find('.').unwrap_or(rest.len()));
             (module, name, alias)
         })?,
     };
     let module: ModulePath = module.trim_end_matches('.').parse().ok()?;
-    let required = &module.0.iter().try_fold(tree, |tree, (name, _)| tree.children.get(name).map(|child| &**child))?.module.required_providers;
+    let required = &module
+        .0
+        .iter()
+        .try_fold(tree, |tree, (name, _)| {
+            tree.children.get(name).map(|child| &**child)
+        })?
+        .module
+        .required_providers;
     let package = match source.split_once('/') {
         Some(_) if source == BUILTIN_SOURCE => BUILTIN_PROVIDER.to_owned(),
         Some((_, name)) => format!("{PACKAGES}{}", name.to_lowercase()),
         None => required.get(source)?.package.clone(),
     };
-    let local = required.iter().find(|(_, required)| required.package == package).map_or(source.rsplit('/').next()?, |(local, _)| local);
+    let local = required
+        .iter()
+        .find(|(_, required)| required.package == package)
+        .map_or(source.rsplit('/').next()?, |(local, _)| local);
     let mut segments = module.segments(None);
-    segments.extend([PROVIDER_GROUP, local].into_iter().chain(alias.strip_prefix('.')).map(|name| Segment::Field(name.to_owned())));
-    Some(ForeignProvider { name: printable(text), package, instance: Address::from_segments(&segments).ok()? })
+    segments.extend(
+        [PROVIDER_GROUP, local]
+            .into_iter()
+            .chain(alias.strip_prefix('.'))
+            .map(|name| Segment::Field(name.to_owned())),
+    );
+    Some(ForeignProvider {
+        name: printable(text),
+        package,
+        instance: Address::from_segments(&segments).ok()?,
+    })
 }
 
 /// Terraform's address for the default configuration of a provider.
 pub(super) fn default_provider(package: &str, tree: &Tree) -> String {
-    let host = tree.required_providers().into_iter().filter(|required| required.package == package).find_map(|required| required.host.as_deref());
+    let host = tree
+        .required_providers()
+        .into_iter()
+        .filter(|required| required.package == package)
+        .find_map(|required| required.host.as_deref());
     match package {
         BUILTIN_PROVIDER => format!("provider[\"{BUILTIN_SOURCE}\"]"),
-        _ => format!("provider[\"{}/{}\"]", host.unwrap_or(DEFAULT_REGISTRY), package.trim_start_matches(PACKAGES)),
+        _ => format!(
+            "provider[\"{}/{}\"]",
+            host.unwrap_or(DEFAULT_REGISTRY),
+            package.trim_start_matches(PACKAGES)
+        ),
     }
 }
 
-/// Terraform's address for a provider instance, unless that is declared in CUE. `default` is that of its default configuration.
+/// Terraform's address for a provider instance, unless that is declared in CUE. `default` is that
+/// of its default configuration.
 pub(super) fn configuration(instance: &Address, default: &str) -> Option<String> {
     let segments = instance.segments();
     let names: Vec<&str> = segments.iter().map(field).collect::<Option<_>>()?;
@@ -77,47 +131,87 @@ pub(super) fn configuration(instance: &Address, default: &str) -> Option<String>
 }
 
 fn field(segment: &Segment) -> Option<&str> {
-    if let Segment::Field(name) = segment { Some(name) } else { None }
+    if let Segment::Field(name) = segment {
+        Some(name)
+    } else {
+        None
+    }
 }
 
 fn key(segment: &Segment) -> Option<Key> {
-    if let Segment::Index(index) = segment { Some(Key::Index(*index)) } else { field(segment).map(|name| Key::Name(name.into())) }
+    if let Segment::Index(index) = segment {
+        Some(Key::Index(*index))
+    } else {
+        field(segment).map(|name| Key::Name(name.into()))
+    }
 }
 
-/// Terraform's address for a managed resource that has no instance in the project. `None` unless there is exactly one possibility.
-pub(super) fn without_instance(address: &Address, type_name: &str, tree: &Tree) -> Option<InstancePath> {
+/// Terraform's address for a managed resource that has no instance in the project. `None` unless
+/// there is exactly one possibility.
+pub(super) fn without_instance(
+    address: &Address,
+    type_name: &str,
+    tree: &Tree,
+) -> Option<InstancePath> {
     let segments = address.segments();
     let reading = |length: usize| {
         let (modules, rest) = segments.split_at(segments.len().checked_sub(length)?);
-        let [first, name, last @ ..] = rest else { return None };
+        let [first, name, last @ ..] = rest else {
+            return None;
+        };
         let name = identifier(name).filter(|_| field(first) == Some(type_name))?;
-        Some((modules, ResourceName { kind: Kind::Resource, type_name: type_name.into(), name }, last.first().and_then(key)))
+        Some((
+            modules,
+            ResourceName {
+                kind: Kind::Resource,
+                type_name: type_name.into(),
+                name,
+            },
+            last.first().and_then(key),
+        ))
     };
-    let [(modules, resource, key)] = Vec::from_iter([2, 3].into_iter().filter_map(reading)).try_into().ok()?;
-    Some(InstancePath { module: module_path(modules, tree)?, resource, key })
+    let [(modules, resource, key)] = Vec::from_iter([2, 3].into_iter().filter_map(reading))
+        .try_into()
+        .ok()?;
+    Some(InstancePath {
+        module: module_path(modules, tree)?,
+        resource,
+        key,
+    })
 }
 
 fn identifier(segment: &Segment) -> Option<Name> {
-    field(segment).filter(|name| pravo_terraform::hcl::syntax::is_identifier(name)).map(Name::from)
+    field(segment)
+        .filter(|name| pravo_terraform::hcl::syntax::is_identifier(name))
+        .map(Name::from)
 }
 
-/// `a.b` is `module.a["b"]` or `module.a.module.b`. The project decides, if it has the calls for one of the two.
+/// `a.b` is `module.a["b"]` or `module.a.module.b`. The project decides, if it has the calls for
+/// one of the two.
 fn module_path(mut segments: &[Segment], tree: &Tree) -> Option<ModulePath> {
     let (mut path, mut tree) = (ModulePath::default(), Some(tree));
     while let [name, rest @ ..] = segments {
         let name = identifier(name)?;
-        let has_for_each = tree.and_then(|tree| tree.module.calls.get(&name)).is_some_and(|call| matches!(call.repetition, Repetition::ForEach(_)));
-        tree = tree.and_then(|tree| tree.children.get(&name)).map(|child| &**child);
+        let has_for_each = tree
+            .and_then(|tree| tree.module.calls.get(&name))
+            .is_some_and(|call| matches!(call.repetition, Repetition::ForEach(_)));
+        tree = tree
+            .and_then(|tree| tree.children.get(&name))
+            .map(|child| &**child);
         let is_key = match rest.first().map(identifier) {
             None => false,
             Some(None) => true,
-            Some(Some(next)) => match (has_for_each, tree.is_some_and(|tree| tree.children.contains_key(&next))) {
+            Some(Some(next)) => match (
+                has_for_each,
+                tree.is_some_and(|tree| tree.children.contains_key(&next)),
+            ) {
                 (true, false) => true,
                 (false, true) => false,
                 _ => return None,
             },
         };
-        path.0.push((name, rest.first().filter(|_| is_key).and_then(key)));
+        path.0
+            .push((name, rest.first().filter(|_| is_key).and_then(key)));
         segments = rest.get(usize::from(is_key)..)?;
     }
     Some(path)
@@ -128,13 +222,25 @@ mod tests {
     use super::*;
 
     fn empty() -> Tree {
-        Tree { module: Default::default(), path: ".".to_owned(), download: None, children: Default::default() }
+        Tree {
+            module: Default::default(),
+            path: ".".to_owned(),
+            download: None,
+            children: Default::default(),
+        }
     }
 
     #[test]
     fn an_address_has_two_places_and_a_block() {
         let path = r#"module.web["eu"].module.db[0].data.t.n[2]"#.parse().unwrap();
-        assert_eq!(places(&path).unwrap().iter().map(Address::as_str).collect::<Vec<_>>(), ["web.eu.db[0].data.t.n[2]", "web.eu.db[0].n[2]"]);
+        assert_eq!(
+            places(&path)
+                .unwrap()
+                .iter()
+                .map(Address::as_str)
+                .collect::<Vec<_>>(),
+            ["web.eu.db[0].data.t.n[2]", "web.eu.db[0].n[2]"]
+        );
         assert_eq!(block(&path), "module.web.module.db.data.t.n");
     }
 
@@ -144,19 +250,39 @@ mod tests {
             let address = text.parse::<InstancePath>().unwrap().address(None).unwrap();
             without_instance(&address, "t", &empty()).map(|path| path.to_string())
         };
-        for certain in ["t.n", "t.n[0]", r#"t.n["k"]"#, "module.a.t.n", "module.a[1].module.b.t.n", r#"module.a["x y"].t.n"#] {
+        for certain in [
+            "t.n",
+            "t.n[0]",
+            r#"t.n["k"]"#,
+            "module.a.t.n",
+            "module.a[1].module.b.t.n",
+            r#"module.a["x y"].t.n"#,
+        ] {
             assert_eq!(recovered(certain).as_deref(), Some(certain));
         }
-        for ambiguous in [r#"module.a["b"].t.n"#, "module.a.module.b.t.n", r#"t.t["k"]"#, "other.n"] {
+        for ambiguous in [
+            r#"module.a["b"].t.n"#,
+            "module.a.module.b.t.n",
+            r#"t.t["k"]"#,
+            "other.n",
+        ] {
             assert_eq!(recovered(ambiguous), None, "{ambiguous}");
         }
     }
 
     #[test]
     fn provider_addresses_convert_both_ways() {
-        for text in [r#"provider["registry.terraform.io/hashicorp/aws"].west"#, r#"provider["terraform.io/builtin/terraform"]"#] {
-            let ForeignProvider { package, instance, .. } = provider(text, &empty()).unwrap();
-            assert_eq!(configuration(&instance, &default_provider(&package, &empty())).as_deref(), Some(text));
+        for text in [
+            r#"provider["registry.terraform.io/hashicorp/aws"].west"#,
+            r#"provider["terraform.io/builtin/terraform"]"#,
+        ] {
+            let ForeignProvider {
+                package, instance, ..
+            } = provider(text, &empty()).unwrap();
+            assert_eq!(
+                configuration(&instance, &default_provider(&package, &empty())).as_deref(),
+                Some(text)
+            );
         }
     }
 }

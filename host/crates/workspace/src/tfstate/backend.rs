@@ -41,18 +41,39 @@ pub struct Fetched {
 }
 
 impl Backend {
-    /// Checks the settings. Local paths start at `root`, and those of logins at the working directory of `environment`.
-    pub(crate) fn open(&self, workspace: &str, root: &Path, scope: Scope, environment: &Environment) -> Result<Source, Diagnostic> {
+    /// Checks the settings. Local paths start at `root`, and those of logins at the working
+    /// directory of `environment`.
+    pub(crate) fn open(
+        &self,
+        workspace: &str,
+        root: &Path,
+        scope: Scope,
+        environment: &Environment,
+    ) -> Result<Source, Diagnostic> {
         let source = match self.kind.as_str() {
-            _ if !is_workspace(workspace) => Err(format!("{workspace:?} is not the name of a workspace")),
-            LOCAL => self.local_path(workspace).map(|written| Source::Local { path: root.join(&written), written, scope }),
-            kind => TerraformBackend::new(kind, &self.settings, workspace, environment).map(Source::Remote),
+            _ if !is_workspace(workspace) => {
+                Err(format!("{workspace:?} is not the name of a workspace"))
+            }
+            LOCAL => self.local_path(workspace).map(|written| Source::Local {
+                path: root.join(&written),
+                written,
+                scope,
+            }),
+            kind => TerraformBackend::new(kind, &self.settings, workspace, environment)
+                .map(Source::Remote),
         };
-        source.map_err(|why| Diagnostic::error("tfstate.backend", format!("cannot use the backend {}: {why}", self.kind.escape_debug())))
+        source.map_err(|why| {
+            Diagnostic::error(
+                "tfstate.backend",
+                format!("cannot use the backend {}: {why}", self.kind.escape_debug()),
+            )
+        })
     }
 
     fn local_path(&self, workspace: &str) -> Result<PathBuf, String> {
-        if let Some((other, _)) = self.settings.iter().find(|(name, value)| !["path", "workspace_dir"].contains(&name.as_str()) && !value.is_null()) {
+        if let Some((other, _)) = self.settings.iter().find(|(name, value)| {
+            !["path", "workspace_dir"].contains(&name.as_str()) && !value.is_null()
+        }) {
             return Err(format!("it has no setting {other:?}"));
         }
         let path = |name: &str, default: &str| match self.settings.get(name) {
@@ -62,14 +83,17 @@ impl Backend {
         };
         match workspace {
             TerraformBackend::DEFAULT_WORKSPACE => path("path", STATE_FILE),
-            _ => Ok(path("workspace_dir", "terraform.tfstate.d")?.join(workspace).join(STATE_FILE)),
+            _ => Ok(path("workspace_dir", "terraform.tfstate.d")?
+                .join(workspace)
+                .join(STATE_FILE)),
         }
     }
 }
 
 /// The name becomes one step of a path.
 fn is_workspace(name: &str) -> bool {
-    !matches!(name, "" | "." | "..") && !name.contains(|c: char| c == '/' || c == '\\' || c.is_control())
+    !matches!(name, "" | "." | "..")
+        && !name.contains(|c: char| c == '/' || c == '\\' || c.is_control())
 }
 
 impl Source {
@@ -80,7 +104,8 @@ impl Source {
         }
     }
 
-    /// Terraform leaves an empty file for a state that it has not written yet, which counts as none.
+    /// Terraform leaves an empty file for a state that it has not written yet, which counts as
+    /// none.
     pub(crate) fn fetch(&self) -> Result<Fetched, Error> {
         let place = self.place();
         let unreadable = |error| Error::file("read", place.as_ref(), &error);
@@ -92,18 +117,32 @@ impl Source {
             Self::Remote(backend) => backend.state()?,
         };
         let Some(bytes) = bytes.filter(|bytes| !bytes.is_empty()) else {
-            let error = Diagnostic::error("tfstate.absent", format!("there is no Terraform state at {place}"));
-            return Err(Error::of(error.with_help("check the workspace and the settings of the backend")));
+            let error = Diagnostic::error(
+                "tfstate.absent",
+                format!("there is no Terraform state at {place}"),
+            );
+            return Err(Error::of(
+                error.with_help("check the workspace and the settings of the backend"),
+            ));
         };
-        Ok(Fetched { text: pravo_files::decode_text(bytes).map_err(unreadable)?, place })
+        Ok(Fetched {
+            text: pravo_files::decode_text(bytes).map_err(unreadable)?,
+            place,
+        })
     }
 
     /// Describes who holds Terraform's lock, if anybody does.
     pub(super) fn lock_holder(&self) -> Result<Option<String>, Error> {
         match self {
             Self::Local { path, scope, .. } => {
-                let lock = path.with_file_name(format!(".{}.lock.info", path.file_name().unwrap_or_default().display()));
-                Ok(scope.read_bytes(&lock, MAX_LOCK_BYTES).ok().map(|description| TerraformBackend::describe_lock(&description)))
+                let lock = path.with_file_name(format!(
+                    ".{}.lock.info",
+                    path.file_name().unwrap_or_default().display()
+                ));
+                Ok(scope
+                    .read_bytes(&lock, MAX_LOCK_BYTES)
+                    .ok()
+                    .map(|description| TerraformBackend::describe_lock(&description)))
             }
             Self::Remote(backend) => Ok(backend.lock_holder()?),
         }

@@ -38,9 +38,15 @@ pub struct Export {
 impl Export {
     /// Why the export must not replace a state: that may have objects which the export lacks.
     pub fn conflict_with(&self, existing: &Tfstate) -> Option<&'static str> {
-        match existing.origin.as_ref().filter(|_| !existing.records.is_empty())? {
+        match existing
+            .origin
+            .as_ref()
+            .filter(|_| !existing.records.is_empty())?
+        {
             Origin { lineage, .. } if *lineage != self.lineage => Some("it has another lineage"),
-            Origin { serial, .. } => (*serial > self.serial).then_some("Terraform has changed it since"),
+            Origin { serial, .. } => {
+                (*serial > self.serial).then_some("Terraform has changed it since")
+            }
         }
     }
 }
@@ -64,19 +70,37 @@ impl Workspace {
         let view = self.view()?;
         self.state_check().report(&*view)?;
         if view.last_transaction()?.is_none() {
-            return Err(Error::message("tfstate.empty", format!("there is nothing to export: the state {} does not exist yet", self.store)));
+            return Err(Error::message(
+                "tfstate.empty",
+                format!(
+                    "there is nothing to export: the state {} does not exist yet",
+                    self.store
+                ),
+            ));
         }
         if !self.store.kept_files()?.own.is_empty() {
-            let error = Diagnostic::error("tfstate.uncertain", "the state cannot be exported: it lacks results that a run has saved locally");
-            return Err(Error::of(error.with_help("record them with pravo state recover")));
+            let error = Diagnostic::error(
+                "tfstate.uncertain",
+                "the state cannot be exported: it lacks results that a run has saved locally",
+            );
+            return Err(Error::of(
+                error.with_help("record them with pravo state recover"),
+            ));
         }
         let (front_end, inventory) = self.loaded.front_end_with_inventory();
-        let records = self.quiet_engine(&front_end).export(&*view).await.map_err(|failure| self.loaded.with_sources(failure))?;
+        let records = self
+            .quiet_engine(&front_end)
+            .export(&*view)
+            .await
+            .map_err(|failure| self.loaded.with_sources(failure))?;
         let (inventory, excluded) = (inventory.take(), Prefixes::from_iter(excluded));
         require_variables(&inventory)?;
-        let included = records.iter().filter(|exported| !addresses(exported).any(|address| excluded.cover(address)));
+        let included = records
+            .iter()
+            .filter(|exported| !addresses(exported).any(|address| excluded.cover(address)));
 
-        let entries = entries(included, &inventory, tree).map_err(|errors| Error::new(errors, SourceMap::new()))?;
+        let entries = entries(included, &inventory, tree)
+            .map_err(|errors| Error::new(errors, SourceMap::new()))?;
         let (Origin { lineage, serial }, mut warnings) = (Origin::of_export(&*view)?, Vec::new());
         let document = json!({
             "version": VERSION,
@@ -86,68 +110,154 @@ impl Workspace {
             "outputs": outputs(&inventory, tree, &mut warnings),
             "resources": resources(&entries, &Dependencies::new(&records, &entries), &*self.providers())?,
         });
-        let resources = entries.iter().filter(|entry| entry.path.resource.kind == Kind::Resource).count();
-        Ok(Export { text: format!("{document:#}\n"), serial, lineage, resources, warnings })
+        let resources = entries
+            .iter()
+            .filter(|entry| entry.path.resource.kind == Kind::Resource)
+            .count();
+        Ok(Export {
+            text: format!("{document:#}\n"),
+            serial,
+            lineage,
+            resources,
+            warnings,
+        })
     }
 }
 
 fn not_a_project() -> Error {
-    let error = Diagnostic::error("tfstate.project", "only the state of a Terraform project can be exported, and this root has no .tf files in use");
-    Error::of(error.with_help("pravo state pull prints the records, with the ids that Terraform's import blocks need"))
+    let error = Diagnostic::error(
+        "tfstate.project",
+        "only the state of a Terraform project can be exported, and this root has no .tf files in \
+         use",
+    );
+    Error::of(error.with_help(
+        "pravo state pull prints the records, with the ids that Terraform's import blocks need",
+    ))
 }
 
 /// Without them, the outputs and some of the instances would be unknown.
 fn require_variables(inventory: &Inventory) -> Result<(), Error> {
-    let Some(name) = inventory.unset_variables.first() else { return Ok(()) };
-    let error = Diagnostic::error("terraform.variable", format!("var.{name} has no value and no default"));
-    Err(Error::of(error.with_help("pass the same variables as for a plan")))
+    let Some(name) = inventory.unset_variables.first() else {
+        return Ok(());
+    };
+    let error = Diagnostic::error(
+        "terraform.variable",
+        format!("var.{name} has no value and no default"),
+    );
+    Err(Error::of(
+        error.with_help("pass the same variables as for a plan"),
+    ))
 }
 
-/// The records that Terraform gets, in its order. It reads data sources again, so those without a block are left out.
-fn entries<'a>(records: impl Iterator<Item = &'a Exported>, inventory: &'a Inventory, tree: &Tree) -> Result<Vec<Entry<'a>>, Vec<Diagnostic>> {
+/// The records that Terraform gets, in its order. It reads data sources again, so those without a
+/// block are left out.
+fn entries<'a>(
+    records: impl Iterator<Item = &'a Exported>,
+    inventory: &'a Inventory,
+    tree: &Tree,
+) -> Result<Vec<Entry<'a>>, Vec<Diagnostic>> {
     let (mut entries, mut errors, mut defaults) = (Vec::new(), Vec::new(), HashMap::new());
     for exported @ Exported { record, body } in records {
-        let listed = body.as_ref().and_then(|body| inventory.resources.get(&body.address));
+        let listed = body
+            .as_ref()
+            .and_then(|body| inventory.resources.get(&body.address));
         let is_in_cue = body.is_some() && listed.is_none();
-        // A record that is about to change its type keeps its address, so that Terraform converts it.
+        // A record that is about to change its type keeps its address, so that Terraform converts
+        // it.
         let listed = listed.filter(|listed| *listed.path.resource.type_name == *record.type_name);
         let package = record.binding.package.as_str();
         if record.head.kind != Kind::Resource && (listed.is_none() || package == BUILTIN_PROVIDER) {
             continue;
         }
-        let default: &String = defaults.entry(package).or_insert_with(|| address::default_provider(package, tree));
+        let default: &String = defaults
+            .entry(package)
+            .or_insert_with(|| address::default_provider(package, tree));
         let provider = address::configuration(&record.instance, default);
         let refusal = |reason: &str, advice: &str| {
-            let help = format!("{advice}, or leave it out with --exclude '{}'", record.address);
-            Diagnostic::error("tfstate.address", format!("{} cannot be exported: {reason}", record.address)).with_help(help)
+            let help = format!(
+                "{advice}, or leave it out with --exclude '{}'",
+                record.address
+            );
+            Diagnostic::error(
+                "tfstate.address",
+                format!("{} cannot be exported: {reason}", record.address),
+            )
+            .with_help(help)
         };
-        match (listed, provider.clone().zip(address::without_instance(&record.address, &record.type_name, tree))) {
+        match (
+            listed,
+            provider.clone().zip(address::without_instance(
+                &record.address,
+                &record.type_name,
+                tree,
+            )),
+        ) {
             // Terraform takes the provider of a block from its configuration.
             (Some(Listed { path, types, .. }), _) => {
-                entries.push(Entry { exported, path: path.clone(), provider: provider.unwrap_or_else(|| default.clone()), types: Some(types) });
+                entries.push(Entry {
+                    exported,
+                    path: path.clone(),
+                    provider: provider.unwrap_or_else(|| default.clone()),
+                    types: Some(types),
+                });
             }
-            _ if is_in_cue => errors.push(refusal("it is declared in CUE, so Terraform would destroy it", "move it to a .tf file")),
-            (None, Some((provider, path))) => entries.push(Entry { exported, path, provider, types: None }),
-            (None, None) => errors.push(refusal("its block is gone, and its address in Terraform is not certain", "run pravo apply first")),
+            _ if is_in_cue => errors.push(refusal(
+                "it is declared in CUE, so Terraform would destroy it",
+                "move it to a .tf file",
+            )),
+            (None, Some((provider, path))) => entries.push(Entry {
+                exported,
+                path,
+                provider,
+                types: None,
+            }),
+            (None, None) => errors.push(refusal(
+                "its block is gone, and its address in Terraform is not certain",
+                "run pravo apply first",
+            )),
         }
     }
     entries.sort_by(|one, other| one.path.cmp(&other.path));
-    if errors.is_empty() { Ok(entries) } else { Err(errors) }
+    if errors.is_empty() {
+        Ok(entries)
+    } else {
+        Err(errors)
+    }
 }
 
-fn outputs(inventory: &Inventory, tree: &Tree, warnings: &mut Vec<Diagnostic>) -> Map<String, Json> {
+fn outputs(
+    inventory: &Inventory,
+    tree: &Tree,
+    warnings: &mut Vec<Diagnostic>,
+) -> Map<String, Json> {
     let mut outputs = Map::new();
-    for (name, declared) in tree.module.outputs.iter().filter(|(_, declared)| !declared.ephemeral) {
+    for (name, declared) in tree
+        .module
+        .outputs
+        .iter()
+        .filter(|(_, declared)| !declared.ephemeral)
+    {
         let value = inventory.outputs.get(name);
-        match value.filter(|value| !value.is_null()).and_then(attributes::typed) {
+        match value
+            .filter(|value| !value.is_null())
+            .and_then(attributes::typed)
+        {
             Some(Json::Object(mut output)) => {
-                output.extend(declared.sensitive.then(|| ("sensitive".to_owned(), true.into())));
+                output.extend(
+                    declared
+                        .sensitive
+                        .then(|| ("sensitive".to_owned(), true.into())),
+                );
                 outputs.insert(name.to_string(), output.into());
             }
             _ if value.is_some_and(|value| value.is_null()) => {}
             _ => {
-                let warning =
-                    Diagnostic::warning("tfstate.output", format!("the output {name} was left out, because it is not known before an apply"));
+                let warning = Diagnostic::warning(
+                    "tfstate.output",
+                    format!(
+                        "the output {name} was left out, because it is not known before an apply"
+                    ),
+                );
                 warnings.push(warning.with_help("the next terraform apply adds it"));
             }
         }
@@ -155,16 +265,33 @@ fn outputs(inventory: &Inventory, tree: &Tree, warnings: &mut Vec<Diagnostic>) -
     outputs
 }
 
-fn resources(entries: &[Entry<'_>], dependencies: &Dependencies, providers: &dyn Providers) -> Result<Vec<Json>, Error> {
+fn resources(
+    entries: &[Entry<'_>],
+    dependencies: &Dependencies,
+    providers: &dyn Providers,
+) -> Result<Vec<Json>, Error> {
     let mut resources = Vec::new();
-    for instances in entries.chunk_by(|one, other| (&one.path.module, &one.path.resource) == (&other.path.module, &other.path.resource)) {
-        let Some(Entry { path, provider, .. }) = instances.first() else { continue };
+    for instances in entries.chunk_by(|one, other| {
+        (&one.path.module, &one.path.resource) == (&other.path.module, &other.path.resource)
+    }) {
+        let Some(Entry { path, provider, .. }) = instances.first() else {
+            continue;
+        };
         if let Some(other) = instances.iter().find(|other| other.provider != *provider) {
-            let summary = format!("{path} and {} cannot be exported: they belong to different provider configurations", other.path);
-            return Err(Error::of(Diagnostic::error("tfstate.provider", summary).with_help("run pravo apply first")));
+            let summary = format!(
+                "{path} and {} cannot be exported: they belong to different provider \
+                 configurations",
+                other.path
+            );
+            return Err(Error::of(
+                Diagnostic::error("tfstate.provider", summary).with_help("run pravo apply first"),
+            ));
         }
         let dependencies = json!(dependencies.of(address::block(path)));
-        let objects = instances.iter().map(|entry| entry.objects(&dependencies, providers)).collect::<Result<Vec<_>, _>>()?;
+        let objects = instances
+            .iter()
+            .map(|entry| entry.objects(&dependencies, providers))
+            .collect::<Result<Vec<_>, _>>()?;
         resources.push(without_defaults(json!({
             "module": path.module.to_string(),
             "mode": if path.resource.kind == Kind::Data { "data" } else { "managed" },
@@ -184,9 +311,17 @@ impl Entry<'_> {
         let current = record.object.iter().map(|object| (object, None));
         let encode = |(object, deposed): (&Object, Option<&str>)| {
             let private = Private::decode(&object.private);
-            // pravo also marks values that it has found to be copies of secrets. Terraform would plan to unmark those.
-            let sensitive: &[Path] = body.as_ref().filter(|_| deposed.is_none()).map_or(&object.sensitive, |body| &body.sensitive);
-            let identity = private.identity.as_ref().map(|identity| self.parse(&identity.json)).transpose()?;
+            // pravo also marks values that it has found to be copies of secrets. Terraform would
+            // plan to unmark those.
+            let sensitive: &[Path] = body
+                .as_ref()
+                .filter(|_| deposed.is_none())
+                .map_or(&object.sensitive, |body| &body.sensitive);
+            let identity = private
+                .identity
+                .as_ref()
+                .map(|identity| self.parse(&identity.json))
+                .transpose()?;
             Ok(without_defaults(json!({
                 "index_key": self.path.key.as_ref().map(|key| match key {
                     Key::Index(index) => json!(index),
@@ -204,24 +339,58 @@ impl Entry<'_> {
                 "create_before_destroy": record.create_before_destroy,
             })))
         };
-        current.chain(record.deposed.iter().map(|deposed| (&deposed.object, Some(deposed.key.as_str())))).map(encode).collect()
+        current
+            .chain(
+                record
+                    .deposed
+                    .iter()
+                    .map(|deposed| (&deposed.object, Some(deposed.key.as_str()))),
+            )
+            .map(encode)
+            .collect()
     }
 
-    /// An object of another schema is written as it is stored, and Terraform has its provider upgrade it.
-    fn attributes(&self, object: &Object, private: &Private, providers: &dyn Providers) -> Result<Json, Error> {
+    /// An object of another schema is written as it is stored, and Terraform has its provider
+    /// upgrade it.
+    fn attributes(
+        &self,
+        object: &Object,
+        private: &Private,
+        providers: &dyn Providers,
+    ) -> Result<Json, Error> {
         let record = &self.exported.record;
         let current = || {
             let provider = providers.schema(&record.binding.package).ok()?;
-            let ty = provider.get(record.head.kind, &record.type_name).filter(|schema| schema.version == object.schema_version)?.block.value_type();
-            let computed = private.dynamic_types.iter().map(|(name, ty)| (name.as_str().into(), hcl_type(ty))).collect();
+            let ty = provider
+                .get(record.head.kind, &record.type_name)
+                .filter(|schema| schema.version == object.schema_version)?
+                .block
+                .value_type();
+            let computed = private
+                .dynamic_types
+                .iter()
+                .map(|(name, ty)| (name.as_str().into(), hcl_type(ty)))
+                .collect();
             let hints = Vec::from_iter(self.types.into_iter().chain([&computed]));
-            Some(attributes::object(&json::decode_bytes(&object.attributes, &ty).ok()?, &ty, &hints))
+            Some(attributes::object(
+                &json::decode_bytes(&object.attributes, &ty).ok()?,
+                &ty,
+                &hints,
+            ))
         };
         current().map_or_else(|| self.parse(&object.attributes), Ok)
     }
 
     fn parse(&self, text: &[u8]) -> Result<Json, Error> {
-        json::parse(text).map_err(|_| Error::message("state.damaged", format!("the record of {} cannot be read", self.exported.record.address)))
+        json::parse(text).map_err(|_| {
+            Error::message(
+                "state.damaged",
+                format!(
+                    "the record of {} cannot be read",
+                    self.exported.record.address
+                ),
+            )
+        })
     }
 }
 
@@ -238,10 +407,13 @@ fn without_defaults(mut object: Json) -> Json {
 
 /// The address of a record, and that of its resource.
 fn addresses(Exported { record, body }: &Exported) -> impl Iterator<Item = &Address> {
-    body.iter().map(|body| &body.address).chain([&record.address])
+    body.iter()
+        .map(|body| &body.address)
+        .chain([&record.address])
 }
 
-/// Terraform records dependencies between blocks, and includes the indirect ones. Those may lead through records that it does not get.
+/// Terraform records dependencies between blocks, and includes the indirect ones. Those may lead
+/// through records that it does not get.
 struct Dependencies {
     direct: HashMap<Node, HashSet<Node>>,
 }
@@ -256,23 +428,53 @@ impl Dependencies {
     fn new(records: &[Exported], entries: &[Entry<'_>]) -> Self {
         let mut nodes: HashMap<&Address, Node> = HashMap::new();
         for Entry { exported, path, .. } in entries {
-            nodes.extend(addresses(exported).map(|address| (address, Node::Block(address::block(path)))));
+            nodes.extend(
+                addresses(exported).map(|address| (address, Node::Block(address::block(path)))),
+            );
         }
-        let node = |address: &Address| nodes.get(address).cloned().unwrap_or_else(|| Node::LeftOut(address.clone()));
+        let node = |address: &Address| {
+            nodes
+                .get(address)
+                .cloned()
+                .unwrap_or_else(|| Node::LeftOut(address.clone()))
+        };
         let (mut direct, mut seen) = (HashMap::<_, HashSet<_>>::new(), HashMap::new());
         for Exported { record, .. } in records {
-            let unseen = record.head.dependencies.unseen(seen.entry(node(&record.address)).or_default());
-            direct.entry(node(&record.address)).or_default().extend(unseen.into_iter().map(node));
+            let unseen = record
+                .head
+                .dependencies
+                .unseen(seen.entry(node(&record.address)).or_default());
+            direct
+                .entry(node(&record.address))
+                .or_default()
+                .extend(unseen.into_iter().map(node));
         }
         Self { direct }
     }
 
     fn of(&self, block: String) -> BTreeSet<&str> {
-        let Some((start, _)) = self.direct.get_key_value(&Node::Block(block)) else { return BTreeSet::new() };
+        let Some((start, _)) = self.direct.get_key_value(&Node::Block(block)) else {
+            return BTreeSet::new();
+        };
         let (mut found, mut open) = (HashSet::new(), vec![start]);
         while let Some(next) = open.pop() {
-            open.extend(self.direct.get(next).into_iter().flatten().filter(|other| *other != start && found.insert(*other)));
+            open.extend(
+                self.direct
+                    .get(next)
+                    .into_iter()
+                    .flatten()
+                    .filter(|other| *other != start && found.insert(*other)),
+            );
         }
-        found.into_iter().filter_map(|node| if let Node::Block(name) = node { Some(name.as_str()) } else { None }).collect()
+        found
+            .into_iter()
+            .filter_map(|node| {
+                if let Node::Block(name) = node {
+                    Some(name.as_str())
+                } else {
+                    None
+                }
+            })
+            .collect()
     }
 }

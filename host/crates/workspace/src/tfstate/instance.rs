@@ -51,7 +51,10 @@ pub(super) fn key(entry: &RawValue) -> Result<Option<Key>, String> {
     match parse::<Keyed>(entry)?.index_key {
         Json::Null => Ok(None),
         Json::String(key) => Ok(Some(Key::Name(key.into()))),
-        other => other.as_u64().map(|index| Some(Key::Index(index))).ok_or_else(|| "its index_key is neither a string nor an index".to_owned()),
+        other => other
+            .as_u64()
+            .map(|index| Some(Key::Index(index)))
+            .ok_or_else(|| "its index_key is neither a string nor an index".to_owned()),
     }
 }
 
@@ -65,37 +68,74 @@ pub(super) fn add(entry: &RawValue, objects: &mut Objects) -> Result<(), String>
         other => return Err(format!("its status {other:?} is unknown")),
     };
     match instance.deposed.filter(|key| !key.is_empty()) {
-        Some(key) if key.len() != 8 || !key.bytes().all(|byte| byte.is_ascii_alphanumeric()) => return Err(format!("{key:?} is not a deposed key")),
-        Some(key) if objects.deposed.iter().all(|deposed| deposed.key != key) => objects.deposed.push(Deposed { key, object }),
-        None if objects.current.is_none() => (objects.current, objects.tainted) = (Some(object), tainted),
+        Some(key) if key.len() != 8 || !key.bytes().all(|byte| byte.is_ascii_alphanumeric()) => {
+            return Err(format!("{key:?} is not a deposed key"));
+        }
+        Some(key) if objects.deposed.iter().all(|deposed| deposed.key != key) => {
+            objects.deposed.push(Deposed { key, object })
+        }
+        None if objects.current.is_none() => {
+            (objects.current, objects.tainted) = (Some(object), tainted)
+        }
         _ => return Err("it is in the file twice".to_owned()),
     }
     objects.create_before_destroy |= instance.create_before_destroy;
-    objects.dependencies.extend(instance.dependencies.into_iter().flatten());
+    objects
+        .dependencies
+        .extend(instance.dependencies.into_iter().flatten());
     Ok(())
 }
 
-/// Copies the types of the outputs of a `terraform_remote_state` to where pravo keeps them. Otherwise a set would become a tuple.
+/// Copies the types of the outputs of a `terraform_remote_state` to where pravo keeps them.
+/// Otherwise a set would become a tuple.
 pub(super) fn add_output_types(object: &mut Object) {
-    let Ok(Json::Object(mut attributes)) = json::parse(&object.attributes) else { return };
-    let types = attributes.get(OUTPUTS).and_then(|outputs| outputs.pointer("/type/1")?.as_object());
-    let types = types.into_iter().flatten().map(|(name, ty)| (name.clone(), ty.to_string().into())).collect();
+    let Ok(Json::Object(mut attributes)) = json::parse(&object.attributes) else {
+        return;
+    };
+    let types = attributes
+        .get(OUTPUTS)
+        .and_then(|outputs| outputs.pointer("/type/1")?.as_object());
+    let types = types
+        .into_iter()
+        .flatten()
+        .map(|(name, ty)| (name.clone(), ty.to_string().into()))
+        .collect();
     attributes.insert(OUTPUT_TYPES.to_owned(), Json::Object(types));
     object.attributes = Json::Object(attributes).to_string().into();
 }
 
 impl Instance<'_> {
     fn object(&self) -> Result<Object, String> {
-        let attributes = self.attributes.map(RawValue::get).filter(|json| json.starts_with('{'));
-        let attributes = attributes.ok_or("it has no attributes in the format of Terraform 0.12 and later")?;
+        let attributes = self
+            .attributes
+            .map(RawValue::get)
+            .filter(|json| json.starts_with('{'));
+        let attributes =
+            attributes.ok_or("it has no attributes in the format of Terraform 0.12 and later")?;
         let private = Private {
-            bytes: STANDARD.decode(self.private.as_deref().unwrap_or_default()).map_err(|_| "its private data is not base64")?,
-            identity: self.identity.map(|json| StoredIdentity { version: self.identity_schema_version, json: json.get().into() }),
+            bytes: STANDARD
+                .decode(self.private.as_deref().unwrap_or_default())
+                .map_err(|_| "its private data is not base64")?,
+            identity: self.identity.map(|json| StoredIdentity {
+                version: self.identity_schema_version,
+                json: json.get().into(),
+            }),
             ..Private::default()
         };
-        // A path is truncated at the first step that is not understood. That is safe, because a shorter path hides more.
-        let sensitive = self.sensitive_attributes.iter().flatten().map(|steps| Path(steps.iter().map_while(Step::converted).collect())).collect();
-        Ok(Object { attributes: attributes.into(), schema_version: self.schema_version, private: private.encode(), sensitive })
+        // A path is truncated at the first step that is not understood. That is safe, because a
+        // shorter path hides more.
+        let sensitive = self
+            .sensitive_attributes
+            .iter()
+            .flatten()
+            .map(|steps| Path(steps.iter().map_while(Step::converted).collect()))
+            .collect();
+        Ok(Object {
+            attributes: attributes.into(),
+            schema_version: self.schema_version,
+            private: private.encode(),
+            sensitive,
+        })
     }
 }
 
@@ -105,6 +145,9 @@ impl Step {
             return Some(PathStep::Attribute(name.into()));
         }
         let index = self.value.get("value")?;
-        index.as_str().map(|key| PathStep::Key(key.into())).or(index.as_u64().map(PathStep::Index))
+        index
+            .as_str()
+            .map(|key| PathStep::Key(key.into()))
+            .or(index.as_u64().map(PathStep::Index))
     }
 }

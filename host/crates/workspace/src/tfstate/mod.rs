@@ -108,14 +108,31 @@ impl Tfstate {
     /// # Errors
     /// If the file as a whole is not a state that can be read.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let (File { lineage, serial, resources, .. }, mut reader) = (file(text)?, Reader::default());
+        let (
+            File {
+                lineage,
+                serial,
+                resources,
+                ..
+            },
+            mut reader,
+        ) = (file(text)?, Reader::default());
         for (index, entry) in resources.into_iter().flatten().enumerate() {
             match parse::<Resource<'_>>(entry) {
-                Ok(resource) => resource.instances.iter().flatten().for_each(|instance| reader.add(&resource, instance)),
+                Ok(resource) => resource
+                    .instances
+                    .iter()
+                    .flatten()
+                    .for_each(|instance| reader.add(&resource, instance)),
                 Err(reason) => reader.add_malformed(format!("resources[{index}]"), reason),
             }
         }
-        Ok(Self { origin: lineage.zip(serial).map(|(lineage, serial)| Origin { lineage, serial }), ..reader.state })
+        Ok(Self {
+            origin: lineage
+                .zip(serial)
+                .map(|(lineage, serial)| Origin { lineage, serial }),
+            ..reader.state
+        })
     }
 
     /// The number that Terraform increases with every change.
@@ -125,7 +142,12 @@ impl Tfstate {
 
     /// The provider instances of a project that the records belong to.
     pub(crate) fn providers(&self, tree: &Tree) -> ForeignProviders {
-        self.providers.iter().filter_map(|(record, provider)| Some((record.clone(), address::provider(provider, tree)?))).collect()
+        self.providers
+            .iter()
+            .filter_map(|(record, provider)| {
+                Some((record.clone(), address::provider(provider, tree)?))
+            })
+            .collect()
     }
 }
 
@@ -135,7 +157,12 @@ pub(crate) fn outputs(text: &str) -> Result<BTreeMap<String, Output<'_>>, String
         Ok(output) => Ok((name, output)),
         Err(_) => Err(format!("its output {name:?} is malformed")),
     };
-    file(text)?.outputs.into_iter().flatten().map(decode).collect()
+    file(text)?
+        .outputs
+        .into_iter()
+        .flatten()
+        .map(decode)
+        .collect()
 }
 
 fn file(text: &str) -> Result<File<'_>, String> {
@@ -143,22 +170,48 @@ fn file(text: &str) -> Result<File<'_>, String> {
     if text.trim().is_empty() {
         return not_the_state("it is empty");
     }
-    match serde_json::from_str(text).map_err(|error| format!("it is not a Terraform state: {error}"))? {
-        File { encrypted_data: Some(_), .. } => Err("it is encrypted: tofu state pull prints it in plain text".to_owned()),
-        file @ File { version: Some(VERSION), .. } => Ok(file),
-        File { format_version: Some(_), .. } => not_the_state("it is the output of terraform show -json"),
-        File { backend: Some(_), .. } => not_the_state("it holds the settings of a backend"),
-        File { version: None, .. } => Err("it is not a Terraform state: it has no version".to_owned()),
-        File { version: Some(version), .. } => {
-            let advice = if version < VERSION { ": upgrade it with a newer Terraform" } else { "" };
-            Err(format!("it has version {version} of the format, and only version {VERSION} is read{advice}"))
+    match serde_json::from_str(text)
+        .map_err(|error| format!("it is not a Terraform state: {error}"))?
+    {
+        File {
+            encrypted_data: Some(_),
+            ..
+        } => Err("it is encrypted: tofu state pull prints it in plain text".to_owned()),
+        file @ File {
+            version: Some(VERSION),
+            ..
+        } => Ok(file),
+        File {
+            format_version: Some(_),
+            ..
+        } => not_the_state("it is the output of terraform show -json"),
+        File {
+            backend: Some(_), ..
+        } => not_the_state("it holds the settings of a backend"),
+        File { version: None, .. } => {
+            Err("it is not a Terraform state: it has no version".to_owned())
+        }
+        File {
+            version: Some(version),
+            ..
+        } => {
+            let advice = if version < VERSION {
+                ": upgrade it with a newer Terraform"
+            } else {
+                ""
+            };
+            Err(format!(
+                "it has version {version} of the format, and only version {VERSION} is \
+                 read{advice}"
+            ))
         }
     }
 }
 
 /// Decodes a part of the file. Errors omit the position, because it would be relative to the part.
 fn parse<'a, T: Deserialize<'a>>(part: &'a RawValue) -> Result<T, String> {
-    serde_json::from_str(part.get()).map_err(|error| error.to_string().split(" at line ").take(1).collect())
+    serde_json::from_str(part.get())
+        .map_err(|error| error.to_string().split(" at line ").take(1).collect())
 }
 
 /// Gathers the current and the deposed objects of each address.
@@ -175,35 +228,83 @@ impl Reader {
             Mode::Data => Kind::Data,
             Mode::Ephemeral => return,
         };
-        let (module, type_name) = (resource.module.as_deref().unwrap_or_default(), &resource.type_name);
-        let name = ResourceName { kind, type_name: type_name.as_str().into(), name: resource.name.as_str().into() };
+        let (module, type_name) = (
+            resource.module.as_deref().unwrap_or_default(),
+            &resource.type_name,
+        );
+        let name = ResourceName {
+            kind,
+            type_name: type_name.as_str().into(),
+            name: resource.name.as_str().into(),
+        };
         let locate = || {
-            let module = module.parse().map_err(|_| "its module address is malformed")?;
-            let path = InstancePath { module, resource: name.clone(), key: instance::key(entry)? };
+            let module = module
+                .parse()
+                .map_err(|_| "its module address is malformed")?;
+            let path = InstancePath {
+                module,
+                resource: name.clone(),
+                key: instance::key(entry)?,
+            };
             address::places(&path).map(|places| (path, places))
         };
         let (path, places) = match locate() {
             Ok(found) => found,
-            Err(reason) => return self.add_malformed(address::printable(format!("{module}.{name}").trim_start_matches('.')), reason),
+            Err(reason) => {
+                return self.add_malformed(
+                    address::printable(format!("{module}.{name}").trim_start_matches('.')),
+                    reason,
+                );
+            }
         };
-        let Tfstate { records, providers, .. } = &mut self.state;
-        let index = *self.by_name.entry(address::printable(&path.to_string())).or_insert_with_key(|name| {
-            let (block, objects) = (address::block(&path), Ok(Objects::default()));
-            providers.extend(resource.provider.clone().map(|provider| (name.clone(), provider)));
-            records.push(ForeignRecord { name: name.clone(), block, places, kind, type_name: type_name.clone(), objects });
-            records.len() - 1
-        });
-        let Some(record) = records.get_mut(index) else { return };
-        let Ok(objects) = &mut record.objects else { return };
+        let Tfstate {
+            records, providers, ..
+        } = &mut self.state;
+        let index = *self
+            .by_name
+            .entry(address::printable(&path.to_string()))
+            .or_insert_with_key(|name| {
+                let (block, objects) = (address::block(&path), Ok(Objects::default()));
+                providers.extend(
+                    resource
+                        .provider
+                        .clone()
+                        .map(|provider| (name.clone(), provider)),
+                );
+                records.push(ForeignRecord {
+                    name: name.clone(),
+                    block,
+                    places,
+                    kind,
+                    type_name: type_name.clone(),
+                    objects,
+                });
+                records.len() - 1
+            });
+        let Some(record) = records.get_mut(index) else {
+            return;
+        };
+        let Ok(objects) = &mut record.objects else {
+            return;
+        };
         match (instance::add(entry, objects), &mut objects.current) {
             (Err(reason), _) => record.objects = Err(reason),
-            (Ok(()), Some(object)) if type_name == remote_state::TYPE_NAME => instance::add_output_types(object),
+            (Ok(()), Some(object)) if type_name == remote_state::TYPE_NAME => {
+                instance::add_output_types(object)
+            }
             (Ok(()), _) => {}
         }
     }
 
     fn add_malformed(&mut self, name: String, reason: String) {
         let (block, type_name, places) = Default::default();
-        self.state.records.push(ForeignRecord { name, block, places, kind: Kind::Resource, type_name, objects: Err(reason) });
+        self.state.records.push(ForeignRecord {
+            name,
+            block,
+            places,
+            kind: Kind::Resource,
+            type_name,
+            objects: Err(reason),
+        });
     }
 }

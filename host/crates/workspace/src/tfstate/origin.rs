@@ -1,4 +1,5 @@
-//! The Terraform state that a project was imported from. An export continues it, so that `terraform state push` accepts the result.
+//! The Terraform state that a project was imported from. An export continues it, so that
+//! `terraform state push` accepts the result.
 
 use pravo_model::state::{Annotation, StateError, StateView};
 use serde::{Deserialize, Serialize};
@@ -15,26 +16,53 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// The annotation that an import has to write, if any. An empty state does not take the place of one that was imported earlier.
-    pub(crate) fn annotation(imported: &Tfstate, state: &dyn StateView) -> Result<Option<Annotation>, StateError> {
-        let (new, old) = (imported.origin.as_ref().and_then(|origin| serde_json::to_vec(origin).ok()), state.annotation(ANNOTATION)?);
+    /// The annotation that an import has to write, if any. An empty state does not take the place
+    /// of one that was imported earlier.
+    pub(crate) fn annotation(
+        imported: &Tfstate,
+        state: &dyn StateView,
+    ) -> Result<Option<Annotation>, StateError> {
+        let (new, old) = (
+            imported
+                .origin
+                .as_ref()
+                .and_then(|origin| serde_json::to_vec(origin).ok()),
+            state.annotation(ANNOTATION)?,
+        );
         let is_due = new.is_some() && new != old && (old.is_none() || !imported.records.is_empty());
         Ok(is_due.then(|| (ANNOTATION.to_owned(), new)))
     }
 
     /// Whether a state has been imported from this Terraform state, or exported to it.
-    pub(crate) fn is_continued(tfstate: &Tfstate, state: &dyn StateView) -> Result<bool, StateError> {
+    pub(crate) fn is_continued(
+        tfstate: &Tfstate,
+        state: &dyn StateView,
+    ) -> Result<bool, StateError> {
         let own = Self::of_export(state)?;
-        Ok(tfstate.origin.as_ref().is_some_and(|origin| origin.lineage == own.lineage))
+        Ok(tfstate
+            .origin
+            .as_ref()
+            .is_some_and(|origin| origin.lineage == own.lineage))
     }
 
-    /// The lineage and serial of an export. The serial is only one higher than the imported one, so that Terraform refuses the push if its
-    /// own state has changed since.
+    /// The lineage and serial of an export. The serial is only one higher than the imported one, so
+    /// that Terraform refuses the push if its own state has changed since.
     pub(super) fn of_export(state: &dyn StateView) -> Result<Self, StateError> {
-        Ok(match state.annotation(ANNOTATION)?.and_then(|bytes| serde_json::from_slice::<Self>(&bytes).ok()) {
-            Some(imported) => Self { serial: imported.serial.saturating_add(1), ..imported },
-            None => Self { lineage: state.project_id(), serial: state.last_transaction()?.map_or(0, |last| last.id) },
-        })
+        Ok(
+            match state
+                .annotation(ANNOTATION)?
+                .and_then(|bytes| serde_json::from_slice::<Self>(&bytes).ok())
+            {
+                Some(imported) => Self {
+                    serial: imported.serial.saturating_add(1),
+                    ..imported
+                },
+                None => Self {
+                    lineage: state.project_id(),
+                    serial: state.last_transaction()?.map_or(0, |last| last.id),
+                },
+            },
+        )
     }
 }
 
@@ -44,8 +72,12 @@ mod tests {
 
     #[test]
     fn format_1_is_read_and_written() {
-        let fixture = include_str!("../../../../../tests/fixtures/format-1.terraform-state").trim_end();
-        let origin = Origin { lineage: "5f0b6c1e-7d0f-4d55-9d39-6a8f4f6f1a11".to_owned(), serial: 7 };
+        let fixture =
+            include_str!("../../../../../tests/fixtures/format-1.terraform-state").trim_end();
+        let origin = Origin {
+            lineage: "5f0b6c1e-7d0f-4d55-9d39-6a8f4f6f1a11".to_owned(),
+            serial: 7,
+        };
         assert_eq!(serde_json::to_string(&origin).unwrap(), fixture);
         assert_eq!(serde_json::from_str::<Origin>(fixture).unwrap(), origin);
     }

@@ -1,4 +1,5 @@
-//! Finds the state that Terraform would use in a root, from the `backend` block and from what `terraform init` was told.
+//! Finds the state that Terraform would use in a root, from the `backend` block and from what
+//! `terraform init` was told.
 
 use std::io::ErrorKind;
 
@@ -16,7 +17,8 @@ use crate::values::to_json;
 use crate::{Error, Loader, Workspace};
 
 const MAX_SETTINGS_BYTES: u64 = 1 << 20;
-const PULL: &str = "let Terraform fetch the state: terraform state pull | pravo state import-tfstate -";
+const PULL: &str =
+    "let Terraform fetch the state: terraform state pull | pravo state import-tfstate -";
 
 /// The settings whose value in `NAME=VALUE` is an expression. All others are strings.
 const STRUCTURED: [&str; 6] = [
@@ -35,9 +37,21 @@ impl Workspace {
         let loader = &self.loader;
         loader.trust().allow_state_changes()?;
         let backend = self.backend(options)?;
-        let environment = loader.environment().clone().with_working_directory(loader.directory());
-        let source = backend.open(self.root().workspace(), loader.directory(), loader.scope(), &environment);
-        let source = source.map_err(|error| Error::of(error.with_help(format!("check its settings and --backend-config, or {PULL}"))))?;
+        let environment = loader
+            .environment()
+            .clone()
+            .with_working_directory(loader.directory());
+        let source = backend.open(
+            self.root().workspace(),
+            loader.directory(),
+            loader.scope(),
+            &environment,
+        );
+        let source = source.map_err(|error| {
+            Error::of(error.with_help(format!(
+                "check its settings and --backend-config, or {PULL}"
+            )))
+        })?;
         let unchecked = check_lock(&source)?;
         let fetched = source.fetch()?;
         loader.warn(unchecked.as_slice());
@@ -47,10 +61,17 @@ impl Workspace {
     /// As for `terraform init`, options replace those of the last run.
     fn backend(&self, options: &[String]) -> Result<Backend, Error> {
         let project = self.root().project();
-        let declared = project.and_then(|tree| tree.module.backend.as_ref()).map(declared);
-        let local = || Backend { kind: LOCAL.to_owned(), settings: Map::new() };
+        let declared = project
+            .and_then(|tree| tree.module.backend.as_ref())
+            .map(declared);
+        let local = || Backend {
+            kind: LOCAL.to_owned(),
+            settings: Map::new(),
+        };
         if !options.is_empty() {
-            let mut backend = declared.ok_or_else(|| Error::message("tfstate.backend", "--backend-config needs a backend block"))?;
+            let mut backend = declared.ok_or_else(|| {
+                Error::message("tfstate.backend", "--backend-config needs a backend block")
+            })?;
             for option in options {
                 backend.settings.extend(settings_in(option, &self.loader)?);
             }
@@ -58,9 +79,10 @@ impl Workspace {
         }
         match (declared, initialised(&self.loader)?) {
             (Some(declared), Some(initialised)) => agreed(&declared, initialised),
-            (None, Some(initialised)) if project.is_some() => {
-                Err(disagreement(&format!("it uses {}, and there is no backend block", initialised.kind)))
-            }
+            (None, Some(initialised)) if project.is_some() => Err(disagreement(&format!(
+                "it uses {}, and there is no backend block",
+                initialised.kind
+            ))),
             (declared, initialised) => Ok(declared.or(initialised).unwrap_or_else(local)),
         }
     }
@@ -71,23 +93,42 @@ fn check_lock(source: &Source) -> Result<Option<Diagnostic>, Error> {
     match source.lock_holder() {
         Ok(None) => Ok(None),
         Ok(Some(holder)) => {
-            let error = Diagnostic::error("tfstate.locked", format!("the Terraform state {} is locked by {holder}", source.place()));
-            Err(Error::of(error.with_help("wait for that run to end; if it has crashed, release the lock with terraform force-unlock")))
+            let error = Diagnostic::error(
+                "tfstate.locked",
+                format!(
+                    "the Terraform state {} is locked by {holder}",
+                    source.place()
+                ),
+            );
+            Err(Error::of(error.with_help(
+                "wait for that run to end; if it has crashed, release the lock with terraform \
+                 force-unlock",
+            )))
         }
         Err(failure) => {
-            let warning =
-                |error: Diagnostic| Diagnostic::warning("tfstate.locked", error.summary).with_help("make sure that Terraform is not running");
+            let warning = |error: Diagnostic| {
+                Diagnostic::warning("tfstate.locked", error.summary)
+                    .with_help("make sure that Terraform is not running")
+            };
             Ok(failure.diagnostics.into_iter().next().map(warning))
         }
     }
 }
 
 fn declared(block: &config::Backend) -> Backend {
-    Backend { kind: block.kind.to_string(), settings: block.settings.iter().map(|(name, value)| (name.to_string(), json(value))).collect() }
+    Backend {
+        kind: block.kind.to_string(),
+        settings: block
+            .settings
+            .iter()
+            .map(|(name, value)| (name.to_string(), json(value)))
+            .collect(),
+    }
 }
 
 fn json(value: &Value) -> Json {
-    to_model(value, &mut Path::root(), &mut MarkedPaths::default()).map_or(Json::Null, |value| to_json(&value))
+    to_model(value, &mut Path::root(), &mut MarkedPaths::default())
+        .map_or(Json::Null, |value| to_json(&value))
 }
 
 /// The backend that `terraform init` has saved, including the settings from its command line.
@@ -104,57 +145,122 @@ fn initialised(loader: &Loader) -> Result<Option<Backend>, Error> {
         config: Option<Map<String, Json>>,
     }
 
-    let path = loader.environment().path("TF_DATA_DIR").unwrap_or(".terraform".as_ref()).join(STATE_FILE);
+    let path = loader
+        .environment()
+        .path("TF_DATA_DIR")
+        .unwrap_or(".terraform".as_ref())
+        .join(STATE_FILE);
     let text = match pravo_files::read_text(&loader.directory().join(&path), MAX_SETTINGS_BYTES) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         read => read.map_err(|error| Error::file("read", &path, &error))?,
     };
-    let malformed = |_| Diagnostic::error("tfstate.backend", format!("{} is malformed", path.display())).with_help("run terraform init again");
-    let File { backend } = serde_json::from_str(&text).map_err(malformed).map_err(Error::of)?;
-    Ok(backend.filter(|saved| !saved.kind.is_empty()).map(|Saved { kind, config }| Backend { kind, settings: config.unwrap_or_default() }))
+    let malformed = |_| {
+        Diagnostic::error(
+            "tfstate.backend",
+            format!("{} is malformed", path.display()),
+        )
+        .with_help("run terraform init again")
+    };
+    let File { backend } = serde_json::from_str(&text)
+        .map_err(malformed)
+        .map_err(Error::of)?;
+    Ok(backend
+        .filter(|saved| !saved.kind.is_empty())
+        .map(|Saved { kind, config }| Backend {
+            kind,
+            settings: config.unwrap_or_default(),
+        }))
 }
 
-/// If the two differ, either the block has been edited or an option has overridden it. Only the user knows which.
+/// If the two differ, either the block has been edited or an option has overridden it. Only the
+/// user knows which.
 fn agreed(declared: &Backend, initialised: Backend) -> Result<Backend, Error> {
     if declared.kind != initialised.kind {
-        return Err(disagreement(&format!("it uses {}, and the block names {}", initialised.kind.escape_debug(), declared.kind)));
+        return Err(disagreement(&format!(
+            "it uses {}, and the block names {}",
+            initialised.kind.escape_debug(),
+            declared.kind
+        )));
     }
-    let differs = |name: &str, value| comparable(value).is_some_and(|value| initialised.settings.get(name).and_then(comparable) != Some(value));
-    match declared.settings.iter().find(|(name, value)| differs(name, value)) {
-        Some((name, _)) => Err(disagreement(&format!("it has another value for {name} than the backend block"))),
+    let differs = |name: &str, value| {
+        comparable(value)
+            .is_some_and(|value| initialised.settings.get(name).and_then(comparable) != Some(value))
+    };
+    match declared
+        .settings
+        .iter()
+        .find(|(name, value)| differs(name, value))
+    {
+        Some((name, _)) => Err(disagreement(&format!(
+            "it has another value for {name} than the backend block"
+        ))),
         None => Ok(initialised),
     }
 }
 
-/// A value without what Terraform's conversion adds or changes: unset parts, the types of primitives, and the order of sets.
+/// A value without what Terraform's conversion adds or changes: unset parts, the types of
+/// primitives, and the order of sets.
 fn comparable(value: &Json) -> Option<String> {
     let mut parts: Vec<String> = match value {
         Json::Null => Vec::new(),
         Json::String(text) => Vec::from_iter((!text.is_empty()).then(|| text.clone())),
         Json::Bool(_) | Json::Number(_) => vec![value.to_string()],
         Json::Array(elements) => elements.iter().filter_map(comparable).collect(),
-        Json::Object(entries) => entries.iter().filter_map(|(name, entry)| Some(format!("{name}={}", comparable(entry)?))).collect(),
+        Json::Object(entries) => entries
+            .iter()
+            .filter_map(|(name, entry)| Some(format!("{name}={}", comparable(entry)?)))
+            .collect(),
     };
     parts.sort();
     (!parts.is_empty()).then(|| format!("{parts:?}"))
 }
 
 fn disagreement(how: &str) -> Error {
-    let error = Diagnostic::error("tfstate.backend", format!("it is not clear which state is meant, because of the last terraform init: {how}"));
-    Error::of(error.with_help(format!("pass the settings with --backend-config, or {PULL}")))
+    let error = Diagnostic::error(
+        "tfstate.backend",
+        format!("it is not clear which state is meant, because of the last terraform init: {how}"),
+    );
+    Error::of(error.with_help(format!(
+        "pass the settings with --backend-config, or {PULL}"
+    )))
 }
 
-/// The settings in `NAME=VALUE`, or in the file that an option names. Errors do not quote them, because they may be secrets.
+/// The settings in `NAME=VALUE`, or in the file that an option names. Errors do not quote them,
+/// because they may be secrets.
 fn settings_in(option: &str, loader: &Loader) -> Result<Vec<(String, Json)>, Error> {
-    let invalid = |what: &str| Error::message("tfstate.backend", format!("--backend-config: {what} is not valid HCL, or is not constant"));
+    let invalid = |what: &str| {
+        Error::message(
+            "tfstate.backend",
+            format!("--backend-config: {what} is not valid HCL, or is not constant"),
+        )
+    };
     if let Some((name, text)) = option.split_once('=') {
         let name = name.trim();
-        let parse = || syntax::parse_expression(FileId(0), text).and_then(|expression| constant(&expression)).map_err(|_| invalid(name));
-        return Ok(vec![(name.to_owned(), if STRUCTURED.contains(&name) { json(&parse()?) } else { text.into() })]);
+        let parse = || {
+            syntax::parse_expression(FileId(0), text)
+                .and_then(|expression| constant(&expression))
+                .map_err(|_| invalid(name))
+        };
+        return Ok(vec![(
+            name.to_owned(),
+            if STRUCTURED.contains(&name) {
+                json(&parse()?)
+            } else {
+                text.into()
+            },
+        )]);
     }
     let text = pravo_files::read_text(&loader.directory().join(option), MAX_SETTINGS_BYTES);
-    let text = text.map_err(|error| Error::file("read the settings in", option.as_ref(), &error))?;
-    let body = if option.ends_with(".json") { syntax::parse_json(FileId(0), &text) } else { syntax::parse(FileId(0), &text) };
-    let setting = |Attribute { name, value }: Attribute| constant(&value).map(|value| (name.text.to_string(), json(&value)));
-    body.and_then(|body| body.attributes()?.into_iter().map(setting).collect()).map_err(|_| invalid(option))
+    let text =
+        text.map_err(|error| Error::file("read the settings in", option.as_ref(), &error))?;
+    let body = if option.ends_with(".json") {
+        syntax::parse_json(FileId(0), &text)
+    } else {
+        syntax::parse(FileId(0), &text)
+    };
+    let setting = |Attribute { name, value }: Attribute| {
+        constant(&value).map(|value| (name.text.to_string(), json(&value)))
+    };
+    body.and_then(|body| body.attributes()?.into_iter().map(setting).collect())
+        .map_err(|_| invalid(option))
 }

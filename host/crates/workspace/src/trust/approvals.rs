@@ -1,7 +1,7 @@
 //! What the target branch of a pull request approves.
 //!
-//! A pull request can edit `pravo.lock` and `$settings`, so both are compared with the same root on the target branch. Only what that root
-//! approves counts.
+//! A pull request can edit `pravo.lock` and `$settings`, so both are compared with the same root on
+//! the target branch. Only what that root approves counts.
 
 use std::io;
 use std::path::PathBuf;
@@ -23,14 +23,18 @@ use crate::state::is_same_place;
 use crate::{Error, Loader, Parameters, TagFile};
 
 pub(super) fn needs_merge(summary: String) -> Diagnostic {
-    Diagnostic::error("approvals.beyond", summary).with_help("review and merge the change of pravo.lock first")
+    Diagnostic::error("approvals.beyond", summary)
+        .with_help("review and merge the change of pravo.lock first")
 }
 
 #[doc(hidden)]
 impl Loader {
-    /// For a pull request, checks that the root's lock file approves nothing beyond the target branch's.
+    /// For a pull request, checks that the root's lock file approves nothing beyond the target
+    /// branch's.
     pub fn check_lock_file(&self) -> Result<(), Error> {
-        self.guarded(|guard| guard.check_lock(&LockFile::read(self.directory())?.unwrap_or_default()))
+        self.guarded(|guard| {
+            guard.check_lock(&LockFile::read(self.directory())?.unwrap_or_default())
+        })
     }
 
     /// Like [`Loader::check_lock_file`], but for a lock file that has not been written yet.
@@ -40,21 +44,36 @@ impl Loader {
 }
 
 impl Loader {
-    /// What the target branch approves for each provider, including those that the pull request has removed.
+    /// What the target branch approves for each provider, including those that the pull request has
+    /// removed.
     pub(crate) fn target_approvals(&self) -> Result<Vec<Grants>, Error> {
         let trusted = self.guard().map(Guard::trusted_lock).transpose()?;
         Ok(trusted.iter().flat_map(LockFile::grants).collect())
     }
 
     /// Reads the kubeconfig context that the specification selects.
-    pub(crate) fn select_cluster(&self, selector: &ClusterSelector, approved: &Grants) -> Result<KubeContext, KubeconfigError> {
-        let scope = self.guard().map(|guard| guard.checkout.scope.clone()).unwrap_or_default();
-        KubeContext::load_within(selector, self.directory(), approved, &scope, self.environment())
+    pub(crate) fn select_cluster(
+        &self,
+        selector: &ClusterSelector,
+        approved: &Grants,
+    ) -> Result<KubeContext, KubeconfigError> {
+        let scope = self
+            .guard()
+            .map(|guard| guard.checkout.scope.clone())
+            .unwrap_or_default();
+        KubeContext::load_within(
+            selector,
+            self.directory(),
+            approved,
+            &scope,
+            self.environment(),
+        )
     }
 }
 
 impl Guard {
-    /// Prevents components from accessing Git's files and from opening TCP connections, and makes their credential commands run outside the checkout.
+    /// Prevents components from accessing Git's files and from opening TCP connections, and makes
+    /// their credential commands run outside the checkout.
     pub(crate) fn confine(&self, host: &WasmHost) {
         host.set_scope(self.checkout.scope.clone());
         host.set_command_directory(OUTSIDE.into());
@@ -63,33 +82,51 @@ impl Guard {
 
     /// The name of the trusted lock file, as it is shown in messages.
     pub(super) fn lock_name(&self) -> PathBuf {
-        if self.target().is_dir() { self.approvals.join(pravo_registry::lock::FILE) } else { self.approvals.clone() }
+        if self.target().is_dir() {
+            self.approvals.join(pravo_registry::lock::FILE)
+        } else {
+            self.approvals.clone()
+        }
     }
 
     pub(super) fn trusted_lock(&self) -> Result<LockFile, Error> {
         let (target, name) = (self.target(), self.lock_name());
-        let path = if target.is_dir() { target.join(pravo_registry::lock::FILE) } else { target };
-        let text = pravo_files::read_text(&path, MAX_FILE).map_err(|error| self.unreadable(&error))?;
+        let path = if target.is_dir() {
+            target.join(pravo_registry::lock::FILE)
+        } else {
+            target
+        };
+        let text =
+            pravo_files::read_text(&path, MAX_FILE).map_err(|error| self.unreadable(&error))?;
         Ok(LockFile::parse(&text, &name)?)
     }
 
-    /// Like [`Guard::trusted_lock`], but empty if the file is missing or invalid, which other checks report.
+    /// Like [`Guard::trusted_lock`], but empty if the file is missing or invalid, which other
+    /// checks report.
     pub(crate) fn lock_of_target(&self) -> LockFile {
         self.trusted_lock().unwrap_or_default()
     }
 
     fn unreadable(&self, error: &io::Error) -> Error {
         let help = if self.approvals.as_os_str().is_empty() {
-            format!("{VARIABLE} is empty: set it to this root's directory in a checkout of the target branch")
+            format!(
+                "{VARIABLE} is empty: set it to this root's directory in a checkout of the target \
+                 branch"
+            )
         } else if error.kind() == io::ErrorKind::NotFound {
             format!(
-                "the target branch has no such root yet, so it approves nothing: review and merge a new or renamed root with its pravo.lock first. \
-                 If the root is not new, check that the job checks out the target branch where {VARIABLE} points"
+                "the target branch has no such root yet, so it approves nothing: review and merge \
+                 a new or renamed root with its pravo.lock first. If the root is not new, check \
+                 that the job checks out the target branch where {VARIABLE} points"
             )
         } else {
             String::new()
         };
-        let summary = format!("cannot read the approvals {}: {}", self.lock_name().display(), reason(error));
+        let summary = format!(
+            "cannot read the approvals {}: {}",
+            self.lock_name().display(),
+            reason(error)
+        );
         Error::of(Diagnostic::error("file", summary).with_help(help))
     }
 
@@ -101,48 +138,108 @@ impl Guard {
         for entry in lock.components() {
             let beyond = entry.approved.beyond(&approved_for(entry, &trusted));
             if !beyond.is_empty() {
-                let moved = trusted.component(&entry.package).filter(|reviewed| !entry.source.inherits_approvals_of(&reviewed.source));
-                let detail = moved.map(|reviewed| format!("its approvals are for {}, not for {}", reviewed.source, entry.source)).unwrap_or_default();
-                let summary = format!("provider {} needs what {} does not approve: {beyond}", entry.package.short(), self.lock_name().display());
+                let moved = trusted
+                    .component(&entry.package)
+                    .filter(|reviewed| !entry.source.inherits_approvals_of(&reviewed.source));
+                let detail = moved
+                    .map(|reviewed| {
+                        format!(
+                            "its approvals are for {}, not for {}",
+                            reviewed.source, entry.source
+                        )
+                    })
+                    .unwrap_or_default();
+                let summary = format!(
+                    "provider {} needs what {} does not approve: {beyond}",
+                    entry.package.short(),
+                    self.lock_name().display()
+                );
                 return Err(Error::of(needs_merge(summary).with_detail(detail)));
             }
-            self.check_commands(&CredentialFiles::of(&entry.approved, &self.root, &self.environment))?;
+            self.check_commands(&CredentialFiles::of(
+                &entry.approved,
+                &self.root,
+                &self.environment,
+            ))?;
         }
-        let files = trusted.grants().map(|grants| CredentialFiles::of(&grants, &self.root, &self.environment));
-        files.flat_map(|files| files.secrets.into_iter().chain(files.authorities)).try_for_each(|file| self.check_unchanged(&file))
+        let files = trusted
+            .grants()
+            .map(|grants| CredentialFiles::of(&grants, &self.root, &self.environment));
+        files
+            .flat_map(|files| files.secrets.into_iter().chain(files.authorities))
+            .try_for_each(|file| self.check_unchanged(&file))
     }
 
     /// Checks that each source is a file in the checkout or one that the target branch names.
-    pub(crate) fn check_sources(&self, sources: impl IntoIterator<Item = Origin>) -> Result<(), Error> {
+    pub(crate) fn check_sources(
+        &self,
+        sources: impl IntoIterator<Item = Origin>,
+    ) -> Result<(), Error> {
         for source in sources {
             if source.repository().is_some() {
                 super::registries::check_repository(&source, &self.trusted_lock()?)?;
             }
-            let is_outside = source.file(&self.root).is_some_and(|file| !self.checkout.contains(&file));
-            if is_outside && self.trusted_lock()?.components().all(|entry| entry.source != source) {
-                return Err(needs_review(&format!("read the component {:?}, which is outside the checkout", source.to_string())));
+            let is_outside = source
+                .file(&self.root)
+                .is_some_and(|file| !self.checkout.contains(&file));
+            if is_outside
+                && self
+                    .trusted_lock()?
+                    .components()
+                    .all(|entry| entry.source != source)
+            {
+                return Err(needs_review(&format!(
+                    "read the component {:?}, which is outside the checkout",
+                    source.to_string()
+                )));
             }
         }
         Ok(())
     }
 
     pub(super) fn check_commands(&self, files: &CredentialFiles) -> Result<(), Error> {
-        if let Some(directory) = files.directories.iter().find(|directory| self.checkout.contains(directory)) {
-            return Err(needs_review(&format!("run a command with {directory:?} in its arguments or in PATH: the change may have put code there")));
+        if let Some(directory) = files
+            .directories
+            .iter()
+            .find(|directory| self.checkout.contains(directory))
+        {
+            return Err(needs_review(&format!(
+                "run a command with {directory:?} in its arguments or in PATH: the change may \
+                 have put code there"
+            )));
         }
         // `scripts` includes the program that a command runs, even if that file does not exist.
-        if let Some(script) = files.scripts.iter().find(|file| file.starts_with(&self.root) || self.checkout.contains(file)) {
+        if let Some(script) = files
+            .scripts
+            .iter()
+            .find(|file| file.starts_with(&self.root) || self.checkout.contains(file))
+        {
             let script = script.strip_prefix(&self.root).unwrap_or(script);
-            return Err(needs_review(&format!("run a command that names {script:?}, which the change may have edited")));
+            return Err(needs_review(&format!(
+                "run a command that names {script:?}, which the change may have edited"
+            )));
         }
-        if files.scripts.is_empty() && files.directories.is_empty() { Ok(()) } else { self.check_programs() }
+        if files.scripts.is_empty() && files.directories.is_empty() {
+            Ok(())
+        } else {
+            self.check_programs()
+        }
     }
 
-    /// Checks that the target branch also uses any states, keys and policies that are outside the checkout. Otherwise, the pull request could send
-    /// the operator's credentials to its own store, guess a key from the data that it encrypts, or make a policy error quote any file.
-    pub(crate) fn check_settings(&self, settings: &RootSettings, parameters: &Parameters) -> Result<(), Error> {
+    /// Checks that the target branch also uses any states, keys and policies that are outside the
+    /// checkout. Otherwise, the pull request could send the operator's credentials to its own
+    /// store, guess a key from the data that it encrypts, or make a policy error quote any file.
+    pub(crate) fn check_settings(
+        &self,
+        settings: &RootSettings,
+        parameters: &Parameters,
+    ) -> Result<(), Error> {
         let has_settings = self.has_target_root();
-        let trusted = if has_settings { self.trusted_settings(parameters)? } else { RootSettings::default() };
+        let trusted = if has_settings {
+            self.trusted_settings(parameters)?
+        } else {
+            RootSettings::default()
+        };
         let trusted_states = || trusted.roots.values().chain([&trusted.state]);
         let trusted_keys = || trusted_states().flat_map(|state| &state.keys);
         let is_inside = |file: &str| self.checkout.contains(&self.root.join(file));
@@ -154,28 +251,54 @@ impl Guard {
         };
         let is_approved = |state: &StateSettings| {
             matches!(&state.location, Location::File(file) if is_inside(file) && state.keys.iter().all(is_approved_key))
-                || trusted_states().any(|known| is_same_place(known, state) && known.keys == state.keys)
+                || trusted_states()
+                    .any(|known| is_same_place(known, state) && known.keys == state.keys)
         };
         let state = (!is_approved(&settings.state)).then(|| "state".to_owned());
-        let other = settings.roots.iter().find(|(_, state)| !is_approved(state)).map(|(name, _)| format!("roots.{}", name.escape_debug()));
-        let policy = settings.policies.iter().any(|policy| !is_inside(policy) && !trusted.policies.contains(policy)).then(|| "policies".to_owned());
+        let other = settings
+            .roots
+            .iter()
+            .find(|(_, state)| !is_approved(state))
+            .map(|(name, _)| format!("roots.{}", name.escape_debug()));
+        let policy = settings
+            .policies
+            .iter()
+            .any(|policy| !is_inside(policy) && !trusted.policies.contains(policy))
+            .then(|| "policies".to_owned());
         let Some(field) = state.or(other).or(policy) else {
-            let mut key_files = trusted_keys().filter_map(|key| if let KeySource::File(file) = key { Some(self.root.join(file)) } else { None });
+            let mut key_files = trusted_keys().filter_map(|key| {
+                if let KeySource::File(file) = key {
+                    Some(self.root.join(file))
+                } else {
+                    None
+                }
+            });
             return key_files.try_for_each(|file| self.check_unchanged(&file));
         };
-        let summary = format!("$settings.{field} names a place outside the checkout that {} does not approve", self.approvals.display());
+        let summary = format!(
+            "$settings.{field} names a place outside the checkout that {} does not approve",
+            self.approvals.display()
+        );
         let help = if has_settings {
             "review and merge the change of $settings first".to_owned()
         } else {
-            // The path may point to a root that does not exist on the target branch. If so, that error is reported instead.
+            // The path may point to a root that does not exist on the target branch. If so, that
+            // error is reported instead.
             self.trusted_lock()?;
-            format!("a lock file has no settings: set {VARIABLE} to this root's directory in a checkout of the target branch")
+            format!(
+                "a lock file has no settings: set {VARIABLE} to this root's directory in a \
+                 checkout of the target branch"
+            )
         };
-        Err(Error::of(Diagnostic::error("approvals.settings", summary).with_help(help)))
+        Err(Error::of(
+            Diagnostic::error("approvals.settings", summary).with_help(help),
+        ))
     }
 
     fn trusted_settings(&self, parameters: &Parameters) -> Result<RootSettings, Error> {
-        Ok(self.parse_target(parameters, Arc::new(self.downloads_of_target()))?.root_settings(&|_| Ok(Arc::default()))?)
+        Ok(self
+            .parse_target(parameters, Arc::new(self.downloads_of_target()))?
+            .root_settings(&|_| Ok(Arc::default()))?)
     }
 
     /// Whether the approvals are a root, and not only a lock file.
@@ -183,25 +306,42 @@ impl Guard {
         self.target().is_dir()
     }
 
-    /// Reads the target branch's root with this run's tags, some of which the target branch may not declare. A tag file in the checkout would
-    /// let the pull request influence its settings, so the target branch's copy of the file is read instead, if there is one.
-    pub(crate) fn parse_target(&self, parameters: &Parameters, downloads: Arc<dyn Downloads>) -> Result<Root, Error> {
+    /// Reads the target branch's root with this run's tags, some of which the target branch may not
+    /// declare. A tag file in the checkout would let the pull request influence its settings, so
+    /// the target branch's copy of the file is read instead, if there is one.
+    pub(crate) fn parse_target(
+        &self,
+        parameters: &Parameters,
+        downloads: Arc<dyn Downloads>,
+    ) -> Result<Root, Error> {
         let reviewed = |file: &TagFile| match self.on_target(&self.resolve(file.path())) {
             Some(copy) => copy.is_file().then(|| TagFile::new(copy)),
             None => Some(file.clone()),
         };
-        let parameters = Parameters { tag_files: parameters.tag_files.iter().filter_map(reviewed).collect(), ..parameters.clone() };
-        let reader = parameters.reader(&self.target(), self.scope_of_target(), &self.environment)?;
-        let reader = reader.sharing_tags().with_store(Arc::new(self.modules_of_target())).with_downloads(downloads);
+        let parameters = Parameters {
+            tag_files: parameters.tag_files.iter().filter_map(reviewed).collect(),
+            ..parameters.clone()
+        };
+        let reader =
+            parameters.reader(&self.target(), self.scope_of_target(), &self.environment)?;
+        let reader = reader
+            .sharing_tags()
+            .with_store(Arc::new(self.modules_of_target()))
+            .with_downloads(downloads);
         Ok(Root::load_with(reader, &parameters.options())?)
     }
 }
 
-/// Returns the grants that the target branch approves for a component. A component can read the environment variables that it is granted, so those
-/// grants apply only to the exact code that was reviewed.
+/// Returns the grants that the target branch approves for a component. A component can read the
+/// environment variables that it is granted, so those grants apply only to the exact code that was
+/// reviewed.
 fn approved_for(entry: &LockedComponent, trusted: &LockFile) -> Grants {
-    let reviewed = trusted.component(&entry.package).filter(|reviewed| entry.source.inherits_approvals_of(&reviewed.source));
-    let Some(reviewed) = reviewed else { return Grants::default() };
+    let reviewed = trusted
+        .component(&entry.package)
+        .filter(|reviewed| entry.source.inherits_approvals_of(&reviewed.source));
+    let Some(reviewed) = reviewed else {
+        return Grants::default();
+    };
     let mut approved = reviewed.approved.clone();
     if reviewed.hash != entry.hash {
         approved.env.clear();

@@ -1,7 +1,8 @@
 //! The guard's checks for Terraform's binaries.
 //!
-//! A binary runs for a pull request only behind the gateway, with the bytes and the approvals of the target branch. The change can commit
-//! anything that pravo keeps in the root, so nothing in the checkout counts as evidence of what a package contains.
+//! A binary runs for a pull request only behind the gateway, with the bytes and the approvals of
+//! the target branch. The change can commit anything that pravo keeps in the root, so nothing in
+//! the checkout counts as evidence of what a package contains.
 
 use std::path::Path;
 
@@ -16,8 +17,12 @@ use crate::Error;
 
 /// The error for a binary, or an instance of one, that would run without the gateway.
 pub(crate) fn without_gateway(package: &str) -> Error {
-    let help = "add $allow: gateway: true to each of its instances, run pravo init, and merge that first";
-    refusal(&format!("run the binary provider {package} without the gateway"), help)
+    let help =
+        "add $allow: gateway: true to each of its instances, run pravo init, and merge that first";
+    refusal(
+        &format!("run the binary provider {package} without the gateway"),
+        help,
+    )
 }
 
 impl Guard {
@@ -26,81 +31,167 @@ impl Guard {
         for entry in lock.binaries() {
             let name = entry.package.short();
             let (reviewed, approved) = self.reviewed(&entry.package, trusted)?;
-            let gateway = entry.gateway.as_ref().filter(|gateway| approved.optional || !gateway.optional).ok_or_else(|| without_gateway(&name))?;
+            let gateway = entry
+                .gateway
+                .as_ref()
+                .filter(|gateway| approved.optional || !gateway.optional)
+                .ok_or_else(|| without_gateway(&name))?;
             self.check_pin(entry, reviewed)?;
             let grants = gateway.grants();
-            let inputs = entry.inputs.difference(&reviewed.inputs).map(|path| format!("fs read on the input {path}"));
-            let beyond: Vec<_> = approved.unapproved(&grants).iter().map(|capability| capability.to_string()).chain(inputs).collect();
+            let inputs = entry
+                .inputs
+                .difference(&reviewed.inputs)
+                .map(|path| format!("fs read on the input {path}"));
+            let beyond: Vec<_> = approved
+                .unapproved(&grants)
+                .iter()
+                .map(|capability| capability.to_string())
+                .chain(inputs)
+                .collect();
             if !beyond.is_empty() {
-                let summary = format!("provider {name} needs what {} does not approve: {}", self.lock_name().display(), beyond.join(", "));
+                let summary = format!(
+                    "provider {name} needs what {} does not approve: {}",
+                    self.lock_name().display(),
+                    beyond.join(", ")
+                );
                 return Err(Error::of(needs_merge(summary)));
             }
             check_read_only(&name, &grants)?;
             self.check_logins(&grants)?;
         }
-        if lock.binaries().next().is_some() { self.check_installation() } else { Ok(()) }
+        if lock.binaries().next().is_some() {
+            self.check_installation()
+        } else {
+            Ok(())
+        }
     }
 
-    /// A provider's own login may run any program that the operator's files name, such as a `credential_process`.
+    /// A provider's own login may run any program that the operator's files name, such as a
+    /// `credential_process`.
     fn check_logins(&self, grants: &Grants) -> Result<(), Error> {
         let files = CredentialFiles::of(grants, &self.root, &self.environment);
         self.check_commands(&files)?;
-        if grants.net.iter().any(|host| host.terms().provider_login().is_some()) {
+        if grants
+            .net
+            .iter()
+            .any(|host| host.terms().provider_login().is_some())
+        {
             self.check_programs()?;
-            files.secrets.iter().try_for_each(|file| self.check_contents(file))?;
+            files
+                .secrets
+                .iter()
+                .try_for_each(|file| self.check_contents(file))?;
         }
         Ok(())
     }
 
     /// The target branch's entry of a binary, with its approvals behind the gateway.
-    fn reviewed<'l>(&self, package: &Package, trusted: &'l LockFile) -> Result<(&'l LockedBinary, &'l LockedGateway), Error> {
+    fn reviewed<'l>(
+        &self,
+        package: &Package,
+        trusted: &'l LockFile,
+    ) -> Result<(&'l LockedBinary, &'l LockedGateway), Error> {
         let name = package.short();
-        let unknown = || needs_review(&format!("run the binary provider {name}, which {} does not pin", self.lock_name().display()));
+        let unknown = || {
+            needs_review(&format!(
+                "run the binary provider {name}, which {} does not pin",
+                self.lock_name().display()
+            ))
+        };
         let reviewed = trusted.binary(package).ok_or_else(unknown)?;
-        Ok((reviewed, reviewed.gateway.as_ref().ok_or_else(|| without_gateway(&name))?))
+        Ok((
+            reviewed,
+            reviewed
+                .gateway
+                .as_ref()
+                .ok_or_else(|| without_gateway(&name))?,
+        ))
     }
 
     fn check_pin(&self, entry: &LockedBinary, reviewed: &LockedBinary) -> Result<(), Error> {
-        let (name, target, platform) = (entry.package.short(), self.lock_name(), Platform::current());
+        let (name, target, platform) =
+            (entry.package.short(), self.lock_name(), Platform::current());
         let release = |entry: &LockedBinary| format!("{} {}", entry.source, entry.version);
         let error = if release(entry) != release(reviewed) {
-            needs_merge(format!("provider {name}: the change pins {}, but {} pins {}", release(entry), target.display(), release(reviewed)))
-                .with_help("review and merge the change of pravo.lock first, or bring the change up to date with the target branch")
+            needs_merge(format!(
+                "provider {name}: the change pins {}, but {} pins {}",
+                release(entry),
+                target.display(),
+                release(reviewed)
+            ))
+            .with_help(
+                "review and merge the change of pravo.lock first, or bring the change up to date \
+                 with the target branch",
+            )
         } else if let Some(pinned) = reviewed.hashes.get(&platform) {
-            if entry.hashes.get(&platform).is_none_or(|hashes| hashes.is_subset(pinned)) {
+            if entry
+                .hashes
+                .get(&platform)
+                .is_none_or(|hashes| hashes.is_subset(pinned))
+            {
                 return Ok(());
             }
-            needs_merge(format!("provider {name}: the change pins a package for {platform} that {} does not", target.display()))
+            needs_merge(format!(
+                "provider {name}: the change pins a package for {platform} that {} does not",
+                target.display()
+            ))
         } else {
-            needs_merge(format!("provider {name}: {} pins no package for {platform}", target.display()))
-                .with_help(format!("run pravo init --platform {platform}, and merge that first"))
+            needs_merge(format!(
+                "provider {name}: {} pins no package for {platform}",
+                target.display()
+            ))
+            .with_help(format!(
+                "run pravo init --platform {platform}, and merge that first"
+            ))
         };
         Err(Error::of(error))
     }
 
-    /// Checks that the change controls neither where packages come from nor the record of their hashes.
+    /// Checks that the change controls neither where packages come from nor the record of their
+    /// hashes.
     fn check_installation(&self) -> Result<(), Error> {
         let cache = Inventory::new(&self.root, &self.environment).binary_cache();
         if self.controls(&cache) {
-            let what = format!("run a binary provider while its cache {cache:?} is in the checkout: the change may have put code there");
-            return Err(refusal(&what, "set PRAVO_CACHE_DIR to a directory outside the checkout"));
+            let what = format!(
+                "run a binary provider while its cache {cache:?} is in the checkout: the change \
+                 may have put code there"
+            );
+            return Err(refusal(
+                &what,
+                "set PRAVO_CACHE_DIR to a directory outside the checkout",
+            ));
         }
         self.check_terraform_configuration()
     }
 
-    /// Checks that the change does not control the registries and tokens in Terraform's CLI configuration.
+    /// Checks that the change does not control the registries and tokens in Terraform's CLI
+    /// configuration.
     pub(super) fn check_terraform_configuration(&self) -> Result<(), Error> {
-        match Inventory::new(&self.root, &self.environment).terraform_configuration().into_iter().find(|file| self.controls(file)) {
+        match Inventory::new(&self.root, &self.environment)
+            .terraform_configuration()
+            .into_iter()
+            .find(|file| self.controls(file))
+        {
             Some(file) => {
-                let what = format!("use Terraform's CLI configuration {file:?}, which is in the checkout");
-                Err(refusal(&what, "set TF_CLI_CONFIG_FILE to a file outside the checkout, such as the target branch's copy"))
+                let what =
+                    format!("use Terraform's CLI configuration {file:?}, which is in the checkout");
+                Err(refusal(
+                    &what,
+                    "set TF_CLI_CONFIG_FILE to a file outside the checkout, such as the target \
+                     branch's copy",
+                ))
             }
             None => Ok(()),
         }
     }
 
-    /// Checks the binaries that `init` is about to install. The change chooses their registries, so this runs before any is contacted.
-    pub(crate) fn check_downloads(&self, resolver: &Resolver, lock: &LockFile) -> Result<(), Error> {
+    /// Checks the binaries that `init` is about to install. The change chooses their registries, so
+    /// this runs before any is contacted.
+    pub(crate) fn check_downloads(
+        &self,
+        resolver: &Resolver,
+        lock: &LockFile,
+    ) -> Result<(), Error> {
         if resolver.binaries().next().is_none() {
             return Ok(());
         }
@@ -108,21 +199,33 @@ impl Guard {
         for package in resolver.binaries() {
             self.reviewed(package, &trusted)?;
             if !resolver.keeps_source(package) {
-                return Err(needs_review(&format!("install the binary provider {} from a source that pravo.lock does not pin", package.short())));
+                return Err(needs_review(&format!(
+                    "install the binary provider {} from a source that pravo.lock does not pin",
+                    package.short()
+                )));
             }
         }
         self.check_binaries(lock, &trusted)
     }
 
-    /// Checks where an installed binary is. Its hash does not cover links, or the files around its package that a loader may look for.
+    /// Checks where an installed binary is. Its hash does not cover links, or the files around its
+    /// package that a loader may look for.
     pub(crate) fn check_package(&self, binary: &Binary) -> Result<(), Error> {
         let (name, directory) = (binary.locked.package.short(), binary.directory());
         if binary.is_override() {
-            return Err(needs_review(&format!("run the binary provider {name} from dev_overrides, where it is not verified")));
+            return Err(needs_review(&format!(
+                "run the binary provider {name} from dev_overrides, where it is not verified"
+            )));
         }
         if self.is_in_working_tree(directory) {
-            let what = format!("run the binary provider {name} from {directory:?}, which is in the checkout");
-            return Err(refusal(&what, "run pravo init in this job, with a mirror of zip archives or one outside the checkout"));
+            let what = format!(
+                "run the binary provider {name} from {directory:?}, which is in the checkout"
+            );
+            return Err(refusal(
+                &what,
+                "run pravo init in this job, with a mirror of zip archives or one outside the \
+                 checkout",
+            ));
         }
         Ok(())
     }
@@ -134,7 +237,14 @@ impl Guard {
 }
 
 fn check_read_only(name: &str, grants: &Grants) -> Result<(), Error> {
-    grants.net.iter().find(|host| host.terms().tcp).map_or(Ok(()), |host| {
-        Err(needs_review(&format!("run the binary provider {name} with a TCP connection to {host}, on which a plan cannot be held read-only")))
-    })
+    grants
+        .net
+        .iter()
+        .find(|host| host.terms().tcp)
+        .map_or(Ok(()), |host| {
+            Err(needs_review(&format!(
+                "run the binary provider {name} with a TCP connection to {host}, on which a plan \
+                 cannot be held read-only"
+            )))
+        })
 }

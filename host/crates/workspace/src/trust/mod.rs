@@ -30,10 +30,12 @@ pub(crate) const OUTSIDE: &str = "/";
 pub enum Trust {
     /// The operator vouches for the specification and its lock file.
     Reviewed,
-    /// Nobody has reviewed the code. It can be planned but not applied, it gets only the grants that the target branch approves, and
-    /// nothing that it chooses runs outside the sandbox. This is what `PRAVO_APPROVALS` selects for the `pravo` command.
+    /// Nobody has reviewed the code. It can be planned but not applied, it gets only the grants
+    /// that the target branch approves, and nothing that it chooses runs outside the sandbox. This
+    /// is what `PRAVO_APPROVALS` selects for the `pravo` command.
     PullRequest {
-        /// The same root in a checkout of the target branch, or its lock file. An empty path approves nothing.
+        /// The same root in a checkout of the target branch, or its lock file. An empty path
+        /// approves nothing.
         approvals: PathBuf,
     },
 }
@@ -47,9 +49,14 @@ impl Trust {
         *self == Self::Reviewed
     }
 
-    /// Fails for a pull request. `action` describes what is refused, and completes the sentence "pravo does not …".
+    /// Fails for a pull request. `action` describes what is refused, and completes the sentence
+    /// "pravo does not …".
     pub fn require_review(&self, action: &str) -> Result<(), Error> {
-        if self.is_reviewed() { Ok(()) } else { Err(needs_review(action)) }
+        if self.is_reviewed() {
+            Ok(())
+        } else {
+            Err(needs_review(action))
+        }
     }
 
     pub fn allow_apply(&self) -> Result<(), Error> {
@@ -62,13 +69,24 @@ impl Trust {
 
     /// Refuses a path that leads to `root` through a link that the pull request may have set.
     pub fn check_path_to_root(&self, path: &Path, root: &Path) -> Result<(), Error> {
-        if self.is_reviewed() { Ok(()) } else { guard::check_path_to_root(path, root) }
+        if self.is_reviewed() {
+            Ok(())
+        } else {
+            guard::check_path_to_root(path, root)
+        }
     }
 
     /// Narrows the grants of a provider instance: a pull request can only read files.
     pub fn restrict(&self, mut grants: Grants) -> Grants {
         if !self.is_reviewed() {
-            grants.fs = grants.fs.into_iter().map(|grant| FileGrant { access: Access::Read, ..grant }).collect();
+            grants.fs = grants
+                .fs
+                .into_iter()
+                .map(|grant| FileGrant {
+                    access: Access::Read,
+                    ..grant
+                })
+                .collect();
         }
         grants
     }
@@ -78,7 +96,11 @@ impl Trust {
     pub(crate) fn guard(&self, root: &Path, environment: &Environment) -> Option<Arc<Guard>> {
         match self {
             Self::Reviewed => None,
-            Self::PullRequest { approvals } => Some(Arc::new(Guard::new(approvals.clone(), root, environment.clone()))),
+            Self::PullRequest { approvals } => Some(Arc::new(Guard::new(
+                approvals.clone(),
+                root,
+                environment.clone(),
+            ))),
         }
     }
 }

@@ -1,7 +1,8 @@
 //! Which of Terraform's remote backends a pull request may read with `terraform_remote_state`.
 //!
-//! The settings choose a server and a login, and are computed by unreviewed code. The target branch's files do not tell what they evaluate
-//! to, but the state does: only reviewed code can have applied the data sources in it.
+//! The settings choose a server and a login, and are computed by unreviewed code. The target
+//! branch's files do not tell what they evaluate to, but the state does: only reviewed code can
+//! have applied the data sources in it.
 
 use pravo_diag::Diagnostic;
 use pravo_files::Environment;
@@ -29,37 +30,79 @@ const FILE_SETTINGS: [&str; 9] = [
 ];
 
 impl Loader {
-    /// Checks that a backend may be read, and returns the environment for its login. `is_same` tells whether the attributes of a recorded
-    /// data source select the same state in the same way.
-    pub(crate) fn admit_backend(&self, backend: &Backend, is_same: impl Fn(&[u8]) -> bool) -> Result<Environment, Error> {
+    /// Checks that a backend may be read, and returns the environment for its login. `is_same`
+    /// tells whether the attributes of a recorded data source select the same state in the same
+    /// way.
+    pub(crate) fn admit_backend(
+        &self,
+        backend: &Backend,
+        is_same: impl Fn(&[u8]) -> bool,
+    ) -> Result<Environment, Error> {
         self.refuse_in_test()?;
         // A local state is read within the scope.
         let Some(guard) = self.guard().filter(|_| backend.kind != LOCAL) else {
-            return Ok(self.environment().clone().with_working_directory(self.directory()));
+            return Ok(self
+                .environment()
+                .clone()
+                .with_working_directory(self.directory()));
         };
         if !self.has_applied(guard, is_same)? {
-            let summary = format!("with {VARIABLE} set, a remote state is read only with settings that have been applied before");
-            let help = "review and apply the change of terraform_remote_state first; a state file inside the checkout approves nothing";
-            return Err(Error::of(Diagnostic::error("approvals.remote_state", summary).with_help(help)));
+            let summary = format!(
+                "with {VARIABLE} set, a remote state is read only with settings that have been \
+                 applied before"
+            );
+            let help = "review and apply the change of terraform_remote_state first; a state file \
+                        inside the checkout approves nothing";
+            return Err(Error::of(
+                Diagnostic::error("approvals.remote_state", summary).with_help(help),
+            ));
         }
-        if let Some(name) = backend.settings.iter().find_map(|(name, value)| file_setting(name, value)) {
-            return Err(needs_review(&format!("log in with the setting {name}, whose file the change may have edited")));
+        if let Some(name) = backend
+            .settings
+            .iter()
+            .find_map(|(name, value)| file_setting(name, value))
+        {
+            return Err(needs_review(&format!(
+                "log in with the setting {name}, whose file the change may have edited"
+            )));
         }
-        let url = backend.settings.get("conn_str").and_then(Json::as_str).or(self.environment().text("PG_CONN_STR")).map(str::to_owned);
+        let url = backend
+            .settings
+            .get("conn_str")
+            .and_then(Json::as_str)
+            .or(self.environment().text("PG_CONN_STR"))
+            .map(str::to_owned);
         // The checks are the same for all buckets.
-        let location = if backend.kind == "pg" { Location::Postgres { url, name: String::new() } } else { Location::S3(Bucket::default()) };
+        let location = if backend.kind == "pg" {
+            Location::Postgres {
+                url,
+                name: String::new(),
+            }
+        } else {
+            Location::S3(Bucket::default())
+        };
         self.login_environment(&location.into())
     }
 
     fn has_applied(&self, guard: &Guard, is_same: impl Fn(&[u8]) -> bool) -> Result<bool, Error> {
         let state = self.open_state()?;
-        if matches!(&state.settings().location, Location::File(file) if guard.controls(&self.directory().join(file))) {
+        if matches!(&state.settings().location, Location::File(file) if guard.controls(&self.directory().join(file)))
+        {
             return Ok(false);
         }
         let view = state.store().view()?;
-        for (address, head) in view.heads()?.into_iter().filter(|(_, head)| head.kind == Kind::Data) {
-            let record = view.record_of(&address, &head)?.filter(|record| record.binding.package == BUILTIN_PROVIDER);
-            if record.and_then(|record| record.object).is_some_and(|object| is_same(&object.attributes)) {
+        for (address, head) in view
+            .heads()?
+            .into_iter()
+            .filter(|(_, head)| head.kind == Kind::Data)
+        {
+            let record = view
+                .record_of(&address, &head)?
+                .filter(|record| record.binding.package == BUILTIN_PROVIDER);
+            if record
+                .and_then(|record| record.object)
+                .is_some_and(|object| is_same(&object.attributes))
+            {
                 return Ok(true);
             }
         }
@@ -70,7 +113,9 @@ impl Loader {
 fn file_setting<'a>(name: &'a str, value: &'a Json) -> Option<&'a str> {
     match value {
         Json::Null => None,
-        Json::Object(nested) => nested.iter().find_map(|(name, value)| file_setting(name, value)),
+        Json::Object(nested) => nested
+            .iter()
+            .find_map(|(name, value)| file_setting(name, value)),
         _ => FILE_SETTINGS.contains(&name).then_some(name),
     }
 }

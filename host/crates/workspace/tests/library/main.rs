@@ -7,7 +7,10 @@ use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use pravo_workspace::{AutoApprove, Environment, Error, Interrupt, Loader, PlanOptions, Trust, Value, Workspace, require_complete};
+use pravo_workspace::{
+    AutoApprove, Environment, Error, Interrupt, Loader, PlanOptions, Trust, Value, Workspace,
+    require_complete,
+};
 use tempfile::TempDir;
 
 use self::mock::Mock;
@@ -16,7 +19,10 @@ const NOTE: &str = r#"note: $mock.#Resource.mock_note & {text: *"default" | stri
 
 fn root(body: &str) -> TempDir {
     let directory = tempfile::tempdir().unwrap();
-    let source = format!("package infra\n\nimport \"pravo.dev/providers/example/mock\"\n\n$mock: mock.#Provider\n{body}\n");
+    let source = format!(
+        "package infra\n\nimport \"pravo.dev/providers/example/mock\"\n\n$mock: \
+         mock.#Provider\n{body}\n"
+    );
     std::fs::write(directory.path().join("main.cue"), source).unwrap();
     directory
 }
@@ -24,13 +30,19 @@ fn root(body: &str) -> TempDir {
 /// A root on a target branch, whose lock file approves nothing.
 fn target_branch(body: &str) -> (TempDir, Trust) {
     let directory = root(body);
-    pravo_registry::Lock::default().write(directory.path()).unwrap();
-    let trust = Trust::PullRequest { approvals: directory.path().to_owned() };
+    pravo_registry::Lock::default()
+        .write(directory.path())
+        .unwrap();
+    let trust = Trust::PullRequest {
+        approvals: directory.path().to_owned(),
+    };
     (directory, trust)
 }
 
 fn loader_with(root: &TempDir, mock: &Mock, trust: Trust, environment: Environment) -> Loader {
-    Loader::new(root.path(), trust, environment).unwrap().with_providers(Arc::new(mock.clone()))
+    Loader::new(root.path(), trust, environment)
+        .unwrap()
+        .with_providers(Arc::new(mock.clone()))
 }
 
 fn loader(root: &TempDir, mock: &Mock) -> Loader {
@@ -38,18 +50,39 @@ fn loader(root: &TempDir, mock: &Mock) -> Loader {
 }
 
 async fn apply(workspace: Workspace) {
-    let pending = workspace.lock().unwrap().plan(&PlanOptions::default()).await.unwrap();
+    let pending = workspace
+        .lock()
+        .unwrap()
+        .plan(&PlanOptions::default())
+        .await
+        .unwrap();
     require_complete(pending.apply(&AutoApprove).await.unwrap()).unwrap();
 }
 
 async fn planned_text(loader: &Loader) -> String {
-    let plan = loader.open().unwrap().plan(&PlanOptions::default()).await.unwrap();
-    plan.document().changes[0].after.attribute("text").as_str().unwrap().to_owned()
+    let plan = loader
+        .open()
+        .unwrap()
+        .plan(&PlanOptions::default())
+        .await
+        .unwrap();
+    plan.document().changes[0]
+        .after
+        .attribute("text")
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 #[track_caller]
 fn code<T>(result: Result<T, Error>) -> String {
-    result.err().expect("an error").diagnostics.remove(0).code.to_string()
+    result
+        .err()
+        .expect("an error")
+        .diagnostics
+        .remove(0)
+        .code
+        .to_string()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -61,7 +94,15 @@ async fn a_root_is_planned_applied_and_destroyed_without_a_lock_file() {
 
     apply(loader.open().unwrap()).await;
     assert_eq!(mock.notes(), ["hello"]);
-    assert!(loader.open().unwrap().plan(&PlanOptions::default()).await.unwrap().is_empty());
+    assert!(
+        loader
+            .open()
+            .unwrap()
+            .plan(&PlanOptions::default())
+            .await
+            .unwrap()
+            .is_empty()
+    );
 
     apply(loader.open_for_destroy().unwrap()).await;
     assert!(mock.notes().is_empty() && !root.path().join("pravo.lock").exists());
@@ -70,18 +111,30 @@ async fn a_root_is_planned_applied_and_destroyed_without_a_lock_file() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_pending_apply_holds_the_lock_until_it_is_dropped() {
     let (root, mock) = (root(NOTE), Mock::default());
-    let (first, second) = (loader(&root, &mock).open().unwrap(), loader(&root, &mock).open().unwrap());
-    let pending = first.lock().unwrap().plan(&PlanOptions::default()).await.unwrap();
+    let (first, second) = (
+        loader(&root, &mock).open().unwrap(),
+        loader(&root, &mock).open().unwrap(),
+    );
+    let pending = first
+        .lock()
+        .unwrap()
+        .plan(&PlanOptions::default())
+        .await
+        .unwrap();
     assert_eq!(code(second.lock()), "state.locked");
     drop(pending);
     assert!(second.lock().is_ok() && mock.notes().is_empty());
 }
 
-/// The holder can only release the lock if the waiting task does not keep the one worker thread to itself.
+/// The holder can only release the lock if the waiting task does not keep the one worker thread to
+/// itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn waiting_for_the_lock_lets_other_tasks_run() {
     let (root, mock) = (root(NOTE), Mock::default());
-    let (holder, waiter) = (loader(&root, &mock), loader(&root, &mock).with_lock_timeout(Duration::from_secs(60)));
+    let (holder, waiter) = (
+        loader(&root, &mock),
+        loader(&root, &mock).with_lock_timeout(Duration::from_secs(60)),
+    );
     let holding = tokio::spawn(async move {
         let workspace = holder.open().unwrap();
         let _locked = workspace.lock().unwrap();
@@ -96,7 +149,13 @@ async fn waiting_for_the_lock_lets_other_tasks_run() {
 #[test]
 fn each_attempt_to_lock_waits_for_the_whole_timeout() {
     let (root, mock, timeout) = (root(NOTE), Mock::default(), Duration::from_millis(200));
-    let (holder, waiter) = (loader(&root, &mock).open().unwrap(), loader(&root, &mock).with_lock_timeout(timeout).open().unwrap());
+    let (holder, waiter) = (
+        loader(&root, &mock).open().unwrap(),
+        loader(&root, &mock)
+            .with_lock_timeout(timeout)
+            .open()
+            .unwrap(),
+    );
     let _locked = holder.lock().unwrap();
     for _ in 0..2 {
         let begun = std::time::Instant::now();
@@ -120,18 +179,30 @@ async fn a_root_is_validated_applied_and_read_in_a_spawned_task() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_interrupted_apply_is_an_error_that_names_what_was_skipped() {
     let (root, mock, interrupt) = (root(NOTE), Mock::default(), Interrupt::new());
-    let workspace = loader(&root, &mock).with_interrupt(interrupt.clone()).open().unwrap();
-    let pending = workspace.lock().unwrap().plan(&PlanOptions::default()).await.unwrap();
+    let workspace = loader(&root, &mock)
+        .with_interrupt(interrupt.clone())
+        .open()
+        .unwrap();
+    let pending = workspace
+        .lock()
+        .unwrap()
+        .plan(&PlanOptions::default())
+        .await
+        .unwrap();
     interrupt.raise();
     let error = require_complete(pending.apply(&AutoApprove).await.unwrap()).unwrap_err();
-    assert_eq!(format!("{error:?}"), "Error: the apply skipped note\n  help: It was interrupted. Apply again to finish it.");
+    assert_eq!(
+        format!("{error:?}"),
+        "Error: the apply skipped note\n  help: It was interrupted. Apply again to finish it."
+    );
     assert!(mock.notes().is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_plan_that_violates_a_policy_is_not_applied() {
     let (root, mock) = (root(NOTE), Mock::default());
-    let policy = "package policies\nimport \"pravo.dev/policy\"\nplan: policy.#Plan\nplan: resources: note: after: text: \"allowed\"\n";
+    let policy = "package policies\nimport \"pravo.dev/policy\"\nplan: policy.#Plan\nplan: \
+                  resources: note: after: text: \"allowed\"\n";
     std::fs::create_dir(root.path().join("policies")).unwrap();
     std::fs::write(root.path().join("policies/text.cue"), policy).unwrap();
     let mut options = PlanOptions::default();
@@ -148,9 +219,16 @@ async fn a_plan_that_violates_a_policy_is_not_applied() {
 async fn a_state_that_was_left_behind_is_refused() {
     let (root, mock) = (root(NOTE), Mock::default());
     apply(loader(&root, &mock).open().unwrap()).await;
-    std::fs::write(root.path().join("state.cue"), "package infra\n$settings: state: redb: path: \"other.state\"\n").unwrap();
+    std::fs::write(
+        root.path().join("state.cue"),
+        "package infra\n$settings: state: redb: path: \"other.state\"\n",
+    )
+    .unwrap();
     let workspace = loader(&root, &mock).open().unwrap();
-    assert_eq!(code(workspace.plan(&PlanOptions::default()).await), "state.left_behind");
+    assert_eq!(
+        code(workspace.plan(&PlanOptions::default()).await),
+        "state.left_behind"
+    );
     assert_eq!(code(workspace.lock()), "state.left_behind");
 }
 
@@ -158,17 +236,27 @@ async fn a_state_that_was_left_behind_is_refused() {
 async fn a_root_is_loaded_without_a_state_and_opened_once_the_other_root_has_published() {
     let (data, mock) = (root(r#"$publish: host: "db""#), Mock::default());
     let shop = root(&format!(
-        "$settings: roots: data: redb: path: {:?}\n$roots: data: host: string\nnote: $mock.#Resource.mock_note & {{text: $roots.data.host}}",
+        "$settings: roots: data: redb: path: {:?}\n$roots: data: host: string\nnote: \
+         $mock.#Resource.mock_note & {{text: $roots.data.host}}",
         data.path().join("pravo.state")
     ));
     // Neither state can be read.
     let states = [&data, &shop].map(|root| root.path().join("pravo.state"));
-    states.iter().for_each(|state| std::fs::write(state, "not a state").unwrap());
-    let (warnings, _) = loader(&shop, &mock).load().unwrap().validate().await.unwrap();
+    states
+        .iter()
+        .for_each(|state| std::fs::write(state, "not a state").unwrap());
+    let (warnings, _) = loader(&shop, &mock)
+        .load()
+        .unwrap()
+        .validate()
+        .await
+        .unwrap();
     assert_eq!(warnings, []);
     assert!(loader(&shop, &mock).open().is_err());
 
-    states.iter().for_each(|state| std::fs::remove_file(state).unwrap());
+    states
+        .iter()
+        .for_each(|state| std::fs::remove_file(state).unwrap());
     assert_eq!(code(loader(&shop, &mock).open()), "specification.roots");
     apply(loader(&data, &mock).open().unwrap()).await;
     assert_eq!(planned_text(&loader(&shop, &mock)).await, "db");
@@ -177,10 +265,26 @@ async fn a_root_is_loaded_without_a_state_and_opened_once_the_other_root_has_pub
 #[tokio::test(flavor = "multi_thread")]
 async fn one_process_holds_workspaces_with_different_trust_and_environments() {
     let (root, mock, (_target, pull_request)) = (root(NOTE), Mock::default(), target_branch(NOTE));
-    let with = |trust, text| loader_with(&root, &mock, trust, Environment::from_iter([("PRAVO_TAG_text", text)]));
-    let (unreviewed, reviewed) = (with(pull_request, "proposed"), with(Trust::Reviewed, "merged"));
+    let with = |trust, text| {
+        loader_with(
+            &root,
+            &mock,
+            trust,
+            Environment::from_iter([("PRAVO_TAG_text", text)]),
+        )
+    };
+    let (unreviewed, reviewed) = (
+        with(pull_request, "proposed"),
+        with(Trust::Reviewed, "merged"),
+    );
     let workspaces = (unreviewed.open().unwrap(), reviewed.open().unwrap());
-    assert_eq!((planned_text(&unreviewed).await, planned_text(&reviewed).await), ("proposed".to_owned(), "merged".to_owned()));
+    assert_eq!(
+        (
+            planned_text(&unreviewed).await,
+            planned_text(&reviewed).await
+        ),
+        ("proposed".to_owned(), "merged".to_owned())
+    );
 
     assert_eq!(code(workspaces.0.lock()), "approvals.forbidden");
     apply(workspaces.1).await;
@@ -191,7 +295,14 @@ async fn one_process_holds_workspaces_with_different_trust_and_environments() {
 fn the_checkout_of_a_pull_request_is_inspected_before_anything_is_read() {
     let (root, (target, pull_request)) = (root(NOTE), target_branch(NOTE));
     std::os::unix::fs::symlink(target.path(), root.path().join("outside")).unwrap();
-    assert_eq!(code(Loader::new(root.path(), pull_request, Environment::default())), "approvals.forbidden");
+    assert_eq!(
+        code(Loader::new(
+            root.path(),
+            pull_request,
+            Environment::default()
+        )),
+        "approvals.forbidden"
+    );
     assert!(Loader::new(root.path(), Trust::Reviewed, Environment::default()).is_ok());
 }
 
@@ -199,7 +310,12 @@ fn the_checkout_of_a_pull_request_is_inspected_before_anything_is_read() {
 fn a_pull_request_opens_no_bucket_unless_the_process_has_left_the_checkout() {
     let body = r#"$settings: state: s3: {bucket: "infra", key: "shop"}"#;
     let (root, (_target, pull_request)) = (root(body), target_branch(body));
-    let loader = loader_with(&root, &Mock::default(), pull_request, Environment::default());
+    let loader = loader_with(
+        &root,
+        &Mock::default(),
+        pull_request,
+        Environment::default(),
+    );
     assert_eq!(code(loader.open()), "approvals.forbidden");
 
     let requested = Arc::new(Mutex::new(None));
@@ -215,8 +331,16 @@ fn a_pull_request_opens_no_bucket_unless_the_process_has_left_the_checkout() {
 #[test]
 fn a_relative_root_needs_a_working_directory() {
     let root = root(NOTE);
-    assert_eq!(code(Loader::new(".", Trust::Reviewed, Environment::default())), "file");
-    let loader = Loader::new(".", Trust::Reviewed, Environment::default().with_working_directory(root.path())).unwrap();
+    assert_eq!(
+        code(Loader::new(".", Trust::Reviewed, Environment::default())),
+        "file"
+    );
+    let loader = Loader::new(
+        ".",
+        Trust::Reviewed,
+        Environment::default().with_working_directory(root.path()),
+    )
+    .unwrap();
     assert_eq!(loader.directory(), root.path().canonicalize().unwrap());
 }
 
@@ -225,14 +349,32 @@ fn a_relative_root_needs_a_working_directory() {
 async fn the_variables_of_the_process_have_no_effect_unless_they_are_passed_in() {
     if std::env::var_os("PRAVO_TAG_text").is_none() {
         let mut again = Command::new(std::env::current_exe().unwrap());
-        again.args(["--exact", "the_variables_of_the_process_have_no_effect_unless_they_are_passed_in"]);
-        let output = again.envs([("PRAVO_TAG_text", "leaked"), ("PRAVO_APPROVALS", "")]).output().unwrap();
+        again.args([
+            "--exact",
+            "the_variables_of_the_process_have_no_effect_unless_they_are_passed_in",
+        ]);
+        let output = again
+            .envs([("PRAVO_TAG_text", "leaked"), ("PRAVO_APPROVALS", "")])
+            .output()
+            .unwrap();
         let stdout = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success() && stdout.contains(" 1 passed"), "{stdout}");
+        assert!(
+            output.status.success() && stdout.contains(" 1 passed"),
+            "{stdout}"
+        );
         return;
     }
     let (root, mock) = (root(NOTE), Mock::default());
-    assert_eq!(planned_text(&loader_with(&root, &mock, Trust::Reviewed, Environment::of_process())).await, "leaked");
+    assert_eq!(
+        planned_text(&loader_with(
+            &root,
+            &mock,
+            Trust::Reviewed,
+            Environment::of_process()
+        ))
+        .await,
+        "leaked"
+    );
     apply(loader(&root, &mock).open().unwrap()).await;
     assert_eq!(mock.notes(), ["default"]);
 }

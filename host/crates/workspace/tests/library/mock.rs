@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use pravo_model::provider::{
-    ApplyRequest, Called, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Progress, Provider, ProviderBinding, ProviderFailure,
-    Providers, Reply, StoredObject, Subject,
+    ApplyRequest, Called, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Progress,
+    Provider, ProviderBinding, ProviderFailure, Providers, Reply, StoredObject, Subject,
 };
 use pravo_model::schema::{Attribute, AttributeKind, Block, ProviderSchema, ResourceSchema};
 use pravo_model::{Type, Value, json};
@@ -22,13 +22,28 @@ impl Mock {
 }
 
 fn note() -> Block {
-    let text = Attribute { required: true, ..Attribute::new(AttributeKind::Type(Type::String)) };
-    Block { attributes: BTreeMap::from([("text".into(), text)]), ..Block::default() }
+    let text = Attribute {
+        required: true,
+        ..Attribute::new(AttributeKind::Type(Type::String))
+    };
+    Block {
+        attributes: BTreeMap::from([("text".into(), text)]),
+        ..Block::default()
+    }
 }
 
 fn schema() -> Arc<ProviderSchema> {
-    let resources = BTreeMap::from([("mock_note".to_owned(), ResourceSchema { block: note(), ..ResourceSchema::default() })]);
-    Arc::new(ProviderSchema { resources, ..ProviderSchema::default() })
+    let resources = BTreeMap::from([(
+        "mock_note".to_owned(),
+        ResourceSchema {
+            block: note(),
+            ..ResourceSchema::default()
+        },
+    )]);
+    Arc::new(ProviderSchema {
+        resources,
+        ..ProviderSchema::default()
+    })
 }
 
 fn unsupported<T>() -> Called<T> {
@@ -65,23 +80,46 @@ impl Provider for Mock {
     }
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
-        Ok(Reply::of(json::decode_bytes(&stored.json, &note().value_type()).unwrap()))
+        Ok(Reply::of(
+            json::decode_bytes(&stored.json, &note().value_type()).unwrap(),
+        ))
     }
 
-    async fn read(&self, _: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
+    async fn read(
+        &self,
+        _: &str,
+        objects: &[CurrentObject],
+    ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         Ok(objects.iter().cloned().map(Reply::of).collect())
     }
 
-    async fn plan(&self, _: &str, requests: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
-        let planned = |request: &PlanRequest| PlannedObject { planned: request.proposed.clone(), requires_replace: Vec::new(), private: Vec::new() };
+    async fn plan(
+        &self,
+        _: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
+        let planned = |request: &PlanRequest| PlannedObject {
+            planned: request.proposed.clone(),
+            requires_replace: Vec::new(),
+            private: Vec::new(),
+        };
         Ok(requests.iter().map(planned).map(Reply::of).collect())
     }
 
     async fn apply(&self, _: &str, request: &ApplyRequest, _: Progress) -> Called<CurrentObject> {
         let mut notes = self.0.lock().unwrap();
         notes.retain(|text| request.prior.attribute("text").as_str() != Some(text));
-        notes.extend(request.planned.attribute("text").as_str().map(str::to_owned));
-        Ok(Reply::of(CurrentObject { value: request.planned.clone(), private: Vec::new() }))
+        notes.extend(
+            request
+                .planned
+                .attribute("text")
+                .as_str()
+                .map(str::to_owned),
+        );
+        Ok(Reply::of(CurrentObject {
+            value: request.planned.clone(),
+            private: Vec::new(),
+        }))
     }
 
     async fn import(&self, _: &str, _: &str) -> Called<CurrentObject> {

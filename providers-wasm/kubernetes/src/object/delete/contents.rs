@@ -22,30 +22,59 @@ const IN_EVERY_NAMESPACE: [(&str, &str); 4] = [
 pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {
     let inventories = [api.inventory(&Scope::Namespace(name.to_owned()))];
     let [inventory] = &inventories;
-    let (covered, others): (Vec<_>, Vec<_>) =
-        inventory.in_namespace(name).iter().partition(|entry| is_own(entry, api) || is_bookkeeping(entry, inventory));
+    let (covered, others): (Vec<_>, Vec<_>) = inventory
+        .in_namespace(name)
+        .iter()
+        .partition(|entry| is_own(entry, api) || is_bookkeeping(entry, inventory));
     // Controllers copy annotations to the objects that they create.
-    losses.add_own(covered.iter().copied().filter(|entry| is_own(entry, api) && entry.owners.is_empty()));
+    losses.add_own(
+        covered
+            .iter()
+            .copied()
+            .filter(|entry| is_own(entry, api) && entry.owners.is_empty()),
+    );
     // The plans for the owners report their dependents.
     let cascade = Cascade::from(covered.iter().map(|entry| entry.uid.as_str()), &inventories);
-    losses.add(others.into_iter().filter(|entry| is_claim(&entry.id) || !cascade.takes(&entry.uid) && !is_routine(entry)));
+    losses.add(
+        others.into_iter().filter(|entry| {
+            is_claim(&entry.id) || !cascade.takes(&entry.uid) && !is_routine(entry)
+        }),
+    );
     losses.add_gaps(&inventory.gaps);
 }
 
 pub fn of_definition(definition: &Json, losses: &mut Losses, api: &Api) {
     let inventory = match defined_kind(definition) {
         Some(kind) => Inventory::of(&[kind], None, api),
-        None => Inventory::unavailable(Gap { what: "its objects".to_owned(), error: Some(Error::Other("It serves no version.".to_owned())) }),
+        None => Inventory::unavailable(Gap {
+            what: "its objects".to_owned(),
+            error: Some(Error::Other("It serves no version.".to_owned())),
+        }),
     };
-    losses.add(inventory.entries().iter().filter(|entry| !is_own(entry, api)));
-    losses.add_own(inventory.entries().iter().filter(|entry| is_own(entry, api)));
+    losses.add(
+        inventory
+            .entries()
+            .iter()
+            .filter(|entry| !is_own(entry, api)),
+    );
+    losses.add_own(
+        inventory
+            .entries()
+            .iter()
+            .filter(|entry| is_own(entry, api)),
+    );
     losses.add_gaps(&inventory.gaps);
 }
 
-/// Prefers the version in which objects are stored, because the others may need a conversion webhook.
+/// Prefers the version in which objects are stored, because the others may need a conversion
+/// webhook.
 fn defined_kind(definition: &Json) -> Option<Kind> {
     let spec = &definition["spec"];
-    let version = spec["versions"].as_array()?.iter().filter(|version| version["served"] == true).max_by_key(|version| version["storage"] == true)?;
+    let version = spec["versions"]
+        .as_array()?
+        .iter()
+        .filter(|version| version["served"] == true)
+        .max_by_key(|version| version["storage"] == true)?;
     Some(Kind {
         api_version: format!("{}/{}", spec["group"].as_str()?, version["name"].as_str()?),
         kind: spec["names"]["kind"].as_str()?.to_owned(),
@@ -58,7 +87,12 @@ fn defined_kind(definition: &Json) -> Option<Kind> {
 fn is_bookkeeping(Entry { id, .. }: &Entry, inventory: &Inventory) -> bool {
     match (id.group.as_str(), id.kind.as_str()) {
         ("coordination.k8s.io", "Lease") => true,
-        ("", "Endpoints") => inventory.get(&Id { kind: "Service".to_owned(), ..id.clone() }).is_some(),
+        ("", "Endpoints") => inventory
+            .get(&Id {
+                kind: "Service".to_owned(),
+                ..id.clone()
+            })
+            .is_some(),
         (group, kind) => group.is_empty() && IN_EVERY_NAMESPACE.contains(&(kind, &id.name)),
     }
 }

@@ -25,25 +25,38 @@ const ROUTINE: [(&str, &[&str]); 10] = [
 ];
 
 pub fn is_routine(entry: &Entry) -> bool {
-    let is_expected = |owner: &str| ROUTINE.iter().any(|(kind, dependents)| *kind == owner && dependents.contains(&entry.id.kind.as_str()));
+    let is_expected = |owner: &str| {
+        ROUTINE.iter().any(|(kind, dependents)| {
+            *kind == owner && dependents.contains(&entry.id.kind.as_str())
+        })
+    };
     entry.owners.iter().any(|owner| is_expected(&owner.kind))
 }
 
 /// The effect of deleting some objects.
 pub struct Cascade<'i> {
     gone: BTreeSet<&'i str>,
-    /// The dependents of the objects that are gone, by UID. Those with an owner that stays are not gone themselves.
+    /// The dependents of the objects that are gone, by UID. Those with an owner that stays are not
+    /// gone themselves.
     dependents: BTreeMap<&'i str, &'i Entry>,
 }
 
 impl<'i> Cascade<'i> {
     pub fn from(uids: impl IntoIterator<Item = &'i str>, inventories: &'i [Rc<Inventory>]) -> Self {
         let mut open: Vec<_> = uids.into_iter().collect();
-        let mut cascade = Self { gone: open.iter().copied().collect(), dependents: BTreeMap::new() };
+        let mut cascade = Self {
+            gone: open.iter().copied().collect(),
+            dependents: BTreeMap::new(),
+        };
         while let Some(uid) = open.pop() {
-            for entry in inventories.iter().flat_map(|inventory| inventory.owned_by(uid)) {
+            for entry in inventories
+                .iter()
+                .flat_map(|inventory| inventory.owned_by(uid))
+            {
                 cascade.dependents.insert(&entry.uid, entry);
-                if entry.owners.iter().all(|owner| cascade.takes(&owner.uid)) && cascade.gone.insert(&entry.uid) {
+                if entry.owners.iter().all(|owner| cascade.takes(&owner.uid))
+                    && cascade.gone.insert(&entry.uid)
+                {
                     open.push(&entry.uid);
                 }
             }
@@ -56,12 +69,15 @@ impl<'i> Cascade<'i> {
     }
 
     fn taken(&self) -> impl Iterator<Item = &'i Entry> {
-        self.dependents.values().copied().filter(|entry| self.takes(&entry.uid))
+        self.dependents
+            .values()
+            .copied()
+            .filter(|entry| self.takes(&entry.uid))
     }
 }
 
-/// An object in a namespace can only own objects there. One without a namespace can own any, but listing the whole cluster is only worth it for
-/// a custom resource.
+/// An object in a namespace can only own objects there. One without a namespace can own any, but
+/// listing the whole cluster is only worth it for a custom resource.
 fn inventories(id: &Id, api: &Api) -> Vec<Rc<Inventory>> {
     let scopes = match &id.namespace {
         Some(name) => vec![Scope::Namespace(name.clone())],
@@ -71,29 +87,59 @@ fn inventories(id: &Id, api: &Api) -> Vec<Rc<Inventory>> {
     scopes.iter().map(|scope| api.inventory(scope)).collect()
 }
 
-/// Adds the dependents that an operator may not expect to lose. `recorded_uid` serves if the object's own kind cannot be listed.
+/// Adds the dependents that an operator may not expect to lose. `recorded_uid` serves if the
+/// object's own kind cannot be listed.
 pub fn of(id: &Id, recorded_uid: Option<&str>, losses: &mut Losses, api: &Api) {
     let inventories = inventories(id, api);
-    let uid = inventories.iter().find_map(|inventory| inventory.get(id)).map(|entry| entry.uid.as_str()).or(recorded_uid);
+    let uid = inventories
+        .iter()
+        .find_map(|inventory| inventory.get(id))
+        .map(|entry| entry.uid.as_str())
+        .or(recorded_uid);
     let cascade = Cascade::from(uid, &inventories);
-    losses.add(cascade.taken().filter(|entry| entry.id != *id && !is_routine(entry)));
+    losses.add(
+        cascade
+            .taken()
+            .filter(|entry| entry.id != *id && !is_routine(entry)),
+    );
 
-    // The same plan may delete the other owners, and none of them would take the dependent on its own.
-    let may_go = |uid: &str| cascade.takes(uid) || inventories.iter().find_map(|all| all.with_uid(uid)).is_none_or(|owner| is_own(owner, api));
-    let shared = cascade.dependents.values().copied().filter(|entry| !cascade.takes(&entry.uid) && !is_routine(entry));
+    // The same plan may delete the other owners, and none of them would take the dependent on its
+    // own.
+    let may_go = |uid: &str| {
+        cascade.takes(uid)
+            || inventories
+                .iter()
+                .find_map(|all| all.with_uid(uid))
+                .is_none_or(|owner| is_own(owner, api))
+    };
+    let shared = cascade
+        .dependents
+        .values()
+        .copied()
+        .filter(|entry| !cascade.takes(&entry.uid) && !is_routine(entry));
     losses.add_shared(shared.filter(|entry| entry.owners.iter().all(|owner| may_go(&owner.uid))));
-    inventories.iter().for_each(|inventory| losses.add_gaps_once(inventory));
+    inventories
+        .iter()
+        .for_each(|inventory| losses.add_gaps_once(inventory));
 }
 
 /// Adds the Pods of a workload.
 pub fn pods(id: &Id, uid: &str, losses: &mut Losses, api: &Api) {
     let inventories = inventories(id, api);
-    losses.add(Cascade::from([uid], &inventories).taken().filter(|entry| entry.id.kind == "Pod" && is_routine(entry)));
+    losses.add(
+        Cascade::from([uid], &inventories)
+            .taken()
+            .filter(|entry| entry.id.kind == "Pod" && is_routine(entry)),
+    );
 }
 
 pub fn is_workload(id: &Id) -> bool {
     matches!(
         (id.group.as_str(), id.kind.as_str()),
-        ("apps", "DaemonSet" | "Deployment" | "ReplicaSet" | "StatefulSet") | ("batch", "CronJob" | "Job") | ("", "ReplicationController")
+        (
+            "apps",
+            "DaemonSet" | "Deployment" | "ReplicaSet" | "StatefulSet"
+        ) | ("batch", "CronJob" | "Job")
+            | ("", "ReplicationController")
     )
 }

@@ -26,10 +26,27 @@ struct ByKind(BTreeMap<String, BTreeSet<String>>);
 impl ByKind {
     /// Names in the namespace `home` are not qualified.
     fn add<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>, home: Option<&str>) {
-        for Id { kind, group, namespace, name } in entries.map(|entry| &entry.id) {
-            let namespace = namespace.as_deref().filter(|namespace| Some(*namespace) != home);
-            let names = self.0.entry(if group.is_empty() { kind.clone() } else { format!("{kind}.{group}") }).or_default();
-            names.insert(namespace.map_or_else(|| name.clone(), |namespace| format!("{namespace}/{name}")));
+        for Id {
+            kind,
+            group,
+            namespace,
+            name,
+        } in entries.map(|entry| &entry.id)
+        {
+            let namespace = namespace
+                .as_deref()
+                .filter(|namespace| Some(*namespace) != home);
+            let names = self
+                .0
+                .entry(if group.is_empty() {
+                    kind.clone()
+                } else {
+                    format!("{kind}.{group}")
+                })
+                .or_default();
+            names.insert(
+                namespace.map_or_else(|| name.clone(), |namespace| format!("{namespace}/{name}")),
+            );
         }
     }
 
@@ -44,20 +61,38 @@ impl ByKind {
     fn lines(&self) -> String {
         let mut kinds: Vec<_> = self.0.iter().collect();
         kinds.sort_by_key(|(kind, _)| *kind != CLAIM);
-        let mut lines: Vec<_> = kinds.iter().take(KINDS_SHOWN).map(|(kind, names)| format!("{} {kind}: {}", names.len(), some_of(names))).collect();
+        let mut lines: Vec<_> = kinds
+            .iter()
+            .take(KINDS_SHOWN)
+            .map(|(kind, names)| format!("{} {kind}: {}", names.len(), some_of(names)))
+            .collect();
         if kinds.len() > KINDS_SHOWN {
-            lines.push(format!("and objects of {} more kinds", kinds.len() - KINDS_SHOWN));
+            lines.push(format!(
+                "and objects of {} more kinds",
+                kinds.len() - KINDS_SHOWN
+            ));
         }
         if self.0.contains_key(CLAIM) {
-            lines.push(format!("The data in a {CLAIM} is lost, unless its volume has the reclaim policy Retain."));
+            lines.push(format!(
+                "The data in a {CLAIM} is lost, unless its volume has the reclaim policy Retain."
+            ));
         }
         lines.join("\n")
     }
 }
 
 fn some_of(names: &BTreeSet<String>) -> String {
-    let shown = names.iter().take(NAMES_SHOWN).map(String::as_str).collect::<Vec<_>>().join(", ");
-    if names.len() > NAMES_SHOWN { format!("{shown} and {} more", names.len() - NAMES_SHOWN) } else { shown }
+    let shown = names
+        .iter()
+        .take(NAMES_SHOWN)
+        .map(String::as_str)
+        .collect::<Vec<_>>()
+        .join(", ");
+    if names.len() > NAMES_SHOWN {
+        format!("{shown} and {} more", names.len() - NAMES_SHOWN)
+    } else {
+        shown
+    }
 }
 
 /// What is deleted along with one object.
@@ -75,7 +110,14 @@ pub struct Losses {
 
 impl Losses {
     pub fn of(id: &Id) -> Self {
-        Self { id: id.clone(), certain: ByKind::default(), shared: ByKind::default(), own: Vec::new(), volume: None, gaps: BTreeMap::new() }
+        Self {
+            id: id.clone(),
+            certain: ByKind::default(),
+            shared: ByKind::default(),
+            own: Vec::new(),
+            volume: None,
+            gaps: BTreeMap::new(),
+        }
     }
 
     pub fn add<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>) {
@@ -91,27 +133,46 @@ impl Losses {
         self.own.sort_by_key(|id| !is_claim(id));
         if self.own.len() > MAX_OWN {
             self.own.truncate(MAX_OWN);
-            self.add_gaps(&[Gap { what: "the objects that this project has kept or forgotten".to_owned(), error: None }]);
+            self.add_gaps(&[Gap {
+                what: "the objects that this project has kept or forgotten".to_owned(),
+                error: None,
+            }]);
         }
     }
 
-    /// An object that was kept or forgotten still has the mark. Only the host can tell, and drops the warning if the plan deletes the object.
+    /// An object that was kept or forgotten still has the mark. Only the host can tell, and drops
+    /// the warning if the plan deletes the object.
     fn released(&self, object: &Id, advice: &str) -> Diagnostic {
         let detail = format!("This project created it, but no longer manages it.\n{advice}");
         let path = Path::attribute("contains").then(PathStep::Key(object.to_string().into()));
-        Diagnostic::warning(format!("Deleting {} also deletes {object}", self.id), detail).at(path)
+        Diagnostic::warning(
+            format!("Deleting {} also deletes {object}", self.id),
+            detail,
+        )
+        .at(path)
     }
 
     pub fn add_volume(&mut self, name: &str, policy: &str) {
-        let detail = format!("The volume's reclaim policy is {policy}. To keep the data, change it to Retain, or set keep: true on the claim.");
-        self.volume = Some(Diagnostic::warning(format!("Deleting {} also deletes the data in PersistentVolume/{name}", self.id), detail));
+        let detail = format!(
+            "The volume's reclaim policy is {policy}. To keep the data, change it to Retain, or \
+             set keep: true on the claim."
+        );
+        self.volume = Some(Diagnostic::warning(
+            format!(
+                "Deleting {} also deletes the data in PersistentVolume/{name}",
+                self.id
+            ),
+            detail,
+        ));
     }
 
     pub fn add_gaps(&mut self, gaps: &[Gap]) {
         for Gap { what, error } in gaps {
             let reason = match error {
                 None => "there is too much to list".to_owned(),
-                Some(error) if error.code() == Some(403) => "the user lacks the permission".to_owned(),
+                Some(error) if error.code() == Some(403) => {
+                    "the user lacks the permission".to_owned()
+                }
                 Some(error) => error.to_string(),
             };
             self.gaps.entry(reason).or_default().insert(what.clone());
@@ -130,7 +191,8 @@ impl Losses {
         !self.certain.0.is_empty() || !self.shared.0.is_empty() || self.volume.is_some()
     }
 
-    /// Drops the losses of an object that turns out not to be deleted. The gaps apply to other objects too.
+    /// Drops the losses of an object that turns out not to be deleted. The gaps apply to other
+    /// objects too.
     pub fn retract(&mut self) {
         (self.certain, self.shared) = Default::default();
     }
@@ -140,16 +202,36 @@ impl Losses {
         let (id, mut warnings) = (&self.id, Vec::from_iter(self.volume.clone()));
         if !self.certain.0.is_empty() {
             let detail = format!("{}\n{advice}", self.certain.lines());
-            warnings.push(Diagnostic::warning(format!("{verb} {id} also deletes {}", self.certain.count()), detail));
+            warnings.push(Diagnostic::warning(
+                format!("{verb} {id} also deletes {}", self.certain.count()),
+                detail,
+            ));
         }
         warnings.extend(self.own.iter().map(|object| self.released(object, advice)));
         if !self.shared.0.is_empty() {
-            let detail = format!("{}\nThe cluster deletes an object once all of its owners are gone.", self.shared.lines());
-            warnings.push(Diagnostic::warning(format!("{verb} {id} may also delete {} with several owners", self.shared.count()), detail));
+            let detail = format!(
+                "{}\nThe cluster deletes an object once all of its owners are gone.",
+                self.shared.lines()
+            );
+            warnings.push(Diagnostic::warning(
+                format!(
+                    "{verb} {id} may also delete {} with several owners",
+                    self.shared.count()
+                ),
+                detail,
+            ));
         }
         if !self.gaps.is_empty() {
-            let lines: Vec<_> = self.gaps.iter().take(NAMES_SHOWN).map(|(reason, what)| format!("{}: {reason}", some_of(what))).collect();
-            warnings.push(Diagnostic::warning(format!("pravo could not check what else is deleted with {id}"), lines.join("\n")));
+            let lines: Vec<_> = self
+                .gaps
+                .iter()
+                .take(NAMES_SHOWN)
+                .map(|(reason, what)| format!("{}: {reason}", some_of(what)))
+                .collect();
+            warnings.push(Diagnostic::warning(
+                format!("pravo could not check what else is deleted with {id}"),
+                lines.join("\n"),
+            ));
         }
         warnings
     }
@@ -157,5 +239,9 @@ impl Losses {
 
 /// The namespace that goes without saying in a warning about this object.
 fn home(id: &Id) -> Option<&str> {
-    if id.group.is_empty() && id.kind == "Namespace" { Some(&id.name) } else { id.namespace.as_deref() }
+    if id.group.is_empty() && id.kind == "Namespace" {
+        Some(&id.name)
+    } else {
+        id.namespace.as_deref()
+    }
 }

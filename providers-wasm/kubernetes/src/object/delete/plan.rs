@@ -1,4 +1,5 @@
-//! Warns about what is deleted along with an object. If that cannot be determined, it says so, and the plan goes on.
+//! Warns about what is deleted along with an object. If that cannot be determined, it says so, and
+//! the plan goes on.
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, Plan};
 use serde_json::Value as Json;
@@ -24,7 +25,9 @@ const ORPHAN: &str = r#"To leave them in the cluster, set deletion: "Orphan"."#;
 
 pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let api = context.configuration;
-    let Some(id) = object.parsed_id() else { return Ok(()) };
+    let Some(id) = object.parsed_id() else {
+        return Ok(());
+    };
     let is_namespace = id.group.is_empty() && id.kind == "Namespace";
     let is_definition = id.group == "apiextensions.k8s.io" && id.kind == "CustomResourceDefinition";
     // The token controller deletes the tokens of an account under any policy.
@@ -41,58 +44,129 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
             Ok(Some(live)) if is_definition => contents::of_definition(&live, &mut losses, api),
             Ok(Some(live)) if is_claim(&id) => volume::of_claim(&live, &mut losses, api),
             Ok(Some(_)) => {}
-            Err(error) => losses.add_gaps(&[Gap { what: "the object itself".to_owned(), error: Some(error) }]),
+            Err(error) => losses.add_gaps(&[Gap {
+                what: "the object itself".to_owned(),
+                error: Some(error),
+            }]),
         }
     }
-    let advice = if is_namespace || is_definition || is_account { KEEP } else { ORPHAN };
-    losses.warnings("Deleting", advice).into_iter().for_each(|warning| context.warn(warning));
+    let advice = if is_namespace || is_definition || is_account {
+        KEEP
+    } else {
+        ORPHAN
+    };
+    losses
+        .warnings("Deleting", advice)
+        .into_iter()
+        .for_each(|warning| context.warn(warning));
     Ok(())
 }
 
-/// Reports what a replacement loses. That goes without saying for a deletion, and [`plan`] cannot tell the two apart. The plan for the new object
-/// can, because it has the claim on the old one.
+/// Reports what a replacement loses. That goes without saying for a deletion, and [`plan`] cannot
+/// tell the two apart. The plan for the new object can, because it has the claim on the old one.
 pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
-    for (plan, context) in plans.iter_mut().filter(|(plan, _)| plan.prior.is_none() && !is_kept(&plan.planned)) {
+    for (plan, context) in plans
+        .iter_mut()
+        .filter(|(plan, _)| plan.prior.is_none() && !is_kept(&plan.planned))
+    {
         let (new, claim) = (&plan.planned, Claim::load(context));
-        let Some(id) = Id::parse(&claim.id) else { continue };
+        let Some(id) = Id::parse(&claim.id) else {
+            continue;
+        };
         let orphans = policy(new) == "Orphan";
-        let is_namesake = new.field(&["kind"]) == id.kind && new.field(&["metadata", "name"]) == id.name;
+        let is_namesake =
+            new.field(&["kind"]) == id.kind && new.field(&["metadata", "name"]) == id.name;
         let takes_pods = dependents::is_workload(&id) && !orphans;
         // The plan for the deletion reports what cannot be checked.
-        let Some(Ok(Some(live))) = (is_namesake || takes_pods).then(|| doomed(new, &id, context)) else { continue };
+        let Some(Ok(Some(live))) = (is_namesake || takes_pods).then(|| doomed(new, &id, context))
+        else {
+            continue;
+        };
         let mut losses = Losses::of(&id);
-        if let Some(uid) = live["metadata"]["uid"].as_str().filter(|_| takes_pods && !jobs::has_finished(&live)) {
+        if let Some(uid) = live["metadata"]["uid"]
+            .as_str()
+            .filter(|_| takes_pods && !jobs::has_finished(&live))
+        {
             dependents::pods(&id, uid, &mut losses, context.configuration);
         }
-        plan.diagnostics.0.extend(losses.warnings("Replacing", ORPHAN));
+        plan.diagnostics
+            .0
+            .extend(losses.warnings("Replacing", ORPHAN));
         if is_namesake {
-            plan.diagnostics.0.extend(lost_fields(&id, &live, new, &claim));
+            plan.diagnostics
+                .0
+                .extend(lost_fields(&id, &live, new, &claim));
             let before = stored(live).unwrap_or_default();
-            plan.diagnostics.0.extend(Scaling { id: &id, before: &before, after: &new.manifest, manifest: &new.manifest, orphans }.check());
+            plan.diagnostics.0.extend(
+                Scaling {
+                    id: &id,
+                    before: &before,
+                    after: &new.manifest,
+                    manifest: &new.manifest,
+                    orphans,
+                }
+                .check(),
+            );
         }
     }
 }
 
-/// Warns about the fields that other people and programs have set, which the new object will not have.
+/// Warns about the fields that other people and programs have set, which the new object will not
+/// have.
 fn lost_fields(id: &Id, live: &Json, new: &Object, claim: &Claim) -> Option<Diagnostic> {
-    let (all, applied, body) = (managers(live), last_applied(live), body(&new.manifest, &claim.mark).ok()?);
-    let is_other = |manager: &&Manager| !manager.is(claim.manager()) && !claim.succeeds(manager, &all) && !manager.is_control_plane();
+    let (all, applied, body) = (
+        managers(live),
+        last_applied(live),
+        body(&new.manifest, &claim.mark).ok()?,
+    );
+    let is_other = |manager: &&Manager| {
+        !manager.is(claim.manager())
+            && !claim.succeeds(manager, &all)
+            && !manager.is_control_plane()
+    };
     let line = |manager: &Manager| {
-        let paths: Vec<_> = removable(&intended(manager, live, &applied)).outside(&body).paths().iter().map(|path| step::describe(path)).collect();
+        let paths: Vec<_> = removable(&intended(manager, live, &applied))
+            .outside(&body)
+            .paths()
+            .iter()
+            .map(|path| step::describe(path))
+            .collect();
         (!paths.is_empty()).then(|| format!("{:?} has set {}", manager.name, paths.join(", ")))
     };
-    let lines: Vec<_> = all.iter().filter(|manager| manager.subresource.is_empty()).filter(is_other).filter_map(line).collect();
-    let detail = new.redact(&format!("{}\nTo keep them, add them to the manifest.", lines.join("\n")));
-    (!lines.is_empty()).then(|| Diagnostic::warning(format!("Replacing {id} drops fields that others have set"), detail))
+    let lines: Vec<_> = all
+        .iter()
+        .filter(|manager| manager.subresource.is_empty())
+        .filter(is_other)
+        .filter_map(line)
+        .collect();
+    let detail = new.redact(&format!(
+        "{}\nTo keep them, add them to the manifest.",
+        lines.join("\n")
+    ));
+    (!lines.is_empty()).then(|| {
+        Diagnostic::warning(
+            format!("Replacing {id} drops fields that others have set"),
+            detail,
+        )
+    })
 }
 
 /// The live object, if a deletion would have any effect on it.
 fn doomed(object: &Object, id: &Id, context: &Context) -> Result<Option<Json>> {
-    Ok(read(id, object.field(&["apiVersion"]), context.configuration)?.filter(|live| is_recorded(live, object, context) && !is_terminating(live)))
+    Ok(
+        read(id, object.field(&["apiVersion"]), context.configuration)?
+            .filter(|live| is_recorded(live, object, context) && !is_terminating(live)),
+    )
 }
 
 fn read(id: &Id, api_version: &str, api: &Api) -> Result<Option<Json>> {
     let is_same_group = !api_version.is_empty() && group_of(api_version) == id.group;
-    let kind = if is_same_group { api.kind_in_any_version(api_version, &id.kind) } else { api.search(Some(&id.group), &id.kind) };
-    found(kind)?.map_or(Ok(None), |kind| api.get(&api.target(kind, id.namespace.as_deref(), &id.name)))
+    let kind = if is_same_group {
+        api.kind_in_any_version(api_version, &id.kind)
+    } else {
+        api.search(Some(&id.group), &id.kind)
+    };
+    found(kind)?.map_or(Ok(None), |kind| {
+        api.get(&api.target(kind, id.namespace.as_deref(), &id.name))
+    })
 }

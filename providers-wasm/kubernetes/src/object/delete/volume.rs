@@ -8,15 +8,26 @@ use crate::error::Result;
 use crate::list::inventory::Gap;
 
 pub fn of_claim(claim: &Json, losses: &mut Losses, api: &Api) {
-    let Some(name) = claim["spec"]["volumeName"].as_str().filter(|name| !name.is_empty()) else { return };
-    let read = || -> Result<_> { api.get(&api.target(api.kind("v1", "PersistentVolume")?, None, name)) };
+    let Some(name) = claim["spec"]["volumeName"]
+        .as_str()
+        .filter(|name| !name.is_empty())
+    else {
+        return;
+    };
+    let read =
+        || -> Result<_> { api.get(&api.target(api.kind("v1", "PersistentVolume")?, None, name)) };
     match read() {
         Ok(Some(volume)) if volume["spec"]["claimRef"]["uid"] == claim["metadata"]["uid"] => {
-            if let Some(policy @ ("Delete" | "Recycle")) = volume["spec"]["persistentVolumeReclaimPolicy"].as_str() {
+            if let Some(policy @ ("Delete" | "Recycle")) =
+                volume["spec"]["persistentVolumeReclaimPolicy"].as_str()
+            {
                 losses.add_volume(name, policy);
             }
         }
         Ok(_) => {}
-        Err(error) => losses.add_gaps(&[Gap { what: format!("the reclaim policy of PersistentVolume/{name}"), error: Some(error) }]),
+        Err(error) => losses.add_gaps(&[Gap {
+            what: format!("the reclaim policy of PersistentVolume/{name}"),
+            error: Some(error),
+        }]),
     }
 }

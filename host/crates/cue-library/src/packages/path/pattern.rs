@@ -30,7 +30,10 @@ pub(super) fn matches(pattern: &str, name: &str, paths: Paths) -> Result<bool> {
         if !reached.contains(&true) {
             return Ok(false);
         }
-        if steps.iter().any(|step| matches!(step, CharMatcher::Malformed)) {
+        if steps
+            .iter()
+            .any(|step| matches!(step, CharMatcher::Malformed))
+        {
             return Err(Failure::eval("syntax error in pattern"));
         }
         if *star {
@@ -64,7 +67,9 @@ fn accepts(step: &CharMatcher, c: char, separator: char) -> bool {
         CharMatcher::Any => c != separator,
         CharMatcher::Literal(own) => *own == c,
         CharMatcher::Malformed => false,
-        CharMatcher::Class { negated, ranges } => ranges.iter().any(|(low, high)| (*low..=*high).contains(&c)) != *negated,
+        CharMatcher::Class { negated, ranges } => {
+            ranges.iter().any(|(low, high)| (*low..=*high).contains(&c)) != *negated
+        }
     }
 }
 
@@ -84,7 +89,9 @@ fn parse(pattern: &str, paths: Paths) -> Result<Vec<(bool, Vec<CharMatcher>)>> {
             }
             '?' => CharMatcher::Any,
             '[' => class(&mut characters, escapes).unwrap_or(CharMatcher::Malformed),
-            '\\' if escapes => characters.next().map_or(CharMatcher::Malformed, CharMatcher::Literal),
+            '\\' if escapes => characters
+                .next()
+                .map_or(CharMatcher::Malformed, CharMatcher::Literal),
             c => CharMatcher::Literal(c),
         };
         let malformed = matches!(step, CharMatcher::Malformed);
@@ -105,7 +112,11 @@ fn class(characters: &mut Chars<'_>, escapes: bool) -> Option<CharMatcher> {
     let mut ranges = Vec::new();
     while ranges.is_empty() || characters.next_if_eq(&']').is_none() {
         let low = member(characters, escapes)?;
-        let high = if characters.next_if_eq(&'-').is_some() { member(characters, escapes)? } else { low };
+        let high = if characters.next_if_eq(&'-').is_some() {
+            member(characters, escapes)?
+        } else {
+            low
+        };
         ranges.push((low, high));
     }
     Some(CharMatcher::Class { negated, ranges })

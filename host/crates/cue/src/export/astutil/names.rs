@@ -1,6 +1,7 @@
 //! Name resolution for rewriting the files of a package.
 //!
-//! Each identifier is resolved once and identified by its span. A field that is reached through structs alone has a path.
+//! Each identifier is resolved once and identified by its span. A field that is reached through
+//! structs alone has a path.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -54,7 +55,8 @@ pub(crate) struct Names {
     paths: HashMap<Span, Arc<str>>,
     /// For each field path, the target of each declaration that is a plain reference.
     references: HashMap<Arc<str>, Vec<Option<Arc<str>>>>,
-    /// The labels of aliased fields, by the span of the alias, if every reference could use the label instead.
+    /// The labels of aliased fields, by the span of the alias, if every reference could use the
+    /// label instead.
     labels: HashMap<Span, String>,
     /// Names that are declared in scopes without a path.
     loose: HashSet<String>,
@@ -86,7 +88,10 @@ impl Names {
                 let local = spec.name.as_ref().map_or(own, |name| name.name.clone());
                 scope.insert(local.clone(), Resolution::Import(path, local));
             }
-            names.scopes = vec![NameScope { names: scope, path: names.path.clone() }];
+            names.scopes = vec![NameScope {
+                names: scope,
+                path: names.path.clone(),
+            }];
             let body: Vec<&Declaration> = file.body().collect();
             names.declarations(&body, HashMap::new());
         }
@@ -112,15 +117,24 @@ impl Names {
     pub fn shared(&self, path: &Arc<str>) -> Arc<str> {
         let mut path = Arc::clone(path);
         for _ in 0..FOLLOWED {
-            let followed = path.match_indices(STEP).skip(1).map(|(at, _)| at).chain([path.len()]).find_map(|end| {
-                let (front, rest) = path.split_at_checked(end)?;
-                let (around, _) = front.rsplit_once(STEP)?;
-                let [Some(first), more @ ..] = self.references.get(front)?.as_slice() else { return None };
-                // A value that a definition closes is not shared.
-                let is_closed = is_in_definition(front) && !is_in_definition(first);
-                let is_shared = !is_closed && more.iter().all(|other| other.as_ref() == Some(first)) && !self.patterned.contains(around);
-                is_shared.then(|| format!("{first}{rest}").into())
-            });
+            let followed = path
+                .match_indices(STEP)
+                .skip(1)
+                .map(|(at, _)| at)
+                .chain([path.len()])
+                .find_map(|end| {
+                    let (front, rest) = path.split_at_checked(end)?;
+                    let (around, _) = front.rsplit_once(STEP)?;
+                    let [Some(first), more @ ..] = self.references.get(front)?.as_slice() else {
+                        return None;
+                    };
+                    // A value that a definition closes is not shared.
+                    let is_closed = is_in_definition(front) && !is_in_definition(first);
+                    let is_shared = !is_closed
+                        && more.iter().all(|other| other.as_ref() == Some(first))
+                        && !self.patterned.contains(around);
+                    is_shared.then(|| format!("{first}{rest}").into())
+                });
             match followed {
                 Some(followed) => path = followed,
                 None => break,
@@ -137,8 +151,16 @@ impl Names {
 
     /// The names that may shadow the members of a field from deeper inside it.
     pub fn further_inside(&self, path: &str) -> HashSet<String> {
-        let inside = self.paths.values().filter_map(|other| other.strip_prefix(path)?.strip_prefix(STEP)?.rsplit_once(STEP));
-        inside.map(|(_, label)| label.to_owned()).chain(self.loose.iter().cloned()).collect()
+        let inside = self.paths.values().filter_map(|other| {
+            other
+                .strip_prefix(path)?
+                .strip_prefix(STEP)?
+                .rsplit_once(STEP)
+        });
+        inside
+            .map(|(_, label)| label.to_owned())
+            .chain(self.loose.iter().cloned())
+            .collect()
     }
 
     /// Looks at something that is part of a value, with a path or without one.
@@ -153,12 +175,18 @@ impl Names {
         self.scopes.push(NameScope { names, path: None });
     }
 
-    fn declarations(&mut self, declarations: &[&Declaration], mut scope: HashMap<String, Resolution>) {
+    fn declarations(
+        &mut self,
+        declarations: &[&Declaration],
+        mut scope: HashMap<String, Resolution>,
+    ) {
         for declaration in declarations {
             match declaration {
                 Declaration::Field(field) => {
                     declare_label(&field.label, &mut scope);
-                    if let (Some(alias), false) = (&field.alias, matches!(field.label, Label::Pattern(_))) {
+                    if let (Some(alias), false) =
+                        (&field.alias, matches!(field.label, Label::Pattern(_)))
+                    {
                         let place = alias.field.span;
                         if let (Label::Identifier(label), None) = (&field.label, &alias.label) {
                             self.labels.insert(place, label.name.clone());
@@ -167,7 +195,10 @@ impl Names {
                     }
                 }
                 Declaration::Let(binding) => {
-                    scope.insert(binding.name.name.clone(), Resolution::Let(binding.name.span));
+                    scope.insert(
+                        binding.name.name.clone(),
+                        Resolution::Let(binding.name.span),
+                    );
                 }
                 _ => {}
             }
@@ -175,10 +206,18 @@ impl Names {
         if self.path.is_none() {
             self.loose.extend(scope.keys().cloned());
         }
-        self.scopes.push(NameScope { names: scope, path: self.path.clone() });
+        self.scopes.push(NameScope {
+            names: scope,
+            path: self.path.clone(),
+        });
         for declaration in declarations {
             // An embedding has the path of its struct.
-            let path = self.path.clone().filter(|_| matches!(declaration, Declaration::Field(_) | Declaration::Embedding(_)));
+            let path = self.path.clone().filter(|_| {
+                matches!(
+                    declaration,
+                    Declaration::Field(_) | Declaration::Embedding(_)
+                )
+            });
             self.at(path, |names| names.declaration(declaration));
         }
         self.scopes.pop();
@@ -190,7 +229,10 @@ impl Names {
             Declaration::Let(binding) => self.expression(&binding.value),
             Declaration::Embedding(embedding) => self.expression(&embedding.value),
             Declaration::Comprehension(comprehension) => self.comprehension(comprehension),
-            Declaration::Ellipsis(ellipsis) => ellipsis.value.iter().for_each(|value| self.expression(value)),
+            Declaration::Ellipsis(ellipsis) => ellipsis
+                .value
+                .iter()
+                .for_each(|value| self.expression(value)),
             _ => {}
         }
     }
@@ -207,14 +249,20 @@ impl Names {
         match label {
             Label::Identifier(name) => self.use_name(&name.name),
             Label::Literal(text) => self.use_name(&literal::label(&text.text)),
-            Label::Interpolation(interpolation) => interpolation.expressions.iter().for_each(|inner| self.expression(inner)),
+            Label::Interpolation(interpolation) => interpolation
+                .expressions
+                .iter()
+                .for_each(|inner| self.expression(inner)),
             Label::Parenthesised(inner) => self.expression(&inner.inner),
             Label::Pattern(list) => {
                 self.patterned.extend(self.path.clone());
                 for element in &list.elements {
                     match element {
                         Expression::Alias(alias) => {
-                            scope.insert(alias.name.name.clone(), Resolution::Pattern(alias.name.span));
+                            scope.insert(
+                                alias.name.name.clone(),
+                                Resolution::Pattern(alias.name.span),
+                            );
                             self.expression(&alias.value);
                         }
                         element => self.expression(element),
@@ -229,12 +277,19 @@ impl Names {
             scope.extend(names.map(|name| (name.name.clone(), Resolution::Field)));
         }
         self.push(scope);
-        let path = self.path.clone().zip(written_label(&field.label)).map(|(path, label)| below(&path, &label));
+        let path = self
+            .path
+            .clone()
+            .zip(written_label(&field.label))
+            .map(|(path, label)| below(&path, &label));
         self.at(path.clone(), |names| names.expression(&field.value));
         self.scopes.pop();
         if let Some(path) = path {
             let referred = self.referred(&field.value);
-            self.references.entry(Arc::clone(&path)).or_default().push(referred);
+            self.references
+                .entry(Arc::clone(&path))
+                .or_default()
+                .push(referred);
             self.paths.insert(field.span, path);
         }
     }
@@ -250,7 +305,11 @@ impl Names {
             match clause {
                 Clause::For(clause) => {
                     self.expression(&clause.source);
-                    clause.key.iter().chain([&clause.value]).for_each(|name| drop(scope.insert(name.name.clone(), Resolution::Field)));
+                    clause
+                        .key
+                        .iter()
+                        .chain([&clause.value])
+                        .for_each(|name| drop(scope.insert(name.name.clone(), Resolution::Field)));
                 }
                 Clause::If(clause) => self.expression(&clause.condition),
                 Clause::Let(clause) => {
@@ -288,16 +347,27 @@ impl Names {
     fn parts(&mut self, expression: &Expression) {
         match expression {
             Expression::Identifier(name) => self.identifier(name),
-            Expression::Interpolation(node) => node.expressions.iter().for_each(|inner| self.expression(inner)),
+            Expression::Interpolation(node) => node
+                .expressions
+                .iter()
+                .for_each(|inner| self.expression(inner)),
             Expression::Struct(node) => {
                 let declarations: Vec<&Declaration> = node.declarations.iter().collect();
                 self.declarations(&declarations, HashMap::new());
             }
-            Expression::List(node) => node.elements.iter().for_each(|element| self.expression(element)),
-            Expression::Ellipsis(node) => node.value.iter().for_each(|value| self.expression(value)),
+            Expression::List(node) => node
+                .elements
+                .iter()
+                .for_each(|element| self.expression(element)),
+            Expression::Ellipsis(node) => {
+                node.value.iter().for_each(|value| self.expression(value))
+            }
             Expression::Comprehension(node) => self.comprehension(node),
             Expression::Alias(node) => {
-                self.push(HashMap::from([(node.name.name.clone(), Resolution::Value(node.name.span))]));
+                self.push(HashMap::from([(
+                    node.name.name.clone(),
+                    Resolution::Value(node.name.span),
+                )]));
                 self.expression(&node.value);
                 self.scopes.pop();
             }
@@ -305,30 +375,48 @@ impl Names {
             Expression::Selector(node) => {
                 match &node.name {
                     SelectorName::Identifier(name) => self.use_name(&name.name),
-                    SelectorName::String(text) => self.use_name(&literal::plain_string(&text.text).unwrap_or_default()),
+                    SelectorName::String(text) => {
+                        self.use_name(&literal::plain_string(&text.text).unwrap_or_default())
+                    }
                 }
                 self.expression(&node.operand);
             }
-            Expression::Index(node) => [&node.operand, &node.index].into_iter().for_each(|inner| self.expression(inner)),
+            Expression::Index(node) => [&node.operand, &node.index]
+                .into_iter()
+                .for_each(|inner| self.expression(inner)),
             Expression::Slice(node) => {
                 self.expression(&node.operand);
-                node.low.iter().chain(&node.high).for_each(|inner| self.expression(inner));
+                node.low
+                    .iter()
+                    .chain(&node.high)
+                    .for_each(|inner| self.expression(inner));
             }
             Expression::Call(node) => {
                 self.expression(&node.function);
-                node.arguments.iter().for_each(|argument| self.expression(argument));
+                node.arguments
+                    .iter()
+                    .for_each(|argument| self.expression(argument));
             }
             Expression::Unary(node) => self.expression(&node.operand),
-            Expression::Binary(node) => node.operands().into_iter().for_each(|operand| self.expression(operand)),
+            Expression::Binary(node) => node
+                .operands()
+                .into_iter()
+                .for_each(|operand| self.expression(operand)),
             Expression::Postfix(node) => self.expression(&node.operand),
             Expression::Bottom(_) | Expression::Literal(_) | Expression::Bad(_) => {}
         }
     }
 
-    /// The label of a field of a scope that is referred to by another name; not where something nearer has the same label.
+    /// The label of a field of a scope that is referred to by another name; not where something
+    /// nearer has the same label.
     fn label_from_here(&mut self, alias: Span, scope: usize) -> Option<String> {
         let label = self.labels.get(&alias)?;
-        if self.scopes.iter().rposition(|scope| scope.names.contains_key(label)) == Some(scope) {
+        if self
+            .scopes
+            .iter()
+            .rposition(|scope| scope.names.contains_key(label))
+            == Some(scope)
+        {
             return Some(label.clone());
         }
         self.labels.remove(&alias);
@@ -337,15 +425,18 @@ impl Names {
 
     fn identifier(&mut self, identifier: &Identifier) {
         let scopes = self.scopes.iter().enumerate().rev();
-        let found =
-            scopes.filter_map(|(at, scope)| Some((at, scope.names.get(&identifier.name)?))).find(|(_, meaning)| **meaning != Resolution::Quoted);
+        let found = scopes
+            .filter_map(|(at, scope)| Some((at, scope.names.get(&identifier.name)?)))
+            .find(|(_, meaning)| **meaning != Resolution::Quoted);
         let found = found.map(|(at, meaning)| (at, meaning.clone()));
         let label = match &found {
             Some((_, Resolution::Field)) => Some(identifier.name.clone()),
             Some((at, Resolution::PostfixAlias(place))) => self.label_from_here(*place, *at),
             _ => None,
         };
-        let path = found.as_ref().and_then(|(at, _)| self.scopes.get(*at)?.path.as_ref());
+        let path = found
+            .as_ref()
+            .and_then(|(at, _)| self.scopes.get(*at)?.path.as_ref());
         if let (Some(label), Some(path)) = (label, path) {
             self.paths.insert(identifier.span, below(path, &label));
         }
@@ -353,7 +444,8 @@ impl Names {
         if declared.is_none() && !self.undeclared.contains(&identifier.name) {
             self.undeclared.push(identifier.name.clone());
         }
-        let found = declared.or_else(|| (!is_predeclared(&identifier.name)).then_some(Resolution::Field));
+        let found =
+            declared.or_else(|| (!is_predeclared(&identifier.name)).then_some(Resolution::Field));
         if let Some(meaning) = found {
             if matches!(meaning, Resolution::Field | Resolution::Value(_)) {
                 self.use_name(&identifier.name);
@@ -365,7 +457,9 @@ impl Names {
 
 /// Whether a file declares all that it refers to.
 pub(crate) fn is_complete(file: &File) -> bool {
-    undeclared(file.clone()).iter().all(|name| is_predeclared(name))
+    undeclared(file.clone())
+        .iter()
+        .all(|name| is_predeclared(name))
 }
 
 /// The free names of a file, in order of first use.
@@ -376,7 +470,11 @@ pub(crate) fn undeclared(file: File) -> Vec<String> {
 fn declare_label(label: &Label, scope: &mut HashMap<String, Resolution>) {
     match label {
         Label::Identifier(name) => drop(scope.insert(name.name.clone(), Resolution::Field)),
-        Label::Literal(text) => drop(scope.entry(literal::label(&text.text)).or_insert(Resolution::Quoted)),
+        Label::Literal(text) => drop(
+            scope
+                .entry(literal::label(&text.text))
+                .or_insert(Resolution::Quoted),
+        ),
         Label::Alias(alias) => {
             scope.insert(alias.name.name.clone(), Resolution::Field);
             declare_label(&alias.label, scope);

@@ -12,7 +12,12 @@ use crate::syntax::ast::{File, Identifier};
 /// Gives every `let` of a file a name of its own. The first one with a name keeps it.
 pub(crate) fn number_lets(file: &mut File) {
     let names = Names::of(std::slice::from_ref(file));
-    let mut numbering = Numbering { names, given: HashMap::new(), taken: HashSet::new(), suffixes: Suffixes::default() };
+    let mut numbering = Numbering {
+        names,
+        given: HashMap::new(),
+        taken: HashSet::new(),
+        suffixes: Suffixes::default(),
+    };
     visit::declarations(&mut file.declarations, &mut numbering);
 }
 
@@ -31,7 +36,9 @@ impl Numbering {
             return;
         }
         let (taken, used) = (&self.taken, &self.names.used);
-        let name = self.suffixes.name(&identifier.name, |name| !taken.contains(name) && !used.contains(name));
+        let name = self.suffixes.name(&identifier.name, |name| {
+            !taken.contains(name) && !used.contains(name)
+        });
         self.taken.insert(name.clone());
         self.given.insert(place, name.clone());
         identifier.name = name;

@@ -23,13 +23,22 @@ pub(crate) fn first_name(expression: &Expression) -> Option<&Identifier> {
     }
 }
 
-/// The steps from the name that a reference starts with; `None` where they are not written as labels.
+/// The steps from the name that a reference starts with; `None` where they are not written as
+/// labels.
 pub(super) fn members(expression: &Expression) -> Option<String> {
     let quoted = |text: &str| literal::plain_string(text).map(|text| literal::quote_label(&text));
     let (mut expression, mut labels) = (expression, Vec::new());
     loop {
         expression = match expression {
-            Expression::Identifier(_) => return Some(labels.iter().rev().map(|label| format!("{STEP}{label}")).collect()),
+            Expression::Identifier(_) => {
+                return Some(
+                    labels
+                        .iter()
+                        .rev()
+                        .map(|label| format!("{STEP}{label}"))
+                        .collect(),
+                );
+            }
             Expression::Parenthesised(node) => &node.inner,
             Expression::Selector(node) => {
                 labels.push(match &node.name {
@@ -39,7 +48,9 @@ pub(super) fn members(expression: &Expression) -> Option<String> {
                 &node.operand
             }
             Expression::Index(node) => {
-                let Expression::Literal(text) = &node.index else { return None };
+                let Expression::Literal(text) = &node.index else {
+                    return None;
+                };
                 labels.push(quoted(&text.text)?);
                 &node.operand
             }
@@ -50,12 +61,24 @@ pub(super) fn members(expression: &Expression) -> Option<String> {
 
 /// The path of the field that a standalone expression names.
 pub(crate) fn named_path(expression: &Expression) -> Option<Arc<str>> {
-    Some(format!("{STEP}{}{}", first_name(expression)?.name, members(expression)?).into())
+    Some(
+        format!(
+            "{STEP}{}{}",
+            first_name(expression)?.name,
+            members(expression)?
+        )
+        .into(),
+    )
 }
 
 /// Whether a path leads to a definition, or into one.
 pub(crate) fn is_in_definition(path: &str) -> bool {
-    path.split(STEP).any(|label| matches!(Class::of(label), Class::Definition | Class::HiddenDefinition))
+    path.split(STEP).any(|label| {
+        matches!(
+            Class::of(label),
+            Class::Definition | Class::HiddenDefinition
+        )
+    })
 }
 
 /// The path of a field in a struct.

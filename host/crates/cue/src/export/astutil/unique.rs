@@ -1,7 +1,7 @@
 //! Generates unique names by appending numbers.
 //!
-//! The numbers match those of `cue`, so that both print the same text. The first four are sequential; later ones are drawn from a growing
-//! range by PCG-DXSM with a fixed seed.
+//! The numbers match those of `cue`, so that both print the same text. The first four are
+//! sequential; later ones are drawn from a growing range by PCG-DXSM with a fixed seed.
 
 /// Where numbers are drawn from.
 pub(crate) struct Suffixes {
@@ -10,7 +10,9 @@ pub(crate) struct Suffixes {
 
 impl Default for Suffixes {
     fn default() -> Self {
-        Self { state: (123 << 64) | 456 }
+        Self {
+            state: (123 << 64) | 456,
+        }
     }
 }
 
@@ -23,7 +25,8 @@ const MAXIMUM_DIGITS: u32 = 14;
 impl Suffixes {
     /// The first unused name that is derived from `base`.
     pub fn name(&mut self, base: &str, is_free: impl Fn(&str) -> bool) -> String {
-        let in_order = std::iter::once(base.to_owned()).chain((1..=IN_ORDER).map(|number| format!("{base}_{number}")));
+        let in_order = std::iter::once(base.to_owned())
+            .chain((1..=IN_ORDER).map(|number| format!("{base}_{number}")));
         if let Some(name) = in_order.into_iter().find(|name| is_free(name)) {
             return name;
         }
@@ -38,7 +41,8 @@ impl Suffixes {
         }
     }
 
-    /// The first unused name that consists of `base` and a number. All numbers are drawn from the generator.
+    /// The first unused name that consists of `base` and a number. All numbers are drawn from the
+    /// generator.
     pub fn number(&mut self, base: &str, is_free: impl Fn(&str) -> bool) -> String {
         let mut digits = 1;
         loop {

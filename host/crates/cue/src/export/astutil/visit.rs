@@ -17,7 +17,8 @@ pub(crate) trait Visitor {
 /// Visits a struct or file.
 pub(crate) fn declarations(all: &mut [Declaration], visit: &mut dyn Visitor) {
     visit.enter(all);
-    all.iter_mut().for_each(|declaration| one(declaration, visit));
+    all.iter_mut()
+        .for_each(|declaration| one(declaration, visit));
     visit.leave();
 }
 

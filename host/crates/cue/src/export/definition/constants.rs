@@ -18,12 +18,16 @@ struct NoImports;
 
 impl Loader for NoImports {
     fn package(&mut self, path: &str, _: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>> {
-        Err(Box::new(Diagnostic::error("cue.import", format!("there is no package {path:?}"))))
+        Err(Box::new(Diagnostic::error(
+            "cue.import",
+            format!("there is no package {path:?}"),
+        )))
     }
 }
 
 impl Writer {
-    /// The unification of constant expressions. A literal that equals the result keeps its spelling.
+    /// The unification of constant expressions. A literal that equals the result keeps its
+    /// spelling.
     pub(super) fn unified(&mut self, parts: &[&Expression]) -> Expression {
         if let [Expression::Identifier(name)] = parts
             && name.name != "rune"
@@ -37,9 +41,14 @@ impl Writer {
         if let ([_], Some(literal)) = (parts, literal) {
             return Expression::Literal(Box::new(build::literal(literal.kind, &literal.text)));
         }
-        let text: Vec<String> = parts.iter().map(|part| format!("({})", format_expression(part, "", Format::default()))).collect();
+        let text: Vec<String> = parts
+            .iter()
+            .map(|part| format!("({})", format_expression(part, "", Format::default())))
+            .collect();
         match (computed(&text.join(" & ")), literal) {
-            (Some((_, true)), Some(literal)) => Expression::Literal(Box::new(build::literal(literal.kind, &literal.text))),
+            (Some((_, true)), Some(literal)) => {
+                Expression::Literal(Box::new(build::literal(literal.kind, &literal.text)))
+            }
             (Some((value, _)), _) => value,
             (None, _) => {
                 let written = parts.iter().map(|part| self.raw(part)).collect();
@@ -58,7 +67,15 @@ fn computed(text: &str) -> Option<(Expression, bool)> {
     if program.diagnostics.iter().any(Diagnostic::is_error) {
         return None;
     }
-    let mut session = Session::new(Arc::new(program), Limits { steps: 1_000_000, nodes: 100_000, bytes: 64 << 20, ..Limits::default() });
+    let mut session = Session::new(
+        Arc::new(program),
+        Limits {
+            steps: 1_000_000,
+            nodes: 100_000,
+            bytes: 64 << 20,
+            ..Limits::default()
+        },
+    );
     let root = session.root();
     session.want(root, Want::Final);
     if !matches!(session.run().ok()?, Turn::Done) {

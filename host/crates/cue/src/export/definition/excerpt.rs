@@ -53,40 +53,78 @@ pub(super) struct External {
 impl Excerpt {
     /// The value of a field.
     pub(super) fn value(&self, path: &str) -> Option<&Tree> {
-        path.split(STEP).skip(1).try_fold(&self.tree, |tree, label| {
-            let quoted = literal::plain_string(label);
-            let mut fields = tree.fields.iter().filter(|field| quoted.is_none() || field.class == Class::Regular);
-            fields.find(|field| *field.name == *quoted.as_deref().unwrap_or(label)).map(|field| &field.value)
-        })
+        path.split(STEP)
+            .skip(1)
+            .try_fold(&self.tree, |tree, label| {
+                let quoted = literal::plain_string(label);
+                let mut fields = tree
+                    .fields
+                    .iter()
+                    .filter(|field| quoted.is_none() || field.class == Class::Regular);
+                fields
+                    .find(|field| *field.name == *quoted.as_deref().unwrap_or(label))
+                    .map(|field| &field.value)
+            })
     }
 
     /// The declared values of a field, if they account for all its conjuncts.
     pub(super) fn declared(&self, path: &str) -> Option<Vec<Expression>> {
         let mut values: Vec<&Expression> = Vec::new();
-        let mut around: Vec<&Declaration> = self.files.iter().flat_map(File::body).flat_map(member).collect();
+        let mut around: Vec<&Declaration> = self
+            .files
+            .iter()
+            .flat_map(File::body)
+            .flat_map(member)
+            .collect();
         for label in path.split(STEP).skip(1) {
-            let fields = around.iter().filter_map(|declaration| if let Declaration::Field(field) = declaration { Some(field) } else { None });
-            values = fields.filter(|field| paths::written_label(&field.label).as_deref() == Some(label)).map(|field| &field.value).collect();
+            let fields = around.iter().filter_map(|declaration| {
+                if let Declaration::Field(field) = declaration {
+                    Some(field)
+                } else {
+                    None
+                }
+            });
+            values = fields
+                .filter(|field| paths::written_label(&field.label).as_deref() == Some(label))
+                .map(|field| &field.value)
+                .collect();
             around = values.iter().flat_map(|value| members(value)).collect();
         }
         let is_declared = |place: &Span| {
             let mut places = values.iter().map(|value| value.span());
-            places.any(|value| value.file == place.file && value.start <= place.start && place.end <= value.end)
+            places.any(|value| {
+                value.file == place.file && value.start <= place.start && place.end <= value.end
+            })
         };
-        (!values.is_empty() && self.value(path)?.spans.iter().all(is_declared)).then(|| values.into_iter().cloned().collect())
+        (!values.is_empty() && self.value(path)?.spans.iter().all(is_declared))
+            .then(|| values.into_iter().cloned().collect())
     }
 
-    /// The outermost external field that contains a path, and the number of uses of it and its parts.
+    /// The outermost external field that contains a path, and the number of uses of it and its
+    /// parts.
     pub(super) fn outermost(&self, path: &str) -> Option<(usize, usize)> {
-        let around = self.external.iter().enumerate().filter(|(_, other)| *other.path == *path || is_below(path, &other.path));
+        let around = self
+            .external
+            .iter()
+            .enumerate()
+            .filter(|(_, other)| *other.path == *path || is_below(path, &other.path));
         let (at, outermost) = around.min_by_key(|(_, other)| other.path.len())?;
-        Some((at, outermost.uses + self.external.iter().filter(|other| is_below(&other.path, &outermost.path)).count()))
+        Some((
+            at,
+            outermost.uses
+                + self
+                    .external
+                    .iter()
+                    .filter(|other| is_below(&other.path, &outermost.path))
+                    .count(),
+        ))
     }
 }
 
 /// Whether a path leads into something.
 pub(super) fn is_below(path: &str, outer: &str) -> bool {
-    path.strip_prefix(outer).is_some_and(|rest| rest.starts_with(STEP))
+    path.strip_prefix(outer)
+        .is_some_and(|rest| rest.starts_with(STEP))
 }
 
 /// A declaration, with embeddings flattened.
@@ -103,7 +141,9 @@ fn members(expression: &Expression) -> Vec<&Declaration> {
         Expression::Struct(node) => node.declarations.iter().flat_map(member).collect(),
         Expression::Parenthesised(node) => members(&node.inner),
         Expression::Alias(node) => members(&node.value),
-        Expression::Binary(node) if node.operator == BinaryOperator::Unification => node.operands().into_iter().flat_map(members).collect(),
+        Expression::Binary(node) if node.operator == BinaryOperator::Unification => {
+            node.operands().into_iter().flat_map(members).collect()
+        }
         _ => Vec::new(),
     }
 }

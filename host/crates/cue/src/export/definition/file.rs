@@ -9,27 +9,42 @@ use crate::export::tree::{Content, Openness, Tree};
 use crate::syntax::ast::*;
 use crate::syntax::{Format, Options as ParseOptions, format_made, parse_file};
 
-/// The files of a package as one; `tree` is what the package evaluates to. With `bare`, the package clause is left out.
+/// The files of a package as one; `tree` is what the package evaluates to. With `bare`, the package
+/// clause is left out.
 pub fn definition(files: &[File], tree: &Tree, bare: bool) -> String {
-    let mut writer = Writer { names: Names::of(files), ..Writer::default() };
+    let mut writer = Writer {
+        names: Names::of(files),
+        ..Writer::default()
+    };
     let body = stacker::maybe_grow(256 * 1024, 4 << 20, || writer.files(files, tree));
     let mut file = writer.file(files, tree, body, Vec::new());
     if let (Some(package), false) = (package(files), bare) {
-        let package = Package { space: Space::Unset, name: build::identifier(&package.name.name), ..package.clone() };
-        file.declarations.insert(0, Declaration::Package(Box::new(package)));
+        let package = Package {
+            space: Space::Unset,
+            name: build::identifier(&package.name.name),
+            ..package.clone()
+        };
+        file.declarations
+            .insert(0, Declaration::Package(Box::new(package)));
     }
     if !bare {
-        files.iter().flat_map(|file| file.comments.groups()).for_each(|group| file.comments.add(group.clone()));
+        files
+            .iter()
+            .flat_map(|file| file.comments.groups())
+            .for_each(|group| file.comments.add(group.clone()));
     }
     text(&file)
 }
 
 /// The package clause of files.
 fn package(files: &[File]) -> Option<&Package> {
-    files.iter().flat_map(|file| &file.declarations).find_map(|declaration| match declaration {
-        Declaration::Package(package) => Some(&**package),
-        _ => None,
-    })
+    files
+        .iter()
+        .flat_map(|file| &file.declarations)
+        .find_map(|declaration| match declaration {
+            Declaration::Package(package) => Some(&**package),
+            _ => None,
+        })
 }
 
 /// A file that was made as text.
@@ -37,8 +52,15 @@ pub(super) fn text(file: &File) -> String {
     let text = format_made(file, Format { simplify: true });
     let text = text.trim_start_matches('\n');
     // A leading `let` or embedding follows an empty line if there are more declarations.
-    let opens_apart = matches!(file.declarations.as_slice(), [Declaration::Let(_) | Declaration::Embedding(_), _, ..]);
-    if opens_apart { format!("\n{text}") } else { text.to_owned() }
+    let opens_apart = matches!(
+        file.declarations.as_slice(),
+        [Declaration::Let(_) | Declaration::Embedding(_), _, ..]
+    );
+    if opens_apart {
+        format!("\n{text}")
+    } else {
+        text.to_owned()
+    }
 }
 
 /// An evaluated value as a schema: with optional fields, defaults and closedness.
@@ -46,17 +68,28 @@ pub fn definition_of(tree: &Tree) -> String {
     let text = cue::written(tree, true);
     // Closedness can only be expressed through a definition.
     let is_definition = matches!(tree.content, Content::Struct) && tree.openness != Openness::Open;
-    let text = if is_definition { format!("_#def\n_#def: {text}\n") } else { format!("{text}\n") };
+    let text = if is_definition {
+        format!("_#def\n_#def: {text}\n")
+    } else {
+        format!("{text}\n")
+    };
     let mut sources = pravo_diag::SourceMap::new();
     let file = sources.add("value", text.as_str());
     let parsed = parse_file(&sources, file, &ParseOptions::default());
-    if parsed.diagnostics.is_empty() { definition(&[parsed.file], &Tree::of(Content::Struct), true) } else { text }
+    if parsed.diagnostics.is_empty() {
+        definition(&[parsed.file], &Tree::of(Content::Struct), true)
+    } else {
+        text
+    }
 }
 
 /// Wraps a value in an embedded definition, which keeps it closed.
 fn closed(value: Expression) -> [Declaration; 2] {
     let field = build::field(build::label(WHOLE, false), None, value);
-    [build::embedding(build::name(WHOLE)), Declaration::Field(Box::new(field))]
+    [
+        build::embedding(build::name(WHOLE)),
+        Declaration::Field(Box::new(field)),
+    ]
 }
 
 /// Whether an expression refers to a definition or something in one.
@@ -64,7 +97,10 @@ fn is_definition(expression: &Expression) -> bool {
     let is_name = |name: &str| name.starts_with('#') || name.starts_with("_#");
     match expression {
         Expression::Identifier(name) => is_name(&name.name),
-        Expression::Selector(node) => matches!(&node.name, SelectorName::Identifier(name) if is_name(&name.name)) || is_definition(&node.operand),
+        Expression::Selector(node) => {
+            matches!(&node.name, SelectorName::Identifier(name) if is_name(&name.name))
+                || is_definition(&node.operand)
+        }
         Expression::Index(node) => is_definition(&node.operand),
         _ => false,
     }
@@ -81,7 +117,10 @@ pub(super) fn embedded(declaration: &Declaration) -> Option<&Expression> {
 fn experiment(declaration: &Declaration) -> Option<Declaration> {
     match declaration {
         Declaration::Attribute(attribute) if attribute.name() == "experiment" => {
-            Some(Declaration::Attribute(Box::new(Attribute { space: Space::Unset, ..Attribute::clone(attribute) })))
+            Some(Declaration::Attribute(Box::new(Attribute {
+                space: Space::Unset,
+                ..Attribute::clone(attribute)
+            })))
         }
         _ => None,
     }
@@ -91,7 +130,13 @@ fn experiment(declaration: &Declaration) -> Option<Declaration> {
 pub(super) fn structs(files: &[File]) -> Vec<Expression> {
     let structure = |file: &File| {
         let declarations = file.body().cloned().collect();
-        Expression::Struct(Box::new(Struct { span: file.span, open: None, declarations, close: None, comments: Comments::default() }))
+        Expression::Struct(Box::new(Struct {
+            span: file.span,
+            open: None,
+            declarations,
+            close: None,
+            comments: Comments::default(),
+        }))
     };
     files.iter().map(structure).collect()
 }
@@ -104,15 +149,35 @@ impl Writer {
     }
 
     /// A file of imports, a body and trailing declarations.
-    pub(super) fn file(mut self, files: &[File], tree: &Tree, body: Expression, behind: Vec<Declaration>) -> File {
+    pub(super) fn file(
+        mut self,
+        files: &[File],
+        tree: &Tree,
+        body: Expression,
+        behind: Vec<Declaration>,
+    ) -> File {
         let mut declarations = Vec::new();
         if package(files).is_none() {
-            declarations.extend(files.iter().flat_map(|file| &file.declarations).filter_map(experiment));
+            declarations.extend(
+                files
+                    .iter()
+                    .flat_map(|file| &file.declarations)
+                    .filter_map(experiment),
+            );
         }
         declarations.extend(self.imports());
-        let is_closed = tree.openness == Openness::Closed && !tree.closes_alone && matches!(tree.content, Content::Struct);
+        let is_closed = tree.openness == Openness::Closed
+            && !tree.closes_alone
+            && matches!(tree.content, Content::Struct);
         match body {
-            Expression::Struct(node) if is_closed && !node.declarations.iter().filter_map(embedded).any(is_definition) => {
+            Expression::Struct(node)
+                if is_closed
+                    && !node
+                        .declarations
+                        .iter()
+                        .filter_map(embedded)
+                        .any(is_definition) =>
+            {
                 declarations.extend(closed(Expression::Struct(node)));
             }
             Expression::Struct(node) => declarations.extend(node.declarations),
@@ -120,7 +185,12 @@ impl Writer {
             value => declarations.push(build::embedding(value)),
         }
         build::append(&mut declarations, behind);
-        let mut file = File { span: build::nowhere(), declarations, experiments: Default::default(), comments: Comments::default() };
+        let mut file = File {
+            span: build::nowhere(),
+            declarations,
+            experiments: Default::default(),
+            comments: Comments::default(),
+        };
         self.links.rename(&mut file, &mut self.names.used);
         file
     }
@@ -132,8 +202,16 @@ impl Writer {
         }
         let spec = |(path, local): &(String, String)| {
             let name = (paths::own_name(path) != local).then(|| build::identifier(local));
-            let path = build::literal(LiteralKind::String, &crate::syntax::literal::Form::STRING.quote(path));
-            ImportSpec { span: build::nowhere(), name, path, comments: Comments::default() }
+            let path = build::literal(
+                LiteralKind::String,
+                &crate::syntax::literal::Form::STRING.quote(path),
+            );
+            ImportSpec {
+                span: build::nowhere(),
+                name,
+                path,
+                comments: Comments::default(),
+            }
         };
         let specs: Vec<ImportSpec> = self.import_order.iter().map(spec).collect();
         let several = (specs.len() > 1).then(Place::default);

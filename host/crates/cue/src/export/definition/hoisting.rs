@@ -1,7 +1,8 @@
 //! A field as a self-contained file, as `cue def -e` prints it.
 //!
-//! External references are resolved: a scalar becomes its value, a field that is used once is inlined, and the rest is hoisted into `let`s. If
-//! part of the value comes through a reference or a condition, there is no result and the caller prints the evaluated value.
+//! External references are resolved: a scalar becomes its value, a field that is used once is
+//! inlined, and the rest is hoisted into `let`s. If part of the value comes through a reference or
+//! a condition, there is no result and the caller prints the evaluated value.
 
 use std::sync::Arc;
 
@@ -28,7 +29,9 @@ fn is_definition(path: &str, value: &Tree) -> bool {
 
 /// A value that is no more than a scalar.
 fn scalar(value: &Tree) -> Option<Expression> {
-    let Content::Scalar(found) = &value.content else { return None };
+    let Content::Scalar(found) = &value.content else {
+        return None;
+    };
     let written = read_expression(&mut SourceMap::new(), "value", &cue::literal(found)).ok();
     written.filter(|_| value.fields.is_empty())
 }
@@ -37,7 +40,10 @@ impl Writer {
     /// The replacement for an external reference, or `None` for other expressions.
     pub(super) fn external(&mut self, expression: &Expression) -> Option<Expression> {
         let current = self.excerpt.as_ref()?.open_fields.last()?;
-        if is_below(self.names.path(paths::first_name(expression)?.span)?, &current.path) {
+        if is_below(
+            self.names.path(paths::first_name(expression)?.span)?,
+            &current.path,
+        ) {
             return None;
         }
         let path = self.names.referred(expression)?;
@@ -50,19 +56,37 @@ impl Writer {
 
     fn reference(&mut self, path: &Arc<str>) -> Option<Expression> {
         let excerpt = self.excerpt.as_mut()?;
-        if let Some(name) = excerpt.open_fields.iter().find(|current| current.path == *path).and_then(|current| current.name) {
+        if let Some(name) = excerpt
+            .open_fields
+            .iter()
+            .find(|current| current.path == *path)
+            .and_then(|current| current.name)
+        {
             return Some(build::name(name));
         }
         let scalar = scalar(excerpt.value(path)?);
         let current = excerpt.open_fields.last()?;
         if is_below(path, &current.path) {
             let mut labels = path.get(current.path.len()..)?.split(STEP).skip(1);
-            let first = labels.next().filter(|label| !label.starts_with('"') && !current.hidden.contains(*label));
-            return first.map(|label| labels.fold(build::name(label), build::selector)).or(scalar);
+            let first = labels
+                .next()
+                .filter(|label| !label.starts_with('"') && !current.hidden.contains(*label));
+            return first
+                .map(|label| labels.fold(build::name(label), build::selector))
+                .or(scalar);
         }
         if excerpt.is_counting {
-            let Some(other) = excerpt.external.iter_mut().find(|other| other.path == *path) else {
-                excerpt.external.push(External { path: Arc::clone(path), uses: 1, name: None, is_written: false });
+            let Some(other) = excerpt
+                .external
+                .iter_mut()
+                .find(|other| other.path == *path)
+            else {
+                excerpt.external.push(External {
+                    path: Arc::clone(path),
+                    uses: 1,
+                    name: None,
+                    is_written: false,
+                });
                 return self.field_value(path, None);
             };
             other.uses += 1;
@@ -70,35 +94,63 @@ impl Writer {
         }
         let (outermost, uses) = excerpt.outermost(path)?;
         let value = excerpt.value(path)?;
-        let is_apart = excerpt.definitions == 0 && is_definition(path, value) || value.problem().is_some();
+        let is_apart =
+            excerpt.definitions == 0 && is_definition(path, value) || value.problem().is_some();
         match scalar {
             Some(scalar) if !is_apart => Some(scalar),
-            None if !is_apart && uses == 1 && excerpt.operators == 0 => self.field_value(path, None),
+            None if !is_apart && uses == 1 && excerpt.operators == 0 => {
+                self.field_value(path, None)
+            }
             _ => self.hoisted(outermost, path),
         }
     }
 
     /// A reference into a hoisted `let`.
     fn hoisted(&mut self, outermost: usize, path: &str) -> Option<Expression> {
-        let External { path: outer, name, .. } = self.excerpt.as_ref()?.external.get(outermost)?;
+        let External {
+            path: outer, name, ..
+        } = self.excerpt.as_ref()?.external.get(outermost)?;
         let (outer, name) = (Arc::clone(outer), name.clone());
         let name = name.unwrap_or_else(|| {
-            let label = outer.rsplit(STEP).next().unwrap_or("").trim_start_matches(['_', '#']);
-            self.unused(&if label.starts_with('"') { "X".to_owned() } else { label.to_uppercase() })
+            let label = outer
+                .rsplit(STEP)
+                .next()
+                .unwrap_or("")
+                .trim_start_matches(['_', '#']);
+            self.unused(&if label.starts_with('"') {
+                "X".to_owned()
+            } else {
+                label.to_uppercase()
+            })
         });
         let excerpt = self.excerpt.as_mut()?;
         let hoisted = build::name(&name);
         excerpt.external.get_mut(outermost)?.name = Some(name);
-        let hoisted = if is_definition(&outer, excerpt.value(&outer)?) { build::selector(hoisted, HOISTED) } else { hoisted };
-        Some(path.get(outer.len()..)?.split(STEP).skip(1).fold(hoisted, build::selector))
+        let hoisted = if is_definition(&outer, excerpt.value(&outer)?) {
+            build::selector(hoisted, HOISTED)
+        } else {
+            hoisted
+        };
+        Some(
+            path.get(outer.len()..)?
+                .split(STEP)
+                .skip(1)
+                .fold(hoisted, build::selector),
+        )
     }
 
     /// The value of a field from its declarations.
     fn field_value(&mut self, path: &Arc<str>, name: Option<&'static str>) -> Option<Expression> {
         let excerpt = self.excerpt.as_mut()?;
         let value = excerpt.value(path)?.clone();
-        let Some(values) = excerpt.declared(path) else { return scalar(&value) };
-        excerpt.open_fields.push(OpenField { path: Arc::clone(path), name, hidden: self.names.further_inside(path) });
+        let Some(values) = excerpt.declared(path) else {
+            return scalar(&value);
+        };
+        excerpt.open_fields.push(OpenField {
+            path: Arc::clone(path),
+            name,
+            hidden: self.names.further_inside(path),
+        });
         let written = self.merged(&values.iter().collect::<Vec<_>>(), Some(&value));
         self.excerpt.as_mut()?.open_fields.pop();
         // A value alias is not valid outside of a field.
@@ -106,11 +158,22 @@ impl Writer {
     }
 
     /// Writes a field. Also returns the spans of the `let`s in scope.
-    fn excerpt(files: &[File], mut excerpt: Excerpt, path: &Arc<str>, value: &Tree) -> Option<(Self, Expression, Vec<Span>)> {
+    fn excerpt(
+        files: &[File],
+        mut excerpt: Excerpt,
+        path: &Arc<str>,
+        value: &Tree,
+    ) -> Option<(Self, Expression, Vec<Span>)> {
         excerpt.definitions = usize::from(is_definition(path, value));
-        let mut writer = Self { names: Names::of(files), excerpt: Some(excerpt), ..Self::default() };
+        let mut writer = Self {
+            names: Names::of(files),
+            excerpt: Some(excerpt),
+            ..Self::default()
+        };
         let mut lets = Vec::new();
-        structs(files).iter().for_each(|file| writer.open_lets(file, &mut lets));
+        structs(files)
+            .iter()
+            .for_each(|file| writer.open_lets(file, &mut lets));
         let body = writer.field_value(path, Some(WHOLE))?;
         if let Some(excerpt) = &mut writer.excerpt {
             excerpt.definitions = 0;
@@ -121,31 +184,60 @@ impl Writer {
     /// The `let`s for hoisted fields.
     fn hoisted_lets(&mut self) -> Option<Vec<Declaration>> {
         let mut out = Vec::new();
-        while let Some(other) = self.excerpt.as_mut()?.external.iter_mut().find(|other| other.name.is_some() && !other.is_written) {
+        while let Some(other) = self
+            .excerpt
+            .as_mut()?
+            .external
+            .iter_mut()
+            .find(|other| other.name.is_some() && !other.is_written)
+        {
             other.is_written = true;
             let (path, name) = (Arc::clone(&other.path), other.name.clone()?);
             let is_definition = is_definition(&path, self.excerpt.as_ref()?.value(&path)?);
             let mut value = self.field_value(&path, is_definition.then_some(HOISTED))?;
             if is_definition {
-                value = build::structure(vec![Declaration::Field(Box::new(build::field(build::label(HOISTED, false), None, value)))]);
+                value = build::structure(vec![Declaration::Field(Box::new(build::field(
+                    build::label(HOISTED, false),
+                    None,
+                    value,
+                )))]);
             }
-            let place = format!("//cue:path: {}", path.trim_start_matches(STEP).replace(STEP, "."));
-            out.push(build::noted(&place, build::binding(&name, value, Space::Section)));
+            let place = format!(
+                "//cue:path: {}",
+                path.trim_start_matches(STEP).replace(STEP, ".")
+            );
+            out.push(build::noted(
+                &place,
+                build::binding(&name, value, Space::Section),
+            ));
         }
         Some(out)
     }
 }
 
-/// Formats the package's field that `expression` names as a separate file. `tree` is the value of the package. Returns `None` if the
-/// expression does not name a field, or the sources do not fully determine it.
+/// Formats the package's field that `expression` names as a separate file. `tree` is the value of
+/// the package. Returns `None` if the expression does not name a field, or the sources do not fully
+/// determine it.
 pub fn definition_at(files: &[File], tree: Tree, expression: &Expression) -> Option<String> {
     let path = paths::named_path(expression)?;
     let (open_fields, external) = (Vec::new(), Vec::new());
-    let excerpt = Excerpt { files: files.to_vec(), tree, open_fields, external, is_counting: true, operators: 0, definitions: 0, is_lost: false };
+    let excerpt = Excerpt {
+        files: files.to_vec(),
+        tree,
+        open_fields,
+        external,
+        is_counting: true,
+        operators: 0,
+        definitions: 0,
+        is_lost: false,
+    };
     let value = excerpt.value(&path)?.clone();
     // A first pass counts uses, which decide between inlining and hoisting.
     let (counted, ..) = Writer::excerpt(files, excerpt, &path, &value)?;
-    let excerpt = Excerpt { is_counting: false, ..counted.excerpt? };
+    let excerpt = Excerpt {
+        is_counting: false,
+        ..counted.excerpt?
+    };
     let (mut writer, body, lets) = Writer::excerpt(files, excerpt, &path, &value)?;
     let mut behind = writer.hoisted_lets()?;
     behind.extend(writer.close_lets(&lets));

@@ -7,8 +7,8 @@ use crate::export::astutil::names::Names;
 use crate::syntax::ast::*;
 use crate::syntax::{Format, Options as ParseOptions, format_made, parse_file, read_expression};
 
-/// The conjunction of source texts, as `cue` prints an incomplete value: without redundant parentheses and braces, and with operands sorted by
-/// class. `depth` indents multi-line strings.
+/// The conjunction of source texts, as `cue` prints an incomplete value: without redundant
+/// parentheses and braces, and with operands sorted by class. `depth` indents multi-line strings.
 pub(crate) fn shown<T: AsRef<str>>(texts: &[T], depth: usize) -> String {
     let mut sources = pravo_diag::SourceMap::new();
     let mut declarations = Vec::new();
@@ -21,16 +21,38 @@ pub(crate) fn shown<T: AsRef<str>>(texts: &[T], depth: usize) -> String {
         let file = sources.add("file", text.as_ref());
         let parsed = parse_file(&sources, file, &ParseOptions::default());
         if !parsed.diagnostics.is_empty() {
-            return texts.iter().map(AsRef::as_ref).collect::<Vec<_>>().join(" & ");
+            return texts
+                .iter()
+                .map(AsRef::as_ref)
+                .collect::<Vec<_>>()
+                .join(" & ");
         }
-        declarations.push(build::embedding(build::structure(parsed.file.body().cloned().collect())));
+        declarations.push(build::embedding(build::structure(
+            parsed.file.body().cloned().collect(),
+        )));
     }
-    let mut file = File { span: build::nowhere(), declarations, experiments: Default::default(), comments: Comments::default() };
-    let mut writer = Writer { names: Names::of(std::slice::from_ref(&file)), is_shown: true, depth: depth + 1, ..Writer::default() };
+    let mut file = File {
+        span: build::nowhere(),
+        declarations,
+        experiments: Default::default(),
+        comments: Comments::default(),
+    };
+    let mut writer = Writer {
+        names: Names::of(std::slice::from_ref(&file)),
+        is_shown: true,
+        depth: depth + 1,
+        ..Writer::default()
+    };
     let mut operands: Vec<&Expression> = file.declarations.iter().filter_map(embedded).collect();
     operands.sort_by_key(|operand| writer.rank(operand));
-    let written = operands.into_iter().map(|operand| writer.raw(operand)).collect();
-    file.declarations = vec![build::embedding(build::chain(BinaryOperator::Unification, written))];
+    let written = operands
+        .into_iter()
+        .map(|operand| writer.raw(operand))
+        .collect();
+    file.declarations = vec![build::embedding(build::chain(
+        BinaryOperator::Unification,
+        written,
+    ))];
     format_made(&file, Format::default()).trim().to_owned()
 }
 
@@ -41,7 +63,10 @@ pub(super) const BOTTOM: &str = "_\u{a4d5}_";
 pub(crate) fn with_bottoms(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {
-        let indent: String = line.chars().take_while(|c| c.is_whitespace() && *c != '\n').collect();
+        let indent: String = line
+            .chars()
+            .take_while(|c| c.is_whitespace() && *c != '\n')
+            .collect();
         let mut parts = line.split(BOTTOM);
         out.push_str(parts.next().unwrap_or(""));
         for part in parts {

@@ -1,8 +1,9 @@
 //! Repairs references that merging would shadow.
 //!
-//! Merging unquotes labels, so a reference to an outer field may find a nearer one; the outer field then gets an alias. `cue` identifies
-//! fields by value, so it also treats references to aliases as shadowed and gives them a `let` at the end of the file. The same references are
-//! renamed here, in the same order, so that both print the same text.
+//! Merging unquotes labels, so a reference to an outer field may find a nearer one; the outer field
+//! then gets an alias. `cue` identifies fields by value, so it also treats references to aliases as
+//! shadowed and gives them a `let` at the end of the file. The same references are renamed here, in
+//! the same order, so that both print the same text.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -58,7 +59,11 @@ impl Links {
     /// Records a reference to a path, and returns its span.
     pub fn refer(&mut self, path: Arc<str>) -> Span {
         let reference = self.next();
-        match self.fields.entry(path).or_insert_with(|| Link::Waiting(Vec::new())) {
+        match self
+            .fields
+            .entry(path)
+            .or_insert_with(|| Link::Waiting(Vec::new()))
+        {
             Link::Written(field) => self.meant.extend([(reference, *field)]),
             Link::Waiting(references) => references.push(reference),
             Link::Past => {}
@@ -72,7 +77,8 @@ impl Links {
         match self.fields.remove(&path) {
             None => drop(self.fields.insert(path, Link::Written(field))),
             Some(Link::Waiting(references)) => {
-                self.meant.extend(references.into_iter().map(|reference| (reference, field)));
+                self.meant
+                    .extend(references.into_iter().map(|reference| (reference, field)));
                 self.fields.insert(path, Link::Past);
             }
             Some(link) => drop(self.fields.insert(path, link)),
@@ -85,8 +91,14 @@ impl Links {
         if self.meant.is_empty() {
             return;
         }
-        let mut renaming =
-            Renaming { meant: self.meant, used, suffixes: Suffixes::default(), scopes: Vec::new(), aliases: HashMap::new(), lets: Vec::new() };
+        let mut renaming = Renaming {
+            meant: self.meant,
+            used,
+            suffixes: Suffixes::default(),
+            scopes: Vec::new(),
+            aliases: HashMap::new(),
+            lets: Vec::new(),
+        };
         visit::declarations(&mut file.declarations, &mut renaming);
         let Renaming { aliases, lets, .. } = renaming;
         build::append(&mut file.declarations, lets);
@@ -104,7 +116,8 @@ struct Renaming<'n> {
     meant: HashMap<LinkId, LinkId>,
     used: &'n mut HashSet<String>,
     suffixes: Suffixes,
-    /// The fields of the enclosing structs by label; `LinkId::NONE` for a field whose value has an alias.
+    /// The fields of the enclosing structs by label; `LinkId::NONE` for a field whose value has an
+    /// alias.
     scopes: Vec<HashMap<String, LinkId>>,
     /// The names of fields that a nearer one hides.
     aliases: HashMap<LinkId, String>,
@@ -118,7 +131,11 @@ impl Visitor for Renaming<'_> {
             if let Declaration::Field(field) = declaration
                 && let Label::Identifier(name) = &field.label
             {
-                let number = if matches!(field.value, Expression::Alias(_)) { LinkId::NONE } else { number(field.span) };
+                let number = if matches!(field.value, Expression::Alias(_)) {
+                    LinkId::NONE
+                } else {
+                    number(field.span)
+                };
                 scope.insert(name.name.clone(), number);
             }
         }
@@ -130,8 +147,14 @@ impl Visitor for Renaming<'_> {
     }
 
     fn identifier(&mut self, identifier: &mut Identifier) {
-        let Some(field) = self.meant.get(&number(identifier.span)).copied() else { return };
-        let mut found = self.scopes.iter().rev().filter_map(|scope| scope.get(&identifier.name));
+        let Some(field) = self.meant.get(&number(identifier.span)).copied() else {
+            return;
+        };
+        let mut found = self
+            .scopes
+            .iter()
+            .rev()
+            .filter_map(|scope| scope.get(&identifier.name));
         if found.next().is_none_or(|nearest| *nearest == field) {
             return;
         }
@@ -140,13 +163,16 @@ impl Visitor for Renaming<'_> {
             identifier.name.clone_from(alias);
             return;
         }
-        let name = self.suffixes.number(&identifier.name, |name| !self.used.contains(name));
+        let name = self
+            .suffixes
+            .number(&identifier.name, |name| !self.used.contains(name));
         self.used.insert(name.clone());
         let old = std::mem::replace(&mut identifier.name, name.clone());
         if is_hidden {
             self.aliases.insert(field, name);
         } else {
-            self.lets.push(build::binding(&name, build::name(&old), Space::Section));
+            self.lets
+                .push(build::binding(&name, build::name(&old), Space::Section));
         }
     }
 }

@@ -50,20 +50,30 @@ fn key(label: &Label) -> Option<(String, bool)> {
 /// Whether a struct cannot be merged with others field by field.
 fn stays_whole(node: &Struct, names: &Names) -> bool {
     let is_named = |alias: &PostfixAlias| names.label(alias.field.span).is_none();
-    node.declarations.iter().any(|declaration| match declaration {
-        Declaration::Field(field) => {
-            key(&field.label).is_none() || matches!(field.label, Label::Alias(_)) || field.alias.as_deref().is_some_and(is_named)
-        }
-        Declaration::Comprehension(_) => true,
-        Declaration::Ellipsis(ellipsis) => ellipsis.value.is_some(),
-        _ => false,
-    })
+    node.declarations
+        .iter()
+        .any(|declaration| match declaration {
+            Declaration::Field(field) => {
+                key(&field.label).is_none()
+                    || matches!(field.label, Label::Alias(_))
+                    || field.alias.as_deref().is_some_and(is_named)
+            }
+            Declaration::Comprehension(_) => true,
+            Declaration::Ellipsis(ellipsis) => ellipsis.value.is_some(),
+            _ => false,
+        })
 }
 
 impl Writer {
     /// Merges expressions into one; `tree` is their evaluated value.
-    pub(super) fn merged(&mut self, expressions: &[&Expression], tree: Option<&Tree>) -> Expression {
-        stacker::maybe_grow(128 * 1024, 4 << 20, || self.merged_inside(expressions, tree))
+    pub(super) fn merged(
+        &mut self,
+        expressions: &[&Expression],
+        tree: Option<&Tree>,
+    ) -> Expression {
+        stacker::maybe_grow(128 * 1024, 4 << 20, || {
+            self.merged_inside(expressions, tree)
+        })
     }
 
     fn merged_inside(&mut self, expressions: &[&Expression], tree: Option<&Tree>) -> Expression {
@@ -74,7 +84,9 @@ impl Writer {
         for expression in expressions {
             let mut expression = *expression;
             if let Expression::Alias(node) = expression {
-                let name = alias.get_or_insert_with(|| self.unused(&node.name.name)).clone();
+                let name = alias
+                    .get_or_insert_with(|| self.unused(&node.name.name))
+                    .clone();
                 self.aliases.insert(node.name.span, name);
                 expression = &node.value;
             }
@@ -99,11 +111,21 @@ impl Writer {
         }
     }
 
-    fn add<'e>(&mut self, parts: &mut Conjuncts<'e>, expression: &'e Expression, tree: Option<&Tree>, embedded: bool) {
+    fn add<'e>(
+        &mut self,
+        parts: &mut Conjuncts<'e>,
+        expression: &'e Expression,
+        tree: Option<&Tree>,
+        embedded: bool,
+    ) {
         match expression {
             Expression::Parenthesised(node) => self.add(parts, &node.inner, tree, embedded),
-            Expression::Struct(node) => self.add_struct(parts, node, if embedded { None } else { tree }),
-            Expression::Binary(node) if node.operator == BinaryOperator::Unification && !embedded => {
+            Expression::Struct(node) => {
+                self.add_struct(parts, node, if embedded { None } else { tree })
+            }
+            Expression::Binary(node)
+                if node.operator == BinaryOperator::Unification && !embedded =>
+            {
                 for operand in node.operands() {
                     self.add(parts, operand, tree, false);
                 }
@@ -119,7 +141,11 @@ impl Writer {
                 let closes = matches!(expression, Expression::Call(call) if matches!(&call.function, Expression::Identifier(name) if name.name == "close" && self.names.meaning(name).is_none()));
                 parts.closes |= closes && !embedded;
                 let written = self.raw(expression);
-                if embedded { parts.embedded.push(written) } else { parts.joined.push(written) }
+                if embedded {
+                    parts.embedded.push(written)
+                } else {
+                    parts.joined.push(written)
+                }
             }
         }
     }
@@ -129,7 +155,10 @@ impl Writer {
             if let Declaration::Attribute(attribute) = declaration
                 && !self.is_shown
                 && !is_of_file(attribute)
-                && !parts.attributes.iter().any(|other| other.text == attribute.text)
+                && !parts
+                    .attributes
+                    .iter()
+                    .any(|other| other.text == attribute.text)
             {
                 parts.attributes.push(Attribute::clone(attribute));
             }
@@ -143,8 +172,14 @@ impl Writer {
         for declaration in &node.declarations {
             match declaration {
                 Declaration::Field(field) => {
-                    let Some((name, quoted)) = key(&field.label) else { continue };
-                    let key = if quoted { literal::quote_label(&name) } else { name };
+                    let Some((name, quoted)) = key(&field.label) else {
+                        continue;
+                    };
+                    let key = if quoted {
+                        literal::quote_label(&name)
+                    } else {
+                        name
+                    };
                     order.push(key.clone());
                     match parts.fields.entry(key) {
                         Entry::Occupied(mut entry) => {
@@ -154,7 +189,11 @@ impl Writer {
                         }
                         Entry::Vacant(entry) => {
                             let key = entry.key().clone();
-                            entry.insert(MergedField { key, constraint: field.constraint, declarations: vec![field] });
+                            entry.insert(MergedField {
+                                key,
+                                constraint: field.constraint,
+                                declarations: vec![field],
+                            });
                         }
                     }
                 }
@@ -173,16 +212,30 @@ impl Writer {
         }
     }
 
-    fn assemble(&mut self, mut parts: Conjuncts<'_>, lets: &[pravo_diag::Span], tree: Option<&Tree>) -> Expression {
+    fn assemble(
+        &mut self,
+        mut parts: Conjuncts<'_>,
+        lets: &[pravo_diag::Span],
+        tree: Option<&Tree>,
+    ) -> Expression {
         if !parts.values.is_empty() {
             let value = self.unified(&parts.values);
             parts.embedded.push(value);
         }
-        let mut members: Vec<Declaration> = parts.attributes.drain(..).map(|attribute| Declaration::Attribute(Box::new(attribute))).collect();
+        let mut members: Vec<Declaration> = parts
+            .attributes
+            .drain(..)
+            .map(|attribute| Declaration::Attribute(Box::new(attribute)))
+            .collect();
         let attributed = !members.is_empty();
         let mut fields = Vec::new();
-        let evaluated: HashMap<&str, &tree::Field> =
-            tree.map_or_else(HashMap::new, |tree| tree.fields.iter().rev().map(|field| (&*field.name, field)).collect());
+        let evaluated: HashMap<&str, &tree::Field> = tree.map_or_else(HashMap::new, |tree| {
+            tree.fields
+                .iter()
+                .rev()
+                .map(|field| (&*field.name, field))
+                .collect()
+        });
         for key in order::sorted(&parts.orders) {
             if let Some(merged) = parts.fields.get(&key) {
                 fields.push(self.field(merged, evaluated.get(key.trim_matches('"')).copied()));
@@ -192,18 +245,38 @@ impl Writer {
         let close = (parts.closes || tree.is_some_and(|tree| tree.closes_alone)) && !parts.open;
         let wrap = |declarations: Vec<Declaration>| {
             let inner = build::structure(declarations);
-            if close { build::call(build::name("close"), vec![inner]) } else { inner }
+            if close {
+                build::call(build::name("close"), vec![inner])
+            } else {
+                inner
+            }
         };
         if fields.is_empty() && !parts.open {
             match parts.embedded.len() + parts.joined.len() {
-                0 if !attributed && bindings.is_empty() => return if parts.is_struct { wrap(Vec::new()) } else { build::name("_") },
+                0 if !attributed && bindings.is_empty() => {
+                    return if parts.is_struct {
+                        wrap(Vec::new())
+                    } else {
+                        build::name("_")
+                    };
+                }
                 1 => {
-                    let only = parts.joined.pop().or_else(|| parts.embedded.pop()).unwrap_or_else(|| build::name("_"));
+                    let only = parts
+                        .joined
+                        .pop()
+                        .or_else(|| parts.embedded.pop())
+                        .unwrap_or_else(|| build::name("_"));
                     if !attributed && bindings.is_empty() {
                         return only;
                     }
                     if let Expression::Struct(inner) = only {
-                        return wrap(bindings.into_iter().chain(members).chain(inner.declarations).collect());
+                        return wrap(
+                            bindings
+                                .into_iter()
+                                .chain(members)
+                                .chain(inner.declarations)
+                                .collect(),
+                        );
                     }
                     parts.embedded.push(only);
                 }
@@ -211,7 +284,11 @@ impl Writer {
             }
         }
         members.extend(parts.embedded.drain(..).map(build::embedding));
-        members.extend(fields.into_iter().map(|field| Declaration::Field(Box::new(field))));
+        members.extend(
+            fields
+                .into_iter()
+                .map(|field| Declaration::Field(Box::new(field))),
+        );
         if parts.open {
             members.push(Declaration::Ellipsis(Box::new(build::ellipsis(None))));
         }
@@ -228,21 +305,41 @@ impl Writer {
     fn field(&mut self, merged: &MergedField<'_>, found: Option<&tree::Field>) -> Field {
         let arc = found.map(|field| &field.value);
         // A field that another conjunct makes regular is regular here too.
-        let constraint = if found.is_some_and(|field| field.constraint.is_none()) { None } else { merged.constraint };
-        let values: Vec<&Expression> = merged.declarations.iter().map(|field| &field.value).collect();
+        let constraint = if found.is_some_and(|field| field.constraint.is_none()) {
+            None
+        } else {
+            merged.constraint
+        };
+        let values: Vec<&Expression> = merged
+            .declarations
+            .iter()
+            .map(|field| &field.value)
+            .collect();
         let definitions = usize::from(merged.key.starts_with('#') || merged.key.starts_with("_#"));
-        self.excerpt.iter_mut().for_each(|part| part.definitions += definitions);
+        self.excerpt
+            .iter_mut()
+            .for_each(|part| part.definitions += definitions);
         let value = self.merged(&values, arc);
-        self.excerpt.iter_mut().for_each(|part| part.definitions -= definitions);
+        self.excerpt
+            .iter_mut()
+            .for_each(|part| part.definitions -= definitions);
         let label = build::label(&merged.key, false);
         let mut field = build::field(label, constraint, value);
-        let path = merged.declarations.first().and_then(|field| self.names.path(field.span)).filter(|_| found.is_some());
+        let path = merged
+            .declarations
+            .first()
+            .and_then(|field| self.names.path(field.span))
+            .filter(|_| found.is_some());
         if let Some(path) = path {
             field.span = self.links.write(path.clone());
         }
         for declaration in &merged.declarations {
             for attribute in &declaration.attributes {
-                if !field.attributes.iter().any(|other| other.text == attribute.text) {
+                if !field
+                    .attributes
+                    .iter()
+                    .any(|other| other.text == attribute.text)
+                {
                     let mut attribute = Attribute::clone(attribute);
                     attribute.space = Space::Blank;
                     field.attributes.push(attribute);
@@ -262,9 +359,15 @@ impl Writer {
             Expression::Parenthesised(node) => self.is_self_contained(&node.inner),
             Expression::Literal(_) | Expression::Bottom(_) => true,
             Expression::Identifier(name) => name.name == "_" || self.names.meaning(name).is_none(),
-            Expression::Unary(node) => node.operator != UnaryOperator::Default && self.is_self_contained(&node.operand),
+            Expression::Unary(node) => {
+                node.operator != UnaryOperator::Default && self.is_self_contained(&node.operand)
+            }
             Expression::Binary(node) => {
-                node.operator != BinaryOperator::Disjunction && node.operands().into_iter().all(|operand| self.is_self_contained(operand))
+                node.operator != BinaryOperator::Disjunction
+                    && node
+                        .operands()
+                        .into_iter()
+                        .all(|operand| self.is_self_contained(operand))
             }
             _ => false,
         }
@@ -277,9 +380,17 @@ impl Writer {
         };
         let name = match meaning {
             Resolution::Field | Resolution::PostfixAlias(_) | Resolution::Quoted => {
-                let label = if let Resolution::PostfixAlias(place) = meaning { self.names.label(place) } else { None };
+                let label = if let Resolution::PostfixAlias(place) = meaning {
+                    self.names.label(place)
+                } else {
+                    None
+                };
                 let mut name = build::identifier(label.unwrap_or(&identifier.name));
-                if let Some(path) = self.names.path(identifier.span).filter(|_| !self.is_shown && !self.is_apart) {
+                if let Some(path) = self
+                    .names
+                    .path(identifier.span)
+                    .filter(|_| !self.is_shown && !self.is_apart)
+                {
                     name.span = self.links.refer(self.names.shared(path));
                 }
                 return Expression::Identifier(Box::new(name));
@@ -304,12 +415,15 @@ fn is_of_file(attribute: &Attribute) -> bool {
 fn stronger(a: Option<Constraint>, b: Option<Constraint>) -> Option<Constraint> {
     match (a, b) {
         (None, _) | (_, None) => None,
-        (Some(Constraint::Required), _) | (_, Some(Constraint::Required)) => Some(Constraint::Required),
+        (Some(Constraint::Required), _) | (_, Some(Constraint::Required)) => {
+            Some(Constraint::Required)
+        }
         _ => Some(Constraint::Optional),
     }
 }
 
-/// The documentation of all declarations, each once; that of a chain of labels belongs to its last field.
+/// The documentation of all declarations, each once; that of a chain of labels belongs to its last
+/// field.
 fn documentation(declarations: &[&Field]) -> Comments {
     let mut out = Comments::default();
     for field in declarations {
@@ -317,7 +431,11 @@ fn documentation(declarations: &[&Field]) -> Comments {
             continue;
         }
         for group in field.comments.groups().iter().filter(|group| group.doc) {
-            if !out.groups().iter().any(|other| other.text() == group.text()) {
+            if !out
+                .groups()
+                .iter()
+                .any(|other| other.text() == group.text())
+            {
                 out.add(group.clone());
             }
         }

@@ -1,8 +1,10 @@
 //! A package as one equivalent, unevaluated file, as `cue def` prints it.
 //!
-//! References are kept. The declarations of a field are combined: structs are merged, constants are folded, and the rest is joined with `&`.
-//! Structs with patterns, dynamic fields, comprehensions or aliases are not merged. Unused `let`s are dropped, and clashing or shadowed names
-//! are changed. Of the source layout, only the line breaks of clauses and blank lines before comments remain.
+//! References are kept. The declarations of a field are combined: structs are merged, constants are
+//! folded, and the rest is joined with `&`. Structs with patterns, dynamic fields, comprehensions
+//! or aliases are not merged. Unused `let`s are dropped, and clashing or shadowed names are
+//! changed. Of the source layout, only the line breaks of clauses and blank lines before comments
+//! remain.
 
 mod constants;
 mod excerpt;

@@ -2,8 +2,8 @@
 
 use std::collections::{HashMap, HashSet};
 
-/// Sorts the labels of several structs. Of labels that may come next, that of the earliest struct does; where all wait for each other, the
-/// first one goes ahead.
+/// Sorts the labels of several structs. Of labels that may come next, that of the earliest struct
+/// does; where all wait for each other, the first one goes ahead.
 pub(super) fn sorted(structs: &[Vec<String>]) -> Vec<String> {
     let mut waiting: HashMap<&str, usize> = HashMap::new();
     for labels in structs {
@@ -16,12 +16,18 @@ pub(super) fn sorted(structs: &[Vec<String>]) -> Vec<String> {
     // Those in front of it are used up.
     let mut begin = 0;
     while let Some(at) = next(&fronts, &mut begin, &mut waiting) {
-        let Some((first, rest)) = fronts.get(at).and_then(|front| front.split_first()) else { break };
+        let Some((first, rest)) = fronts.get(at).and_then(|front| front.split_first()) else {
+            break;
+        };
         if let Some(front) = fronts.get_mut(at) {
             *front = rest;
         }
         // The last label of a struct waits until nothing else can come.
-        if let (Some(count), true) = (rest.first().and_then(|label| waiting.get_mut(label.as_str())), rest.len() > 1) {
+        if let (Some(count), true) = (
+            rest.first()
+                .and_then(|label| waiting.get_mut(label.as_str())),
+            rest.len() > 1,
+        ) {
             *count = count.saturating_sub(1);
         }
         if sorted.insert(first) {
@@ -32,9 +38,21 @@ pub(super) fn sorted(structs: &[Vec<String>]) -> Vec<String> {
 }
 
 /// The struct whose first label comes next.
-fn next(fronts: &[&[String]], begin: &mut usize, waiting: &mut HashMap<&str, usize>) -> Option<usize> {
-    *begin += fronts.iter().skip(*begin).take_while(|front| front.is_empty()).count();
-    let free = |front: &&[String]| front.first().is_some_and(|label| waiting.get(label.as_str()).is_none_or(|count| *count == 0));
+fn next(
+    fronts: &[&[String]],
+    begin: &mut usize,
+    waiting: &mut HashMap<&str, usize>,
+) -> Option<usize> {
+    *begin += fronts
+        .iter()
+        .skip(*begin)
+        .take_while(|front| front.is_empty())
+        .count();
+    let free = |front: &&[String]| {
+        front
+            .first()
+            .is_some_and(|label| waiting.get(label.as_str()).is_none_or(|count| *count == 0))
+    };
     if let Some(at) = fronts.iter().skip(*begin).position(free) {
         return Some(*begin + at);
     }
@@ -53,9 +71,12 @@ mod tests {
     #[test]
     fn every_order_is_kept_where_that_is_possible() {
         let labels = |text: &str| text.split(' ').map(str::to_owned).collect::<Vec<_>>();
-        for (structs, expected) in
-            [(&["a c", "a b c"][..], "a b c"), (&["p", "m", "D p c"], "m D p c"), (&["a b", "b a"], "a b"), (&["x", "y"], "x y")]
-        {
+        for (structs, expected) in [
+            (&["a c", "a b c"][..], "a b c"),
+            (&["p", "m", "D p c"], "m D p c"),
+            (&["a b", "b a"], "a b"),
+            (&["x", "y"], "x y"),
+        ] {
             let structs: Vec<Vec<String>> = structs.iter().map(|text| labels(text)).collect();
             assert_eq!(sorted(&structs), labels(expected), "{structs:?}");
         }

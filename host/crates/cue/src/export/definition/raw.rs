@@ -14,9 +14,13 @@ impl Writer {
                 return written;
             }
             let operators = usize::from(is_operator(expression));
-            self.excerpt.iter_mut().for_each(|part| part.operators += operators);
+            self.excerpt
+                .iter_mut()
+                .for_each(|part| part.operators += operators);
             let written = self.raw_inside(expression);
-            self.excerpt.iter_mut().for_each(|part| part.operators -= operators);
+            self.excerpt
+                .iter_mut()
+                .for_each(|part| part.operators -= operators);
             written
         })
     }
@@ -28,37 +32,62 @@ impl Writer {
             Expression::Bottom(_) if self.is_shown => build::name(BOTTOM),
             Expression::Bottom(_) => build::bottom("explicit error (_|_ literal) in source"),
             Expression::Literal(node) => self.literal(node),
-            Expression::Interpolation(node) => Expression::Interpolation(Box::new(self.interpolation(node))),
+            Expression::Interpolation(node) => {
+                Expression::Interpolation(Box::new(self.interpolation(node)))
+            }
             Expression::Struct(_) => self.merged(&[expression], None),
             Expression::List(node) => self.list(node),
             Expression::Ellipsis(node) => {
                 let value = node.value.as_ref().map(|value| self.raw(value));
                 Expression::Ellipsis(Box::new(build::ellipsis(value)))
             }
-            Expression::Comprehension(node) => Expression::Comprehension(Box::new(self.comprehension(node))),
+            Expression::Comprehension(node) => {
+                Expression::Comprehension(Box::new(self.comprehension(node)))
+            }
             Expression::Alias(node) => self.raw(&node.value),
             Expression::Selector(node) => {
                 let label = match &node.name {
                     SelectorName::Identifier(name) => name.name.clone(),
-                    SelectorName::String(text) => literal::quote_label(&literal::plain_string(&text.text).unwrap_or_default()),
+                    SelectorName::String(text) => {
+                        literal::quote_label(&literal::plain_string(&text.text).unwrap_or_default())
+                    }
                 };
                 build::selector(self.raw(&node.operand), &label)
             }
             Expression::Index(node) => {
                 let (operand, index) = (self.raw(&node.operand), self.raw(&node.index));
                 let (open, close) = (Place::default(), Place::default());
-                Expression::Index(Box::new(Index { span: build::nowhere(), operand, open, index, close, comments: Comments::default() }))
+                Expression::Index(Box::new(Index {
+                    span: build::nowhere(),
+                    operand,
+                    open,
+                    index,
+                    close,
+                    comments: Comments::default(),
+                }))
             }
             Expression::Slice(node) => {
                 let operand = self.raw(&node.operand);
                 let low = node.low.as_ref().map(|low| self.raw(low));
                 let high = node.high.as_ref().map(|high| self.raw(high));
                 let (open, close) = (Place::default(), Place::default());
-                Expression::Slice(Box::new(Slice { span: build::nowhere(), operand, open, low, high, close, comments: Comments::default() }))
+                Expression::Slice(Box::new(Slice {
+                    span: build::nowhere(),
+                    operand,
+                    open,
+                    low,
+                    high,
+                    close,
+                    comments: Comments::default(),
+                }))
             }
             Expression::Call(node) => {
                 let function = self.raw(&node.function);
-                let arguments = node.arguments.iter().map(|argument| self.raw(argument)).collect();
+                let arguments = node
+                    .arguments
+                    .iter()
+                    .map(|argument| self.raw(argument))
+                    .collect();
                 build::call(function, arguments)
             }
             Expression::Unary(node) => self.unary(node),
@@ -66,13 +95,20 @@ impl Writer {
             Expression::Postfix(node) => {
                 let operand = self.raw(&node.operand);
                 let (span, place, operator) = (build::nowhere(), Place::default(), node.operator);
-                Expression::Postfix(Box::new(Postfix { span, operand, place, operator, comments: Comments::default() }))
+                Expression::Postfix(Box::new(Postfix {
+                    span,
+                    operand,
+                    place,
+                    operator,
+                    comments: Comments::default(),
+                }))
             }
             Expression::Bad(node) => Expression::Bad(node.clone()),
         }
     }
 
-    /// A name; that of a range of integers which has no name in the output is written as its bounds.
+    /// A name; that of a range of integers which has no name in the output is written as its
+    /// bounds.
     fn identifier(&mut self, name: &Identifier) -> Expression {
         if self.names.meaning(name).is_none() && name.name == "rune" {
             return self.unified(&[&Expression::Identifier(Box::new(name.clone()))]);
@@ -83,8 +119,12 @@ impl Writer {
     fn literal(&self, node: &Literal) -> Expression {
         let text = match node.kind {
             LiteralKind::String => match literal::string(&node.text) {
-                Ok(literal::Text::String(text)) => Form::STRING.with_indent(self.depth).quote(&text),
-                Ok(literal::Text::Bytes(bytes)) => Form::BYTES.with_indent(self.depth).quote_bytes(&bytes),
+                Ok(literal::Text::String(text)) => {
+                    Form::STRING.with_indent(self.depth).quote(&text)
+                }
+                Ok(literal::Text::Bytes(bytes)) => {
+                    Form::BYTES.with_indent(self.depth).quote_bytes(&bytes)
+                }
                 Err(_) => node.text.clone(),
             },
             LiteralKind::Integer | LiteralKind::Float => match literal::number(&node.text) {
@@ -107,18 +147,24 @@ impl Writer {
 
     fn element(&mut self, element: &Expression) -> Expression {
         if let Expression::Alias(alias) = element {
-            self.aliases.insert(alias.name.span, alias.name.name.clone());
+            self.aliases
+                .insert(alias.name.span, alias.name.name.clone());
         }
         self.raw(element)
     }
 
     fn unary(&mut self, node: &Unary) -> Expression {
         // A sign in front of a number belongs to it.
-        if let (UnaryOperator::Minus | UnaryOperator::Plus, Expression::Literal(number)) = (node.operator, &node.operand)
+        if let (UnaryOperator::Minus | UnaryOperator::Plus, Expression::Literal(number)) =
+            (node.operator, &node.operand)
             && matches!(number.kind, LiteralKind::Integer | LiteralKind::Float)
         {
             let written = self.literal(number);
-            return if node.operator == UnaryOperator::Plus { written } else { build::unary(node.operator, written) };
+            return if node.operator == UnaryOperator::Plus {
+                written
+            } else {
+                build::unary(node.operator, written)
+            };
         }
         let operand = self.raw(&node.operand);
         build::unary(node.operator, operand)
@@ -132,25 +178,34 @@ impl Writer {
                 operands.sort_by_key(|operand| self.rank(operand));
                 let tops = |operand: &&Expression| matches!(operand, Expression::Identifier(name) if name.name == "_");
                 operands.retain(|operand| !tops(operand));
-                let written = operands.into_iter().map(|operand| self.raw(operand)).collect();
+                let written = operands
+                    .into_iter()
+                    .map(|operand| self.raw(operand))
+                    .collect();
                 build::chain(BinaryOperator::Unification, written)
             }
             operator => {
-                let written = operands.into_iter().map(|operand| self.raw(operand)).collect();
+                let written = operands
+                    .into_iter()
+                    .map(|operand| self.raw(operand))
+                    .collect();
                 build::chain(operator, written)
             }
         }
     }
 
-    /// The sort key of an operand of `&`: types, references, scalars, bounds, other expressions, struct and list literals.
+    /// The sort key of an operand of `&`: types, references, scalars, bounds, other expressions,
+    /// struct and list literals.
     pub(super) fn rank(&self, expression: &Expression) -> u8 {
         match expression {
             Expression::Parenthesised(node) => self.rank(&node.inner),
             // The name of a range stands for several values, which come behind expressions.
-            Expression::Identifier(name) if self.names.meaning(name).is_none() => match name.name.as_str() {
-                "_" | "bool" | "bytes" | "float" | "int" | "number" | "string" => 1,
-                _ => 28,
-            },
+            Expression::Identifier(name) if self.names.meaning(name).is_none() => {
+                match name.name.as_str() {
+                    "_" | "bool" | "bytes" | "float" | "int" | "number" | "string" => 1,
+                    _ => 28,
+                }
+            }
             Expression::Identifier(_) => 2,
             Expression::Literal(_) => 10,
             Expression::Struct(_) | Expression::List(_) => 30,
@@ -160,7 +215,9 @@ impl Writer {
 
     pub(super) fn interpolation(&mut self, node: &Interpolation) -> Interpolation {
         let (texts, bytes): (Vec<Vec<u8>>, bool) = match literal::interpolation(node) {
-            Ok(literal::Pieces::Strings(texts)) => (texts.into_iter().map(String::into_bytes).collect(), false),
+            Ok(literal::Pieces::Strings(texts)) => {
+                (texts.into_iter().map(String::into_bytes).collect(), false)
+            }
             Ok(literal::Pieces::Bytes(texts)) => (texts, true),
             // What cannot be decoded stays as it is; there is a diagnostic for it.
             Err(_) => return node.clone(),
@@ -199,11 +256,21 @@ impl Writer {
             }
             pieces.push(build::literal(LiteralKind::String, &out));
         }
-        let expressions = node.expressions.iter().map(|inner| self.raw(inner)).collect();
-        Interpolation { span: build::nowhere(), pieces, expressions, comments: Comments::default() }
+        let expressions = node
+            .expressions
+            .iter()
+            .map(|inner| self.raw(inner))
+            .collect();
+        Interpolation {
+            span: build::nowhere(),
+            pieces,
+            expressions,
+            comments: Comments::default(),
+        }
     }
 
-    /// The source of a clause. Its references are not renamed, as in `cue`, which resolves them one level too deep.
+    /// The source of a clause. Its references are not renamed, as in `cue`, which resolves them one
+    /// level too deep.
     pub(super) fn apart(&mut self, expression: &Expression) -> Expression {
         let around = std::mem::replace(&mut self.is_apart, true);
         let written = self.raw(expression);
@@ -232,7 +299,9 @@ fn flattened<'e>(operands: &[&'e Expression]) -> Vec<&'e Expression> {
             inner = &node.inner;
         }
         match inner {
-            Expression::Binary(node) if node.operator == BinaryOperator::Unification => out.extend(flattened(&node.operands())),
+            Expression::Binary(node) if node.operator == BinaryOperator::Unification => {
+                out.extend(flattened(&node.operands()))
+            }
             inner => out.push(inner),
         }
     }

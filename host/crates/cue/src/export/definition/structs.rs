@@ -9,7 +9,11 @@ use crate::syntax::literal::{self, Form};
 impl Writer {
     /// The doc comments of a node; none when an incomplete value is shown.
     fn documentation(&self, comments: &Comments) -> Comments {
-        if self.is_shown { Comments::default() } else { build::documentation(comments.groups()) }
+        if self.is_shown {
+            Comments::default()
+        } else {
+            build::documentation(comments.groups())
+        }
     }
 
     pub(super) fn comprehension(&mut self, node: &Comprehension) -> Comprehension {
@@ -29,7 +33,12 @@ impl Writer {
                 })),
                 Clause::If(clause) => {
                     let condition = self.raw(&clause.condition);
-                    Clause::If(Box::new(If { span: build::nowhere(), space: kept(clause.space), condition, comments }))
+                    Clause::If(Box::new(If {
+                        span: build::nowhere(),
+                        space: kept(clause.space),
+                        condition,
+                        comments,
+                    }))
                 }
                 Clause::Let(clause) => Clause::Let(Box::new(Let {
                     span: build::nowhere(),
@@ -45,7 +54,12 @@ impl Writer {
                         equals: Place::default(),
                         value: self.apart(&binding.value),
                     });
-                    Clause::Try(Box::new(Try { span: build::nowhere(), space: kept(clause.space), binding, comments }))
+                    Clause::Try(Box::new(Try {
+                        span: build::nowhere(),
+                        space: kept(clause.space),
+                        binding,
+                        comments,
+                    }))
                 }
             });
         }
@@ -58,10 +72,22 @@ impl Writer {
                 Expression::Struct(body) => *body,
                 value => build::braces(vec![build::embedding(value)]),
             };
-            Box::new(Fallback { span: build::nowhere(), space: Space::Unset, keyword: fallback.keyword, body, comments: Comments::default() })
+            Box::new(Fallback {
+                span: build::nowhere(),
+                space: Space::Unset,
+                keyword: fallback.keyword,
+                body,
+                comments: Comments::default(),
+            })
         });
         let comments = self.documentation(&node.comments);
-        Comprehension { span: build::nowhere(), clauses, value, fallback, comments }
+        Comprehension {
+            span: build::nowhere(),
+            clauses,
+            value,
+            fallback,
+            comments,
+        }
     }
 
     /// A struct whose declarations stay in their order.
@@ -70,7 +96,9 @@ impl Writer {
         let mut members = Vec::new();
         for declaration in &node.declarations {
             match declaration {
-                Declaration::Field(field) => members.push(Declaration::Field(Box::new(self.whole_field(field, tree)))),
+                Declaration::Field(field) => {
+                    members.push(Declaration::Field(Box::new(self.whole_field(field, tree))))
+                }
                 Declaration::Embedding(embedding) => {
                     let value = self.raw(&embedding.value);
                     members.push(build::embedding(value));
@@ -78,7 +106,9 @@ impl Writer {
                 Declaration::Comprehension(comprehension) => {
                     let mut comprehension = self.comprehension(comprehension);
                     // Behind a comma it stays on the line.
-                    let is_behind = members.iter().any(|member| !matches!(member, Declaration::Ellipsis(_)));
+                    let is_behind = members
+                        .iter()
+                        .any(|member| !matches!(member, Declaration::Ellipsis(_)));
                     if let Some(space) = space_before(&mut comprehension)
                         && is_behind
                         && *space == Space::Unset
@@ -90,7 +120,10 @@ impl Writer {
                 Declaration::Ellipsis(ellipsis) => {
                     let value = ellipsis.value.as_ref().map(|value| self.raw(value));
                     let comments = self.documentation(&ellipsis.comments);
-                    members.push(Declaration::Ellipsis(Box::new(Ellipsis { comments, ..build::ellipsis(value) })));
+                    members.push(Declaration::Ellipsis(Box::new(Ellipsis {
+                        comments,
+                        ..build::ellipsis(value)
+                    })));
                 }
                 _ => {}
             }
@@ -104,7 +137,8 @@ impl Writer {
         let label = match found {
             Some(found) if is_computed(field.label.without_alias()) => match &field.label {
                 Label::Alias(alias) => {
-                    let text = build::literal(LiteralKind::String, &Form::STRING.quote(&found.name));
+                    let text =
+                        build::literal(LiteralKind::String, &Form::STRING.quote(&found.name));
                     build::aliased(&alias.name.name, Label::Literal(text))
                 }
                 _ => build::label(&found.name, true),
@@ -116,25 +150,56 @@ impl Writer {
             Expression::Alias(node) => {
                 self.aliases.insert(node.name.span, node.name.name.clone());
                 let inner = self.raw(&node.value);
-                let (span, name, equals) = (build::nowhere(), build::identifier(&node.name.name), Place::default());
-                Expression::Alias(Box::new(Alias { span, name, equals, value: inner, comments: Comments::default() }))
+                let (span, name, equals) = (
+                    build::nowhere(),
+                    build::identifier(&node.name.name),
+                    Place::default(),
+                );
+                Expression::Alias(Box::new(Alias {
+                    span,
+                    name,
+                    equals,
+                    value: inner,
+                    comments: Comments::default(),
+                }))
             }
             value @ Expression::Struct(_) => self.merged(&[value], tree),
             value => self.raw(value),
         };
         let mut out = build::field(label, field.constraint, value);
-        let bare = if let Expression::Alias(node) = &field.value { &node.value } else { &field.value };
-        let path = self.names.path(field.span).filter(|_| tree.is_some() && matches!(bare, Expression::Struct(_)));
+        let bare = if let Expression::Alias(node) = &field.value {
+            &node.value
+        } else {
+            &field.value
+        };
+        let path = self
+            .names
+            .path(field.span)
+            .filter(|_| tree.is_some() && matches!(bare, Expression::Struct(_)));
         if let Some(path) = path {
             out.span = self.links.write(path.clone());
         }
-        if let Some(alias) = field.alias.as_ref().filter(|alias| self.names.label(alias.field.span).is_none()) {
+        if let Some(alias) = field
+            .alias
+            .as_ref()
+            .filter(|alias| self.names.label(alias.field.span).is_none())
+        {
             let mut alias = alias.clone();
             alias.field = build::identifier(&alias.field.name);
-            alias.label = alias.label.as_ref().map(|label| build::identifier(&label.name));
+            alias.label = alias
+                .label
+                .as_ref()
+                .map(|label| build::identifier(&label.name));
             out.alias = Some(alias);
         }
-        out.attributes = field.attributes.iter().map(|attribute| Attribute { space: Space::Blank, ..attribute.clone() }).collect();
+        out.attributes = field
+            .attributes
+            .iter()
+            .map(|attribute| Attribute {
+                space: Space::Blank,
+                ..attribute.clone()
+            })
+            .collect();
         out.comments = self.documentation(&field.comments);
         self.collapse(&mut out);
         out
@@ -147,13 +212,26 @@ impl Writer {
             Label::Interpolation(node) => Label::Interpolation(Box::new(self.interpolation(node))),
             Label::Parenthesised(node) => match self.raw(&node.inner) {
                 Expression::Interpolation(inner) => Label::Interpolation(inner),
-                Expression::Literal(text) if text.kind == LiteralKind::String => Label::Literal(*text),
+                Expression::Literal(text) if text.kind == LiteralKind::String => {
+                    Label::Literal(*text)
+                }
                 inner => {
                     let (open, close) = (Place::default(), Place::default());
-                    Label::Parenthesised(Box::new(Parenthesised { span: build::nowhere(), open, inner, close, comments: Comments::default() }))
+                    Label::Parenthesised(Box::new(Parenthesised {
+                        span: build::nowhere(),
+                        open,
+                        inner,
+                        close,
+                        comments: Comments::default(),
+                    }))
                 }
             },
-            Label::Pattern(node) => Label::Pattern(Box::new(build::list(node.elements.iter().map(|element| self.pattern(element)).collect()))),
+            Label::Pattern(node) => Label::Pattern(Box::new(build::list(
+                node.elements
+                    .iter()
+                    .map(|element| self.pattern(element))
+                    .collect(),
+            ))),
             Label::Alias(node) => Label::Alias(Box::new(LabelAlias {
                 span: build::nowhere(),
                 name: build::identifier(&node.name.name),
@@ -170,16 +248,27 @@ impl Writer {
     /// The evaluated value of a field, if known.
     fn found<'t>(&self, field: &Field, tree: Option<&'t Tree>) -> Option<&'t tree::Field> {
         let span = field.value.span();
-        tree?.fields.iter().find(|found| found.value.spans.contains(&span))
+        tree?
+            .fields
+            .iter()
+            .find(|found| found.value.spans.contains(&span))
     }
 
     fn pattern(&mut self, element: &Expression) -> Expression {
-        let Expression::Alias(node) = element else { return self.raw(element) };
+        let Expression::Alias(node) = element else {
+            return self.raw(element);
+        };
         let value = self.raw(&node.value);
         let name = self.unused(&node.name.name);
         self.aliases.insert(node.name.span, name.clone());
         let (span, name, equals) = (build::nowhere(), build::identifier(&name), Place::default());
-        Expression::Alias(Box::new(Alias { span, name, equals, value, comments: Comments::default() }))
+        Expression::Alias(Box::new(Alias {
+            span,
+            name,
+            equals,
+            value,
+            comments: Comments::default(),
+        }))
     }
 }
 
@@ -187,14 +276,21 @@ impl Writer {
 fn is_computed(label: &Label) -> bool {
     match label {
         Label::Interpolation(_) => true,
-        Label::Parenthesised(node) => !matches!(node.inner, Expression::Identifier(_) | Expression::Selector(_) | Expression::Index(_)),
+        Label::Parenthesised(node) => !matches!(
+            node.inner,
+            Expression::Identifier(_) | Expression::Selector(_) | Expression::Index(_)
+        ),
         _ => false,
     }
 }
 
 /// Clauses stay on the lines that they are written on.
 fn kept(space: Space) -> Space {
-    if matches!(space, Space::Newline | Space::Section) { space } else { Space::Unset }
+    if matches!(space, Space::Newline | Space::Section) {
+        space
+    } else {
+        Space::Unset
+    }
 }
 
 /// The white space before a comprehension.

@@ -64,7 +64,9 @@ impl Writer {
     /// A name that nothing else has.
     pub(super) fn unused(&mut self, base: &str) -> String {
         let (used, lets) = (&self.names.used, &self.let_names);
-        let name = self.suffixes.name(base, |name| !used.contains(name) && !lets.contains_key(name));
+        let name = self.suffixes.name(base, |name| {
+            !used.contains(name) && !lets.contains_key(name)
+        });
         self.names.used.insert(name.clone());
         name
     }
@@ -77,7 +79,11 @@ impl Writer {
                     match declaration {
                         Declaration::Let(binding) => {
                             let span = binding.name.span;
-                            let entry = LetBinding { name: binding.name.name.clone(), source: binding.value.clone(), value: None };
+                            let entry = LetBinding {
+                                name: binding.name.name.clone(),
+                                source: binding.value.clone(),
+                                value: None,
+                            };
                             self.lets.insert(span, entry);
                             out.push(span);
                         }
@@ -87,10 +93,19 @@ impl Writer {
                 }
             }
             Expression::Parenthesised(node) => self.open_lets(&node.inner, out),
-            Expression::Binary(node) => node.operands().into_iter().for_each(|operand| self.open_lets(operand, out)),
+            Expression::Binary(node) => node
+                .operands()
+                .into_iter()
+                .for_each(|operand| self.open_lets(operand, out)),
             Expression::Unary(node) => self.open_lets(&node.operand, out),
-            Expression::Call(node) => node.arguments.iter().for_each(|argument| self.open_lets(argument, out)),
-            Expression::List(node) => node.elements.iter().for_each(|element| self.open_lets(element, out)),
+            Expression::Call(node) => node
+                .arguments
+                .iter()
+                .for_each(|argument| self.open_lets(argument, out)),
+            Expression::List(node) => node
+                .elements
+                .iter()
+                .for_each(|element| self.open_lets(element, out)),
             Expression::Selector(node) => self.open_lets(&node.operand, out),
             Expression::Index(node) => self.open_lets(&node.operand, out),
             _ => {}
@@ -101,7 +116,12 @@ impl Writer {
     pub(super) fn close_lets(&mut self, spans: &[Span]) -> Vec<Declaration> {
         let mut out = Vec::new();
         for span in spans {
-            if let Some(LetBinding { name, value: Some(value), .. }) = self.lets.remove(span) {
+            if let Some(LetBinding {
+                name,
+                value: Some(value),
+                ..
+            }) = self.lets.remove(span)
+            {
                 out.push(build::binding(&name, value, Space::Unset));
             }
         }
@@ -115,7 +135,11 @@ impl Writer {
             return Some(binding.name.clone());
         }
         let (source, mut name) = (binding.source.clone(), binding.name.clone());
-        let taken = self.let_names.get(&name).is_some_and(|other| *other != span) || self.names.used.contains(&name);
+        let taken = self
+            .let_names
+            .get(&name)
+            .is_some_and(|other| *other != span)
+            || self.names.used.contains(&name);
         if taken {
             name = self.unused(&name);
         }

@@ -34,16 +34,24 @@ impl Schemas<'_> {
         }
     }
 
-    /// The values of which a value is one, and whether they are marked; none if it is no disjunction as it is written.
+    /// The values of which a value is one, and whether they are marked; none if it is no
+    /// disjunction as it is written.
     pub fn disjuncts(&mut self, node: Node) -> Generated<Vec<(Node, bool)>> {
-        let Composition::Or(disjuncts) = expressions::decompose(self.session.evaluator(), node)? else { return Ok(Vec::new()) };
+        let Composition::Or(disjuncts) = expressions::decompose(self.session.evaluator(), node)?
+        else {
+            return Ok(Vec::new());
+        };
         let mut out: Vec<(Node, bool)> = Vec::new();
         for (disjunct, is_default) in disjuncts {
             let inner = self.deeper(|schemas| schemas.disjuncts(disjunct))?;
             if inner.is_empty() {
                 out.push((disjunct, is_default));
             }
-            out.extend(inner.into_iter().map(|(disjunct, marked)| (disjunct, marked || is_default)));
+            out.extend(
+                inner
+                    .into_iter()
+                    .map(|(disjunct, marked)| (disjunct, marked || is_default)),
+            );
         }
         Ok(out)
     }
@@ -53,7 +61,9 @@ impl Schemas<'_> {
         for part in parts {
             let mut is_known = false;
             for other in &out {
-                is_known = is_known || self.is_closed(*other)? == self.is_closed(part)? && self.session.evaluator().identical(*other, part)?;
+                is_known = is_known
+                    || self.is_closed(*other)? == self.is_closed(part)?
+                        && self.session.evaluator().identical(*other, part)?;
             }
             if !is_known {
                 out.push(part);
@@ -78,12 +88,19 @@ impl Schemas<'_> {
     }
 
     /// The ways without defaults that another way allows anyway.
-    pub fn without_covered_defaults(&mut self, disjuncts: Vec<(Node, bool)>) -> Generated<Vec<Node>> {
+    pub fn without_covered_defaults(
+        &mut self,
+        disjuncts: Vec<(Node, bool)>,
+    ) -> Generated<Vec<Node>> {
         let mut left = Vec::new();
         for (disjunct, is_default) in &disjuncts {
             let mut is_covered = false;
-            for (other, _) in disjuncts.iter().filter(|(_, other_is_default)| *is_default && !other_is_default) {
-                is_covered = is_covered || subsumption::subsumes(self.session.evaluator(), *other, *disjunct)?;
+            for (other, _) in disjuncts
+                .iter()
+                .filter(|(_, other_is_default)| *is_default && !other_is_default)
+            {
+                is_covered = is_covered
+                    || subsumption::subsumes(self.session.evaluator(), *other, *disjunct)?;
             }
             if !is_covered {
                 left.push(*disjunct);
@@ -94,7 +111,11 @@ impl Schemas<'_> {
 
     /// The same for what a disjunction came to. Defaults change places with what stands in front.
     pub fn choices(&mut self, choices: Vec<(Choice, bool)>) -> Generated<Vec<Subschema>> {
-        let others: Vec<_> = choices.iter().filter(|(_, is_default)| !is_default).cloned().collect();
+        let others: Vec<_> = choices
+            .iter()
+            .filter(|(_, is_default)| !is_default)
+            .cloned()
+            .collect();
         let (mut choices, mut front) = (choices, 0);
         for at in 0..choices.len() {
             if choices.get(at).is_some_and(|(_, is_default)| *is_default) {
@@ -106,7 +127,8 @@ impl Schemas<'_> {
         for (choice, is_default) in choices {
             let mut is_covered = false;
             for (other, _) in others.iter().filter(|_| is_default) {
-                is_covered = is_covered || subsumption::subsumes_choice(self.session.evaluator(), other, &choice)?;
+                is_covered = is_covered
+                    || subsumption::subsumes_choice(self.session.evaluator(), other, &choice)?;
             }
             if !is_covered {
                 parts.push(Subschema::from(choice));
@@ -142,7 +164,12 @@ impl Schemas<'_> {
         }
     }
 
-    fn one_of(&mut self, draft: &mut Draft, values: Vec<Value>, others: &[Subschema]) -> Generated<()> {
+    fn one_of(
+        &mut self,
+        draft: &mut Draft,
+        values: Vec<Value>,
+        others: &[Subschema],
+    ) -> Generated<()> {
         let mut schemas = Vec::new();
         for part in others {
             let mut branch = draft.branch();
@@ -167,10 +194,13 @@ impl Schemas<'_> {
             one_of.push(object("enum", Value::List(values)));
         }
         for (index, wide) in values_of.iter().enumerate() {
-            // Exactly one schema must fit: what another one covers as well is taken out of the wider one.
+            // Exactly one schema must fit: what another one covers as well is taken out of the
+            // wider one.
             let mut covered = Vec::new();
             for (at, (narrow, schema)) in values_of.iter().zip(&schemas).enumerate() {
-                if at != index && subsumption::subsumes_choice(self.session.evaluator(), wide, narrow)? {
+                if at != index
+                    && subsumption::subsumes_choice(self.session.evaluator(), wide, narrow)?
+                {
                     let schema = Value::Struct(schema.clone());
                     self.take(schema.size())?;
                     covered.push(schema);
@@ -194,10 +224,12 @@ impl Schemas<'_> {
             Subschema::Scalar(value) => Some(value.clone()),
             Subschema::Kinds(Kinds::NULL) => Some(Value::Null),
             Subschema::Kinds(_) => None,
-            Subschema::Generated(node) | Subschema::Evaluated(node) => match self.session.shape(*node) {
-                Shape::Scalar(value) => Some(value),
-                _ => None,
-            },
+            Subschema::Generated(node) | Subschema::Evaluated(node) => {
+                match self.session.shape(*node) {
+                    Shape::Scalar(value) => Some(value),
+                    _ => None,
+                }
+            }
         }
     }
 }

@@ -14,7 +14,11 @@ use crate::{Kinds, Node, Value};
 /// The document of a schema value.
 pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Generated<Value> {
     check(session, config)?;
-    if matches!(session.shape(config), Shape::Constraint { .. } | Shape::Disjunction(_)) && session.default_choice(config).is_none() {
+    if matches!(
+        session.shape(config),
+        Shape::Constraint { .. } | Shape::Disjunction(_)
+    ) && session.default_choice(config).is_none()
+    {
         return Err(Failure::incomplete("the configuration is not concrete").into());
     }
     let version = version(session, config)?;
@@ -24,7 +28,10 @@ pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Genera
         other => return Err(Failure::eval(format!("unsupported version {other}")).into()),
     };
     let expands = match session.member(config, "expandReferences") {
-        Some(field) => matches!(shapes::concrete_value(session.evaluator(), field)?, Ok(Value::Bool(true))),
+        Some(field) => matches!(
+            shapes::concrete_value(session.evaluator(), field)?,
+            Ok(Value::Bool(true))
+        ),
         None => false,
     };
     let info = match session.member(config, "info") {
@@ -34,7 +41,13 @@ pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Genera
     let named = expressions::named_argument(session.graph(), schema);
     let value = named.unwrap_or(schema);
     check(session, value)?;
-    let schemas = Schemas::new(session, Config { has_flags, expands }, value, named.is_none()).all()?;
+    let schemas = Schemas::new(
+        session,
+        Config { has_flags, expands },
+        value,
+        named.is_none(),
+    )
+    .all()?;
     let own = own_info(session, value)?;
     let info = match info {
         Some(info @ Value::Struct(_)) => info,
@@ -42,15 +55,30 @@ pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Genera
         None => described(session, value, own)?,
     };
     let components = Value::Struct(vec![member("schemas", schemas)]);
-    let members = [("openapi", text(version)), ("info", info), ("paths", Value::Struct(Vec::new())), ("components", components)];
-    Ok(Value::Struct(members.into_iter().map(|(name, value)| member(name, value)).collect()))
+    let members = [
+        ("openapi", text(version)),
+        ("info", info),
+        ("paths", Value::Struct(Vec::new())),
+        ("components", components),
+    ];
+    Ok(Value::Struct(
+        members
+            .into_iter()
+            .map(|(name, value)| member(name, value))
+            .collect(),
+    ))
 }
 
 fn version(session: &mut Session, config: Node) -> Generated<Arc<str>> {
     let Some(field) = session.member(config, "version") else {
         let label = session.regular_label("version");
-        let may_come = session.kinds(config) == Kinds::STRUCT && session.allows_field(config, label);
-        let code = if may_come { Code::Incomplete } else { Code::Eval };
+        let may_come =
+            session.kinds(config) == Kinds::STRUCT && session.allows_field(config, label);
+        let code = if may_come {
+            Code::Incomplete
+        } else {
+            Code::Eval
+        };
         return Err(Some((code, "field not found: version".to_owned())).into());
     };
     match shapes::concrete_value(session.evaluator(), field)?.map_err(Refusal::from)? {
@@ -86,7 +114,10 @@ fn own_info(session: &mut Session, schema: Node) -> Generated<OwnInfo> {
             continue;
         }
         check(session, field.node)?;
-        let renamed = session.attributes(field.node).iter().find_map(|attribute| renamed(attribute));
+        let renamed = session
+            .attributes(field.node)
+            .iter()
+            .find_map(|attribute| renamed(attribute));
         let name = renamed.unwrap_or_else(|| session.label_name(field.label));
         match name.as_str() {
             "$version" => own.version = word(session, Some(field.node)),
@@ -116,18 +147,27 @@ pub(super) fn word(session: &Session, node: Option<Node>) -> Option<Arc<str>> {
 /// The info section by what the schema value says; title and version are always there.
 fn described(session: &mut Session, schema: Node, own: OwnInfo) -> Generated<Value> {
     let mut members: Members = match own.section {
-        Some(section) => match shapes::concrete_value(session.evaluator(), section)?.map_err(Refusal::from)? {
-            Value::Struct(members) => members,
-            _ => Vec::new(),
-        },
+        Some(section) => {
+            match shapes::concrete_value(session.evaluator(), section)?.map_err(Refusal::from)? {
+                Value::Struct(members) => members,
+                _ => Vec::new(),
+            }
+        }
         None => Vec::new(),
     };
-    let within = |name| own.section.and_then(|section| session.member(section, name));
-    let title = word(session, within("title")).unwrap_or_else(|| match details::documentation(session.graph(), schema).first() {
-        Some(first) => Arc::from(*first),
-        None => Arc::from("Generated by cue."),
+    let within = |name| {
+        own.section
+            .and_then(|section| session.member(section, name))
+    };
+    let title = word(session, within("title")).unwrap_or_else(|| {
+        match details::documentation(session.graph(), schema).first() {
+            Some(first) => Arc::from(*first),
+            None => Arc::from("Generated by cue."),
+        }
     });
-    let version = word(session, within("version")).or(own.version).unwrap_or_else(|| Arc::from("no version"));
+    let version = word(session, within("version"))
+        .or(own.version)
+        .unwrap_or_else(|| Arc::from("no version"));
     for (name, value) in [("title", title), ("version", version)] {
         match members.iter_mut().find(|(other, _)| &**other == name) {
             Some((_, old)) => *old = text(value),

@@ -59,7 +59,8 @@ pub(super) struct Draft {
     pub kind: Option<&'static str>,
     pub format: Option<&'static str>,
     pub is_deprecated: bool,
-    /// `None` for a schema of its own, which alone has a description, a default and values to choose from.
+    /// `None` for a schema of its own, which alone has a description, a default and values to
+    /// choose from.
     pub parent: Option<Parent>,
     /// What the branches of this schema share.
     pub merged: Option<Rc<Merged>>,
@@ -74,13 +75,25 @@ pub(super) struct Draft {
 impl Draft {
     /// A schema of its own, or of a field in a branch.
     pub fn new(parent: Option<Parent>) -> Self {
-        Self { parent, ..Self::default() }
+        Self {
+            parent,
+            ..Self::default()
+        }
     }
 
     /// A branch of this schema.
     pub fn branch(&self) -> Self {
-        let parent = self.parent.clone().unwrap_or_else(|| Parent { kind: self.kind, format: self.format, merged: self.merged.clone() });
-        Self { kind: self.kind, format: self.format, parent: Some(parent), ..Self::default() }
+        let parent = self.parent.clone().unwrap_or_else(|| Parent {
+            kind: self.kind,
+            format: self.format,
+            merged: self.merged.clone(),
+        });
+        Self {
+            kind: self.kind,
+            format: self.format,
+            parent: Some(parent),
+            ..Self::default()
+        }
     }
 
     /// What the fields of all branches together are, in a branch.
@@ -98,7 +111,9 @@ impl Draft {
 
     /// Adds a keyword beside the others, or in a group of its own where it is there already.
     pub fn set(&mut self, name: &'static str, value: Value) {
-        let free = self.current.filter(|at| self.groups.get(*at).is_some_and(|group| !has(group, name)));
+        let free = self
+            .current
+            .filter(|at| self.groups.get(*at).is_some_and(|group| !has(group, name)));
         let at = free.unwrap_or_else(|| {
             self.groups.push(Members::new());
             self.groups.len() - 1
@@ -122,7 +137,11 @@ impl Draft {
         if properties.is_empty() {
             return;
         }
-        if let Some((_, Value::Struct(known))) = self.single.iter_mut().find(|(name, _)| &**name == "properties") {
+        if let Some((_, Value::Struct(known))) = self
+            .single
+            .iter_mut()
+            .find(|(name, _)| &**name == "properties")
+        {
             for (name, value) in properties {
                 match known.iter_mut().find(|(other, _)| *other == name) {
                     Some((_, old)) => *old = value,
@@ -130,7 +149,8 @@ impl Draft {
                 }
             }
         } else {
-            self.single.push(member("properties", Value::Struct(properties)));
+            self.single
+                .push(member("properties", Value::Struct(properties)));
         }
     }
 
@@ -146,18 +166,29 @@ impl Draft {
         match self.groups.len() {
             0 => {}
             1 if members.is_empty() || !refers => members.extend(self.groups.swap_remove(0)),
-            _ => members.push(member("allOf", Value::List(self.groups.into_iter().map(Value::Struct).collect()))),
+            _ => members.push(member(
+                "allOf",
+                Value::List(self.groups.into_iter().map(Value::Struct).collect()),
+            )),
         }
         if self.is_deprecated {
             members.push(member("deprecated", Value::Bool(true)));
         }
         let (kind, format) = match &self.parent {
-            Some(parent) => (self.kind.filter(|_| !expands && self.kind != parent.kind), self.format.filter(|_| self.format != parent.format)),
+            Some(parent) => (
+                self.kind.filter(|_| !expands && self.kind != parent.kind),
+                self.format.filter(|_| self.format != parent.format),
+            ),
             None => (self.kind, self.format),
         };
         members.extend(kind.map(|kind| member("type", text(kind))));
         members.extend(format.map(|format| member("format", text(format))));
-        let place = |name: &str| ORDER.iter().position(|other| *other == name).unwrap_or(ORDER.len());
+        let place = |name: &str| {
+            ORDER
+                .iter()
+                .position(|other| *other == name)
+                .unwrap_or(ORDER.len())
+        };
         members.sort_by(|(a, _), (b, _)| (place(a), a).cmp(&(place(b), b)));
         members
     }
@@ -188,7 +219,10 @@ impl Merged {
 
     /// The values of a field.
     pub fn fields(&self, name: &str) -> Option<&[Node]> {
-        self.fields.iter().find(|(other, _)| &**other == name).map(|(_, values)| values.as_slice())
+        self.fields
+            .iter()
+            .find(|(other, _)| &**other == name)
+            .map(|(_, values)| values.as_slice())
     }
 
     /// Whether something is said of fields of any name.

@@ -29,9 +29,15 @@ pub(super) fn compared(operator: Operator, value: &Value) -> Kinds {
     }
 }
 
-/// The format that a value says by its bounds or by what judges it; `is_call` where it is written as a call.
+/// The format that a value says by its bounds or by what judges it; `is_call` where it is written
+/// as a call.
 pub(super) fn format(session: &Session, node: Node, is_call: bool) -> Option<&'static str> {
-    let Shape::Constraint { bounds, validators, .. } = session.shape(node) else { return None };
+    let Shape::Constraint {
+        bounds, validators, ..
+    } = session.shape(node)
+    else {
+        return None;
+    };
     let kinds = shapes::bounded_kinds(session.graph(), node);
     if validators.is_empty() {
         return match (kinds, bounds.as_slice()) {
@@ -40,31 +46,68 @@ pub(super) fn format(session: &Session, node: Node, is_call: bool) -> Option<&'s
             _ => None,
         };
     }
-    let (names, arguments) = (details::validator_names(session.graph(), node), details::validator_arguments(session.graph(), node));
+    let (names, arguments) = (
+        details::validator_names(session.graph(), node),
+        details::validator_arguments(session.graph(), node),
+    );
     match (names.as_slice(), arguments.as_slice()) {
         ([Some(name)], _) if name == "time.Time" => Some("date-time"),
-        ([Some(name)], [arguments]) if name == "time.Format" && is_call => match arguments.first()?.as_str()? {
-            "2006-01-02" => Some("date"),
-            "2006-01-02T15:04:05.999999999Z07:00" => Some("date-time"),
-            _ => None,
-        },
+        ([Some(name)], [arguments]) if name == "time.Format" && is_call => {
+            match arguments.first()?.as_str()? {
+                "2006-01-02" => Some("date"),
+                "2006-01-02T15:04:05.999999999Z07:00" => Some("date-time"),
+                _ => None,
+            }
+        }
         _ => None,
     }
 }
 
 /// The name of a range of numbers.
 fn range(kinds: Kinds, low: &(Operator, Value), high: &(Operator, Value)) -> Option<&'static str> {
-    let ((Operator::GreaterOrEqual, Value::Number(low)), (Operator::LessOrEqual, Value::Number(high))) = (low, high) else { return None };
-    let float = |text: &str| text.parse::<BigDecimal>().ok().map(|high| (Number::from(-high.clone()), Number::from(high)));
+    let (
+        (Operator::GreaterOrEqual, Value::Number(low)),
+        (Operator::LessOrEqual, Value::Number(high)),
+    ) = (low, high)
+    else {
+        return None;
+    };
+    let float = |text: &str| {
+        text.parse::<BigDecimal>()
+            .ok()
+            .map(|high| (Number::from(-high.clone()), Number::from(high)))
+    };
     let ranges = [
-        ("int32", Kinds::INT, Some((Number::Int(i32::MIN.into()), Number::Int(i32::MAX.into())))),
-        ("int64", Kinds::INT, Some((Number::Int(i64::MIN), Number::Int(i64::MAX)))),
-        ("float", Kinds::NUMBER, float("3.40282346638528859811704183484516925440e+38")),
-        ("double", Kinds::NUMBER, float("1.797693134862315708145274237317043567981e+308")),
+        (
+            "int32",
+            Kinds::INT,
+            Some((Number::Int(i32::MIN.into()), Number::Int(i32::MAX.into()))),
+        ),
+        (
+            "int64",
+            Kinds::INT,
+            Some((Number::Int(i64::MIN), Number::Int(i64::MAX))),
+        ),
+        (
+            "float",
+            Kinds::NUMBER,
+            float("3.40282346638528859811704183484516925440e+38"),
+        ),
+        (
+            "double",
+            Kinds::NUMBER,
+            float("1.797693134862315708145274237317043567981e+308"),
+        ),
     ];
     let same = |a: &Number, b: &Number| a.compare(b) == Some(std::cmp::Ordering::Equal);
     let fits = |(_, of, range): &(_, Kinds, Option<(Number, Number)>)| {
-        *of == kinds && range.as_ref().is_some_and(|(least, greatest)| same(least, low) && same(greatest, high))
+        *of == kinds
+            && range
+                .as_ref()
+                .is_some_and(|(least, greatest)| same(least, low) && same(greatest, high))
     };
-    ranges.iter().find(|range| fits(range)).map(|(name, ..)| *name)
+    ranges
+        .iter()
+        .find(|range| fits(range))
+        .map(|(name, ..)| *name)
 }

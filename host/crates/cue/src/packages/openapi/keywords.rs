@@ -60,7 +60,9 @@ impl Schemas<'_> {
             _ => ("minimum", "exclusiveMinimum"),
         };
         match (operator, &operand) {
-            (Operator::LessOrEqual | Operator::GreaterOrEqual, Value::Number(_)) => draft.set(limit, operand),
+            (Operator::LessOrEqual | Operator::GreaterOrEqual, Value::Number(_)) => {
+                draft.set(limit, operand)
+            }
             (Operator::Less | Operator::Greater, Value::Number(_)) if self.config.has_flags => {
                 draft.set(exclusive, Value::Bool(true));
                 draft.set(limit, operand);
@@ -82,9 +84,12 @@ impl Schemas<'_> {
                 }
             }
             _ => {
-                return Err(
-                    Failure::eval(format!("the bound {} cannot be expressed for a value of type {}", operator.text(), operand.kinds())).into()
-                );
+                return Err(Failure::eval(format!(
+                    "the bound {} cannot be expressed for a value of type {}",
+                    operator.text(),
+                    operand.kinds()
+                ))
+                .into());
             }
         }
         Ok(())
@@ -93,7 +98,10 @@ impl Schemas<'_> {
     /// Says what functions ask of a value, as far as there are keywords for it.
     fn validators(&self, draft: &mut Draft, node: Node) {
         let arguments = details::validator_arguments(self.session.graph(), node);
-        for (name, arguments) in details::validator_names(self.session.graph(), node).into_iter().zip(arguments) {
+        for (name, arguments) in details::validator_names(self.session.graph(), node)
+            .into_iter()
+            .zip(arguments)
+        {
             let keyword = match name.as_deref() {
                 Some("list.UniqueItems") => {
                     draft.set("uniqueItems", Value::Bool(true));
@@ -134,7 +142,11 @@ impl Schemas<'_> {
                     }
                 }
                 FieldClass::Definition if !is_internal(&name) => {
-                    let mark = if field.presence == Presence::Optional { "?" } else { "" };
+                    let mark = if field.presence == Presence::Optional {
+                        "?"
+                    } else {
+                        ""
+                    };
                     let name = format!("{}{mark}", name.trim_start_matches('#'));
                     let schema = self.schema(&name, Subschema::Generated(field.node), None)?;
                     self.add_definition(&name, schema);
@@ -163,7 +175,10 @@ impl Schemas<'_> {
         if merged.is_single() {
             return Ok(Members::new());
         }
-        let parent = Parent { merged: Some(merged.into()), ..Parent::default() };
+        let parent = Parent {
+            merged: Some(merged.into()),
+            ..Parent::default()
+        };
         self.schema("*", Subschema::Generated(field), Some(parent))
     }
 
@@ -171,13 +186,19 @@ impl Schemas<'_> {
         draft.set_kind("array", None);
         let mut items = Vec::new();
         for element in fields::elements(self.session.evaluator(), node)? {
-            items.push(Value::Struct(self.schema("*", Subschema::Generated(element), None)?));
+            items.push(Value::Struct(self.schema(
+                "*",
+                Subschema::Generated(element),
+                None,
+            )?));
         }
         let count = items.len();
         if count > 0 {
             draft.set("items", Value::List(items));
         }
-        let Some(rest) = fields::any_element(self.session.evaluator(), node)? else { return Ok(()) };
+        let Some(rest) = fields::any_element(self.session.evaluator(), node)? else {
+            return Ok(());
+        };
         if count > 0 {
             draft.set("minItems", Value::integer(count as i64));
         }

@@ -1,5 +1,5 @@
-//! Schemas without references, in the form that Kubernetes calls structural: all fields of all branches of a disjunction stand together,
-//! and the branches say only what is more in them.
+//! Schemas without references, in the form that Kubernetes calls structural: all fields of all
+//! branches of a disjunction stand together, and the branches say only what is more in them.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -21,7 +21,10 @@ impl Schemas<'_> {
             _ => node,
         };
         if self.parent.contains(&behind) {
-            return Err(Failure::eval("a value refers to itself, and references are to be expanded").into());
+            return Err(Failure::eval(
+                "a value refers to itself, and references are to be expanded",
+            )
+            .into());
         }
         self.parent.push(behind);
         let merged = self.merge(&[node]);
@@ -60,14 +63,20 @@ impl Schemas<'_> {
                         }
                     }
                 }
-                merged.rest.extend(fields::any_field(self.session.evaluator(), node)?);
+                merged
+                    .rest
+                    .extend(fields::any_field(self.session.evaluator(), node)?);
                 merged.is_open |= closedness::has_ellipsis(self.session.graph(), node);
             }
-            Shape::List { .. } => merged.rest.extend(fields::any_element(self.session.evaluator(), node)?),
+            Shape::List { .. } => merged
+                .rest
+                .extend(fields::any_element(self.session.evaluator(), node)?),
             _ => {}
         }
         for known in merged.values.clone() {
-            if subsumption::subsumes(self.session.evaluator(), known, node)? && subsumption::subsumes(self.session.evaluator(), node, known)? {
+            if subsumption::subsumes(self.session.evaluator(), known, node)?
+                && subsumption::subsumes(self.session.evaluator(), node, known)?
+            {
                 return Ok(());
             }
         }
@@ -75,7 +84,8 @@ impl Schemas<'_> {
         Ok(())
     }
 
-    /// The schema of what values are together; `whole` is the value that they are the ways of, or one of them.
+    /// The schema of what values are together; `whole` is the value that they are the ways of, or
+    /// one of them.
     fn common(&mut self, merged: Merged, whole: Node) -> Generated<Members> {
         let mut draft = Draft::default();
         self.describe(&mut draft, whole);
@@ -91,8 +101,16 @@ impl Schemas<'_> {
         }
         draft.add_properties(properties);
         if merged.has_rest() {
-            let keyword = if merged.kinds == Kinds::LIST { "items" } else { "additionalProperties" };
-            let schema = if merged.rest.is_empty() { Members::new() } else { self.together(&merged.rest)? };
+            let keyword = if merged.kinds == Kinds::LIST {
+                "items"
+            } else {
+                "additionalProperties"
+            };
+            let schema = if merged.rest.is_empty() {
+                Members::new()
+            } else {
+                self.together(&merged.rest)?
+            };
             draft.set_once(keyword, Value::Struct(schema));
         }
         draft.merged = Some(Rc::new(merged));
@@ -105,7 +123,9 @@ impl Schemas<'_> {
     }
 
     fn together_inside(&mut self, values: &[Node]) -> Generated<Members> {
-        let Some(first) = values.first().copied() else { return Ok(Members::new()) };
+        let Some(first) = values.first().copied() else {
+            return Ok(Members::new());
+        };
         let merged = self.merge(values)?;
         if merged.is_single() {
             return self.schema("*", Subschema::Generated(first), None);

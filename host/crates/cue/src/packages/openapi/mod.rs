@@ -4,8 +4,9 @@
 //! MarshalSchema ─► document ─► schemas ─► draft ─► JSON
 //! ```
 //!
-//! The names, the order and the shape of what is written are those of `cue`, for people compare documents. Where a value has no form in
-//! OpenAPI, the function fails; what OpenAPI cannot say of fields that may be added is left out.
+//! The names, the order and the shape of what is written are those of `cue`, for people compare
+//! documents. Where a value has no form in OpenAPI, the function fails; what OpenAPI cannot say of
+//! fields that may be added is left out.
 
 mod disjunction;
 mod document;
@@ -24,8 +25,13 @@ use crate::builtin::{Failure, Function, Host, Package, Parameter};
 use crate::{Kinds, Value};
 use refusal::Refusal;
 
-const FUNCTIONS: &[Function] =
-    &[Function { name: "MarshalSchema", parameters: &[Parameter::constraint(); 2], result: Kinds::STRING, validator: false, code: marshal }];
+const FUNCTIONS: &[Function] = &[Function {
+    name: "MarshalSchema",
+    parameters: &[Parameter::constraint(); 2],
+    result: Kinds::STRING,
+    validator: false,
+    code: marshal,
+}];
 
 pub(super) static OPENAPI: Package = Package {
     path: "encoding/openapi",
@@ -59,12 +65,21 @@ pub(super) static OPENAPI: Package = Package {
 };
 
 fn marshal(arguments: &[Value], host: &mut dyn Host) -> Result<Value, Failure> {
-    let [Value::Handle(config), Value::Handle(schema)] = *arguments else { return Err(Failure::eval("the arguments are not two constraints")) };
-    let session = host.session().ok_or_else(|| Failure::eval("there is no evaluation to read a schema from"))?;
+    let [Value::Handle(config), Value::Handle(schema)] = *arguments else {
+        return Err(Failure::eval("the arguments are not two constraints"));
+    };
+    let session = host
+        .session()
+        .ok_or_else(|| Failure::eval("there is no evaluation to read a schema from"))?;
     match document::write(session, config, schema) {
-        Ok(document) => json::compact(&document).map(Value::string).map_err(|_| Failure::eval("a value of the schema cannot be represented in JSON")),
+        Ok(document) => json::compact(&document)
+            .map(Value::string)
+            .map_err(|_| Failure::eval("a value of the schema cannot be represented in JSON")),
         Err(Refusal::Failure(failure)) => Err(failure),
-        Err(Refusal::Unknown) => Ok(Value::Partial { kinds: Kinds::STRING, unknown: true }),
+        Err(Refusal::Unknown) => Ok(Value::Partial {
+            kinds: Kinds::STRING,
+            unknown: true,
+        }),
         Err(Refusal::Stop(stop)) => {
             session.evaluator().interrupt(stop);
             Err(Failure::incomplete("the schema is not known yet"))

@@ -29,7 +29,11 @@ impl From<Failure> for Refusal {
 impl From<Option<(Code, String)>> for Refusal {
     fn from(error: Option<(Code, String)>) -> Self {
         match error {
-            Some((code, message)) => Self::Failure(if code.is_final() { Failure::Eval(message) } else { Failure::Incomplete(message) }),
+            Some((code, message)) => Self::Failure(if code.is_final() {
+                Failure::Eval(message)
+            } else {
+                Failure::Incomplete(message)
+            }),
             None => Self::Unknown,
         }
     }

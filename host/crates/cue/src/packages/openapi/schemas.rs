@@ -1,4 +1,5 @@
-//! From values to schemas: what holds together, what refers to another schema, and which schemas there are.
+//! From values to schemas: what holds together, what refers to another schema, and which schemas
+//! there are.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -73,14 +74,29 @@ impl<'s> Schemas<'s> {
     pub fn new(session: &'s mut Session, config: Config, schema: Node, is_top: bool) -> Self {
         let top = if is_top { schema } else { session.root() };
         let (path, written, open, referred, parent, depth, taken) = Default::default();
-        Self { session, config, schema, top, path, written, open, referred, parent, depth, taken }
+        Self {
+            session,
+            config,
+            schema,
+            top,
+            path,
+            written,
+            open,
+            referred,
+            parent,
+            depth,
+            taken,
+        }
     }
 
     /// The schemas of all definitions, and of what they refer to.
     pub fn all(mut self) -> Generated<Value> {
         for field in fields::all_fields(self.session.evaluator(), self.schema)? {
             let name = self.session.label_name(field.label);
-            if field.class == FieldClass::Definition && field.presence == Presence::Member && !is_internal(&name) {
+            if field.class == FieldClass::Definition
+                && field.presence == Presence::Member
+                && !is_internal(&name)
+            {
                 let name = name.trim_start_matches('#').to_owned();
                 let schema = self.schema(&name, Subschema::Generated(field.node), None)?;
                 self.written.insert(name, Value::Struct(schema));
@@ -92,17 +108,33 @@ impl<'s> Schemas<'s> {
             let schema = self.schema(&last, value, None)?;
             self.written.insert(name, Value::Struct(schema));
         }
-        Ok(Value::Struct(self.written.into_iter().map(|(name, schema)| (Arc::from(name), schema)).collect()))
+        Ok(Value::Struct(
+            self.written
+                .into_iter()
+                .map(|(name, schema)| (Arc::from(name), schema))
+                .collect(),
+        ))
     }
 
     /// Adds the schema of a definition that stands in the value that is being written.
     pub fn add_definition(&mut self, name: &str, schema: Members) {
-        let name = self.path.iter().map(String::as_str).chain([name]).collect::<Vec<_>>().join(".");
+        let name = self
+            .path
+            .iter()
+            .map(String::as_str)
+            .chain([name])
+            .collect::<Vec<_>>()
+            .join(".");
         self.written.insert(name, Value::Struct(schema));
     }
 
     /// The schema of a value under a name; `parent` if it is a field of a branch.
-    pub fn schema(&mut self, name: &str, value: Subschema, parent: Option<Parent>) -> Generated<Members> {
+    pub fn schema(
+        &mut self,
+        name: &str,
+        value: Subschema,
+        parent: Option<Parent>,
+    ) -> Generated<Members> {
         self.path.push(name.to_owned());
         let schema = self.deeper(|schemas| match (&value, &parent) {
             (Subschema::Generated(node), None) if schemas.config.expands => schemas.expanded(*node),
@@ -110,7 +142,13 @@ impl<'s> Schemas<'s> {
         });
         self.path.pop();
         let schema = schema?;
-        self.take(size_of_val(schema.as_slice()) + schema.iter().map(|(_, value)| own_size(value)).sum::<usize>())?;
+        self.take(
+            size_of_val(schema.as_slice())
+                + schema
+                    .iter()
+                    .map(|(_, value)| own_size(value))
+                    .sum::<usize>(),
+        )?;
         Ok(schema)
     }
 
@@ -129,7 +167,9 @@ impl<'s> Schemas<'s> {
     pub fn take(&mut self, bytes: usize) -> Generated<()> {
         self.taken += bytes;
         if self.taken > self.session.available() {
-            return Err(Failure::Limit(format!("the document would take {} bytes", self.taken)).into());
+            return Err(
+                Failure::Limit(format!("the document would take {} bytes", self.taken)).into(),
+            );
         }
         Ok(())
     }
@@ -141,10 +181,16 @@ impl<'s> Schemas<'s> {
             if draft.parent.is_none() {
                 draft.kind = type_of(self.kinds(node)?);
             }
-            let is_call = matches!(expressions::decompose(self.session.evaluator(), node)?, Composition::Atom)
-                && expressions::referent(self.session.evaluator(), node)?.is_none();
+            let is_call = matches!(
+                expressions::decompose(self.session.evaluator(), node)?,
+                Composition::Atom
+            ) && expressions::referent(self.session.evaluator(), node)?.is_none();
             draft.format = format(self.session, node, is_call);
-            draft.is_deprecated = self.session.attributes(node).iter().any(|attribute| is_deprecation(attribute));
+            draft.is_deprecated = self
+                .session
+                .attributes(node)
+                .iter()
+                .any(|attribute| is_deprecation(attribute));
         }
         let is_reference = self.value(&mut draft, value)?;
         if is_reference {
@@ -166,16 +212,24 @@ impl<'s> Schemas<'s> {
     pub fn kinds(&mut self, node: Node) -> Generated<Kinds> {
         // A reference to a value that it stands in was not followed.
         let is_cycle = self.session.error_code(node) == Some(Code::Structural);
-        Ok(match expressions::referent(self.session.evaluator(), node)? {
-            Some(Referent::Field(target)) if is_cycle => shapes::bounded_kinds(self.session.graph(), target),
-            _ => shapes::bounded_kinds(self.session.graph(), node),
-        })
+        Ok(
+            match expressions::referent(self.session.evaluator(), node)? {
+                Some(Referent::Field(target)) if is_cycle => {
+                    shapes::bounded_kinds(self.session.graph(), target)
+                }
+                _ => shapes::bounded_kinds(self.session.graph(), node),
+            },
+        )
     }
 
     /// Fails for an error. That a value contains itself is one only where it is followed.
     pub fn check(&mut self, node: Node) -> Generated<()> {
         self.session.evaluator().ensure(node)?;
-        if self.session.error_code(node) == Some(Code::Structural) { Ok(()) } else { check(self.session, node) }
+        if self.session.error_code(node) == Some(Code::Structural) {
+            Ok(())
+        } else {
+            check(self.session, node)
+        }
     }
 
     /// Adds a value to a schema; whether it is nothing but a reference to another.
@@ -196,7 +250,11 @@ impl<'s> Schemas<'s> {
         if draft.format.is_some() {
             rest.push(node);
         } else {
-            let start = if self.config.expands { self.behind(node)? } else { node };
+            let start = if self.config.expands {
+                self.behind(node)?
+            } else {
+                node
+            };
             for part in self.conjuncts(start)? {
                 match self.reference(part)? {
                     Some(name) if names.contains(&name) => {}
@@ -217,7 +275,8 @@ impl<'s> Schemas<'s> {
             };
             self.check(whole)?;
             if self.kinds(whole)?.intersects(Kinds::STRUCT) {
-                rest.into_iter().try_for_each(|part| self.conjunct(draft, part))?;
+                rest.into_iter()
+                    .try_for_each(|part| self.conjunct(draft, part))?;
             } else {
                 self.evaluated(draft, &Subschema::Evaluated(whole))?;
             }
@@ -230,14 +289,27 @@ impl<'s> Schemas<'s> {
 
     /// The name of the schema that a value refers to, which is written, too.
     fn reference(&mut self, node: Node) -> Generated<Option<String>> {
-        let referent = if self.config.expands { None } else { expressions::referent(self.session.evaluator(), node)? };
+        let referent = if self.config.expands {
+            None
+        } else {
+            expressions::referent(self.session.evaluator(), node)?
+        };
         let ((names, start), value) = match referent {
             None => return Ok(None),
-            Some(Referent::Function(name)) => ((vec![name.to_owned()], node), Subschema::Evaluated(node)),
-            Some(Referent::Field(target)) => match details::names_to(self.session.graph(), target, self.top) {
-                Ok(names) => (names, Subschema::Generated(target)),
-                Err(what) => return Err(Failure::eval(format!("a schema refers to {what}, which has no name in a document")).into()),
-            },
+            Some(Referent::Function(name)) => {
+                ((vec![name.to_owned()], node), Subschema::Evaluated(node))
+            }
+            Some(Referent::Field(target)) => {
+                match details::names_to(self.session.graph(), target, self.top) {
+                    Ok(names) => (names, Subschema::Generated(target)),
+                    Err(what) => {
+                        return Err(Failure::eval(format!(
+                            "a schema refers to {what}, which has no name in a document"
+                        ))
+                        .into());
+                    }
+                }
+            }
         };
         let name = names.join(".");
         // The definitions of the schema value itself are written anyway.
@@ -249,7 +321,11 @@ impl<'s> Schemas<'s> {
 
     /// Adds one of the values that hold together.
     fn conjunct(&mut self, draft: &mut Draft, node: Node) -> Generated<()> {
-        let node = if self.config.expands { self.behind(node)? } else { node };
+        let node = if self.config.expands {
+            self.behind(node)?
+        } else {
+            node
+        };
         let disjuncts = self.disjuncts(node)?;
         if disjuncts.is_empty() {
             return self.evaluated(draft, &Subschema::Evaluated(node));
@@ -257,7 +333,11 @@ impl<'s> Schemas<'s> {
         let mut parts = Vec::new();
         for disjunct in self.without_covered_defaults(disjuncts)? {
             let is_reference = expressions::referent(self.session.evaluator(), disjunct)?.is_some();
-            parts.push(if is_reference { Subschema::Generated(disjunct) } else { Subschema::Evaluated(disjunct) });
+            parts.push(if is_reference {
+                Subschema::Generated(disjunct)
+            } else {
+                Subschema::Evaluated(disjunct)
+            });
         }
         self.disjunction(draft, parts)
     }
@@ -269,8 +349,21 @@ impl<'s> Schemas<'s> {
         }
         let default = match self.session.default_choice(node) {
             Some(Choice::Scalar(value)) => value,
-            Some(Choice::Node(default)) if !matches!(self.session.shape(default), Shape::Constraint { .. }) => self.concrete(default)?,
-            None if matches!(self.session.shape(node), Shape::List { open: true, length: 1.. }) => self.concrete(node)?,
+            Some(Choice::Node(default))
+                if !matches!(self.session.shape(default), Shape::Constraint { .. }) =>
+            {
+                self.concrete(default)?
+            }
+            None if matches!(
+                self.session.shape(node),
+                Shape::List {
+                    open: true,
+                    length: 1..
+                }
+            ) =>
+            {
+                self.concrete(node)?
+            }
             _ => return Ok(()),
         };
         self.take(default.size())?;
@@ -301,13 +394,20 @@ pub(super) fn is_internal(name: &str) -> bool {
 
 /// Whether an attribute such as `@protobuf(1,int,deprecated)` says that a field is to be avoided.
 fn is_deprecation(attribute: &str) -> bool {
-    let body = attribute.strip_prefix("@protobuf(").and_then(|rest| rest.strip_suffix(')'));
-    body.is_some_and(|body| body.split(',').skip(1).any(|word| word.trim() == "deprecated"))
+    let body = attribute
+        .strip_prefix("@protobuf(")
+        .and_then(|rest| rest.strip_suffix(')'));
+    body.is_some_and(|body| {
+        body.split(',')
+            .skip(1)
+            .any(|word| word.trim() == "deprecated")
+    })
 }
 
 /// What a caller chooses. That all references are resolved within the document needs no choice.
 pub(super) struct Config {
-    /// Whether a bound is excluded by a flag beside it, as in OpenAPI 3.0, or by a keyword of its own.
+    /// Whether a bound is excluded by a flag beside it, as in OpenAPI 3.0, or by a keyword of its
+    /// own.
     pub has_flags: bool,
     /// Whether schemas are written where they are referred to.
     pub expands: bool,
@@ -319,7 +419,9 @@ pub(super) fn check(session: &mut Session, node: Node) -> Generated<()> {
     let Evaluator { graph, tracer, .. } = session.evaluator();
     tracer.read(graph, graph.deref(node));
     match session.shape(node) {
-        Shape::Bottom => shapes::concrete_value(session.evaluator(), node)?.map(|_| ()).map_err(Refusal::from),
+        Shape::Bottom => shapes::concrete_value(session.evaluator(), node)?
+            .map(|_| ())
+            .map_err(Refusal::from),
         Shape::Pending(_) | Shape::Struct { open_ended: true } => Err(Refusal::Unknown),
         Shape::Waiting => Err(Failure::incomplete("a part of the schema is not known yet").into()),
         _ => Ok(()),

@@ -1,8 +1,10 @@
-//! Rules that were found by comparing with `cue` 0.17.1. Each expectation is what `cue` gives, unless its test says otherwise.
+//! Rules that were found by comparing with `cue` 0.17.1. Each expectation is what `cue` gives,
+//! unless its test says otherwise.
 
 use super::*;
 
-/// The value of `x`, or `wrong` if the program has a final error, or `incomplete` if `x` is not concrete.
+/// The value of `x`, or `wrong` if the program has a final error, or `incomplete` if `x` is not
+/// concrete.
 fn outcome(source: &str) -> String {
     let (mut session, _) = start(&[source], Vec::new());
     let root = session.root();
@@ -12,7 +14,9 @@ fn outcome(source: &str) -> String {
         return "wrong".to_owned();
     }
     let x = at(&mut session, "x");
-    crate::export::values::concrete_node(&mut session, x).unwrap().map_or_else(|| "incomplete".to_owned(), |value| line(&value))
+    crate::export::values::concrete_node(&mut session, x)
+        .unwrap()
+        .map_or_else(|| "incomplete".to_owned(), |value| line(&value))
 }
 
 fn check(cases: &[(&str, &str)]) {
@@ -26,7 +30,10 @@ fn an_embedded_definition_admits_the_outermost_literal_with_embeddings() {
     check(&[
         ("#A: {}, x: {a: {#A}, a: c: 1, {}}", "{a: {c: 1}}"),
         ("#A: {}, x: {a: {#A}, if true {a: c: 1}}", "{a: {c: 1}}"),
-        ("#A: {}, x: {[string]: {#A}, for k in [\"a\"] {(k): c: 1}}", "{a: {c: 1}}"),
+        (
+            "#A: {}, x: {[string]: {#A}, for k in [\"a\"] {(k): c: 1}}",
+            "{a: {c: 1}}",
+        ),
         ("#A: {}, x: {{#A} & {c: 1}}", "{c: 1}"),
         ("#A: {a: {}}, x: {#A, {a: {#A}}}", "{a: {a: {}}}"),
         ("#A: {}, x: {a: {#A}, a: c: 1}", "wrong"),
@@ -41,9 +48,18 @@ fn an_embedded_definition_admits_the_outermost_literal_with_embeddings() {
 #[test]
 fn a_matcher_opens_its_definition_at_every_level() {
     check(&[
-        ("#M: {matchN(1, [_]), m: {}}, x: #M & {m: c: 1}", "{m: {c: 1}}"),
-        ("#M: {matchIf(_, _, _), m: n: {}}, x: #M & {m: n: c: 1}", "{m: {n: {c: 1}}}"),
-        ("#N: {}, #M: {matchN(1, [_]), m: #N}, x: #M & {m: c: 1}", "wrong"),
+        (
+            "#M: {matchN(1, [_]), m: {}}, x: #M & {m: c: 1}",
+            "{m: {c: 1}}",
+        ),
+        (
+            "#M: {matchIf(_, _, _), m: n: {}}, x: #M & {m: n: c: 1}",
+            "{m: {n: {c: 1}}}",
+        ),
+        (
+            "#N: {}, #M: {matchN(1, [_]), m: #N}, x: #M & {m: c: 1}",
+            "wrong",
+        ),
     ]);
 }
 
@@ -74,20 +90,32 @@ fn disjuncts_are_equal_whatever_constraints_they_have_satisfied() {
 #[test]
 fn merged_disjuncts_keep_their_patterns_for_other_values() {
     check(&[
-        ("#U: {[=~\"a\"]: int} | {[=~\"b\"]: int}, x: (#U | null) & {a: 1}", "{a: 1}"),
-        ("#U: {[=~\"a\"]: int} | {[=~\"b\"]: int}, x: (#U | null) & {b: 1}", "{b: 1}"),
+        (
+            "#U: {[=~\"a\"]: int} | {[=~\"b\"]: int}, x: (#U | null) & {a: 1}",
+            "{a: 1}",
+        ),
+        (
+            "#U: {[=~\"a\"]: int} | {[=~\"b\"]: int}, x: (#U | null) & {b: 1}",
+            "{b: 1}",
+        ),
     ]);
 }
 
 #[test]
 fn a_required_field_that_cannot_be_computed_eliminates_its_branch() {
-    check(&[("x: {} | {g: bool, h!: !g}", "{}"), ("x: {} | {g: bool, h?: !g}", "incomplete")]);
+    check(&[
+        ("x: {} | {g: bool, h!: !g}", "{}"),
+        ("x: {} | {g: bool, h?: !g}", "incomplete"),
+    ]);
 }
 
 #[test]
 fn comprehensions_that_yield_nothing_are_a_struct_for_validators() {
     check(&[
-        ("import \"struct\"\nx: struct.MaxFields(1) & {for v in [] {v}}", "{}"),
+        (
+            "import \"struct\"\nx: struct.MaxFields(1) & {for v in [] {v}}",
+            "{}",
+        ),
         ("x: {matchN(1, [{}]), if false {a: 1}}", "{}"),
         ("x: matchN(1, [int]) & {if false {a: 1}}", "wrong"),
         ("x: {if true {matchN(1, [{}])}}", "incomplete"),
@@ -100,10 +128,19 @@ fn an_error_is_final_if_no_further_value_can_mend_it() {
         ("x: x.a, x: int", "wrong"),
         ("x: x[1], x: [1]", "wrong"),
         ("x: matchN(1, {a: 1}) & 1", "wrong"),
-        ("import \"encoding/json\"\nx: json.Marshal({c: int, b: 1 & 2})", "wrong"),
+        (
+            "import \"encoding/json\"\nx: json.Marshal({c: int, b: 1 & 2})",
+            "wrong",
+        ),
         ("import \"struct\"\nx: \"\\(struct.MinFields(1))\"", "wrong"),
-        ("import \"struct\"\n#M: struct.MinFields(1), x: #M & {}", "wrong"),
-        ("import \"struct\"\n#M: {struct.MinFields(1), ...}, x: #M & {}", "incomplete"),
+        (
+            "import \"struct\"\n#M: struct.MinFields(1), x: #M & {}",
+            "wrong",
+        ),
+        (
+            "import \"struct\"\n#M: {struct.MinFields(1), ...}, x: #M & {}",
+            "incomplete",
+        ),
     ]);
 }
 
@@ -114,20 +151,30 @@ fn a_let_does_not_shadow_a_name_in_its_own_value() {
 
 #[test]
 fn a_recursion_may_select_its_case_from_a_list() {
-    check(&[("f: {n: int, out: [if n > 0 {(f & {\"n\": n - 1}).out}, 0][0]}, x: (f & {n: 3}).out", "0")]);
+    check(&[(
+        "f: {n: int, out: [if n > 0 {(f & {\"n\": n - 1}).out}, 0][0]}, x: (f & {n: 3}).out",
+        "0",
+    )]);
 }
 
 #[test]
 fn a_deadlock_inside_a_matcher_ends() {
-    check(&[("x: matchN(1, [!={a: 1}]) & {a: 2}", "{a: 2}"), ("x: matchN(1, [{a: b + 1, b: a - 1}]) & {}", "incomplete")]);
+    check(&[
+        ("x: matchN(1, [!={a: 1}]) & {a: 2}", "{a: 2}"),
+        ("x: matchN(1, [{a: b + 1, b: a - 1}]) & {}", "incomplete"),
+    ]);
 }
 
 #[test]
 fn a_cycle_of_definitions_inside_an_operand_ends() {
-    check(&[("#A: #B, #B: (#B & {}).a & #A, x: 1", "1"), ("x: #B, #B: (*(x & {}).c | #B)", "incomplete")]);
+    check(&[
+        ("#A: #B, #B: (#B & {}).a & #A, x: 1", "1"),
+        ("x: #B, #B: (*(x & {}).c | #B)", "incomplete"),
+    ]);
 }
 
-/// `cue` gives other results. Specifications may rely on these, which are documented as differences.
+/// `cue` gives other results. Specifications may rely on these, which are documented as
+/// differences.
 #[test]
 fn documented_differences_are_kept() {
     check(&[

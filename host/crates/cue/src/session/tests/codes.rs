@@ -1,5 +1,5 @@
-//! Small programs beside the class of error that CUE 0.17.1 gives their field `x`. In `codes.txt`, each line is followed by that class, or by
-//! `None`.
+//! Small programs beside the class of error that CUE 0.17.1 gives their field `x`. In `codes.txt`,
+//! each line is followed by that class, or by `None`.
 
 use super::*;
 
@@ -22,18 +22,36 @@ fn errors_have_the_class_that_cue_gives_them() {
 
 #[test]
 fn a_custom_message_shows_what_has_no_value_as_an_expression() {
-    assert_eq!(evaluate(&[r#"x: 1/0 | error("infinity and beyond: \(1/0)")"#]), "x: infinity and beyond: (1 / 0)");
-    assert_eq!(evaluate(&[r#"a: {n: int, l: [1]}, x: error("\(a.n), \(a.l), \(a.l[3]), \(null)")"#]), "x: a.n, [1], a.l[3], null");
+    assert_eq!(
+        evaluate(&[r#"x: 1/0 | error("infinity and beyond: \(1/0)")"#]),
+        "x: infinity and beyond: (1 / 0)"
+    );
+    assert_eq!(
+        evaluate(&[r#"a: {n: int, l: [1]}, x: error("\(a.n), \(a.l), \(a.l[3]), \(null)")"#]),
+        "x: a.n, [1], a.l[3], null"
+    );
 }
 
 #[test]
 fn custom_messages_replace_the_reasons_of_the_other_branches() {
-    assert_eq!(evaluate(&[r#"x: {n: >5} | error("too small") | error("try 6"), x: n: 3"#]), "x: too small; try 6");
-    assert_eq!(evaluate(&[r#"#Small: <5 | error("not small"), x: #Small | >100, x: 4 + 3"#]), "x: not small");
+    assert_eq!(
+        evaluate(&[r#"x: {n: >5} | error("too small") | error("try 6"), x: n: 3"#]),
+        "x: too small; try 6"
+    );
+    assert_eq!(
+        evaluate(&[r#"#Small: <5 | error("not small"), x: #Small | >100, x: 4 + 3"#]),
+        "x: not small"
+    );
 }
 
 #[test]
 fn a_recursive_match_is_followed_as_far_as_the_data_goes() {
-    assert_eq!(evaluate(&["#T: matchN(1, [int, {a: #T}]), x: #T & {a: a: a: 1}"]), "{x: {a: {a: {a: 1}}}}");
-    assert_eq!(evaluate(&[r#"#T: matchN(1, [{a?: #T & {b: "added", ...}}]), x: #T & {a: a: a: a: {}}"#]), "{x: {a: {a: {a: {a: {}}}}}}");
+    assert_eq!(
+        evaluate(&["#T: matchN(1, [int, {a: #T}]), x: #T & {a: a: a: 1}"]),
+        "{x: {a: {a: {a: 1}}}}"
+    );
+    assert_eq!(
+        evaluate(&[r#"#T: matchN(1, [{a?: #T & {b: "added", ...}}]), x: #T & {a: a: a: a: {}}"#]),
+        "{x: {a: {a: {a: {a: {}}}}}}"
+    );
 }

@@ -1,4 +1,5 @@
-//! Small programs beside what `cue export` 0.17.1 makes of them. In `exports.txt`, each line is followed by its JSON, or by `error`.
+//! Small programs beside what `cue export` 0.17.1 makes of them. In `exports.txt`, each line is
+//! followed by its JSON, or by `error`.
 
 use super::*;
 
@@ -8,21 +9,34 @@ fn exported(source: &str) -> (Option<serde_json::Value>, Stats) {
     session.want(root, Want::Final);
     assert_eq!(session.run(), Ok(Turn::Done), "{source}");
     let is_right = !session.errors(root).iter().any(|(_, code)| code.is_final());
-    let value = crate::export::values::concrete_node(&mut session, root).unwrap().filter(|_| is_right);
-    (value.map(|value| serde_json::from_str(&crate::export::json::compact(&value).unwrap()).unwrap()), session.stats())
+    let value = crate::export::values::concrete_node(&mut session, root)
+        .unwrap()
+        .filter(|_| is_right);
+    (
+        value.map(|value| {
+            serde_json::from_str(&crate::export::json::compact(&value).unwrap()).unwrap()
+        }),
+        session.stats(),
+    )
 }
 
 #[test]
 fn programs_export_what_cue_exports() {
     let lines: Vec<&str> = include_str!("exports.txt").lines().map(str::trim).collect();
-    let differs = |[source, expected]: &&[&str; 2]| exported(source).0 != (*expected != "error").then(|| serde_json::from_str(expected).unwrap());
+    let differs = |[source, expected]: &&[&str; 2]| {
+        exported(source).0
+            != (*expected != "error").then(|| serde_json::from_str(expected).unwrap())
+    };
     let wrong: Vec<_> = lines.as_chunks().0.iter().filter(differs).collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 #[test]
 fn a_value_that_validates_itself_fails_at_once() {
-    for source in [r#"import "encoding/json", x: y: json.Validate(x) & "{}""#, r#"import "encoding/yaml", x: y: yaml.Validate("{}", x)"#] {
+    for source in [
+        r#"import "encoding/json", x: y: json.Validate(x) & "{}""#,
+        r#"import "encoding/yaml", x: y: yaml.Validate("{}", x)"#,
+    ] {
         let (value, stats) = exported(source);
         assert!(value.is_none() && stats.steps < 200, "{source}: {stats:?}");
     }
@@ -39,10 +53,15 @@ fn folds_enumerations_and_deadlocks_take_linear_work() {
         r#"xs: {for i in _r {"d\(i)": {p?: int, if p == _|_ {(k): true}, k: "on"}}}, for k, v in xs if v.on {(k): v.k}"#,
     ] {
         let [small, large] = [100, 800].map(|size| {
-            let (value, stats) = exported(&format!("import \"list\"\n_r: list.Range(0, {size}, 1)\n{body}"));
+            let (value, stats) = exported(&format!(
+                "import \"list\"\n_r: list.Range(0, {size}, 1)\n{body}"
+            ));
             assert!(value.is_some(), "{body}");
             stats.steps
         });
-        assert!(large < 14 * small, "{body}: {small} steps, and {large} for eight times the size");
+        assert!(
+            large < 14 * small,
+            "{body}: {small} steps, and {large} for eight times the size"
+        );
     }
 }

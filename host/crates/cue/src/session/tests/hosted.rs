@@ -54,17 +54,27 @@ fn hosted(body: &str) -> Session {
 fn question_text(session: &Session, question: QuestionId) -> String {
     match session.question(question).unwrap() {
         Question::Attribute { owner, path, .. } => {
-            let path: Vec<String> = path.iter().map(|label| session.label_name(*label)).collect();
+            let path: Vec<String> = path
+                .iter()
+                .map(|label| session.label_name(*label))
+                .collect();
             format!("{}:{}", session.path(owner), path.join("."))
         }
-        Question::Call { template, arguments } => format!("{}({})", session.path(template), line(&arguments)),
+        Question::Call {
+            template,
+            arguments,
+        } => format!("{}({})", session.path(template), line(&arguments)),
     }
 }
 
 fn run(session: &mut Session) -> Vec<(QuestionId, String)> {
     match session.run().unwrap() {
         Turn::Done => Vec::new(),
-        Turn::Stuck => session.open_questions().into_iter().map(|question| (question, question_text(session, question))).collect(),
+        Turn::Stuck => session
+            .open_questions()
+            .into_iter()
+            .map(|question| (question, question_text(session, question)))
+            .collect(),
     }
 }
 
@@ -77,7 +87,11 @@ fn body(session: &Session, node: Node) -> String {
         Outcome::Waiting(questions) => format!("waiting for {}", questions.len()),
         Outcome::Value(value) => line(&value),
         Outcome::Pending(kinds) => format!("pending {kinds}"),
-        Outcome::Bottom(errors) => errors.iter().map(|error| error.summary.clone()).collect::<Vec<_>>().join("; "),
+        Outcome::Bottom(errors) => errors
+            .iter()
+            .map(|error| error.summary.clone())
+            .collect::<Vec<_>>()
+            .join("; "),
     }
 }
 
@@ -89,20 +103,35 @@ fn owners(session: &mut Session, node: Node) -> Vec<Node> {
 #[test]
 fn a_reference_to_a_computed_attribute_is_asked() {
     let mut session = hosted(
-        "pet: $random.#Resource.random_pet & {length: 2}\nnote: $random.#Resource.local_file & {filename: \"n\", content: \"pet: \\(pet.id)\"}\ngreeting: \"hello, \\(pet.id)\"",
+        "pet: $random.#Resource.random_pet & {length: 2}\nnote: $random.#Resource.local_file & \
+         {filename: \"n\", content: \"pet: \\(pet.id)\"}\ngreeting: \"hello, \\(pet.id)\"",
     );
     let root = session.root();
     session.want(root, Want::Final);
     let questions = run(&mut session);
     assert_eq!(texts(&questions), ["pet:id"]);
-    let (pet, note, greeting) = (at(&mut session, "pet"), at(&mut session, "note"), at(&mut session, "greeting"));
+    let (pet, note, greeting) = (
+        at(&mut session, "pet"),
+        at(&mut session, "note"),
+        at(&mut session, "greeting"),
+    );
     assert_eq!(session.host_kind(pet), Some("resource"));
     assert_eq!(session.owner(note), Some(note));
     assert_eq!(body(&session, pet), "{length: 2}");
     assert_eq!(body(&session, note), "waiting for 1");
-    session.answer(questions[0].0, Answer::Known(Value::string("cat")), Marks { sensitive: true, ephemeral: false });
+    session.answer(
+        questions[0].0,
+        Answer::Known(Value::string("cat")),
+        Marks {
+            sensitive: true,
+            ephemeral: false,
+        },
+    );
     assert!(run(&mut session).is_empty());
-    assert_eq!(body(&session, note), "{filename: \"n\", content: \"pet: cat\"}");
+    assert_eq!(
+        body(&session, note),
+        "{filename: \"n\", content: \"pet: cat\"}"
+    );
     let instance = at(&mut session, "$random");
     assert_eq!(owners(&mut session, note), [instance, pet]);
     assert!(session.trace(greeting).marks.sensitive);
@@ -112,7 +141,9 @@ fn a_reference_to_a_computed_attribute_is_asked() {
 #[test]
 fn unknown_is_pending_and_takes_no_default() {
     let mut session = hosted(
-        "pet: $random.#Resource.random_pet & {length: 2}\na: (*\"a\" | string) & pet.id\nb: pet.id | *\"x\"\nc: \"\\(pet.id)!\"\nd: pet.id == \"x\"\ne: {p: pet.id}\nnote: $random.#Resource.local_file & {filename: pet.id}",
+        "pet: $random.#Resource.random_pet & {length: 2}\na: (*\"a\" | string) & pet.id\nb: \
+         pet.id | *\"x\"\nc: \"\\(pet.id)!\"\nd: pet.id == \"x\"\ne: {p: pet.id}\nnote: \
+         $random.#Resource.local_file & {filename: pet.id}",
     );
     let root = session.root();
     session.want(root, Want::Final);
@@ -127,7 +158,16 @@ fn unknown_is_pending_and_takes_no_default() {
             line(&session.tree(node).unwrap())
         })
         .collect();
-    assert_eq!(shown, ["<string>", "\"x\"", "<string>", "<bool>", "{p: <null|string>}"]);
+    assert_eq!(
+        shown,
+        [
+            "<string>",
+            "\"x\"",
+            "<string>",
+            "<bool>",
+            "{p: <null|string>}"
+        ]
+    );
     let note = at(&mut session, "note");
     assert_eq!(body(&session, note), "{filename: <string>}");
 }
@@ -136,19 +176,34 @@ fn unknown_is_pending_and_takes_no_default() {
 fn a_document_of_schemas_waits_for_what_they_say() {
     let pets = "pet: $random.#Resource.random_pet & {length: 2}\ns: #A: {name: \"pet \\(pet.id)\"}";
     let source = format!(
-        "package demo\nimport (\n\"encoding/openapi\"\nrnd \"random\"\n)\n$random: rnd.#Provider\n{pets}\ndocument: openapi.MarshalSchema({{version: \"3.0.0\"}}, s)"
+        "package demo\nimport (\n\"encoding/openapi\"\nrnd \"random\"\n)\n$random: \
+         rnd.#Provider\n{pets}\ndocument: openapi.MarshalSchema({{version: \"3.0.0\"}}, s)"
     );
-    for (answer, known) in [(Answer::Known(Value::string("cat")), true), (Answer::Unknown, false)] {
+    for (answer, known) in [
+        (Answer::Known(Value::string("cat")), true),
+        (Answer::Unknown, false),
+    ] {
         let (mut session, _) = start(&[&source], vec![("random", RANDOM)]);
         let root = session.root();
         session.want(root, Want::Final);
         let questions = run(&mut session);
         assert_eq!(texts(&questions), ["pet:id"]);
-        session.answer(questions[0].0, answer, Marks { sensitive: true, ephemeral: false });
+        session.answer(
+            questions[0].0,
+            answer,
+            Marks {
+                sensitive: true,
+                ephemeral: false,
+            },
+        );
         assert!(run(&mut session).is_empty());
         let document = at(&mut session, "document");
         let shown = line(&session.tree(document).unwrap());
-        assert_eq!((shown.contains("pet cat"), shown == "<string>"), (known, !known), "{shown}");
+        assert_eq!(
+            (shown.contains("pet cat"), shown == "<string>"),
+            (known, !known),
+            "{shown}"
+        );
         assert!(session.trace(document).marks.sensitive);
     }
 }
@@ -156,14 +211,21 @@ fn a_document_of_schemas_waits_for_what_they_say() {
 #[test]
 fn an_alias_asks_the_original() {
     let mut session = hosted(
-        "pet: $random.#Resource.random_pet & {length: 2}\nx: pet\nlist: [for p in [pet, x] {p}]\ng: {pet: $random.#Resource.random_pet & {length: 1}}\nh: g\nout: [x.id, list[1].id, h.pet.id]",
+        "pet: $random.#Resource.random_pet & {length: 2}\nx: pet\nlist: [for p in [pet, x] \
+         {p}]\ng: {pet: $random.#Resource.random_pet & {length: 1}}\nh: g\nout: [x.id, \
+         list[1].id, h.pet.id]",
     );
     let root = session.root();
     session.want(root, Want::Final);
     let questions = run(&mut session);
     let (pet, x) = (at(&mut session, "pet"), at(&mut session, "x"));
     assert_eq!(session.owner(x), Some(pet));
-    assert!(session.origins(x).iter().any(|origin| origin.target == pet && origin.bare));
+    assert!(
+        session
+            .origins(x)
+            .iter()
+            .any(|origin| origin.target == pet && origin.bare)
+    );
     let mut seen = texts(&questions);
     seen.sort_unstable();
     assert_eq!(seen, ["g.pet:id", "pet:id"]);
@@ -172,15 +234,25 @@ fn an_alias_asks_the_original() {
 #[test]
 fn templates_become_resources_where_they_are_used() {
     let mut session = hosted(
-        "#Site: {name: string, $p: rnd.#Provider, page: $p.#Resource.local_file & {filename: \"\\(name).html\"}}\nsites: [Name=_]: #Site & {name: Name}\nsites: {blue: _, green: _}\nowner: $random.#Resource.random_pet & {length: 1, _salt: $random.#Resource.random_id & {byte_length: 4}, prefix: _salt.hex}\npages: [for s in sites {s.page}]\nfiles: [for p in pages {p.filename}]",
+        "#Site: {name: string, $p: rnd.#Provider, page: $p.#Resource.local_file & {filename: \
+         \"\\(name).html\"}}\nsites: [Name=_]: #Site & {name: Name}\nsites: {blue: _, green: \
+         _}\nowner: $random.#Resource.random_pet & {length: 1, _salt: $random.#Resource.random_id \
+         & {byte_length: 4}, prefix: _salt.hex}\npages: [for s in sites {s.page}]\nfiles: [for p \
+         in pages {p.filename}]",
     );
     let root = session.root();
     session.want(root, Want::Final);
     let questions = run(&mut session);
     assert_eq!(texts(&questions), ["owner._salt:hex"]);
     let files = at(&mut session, "files");
-    assert_eq!(line(&session.tree(files).unwrap()), "[\"blue.html\", \"green.html\"]");
-    let (page, first) = (at(&mut session, "sites.blue.page"), at(&mut session, "pages.0"));
+    assert_eq!(
+        line(&session.tree(files).unwrap()),
+        "[\"blue.html\", \"green.html\"]"
+    );
+    let (page, first) = (
+        at(&mut session, "sites.blue.page"),
+        at(&mut session, "pages.0"),
+    );
     assert_eq!(session.owner(page), Some(page));
     assert_eq!(session.owner(first), Some(page));
     let salt = at(&mut session, "owner._salt");
@@ -191,7 +263,8 @@ fn templates_become_resources_where_they_are_used() {
 #[test]
 fn depends_on_is_read_by_where_it_points() {
     let mut session = hosted(
-        "pet: $random.#Resource.random_pet & {length: 2}\ng: {n: $random.#Resource.local_file & {filename: \"a\", $depends_on: [pet, pet.id]}}",
+        "pet: $random.#Resource.random_pet & {length: 2}\ng: {n: $random.#Resource.local_file & \
+         {filename: \"a\", $depends_on: [pet, pet.id]}}",
     );
     let root = session.root();
     session.want(root, Want::Final);
@@ -207,7 +280,9 @@ fn depends_on_is_read_by_where_it_points() {
 #[test]
 fn functions_are_called_once_their_arguments_are_known() {
     let mut session = hosted(
-        "d: $random.#Function.direxists & {path: \"/x\"}\nok: d.result\npet: $random.#Resource.random_pet & {length: 1}\ne: $random.#Function.direxists & {path: pet.id}\nno: e.result",
+        "d: $random.#Function.direxists & {path: \"/x\"}\nok: d.result\npet: \
+         $random.#Resource.random_pet & {length: 1}\ne: $random.#Function.direxists & {path: \
+         pet.id}\nno: e.result",
     );
     let root = session.root();
     session.want(root, Want::Final);
@@ -216,7 +291,11 @@ fn functions_are_called_once_their_arguments_are_known() {
     seen.sort_unstable();
     assert_eq!(seen, ["d({path: \"/x\"})", "pet:id"]);
     for (question, text) in &questions {
-        let answer = if text.starts_with("d(") { Answer::Known(Value::Bool(true)) } else { Answer::Unknown };
+        let answer = if text.starts_with("d(") {
+            Answer::Known(Value::Bool(true))
+        } else {
+            Answer::Unknown
+        };
         session.answer(*question, answer, Marks::default());
     }
     assert!(run(&mut session).is_empty());
@@ -227,8 +306,10 @@ fn functions_are_called_once_their_arguments_are_known() {
 
 #[test]
 fn presence_that_hangs_on_an_unknown_is_reported() {
-    let mut session =
-        hosted("other: $random.#Resource.random_pet & {length: 1}\nif other.id != \"x\" {note: $random.#Resource.local_file & {filename: \"o\"}}");
+    let mut session = hosted(
+        "other: $random.#Resource.random_pet & {length: 1}\nif other.id != \"x\" {note: \
+         $random.#Resource.local_file & {filename: \"o\"}}",
+    );
     let root = session.root();
     session.want(root, Want::Final);
     let questions = run(&mut session);
@@ -245,8 +326,10 @@ fn presence_that_hangs_on_an_unknown_is_reported() {
 
 #[test]
 fn a_cycle_through_resources_is_a_circle_of_questions() {
-    let mut session =
-        hosted("a: $random.#Resource.random_pet & {length: 1, keepers: k: b.id}\nb: $random.#Resource.random_pet & {length: 1, keepers: k: a.id}");
+    let mut session = hosted(
+        "a: $random.#Resource.random_pet & {length: 1, keepers: k: b.id}\nb: \
+         $random.#Resource.random_pet & {length: 1, keepers: k: a.id}",
+    );
     let root = session.root();
     session.want(root, Want::Final);
     let questions = run(&mut session);
@@ -259,15 +342,24 @@ fn a_cycle_through_resources_is_a_circle_of_questions() {
 
 #[test]
 fn parts_of_configured_elements_are_asked_by_index() {
-    let mut session =
-        hosted("f: $random.#Resource.local_file & {filename: \"a\", rules: [{name: \"r\"}]}\nout: f.rules[0].id\nname: f.rules[0].name");
+    let mut session = hosted(
+        "f: $random.#Resource.local_file & {filename: \"a\", rules: [{name: \"r\"}]}\nout: \
+         f.rules[0].id\nname: f.rules[0].name",
+    );
     let root = session.root();
     session.want(root, Want::Final);
     let questions = run(&mut session);
     assert_eq!(texts(&questions), ["f:rules.0.id"]);
     let f = at(&mut session, "f");
-    assert_eq!(body(&session, f), "{filename: \"a\", rules: [{name: \"r\"}]}");
-    session.answer(questions[0].0, Answer::Known(Value::string("i")), Marks::default());
+    assert_eq!(
+        body(&session, f),
+        "{filename: \"a\", rules: [{name: \"r\"}]}"
+    );
+    session.answer(
+        questions[0].0,
+        Answer::Known(Value::string("i")),
+        Marks::default(),
+    );
     assert!(run(&mut session).is_empty());
     let out = at(&mut session, "out");
     assert_eq!(line(&session.tree(out).unwrap()), "\"i\"");
@@ -275,14 +367,20 @@ fn parts_of_configured_elements_are_asked_by_index() {
 
 #[test]
 fn results_of_functions_reach_other_hosted_nodes() {
-    let mut session =
-        hosted("d: ($random.#Function.direxists & {path: \"/x\"}).result\nf: $random.#Resource.random_pet & {length: 1, keepers: k: \"\\(d)\"}");
+    let mut session = hosted(
+        "d: ($random.#Function.direxists & {path: \"/x\"}).result\nf: \
+         $random.#Resource.random_pet & {length: 1, keepers: k: \"\\(d)\"}",
+    );
     let root = session.root();
     session.want(root, Want::Final);
     let questions = run(&mut session);
     assert_eq!(questions.len(), 1, "{questions:?}");
     for (question, _) in &questions {
-        session.answer(*question, Answer::Known(Value::Bool(true)), Marks::default());
+        session.answer(
+            *question,
+            Answer::Known(Value::Bool(true)),
+            Marks::default(),
+        );
     }
     assert!(run(&mut session).is_empty());
     let f = at(&mut session, "f");
@@ -291,12 +389,19 @@ fn results_of_functions_reach_other_hosted_nodes() {
 
 #[test]
 fn a_result_decides_a_disjunction_of_its_reader() {
-    let mut session = hosted("d: ($random.#Function.direxists & {path: \"/x\"}).result\nx: (bool | null) & d\ny: (*\"a\" | bool | null) & d");
+    let mut session = hosted(
+        "d: ($random.#Function.direxists & {path: \"/x\"}).result\nx: (bool | null) & d\ny: \
+         (*\"a\" | bool | null) & d",
+    );
     let root = session.root();
     session.want(root, Want::Final);
     let questions = run(&mut session);
     assert_eq!(questions.len(), 1, "{questions:?}");
-    session.answer(questions[0].0, Answer::Known(Value::Bool(true)), Marks::default());
+    session.answer(
+        questions[0].0,
+        Answer::Known(Value::Bool(true)),
+        Marks::default(),
+    );
     assert!(run(&mut session).is_empty());
     let (x, y) = (at(&mut session, "x"), at(&mut session, "y"));
     assert_eq!(line(&session.tree(x).unwrap()), "true");
@@ -306,7 +411,9 @@ fn a_result_decides_a_disjunction_of_its_reader() {
 #[test]
 fn an_element_that_embeds_a_reference_alone_is_an_alias() {
     let mut session = hosted(
-        "pet: $random.#Resource.random_pet & {length: 1}\nall: [for p in [pet] {p}]\nother: $random.#Resource.random_pet & {length: pet.length}\nthird: $random.#Resource.random_pet & {length: other.length}",
+        "pet: $random.#Resource.random_pet & {length: 1}\nall: [for p in [pet] {p}]\nother: \
+         $random.#Resource.random_pet & {length: pet.length}\nthird: $random.#Resource.random_pet \
+         & {length: other.length}",
     );
     let root = session.root();
     session.want(root, Want::Final);
@@ -314,14 +421,19 @@ fn an_element_that_embeds_a_reference_alone_is_an_alias() {
     let (pet, element) = (at(&mut session, "pet"), at(&mut session, "all.0"));
     assert!(session.origins(element).iter().any(|origin| origin.bare));
     assert_eq!(session.owner(element), Some(pet));
-    let (third, other, instance) = (at(&mut session, "third"), at(&mut session, "other"), at(&mut session, "$random"));
+    let (third, other, instance) = (
+        at(&mut session, "third"),
+        at(&mut session, "other"),
+        at(&mut session, "$random"),
+    );
     assert_eq!(owners(&mut session, third), [instance, other]);
 }
 
 #[test]
 fn an_attribute_of_both_kinds_takes_that_of_another() {
     let mut session = hosted(
-        "a: $random.#Resource.random_pet & {}\nb: $random.#Resource.random_pet & {}\nc: $random.#Resource.random_pet & {length: a.length}\nout: c.length",
+        "a: $random.#Resource.random_pet & {}\nb: $random.#Resource.random_pet & {}\nc: \
+         $random.#Resource.random_pet & {length: a.length}\nout: c.length",
     );
     let root = session.root();
     session.want(root, Want::Final);
@@ -340,14 +452,19 @@ fn an_attribute_of_both_kinds_takes_that_of_another() {
 #[test]
 fn a_value_of_two_answers_asks_for_both() {
     let mut session = hosted(
-        "a: $random.#Resource.random_pet & {}\nb: $random.#Resource.random_pet & {}\nc: $random.#Resource.random_pet & {length: a.length & b.length}",
+        "a: $random.#Resource.random_pet & {}\nb: $random.#Resource.random_pet & {}\nc: \
+         $random.#Resource.random_pet & {length: a.length & b.length}",
     );
     let root = session.root();
     session.want(root, Want::Final);
     for expected in ["a:length", "b:length"] {
         let questions = run(&mut session);
         assert_eq!(texts(&questions), [expected]);
-        session.answer(questions[0].0, Answer::Known(Value::integer(if expected == "a:length" { 1 } else { 2 })), Marks::default());
+        session.answer(
+            questions[0].0,
+            Answer::Known(Value::integer(if expected == "a:length" { 1 } else { 2 })),
+            Marks::default(),
+        );
     }
     assert!(run(&mut session).is_empty());
     let c = at(&mut session, "c");
@@ -356,14 +473,25 @@ fn a_value_of_two_answers_asks_for_both() {
 
 #[test]
 fn a_text_counts_for_every_place_where_a_host_reads_it() {
-    let doubled: String = (0..19).map(|at| format!("text{}: text{at} + text{at}\n", at + 1)).collect();
+    let doubled: String = (0..19)
+        .map(|at| format!("text{}: text{at} + text{at}\n", at + 1))
+        .collect();
     let note = "\"note-\\(i)\": $random.#Resource.local_file & {filename: \"n\", content: text19}";
-    let notes = |count: usize| format!("text0: \"0123456789abcdef\"\n{doubled}for i in {:?} {{{note}}}", (0..count).collect::<Vec<_>>());
+    let notes = |count: usize| {
+        format!(
+            "text0: \"0123456789abcdef\"\n{doubled}for i in {:?} {{{note}}}",
+            (0..count).collect::<Vec<_>>()
+        )
+    };
     for (count, expected) in [(2, None), (40, Some("bytes"))] {
         let mut session = hosted(&notes(count));
         let root = session.root();
         session.want(root, Want::Final);
-        assert_eq!(session.run().err().map(|exceeded| exceeded.what), expected, "{count}");
+        assert_eq!(
+            session.run().err().map(|exceeded| exceeded.what),
+            expected,
+            "{count}"
+        );
     }
 }
 
@@ -380,27 +508,48 @@ fn a_branch_asks_for_what_it_refers_to() {
         ("x: *(pet.id & \"dog\") | \"none\"", "\"none\""),
     ];
     for (text, expected) in cases {
-        let mut session = hosted(&format!("pet: $random.#Resource.random_pet & {{length: 2}}\n{text}"));
+        let mut session = hosted(&format!(
+            "pet: $random.#Resource.random_pet & {{length: 2}}\n{text}"
+        ));
         let root = session.root();
         session.want(root, Want::Final);
         for (question, _) in run(&mut session) {
-            session.answer(question, Answer::Known(Value::string("cat")), Marks::default());
+            session.answer(
+                question,
+                Answer::Known(Value::string("cat")),
+                Marks::default(),
+            );
         }
         assert!(run(&mut session).is_empty());
         let x = at(&mut session, "x");
         assert_eq!(line(&session.tree(x).unwrap()), expected, "{text}");
-        let (pet, asked) = (at(&mut session, "pet"), !session.questions(session.trace(x).asks).is_empty());
-        assert!(session.nodes(session.trace(x).owners).contains(&pet) && asked, "{text}: {:?}", session.trace(x));
+        let (pet, asked) = (
+            at(&mut session, "pet"),
+            !session.questions(session.trace(x).asks).is_empty(),
+        );
+        assert!(
+            session.nodes(session.trace(x).owners).contains(&pet) && asked,
+            "{text}: {:?}",
+            session.trace(x)
+        );
     }
 }
 
 #[test]
 fn who_reads_many_answers_reads_them_a_few_times() {
     let steps = |count: usize, reversed: bool| {
-        let pets: String = (0..count).map(|index| format!("\tp{index}: $random.#Resource.random_pet & {{length: 2}}\n")).collect();
-        let head = "package demo\nimport rnd \"random\"\nimport \"strings\"\n$random: rnd.#Provider";
-        let readers: String = (0..count).map(|index| format!("r{index}: $random.#Resource.random_pet & {{prefix: ids}}\n")).collect();
-        let source = format!("{head}\npets: {{\n{pets}}}\nids: strings.Join([for p in pets {{p.id}}], \",\")\n{readers}");
+        let pets: String = (0..count)
+            .map(|index| format!("\tp{index}: $random.#Resource.random_pet & {{length: 2}}\n"))
+            .collect();
+        let head =
+            "package demo\nimport rnd \"random\"\nimport \"strings\"\n$random: rnd.#Provider";
+        let readers: String = (0..count)
+            .map(|index| format!("r{index}: $random.#Resource.random_pet & {{prefix: ids}}\n"))
+            .collect();
+        let source = format!(
+            "{head}\npets: {{\n{pets}}}\nids: strings.Join([for p in pets {{p.id}}], \
+             \",\")\n{readers}"
+        );
         let mut session = start(&[&source], vec![("random", RANDOM)]).0;
         let root = session.root();
         session.want(root, Want::Final);
@@ -410,7 +559,11 @@ fn who_reads_many_answers_reads_them_a_few_times() {
             questions.reverse();
         }
         for (question, _) in questions {
-            session.answer(question, Answer::Known(Value::string("cat")), Marks::default());
+            session.answer(
+                question,
+                Answer::Known(Value::string("cat")),
+                Marks::default(),
+            );
             session.run().unwrap();
         }
         let ids = at(&mut session, "ids");
@@ -429,15 +582,21 @@ fn who_reads_many_answers_reads_them_a_few_times() {
 /// The kinds of an expression over attributes none of which is known, or its error.
 fn over_unknowns(expression: &str) -> String {
     let source = format!(
-        "import (rnd \"random\", \"strings\", \"list\")\n_used: [strings.Join, list.Sum]\n$random: rnd.#Provider\nr: $random.#Resource.typed\nx: {expression}"
+        "import (rnd \"random\", \"strings\", \"list\")\n_used: [strings.Join, \
+         list.Sum]\n$random: rnd.#Provider\nr: $random.#Resource.typed\nx: {expression}"
     );
     let mut session = start(&[&source], vec![("random", RANDOM)]).0;
     session.want(session.root(), Want::Final);
     while session.run().unwrap() == Turn::Stuck {
-        session.open_questions().into_iter().for_each(|question| session.answer(question, Answer::Unknown, Marks::default()));
+        session
+            .open_questions()
+            .into_iter()
+            .for_each(|question| session.answer(question, Answer::Unknown, Marks::default()));
     }
     let node = at(&mut session, "x");
-    session.tree(node).map_or_else(|error| error.summary, |value| line(&value))
+    session
+        .tree(node)
+        .map_or_else(|error| error.summary, |value| line(&value))
 }
 
 #[test]
@@ -454,48 +613,115 @@ fn an_unknown_has_its_declared_type() {
         ("r.names[0]", "<string>"),
         ("r.sizes.a + r.routes[0].port", "<number>"),
         (r#"strings.Join(r.names, r.text)"#, "<string>"),
-        (r#"strings.Join(strings.Split(r.text, "-"), ",")"#, "<string>"),
+        (
+            r#"strings.Join(strings.Split(r.text, "-"), ",")"#,
+            "<string>",
+        ),
         ("div(r.count, 2)", "<int>"),
-        ("r.text + 1", "x: invalid operands to + (types string and int)"),
-        (r#""a" + r.count"#, "x: invalid operands to + (types string and number)"),
-        ("r.text < 1", "x: invalid operands to < (types string and int)"),
-        ("r.text && true", "x: invalid operands to && (types string and bool)"),
-        ("r.names[0] - 1", "x: invalid operands to - (types string and int)"),
+        (
+            "r.text + 1",
+            "x: invalid operands to + (types string and int)",
+        ),
+        (
+            r#""a" + r.count"#,
+            "x: invalid operands to + (types string and number)",
+        ),
+        (
+            "r.text < 1",
+            "x: invalid operands to < (types string and int)",
+        ),
+        (
+            "r.text && true",
+            "x: invalid operands to && (types string and bool)",
+        ),
+        (
+            "r.names[0] - 1",
+            "x: invalid operands to - (types string and int)",
+        ),
         ("r.count / 0", "x: division by zero"),
         ("-r.text", "x: cannot use a value of type string as number"),
         ("!r.text", "x: cannot use a value of type string as bool"),
-        ("r.text.name", "x: cannot use a value of type string as struct"),
+        (
+            "r.text.name",
+            "x: cannot use a value of type string as struct",
+        ),
         ("r.text[0]", "x: cannot use a value of type string as list"),
-        ("r.names.first", "x: cannot use a value of type list as struct"),
+        (
+            "r.names.first",
+            "x: cannot use a value of type list as struct",
+        ),
         ("r.routes[0].prot", "x: undefined field: prot"),
         ("[1][r.text]", "x: cannot use a value of type string as int"),
-        ("len(r.count)", "x: cannot use a value of type number as string|bytes|list|struct"),
-        ("div(r.count, r.text)", "x: cannot use a value of type string as int"),
-        (r#""\(r.names)""#, "x: cannot use a value of type list as bool|number|string|bytes"),
-        (r#"strings.Join(r.text, ",")"#, "x: cannot use a value of type string as list"),
-        (r#"strings.Join([r.text, r.count], ",")"#, "x: cannot use a value of type number as string"),
-        ("list.Sum(r.names)", "x: cannot use a value of type string as number"),
-        ("[for v in r.text {v}]", "x: cannot use a value of type string as list|struct"),
-        ("{if r.text {a: 1}}", "x: cannot use a value of type string as bool"),
-        ("{(r.count): 1}", "x: cannot use a value of type number as string"),
+        (
+            "len(r.count)",
+            "x: cannot use a value of type number as string|bytes|list|struct",
+        ),
+        (
+            "div(r.count, r.text)",
+            "x: cannot use a value of type string as int",
+        ),
+        (
+            r#""\(r.names)""#,
+            "x: cannot use a value of type list as bool|number|string|bytes",
+        ),
+        (
+            r#"strings.Join(r.text, ",")"#,
+            "x: cannot use a value of type string as list",
+        ),
+        (
+            r#"strings.Join([r.text, r.count], ",")"#,
+            "x: cannot use a value of type number as string",
+        ),
+        (
+            "list.Sum(r.names)",
+            "x: cannot use a value of type string as number",
+        ),
+        (
+            "[for v in r.text {v}]",
+            "x: cannot use a value of type string as list|struct",
+        ),
+        (
+            "{if r.text {a: 1}}",
+            "x: cannot use a value of type string as bool",
+        ),
+        (
+            "{(r.count): 1}",
+            "x: cannot use a value of type number as string",
+        ),
     ];
-    let found = cases.map(|(expression, expected)| (expression, expected, over_unknowns(expression)));
-    let wrong: Vec<_> = found.iter().filter(|(_, expected, found)| expected != found).collect();
+    let found =
+        cases.map(|(expression, expected)| (expression, expected, over_unknowns(expression)));
+    let wrong: Vec<_> = found
+        .iter()
+        .filter(|(_, expected, found)| expected != found)
+        .collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 #[test]
 fn a_part_of_a_marked_field_is_marked() {
-    let (mut session, _) = start(&["p: a: b: 1\nc: p @mark(sensitive)\nd: c\nr: c.a.b\ns: d.a.b + 1\nt: p.a.b"], Vec::new());
+    let (mut session, _) = start(
+        &["p: a: b: 1\nc: p @mark(sensitive)\nd: c\nr: c.a.b\ns: d.a.b + 1\nt: p.a.b"],
+        Vec::new(),
+    );
     session.want(session.root(), Want::Final);
     session.run().unwrap();
-    let marked = ["r", "s", "t"].map(|name| session.trace(session.member(session.root(), name).unwrap()).marks.sensitive);
+    let marked = ["r", "s", "t"].map(|name| {
+        session
+            .trace(session.member(session.root(), name).unwrap())
+            .marks
+            .sensitive
+    });
     assert_eq!(marked, [true, true, false]);
 }
 
 #[test]
 fn a_field_is_not_selected_from_a_value_that_an_answer_leaves_incomplete() {
-    for reader in ["(t.sizes.extra & {o: 1}).o", "(t.sizes.extra & {o: 1}).o + 1", "_y.o, _y: t.sizes.extra & {o: 1}"] {
+    for reader in [
+        "(t.sizes.extra & {o: 1}).o",
+        "(t.sizes.extra & {o: 1}).o + 1",
+        "_y.o, _y: t.sizes.extra & {o: 1}",
+    ] {
         let mut session = hosted(&format!("t: $random.#Resource.typed\nx: {reader}"));
         let root = session.root();
         session.want(root, Want::Final);
@@ -503,7 +729,11 @@ fn a_field_is_not_selected_from_a_value_that_an_answer_leaves_incomplete() {
         assert_eq!(texts(&questions), ["t:sizes"]);
         let x = at(&mut session, "x");
         assert_eq!(body(&session, x), "waiting for 1", "{reader}");
-        session.answer(questions[0].0, Answer::Known(Value::Struct(Vec::new())), Marks::default());
+        session.answer(
+            questions[0].0,
+            Answer::Known(Value::Struct(Vec::new())),
+            Marks::default(),
+        );
         assert!(run(&mut session).is_empty());
         assert_eq!(session.error_code(x), Some(Code::Incomplete), "{reader}");
     }
@@ -511,21 +741,35 @@ fn a_field_is_not_selected_from_a_value_that_an_answer_leaves_incomplete() {
 
 #[test]
 fn a_custom_message_hides_a_secret_in_a_struct() {
-    let mut session = hosted("pet: $random.#Resource.random_pet & {length: 2}\nx: 1 & 2 | error(\"bad \\({name: pet.id})\")");
+    let mut session = hosted(
+        "pet: $random.#Resource.random_pet & {length: 2}\nx: 1 & 2 | error(\"bad \\({name: \
+         pet.id})\")",
+    );
     let root = session.root();
     session.want(root, Want::Final);
     let questions = run(&mut session);
-    session.answer(questions[0].0, Answer::Known(Value::string("cat")), Marks { sensitive: true, ephemeral: false });
+    session.answer(
+        questions[0].0,
+        Answer::Known(Value::string("cat")),
+        Marks {
+            sensitive: true,
+            ephemeral: false,
+        },
+    );
     assert!(run(&mut session).is_empty());
     let x = at(&mut session, "x");
     let error = session.error(x).unwrap();
-    assert!(error.summary.contains("(sensitive value)") && !format!("{error:?}").contains("cat"), "{error:?}");
+    assert!(
+        error.summary.contains("(sensitive value)") && !format!("{error:?}").contains("cat"),
+        "{error:?}"
+    );
 }
 
 #[test]
 fn a_recursive_match_accepts_data_with_an_unknown_part() {
     let mut session = hosted(
-        "pet: $random.#Resource.random_pet & {length: 2}\n#S: matchN(1, [string, {n: #S, m?: #S}])\nx: #S & {n: n: n: n: n: pet.id, m: n: \"a\"}",
+        "pet: $random.#Resource.random_pet & {length: 2}\n#S: matchN(1, [string, {n: #S, m?: \
+         #S}])\nx: #S & {n: n: n: n: n: pet.id, m: n: \"a\"}",
     );
     let root = session.root();
     session.want(root, Want::Final);

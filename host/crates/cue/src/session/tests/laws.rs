@@ -28,7 +28,10 @@ enum Declaration {
     For(Term),
 }
 
-const ATOMS: &[&str] = &["1", "2", "7", "\"x\"", "\"y\"", "true", "null", "int", "string", "number", "_", ">=0", "<5", "!=2", "=~\"^x\""];
+const ATOMS: &[&str] = &[
+    "1", "2", "7", "\"x\"", "\"y\"", "true", "null", "int", "string", "number", "_", ">=0", "<5",
+    "!=2", "=~\"^x\"",
+];
 const NAMES: &[&str] = &["a", "b", "c", "_h", "#d"];
 const REFERENCES: &[&str] = &["#A", "#B"];
 
@@ -62,7 +65,12 @@ fn term() -> impl Strategy<Value = Term> {
 
 /// The definitions that terms refer to: `#B` may refer to `#A`, and nothing to itself.
 fn definitions() -> impl Strategy<Value = Vec<(&'static str, Term)>> {
-    (term(), term()).prop_map(|(a, b)| vec![("#A", without(&a, REFERENCES)), ("#B", without(&b, &["#B"]))])
+    (term(), term()).prop_map(|(a, b)| {
+        vec![
+            ("#A", without(&a, REFERENCES)),
+            ("#B", without(&b, &["#B"])),
+        ]
+    })
 }
 
 /// A term with some references taken out.
@@ -72,16 +80,25 @@ fn without(term: &Term, names: &[&str]) -> Term {
         Term::Atom(atom) if names.contains(atom) => Term::Atom("_"),
         Term::Atom(atom) => Term::Atom(atom),
         Term::And(terms) => Term::And(terms.iter().map(inner).collect()),
-        Term::Or(terms) => Term::Or(terms.iter().map(|(marked, term)| (*marked, inner(term))).collect()),
+        Term::Or(terms) => Term::Or(
+            terms
+                .iter()
+                .map(|(marked, term)| (*marked, inner(term)))
+                .collect(),
+        ),
         Term::List(terms) => Term::List(terms.iter().map(inner).collect()),
         Term::Struct(declarations) => Term::Struct(
             declarations
                 .iter()
                 .map(|declaration| match declaration {
-                    Declaration::Field(name, mark, term) => Declaration::Field(name, mark, inner(term)),
+                    Declaration::Field(name, mark, term) => {
+                        Declaration::Field(name, mark, inner(term))
+                    }
                     Declaration::Pattern(term) => Declaration::Pattern(inner(term)),
                     Declaration::Embedding(term) => Declaration::Embedding(inner(term)),
-                    Declaration::If(guard, name, term) => Declaration::If(*guard, name, inner(term)),
+                    Declaration::If(guard, name, term) => {
+                        Declaration::If(*guard, name, inner(term))
+                    }
                     Declaration::For(term) => Declaration::For(inner(term)),
                 })
                 .collect(),
@@ -94,7 +111,10 @@ struct Dice(u64);
 
 impl Dice {
     fn below(&mut self, count: usize) -> usize {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.0 = self
+            .0
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) as usize % count.max(1)
     }
 
@@ -116,7 +136,10 @@ fn shuffled(term: &Term, dice: &mut Dice) -> Term {
             Term::And(terms)
         }
         Term::Or(terms) => {
-            let mut terms: Vec<_> = terms.iter().map(|(marked, term)| (*marked, shuffled(term, dice))).collect();
+            let mut terms: Vec<_> = terms
+                .iter()
+                .map(|(marked, term)| (*marked, shuffled(term, dice)))
+                .collect();
             dice.shuffle(&mut terms);
             Term::Or(terms)
         }
@@ -125,10 +148,14 @@ fn shuffled(term: &Term, dice: &mut Dice) -> Term {
             let mut declarations: Vec<_> = declarations
                 .iter()
                 .map(|declaration| match declaration {
-                    Declaration::Field(name, mark, term) => Declaration::Field(name, mark, shuffled(term, dice)),
+                    Declaration::Field(name, mark, term) => {
+                        Declaration::Field(name, mark, shuffled(term, dice))
+                    }
                     Declaration::Pattern(term) => Declaration::Pattern(shuffled(term, dice)),
                     Declaration::Embedding(term) => Declaration::Embedding(shuffled(term, dice)),
-                    Declaration::If(guard, name, term) => Declaration::If(*guard, name, shuffled(term, dice)),
+                    Declaration::If(guard, name, term) => {
+                        Declaration::If(*guard, name, shuffled(term, dice))
+                    }
                     Declaration::For(term) => Declaration::For(shuffled(term, dice)),
                 })
                 .collect();
@@ -145,7 +172,9 @@ fn text(term: &Term) -> String {
         Term::Atom(atom) => (*atom).to_owned(),
         Term::And(terms) => format!("({})", joined(terms.iter().map(text).collect(), " & ")),
         Term::Or(terms) => {
-            let branch = |(marked, term): &(bool, Term)| format!("{}{}", if *marked { "*" } else { "" }, text(term));
+            let branch = |(marked, term): &(bool, Term)| {
+                format!("{}{}", if *marked { "*" } else { "" }, text(term))
+            };
             format!("({})", joined(terms.iter().map(branch).collect(), " | "))
         }
         Term::List(terms) => format!("[{}]", joined(terms.iter().map(text).collect(), ", ")),
@@ -154,10 +183,17 @@ fn text(term: &Term) -> String {
                 Declaration::Field(name, mark, term) => format!("{name}{mark}: {}", text(term)),
                 Declaration::Pattern(term) => format!("[=~\"^[ab]$\"]: {}", text(term)),
                 Declaration::Embedding(term) => text(term),
-                Declaration::If(guard, name, term) => format!("if {guard} {{{name}: {}}}", text(term)),
-                Declaration::For(term) => format!("for k in [\"a\", \"f\"] {{(k): {}}}", text(term)),
+                Declaration::If(guard, name, term) => {
+                    format!("if {guard} {{{name}: {}}}", text(term))
+                }
+                Declaration::For(term) => {
+                    format!("for k in [\"a\", \"f\"] {{(k): {}}}", text(term))
+                }
             };
-            format!("{{{}}}", joined(declarations.iter().map(declaration).collect(), ", "))
+            format!(
+                "{{{}}}",
+                joined(declarations.iter().map(declaration).collect(), ", ")
+            )
         }
     }
 }
@@ -190,22 +226,43 @@ fn normal(tree: &Tree) -> String {
         parts.join(" ")
     };
     let core = match &tree.content {
-        Content::Bottom(problem) => return if problem.code.is_incomplete() { "incomplete".into() } else { "error".into() },
+        Content::Bottom(problem) => {
+            return if problem.code.is_incomplete() {
+                "incomplete".into()
+            } else {
+                "error".into()
+            };
+        }
         Content::Scalar(value) => line(value),
         Content::Struct => "struct".into(),
         Content::List { elements, rest } => {
-            format!("[{}{}]", elements.iter().map(normal).collect::<Vec<_>>().join(", "), if rest.is_some() { " ..." } else { "" })
+            format!(
+                "[{}{}]",
+                elements.iter().map(normal).collect::<Vec<_>>().join(", "),
+                if rest.is_some() { " ..." } else { "" }
+            )
         }
         Content::Kinds(kinds) => kinds.to_string(),
         Content::Constraints { kinds, constraints } => {
             let constraint = |constraint: &Constraint| match constraint {
-                Constraint::Bound { operator, operand } => format!("{operator:?} {}", normal(operand)),
+                Constraint::Bound { operator, operand } => {
+                    format!("{operator:?} {}", normal(operand))
+                }
                 Constraint::Validator(text) => text.to_string(),
             };
-            format!("{kinds} {}", sorted(constraints.iter().map(constraint).collect()))
+            format!(
+                "{kinds} {}",
+                sorted(constraints.iter().map(constraint).collect())
+            )
         }
         Content::Disjunction { branches, defaults } => {
-            let branch = |(index, branch): (usize, &Tree)| format!("{}({})", if index < *defaults { "*" } else { "" }, normal(branch));
+            let branch = |(index, branch): (usize, &Tree)| {
+                format!(
+                    "{}({})",
+                    if index < *defaults { "*" } else { "" },
+                    normal(branch)
+                )
+            };
             return sorted(branches.iter().enumerate().map(branch).collect());
         }
     };
@@ -219,17 +276,27 @@ fn normal(tree: &Tree) -> String {
     };
     // An error in a part is one of the whole; where it shows may differ.
     let fields: Vec<String> = tree.fields.iter().map(field).collect();
-    if core.contains("error") || tree.fields.iter().any(|field| field.constraint.is_none() && normal(&field.value) == "error") {
+    if core.contains("error")
+        || tree
+            .fields
+            .iter()
+            .any(|field| field.constraint.is_none() && normal(&field.value) == "error")
+    {
         return "error".into();
     }
-    let closed = if tree.openness == Openness::Closed { " closed" } else { "" };
+    let closed = if tree.openness == Openness::Closed {
+        " closed"
+    } else {
+        ""
+    };
     format!("{core}{closed} {{{}}}", sorted(fields))
 }
 
 /// The value of the field `x` among definitions.
 fn value(definitions: &[(&str, Term)], x: &str) -> String {
     let tree = tree(&program(definitions, &[("x", x)]));
-    tree.field("x").map_or_else(|| "nothing".into(), |field| normal(&field.value))
+    tree.field("x")
+        .map_or_else(|| "nothing".into(), |field| normal(&field.value))
 }
 
 proptest! {
@@ -251,7 +318,8 @@ proptest! {
 
     #[test]
     fn unification_is_idempotent(definitions in definitions(), a in term()) {
-        // By name: written out twice, `1 | >=0` has the branch `>=0 & 1` besides, which is the same set.
+        // By name: written out twice, `1 | >=0` has the branch `>=0 & 1` besides, which is the same
+        // set.
         let tree = tree(&program(&definitions, &[("t", &text(&a)), ("once", "t"), ("twice", "t & t & {t}")]));
         let value = |name: &str| tree.field(name).map(|field| normal(&field.value));
         prop_assert_eq!(value("once"), value("twice"));

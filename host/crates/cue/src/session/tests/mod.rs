@@ -23,17 +23,31 @@ use crate::{Label, Node, Value};
 struct Texts(Vec<(&'static str, &'static str)>);
 
 impl Loader for Texts {
-    fn package(&mut self, path: &str, sources: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>> {
+    fn package(
+        &mut self,
+        path: &str,
+        sources: &mut SourceMap,
+    ) -> Result<LoadedPackage, Box<Diagnostic>> {
         if let Some(standard) = crate::packages::package(path) {
             return Ok(LoadedPackage::Standard(standard));
         }
         let Some((path, text)) = self.0.iter().find(|(other, _)| *other == path) else {
-            return Err(Box::new(Diagnostic::error("cue.import", format!("no package {path}"))));
+            return Err(Box::new(Diagnostic::error(
+                "cue.import",
+                format!("no package {path}"),
+            )));
         };
         let file = sources.add(format!("{path}.cue"), *text);
         let parsed = parse_file(sources, file, &Options::default());
-        let name = parsed.file.package().map_or_else(String::new, |name| name.name.clone());
-        Ok(LoadedPackage::Files { path: (*path).to_owned(), name, files: vec![parsed.file].into() })
+        let name = parsed
+            .file
+            .package()
+            .map_or_else(String::new, |name| name.name.clone());
+        Ok(LoadedPackage::Files {
+            path: (*path).to_owned(),
+            name,
+            files: vec![parsed.file].into(),
+        })
     }
 }
 
@@ -44,11 +58,19 @@ fn start(files: &[&str], packages: Vec<(&'static str, &'static str)>) -> (Sessio
     for (index, text) in files.iter().enumerate() {
         let file = sources.add(format!("f{index}.cue"), *text);
         let result = parse_file(&sources, file, &Options::default());
-        assert!(result.diagnostics.is_empty(), "{}", pravo_diag::render_all(&result.diagnostics, &sources, Style::default()));
+        assert!(
+            result.diagnostics.is_empty(),
+            "{}",
+            pravo_diag::render_all(&result.diagnostics, &sources, Style::default())
+        );
         parsed.push(result.file);
     }
     let program = build("", &parsed, &mut Texts(packages), &mut sources);
-    assert!(program.diagnostics.is_empty(), "{}", pravo_diag::render_all(&program.diagnostics, &sources, Style::default()));
+    assert!(
+        program.diagnostics.is_empty(),
+        "{}",
+        pravo_diag::render_all(&program.diagnostics, &sources, Style::default())
+    );
     (Session::new(Arc::new(program), Limits::default()), sources)
 }
 
@@ -60,12 +82,28 @@ fn line(value: &Value) -> String {
         Value::Number(number) => number.to_string(),
         Value::String(text) => quote(text),
         Value::Bytes(bytes) => format!("'{}'", String::from_utf8_lossy(bytes)),
-        Value::List(elements) => format!("[{}]", elements.iter().map(line).collect::<Vec<_>>().join(", ")),
+        Value::List(elements) => format!(
+            "[{}]",
+            elements.iter().map(line).collect::<Vec<_>>().join(", ")
+        ),
         Value::Struct(fields) => {
-            format!("{{{}}}", fields.iter().map(|(label, value)| format!("{label}: {}", line(value))).collect::<Vec<_>>().join(", "))
+            format!(
+                "{{{}}}",
+                fields
+                    .iter()
+                    .map(|(label, value)| format!("{label}: {}", line(value)))
+                    .collect::<Vec<_>>()
+                    .join(", ")
+            )
         }
-        Value::Partial { kinds, unknown: true } => format!("<{kinds}>"),
-        Value::Partial { kinds, unknown: false } => kinds.to_string(),
+        Value::Partial {
+            kinds,
+            unknown: true,
+        } => format!("<{kinds}>"),
+        Value::Partial {
+            kinds,
+            unknown: false,
+        } => kinds.to_string(),
         Value::Handle(_) => "constraint".into(),
     }
 }
@@ -78,7 +116,9 @@ fn at(session: &mut Session, path: &str) -> Node {
             Ok(index) => Label::index(index),
             Err(_) => session.identifier_label(step, ""),
         };
-        node = session.field(node, label).unwrap_or_else(|| panic!("no {step} in {path}"));
+        node = session
+            .field(node, label)
+            .unwrap_or_else(|| panic!("no {step} in {path}"));
     }
     node
 }
@@ -90,7 +130,9 @@ fn help(source: &str, path: &str) -> String {
     session.want(root, Want::Final);
     assert_eq!(session.run().unwrap(), Turn::Done);
     let node = at(&mut session, path);
-    session.error(node).map_or_else(String::new, |error| error.help)
+    session
+        .error(node)
+        .map_or_else(String::new, |error| error.help)
 }
 
 /// What is at a path of a program, in one line, whatever errors there are elsewhere.
@@ -113,6 +155,10 @@ fn evaluate(files: &[&str]) -> String {
     if errors.is_empty() {
         return line(&session.tree(root).unwrap());
     }
-    let texts: Vec<String> = errors.iter().filter_map(|(node, _)| session.error(*node)).map(|error| error.summary).collect();
+    let texts: Vec<String> = errors
+        .iter()
+        .filter_map(|(node, _)| session.error(*node))
+        .map(|error| error.summary)
+        .collect();
     texts.join("; ")
 }

@@ -6,12 +6,18 @@ use crate::syntax::{Format, format_file};
 /// Seeds: each shows some forms of the language.
 const SEEDS: &[&str] = &[
     "a: b: c: 1\nd: a.b.c + 2\ne: \"\\(d) and \\(a.b.c)\"\nf?: int\ng!: string\n",
-    "#D: {x: int, y?: string, ...}\nv: #D & {x: 1}\nw: close({a: 1}) & {a: int}\n[=~\"^z\"]: int\nz1: 3\n",
-    "l: [1, 2, ...int]\nm: [for i, x in l if x > 1 {x * i}]\nn: {for k, v in a {\"\\(k)x\": v}}\na: {p: 1, q: 2}\n",
-    "d: *1 | 2 | string\ne: d & >1\nf: {k: \"a\", v: int} | {k: \"b\", w: string}\ng: f & {k: \"b\"}\n",
-    "let X = {y: 1}\nx: X.y\nif x == 1 {z: 2}\nif missing != _|_ {t: 1}\nmissing?: int\nu: len([1, 2]) | *null\n",
-    "t: {l?: t, v: int}\nx: t & {v: 1, l: v: 2}\nr: {n: int, out: n + 1}\ns: (r & {n: 4}).out\nc: a & b\na: c\nb: {q: 1}\n",
-    "i: >=0 & <10 & !=5\nj: i & 3\nk: 'bytes' + 'x'\nm: -1.5e3 / 2\nn: 7 % 3\no: !true || false && 1 < 2\np: \"a\" =~ \"[a-z]+\"\n",
+    "#D: {x: int, y?: string, ...}\nv: #D & {x: 1}\nw: close({a: 1}) & {a: int}\n[=~\"^z\"]: \
+     int\nz1: 3\n",
+    "l: [1, 2, ...int]\nm: [for i, x in l if x > 1 {x * i}]\nn: {for k, v in a {\"\\(k)x\": \
+     v}}\na: {p: 1, q: 2}\n",
+    "d: *1 | 2 | string\ne: d & >1\nf: {k: \"a\", v: int} | {k: \"b\", w: string}\ng: f & {k: \
+     \"b\"}\n",
+    "let X = {y: 1}\nx: X.y\nif x == 1 {z: 2}\nif missing != _|_ {t: 1}\nmissing?: int\nu: \
+     len([1, 2]) | *null\n",
+    "t: {l?: t, v: int}\nx: t & {v: 1, l: v: 2}\nr: {n: int, out: n + 1}\ns: (r & {n: 4}).out\nc: \
+     a & b\na: c\nb: {q: 1}\n",
+    "i: >=0 & <10 & !=5\nj: i & 3\nk: 'bytes' + 'x'\nm: -1.5e3 / 2\nn: 7 % 3\no: !true || false \
+     && 1 < 2\np: \"a\" =~ \"[a-z]+\"\n",
 ];
 
 /// What is put in.
@@ -98,7 +104,13 @@ fn run(text: &str) {
     let parsed = parse_file(&sources, file, &Options::default());
     format_file(&parsed.file, text, Format { simplify: true });
     let program = build("", &[parsed.file], &mut Texts(Vec::new()), &mut sources);
-    let limits = Limits { steps: 20_000, nodes: 10_000, branches: 500, bytes: 16 << 20, depth: 200 };
+    let limits = Limits {
+        steps: 20_000,
+        nodes: 10_000,
+        branches: 500,
+        bytes: 16 << 20,
+        depth: 200,
+    };
     let mut session = Session::new(Arc::new(program), limits);
     let root = session.root();
     session.want(root, Want::Final);

@@ -43,7 +43,9 @@ impl Applier<'_> {
     /// Abandons the steps that do not end soon. Their intents stay open for the next run.
     async fn cut_off(&mut self) {
         let deadline = tokio::time::Instant::now() + LAST_WAIT;
-        while let Ok(Some(finished)) = tokio::time::timeout_at(deadline, self.jobs.join_next()).await {
+        while let Ok(Some(finished)) =
+            tokio::time::timeout_at(deadline, self.jobs.join_next()).await
+        {
             self.take(finished);
         }
         self.jobs.shutdown().await;
@@ -52,7 +54,10 @@ impl Applier<'_> {
             if let Some(address) = self.schedule.address(step) {
                 self.applied.errors.push(Diagnostic::error(
                     "apply.cut_off",
-                    format!("{address}: interrupted before the provider responded; run pravo plan to see its status"),
+                    format!(
+                        "{address}: interrupted before the provider responded; run pravo plan to \
+                         see its status"
+                    ),
                 ));
                 self.applied.failed.push(address.clone());
             }
@@ -63,7 +68,9 @@ impl Applier<'_> {
         match finished {
             Ok(FinishedStep::Step(result)) => self.finish_step(*result),
             Ok(FinishedStep::Call(call, result, mut diagnostics)) => {
-                self.results.answers.finish_call(&call, result, &mut diagnostics);
+                self.results
+                    .answers
+                    .finish_call(&call, result, &mut diagnostics);
                 self.diagnostics(diagnostics);
             }
             Ok(FinishedStep::Open(address, opened, diagnostics)) => {
@@ -73,7 +80,10 @@ impl Applier<'_> {
             Err(error) => {
                 self.context.turns.end();
                 let text = format!("a step failed with an internal error: {error}");
-                self.applied.errors.push(Diagnostic::error("engine.job", text).with_help("this is a bug in pravo; please report it"));
+                self.applied.errors.push(
+                    Diagnostic::error("engine.job", text)
+                        .with_help("this is a bug in pravo; please report it"),
+                );
             }
         }
     }
@@ -83,22 +93,41 @@ impl Applier<'_> {
             if diagnostic.is_error() {
                 self.applied.errors.push(diagnostic);
             } else {
-                self.context.observer.event(RunEvent::Warning { diagnostic: Box::new(diagnostic) });
+                self.context.observer.event(RunEvent::Warning {
+                    diagnostic: Box::new(diagnostic),
+                });
             }
         }
     }
 
-    fn finish_step(&mut self, StepResult { step, address, result, record, produced, deposed, began, diagnostics }: StepResult) {
+    fn finish_step(
+        &mut self,
+        StepResult {
+            step,
+            address,
+            result,
+            record,
+            produced,
+            deposed,
+            began,
+            diagnostics,
+        }: StepResult,
+    ) {
         self.busy.remove(&address);
         self.schedule.wake(&address);
         self.diagnostics(diagnostics);
         if let Some(record) = record {
             if let (Some(record), Ok(outcome)) = (&record, result) {
-                self.side_effects.add_result(&self.context.pool, record, outcome);
+                self.side_effects
+                    .add_result(&self.context.pool, record, outcome);
             }
             self.overlay.write(&address, record);
         }
-        if self.schedule.task(step).is_some_and(|(_, target)| !target.replaces.is_empty()) {
+        if self
+            .schedule
+            .task(step)
+            .is_some_and(|(_, target)| !target.replaces.is_empty())
+        {
             // The step has tainted other records.
             self.overlay.reopen();
         }
@@ -114,17 +143,23 @@ impl Applier<'_> {
         }
         if let Some(produced) = produced {
             if deposed.is_some() {
-                self.replacing.insert(address.clone(), (began, produced.subject.id(&produced.value)));
+                self.replacing.insert(
+                    address.clone(),
+                    (began, produced.subject.id(&produced.value)),
+                );
             }
             self.results.resolve(&address, Some(produced));
         }
         self.schedule.finish(step);
-        self.opening.extend(self.unopened.remove(&step).unwrap_or_default());
+        self.opening
+            .extend(self.unopened.remove(&step).unwrap_or_default());
     }
 
     pub(super) fn fail(&mut self, step: StepId) {
         self.applied.transaction.failed += 1;
-        self.applied.failed.extend(self.schedule.address(step).cloned());
+        self.applied
+            .failed
+            .extend(self.schedule.address(step).cloned());
         self.abort(step, StepState::Failed);
     }
 
@@ -137,30 +172,59 @@ impl Applier<'_> {
     }
 
     fn abort(&mut self, step: StepId, state: StepState) {
-        let Some(cause) = self.schedule.address(step) else { return };
+        let Some(cause) = self.schedule.address(step) else {
+            return;
+        };
         for step in std::iter::once(step).chain(self.schedule.abort(step, state)) {
-            self.opening.extend(self.unopened.remove(&step).unwrap_or_default());
-            let Some(address) = self.schedule.address(step) else { continue };
+            self.opening
+                .extend(self.unopened.remove(&step).unwrap_or_default());
+            let Some(address) = self.schedule.address(step) else {
+                continue;
+            };
             if self.schedule.producer(address) == Some(step) {
                 self.results.resolve(address, None);
             }
             if address != cause && self.skipped.insert(address.clone()) {
-                self.context.observer.event(RunEvent::Skipped { address: address.clone(), because: cause.clone() });
+                self.context.observer.event(RunEvent::Skipped {
+                    address: address.clone(),
+                    because: cause.clone(),
+                });
             }
         }
     }
 
-    /// Accounts for the steps that never started because the run was interrupted or the evaluation failed.
+    /// Accounts for the steps that never started because the run was interrupted or the evaluation
+    /// failed.
     pub(super) fn skip_the_rest(&mut self) {
-        self.skipped.extend(self.schedule.find(StepState::is_pending).into_iter().filter_map(|step| self.schedule.address(step)).cloned());
+        self.skipped.extend(
+            self.schedule
+                .find(StepState::is_pending)
+                .into_iter()
+                .filter_map(|step| self.schedule.address(step))
+                .cloned(),
+        );
         self.applied.skipped = self.skipped.drain().collect();
         self.applied.skipped.sort();
-        if !self.applied.skipped.is_empty() && self.applied.errors.is_empty() && !self.applied.interrupted {
-            let names: Vec<&str> = self.applied.skipped.iter().take(10).map(Address::as_str).collect();
-            let text = format!("the evaluation produced no configuration for {}", names.join(", "));
+        if !self.applied.skipped.is_empty()
+            && self.applied.errors.is_empty()
+            && !self.applied.interrupted
+        {
+            let names: Vec<&str> = self
+                .applied
+                .skipped
+                .iter()
+                .take(10)
+                .map(Address::as_str)
+                .collect();
+            let text = format!(
+                "the evaluation produced no configuration for {}",
+                names.join(", ")
+            );
             self.applied
                 .errors
-                .push(Diagnostic::error("engine.stuck", text).with_help("this is a bug in pravo; please report it and include the specification"));
+                .push(Diagnostic::error("engine.stuck", text).with_help(
+                    "this is a bug in pravo; please report it and include the specification",
+                ));
         }
     }
 }

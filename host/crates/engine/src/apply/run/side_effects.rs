@@ -22,12 +22,27 @@ impl Applier<'_> {
             return Ok(());
         }
         let writer = &self.context.writer;
-        let affected = records.iter().map(|record| record.address.clone()).filter(|address| self.side_effects.is_dependency(address));
-        let ledger = self.request.store.view().and_then(|view| Ledger::with_affected(&*view, writer.transaction(), affected));
+        let affected = records
+            .iter()
+            .map(|record| record.address.clone())
+            .filter(|address| self.side_effects.is_dependency(address));
+        let ledger = self
+            .request
+            .store
+            .view()
+            .and_then(|view| Ledger::with_affected(&*view, writer.transaction(), affected));
         let ledger = ledger.map_err(|error| state_diagnostic(&error))?;
-        // The records must not change without the ledger, and a store need not support annotations. If the store cannot be written at all,
-        // the next commit fails.
-        let _ = writer.commit_annotated(records.into_iter().map(|record| Change::Put(Box::new(record))).collect(), Vec::from_iter(ledger)).await;
+        // The records must not change without the ledger, and a store need not support annotations.
+        // If the store cannot be written at all, the next commit fails.
+        let _ = writer
+            .commit_annotated(
+                records
+                    .into_iter()
+                    .map(|record| Change::Put(Box::new(record)))
+                    .collect(),
+                Vec::from_iter(ledger),
+            )
+            .await;
         Ok(())
     }
 }

@@ -1,4 +1,5 @@
-//! Starts jobs: ephemerals whose dependencies are done, function calls, and queued steps whose bodies are known.
+//! Starts jobs: ephemerals whose dependencies are done, function calls, and queued steps whose
+//! bodies are known.
 
 use std::sync::Arc;
 
@@ -18,12 +19,14 @@ use crate::plan::{StepTarget, Work};
 use crate::providers::subject::Subject;
 use crate::providers::{functions, instances};
 
-/// How many steps may be in progress for each concurrent provider call. While some write their intents and results, others are prepared.
+/// How many steps may be in progress for each concurrent provider call. While some write their
+/// intents and results, others are prepared.
 const AHEAD: usize = 32;
 
 /// Why a queued step has no job.
 enum NotStarted {
-    /// The evaluation has not reached this body or provider instance, or another step is running for the address.
+    /// The evaluation has not reached this body or provider instance, or another step is running
+    /// for the address.
     Awaits(Address),
     Failed(Diagnostic),
 }
@@ -53,17 +56,24 @@ impl Applier<'_> {
 
     fn start_ephemerals(&mut self) {
         for (body, mut steps) in std::mem::take(&mut self.opening) {
-            while steps.pop_if(|step| self.schedule.state(*step) == StepState::Done).is_some() {}
+            while steps
+                .pop_if(|step| self.schedule.state(*step) == StepState::Done)
+                .is_some()
+            {}
             match steps.last().map(|step| (*step, self.schedule.state(*step))) {
                 None => self.open(body),
-                Some((_, StepState::Failed | StepState::Skipped)) => self.results.resolve(&body.address, None),
+                Some((_, StepState::Failed | StepState::Skipped)) => {
+                    self.results.resolve(&body.address, None)
+                }
                 Some((step, _)) => self.unopened.entry(step).or_default().push((body, steps)),
             }
         }
     }
 
     fn open(&mut self, body: Box<Body>) {
-        let Some(provider) = self.instances.get(body.instance).cloned() else { return self.results.resolve(&body.address, None) };
+        let Some(provider) = self.instances.get(body.instance).cloned() else {
+            return self.results.resolve(&body.address, None);
+        };
         let context = Arc::clone(&self.context);
         self.jobs.spawn(async move {
             let (pool, mut diagnostics) = (&context.pool, Vec::new());
@@ -71,27 +81,66 @@ impl Applier<'_> {
                 Ok(subject) => subject,
                 Err(error) => return FinishedStep::Open(body.address, None, vec![error]),
             };
-            let value = context.services.ephemerals.open(pool, &instances::slot(pool, &provider), &subject, &body.config, &mut diagnostics).await;
-            FinishedStep::Open(body.address, value.ok().map(|value| Produced { subject, value, sensitive: Vec::new() }), diagnostics)
+            let value = context
+                .services
+                .ephemerals
+                .open(
+                    pool,
+                    &instances::slot(pool, &provider),
+                    &subject,
+                    &body.config,
+                    &mut diagnostics,
+                )
+                .await;
+            FinishedStep::Open(
+                body.address,
+                value.ok().map(|value| Produced {
+                    subject,
+                    value,
+                    sensitive: Vec::new(),
+                }),
+                diagnostics,
+            )
         });
     }
 
-    /// Whether the provider could not do a dry run of the change. The step may then wait for another object, such as its namespace, so it
-    /// must not occupy the turn that the other one needs.
+    /// Whether the provider could not do a dry run of the change. The step may then wait for
+    /// another object, such as its namespace, so it must not occupy the turn that the other one
+    /// needs.
     fn lacks_forecast(&self, target: &StepTarget) -> bool {
-        let Ok(schema) = self.context.pool.providers().schema(&target.binding.package) else { return false };
-        schema.get(target.kind, &target.type_name).is_some_and(|schema| schema.volatile.iter().any(|name| target.after.attribute(name).is_unknown()))
+        let Ok(schema) = self
+            .context
+            .pool
+            .providers()
+            .schema(&target.binding.package)
+        else {
+            return false;
+        };
+        schema
+            .get(target.kind, &target.type_name)
+            .is_some_and(|schema| {
+                schema
+                    .volatile
+                    .iter()
+                    .any(|name| target.after.attribute(name).is_unknown())
+            })
     }
 
     fn next_step(&mut self) -> Option<StepId> {
         while let Some(step) = self.schedule.pop() {
-            if !self.schedule.task(step).is_some_and(|(_, target)| self.lacks_forecast(target)) {
+            if !self
+                .schedule
+                .task(step)
+                .is_some_and(|(_, target)| self.lacks_forecast(target))
+            {
                 return Some(step);
             }
             self.schedule.postpone(step);
         }
         // Jobs take their turns in no fixed order, so there must be a turn for each.
-        if (self.schedule.is_caught_up() && self.jobs.len() < self.context.parallelism) || self.jobs.is_empty() {
+        if (self.schedule.is_caught_up() && self.jobs.len() < self.context.parallelism)
+            || self.jobs.is_empty()
+        {
             self.schedule.pop_postponed()
         } else {
             None
@@ -102,23 +151,38 @@ impl Applier<'_> {
         while self.jobs.len() < self.context.parallelism.saturating_mul(AHEAD)
             && let Some(step) = self.next_step()
         {
-            let Some((work, target)) = self.schedule.task(step) else { continue };
+            let Some((work, target)) = self.schedule.task(step) else {
+                continue;
+            };
             let job = match work {
-                _ if self.busy.contains(&target.address) => Err(NotStarted::Awaits(target.address.clone())),
-                Work::Delete if target.action == Action::CreateThenDelete && self.checked.contains(&target.address) => {
+                _ if self.busy.contains(&target.address) => {
+                    Err(NotStarted::Awaits(target.address.clone()))
+                }
+                Work::Delete
+                    if target.action == Action::CreateThenDelete
+                        && self.checked.contains(&target.address) =>
+                {
                     self.retirements.push(step);
                     Err(NotStarted::Awaits(target.address.clone()))
                 }
                 Work::Delete | Work::DeleteDeposed(_) => self.deletion(step, work, target),
-                Work::Create | Work::Update | Work::Read | Work::Invoke => self.job_with_body(step, work, target),
+                Work::Create | Work::Update | Work::Read | Work::Invoke => {
+                    self.job_with_body(step, work, target)
+                }
             };
             match job {
                 Ok(job) => {
                     self.busy.insert(target.address.clone());
                     self.schedule.set(step, StepState::Running);
-                    let (context, affected) = (Arc::clone(&self.context), self.side_effects.expect(&job));
+                    let (context, affected) =
+                        (Arc::clone(&self.context), self.side_effects.expect(&job));
                     self.jobs.spawn(async move {
-                        join_all(affected.iter().map(|one| one.read_baseline(&context, &job.slot))).await;
+                        join_all(
+                            affected
+                                .iter()
+                                .map(|one| one.read_baseline(&context, &job.slot)),
+                        )
+                        .await;
                         FinishedStep::Step(Box::new(step::run(context, job).await))
                     });
                 }
@@ -134,24 +198,46 @@ impl Applier<'_> {
         }
     }
 
-    fn job_with_body(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<StepJob, NotStarted> {
+    fn job_with_body(
+        &mut self,
+        step: StepId,
+        work: &Work,
+        target: &Arc<StepTarget>,
+    ) -> Result<StepJob, NotStarted> {
         // An action may run more than once.
-        let body = if *work == Work::Invoke { self.bodies.get(&target.address).cloned() } else { self.bodies.remove(&target.address) };
-        let Some((provider, body)) = body.and_then(|body| Some((self.instances.get(body.instance)?, body))) else {
+        let body = if *work == Work::Invoke {
+            self.bodies.get(&target.address).cloned()
+        } else {
+            self.bodies.remove(&target.address)
+        };
+        let Some((provider, body)) =
+            body.and_then(|body| Some((self.instances.get(body.instance)?, body)))
+        else {
             return Err(NotStarted::Awaits(target.address.clone()));
         };
         if !provider.instance.config.is_wholly_known() {
-            let text = format!("{}: the configuration of its provider {} is still not known", target.address, provider.instance.address);
+            let text = format!(
+                "{}: the configuration of its provider {} is still not known",
+                target.address, provider.instance.address
+            );
             let help = "include its dependencies in the apply: check --target and --exclude";
-            return Err(Diagnostic::error("apply.unknown", text).at(provider.instance.span, "").with_help(help).into());
+            return Err(Diagnostic::error("apply.unknown", text)
+                .at(provider.instance.span, "")
+                .with_help(help)
+                .into());
         }
         let taints = taints(&mut self.overlay, target)?;
         let (pool, record) = (&self.context.pool, self.overlay.get(&target.address)?);
         let subject = match work {
             Work::Invoke => Subject::of_action(pool, &provider.binding, &body)?,
-            _ => provider.subject(pool, &body)?.hiding_record(record.as_ref()),
+            _ => provider
+                .subject(pool, &body)?
+                .hiding_record(record.as_ref()),
         };
-        let (slot, fingerprints) = (instances::slot(pool, provider), provider.fingerprints(pool, &self.key, subject.shape(), &body));
+        let (slot, fingerprints) = (
+            instances::slot(pool, provider),
+            provider.fingerprints(pool, &self.key, subject.shape(), &body),
+        );
         Ok(StepJob {
             step,
             work: work.clone(),
@@ -169,17 +255,34 @@ impl Applier<'_> {
     }
 
     /// The type and instance come from the record, since those of a new object may differ.
-    fn deletion(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<StepJob, NotStarted> {
+    fn deletion(
+        &mut self,
+        step: StepId,
+        work: &Work,
+        target: &Arc<StepTarget>,
+    ) -> Result<StepJob, NotStarted> {
         let record = self.overlay.get(&target.address)?;
         let (instance, binding, type_name) = match &record {
             Some(record) => (&record.instance, &record.binding, &record.type_name),
             None => (&target.instance, &target.binding, &target.type_name),
         };
-        let Some(slot) = self.deleters.slot(&self.context.pool, &self.instances, instance, binding)? else {
+        let Some(slot) =
+            self.deleters
+                .slot(&self.context.pool, &self.instances, instance, binding)?
+        else {
             return Err(NotStarted::Awaits(instance.clone()));
         };
-        let subject = Subject::new(&self.context.pool, &Arc::new(binding.clone()), target.kind, &type_name.as_str().into(), &target.address)?;
-        let (subject, replacing) = (subject.hiding_record(record.as_ref()), self.replacing.get(&target.address).cloned());
+        let subject = Subject::new(
+            &self.context.pool,
+            &Arc::new(binding.clone()),
+            target.kind,
+            &type_name.as_str().into(),
+            &target.address,
+        )?;
+        let (subject, replacing) = (
+            subject.hiding_record(record.as_ref()),
+            self.replacing.get(&target.address).cloned(),
+        );
         Ok(StepJob {
             step,
             work: work.clone(),
@@ -197,13 +300,22 @@ impl Applier<'_> {
     }
 }
 
-/// Taints the resources that a change replaces through `replace_triggered_by`. Once the change is recorded, no later plan could detect the
-/// trigger.
+/// Taints the resources that a change replaces through `replace_triggered_by`. Once the change is
+/// recorded, no later plan could detect the trigger.
 fn taints(overlay: &mut Overlay<'_>, target: &StepTarget) -> Result<Vec<Change>, Diagnostic> {
     let mut taints = Vec::new();
     for address in &target.replaces {
-        if let Some(record) = overlay.get(address)?.filter(|record| record.object.is_some() && record.head.status == Status::Ready) {
-            taints.push(Change::Head(address.clone(), Box::new(Head { status: Status::Tainted, ..record.head })));
+        if let Some(record) = overlay
+            .get(address)?
+            .filter(|record| record.object.is_some() && record.head.status == Status::Ready)
+        {
+            taints.push(Change::Head(
+                address.clone(),
+                Box::new(Head {
+                    status: Status::Tainted,
+                    ..record.head
+                }),
+            ));
         }
     }
     Ok(taints)

@@ -18,12 +18,19 @@ use crate::shape::{conforms, known_part, write_only_set};
 use crate::validity::Problem;
 
 impl RunningStep<'_> {
-    /// Checks that an object with these stored private bytes lives where the provider points. This comes before the intent.
+    /// Checks that an object with these stored private bytes lives where the provider points. This
+    /// comes before the intent.
     pub(super) fn admit(&mut self, provider: &Running, stored: &[u8]) -> Result<Admitted, Failed> {
-        Calls { provider, subject: &self.job.subject, diagnostics: &mut self.done.diagnostics }.admit(stored)
+        Calls {
+            provider,
+            subject: &self.job.subject,
+            diagnostics: &mut self.done.diagnostics,
+        }
+        .admit(stored)
     }
 
-    /// Calls the provider, and reports every ten seconds that the call is still running. The request has the private bytes of `admitted`.
+    /// Calls the provider, and reports every ten seconds that the call is still running. The
+    /// request has the private bytes of `admitted`.
     pub(super) async fn call(
         &mut self,
         provider: &Running,
@@ -38,9 +45,17 @@ impl RunningStep<'_> {
         let address = self.done.address.clone();
         let progress = {
             let (observer, reporter) = (Arc::clone(&observer), self.job.subject.reporter.clone());
-            Arc::new(move |message: &str| observer.event(RunEvent::Progress { address: reporter.address.clone(), message: reporter.redact(message) }))
+            Arc::new(move |message: &str| {
+                observer.event(RunEvent::Progress {
+                    address: reporter.address.clone(),
+                    message: reporter.redact(message),
+                })
+            })
         };
-        let call = self.job.subject.scope(provider.apply(&self.job.subject.type_name, request, progress));
+        let call =
+            self.job
+                .subject
+                .scope(provider.apply(&self.job.subject.type_name, request, progress));
         tokio::pin!(call);
         let mut interval = tokio::time::interval_at(tokio::time::Instant::now() + STILL, STILL);
         let mut reply = loop {
@@ -49,12 +64,15 @@ impl RunningStep<'_> {
                 _ = interval.tick() => observer.event(RunEvent::Still { address: address.clone(), operation, elapsed: self.done.began.elapsed() }),
             }
         };
-        reply.value = reply.value.map(|object| CurrentObject { private: admitted.locate(object.private), ..object });
+        reply.value = reply.value.map(|object| CurrentObject {
+            private: admitted.locate(object.private),
+            ..object
+        });
         Ok(reply)
     }
 
-    /// Interprets the response to `apply`. Returns the object, if any, and whether the call failed. A call without a response is an error,
-    /// and leaves its intent open.
+    /// Interprets the response to `apply`. Returns the object, if any, and whether the call failed.
+    /// A call without a response is an error, and leaves its intent open.
     pub(super) fn answer(
         &mut self,
         provider: &Running,
@@ -70,7 +88,10 @@ impl RunningStep<'_> {
                     self.done.diagnostics.push(diagnostic);
                     return Ok((None, true));
                 }
-                diagnostic.help = format!("the outcome for {} is unknown; the next run checks it", subject.address());
+                diagnostic.help = format!(
+                    "the outcome for {} is unknown; the next run checks it",
+                    subject.address()
+                );
                 self.done.diagnostics.push(diagnostic);
                 return Err(Failed);
             }
@@ -78,10 +99,17 @@ impl RunningStep<'_> {
         let mut failed = reply.has_errors();
         // A partial result may hold a secret that the provider has just generated.
         let subject = match &reply.value {
-            Some(object) if !reply.diagnostics.is_empty() => &subject.clone().hiding_value(&object.value, &[]),
+            Some(object) if !reply.diagnostics.is_empty() => {
+                &subject.clone().hiding_value(&object.value, &[])
+            }
             _ => subject,
         };
-        self.done.diagnostics.extend(reply.diagnostics.into_iter().map(|reported| subject.reporter.convert(Phase::Apply, reported)));
+        self.done.diagnostics.extend(
+            reply
+                .diagnostics
+                .into_iter()
+                .map(|reported| subject.reporter.convert(Phase::Apply, reported)),
+        );
         let Some(mut object) = reply.value.filter(|object| !object.value.is_null()) else {
             if !failed {
                 self.bug("the provider applied a plan without a result", &[]);
@@ -89,31 +117,63 @@ impl RunningStep<'_> {
             return Ok((None, true));
         };
         if !conforms(&object.value, subject.value_type()) {
-            self.bug("the provider returned an object that does not match its schema", &[]);
+            self.bug(
+                "the provider returned an object that does not match its schema",
+                &[],
+            );
             return Ok((None, true));
         }
         let mut problems = Vec::new();
         if let Some(name) = write_only_set(subject.shape(), &object.value) {
-            problems.push(Problem::new(&pravo_model::Path::attribute(name), "a write-only attribute must be null"));
+            problems.push(Problem::new(
+                &pravo_model::Path::attribute(name),
+                "a write-only attribute must be null",
+            ));
             object.value = crate::shape::without_write_only(subject.shape(), &object.value);
         }
         if !object.value.is_wholly_known() {
-            let unknown = object.value.as_map().and_then(|attributes| attributes.iter().find(|(_, value)| !value.is_wholly_known()));
-            let path = unknown.map_or_else(pravo_model::Path::root, |(name, _)| pravo_model::Path::attribute(name.clone()));
-            problems.push(Problem::new(&path, "it still contains unknown values after the apply"));
+            let unknown = object.value.as_map().and_then(|attributes| {
+                attributes
+                    .iter()
+                    .find(|(_, value)| !value.is_wholly_known())
+            });
+            let path = unknown.map_or_else(pravo_model::Path::root, |(name, _)| {
+                pravo_model::Path::attribute(name.clone())
+            });
+            problems.push(Problem::new(
+                &path,
+                "it still contains unknown values after the apply",
+            ));
             object.value = known_part(&object.value);
         } else if !failed && !provider.has_legacy_types(&subject.type_name) {
-            problems.extend(assert_resource_compatible(subject.schema(), planned, &object.value));
+            problems.extend(assert_resource_compatible(
+                subject.schema(),
+                planned,
+                &object.value,
+            ));
         }
         if !problems.is_empty() {
-            self.bug("the provider returned an object that differs from its plan", &problems);
+            self.bug(
+                "the provider returned an object that differs from its plan",
+                &problems,
+            );
             failed = true;
         }
         Ok((Some(object), failed))
     }
 
     /// The current object, upgraded to the current schema.
-    pub(super) async fn prior(&mut self, provider: &Running, object: &Object) -> Result<Value, Failed> {
-        Calls { provider, subject: &self.job.subject, diagnostics: &mut self.done.diagnostics }.upgrade(object).await
+    pub(super) async fn prior(
+        &mut self,
+        provider: &Running,
+        object: &Object,
+    ) -> Result<Value, Failed> {
+        Calls {
+            provider,
+            subject: &self.job.subject,
+            diagnostics: &mut self.done.diagnostics,
+        }
+        .upgrade(object)
+        .await
     }
 }

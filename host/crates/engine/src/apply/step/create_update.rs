@@ -4,7 +4,9 @@ use pravo_diag::Diagnostic;
 use pravo_model::plan::Action;
 use pravo_model::provider::{ApplyRequest, CurrentObject};
 use pravo_model::specification::{Body, IgnoreChanges};
-use pravo_model::state::{Change, Deposed, Head, IntentAction, Object, Record, Status, Timestamp, TransactionId};
+use pravo_model::state::{
+    Change, Deposed, Head, IntentAction, Object, Record, Status, Timestamp, TransactionId,
+};
 use pravo_model::{Path, Value};
 
 use super::{RunningStep, StepOutcome};
@@ -25,7 +27,12 @@ impl RunningStep<'_> {
     /// The record for the new object, without the object itself.
     fn new_record(&self, body: &Body) -> Record {
         let target = &self.job.target;
-        let deposed = self.job.record.as_ref().map(|record| record.deposed.clone()).unwrap_or_default();
+        let deposed = self
+            .job
+            .record
+            .as_ref()
+            .map(|record| record.deposed.clone())
+            .unwrap_or_default();
         Record {
             address: target.address.clone(),
             type_name: target.type_name.clone(),
@@ -41,48 +48,83 @@ impl RunningStep<'_> {
             instance: target.instance.clone(),
             object: None,
             deposed,
-            create_before_destroy: target.action == Action::CreateThenDelete || body.meta.create_before_destroy,
+            create_before_destroy: target.action == Action::CreateThenDelete
+                || body.meta.create_before_destroy,
             transaction: TransactionId(0),
         }
     }
 
-    /// The `read_at` for a record that is written now. An update does not count as a read, and a deletion that is still to come may undo the
-    /// step.
+    /// The `read_at` for a record that is written now. An update does not count as a read, and a
+    /// deletion that is still to come may undo the step.
     fn read_at(&self, record: &Record) -> Timestamp {
         let job = self.job;
-        let stays_unverified = job.work == Work::Update && job.record.as_ref().is_some_and(|old| record::is_unverified(&old.head));
-        if stays_unverified || job.precedes_deletions && self.context.collateral.affects(record) { record::UNVERIFIED } else { Timestamp::now() }
+        let stays_unverified = job.work == Work::Update
+            && job
+                .record
+                .as_ref()
+                .is_some_and(|old| record::is_unverified(&old.head));
+        if stays_unverified || job.precedes_deletions && self.context.collateral.affects(record) {
+            record::UNVERIFIED
+        } else {
+            Timestamp::now()
+        }
     }
 
-    /// The marks of the new object: the planned ones, and those of the old object whose values are unchanged.
+    /// The marks of the new object: the planned ones, and those of the old object whose values are
+    /// unchanged.
     fn marks(&self, object: &Value) -> Vec<Path> {
         let job = self.job;
         let retained = match marks::recorded(job.record.as_ref()) {
             [] => Vec::new(),
-            recorded => marks::retained(recorded, &record::current(&job.subject, job.record.as_ref()), object),
+            recorded => marks::retained(
+                recorded,
+                &record::current(&job.subject, job.record.as_ref()),
+                object,
+            ),
         };
         job.body
             .as_ref()
-            .map(|body| marks::of_object(&job.subject, body, object, &marks::union([&retained, &job.target.sensitive])))
+            .map(|body| {
+                marks::of_object(
+                    &job.subject,
+                    body,
+                    object,
+                    &marks::union([&retained, &job.target.sensitive]),
+                )
+            })
             .unwrap_or_default()
     }
 
-    /// The known part of an object that is about to be created, if that is enough for a read to find it.
+    /// The known part of an object that is about to be created, if that is enough for a read to
+    /// find it.
     fn identity(&self, planned: &Value, admitted: &Admitted) -> Option<Object> {
         if !self.job.subject.schema().findable {
             self.job.subject.identity(planned)?;
         }
-        let object = CurrentObject { value: known_part(planned), private: admitted.locate(Vec::new()) };
+        let object = CurrentObject {
+            value: known_part(planned),
+            private: admitted.locate(Vec::new()),
+        };
         record::store(&self.job.subject, &object, &self.marks(planned)).ok()
     }
 
     pub(super) async fn create(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
-        let provider = self.context.pool.get(&job.slot, &mut self.done.diagnostics).await?;
+        let provider = self
+            .context
+            .pool
+            .get(&job.slot, &mut self.done.diagnostics)
+            .await?;
         // An object is created only in the location for which it was planned.
         self.admit(&provider, &job.target.private)?;
-        let private: &[u8] = if job.target.action.is_replace() { &job.target.private } else { &[] };
-        let (plan, config) = self.replan(&provider, &Value::Null, private, &IgnoreChanges::None).await?;
+        let private: &[u8] = if job.target.action.is_replace() {
+            &job.target.private
+        } else {
+            &[]
+        };
+        let (plan, config) = self
+            .replan(&provider, &Value::Null, private, &IgnoreChanges::None)
+            .await?;
         let Some(body) = job.body.as_deref() else {
             return Err(Failed);
         };
@@ -91,46 +133,88 @@ impl RunningStep<'_> {
         let mut changes = Vec::new();
         let mut deposed = None;
         let creates_first = job.target.action == Action::CreateThenDelete;
-        if creates_first && let Some((record, object)) = job.record.as_ref().and_then(|record| Some((record, record.object.clone()?))) {
+        if creates_first
+            && let Some((record, object)) = job
+                .record
+                .as_ref()
+                .and_then(|record| Some((record, record.object.clone()?)))
+        {
             let key = record::deposed_key(&record.address, record);
-            base.deposed.push(Deposed { key: key.clone(), object });
+            base.deposed.push(Deposed {
+                key: key.clone(),
+                object,
+            });
             base.head.has_deposed = true;
             let waiting = Record {
                 object: None,
                 deposed: base.deposed.clone(),
-                head: Head { has_deposed: true, fingerprint: None, ..record.head.clone() },
+                head: Head {
+                    has_deposed: true,
+                    fingerprint: None,
+                    ..record.head.clone()
+                },
                 ..record.clone()
             };
             changes.push(Change::Put(Box::new(waiting.clone())));
             deposed = Some((key, waiting));
         }
-        let intended =
-            Record { object: self.identity(&plan.planned, &admitted), head: Head { fingerprint: None, ..base.head.clone() }, ..base.clone() };
+        let intended = Record {
+            object: self.identity(&plan.planned, &admitted),
+            head: Head {
+                fingerprint: None,
+                ..base.head.clone()
+            },
+            ..base.clone()
+        };
         changes.push(self.open(IntentAction::Create, None, Some(intended)));
-        if !self.begin(&provider, changes, self.rollback(creates_first)).await? {
+        if !self
+            .begin(&provider, changes, self.rollback(creates_first))
+            .await?
+        {
             return Ok(StepOutcome::NotStarted);
         }
         if let Some((key, waiting)) = deposed {
             self.done.deposed = Some(key);
             self.done.record = Some(Some(waiting));
         }
-        let operation = if creates_first { Operation::CreateReplacement } else { Operation::Create };
-        let request = ApplyRequest { prior: Value::Null, planned: plan.planned, config, private: admitted.private.clone() };
-        let called = self.call(&provider, operation, None, &request, &admitted).await;
-        // The host's doubt may be about a request of another call, so it is no reason to replace this object. The next plan reads it.
-        let is_only_doubted = called.as_ref().is_ok_and(|reply| reply.has_errors() && !reply.is_rejected());
+        let operation = if creates_first {
+            Operation::CreateReplacement
+        } else {
+            Operation::Create
+        };
+        let request = ApplyRequest {
+            prior: Value::Null,
+            planned: plan.planned,
+            config,
+            private: admitted.private.clone(),
+        };
+        let called = self
+            .call(&provider, operation, None, &request, &admitted)
+            .await;
+        // The host's doubt may be about a request of another call, so it is no reason to replace
+        // this object. The next plan reads it.
+        let is_only_doubted = called
+            .as_ref()
+            .is_ok_and(|reply| reply.has_errors() && !reply.is_rejected());
         let (object, failed) = self.answer(&provider, called, &request.planned)?;
         let Some(object) = object else {
             return self.create_failed(creates_first).await;
         };
-        // A service that works on its objects in the background may still complete this one and fill it with data. So it is planned again
-        // instead of being replaced.
+        // A service that works on its objects in the background may still complete this one and
+        // fill it with data. So it is planned again instead of being replaced.
         let is_tainted = failed && !is_only_doubted && job.subject.schema().volatile.is_empty();
-        base.head.status = if is_tainted { Status::Tainted } else { Status::Ready };
-        self.record_applied(&provider, &request, base, object, failed, operation).await.map(|()| StepOutcome::Added)
+        base.head.status = if is_tainted {
+            Status::Tainted
+        } else {
+            Status::Ready
+        };
+        self.record_applied(&provider, &request, base, object, failed, operation)
+            .await
+            .map(|()| StepOutcome::Added)
     }
 
-    /// Handles a create that failed and left nothing behind. The previous object becomes the current one again.
+    /// Handles a create that failed and left nothing behind. The previous object becomes the
+    /// current one again.
     async fn create_failed(&mut self, creates_first: bool) -> Result<StepOutcome, Failed> {
         if creates_first && let Some(record) = &self.job.record {
             self.done.record = Some(Some(record.clone()));
@@ -140,14 +224,26 @@ impl RunningStep<'_> {
         Err(Failed)
     }
 
-    /// The changes that withdraw the intent of a create, and restore the object that was deposed for it.
+    /// The changes that withdraw the intent of a create, and restore the object that was deposed
+    /// for it.
     fn rollback(&self, creates_first: bool) -> Vec<Change> {
-        let record = self.job.record.iter().filter(|_| creates_first).map(|record| Change::Put(Box::new(record.clone())));
+        let record = self
+            .job
+            .record
+            .iter()
+            .filter(|_| creates_first)
+            .map(|record| Change::Put(Box::new(record.clone())));
         std::iter::once(self.close(None)).chain(record).collect()
     }
 
     /// Records the resulting object, even if it is a partial result.
-    pub(super) async fn record_object(&mut self, base: Record, object: CurrentObject, failed: bool, operation: Operation) -> Result<(), Failed> {
+    pub(super) async fn record_object(
+        &mut self,
+        base: Record,
+        object: CurrentObject,
+        failed: bool,
+        operation: Operation,
+    ) -> Result<(), Failed> {
         let job = self.job;
         let sensitive = self.marks(&object.value);
         let stored = match record::store(&job.subject, &object, &sensitive) {
@@ -157,7 +253,10 @@ impl RunningStep<'_> {
                 return Err(Failed);
             }
         };
-        let mut record = Record { object: Some(stored), ..base };
+        let mut record = Record {
+            object: Some(stored),
+            ..base
+        };
         if failed {
             record.head.fingerprint = None;
         }
@@ -172,10 +271,12 @@ impl RunningStep<'_> {
                 self.done.address,
                 id.map(|id| format!(" (id {id})")).unwrap_or_default()
             );
-            self.done.diagnostics.push(
-                Diagnostic::error("state.lost", text)
-                    .with_help("unless its result was saved for recovery, import the object with $import once the state is writable"),
-            );
+            self.done
+                .diagnostics
+                .push(Diagnostic::error("state.lost", text).with_help(
+                    "unless its result was saved for recovery, import the object with $import \
+                     once the state is writable",
+                ));
             return Err(Failed);
         }
         self.done.record = Some(Some(record));
@@ -183,43 +284,93 @@ impl RunningStep<'_> {
             return Err(Failed);
         }
         self.completed(operation, self.done.began, id);
-        self.done.produced = Some(Produced { subject, value: object.value, sensitive });
+        self.done.produced = Some(Produced {
+            subject,
+            value: object.value,
+            sensitive,
+        });
         Ok(())
     }
 
     pub(super) async fn update(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
-        let Some((record, object)) = job.record.as_ref().and_then(|record| Some((record, record.object.as_ref()?))) else {
-            self.done.diagnostics.push(Diagnostic::error("apply.record", format!("{}: it has no record to update", self.done.address)));
+        let Some((record, object)) = job
+            .record
+            .as_ref()
+            .and_then(|record| Some((record, record.object.as_ref()?)))
+        else {
+            self.done.diagnostics.push(Diagnostic::error(
+                "apply.record",
+                format!("{}: it has no record to update", self.done.address),
+            ));
             return Err(Failed);
         };
-        let provider = self.context.pool.get(&job.slot, &mut self.done.diagnostics).await?;
+        let provider = self
+            .context
+            .pool
+            .get(&job.slot, &mut self.done.diagnostics)
+            .await?;
         let prior = self.prior(&provider, object).await?;
         let Some(body) = job.body.as_deref() else {
             return Err(Failed);
         };
-        let (plan, config) = self.replan(&provider, &prior, &object.private, &body.meta.ignore_changes).await?;
-        let ignored = *ignore_changes(job.subject.shape(), &body.meta.ignore_changes, &prior, &config) != config;
+        let (plan, config) = self
+            .replan(
+                &provider,
+                &prior,
+                &object.private,
+                &body.meta.ignore_changes,
+            )
+            .await?;
+        let ignored = *ignore_changes(
+            job.subject.shape(),
+            &body.meta.ignore_changes,
+            &prior,
+            &config,
+        ) != config;
         let mut base = self.new_record(body);
         base.head.status = record.head.status;
-        base.head.fingerprint = job.fingerprints.map(|fingerprints| fingerprints.select(ignored));
+        base.head.fingerprint = job
+            .fingerprints
+            .map(|fingerprints| fingerprints.select(ignored));
         if plan.verdict == Verdict::NoOp {
             return self.unchanged(base, object, prior).await;
         }
         let admitted = self.admit(&provider, &plan.private)?;
         let opened = self.open(IntentAction::Update, None, None);
-        if !self.begin(&provider, vec![opened], vec![self.close(None)]).await? {
+        if !self
+            .begin(&provider, vec![opened], vec![self.close(None)])
+            .await?
+        {
             return Ok(StepOutcome::NotStarted);
         }
         let id = job.subject.id(&prior);
-        let request = ApplyRequest { prior, planned: plan.planned, config, private: admitted.private.clone() };
-        let called = self.call(&provider, Operation::Update, id, &request, &admitted).await;
+        let request = ApplyRequest {
+            prior,
+            planned: plan.planned,
+            config,
+            private: admitted.private.clone(),
+        };
+        let called = self
+            .call(&provider, Operation::Update, id, &request, &admitted)
+            .await;
         let (new, failed) = self.answer(&provider, called, &request.planned)?;
-        let may_echo = failed && (job.subject.is_terraform() || provider.has_legacy_types(&job.subject.type_name));
-        match new.map(
-            |new| if may_echo { CurrentObject { value: old_sdk::without_echo(&request.prior, &request.planned, new.value), ..new } } else { new },
-        ) {
-            Some(new) => self.record_applied(&provider, &request, base, new, failed, Operation::Update).await.map(|()| StepOutcome::Changed),
+        let may_echo = failed
+            && (job.subject.is_terraform() || provider.has_legacy_types(&job.subject.type_name));
+        match new.map(|new| {
+            if may_echo {
+                CurrentObject {
+                    value: old_sdk::without_echo(&request.prior, &request.planned, new.value),
+                    ..new
+                }
+            } else {
+                new
+            }
+        }) {
+            Some(new) => self
+                .record_applied(&provider, &request, base, new, failed, Operation::Update)
+                .await
+                .map(|()| StepOutcome::Changed),
             None => {
                 // The record is kept, but no longer counts as matching its configuration.
                 let mut record = record.clone();
@@ -233,13 +384,29 @@ impl RunningStep<'_> {
     }
 
     /// Handles an update that turned out to change nothing. Only the record's metadata is written.
-    async fn unchanged(&mut self, base: Record, object: &Object, value: Value) -> Result<StepOutcome, Failed> {
+    async fn unchanged(
+        &mut self,
+        base: Record,
+        object: &Object,
+        value: Value,
+    ) -> Result<StepOutcome, Failed> {
         let sensitive = self.marks(&value);
-        let mut record = Record { object: Some(Object { sensitive: sensitive.clone(), ..object.clone() }), ..base };
+        let mut record = Record {
+            object: Some(Object {
+                sensitive: sensitive.clone(),
+                ..object.clone()
+            }),
+            ..base
+        };
         record.head.read_at = self.read_at(&record);
-        self.commit(vec![Change::Put(Box::new(record.clone()))]).await?;
+        self.commit(vec![Change::Put(Box::new(record.clone()))])
+            .await?;
         self.done.record = Some(Some(record));
-        self.done.produced = Some(Produced { subject: self.job.subject.clone(), value, sensitive });
+        self.done.produced = Some(Produced {
+            subject: self.job.subject.clone(),
+            value,
+            sensitive,
+        });
         Ok(StepOutcome::Unchanged)
     }
 
@@ -247,8 +414,13 @@ impl RunningStep<'_> {
         let job = self.job;
         match self.fetch().await {
             Ok((base, value)) => {
-                let object = CurrentObject { value, private: Vec::new() };
-                self.record_object(base, object, false, Operation::Read).await.map(|()| StepOutcome::Read)
+                let object = CurrentObject {
+                    value,
+                    private: Vec::new(),
+                };
+                self.record_object(base, object, false, Operation::Read)
+                    .await
+                    .map(|()| StepOutcome::Read)
             }
             Err(Failed) if job.may_fail => {
                 tolerate(&mut self.done.diagnostics);
@@ -261,11 +433,24 @@ impl RunningStep<'_> {
     /// The record for a data source, and its result.
     async fn fetch(&mut self) -> Result<(Record, Value), Failed> {
         let job = self.job;
-        let provider = self.context.pool.get(&job.slot, &mut self.done.diagnostics).await?;
+        let provider = self
+            .context
+            .pool
+            .get(&job.slot, &mut self.done.diagnostics)
+            .await?;
         let body = self.body()?;
-        let base = Record { deposed: Vec::new(), ..self.new_record(body) };
+        let base = Record {
+            deposed: Vec::new(),
+            ..self.new_record(body)
+        };
         self.started(Operation::Read, None);
-        let value = Calls { provider: &provider, subject: &job.subject, diagnostics: &mut self.done.diagnostics }.read_data(&body.config).await?;
+        let value = Calls {
+            provider: &provider,
+            subject: &job.subject,
+            diagnostics: &mut self.done.diagnostics,
+        }
+        .read_data(&body.config)
+        .await?;
         Ok((base, value))
     }
 }

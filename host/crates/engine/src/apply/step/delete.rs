@@ -1,4 +1,5 @@
-//! Steps that delete an object: the current one, the previous one in a replacement, or one that a failed replacement left behind.
+//! Steps that delete an object: the current one, the previous one in a replacement, or one that a
+//! failed replacement left behind.
 
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
@@ -14,68 +15,166 @@ use crate::run::observer::Operation;
 impl RunningStep<'_> {
     pub(super) async fn delete_current(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
-        let Some((record, object)) = job.record.as_ref().and_then(|record| Some((record, record.object.clone()?))) else {
+        let Some((record, object)) = job
+            .record
+            .as_ref()
+            .and_then(|record| Some((record, record.object.clone()?)))
+        else {
             return Ok(StepOutcome::Unchanged);
         };
-        let private = if job.target.action == Action::Delete { job.target.private.clone() } else { object.private.clone() };
-        let rest =
-            (!record.deposed.is_empty()).then(|| Record { object: None, head: Head { fingerprint: None, ..record.head.clone() }, ..record.clone() });
+        let private = if job.target.action == Action::Delete {
+            job.target.private.clone()
+        } else {
+            object.private.clone()
+        };
+        let rest = (!record.deposed.is_empty()).then(|| Record {
+            object: None,
+            head: Head {
+                fingerprint: None,
+                ..record.head.clone()
+            },
+            ..record.clone()
+        });
         // The change that triggers a replacement may be recorded while this deletion runs.
         let is_triggered = self.context.triggered.contains(&record.address);
-        let head = Head { fingerprint: None, status: if is_triggered { Status::Tainted } else { record.head.status }, ..record.head.clone() };
-        let kept = |object: Object| Record { object: Some(object), head: head.clone(), ..record.clone() };
-        self.delete(&object, private, Operation::Delete, IntentAction::Delete, None, rest, &kept).await
+        let head = Head {
+            fingerprint: None,
+            status: if is_triggered {
+                Status::Tainted
+            } else {
+                record.head.status
+            },
+            ..record.head.clone()
+        };
+        let kept = |object: Object| Record {
+            object: Some(object),
+            head: head.clone(),
+            ..record.clone()
+        };
+        self.delete(
+            &object,
+            private,
+            Operation::Delete,
+            IntentAction::Delete,
+            None,
+            rest,
+            &kept,
+        )
+        .await
     }
 
     pub(super) async fn delete_previous(&mut self) -> Result<StepOutcome, Failed> {
-        let key = self.job.record.as_ref().and_then(|record| record.deposed.last()).map(|deposed| deposed.key.clone());
+        let key = self
+            .job
+            .record
+            .as_ref()
+            .and_then(|record| record.deposed.last())
+            .map(|deposed| deposed.key.clone());
         match key {
             Some(key) => self.delete_deposed(&key, Operation::DeletePrevious).await,
             None => Ok(StepOutcome::Unchanged),
         }
     }
 
-    pub(super) async fn delete_deposed(&mut self, key: &str, operation: Operation) -> Result<StepOutcome, Failed> {
+    pub(super) async fn delete_deposed(
+        &mut self,
+        key: &str,
+        operation: Operation,
+    ) -> Result<StepOutcome, Failed> {
         let job = self.job;
-        let found = job.record.as_ref().and_then(|record| Some((record, record.deposed.iter().find(|deposed| deposed.key == key)?)));
+        let found = job.record.as_ref().and_then(|record| {
+            Some((
+                record,
+                record.deposed.iter().find(|deposed| deposed.key == key)?,
+            ))
+        });
         let Some((record, deposed)) = found else {
             return Ok(StepOutcome::Unchanged);
         };
-        let others: Vec<Deposed> = record.deposed.iter().filter(|deposed| deposed.key != key).cloned().collect();
-        let rest = (record.object.is_some() || !others.is_empty() || record.head.status == Status::Uncertain).then(|| Record {
-            head: Head { has_deposed: !others.is_empty(), ..record.head.clone() },
-            deposed: others.clone(),
-            ..record.clone()
-        });
-        let (old, new) = (job.subject.restore(&deposed.object), record::current(&job.subject, Some(record)));
-        if let Some(rest) = rest.as_ref().filter(|_| job.subject.is_same_object(&old, &new)) {
+        let others: Vec<Deposed> = record
+            .deposed
+            .iter()
+            .filter(|deposed| deposed.key != key)
+            .cloned()
+            .collect();
+        let rest = (record.object.is_some()
+            || !others.is_empty()
+            || record.head.status == Status::Uncertain)
+            .then(|| Record {
+                head: Head {
+                    has_deposed: !others.is_empty(),
+                    ..record.head.clone()
+                },
+                deposed: others.clone(),
+                ..record.clone()
+            });
+        let (old, new) = (
+            job.subject.restore(&deposed.object),
+            record::current(&job.subject, Some(record)),
+        );
+        if let Some(rest) = rest
+            .as_ref()
+            .filter(|_| job.subject.is_same_object(&old, &new))
+        {
             return self.forget_deposed(key, rest.clone(), operation).await;
         }
         let kept = |object: Object| {
             let mut record = record.clone();
-            record.deposed.iter_mut().filter(|deposed| deposed.key == key).for_each(|deposed| deposed.object = object.clone());
+            record
+                .deposed
+                .iter_mut()
+                .filter(|deposed| deposed.key == key)
+                .for_each(|deposed| deposed.object = object.clone());
             record
         };
         let object = deposed.object.clone();
         let private = object.private.clone();
-        self.delete(&object, private, operation, IntentAction::DeleteDeposed, Some(key.to_owned()), rest, &kept).await
+        self.delete(
+            &object,
+            private,
+            operation,
+            IntentAction::DeleteDeposed,
+            Some(key.to_owned()),
+            rest,
+            &kept,
+        )
+        .await
     }
 
-    /// Drops a deposed object that turned out to be the current one, which a plan cannot detect while the identity is unknown.
-    async fn forget_deposed(&mut self, key: &str, rest: Record, operation: Operation) -> Result<StepOutcome, Failed> {
-        self.commit(vec![Change::Put(Box::new(rest.clone())), self.close(Some(key.to_owned()))]).await?;
+    /// Drops a deposed object that turned out to be the current one, which a plan cannot detect
+    /// while the identity is unknown.
+    async fn forget_deposed(
+        &mut self,
+        key: &str,
+        rest: Record,
+        operation: Operation,
+    ) -> Result<StepOutcome, Failed> {
+        self.commit(vec![
+            Change::Put(Box::new(rest.clone())),
+            self.close(Some(key.to_owned())),
+        ])
+        .await?;
         self.done.record = Some(Some(rest));
         let identity = self.job.subject.schema().identity.join(", ");
-        let text = format!("{}: the previous object is not destroyed, since the new one has the same {identity}", self.done.address);
-        self.done.diagnostics.push(Diagnostic::warning("apply.same_identity", text));
+        let text = format!(
+            "{}: the previous object is not destroyed, since the new one has the same {identity}",
+            self.done.address
+        );
+        self.done
+            .diagnostics
+            .push(Diagnostic::warning("apply.same_identity", text));
         if let (Some((began, id)), Operation::DeletePrevious) = (&self.job.replacing, operation) {
             self.completed(operation, *began, id.clone());
         }
         Ok(StepOutcome::Unchanged)
     }
 
-    /// Deletes an object. `rest` is the record without it, and `kept` builds the record from whatever a failed delete leaves.
-    #[expect(clippy::too_many_arguments, reason = "the parts of a delete that differ between current and deposed objects")]
+    /// Deletes an object. `rest` is the record without it, and `kept` builds the record from
+    /// whatever a failed delete leaves.
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "the parts of a delete that differ between current and deposed objects"
+    )]
     async fn delete(
         &mut self,
         object: &Object,
@@ -87,16 +186,30 @@ impl RunningStep<'_> {
         kept: &(dyn Fn(Object) -> Record + Sync),
     ) -> Result<StepOutcome, Failed> {
         let job = self.job;
-        let provider = self.context.pool.get(&job.slot, &mut self.done.diagnostics).await?;
+        let provider = self
+            .context
+            .pool
+            .get(&job.slot, &mut self.done.diagnostics)
+            .await?;
         let admitted = self.admit(&provider, &private)?;
         let prior = self.prior(&provider, object).await?;
         let opened = self.open(intent, key.clone(), None);
-        if !self.begin(&provider, vec![opened], vec![self.close(key.clone())]).await? {
+        if !self
+            .begin(&provider, vec![opened], vec![self.close(key.clone())])
+            .await?
+        {
             return Ok(StepOutcome::NotStarted);
         }
         let id = job.subject.id(&prior);
-        let request = ApplyRequest { prior, planned: Value::Null, config: Value::Null, private: admitted.private.clone() };
-        let called = self.call(&provider, operation, id.clone(), &request, &admitted).await;
+        let request = ApplyRequest {
+            prior,
+            planned: Value::Null,
+            config: Value::Null,
+            private: admitted.private.clone(),
+        };
+        let called = self
+            .call(&provider, operation, id.clone(), &request, &admitted)
+            .await;
         let reporter = &job.subject.reporter;
         let reply = match called {
             Ok(reply) => reply,
@@ -106,8 +219,15 @@ impl RunningStep<'_> {
             }
         };
         let failed = reply.has_errors();
-        self.done.diagnostics.extend(reply.diagnostics.into_iter().map(|reported| reporter.convert(Phase::Apply, reported)));
-        let left = reply.value.filter(|left| !left.value.is_null() && left.value.is_wholly_known());
+        self.done.diagnostics.extend(
+            reply
+                .diagnostics
+                .into_iter()
+                .map(|reported| reporter.convert(Phase::Apply, reported)),
+        );
+        let left = reply
+            .value
+            .filter(|left| !left.value.is_null() && left.value.is_wholly_known());
         if failed || left.is_some() {
             return self.not_deleted(object, left, failed, key, kept).await;
         }
@@ -119,13 +239,16 @@ impl RunningStep<'_> {
         self.commit(changes).await?;
         self.done.record = Some(rest);
         match (&job.replacing, operation) {
-            (Some((began, new)), Operation::DeletePrevious) => self.completed(operation, *began, new.clone()),
+            (Some((began, new)), Operation::DeletePrevious) => {
+                self.completed(operation, *began, new.clone())
+            }
             _ => self.completed(operation, self.done.began, id),
         }
         Ok(StepOutcome::Destroyed)
     }
 
-    /// Records what is left of an object after a failed delete. It may still disappear, so the next plan visits it.
+    /// Records what is left of an object after a failed delete. It may still disappear, so the next
+    /// plan visits it.
     async fn not_deleted(
         &mut self,
         object: &Object,
@@ -135,11 +258,16 @@ impl RunningStep<'_> {
         kept: &(dyn Fn(Object) -> Record + Sync),
     ) -> Result<StepOutcome, Failed> {
         if !failed {
-            self.bug("the provider reported a successful deletion, but returned the object", &[]);
+            self.bug(
+                "the provider reported a successful deletion, but returned the object",
+                &[],
+            );
         }
-        let stored = left.and_then(|left| record::store(&self.job.subject, &left, &object.sensitive).ok());
+        let stored =
+            left.and_then(|left| record::store(&self.job.subject, &left, &object.sensitive).ok());
         let record = kept(stored.unwrap_or_else(|| object.clone()));
-        self.commit(vec![self.close(key), Change::Put(Box::new(record.clone()))]).await?;
+        self.commit(vec![self.close(key), Change::Put(Box::new(record.clone()))])
+            .await?;
         self.done.record = Some(Some(record));
         Err(Failed)
     }

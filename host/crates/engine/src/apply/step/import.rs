@@ -1,4 +1,5 @@
-//! Reads the secrets of an imported object before it is changed. A saved plan leaves them out, but an undo has to restore them.
+//! Reads the secrets of an imported object before it is changed. A saved plan leaves them out, but
+//! an undo has to restore them.
 
 use std::sync::PoisonError;
 
@@ -13,21 +14,58 @@ use crate::records::{imports, record};
 use crate::run::failure::state_diagnostic;
 
 /// Imports the job's object again if its record is incomplete, and stores the result.
-pub(super) async fn complete(context: &StepContext, job: &mut StepJob, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
-    let is_incomplete = context.incomplete_imports.lock().unwrap_or_else(PoisonError::into_inner).remove(&job.target.address);
-    let Some(record @ Record { object: Some(old), .. }) = job.record.as_ref().filter(|_| is_incomplete) else { return Ok(()) };
-    let Some(id) = job.subject.primary_identity(&job.subject.restore(old)) else { return Ok(()) };
+pub(super) async fn complete(
+    context: &StepContext,
+    job: &mut StepJob,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Result<(), Failed> {
+    let is_incomplete = context
+        .incomplete_imports
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .remove(&job.target.address);
+    let Some(
+        record @ Record {
+            object: Some(old), ..
+        },
+    ) = job.record.as_ref().filter(|_| is_incomplete)
+    else {
+        return Ok(());
+    };
+    let Some(id) = job.subject.primary_identity(&job.subject.restore(old)) else {
+        return Ok(());
+    };
     let provider = context.pool.get(&job.slot, diagnostics).await?;
     let mut reported = Vec::new();
-    let mut calls = Calls { provider: &provider, subject: &job.subject, diagnostics: &mut reported };
+    let mut calls = Calls {
+        provider: &provider,
+        subject: &job.subject,
+        diagnostics: &mut reported,
+    };
     let imported = async {
         calls.admit(&old.private)?;
         let value = calls.import(&ImportKey::Id(id)).await?.value;
-        let object = record::store(&job.subject, &CurrentObject { value, private: old.private.clone() }, &old.sensitive);
-        let record = Record { object: Some(object.map_err(|error| calls.fail(error))?), ..record.clone() };
-        let annotations = Vec::from_iter(imports::annotation(&record, context.writer.transaction()));
-        let committed = context.writer.commit_annotated(vec![Change::Put(Box::new(record.clone()))], annotations).await;
-        committed.map(|()| record).map_err(|error| calls.fail(state_diagnostic(&error)))
+        let object = record::store(
+            &job.subject,
+            &CurrentObject {
+                value,
+                private: old.private.clone(),
+            },
+            &old.sensitive,
+        );
+        let record = Record {
+            object: Some(object.map_err(|error| calls.fail(error))?),
+            ..record.clone()
+        };
+        let annotations =
+            Vec::from_iter(imports::annotation(&record, context.writer.transaction()));
+        let committed = context
+            .writer
+            .commit_annotated(vec![Change::Put(Box::new(record.clone()))], annotations)
+            .await;
+        committed
+            .map(|()| record)
+            .map_err(|error| calls.fail(state_diagnostic(&error)))
     };
     let imported = imported.await;
     // The plan has already shown the warnings.

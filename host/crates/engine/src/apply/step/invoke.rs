@@ -10,23 +10,53 @@ impl RunningStep<'_> {
     pub(super) async fn invoke(&mut self) -> Result<StepOutcome, Failed> {
         let (subject, observer) = (&self.job.subject, &self.context.observer);
         let config = subject.shape().complete(&self.body()?.config);
-        let provider = self.context.pool.get(&self.job.slot, &mut self.done.diagnostics).await?;
+        let provider = self
+            .context
+            .pool
+            .get(&self.job.slot, &mut self.done.diagnostics)
+            .await?;
         if self.context.turns.is_ending() {
             return Ok(StepOutcome::NotStarted);
         }
         observer.invocation(subject.address(), InvocationEvent::Started);
         let progress = {
             let (observer, reporter) = (Arc::clone(observer), subject.reporter.clone());
-            Arc::new(move |message: &str| observer.invocation(&reporter.address, InvocationEvent::Progress { message: reporter.redact(message) }))
+            Arc::new(move |message: &str| {
+                observer.invocation(
+                    &reporter.address,
+                    InvocationEvent::Progress {
+                        message: reporter.redact(message),
+                    },
+                )
+            })
         };
-        let called = subject.scope(provider.invoke_action(&subject.type_name, &config, progress)).await;
-        if subject.reporter.optional(Phase::Action, called, &mut self.done.diagnostics).is_err() {
-            if let Some(error) = self.done.diagnostics.iter_mut().rfind(|diagnostic| diagnostic.is_error()) {
-                error.help = format!("pravo apply --invoke '{}' runs the action on its own", subject.address());
+        let called = subject
+            .scope(provider.invoke_action(&subject.type_name, &config, progress))
+            .await;
+        if subject
+            .reporter
+            .optional(Phase::Action, called, &mut self.done.diagnostics)
+            .is_err()
+        {
+            if let Some(error) = self
+                .done
+                .diagnostics
+                .iter_mut()
+                .rfind(|diagnostic| diagnostic.is_error())
+            {
+                error.help = format!(
+                    "pravo apply --invoke '{}' runs the action on its own",
+                    subject.address()
+                );
             }
             return Err(Failed);
         }
-        observer.invocation(subject.address(), InvocationEvent::Completed { elapsed: self.done.began.elapsed() });
+        observer.invocation(
+            subject.address(),
+            InvocationEvent::Completed {
+                elapsed: self.done.began.elapsed(),
+            },
+        );
         Ok(StepOutcome::Invoked)
     }
 }

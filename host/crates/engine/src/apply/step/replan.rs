@@ -1,7 +1,8 @@
-//! Plans a step again with the values that are known by now, and compares the result with what was shown.
+//! Plans a step again with the values that are known by now, and compares the result with what was
+//! shown.
 //!
-//! A provider's plan is determined by the body, the prior object and the private bytes. If those are the same as in the plan, its response is
-//! reused.
+//! A provider's plan is determined by the body, the prior object and the private bytes. If those
+//! are the same as in the plan, its response is reused.
 
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
@@ -24,11 +25,16 @@ impl<'a> RunningStep<'a> {
             return Err(Failed);
         };
         if !body.config.is_wholly_known() {
-            let text = format!("{}: part of its configuration is still unknown", body.address);
+            let text = format!(
+                "{}: part of its configuration is still unknown",
+                body.address
+            );
             self.done.diagnostics.push(
                 Diagnostic::error("apply.unknown", text)
                     .at(body.span, "")
-                    .with_help("include its dependencies in the apply: check --target and --exclude"),
+                    .with_help(
+                        "include its dependencies in the apply: check --target and --exclude",
+                    ),
             );
             return Err(Failed);
         }
@@ -36,17 +42,38 @@ impl<'a> RunningStep<'a> {
     }
 
     /// The original plan and the complete configuration, if the inputs are unchanged.
-    fn reusable_plan(&self, prior: &Value, private: &[u8], ignore: &IgnoreChanges) -> Option<(ResourcePlan, Value)> {
+    fn reusable_plan(
+        &self,
+        prior: &Value,
+        private: &[u8],
+        ignore: &IgnoreChanges,
+    ) -> Option<(ResourcePlan, Value)> {
         let target = &self.job.target;
         let planned_from = target.planned_from?;
         let shape = self.job.subject.shape();
         let config = shape.complete(&self.job.body.as_ref()?.config);
-        let input = PlanInput { prior, private, config: &config, ignore, replace: false, tainted: false };
+        let input = PlanInput {
+            prior,
+            private,
+            config: &config,
+            ignore,
+            replace: false,
+            tainted: false,
+        };
         if input.digest(&self.context.key, shape) != Some(planned_from) {
             return None;
         }
-        let verdict = if prior.is_null() { Verdict::Create } else { Verdict::Update };
-        let plan = ResourcePlan { verdict, planned: target.after.clone(), private: target.private.clone(), replace_paths: Vec::new() };
+        let verdict = if prior.is_null() {
+            Verdict::Create
+        } else {
+            Verdict::Update
+        };
+        let plan = ResourcePlan {
+            verdict,
+            planned: target.after.clone(),
+            private: target.private.clone(),
+            replace_paths: Vec::new(),
+        };
         Some((plan, config))
     }
 
@@ -63,53 +90,112 @@ impl<'a> RunningStep<'a> {
             return Ok(planned);
         }
         let subject = &self.job.subject;
-        let mut calls = Calls { provider, subject, diagnostics: &mut self.done.diagnostics };
+        let mut calls = Calls {
+            provider,
+            subject,
+            diagnostics: &mut self.done.diagnostics,
+        };
         let config = calls.validate(&body.config).await?;
-        let input = PlanInput { prior, private, config: &config, ignore, replace: false, tainted: false };
+        let input = PlanInput {
+            prior,
+            private,
+            config: &config,
+            ignore,
+            replace: false,
+            tainted: false,
+        };
         let plan = calls.plan(&input).await?;
         self.check_consent(&plan.planned)?;
         if plan.verdict == Verdict::NoOp {
             return Ok((plan, config));
         }
         if plan.verdict == Verdict::Replace {
-            let paths: Vec<Problem> = plan.replace_paths.iter().map(|path| Problem::new(path, "it forces a replacement")).collect();
+            let paths: Vec<Problem> = plan
+                .replace_paths
+                .iter()
+                .map(|path| Problem::new(path, "it forces a replacement"))
+                .collect();
             return Err(self.turned_into_replacement(&paths));
         }
-        // A plan that was made without the provider showed only the configuration, to which the provider may add its defaults.
-        let configured = self.job.target.is_provisional.then(|| placeholder(subject.shape(), &config));
-        let problems = assert_resource_compatible(subject.schema(), &self.job.target.after, configured.as_ref().unwrap_or(&plan.planned));
-        let is_as_configured =
-            |problem: &Problem| config.get(&problem.path).is_some_and(|set| !set.is_null() && plan.planned.get(&problem.path) == Some(set));
+        // A plan that was made without the provider showed only the configuration, to which the
+        // provider may add its defaults.
+        let configured = self
+            .job
+            .target
+            .is_provisional
+            .then(|| placeholder(subject.shape(), &config));
+        let problems = assert_resource_compatible(
+            subject.schema(),
+            &self.job.target.after,
+            configured.as_ref().unwrap_or(&plan.planned),
+        );
+        let is_as_configured = |problem: &Problem| {
+            config
+                .get(&problem.path)
+                .is_some_and(|set| !set.is_null() && plan.planned.get(&problem.path) == Some(set))
+        };
         if problems.is_empty() {
             Ok((plan, config))
         } else if problems.iter().all(is_as_configured) {
-            let error = subject.reporter.bug(subject.package(), "its configuration differs from the one in the plan", &problems);
-            self.done.diagnostics.push(error.with_help("a value that it reads turned out differently than predicted; plan and apply again"));
+            let error = subject.reporter.bug(
+                subject.package(),
+                "its configuration differs from the one in the plan",
+                &problems,
+            );
+            self.done.diagnostics.push(error.with_help(
+                "a value that it reads turned out differently than predicted; plan and apply again",
+            ));
             Err(Failed)
         } else {
-            Err(self.bug("the provider's final plan differs from the one that was shown", &problems))
+            Err(self.bug(
+                "the provider's final plan differs from the one that was shown",
+                &problems,
+            ))
         }
     }
 
-    /// Refuses to take over more than the plan showed. If the plan could not find that out, `--force-conflicts` covers every field.
+    /// Refuses to take over more than the plan showed. If the plan could not find that out,
+    /// `--force-conflicts` covers every field.
     fn check_consent(&mut self, planned: &Value) -> Result<(), Failed> {
-        let (subject, shown, diagnostics) = (&self.job.subject, &self.job.target.after, &mut self.done.diagnostics);
+        let (subject, shown, diagnostics) = (
+            &self.job.subject,
+            &self.job.target.after,
+            &mut self.done.diagnostics,
+        );
         let allowed = consent::conflicts(subject, shown);
-        let is_allowed = consent::conflicts(subject, planned).iter().all(|conflict| allowed.contains(conflict))
+        let is_allowed = consent::conflicts(subject, planned)
+            .iter()
+            .all(|conflict| allowed.contains(conflict))
             || self.context.consent.force_conflicts && !subject.has_forecast(shown);
-        let conflicts = consent::take_warning(diagnostics, consent::conflicts_path(subject)).filter(|_| !is_allowed);
-        let Some(warning) = consent::take_warning(diagnostics, consent::existence_path(subject)).or(conflicts) else { return Ok(()) };
-        diagnostics.push(consent::refusal(subject, warning).with_help("the plan did not show this; plan again to review it"));
+        let conflicts = consent::take_warning(diagnostics, consent::conflicts_path(subject))
+            .filter(|_| !is_allowed);
+        let Some(warning) =
+            consent::take_warning(diagnostics, consent::existence_path(subject)).or(conflicts)
+        else {
+            return Ok(());
+        };
+        diagnostics.push(
+            consent::refusal(subject, warning)
+                .with_help("the plan did not show this; plan again to review it"),
+        );
         Err(Failed)
     }
 
     fn turned_into_replacement(&mut self, paths: &[Problem]) -> Failed {
-        let text = format!("{}: an update was planned, but the values that are known now require a replacement", self.done.address);
-        let detail: Vec<String> = paths.iter().map(|problem| format!("{}: {}", problem.path, problem.message)).collect();
+        let text = format!(
+            "{}: an update was planned, but the values that are known now require a replacement",
+            self.done.address
+        );
+        let detail: Vec<String> = paths
+            .iter()
+            .map(|problem| format!("{}: {}", problem.path, problem.message))
+            .collect();
         self.done.diagnostics.push(
             Diagnostic::error("apply.replacement", text)
                 .with_detail(detail.join("\n"))
-                .with_help("run pravo plan again: the values that the change depends on are known now"),
+                .with_help(
+                    "run pravo plan again: the values that the change depends on are known now",
+                ),
         );
         Failed
     }

@@ -1,4 +1,5 @@
-//! A result from Terraform's old SDK may contradict its plan. That is tolerated, but it leaves open whether the body has been applied.
+//! A result from Terraform's old SDK may contradict its plan. That is tolerated, but it leaves open
+//! whether the body has been applied.
 
 use pravo_model::Value;
 use pravo_model::provider::{ApplyRequest, CurrentObject};
@@ -12,7 +13,8 @@ use crate::providers::pool::Running;
 use crate::run::observer::Operation;
 
 impl RunningStep<'_> {
-    /// Records the result of a create or an update. One that deviates from its plan gets its fingerprint only once it is verified.
+    /// Records the result of a create or an update. One that deviates from its plan gets its
+    /// fingerprint only once it is verified.
     pub(super) async fn record_applied(
         &mut self,
         provider: &Running,
@@ -22,27 +24,65 @@ impl RunningStep<'_> {
         failed: bool,
         operation: Operation,
     ) -> Result<(), Failed> {
-        let deviates = provider.has_legacy_types(&self.job.subject.type_name) && !old_sdk::equivalent(&request.planned, &result.value);
+        let deviates = provider.has_legacy_types(&self.job.subject.type_name)
+            && !old_sdk::equivalent(&request.planned, &result.value);
         if deviates {
             base.head.fingerprint = None;
         }
         self.record_object(base, result, failed, operation).await?;
-        if deviates { self.verify(provider, &request.config).await } else { Ok(()) }
+        if deviates {
+            self.verify(provider, &request.config).await
+        } else {
+            Ok(())
+        }
     }
 
-    /// Plans the recorded result once more, and adds the fingerprint if nothing is left to do. Otherwise the next plan reaches the resource,
-    /// and reports whatever the provider says.
+    /// Plans the recorded result once more, and adds the fingerprint if nothing is left to do.
+    /// Otherwise the next plan reaches the resource, and reports whatever the provider says.
     async fn verify(&mut self, provider: &Running, config: &Value) -> Result<(), Failed> {
-        let (Some(body), Some(produced), Some(Some(record))) = (&self.job.body, &self.done.produced, &self.done.record) else { return Ok(()) };
-        let (subject, private) = (&self.job.subject, record.object.as_ref().map_or(&[][..], |object| &object.private));
-        let input = PlanInput { prior: &produced.value, private, config, ignore: &body.meta.ignore_changes, replace: false, tainted: false };
-        let plan = Calls { provider, subject, diagnostics: &mut Vec::new() }.plan(&input).await;
+        let (Some(body), Some(produced), Some(Some(record))) =
+            (&self.job.body, &self.done.produced, &self.done.record)
+        else {
+            return Ok(());
+        };
+        let (subject, private) = (
+            &self.job.subject,
+            record
+                .object
+                .as_ref()
+                .map_or(&[][..], |object| &object.private),
+        );
+        let input = PlanInput {
+            prior: &produced.value,
+            private,
+            config,
+            ignore: &body.meta.ignore_changes,
+            replace: false,
+            tainted: false,
+        };
+        let plan = Calls {
+            provider,
+            subject,
+            diagnostics: &mut Vec::new(),
+        }
+        .plan(&input)
+        .await;
         if !plan.is_ok_and(|plan| plan.verdict == Verdict::NoOp) {
             return Ok(());
         }
-        let fingerprint = self.job.fingerprints.map(|fingerprints| fingerprints.select(input.ignores_something(subject.shape())));
-        let head = Head { fingerprint, ..record.head.clone() };
-        self.commit(vec![Change::Head(self.done.address.clone(), Box::new(head))]).await?;
+        let fingerprint = self
+            .job
+            .fingerprints
+            .map(|fingerprints| fingerprints.select(input.ignores_something(subject.shape())));
+        let head = Head {
+            fingerprint,
+            ..record.head.clone()
+        };
+        self.commit(vec![Change::Head(
+            self.done.address.clone(),
+            Box::new(head),
+        )])
+        .await?;
         if let Some(Some(record)) = &mut self.done.record {
             record.head.fingerprint = fingerprint;
         }

@@ -37,9 +37,17 @@ fn record() -> Record {
             has_deposed: false,
             dependencies: Dependencies::default(),
         },
-        binding: ProviderBinding { package: "p".into(), allow: String::new() },
+        binding: ProviderBinding {
+            package: "p".into(),
+            allow: String::new(),
+        },
         instance: "$p".parse().unwrap(),
-        object: Some(Object { attributes: b"{}".to_vec(), schema_version: 0, private: vec![], sensitive: vec![] }),
+        object: Some(Object {
+            attributes: b"{}".to_vec(),
+            schema_version: 0,
+            private: vec![],
+            sensitive: vec![],
+        }),
         deposed: vec![],
         create_before_destroy: false,
         transaction: TransactionId(1),
@@ -64,8 +72,23 @@ fn facts<'a>(body: &'a Body, head: Option<&'a Head>) -> Facts<'a> {
 
 /// The reason of a visit, and whether it reads.
 fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
-    let rules = Rules { round: Round::default(), options: &PlanOptions { refresh, ..PlanOptions::default() }, default_age: RefreshAge::Always };
-    match rules.decide(facts, || Ok::<_, ()>(facts.head.map(|head| Record { head: head.clone(), ..record() }))).unwrap() {
+    let rules = Rules {
+        round: Round::default(),
+        options: &PlanOptions {
+            refresh,
+            ..PlanOptions::default()
+        },
+        default_age: RefreshAge::Always,
+    };
+    match rules
+        .decide(facts, || {
+            Ok::<_, ()>(facts.head.map(|head| Record {
+                head: head.clone(),
+                ..record()
+            }))
+        })
+        .unwrap()
+    {
         Decision::Visit(visit) => Some((visit.reason, visit.read)),
         Decision::Unchanged | Decision::Uncertain(_) => None,
     }
@@ -73,33 +96,117 @@ fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
 
 #[test]
 fn the_record_of_an_unchanged_resource_is_not_loaded() {
-    let rules = Rules { round: Round::default(), options: &PlanOptions::default(), default_age: RefreshAge::Always };
-    assert_eq!(rules.decide(facts(&body(), Some(&record().head)), || Err("loaded")), Ok(Decision::Unchanged));
+    let rules = Rules {
+        round: Round::default(),
+        options: &PlanOptions::default(),
+        default_age: RefreshAge::Always,
+    };
+    assert_eq!(
+        rules.decide(facts(&body(), Some(&record().head)), || Err("loaded")),
+        Ok(Decision::Unchanged)
+    );
 }
 
 #[test]
 fn each_cause_gives_its_reason() {
     let (body, head) = (body(), record().head);
     let same = facts(&body, Some(&head));
-    let tainted = Head { status: Status::Tainted, ..head.clone() };
-    assert_eq!(visit(Refresh::Aged, Facts { expires: true, ..same }), Some((None, true)));
-    assert_eq!(visit(Refresh::Off, Facts { expires: true, ..same }), None);
+    let tainted = Head {
+        status: Status::Tainted,
+        ..head.clone()
+    };
+    assert_eq!(
+        visit(
+            Refresh::Aged,
+            Facts {
+                expires: true,
+                ..same
+            }
+        ),
+        Some((None, true))
+    );
+    assert_eq!(
+        visit(
+            Refresh::Off,
+            Facts {
+                expires: true,
+                ..same
+            }
+        ),
+        None
+    );
     assert_eq!(visit(Refresh::All, same), Some((None, true)));
-    assert_eq!(visit(Refresh::Aged, facts(&body, None)), Some((Some(Reason::New), false)));
-    assert_eq!(visit(Refresh::Aged, facts(&body, Some(&tainted))), Some((Some(Reason::Tainted), true)));
-    assert_eq!(visit(Refresh::Aged, Facts { fingerprint: None, ..same }), Some((Some(Reason::Configuration), true)));
-    assert_eq!(visit(Refresh::Off, Facts { dependency_changes: true, ..same }), Some((Some(Reason::Dependency), false)));
+    assert_eq!(
+        visit(Refresh::Aged, facts(&body, None)),
+        Some((Some(Reason::New), false))
+    );
+    assert_eq!(
+        visit(Refresh::Aged, facts(&body, Some(&tainted))),
+        Some((Some(Reason::Tainted), true))
+    );
+    assert_eq!(
+        visit(
+            Refresh::Aged,
+            Facts {
+                fingerprint: None,
+                ..same
+            }
+        ),
+        Some((Some(Reason::Configuration), true))
+    );
+    assert_eq!(
+        visit(
+            Refresh::Off,
+            Facts {
+                dependency_changes: true,
+                ..same
+            }
+        ),
+        Some((Some(Reason::Dependency), false))
+    );
 }
 
 #[test]
 fn an_interrupted_create_runs_again_only_if_its_type_is_repeatable() {
     let body = body();
     let create = |type_name: &str| {
-        let record = Some(Box::new(Record { object: None, type_name: type_name.into(), ..record() }));
-        [Intent { address: body.address.clone(), action: IntentAction::Create, deposed: None, record, transaction: TransactionId(1) }]
+        let record = Some(Box::new(Record {
+            object: None,
+            type_name: type_name.into(),
+            ..record()
+        }));
+        [Intent {
+            address: body.address.clone(),
+            action: IntentAction::Create,
+            deposed: None,
+            record,
+            transaction: TransactionId(1),
+        }]
     };
-    let interrupted = Facts { intents: &create("thing"), ..facts(&body, None) };
+    let interrupted = Facts {
+        intents: &create("thing"),
+        ..facts(&body, None)
+    };
     assert_eq!(visit(Refresh::Aged, interrupted), None);
-    assert_eq!(visit(Refresh::Aged, Facts { repeatable: true, ..interrupted }), Some((Some(Reason::New), false)));
-    assert_eq!(visit(Refresh::Aged, Facts { repeatable: true, intents: &create("other"), ..interrupted }), None);
+    assert_eq!(
+        visit(
+            Refresh::Aged,
+            Facts {
+                repeatable: true,
+                ..interrupted
+            }
+        ),
+        Some((Some(Reason::New), false))
+    );
+    assert_eq!(
+        visit(
+            Refresh::Aged,
+            Facts {
+                repeatable: true,
+                intents: &create("other"),
+                ..interrupted
+            }
+        ),
+        None
+    );
 }

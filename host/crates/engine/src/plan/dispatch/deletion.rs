@@ -21,8 +21,16 @@ use crate::records::location;
 use crate::records::record::is_unverified;
 
 impl Dispatcher<'_> {
-    /// If `due` is set, the object is read first. `body` is the resource in the specification, if this is a destroy.
-    pub(crate) fn dispatch_deletion(&mut self, draft: &mut Draft<'_>, id: NodeId, address: &Address, due: bool, body: Option<&Body>) -> Dispatched {
+    /// If `due` is set, the object is read first. `body` is the resource in the specification, if
+    /// this is a destroy.
+    pub(crate) fn dispatch_deletion(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        address: &Address,
+        due: bool,
+        body: Option<&Body>,
+    ) -> Dispatched {
         let departures = &self.rules.options.departures;
         if !self.in_scope(address) || departures.keep.contains(address) {
             draft.report.counts.not_read += 1;
@@ -40,7 +48,11 @@ impl Dispatcher<'_> {
             return forget(draft, id, address);
         }
         let node = draft.graph.node(id);
-        let (mut record, read) = match recover(address, draft.prior.load(node)?, draft.prior.intents_of(node)) {
+        let (mut record, read) = match recover(
+            address,
+            draft.prior.load(node)?,
+            draft.prior.intents_of(node),
+        ) {
             Recovery::Intact(None) => return Ok(Some(NodeOutcome::Absent)),
             Recovery::Intact(Some(record)) => (record, due),
             Recovery::Unverified(record) => (record, true),
@@ -48,25 +60,44 @@ impl Dispatcher<'_> {
         };
         let subject = Subject::of_record(&self.pool, &record)?.hiding_record(Some(&record));
         draft.graph.node_mut(id).instance = Some(record.instance.clone());
-        let Some(slot) = self.deletion_slot(draft, &record)? else { return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))) };
+        let Some(slot) = self.deletion_slot(draft, &record)? else {
+            return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider)));
+        };
         let relocates = self.rules.round.relocates(address, &record.instance);
         if !self.locate(draft, id, &mut record, &slot, relocates) {
             return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
         }
-        let read = read || relocates || is_unverified(&record.head) || draft.graph.node(id).lacks_location;
+        let read =
+            read || relocates || is_unverified(&record.head) || draft.graph.node(id).lacks_location;
         draft.report.counts.refreshed += u64::from(read && record.object.is_some());
         let has_settings = !subject.features().deletion_settings.is_empty();
-        let config = body.filter(|body| has_settings && body.type_name == subject.type_name).map(|body| body.config.clone());
-        self.jobs.push(Some(id), Job::Destroy(Box::new(DeletionJob { subject, slot, record, read, config })));
+        let config = body
+            .filter(|body| has_settings && body.type_name == subject.type_name)
+            .map(|body| body.config.clone());
+        self.jobs.push(
+            Some(id),
+            Job::Destroy(Box::new(DeletionJob {
+                subject,
+                slot,
+                record,
+                read,
+                config,
+            })),
+        );
         Ok(None)
     }
 
-    /// An object of a different type is deleted through the instance that created it, which may be announced after the body that replaces it.
-    /// Once all instances are known, this holds back the replacements whose instance is pending.
+    /// An object of a different type is deleted through the instance that created it, which may be
+    /// announced after the body that replaces it. Once all instances are known, this holds back the
+    /// replacements whose instance is pending.
     pub(crate) fn check_retyped(&mut self, draft: &mut Draft<'_>) {
         let mut waiting = Vec::new();
         for id in std::mem::take(&mut self.retyped) {
-            match draft.load(id).and_then(|record| record.map(|record| self.deletion_slot(draft, &record)).transpose()) {
+            match draft.load(id).and_then(|record| {
+                record
+                    .map(|record| self.deletion_slot(draft, &record))
+                    .transpose()
+            }) {
                 Ok(Some(None)) => waiting.push(id),
                 Ok(_) => {}
                 Err(error) => draft.report.errors.push(error),
@@ -75,53 +106,105 @@ impl Dispatcher<'_> {
         hold(&mut draft.graph, &waiting, Hold::ForProvider);
     }
 
-    /// Whether a record's instance can be configured, and still points to the location of its objects.
+    /// Whether a record's instance can be configured, and still points to the location of its
+    /// objects.
     pub(super) fn is_within_reach(&mut self, draft: &Draft<'_>, record: &Record) -> bool {
-        let Ok(Some(slot)) = self.deletion_slot(draft, record) else { return false };
+        let Ok(Some(slot)) = self.deletion_slot(draft, record) else {
+            return false;
+        };
         location::of_record(record).all(|recorded| self.pool.site(&slot).check(&recorded).is_ok())
     }
 
-    /// The provider for deleting the objects of a record. `None` if that has to wait for the next round.
-    pub(super) fn deletion_slot(&mut self, draft: &Draft<'_>, record: &Record) -> Result<Option<Arc<Slot>>, Diagnostic> {
-        let Record { address, instance, binding, .. } = record;
+    /// The provider for deleting the objects of a record. `None` if that has to wait for the next
+    /// round.
+    pub(super) fn deletion_slot(
+        &mut self,
+        draft: &Draft<'_>,
+        record: &Record,
+    ) -> Result<Option<Arc<Slot>>, Diagnostic> {
+        let Record {
+            address,
+            instance,
+            binding,
+            ..
+        } = record;
         self.need_ephemerals_of(&draft.graph, instance);
-        // Earlier versions did not note which values they left out. Those came from ephemerals, which have no records.
-        let has_record = |read: &Address| draft.prior.view.record(read).is_ok_and(|record| record.is_some());
-        // `--relocate` confirms the location in the current specification, not an earlier one.
-        let is_outdated = self.rules.round.relocates(address, instance) && self.instances.at(instance).is_some();
-        let stored = |this: &Self| {
-            let is_usable = !is_outdated && this.instances.stored_dependencies(instance).all(has_record);
-            this.instances.stored_slot(&this.pool, instance, binding).filter(|_| is_usable)
+        // Earlier versions did not note which values they left out. Those came from ephemerals,
+        // which have no records.
+        let has_record = |read: &Address| {
+            draft
+                .prior
+                .view
+                .record(read)
+                .is_ok_and(|record| record.is_some())
         };
-        let slot = match self.instances.at(instance).filter(|provider| provider.binding.package == binding.package).cloned() {
+        // `--relocate` confirms the location in the current specification, not an earlier one.
+        let is_outdated =
+            self.rules.round.relocates(address, instance) && self.instances.at(instance).is_some();
+        let stored = |this: &Self| {
+            let is_usable =
+                !is_outdated && this.instances.stored_dependencies(instance).all(has_record);
+            this.instances
+                .stored_slot(&this.pool, instance, binding)
+                .filter(|_| is_usable)
+        };
+        let slot = match self
+            .instances
+            .at(instance)
+            .filter(|provider| provider.binding.package == binding.package)
+            .cloned()
+        {
             Some(provider) if self.is_pending(&draft.graph, &provider.instance) => {
                 return Ok(stored(self).filter(|_| provider.instance.ephemeral.is_empty()));
             }
-            Some(_) => self.instances.current_slot(&self.pool, instance, binding).or_else(|| stored(self)),
+            Some(_) => self
+                .instances
+                .current_slot(&self.pool, instance, binding)
+                .or_else(|| stored(self)),
             None if self.instances.has(instance) => stored(self),
-            None => self.instances.slot_for_record(&self.pool, instance, binding),
+            None => self
+                .instances
+                .slot_for_record(&self.pool, instance, binding),
         };
-        slot.map(Some).ok_or_else(|| self.unconfigured(address, instance))
+        slot.map(Some)
+            .ok_or_else(|| self.unconfigured(address, instance))
     }
 
     fn unconfigured(&self, address: &Address, instance: &Address) -> Diagnostic {
-        let forget = format!("to leave the object in place instead, use $forget or pravo state rm '{address}'");
+        let forget = format!(
+            "to leave the object in place instead, use $forget or pravo state rm '{address}'"
+        );
         let (why, help) = match self.instances.at(instance) {
-            Some(provider) if !provider.instance.config.is_wholly_known() => {
-                ("its configuration is not known", format!("make sure that what {instance} reads exists and can be read; {forget}"))
-            }
+            Some(provider) if !provider.instance.config.is_wholly_known() => (
+                "its configuration is not known",
+                format!("make sure that what {instance} reads exists and can be read; {forget}"),
+            ),
             _ => (
-                "it was removed from the specification, and the state lacks part of its configuration, such as its credentials",
-                format!("keep {instance} in the specification until its resources are gone, and remove it after that apply; {forget}"),
+                "it was removed from the specification, and the state lacks part of its \
+                 configuration, such as its credentials",
+                format!(
+                    "keep {instance} in the specification until its resources are gone, and \
+                     remove it after that apply; {forget}"
+                ),
             ),
         };
-        Diagnostic::error("provider.instance", format!("{address} cannot be deleted through the provider instance {instance}: {why}")).with_help(help)
+        Diagnostic::error(
+            "provider.instance",
+            format!("{address} cannot be deleted through the provider instance {instance}: {why}"),
+        )
+        .with_help(help)
     }
 
-    /// Forgets an interrupted create if it cannot have left anything behind, or if the operator says that it did not. Deposed objects are
-    /// still deleted.
-    fn give_up_create(&mut self, draft: &mut Draft<'_>, id: NodeId, mut record: Record) -> NodeOutcome {
-        let repeatable = Subject::of_record(&self.pool, &record).is_ok_and(|subject| subject.schema().repeatable);
+    /// Forgets an interrupted create if it cannot have left anything behind, or if the operator
+    /// says that it did not. Deposed objects are still deleted.
+    fn give_up_create(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        mut record: Record,
+    ) -> NodeOutcome {
+        let repeatable = Subject::of_record(&self.pool, &record)
+            .is_ok_and(|subject| subject.schema().repeatable);
         if !repeatable && !self.rules.options.retries(&record.address) {
             return draft.block_uncertain(id, record);
         }
@@ -134,21 +217,38 @@ impl Dispatcher<'_> {
         NodeOutcome::Forgotten
     }
 
-    /// A deletion needs the ephemerals that its provider instance is configured with. A destroy has opened them beforehand.
+    /// A deletion needs the ephemerals that its provider instance is configured with. A destroy has
+    /// opened them beforehand.
     pub(crate) fn need_ephemerals_of(&mut self, graph: &Graph, instance: &Address) {
-        if let Some(provider) = self.instances.at(instance).filter(|_| !self.rules.options.destroy) {
+        if let Some(provider) = self
+            .instances
+            .at(instance)
+            .filter(|_| !self.rules.options.destroy)
+        {
             self.ephemerals.add(graph, &provider.instance.dependencies);
         }
     }
 }
 
 fn forget(draft: &mut Draft<'_>, id: NodeId, address: &Address) -> Dispatched {
-    if draft.graph.node(id).head.as_ref().is_some_and(|head| head.has_deposed) {
+    if draft
+        .graph
+        .node(id)
+        .head
+        .as_ref()
+        .is_some_and(|head| head.has_deposed)
+    {
         let error = Diagnostic::error(
             "plan.forget",
-            format!("{address} cannot be forgotten: an unfinished replacement left an object that still has to be destroyed"),
+            format!(
+                "{address} cannot be forgotten: an unfinished replacement left an object that \
+                 still has to be destroyed"
+            ),
         );
-        return Err(error.with_help(format!("apply with the resource in place first, or forget both with pravo state rm '{address}'")));
+        return Err(error.with_help(format!(
+            "apply with the resource in place first, or forget both with pravo state rm \
+             '{address}'"
+        )));
     }
     draft.content.removes.push(address.clone());
     Ok(Some(NodeOutcome::Released))

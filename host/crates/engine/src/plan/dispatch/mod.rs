@@ -1,4 +1,5 @@
-//! Acts on a body whose dependencies are decided: settles it at once, or queues a job for its provider.
+//! Acts on a body whose dependencies are decided: settles it at once, or queues a job for its
+//! provider.
 
 mod deletion;
 pub(super) mod invocations;
@@ -58,7 +59,8 @@ pub(super) struct Dispatcher<'a> {
     pub(super) pending: HashMap<Address, bool>,
     /// In a destroy, the data sources and ephemerals that the providers are configured from.
     pub(super) provider_inputs: BTreeSet<Address>,
-    /// Resources whose recorded objects are of a different type, and are deleted through their own instances.
+    /// Resources whose recorded objects are of a different type, and are deleted through their own
+    /// instances.
     pub(super) retyped: Vec<NodeId>,
     pub(super) jobs: Jobs,
 }
@@ -68,42 +70,69 @@ impl Dispatcher<'_> {
         self.scope.as_ref().is_none_or(|scope| scope.holds(address))
     }
 
-    /// Whether this conversation has given an answer that it should not have, and has to start over.
+    /// Whether this conversation has given an answer that it should not have, and has to start
+    /// over.
     pub(super) fn must_restart(&self) -> bool {
         self.ephemerals.grew || self.reuse.grew
     }
 
     /// Whether an earlier round has held an address back for a reason that still applies.
     fn stays_held(&self, address: &Address) -> bool {
-        self.rules.round.remaining.is_some_and(|remaining| remaining.held.contains(address))
+        self.rules
+            .round
+            .remaining
+            .is_some_and(|remaining| remaining.held.contains(address))
     }
 
     pub(super) fn dispatch(&mut self, draft: &mut Draft<'_>, id: NodeId) -> Dispatched {
-        let Some(body) = draft.graph.node_mut(id).body.take() else { return Ok(None) };
+        let Some(body) = draft.graph.node_mut(id).body.take() else {
+            return Ok(None);
+        };
         draft.graph.settle_edges(id);
         let node = draft.graph.node(id);
-        let Some(provider) = self.instances.get(body.instance).filter(|_| !node.waits.upstream.failed).cloned() else {
+        let Some(provider) = self
+            .instances
+            .get(body.instance)
+            .filter(|_| !node.waits.upstream.failed)
+            .cloned()
+        else {
             return Ok(Some(NodeOutcome::Failed));
         };
-        let held = if self.stays_held(&body.address) { Some(Hold::Indefinitely) } else { node.waits.upstream.blocked };
-        if let Some(why) = held.filter(|why| !why.ends_with_round() || body.kind == Kind::Ephemeral || self.in_scope(&body.address)) {
+        let held = if self.stays_held(&body.address) {
+            Some(Hold::Indefinitely)
+        } else {
+            node.waits.upstream.blocked
+        };
+        if let Some(why) = held.filter(|why| {
+            !why.ends_with_round() || body.kind == Kind::Ephemeral || self.in_scope(&body.address)
+        }) {
             return Ok(Some(NodeOutcome::Blocked(why)));
         }
         match body.kind {
             Kind::Ephemeral if node.is_action => Ok(Some(NodeOutcome::Action(body))),
             Kind::Ephemeral => self.dispatch_ephemeral(draft, id, body, &provider),
-            _ if !self.in_scope(&body.address) && node.head.is_none() => Ok(Some(NodeOutcome::Absent)),
+            _ if !self.in_scope(&body.address) && node.head.is_none() => {
+                Ok(Some(NodeOutcome::Absent))
+            }
             _ if !self.in_scope(&body.address) => {
                 draft.report.counts.not_read += 1;
                 Ok(Some(NodeOutcome::Recorded))
             }
-            kind if node.head.as_ref().is_some_and(|head| head.kind != kind) => Err(other_kind(&body)),
+            kind if node.head.as_ref().is_some_and(|head| head.kind != kind) => {
+                Err(other_kind(&body))
+            }
             Kind::Resource => self.dispatch_resource(draft, id, body, &provider),
             Kind::Data => self.dispatch_data(draft, id, body, &provider),
         }
     }
 
-    fn dispatch_resource(&mut self, draft: &mut Draft<'_>, id: NodeId, body: Box<Body>, provider: &ProviderInstance) -> Dispatched {
+    fn dispatch_resource(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        body: Box<Body>,
+        provider: &ProviderInstance,
+    ) -> Dispatched {
         draft.close_intents(id);
         let node = draft.graph.node(id);
         let intents = draft.prior.intents_of(node).to_vec();
@@ -117,13 +146,20 @@ impl Dispatcher<'_> {
             expires: node.expires,
             requested: self.to_replace.contains(&body.address),
             triggered: self.triggers.fire_for(&draft.graph, &body.address),
-            relocates: self.rules.round.relocates(&body.address, &provider.instance.address),
+            relocates: self
+                .rules
+                .round
+                .relocates(&body.address, &provider.instance.address),
             stored_address: node.stored_address(),
         };
         match self.rules.decide(facts, || draft.prior.load(node))? {
             Decision::Unchanged => {
                 draft.report.counts.not_read += 1;
-                draft.report.long_unread += u64::from(node.head.as_ref().is_some_and(|head| self.rules.is_long_unread(&body, head)));
+                draft.report.long_unread += u64::from(
+                    node.head
+                        .as_ref()
+                        .is_some_and(|head| self.rules.is_long_unread(&body, head)),
+                );
                 Ok(Some(draft.unchanged(id)))
             }
             Decision::Uncertain(record) => Ok(Some(draft.block_uncertain(id, record))),
@@ -131,42 +167,89 @@ impl Dispatcher<'_> {
         }
     }
 
-    fn examine(&mut self, draft: &mut Draft<'_>, id: NodeId, body: Box<Body>, provider: &ProviderInstance, mut visit: Visit) -> Dispatched {
-        let subject = provider.subject(&self.pool, &body)?.hiding_record(visit.record.as_ref());
+    fn examine(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        body: Box<Body>,
+        provider: &ProviderInstance,
+        mut visit: Visit,
+    ) -> Dispatched {
+        let subject = provider
+            .subject(&self.pool, &body)?
+            .hiding_record(visit.record.as_ref());
         let slot = self.slot(&draft.graph, id, &body, provider);
         let source = self.source(draft.graph.node(id), &subject, &body, visit.record.as_ref())?;
-        let has_objects = visit.record.as_ref().is_some_and(|record| record.object.is_some() || !record.deposed.is_empty());
+        let has_objects = visit
+            .record
+            .as_ref()
+            .is_some_and(|record| record.object.is_some() || !record.deposed.is_empty());
         match (&source, &slot) {
-            (Source::Import(_), None) if self.rules.options.import.is_some() => return Err(needs_provider(&body, provider)),
+            (Source::Import(_), None) if self.rules.options.import.is_some() => {
+                return Err(needs_provider(&body, provider));
+            }
             (Source::Import(_), None) => return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))),
             (_, None) if has_objects => return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))),
-            (Source::Record | Source::Converted(_), Some(_)) if visit.read => draft.report.counts.refreshed += 1,
+            (Source::Record | Source::Converted(_), Some(_)) if visit.read => {
+                draft.report.counts.refreshed += 1
+            }
             (Source::Record | Source::Converted(_), Some(_)) => draft.report.counts.within_age += 1,
             _ => {}
         }
         let mut rebinds = false;
-        if let Some((record, slot)) = visit.record.as_mut().zip(slot.as_ref()).filter(|_| has_objects) {
-            // Only a location shows that the body's instance can delete an object of a different type.
-            let is_located = record.binding.package == slot.package() && !location::is_missing(record);
+        if let Some((record, slot)) = visit
+            .record
+            .as_mut()
+            .zip(slot.as_ref())
+            .filter(|_| has_objects)
+        {
+            // Only a location shows that the body's instance can delete an object of a different
+            // type.
+            let is_located =
+                record.binding.package == slot.package() && !location::is_missing(record);
             if matches!(source, Source::Retyped { .. }) && !is_located {
                 self.retyped.push(id);
             } else {
-                let relocates = self.rules.round.relocates(&body.address, &provider.instance.address);
+                let relocates = self
+                    .rules
+                    .round
+                    .relocates(&body.address, &provider.instance.address);
                 if !self.locate(draft, id, record, slot, relocates) {
                     return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
                 }
-                rebinds = relocates || record.instance != provider.instance.address && !self.is_within_reach(draft, record);
+                rebinds = relocates
+                    || record.instance != provider.instance.address
+                        && !self.is_within_reach(draft, record);
             }
         }
         let mut consent = self.rules.round.consent;
         // `pravo import` changes no object, so conflicts do not matter yet.
         consent.force_conflicts |= self.rules.options.import.is_some();
-        self.jobs.push(Some(id), Job::Resource(Box::new(ResourceJob { subject, slot, body, visit, source, rebinds, consent })));
+        self.jobs.push(
+            Some(id),
+            Job::Resource(Box::new(ResourceJob {
+                subject,
+                slot,
+                body,
+                visit,
+                source,
+                rebinds,
+                consent,
+            })),
+        );
         Ok(None)
     }
 
-    /// Prepares a record for the check of its location, which its job performs. Returns `false` if it is already known to be elsewhere.
-    fn locate(&self, draft: &mut Draft<'_>, id: NodeId, record: &mut Record, slot: &Slot, relocates: bool) -> bool {
+    /// Prepares a record for the check of its location, which its job performs. Returns `false` if
+    /// it is already known to be elsewhere.
+    fn locate(
+        &self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        record: &mut Record,
+        slot: &Slot,
+        relocates: bool,
+    ) -> bool {
         let site = self.pool.site(slot);
         if relocates {
             location::relocate(record, site);
@@ -177,18 +260,33 @@ impl Dispatcher<'_> {
             }
             return true;
         }
-        if !location::is_missing(record) || site.location().is_none() || !draft.prior.intents_of(draft.graph.node(id)).is_empty() {
+        if !location::is_missing(record)
+            || site.location().is_none()
+            || !draft.prior.intents_of(draft.graph.node(id)).is_empty()
+        {
             return true;
         }
         draft.graph.node_mut(id).lacks_location = true;
         // The last configuration of its instance is the best evidence available.
-        let last = self.instances.stored_slot(&self.pool, &record.instance, &record.binding).filter(|last| last.package() == slot.package());
+        let last = self
+            .instances
+            .stored_slot(&self.pool, &record.instance, &record.binding)
+            .filter(|last| last.package() == slot.package());
         let mismatch = last.and_then(|last| site.check(self.pool.site(&last).location()?).err());
-        draft.report.displaced.extend(mismatch.clone().map(|mismatch| (id, mismatch)));
+        draft
+            .report
+            .displaced
+            .extend(mismatch.clone().map(|mismatch| (id, mismatch)));
         mismatch.is_none()
     }
 
-    fn source(&self, node: &Node, subject: &Subject, body: &Body, record: Option<&Record>) -> Result<Source, Diagnostic> {
+    fn source(
+        &self,
+        node: &Node,
+        subject: &Subject,
+        body: &Body,
+        record: Option<&Record>,
+    ) -> Result<Source, Diagnostic> {
         let Some(record) = record.filter(|record| record.object.is_some()) else {
             return Ok(ImportKey::of(&body.meta).map_or(Source::Nothing, Source::Import));
         };
@@ -200,11 +298,15 @@ impl Dispatcher<'_> {
             let value = record::current(&old, Some(record));
             (old.sensitive(&value), value)
         });
-        // The address of a block names its type, so a record of another type has moved there in a plan that left the block out.
-        let has_moved = body.meta.from.is_some() && node.previous.is_some() || node.is_block && !same_type;
+        // The address of a block names its type, so a record of another type has moved there in a
+        // plan that left the block out.
+        let has_moved =
+            body.meta.from.is_some() && node.previous.is_some() || node.is_block && !same_type;
         if has_moved && subject.converts_records() && record.deposed.is_empty() {
             // The old type need not exist any more.
-            Ok(Source::Converted(old.map(|(sensitive, _)| sensitive).unwrap_or_default()))
+            Ok(Source::Converted(
+                old.map(|(sensitive, _)| sensitive).unwrap_or_default(),
+            ))
         } else if has_moved && !same_type {
             Err(not_convertible(node, body, &record.type_name))
         } else {
@@ -212,10 +314,21 @@ impl Dispatcher<'_> {
         }
     }
 
-    /// The provider for a body, or `None` while it is pending. Requests the ephemerals that the body or the provider still needs.
-    fn slot(&mut self, graph: &Graph, id: NodeId, body: &Body, provider: &ProviderInstance) -> Option<Arc<Slot>> {
+    /// The provider for a body, or `None` while it is pending. Requests the ephemerals that the
+    /// body or the provider still needs.
+    fn slot(
+        &mut self,
+        graph: &Graph,
+        id: NodeId,
+        body: &Body,
+        provider: &ProviderInstance,
+    ) -> Option<Arc<Slot>> {
         let is_known = provider.instance.config.is_wholly_known();
-        let body_waits = body.ephemeral.iter().filter_map(|path| body.config.get(path)).any(|value| !value.is_wholly_known());
+        let body_waits = body
+            .ephemeral
+            .iter()
+            .filter_map(|path| body.config.get(path))
+            .any(|value| !value.is_wholly_known());
         if body_waits || !is_known && !provider.instance.ephemeral.is_empty() {
             self.ephemerals.add(graph, &graph.node(id).dependencies);
         }
@@ -225,22 +338,49 @@ impl Dispatcher<'_> {
     /// Whether a data source or an ephemeral has to wait for a change.
     fn must_wait(&mut self, graph: &mut Graph, id: NodeId) -> bool {
         let deferring = self.deferring.remove(&id);
-        graph.node(id).waits.upstream.changes && deferring.is_none_or(|deferring| graph.any_changes(id, &deferring))
+        graph.node(id).waits.upstream.changes
+            && deferring.is_none_or(|deferring| graph.any_changes(id, &deferring))
     }
 
-    fn dispatch_data(&mut self, draft: &mut Draft<'_>, id: NodeId, body: Box<Body>, provider: &ProviderInstance) -> Dispatched {
+    fn dispatch_data(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        body: Box<Body>,
+        provider: &ProviderInstance,
+    ) -> Dispatched {
         let must_wait = self.must_wait(&mut draft.graph, id);
         let node = draft.graph.node(id);
-        let (subject, record) = (provider.subject(&self.pool, &body)?, draft.prior.load(node)?);
-        let same = node.fingerprint.is_some() && node.head.as_ref().is_some_and(|head| head.fingerprint == node.fingerprint);
-        if record.is_some() && self.rules.round.has_planned(&body.address) && is_never_known(&body, node.waits.upstream.changes) {
+        let (subject, record) = (
+            provider.subject(&self.pool, &body)?,
+            draft.prior.load(node)?,
+        );
+        let same = node.fingerprint.is_some()
+            && node
+                .head
+                .as_ref()
+                .is_some_and(|head| head.fingerprint == node.fingerprint);
+        if record.is_some()
+            && self.rules.round.has_planned(&body.address)
+            && is_never_known(&body, node.waits.upstream.changes)
+        {
             return Ok(Some(NodeOutcome::Recorded));
         }
-        if !must_wait && same && (self.rules.options.refresh == Refresh::Off || self.rules.round.has_planned(&body.address)) {
+        if !must_wait
+            && same
+            && (self.rules.options.refresh == Refresh::Off
+                || self.rules.round.has_planned(&body.address))
+        {
             return Ok(Some(draft.unchanged(id)));
         }
         if let Some(head) = node.head.as_ref().filter(|_| !must_wait && same)
-            && let Some(reused) = self.reuse.decide(self.rules, self.pool.providers(), &provider.instance, &body, head)
+            && let Some(reused) = self.reuse.decide(
+                self.rules,
+                self.pool.providers(),
+                &provider.instance,
+                &body,
+                head,
+            )
         {
             match reused {
                 Reused::Pure => draft.report.counts.not_read += 1,
@@ -262,21 +402,51 @@ impl Dispatcher<'_> {
             return Ok(Some(visited.into()));
         }
         draft.report.counts.refreshed += u64::from(record.is_some());
-        let reason = if record.is_none() { Some(Reason::New) } else { (!same).then_some(Reason::Configuration) };
-        let visit = Visit { record, reason, read: true, ..Visit::default() };
-        let job = ResourceJob { subject, slot, body, visit, source: Source::Nothing, rebinds: false, consent: self.rules.round.consent };
+        let reason = if record.is_none() {
+            Some(Reason::New)
+        } else {
+            (!same).then_some(Reason::Configuration)
+        };
+        let visit = Visit {
+            record,
+            reason,
+            read: true,
+            ..Visit::default()
+        };
+        let job = ResourceJob {
+            subject,
+            slot,
+            body,
+            visit,
+            source: Source::Nothing,
+            rebinds: false,
+            consent: self.rules.round.consent,
+        };
         self.jobs.push(Some(id), Job::Data(Box::new(job)));
         Ok(None)
     }
 
-    fn dispatch_ephemeral(&mut self, draft: &mut Draft<'_>, id: NodeId, body: Box<Body>, provider: &ProviderInstance) -> Dispatched {
+    fn dispatch_ephemeral(
+        &mut self,
+        draft: &mut Draft<'_>,
+        id: NodeId,
+        body: Box<Body>,
+        provider: &ProviderInstance,
+    ) -> Dispatched {
         let subject = provider.subject(&self.pool, &body)?;
         let can_open = body.config.is_wholly_known() && !self.must_wait(&mut draft.graph, id);
         if can_open
             && self.ephemerals.addresses.contains(&body.address)
             && let Some(slot) = self.slot(&draft.graph, id, &body, provider)
         {
-            self.jobs.push(Some(id), Job::Open { subject, slot, body });
+            self.jobs.push(
+                Some(id),
+                Job::Open {
+                    subject,
+                    slot,
+                    body,
+                },
+            );
             return Ok(None);
         }
         let value = placeholder(subject.shape(), &subject.shape().complete(&body.config));
@@ -286,9 +456,13 @@ impl Dispatcher<'_> {
 
 fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {
     let (address, instance) = (&body.address, &provider.instance.address);
-    let text =
-        format!("{address}: an import needs a provider whose configuration is known, and {instance} depends on changes that are not applied yet");
-    Diagnostic::error("import.provider", text).at(body.span, "").with_help("apply those changes first, or use $import instead")
+    let text = format!(
+        "{address}: an import needs a provider whose configuration is known, and {instance} \
+         depends on changes that are not applied yet"
+    );
+    Diagnostic::error("import.provider", text)
+        .at(body.span, "")
+        .with_help("apply those changes first, or use $import instead")
 }
 
 fn other_kind(body: &Body) -> Diagnostic {
@@ -296,7 +470,13 @@ fn other_kind(body: &Body) -> Diagnostic {
         Kind::Data => ("data source", "resource"),
         Kind::Resource | Kind::Ephemeral => ("resource", "data source"),
     };
-    Diagnostic::error("plan.kind", format!("{}: it is a {now} now, but the state records a {was} there", body.address))
-        .at(body.span, "")
-        .with_help("give it a different address, so that the old one is removed")
+    Diagnostic::error(
+        "plan.kind",
+        format!(
+            "{}: it is a {now} now, but the state records a {was} there",
+            body.address
+        ),
+    )
+    .at(body.span, "")
+    .with_help("give it a different address, so that the old one is removed")
 }

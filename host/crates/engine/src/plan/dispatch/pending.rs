@@ -1,6 +1,7 @@
 //! Provider instances whose configuration will be valid only after the plan is applied.
 //!
-//! Such a provider is not called at all. New objects are planned from their configuration alone, and existing ones wait for the next round.
+//! Such a provider is not called at all. New objects are planned from their configuration alone,
+//! and existing ones wait for the next round.
 
 use std::collections::BTreeSet;
 
@@ -20,20 +21,32 @@ impl Dispatcher<'_> {
         if self.rules.options.destroy {
             return false;
         }
-        *self.pending.entry(instance.address.clone()).or_insert_with(|| {
-            let mut dependencies = instance.dependencies.iter().filter_map(|address| graph.find(address));
-            !instance.config.is_wholly_known() || dependencies.any(|id| is_ahead_of(&instance.config, graph.node(id)))
-        })
+        *self
+            .pending
+            .entry(instance.address.clone())
+            .or_insert_with(|| {
+                let mut dependencies = instance
+                    .dependencies
+                    .iter()
+                    .filter_map(|address| graph.find(address));
+                !instance.config.is_wholly_known()
+                    || dependencies.any(|id| is_ahead_of(&instance.config, graph.node(id)))
+            })
     }
 }
 
-/// Whether a known configuration refers to the future state of a dependency, such as a role that does not exist yet or its next password.
+/// Whether a known configuration refers to the future state of a dependency, such as a role that
+/// does not exist yet or its next password.
 fn is_ahead_of(config: &Value, dependency: &Node) -> bool {
     match &dependency.outcome {
         Some(NodeOutcome::Blocked(_)) => true,
         Some(NodeOutcome::Visited(visited)) if visited.action == Action::Update => {
             let (before, settings) = (scalars(&visited.before), scalars(config));
-            let is_used = |new: &String| settings.iter().any(|setting| setting == new || new.len() >= MIN_LENGTH && setting.contains(new));
+            let is_used = |new: &String| {
+                settings.iter().any(|setting| {
+                    setting == new || new.len() >= MIN_LENGTH && setting.contains(new)
+                })
+            };
             scalars(&visited.after).difference(&before).any(is_used)
         }
         Some(NodeOutcome::Visited(visited)) => visited.creates(),

@@ -22,17 +22,32 @@ pub(super) struct PlannedAction {
 impl PlannedAction {
     pub(super) fn touched<'g>(&self, graph: &'g Graph) -> Option<Touched<'g>> {
         let node = graph.node(self.node);
-        let (creates, destroys) = if self.deposed.is_some() { (false, true) } else { node.visited().map(|one| (one.creates(), one.deletes()))? };
-        Some(Touched { address: &node.address, stored_address: node.stored_address(), creates, destroys })
+        let (creates, destroys) = if self.deposed.is_some() {
+            (false, true)
+        } else {
+            node.visited().map(|one| (one.creates(), one.deletes()))?
+        };
+        Some(Touched {
+            address: &node.address,
+            stored_address: node.stored_address(),
+            creates,
+            destroys,
+        })
     }
 }
 
 /// All changes, sorted by address.
-pub(super) fn planned_actions(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<Vec<PlannedAction>, Failure> {
+pub(super) fn planned_actions(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<Vec<PlannedAction>, Failure> {
     let (mut actions, mut replaced) = (Vec::new(), dispatcher.triggers.fired(&draft.graph));
     for id in draft.graph.ids() {
         let node = draft.graph.node(id);
-        if let Some(visited) = node.visited().filter(|visited| !matches!(visited.action, Action::NoOp | Action::Forget)) {
+        if let Some(visited) = node
+            .visited()
+            .filter(|visited| !matches!(visited.action, Action::NoOp | Action::Forget))
+        {
             let target = StepTarget {
                 after: visited.after.clone(),
                 dependencies: node.edges.clone(),
@@ -41,15 +56,29 @@ pub(super) fn planned_actions(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>
                 sensitive: visited.sensitive_after.clone(),
                 is_provisional: visited.is_provisional,
                 replaces: replaced.remove(&node.address).unwrap_or_default(),
-                ..StepTarget::new(&visited.subject, &visited.instance_address, visited.action, visited.reason.unwrap_or(Reason::Configuration))
+                ..StepTarget::new(
+                    &visited.subject,
+                    &visited.instance_address,
+                    visited.action,
+                    visited.reason.unwrap_or(Reason::Configuration),
+                )
             };
-            actions.push(PlannedAction { node: id, target, deposed: None });
+            actions.push(PlannedAction {
+                node: id,
+                target,
+                deposed: None,
+            });
         }
         let in_scope = dispatcher.in_scope(&node.address);
         let is_blocked = node.hold().is_some();
         if node.head.as_ref().is_some_and(|head| head.has_deposed) && in_scope && !is_blocked {
             let record = draft.load(id).map_err(Failure::of)?;
-            actions.extend(record.iter().flat_map(|record| record.deposed.iter().map(move |deposed| deposed_deletion(id, record, deposed))));
+            actions.extend(record.iter().flat_map(|record| {
+                record
+                    .deposed
+                    .iter()
+                    .map(move |deposed| deposed_deletion(id, record, deposed))
+            }));
         }
     }
     actions.sort_by_cached_key(|action| (action.target.address.clone(), action.deposed.clone()));
@@ -73,5 +102,9 @@ fn deposed_deletion(node: NodeId, record: &Record, deposed: &Deposed) -> Planned
         is_provisional: false,
         replaces: Vec::new(),
     };
-    PlannedAction { node, target, deposed: Some(deposed.key.clone()) }
+    PlannedAction {
+        node,
+        target,
+        deposed: Some(deposed.key.clone()),
+    }
 }

@@ -17,15 +17,25 @@ use crate::run::failure::Failure;
 use crate::run::options::{PlanOptions, Refresh};
 use crate::secrets::marks;
 
-pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions, actions: &[PlannedAction]) -> Result<PlanDocument, Failure> {
+pub(super) fn document(
+    draft: &mut Draft<'_>,
+    pool: &Pool,
+    options: &PlanOptions,
+    actions: &[PlannedAction],
+) -> Result<PlanDocument, Failure> {
     let mut changes: BTreeMap<(Address, Option<String>), ResourceChange> = BTreeMap::new();
     for action in actions {
         let change = change(draft, pool, action);
-        changes.insert((action.target.address.clone(), action.deposed.clone()), change);
+        changes.insert(
+            (action.target.address.clone(), action.deposed.clone()),
+            change,
+        );
     }
     for id in draft.graph.ids() {
         let node = draft.graph.node(id);
-        let is_shown = node.visited().is_some_and(|visited| visited.import.is_some() || visited.keeps_object);
+        let is_shown = node
+            .visited()
+            .is_some_and(|visited| visited.import.is_some() || visited.keeps_object);
         let is_forgotten = matches!(node.outcome, Some(NodeOutcome::Released));
         if node.previous.is_none() && !is_shown && !is_forgotten {
             continue;
@@ -36,7 +46,8 @@ pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions
         }
         if let Some(mut change) = change_without_action(draft, pool, id).map_err(Failure::of)? {
             if is_forgotten {
-                (change.action, change.reason, change.after) = (Action::Forget, Reason::LeftSpecification, Value::Null);
+                (change.action, change.reason, change.after) =
+                    (Action::Forget, Reason::LeftSpecification, Value::Null);
             }
             changes.insert(key, change);
         }
@@ -45,11 +56,22 @@ pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions
     let changes: Vec<ResourceChange> = changes.into_values().collect();
     let mut drift = std::mem::take(&mut draft.report.drift);
     drift.sort_by(|one, other| one.address.cmp(&other.address));
-    let blocked = draft.graph.iter().filter(|(_, node)| node.hold().is_some() && node.kind != Kind::Ephemeral);
+    let blocked = draft
+        .graph
+        .iter()
+        .filter(|(_, node)| node.hold().is_some() && node.kind != Kind::Ephemeral);
     let mut held_back: Vec<_> = blocked.map(|(_, node)| node.address.clone()).collect();
     held_back.sort();
     let warnings = std::mem::take(&mut draft.report.warnings);
-    Ok(PlanDocument { summary: summary(&changes), changes, drift, graph: draft.report.counts, held_back, warnings, invocations: Vec::new() })
+    Ok(PlanDocument {
+        summary: summary(&changes),
+        changes,
+        drift,
+        graph: draft.report.counts,
+        held_back,
+        warnings,
+        invocations: Vec::new(),
+    })
 }
 
 fn count(draft: &mut Draft<'_>, options: &PlanOptions) {
@@ -103,10 +125,26 @@ fn change(draft: &mut Draft<'_>, pool: &Pool, action: &PlannedAction) -> Resourc
     }
 }
 
-fn deposed_value(draft: &Draft<'_>, pool: &Pool, action: &PlannedAction) -> (Value, Vec<pravo_model::Path>) {
-    let record = draft.prior.view.record(draft.graph.node(action.node).stored_address()).ok().flatten();
-    let deposed = record.as_ref().and_then(|record| record.deposed.iter().find(|deposed| Some(&deposed.key) == action.deposed.as_ref()));
-    let subject = record.as_ref().and_then(|record| Subject::of_record(pool, record).ok());
+fn deposed_value(
+    draft: &Draft<'_>,
+    pool: &Pool,
+    action: &PlannedAction,
+) -> (Value, Vec<pravo_model::Path>) {
+    let record = draft
+        .prior
+        .view
+        .record(draft.graph.node(action.node).stored_address())
+        .ok()
+        .flatten();
+    let deposed = record.as_ref().and_then(|record| {
+        record
+            .deposed
+            .iter()
+            .find(|deposed| Some(&deposed.key) == action.deposed.as_ref())
+    });
+    let subject = record
+        .as_ref()
+        .and_then(|record| Subject::of_record(pool, record).ok());
     match (deposed, subject) {
         (Some(deposed), Some(subject)) => {
             let value = subject.restore(&deposed.object);
@@ -119,7 +157,11 @@ fn deposed_value(draft: &Draft<'_>, pool: &Pool, action: &PlannedAction) -> (Val
 }
 
 /// The change for a move or an import of something that is otherwise unchanged.
-fn change_without_action(draft: &mut Draft<'_>, pool: &Pool, id: NodeId) -> Result<Option<ResourceChange>, Diagnostic> {
+fn change_without_action(
+    draft: &mut Draft<'_>,
+    pool: &Pool,
+    id: NodeId,
+) -> Result<Option<ResourceChange>, Diagnostic> {
     if let Some(change) = change_of(draft.graph.node_mut(id)) {
         return Ok(Some(change));
     }
@@ -129,7 +171,12 @@ fn change_without_action(draft: &mut Draft<'_>, pool: &Pool, id: NodeId) -> Resu
     let subject = Subject::of_record(pool, &record)?;
     let value = record::current(&subject, Some(&record));
     let mut sensitive = subject.sensitive(&value);
-    sensitive.extend(record.object.into_iter().flat_map(|object| object.sensitive));
+    sensitive.extend(
+        record
+            .object
+            .into_iter()
+            .flat_map(|object| object.sensitive),
+    );
     Ok(Some(ResourceChange {
         address: record.address,
         previous: draft.graph.node(id).previous.clone(),
@@ -149,14 +196,22 @@ fn change_without_action(draft: &mut Draft<'_>, pool: &Pool, id: NodeId) -> Resu
 
 /// The change of a visited node, whose values are moved into it.
 fn change_of(node: &mut Node) -> Option<ResourceChange> {
-    let Some(NodeOutcome::Visited(visited)) = &mut node.outcome else { return None };
+    let Some(NodeOutcome::Visited(visited)) = &mut node.outcome else {
+        return None;
+    };
     if visited.action == Action::Create {
         // An object that is kept is not part of the change.
         visited.before = Value::Null;
     }
     // A path is hidden while either side is sensitive.
-    let [before, after] = [&visited.before, &visited.after].map(|value| visited.subject.sensitive(value));
-    let sensitive = marks::union([&before, &after, &visited.sensitive_before, &visited.sensitive_after]);
+    let [before, after] =
+        [&visited.before, &visited.after].map(|value| visited.subject.sensitive(value));
+    let sensitive = marks::union([
+        &before,
+        &after,
+        &visited.sensitive_before,
+        &visited.sensitive_after,
+    ]);
     Some(ResourceChange {
         address: node.address.clone(),
         previous: node.previous.clone(),

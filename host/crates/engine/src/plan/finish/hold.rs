@@ -1,4 +1,5 @@
-//! Extends holds beyond what could not be planned: to its dependents, and to the deletion of anything that its objects still use.
+//! Extends holds beyond what could not be planned: to its dependents, and to the deletion of
+//! anything that its objects still use.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -22,35 +23,70 @@ pub(in crate::plan) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
     if nodes.is_empty() {
         return;
     }
-    let edges: Edges = graph.iter().map(|(_, node)| (node.address.clone(), node.edges.clone())).collect();
-    let start: Vec<Address> = nodes.iter().map(|id| graph.node(*id).address.clone()).collect();
+    let edges: Edges = graph
+        .iter()
+        .map(|(_, node)| (node.address.clone(), node.edges.clone()))
+        .collect();
+    let start: Vec<Address> = nodes
+        .iter()
+        .map(|id| graph.node(*id).address.clone())
+        .collect();
     for address in dependents(&start, &edges).iter().chain(&start) {
-        let Some(node) = graph.find(address).map(|id| graph.node_mut(id)).filter(|node| node.kind != Kind::Ephemeral) else { continue };
-        if node.hold().is_none_or(|hold| hold.ends_with_round() && !why.ends_with_round()) {
+        let Some(node) = graph
+            .find(address)
+            .map(|id| graph.node_mut(id))
+            .filter(|node| node.kind != Kind::Ephemeral)
+        else {
+            continue;
+        };
+        if node
+            .hold()
+            .is_none_or(|hold| hold.ends_with_round() && !why.ends_with_round())
+        {
             (node.outcome, node.head_changed) = (Some(NodeOutcome::Blocked(why)), false);
         }
     }
 }
 
-/// A new object whose identity is not known yet may be one that the plan deletes at another address. Both wait for the round in which that is
-/// known. `lacking` are the nodes that wait for something that no round provides.
+/// A new object whose identity is not known yet may be one that the plan deletes at another
+/// address. Both wait for the round in which that is known. `lacking` are the nodes that wait for
+/// something that no round provides.
 pub(super) fn hold_possible_moves(draft: &mut Draft<'_>, lacking: &HashSet<NodeId>) {
     let mut unidentified = Unplanned::default();
     for (id, node) in draft.graph.iter().filter(|(id, _)| !lacking.contains(id)) {
-        if let Some(new) = node.visited().filter(|new| new.creates() && new.subject.identity(&new.after).is_none()) {
-            unidentified.add(id, &new.subject.type_name, new.subject.features(), &new.after);
+        if let Some(new) = node
+            .visited()
+            .filter(|new| new.creates() && new.subject.identity(&new.after).is_none())
+        {
+            unidentified.add(
+                id,
+                &new.subject.type_name,
+                new.subject.features(),
+                &new.after,
+            );
         }
     }
-    let pairs = possible_moves(draft, &unidentified).map(|(old, new)| [old.subject.address(), &new.address]).filter(|[old, new]| old != new);
+    let pairs = possible_moves(draft, &unidentified)
+        .map(|(old, new)| [old.subject.address(), &new.address])
+        .filter(|[old, new]| old != new);
     let addresses = Vec::from_iter(pairs.flatten().cloned().collect::<BTreeSet<_>>());
     if addresses.is_empty() {
         return;
     }
-    let warning = Diagnostic::warning("plan.waiting", format!("{} cannot be planned before the other changes are applied", some_of(&addresses)));
-    let detail =
-        "An object may have moved between them, which depends on those changes. pravo apply plans them in a further round, and shows it first.";
+    let warning = Diagnostic::warning(
+        "plan.waiting",
+        format!(
+            "{} cannot be planned before the other changes are applied",
+            some_of(&addresses)
+        ),
+    );
+    let detail = "An object may have moved between them, which depends on those changes. pravo \
+                  apply plans them in a further round, and shows it first.";
     draft.report.warnings.push(warning.with_detail(detail));
-    let held: Vec<NodeId> = addresses.iter().filter_map(|address| draft.graph.find(address)).collect();
+    let held: Vec<NodeId> = addresses
+        .iter()
+        .filter_map(|address| draft.graph.find(address))
+        .collect();
     hold(&mut draft.graph, &held, Hold::Deferred);
 }
 
@@ -64,11 +100,23 @@ pub(super) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>
     loop {
         let mut grew = false;
         for why in [Hold::Indefinitely, Hold::ForProvider, Hold::Deferred] {
-            let has_object = |node: &Node| node.head.as_ref().is_some_and(|head| head.status != Status::Uncertain);
-            let used = upstream(graph, |node| node.hold() == Some(why) && has_object(node), |node| node.head.as_ref().map(|head| &head.dependencies));
+            let has_object = |node: &Node| {
+                node.head
+                    .as_ref()
+                    .is_some_and(|head| head.status != Status::Uncertain)
+            };
+            let used = upstream(
+                graph,
+                |node| node.hold() == Some(why) && has_object(node),
+                |node| node.head.as_ref().map(|head| &head.dependencies),
+            );
             // A provider that defers may be waiting for this very replacement.
             let may_wait = |id: &NodeId| why != Hold::Deferred && !awaited.contains(id);
-            let is_held = |id: &NodeId| graph.node(*id).visited().is_some_and(|old| old.action == Action::Delete || old.deletes() && may_wait(id));
+            let is_held = |id: &NodeId| {
+                graph.node(*id).visited().is_some_and(|old| {
+                    old.action == Action::Delete || old.deletes() && may_wait(id)
+                })
+            };
             let held: Vec<NodeId> = used.into_iter().filter(is_held).collect();
             grew |= !held.is_empty();
             hold(graph, &held, why);
@@ -81,35 +129,77 @@ pub(super) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>
 
 /// What has to be applied before the pending provider instances can be configured.
 fn awaited(graph: &Graph, dispatcher: &Dispatcher<'_>) -> HashSet<NodeId> {
-    let pending = dispatcher.pending.iter().filter(|(_, is_pending)| **is_pending).filter_map(|(address, _)| dispatcher.instances.at(address));
-    let read: HashSet<&Address> = pending.flat_map(|provider| provider.instance.dependencies.iter()).collect();
-    let mut awaited = upstream(graph, |node| read.contains(&node.address), |node| Some(&node.dependencies));
+    let pending = dispatcher
+        .pending
+        .iter()
+        .filter(|(_, is_pending)| **is_pending)
+        .filter_map(|(address, _)| dispatcher.instances.at(address));
+    let read: HashSet<&Address> = pending
+        .flat_map(|provider| provider.instance.dependencies.iter())
+        .collect();
+    let mut awaited = upstream(
+        graph,
+        |node| read.contains(&node.address),
+        |node| Some(&node.dependencies),
+    );
     awaited.extend(read.into_iter().filter_map(|address| graph.find(address)));
     awaited
 }
 
-/// Discards the findings about nodes that are held back. Returns the addresses that wait for the next round, and the other held ones.
+/// Discards the findings about nodes that are held back. Returns the addresses that wait for the
+/// next round, and the other held ones.
 pub(super) fn settle(draft: &mut Draft<'_>) -> (BTreeSet<Address>, BTreeSet<Address>) {
-    let held = || draft.graph.iter().filter_map(|(_, node)| Some((node, node.hold()?)));
-    // The intents of a killed run stay open until the object can be read. An uncertain record takes the place of its intent.
-    let unread: HashSet<&Address> =
-        held().filter(|(_, why)| *why != Hold::Uncertain).flat_map(|(node, _)| [&node.address, node.stored_address()]).collect();
-    draft.content.closes.retain(|(address, _)| !unread.contains(address));
-    draft.report.drift.retain(|drift| !unread.contains(&drift.address));
-    draft.report.lost.retain(|address| !unread.contains(address));
+    let held = || {
+        draft
+            .graph
+            .iter()
+            .filter_map(|(_, node)| Some((node, node.hold()?)))
+    };
+    // The intents of a killed run stay open until the object can be read. An uncertain record takes
+    // the place of its intent.
+    let unread: HashSet<&Address> = held()
+        .filter(|(_, why)| *why != Hold::Uncertain)
+        .flat_map(|(node, _)| [&node.address, node.stored_address()])
+        .collect();
+    draft
+        .content
+        .closes
+        .retain(|(address, _)| !unread.contains(address));
+    draft
+        .report
+        .drift
+        .retain(|drift| !unread.contains(&drift.address));
+    draft
+        .report
+        .lost
+        .retain(|address| !unread.contains(address));
 
     let is_shown = |node: &Node| node.kind != Kind::Ephemeral;
-    let mut for_provider =
-        Vec::from_iter(held().filter(|(node, why)| *why == Hold::ForProvider && is_shown(node)).map(|(node, _)| node.address.clone()));
+    let mut for_provider = Vec::from_iter(
+        held()
+            .filter(|(node, why)| *why == Hold::ForProvider && is_shown(node))
+            .map(|(node, _)| node.address.clone()),
+    );
     for_provider.sort();
     if !for_provider.is_empty() {
-        let warning =
-            Diagnostic::warning("plan.waiting", format!("{} cannot be planned before the other changes are applied", some_of(&for_provider)))
-                .with_detail(
-                    "A provider's configuration depends on those changes. pravo apply plans the rest in a further round, and shows it first.",
-                );
+        let warning = Diagnostic::warning(
+            "plan.waiting",
+            format!(
+                "{} cannot be planned before the other changes are applied",
+                some_of(&for_provider)
+            ),
+        )
+        .with_detail(
+            "A provider's configuration depends on those changes. pravo apply plans the rest in a \
+             further round, and shows it first.",
+        );
         draft.report.warnings.push(warning);
     }
-    let addresses = |waits: bool| held().filter(|(_, why)| why.ends_with_round() == waits).map(|(node, _)| node.address.clone()).collect();
+    let addresses = |waits: bool| {
+        held()
+            .filter(|(_, why)| why.ends_with_round() == waits)
+            .map(|(node, _)| node.address.clone())
+            .collect()
+    };
     (addresses(true), addresses(false))
 }

@@ -1,7 +1,7 @@
 //! Handles a provider instance as a whole if its records belong to a different location.
 //!
-//! Each record that a plan visits is checked on its own. This covers the rest: records that were skipped, new objects, and records that have
-//! no location yet.
+//! Each record that a plan visits is checked on its own. This covers the rest: records that were
+//! skipped, new objects, and records that have no location yet.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -19,8 +19,12 @@ use crate::providers::diagnostics::some_of;
 use crate::records::location::{self, DISPLACED, Mismatch};
 use crate::run::failure::Failure;
 
-/// Holds back what must not happen in the wrong location, and warns. Returns the instances concerned.
-pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<Vec<Address>, Failure> {
+/// Holds back what must not happen in the wrong location, and warns. Returns the instances
+/// concerned.
+pub(super) fn check(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<Vec<Address>, Failure> {
     let confirmed = compare_skipped_records(draft, dispatcher)?;
     doubt_missing_objects(draft, confirmed);
     guard_new_objects(draft, dispatcher)?;
@@ -30,41 +34,76 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
         return Ok(Vec::new());
     }
     let mut by_instance = BTreeMap::<Address, (Vec<Address>, Mismatch)>::new();
-    for (node, mismatch) in displaced.iter().map(|(id, mismatch)| (draft.graph.node(*id), mismatch)) {
-        let instance = node.instance.clone().unwrap_or_else(|| node.address.clone());
-        by_instance.entry(instance).or_insert_with(|| (Vec::new(), mismatch.clone())).0.push(node.address.clone());
+    for (node, mismatch) in displaced
+        .iter()
+        .map(|(id, mismatch)| (draft.graph.node(*id), mismatch))
+    {
+        let instance = node
+            .instance
+            .clone()
+            .unwrap_or_else(|| node.address.clone());
+        by_instance
+            .entry(instance)
+            .or_insert_with(|| (Vec::new(), mismatch.clone()))
+            .0
+            .push(node.address.clone());
     }
-    // New objects would end up in a different location from the existing ones, and whatever data sources found there would change other
-    // resources.
+    // New objects would end up in a different location from the existing ones, and whatever data
+    // sources found there would change other resources.
     let is_misled = |node: &Node| node.kind == Kind::Data || is_new(node);
-    let new =
-        draft.graph.iter().filter(|(_, node)| is_misled(node) && node.instance.as_ref().is_some_and(|instance| by_instance.contains_key(instance)));
-    let held: Vec<NodeId> = new.map(|(id, _)| id).chain(displaced.iter().map(|(id, _)| *id)).collect();
+    let new = draft.graph.iter().filter(|(_, node)| {
+        is_misled(node)
+            && node
+                .instance
+                .as_ref()
+                .is_some_and(|instance| by_instance.contains_key(instance))
+    });
+    let held: Vec<NodeId> = new
+        .map(|(id, _)| id)
+        .chain(displaced.iter().map(|(id, _)| *id))
+        .collect();
     hold(&mut draft.graph, &held, Hold::Indefinitely);
 
     for (instance, (addresses, mismatch)) in &mut by_instance {
         addresses.sort();
         match &*mismatch {
-            Mismatch::Different(lines) => draft.report.warnings.push(warning(instance, addresses, lines, *mismatch == Mismatch::not_found())),
+            Mismatch::Different(lines) => draft.report.warnings.push(warning(
+                instance,
+                addresses,
+                lines,
+                *mismatch == Mismatch::not_found(),
+            )),
             Mismatch::UnknownAccount(reason) => {
-                draft.report.blocked.push(location::unknown_account(instance.as_str(), reason.clone()).with_path(instance.to_string()));
+                draft.report.blocked.push(
+                    location::unknown_account(instance.as_str(), reason.clone())
+                        .with_path(instance.to_string()),
+                );
             }
         }
     }
     Ok(by_instance.into_keys().collect())
 }
 
-/// Credentials alone can select a different account, and no fingerprint shows that. So each provider that has started is compared with one of
-/// its skipped records. Returns the instances that this confirms.
-fn compare_skipped_records(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<HashSet<Address>, Failure> {
+/// Credentials alone can select a different account, and no fingerprint shows that. So each
+/// provider that has started is compared with one of its skipped records. Returns the instances
+/// that this confirms.
+fn compare_skipped_records(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<HashSet<Address>, Failure> {
     let mut confirmed = HashSet::new();
     let started = dispatcher.instances.started(&dispatcher.pool);
     if started.is_empty() {
         return Ok(confirmed);
     }
     let mut skipped = BTreeMap::<&Address, Vec<NodeId>>::new();
-    for (id, node) in draft.graph.iter().filter(|(_, node)| node.kind == Kind::Resource && matches!(node.outcome, Some(NodeOutcome::Recorded))) {
-        if let Some(instance) = node.instance.as_ref().filter(|instance| started.contains_key(*instance))
+    for (id, node) in draft.graph.iter().filter(|(_, node)| {
+        node.kind == Kind::Resource && matches!(node.outcome, Some(NodeOutcome::Recorded))
+    }) {
+        if let Some(instance) = node
+            .instance
+            .as_ref()
+            .filter(|instance| started.contains_key(*instance))
             && !dispatcher.rules.round.relocates(&node.address, instance)
         {
             skipped.entry(instance).or_default().push(id);
@@ -72,11 +111,23 @@ fn compare_skipped_records(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -
     }
     for (instance, nodes) in skipped {
         let sample = nodes.iter().find(|id| has_object(draft.graph.node(**id)));
-        let Some((provider, sample)) = started.get(instance).zip(sample) else { continue };
-        let record = draft.prior.view.record(draft.graph.node(*sample).stored_address())?;
-        match record.as_ref().and_then(|record| location::of_record(record).next()).map(|recorded| provider.site.check(&recorded)) {
+        let Some((provider, sample)) = started.get(instance).zip(sample) else {
+            continue;
+        };
+        let record = draft
+            .prior
+            .view
+            .record(draft.graph.node(*sample).stored_address())?;
+        match record
+            .as_ref()
+            .and_then(|record| location::of_record(record).next())
+            .map(|recorded| provider.site.check(&recorded))
+        {
             Some(Ok(())) => _ = confirmed.insert(instance.clone()),
-            Some(Err(mismatch)) => draft.report.displaced.extend(nodes.into_iter().map(|id| (id, mismatch.clone()))),
+            Some(Err(mismatch)) => draft
+                .report
+                .displaced
+                .extend(nodes.into_iter().map(|id| (id, mismatch.clone()))),
             None => {}
         }
     }
@@ -84,49 +135,92 @@ fn compare_skipped_records(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -
 }
 
 fn is_new(node: &Node) -> bool {
-    node.visited().is_some_and(|visited| visited.action == Action::Create || visited.import.is_some())
+    node.visited()
+        .is_some_and(|visited| visited.action == Action::Create || visited.import.is_some())
 }
 
 fn has_object(node: &Node) -> bool {
-    node.kind == Kind::Resource && node.head.as_ref().is_some_and(|head| head.status != Status::Uncertain)
+    node.kind == Kind::Resource
+        && node
+            .head
+            .as_ref()
+            .is_some_and(|head| head.status != Status::Uncertain)
 }
 
-/// A new object must end up where the recorded objects of its instance are, even if the plan has looked at none of them.
+/// A new object must end up where the recorded objects of its instance are, even if the plan has
+/// looked at none of them.
 fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
-    let new: Vec<NodeId> = draft.graph.iter().filter(|(_, node)| is_new(node)).map(|(id, _)| id).collect();
+    let new: Vec<NodeId> = draft
+        .graph
+        .iter()
+        .filter(|(_, node)| is_new(node))
+        .map(|(id, _)| id)
+        .collect();
     if new.is_empty() {
         return Ok(());
     }
-    let (started, round) = (dispatcher.instances.started(&dispatcher.pool), dispatcher.rules.round);
+    let (started, round) = (
+        dispatcher.instances.started(&dispatcher.pool),
+        dispatcher.rules.round,
+    );
     let displaced: HashSet<NodeId> = draft.report.displaced.iter().map(|(id, _)| *id).collect();
     for id in draft.graph.ids().filter(|id| !displaced.contains(id)) {
         let node = draft.graph.node_mut(id);
-        // These are records that are held back for another reason, or that were removed from the specification but are outside the targets.
-        let is_unchecked = node.hold().is_some() || !node.walked && matches!(node.outcome, Some(NodeOutcome::Recorded));
+        // These are records that are held back for another reason, or that were removed from the
+        // specification but are outside the targets.
+        let is_unchecked = node.hold().is_some()
+            || !node.walked && matches!(node.outcome, Some(NodeOutcome::Recorded));
         if !is_unchecked || node.kind != Kind::Resource {
             continue;
         }
-        let Some(record) = draft.prior.view.record(node.stored_address())? else { continue };
+        let Some(record) = draft.prior.view.record(node.stored_address())? else {
+            continue;
+        };
         let instance = node.instance.get_or_insert_with(|| record.instance.clone());
-        let provider = started.get(instance).filter(|_| !round.relocates(&node.address, instance));
-        let mismatch = provider.and_then(|provider| location::of_record(&record).find_map(|recorded| provider.site.check(&recorded).err()));
-        draft.report.displaced.extend(mismatch.map(|mismatch| (id, mismatch)));
+        let provider = started
+            .get(instance)
+            .filter(|_| !round.relocates(&node.address, instance));
+        let mismatch = provider.and_then(|provider| {
+            location::of_record(&record).find_map(|recorded| provider.site.check(&recorded).err())
+        });
+        draft
+            .report
+            .displaced
+            .extend(mismatch.map(|mismatch| (id, mismatch)));
     }
 
     // The location of a pending provider is known only in the next round.
-    let unvisited = draft.graph.iter().filter(|(_, node)| has_object(node) && node.visited().is_none());
-    let occupied: HashSet<&Address> = unvisited.filter_map(|(_, node)| node.instance.as_ref()).collect();
-    let must_wait = |id: &NodeId| draft.graph.node(*id).visited().is_some_and(|new| new.is_provisional && occupied.contains(&new.instance_address));
+    let unvisited = draft
+        .graph
+        .iter()
+        .filter(|(_, node)| has_object(node) && node.visited().is_none());
+    let occupied: HashSet<&Address> = unvisited
+        .filter_map(|(_, node)| node.instance.as_ref())
+        .collect();
+    let must_wait = |id: &NodeId| {
+        draft
+            .graph
+            .node(*id)
+            .visited()
+            .is_some_and(|new| new.is_provisional && occupied.contains(&new.instance_address))
+    };
     let waiting: Vec<NodeId> = new.into_iter().filter(must_wait).collect();
     hold(&mut draft.graph, &waiting, Hold::ForProvider);
     Ok(())
 }
 
-/// For a record without a location, an object counts as deleted or changed only if another object of its instance is known to be here.
+/// For a record without a location, an object counts as deleted or changed only if another object
+/// of its instance is known to be here.
 fn doubt_missing_objects(draft: &mut Draft<'_>, mut confirmed: HashSet<Address>) {
     let mut missing = Vec::new();
-    for (id, node) in draft.graph.iter().filter(|(_, node)| node.kind == Kind::Resource) {
-        let Some((visited, instance)) = node.visited().zip(node.instance.as_ref()) else { continue };
+    for (id, node) in draft
+        .graph
+        .iter()
+        .filter(|(_, node)| node.kind == Kind::Resource)
+    {
+        let Some((visited, instance)) = node.visited().zip(node.instance.as_ref()) else {
+            continue;
+        };
         let was_read = visited.write != RecordWrite::Keep;
         match (node.lacks_location, visited.before.is_null()) {
             (true, _) if was_read => missing.push((id, instance)),
@@ -134,18 +228,36 @@ fn doubt_missing_objects(draft: &mut Draft<'_>, mut confirmed: HashSet<Address>)
             _ => {}
         }
     }
-    let doubted = missing.into_iter().filter(|(_, instance)| !confirmed.contains(*instance));
-    draft.report.displaced.extend(doubted.map(|(id, _)| (id, Mismatch::not_found())));
+    let doubted = missing
+        .into_iter()
+        .filter(|(_, instance)| !confirmed.contains(*instance));
+    draft
+        .report
+        .displaced
+        .extend(doubted.map(|(id, _)| (id, Mismatch::not_found())));
 }
 
-fn warning(instance: &Address, addresses: &[Address], differences: &str, is_guess: bool) -> Diagnostic {
+fn warning(
+    instance: &Address,
+    addresses: &[Address],
+    differences: &str,
+    is_guess: bool,
+) -> Diagnostic {
     let verb = if is_guess { "may point" } else { "points" };
     let help = format!(
-        "point it to the original location, or confirm with pravo apply --relocate '{instance}' that only the address has changed; \
-         objects that are not found there then count as deleted"
+        "point it to the original location, or confirm with pravo apply --relocate '{instance}' \
+         that only the address has changed; objects that are not found there then count as deleted"
     );
-    Diagnostic::warning(DISPLACED, format!("{instance} {verb} to a different location than the records of {}", some_of(addresses)))
-        .with_detail(format!("{differences}\nThe records are kept, and their objects are not changed."))
-        .with_path(instance.to_string())
-        .with_help(help)
+    Diagnostic::warning(
+        DISPLACED,
+        format!(
+            "{instance} {verb} to a different location than the records of {}",
+            some_of(addresses)
+        ),
+    )
+    .with_detail(format!(
+        "{differences}\nThe records are kept, and their objects are not changed."
+    ))
+    .with_path(instance.to_string())
+    .with_help(help)
 }

@@ -1,9 +1,11 @@
 //! Computes the steps of an apply and their prerequisites.
 //!
-//! A create or update waits for its dependencies. A delete waits for the delete or update of everything that has a stored edge to it. A
-//! replacement is two steps with an edge between them. The result is checked for cycles.
+//! A create or update waits for its dependencies. A delete waits for the delete or update of
+//! everything that has a stored edge to it. A replacement is two steps with an edge between them.
+//! The result is checked for cycles.
 //!
-//! Each junction gets a barrier step in each direction, so N steps that wait for the same M need N + M edges.
+//! Each junction gets a barrier step in each direction, so N steps that wait for the same M need
+//! N + M edges.
 
 mod barriers;
 mod relax;
@@ -72,16 +74,20 @@ struct Steps<'t> {
     delete: HashMap<&'t Address, usize>,
     /// The deletions of all objects of an address, deposed ones too.
     deletions: HashMap<&'t Address, Vec<Deletion>>,
-    /// For each junction, the barrier that is done once everything in it is created or updated, if it has any such steps.
+    /// For each junction, the barrier that is done once everything in it is created or updated, if
+    /// it has any such steps.
     made: HashMap<JunctionId, Option<usize>>,
-    /// For each junction that contains a deletion, the barrier that waits for all its dependents. Dependents that may themselves wait for a
-    /// re-creation (`false`) have a separate barrier.
+    /// For each junction that contains a deletion, the barrier that waits for all its dependents.
+    /// Dependents that may themselves wait for a re-creation (`false`) have a separate barrier.
     free: HashMap<(JunctionId, bool), Option<usize>>,
 }
 
 impl<'t> Steps<'t> {
     fn add(&mut self, task: Option<Task>, needs: impl IntoIterator<Item = usize>) -> usize {
-        self.steps.push(DraftStep { task, needs: needs.into_iter().collect() });
+        self.steps.push(DraftStep {
+            task,
+            needs: needs.into_iter().collect(),
+        });
         self.steps.len() - 1
     }
 
@@ -94,31 +100,58 @@ impl<'t> Steps<'t> {
     }
 
     fn needs(&self, step: usize) -> impl Iterator<Item = usize> {
-        self.steps.get(step).into_iter().flat_map(|draft| draft.needs.iter().copied())
+        self.steps
+            .get(step)
+            .into_iter()
+            .flat_map(|draft| draft.needs.iter().copied())
     }
 
     /// Adds the steps of one target.
     fn begin(&mut self, index: usize, target: &'t OrderInput) {
-        let task = |work| Some(Task { target: index, work });
+        let task = |work| {
+            Some(Task {
+                target: index,
+                work,
+            })
+        };
         let mut deletion = None;
         match (target.action, &target.deposed) {
-            (_, Some(key)) => deletion = Some(Deletion { step: self.add(task(Work::DeleteDeposed(key.clone())), []), recreate: None }),
+            (_, Some(key)) => {
+                deletion = Some(Deletion {
+                    step: self.add(task(Work::DeleteDeposed(key.clone())), []),
+                    recreate: None,
+                })
+            }
             (Action::Create, _) => _ = self.make(target, task(Work::Create), None),
             (Action::Update, _) => _ = self.make(target, task(Work::Update), None),
             (Action::Read, _) => _ = self.make(target, task(Work::Read), None),
-            (Action::Delete, _) => deletion = Some(Deletion { step: self.add(task(Work::Delete), []), recreate: None }),
+            (Action::Delete, _) => {
+                deletion = Some(Deletion {
+                    step: self.add(task(Work::Delete), []),
+                    recreate: None,
+                })
+            }
             (Action::DeleteThenCreate, _) => {
                 let step = self.add(task(Work::Delete), []);
-                deletion = Some(Deletion { step, recreate: Some(self.make(target, task(Work::Create), Some(step))) });
+                deletion = Some(Deletion {
+                    step,
+                    recreate: Some(self.make(target, task(Work::Create), Some(step))),
+                });
             }
             (Action::CreateThenDelete, _) => {
                 let made = self.make(target, task(Work::Create), None);
-                deletion = Some(Deletion { step: self.add(task(Work::Delete), [made]), recreate: None });
+                deletion = Some(Deletion {
+                    step: self.add(task(Work::Delete), [made]),
+                    recreate: None,
+                });
             }
             (Action::NoOp | Action::Forget | Action::DeleteDeposed, None) => {}
         }
         if let Some(deletion) = deletion {
-            self.deletions.entry(&target.address).or_default().push(deletion);
+            self.deletions
+                .entry(&target.address)
+                .or_default()
+                .push(deletion);
             if target.deposed.is_none() {
                 self.delete.insert(&target.address, deletion.step);
             }
@@ -131,11 +164,20 @@ impl<'t> Steps<'t> {
         step
     }
 
-    /// Orders the deletion at one address and the creation at another like the halves of a replacement that destroys first.
+    /// Orders the deletion at one address and the creation at another like the halves of a
+    /// replacement that destroys first.
     fn succeed(&mut self, old: &Address, new: &Address) {
-        let (Some(&delete), Some(&create)) = (self.delete.get(old), self.main.get(new)) else { return };
+        let (Some(&delete), Some(&create)) = (self.delete.get(old), self.main.get(new)) else {
+            return;
+        };
         self.need(create, delete);
-        for deletion in self.deletions.get_mut(old).into_iter().flatten().filter(|deletion| deletion.step == delete) {
+        for deletion in self
+            .deletions
+            .get_mut(old)
+            .into_iter()
+            .flatten()
+            .filter(|deletion| deletion.step == delete)
+        {
             deletion.recreate.get_or_insert(create);
         }
     }
@@ -143,7 +185,10 @@ impl<'t> Steps<'t> {
     /// The steps after which everything in a set has been created or updated.
     fn all_made(&mut self, dependencies: &Dependencies) -> Vec<usize> {
         match dependencies.parts() {
-            Parts::Addresses(addresses) => addresses.iter().filter_map(|address| self.main.get(address).copied()).collect(),
+            Parts::Addresses(addresses) => addresses
+                .iter()
+                .filter_map(|address| self.main.get(address).copied())
+                .collect(),
             Parts::Junction(junction) => self.junction_made(junction).into_iter().collect(),
         }
     }
@@ -152,19 +197,35 @@ impl<'t> Steps<'t> {
         if let Some(known) = self.made.get(&junction.id()) {
             return *known;
         }
-        let needs: BTreeSet<usize> = junction.halves().iter().flat_map(|half| self.all_made(half)).collect();
-        let step = if needs.len() > 1 { Some(self.add(None, needs)) } else { needs.first().copied() };
+        let needs: BTreeSet<usize> = junction
+            .halves()
+            .iter()
+            .flat_map(|half| self.all_made(half))
+            .collect();
+        let step = if needs.len() > 1 {
+            Some(self.add(None, needs))
+        } else {
+            needs.first().copied()
+        };
         self.made.insert(junction.id(), step);
         step
     }
 
-    /// Makes the deletions in a set wait for a step. If the step itself waits for a re-creation, replacements that destroy first are exempt.
+    /// Makes the deletions in a set wait for a step. If the step itself waits for a re-creation,
+    /// replacements that destroy first are exempt.
     fn hold(&mut self, dependencies: &Dependencies, step: usize, is_free: bool) {
         match dependencies.parts() {
             Parts::Addresses(addresses) => {
-                let deletions = addresses.iter().filter_map(|address| self.deletions.get(address)).flatten();
-                let held: Vec<usize> = deletions.filter(|deletion| is_free || deletion.recreate.is_none()).map(|deletion| deletion.step).collect();
-                held.into_iter().for_each(|deletion| self.need(deletion, step));
+                let deletions = addresses
+                    .iter()
+                    .filter_map(|address| self.deletions.get(address))
+                    .flatten();
+                let held: Vec<usize> = deletions
+                    .filter(|deletion| is_free || deletion.recreate.is_none())
+                    .map(|deletion| deletion.step)
+                    .collect();
+                held.into_iter()
+                    .for_each(|deletion| self.need(deletion, step));
             }
             Parts::Junction(junction) => {
                 if let Some(released) = self.junction_free(dependencies, junction, is_free) {
@@ -174,17 +235,28 @@ impl<'t> Steps<'t> {
         }
     }
 
-    fn junction_free(&mut self, dependencies: &Dependencies, junction: &Arc<Junction>, is_free: bool) -> Option<usize> {
+    fn junction_free(
+        &mut self,
+        dependencies: &Dependencies,
+        junction: &Arc<Junction>,
+        is_free: bool,
+    ) -> Option<usize> {
         let key = (junction.id(), is_free);
         if let Some(known) = self.free.get(&key) {
             return *known;
         }
-        let deletions =
-            dependencies.iter().filter_map(|address| self.deletions.get(address)).flatten().any(|deletion| is_free || deletion.recreate.is_none());
+        let deletions = dependencies
+            .iter()
+            .filter_map(|address| self.deletions.get(address))
+            .flatten()
+            .any(|deletion| is_free || deletion.recreate.is_none());
         let step = deletions.then(|| self.add(None, []));
         self.free.insert(key, step);
         if let Some(step) = step {
-            junction.halves().iter().for_each(|half| self.hold(half, step, is_free));
+            junction
+                .halves()
+                .iter()
+                .for_each(|half| self.hold(half, step, is_free));
         }
         step
     }
@@ -204,39 +276,78 @@ impl<'t> Steps<'t> {
 }
 
 /// The steps, in an order in which they can run one by one.
-pub(super) fn steps(targets: &[OrderInput], constraints: Constraints<'_>) -> Result<Vec<Step>, Diagnostic> {
+pub(super) fn steps(
+    targets: &[OrderInput],
+    constraints: Constraints<'_>,
+) -> Result<Vec<Step>, Diagnostic> {
     let mut steps = Steps::default();
     for (index, target) in targets.iter().enumerate() {
         steps.begin(index, target);
     }
     make_in_order(targets, &mut steps);
     invoke_in_order(targets.len(), constraints.invocations, &mut steps);
-    constraints.successors.iter().for_each(|(old, new)| steps.succeed(old, new));
+    constraints
+        .successors
+        .iter()
+        .for_each(|(old, new)| steps.succeed(old, new));
     if !steps.deletions.is_empty() {
         delete_in_order(targets, &mut steps);
         delete_before_creating(constraints.precedences, &mut steps);
     }
-    let invoked = constraints.invocations.iter().map(|invocation| &invocation.target.address);
+    let invoked = constraints
+        .invocations
+        .iter()
+        .map(|invocation| &invocation.target.address);
     if !steps.deletions.is_empty() && topological(&steps).is_none() {
         relax(targets, &mut steps);
     }
-    constraints.stages.iter().for_each(|group| barriers::add(group, &mut steps));
-    sorted(&steps).ok_or_else(|| explain(&targets.iter().map(|target| &target.address).chain(invoked).collect::<Vec<_>>(), &steps))
+    constraints
+        .stages
+        .iter()
+        .for_each(|group| barriers::add(group, &mut steps));
+    sorted(&steps).ok_or_else(|| {
+        explain(
+            &targets
+                .iter()
+                .map(|target| &target.address)
+                .chain(invoked)
+                .collect::<Vec<_>>(),
+            &steps,
+        )
+    })
 }
 
-/// An action waits for what it reads and for the one before it in its list, and runs before or after the step that triggers it.
+/// An action waits for what it reads and for the one before it in its list, and runs before or
+/// after the step that triggers it.
 fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps: &mut Steps<'_>) {
     let mut previous = None;
     for (target, invocation) in (first_target..).zip(invocations) {
         let trigger = &invocation.shown.trigger;
         let mut needs = steps.all_made(&invocation.target.dependencies);
-        needs.extend(previous.filter(|(list, _)| *list == trigger).map(|(_, step)| step));
-        let step = steps.add(Some(Task { target, work: Work::Invoke }), needs);
+        needs.extend(
+            previous
+                .filter(|(list, _)| *list == trigger)
+                .map(|(_, step)| step),
+        );
+        let step = steps.add(
+            Some(Task {
+                target,
+                work: Work::Invoke,
+            }),
+            needs,
+        );
         previous = Some((trigger, step));
-        match trigger.as_ref().and_then(|(resource, trigger)| Some((*steps.main.get(resource)?, trigger))) {
+        match trigger
+            .as_ref()
+            .and_then(|(resource, trigger)| Some((*steps.main.get(resource)?, trigger)))
+        {
             Some((main, Trigger::AfterCreate | Trigger::AfterUpdate)) => steps.need(step, main),
             Some((main, Trigger::BeforeCreate | Trigger::BeforeUpdate)) => {
-                let needs = steps.steps.get(main).map(|draft| draft.needs.clone()).unwrap_or_default();
+                let needs = steps
+                    .steps
+                    .get(main)
+                    .map(|draft| draft.needs.clone())
+                    .unwrap_or_default();
                 needs.into_iter().for_each(|need| steps.need(step, need));
                 steps.need(main, step);
             }
@@ -253,7 +364,10 @@ fn own(targets: &[OrderInput]) -> impl Iterator<Item = &OrderInput> {
 fn make_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
     for target in own(targets) {
         if let Some(main) = steps.main.get(&target.address).copied() {
-            steps.all_made(&target.dependencies).into_iter().for_each(|made| steps.need(main, made));
+            steps
+                .all_made(&target.dependencies)
+                .into_iter()
+                .for_each(|made| steps.need(main, made));
         }
     }
 }
@@ -262,7 +376,12 @@ fn make_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
 fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
     // An object that is destroyed first cannot wait for an update that needs its replacement.
     let dependents = steps.dependents();
-    let recreate = steps.deletions.values().flatten().filter_map(|deletion| deletion.recreate).collect();
+    let recreate = steps
+        .deletions
+        .values()
+        .flatten()
+        .filter_map(|deletion| deletion.recreate)
+        .collect();
     let after_any = reachable(recreate, &dependents);
     let mut after: HashMap<usize, HashSet<usize>> = HashMap::new();
     for target in own(targets) {
@@ -270,17 +389,23 @@ fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
             steps.hold(&target.stored, delete, true);
             continue;
         }
-        let Some(main) = steps.main.get(&target.address).copied() else { continue };
+        let Some(main) = steps.main.get(&target.address).copied() else {
+            continue;
+        };
         let is_free = !after_any.contains(&main);
         steps.hold(&target.stored, main, is_free);
         if is_free {
             continue;
         }
-        // A dependency that stays is re-created before this update. One that is dropped waits for it, unless that closes a cycle.
+        // A dependency that stays is re-created before this update. One that is dropped waits for
+        // it, unless that closes a cycle.
         for address in target.stored.difference(&target.dependencies) {
             for deletion in steps.deletions.get(&address).cloned().unwrap_or_default() {
                 if let Some(recreate) = deletion.recreate
-                    && !after.entry(recreate).or_insert_with(|| reachable(vec![recreate], &dependents)).contains(&main)
+                    && !after
+                        .entry(recreate)
+                        .or_insert_with(|| reachable(vec![recreate], &dependents))
+                        .contains(&main)
                 {
                     steps.need(deletion.step, main);
                 }
@@ -289,21 +414,39 @@ fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
     }
 }
 
-/// Orders deletions before the creations that could be the same object. A deletion that already waits for one of these creations is left as
-/// it is.
+/// Orders deletions before the creations that could be the same object. A deletion that already
+/// waits for one of these creations is left as it is.
 fn delete_before_creating(precedences: &[Precedence], steps: &mut Steps<'_>) {
-    let creations =
-        |precedence: &Precedence, steps: &Steps<'_>| Vec::from_iter(precedence.creations.iter().filter_map(|new| steps.main.get(new).copied()));
-    let late = reachable(precedences.iter().flat_map(|precedence| creations(precedence, steps)).collect(), &steps.dependents());
+    let creations = |precedence: &Precedence, steps: &Steps<'_>| {
+        Vec::from_iter(
+            precedence
+                .creations
+                .iter()
+                .filter_map(|new| steps.main.get(new).copied()),
+        )
+    };
+    let late = reachable(
+        precedences
+            .iter()
+            .flat_map(|precedence| creations(precedence, steps))
+            .collect(),
+        &steps.dependents(),
+    );
     for precedence in precedences {
-        let early: Vec<usize> =
-            precedence.deletions.iter().filter_map(|old| steps.delete.get(old).copied()).filter(|step| !late.contains(step)).collect();
+        let early: Vec<usize> = precedence
+            .deletions
+            .iter()
+            .filter_map(|old| steps.delete.get(old).copied())
+            .filter(|step| !late.contains(step))
+            .collect();
         let deleted = match early.as_slice() {
             [] => continue,
             [only] => *only,
             _ => steps.add(None, early),
         };
-        creations(precedence, steps).into_iter().for_each(|creation| steps.need(creation, deleted));
+        creations(precedence, steps)
+            .into_iter()
+            .for_each(|creation| steps.need(creation, deleted));
     }
 }
 

@@ -8,9 +8,13 @@ use pravo_model::{Address, Dependencies};
 use crate::plan::graph::Graph;
 use crate::plan::node::{Node, NodeId, NodeOutcome};
 
-/// Propagates `create_before_destroy` to replaced dependencies. Returns those that must destroy first.
+/// Propagates `create_before_destroy` to replaced dependencies. Returns those that must destroy
+/// first.
 pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address> {
-    let creates_first = |node: &Node| node.visited().is_some_and(|visited| visited.action == Action::CreateThenDelete);
+    let creates_first = |node: &Node| {
+        node.visited()
+            .is_some_and(|visited| visited.action == Action::CreateThenDelete)
+    };
     let mut destroyed_first = HashSet::new();
     for id in upstream(graph, creates_first, |node| Some(&node.edges)) {
         if let Some(NodeOutcome::Visited(visited)) = &mut graph.node_mut(id).outcome
@@ -26,18 +30,29 @@ pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address
     destroyed_first
 }
 
-/// Pairs of addresses in which the first deletes the real object that the second creates, as after a rename without `$from`.
+/// Pairs of addresses in which the first deletes the real object that the second creates, as after
+/// a rename without `$from`.
 pub(super) fn successors(graph: &Graph) -> Vec<(Address, Address)> {
     let visited = || graph.iter().filter_map(|(_, node)| node.visited());
-    let deleted: HashMap<_, _> = visited().filter(|old| old.deletes()).filter_map(|old| Some((old.prior_key()?, old.subject.address()))).collect();
-    let pairs = visited().filter(|new| new.creates()).filter_map(|new| Some((*deleted.get(&new.planned_key()?)?, new.subject.address())));
-    pairs.filter(|(old, new)| old != new).map(|(old, new)| (old.clone(), new.clone())).collect()
+    let deleted: HashMap<_, _> = visited()
+        .filter(|old| old.deletes())
+        .filter_map(|old| Some((old.prior_key()?, old.subject.address())))
+        .collect();
+    let pairs = visited()
+        .filter(|new| new.creates())
+        .filter_map(|new| Some((*deleted.get(&new.planned_key()?)?, new.subject.address())));
+    pairs
+        .filter(|(old, new)| old != new)
+        .map(|(old, new)| (old.clone(), new.clone()))
+        .collect()
 }
 
 /// Switches a replacement to destroy first if another resource creates its old object again.
 pub(super) fn make_way(graph: &mut Graph, successors: &[(Address, Address)]) {
     for (old, _) in successors {
-        if let Some(NodeOutcome::Visited(visited)) = graph.find(old).and_then(|id| graph.node_mut(id).outcome.as_mut())
+        if let Some(NodeOutcome::Visited(visited)) = graph
+            .find(old)
+            .and_then(|id| graph.node_mut(id).outcome.as_mut())
             && visited.action.is_replace()
         {
             (visited.action, visited.destroys_first) = (Action::DeleteThenCreate, true);
@@ -46,12 +61,22 @@ pub(super) fn make_way(graph: &mut Graph, successors: &[(Address, Address)]) {
 }
 
 /// The nodes that some nodes depend on, directly or not.
-pub(super) fn upstream(graph: &Graph, is_start: impl Fn(&Node) -> bool, edges: impl Fn(&Node) -> Option<&Dependencies>) -> HashSet<NodeId> {
+pub(super) fn upstream(
+    graph: &Graph,
+    is_start: impl Fn(&Node) -> bool,
+    edges: impl Fn(&Node) -> Option<&Dependencies>,
+) -> HashSet<NodeId> {
     let mut open: Vec<NodeId> = graph.ids().filter(|id| is_start(graph.node(*id))).collect();
     let (mut found, mut junctions) = (HashSet::new(), HashSet::new());
     while let Some(id) = open.pop() {
-        let addresses = edges(graph.node(id)).into_iter().flat_map(|edges| edges.unseen(&mut junctions));
-        open.extend(addresses.filter_map(|address| graph.find(address)).filter(|id| found.insert(*id)));
+        let addresses = edges(graph.node(id))
+            .into_iter()
+            .flat_map(|edges| edges.unseen(&mut junctions));
+        open.extend(
+            addresses
+                .filter_map(|address| graph.find(address))
+                .filter(|id| found.insert(*id)),
+        );
     }
     found
 }

@@ -23,12 +23,26 @@ pub(super) struct Staged {
     pub(super) waits: bool,
 }
 
-/// The changes of each canonical instance and type that has stages. `lacking` are the nodes whose prerequisite the plan does not provide.
-pub(super) fn of(graph: &Graph, actions: &[PlannedAction], lacking: &HashSet<NodeId>) -> Vec<Vec<Staged>> {
+/// The changes of each canonical instance and type that has stages. `lacking` are the nodes whose
+/// prerequisite the plan does not provide.
+pub(super) fn of(
+    graph: &Graph,
+    actions: &[PlannedAction],
+    lacking: &HashSet<NodeId>,
+) -> Vec<Vec<Staged>> {
     let mut groups = BTreeMap::<_, Vec<Staged>>::new();
     for action in actions.iter().filter(|action| action.deposed.is_none()) {
-        let Some(visited) = graph.node(action.node).visited().filter(|visited| !visited.subject.features().order_by.is_empty()) else { continue };
-        groups.entry((&visited.canonical_instance, &visited.subject.type_name)).or_default().push(staged(visited, lacking.contains(&action.node)));
+        let Some(visited) = graph
+            .node(action.node)
+            .visited()
+            .filter(|visited| !visited.subject.features().order_by.is_empty())
+        else {
+            continue;
+        };
+        groups
+            .entry((&visited.canonical_instance, &visited.subject.type_name))
+            .or_default()
+            .push(staged(visited, lacking.contains(&action.node)));
     }
     groups.into_values().collect()
 }
@@ -39,15 +53,27 @@ fn staged(visited: &Visited, lacks_prerequisite: bool) -> Staged {
     Staged {
         address: visited.subject.address().clone(),
         apply: stage(features, &features.apply_order, &visited.after),
-        delete: stage(features, &features.delete_order, &visited.before).filter(|_| deletes_last).map(|stage| features.apply_order.len() + stage),
-        waits: lacks_prerequisite || features.waits.as_ref().is_some_and(|name| !visited.after.attribute(name).is_null()),
+        delete: stage(features, &features.delete_order, &visited.before)
+            .filter(|_| deletes_last)
+            .map(|stage| features.apply_order.len() + stage),
+        waits: lacks_prerequisite
+            || features
+                .waits
+                .as_ref()
+                .is_some_and(|name| !visited.after.attribute(name).is_null()),
     }
 }
 
-/// The first stage with a pattern that matches an object. `None` if there is none, or if the values that decide it are not known.
+/// The first stage with a pattern that matches an object. `None` if there is none, or if the values
+/// that decide it are not known.
 fn stage(features: &ResourceFeatures, stages: &[Vec<String>], object: &Value) -> Option<usize> {
     let parts = features.order_by.iter().map(|path| string_at(object, path));
     let key = parts.collect::<Option<Vec<_>>>()?.join("/");
-    let find = |is_match: &dyn Fn(&str) -> bool| stages.iter().position(|patterns| patterns.iter().any(|pattern| is_match(pattern)));
-    find(&|pattern| pattern != "*" && matches(pattern, &key)).or_else(|| find(&|pattern| pattern == "*"))
+    let find = |is_match: &dyn Fn(&str) -> bool| {
+        stages
+            .iter()
+            .position(|patterns| patterns.iter().any(|pattern| is_match(pattern)))
+    };
+    find(&|pattern| pattern != "*" && matches(pattern, &key))
+        .or_else(|| find(&|pattern| pattern == "*"))
 }

@@ -1,7 +1,7 @@
 //! The stored edges that order deletions.
 //!
-//! A data source is never deleted, so it has no step to wait for. Anything that read one therefore also depends on that data source's
-//! dependencies.
+//! A data source is never deleted, so it has no step to wait for. Anything that read one therefore
+//! also depends on that data source's dependencies.
 
 use std::collections::{HashMap, HashSet};
 
@@ -20,13 +20,25 @@ pub(super) struct StoredEdges<'a> {
 
 impl<'a> StoredEdges<'a> {
     pub(super) fn new(graph: &'a Graph, moves: &'a HashMap<Address, Address>) -> Self {
-        Self { graph, moves, addresses: HashMap::new(), junctions: HashMap::new() }
+        Self {
+            graph,
+            moves,
+            addresses: HashMap::new(),
+            junctions: HashMap::new(),
+        }
     }
 
-    /// The edges of a record with current addresses, extended through data sources. A shared set is resolved once.
+    /// The edges of a record with current addresses, extended through data sources. A shared set is
+    /// resolved once.
     pub(super) fn resolve(&mut self, stored: &Dependencies) -> Dependencies {
         let junction = match stored.parts() {
-            Parts::Addresses(addresses) => return addresses.iter().fold(Dependencies::default(), |all, address| all.union(&self.through(address))),
+            Parts::Addresses(addresses) => {
+                return addresses
+                    .iter()
+                    .fold(Dependencies::default(), |all, address| {
+                        all.union(&self.through(address))
+                    });
+            }
             Parts::Junction(junction) => junction,
         };
         if let Some(resolved) = self.junctions.get(&junction.id()) {
@@ -45,10 +57,13 @@ impl<'a> StoredEdges<'a> {
     fn through(&mut self, start: &Address) -> Dependencies {
         let (graph, moves) = (self.graph, self.moves);
         let resolve = || {
-            let (mut found, mut junctions, mut open) = (HashSet::new(), HashSet::new(), vec![start]);
+            let (mut found, mut junctions, mut open) =
+                (HashSet::new(), HashSet::new(), vec![start]);
             while let Some(stored) = open.pop() {
                 let address = moves.get(stored).unwrap_or(stored);
-                let head = graph.find(address).and_then(|id| graph.node(id).head.as_ref());
+                let head = graph
+                    .find(address)
+                    .and_then(|id| graph.node(id).head.as_ref());
                 if found.insert(address)
                     && let Some(data) = head.filter(|head| head.kind == Kind::Data)
                 {
@@ -57,6 +72,9 @@ impl<'a> StoredEdges<'a> {
             }
             found.into_iter().cloned().collect()
         };
-        self.addresses.entry(start.clone()).or_insert_with(resolve).clone()
+        self.addresses
+            .entry(start.clone())
+            .or_insert_with(resolve)
+            .clone()
     }
 }

@@ -6,7 +6,8 @@ use pravo_model::{Name, Type, Value, json};
 
 /// Which differences do not count.
 pub(super) struct Comparison {
-    /// Terraform's providers also store `""`, `false` and zero for "not set", and return JSON documents as their service formats them.
+    /// Terraform's providers also store `""`, `false` and zero for "not set", and return JSON
+    /// documents as their service formats them.
     pub(super) is_terraform: bool,
     /// The paths of attributes, as names joined by dots.
     pub(super) ignored: HashSet<String>,
@@ -22,13 +23,27 @@ struct Place<'a> {
 
 impl<'a> Place<'a> {
     fn root(kind: &'a Type) -> Self {
-        Self { kind, path: String::new(), is_attribute: false }
+        Self {
+            kind,
+            path: String::new(),
+            is_attribute: false,
+        }
     }
 
     fn entry(&self, name: &str) -> Self {
-        let Type::Object(kinds) = self.kind else { return self.element(0) };
-        let path = if self.path.is_empty() { name.to_owned() } else { format!("{}.{name}", self.path) };
-        Self { kind: kinds.get(name).unwrap_or(&Type::Dynamic), path, is_attribute: true }
+        let Type::Object(kinds) = self.kind else {
+            return self.element(0);
+        };
+        let path = if self.path.is_empty() {
+            name.to_owned()
+        } else {
+            format!("{}.{name}", self.path)
+        };
+        Self {
+            kind: kinds.get(name).unwrap_or(&Type::Dynamic),
+            path,
+            is_attribute: true,
+        }
     }
 
     fn element(&self, index: usize) -> Self {
@@ -37,7 +52,11 @@ impl<'a> Place<'a> {
             Type::Tuple(kinds) => kinds.get(index).unwrap_or(&Type::Dynamic),
             _ => &Type::Dynamic,
         };
-        Self { kind, path: self.path.clone(), is_attribute: false }
+        Self {
+            kind,
+            path: self.path.clone(),
+            is_attribute: false,
+        }
     }
 }
 
@@ -47,32 +66,44 @@ impl Comparison {
         self.canonical(&place, left) == self.canonical(&place, right)
     }
 
-    /// `before`, with the values of `after` wherever the two mean the same. Elements keep their positions, because marks refer to those.
+    /// `before`, with the values of `after` wherever the two mean the same. Elements keep their
+    /// positions, because marks refer to those.
     pub(super) fn aligned(&self, kind: &Type, before: &Value, after: &Value) -> Value {
         self.align(&Place::root(kind), before, after)
     }
 
-    /// A form in which values that mean the same are equal. A key or an element counts even if its value is empty: an empty block may be a
-    /// rule that allows everything.
+    /// A form in which values that mean the same are equal. A key or an element counts even if its
+    /// value is empty: an empty block may be a rule that allows everything.
     fn canonical(&self, place: &Place<'_>, value: &Value) -> Value {
         let is_collection = matches!(place.kind, Type::List(_) | Type::Set(_) | Type::Map(_));
-        if (self.is_terraform || is_collection) && value.is_zero() || self.ignored.contains(&place.path) {
+        if (self.is_terraform || is_collection) && value.is_zero()
+            || self.ignored.contains(&place.path)
+        {
             return Value::Null;
         }
         match value {
-            Value::Map(entries) => {
-                Value::Map(entries.iter().map(|(name, value)| (name.clone(), self.canonical(&place.entry(name), value))).collect())
-            }
+            Value::Map(entries) => Value::Map(
+                entries
+                    .iter()
+                    .map(|(name, value)| (name.clone(), self.canonical(&place.entry(name), value)))
+                    .collect(),
+            ),
             Value::List(elements) => {
-                let mut elements: Vec<Value> =
-                    elements.iter().enumerate().map(|(index, value)| self.canonical(&place.element(index), value)).collect();
+                let mut elements: Vec<Value> = elements
+                    .iter()
+                    .enumerate()
+                    .map(|(index, value)| self.canonical(&place.element(index), value))
+                    .collect();
                 if matches!(place.kind, Type::Set(_)) {
                     elements.sort();
                 }
                 Value::List(elements)
             }
-            // The values of a map are the user's data, such as the files in a ConfigMap, which a service stores unchanged.
-            Value::String(text) if self.is_terraform && place.is_attribute => canonical_json(text).map_or_else(|| value.clone(), Value::String),
+            // The values of a map are the user's data, such as the files in a ConfigMap, which a
+            // service stores unchanged.
+            Value::String(text) if self.is_terraform && place.is_attribute => {
+                canonical_json(text).map_or_else(|| value.clone(), Value::String)
+            }
             _ => value.clone(),
         }
     }
@@ -83,33 +114,74 @@ impl Comparison {
         }
         match (before, after) {
             (Value::Map(old), Value::Map(new)) => {
-                let entry = |name: &Name, old: &Value| new.get(name).map_or_else(|| old.clone(), |new| self.align(&place.entry(name), old, new));
-                Value::Map(old.iter().map(|(name, old)| (name.clone(), entry(name, old))).collect())
+                let entry = |name: &Name, old: &Value| {
+                    new.get(name).map_or_else(
+                        || old.clone(),
+                        |new| self.align(&place.entry(name), old, new),
+                    )
+                };
+                Value::Map(
+                    old.iter()
+                        .map(|(name, old)| (name.clone(), entry(name, old)))
+                        .collect(),
+                )
             }
-            (Value::List(old), Value::List(new)) if old.len() == new.len() && !matches!(place.kind, Type::Set(_)) => {
-                Value::List(old.iter().zip(new).enumerate().map(|(index, (old, new))| self.align(&place.element(index), old, new)).collect())
+            (Value::List(old), Value::List(new))
+                if old.len() == new.len() && !matches!(place.kind, Type::Set(_)) =>
+            {
+                Value::List(
+                    old.iter()
+                        .zip(new)
+                        .enumerate()
+                        .map(|(index, (old, new))| self.align(&place.element(index), old, new))
+                        .collect(),
+                )
             }
-            (Value::List(old), Value::List(new)) if !matches!(place.kind, Type::Tuple(_)) => self.align_elements(&place.element(0), old, new),
+            (Value::List(old), Value::List(new)) if !matches!(place.kind, Type::Tuple(_)) => {
+                self.align_elements(&place.element(0), old, new)
+            }
             _ => before.clone(),
         }
     }
 
-    /// Pairs the elements that mean the same, and then the others in order. A wrong pair is harmless, since aligning never changes meaning.
+    /// Pairs the elements that mean the same, and then the others in order. A wrong pair is
+    /// harmless, since aligning never changes meaning.
     fn align_elements(&self, place: &Place<'_>, old: &[Value], new: &[Value]) -> Value {
         let mut unpaired: HashMap<Value, Vec<usize>> = HashMap::new();
-        new.iter().enumerate().rev().for_each(|(index, new)| unpaired.entry(self.canonical(place, new)).or_default().push(index));
-        let pairs: Vec<Option<usize>> = old.iter().map(|old| unpaired.get_mut(&self.canonical(place, old))?.pop()).collect();
+        new.iter().enumerate().rev().for_each(|(index, new)| {
+            unpaired
+                .entry(self.canonical(place, new))
+                .or_default()
+                .push(index)
+        });
+        let pairs: Vec<Option<usize>> = old
+            .iter()
+            .map(|old| unpaired.get_mut(&self.canonical(place, old))?.pop())
+            .collect();
         let mut others: Vec<usize> = unpaired.into_values().flatten().collect();
         others.sort_unstable();
         let mut others = others.into_iter();
-        let partners = pairs.into_iter().map(|pair| new.get(pair.or_else(|| others.next())?));
-        Value::List(old.iter().zip(partners).map(|(old, new)| new.map_or_else(|| old.clone(), |new| self.align(place, old, new))).collect())
+        let partners = pairs
+            .into_iter()
+            .map(|pair| new.get(pair.or_else(|| others.next())?));
+        Value::List(
+            old.iter()
+                .zip(partners)
+                .map(|(old, new)| {
+                    new.map_or_else(|| old.clone(), |new| self.align(place, old, new))
+                })
+                .collect(),
+        )
     }
 }
 
 /// A JSON object or array without white space, and with sorted keys.
 fn canonical_json(text: &str) -> Option<String> {
-    let mut document = text.trim_start().starts_with(['{', '[']).then(|| json::parse(text.as_bytes()))?.ok()?;
+    let mut document = text
+        .trim_start()
+        .starts_with(['{', '['])
+        .then(|| json::parse(text.as_bytes()))?
+        .ok()?;
     document.sort_all_objects();
     Some(document.to_string())
 }

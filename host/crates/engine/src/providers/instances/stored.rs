@@ -1,7 +1,9 @@
-//! The last configuration of a provider instance, which the state keeps so that an instance and its resources can be removed together.
+//! The last configuration of a provider instance, which the state keeps so that an instance and its
+//! resources can be removed together.
 //!
-//! Ephemeral values are never stored, and secrets only in an encrypted state. A value that was left out is null in the stored configuration
-//! and listed among its sensitive paths. Such a configuration is never used, because the provider would fill the gaps from its environment.
+//! Ephemeral values are never stored, and secrets only in an encrypted state. A value that was left
+//! out is null in the stored configuration and listed among its sensitive paths. Such a
+//! configuration is never used, because the provider would fill the gaps from its environment.
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::Providers;
@@ -13,22 +15,53 @@ use crate::secrets::marks;
 use crate::secrets::schema_paths::sensitive_paths;
 use crate::shape::{Shape, clear};
 
-/// The annotation that lists the instances whose secrets an earlier version wrote to an unencrypted state.
+/// The annotation that lists the instances whose secrets an earlier version wrote to an unencrypted
+/// state.
 pub const EXPOSED: &str = "exposed provider secrets";
 
-/// The parts of a configuration that are set and are marked, declared sensitive, or named like credentials.
-pub(crate) fn secrets(providers: &dyn Providers, package: &str, config: &Value, marked: &[Path]) -> Vec<Path> {
-    let declared = providers.schema(package).map(|schema| sensitive_paths((&schema.provider).into(), config)).unwrap_or_default();
-    let mut paths = marks::union([marked, &declared, &providers.credentials_in(package, config)]);
-    paths.retain(|path| config.get(path).is_some_and(|value| value.is_unknown() || !value.is_zero()));
+/// The parts of a configuration that are set and are marked, declared sensitive, or named like
+/// credentials.
+pub(crate) fn secrets(
+    providers: &dyn Providers,
+    package: &str,
+    config: &Value,
+    marked: &[Path],
+) -> Vec<Path> {
+    let declared = providers
+        .schema(package)
+        .map(|schema| sensitive_paths((&schema.provider).into(), config))
+        .unwrap_or_default();
+    let mut paths = marks::union([
+        marked,
+        &declared,
+        &providers.credentials_in(package, config),
+    ]);
+    paths.retain(|path| {
+        config
+            .get(path)
+            .is_some_and(|value| value.is_unknown() || !value.is_zero())
+    });
     paths
 }
 
 /// The configuration as the state keeps it; `None` if it is not known yet.
-pub(super) fn record(providers: &dyn Providers, instance: &Instance, keeps_secrets: bool) -> Option<InstanceRecord> {
-    let secrets = secrets(providers, &instance.binding.package, &instance.config, &instance.sensitive);
+pub(super) fn record(
+    providers: &dyn Providers,
+    instance: &Instance,
+    keeps_secrets: bool,
+) -> Option<InstanceRecord> {
+    let secrets = secrets(
+        providers,
+        &instance.binding.package,
+        &instance.config,
+        &instance.sensitive,
+    );
     let mut config = instance.config.clone();
-    instance.ephemeral.iter().chain(secrets.iter().filter(|_| !keeps_secrets)).for_each(|path| clear(&mut config, path.steps()));
+    instance
+        .ephemeral
+        .iter()
+        .chain(secrets.iter().filter(|_| !keeps_secrets))
+        .for_each(|path| clear(&mut config, path.steps()));
     if !config.is_wholly_known() {
         return None;
     }
@@ -43,30 +76,61 @@ pub(super) fn record(providers: &dyn Providers, instance: &Instance, keeps_secre
     })
 }
 
-/// The stored configuration, if nothing was left out of it. Attributes that are not set are omitted.
+/// The stored configuration, if nothing was left out of it. Attributes that are not set are
+/// omitted.
 pub(super) fn restore(providers: &dyn Providers, record: &InstanceRecord) -> Option<Value> {
-    decode(providers, record).filter(|config| record.sensitive.iter().all(|path| config.get(path).is_some_and(|value| !value.is_null())))
+    decode(providers, record).filter(|config| {
+        record
+            .sensitive
+            .iter()
+            .all(|path| config.get(path).is_some_and(|value| !value.is_null()))
+    })
 }
 
 fn decode(providers: &dyn Providers, record: &InstanceRecord) -> Option<Value> {
     let schema = providers.schema(&record.binding.package).ok()?;
     match json::decode_bytes(record.config.as_bytes(), &schema.provider.value_type()).ok()? {
-        Value::Map(entries) => Some(Value::Map(entries.into_iter().filter(|(_, value)| !value.is_null()).collect())),
+        Value::Map(entries) => Some(Value::Map(
+            entries
+                .into_iter()
+                .filter(|(_, value)| !value.is_null())
+                .collect(),
+        )),
         _ => None,
     }
 }
 
 pub(crate) fn has_secrets(providers: &dyn Providers, record: &InstanceRecord) -> bool {
-    decode(providers, record).is_some_and(|config| !secrets(providers, &record.binding.package, &config, &record.sensitive).is_empty())
+    decode(providers, record).is_some_and(|config| {
+        !secrets(
+            providers,
+            &record.binding.package,
+            &config,
+            &record.sensitive,
+        )
+        .is_empty()
+    })
 }
 
 /// The instances whose secrets are in an unencrypted state or in its history, sorted.
-pub(crate) fn exposed(providers: &dyn Providers, state: &dyn StateView) -> Result<Vec<Address>, StateError> {
+pub(crate) fn exposed(
+    providers: &dyn Providers,
+    state: &dyn StateView,
+) -> Result<Vec<Address>, StateError> {
     if state.is_encrypted() {
         return Ok(Vec::new());
     }
-    let mut exposed: Vec<Address> = state.annotation(EXPOSED)?.and_then(|list| serde_json::from_slice(&list).ok()).unwrap_or_default();
-    exposed.extend(state.instances()?.into_iter().filter(|(_, record)| has_secrets(providers, record)).map(|(address, _)| address));
+    let mut exposed: Vec<Address> = state
+        .annotation(EXPOSED)?
+        .and_then(|list| serde_json::from_slice(&list).ok())
+        .unwrap_or_default();
+    exposed.extend(
+        state
+            .instances()?
+            .into_iter()
+            .filter(|(_, record)| has_secrets(providers, record))
+            .map(|(address, _)| address),
+    );
     exposed.sort();
     exposed.dedup();
     Ok(exposed)
@@ -74,9 +138,19 @@ pub(crate) fn exposed(providers: &dyn Providers, state: &dyn StateView) -> Resul
 
 /// The warning for the result of [`exposed`].
 pub(crate) fn exposure_warning(instances: &[Address]) -> Option<Diagnostic> {
-    let names = (!instances.is_empty()).then(|| crate::providers::diagnostics::some_of(instances))?;
-    let warning = Diagnostic::warning("state.exposed", format!("the unencrypted state contains credentials for {names}"))
-        .with_detail("An earlier version of pravo stored them. An apply removes them from the current state, but not from its history or its copies.")
-        .with_help("rotate these credentials and apply; then remove the old ones with pravo state prune --purge FILE, or encrypt the state with pravo state rekey");
+    let names =
+        (!instances.is_empty()).then(|| crate::providers::diagnostics::some_of(instances))?;
+    let warning = Diagnostic::warning(
+        "state.exposed",
+        format!("the unencrypted state contains credentials for {names}"),
+    )
+    .with_detail(
+        "An earlier version of pravo stored them. An apply removes them from the current state, \
+         but not from its history or its copies.",
+    )
+    .with_help(
+        "rotate these credentials and apply; then remove the old ones with pravo state prune \
+         --purge FILE, or encrypt the state with pravo state rekey",
+    );
     Some(warning)
 }

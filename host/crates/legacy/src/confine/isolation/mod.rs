@@ -23,8 +23,10 @@ use super::{Support, UNCONFINED, is_unconfined, support};
 /// Selects a mode instead of the best one.
 const VARIABLE: &str = "PRAVO_GATEWAY";
 
-const NAMESPACE_ADVICE: &str = "On Ubuntu 24.04 and later, give pravo an AppArmor profile with the rule \"userns,\" or set \
-    kernel.apparmor_restrict_unprivileged_userns=0. In a container, allow seccomp filters or user namespaces";
+const NAMESPACE_ADVICE: &str = "On Ubuntu 24.04 and later, give pravo an AppArmor profile with \
+                                the rule \"userns,\" or set \
+                                kernel.apparmor_restrict_unprivileged_userns=0. In a container, \
+                                allow seccomp filters or user namespaces";
 
 /// How the traffic of a process gets to the gateway.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,7 +59,8 @@ impl Mode {
     }
 }
 
-/// How this machine keeps a provider behind the gateway. It is displayed as one line that says what is guaranteed.
+/// How this machine keeps a provider behind the gateway. It is displayed as one line that says what
+/// is guaranteed.
 #[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct Isolation {
@@ -69,16 +72,25 @@ pub struct Isolation {
     is_selected: bool,
 }
 
-/// Finds out how this machine can keep a provider behind the gateway. Each mode is tried at most once per run.
+/// Finds out how this machine can keep a provider behind the gateway. Each mode is tried at most
+/// once per run.
 ///
 /// # Errors
 /// If it cannot. The message says why, and what to do.
 #[doc(hidden)]
 pub fn gateway_isolation(environment: &Environment) -> Result<Isolation, String> {
     if !cfg!(target_os = "linux") {
-        return Err(format!("the gateway needs Linux, and this is {}; run pravo in a Linux container or virtual machine", std::env::consts::OS));
+        return Err(format!(
+            "the gateway needs Linux, and this is {}; run pravo in a Linux container or virtual \
+             machine",
+            std::env::consts::OS
+        ));
     }
-    Isolation::choose(environment.text(VARIABLE).filter(|name| !name.is_empty()), support(), system::probe)
+    Isolation::choose(
+        environment.text(VARIABLE).filter(|name| !name.is_empty()),
+        support(),
+        system::probe,
+    )
 }
 
 /// The isolation of one instance, if this machine can give all that it asks for.
@@ -86,9 +98,18 @@ pub fn gateway_isolation(environment: &Environment) -> Result<Isolation, String>
 /// # Errors
 /// What it cannot give, why, and what to do.
 #[doc(hidden)]
-pub fn instance_isolation(environment: &Environment, package: &str, allow: &Allow, needs: &Needs, is_reviewed: bool) -> Result<Isolation, String> {
+pub fn instance_isolation(
+    environment: &Environment,
+    package: &str,
+    allow: &Allow,
+    needs: &Needs,
+    is_reviewed: bool,
+) -> Result<Isolation, String> {
     if is_unconfined(environment, package) {
-        return Err(format!("{UNCONFINED} exempts it from the confinement that the gateway needs; remove {package} from that variable"));
+        return Err(format!(
+            "{UNCONFINED} exempts it from the confinement that the gateway needs; remove \
+             {package} from that variable"
+        ));
     }
     let isolation = gateway_isolation(environment)?;
     isolation.check(allow, needs, is_reviewed)?;
@@ -96,23 +117,51 @@ pub fn instance_isolation(environment: &Environment, package: &str, allow: &Allo
 }
 
 impl Isolation {
-    fn choose(selected: Option<&str>, support: Support, probe: impl Fn(Mode) -> Result<(), String>) -> Result<Self, String> {
+    fn choose(
+        selected: Option<&str>,
+        support: Support,
+        probe: impl Fn(Mode) -> Result<(), String>,
+    ) -> Result<Self, String> {
         if support == Support::None {
-            let advice = "Use Linux 5.13 or later with landlock in the boot parameter lsm, and allow its system calls in a container";
-            return Err(format!("the gateway needs Landlock to hide credential files, and this system has none. {advice}"));
+            let advice = "Use Linux 5.13 or later with landlock in the boot parameter lsm, and \
+                          allow its system calls in a container";
+            return Err(format!(
+                "the gateway needs Landlock to hide credential files, and this system has none. \
+                 {advice}"
+            ));
         }
         let try_mode = |mode: Mode| {
             let is_too_old = mode == Mode::Landlock && support < Support::Ports;
-            let result = if is_too_old { Err("it needs Linux 6.7".to_owned()) } else { probe(mode) };
+            let result = if is_too_old {
+                Err("it needs Linux 6.7".to_owned())
+            } else {
+                probe(mode)
+            };
             result.map_err(|reason| format!("{} is not available ({reason})", mode.description()))
         };
         if let Some(name) = selected {
-            let mode = Mode::ALL.into_iter().find(|mode| mode.name().eq_ignore_ascii_case(name.trim()));
-            let mode = mode.ok_or_else(|| format!("{VARIABLE} is {name:?}; set it to namespace, seccomp or landlock, or unset it"))?;
-            try_mode(mode).map_err(|reason| format!("{reason}; unset {VARIABLE} to let pravo choose"))?;
-            return Ok(Self { mode, support, reasons: vec![format!("{VARIABLE} selects it")], is_selected: true });
+            let mode = Mode::ALL
+                .into_iter()
+                .find(|mode| mode.name().eq_ignore_ascii_case(name.trim()));
+            let mode = mode.ok_or_else(|| {
+                format!(
+                    "{VARIABLE} is {name:?}; set it to namespace, seccomp or landlock, or unset it"
+                )
+            })?;
+            try_mode(mode)
+                .map_err(|reason| format!("{reason}; unset {VARIABLE} to let pravo choose"))?;
+            return Ok(Self {
+                mode,
+                support,
+                reasons: vec![format!("{VARIABLE} selects it")],
+                is_selected: true,
+            });
         }
-        let order = if support >= Support::Sockets { Mode::ALL } else { [Mode::Seccomp, Mode::Namespace, Mode::Landlock] };
+        let order = if support >= Support::Sockets {
+            Mode::ALL
+        } else {
+            [Mode::Seccomp, Mode::Namespace, Mode::Landlock]
+        };
         let mut reasons = Vec::new();
         for mode in order {
             match try_mode(mode) {
@@ -120,15 +169,28 @@ impl Isolation {
                     return Ok(Self {
                         mode,
                         support,
-                        reasons: vec!["a network namespace would leave Unix sockets open on this kernel".to_owned()],
+                        reasons: vec![
+                            "a network namespace would leave Unix sockets open on this kernel"
+                                .to_owned(),
+                        ],
                         is_selected: false,
                     });
                 }
-                Ok(()) => return Ok(Self { mode, support, reasons, is_selected: false }),
+                Ok(()) => {
+                    return Ok(Self {
+                        mode,
+                        support,
+                        reasons,
+                        is_selected: false,
+                    });
+                }
                 Err(reason) => reasons.push(reason),
             }
         }
-        Err(format!("this system cannot keep a provider behind the gateway: {}. {NAMESPACE_ADVICE}", reasons.join("; ")))
+        Err(format!(
+            "this system cannot keep a provider behind the gateway: {}. {NAMESPACE_ADVICE}",
+            reasons.join("; ")
+        ))
     }
 
     /// Whether a provider can contact only the granted hosts.
@@ -148,7 +210,14 @@ impl Isolation {
     /// Checks that this machine can give what an instance asks for.
     fn check(&self, allow: &Allow, needs: &Needs, is_reviewed: bool) -> Result<(), String> {
         let lack = if !is_reviewed && !self.admits_unreviewed_code() {
-            format!("the plan of a pull request needs {} to be confined", if self.confines_hosts() { "Unix sockets" } else { "hosts" })
+            format!(
+                "the plan of a pull request needs {} to be confined",
+                if self.confines_hosts() {
+                    "Unix sockets"
+                } else {
+                    "hosts"
+                }
+            )
         } else if self.confines_hosts() {
             return Ok(());
         } else if allow.net.is_some() {
@@ -158,8 +227,15 @@ impl Isolation {
         } else {
             return Ok(());
         };
-        let advice = if self.is_selected { format!("Unset {VARIABLE} to let pravo choose") } else { NAMESPACE_ADVICE.to_owned() };
-        Err(format!("{lack}, but the gateway is enforced only by {}. {advice}", self.method()))
+        let advice = if self.is_selected {
+            format!("Unset {VARIABLE} to let pravo choose")
+        } else {
+            NAMESPACE_ADVICE.to_owned()
+        };
+        Err(format!(
+            "{lack}, but the gateway is enforced only by {}. {advice}",
+            self.method()
+        ))
     }
 
     /// What a user has to know whenever a provider runs in this mode.
@@ -170,13 +246,19 @@ impl Isolation {
             (false, true) => "hosts",
             (false, false) => "hosts or Unix sockets",
         };
-        Some(format!("the gateway does not confine {open} on this system"))
+        Some(format!(
+            "the gateway does not confine {open} on this system"
+        ))
     }
 
     /// The mode, and why it is not a better one.
     fn method(&self) -> String {
         let description = self.mode.description();
-        if self.reasons.is_empty() { description.to_owned() } else { format!("{description}, because {}", self.reasons.join(" and ")) }
+        if self.reasons.is_empty() {
+            description.to_owned()
+        } else {
+            format!("{description}, because {}", self.reasons.join(" and "))
+        }
     }
 }
 
@@ -184,16 +266,39 @@ impl fmt::Display for Isolation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "The gateway is enforced by {}. ", self.method())?;
         match self.warning() {
-            None => f.write_str("It confines hosts, hides credentials and holds plans read-only, so pull requests can be planned."),
-            Some(warning) => write!(f, "It hides credentials and holds plans read-only, but {warning}, so pull requests cannot be planned."),
+            None => f.write_str(
+                "It confines hosts, hides credentials and holds plans read-only, so pull requests \
+                 can be planned.",
+            ),
+            Some(warning) => write!(
+                f,
+                "It hides credentials and holds plans read-only, but {warning}, so pull requests \
+                 cannot be planned."
+            ),
         }
     }
 }
 
-/// A server that is needed over plain TCP or on the loopback interface. Clients use no HTTP proxy for either.
+/// A server that is needed over plain TCP or on the loopback interface. Clients use no HTTP proxy
+/// for either.
 fn beyond_a_proxy(needs: &Needs) -> Option<String> {
-    let is_loopback =
-        |server: &&String| url::Url::parse(server).ok().and_then(|url| url.host_str()?.parse().ok()).is_some_and(|host: Host| host.is_loopback());
-    let host = needs.net.iter().find(|host| host.terms().tcp || host.is_loopback()).map(Host::to_string);
-    host.or_else(|| needs.clusters.iter().map(|cluster| &cluster.server).find(is_loopback).cloned())
+    let is_loopback = |server: &&String| {
+        url::Url::parse(server)
+            .ok()
+            .and_then(|url| url.host_str()?.parse().ok())
+            .is_some_and(|host: Host| host.is_loopback())
+    };
+    let host = needs
+        .net
+        .iter()
+        .find(|host| host.terms().tcp || host.is_loopback())
+        .map(Host::to_string);
+    host.or_else(|| {
+        needs
+            .clusters
+            .iter()
+            .map(|cluster| &cluster.server)
+            .find(is_loopback)
+            .cloned()
+    })
 }

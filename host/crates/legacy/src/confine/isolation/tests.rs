@@ -1,7 +1,13 @@
 use super::*;
 
 fn choose(selected: Option<&str>, support: Support, refused: &[Mode]) -> Result<Isolation, String> {
-    Isolation::choose(selected, support, |mode| if refused.contains(&mode) { Err("refused".to_owned()) } else { Ok(()) })
+    Isolation::choose(selected, support, |mode| {
+        if refused.contains(&mode) {
+            Err("refused".to_owned())
+        } else {
+            Ok(())
+        }
+    })
 }
 
 #[test]
@@ -16,8 +22,17 @@ fn the_mode_with_the_most_guarantees_is_chosen() {
         (Support::Ports, &[Seccomp], Namespace, false),
     ] {
         let isolation = choose(None, support, refused).unwrap();
-        assert_eq!((isolation.mode, isolation.admits_unreviewed_code()), (mode, is_complete), "{isolation}");
-        assert_eq!(isolation.check(&Allow::default(), &Needs::default(), false).is_ok(), is_complete);
+        assert_eq!(
+            (isolation.mode, isolation.admits_unreviewed_code()),
+            (mode, is_complete),
+            "{isolation}"
+        );
+        assert_eq!(
+            isolation
+                .check(&Allow::default(), &Needs::default(), false)
+                .is_ok(),
+            is_complete
+        );
         assert_eq!(isolation.warning().is_none(), is_complete);
     }
 }
@@ -27,24 +42,52 @@ fn a_mode_that_is_not_available_is_never_replaced_by_less() {
     let error = |selected, support, refused| choose(selected, support, refused).unwrap_err();
     assert!(error(None, Support::None, &[]).contains("needs Landlock"));
     assert!(error(None, Support::Files, &[Mode::Namespace, Mode::Seccomp]).contains("AppArmor"));
-    assert!(error(Some("namespace"), Support::Sockets, &[Mode::Namespace]).starts_with("a network namespace is not available (refused)"));
+    assert!(
+        error(Some("namespace"), Support::Sockets, &[Mode::Namespace])
+            .starts_with("a network namespace is not available (refused)")
+    );
     assert!(error(Some("off"), Support::Sockets, &[]).starts_with("PRAVO_GATEWAY is \"off\""));
 }
 
 #[test]
 fn a_proxy_is_refused_for_what_it_cannot_carry() {
     let isolation = choose(Some("landlock"), Support::Sockets, &[]).unwrap();
-    let check = |allow, needs| isolation.check(&Allow::parse(allow).unwrap(), &serde_json::from_str(needs).unwrap(), true);
+    let check = |allow, needs| {
+        isolation.check(
+            &Allow::parse(allow).unwrap(),
+            &serde_json::from_str(needs).unwrap(),
+            true,
+        )
+    };
     assert_eq!(check("", r#"{"net":["*.example.com"]}"#), Ok(()));
-    assert!(check(r#"{"net":[]}"#, "{}").unwrap_err().starts_with("$allow.net asks for confined hosts"));
-    assert!(check("", r#"{"net":["localhost:8200"]}"#).unwrap_err().starts_with("it needs localhost:8200"));
-    assert!(check("", r#"{"net":[{"host":"db:5432","tcp":true}]}"#).unwrap_err().starts_with("it needs db:5432"));
+    assert!(
+        check(r#"{"net":[]}"#, "{}")
+            .unwrap_err()
+            .starts_with("$allow.net asks for confined hosts")
+    );
+    assert!(
+        check("", r#"{"net":["localhost:8200"]}"#)
+            .unwrap_err()
+            .starts_with("it needs localhost:8200")
+    );
+    assert!(
+        check("", r#"{"net":[{"host":"db:5432","tcp":true}]}"#)
+            .unwrap_err()
+            .starts_with("it needs db:5432")
+    );
 }
 
 #[test]
 fn the_advice_fits_the_reason_for_the_mode() {
-    let advice =
-        |selected, refused| choose(selected, Support::Sockets, refused).unwrap().check(&Allow::default(), &Needs::default(), false).unwrap_err();
-    assert!(advice(Some("landlock"), &[]).ends_with("because PRAVO_GATEWAY selects it. Unset PRAVO_GATEWAY to let pravo choose"));
+    let advice = |selected, refused| {
+        choose(selected, Support::Sockets, refused)
+            .unwrap()
+            .check(&Allow::default(), &Needs::default(), false)
+            .unwrap_err()
+    };
+    assert!(
+        advice(Some("landlock"), &[])
+            .ends_with("because PRAVO_GATEWAY selects it. Unset PRAVO_GATEWAY to let pravo choose")
+    );
     assert!(advice(None, &[Mode::Namespace, Mode::Seccomp]).contains("AppArmor"));
 }

@@ -23,6 +23,12 @@ pub(super) fn probe(_: Mode) -> Result<(), String> {
     Err(REASON.to_owned())
 }
 
-pub(in crate::confine) fn spawn(_: &Policy, _: &Setup, _: Mode, _: &Path, _: Command) -> Result<io::Result<(Child, Link)>, String> {
+pub(in crate::confine) fn spawn(
+    _: &Policy,
+    _: &Setup,
+    _: Mode,
+    _: &Path,
+    _: Command,
+) -> Result<io::Result<(Child, Link)>, String> {
     Err(REASON.to_owned())
 }

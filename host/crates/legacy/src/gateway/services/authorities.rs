@@ -1,4 +1,5 @@
-//! Finds the certificate authorities that an unfamiliar provider is told to trust. With one of its own, it would reject the gateway.
+//! Finds the certificate authorities that an unfamiliar provider is told to trust. With one of its
+//! own, it would reject the gateway.
 
 use pravo_model::capability::SecretSource;
 use pravo_model::{Path, PathStep, Value};
@@ -8,8 +9,10 @@ use super::{Instance, Redacted};
 use crate::words::{has_word, is_among};
 
 /// The words for an authority in a name, and the last words that say in what form it is given.
-const AUTHORITY: &str = "ca cas cabundle cacert cacerts cafile capath rootca rootcas rootcert sslrootcert";
-const FORMS: &str = "base64 bundle bytes cert certificate certificates certs content data dir file path pem string";
+const AUTHORITY: &str =
+    "ca cas cabundle cacert cacerts cafile capath rootca rootcas rootcert sslrootcert";
+const FORMS: &str =
+    "base64 bundle bytes cert certificate certificates certs content data dir file path pem string";
 
 impl Instance<'_> {
     /// The settings that name or hold an authority, with their values.
@@ -21,8 +24,16 @@ impl Instance<'_> {
 
     /// The variables that do, unless `$allow` names them.
     pub(super) fn authority_variables(&self) -> impl Iterator<Item = &str> {
-        let is_allowed = |name: &str| self.asked.env.iter().any(|granted| granted.as_str() == name) || self.is_authority_source(name);
-        self.settings.variable_names().filter(move |name| is_authority(name) && !is_allowed(name) && self.settings.variable(&[name]).is_some())
+        let is_allowed = |name: &str| {
+            self.asked
+                .env
+                .iter()
+                .any(|granted| granted.as_str() == name)
+                || self.is_authority_source(name)
+        };
+        self.settings.variable_names().filter(move |name| {
+            is_authority(name) && !is_allowed(name) && self.settings.variable(&[name]).is_some()
+        })
     }
 
     fn is_authority_source(&self, variable: &str) -> bool {
@@ -37,23 +48,39 @@ impl Instance<'_> {
             }
         }
         redacted.remove_variables(&self.authority_variables().collect::<Vec<_>>());
-        redacted.variables.retain(|name, _| !self.is_authority_source(name));
+        redacted
+            .variables
+            .retain(|name, _| !self.is_authority_source(name));
     }
 }
 
 fn collect<'v>(at: &Path, value: &'v Value, found: &mut Vec<(Path, &'v str)>) {
     match value {
-        Value::String(text) if !text.is_empty() && matches!(at.steps().last(), Some(PathStep::Attribute(name)) if is_authority(name)) => {
+        Value::String(text)
+            if !text.is_empty()
+                && matches!(at.steps().last(), Some(PathStep::Attribute(name)) if is_authority(name)) =>
+        {
             found.push((at.clone(), text));
         }
-        Value::List(elements) => (0..).zip(elements).for_each(|(index, element)| collect(&at.then(PathStep::Index(index)), element, found)),
-        Value::Map(entries) => entries.iter().for_each(|(name, entry)| collect(&at.then(PathStep::Attribute(name.clone())), entry, found)),
+        Value::List(elements) => (0..)
+            .zip(elements)
+            .for_each(|(index, element)| collect(&at.then(PathStep::Index(index)), element, found)),
+        Value::Map(entries) => entries.iter().for_each(|(name, entry)| {
+            collect(&at.then(PathStep::Attribute(name.clone())), entry, found)
+        }),
         _ => {}
     }
 }
 
 fn is_authority(name: &str) -> bool {
-    let name = name.to_lowercase().replace("certificate_authority", "ca").replace("root_certificate", "ca").replace("root_cert", "ca");
-    let is_form = name.rsplit('_').next().is_some_and(|last| is_among(last, AUTHORITY) || is_among(last, FORMS));
+    let name = name
+        .to_lowercase()
+        .replace("certificate_authority", "ca")
+        .replace("root_certificate", "ca")
+        .replace("root_cert", "ca");
+    let is_form = name
+        .rsplit('_')
+        .next()
+        .is_some_and(|last| is_among(last, AUTHORITY) || is_among(last, FORMS));
     is_form && has_word(&name, AUTHORITY) && !has_word(&name, "key")
 }

@@ -57,22 +57,45 @@ impl Service for Cloudflare {
     }
 
     fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
-        if instance.settings.variable(&["CLOUDFLARE_CUSTOM_HEADERS"]).is_some() {
-            return Err("pravo does not send the headers in CLOUDFLARE_CUSTOM_HEADERS, which may hold credentials; unset it".to_owned());
+        if instance
+            .settings
+            .variable(&["CLOUDFLARE_CUSTOM_HEADERS"])
+            .is_some()
+        {
+            return Err(
+                "pravo does not send the headers in CLOUDFLARE_CUSTOM_HEADERS, which may hold \
+                 credentials; unset it"
+                    .to_owned(),
+            );
         }
         if instance.has_granted_credential(&endpoint(instance)?.host)? {
             return Ok(Login::default());
         }
-        let found: Vec<_> = KEYS.iter().filter_map(|key| Some((key, key.value(instance)?))).collect();
+        let found: Vec<_> = KEYS
+            .iter()
+            .filter_map(|key| Some((key, key.value(instance)?)))
+            .collect();
         // Versions of the provider differ in which one they use.
         if let [(one, _), (other, _), ..] = found.as_slice() {
             return Err(format!(
-                "both {} and {} are set, here or in variables, and may belong to different accounts; keep one",
+                "both {} and {} are set, here or in variables, and may belong to different \
+                 accounts; keep one",
                 one.setting, other.setting
             ));
         }
-        let headers = found.into_iter().map(|(key, value)| (key.header.to_owned(), format!("{}{}", key.scheme, value.trim()))).collect();
-        Ok(Login { secret: Secret::Headers(headers), ..Login::default() })
+        let headers = found
+            .into_iter()
+            .map(|(key, value)| {
+                (
+                    key.header.to_owned(),
+                    format!("{}{}", key.scheme, value.trim()),
+                )
+            })
+            .collect();
+        Ok(Login {
+            secret: Secret::Headers(headers),
+            ..Login::default()
+        })
     }
 
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
@@ -81,22 +104,39 @@ impl Service for Cloudflare {
 }
 
 fn endpoint(instance: &Instance<'_>) -> Result<Endpoint, String> {
-    instance.settings.require_known(["base_url", "api_hostname"])?;
+    instance
+        .settings
+        .require_known(["base_url", "api_hostname"])?;
     // Version 5 has the first setting, and earlier versions have the second.
     let url = instance.setting("base_url", &["CLOUDFLARE_BASE_URL"]);
-    let url = url.or_else(|| instance.setting("api_hostname", &["CLOUDFLARE_API_HOSTNAME"]).map(|name| format!("https://{name}")));
-    Endpoint::parse("base_url or api_hostname", url.as_deref().unwrap_or("https://api.cloudflare.com"), &["cloudflare.com"])
+    let url = url.or_else(|| {
+        instance
+            .setting("api_hostname", &["CLOUDFLARE_API_HOSTNAME"])
+            .map(|name| format!("https://{name}"))
+    });
+    Endpoint::parse(
+        "base_url or api_hostname",
+        url.as_deref().unwrap_or("https://api.cloudflare.com"),
+        &["cloudflare.com"],
+    )
 }
 
-/// Each placeholder stays where its key was, because the provider demands that a key and its address come from the same place.
+/// Each placeholder stays where its key was, because the provider demands that a key and its
+/// address come from the same place.
 fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
     let mut redacted = instance.unredacted(variables);
     redacted.remove_variables(&["CLOUDFLARE_CUSTOM_HEADERS"]);
     for key in &KEYS {
         let is_configured = instance.settings.get(key.setting, &[]).is_some();
-        redacted.replace_credential(key.setting, &[key.variable], is_configured.then_some(key.placeholder));
+        redacted.replace_credential(
+            key.setting,
+            &[key.variable],
+            is_configured.then_some(key.placeholder),
+        );
         if !is_configured && key.value(instance).is_some() {
-            redacted.variables.insert(key.variable.to_owned(), key.placeholder.into());
+            redacted
+                .variables
+                .insert(key.variable.to_owned(), key.placeholder.into());
         }
     }
     redacted

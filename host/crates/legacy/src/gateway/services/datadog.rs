@@ -21,19 +21,30 @@ const API_KEY: Setting = ("api_key", ["DD_API_KEY", "DATADOG_API_KEY"]);
 const APP_KEY: Setting = ("app_key", ["DD_APP_KEY", "DATADOG_APP_KEY"]);
 const TOKEN: Setting = ("bearer_token", ["DD_BEARER_TOKEN", "DATADOG_BEARER_TOKEN"]);
 const URL: Setting = ("api_url", ["DD_HOST", "DATADOG_HOST"]);
-const CLOUD: Setting = ("cloud_provider_type", ["DD_CLOUD_PROVIDER_TYPE", "DATADOG_CLOUD_PROVIDER_TYPE"]);
+const CLOUD: Setting = (
+    "cloud_provider_type",
+    ["DD_CLOUD_PROVIDER_TYPE", "DATADOG_CLOUD_PROVIDER_TYPE"],
+);
 
 impl Service for Datadog {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
         if value(instance, CLOUD)?.is_some() {
-            return Err("pravo cannot log in to Datadog through a cloud; unset cloud_provider_type, and set api_key and app_key".to_owned());
+            return Err("pravo cannot log in to Datadog through a cloud; unset \
+                        cloud_provider_type, and set api_key and app_key"
+                .to_owned());
         }
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
         let endpoint = endpoint(instance)?;
         let mut needs = endpoint.needs(capability::Service::Datadog, BTreeMap::new());
         // The data source `datadog_ip_ranges` reads this host, which needs no key.
-        let site = endpoint.host.name().strip_prefix("api.").filter(|_| !endpoint.is_self_hosted());
-        needs.net.extend(site.and_then(|site| format!("ip-ranges.{site}:443").parse().ok()));
+        let site = endpoint
+            .host
+            .name()
+            .strip_prefix("api.")
+            .filter(|_| !endpoint.is_self_hosted());
+        needs
+            .net
+            .extend(site.and_then(|site| format!("ip-ranges.{site}:443").parse().ok()));
         Ok(needs)
     }
 
@@ -43,10 +54,19 @@ impl Service for Datadog {
         }
         let headers = match value(instance, TOKEN)? {
             Some(token) => vec![("authorization", Some(format!("Bearer {token}")))],
-            None => vec![("dd-api-key", value(instance, API_KEY)?), ("dd-application-key", value(instance, APP_KEY)?)],
+            None => vec![
+                ("dd-api-key", value(instance, API_KEY)?),
+                ("dd-application-key", value(instance, APP_KEY)?),
+            ],
         };
-        let headers = headers.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?.trim().to_owned()))).collect();
-        Ok(Login { secret: Secret::Headers(headers), ..Login::default() })
+        let headers = headers
+            .into_iter()
+            .filter_map(|(name, value)| Some((name.to_owned(), value?.trim().to_owned())))
+            .collect();
+        Ok(Login {
+            secret: Secret::Headers(headers),
+            ..Login::default()
+        })
     }
 
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
@@ -56,19 +76,41 @@ impl Service for Datadog {
 
 fn endpoint(instance: &Instance<'_>) -> Result<Endpoint, String> {
     instance.settings.require_known(["api_url"])?;
-    Endpoint::parse("api_url", value(instance, URL)?.as_deref().unwrap_or("https://api.datadoghq.com"), &SITES)
+    Endpoint::parse(
+        "api_url",
+        value(instance, URL)?
+            .as_deref()
+            .unwrap_or("https://api.datadoghq.com"),
+        &SITES,
+    )
 }
 
 /// Versions of the provider differ in which of the two variables they prefer.
-fn value(instance: &Instance<'_>, (name, [short, long]): Setting) -> Result<Option<String>, String> {
-    let (one, other) = (instance.setting(name, &[short, long]), instance.setting(name, &[long, short]));
-    if one == other { Ok(one) } else { Err(format!("{short} and {long} differ, and may belong to different accounts; unset one of them")) }
+fn value(
+    instance: &Instance<'_>,
+    (name, [short, long]): Setting,
+) -> Result<Option<String>, String> {
+    let (one, other) = (
+        instance.setting(name, &[short, long]),
+        instance.setting(name, &[long, short]),
+    );
+    if one == other {
+        Ok(one)
+    } else {
+        Err(format!(
+            "{short} and {long} differ, and may belong to different accounts; unset one of them"
+        ))
+    }
 }
 
 fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
     let mut redacted = instance.unredacted(variables);
     for (name, variables) in [API_KEY, APP_KEY, TOKEN] {
-        redacted.replace_credential(name, &variables, instance.setting(name, &variables).map(|_| MARK));
+        redacted.replace_credential(
+            name,
+            &variables,
+            instance.setting(name, &variables).map(|_| MARK),
+        );
     }
     redacted
 }

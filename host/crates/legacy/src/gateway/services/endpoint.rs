@@ -14,22 +14,48 @@ pub(super) struct Endpoint {
 }
 
 impl Endpoint {
-    /// `setting` names where the URL comes from. `public` lists the domains of the service's own servers. No error quotes the URL,
-    /// which may contain a password.
+    /// `setting` names where the URL comes from. `public` lists the domains of the service's own
+    /// servers. No error quotes the URL, which may contain a password.
     pub(super) fn parse(setting: &str, text: &str, public: &[&str]) -> Result<Self, String> {
-        let url = Url::parse(text.trim()).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-        let host = url.as_ref().and_then(|url| format!("{}:{}", url.host_str()?.trim_end_matches('.'), url.port_or_known_default()?).parse().ok());
+        let url = Url::parse(text.trim())
+            .ok()
+            .filter(|url| matches!(url.scheme(), "http" | "https"));
+        let host = url.as_ref().and_then(|url| {
+            format!(
+                "{}:{}",
+                url.host_str()?.trim_end_matches('.'),
+                url.port_or_known_default()?
+            )
+            .parse()
+            .ok()
+        });
         let Some((url, host)) = url.zip(host.filter(|host: &Host| !host.is_wildcard())) else {
-            return Err(format!("{setting} is not an http or https URL, and the gateway reaches nothing else"));
+            return Err(format!(
+                "{setting} is not an http or https URL, and the gateway reaches nothing else"
+            ));
         };
         if !url.username().is_empty() || url.password().is_some() || url.query().is_some() {
-            return Err(format!("{setting} has a user, a password or a query, which the provider would see; remove it"));
+            return Err(format!(
+                "{setting} has a user, a password or a query, which the provider would see; \
+                 remove it"
+            ));
         }
         if url.scheme() == "http" && !host.is_loopback() {
-            return Err(format!("{setting} is an http URL, and pravo sends credentials without TLS only to loopback addresses; use https"));
+            return Err(format!(
+                "{setting} is an http URL, and pravo sends credentials without TLS only to \
+                 loopback addresses; use https"
+            ));
         }
-        let is_within = |domain: &&str| host.name().strip_suffix(domain).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'));
-        Ok(Self { is_self_hosted: !public.iter().any(is_within), url, host })
+        let is_within = |domain: &&str| {
+            host.name()
+                .strip_suffix(domain)
+                .is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+        };
+        Ok(Self {
+            is_self_hosted: !public.iter().any(is_within),
+            url,
+            host,
+        })
     }
 
     pub(super) fn is_self_hosted(&self) -> bool {
@@ -45,12 +71,23 @@ impl Endpoint {
     pub(super) fn needs(&self, service: Service, settings: BTreeMap<String, String>) -> Needs {
         let mut terms = Terms::default();
         (terms.private, terms.plain_http) = (self.is_self_hosted, self.url.scheme() == "http");
-        terms.extended = Some(ExtendedCredential::Provider(ProviderLogin { service, settings }));
-        Needs { net: [self.host.with_terms(terms)].into(), ..Needs::default() }
+        terms.extended = Some(ExtendedCredential::Provider(ProviderLogin {
+            service,
+            settings,
+        }));
+        Needs {
+            net: [self.host.with_terms(terms)].into(),
+            ..Needs::default()
+        }
     }
 }
 
 /// The settings of a login that are set, for its approval.
-pub(super) fn approved<'n>(settings: impl IntoIterator<Item = (&'n str, Option<String>)>) -> BTreeMap<String, String> {
-    settings.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
+pub(super) fn approved<'n>(
+    settings: impl IntoIterator<Item = (&'n str, Option<String>)>,
+) -> BTreeMap<String, String> {
+    settings
+        .into_iter()
+        .filter_map(|(name, value)| Some((name.to_owned(), value?)))
+        .collect()
 }

@@ -1,4 +1,5 @@
-//! The providers whose credentials pravo cannot find by itself. Their hosts and credentials come from `$allow` alone.
+//! The providers whose credentials pravo cannot find by itself. Their hosts and credentials come
+//! from `$allow` alone.
 
 use pravo_model::capability::Needs;
 use pravo_model::schema::Kind;
@@ -17,17 +18,27 @@ pub(super) enum Generic {
     Azure,
 }
 
-const GOOGLE: &str = "pravo cannot take over Google's logins yet. Set access_token: \"placeholder\", and grant the hosts with a \
-    credential, as in $allow: net: [{host: \"*.googleapis.com\", credential: bearer: command: [\"gcloud\", \"auth\", \"print-access-token\"]}]";
+const GOOGLE: &str = "pravo cannot take over Google's logins yet. Set access_token: \
+                      \"placeholder\", and grant the hosts with a credential, as in $allow: net: \
+                      [{host: \"*.googleapis.com\", credential: bearer: command: [\"gcloud\", \
+                      \"auth\", \"print-access-token\"]}]";
 
-const AZURE: &str = "pravo cannot take over Azure's logins yet, because the provider always obtains its tokens itself; \
-    remove gateway: true from this instance";
+const AZURE: &str = "pravo cannot take over Azure's logins yet, because the provider always \
+                     obtains its tokens itself; remove gateway: true from this instance";
 
 impl Service for Generic {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
         match self {
             Self::Azure => return Err(AZURE.to_owned()),
-            Self::Google if !instance.asked.net.iter().any(|host| host.terms().has_credential()) => return Err(GOOGLE.to_owned()),
+            Self::Google
+                if !instance
+                    .asked
+                    .net
+                    .iter()
+                    .any(|host| host.terms().has_credential()) =>
+            {
+                return Err(GOOGLE.to_owned());
+            }
             _ => {}
         }
         if self.keeps_credentials(instance.asked) {
@@ -38,7 +49,10 @@ impl Service for Generic {
             return Err(advice::for_setting(instance, path));
         }
         // Without the variable, the provider might act as somebody else.
-        match instance.stray_variable().filter(|_| !matches!(self, Self::Offline)) {
+        match instance
+            .stray_variable()
+            .filter(|_| !matches!(self, Self::Offline))
+        {
             Some(name) => Err(advice::for_variable(instance, name)),
             None => Ok(Needs::default()),
         }
@@ -62,10 +76,13 @@ impl Service for Generic {
 
     fn unsupported(&self, kind: Kind, type_name: &str) -> Option<&'static str> {
         match kind {
-            Kind::Data if type_name == "tls_certificate" => Some("it would report the gateway's certificate; use the bundled tls provider"),
-            _ if matches!(self, Self::Dns) => {
-                Some("it would get the gateway's addresses instead of real records; use an instance without the gateway")
+            Kind::Data if type_name == "tls_certificate" => {
+                Some("it would report the gateway's certificate; use the bundled tls provider")
             }
+            _ if matches!(self, Self::Dns) => Some(
+                "it would get the gateway's addresses instead of real records; use an instance \
+                 without the gateway",
+            ),
             _ => None,
         }
     }
@@ -76,7 +93,8 @@ impl Service for Generic {
 }
 
 impl Generic {
-    /// Over plain TCP, a provider sees the server's own certificate, and may need an authority for that.
+    /// Over plain TCP, a provider sees the server's own certificate, and may need an authority for
+    /// that.
     fn must_trust_gateway(&self, instance: &Instance<'_>) -> bool {
         matches!(self, Self::Unknown) && !instance.asked.net.iter().any(|host| host.terms().tcp)
     }
@@ -86,11 +104,24 @@ impl Generic {
             return Ok(());
         }
         if let Some((path, value)) = instance.authority_settings().first() {
-            return Err(advice::for_authority(instance, &path.to_string(), "remove it", value));
+            return Err(advice::for_authority(
+                instance,
+                &path.to_string(),
+                "remove it",
+                value,
+            ));
         }
-        instance.authority_variables().next().map_or(Ok(()), |name| {
-            let value = instance.settings.variable(&[name]).unwrap_or_default();
-            Err(advice::for_authority(instance, &format!("the variable {name}"), "unset it", &value))
-        })
+        instance
+            .authority_variables()
+            .next()
+            .map_or(Ok(()), |name| {
+                let value = instance.settings.variable(&[name]).unwrap_or_default();
+                Err(advice::for_authority(
+                    instance,
+                    &format!("the variable {name}"),
+                    "unset it",
+                    &value,
+                ))
+            })
     }
 }

@@ -16,13 +16,19 @@ pub(super) struct Github;
 const DOMAINS: [&str; 2] = ["github.com", "ghe.com"];
 
 /// The settings of `app_auth`, and their variables.
-const APP: [(&str, &str); 3] = [("id", "GITHUB_APP_ID"), ("installation_id", "GITHUB_APP_INSTALLATION_ID"), ("pem_file", "GITHUB_APP_PEM_FILE")];
+const APP: [(&str, &str); 3] = [
+    ("id", "GITHUB_APP_ID"),
+    ("installation_id", "GITHUB_APP_INSTALLATION_ID"),
+    ("pem_file", "GITHUB_APP_PEM_FILE"),
+];
 
 impl Service for Github {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
         let (settings, app) = (&instance.settings, instance.settings.within("app_auth"));
-        settings.require_known(["base_url"]).and(app.require_known(["id", "installation_id"]))?;
+        settings
+            .require_known(["base_url"])
+            .and(app.require_known(["id", "installation_id"]))?;
         let chosen = approved([
             ("login", has_app(settings).then(|| "app_auth".to_owned())),
             ("app", app.get("id", &[])),
@@ -31,7 +37,11 @@ impl Service for Github {
         let api = api(settings)?;
         let mut needs = api.needs(capability::Service::Github, chosen.clone());
         if !api.is_self_hosted() {
-            let uploads = Endpoint::parse("base_url", &api.base().replacen("://api.", "://uploads.", 1), &DOMAINS)?;
+            let uploads = Endpoint::parse(
+                "base_url",
+                &api.base().replacen("://api.", "://uploads.", 1),
+                &DOMAINS,
+            )?;
             needs = needs.union(&uploads.needs(capability::Service::Github, chosen));
         }
         Ok(needs)
@@ -43,19 +53,39 @@ impl Service for Github {
             Secret::None
         } else if has_app(settings) {
             Secret::GithubApp(Box::new(app(settings, &api)?))
-        } else if APP.iter().all(|(_, variable)| settings.variable(&[variable]).is_some()) {
+        } else if APP
+            .iter()
+            .all(|(_, variable)| settings.variable(&[variable]).is_some())
+        {
             // Only some versions of the provider use them without the block.
-            return Err("the GITHUB_APP_ variables are set without app_auth; add app_auth: {} to log in as that app, or unset them".to_owned());
+            return Err(
+                "the GITHUB_APP_ variables are set without app_auth; add app_auth: {} to log in \
+                 as that app, or unset them"
+                    .to_owned(),
+            );
         } else if let Some(token) = token(settings) {
-            Secret::Headers(vec![("authorization".to_owned(), format!("Bearer {}", token.trim()))])
+            Secret::Headers(vec![(
+                "authorization".to_owned(),
+                format!("Bearer {}", token.trim()),
+            )])
         } else if let Some(program) = command_line(settings) {
             let server = api.url.authority();
-            let name = server.strip_prefix("api.").filter(|_| !api.is_self_hosted()).unwrap_or(server);
-            Secret::Bearer(SecretSource::Command([program.as_str(), "auth", "token", "--hostname", name].map(str::to_owned).into()))
+            let name = server
+                .strip_prefix("api.")
+                .filter(|_| !api.is_self_hosted())
+                .unwrap_or(server);
+            Secret::Bearer(SecretSource::Command(
+                [program.as_str(), "auth", "token", "--hostname", name]
+                    .map(str::to_owned)
+                    .into(),
+            ))
         } else {
             Secret::None
         };
-        Ok(Login { secret, ..Login::default() })
+        Ok(Login {
+            secret,
+            ..Login::default()
+        })
     }
 
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
@@ -65,11 +95,19 @@ impl Service for Github {
 
 fn api(settings: &Settings<'_>) -> Result<Endpoint, String> {
     let base = settings.get("base_url", &["GITHUB_BASE_URL"]);
-    let base = Endpoint::parse("base_url", base.as_deref().unwrap_or("https://api.github.com"), &DOMAINS)?;
+    let base = Endpoint::parse(
+        "base_url",
+        base.as_deref().unwrap_or("https://api.github.com"),
+        &DOMAINS,
+    )?;
     if base.is_self_hosted() || base.host.name().starts_with("api.") {
         return Ok(base);
     }
-    Endpoint::parse("base_url", &base.base().replacen("://", "://api.", 1), &DOMAINS)
+    Endpoint::parse(
+        "base_url",
+        &base.base().replacen("://", "://api.", 1),
+        &DOMAINS,
+    )
 }
 
 fn has_app(settings: &Settings<'_>) -> bool {
@@ -83,14 +121,29 @@ fn token(settings: &Settings<'_>) -> Option<String> {
 /// GitHub's command line, if it is installed and the provider could have used its login.
 fn command_line(settings: &Settings<'_>) -> Option<String> {
     settings.usual("~/.config/gh")?;
-    Some(settings.variable(&["GH_PATH"]).unwrap_or_else(|| "gh".to_owned())).filter(|program| settings.has_program(program))
+    Some(
+        settings
+            .variable(&["GH_PATH"])
+            .unwrap_or_else(|| "gh".to_owned()),
+    )
+    .filter(|program| settings.has_program(program))
 }
 
 fn app(settings: &Settings<'_>, api: &Endpoint) -> Result<GithubApp, String> {
     let block = settings.within("app_auth");
-    let [id, installation, key] = APP.map(|(name, variable)| block.get(name, &[variable]).ok_or(format!("set app_auth.{name} or {variable}")));
-    let installation: u64 = installation?.parse().map_err(|_| "app_auth.installation_id is not a number")?;
-    let root = if api.is_self_hosted() { format!("{}/api/v3", api.base().trim_end_matches("/api/v3")) } else { api.base().to_owned() };
+    let [id, installation, key] = APP.map(|(name, variable)| {
+        block
+            .get(name, &[variable])
+            .ok_or(format!("set app_auth.{name} or {variable}"))
+    });
+    let installation: u64 = installation?
+        .parse()
+        .map_err(|_| "app_auth.installation_id is not a number")?;
+    let root = if api.is_self_hosted() {
+        format!("{}/api/v3", api.base().trim_end_matches("/api/v3"))
+    } else {
+        api.base().to_owned()
+    };
     Ok(GithubApp {
         id: id?,
         key: key?.replace("\\n", "\n"),
@@ -101,12 +154,22 @@ fn app(settings: &Settings<'_>, api: &Endpoint) -> Result<GithubApp, String> {
 
 fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
     let (settings, mut redacted) = (&instance.settings, instance.unredacted(variables));
-    let is_granted = api(settings).is_ok_and(|api| instance.has_granted_credential(&api.host) == Ok(true));
-    let has_login = is_granted || has_app(settings) || token(settings).is_some() || command_line(settings).is_some();
+    let is_granted =
+        api(settings).is_ok_and(|api| instance.has_granted_credential(&api.host) == Ok(true));
+    let has_login = is_granted
+        || has_app(settings)
+        || token(settings).is_some()
+        || command_line(settings).is_some();
     unset(&mut redacted.config, |name| name == "app_auth");
     redacted.replace_credential("token", &["GITHUB_TOKEN"], has_login.then_some(MARK));
-    redacted.variables.retain(|name, _| !name.starts_with("GITHUB_APP_") && !name.starts_with("GH_"));
-    let directory = settings.variable(&["GH_CONFIG_DIR"]).unwrap_or_else(|| "~/.config/gh".to_owned());
-    redacted.secret_files.extend(settings.path(&format!("{directory}/hosts.yml")));
+    redacted
+        .variables
+        .retain(|name, _| !name.starts_with("GITHUB_APP_") && !name.starts_with("GH_"));
+    let directory = settings
+        .variable(&["GH_CONFIG_DIR"])
+        .unwrap_or_else(|| "~/.config/gh".to_owned());
+    redacted
+        .secret_files
+        .extend(settings.path(&format!("{directory}/hosts.yml")));
     redacted
 }

@@ -1,4 +1,5 @@
-//! The providers that are built on Kubernetes' Go client. pravo reads their kubeconfigs and logs in, and they only learn the server.
+//! The providers that are built on Kubernetes' Go client. pravo reads their kubeconfigs and logs
+//! in, and they only learn the server.
 
 use std::path::PathBuf;
 
@@ -19,12 +20,15 @@ use crate::words::is_among;
 pub(super) struct Kubernetes(pub(super) Client);
 
 /// The settings that select a cluster and a way of logging in.
-const CLUSTER: &str = "host insecure tls_server_name cluster_ca_certificate proxy_url exec load_config_file \
-    config_path config_paths config_context config_context_cluster config_context_auth_info";
+const CLUSTER: &str = "host insecure tls_server_name cluster_ca_certificate proxy_url exec \
+                       load_config_file config_path config_paths config_context \
+                       config_context_cluster config_context_auth_info";
 const CREDENTIALS: &str = "username password client_certificate client_key token";
 
-/// The variables that a process keeps. The others select a cluster, hold a cloud's credentials, or name Helm's shared directories.
-const HARMLESS: &str = "HELM_DEBUG HELM_DRIVER HELM_BURST_LIMIT HELM_QPS HELM_MAX_HISTORY HELM_NAMESPACE KUBECTL_PROVIDER_APPLY_RETRY_COUNT";
+/// The variables that a process keeps. The others select a cluster, hold a cloud's credentials, or
+/// name Helm's shared directories.
+const HARMLESS: &str = "HELM_DEBUG HELM_DRIVER HELM_BURST_LIMIT HELM_QPS HELM_MAX_HISTORY \
+                        HELM_NAMESPACE KUBECTL_PROVIDER_APPLY_RETRY_COUNT";
 
 impl Service for Kubernetes {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
@@ -34,20 +38,41 @@ impl Service for Kubernetes {
         instance.refuse_other_secrets(&self.without_connection(instance.settings.config))?;
         let settings = self.0.settings(&instance.settings);
         settings.require_known(CLUSTER.split_whitespace())?;
-        let Some(context) = self.context(&instance.settings)? else { return Ok(Needs::default()) };
+        let Some(context) = self.context(&instance.settings)? else {
+            return Ok(Needs::default());
+        };
         let cluster = context.cluster();
         let endpoint = Endpoint::parse("the cluster's server", &cluster.server, &[])?;
-        if instance.asked.grant_for(&endpoint.host).is_ok_and(|grant| grant.terms().has_credential() || grant.terms().authority.is_some()) {
-            return Err("$allow has a credential or an authority for the cluster; use the provider's own settings, such as exec, instead".to_owned());
+        if instance
+            .asked
+            .grant_for(&endpoint.host)
+            .is_ok_and(|grant| grant.terms().has_credential() || grant.terms().authority.is_some())
+        {
+            return Err(
+                "$allow has a credential or an authority for the cluster; use the provider's own \
+                 settings, such as exec, instead"
+                    .to_owned(),
+            );
         }
-        let paths: Vec<_> = settings.get("config_path", &[]).into_iter().chain(settings.list("config_paths").unwrap_or_default()).collect();
-        // As for the bundled provider, what a kubeconfig says about the server and the command is pinned.
+        let paths: Vec<_> = settings
+            .get("config_path", &[])
+            .into_iter()
+            .chain(settings.list("config_paths").unwrap_or_default())
+            .collect();
+        // As for the bundled provider, what a kubeconfig says about the server and the command is
+        // pinned.
         let pinned = approved([
-            ("kubeconfig", Some(paths.join(":")).filter(|paths| !paths.is_empty())),
+            (
+                "kubeconfig",
+                Some(paths.join(":")).filter(|paths| !paths.is_empty()),
+            ),
             ("context", settings.get("config_context", &[])),
             ("cluster", settings.get("config_context_cluster", &[])),
             ("user", settings.get("config_context_auth_info", &[])),
-            ("path", Some(endpoint.url.path().to_owned()).filter(|path| path != "/")),
+            (
+                "path",
+                Some(endpoint.url.path().to_owned()).filter(|path| path != "/"),
+            ),
             ("authority", Some(cluster.authority.clone())),
             ("proxy", cluster.proxy.clone()),
             ("exec", cluster.exec.clone()),
@@ -56,8 +81,13 @@ impl Service for Kubernetes {
     }
 
     fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
-        let secret = self.context(&instance.settings)?.map_or(Secret::None, |context| Secret::Cluster(Box::new(context)));
-        Ok(Login { secret, ..Login::default() })
+        let secret = self
+            .context(&instance.settings)?
+            .map_or(Secret::None, |context| Secret::Cluster(Box::new(context)));
+        Ok(Login {
+            secret,
+            ..Login::default()
+        })
     }
 
     fn command_line(&self, instance: &Instance<'_>) -> Option<Vec<String>> {
@@ -66,14 +96,27 @@ impl Service for Kubernetes {
 
     fn redact(&self, instance: &Instance<'_>, mut variables: Variables) -> Redacted {
         let settings = &instance.settings;
-        let is_granted = |name: &str| !name.starts_with("KUBE") && instance.asked.env.iter().any(|granted| granted.as_str() == name);
+        let is_granted = |name: &str| {
+            !name.starts_with("KUBE")
+                && instance
+                    .asked
+                    .env
+                    .iter()
+                    .any(|granted| granted.as_str() == name)
+        };
         variables.retain(|name, _| is_among(name, HARMLESS) || is_granted(name));
         variables.insert("KUBE_LOAD_CONFIG_FILE".to_owned(), "false".into());
-        let mut redacted = Redacted { config: self.without_connection(settings.config), ..instance.unredacted(variables) };
+        let mut redacted = Redacted {
+            config: self.without_connection(settings.config),
+            ..instance.unredacted(variables)
+        };
         let is_known = !settings.config.is_null() && settings.config.is_wholly_known();
         if let Some(context) = is_known.then(|| self.context(settings).ok()?).flatten() {
             // Helm's block may be missing, so the server goes into the variable.
-            redacted.variables.insert("KUBE_HOST".to_owned(), context.cluster().server.as_str().into());
+            redacted.variables.insert(
+                "KUBE_HOST".to_owned(),
+                context.cluster().server.as_str().into(),
+            );
             redacted.secret_files.extend(context.secret_files());
         }
         instance.without_secrets(redacted)
@@ -86,7 +129,10 @@ impl Kubernetes {
         let get = |name, variable| {
             let is_empty = settings.config.attribute(name).as_str() == Some("");
             if is_empty && settings.variable(&[variable]).is_some() {
-                return Err(format!("{name} is empty, which makes the provider ignore {variable}; remove one of them"));
+                return Err(format!(
+                    "{name} is empty, which makes the provider ignore {variable}; remove one of \
+                     them"
+                ));
             }
             Ok(settings.get(name, &[variable]))
         };
@@ -109,8 +155,14 @@ impl Kubernetes {
             exec: exec(&settings.within("exec")),
         };
         // The providers default to plain HTTP without any of these, and then send no credentials.
-        let has_tls = overrides.authority.is_some() || overrides.client_certificate.is_some() || overrides.insecure;
-        if let Some(server) = overrides.server.as_mut().filter(|server| !has_tls && !server.contains("://")) {
+        let has_tls = overrides.authority.is_some()
+            || overrides.client_certificate.is_some()
+            || overrides.insecure;
+        if let Some(server) = overrides
+            .server
+            .as_mut()
+            .filter(|server| !has_tls && !server.contains("://"))
+        {
             server.insert_str(0, "http://");
         }
         overrides.resolve(settings.root(), settings.variables())
@@ -118,7 +170,11 @@ impl Kubernetes {
 
     fn kubeconfigs(&self, settings: &Settings<'_>) -> Result<Vec<PathBuf>, String> {
         let names = self.0.kubeconfigs(settings);
-        let mut paths = names.iter().filter(|name| !name.is_empty()).map(|name| settings.locate(name)).collect::<Result<Vec<_>, _>>()?;
+        let mut paths = names
+            .iter()
+            .filter(|name| !name.is_empty())
+            .map(|name| settings.locate(name))
+            .collect::<Result<Vec<_>, _>>()?;
         if self.0 == Client::Kubectl && names == [DEFAULT_KUBECONFIG] {
             paths.retain(|path| path.exists());
         }
@@ -137,7 +193,9 @@ impl Kubernetes {
             None => &mut [],
         };
         for block in blocks {
-            unset(block, |name| is_among(name, CLUSTER) || is_among(name, CREDENTIALS));
+            unset(block, |name| {
+                is_among(name, CLUSTER) || is_among(name, CREDENTIALS)
+            });
             // The provider must still be able to tell that its cluster is not known yet.
             if let Some(host) = setting(block, "host").filter(|_| !is_known) {
                 *host = Value::Unknown;
@@ -153,20 +211,44 @@ fn exec(block: &Settings<'_>) -> Option<ExecPlugin> {
     Some(ExecPlugin {
         api_version: block.get("api_version", &[])?,
         command: block.get("command", &[])?,
-        args: blocks(block.config.attribute("args")).iter().map(word).collect(),
-        env: env.map(|(name, value)| (name.to_string(), word(value))).collect(),
+        args: blocks(block.config.attribute("args"))
+            .iter()
+            .map(word)
+            .collect(),
+        env: env
+            .map(|(name, value)| (name.to_string(), word(value)))
+            .collect(),
     })
 }
 
 fn check_helm(settings: &Settings<'_>) -> Result<(), String> {
-    if settings.get("helm_driver", &["HELM_DRIVER"]).is_some_and(|driver| driver.eq_ignore_ascii_case("sql")) {
-        return Err("Helm's sql driver needs the password of its database, which the provider does not get; use another helm_driver".to_owned());
+    if settings
+        .get("helm_driver", &["HELM_DRIVER"])
+        .is_some_and(|driver| driver.eq_ignore_ascii_case("sql"))
+    {
+        return Err(
+            "Helm's sql driver needs the password of its database, which the provider does not \
+             get; use another helm_driver"
+                .to_owned(),
+        );
     }
-    let has_password = |path: String| settings.read(&path).lines().any(|line| line.contains("password:") && !line.trim_end().ends_with("\"\""));
-    if settings.get("registry_config_path", &[]).is_some() || settings.get("repository_config_path", &[]).is_some_and(has_password) {
-        return Err("registry_config_path or repository_config_path names a file of logins, which the provider must not see; remove the \
-                    setting, and grant the repositories with their credentials in $allow: net"
-            .to_owned());
+    let has_password = |path: String| {
+        settings
+            .read(&path)
+            .lines()
+            .any(|line| line.contains("password:") && !line.trim_end().ends_with("\"\""))
+    };
+    if settings.get("registry_config_path", &[]).is_some()
+        || settings
+            .get("repository_config_path", &[])
+            .is_some_and(has_password)
+    {
+        return Err(
+            "registry_config_path or repository_config_path names a file of logins, which the \
+             provider must not see; remove the setting, and grant the repositories with their \
+             credentials in $allow: net"
+                .to_owned(),
+        );
     }
     Ok(())
 }

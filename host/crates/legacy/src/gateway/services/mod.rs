@@ -1,4 +1,5 @@
-//! What pravo knows about well-known providers: their hosts, where they find their credentials, and which placeholders they accept.
+//! What pravo knows about well-known providers: their hosts, where they find their credentials, and
+//! which placeholders they accept.
 
 mod advice;
 mod authorities;
@@ -51,15 +52,16 @@ pub(crate) struct Redacted {
 
 /// How the gateway stands in for one provider. Errors are sentences that tell the user what to do.
 pub(super) trait Service: Sync {
-    /// The hosts, clusters and reads that a known configuration needs. This contacts nothing and needs no credential, and its result
-    /// is the same on every machine that uses the same service. The hosts that get the login have the credential `provider`.
+    /// The hosts, clusters and reads that a known configuration needs. This contacts nothing and
+    /// needs no credential, and its result is the same on every machine that uses the same service.
+    /// The hosts that get the login have the credential `provider`.
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String>;
 
     /// Finds the credentials of a known configuration, in the provider's own order of precedence.
     fn login(&self, instance: &Instance<'_>) -> Result<Login, String>;
 
-    /// Removes the credentials from a configuration, which may be null or partly unknown, and from the variables. It cannot fail,
-    /// because validation needs a process even if there is no login.
+    /// Removes the credentials from a configuration, which may be null or partly unknown, and from
+    /// the variables. It cannot fail, because validation needs a process even if there is no login.
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted;
 
     /// The command that the login runs, for display, if the approval only has its hash.
@@ -67,7 +69,8 @@ pub(super) trait Service: Sync {
         None
     }
 
-    /// Whether the process logs in by itself, given what its `$allow` asks for. pravo cannot do that over plain TCP.
+    /// Whether the process logs in by itself, given what its `$allow` asks for. pravo cannot do
+    /// that over plain TCP.
     fn keeps_credentials(&self, _asked: &Needs) -> bool {
         false
     }
@@ -85,7 +88,9 @@ pub(super) fn of(package: &str) -> &'static dyn Service {
         "hashicorp/vault" => &vault::Vault,
         "hashicorp/kubernetes" => &Kubernetes(Client::Kubernetes),
         "hashicorp/helm" => &Kubernetes(Client::Helm),
-        "gavinbunney/kubectl" | "alekc/kubectl" | "hashicorp/kubectl" => &Kubernetes(Client::Kubectl),
+        "gavinbunney/kubectl" | "alekc/kubectl" | "hashicorp/kubectl" => {
+            &Kubernetes(Client::Kubectl)
+        }
         "integrations/github" | "hashicorp/github" => &github::Github,
         "cloudflare/cloudflare" => &cloudflare::Cloudflare,
         "datadog/datadog" => &datadog::Datadog,

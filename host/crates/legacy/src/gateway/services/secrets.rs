@@ -16,16 +16,22 @@ const FILE_ENDINGS: [&str; 3] = ["_file", "_path", "_filename"];
 impl Instance<'_> {
     /// A setting or its variables, unless this version of the provider does not have the setting.
     pub(super) fn setting(&self, name: &str, variables: &[&str]) -> Option<String> {
-        self.settings.get(name, variables).filter(|_| self.schema.attributes.contains_key(name))
+        self.settings
+            .get(name, variables)
+            .filter(|_| self.schema.attributes.contains_key(name))
     }
 
     /// Where pravo reads the credentials that `$allow` names.
     fn sources(&self) -> impl Iterator<Item = &SecretSource> {
-        self.asked.net.iter().flat_map(|host| host.terms().credential_sources())
+        self.asked
+            .net
+            .iter()
+            .flat_map(|host| host.terms().credential_sources())
     }
 
     fn is_source(&self, variable: &str) -> bool {
-        self.sources().any(|source| matches!(source, SecretSource::Env(name) if name.as_str() == variable))
+        self.sources()
+            .any(|source| matches!(source, SecretSource::Env(name) if name.as_str() == variable))
     }
 
     /// Whether a value is the path of a file that a grant's credential comes from.
@@ -35,64 +41,123 @@ impl Instance<'_> {
             .is_some_and(|named| self.sources().any(|source| matches!(source, SecretSource::File(path) if file(path).as_ref() == Some(&named))))
     }
 
-    /// Sets the variables that the grants' credentials come from, because a script may expect them although the provider does not.
+    /// Sets the variables that the grants' credentials come from, because a script may expect them
+    /// although the provider does not.
     pub(super) fn add_placeholders(&self, variables: &mut Variables) {
-        let names = self.sources().filter_map(|source| if let SecretSource::Env(name) = source { Some(name.as_str().to_owned()) } else { None });
+        let names = self.sources().filter_map(|source| {
+            if let SecretSource::Env(name) = source {
+                Some(name.as_str().to_owned())
+            } else {
+                None
+            }
+        });
         variables.extend(names.map(|name| (name, MARK.into())));
     }
 
-    /// Whether a variable holds a real credential, and the operator has not approved by name that the provider sees it.
+    /// Whether a variable holds a real credential, and the operator has not approved by name that
+    /// the provider sees it.
     fn is_unapproved_secret(&self, name: &str, value: &str) -> bool {
-        !self.asked.env.iter().any(|granted| granted.as_str() == name) && is_secret(&name.to_lowercase(), value)
+        !self
+            .asked
+            .env
+            .iter()
+            .any(|granted| granted.as_str() == name)
+            && is_secret(&name.to_lowercase(), value)
     }
 
     /// The first variable with a credential that no grant takes over.
     pub(super) fn stray_variable(&self) -> Option<&str> {
-        let is_stray =
-            |name: &&str| self.settings.variable(&[name]).is_some_and(|value| self.is_unapproved_secret(name, &value) && !self.names_source(&value));
-        self.settings.variable_names().filter(|name| !self.is_source(name)).find(is_stray)
+        let is_stray = |name: &&str| {
+            self.settings.variable(&[name]).is_some_and(|value| {
+                self.is_unapproved_secret(name, &value) && !self.names_source(&value)
+            })
+        };
+        self.settings
+            .variable_names()
+            .filter(|name| !self.is_source(name))
+            .find(is_stray)
     }
 
     /// The settings of a configuration that hold a real credential, or name a file that does.
     pub(super) fn secret_settings(&self, config: &Value) -> Vec<Path> {
         let is_marked = |path: &Path| match path.steps() {
-            [PathStep::Attribute(name)] => self.schema.attributes.get(name).is_some_and(|attribute| attribute.sensitive),
+            [PathStep::Attribute(name)] => self
+                .schema
+                .attributes
+                .get(name)
+                .is_some_and(|attribute| attribute.sensitive),
             _ => false,
         };
         let mut paths = credentials_in(self.schema, config);
-        paths.retain(|path| config.get(path).is_some_and(|value| if is_marked(path) { has_real_text(value) } else { has_secret(value) }));
-        let names_file = |name: &str, value: &Value| value.as_str().is_some_and(|text| without_file_ending(name).is_some() && is_secret(name, text));
-        let files = config.as_map().into_iter().flatten().filter(|(name, value)| names_file(name, value));
+        paths.retain(|path| {
+            config.get(path).is_some_and(|value| {
+                if is_marked(path) {
+                    has_real_text(value)
+                } else {
+                    has_secret(value)
+                }
+            })
+        });
+        let names_file = |name: &str, value: &Value| {
+            value
+                .as_str()
+                .is_some_and(|text| without_file_ending(name).is_some() && is_secret(name, text))
+        };
+        let files = config
+            .as_map()
+            .into_iter()
+            .flatten()
+            .filter(|(name, value)| names_file(name, value));
         paths.extend(files.map(|(name, _)| Path::attribute(name.clone())));
         paths
     }
 
-    /// Refuses a configuration that still holds a credential after a well-known provider's own ones have been taken out of it.
+    /// Refuses a configuration that still holds a credential after a well-known provider's own ones
+    /// have been taken out of it.
     pub(super) fn refuse_other_secrets(&self, config: &Value) -> Result<(), String> {
         self.secret_settings(config).first().map_or(Ok(()), |path| {
             Err(format!(
-                "{path} holds a credential that pravo cannot use on the provider's behalf; remove it, or set it to \"placeholder\" and \
-                 grant its host with a credential in $allow: net"
+                "{path} holds a credential that pravo cannot use on the provider's behalf; remove \
+                 it, or set it to \"placeholder\" and grant its host with a credential in $allow: \
+                 net"
             ))
         })
     }
 
-    /// Whether `$allow` has a credential for the provider's own server. It replaces the provider's login, which must then be a
-    /// placeholder, because the two may belong to different accounts.
+    /// Whether `$allow` has a credential for the provider's own server. It replaces the provider's
+    /// login, which must then be a placeholder, because the two may belong to different accounts.
     pub(super) fn has_granted_credential(&self, server: &Host) -> Result<bool, String> {
-        if !self.asked.grant_for(server).is_ok_and(|grant| grant.terms().has_credential()) {
+        if !self
+            .asked
+            .grant_for(server)
+            .is_ok_and(|grant| grant.terms().has_credential())
+        {
             return Ok(false);
         }
-        let own = self.secret_settings(self.settings.config).first().map(Path::to_string).or(self.stray_variable().map(str::to_owned));
-        own.map_or(Ok(true), |own| Err(format!("{own} holds a credential, and $allow has another one for {server}; keep one of them")))
+        let own = self
+            .secret_settings(self.settings.config)
+            .first()
+            .map(Path::to_string)
+            .or(self.stray_variable().map(str::to_owned));
+        own.map_or(Ok(true), |own| {
+            Err(format!(
+                "{own} holds a credential, and $allow has another one for {server}; keep one of \
+                 them"
+            ))
+        })
     }
 
     /// What the process gets if nothing is known about its credentials.
     pub(super) fn unredacted(&self, variables: Variables) -> Redacted {
-        Redacted { config: self.settings.config.clone(), variables, secret_files: Vec::new() }
+        Redacted {
+            config: self.settings.config.clone(),
+            variables,
+            secret_files: Vec::new(),
+        }
     }
 
-    /// Removes whatever else looks like a credential. A variable that a grant's credential comes from gets a placeholder.
+    /// Removes whatever else looks like a credential. A variable that a grant's credential comes
+    /// from gets a placeholder.
     pub(super) fn without_secrets(&self, mut redacted: Redacted) -> Redacted {
         for path in self.secret_settings(&redacted.config) {
             if let Some(value) = find(&mut redacted.config, path.steps()) {
@@ -105,7 +170,13 @@ impl Instance<'_> {
             }
             !self.is_unapproved_secret(name, &value.to_string_lossy())
         });
-        let files = self.sources().filter_map(|source| if let SecretSource::File(path) = source { self.settings.path(path) } else { None });
+        let files = self.sources().filter_map(|source| {
+            if let SecretSource::File(path) = source {
+                self.settings.path(path)
+            } else {
+                None
+            }
+        });
         redacted.secret_files.extend(files);
         redacted
     }
@@ -120,34 +191,53 @@ impl Redacted {
     }
 
     pub(super) fn remove_variables(&mut self, names: &[&str]) {
-        self.variables.retain(|name, _| !names.contains(&name.as_str()));
+        self.variables
+            .retain(|name, _| !names.contains(&name.as_str()));
     }
 
-    /// Gives the provider a placeholder in the setting of a credential that it has, and takes away the variables of that setting.
-    pub(super) fn replace_credential(&mut self, name: &str, variables: &[&str], placeholder: Option<&str>) {
+    /// Gives the provider a placeholder in the setting of a credential that it has, and takes away
+    /// the variables of that setting.
+    pub(super) fn replace_credential(
+        &mut self,
+        name: &str,
+        variables: &[&str],
+        placeholder: Option<&str>,
+    ) {
         self.set(name, placeholder.map_or(Value::Null, Value::string));
         self.remove_variables(variables);
     }
 }
 
 pub(super) fn setting<'v>(block: &'v mut Value, name: &str) -> Option<&'v mut Value> {
-    if let Value::Map(entries) = block { entries.get_mut(name) } else { None }
+    if let Value::Map(entries) = block {
+        entries.get_mut(name)
+    } else {
+        None
+    }
 }
 
 /// Unsets the settings and removes the blocks whose names pass a test.
 pub(super) fn unset(block: &mut Value, is_selected: impl Fn(&str) -> bool) {
     let Value::Map(entries) = block else { return };
     for (_, value) in entries.iter_mut().filter(|(name, _)| is_selected(name)) {
-        *value = if matches!(value, Value::List(_)) { Value::List(Vec::new()) } else { Value::Null };
+        *value = if matches!(value, Value::List(_)) {
+            Value::List(Vec::new())
+        } else {
+            Value::Null
+        };
     }
 }
 
 pub(super) fn find<'v>(value: &'v mut Value, steps: &[PathStep]) -> Option<&'v mut Value> {
-    steps.iter().try_fold(value, |value, step| match (value, step) {
-        (block @ Value::Map(_), PathStep::Attribute(name)) => setting(block, name),
-        (Value::List(elements), PathStep::Index(index)) => elements.get_mut(usize::try_from(*index).ok()?),
-        _ => None,
-    })
+    steps
+        .iter()
+        .try_fold(value, |value, step| match (value, step) {
+            (block @ Value::Map(_), PathStep::Attribute(name)) => setting(block, name),
+            (Value::List(elements), PathStep::Index(index)) => {
+                elements.get_mut(usize::try_from(*index).ok()?)
+            }
+            _ => None,
+        })
 }
 
 fn conceal(value: &mut Value) {
@@ -161,7 +251,9 @@ fn conceal(value: &mut Value) {
 }
 
 pub(super) fn without_file_ending(name: &str) -> Option<&str> {
-    FILE_ENDINGS.iter().find_map(|ending| name.strip_suffix(ending))
+    FILE_ENDINGS
+        .iter()
+        .find_map(|ending| name.strip_suffix(ending))
 }
 
 fn is_real(text: &str) -> bool {
@@ -170,7 +262,9 @@ fn is_real(text: &str) -> bool {
 
 fn is_secret(name: &str, value: &str) -> bool {
     let is_login_header = name.eq_ignore_ascii_case("cookie") || value.starts_with("Bearer ");
-    is_real(value) && (is_login_header || looks_like_credential(without_file_ending(name).unwrap_or(name), value))
+    is_real(value)
+        && (is_login_header
+            || looks_like_credential(without_file_ending(name).unwrap_or(name), value))
 }
 
 fn has_real_text(value: &Value) -> bool {
@@ -185,11 +279,19 @@ fn has_real_text(value: &Value) -> bool {
 
 /// Headers and variables are mostly harmless, so their entries are judged by their own names.
 fn has_secret(value: &Value) -> bool {
-    match (value, value.attribute("name").as_str().zip(value.attribute("value").as_str())) {
+    match (
+        value,
+        value
+            .attribute("name")
+            .as_str()
+            .zip(value.attribute("value").as_str()),
+    ) {
         (_, Some((name, text))) => is_secret(name, text),
-        (Value::Map(entries), None) => {
-            entries.iter().any(|(name, entry)| entry.as_str().map_or_else(|| has_secret(entry), |text| is_secret(name, text)))
-        }
+        (Value::Map(entries), None) => entries.iter().any(|(name, entry)| {
+            entry
+                .as_str()
+                .map_or_else(|| has_secret(entry), |text| is_secret(name, text))
+        }),
         (Value::List(elements), None) => elements.iter().any(has_secret),
         (other, None) => has_real_text(other),
     }

@@ -22,13 +22,27 @@ struct Home {
 impl Home {
     /// With these files, relative to the root.
     fn with(files: &str) -> Self {
-        let home = Self { directory: tempfile::tempdir().unwrap(), variables: Vec::new() };
-        files.split_whitespace().chain(["main.cue"]).for_each(|name| home.write(name, name));
+        let home = Self {
+            directory: tempfile::tempdir().unwrap(),
+            variables: Vec::new(),
+        };
+        files
+            .split_whitespace()
+            .chain(["main.cue"])
+            .for_each(|name| home.write(name, name));
         home
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        crate::confine::places::normal(&self.directory.path().canonicalize().unwrap().join("root").join(name))
+        crate::confine::places::normal(
+            &self
+                .directory
+                .path()
+                .canonicalize()
+                .unwrap()
+                .join("root")
+                .join(name),
+        )
     }
 
     fn write(&self, name: &str, text: &str) {
@@ -41,11 +55,17 @@ impl Home {
     }
 
     fn environment(&self) -> Environment {
-        Environment::from_iter(self.variables.iter().copied()).with_variable("HOME", self.path(".."))
+        Environment::from_iter(self.variables.iter().copied())
+            .with_variable("HOME", self.path(".."))
     }
 
     fn inputs(&self, package: &str) -> Inputs {
-        Inputs::new(package, &self.path(""), Arc::new(schema()), &self.environment())
+        Inputs::new(
+            package,
+            &self.path(""),
+            Arc::new(schema()),
+            &self.environment(),
+        )
     }
 
     fn policy(&self, package: &str, allow: &str, approved: &[&str]) -> Policy {
@@ -67,27 +87,67 @@ impl Home {
 fn schema() -> ProviderSchema {
     let block = |names: &str| {
         let attribute = |name: &str| Attribute {
-            kind: AttributeKind::Type(if name.ends_with("files") { Type::List(Box::new(Type::String)) } else { Type::String }),
+            kind: AttributeKind::Type(if name.ends_with("files") {
+                Type::List(Box::new(Type::String))
+            } else {
+                Type::String
+            }),
             required: false,
             optional: true,
             computed: false,
             sensitive: false,
             write_only: false,
-            description: if name == "payload" { "Path to a local file.".to_owned() } else { String::new() },
+            description: if name == "payload" {
+                "Path to a local file.".to_owned()
+            } else {
+                String::new()
+            },
             deprecated: None,
         };
-        Block { attributes: names.split(' ').map(|name| (name.into(), attribute(name))).collect(), ..Block::default() }
+        Block {
+            attributes: names
+                .split(' ')
+                .map(|name| (name.into(), attribute(name)))
+                .collect(),
+            ..Block::default()
+        }
     };
-    let mut thing = block("name selector path mount_path filename content source source_dir values_files payload output_file key_file");
-    thing.blocks.insert("layer".into(), NestedBlock { nesting: Nesting::List, block: block("config_file"), min_items: 0, max_items: 0 });
-    let resources = [("it_thing".to_owned(), ResourceSchema { block: thing, ..ResourceSchema::default() })].into();
-    ProviderSchema { provider: block("database credentials token_file sslrootcert"), resources, ..ProviderSchema::default() }
+    let mut thing = block(
+        "name selector path mount_path filename content source source_dir values_files payload \
+         output_file key_file",
+    );
+    thing.blocks.insert(
+        "layer".into(),
+        NestedBlock {
+            nesting: Nesting::List,
+            block: block("config_file"),
+            min_items: 0,
+            max_items: 0,
+        },
+    );
+    let resources = [(
+        "it_thing".to_owned(),
+        ResourceSchema {
+            block: thing,
+            ..ResourceSchema::default()
+        },
+    )]
+    .into();
+    ProviderSchema {
+        provider: block("database credentials token_file sslrootcert"),
+        resources,
+        ..ProviderSchema::default()
+    }
 }
 
 fn value(json: &serde_json::Value) -> Value {
     match json {
         serde_json::Value::Array(elements) => Value::List(elements.iter().map(value).collect()),
-        serde_json::Value::Object(entries) => Value::object(entries.iter().map(|(name, entry)| (name.as_str(), value(entry)))),
+        serde_json::Value::Object(entries) => Value::object(
+            entries
+                .iter()
+                .map(|(name, entry)| (name.as_str(), value(entry))),
+        ),
         other => other.as_str().map_or(Value::Unknown, Value::string),
     }
 }

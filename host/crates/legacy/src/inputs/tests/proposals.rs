@@ -6,11 +6,17 @@ use super::*;
 
 /// The proposed paths and the number of notes, for resources of one instance.
 fn propose(home: &Home, resources: &[(&str, serde_json::Value)]) -> (Vec<String>, usize) {
-    let (id, span) = (InstanceId(0), pravo_diag::Span::new(pravo_diag::FileId(0), 0, 0));
+    let (id, span) = (
+        InstanceId(0),
+        pravo_diag::Span::new(pravo_diag::FileId(0), 0, 0),
+    );
     let instance = Instance {
         id,
         address: "it".parse().unwrap(),
-        binding: ProviderBinding { package: String::new(), allow: String::new() },
+        binding: ProviderBinding {
+            package: String::new(),
+            allow: String::new(),
+        },
         config: Value::Null,
         ephemeral: Vec::new(),
         sensitive: Vec::new(),
@@ -36,7 +42,13 @@ fn propose(home: &Home, resources: &[(&str, serde_json::Value)]) -> (Vec<String>
         });
     }
     let (proposals, notes) = proposals.finish();
-    (proposals.iter().map(|one| one.path.as_str().to_owned()).collect(), notes.len())
+    (
+        proposals
+            .iter()
+            .map(|one| one.path.as_str().to_owned())
+            .collect(),
+        notes.len(),
+    )
 }
 
 fn of_source(home: &Home, source: &str) -> (Vec<String>, usize) {
@@ -48,19 +60,39 @@ fn paths_are_proposed_as_every_clone_spells_them() {
     let home = Home::with("a dir/b ../other/c");
     home.link("link", "dir");
     let absolute = home.path("a").display().to_string();
-    for (source, path) in
-        [("./a", "a"), (&absolute, "a"), ("link/b", "dir/b"), ("../other", "../other"), ("~/other/c", "~/other/c"), ("new/d", "new/d")]
-    {
-        assert_eq!(of_source(&home, source), (vec![path.to_owned()], 0), "{source}");
+    for (source, path) in [
+        ("./a", "a"),
+        (&absolute, "a"),
+        ("link/b", "dir/b"),
+        ("../other", "../other"),
+        ("~/other/c", "~/other/c"),
+        ("new/d", "new/d"),
+    ] {
+        assert_eq!(
+            of_source(&home, source),
+            (vec![path.to_owned()], 0),
+            "{source}"
+        );
     }
 }
 
 #[test]
 fn own_files_and_links_that_lead_out_are_never_proposed() {
-    let home = Home::with(".git/config module/.git/HEAD pravo.state .pravo/a keys/state.key ../outside ./~/a");
+    let home = Home::with(
+        ".git/config module/.git/HEAD pravo.state .pravo/a keys/state.key ../outside ./~/a",
+    );
     home.write("plans/saved", "pravo plan 4\n");
-    [("out", "../outside"), ("git", ".git"), ("dangling", "../later")].iter().for_each(|(name, target)| home.link(name, target));
-    for source in ". .. ~ / .git/config git/config module pravo.state pravo.lock .pravo/a keys plans plans/saved out dangling ./~/a".split(' ') {
+    [
+        ("out", "../outside"),
+        ("git", ".git"),
+        ("dangling", "../later"),
+    ]
+    .iter()
+    .for_each(|(name, target)| home.link(name, target));
+    for source in ". .. ~ / .git/config git/config module pravo.state pravo.lock .pravo/a keys \
+                   plans plans/saved out dangling ./~/a"
+        .split(' ')
+    {
         assert_eq!(of_source(&home, source), (Vec::new(), 1), "{source}");
     }
 }
@@ -70,18 +102,38 @@ fn an_approved_input_grants_nothing_once_it_is_a_link() {
     let home = Home::with("a ../outside");
     home.link("b", "../outside");
     let policy = home.policy("any/it", "", &["a", "b"]);
-    assert!(policy.permits(&home.path("a"), Access::Read) && !policy.permits(&home.path("../outside"), Access::Read));
+    assert!(
+        policy.permits(&home.path("a"), Access::Read)
+            && !policy.permits(&home.path("../outside"), Access::Read)
+    );
 }
 
 #[test]
 fn a_missing_file_is_proposed_if_another_resource_writes_it() {
     let home = Home::with("sensitive");
-    let reader = ("it_thing", json!({"values_files": ["made", "unheard-of"], "key_file": "sensitive"}));
-    assert_eq!(propose(&home, &[reader, ("local_file", json!({"filename": "./made"}))]), (vec!["made".to_owned()], 0));
+    let reader = (
+        "it_thing",
+        json!({"values_files": ["made", "unheard-of"], "key_file": "sensitive"}),
+    );
+    assert_eq!(
+        propose(
+            &home,
+            &[reader, ("local_file", json!({"filename": "./made"}))]
+        ),
+        (vec!["made".to_owned()], 0)
+    );
 }
 
 #[test]
 fn many_files_are_proposed_as_their_directory() {
-    let uploads = Vec::from_iter((0..20).map(|index| ("aws_s3_object", json!({"source": format!("site/{index}.html")}))));
-    assert_eq!(propose(&Home::with(""), &uploads), (vec!["site".to_owned()], 0));
+    let uploads = Vec::from_iter((0..20).map(|index| {
+        (
+            "aws_s3_object",
+            json!({"source": format!("site/{index}.html")}),
+        )
+    }));
+    assert_eq!(
+        propose(&Home::with(""), &uploads),
+        (vec!["site".to_owned()], 0)
+    );
 }

@@ -1,20 +1,44 @@
 use super::*;
 
 /// Whether each diagnostic is an error, and its text.
-fn findings(home: &Home, package: &str, owner: Owner<'_>, config: &serde_json::Value, allow: &str) -> Vec<(bool, String)> {
-    let found = check(&home.inputs(package), owner, &value(config), &home.policy(package, allow, &[]));
-    found.into_iter().map(|one| (one.error, format!("{} {}", one.summary, one.detail))).collect()
+fn findings(
+    home: &Home,
+    package: &str,
+    owner: Owner<'_>,
+    config: &serde_json::Value,
+    allow: &str,
+) -> Vec<(bool, String)> {
+    let found = check(
+        &home.inputs(package),
+        owner,
+        &value(config),
+        &home.policy(package, allow, &[]),
+    );
+    found
+        .into_iter()
+        .map(|one| (one.error, format!("{} {}", one.summary, one.detail)))
+        .collect()
 }
 
 fn of_resource(home: &Home, type_name: &str, config: &serde_json::Value) -> Vec<(bool, String)> {
-    findings(home, "any/it", Owner::Body(Kind::Resource, type_name), config, "")
+    findings(
+        home,
+        "any/it",
+        Owner::Body(Kind::Resource, type_name),
+        config,
+        "",
+    )
 }
 
 #[track_caller]
 fn asks_for(home: &Home, found: &[(bool, String)], path: &str) {
     let is_enforced = home.policy("any/it", "", &[]).confines_files();
     let expected = format!("$allow: fs: [{{path: {path:?}");
-    assert_eq!(matches!(found, [(true, text)] if text.contains(&expected)), is_enforced, "{path}: {found:?}");
+    assert_eq!(
+        matches!(found, [(true, text)] if text.contains(&expected)),
+        is_enforced,
+        "{path}: {found:?}"
+    );
 }
 
 #[test]
@@ -25,15 +49,31 @@ fn an_input_that_is_not_granted_is_refused_with_the_grant_to_write() {
         ("aws_s3_object", json!({"source": "./not/yet"}), "not/yet"),
         ("aws_s3_object", json!({"source": "~/outside"}), "~/outside"),
         ("aws_s3_object", json!({"source": "link"}), "~/outside"),
-        ("aws_lambda_function", json!({"filename": home.path("a")}), "a"),
+        (
+            "aws_lambda_function",
+            json!({"filename": home.path("a")}),
+            "a",
+        ),
         ("helm_release", json!({"chart": "chart"}), "chart"),
         ("local_file", json!({"filename": "../out/file"}), "../out"),
-        ("kubectl_path_documents", json!({"pattern": "./dir/*.yaml"}), "dir"),
-        ("kubectl_filename_list", json!({"pattern": "dir/**/a?.yaml"}), "dir"),
+        (
+            "kubectl_path_documents",
+            json!({"pattern": "./dir/*.yaml"}),
+            "dir",
+        ),
+        (
+            "kubectl_filename_list",
+            json!({"pattern": "dir/**/a?.yaml"}),
+            "dir",
+        ),
         ("it_thing", json!({"source": "../outside"}), "../outside"),
         ("it_thing", json!({"source_dir": "dir"}), "dir"),
         ("it_thing", json!({"values_files": ["missing", "a"]}), "a"),
-        ("it_thing", json!({"layer": [{}, {"config_file": "dir/b"}]}), "dir/b"),
+        (
+            "it_thing",
+            json!({"layer": [{}, {"config_file": "dir/b"}]}),
+            "dir/b",
+        ),
         ("it_thing", json!({"payload": "a"}), "a"),
     ] {
         asks_for(&home, &of_resource(&home, type_name, &config), path);
@@ -43,13 +83,31 @@ fn an_input_that_is_not_granted_is_refused_with_the_grant_to_write() {
 #[test]
 fn a_glob_in_any_attribute_gets_a_warning_if_its_directory_exists() {
     let home = Home::with("dir/b");
-    let warnings = |config| Vec::from_iter(of_resource(&home, "it_thing", &config).into_iter().map(|(is_error, _)| !is_error));
-    let expected = Vec::from_iter(home.policy("any/it", "", &[]).confines_files().then_some(true));
-    for config in [json!({"selector": "dir/*.json"}), json!({"selector": "./dir"}), json!({"source": "./dir/*"})] {
+    let warnings = |config| {
+        Vec::from_iter(
+            of_resource(&home, "it_thing", &config)
+                .into_iter()
+                .map(|(is_error, _)| !is_error),
+        )
+    };
+    let expected = Vec::from_iter(
+        home.policy("any/it", "", &[])
+            .confines_files()
+            .then_some(true),
+    );
+    for config in [
+        json!({"selector": "dir/*.json"}),
+        json!({"selector": "./dir"}),
+        json!({"source": "./dir/*"}),
+    ] {
         assert_eq!(warnings(config), expected);
     }
     for selector in ["*.example.com", "release/*", "dir", "/*"] {
-        assert_eq!(warnings(json!({ "selector": selector })), [false; 0], "{selector}");
+        assert_eq!(
+            warnings(json!({ "selector": selector })),
+            [false; 0],
+            "{selector}"
+        );
     }
 }
 
@@ -57,8 +115,15 @@ fn a_glob_in_any_attribute_gets_a_warning_if_its_directory_exists() {
 fn a_link_out_of_a_granted_directory_is_refused() {
     let home = Home::with("chart/Chart.yaml ../outside");
     home.link("chart/values.yaml", "../../outside");
-    let (owner, allow) = (Owner::Body(Kind::Resource, "helm_release"), r#"{"fs":[{"path":"chart","access":"read"}]}"#);
-    asks_for(&home, &findings(&home, "any/it", owner, &json!({"chart": "chart"}), allow), "~/outside");
+    let (owner, allow) = (
+        Owner::Body(Kind::Resource, "helm_release"),
+        r#"{"fs":[{"path":"chart","access":"read"}]}"#,
+    );
+    asks_for(
+        &home,
+        &findings(&home, "any/it", owner, &json!({"chart": "chart"}), allow),
+        "~/outside",
+    );
 }
 
 #[test]
@@ -68,13 +133,26 @@ fn what_only_looks_like_a_path_is_never_refused() {
         ("vault_mount", json!({"path": "secret"})),
         ("aws_ssm_parameter", json!({"name": "/etc/shadow"})),
         ("aws_s3_object", json!({"key": "index.html"})),
-        ("archive_file", json!({"source": [{"filename": "index.html"}]})),
-        ("it_thing", json!({"name": "index.html", "path": "secret", "mount_path": "index.html", "source": "secret"})),
-        ("it_thing", json!({"path": "/etc/fstab", "filename": "index.html", "content": "text"})),
+        (
+            "archive_file",
+            json!({"source": [{"filename": "index.html"}]}),
+        ),
+        (
+            "it_thing",
+            json!({"name": "index.html", "path": "secret", "mount_path": "index.html", "source": "secret"}),
+        ),
+        (
+            "it_thing",
+            json!({"path": "/etc/fstab", "filename": "index.html", "content": "text"}),
+        ),
     ] {
         assert_eq!(of_resource(&home, type_name, &config), [], "{config}");
     }
-    assert!(of_resource(&home, "it_thing", &json!({"path": "index.html"})).iter().all(|(is_error, _)| !is_error));
+    assert!(
+        of_resource(&home, "it_thing", &json!({"path": "index.html"}))
+            .iter()
+            .all(|(is_error, _)| !is_error)
+    );
 }
 
 #[test]
@@ -82,27 +160,68 @@ fn a_credential_file_that_is_not_granted_is_refused() {
     let mut home = Home::with("team ../token");
     home.variables = vec![("IT_TOKEN_FILE", "team"), ("STAGE", "prod")];
     for (package, config, path) in [
-        ("hashicorp/aws", json!({"shared_credentials_files": ["~/.aws/credentials", "team"]}), "team"),
-        ("hashicorp/aws", json!({"assume_role_with_web_identity": [{"web_identity_token_file": "${HOME}/token"}]}), "~/token"),
-        ("hashicorp/helm", json!({"kubernetes": {"config_path": "later"}}), "later"),
-        ("any/other", json!({"database": "team", "credentials": "{\"key\": 1}", "sslrootcert": "team"}), "team"),
+        (
+            "hashicorp/aws",
+            json!({"shared_credentials_files": ["~/.aws/credentials", "team"]}),
+            "team",
+        ),
+        (
+            "hashicorp/aws",
+            json!({"assume_role_with_web_identity": [{"web_identity_token_file": "${HOME}/token"}]}),
+            "~/token",
+        ),
+        (
+            "hashicorp/helm",
+            json!({"kubernetes": {"config_path": "later"}}),
+            "later",
+        ),
+        (
+            "any/other",
+            json!({"database": "team", "credentials": "{\"key\": 1}", "sslrootcert": "team"}),
+            "team",
+        ),
     ] {
-        asks_for(&home, &findings(&home, package, Owner::Provider, &config, ""), path);
+        asks_for(
+            &home,
+            &findings(&home, package, Owner::Provider, &config, ""),
+            path,
+        );
     }
-    let found = findings(&home, "hashicorp/aws", Owner::Provider, &json!({"shared_config_files": ["~/.aws/$STAGE"]}), "");
-    assert!(matches!(&found[..], [(true, text)] if text.contains(r#"$allow: env: ["STAGE"]"#)), "{found:?}");
+    let found = findings(
+        &home,
+        "hashicorp/aws",
+        Owner::Provider,
+        &json!({"shared_config_files": ["~/.aws/$STAGE"]}),
+        "",
+    );
+    assert!(
+        matches!(&found[..], [(true, text)] if text.contains(r#"$allow: env: ["STAGE"]"#)),
+        "{found:?}"
+    );
 
     assert_eq!(check_variables(&home.policy("any/it", "", &[])), []);
     let found = check_variables(&home.policy("any/it", r#"{"fs":[]}"#, &[]));
-    asks_for(&home, &Vec::from_iter(found.into_iter().map(|one| (one.error, one.detail))), "team");
+    asks_for(
+        &home,
+        &Vec::from_iter(found.into_iter().map(|one| (one.error, one.detail))),
+        "team",
+    );
 }
 
 #[test]
 fn the_variables_that_a_script_loses_are_named() {
     let mut home = Home::with("");
-    home.variables = vec![("STAGE", "prod"), ("AWS_PROFILE", "work"), ("PWD", "/"), ("EXTERNAL_OWN", "x")];
+    home.variables = vec![
+        ("STAGE", "prod"),
+        ("AWS_PROFILE", "work"),
+        ("PWD", "/"),
+        ("EXTERNAL_OWN", "x"),
+    ];
     for (name, text) in [
-        ("plain.sh", "# $STAGE\necho STAGE $STAGES $UNSET $PWD $HOME $EXTERNAL_OWN"),
+        (
+            "plain.sh",
+            "# $STAGE\necho STAGE $STAGES $UNSET $PWD $HOME $EXTERNAL_OWN",
+        ),
         ("bin/outer.sh", ". \"$(dirname \"$0\")/inner.sh\""),
         ("bin/inner.sh", "echo ${STAGE:-dev}; ./bin/outer.sh"),
         ("main.py", "import json, settings"),
@@ -112,18 +231,35 @@ fn the_variables_that_a_script_loses_are_named() {
     ] {
         home.write(name, text);
     }
-    let lost = |config, allow| findings(&home, "hashicorp/external", Owner::Body(Kind::Data, "external"), &config, allow);
+    let lost = |config, allow| {
+        findings(
+            &home,
+            "hashicorp/external",
+            Owner::Body(Kind::Data, "external"),
+            &config,
+            allow,
+        )
+    };
     for (config, name) in [
         (json!({"program": ["sh", "-c", "echo $STAGE"]}), "STAGE"),
-        (json!({"program": ["sh", "-c", "sh bin/outer.sh | cat"]}), "STAGE"),
-        (json!({"program": ["./outer.sh"], "working_dir": "bin"}), "STAGE"),
+        (
+            json!({"program": ["sh", "-c", "sh bin/outer.sh | cat"]}),
+            "STAGE",
+        ),
+        (
+            json!({"program": ["./outer.sh"], "working_dir": "bin"}),
+            "STAGE",
+        ),
         (json!({"program": ["python3", "-u", "main.py"]}), "STAGE"),
         (json!({"program": ["python3", "-m", "main"]}), "STAGE"),
         (json!({"program": ["node", "main.js"]}), "STAGE"),
         (json!({"program": ["sh", "tool.sh"]}), "AWS_PROFILE"),
     ] {
         let found = lost(config.clone(), "");
-        assert!(matches!(&found[..], [(false, text)] if text.contains(&format!("$allow: env: [{name:?}]"))), "{config}: {found:?}");
+        assert!(
+            matches!(&found[..], [(false, text)] if text.contains(&format!("$allow: env: [{name:?}]"))),
+            "{config}: {found:?}"
+        );
         assert_eq!(lost(config, r#"{"env":["STAGE","AWS_PROFILE"]}"#), []);
     }
     assert_eq!(lost(json!({"program": ["sh", "plain.sh"]}), ""), []);

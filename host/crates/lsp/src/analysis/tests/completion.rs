@@ -2,11 +2,15 @@ use pravo_specification::package::{Selection, provider_package};
 
 use super::*;
 
-/// Each expected word is a label that is offered. `^` means that it comes first, and `-` that it is not offered.
+/// Each expected word is a label that is offered. `^` means that it comes first, and `-` that it is
+/// not offered.
 fn check(cases: &[(&str, &str)]) {
     let mut failures = Vec::new();
     for (source, expected) in cases {
-        let labels: Vec<String> = complete(source).into_iter().map(|item| item.label).collect();
+        let labels: Vec<String> = complete(source)
+            .into_iter()
+            .map(|item| item.label)
+            .collect();
         let holds = |word: &str| match word.split_at(1) {
             ("-", absent) => labels.iter().all(|label| label != absent),
             ("^", first) => labels.first().is_some_and(|label| label == first),
@@ -26,40 +30,85 @@ fn check(cases: &[(&str, &str)]) {
 fn providers_offer_their_types_and_settings() {
     check(&[
         ("p: aws.‸", "^#Provider"),
-        ("a: $aws.‸", "#Resource #Data #Ephemeral region -#Action -$allow"),
-        ("a: $aws.#Resource.‸", "aws_instance aws_lb_listener -aws_ami"),
+        (
+            "a: $aws.‸",
+            "#Resource #Data #Ephemeral region -#Action -$allow",
+        ),
+        (
+            "a: $aws.#Resource.‸",
+            "aws_instance aws_lb_listener -aws_ami",
+        ),
         ("a: $aws.#Data.aws_‸ & {}", "^aws_ami"),
         ("a: $random.#Ephemeral.‸", "random_password -random_pet"),
         ("a: $random.#Action.‸", "^shake"),
-        ("a: $random.#Function.pick & {‸}", "^seed -result -$depends_on"),
+        (
+            "a: $random.#Function.pick & {‸}",
+            "^seed -result -$depends_on",
+        ),
         ("a: ($random.#Function.pick & {seed: \"\"}).‸", "result"),
         ("let T = $random.#Resource\na: T.‸", "random_pet"),
-        ("p: aws.#Provider & {‸}", "region assume_role $version $allow -#Resource"),
+        (
+            "p: aws.#Provider & {‸}",
+            "region assume_role $version $allow -#Resource",
+        ),
         ("$aws: assume_role: ‸", "role_arn"),
         ("$aws: assume_role: [{‸}]", "role_arn"),
         ("$aws: $allow: net: [{‸}]", "^host private"),
     ]);
-    let all = complete("package demo\nimport \"pravo.dev/providers/a/huge\"\n$h: huge.#Provider\na: $h.#Resource.‸");
+    let all = complete(
+        "package demo\nimport \"pravo.dev/providers/a/huge\"\n$h: huge.#Provider\na: \
+         $h.#Resource.‸",
+    );
     assert_eq!((all.len(), all[0].detail.as_str()), (1526, "resource"));
 }
 
 #[test]
 fn bodies_offer_what_can_still_be_set() {
     check(&[
-        ("a: $aws.#Resource.aws_lb_listener & {‸}", "^default_action load_balancer_arn port $lifecycle -arn -$object -pet"),
-        ("a: $aws.#Resource.aws_lb_listener & {default_action: [{‸}]}", "^type redirect -$from"),
-        ("a: $aws.#Resource.aws_lb_listener & {default_action: [for x in [1] {redirect: {‸}}]}", "^status_code"),
-        ("a: $aws.#Resource.aws_security_group & {ingress: [{‸}]}", "from_port"),
-        ("a: $aws.#Resource.aws_instance\na: root_block_device: ‸", "volume_size -volume_id"),
-        ("a: $aws.#Resource.aws_instance\na: root_block_device: vol‸: 1", "volume_size"),
+        (
+            "a: $aws.#Resource.aws_lb_listener & {‸}",
+            "^default_action load_balancer_arn port $lifecycle -arn -$object -pet",
+        ),
+        (
+            "a: $aws.#Resource.aws_lb_listener & {default_action: [{‸}]}",
+            "^type redirect -$from",
+        ),
+        (
+            "a: $aws.#Resource.aws_lb_listener & {default_action: [for x in [1] {redirect: {‸}}]}",
+            "^status_code",
+        ),
+        (
+            "a: $aws.#Resource.aws_security_group & {ingress: [{‸}]}",
+            "from_port",
+        ),
+        (
+            "a: $aws.#Resource.aws_instance\na: root_block_device: ‸",
+            "volume_size -volume_id",
+        ),
+        (
+            "a: $aws.#Resource.aws_instance\na: root_block_device: vol‸: 1",
+            "volume_size",
+        ),
         ("pet: {‸}", "prefix -length -id"),
         ("pet: {‸ prefix: \"a\"}", "separator -prefix"),
         ("pet: {if true {pre‸}}", "prefix"),
         ("pet: $lifecycle: {‸}", "prevent_destroy after_create"),
-        ("a: $aws.#Data.aws_ami & {$lifecycle: {‸}}", "refresh -prevent_destroy"),
-        ("#Pet: $random.#Resource.random_pet & {length: 1}\na: #Pet & {‸}", "prefix"),
-        ("pets: [N=string]: $random.#Resource.random_pet\npets: rex: {‸}", "prefix"),
-        ("x: [=~\"^p\"]: $random.#Resource.random_pet\nx: rex: {‸}", "-prefix"),
+        (
+            "a: $aws.#Data.aws_ami & {$lifecycle: {‸}}",
+            "refresh -prevent_destroy",
+        ),
+        (
+            "#Pet: $random.#Resource.random_pet & {length: 1}\na: #Pet & {‸}",
+            "prefix",
+        ),
+        (
+            "pets: [N=string]: $random.#Resource.random_pet\npets: rex: {‸}",
+            "prefix",
+        ),
+        (
+            "x: [=~\"^p\"]: $random.#Resource.random_pet\nx: rex: {‸}",
+            "-prefix",
+        ),
         ("l: [...$random.#Resource.random_pet]\nl: [{‸}]", "prefix"),
         ("a: {$random.#Resource.random_pet, ‸}", "prefix"),
         ("a: (*$random.#Resource.random_pet | null) & {‸}", "prefix"),
@@ -75,18 +124,34 @@ fn bodies_offer_what_can_still_be_set() {
 
 #[test]
 fn kubernetes_objects_and_bundles_are_known() {
-    let head = "package demo\nimport \"pravo.dev/providers/pravo/kubernetes\"\n$k: kubernetes.#Provider\n";
+    let head =
+        "package demo\nimport \"pravo.dev/providers/pravo/kubernetes\"\n$k: kubernetes.#Provider\n";
     check(&[
-        (&format!("{head}a: $k.#Resource.kubernetes_object & {{manifest: {{‸}}}}"), "^apiVersion kind metadata"),
-        (&format!("{head}#D: spec?: replicas?: int\na: $k.#Resource.kubernetes_object & {{manifest: #D & {{spec: {{‸}}}}}}"), "^replicas"),
-        (&format!("{head}a: $k.#Bundle\nb: a.resources.Service.web.‸"), "manifest"),
+        (
+            &format!("{head}a: $k.#Resource.kubernetes_object & {{manifest: {{‸}}}}"),
+            "^apiVersion kind metadata",
+        ),
+        (
+            &format!(
+                "{head}#D: spec?: replicas?: int\na: $k.#Resource.kubernetes_object & {{manifest: \
+                 #D & {{spec: {{‸}}}}}}"
+            ),
+            "^replicas",
+        ),
+        (
+            &format!("{head}a: $k.#Bundle\nb: a.resources.Service.web.‸"),
+            "manifest",
+        ),
     ]);
 }
 
 #[test]
 fn references_follow_scopes_and_unification() {
     check(&[
-        ("a: {b: 1, \"c\": 2, d: ‸}", "b a pet $aws strings string -c -d -R -random"),
+        (
+            "a: {b: 1, \"c\": 2, d: ‸}",
+            "b a pet $aws strings string -c -d -R -random",
+        ),
         ("a: [for k, v in pet let w = v {x: ‸}]", "k v w"),
         ("a: [for k in ‸ {}]", "pet -k"),
         ("a: [N=string]: {x: ‸}", "N"),
@@ -94,10 +159,22 @@ fn references_follow_scopes_and_unification() {
         ("a: pet.$object.‸", "id"),
         ("a: \"x \\(pet.‸)\"", "id"),
         ("a: \"\"\"\n\t\\(pet.‸)\n\t\"\"\"", "id"),
-        ("g: \"a-b\": $random.#Resource.random_pet\na: g[\"a-b\"].‸", "id"),
-        ("g: {for n in [\"a\"] {(n): $random.#Resource.random_pet}}\na: g.a.‸", "id"),
-        ("g: x: $random.#Resource.random_pet\na: [for p in g {p.‸}]", "id"),
-        ("g: [for n in [1] {$random.#Resource.random_pet}]\na: g[0].‸", "id"),
+        (
+            "g: \"a-b\": $random.#Resource.random_pet\na: g[\"a-b\"].‸",
+            "id",
+        ),
+        (
+            "g: {for n in [\"a\"] {(n): $random.#Resource.random_pet}}\na: g.a.‸",
+            "id",
+        ),
+        (
+            "g: x: $random.#Resource.random_pet\na: [for p in g {p.‸}]",
+            "id",
+        ),
+        (
+            "g: [for n in [1] {$random.#Resource.random_pet}]\na: g[0].‸",
+            "id",
+        ),
         ("s: parts.#Site & {input: pet}\na: s.output.‸", "id"),
         ("#Base\n#Base: x: y: 1\na: #Base.x.‸", "y"),
         ("net: vpc.#Module\na: net.‸", "^vpc_id -$inputs"),
@@ -117,7 +194,10 @@ fn values_and_strings() {
         ("a: $aws.#Resource.aws_instance & {monitoring: t‸}", "^true"),
         ("pet: $lifecycle: ignore_changes: [\"‸\"]", "length -id"),
         ("a: pet[\"‸\"]", "id"),
-        ("package demo\nimport \"‸\"", "^pravo.dev/providers/hashicorp/aws encoding/json pravo.dev/cidr"),
+        (
+            "package demo\nimport \"‸\"",
+            "^pravo.dev/providers/hashicorp/aws encoding/json pravo.dev/cidr",
+        ),
         ("package demo\nimport (\n\tx \"enc‸\n)", "encoding/json"),
         ("key: *\"secret\" | string @sensitive()\nkey: \"‸\"", ""),
         ("a: 1 // pet.‸", ""),
@@ -136,13 +216,25 @@ fn files_with_syntax_errors_are_completed() {
         ("a: pet.‸\nb: 1", "id"),
         ("a: pet.\nb: $random.#Resource.random_pet\nc: b.‸", "id"),
         ("a:\nb: $random.#Resource.random_pet\nc: b.\nd: b.‸", "id"),
-        ("a: T.random_pet & {\n\t‸\nlet T = $random.#Resource\n", "prefix"),
-        ("a: T.random_pet & {\r\n‸\r\nlet T = $random.#Resource\r\n", "prefix"),
-        ("a: {\n\tb: [1,\nc: $random.#Resource.random_pet\nd: c.‸", "id"),
+        (
+            "a: T.random_pet & {\n\t‸\nlet T = $random.#Resource\n",
+            "prefix",
+        ),
+        (
+            "a: T.random_pet & {\r\n‸\r\nlet T = $random.#Resource\r\n",
+            "prefix",
+        ),
+        (
+            "a: {\n\tb: [1,\nc: $random.#Resource.random_pet\nd: c.‸",
+            "id",
+        ),
         ("a: \"\\(b.‸\"\nb: pet", "id"),
         ("a: \"\\(b.‸\nb: pet", "id"),
         ("a: strings.ToUpper(b.‸\nb: pet", "id"),
-        ("g: {\nr: $random.#Resource\n}\na: g.r.random_pet & {\n\t‸", "prefix"),
+        (
+            "g: {\nr: $random.#Resource\n}\na: g.r.random_pet & {\n\t‸",
+            "prefix",
+        ),
         ("for x in b.‸\nb: pet", "id"),
         (&format!("{errors}a: pet.‸"), "id"),
         (&format!("g: {{\n{errors}a: b.‸\n{errors}b: pet\n}}"), "id"),
@@ -151,21 +243,42 @@ fn files_with_syntax_errors_are_completed() {
 
 #[test]
 fn items_have_text_type_and_documentation() {
-    let find = |source, label| complete(source).into_iter().find(|item| item.label == label).unwrap();
+    let find = |source, label| {
+        complete(source)
+            .into_iter()
+            .find(|item| item.label == label)
+            .unwrap()
+    };
     assert_eq!(find("s: parts.#Site & {‸}", "x-y").text, "\"x-y\": ");
     assert_eq!(find("s: parts.#Site & {x‸: true}", "x-y").text, "\"x-y\"");
-    assert_eq!(find("s: parts.#Site & {‸}", "name").documentation, "The host name.");
-    assert_eq!(find("s: parts.#Site & {‸}", "size").detail, "*\"small\" | \"large\"");
+    assert_eq!(
+        find("s: parts.#Site & {‸}", "name").documentation,
+        "The host name."
+    );
+    assert_eq!(
+        find("s: parts.#Site & {‸}", "size").detail,
+        "*\"small\" | \"large\""
+    );
     assert_eq!(find("a: ‸", "pet").detail, "random_pet (resource)");
-    assert_eq!(find("a: $random.#Resource.random_id & {‸}", "byte_length").detail, "number (required)");
+    assert_eq!(
+        find("a: $random.#Resource.random_id & {‸}", "byte_length").detail,
+        "number (required)"
+    );
     assert!(find("a: $aws.#Resource.aws_instance & {‸}", "cpu_core_count").is_deprecated);
-    assert_eq!(ask("package p\na: p‸et.x", Snapshot::completions).range, 13..16);
+    assert_eq!(
+        ask("package p\na: p‸et.x", Snapshot::completions).range,
+        13..16
+    );
 }
 
 /// `meta.cue` and `shape` must agree with the package that pravo generates.
 #[test]
 fn the_fields_are_those_of_the_generated_package() {
-    let generated = provider_package("pravo.dev/providers/hashicorp/random", &schemas::schema("random").unwrap(), &Selection::All);
+    let generated = provider_package(
+        "pravo.dev/providers/hashicorp/random",
+        &schemas::schema("random").unwrap(),
+        &Selection::All,
+    );
     let generated = format!("{generated}\nlet P = #Provider");
     for place in [
         "P & {‸}",
@@ -177,7 +290,11 @@ fn the_fields_are_those_of_the_generated_package() {
     ] {
         let labels = |head: &str| {
             let items = complete(&format!("{head}\nx: {}", place.replace('‸', "a‸: 1")));
-            let mut labels: Vec<String> = items.into_iter().map(|item| item.label).filter(|label| label != "id" && label != "$object").collect();
+            let mut labels: Vec<String> = items
+                .into_iter()
+                .map(|item| item.label)
+                .filter(|label| label != "id" && label != "$object")
+                .collect();
             labels.sort();
             labels
         };

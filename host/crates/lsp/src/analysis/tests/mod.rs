@@ -54,7 +54,8 @@ const PARTS: &str = r#"package parts
 }
 "#;
 
-const MODULE: &str = "package aws\n#Module: {\n@host(module)\n$version?: string\n$inputs?: {azs?: _, cidr!: null | string}\nvpc_id: _\n}\n";
+const MODULE: &str = "package aws\n#Module: {\n@host(module)\n$version?: string\n$inputs?: {azs?: \
+                      _, cidr!: null | string}\nvpc_id: _\n}\n";
 
 struct Surroundings;
 
@@ -77,7 +78,10 @@ impl Context for Surroundings {
     }
 
     fn fields(&self, path: &[Segment]) -> Vec<EvaluatedField> {
-        let field = EvaluatedField { name: "made-up".to_owned(), kind: "int".to_owned() };
+        let field = EvaluatedField {
+            name: "made-up".to_owned(),
+            kind: "int".to_owned(),
+        };
         Vec::from_iter((path == [Segment::Field("loaded".to_owned())]).then_some(field))
     }
 
@@ -87,13 +91,25 @@ impl Context for Surroundings {
 }
 
 fn snapshot(main: &str) -> Snapshot {
-    Snapshot::new([(MAIN.into(), main.into()), ("/demo/other.cue".into(), OTHER.into())])
+    Snapshot::new([
+        (MAIN.into(), main.into()),
+        ("/demo/other.cue".into(), OTHER.into()),
+    ])
 }
 
 /// Asks a question at the cursor of a source, which gets [`HEAD`] unless it has a package clause.
 fn ask<T>(source: &str, question: fn(&Snapshot, &dyn Context, &Path, usize) -> T) -> T {
-    let text = if source.starts_with("package") { source.to_owned() } else { format!("{HEAD}{source}") };
-    question(&snapshot(&text.replace('‸', "")), &Surroundings, Path::new(MAIN), text.find('‸').unwrap())
+    let text = if source.starts_with("package") {
+        source.to_owned()
+    } else {
+        format!("{HEAD}{source}")
+    };
+    question(
+        &snapshot(&text.replace('‸', "")),
+        &Surroundings,
+        Path::new(MAIN),
+        text.find('‸').unwrap(),
+    )
 }
 
 fn complete(source: &str) -> Vec<Completion> {

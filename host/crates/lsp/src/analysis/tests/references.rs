@@ -24,7 +24,11 @@ fn occurrences_follow_cues_scopes() {
         let found = ask(&text, Snapshot::references);
         let mut shown = text.replace('‸', "");
         for occurrence in found.occurrences.iter().rev() {
-            let (open, close) = if occurrence.is_shared { ('‹', '›') } else { ('«', '»') };
+            let (open, close) = if occurrence.is_shared {
+                ('‹', '›')
+            } else {
+                ('«', '»')
+            };
             shown.insert(occurrence.location.range.end, close);
             shown.insert(occurrence.location.range.start, open);
         }
@@ -36,15 +40,32 @@ fn occurrences_follow_cues_scopes() {
 #[test]
 fn definitions_are_found_in_all_files_and_packages() {
     for (source, expected) in [
-        ("pet: {}\na: p‸et", &["/demo/main.cue", "/demo/other.cue"][..]),
+        (
+            "pet: {}\na: p‸et",
+            &["/demo/main.cue", "/demo/other.cue"][..],
+        ),
         ("a: pet.i‸d", &["/demo/other.cue"]),
-        ("s: parts.#Site & {na‸me: \"\"}", &["/demo/main.cue", "/demo/parts/site.cue"]),
+        (
+            "s: parts.#Site & {na‸me: \"\"}",
+            &["/demo/main.cue", "/demo/parts/site.cue"],
+        ),
         ("s: parts.#S‸ite", &["/demo/parts/site.cue"]),
-        ("package demo\nimport \"example.com/‸demo/parts\"", &["/demo/parts/site.cue"]),
+        (
+            "package demo\nimport \"example.com/‸demo/parts\"",
+            &["/demo/parts/site.cue"],
+        ),
         ("pet: $life‸cycle: {}", &["/demo/main.cue"]),
         ("a: R‸", &[]),
     ] {
-        assert_eq!(Vec::from_iter(ask(source, Snapshot::definition).iter().map(|found| found.path.to_str().unwrap())), expected, "{source}");
+        assert_eq!(
+            Vec::from_iter(
+                ask(source, Snapshot::definition)
+                    .iter()
+                    .map(|found| found.path.to_str().unwrap())
+            ),
+            expected,
+            "{source}"
+        );
     }
 }
 
@@ -65,7 +86,10 @@ fn a_target_has_a_path_or_a_reason() {
         ("pet: len‸gth: 2", Err(NoPath::Schema)),
         ("g: {}, x: g.a‸", Err(NoPath::Undeclared)),
     ] {
-        let path = ask(source, Snapshot::target_at).unwrap().path.map(|path| Address::from_segments(&path).unwrap().to_string());
+        let path = ask(source, Snapshot::target_at)
+            .unwrap()
+            .path
+            .map(|path| Address::from_segments(&path).unwrap().to_string());
         assert_eq!(path, expected.map(str::to_owned), "{source}");
     }
 }

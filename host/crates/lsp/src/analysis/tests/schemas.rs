@@ -8,18 +8,45 @@ use pravo_model::schema::*;
 use serde_json::Value;
 
 static AWS: LazyLock<Arc<ProviderSchema>> = LazyLock::new(|| {
-    let schema = read(include_str!("../../../../specification/src/package/fixtures/aws.schema.json"));
-    Arc::new(ProviderSchema { terraform: Some(TerraformFeatures::default()), ..schema })
+    let schema = read(include_str!(
+        "../../../../specification/src/package/fixtures/aws.schema.json"
+    ));
+    Arc::new(ProviderSchema {
+        terraform: Some(TerraformFeatures::default()),
+        ..schema
+    })
 });
 
 /// As a component, which documents defaults and replacements.
 static RANDOM: LazyLock<Arc<ProviderSchema>> = LazyLock::new(|| {
-    let mut schema = read(include_str!("../../../../../../tests/conformance/schemas/random.schema.json"));
-    let length = AttributeDocs { default: Some("2".to_owned()), forces_replacement: true };
-    schema.set_docs(Documented::Type(Kind::Resource, "random_pet"), [("length".to_owned(), length)].into());
-    let parameter = Parameter { name: "seed".to_owned(), kind: Type::String, allow_null: false, description: String::new() };
-    schema.functions.insert("pick".to_owned(), FunctionSchema { parameters: vec![parameter], result: Type::Number, description: String::new() });
-    schema.actions.insert("shake".to_owned(), ResourceSchema::default());
+    let mut schema = read(include_str!(
+        "../../../../../../tests/conformance/schemas/random.schema.json"
+    ));
+    let length = AttributeDocs {
+        default: Some("2".to_owned()),
+        forces_replacement: true,
+    };
+    schema.set_docs(
+        Documented::Type(Kind::Resource, "random_pet"),
+        [("length".to_owned(), length)].into(),
+    );
+    let parameter = Parameter {
+        name: "seed".to_owned(),
+        kind: Type::String,
+        allow_null: false,
+        description: String::new(),
+    };
+    schema.functions.insert(
+        "pick".to_owned(),
+        FunctionSchema {
+            parameters: vec![parameter],
+            result: Type::Number,
+            description: String::new(),
+        },
+    );
+    schema
+        .actions
+        .insert("shake".to_owned(), ResourceSchema::default());
     Arc::new(schema)
 });
 
@@ -41,12 +68,28 @@ pub(super) fn schema(name: &str) -> Option<Arc<ProviderSchema>> {
     let schema = match name {
         "aws" => return Some(AWS.clone()),
         "random" => return Some(RANDOM.clone()),
-        "huge" => ProviderSchema { lazy: LazyTypes::new(Undecoded((0..1526).map(|n| format!("type_{n}")).collect())), ..Default::default() },
+        "huge" => ProviderSchema {
+            lazy: LazyTypes::new(Undecoded((0..1526).map(|n| format!("type_{n}")).collect())),
+            ..Default::default()
+        },
         "kubernetes" => {
-            let manifest = Attribute { required: true, ..Attribute::new(AttributeKind::Type(Type::Dynamic)) };
-            let block = Block { attributes: [("manifest".into(), manifest)].into(), ..Block::default() };
+            let manifest = Attribute {
+                required: true,
+                ..Attribute::new(AttributeKind::Type(Type::Dynamic))
+            };
+            let block = Block {
+                attributes: [("manifest".into(), manifest)].into(),
+                ..Block::default()
+            };
             ProviderSchema {
-                resources: [("kubernetes_object".to_owned(), ResourceSchema { block, ..Default::default() })].into(),
+                resources: [(
+                    "kubernetes_object".to_owned(),
+                    ResourceSchema {
+                        block,
+                        ..Default::default()
+                    },
+                )]
+                .into(),
                 ..Default::default()
             }
         }
@@ -57,8 +100,18 @@ pub(super) fn schema(name: &str) -> Option<Arc<ProviderSchema>> {
 
 fn read(text: &str) -> ProviderSchema {
     let document: Value = serde_json::from_str(text).unwrap();
-    let provider = document["provider_schemas"].as_object().unwrap().values().next().unwrap();
-    let types = |key: &str| each(&provider[key], |schema| ResourceSchema { block: block(&schema["block"]), ..Default::default() });
+    let provider = document["provider_schemas"]
+        .as_object()
+        .unwrap()
+        .values()
+        .next()
+        .unwrap();
+    let types = |key: &str| {
+        each(&provider[key], |schema| ResourceSchema {
+            block: block(&schema["block"]),
+            ..Default::default()
+        })
+    };
     ProviderSchema {
         provider: block(&provider["provider"]["block"]),
         resources: types("resource_schemas"),
@@ -68,8 +121,16 @@ fn read(text: &str) -> ProviderSchema {
     }
 }
 
-fn each<N: Ord + for<'a> From<&'a str>, T>(value: &Value, convert: impl Fn(&Value) -> T) -> BTreeMap<N, T> {
-    value.as_object().into_iter().flatten().map(|(name, value)| (N::from(name), convert(value))).collect()
+fn each<N: Ord + for<'a> From<&'a str>, T>(
+    value: &Value,
+    convert: impl Fn(&Value) -> T,
+) -> BTreeMap<N, T> {
+    value
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(|(name, value)| (N::from(name), convert(value)))
+        .collect()
 }
 
 fn block(value: &Value) -> Block {
@@ -87,7 +148,11 @@ fn block(value: &Value) -> Block {
         deprecated: (value["deprecated"] == true).then(String::new),
         ..Attribute::new(AttributeKind::Type(kind(&value["type"])))
     };
-    Block { attributes: each(&value["attributes"], attribute), blocks: each(&value["block_types"], nested), ..Block::default() }
+    Block {
+        attributes: each(&value["attributes"], attribute),
+        blocks: each(&value["block_types"], nested),
+        ..Block::default()
+    }
 }
 
 fn kind(value: &Value) -> Type {

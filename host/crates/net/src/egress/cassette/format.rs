@@ -1,4 +1,5 @@
-//! The format of recordings: one JSON object per line. Request headers and cookies are omitted. Bodies are stored as the provider saw them.
+//! The format of recordings: one JSON object per line. Request headers and cookies are omitted.
+//! Bodies are stored as the provider saw them.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +27,8 @@ pub(super) struct RecordedRequest {
     /// The header `X-Amz-Target`. Many of AWS's actions differ in nothing else.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) target: Option<String>,
-    /// The settings of a Terraform provider's login, such as its role. The same request has another answer in another account.
+    /// The settings of a Terraform provider's login, such as its role. The same request has another
+    /// answer in another account.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) login: BTreeMap<String, String>,
 }
@@ -35,10 +37,13 @@ impl RecordedRequest {
     /// Whether a request to AWS asks for the same as this one. Older recordings have no target.
     pub(super) fn resembles(&self, sent: &Self) -> bool {
         let has_same_body = || match (&self.body, &sent.body) {
-            (Content::Text(recorded), Content::Text(sent)) => outline::of(recorded) == outline::of(sent),
+            (Content::Text(recorded), Content::Text(sent)) => {
+                outline::of(recorded) == outline::of(sent)
+            }
             (recorded, sent) => recorded == sent,
         };
-        (&self.method, &self.url, &self.file, &self.login) == (&sent.method, &sent.url, &sent.file, &sent.login)
+        (&self.method, &self.url, &self.file, &self.login)
+            == (&sent.method, &sent.url, &sent.file, &sent.login)
             && (self.target.is_none() || self.target == sent.target)
             && has_same_body()
     }
@@ -47,33 +52,66 @@ impl RecordedRequest {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Outcome {
-    Response { status: u16, headers: Vec<(String, Content)>, body: Content },
+    Response {
+        status: u16,
+        headers: Vec<(String, Content)>,
+        body: Content,
+    },
     Certificates(Vec<Content>),
-    Error { code: ErrorCode, message: String },
+    Error {
+        code: ErrorCode,
+        message: String,
+    },
 }
 
 impl Outcome {
     pub(super) fn of_response(response: &Response) -> Self {
-        let kept = response.headers.iter().filter(|(name, _)| name != "set-cookie");
-        let headers = kept.map(|(name, value)| (name.clone(), Content::of(value))).collect();
-        Self::Response { status: response.status, headers, body: Content::of(&response.body) }
+        let kept = response
+            .headers
+            .iter()
+            .filter(|(name, _)| name != "set-cookie");
+        let headers = kept
+            .map(|(name, value)| (name.clone(), Content::of(value)))
+            .collect();
+        Self::Response {
+            status: response.status,
+            headers,
+            body: Content::of(&response.body),
+        }
     }
 
     pub(super) fn into_response(self) -> Result<Response, Error> {
-        let Self::Response { status, headers, body } = self else { return Err(self.into_error()) };
-        let headers = headers.into_iter().map(|(name, value)| Ok((name, value.into_bytes()?))).collect::<Result<_, Error>>()?;
-        Ok(Response { status, headers, body: body.into_bytes()? })
+        let Self::Response {
+            status,
+            headers,
+            body,
+        } = self
+        else {
+            return Err(self.into_error());
+        };
+        let headers = headers
+            .into_iter()
+            .map(|(name, value)| Ok((name, value.into_bytes()?)))
+            .collect::<Result<_, Error>>()?;
+        Ok(Response {
+            status,
+            headers,
+            body: body.into_bytes()?,
+        })
     }
 
     pub(super) fn into_certificates(self) -> Result<Vec<Vec<u8>>, Error> {
-        let Self::Certificates(chain) = self else { return Err(self.into_error()) };
+        let Self::Certificates(chain) = self else {
+            return Err(self.into_error());
+        };
         chain.into_iter().map(Content::into_bytes).collect()
     }
 
     fn into_error(self) -> Error {
         match self {
             Self::Error { code, message } => Error { code, message },
-            _ => ErrorCode::Other.because("the recording has a different kind of response; record again"),
+            _ => ErrorCode::Other
+                .because("the recording has a different kind of response; record again"),
         }
     }
 }
@@ -87,13 +125,20 @@ pub(super) enum Content {
 
 impl Content {
     pub(super) fn of(bytes: &[u8]) -> Self {
-        str::from_utf8(bytes).map_or_else(|_| Self::Binary { base64: BASE64_STANDARD.encode(bytes) }, |text| Self::Text(text.to_owned()))
+        str::from_utf8(bytes).map_or_else(
+            |_| Self::Binary {
+                base64: BASE64_STANDARD.encode(bytes),
+            },
+            |text| Self::Text(text.to_owned()),
+        )
     }
 
     fn into_bytes(self) -> Result<Vec<u8>, Error> {
         match self {
             Self::Text(text) => Ok(text.into_bytes()),
-            Self::Binary { base64 } => BASE64_STANDARD.decode(base64).map_err(|_| ErrorCode::Other.because("the recording has malformed base64")),
+            Self::Binary { base64 } => BASE64_STANDARD
+                .decode(base64)
+                .map_err(|_| ErrorCode::Other.because("the recording has malformed base64")),
         }
     }
 }

@@ -23,7 +23,8 @@ const HANDSHAKE: &str = "TLS";
 
 type Exchanges = HashMap<RecordedRequest, VecDeque<Outcome>>;
 
-/// Records requests and responses, plays them back without a network, or both. Grants are enforced either way.
+/// Records requests and responses, plays them back without a network, or both. Grants are enforced
+/// either way.
 #[derive(Debug)]
 pub struct Cassette {
     playing: Option<Mutex<Exchanges>>,
@@ -36,15 +37,23 @@ impl Cassette {
     /// # Errors
     /// If the file cannot be created.
     pub fn record(path: &Path) -> io::Result<Self> {
-        Self { playing: None, recording: None }.recording_to(path)
+        Self {
+            playing: None,
+            recording: None,
+        }
+        .recording_to(path)
     }
 
-    /// Opens a recording. Identical requests get their responses in the recorded order, and after that the last one is repeated.
+    /// Opens a recording. Identical requests get their responses in the recorded order, and after
+    /// that the last one is repeated.
     ///
     /// # Errors
     /// If the file cannot be read, or is not a recording.
     pub fn play(path: &Path) -> io::Result<Self> {
-        Ok(Self { playing: Some(Mutex::new(read(path)?)), recording: None })
+        Ok(Self {
+            playing: Some(Mutex::new(read(path)?)),
+            recording: None,
+        })
     }
 
     /// Also records what is played back.
@@ -52,7 +61,17 @@ impl Cassette {
     /// # Errors
     /// If the file cannot be created.
     pub fn recording_to(self, path: &Path) -> io::Result<Self> {
-        Ok(Self { recording: Some(Mutex::new(File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?)), ..self })
+        Ok(Self {
+            recording: Some(Mutex::new(
+                File::options()
+                    .write(true)
+                    .create(true)
+                    .truncate(true)
+                    .mode(0o600)
+                    .open(path)?,
+            )),
+            ..self
+        })
     }
 
     /// Lists the write requests that are in `recorded` but not in `played`.
@@ -61,9 +80,13 @@ impl Cassette {
     /// As for [`Cassette::play`].
     pub fn missing_writes(recorded: &Path, played: &Path) -> io::Result<Vec<String>> {
         let played = read(played)?;
-        let writes = read(recorded)?.into_keys().filter(|request| !matches!(&*request.method, "GET" | "HEAD" | "OPTIONS" | HANDSHAKE));
-        let mut missing: Vec<_> =
-            writes.filter(|write| !played.contains_key(write)).map(|write| policy::describe(&write.method, &write.url)).collect();
+        let writes = read(recorded)?
+            .into_keys()
+            .filter(|request| !matches!(&*request.method, "GET" | "HEAD" | "OPTIONS" | HANDSHAKE));
+        let mut missing: Vec<_> = writes
+            .filter(|write| !played.contains_key(write))
+            .map(|write| policy::describe(&write.method, &write.url))
+            .collect();
         missing.sort();
         Ok(missing)
     }
@@ -74,20 +97,42 @@ impl Cassette {
     }
 
     /// Returns the response to a request. `live` is not awaited during playback.
-    pub(super) async fn exchange(&self, request: &Checked, live: impl Future<Output = Result<Response, Error>>) -> Result<Response, Error> {
+    pub(super) async fn exchange(
+        &self,
+        request: &Checked,
+        live: impl Future<Output = Result<Response, Error>>,
+    ) -> Result<Response, Error> {
         let (body, file) = match &request.body {
             Body::Bytes(bytes) => (Content::of(bytes), None),
             Body::File(path) => (Content::of(&[]), Some(path.clone())),
         };
-        let target = request.headers.get("x-amz-target").and_then(|target| target.to_str().ok()).map(str::to_owned);
-        let login = request.route.host.terms().provider_login().map(|login| login.settings.clone()).unwrap_or_default();
-        let sent = RecordedRequest { method: request.method.to_string(), url: request.url.to_string(), body, file, target, login };
+        let target = request
+            .headers
+            .get("x-amz-target")
+            .and_then(|target| target.to_str().ok())
+            .map(str::to_owned);
+        let login = request
+            .route
+            .host
+            .terms()
+            .provider_login()
+            .map(|login| login.settings.clone())
+            .unwrap_or_default();
+        let sent = RecordedRequest {
+            method: request.method.to_string(),
+            url: request.url.to_string(),
+            body,
+            file,
+            target,
+            login,
+        };
         let request = self.as_recorded(sent, request.aws_scope.is_some());
         let result = match self.next(&request)? {
             Some(recorded) => recorded.into_response(),
             None => live.await,
         };
-        self.append(request, result.as_ref().map(Outcome::of_response)).and(result)
+        self.append(request, result.as_ref().map(Outcome::of_response))
+            .and(result)
     }
 
     /// Like [`Cassette::exchange`], for a server's certificates.
@@ -98,20 +143,40 @@ impl Cassette {
         live: impl Future<Output = Result<Vec<Vec<u8>>, Error>>,
     ) -> Result<Vec<Vec<u8>>, Error> {
         let body = Content::of(if verify { b"verified" } else { b"unverified" });
-        let request =
-            RecordedRequest { method: HANDSHAKE.to_owned(), url: request.url.to_string(), body, file: None, target: None, login: BTreeMap::new() };
+        let request = RecordedRequest {
+            method: HANDSHAKE.to_owned(),
+            url: request.url.to_string(),
+            body,
+            file: None,
+            target: None,
+            login: BTreeMap::new(),
+        };
         let result = match self.next(&request)? {
             Some(recorded) => recorded.into_certificates(),
             None => live.await,
         };
-        self.append(request, result.as_ref().map(|chain| Outcome::Certificates(chain.iter().map(|der| Content::of(der)).collect()))).and(result)
+        self.append(
+            request,
+            result.as_ref().map(|chain| {
+                Outcome::Certificates(chain.iter().map(|der| Content::of(der)).collect())
+            }),
+        )
+        .and(result)
     }
 
     /// The form in which the recording that is being played back has a request, if that differs.
     fn as_recorded(&self, sent: RecordedRequest, is_for_aws: bool) -> RecordedRequest {
-        let exchanges = self.playing.as_ref().filter(|_| is_for_aws || sent.target.is_some()).map(lock);
-        let Some(exchanges) = exchanges.filter(|exchanges| !exchanges.contains_key(&sent)) else { return sent };
-        let mut similar = exchanges.keys().filter(|recorded| recorded.resembles(&sent));
+        let exchanges = self
+            .playing
+            .as_ref()
+            .filter(|_| is_for_aws || sent.target.is_some())
+            .map(lock);
+        let Some(exchanges) = exchanges.filter(|exchanges| !exchanges.contains_key(&sent)) else {
+            return sent;
+        };
+        let mut similar = exchanges
+            .keys()
+            .filter(|recorded| recorded.resembles(&sent));
         // If several resemble it, the wrong one would describe another object.
         match (similar.next(), similar.next()) {
             (Some(only), None) => only.clone(),
@@ -121,28 +186,67 @@ impl Cassette {
 
     /// The next recorded outcome of a request, or `None` if nothing is being played back.
     fn next(&self, request: &RecordedRequest) -> Result<Option<Outcome>, Error> {
-        let Some(mut exchanges) = self.playing.as_ref().map(lock) else { return Ok(None) };
+        let Some(mut exchanges) = self.playing.as_ref().map(lock) else {
+            return Ok(None);
+        };
         if let Some(left) = exchanges.get_mut(request) {
-            return Ok(if left.len() > 1 { left.pop_front() } else { left.front().cloned() });
+            return Ok(if left.len() > 1 {
+                left.pop_front()
+            } else {
+                left.front().cloned()
+            });
         }
-        let has_url = exchanges.keys().any(|known| (&known.method, &known.url) == (&request.method, &request.url));
-        let difference = if has_url { "to this URL with this body" } else { "with this method and URL" };
-        Err(ErrorCode::Other.because(format!("the recording has no request {difference}; record again")))
+        let has_url = exchanges
+            .keys()
+            .any(|known| (&known.method, &known.url) == (&request.method, &request.url));
+        let difference = if has_url {
+            "to this URL with this body"
+        } else {
+            "with this method and URL"
+        };
+        Err(ErrorCode::Other.because(format!(
+            "the recording has no request {difference}; record again"
+        )))
     }
 
-    fn append(&self, request: RecordedRequest, outcome: Result<Outcome, &Error>) -> Result<(), Error> {
-        let Some(file) = &self.recording else { return Ok(()) };
-        let outcome = outcome.unwrap_or_else(|error| Outcome::Error { code: error.code, message: error.message.clone() });
-        let write = || writeln!(lock(file), "{}", serde_json::to_string(&Exchange { request, outcome })?);
-        write().map_err(|error| ErrorCode::Other.because(format!("it cannot be recorded: {}", pravo_diag::reason(&error))))
+    fn append(
+        &self,
+        request: RecordedRequest,
+        outcome: Result<Outcome, &Error>,
+    ) -> Result<(), Error> {
+        let Some(file) = &self.recording else {
+            return Ok(());
+        };
+        let outcome = outcome.unwrap_or_else(|error| Outcome::Error {
+            code: error.code,
+            message: error.message.clone(),
+        });
+        let write = || {
+            writeln!(
+                lock(file),
+                "{}",
+                serde_json::to_string(&Exchange { request, outcome })?
+            )
+        };
+        write().map_err(|error| {
+            ErrorCode::Other.because(format!(
+                "it cannot be recorded: {}",
+                pravo_diag::reason(&error)
+            ))
+        })
     }
 }
 
 fn read(path: &Path) -> io::Result<Exchanges> {
     let mut exchanges = Exchanges::new();
-    for exchange in serde_json::Deserializer::from_str(&pravo_files::read_text(path, MAX_CASSETTE)?).into_iter() {
-        let Exchange { request, outcome } =
-            exchange.map_err(|error| io::Error::other(format!("each line must be one recorded exchange in JSON: {error}")))?;
+    for exchange in
+        serde_json::Deserializer::from_str(&pravo_files::read_text(path, MAX_CASSETTE)?).into_iter()
+    {
+        let Exchange { request, outcome } = exchange.map_err(|error| {
+            io::Error::other(format!(
+                "each line must be one recorded exchange in JSON: {error}"
+            ))
+        })?;
         exchanges.entry(request).or_default().push_back(outcome);
     }
     Ok(exchanges)

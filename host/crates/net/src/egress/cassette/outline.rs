@@ -1,13 +1,24 @@
 //! Reduces the body of a request to AWS to what stays the same from one run to the next.
 //!
-//! AWS's SDKs add random idempotency tokens, and Go sends the entries of a map, such as tags, in a random order.
+//! AWS's SDKs add random idempotency tokens, and Go sends the entries of a map, such as tags, in a
+//! random order.
 
 /// The parameters that hold idempotency tokens.
-const TOKENS: [&str; 6] = ["clienttoken", "clientrequesttoken", "idempotencytoken", "callerreference", "creationtoken", "creatorrequestid"];
+const TOKENS: [&str; 6] = [
+    "clienttoken",
+    "clientrequesttoken",
+    "idempotencytoken",
+    "callerreference",
+    "creationtoken",
+    "creatorrequestid",
+];
 
-/// The parameters of a form, or the members of a JSON or XML document, sorted and without their positions in lists.
+/// The parameters of a form, or the members of a JSON or XML document, sorted and without their
+/// positions in lists.
 pub(super) fn of(body: &str) -> Vec<String> {
-    let parts = body.split(['&', ',', '{', '}', '[', ']', '<']).filter(|part| !part.is_empty());
+    let parts = body
+        .split(['&', ',', '{', '}', '[', ']', '<'])
+        .filter(|part| !part.is_empty());
     let mut outline: Vec<_> = parts.filter_map(without_position).collect();
     outline.sort();
     outline
@@ -15,11 +26,19 @@ pub(super) fn of(body: &str) -> Vec<String> {
 
 /// `None` for an idempotency token.
 fn without_position(part: &str) -> Option<String> {
-    let Some((name, value)) = part.split_once(['=', ':', '>']) else { return Some(part.to_owned()) };
-    if TOKENS.iter().any(|token| token.eq_ignore_ascii_case(name.trim_matches('"'))) {
+    let Some((name, value)) = part.split_once(['=', ':', '>']) else {
+        return Some(part.to_owned());
+    };
+    if TOKENS
+        .iter()
+        .any(|token| token.eq_ignore_ascii_case(name.trim_matches('"')))
+    {
         return None;
     }
-    let steps: Vec<_> = name.split('.').filter(|step| step.parse::<u32>().is_err()).collect();
+    let steps: Vec<_> = name
+        .split('.')
+        .filter(|step| step.parse::<u32>().is_err())
+        .collect();
     Some(format!("{}={value}", steps.join(".")))
 }
 
@@ -30,9 +49,21 @@ mod tests {
     #[test]
     fn tokens_and_the_order_of_tags_are_ignored_but_values_are_not() {
         for [recorded, same, other] in [
-            ["ClientToken=1&Tag.1.Key=a&Tag.2.Key=b", "ClientToken=2&Tag.1.Key=b&Tag.2.Key=a", "ClientToken=1&Tag.1.Key=a&Tag.2.Key=c"],
-            [r#"{"clientToken":"1","tags":{"a":"1","b":"2"}}"#, r#"{"clientToken":"2","tags":{"b":"2","a":"1"}}"#, r#"{"tags":{"a":"2","b":"1"}}"#],
-            ["<CallerReference>1</CallerReference><Name>a</Name>", "<CallerReference>2</CallerReference><Name>a</Name>", "<Name>b</Name>"],
+            [
+                "ClientToken=1&Tag.1.Key=a&Tag.2.Key=b",
+                "ClientToken=2&Tag.1.Key=b&Tag.2.Key=a",
+                "ClientToken=1&Tag.1.Key=a&Tag.2.Key=c",
+            ],
+            [
+                r#"{"clientToken":"1","tags":{"a":"1","b":"2"}}"#,
+                r#"{"clientToken":"2","tags":{"b":"2","a":"1"}}"#,
+                r#"{"tags":{"a":"2","b":"1"}}"#,
+            ],
+            [
+                "<CallerReference>1</CallerReference><Name>a</Name>",
+                "<CallerReference>2</CallerReference><Name>a</Name>",
+                "<Name>b</Name>",
+            ],
         ] {
             assert_eq!(of(recorded), of(same));
             assert_ne!(of(recorded), of(other));

@@ -1,4 +1,5 @@
-//! The credentials that pravo has given to a process as part of other values. Masking those would protect nothing, and corrupt the values.
+//! The credentials that pravo has given to a process as part of other values. Masking those would
+//! protect nothing, and corrupt the values.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Mutex;
@@ -6,7 +7,8 @@ use std::sync::Mutex;
 use crate::credential::resolved::{MIN_HIDDEN, spellings};
 use crate::lock;
 
-/// Credentials are obtained on demand and renewed, so the texts are kept to be searched for later ones.
+/// Credentials are obtained on demand and renewed, so the texts are kept to be searched for later
+/// ones.
 #[derive(Default)]
 pub(crate) struct Disclosed(Mutex<Known>);
 
@@ -21,19 +23,36 @@ impl Disclosed {
     pub(crate) fn add(&self, text: &str) {
         let mut known = lock(&self.0);
         if text.len() >= MIN_HIDDEN && !known.texts.contains(text) {
-            known.secrets.iter_mut().for_each(|(secret, is_disclosed)| *is_disclosed |= text.contains(secret));
+            known
+                .secrets
+                .iter_mut()
+                .for_each(|(secret, is_disclosed)| *is_disclosed |= text.contains(secret));
             known.texts.insert(text.to_owned());
         }
     }
 
     pub(crate) fn has_secret(&self) -> bool {
-        lock(&self.0).secrets.values().any(|is_disclosed| *is_disclosed)
+        lock(&self.0)
+            .secrets
+            .values()
+            .any(|is_disclosed| *is_disclosed)
     }
 
     /// The secrets that the process has been given in full, in all their spellings.
     pub(super) fn among(&self, secrets: &[String]) -> Vec<String> {
-        let Known { texts, secrets: known } = &mut *lock(&self.0);
-        let is_disclosed = |secret: &&String| *known.entry((*secret).clone()).or_insert_with(|| texts.iter().any(|text| text.contains(*secret)));
-        secrets.iter().filter(is_disclosed).flat_map(|secret| spellings(secret)).collect()
+        let Known {
+            texts,
+            secrets: known,
+        } = &mut *lock(&self.0);
+        let is_disclosed = |secret: &&String| {
+            *known
+                .entry((*secret).clone())
+                .or_insert_with(|| texts.iter().any(|text| text.contains(*secret)))
+        };
+        secrets
+            .iter()
+            .filter(is_disclosed)
+            .flat_map(|secret| spellings(secret))
+            .collect()
     }
 }

@@ -1,4 +1,5 @@
-//! The response to a relayed request. Its bytes arrive as the server has sent them, unless they contain a credential.
+//! The response to a relayed request. Its bytes arrive as the server has sent them, unless they
+//! contain a credential.
 
 use std::io;
 use std::time::Duration;
@@ -18,8 +19,8 @@ use super::mask::{GzipScanner, Masker};
 use crate::egress::{CHUNK, Headers, Response, policy, response};
 use crate::error::Error;
 
-/// How much of a compressed body is searched before the response begins, and how long that may take. If there is a credential in that
-/// part, the body can still be decoded and masked.
+/// How much of a compressed body is searched before the response begins, and how long that may
+/// take. If there is a credential in that part, the body can still be decoded and masked.
 const PREVIEW: usize = 256 << 10;
 const PREVIEW_TIME: Duration = Duration::from_secs(1);
 
@@ -31,13 +32,32 @@ pub(crate) struct Download {
 }
 
 impl Download {
-    pub(super) async fn open(incoming: http::Response<Incoming>, method: &Method, hidden: Vec<String>) -> Result<Self, Error> {
+    pub(super) async fn open(
+        incoming: http::Response<Incoming>,
+        method: &Method,
+        hidden: Vec<String>,
+    ) -> Result<Self, Error> {
         let ((parts, body), masker) = (incoming.into_parts(), Masker::new(hidden));
         let masked = |value: &[u8]| masker.mask(value).unwrap_or_else(|| value.to_vec());
-        let headers: Headers = parts.headers.iter().map(|(name, value)| (name.to_string(), masked(value.as_bytes()))).collect();
+        let headers: Headers = parts
+            .headers
+            .iter()
+            .map(|(name, value)| (name.to_string(), masked(value.as_bytes())))
+            .collect();
         policy::check_size(&headers)?;
-        let head = Response { status: parts.status.as_u16(), headers, body: Vec::new() };
-        let mut download = Self { head, body: body.into_data_stream().map_err(|error| Error::receiving(io::Error::other(error))).fuse().boxed() };
+        let head = Response {
+            status: parts.status.as_u16(),
+            headers,
+            body: Vec::new(),
+        };
+        let mut download = Self {
+            head,
+            body: body
+                .into_data_stream()
+                .map_err(|error| Error::receiving(io::Error::other(error)))
+                .fuse()
+                .boxed(),
+        };
         if parts.headers.contains_key(TRANSFER_ENCODING) {
             download.remove(&CONTENT_LENGTH);
         }
@@ -52,27 +72,41 @@ impl Download {
     pub(super) fn played(mut head: Response, method: &Method) -> Self {
         let body = Bytes::from(std::mem::take(&mut head.body));
         let length = body.len().to_string();
-        let mut download = Self { head, body: stream::iter([Ok(body)]).boxed() };
+        let mut download = Self {
+            head,
+            body: stream::iter([Ok(body)]).boxed(),
+        };
         if method != Method::HEAD {
             download.remove(&CONTENT_LENGTH);
-            download.head.headers.push((CONTENT_LENGTH.to_string(), length.into()));
+            download
+                .head
+                .headers
+                .push((CONTENT_LENGTH.to_string(), length.into()));
         }
         download
     }
 
     fn remove(&mut self, header: &HeaderName) {
-        self.head.headers.retain(|(name, _)| name != header.as_str());
+        self.head
+            .headers
+            .retain(|(name, _)| name != header.as_str());
     }
 
     fn masked(mut self, masker: Masker) -> Self {
         if !masker.keeps_length() {
             self.remove(&CONTENT_LENGTH);
         }
-        Self { body: masker.apply(self.body), ..self }
+        Self {
+            body: masker.apply(self.body),
+            ..self
+        }
     }
 
     async fn searched(mut self, masker: Masker) -> Self {
-        let (mut scanner, deadline) = (GzipScanner::new(masker.clone()), Instant::now() + PREVIEW_TIME);
+        let (mut scanner, deadline) = (
+            GzipScanner::new(masker.clone()),
+            Instant::now() + PREVIEW_TIME,
+        );
         let (mut read, mut passed, mut size) = (Vec::new(), Vec::new(), 0);
         while size < PREVIEW
             && let Ok(Some(chunk)) = timeout_at(deadline, self.body.next()).await
@@ -80,11 +114,21 @@ impl Download {
             read.push(chunk.clone());
             size += chunk.as_ref().map_or(PREVIEW, Bytes::len);
             match chunk.map(|chunk| scanner.push(chunk)) {
-                Ok(Err(_)) => return Self { body: stream::iter(read).chain(self.body).boxed(), ..self }.decoded().masked(masker),
+                Ok(Err(_)) => {
+                    return Self {
+                        body: stream::iter(read).chain(self.body).boxed(),
+                        ..self
+                    }
+                    .decoded()
+                    .masked(masker);
+                }
                 outcome => passed.push(outcome.flatten()),
             }
         }
-        Self { body: stream::iter(passed).chain(scanner.apply(self.body)).boxed(), ..self }
+        Self {
+            body: stream::iter(passed).chain(scanner.apply(self.body)).boxed(),
+            ..self
+        }
     }
 
     fn decoded(mut self) -> Self {
@@ -92,6 +136,11 @@ impl Download {
         self.remove(&CONTENT_LENGTH);
         let mut decoder = GzipDecoder::new(StreamReader::new(self.body.map_err(io::Error::other)));
         decoder.multiple_members(true);
-        Self { body: ReaderStream::with_capacity(decoder, CHUNK).map_err(Error::receiving).boxed(), ..self }
+        Self {
+            body: ReaderStream::with_capacity(decoder, CHUNK)
+                .map_err(Error::receiving)
+                .boxed(),
+            ..self
+        }
     }
 }

@@ -31,13 +31,20 @@ pub(super) trait Filter: Sized + Send + 'static {
 
     fn apply(self, body: Chunks) -> Chunks {
         let next = |left: Option<(Chunks, Self, Duration)>| async move {
-            let Some((mut body, mut filter, patience)) = left else { return Ok(None) };
-            let next = tokio::time::timeout(patience, body.try_next()).await.ok().transpose();
-            Ok(Some(match next.inspect_err(|error| filter.fail(error))? {
-                Some(Some(chunk)) => (filter.push(chunk)?, Some((body, filter, PAUSE))),
-                Some(None) => (filter.finish()?, None),
-                None => (filter.pause(), Some((body, filter, Duration::MAX))),
-            }))
+            let Some((mut body, mut filter, patience)) = left else {
+                return Ok(None);
+            };
+            let next = tokio::time::timeout(patience, body.try_next())
+                .await
+                .ok()
+                .transpose();
+            Ok(Some(
+                match next.inspect_err(|error| filter.fail(error))? {
+                    Some(Some(chunk)) => (filter.push(chunk)?, Some((body, filter, PAUSE))),
+                    Some(None) => (filter.finish()?, None),
+                    None => (filter.pause(), Some((body, filter, Duration::MAX))),
+                },
+            ))
         };
         stream::try_unfold(Some((body, self, PAUSE)), next).boxed()
     }

@@ -1,4 +1,5 @@
-//! Finds placeholders and masked credentials. They look like data, but must be neither sent to a server nor stored.
+//! Finds placeholders and masked credentials. They look like data, but must be neither sent to a
+//! server nor stored.
 
 use std::sync::LazyLock;
 
@@ -30,23 +31,35 @@ pub enum Mark {
 impl Mark {
     /// The mark that these bytes contain, as it is or in Base64.
     pub fn find(bytes: &[u8]) -> Option<Self> {
-        static PLACEHOLDERS: LazyLock<Vec<Finder<'static>>> = LazyLock::new(|| finders(PLACEHOLDER_MARK, PLACEHOLDER_MARK));
-        // Without its first two bytes, the mask has an asterisk in each of its spellings in Base64. A form escapes asterisks.
-        static MASKS: LazyLock<Vec<Finder<'static>>> = LazyLock::new(|| finders(MASK.split_at(2).1, &format!("{PLACEHOLDER_MARK}%2A")));
-        let has = |finders: &[Finder<'_>]| finders.iter().any(|finder| finder.find(bytes).is_some());
-        has(&PLACEHOLDERS).then(|| if has(&MASKS) { Self::Mask } else { Self::Placeholder })
+        static PLACEHOLDERS: LazyLock<Vec<Finder<'static>>> =
+            LazyLock::new(|| finders(PLACEHOLDER_MARK, PLACEHOLDER_MARK));
+        // Without its first two bytes, the mask has an asterisk in each of its spellings in Base64.
+        // A form escapes asterisks.
+        static MASKS: LazyLock<Vec<Finder<'static>>> =
+            LazyLock::new(|| finders(MASK.split_at(2).1, &format!("{PLACEHOLDER_MARK}%2A")));
+        let has =
+            |finders: &[Finder<'_>]| finders.iter().any(|finder| finder.find(bytes).is_some());
+        has(&PLACEHOLDERS).then(|| {
+            if has(&MASKS) {
+                Self::Mask
+            } else {
+                Self::Placeholder
+            }
+        })
     }
 
     /// Refuses a request that has this mark in one of its parts.
     pub(super) fn refusal(self, part: &str) -> Error {
         ErrorCode::Invalid.because(match self {
             Self::Mask => format!(
-                "a response contained your credential, which pravo masked, and the provider is writing the mask back in {part}; \
-                 log in with a credential that this object does not contain, or use an instance without the gateway for it"
+                "a response contained your credential, which pravo masked, and the provider is \
+                 writing the mask back in {part}; log in with a credential that this object does \
+                 not contain, or use an instance without the gateway for it"
             ),
             Self::Placeholder => format!(
-                "{part} contains the placeholder for your credential, as a presigned URL does, and pravo only replaces those in headers; \
-                 use an instance without the gateway for this"
+                "{part} contains the placeholder for your credential, as a presigned URL does, \
+                 and pravo only replaces those in headers; use an instance without the gateway \
+                 for this"
             ),
         })
     }
@@ -54,8 +67,15 @@ impl Mark {
 
 fn finders(text: &str, other_spelling: &str) -> Vec<Finder<'static>> {
     // Base64 encodes groups of three bytes, and the text can start anywhere in one.
-    let groups = text.as_bytes().windows((text.len() - 2) / 3 * 3).take(3).map(|groups| BASE64_STANDARD_NO_PAD.encode(groups));
-    groups.chain([text, other_spelling].map(str::to_owned)).map(|spelling| Finder::new(&spelling).into_owned()).collect()
+    let groups = text
+        .as_bytes()
+        .windows((text.len() - 2) / 3 * 3)
+        .take(3)
+        .map(|groups| BASE64_STANDARD_NO_PAD.encode(groups));
+    groups
+        .chain([text, other_spelling].map(str::to_owned))
+        .map(|spelling| Finder::new(&spelling).into_owned())
+        .collect()
 }
 
 /// Finds a mark in a body that arrives in chunks.
@@ -69,7 +89,8 @@ impl Scanner {
     pub(super) fn push(&mut self, chunk: &[u8]) -> Option<Mark> {
         self.tail.extend_from_slice(chunk);
         let found = Mark::find(&self.tail);
-        self.tail.drain(..self.tail.len().saturating_sub(MAX_SPELLING));
+        self.tail
+            .drain(..self.tail.len().saturating_sub(MAX_SPELLING));
         found
     }
 }
@@ -83,11 +104,23 @@ mod tests {
     #[test]
     fn marks_are_told_apart_at_every_offset_of_base64_and_across_chunks() {
         for prefix in ["", "a", "ab", "abc"] {
-            for (text, mark) in [(format!("{prefix}AKIA{PLACEHOLDER_MARK}%2F2026"), Mark::Placeholder), (format!("{prefix}{MASK}"), Mark::Mask)] {
-                for spelled in [format!("k8s-aws-v1.{}", BASE64_URL_SAFE_NO_PAD.encode(&text)), text] {
+            for (text, mark) in [
+                (
+                    format!("{prefix}AKIA{PLACEHOLDER_MARK}%2F2026"),
+                    Mark::Placeholder,
+                ),
+                (format!("{prefix}{MASK}"), Mark::Mask),
+            ] {
+                for spelled in [
+                    format!("k8s-aws-v1.{}", BASE64_URL_SAFE_NO_PAD.encode(&text)),
+                    text,
+                ] {
                     assert_eq!(Mark::find(spelled.as_bytes()), Some(mark), "{spelled}");
                     let mut scanner = Scanner::default();
-                    assert!(spelled.bytes().any(|byte| scanner.push(&[byte]).is_some()), "{spelled}");
+                    assert!(
+                        spelled.bytes().any(|byte| scanner.push(&[byte]).is_some()),
+                        "{spelled}"
+                    );
                 }
             }
         }

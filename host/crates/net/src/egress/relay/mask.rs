@@ -1,8 +1,10 @@
 //! Keeps credentials out of a response that is streamed.
 //!
-//! The end of each chunk is held back, because a secret may continue in the next one. How much is held back must not depend on whether it
-//! resembles a secret, or a program that has its guesses echoed could learn one byte after another. So it is the last unfinished line, which
-//! also lets the events of a watch pass at once. Only when the server pauses is as little held back as possible.
+//! The end of each chunk is held back, because a secret may continue in the next one. How much is
+//! held back must not depend on whether it resembles a secret, or a program that has its guesses
+//! echoed could learn one byte after another. So it is the last unfinished line, which also lets
+//! the events of a watch pass at once. Only when the server pauses is as little held back as
+//! possible.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};
@@ -18,7 +20,8 @@ use crate::error::{Error, ErrorCode};
 /// How many compressed bytes may be held back.
 const MAX_UNDECIDED: usize = 1 << 20;
 
-/// Replaces each secret with a mask. That can be neither written back nor stored, so the change cannot go unnoticed.
+/// Replaces each secret with a mask. That can be neither written back nor stored, so the change
+/// cannot go unnoticed.
 #[derive(Clone)]
 pub(super) struct Masker {
     secrets: Vec<String>,
@@ -27,7 +30,10 @@ pub(super) struct Masker {
 
 impl Masker {
     pub(super) fn new(secrets: Vec<String>) -> Self {
-        Self { secrets, held: Vec::new() }
+        Self {
+            secrets,
+            held: Vec::new(),
+        }
     }
 
     pub(super) fn has_secrets(&self) -> bool {
@@ -41,15 +47,30 @@ impl Masker {
 
     /// Masks a complete value.
     pub(super) fn mask(&self, bytes: &[u8]) -> Option<Vec<u8>> {
-        self.secrets.iter().fold(None, |masked: Option<Vec<u8>>, secret| replace(masked.as_deref().unwrap_or(bytes), secret).or(masked))
+        self.secrets
+            .iter()
+            .fold(None, |masked: Option<Vec<u8>>, secret| {
+                replace(masked.as_deref().unwrap_or(bytes), secret).or(masked)
+            })
     }
 
     /// Takes the next chunk. Returns what can be passed on, and whether anything has been masked.
     fn advance(&mut self, chunk: Bytes) -> (Bytes, bool) {
-        let window = if self.held.is_empty() { chunk } else { [&*self.held, &*chunk].concat().into() };
-        let (window, has_masked) = self.mask(&window).map_or((window, false), |masked| (masked.into(), true));
+        let window = if self.held.is_empty() {
+            chunk
+        } else {
+            [&*self.held, &*chunk].concat().into()
+        };
+        let (window, has_masked) = self
+            .mask(&window)
+            .map_or((window, false), |masked| (masked.into(), true));
         let longest = self.secrets.iter().map(String::len).max().unwrap_or(0);
-        let last_line = window.iter().rev().take(longest).take_while(|byte| **byte != b'\n').count();
+        let last_line = window
+            .iter()
+            .rev()
+            .take(longest)
+            .take_while(|byte| **byte != b'\n')
+            .count();
         let undecided = last_line.max(self.overlap(&window));
         (self.hold(window, undecided), has_masked)
     }
@@ -64,9 +85,16 @@ impl Masker {
     fn overlap(&self, bytes: &[u8]) -> usize {
         let of = |secret: &[u8]| {
             let tail = bytes.get(bytes.len().saturating_sub(secret.len())..)?;
-            memchr::memchr_iter(*secret.first()?, tail).filter_map(|at| tail.get(at..)).find(|end| secret.starts_with(end)).map(<[u8]>::len)
+            memchr::memchr_iter(*secret.first()?, tail)
+                .filter_map(|at| tail.get(at..))
+                .find(|end| secret.starts_with(end))
+                .map(<[u8]>::len)
         };
-        self.secrets.iter().filter_map(|secret| of(secret.as_bytes())).max().unwrap_or(0)
+        self.secrets
+            .iter()
+            .filter_map(|secret| of(secret.as_bytes()))
+            .max()
+            .unwrap_or(0)
     }
 }
 
@@ -92,7 +120,10 @@ fn replace(bytes: &[u8], secret: &str) -> Option<Vec<u8>> {
     let (mut masked, mut copied) = (Vec::with_capacity(bytes.len()), 0);
     for place in places {
         masked.extend_from_slice(bytes.get(copied..place)?);
-        masked.extend(MASK.bytes().chain(std::iter::repeat_n(b'*', secret.len().saturating_sub(MASK.len()))));
+        masked.extend(MASK.bytes().chain(std::iter::repeat_n(
+            b'*',
+            secret.len().saturating_sub(MASK.len()),
+        )));
         copied = place + secret.len();
     }
     masked.extend_from_slice(bytes.get(copied..)?);
@@ -121,7 +152,8 @@ impl Write for Search {
 /// Passes on a body in gzip as it is, and fails if there is a secret in it.
 pub(super) struct GzipScanner {
     decoder: MultiGzDecoder<Search>,
-    /// Whether the body has turned out not to be gzip, as a range from the middle of an object does.
+    /// Whether the body has turned out not to be gzip, as a range from the middle of an object
+    /// does.
     is_opaque: bool,
     held: Vec<u8>,
     /// The length of each chunk that is held, and how much had been decoded at its end.
@@ -130,27 +162,54 @@ pub(super) struct GzipScanner {
 
 impl GzipScanner {
     pub(super) fn new(masker: Masker) -> Self {
-        let decoder = MultiGzDecoder::new(Search { masker, searched: 0, has_found: false });
-        Self { decoder, is_opaque: false, held: Vec::new(), chunks: VecDeque::new() }
+        let decoder = MultiGzDecoder::new(Search {
+            masker,
+            searched: 0,
+            has_found: false,
+        });
+        Self {
+            decoder,
+            is_opaque: false,
+            held: Vec::new(),
+            chunks: VecDeque::new(),
+        }
     }
 
     /// Returns the chunks that have no part in the last `undecided` bytes that were decoded.
     fn release(&mut self, undecided: usize) -> Bytes {
-        let decided = self.decoder.get_ref().searched.saturating_sub(undecided as u64);
+        let decided = self
+            .decoder
+            .get_ref()
+            .searched
+            .saturating_sub(undecided as u64);
         let count = self.chunks.partition_point(|(_, end)| *end <= decided);
-        let rest = self.held.split_off(self.chunks.drain(..count).map(|(length, _)| length).sum());
+        let rest = self
+            .held
+            .split_off(self.chunks.drain(..count).map(|(length, _)| length).sum());
         std::mem::replace(&mut self.held, rest).into()
     }
 }
 
 impl Filter for GzipScanner {
     fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error> {
-        self.is_opaque = self.is_opaque || self.decoder.write_all(&chunk).and_then(|()| self.decoder.flush()).is_err();
+        self.is_opaque = self.is_opaque
+            || self
+                .decoder
+                .write_all(&chunk)
+                .and_then(|()| self.decoder.flush())
+                .is_err();
         let search = self.decoder.get_ref();
         if search.has_found {
-            return Err(ErrorCode::Denied.because("the response contains the credential in a compressed stream, where it cannot be masked"));
+            return Err(ErrorCode::Denied.because(
+                "the response contains the credential in a compressed stream, where it cannot be \
+                 masked",
+            ));
         }
-        let undecided = if self.is_opaque || self.held.len() >= MAX_UNDECIDED { 0 } else { search.masker.held.len() };
+        let undecided = if self.is_opaque || self.held.len() >= MAX_UNDECIDED {
+            0
+        } else {
+            search.masker.held.len()
+        };
         self.chunks.push_back((chunk.len(), search.searched));
         self.held.extend_from_slice(&chunk);
         Ok(self.release(undecided))
@@ -178,7 +237,15 @@ mod tests {
 
     /// What is passed on until the filter fails or the bytes run out.
     fn passed(filter: &mut impl Filter, bytes: &[u8], size: usize, pauses: bool) -> Vec<u8> {
-        let step = |chunk| Some([filter.push(Bytes::copy_from_slice(chunk)).ok()?, if pauses { filter.pause() } else { Bytes::new() }].concat());
+        let step = |chunk| {
+            Some(
+                [
+                    filter.push(Bytes::copy_from_slice(chunk)).ok()?,
+                    if pauses { filter.pause() } else { Bytes::new() },
+                ]
+                .concat(),
+            )
+        };
         bytes.chunks(size).map_while(step).flatten().collect()
     }
 
@@ -187,26 +254,44 @@ mod tests {
         let text = format!("s3 {SECRET}{SECRET} twelve\nbytes s3cret");
         for (size, pauses) in (1..=text.len()).flat_map(|size| [(size, false), (size, true)]) {
             let mut masker = masker();
-            let masked = [passed(&mut masker, text.as_bytes(), size, pauses), masker.finish().unwrap().into()].concat();
-            assert_eq!(String::from_utf8(masked).unwrap(), "s3 PRAVOPLACEHOLDER****PRAVOPLACEHOLDER**** PRAVOPLACEHOLDER*** s3cret", "{size}");
+            let masked = [
+                passed(&mut masker, text.as_bytes(), size, pauses),
+                masker.finish().unwrap().into(),
+            ]
+            .concat();
+            assert_eq!(
+                String::from_utf8(masked).unwrap(),
+                "s3 PRAVOPLACEHOLDER****PRAVOPLACEHOLDER**** PRAVOPLACEHOLDER*** s3cret",
+                "{size}"
+            );
         }
     }
 
     #[test]
     fn a_right_guess_is_held_back_like_a_wrong_one() {
         for guess in ["s3c", "s3x"] {
-            assert_eq!(masker().push(format!("an event\nechoed: {guess}").into()).unwrap(), "an event\n");
+            assert_eq!(
+                masker()
+                    .push(format!("an event\nechoed: {guess}").into())
+                    .unwrap(),
+                "an event\n"
+            );
         }
     }
 
     #[test]
     fn no_part_of_a_compressed_secret_is_passed_on() {
         let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::none());
-        encoder.write_all(format!("{} {SECRET} after", "x".repeat(100)).as_bytes()).unwrap();
+        encoder
+            .write_all(format!("{} {SECRET} after", "x".repeat(100)).as_bytes())
+            .unwrap();
         let compressed = encoder.finish().unwrap();
         for (size, pauses) in (1..40).flat_map(|size| [(size, false), (size, true)]) {
             let passed = passed(&mut GzipScanner::new(masker()), &compressed, size, pauses);
-            assert!(compressed.starts_with(&passed) && !passed.contains(&b's') && !passed.is_empty(), "{size}: {passed:?}");
+            assert!(
+                compressed.starts_with(&passed) && !passed.contains(&b's') && !passed.is_empty(),
+                "{size}: {passed:?}"
+            );
         }
     }
 }

@@ -1,7 +1,8 @@
 //! Passes on a request of a program that has its own HTTP client.
 //!
-//! The policy, the throttle, the credential and the connections are those of [`Sender::send`]. The rest is left to the program: nothing is
-//! retried or decoded, no time limit applies, and bodies of any size are streamed.
+//! The policy, the throttle, the credential and the connections are those of [`Sender::send`]. The
+//! rest is left to the program: nothing is retried or decoded, no time limit applies, and bodies of
+//! any size are streamed.
 
 mod disclosed;
 mod download;
@@ -36,7 +37,8 @@ use crate::credential::resolved::Resolved;
 use crate::error::{Error, ErrorCode};
 use crate::lock;
 
-/// How long a request counts towards the limit `requests`. A long poll or a large upload would otherwise hold up all others.
+/// How long a request counts towards the limit `requests`. A long poll or a large upload would
+/// otherwise hold up all others.
 const MAX_TURN: Duration = Duration::from_secs(1);
 
 /// The number of apply calls that are running.
@@ -45,7 +47,11 @@ pub(crate) struct Writers(pub(crate) watch::Receiver<usize>);
 
 impl Writers {
     pub(crate) fn phase(&self) -> Phase {
-        if *self.0.borrow() > 0 { Phase::Apply } else { Phase::Plan }
+        if *self.0.borrow() > 0 {
+            Phase::Apply
+        } else {
+            Phase::Plan
+        }
     }
 
     async fn ended(mut self) {
@@ -67,72 +73,169 @@ pub(crate) struct Relayed {
 
 impl Egress {
     /// Sends a request if the policy allows it, and returns as soon as the response begins.
-    pub(crate) async fn relay(&self, request: Relayed, writers: &Writers, disclosed: &Disclosed, buffers: &Buffers) -> Result<Download, Error> {
-        let Relayed { method, origin, target, headers, body } = request;
-        let head = Request { headers, keep_encoding: true, replace_only_placeholders: true, ..Request::new(method, format!("{origin}{target}")) };
+    pub(crate) async fn relay(
+        &self,
+        request: Relayed,
+        writers: &Writers,
+        disclosed: &Disclosed,
+        buffers: &Buffers,
+    ) -> Result<Download, Error> {
+        let Relayed {
+            method,
+            origin,
+            target,
+            headers,
+            body,
+        } = request;
+        let head = Request {
+            headers,
+            keep_encoding: true,
+            replace_only_placeholders: true,
+            ..Request::new(method, format!("{origin}{target}"))
+        };
         let shown = policy::describe(&head.method, &head.url);
-        let upload = Upload::begin(body, buffers).await.map_err(|error| error.about(&shown))?;
-        // The policy knows nothing about a body in a file, and the same goes for one that has not arrived yet.
-        let request = Request { body: upload.whole().map_or(Body::File(String::new()), Body::Bytes), ..head };
-        let shown = self.aws_action(&request).map(|action| format!("{shown} ({})", one_line(&action, 200))).unwrap_or(shown);
+        let upload = Upload::begin(body, buffers)
+            .await
+            .map_err(|error| error.about(&shown))?;
+        // The policy knows nothing about a body in a file, and the same goes for one that has not
+        // arrived yet.
+        let request = Request {
+            body: upload
+                .whole()
+                .map_or(Body::File(String::new()), Body::Bytes),
+            ..head
+        };
+        let shown = self
+            .aws_action(&request)
+            .map(|action| format!("{shown} ({})", one_line(&action, 200)))
+            .unwrap_or(shown);
         let issues_nothing = self.reads_stored_secret(&request).await;
-        let relay = Relay { sender: Sender::new(self, writers.phase(), Usage::default()), shown: &shown, writers, disclosed, buffers };
-        relay.run(Request { issues_nothing, ..request }, &target, upload).await.map_err(|error| error.about(&shown))
+        let relay = Relay {
+            sender: Sender::new(self, writers.phase(), Usage::default()),
+            shown: &shown,
+            writers,
+            disclosed,
+            buffers,
+        };
+        relay
+            .run(
+                Request {
+                    issues_nothing,
+                    ..request
+                },
+                &target,
+                upload,
+            )
+            .await
+            .map_err(|error| error.about(&shown))
     }
 
     /// Most requests to a service of AWS have the same method and URL, and differ only in this.
     fn aws_action(&self, request: &Request) -> Option<String> {
         let url = Url::parse(&request.url).ok()?;
-        let (method, headers, query) = (&request.method, &request.headers, url.query().unwrap_or_default());
-        let body = if let Body::Bytes(bytes) = &request.body { Some(&**bytes) } else { None };
-        HttpRequest { method, host: &host_of(&url)?, path: url.path(), query, headers, body }.aws_action(&self.configured())
+        let (method, headers, query) = (
+            &request.method,
+            &request.headers,
+            url.query().unwrap_or_default(),
+        );
+        let body = if let Body::Bytes(bytes) = &request.body {
+            Some(&**bytes)
+        } else {
+            None
+        };
+        HttpRequest {
+            method,
+            host: &host_of(&url)?,
+            path: url.path(),
+            query,
+            headers,
+            body,
+        }
+        .aws_action(&self.configured())
     }
 }
 
-/// Checks that parsing the URL has not changed what it refers to. For S3, `a/../b` and `b` are different objects.
+/// Checks that parsing the URL has not changed what it refers to. For S3, `a/../b` and `b` are
+/// different objects.
 fn check_target(request: &Checked, target: &str) -> Result<(), Error> {
     let path = target.split_once('?').map_or(target, |(path, _)| path);
     if !percent_decode_str(path).eq(percent_decode_str(request.url.path())) {
-        let reason =
-            format!("the path was written as {path}, and pravo cannot send a segment . or .. or a backslash unchanged; rename what it refers to");
+        let reason = format!(
+            "the path was written as {path}, and pravo cannot send a segment . or .. or a \
+             backslash unchanged; rename what it refers to"
+        );
         return Err(ErrorCode::Invalid.because(reason));
     }
     // This goes for a read too, because the server would answer that there is no such object.
-    Mark::find(&percent_decode_str(target).collect::<Vec<_>>()).map_or(Ok(()), |mark| Err(mark.refusal("the URL")))
+    Mark::find(&percent_decode_str(target).collect::<Vec<_>>())
+        .map_or(Ok(()), |mark| Err(mark.refusal("the URL")))
 }
 
-/// Checks that a write has no mask in its headers, and no mark in the part of its body that has been read.
+/// Checks that a write has no mask in its headers, and no mark in the part of its body that has
+/// been read.
 fn check_write(request: &Checked, upload: &Upload) -> Result<(), Error> {
     if request.is_read {
         return Ok(());
     }
-    match request.headers.iter().find(|(_, value)| Mark::find(value.as_bytes()) == Some(Mark::Mask)) {
+    match request
+        .headers
+        .iter()
+        .find(|(_, value)| Mark::find(value.as_bytes()) == Some(Mark::Mask))
+    {
         Some((name, _)) => Err(Mark::Mask.refusal(&format!("the header {name}"))),
-        None => upload.mark().map_or(Ok(()), |mark| Err(mark.refusal("the body"))),
+        None => upload
+            .mark()
+            .map_or(Ok(()), |mark| Err(mark.refusal("the body"))),
     }
 }
 
 /// The encodings that a request accepts, without those in which a credential could not be found.
 fn accepted_encodings(headers: &Headers) -> Option<HeaderValue> {
-    let (_, value) = headers.iter().find(|(name, _)| name == ACCEPT_ENCODING.as_str())?;
-    let is_searchable = |coding: &&str| coding.split(';').next().is_some_and(|name| matches!(name.trim(), "gzip" | "identity"));
-    let kept = String::from_utf8_lossy(value).split(',').filter(is_searchable).collect::<Vec<_>>().join(",");
-    HeaderValue::try_from(if kept.is_empty() { "identity" } else { kept.trim() }).ok()
+    let (_, value) = headers
+        .iter()
+        .find(|(name, _)| name == ACCEPT_ENCODING.as_str())?;
+    let is_searchable = |coding: &&str| {
+        coding
+            .split(';')
+            .next()
+            .is_some_and(|name| matches!(name.trim(), "gzip" | "identity"))
+    };
+    let kept = String::from_utf8_lossy(value)
+        .split(',')
+        .filter(is_searchable)
+        .collect::<Vec<_>>()
+        .join(",");
+    HeaderValue::try_from(if kept.is_empty() {
+        "identity"
+    } else {
+        kept.trim()
+    })
+    .ok()
 }
 
-/// Undoes what the policy arranges for components, which have no HTTP client and no signer of their own.
+/// Undoes what the policy arranges for components, which have no HTTP client and no signer of their
+/// own.
 fn adapt(request: &mut Checked, accepted: Option<HeaderValue>) {
-    if let Some(accepted) = accepted.filter(|_| request.decodes && !request.headers.contains_key(RANGE)) {
+    if let Some(accepted) =
+        accepted.filter(|_| request.decodes && !request.headers.contains_key(RANGE))
+    {
         request.headers.insert(ACCEPT_ENCODING, accepted);
     }
     request.decodes = false;
-    // An anonymous request stays anonymous, unless the operator has asked for signatures for exactly this service.
-    if !request.headers.contains_key(AUTHORIZATION) && !matches!(request.route.host.terms().credential, Some(Credential::Aws { .. })) {
+    // An anonymous request stays anonymous, unless the operator has asked for signatures for
+    // exactly this service.
+    if !request.headers.contains_key(AUTHORIZATION)
+        && !matches!(
+            request.route.host.terms().credential,
+            Some(Credential::Aws { .. })
+        )
+    {
         request.aws_scope = None;
     }
 }
 
-/// What a request to S3 states in place of its body's hash. S3 signs this statement and checks the body against it.
+/// What a request to S3 states in place of its body's hash. S3 signs this statement and checks the
+/// body against it.
 fn declared_hash(request: &Checked) -> Option<&str> {
     request.aws_scope.as_ref().filter(|scope| scope.is_s3())?;
     request.headers.get("x-amz-content-sha256")?.to_str().ok()
@@ -148,13 +251,20 @@ struct Relay<'a> {
 }
 
 impl Relay<'_> {
-    async fn run(&self, request: Request, target: &str, mut upload: Upload) -> Result<Download, Error> {
+    async fn run(
+        &self,
+        request: Request,
+        target: &str,
+        mut upload: Upload,
+    ) -> Result<Download, Error> {
         let (egress, accepted) = (self.sender.egress, accepted_encodings(&request.headers));
         let mut request = self.sender.check(request, None, self.shown)?;
         let log = |error: &Error| egress.log_refusal(self.shown, &error.message);
         check_target(&request, target).inspect_err(log)?;
         adapt(&mut request, accepted);
-        if egress.network.cassette().is_some() || (request.aws_scope.is_some() && declared_hash(&request).is_none()) {
+        if egress.network.cassette().is_some()
+            || (request.aws_scope.is_some() && declared_hash(&request).is_none())
+        {
             request.body = Body::Bytes(upload.complete(self.buffers).await.inspect_err(log)?);
         }
         check_write(&request, &upload).inspect_err(log)?;
@@ -163,15 +273,30 @@ impl Relay<'_> {
 
     async fn respond(&self, request: Checked, upload: Upload) -> Result<Download, Error> {
         let network = &self.sender.egress.network;
-        let Some(cassette) = network.cassette() else { return self.attempts(&request, upload).await };
+        let Some(cassette) = network.cassette() else {
+            return self.attempts(&request, upload).await;
+        };
         if cassette.is_playing() {
             let outcome = cassette.exchange(&request, std::future::pending()).await;
-            self.sender.log(self.shown, outcome.as_ref().ok(), outcome.as_ref().err(), Duration::ZERO);
+            self.sender.log(
+                self.shown,
+                outcome.as_ref().ok(),
+                outcome.as_ref().err(),
+                Duration::ZERO,
+            );
             return outcome.map(|response| Download::played(response, &request.method));
         }
         match self.attempts(&request, upload).await {
-            Ok(download) => Ok(record::recorded(download, network.clone(), request, self.buffers)),
-            Err(error) => cassette.exchange(&request, async { Err(error) }).await.map(|response| Download::played(response, &request.method)),
+            Ok(download) => Ok(record::recorded(
+                download,
+                network.clone(),
+                request,
+                self.buffers,
+            )),
+            Err(error) => cassette
+                .exchange(&request, async { Err(error) })
+                .await
+                .map(|response| Download::played(response, &request.method)),
         }
     }
 
@@ -184,16 +309,36 @@ impl Relay<'_> {
             return Ok(download);
         }
         let renewed = self.credential(request, Some(&credential)).await?;
-        if is_repeatable && *renewed != *credential { self.attempt(request, &renewed, &upload).await } else { Ok(download) }
+        if is_repeatable && *renewed != *credential {
+            self.attempt(request, &renewed, &upload).await
+        } else {
+            Ok(download)
+        }
     }
 
-    async fn credential(&self, request: &Checked, refused: Option<&Resolved>) -> Result<Arc<Resolved>, Error> {
+    async fn credential(
+        &self,
+        request: &Checked,
+        refused: Option<&Resolved>,
+    ) -> Result<Arc<Resolved>, Error> {
         // If a token server is unreachable, it is still the credential that is missing.
-        let outcome = self.sender.credential(&request.route, refused).await.map_err(|error| ErrorCode::Credential.because(error.message));
-        outcome.inspect_err(|error| self.sender.log(self.shown, None, Some(error), Duration::ZERO))
+        let outcome = self
+            .sender
+            .credential(&request.route, refused)
+            .await
+            .map_err(|error| ErrorCode::Credential.because(error.message));
+        outcome.inspect_err(|error| {
+            self.sender
+                .log(self.shown, None, Some(error), Duration::ZERO)
+        })
     }
 
-    async fn attempt(&self, request: &Checked, credential: &Resolved, upload: &Mutex<Upload>) -> Result<Download, Error> {
+    async fn attempt(
+        &self,
+        request: &Checked,
+        credential: &Resolved,
+        upload: &Mutex<Upload>,
+    ) -> Result<Download, Error> {
         let throttle = self.sender.throttle(&request.host);
         let turn = self.sender.await_turn(&throttle, &request.route).await?;
         let start = Instant::now();
@@ -204,17 +349,37 @@ impl Relay<'_> {
             Ok(outcome) => outcome,
             Err(_) => exchange.await,
         };
-        self.sender.log(self.shown, outcome.as_ref().ok().map(|download| &download.head), outcome.as_ref().err(), start.elapsed());
+        self.sender.log(
+            self.shown,
+            outcome.as_ref().ok().map(|download| &download.head),
+            outcome.as_ref().err(),
+            start.elapsed(),
+        );
         outcome
     }
 
-    async fn exchange(&self, request: &Checked, credential: &Resolved, upload: &Mutex<Upload>) -> Result<Download, Error> {
+    async fn exchange(
+        &self,
+        request: &Checked,
+        credential: &Resolved,
+        upload: &Mutex<Upload>,
+    ) -> Result<Download, Error> {
         let egress = self.sender.egress;
-        let connector = request.connector(egress, credential.identity.clone()).await?;
-        let client = egress.network.clients.get(&connector, &egress.network.roots)?;
+        let connector = request
+            .connector(egress, credential.identity.clone())
+            .await?;
+        let client = egress
+            .network
+            .clients
+            .get(&connector, &egress.network.roots)?;
         let writers = (!request.is_read).then_some(self.writers);
         let is_late = || writers.is_some_and(|writers| writers.phase() == Phase::Plan);
-        let late = || ErrorCode::Denied.because("the apply call ended before this write was complete, and only reads are sent outside of one");
+        let late = || {
+            ErrorCode::Denied.because(
+                "the apply call ended before this write was complete, and only reads are sent \
+                 outside of one",
+            )
+        };
         let build = || async {
             if is_late() {
                 return Err(late());
@@ -222,16 +387,32 @@ impl Relay<'_> {
             let (body, length) = lock(upload).body(writers)?;
             let digest = match (declared_hash(request), &request.body) {
                 (Some(declared), _) => Some(declared.to_owned()),
-                (None, Body::Bytes(body)) if request.aws_scope.is_some() => Some(request::hash(body)),
+                (None, Body::Bytes(body)) if request.aws_scope.is_some() => {
+                    Some(request::hash(body))
+                }
                 (None, _) => None,
             };
-            request::assemble(request, credential, Payload { body, length, digest })
+            request::assemble(
+                request,
+                credential,
+                Payload {
+                    body,
+                    length,
+                    digest,
+                },
+            )
         };
         let incoming = client.send(build).await;
         if let Some(mark) = lock(upload).streamed_mark() {
             return Err(mark.refusal("the body"));
         }
-        let incoming = incoming.map_err(|error| if lock(upload).was_cut_off() { late() } else { error })?;
+        let incoming = incoming.map_err(|error| {
+            if lock(upload).was_cut_off() {
+                late()
+            } else {
+                error
+            }
+        })?;
         let mut hidden = super::send::hidden(credential, &connector, incoming.status());
         // A recording must not contain a credential, whoever knows it.
         if egress.network.cassette().is_none() {

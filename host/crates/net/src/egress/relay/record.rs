@@ -1,4 +1,5 @@
-//! Adds a streamed exchange to the cassette when its body ends, or when the program stops reading it.
+//! Adds a streamed exchange to the cassette when its body ends, or when the program stops reading
+//! it.
 
 use std::sync::Arc;
 
@@ -13,12 +14,33 @@ use crate::egress::policy::Checked;
 use crate::egress::{Network, Response};
 use crate::error::{Error, ErrorCode};
 
-pub(super) fn recorded(download: Download, network: Arc<Network>, request: Checked, buffers: &Buffers) -> Download {
+pub(super) fn recorded(
+    download: Download,
+    network: Arc<Network>,
+    request: Checked,
+    buffers: &Buffers,
+) -> Download {
     let Download { head, body } = download;
-    let response = Some(Response { status: head.status, headers: head.headers.clone(), body: Vec::new() });
-    let length = head.header("content-length").and_then(|length| length.parse().ok());
-    let recorder = Recorder { network, request, length, response, pool: buffers.recorded.clone(), share: None };
-    Download { head, body: recorder.apply(body) }
+    let response = Some(Response {
+        status: head.status,
+        headers: head.headers.clone(),
+        body: Vec::new(),
+    });
+    let length = head
+        .header("content-length")
+        .and_then(|length| length.parse().ok());
+    let recorder = Recorder {
+        network,
+        request,
+        length,
+        response,
+        pool: buffers.recorded.clone(),
+        share: None,
+    };
+    Download {
+        head,
+        body: recorder.apply(body),
+    }
 }
 
 struct Recorder {
@@ -33,10 +55,19 @@ struct Recorder {
 
 impl Filter for Recorder {
     fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error> {
-        let Some(response) = &mut self.response else { return Ok(chunk) };
-        let Ok(more) = self.pool.clone().try_acquire_many_owned(u32::try_from(chunk.len()).unwrap_or(u32::MAX)) else {
+        let Some(response) = &mut self.response else {
+            return Ok(chunk);
+        };
+        let Ok(more) = self
+            .pool
+            .clone()
+            .try_acquire_many_owned(u32::try_from(chunk.len()).unwrap_or(u32::MAX))
+        else {
             self.response = None;
-            return Err(ErrorCode::TooLarge.because(format!("the responses that are being recorded can have at most {} MiB", MAX_HELD >> 20)));
+            return Err(ErrorCode::TooLarge.because(format!(
+                "the responses that are being recorded can have at most {} MiB",
+                MAX_HELD >> 20
+            )));
         };
         match &mut self.share {
             Some(share) => share.merge(more),
@@ -61,9 +92,19 @@ impl Filter for Recorder {
 }
 
 impl Recorder {
-    fn record(&mut self, outcome: impl FnOnce(Response) -> Result<Response, Error>) -> Result<(), Error> {
-        let (Some(response), Some(cassette)) = (self.response.take(), self.network.cassette()) else { return Ok(()) };
-        cassette.exchange(&self.request, async { outcome(response) }).now_or_never().transpose().map(drop)
+    fn record(
+        &mut self,
+        outcome: impl FnOnce(Response) -> Result<Response, Error>,
+    ) -> Result<(), Error> {
+        let (Some(response), Some(cassette)) = (self.response.take(), self.network.cassette())
+        else {
+            return Ok(());
+        };
+        cassette
+            .exchange(&self.request, async { outcome(response) })
+            .now_or_never()
+            .transpose()
+            .map(drop)
     }
 }
 

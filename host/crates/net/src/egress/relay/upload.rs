@@ -1,5 +1,5 @@
-//! The body of a relayed request. A small one is held in memory, where the policy can inspect it. A large one is streamed, unless it has
-//! to be hashed or recorded.
+//! The body of a relayed request. A small one is held in memory, where the policy can inspect it. A
+//! large one is streamed, unless it has to be hashed or recorded.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,11 +19,12 @@ use crate::error::{Error, ErrorCode};
 /// The largest body that the policy inspects. Kubernetes accepts 3 MiB.
 const MAX_INSPECTED: u32 = 4 << 20;
 
-/// The largest body that is hashed or recorded. The code of a Lambda function takes up to 67 MiB in Base64.
+/// The largest body that is hashed or recorded. The code of a Lambda function takes up to 67 MiB in
+/// Base64.
 pub(super) const MAX_HELD: u32 = 128 << 20;
 
-/// The memory for the bodies of one process. Requests wait for their share, and one that has a share of the first pool can wait for the second
-/// without a deadlock.
+/// The memory for the bodies of one process. Requests wait for their share, and one that has a
+/// share of the first pool can wait for the second without a deadlock.
 pub(crate) struct Buffers {
     inspected: Arc<Semaphore>,
     held: Arc<Semaphore>,
@@ -33,7 +34,11 @@ pub(crate) struct Buffers {
 impl Default for Buffers {
     fn default() -> Self {
         let pool = |bytes: u32| Arc::new(Semaphore::new(bytes as usize));
-        Self { inspected: pool(16 * MAX_INSPECTED), held: pool(2 * MAX_HELD), recorded: pool(MAX_HELD) }
+        Self {
+            inspected: pool(16 * MAX_INSPECTED),
+            held: pool(2 * MAX_HELD),
+            recorded: pool(MAX_HELD),
+        }
     }
 }
 
@@ -68,7 +73,13 @@ impl Upload {
     /// Reads the body if it is small.
     pub(super) async fn begin(body: Incoming, buffers: &Buffers) -> Result<Self, Error> {
         let length = body.size_hint().exact();
-        let mut upload = Self { start: Bytes::new(), rest: Rest::Unread(body), length, is_cut_off: Arc::default(), streamed_mark: Arc::default() };
+        let mut upload = Self {
+            start: Bytes::new(),
+            rest: Rest::Unread(body),
+            length,
+            is_cut_off: Arc::default(),
+            streamed_mark: Arc::default(),
+        };
         upload.read(MAX_INSPECTED, &buffers.inspected).await?;
         Ok(upload)
     }
@@ -76,7 +87,12 @@ impl Upload {
     /// Reads all of the body.
     pub(super) async fn complete(&mut self, buffers: &Buffers) -> Result<Bytes, Error> {
         self.read(MAX_HELD, &buffers.held).await?;
-        let too_large = || ErrorCode::TooLarge.because(format!("a body that has to be signed or recorded can have at most {} MiB", MAX_HELD >> 20));
+        let too_large = || {
+            ErrorCode::TooLarge.because(format!(
+                "a body that has to be signed or recorded can have at most {} MiB",
+                MAX_HELD >> 20
+            ))
+        };
         self.whole().ok_or_else(too_large)
     }
 
@@ -87,9 +103,17 @@ impl Upload {
 
     /// Reads until the body ends or turns out to be larger than `most`.
     async fn read(&mut self, most: u32, pool: &Arc<Semaphore>) -> Result<(), Error> {
-        let expected = self.length.map_or(Some(most), |length| u32::try_from(length).ok().filter(|length| *length <= most));
-        let (Rest::Unread(body), Some(expected)) = (&mut self.rest, expected) else { return Ok(()) };
-        let mut share = pool.clone().acquire_many_owned(expected).await.map_err(|error| ErrorCode::Other.because(error.to_string()))?;
+        let expected = self.length.map_or(Some(most), |length| {
+            u32::try_from(length).ok().filter(|length| *length <= most)
+        });
+        let (Rest::Unread(body), Some(expected)) = (&mut self.rest, expected) else {
+            return Ok(());
+        };
+        let mut share = pool
+            .clone()
+            .acquire_many_owned(expected)
+            .await
+            .map_err(|error| ErrorCode::Other.because(error.to_string()))?;
         let mut bytes = Vec::from(std::mem::take(&mut self.start));
         bytes.reserve_exact(self.length.map_or(0, |_| expected as usize));
         while bytes.len() <= most as usize {
@@ -97,27 +121,51 @@ impl Upload {
                 self.rest = Rest::None;
                 break;
             };
-            let frame = frame.map_err(|error| ErrorCode::Cancelled.because(format!("the provider did not finish the request: {error}")))?;
+            let frame = frame.map_err(|error| {
+                ErrorCode::Cancelled
+                    .because(format!("the provider did not finish the request: {error}"))
+            })?;
             bytes.extend_from_slice(&frame.into_data().unwrap_or_default());
         }
         bytes.shrink_to_fit();
-        self.start = Bytes::from_owner(Counted { _share: share.split(bytes.len().min(share.num_permits())), bytes });
+        self.start = Bytes::from_owner(Counted {
+            _share: share.split(bytes.len().min(share.num_permits())),
+            bytes,
+        });
         Ok(())
     }
 
-    /// The body to send, and its length if that is known. A streamed body can be sent once. That of a write breaks off when `writers` have
-    /// ended, or before a mark is complete.
-    pub(super) fn body(&mut self, writers: Option<&Writers>) -> Result<(RequestBody, Option<u64>), Error> {
+    /// The body to send, and its length if that is known. A streamed body can be sent once. That of
+    /// a write breaks off when `writers` have ended, or before a mark is complete.
+    pub(super) fn body(
+        &mut self,
+        writers: Option<&Writers>,
+    ) -> Result<(RequestBody, Option<u64>), Error> {
         if let Some(whole) = self.whole() {
-            return Ok((Full::new(whole).map_err(|never| match never {}).boxed(), Some(self.start.len() as u64)));
+            return Ok((
+                Full::new(whole).map_err(|never| match never {}).boxed(),
+                Some(self.start.len() as u64),
+            ));
         }
         let Rest::Unread(rest) = std::mem::replace(&mut self.rest, Rest::Sent) else {
-            return Err(ErrorCode::Connect.because("the server did not accept the request; it may be overloaded or shutting down"));
+            return Err(ErrorCode::Connect.because(
+                "the server did not accept the request; it may be overloaded or shutting down",
+            ));
         };
-        let (mut scanner, streamed_mark) = (writers.map(|_| Scanner::default()), self.streamed_mark.clone());
+        let (mut scanner, streamed_mark) = (
+            writers.map(|_| Scanner::default()),
+            self.streamed_mark.clone(),
+        );
         let unless_marked = move |chunk: Bytes| {
-            let mark = scanner.as_mut().and_then(|scanner| scanner.push(&chunk)).map(|mark| streamed_mark.get_or_init(|| mark));
-            std::future::ready(if mark.is_some() { Err(io::Error::from(io::ErrorKind::InvalidData)) } else { Ok(chunk) })
+            let mark = scanner
+                .as_mut()
+                .and_then(|scanner| scanner.push(&chunk))
+                .map(|mark| streamed_mark.get_or_init(|| mark));
+            std::future::ready(if mark.is_some() {
+                Err(io::Error::from(io::ErrorKind::InvalidData))
+            } else {
+                Ok(chunk)
+            })
         };
         let (writers, is_cut_off) = (writers.cloned(), self.is_cut_off.clone());
         let ended = async move {
@@ -127,13 +175,27 @@ impl Upload {
             }
             is_cut_off.store(true, Ordering::SeqCst);
         };
-        let chunks = stream::iter([Ok(std::mem::take(&mut self.start))]).chain(rest.into_data_stream().map_err(io::Error::other));
+        let chunks = stream::iter([Ok(std::mem::take(&mut self.start))])
+            .chain(rest.into_data_stream().map_err(io::Error::other));
         // The error keeps a body of unknown length from ending as if it were complete.
         let is_cut_off = self.is_cut_off.clone();
         let failure = stream::iter([()]).filter_map(move |()| {
-            std::future::ready(is_cut_off.load(Ordering::SeqCst).then(|| Err(io::Error::from(io::ErrorKind::PermissionDenied))))
+            std::future::ready(
+                is_cut_off
+                    .load(Ordering::SeqCst)
+                    .then(|| Err(io::Error::from(io::ErrorKind::PermissionDenied))),
+            )
         });
-        Ok((BodyExt::boxed(StreamBody::new(chunks.and_then(unless_marked).take_until(ended).chain(failure).map_ok(Frame::data))), self.length))
+        Ok((
+            BodyExt::boxed(StreamBody::new(
+                chunks
+                    .and_then(unless_marked)
+                    .take_until(ended)
+                    .chain(failure)
+                    .map_ok(Frame::data),
+            )),
+            self.length,
+        ))
     }
 
     /// The mark in what has been read so far.

@@ -1,4 +1,5 @@
-//! Tells a stored secret in Vault from a credential that would be issued. Their paths can be the same, so Vault is asked.
+//! Tells a stored secret in Vault from a credential that would be issued. Their paths can be the
+//! same, so Vault is asked.
 
 use pravo_model::capability::{Denial, HttpRequest, Service};
 use serde_json::Value;
@@ -11,26 +12,64 @@ use crate::egress::{Egress, Phase, Request, Sender, Usage};
 const STORES: [&str; 5] = ["kv", "generic", "cubbyhole", "ns_cubbyhole", "pki"];
 
 impl Egress {
-    /// Whether a request would be refused for the words in its path alone, although it goes to an engine that only stores.
+    /// Whether a request would be refused for the words in its path alone, although it goes to an
+    /// engine that only stores.
     pub(super) async fn reads_stored_secret(&self, request: &Request) -> bool {
-        let Some(lookup) = self.mount_lookup(request) else { return false };
-        let Ok(response) = Sender::new(self, Phase::Plan, Usage::default()).send(lookup).await else { return false };
+        let Some(lookup) = self.mount_lookup(request) else {
+            return false;
+        };
+        let Ok(response) = Sender::new(self, Phase::Plan, Usage::default())
+            .send(lookup)
+            .await
+        else {
+            return false;
+        };
         let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
-        answer.pointer("/data/type").and_then(Value::as_str).is_some_and(|engine| STORES.contains(&engine))
+        answer
+            .pointer("/data/type")
+            .and_then(Value::as_str)
+            .is_some_and(|engine| STORES.contains(&engine))
     }
 
-    /// The request by which Vault's own command line finds the engine of a path. A token that may use the path may also send this.
+    /// The request by which Vault's own command line finds the engine of a path. A token that may
+    /// use the path may also send this.
     fn mount_lookup(&self, request: &Request) -> Option<Request> {
-        let url = Url::parse(&request.url).ok().filter(|_| request.method == "GET")?;
-        let ((base, path), host, grants) = (url.path().split_once("/v1/")?, host_of(&url)?, self.configured());
+        let url = Url::parse(&request.url)
+            .ok()
+            .filter(|_| request.method == "GET")?;
+        let ((base, path), host, grants) = (
+            url.path().split_once("/v1/")?,
+            host_of(&url)?,
+            self.configured(),
+        );
         let (query, headers) = (url.query().unwrap_or_default(), &request.headers);
-        let wire = HttpRequest { method: "GET", host: &host, path: url.path(), query, headers, body: Some(&[]) };
+        let wire = HttpRequest {
+            method: "GET",
+            host: &host,
+            path: url.path(),
+            query,
+            headers,
+            body: Some(&[]),
+        };
         // With an escape, the policy and this function might not see the same `v1`.
-        if base.contains('%') || wire.service(&grants)? != Service::Vault || !matches!(wire.check_read(&grants), Err(Denial::Credentials(_))) {
+        if base.contains('%')
+            || wire.service(&grants)? != Service::Vault
+            || !matches!(wire.check_read(&grants), Err(Denial::Credentials(_)))
+        {
             return None;
         }
-        let mut lookup = Request::new("GET", format!("{}{base}/v1/sys/internal/ui/mounts/{path}", url.origin().ascii_serialization()));
-        lookup.headers = headers.iter().filter(|(name, _)| name.eq_ignore_ascii_case("x-vault-namespace")).cloned().collect();
+        let mut lookup = Request::new(
+            "GET",
+            format!(
+                "{}{base}/v1/sys/internal/ui/mounts/{path}",
+                url.origin().ascii_serialization()
+            ),
+        );
+        lookup.headers = headers
+            .iter()
+            .filter(|(name, _)| name.eq_ignore_ascii_case("x-vault-namespace"))
+            .cloned()
+            .collect();
         Some(lookup)
     }
 }

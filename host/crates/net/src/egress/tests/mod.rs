@@ -33,9 +33,21 @@ impl Client {
 
     fn behind(proxy: &str, grants: Value) -> Self {
         let root = tempfile::tempdir().unwrap();
-        let environment = Environment::from_iter([("ALL_PROXY", proxy), ("PATH", "/usr/bin:/bin"), ("PASSWORD", "open-sesame")]);
+        let environment = Environment::from_iter([
+            ("ALL_PROXY", proxy),
+            ("PATH", "/usr/bin:/bin"),
+            ("PASSWORD", "open-sesame"),
+        ]);
         let network = Arc::new(Network::new(root.path(), &environment));
-        Self { egress: Egress::new(network, "test/guest", serde_json::from_value(grants).unwrap(), Limits::default()), root }
+        Self {
+            egress: Egress::new(
+                network,
+                "test/guest",
+                serde_json::from_value(grants).unwrap(),
+                Limits::default(),
+            ),
+            root,
+        }
     }
 
     /// A provider that may reach a server.
@@ -75,7 +87,10 @@ impl Request {
 #[track_caller]
 fn assert_fails<T: std::fmt::Debug>(outcome: Result<T, Error>, code: ErrorCode, words: &str) {
     let error = outcome.unwrap_err();
-    assert!(error.code == code && error.message.contains(words), "{error:?}");
+    assert!(
+        error.code == code && error.message.contains(words),
+        "{error:?}"
+    );
 }
 
 pub(crate) fn gzip(bytes: &[u8]) -> Vec<u8> {

@@ -1,4 +1,5 @@
-//! An HTTP/1.1 server that answers with whatever bytes a test gives it, well-formed or not. The tests of `pravo-wasm` use it too.
+//! An HTTP/1.1 server that answers with whatever bytes a test gives it, well-formed or not. The
+//! tests of `pravo-wasm` use it too.
 
 use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -29,7 +30,17 @@ pub enum Answer {
 
 impl Answer {
     pub fn new(status: u16, headers: &str, body: &[u8]) -> Self {
-        Self::Whole([format!("HTTP/1.1 {status} X\r\n{headers}content-length: {}\r\n\r\n", body.len()).as_bytes(), body].concat())
+        Self::Whole(
+            [
+                format!(
+                    "HTTP/1.1 {status} X\r\n{headers}content-length: {}\r\n\r\n",
+                    body.len()
+                )
+                .as_bytes(),
+                body,
+            ]
+            .concat(),
+        )
     }
 
     pub fn status(status: u16) -> Self {
@@ -49,12 +60,21 @@ pub fn tls_config(own: &Certified, client: Option<&Certified>) -> rustls::Server
     let verifier = client.map_or_else(WebPkiClientVerifier::no_client_auth, |client| {
         let mut roots = rustls::RootCertStore::empty();
         roots.add(client.cert.der().clone()).unwrap();
-        WebPkiClientVerifier::builder_with_provider(roots.into(), crypto.clone()).build().unwrap()
+        WebPkiClientVerifier::builder_with_provider(roots.into(), crypto.clone())
+            .build()
+            .unwrap()
     });
-    let config = rustls::ServerConfig::builder_with_provider(crypto.clone()).with_safe_default_protocol_versions().unwrap();
-    let key = crypto.key_provider.load_private_key(own.signing_key.serialize_der().try_into().unwrap()).unwrap();
+    let config = rustls::ServerConfig::builder_with_provider(crypto.clone())
+        .with_safe_default_protocol_versions()
+        .unwrap();
+    let key = crypto
+        .key_provider
+        .load_private_key(own.signing_key.serialize_der().try_into().unwrap())
+        .unwrap();
     let certified = SingleCertAndKey::from(CertifiedKey::new(vec![own.cert.der().clone()], key));
-    config.with_client_cert_verifier(verifier).with_cert_resolver(Arc::new(certified))
+    config
+        .with_client_cert_verifier(verifier)
+        .with_cert_resolver(Arc::new(certified))
 }
 
 #[derive(Clone)]
@@ -81,7 +101,14 @@ impl Server {
     async fn start(tls: Option<TlsAcceptor>, answers: &[Answer]) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
-        let handle = Self { port, tls, answers: answers.into(), requests: Arc::default(), connections: Arc::default(), announced: Arc::default() };
+        let handle = Self {
+            port,
+            tls,
+            answers: answers.into(),
+            requests: Arc::default(),
+            connections: Arc::default(),
+            announced: Arc::default(),
+        };
         let server = handle.clone();
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
@@ -91,7 +118,8 @@ impl Server {
                     match &server.tls {
                         Some(tls) => {
                             let stream = tls.accept(stream).await?;
-                            *server.announced.lock().unwrap() = stream.get_ref().1.server_name().map(str::to_owned);
+                            *server.announced.lock().unwrap() =
+                                stream.get_ref().1.server_name().map(str::to_owned);
                             server.serve(stream).await
                         }
                         None => server.serve(stream).await,
@@ -111,20 +139,45 @@ impl Server {
                     return Ok(());
                 }
             }
-            let length = request.lines().find_map(|line| line.strip_prefix("content-length: ")).map_or(0, |length| length.parse().unwrap());
-            (&mut stream).take(length).read_to_string(&mut request).await?;
+            let length = request
+                .lines()
+                .find_map(|line| line.strip_prefix("content-length: "))
+                .map_or(0, |length| length.parse().unwrap());
+            (&mut stream)
+                .take(length)
+                .read_to_string(&mut request)
+                .await?;
             match self.answer(&request) {
                 Answer::Whole(bytes) => stream.write_all(bytes).await?,
                 Answer::Cut(text) => return stream.get_mut().write_all(text.as_bytes()).await,
                 Answer::Echo => {
                     let chunks: String = request.chars().map(|c| format!("1\r\n{c}\r\n")).collect();
-                    stream.write_all(format!("HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n{chunks}0\r\n\r\n").as_bytes()).await?;
+                    stream
+                        .write_all(
+                            format!(
+                                "HTTP/1.1 200 OK\r\ntransfer-encoding: \
+                                 chunked\r\n\r\n{chunks}0\r\n\r\n"
+                            )
+                            .as_bytes(),
+                        )
+                        .await?;
                 }
-                Answer::Endless => drop(tokio::io::copy(&mut b"HTTP/1.1 200 OK\r\n\r\n".chain(tokio::io::repeat(b'x')), &mut stream).await?),
+                Answer::Endless => drop(
+                    tokio::io::copy(
+                        &mut b"HTTP/1.1 200 OK\r\n\r\n".chain(tokio::io::repeat(b'x')),
+                        &mut stream,
+                    )
+                    .await?,
+                ),
                 Answer::Tunnel(port) => {
-                    stream.get_mut().write_all(b"HTTP/1.1 200 OK\r\n\r\n").await?;
+                    stream
+                        .get_mut()
+                        .write_all(b"HTTP/1.1 200 OK\r\n\r\n")
+                        .await?;
                     let mut onward = TcpStream::connect(("127.0.0.1", *port)).await?;
-                    return tokio::io::copy_bidirectional(stream.get_mut(), &mut onward).await.map(drop);
+                    return tokio::io::copy_bidirectional(stream.get_mut(), &mut onward)
+                        .await
+                        .map(drop);
                 }
                 Answer::Silence => {}
             }
@@ -147,7 +200,11 @@ impl Server {
     }
 
     pub fn url(&self, path: &str) -> String {
-        format!("{}://{}{path}", if self.tls.is_some() { "https" } else { "http" }, self.host())
+        format!(
+            "{}://{}{path}",
+            if self.tls.is_some() { "https" } else { "http" },
+            self.host()
+        )
     }
 
     pub fn request(&self, method: &str, path: &str) -> Request {

@@ -8,17 +8,30 @@ use crate::gateway::MAX_CONNECTIONS;
 #[tokio::test]
 async fn every_name_has_its_own_address_and_no_other_records() {
     let process = Process::new(json!([]));
-    assert_eq!(process.resolve("A.Example", 1), process.resolve("a.example.", 1));
-    assert_ne!(process.resolve("a.example", 1), process.resolve("b.example", 1));
-    for (name, kind, code) in
-        [("a.example", TYPE::AAAA, RCODE::NoError), ("a.example", TYPE::TXT, RCODE::NoError), ("a b", TYPE::A, RCODE::NameError)]
-    {
+    assert_eq!(
+        process.resolve("A.Example", 1),
+        process.resolve("a.example.", 1)
+    );
+    assert_ne!(
+        process.resolve("a.example", 1),
+        process.resolve("b.example", 1)
+    );
+    for (name, kind, code) in [
+        ("a.example", TYPE::AAAA, RCODE::NoError),
+        ("a.example", TYPE::TXT, RCODE::NoError),
+        ("a b", TYPE::A, RCODE::NameError),
+    ] {
         let reply = process.gateway.answer(&query(name, kind)).unwrap();
         let reply = Packet::parse(&reply).unwrap();
-        assert_eq!((reply.id(), reply.rcode(), reply.answers.len()), (7, code, 0));
+        assert_eq!(
+            (reply.id(), reply.rcode(), reply.answers.len()),
+            (7, code, 0)
+        );
     }
     let question = query("a.example", TYPE::A);
-    assert!((0..question.len()).all(|length| process.gateway.answer(&question[..length]).is_none()));
+    assert!(
+        (0..question.len()).all(|length| process.gateway.answer(&question[..length]).is_none())
+    );
 
     let mut over_tcp = process.connect(local(53)).await;
     over_tcp.write_u16(question.len() as u16).await.unwrap();
@@ -41,8 +54,16 @@ async fn a_tunnel_lets_the_server_speak_first_and_answer_after_the_client_has_fi
         }
     });
     let net = json!([{"host": format!("localhost:{port}"), "private": true, "tcp": true}]);
-    let process = Process::with(net, Limits::default(), Names::new("search ns.svc.cluster.local\noptions ndots:5", "", ""));
-    for destination in [local(port), format!("[::1]:{port}").parse().unwrap(), process.resolve("localhost.ns.svc.cluster.local", port)] {
+    let process = Process::with(
+        net,
+        Limits::default(),
+        Names::new("search ns.svc.cluster.local\noptions ndots:5", "", ""),
+    );
+    for destination in [
+        local(port),
+        format!("[::1]:{port}").parse().unwrap(),
+        process.resolve("localhost.ns.svc.cluster.local", port),
+    ] {
         let (mut stream, mut text) = (process.connect(destination).await, String::new());
         stream.read_exact(&mut [0; 6]).await.unwrap();
         stream.write_all(b"again").await.unwrap();
@@ -61,14 +82,26 @@ async fn a_tunnel_lets_the_server_speak_first_and_answer_after_the_client_has_fi
 async fn a_tunnel_to_a_closed_port_is_reset() {
     let port = listen().await.1;
     let process = Process::granted(port, json!({"tcp": true}));
-    assert_eq!(process.connect(local(port)).await.read_u8().await.unwrap_err().kind(), io::ErrorKind::ConnectionReset);
+    assert_eq!(
+        process
+            .connect(local(port))
+            .await
+            .read_u8()
+            .await
+            .unwrap_err()
+            .kind(),
+        io::ErrorKind::ConnectionReset
+    );
     process.assert_nothing_refused();
 }
 
 #[tokio::test]
 async fn a_tunnel_does_not_ignore_the_authority_of_its_grant() {
     let server = Server::plain(&[Answer::Silence]).await;
-    let process = Process::granted(server.port, json!({"tcp": true, "authority": {"file": "ca"}}));
+    let process = Process::granted(
+        server.port,
+        json!({"tcp": true, "authority": {"file": "ca"}}),
+    );
     raw(process.connect(local(server.port)).await, "").await;
     process.assert_refused("pravo cannot use the grant's credential or authority");
     assert_eq!(server.connections(), 0);
@@ -77,7 +110,10 @@ async fn a_tunnel_does_not_ignore_the_authority_of_its_grant() {
 #[tokio::test]
 async fn what_is_not_http_1_is_refused_with_the_grant_for_a_tunnel() {
     let server = Server::plain(&[Answer::status(200)]).await;
-    let upgrade = format!("GET / HTTP/1.1\r\nHost: {}\r\nConnection: upgrade, close\r\nUpgrade: websocket\r\n\r\n", server.host());
+    let upgrade = format!(
+        "GET / HTTP/1.1\r\nHost: {}\r\nConnection: upgrade, close\r\nUpgrade: websocket\r\n\r\n",
+        server.host()
+    );
     for (opening, reason) in [
         ("\0\0\0\x08", "does not speak HTTP"),
         ("PING\r\n", "does not speak HTTP"),
@@ -89,7 +125,10 @@ async fn what_is_not_http_1_is_refused_with_the_grant_for_a_tunnel() {
         let process = Process::granted(server.port, json!({}));
         raw(process.connect(local(server.port)).await, opening).await;
         process.assert_refused(reason);
-        process.assert_refused(&format!("net: [{{host: \"{}\", private: true, tcp: true}}]", server.host()));
+        process.assert_refused(&format!(
+            "net: [{{host: \"{}\", private: true, tcp: true}}]",
+            server.host()
+        ));
     }
     assert_eq!(server.connections(), 0);
 }
@@ -98,13 +137,34 @@ async fn what_is_not_http_1_is_refused_with_the_grant_for_a_tunnel() {
 async fn a_client_with_its_own_authority_or_only_http_2_is_refused() {
     let process = Process::new(json!(["a.invalid"]));
     let destination = process.resolve("a.invalid", 443);
-    assert!(handshake(process.connect(destination).await, "a.invalid", &certified("other").cert.pem(), &[]).await.is_err());
+    assert!(
+        handshake(
+            process.connect(destination).await,
+            "a.invalid",
+            &certified("other").cert.pem(),
+            &[]
+        )
+        .await
+        .is_err()
+    );
     process.gateway.gate().refused().await;
     process.assert_refused("TCP a.invalid:443: the provider rejects the gateway's certificate");
     process.assert_refused(r#"[{host: "a.invalid:443", tcp: true}]"#);
     let refusal = process.gateway.gate().refusals().concat();
-    assert!(refusal.find("authority: file:").unwrap() < refusal.find("tcp: true").unwrap(), "{refusal}");
-    assert!(handshake(process.connect(destination).await, "a.invalid", process.gateway.authority(), &[HTTP2]).await.is_err());
+    assert!(
+        refusal.find("authority: file:").unwrap() < refusal.find("tcp: true").unwrap(),
+        "{refusal}"
+    );
+    assert!(
+        handshake(
+            process.connect(destination).await,
+            "a.invalid",
+            process.gateway.authority(),
+            &[HTTP2]
+        )
+        .await
+        .is_err()
+    );
     process.assert_refused("as gRPC does");
 }
 
@@ -124,22 +184,35 @@ async fn a_spare_connection_is_no_refusal_but_a_probe_of_another_host_is() {
 #[tokio::test]
 async fn the_advice_for_a_loopback_address_has_the_name_that_the_client_uses() {
     let process = Process::new(json!([]));
-    drop(process.tls(process.connect(local(8501)).await, "localhost").await);
+    drop(
+        process
+            .tls(process.connect(local(8501)).await, "localhost")
+            .await,
+    );
     process.gateway.gate().refused().await;
     process.assert_refused(r#"[{host: "localhost:8501", private: true}]"#);
 
     let process = Process::new(json!([]));
     drop(process.connect(local(8501)).await);
     process.gateway.gate().refused().await;
-    process.assert_refused(r#"if the provider's settings call it localhost, write "localhost:8501""#);
+    process
+        .assert_refused(r#"if the provider's settings call it localhost, write "localhost:8501""#);
 }
 
 #[tokio::test]
 async fn connections_are_limited_and_end_with_the_gateway() {
     let server = Server::plain(&[Answer::status(200)]).await;
     let process = Process::granted(server.port, json!({}));
-    let _others = process.gateway.connections.try_acquire_many(MAX_CONNECTIONS as u32 - 1).unwrap();
-    let answer = raw(process.connect(local(server.port)).await, &format!("GET / HTTP/1.1\r\nHost: {}\r\n\r\n", server.host())).await;
+    let _others = process
+        .gateway
+        .connections
+        .try_acquire_many(MAX_CONNECTIONS as u32 - 1)
+        .unwrap();
+    let answer = raw(
+        process.connect(local(server.port)).await,
+        &format!("GET / HTTP/1.1\r\nHost: {}\r\n\r\n", server.host()),
+    )
+    .await;
     assert!(answer.contains("connection: close"), "{answer}");
     let mut last = process.connect(local(server.port)).await;
     assert_eq!(raw(process.connect(local(server.port)).await, "").await, "");
@@ -152,24 +225,65 @@ async fn connections_are_limited_and_end_with_the_gateway() {
 #[tokio::test]
 async fn the_proxy_serves_only_those_who_have_its_password() {
     let own = certified("127.0.0.1");
-    let (plain, secure) = (Server::plain(&[Answer::status(201)]).await, Server::tls(&own, None, &[Answer::status(202)]).await);
-    let process = Process::new(json!([plain.grant(), grant(secure.port, json!({"authority": {"file": "ca"}}))]));
+    let (plain, secure) = (
+        Server::plain(&[Answer::status(201)]).await,
+        Server::tls(&own, None, &[Answer::status(202)]).await,
+    );
+    let process = Process::new(json!([
+        plain.grant(),
+        grant(secure.port, json!({"authority": {"file": "ca"}}))
+    ]));
     process.write("ca", own.cert.pem());
     let url: url::Url = process.gateway.proxy_url(local(1)).parse().unwrap();
-    let login = |password| format!("Proxy-Authorization: Basic {}\r\n", BASE64_STANDARD.encode(format!("{}:{password}", url.username())));
-    let absolute = |login: &str| format!("GET {} HTTP/1.1\r\nHost: {}\r\n{login}Connection: close\r\n\r\n", plain.url("/a"), plain.host());
+    let login = |password| {
+        format!(
+            "Proxy-Authorization: Basic {}\r\n",
+            BASE64_STANDARD.encode(format!("{}:{password}", url.username()))
+        )
+    };
+    let absolute = |login: &str| {
+        format!(
+            "GET {} HTTP/1.1\r\nHost: {}\r\n{login}Connection: close\r\n\r\n",
+            plain.url("/a"),
+            plain.host()
+        )
+    };
     let connect = |login: &str| format!("CONNECT {} HTTP/1.1\r\n{login}\r\n", secure.host());
-    for text in [absolute(""), absolute(&login("wrong")), connect(""), "\0\r\n\r\n".to_owned()] {
-        assert!(raw(process.connect_to_proxy().await, &text).await.starts_with("HTTP/1.1 407"), "{text}");
+    for text in [
+        absolute(""),
+        absolute(&login("wrong")),
+        connect(""),
+        "\0\r\n\r\n".to_owned(),
+    ] {
+        assert!(
+            raw(process.connect_to_proxy().await, &text)
+                .await
+                .starts_with("HTTP/1.1 407"),
+            "{text}"
+        );
     }
     assert_eq!(plain.connections() + secure.connections(), 0);
 
     let login = login(url.password().unwrap());
-    assert!(raw(process.connect_to_proxy().await, &absolute(&login)).await.starts_with("HTTP/1.1 201"));
+    assert!(
+        raw(process.connect_to_proxy().await, &absolute(&login))
+            .await
+            .starts_with("HTTP/1.1 201")
+    );
     assert!(plain.requests()[0].starts_with("GET /a ") && !plain.requests()[0].contains("proxy"));
     let mut stream = process.connect_to_proxy().await;
     stream.write_all(connect(&login).as_bytes()).await.unwrap();
-    stream.read_exact(&mut [0; "HTTP/1.1 200 Connection established\r\n\r\n".len()]).await.unwrap();
-    assert!(raw(process.tls(stream, "127.0.0.1").await, &get(secure.host(), "/")).await.starts_with("HTTP/1.1 202"));
+    stream
+        .read_exact(&mut [0; "HTTP/1.1 200 Connection established\r\n\r\n".len()])
+        .await
+        .unwrap();
+    assert!(
+        raw(
+            process.tls(stream, "127.0.0.1").await,
+            &get(secure.host(), "/")
+        )
+        .await
+        .starts_with("HTTP/1.1 202")
+    );
     process.assert_nothing_refused();
 }

@@ -52,10 +52,26 @@ impl Process {
 
     fn with(net: Value, limits: Limits, names: Names) -> Self {
         let root = tempfile::tempdir().unwrap();
-        let variables = [("TOKEN", TOKEN), ("AWS_ACCESS_KEY_ID", "AKIAREAL"), ("AWS_SECRET_ACCESS_KEY", "real")];
-        let network = Arc::new(Network::new(root.path(), &Environment::from_iter(variables)));
-        let egress = Egress::new(network.clone(), "test/binary", serde_json::from_value(json!({"net": net})).unwrap(), limits);
-        Self { root, network, gateway: Gateway::with_names(egress, names).unwrap() }
+        let variables = [
+            ("TOKEN", TOKEN),
+            ("AWS_ACCESS_KEY_ID", "AKIAREAL"),
+            ("AWS_SECRET_ACCESS_KEY", "real"),
+        ];
+        let network = Arc::new(Network::new(
+            root.path(),
+            &Environment::from_iter(variables),
+        ));
+        let egress = Egress::new(
+            network.clone(),
+            "test/binary",
+            serde_json::from_value(json!({"net": net})).unwrap(),
+            limits,
+        );
+        Self {
+            root,
+            network,
+            gateway: Gateway::with_names(egress, names).unwrap(),
+        }
     }
 
     /// A process that may reach a port on the loopback interface, with these further terms.
@@ -69,7 +85,9 @@ impl Process {
 
     fn resolve(&self, name: &str, port: u16) -> SocketAddr {
         let reply = self.gateway.answer(&query(name, TYPE::A)).unwrap();
-        let RData::A(record) = &Packet::parse(&reply).unwrap().answers[0].rdata else { panic!("no address") };
+        let RData::A(record) = &Packet::parse(&reply).unwrap().answers[0].rdata else {
+            panic!("no address")
+        };
         (Ipv4Addr::from(record.address), port).into()
     }
 
@@ -87,12 +105,21 @@ impl Process {
 
     /// Starts TLS as a client that trusts the gateway.
     async fn tls(&self, stream: TcpStream, name: &str) -> Stream {
-        handshake(stream, name, self.gateway.authority(), &[HTTP2, HTTP1]).await.unwrap()
+        handshake(stream, name, self.gateway.authority(), &[HTTP2, HTTP1])
+            .await
+            .unwrap()
     }
 
     /// Sends a request over a new connection without TLS, and returns when the response begins.
-    async fn begin(&self, port: u16, request: Request<RequestBody>) -> hyper::Result<Response<Incoming>> {
-        client(self.connect(local(port)).await).await.send_request(request).await
+    async fn begin(
+        &self,
+        port: u16,
+        request: Request<RequestBody>,
+    ) -> hyper::Result<Response<Incoming>> {
+        client(self.connect(local(port)).await)
+            .await
+            .send_request(request)
+            .await
     }
 
     async fn send(&self, port: u16, request: Request<RequestBody>) -> Response<Bytes> {
@@ -102,7 +129,10 @@ impl Process {
     #[track_caller]
     fn assert_refused(&self, words: &str) {
         let refusals = self.gateway.gate().refusals();
-        assert!(refusals.last().is_some_and(|last| last.contains(words)), "{refusals:#?}");
+        assert!(
+            refusals.last().is_some_and(|last| last.contains(words)),
+            "{refusals:#?}"
+        );
     }
 
     #[track_caller]
@@ -128,23 +158,49 @@ async fn listen() -> (TcpListener, u16) {
 
 async fn socket_pair() -> (TcpStream, TcpStream) {
     let (listener, port) = listen().await;
-    (TcpStream::connect(local(port)).await.unwrap(), listener.accept().await.unwrap().0)
+    (
+        TcpStream::connect(local(port)).await.unwrap(),
+        listener.accept().await.unwrap().0,
+    )
 }
 
 fn query(name: &str, kind: TYPE) -> Vec<u8> {
     let mut packet = Packet::new_query(7);
-    packet.questions.push(Question::new(Name::new_unchecked(name), kind.into(), CLASS::IN.into(), false));
+    packet.questions.push(Question::new(
+        Name::new_unchecked(name),
+        kind.into(),
+        CLASS::IN.into(),
+        false,
+    ));
     packet.build_bytes_vec().unwrap()
 }
 
-async fn handshake(stream: TcpStream, name: &str, authority: &str, protocols: &'static [&'static [u8]]) -> io::Result<Stream> {
-    let settings = Settings { trust: Trust::Only(authority.into()), identity: None, server_name: None, protocols };
-    let connector = settings.connector(&Arc::new(SystemRoots::new(&Environment::default())), None).unwrap();
-    Ok(Box::new(connector.connect(name.to_owned().try_into().unwrap(), stream).await?))
+async fn handshake(
+    stream: TcpStream,
+    name: &str,
+    authority: &str,
+    protocols: &'static [&'static [u8]],
+) -> io::Result<Stream> {
+    let settings = Settings {
+        trust: Trust::Only(authority.into()),
+        identity: None,
+        server_name: None,
+        protocols,
+    };
+    let connector = settings
+        .connector(&Arc::new(SystemRoots::new(&Environment::default())), None)
+        .unwrap();
+    Ok(Box::new(
+        connector
+            .connect(name.to_owned().try_into().unwrap(), stream)
+            .await?,
+    ))
 }
 
 async fn client(stream: impl Duplex + 'static) -> SendRequest<RequestBody> {
-    let (sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.unwrap();
+    let (sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
+        .await
+        .unwrap();
     tokio::spawn(connection);
     sender
 }
@@ -162,14 +218,30 @@ fn get(host: impl std::fmt::Display, target: &str) -> String {
 }
 
 /// A request such as `GET /` to a port on the loopback interface.
-fn request(port: u16, line: &str, headers: &[(&str, &str)], body: RequestBody) -> Request<RequestBody> {
+fn request(
+    port: u16,
+    line: &str,
+    headers: &[(&str, &str)],
+    body: RequestBody,
+) -> Request<RequestBody> {
     let (method, target) = line.split_once(' ').unwrap();
-    let start = Request::builder().method(method).uri(target).header("host", local(port).to_string());
-    headers.iter().fold(start, |request, (name, value)| request.header(*name, *value)).body(body).unwrap()
+    let start = Request::builder()
+        .method(method)
+        .uri(target)
+        .header("host", local(port).to_string());
+    headers
+        .iter()
+        .fold(start, |request, (name, value)| {
+            request.header(*name, *value)
+        })
+        .body(body)
+        .unwrap()
 }
 
 fn full(bytes: impl Into<Bytes>) -> RequestBody {
-    Full::new(bytes.into()).map_err(|never| match never {}).boxed()
+    Full::new(bytes.into())
+        .map_err(|never| match never {})
+        .boxed()
 }
 
 fn empty() -> RequestBody {
@@ -179,7 +251,10 @@ fn empty() -> RequestBody {
 /// A body of unknown length, which ends when the sender is dropped.
 fn piped() -> (mpsc::UnboundedSender<Bytes>, RequestBody) {
     let (sender, chunks) = mpsc::unbounded();
-    (sender, BodyExt::boxed(StreamBody::new(chunks.map(|chunk| Ok(Frame::data(chunk))))))
+    (
+        sender,
+        BodyExt::boxed(StreamBody::new(chunks.map(|chunk| Ok(Frame::data(chunk))))),
+    )
 }
 
 async fn whole(response: Response<Incoming>) -> Response<Bytes> {
@@ -203,7 +278,10 @@ impl Manual {
         });
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                tokio::spawn(hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service.clone()));
+                tokio::spawn(
+                    hyper::server::conn::http1::Builder::new()
+                        .serve_connection(TokioIo::new(stream), service.clone()),
+                );
             }
         });
         Self { port, requests }

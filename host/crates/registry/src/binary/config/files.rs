@@ -8,16 +8,28 @@ use crate::binary::environment::{absolute_path, base_directory, in_home};
 
 /// The variable that names the only file to read, and that file.
 pub(super) fn named(environment: &Environment) -> Option<(&'static str, PathBuf)> {
-    ["TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG"].into_iter().find_map(|variable| Some((variable, environment.path(variable)?.to_owned())))
+    ["TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG"]
+        .into_iter()
+        .find_map(|variable| Some((variable, environment.path(variable)?.to_owned())))
 }
 
-/// The files that OpenTofu reads: a main one, and those of the directory where `login` keeps its tokens.
+/// The files that OpenTofu reads: a main one, and those of the directory where `login` keeps its
+/// tokens.
 pub(super) fn default(environment: &Environment) -> Vec<PathBuf> {
     let xdg = opentofu_directory(environment, "XDG_CONFIG_HOME");
-    let entries =
-        existing_in_home(environment, ".terraform.d").or(xdg).and_then(|directory| directory.read_dir().ok()).into_iter().flatten().flatten();
+    let entries = existing_in_home(environment, ".terraform.d")
+        .or(xdg)
+        .and_then(|directory| directory.read_dir().ok())
+        .into_iter()
+        .flatten()
+        .flatten();
     let mut more: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
-    more.retain(|path| path.to_string_lossy().to_ascii_lowercase().trim_end_matches(".json").ends_with(".tfrc"));
+    more.retain(|path| {
+        path.to_string_lossy()
+            .to_ascii_lowercase()
+            .trim_end_matches(".json")
+            .ends_with(".tfrc")
+    });
     more.sort();
     main(environment).into_iter().chain(more).collect()
 }
@@ -26,20 +38,28 @@ pub(super) fn default(environment: &Environment) -> Vec<PathBuf> {
 pub(crate) fn all(environment: &Environment) -> Vec<PathBuf> {
     match named(environment) {
         Some((_, path)) => vec![environment.working_directory().join(path)],
-        None => default(environment).into_iter().chain(overruled(environment)).collect(),
+        None => default(environment)
+            .into_iter()
+            .chain(overruled(environment))
+            .collect(),
     }
 }
 
 fn main(environment: &Environment) -> Option<PathBuf> {
     let in_xdg = || Some(opentofu_directory(environment, "XDG_CONFIG_HOME")?.join("tofurc"));
-    existing_in_home(environment, ".tofurc").or_else(|| existing_in_home(environment, ".terraformrc")).or_else(in_xdg)
+    existing_in_home(environment, ".tofurc")
+        .or_else(|| existing_in_home(environment, ".terraformrc"))
+        .or_else(in_xdg)
 }
 
 /// The file in which a new setting would take effect.
 pub fn name_for_messages(environment: &Environment) -> String {
     match named(environment) {
         Some((variable, path)) => format!("{}, which {variable} names", path.display()),
-        None => main(environment).filter(|path| path.exists()).map_or_else(|| "~/.terraformrc".to_owned(), |path| path.display().to_string()),
+        None => main(environment).filter(|path| path.exists()).map_or_else(
+            || "~/.terraformrc".to_owned(),
+            |path| path.display().to_string(),
+        ),
     }
 }
 
@@ -52,15 +72,28 @@ pub(super) fn overruled(environment: &Environment) -> Option<PathBuf> {
 pub fn implied_mirrors(environment: &Environment, root: &Path) -> Vec<PathBuf> {
     let mut mirrors = vec![root.join("terraform.d/plugins")];
     mirrors.extend(in_home(environment, ".terraform.d/plugins"));
-    mirrors.extend(opentofu_directory(environment, "XDG_DATA_HOME").map(|directory| directory.join("plugins")));
+    mirrors.extend(
+        opentofu_directory(environment, "XDG_DATA_HOME").map(|directory| directory.join("plugins")),
+    );
     if cfg!(target_os = "macos") {
         let plugins = "Library/Application Support/io.terraform/plugins";
-        mirrors.extend(in_home(environment, plugins).into_iter().chain([Path::new("/").join(plugins)]));
-    } else {
-        let system =
-            std::env::split_paths(environment.text("XDG_DATA_DIRS").unwrap_or("/usr/local/share:/usr/share")).filter(|path| path.is_absolute());
         mirrors.extend(
-            base_directory(environment, "XDG_DATA_HOME", ".local/share").into_iter().chain(system).map(|base| base.join("terraform/plugins")),
+            in_home(environment, plugins)
+                .into_iter()
+                .chain([Path::new("/").join(plugins)]),
+        );
+    } else {
+        let system = std::env::split_paths(
+            environment
+                .text("XDG_DATA_DIRS")
+                .unwrap_or("/usr/local/share:/usr/share"),
+        )
+        .filter(|path| path.is_absolute());
+        mirrors.extend(
+            base_directory(environment, "XDG_DATA_HOME", ".local/share")
+                .into_iter()
+                .chain(system)
+                .map(|base| base.join("terraform/plugins")),
         );
     }
     mirrors.retain(|mirror| mirror.is_dir());

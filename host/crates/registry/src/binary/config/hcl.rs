@@ -1,7 +1,8 @@
 //! A reader for HCL 1, the syntax of Terraform's CLI configuration, and for its JSON form.
 //!
-//! The HCL crates read version 2, which refuses the quoted keys of `dev_overrides`. As in HCL 1, `a "b" { … }`, `a = { b = { … } }` and
-//! `{"a": {"b": { … }}}` are the same. No message quotes the file, which may contain tokens.
+//! The HCL crates read version 2, which refuses the quoted keys of `dev_overrides`. As in HCL 1,
+//! `a "b" { … }`, `a = { b = { … } }` and `{"a": {"b": { … }}}` are the same. No message quotes the
+//! file, which may contain tokens.
 
 const MAX_DEPTH: usize = 32;
 
@@ -31,7 +32,10 @@ enum Value {
 
 impl Item {
     pub fn invalid(&self, reason: impl ToString) -> Invalid {
-        Invalid { offset: self.offset, reason: reason.to_string() }
+        Invalid {
+            offset: self.offset,
+            reason: reason.to_string(),
+        }
     }
 
     pub fn text(&self) -> Result<&str, Invalid> {
@@ -65,18 +69,24 @@ impl Item {
     }
 
     pub fn require(&self, key: &str) -> Result<&Item, Invalid> {
-        self.get(key)?.ok_or_else(|| self.invalid(format!("{} needs the argument {key}", self.key)))
+        self.get(key)?
+            .ok_or_else(|| self.invalid(format!("{} needs the argument {key}", self.key)))
     }
 }
 
 pub(super) fn parse(text: &str) -> Result<Vec<Item>, Invalid> {
-    let mut parser = Parser { rest: text, length: text.len() };
+    let mut parser = Parser {
+        rest: text,
+        length: text.len(),
+    };
     let is_json = parser.eat('{');
     let items = parser.members(0)?;
     if is_json {
         parser.close('}')?;
     }
-    parser.peek().map_or(Ok(items), |_| Err(parser.expected("the end of the file")))
+    parser
+        .peek()
+        .map_or(Ok(items), |_| Err(parser.expected("the end of the file")))
 }
 
 struct Parser<'t> {
@@ -90,7 +100,10 @@ impl Parser<'_> {
     }
 
     fn expected(&self, what: &str) -> Invalid {
-        Invalid { offset: self.offset(), reason: format!("expected {what}") }
+        Invalid {
+            offset: self.offset(),
+            reason: format!("expected {what}"),
+        }
     }
 
     /// The next character after white space and comments.
@@ -99,7 +112,11 @@ impl Parser<'_> {
             self.rest = self.rest.trim_start();
             if self.rest.starts_with('#') || self.rest.starts_with("//") {
                 self.rest = self.rest.trim_start_matches(|c| c != '\n' && c != '\r');
-            } else if let Some((_, rest)) = self.rest.strip_prefix("/*").and_then(|comment| comment.split_once("*/")) {
+            } else if let Some((_, rest)) = self
+                .rest
+                .strip_prefix("/*")
+                .and_then(|comment| comment.split_once("*/"))
+            {
                 self.rest = rest;
             } else {
                 return self.rest.chars().next();
@@ -109,11 +126,18 @@ impl Parser<'_> {
 
     fn eat(&mut self, sign: char) -> bool {
         self.peek();
-        self.rest.strip_prefix(sign).map(|rest| self.rest = rest).is_some()
+        self.rest
+            .strip_prefix(sign)
+            .map(|rest| self.rest = rest)
+            .is_some()
     }
 
     fn close(&mut self, sign: char) -> Result<(), Invalid> {
-        if self.eat(sign) { Ok(()) } else { Err(self.expected(&sign.to_string())) }
+        if self.eat(sign) {
+            Ok(())
+        } else {
+            Err(self.expected(&sign.to_string()))
+        }
     }
 
     fn members(&mut self, depth: usize) -> Result<Vec<Item>, Invalid> {
@@ -136,7 +160,9 @@ impl Parser<'_> {
             }
         }
         let value = self.value(&key, depth + labels.len())?;
-        let value = labels.into_iter().rfold(value, |value, (offset, key)| Value::Object(vec![Item { key, offset, value }]));
+        let value = labels.into_iter().rfold(value, |value, (offset, key)| {
+            Value::Object(vec![Item { key, offset, value }])
+        });
         Ok(Item { key, offset, value })
     }
 
@@ -149,7 +175,11 @@ impl Parser<'_> {
         } else if self.eat('[') {
             let mut elements = Vec::new();
             while self.peek() != Some(']') {
-                elements.push(Item { key: key.chars().take(64).collect(), offset: self.offset(), value: self.value(key, depth + 1)? });
+                elements.push(Item {
+                    key: key.chars().take(64).collect(),
+                    offset: self.offset(),
+                    value: self.value(key, depth + 1)?,
+                });
                 if !self.eat(',') {
                     break;
                 }
@@ -166,7 +196,11 @@ impl Parser<'_> {
         if self.peek() == Some('"') {
             return self.string();
         }
-        match self.rest.split_at(self.rest.find(|c: char| !c.is_alphanumeric() && !"_-.".contains(c)).unwrap_or(self.rest.len())) {
+        match self.rest.split_at(
+            self.rest
+                .find(|c: char| !c.is_alphanumeric() && !"_-.".contains(c))
+                .unwrap_or(self.rest.len()),
+        ) {
             ("", _) => Err(self.expected(what)),
             (word, rest) => {
                 self.rest = rest;
@@ -177,7 +211,10 @@ impl Parser<'_> {
 
     fn string(&mut self) -> Result<String, Invalid> {
         let mut strings = serde_json::Deserializer::from_str(self.rest).into_iter::<String>();
-        let text = strings.next().and_then(Result::ok).ok_or_else(|| self.expected("a string that ends on its line and has valid escapes"))?;
+        let text = strings
+            .next()
+            .and_then(Result::ok)
+            .ok_or_else(|| self.expected("a string that ends on its line and has valid escapes"))?;
         self.rest = self.rest.get(strings.byte_offset()..).unwrap_or_default();
         Ok(text)
     }

@@ -31,36 +31,70 @@ pub struct Method {
 impl Method {
     pub(super) fn read(block: &Item, path: impl Fn(&str) -> PathBuf) -> Result<Self, Invalid> {
         let (location, argument) = match block.key.as_str() {
-            "filesystem_mirror" => (Location::FilesystemMirror(path(block.require("path")?.text()?)), Some("path")),
-            "network_mirror" => (Location::NetworkMirror(base_url(block.require("url")?)?), Some("url")),
-            "oci_mirror" => (Location::OciMirror(RepositoryTemplate::read(block.require("repository_template")?)?), Some("repository_template")),
+            "filesystem_mirror" => (
+                Location::FilesystemMirror(path(block.require("path")?.text()?)),
+                Some("path"),
+            ),
+            "network_mirror" => (
+                Location::NetworkMirror(base_url(block.require("url")?)?),
+                Some("url"),
+            ),
+            "oci_mirror" => (
+                Location::OciMirror(RepositoryTemplate::read(
+                    block.require("repository_template")?,
+                )?),
+                Some("repository_template"),
+            ),
             "direct" => (Location::Direct, None),
             other => {
-                return Err(block.invalid(format!("{other} is not one of filesystem_mirror, network_mirror, oci_mirror, direct and dev_overrides")));
+                return Err(block.invalid(format!(
+                    "{other} is not one of filesystem_mirror, network_mirror, oci_mirror, direct \
+                     and dev_overrides"
+                )));
             }
         };
-        let mut method = Self { location, include: Vec::new(), exclude: Vec::new() };
-        for member in block.members()?.iter().filter(|member| Some(member.key.as_str()) != argument) {
-            let patterns = || member.elements()?.iter().map(Pattern::read).collect::<Result<_, _>>();
+        let mut method = Self {
+            location,
+            include: Vec::new(),
+            exclude: Vec::new(),
+        };
+        for member in block
+            .members()?
+            .iter()
+            .filter(|member| Some(member.key.as_str()) != argument)
+        {
+            let patterns = || {
+                member
+                    .elements()?
+                    .iter()
+                    .map(Pattern::read)
+                    .collect::<Result<_, _>>()
+            };
             match member.key.as_str() {
                 "include" => method.include = patterns()?,
                 "exclude" => method.exclude = patterns()?,
                 "download_retry_count" | "trust_all_hashes" => {}
                 // A misspelt `exclude` would send a private provider's name to a public registry.
-                other => return Err(member.invalid(format!("{} has no argument {other}", block.key))),
+                other => {
+                    return Err(member.invalid(format!("{} has no argument {other}", block.key)));
+                }
             }
         }
         if let Location::OciMirror(template) = &method.location
             && let Some(variable) = template.missing_variable(&method.include)
         {
-            return Err(block.invalid(format!("repository_template must contain {variable}, unless include has no wildcard in its place")));
+            return Err(block.invalid(format!(
+                "repository_template must contain {variable}, unless include has no wildcard in \
+                 its place"
+            )));
         }
         Ok(method)
     }
 
     /// Whether it serves a provider that is known under these addresses.
     pub fn serves(&self, addresses: &[&ProviderAddress], default_host: &str) -> bool {
-        (self.include.is_empty() || any_matches(&self.include, addresses, default_host)) && !self.excludes(addresses, default_host)
+        (self.include.is_empty() || any_matches(&self.include, addresses, default_host))
+            && !self.excludes(addresses, default_host)
     }
 
     pub fn excludes(&self, addresses: &[&ProviderAddress], default_host: &str) -> bool {
@@ -69,7 +103,11 @@ impl Method {
 }
 
 fn any_matches(patterns: &[Pattern], addresses: &[&ProviderAddress], default_host: &str) -> bool {
-    patterns.iter().any(|pattern| addresses.iter().any(|address| pattern.matches(address, default_host)))
+    patterns.iter().any(|pattern| {
+        addresses
+            .iter()
+            .any(|address| pattern.matches(address, default_host))
+    })
 }
 
 /// The name of a repository, with variables for the parts of a provider's address.
@@ -83,9 +121,15 @@ impl RepositoryTemplate {
         let template = Self(item.text()?.to_owned());
         let example = template.fill(["example.com", "namespace", "type"]);
         if example.contains('$') {
-            return Err(item.invalid(format!("repository_template may use only {}", Self::VARIABLES.join(", "))));
+            return Err(item.invalid(format!(
+                "repository_template may use only {}",
+                Self::VARIABLES.join(", ")
+            )));
         }
-        example.parse::<RepositoryName>().map(|_| template).map_err(|error| item.invalid(error))
+        example
+            .parse::<RepositoryName>()
+            .map(|_| template)
+            .map_err(|error| item.invalid(error))
     }
 
     pub fn expand(&self, address: &ProviderAddress) -> String {
@@ -93,20 +137,38 @@ impl RepositoryTemplate {
     }
 
     fn fill(&self, values: [&str; 3]) -> String {
-        Self::VARIABLES.into_iter().zip(values).fold(self.0.clone(), |text, (variable, value)| text.replace(variable, value))
+        Self::VARIABLES
+            .into_iter()
+            .zip(values)
+            .fold(self.0.clone(), |text, (variable, value)| {
+                text.replace(variable, value)
+            })
     }
 
     /// A variable without which different providers would be installed from one repository.
     fn missing_variable(&self, include: &[Pattern]) -> Option<&'static str> {
-        let parts: [fn(&Pattern) -> &str; 3] = [|one| one.host.as_deref().unwrap_or_default(), |one| &one.namespace, |one| &one.name];
-        let is_fixed = |part: fn(&Pattern) -> &str| !include.is_empty() && include.iter().all(|pattern| part(pattern) != "*");
-        Self::VARIABLES.into_iter().zip(parts).find(|(variable, part)| !self.0.contains(variable) && !is_fixed(*part)).map(|(variable, _)| variable)
+        let parts: [fn(&Pattern) -> &str; 3] = [
+            |one| one.host.as_deref().unwrap_or_default(),
+            |one| &one.namespace,
+            |one| &one.name,
+        ];
+        let is_fixed = |part: fn(&Pattern) -> &str| {
+            !include.is_empty() && include.iter().all(|pattern| part(pattern) != "*")
+        };
+        Self::VARIABLES
+            .into_iter()
+            .zip(parts)
+            .find(|(variable, part)| !self.0.contains(variable) && !is_fixed(*part))
+            .map(|(variable, _)| variable)
     }
 }
 
 fn base_url(item: &Item) -> Result<Url, Invalid> {
-    let url = Url::parse(item.text()?).ok().filter(|url| url.scheme() == "https");
-    url.map(with_final_slash).ok_or_else(|| item.invalid("url must begin with https://"))
+    let url = Url::parse(item.text()?)
+        .ok()
+        .filter(|url| url.scheme() == "https");
+    url.map(with_final_slash)
+        .ok_or_else(|| item.invalid("url must begin with https://"))
 }
 
 /// Adds a final slash, so that joining a path to the URL keeps its last segment.
@@ -125,8 +187,11 @@ struct Pattern {
 impl Pattern {
     fn read(item: &Item) -> Result<Self, Invalid> {
         let text = item.text()?;
-        Self::parse(&text.to_lowercase())
-            .ok_or_else(|| item.invalid(format!("{text:?} is not a pattern such as \"example.com/*/*\" or \"hashicorp/*\"")))
+        Self::parse(&text.to_lowercase()).ok_or_else(|| {
+            item.invalid(format!(
+                "{text:?} is not a pattern such as \"example.com/*/*\" or \"hashicorp/*\""
+            ))
+        })
     }
 
     fn parse(text: &str) -> Option<Self> {
@@ -137,13 +202,19 @@ impl Pattern {
             Some(host) => Some(normal_host(host).or_else(|| label(host))?),
             None => None,
         };
-        Some(Self { host, namespace, name })
+        Some(Self {
+            host,
+            namespace,
+            name,
+        })
     }
 
     fn matches(&self, address: &ProviderAddress, default_host: &str) -> bool {
         let fits = |pattern: &str, part: &str| pattern == "*" || pattern == part;
-        self.host.as_ref().map_or_else(|| address.is_default(default_host), |host| fits(host, &address.host))
-            && fits(&self.namespace, &address.namespace)
+        self.host.as_ref().map_or_else(
+            || address.is_default(default_host),
+            |host| fits(host, &address.host),
+        ) && fits(&self.namespace, &address.namespace)
             && fits(&self.name, &address.name)
     }
 }

@@ -1,4 +1,5 @@
-//! What pravo uses from the CLI configuration of Terraform and OpenTofu: installation methods, the plugin cache, credentials and service URLs.
+//! What pravo uses from the CLI configuration of Terraform and OpenTofu: installation methods, the
+//! plugin cache, credentials and service URLs.
 
 mod files;
 mod hcl;
@@ -49,32 +50,55 @@ impl CliConfig {
     pub fn read(environment: &Environment) -> Result<Self, Error> {
         let mut config = Self::default();
         if let Some((variable, path)) = files::named(environment) {
-            config.missing = (!config.read_file(&environment.working_directory().join(&path), environment)?).then_some((variable, path));
+            config.missing = (!config
+                .read_file(&environment.working_directory().join(&path), environment)?)
+            .then_some((variable, path));
         } else {
-            files::default(environment).iter().try_for_each(|path| config.read_file(path, environment).map(drop))?;
+            files::default(environment)
+                .iter()
+                .try_for_each(|path| config.read_file(path, environment).map(drop))?;
             if let Some(path) = files::overruled(environment) {
                 let mut other = Self::default();
                 other.read_file(&path, environment)?;
                 config.fill_from(other);
             }
         }
-        config.plugin_cache = resolved_path(environment, "TF_PLUGIN_CACHE_DIR").or(config.plugin_cache);
-        let tokens = environment.variables().filter_map(|(name, token)| Some((name.to_str()?.strip_prefix("TF_TOKEN_")?, token.to_str()?)));
+        config.plugin_cache =
+            resolved_path(environment, "TF_PLUGIN_CACHE_DIR").or(config.plugin_cache);
+        let tokens = environment.variables().filter_map(|(name, token)| {
+            Some((name.to_str()?.strip_prefix("TF_TOKEN_")?, token.to_str()?))
+        });
         for (name, token) in tokens.filter(|(_, token)| !token.is_empty()) {
-            config.tokens.extend(normal_host(&name.replace("__", "-").replace('_', ".")).map(|host| (host, token.trim().to_owned())));
+            config.tokens.extend(
+                normal_host(&name.replace("__", "-").replace('_', "."))
+                    .map(|host| (host, token.trim().to_owned())),
+            );
         }
         Ok(config)
     }
 
-    /// The directory of a development override. A key without a host means Terraform's host, so that one also matches OpenTofu's.
+    /// The directory of a development override. A key without a host means Terraform's host, so
+    /// that one also matches OpenTofu's.
     pub fn override_of(&self, address: &ProviderAddress) -> Option<&PathBuf> {
-        self.overrides.get(address).or_else(|| self.overrides.get(&address.terraform_alias()?))
+        self.overrides
+            .get(address)
+            .or_else(|| self.overrides.get(&address.terraform_alias()?))
     }
 
-    /// An overruled file that keeps a provider away from its registry. A private name stays private, whichever file says so.
-    pub fn overruled_exclusion(&self, addresses: &[&ProviderAddress], default_host: &str) -> Option<&PathBuf> {
+    /// An overruled file that keeps a provider away from its registry. A private name stays
+    /// private, whichever file says so.
+    pub fn overruled_exclusion(
+        &self,
+        addresses: &[&ProviderAddress],
+        default_host: &str,
+    ) -> Option<&PathBuf> {
         let (file, methods) = self.overruled.as_ref()?;
-        methods.iter().any(|method| method.location == Location::Direct && method.excludes(addresses, default_host)).then_some(file)
+        methods
+            .iter()
+            .any(|method| {
+                method.location == Location::Direct && method.excludes(addresses, default_host)
+            })
+            .then_some(file)
     }
 
     /// Fills in unset values from another configuration.
@@ -85,8 +109,15 @@ impl CliConfig {
             (self.installation, self.overrides) = (other.installation, other.overrides);
         }
         self.plugin_cache = self.plugin_cache.take().or(other.plugin_cache);
-        self.module_services = other.module_services.into_iter().chain(std::mem::take(&mut self.module_services)).collect();
-        for (own, more) in [(&mut self.tokens, other.tokens), (&mut self.services, other.services)] {
+        self.module_services = other
+            .module_services
+            .into_iter()
+            .chain(std::mem::take(&mut self.module_services))
+            .collect();
+        for (own, more) in [
+            (&mut self.tokens, other.tokens),
+            (&mut self.services, other.services),
+        ] {
             *own = more.into_iter().chain(std::mem::take(own)).collect();
         }
     }
@@ -97,17 +128,36 @@ impl CliConfig {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
             read => read.map_err(Error::system("read", path))?,
         };
-        self.add_file(&text, path, environment).map(|()| true).map_err(|Invalid { offset, reason }| {
-            let (line, column) = position(&text, offset);
-            Error::Configuration { path: path.to_owned(), line, column, reason }
-        })
+        self.add_file(&text, path, environment)
+            .map(|()| true)
+            .map_err(|Invalid { offset, reason }| {
+                let (line, column) = position(&text, offset);
+                Error::Configuration {
+                    path: path.to_owned(),
+                    line,
+                    column,
+                    reason,
+                }
+            })
     }
 
-    fn add_file(&mut self, text: &str, file: &Path, environment: &Environment) -> Result<(), Invalid> {
-        let host = |item: &Item| normal_host(&item.key).ok_or_else(|| item.invalid(format!("{:?} is not a host name", item.key)));
+    fn add_file(
+        &mut self,
+        text: &str,
+        file: &Path,
+        environment: &Environment,
+    ) -> Result<(), Invalid> {
+        let host = |item: &Item| {
+            normal_host(&item.key)
+                .ok_or_else(|| item.invalid(format!("{:?} is not a host name", item.key)))
+        };
         for item in hcl::parse(text)?.iter().flat_map(Item::blocks) {
             match item.key.as_str() {
-                "plugin_cache_dir" => self.plugin_cache = Some(item.text()?).filter(|text| !text.is_empty()).map(|text| expand(text, environment)),
+                "plugin_cache_dir" => {
+                    self.plugin_cache = Some(item.text()?)
+                        .filter(|text| !text.is_empty())
+                        .map(|text| expand(text, environment))
+                }
                 "provider_installation" => self.add_installation(item, file, environment)?,
                 "credentials" => {
                     for block in item.members()? {
@@ -118,12 +168,16 @@ impl CliConfig {
                 }
                 "host" => {
                     for block in item.members()? {
-                        let Some(services) = block.get("services")? else { continue };
+                        let Some(services) = block.get("services")? else {
+                            continue;
+                        };
                         if let Some(url) = services.get("providers.v1")? {
                             self.services.insert(host(block)?, url.text()?.to_owned());
                         }
                         let modules = services.get("modules.v1")?.map(Item::text).transpose()?;
-                        self.module_services.extend(normal_host(&block.key).map(|host| (host, modules.map(str::to_owned))));
+                        self.module_services.extend(
+                            normal_host(&block.key).map(|host| (host, modules.map(str::to_owned))),
+                        );
                     }
                 }
                 _ => {}
@@ -132,15 +186,26 @@ impl CliConfig {
         Ok(())
     }
 
-    fn add_installation(&mut self, item: &Item, file: &Path, environment: &Environment) -> Result<(), Invalid> {
+    fn add_installation(
+        &mut self,
+        item: &Item,
+        file: &Path,
+        environment: &Environment,
+    ) -> Result<(), Invalid> {
         if let Some((first, _)) = &self.installation {
-            return Err(item.invalid(format!("there is already a provider_installation block in {}", first.display())));
+            return Err(item.invalid(format!(
+                "there is already a provider_installation block in {}",
+                first.display()
+            )));
         }
         let mut methods = Vec::new();
         for block in item.members()?.iter().flat_map(Item::blocks) {
             if block.key == "dev_overrides" {
                 for entry in block.members()? {
-                    self.overrides.insert(entry.key.parse().map_err(|error| entry.invalid(error))?, expand(entry.text()?, environment));
+                    self.overrides.insert(
+                        entry.key.parse().map_err(|error| entry.invalid(error))?,
+                        expand(entry.text()?, environment),
+                    );
                 }
             } else {
                 methods.push(Method::read(block, |text| expand(text, environment))?);
@@ -151,15 +216,32 @@ impl CliConfig {
     }
 }
 
-/// Expands `~/`, `$NAME` and `${NAME}`, and makes the path absolute. Variables that are not set stay as written.
+/// Expands `~/`, `$NAME` and `${NAME}`, and makes the path absolute. Variables that are not set
+/// stay as written.
 fn expand(text: &str, environment: &Environment) -> PathBuf {
     let mut pieces = text.split('$');
     let mut path = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
-        let plain = || piece.split_at(piece.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(piece.len()));
-        let (name, rest) = piece.strip_prefix('{').and_then(|braced| braced.split_once('}')).unwrap_or_else(plain);
-        path.extend(environment.text(name).map_or(["$", piece], |value| [value, rest]));
+        let plain = || {
+            piece.split_at(
+                piece
+                    .find(|c: char| !c.is_ascii_alphanumeric() && c != '_')
+                    .unwrap_or(piece.len()),
+            )
+        };
+        let (name, rest) = piece
+            .strip_prefix('{')
+            .and_then(|braced| braced.split_once('}'))
+            .unwrap_or_else(plain);
+        path.extend(
+            environment
+                .text(name)
+                .map_or(["$", piece], |value| [value, rest]),
+        );
     }
-    let path = path.strip_prefix("~/").and_then(|rest| in_home(environment, rest)).unwrap_or_else(|| environment.working_directory().join(&path));
+    let path = path
+        .strip_prefix("~/")
+        .and_then(|rest| in_home(environment, rest))
+        .unwrap_or_else(|| environment.working_directory().join(&path));
     std::path::absolute(&path).unwrap_or(path)
 }

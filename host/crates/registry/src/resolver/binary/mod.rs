@@ -1,6 +1,7 @@
 //! Installing a binary, and recording its hashes for each platform.
 //!
-//! The hashes of a locked version change only on request: `--platform` adds some, and `--upgrade` may replace them.
+//! The hashes of a locked version change only on request: `--platform` adds some, and `--upgrade`
+//! may replace them.
 
 mod verify;
 
@@ -29,19 +30,41 @@ pub(crate) struct BinaryInstaller<'i> {
     terraform: &'i TerraformSetup,
     progress: &'i dyn Fn(&str),
     names: Names,
-    /// The entry in the lock file or in a development override's receipt, unless the address has changed since.
+    /// The entry in the lock file or in a development override's receipt, unless the address has
+    /// changed since.
     previous: Option<LockedBinary>,
     /// `.terraform.lock.hcl`, which is read only if a version has to be chosen.
     inherited: OnceCell<TerraformLock>,
 }
 
 impl<'i> BinaryInstaller<'i> {
-    pub fn new(context: &'i Context, wanted: &'i Wanted, terraform: &'i TerraformSetup, progress: &'i dyn Fn(&str)) -> Result<Self, Error> {
+    pub fn new(
+        context: &'i Context,
+        wanted: &'i Wanted,
+        terraform: &'i TerraformSetup,
+        progress: &'i dyn Fn(&str),
+    ) -> Result<Self, Error> {
         let locked = context.lock.binary(&wanted.package);
         let names = Names::of(wanted, locked, &terraform.default_host)?;
-        let receipt = terraform.config.override_of(&names.address).and_then(|_| Receipt::read(&context.inventory.root, &wanted.package));
-        let previous = receipt.as_ref().and_then(Receipt::overridden).or(locked).filter(|locked| locked.source == names.address).cloned();
-        Ok(Self { context, wanted, terraform, progress, names, previous, inherited: OnceCell::new() })
+        let receipt = terraform
+            .config
+            .override_of(&names.address)
+            .and_then(|_| Receipt::read(&context.inventory.root, &wanted.package));
+        let previous = receipt
+            .as_ref()
+            .and_then(Receipt::overridden)
+            .or(locked)
+            .filter(|locked| locked.source == names.address)
+            .cloned();
+        Ok(Self {
+            context,
+            wanted,
+            terraform,
+            progress,
+            names,
+            previous,
+            inherited: OnceCell::new(),
+        })
     }
 
     /// An entry without hashes. Of the previous approvals it has only the input files.
@@ -52,19 +75,37 @@ impl<'i> BinaryInstaller<'i> {
             version,
             hashes: BTreeMap::new(),
             approved: Grants::default(),
-            inputs: self.previous.as_ref().map(|previous| previous.inputs.clone()).unwrap_or_default(),
+            inputs: self
+                .previous
+                .as_ref()
+                .map(|previous| previous.inputs.clone())
+                .unwrap_or_default(),
             gateway: None,
         }
     }
 
-    fn artifact(&self, locked: LockedBinary, directory: PathBuf, hash: Option<PackageHash>) -> Result<Artifact<VerifiedComponent>, Error> {
+    fn artifact(
+        &self,
+        locked: LockedBinary,
+        directory: PathBuf,
+        hash: Option<PackageHash>,
+    ) -> Result<Artifact<VerifiedComponent>, Error> {
         let directory = std::path::absolute(&directory).unwrap_or(directory);
-        let binary = Binary { locked, directory, hash, root: self.context.inventory.root.clone(), store: self.terraform.store.clone() };
-        binary.find_executable().map_err(|error| error.of(&self.wanted.package))?;
+        let binary = Binary {
+            locked,
+            directory,
+            hash,
+            root: self.context.inventory.root.clone(),
+            store: self.terraform.store.clone(),
+        };
+        binary
+            .find_executable()
+            .map_err(|error| error.of(&self.wanted.package))?;
         Ok(Artifact::Binary(binary))
     }
 
-    /// Returns the package for this platform, and the address that it was found under. Unless it is pinned, its hashes are added to `entry`.
+    /// Returns the package for this platform, and the address that it was found under. Unless it is
+    /// pinned, its hashes are added to `entry`.
     fn package(
         &self,
         search: &Search<'_, BinaryOffer>,
@@ -74,17 +115,41 @@ impl<'i> BinaryInstaller<'i> {
     ) -> Result<(ProviderAddress, Unpacked), Error> {
         let platform = Platform::current();
         let locked = entry.hashes_of(&platform);
-        let cached = |address| self.terraform.store.find(&Release { address, version: &entry.version, platform: &platform }, &locked);
-        if let Some(package) = self.installed(entry).or_else(|| self.names.all().find_map(cached)) {
+        let cached = |address| {
+            self.terraform.store.find(
+                &Release {
+                    address,
+                    version: &entry.version,
+                    platform: &platform,
+                },
+                &locked,
+            )
+        };
+        if let Some(package) = self
+            .installed(entry)
+            .or_else(|| self.names.all().find_map(cached))
+        {
             notes.push(format!("from {}", package.directory.display()));
             return Ok((self.names.address.clone(), package));
         }
         let may_pin = !is_pinned || self.context.options.platforms.contains(&platform);
-        let expected = verify::Request { version: &entry.version, platform: &platform, locked: &locked, may_pin, inherited: self.inherited.get() };
-        let VerifiedPackage { offer, package, hashes } = self.fetch_first(search, &self.names, &expected)?;
+        let expected = verify::Request {
+            version: &entry.version,
+            platform: &platform,
+            locked: &locked,
+            may_pin,
+            inherited: self.inherited.get(),
+        };
+        let VerifiedPackage {
+            offer,
+            package,
+            hashes,
+        } = self.fetch_first(search, &self.names, &expected)?;
         notes.push(match (&offer.payload, &offer.signer) {
             (payload, Some(key)) => format!("from {payload}, signed by key {key}"),
-            (payload @ Payload::Archive(Archive::Remote(_) | Archive::Oci { .. }), None) => format!("from {payload}, not signed"),
+            (payload @ Payload::Archive(Archive::Remote(_) | Archive::Oci { .. }), None) => {
+                format!("from {payload}, not signed")
+            }
             (payload, None) => format!("from {payload}"),
         });
         if !is_pinned {
@@ -94,22 +159,52 @@ impl<'i> BinaryInstaller<'i> {
         Ok((offer.address, package))
     }
 
-    /// The package that the root has used so far, if it is still the locked one. A pull request may have written the receipt.
+    /// The package that the root has used so far, if it is still the locked one. A pull request may
+    /// have written the receipt.
     fn installed(&self, entry: &LockedBinary) -> Option<Unpacked> {
         let root = &self.context.inventory.root;
-        let receipt = Receipt::read(root, &entry.package).filter(|_| !self.context.inventory.is_pull_request());
-        let Receipt { directory, contents: Contents::Release(hash) } = receipt? else { return None };
+        let receipt = Receipt::read(root, &entry.package)
+            .filter(|_| !self.context.inventory.is_pull_request());
+        let Receipt {
+            directory,
+            contents: Contents::Release(hash),
+        } = receipt?
+        else {
+            return None;
+        };
         let store = &self.terraform.store;
-        Some(Unpacked { directory: root.join(directory), hash }).filter(|package| store.is_pinned(entry, hash) && store.is_intact(package))
+        Some(Unpacked {
+            directory: root.join(directory),
+            hash,
+        })
+        .filter(|package| store.is_pinned(entry, hash) && store.is_intact(package))
     }
 
-    /// Ensures that a platform has an `h1:` hash, which a package from any source can be checked against.
-    fn add_platform(&self, names: &Names, entry: &mut LockedBinary, platform: &Platform) -> Result<(), Error> {
+    /// Ensures that a platform has an `h1:` hash, which a package from any source can be checked
+    /// against.
+    fn add_platform(
+        &self,
+        names: &Names,
+        entry: &mut LockedBinary,
+        platform: &Platform,
+    ) -> Result<(), Error> {
         let locked = entry.hashes.entry(platform.clone()).or_default();
         if locked.iter().all(PackageHash::is_archive) {
-            let search = self.context.catalog.binaries(&self.wanted.package, names, self.terraform, &self.context.oci)?;
-            // Terraform's lock file does not say which platforms its hashes are for, and often covers only one.
-            let expected = verify::Request { version: &entry.version, platform, locked, may_pin: true, inherited: None };
+            let search = self.context.catalog.binaries(
+                &self.wanted.package,
+                names,
+                self.terraform,
+                &self.context.oci,
+            )?;
+            // Terraform's lock file does not say which platforms its hashes are for, and often
+            // covers only one.
+            let expected = verify::Request {
+                version: &entry.version,
+                platform,
+                locked,
+                may_pin: true,
+                inherited: None,
+            };
             let VerifiedPackage { hashes, .. } = self.fetch_first(&search, names, &expected)?;
             locked.extend(hashes);
         }
@@ -133,24 +228,58 @@ impl Installer for BinaryInstaller<'_> {
     }
 
     fn inherited_version(&self, notes: &mut Vec<String>) -> Option<Version> {
-        let unusable = |reason: &String| notes.push(format!("the versions and hashes of {TERRAFORM_LOCK} were not used: {reason}"));
-        let inherited = self.inherited.get_or_init(|| TerraformLock::read(&self.context.inventory.root).inspect_err(unusable).unwrap_or_default());
-        inherited.version(&self.names.address, &self.terraform.default_host).cloned()
+        let unusable = |reason: &String| {
+            notes.push(format!(
+                "the versions and hashes of {TERRAFORM_LOCK} were not used: {reason}"
+            ))
+        };
+        let inherited = self.inherited.get_or_init(|| {
+            TerraformLock::read(&self.context.inventory.root)
+                .inspect_err(unusable)
+                .unwrap_or_default()
+        });
+        inherited
+            .version(&self.names.address, &self.terraform.default_host)
+            .cloned()
     }
 
-    fn development_override(&self, notes: &mut Vec<String>) -> Result<Option<Artifact<VerifiedComponent>>, Error> {
-        let Some(directory) = self.terraform.config.override_of(&self.names.address) else { return Ok(None) };
-        notes.push(format!("from {} by dev_overrides: neither verified nor locked", directory.display()));
-        self.artifact(self.new_entry(Version::new(0, 0, 0)), directory.clone(), None).map(Some)
+    fn development_override(
+        &self,
+        notes: &mut Vec<String>,
+    ) -> Result<Option<Artifact<VerifiedComponent>>, Error> {
+        let Some(directory) = self.terraform.config.override_of(&self.names.address) else {
+            return Ok(None);
+        };
+        notes.push(format!(
+            "from {} by dev_overrides: neither verified nor locked",
+            directory.display()
+        ));
+        self.artifact(
+            self.new_entry(Version::new(0, 0, 0)),
+            directory.clone(),
+            None,
+        )
+        .map(Some)
     }
 
-    /// What Terraform has installed comes first. If its version is inherited, no other source has to be asked for versions.
+    /// What Terraform has installed comes first. If its version is inherited, no other source has
+    /// to be asked for versions.
     fn search(&self, is_pinned: bool) -> Result<Search<'_, BinaryOffer>, Error> {
         let (context, package) = (self.context, &self.wanted.package);
-        let mut search = context.catalog.binaries(package, &self.names, self.terraform, &context.oci)?;
-        let version =
-            if is_pinned { self.locked_version().cloned() } else { context.version_of_project(self.wanted)?.filter(|_| !context.upgrades(package)) };
-        if let Some(installed) = version.and_then(|version| context.installed_by_terraform(package, &version, &self.names, self.terraform)) {
+        let mut search =
+            context
+                .catalog
+                .binaries(package, &self.names, self.terraform, &context.oci)?;
+        let version = if is_pinned {
+            self.locked_version().cloned()
+        } else {
+            context
+                .version_of_project(self.wanted)?
+                .filter(|_| !context.upgrades(package))
+        };
+        if let Some(installed) = version.and_then(|version| {
+            context.installed_by_terraform(package, &version, &self.names, self.terraform)
+        }) {
             search.places.retain(|_| is_pinned);
             search.places.insert(0, installed);
         }
@@ -158,7 +287,11 @@ impl Installer for BinaryInstaller<'_> {
     }
 
     fn not_found(&self, search: &Search<'_, BinaryOffer>) -> Error {
-        Error::NotFound { package: self.wanted.package.clone(), address: Box::new(self.names.address.clone()), searched: search.to_string() }
+        Error::NotFound {
+            package: self.wanted.package.clone(),
+            address: Box::new(self.names.address.clone()),
+            searched: search.to_string(),
+        }
     }
 
     fn install(
@@ -173,21 +306,36 @@ impl Installer for BinaryInstaller<'_> {
             entry.hashes.clone_from(&pinned.hashes);
         }
         let (address, package) = self.package(search, &mut entry, is_pinned, notes)?;
-        notes.extend(self.inherited.get().and_then(|inherited| inherited.comparison(&address, version, &entry.hashes_of(&Platform::current()))));
-        // A new entry records the address that the package was found under, because the two public registries build some providers separately.
+        notes.extend(self.inherited.get().and_then(|inherited| {
+            inherited.comparison(&address, version, &entry.hashes_of(&Platform::current()))
+        }));
+        // A new entry records the address that the package was found under, because the two public
+        // registries build some providers separately.
         if previous.is_none() {
             entry.source = address;
         }
         // An upgrade that finds the locked package again changes nothing.
-        if let Some(same) =
-            previous.filter(|previous| !is_pinned && previous.version == *version && self.terraform.store.is_pinned(previous, package.hash))
-        {
+        if let Some(same) = previous.filter(|previous| {
+            !is_pinned
+                && previous.version == *version
+                && self.terraform.store.is_pinned(previous, package.hash)
+        }) {
             entry.hashes.clone_from(&same.hashes);
         }
         let names = Names::of(self.wanted, Some(&entry), &self.terraform.default_host)?;
-        self.context.options.platforms.iter().try_for_each(|platform| self.add_platform(&names, &mut entry, platform))?;
-        for platform in previous.iter().flat_map(|previous| previous.hashes.keys()).filter(|platform| !entry.hashes.contains_key(platform)) {
-            notes.push(format!("no longer locked for {platform}: --platform {platform} adds it"));
+        self.context
+            .options
+            .platforms
+            .iter()
+            .try_for_each(|platform| self.add_platform(&names, &mut entry, platform))?;
+        for platform in previous
+            .iter()
+            .flat_map(|previous| previous.hashes.keys())
+            .filter(|platform| !entry.hashes.contains_key(platform))
+        {
+            notes.push(format!(
+                "no longer locked for {platform}: --platform {platform} adds it"
+            ));
         }
         self.artifact(entry, package.directory, Some(package.hash))
     }

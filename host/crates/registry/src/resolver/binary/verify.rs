@@ -42,71 +42,137 @@ struct Expected<'s> {
     from: String,
     published: Hashes,
     locked: Hashes,
-    /// The hashes of Terraform's lock file. Unlike the others, this set matches nothing if it is empty.
+    /// The hashes of Terraform's lock file. Unlike the others, this set matches nothing if it is
+    /// empty.
     terraform: Option<&'s Hashes>,
 }
 
 impl Expected<'_> {
-    /// Checks the hashes that are known so far. A set with an `h1:` hash cannot fail before the package is unpacked.
+    /// Checks the hashes that are known so far. A set with an `h1:` hash cannot fail before the
+    /// package is unpacked.
     fn check(&self, archive: Option<PackageHash>, contents: Option<PackageHash>) -> Result<()> {
         let mismatch = |expected: &Hashes| {
-            let matches =
-                archive.is_some_and(|hash| expected.contains(&hash)) || contents.is_some_and(|hash| self.store.contents(expected).contains(&hash));
-            let found = if expected.iter().all(PackageHash::is_archive) { archive.or(contents) } else { contents };
+            let matches = archive.is_some_and(|hash| expected.contains(&hash))
+                || contents.is_some_and(|hash| self.store.contents(expected).contains(&hash));
+            let found = if expected.iter().all(PackageHash::is_archive) {
+                archive.or(contents)
+            } else {
+                contents
+            };
             found.filter(|_| !matches)
         };
-        let mismatch_if_any = |expected: &Hashes| mismatch(expected).filter(|_| !expected.is_empty());
+        let mismatch_if_any =
+            |expected: &Hashes| mismatch(expected).filter(|_| !expected.is_empty());
         let from = self.from.clone();
         if let Some(found) = mismatch_if_any(&self.published) {
-            return Err(BinaryError::Unverified { from, reason: format!("its hash is {found}, its source says {}", listed(&self.published)) });
+            return Err(BinaryError::Unverified {
+                from,
+                reason: format!(
+                    "its hash is {found}, its source says {}",
+                    listed(&self.published)
+                ),
+            });
         }
         if let Some(found) = self.terraform.and_then(mismatch) {
             return Err(BinaryError::TerraformLock { from, found });
         }
-        mismatch_if_any(&self.locked)
-            .map_or(Ok(()), |found| Err(BinaryError::Tampered { from, found, locked: self.locked.iter().copied().collect() }))
+        mismatch_if_any(&self.locked).map_or(Ok(()), |found| {
+            Err(BinaryError::Tampered {
+                from,
+                found,
+                locked: self.locked.iter().copied().collect(),
+            })
+        })
     }
 }
 
 impl BinaryInstaller<'_> {
-    /// Fetches a package from the first place that offers it. A package under the alias may be the other registry's build, so it is skipped
-    /// if it does not match the lock file.
-    pub(super) fn fetch_first(&self, search: &Search<'_, BinaryOffer>, names: &Names, request: &Request<'_>) -> Result<VerifiedPackage, Error> {
-        let Request { version, platform, .. } = *request;
+    /// Fetches a package from the first place that offers it. A package under the alias may be the
+    /// other registry's build, so it is skipped if it does not match the lock file.
+    pub(super) fn fetch_first(
+        &self,
+        search: &Search<'_, BinaryOffer>,
+        names: &Names,
+        request: &Request<'_>,
+    ) -> Result<VerifiedPackage, Error> {
+        let Request {
+            version, platform, ..
+        } = *request;
         let mut failure = None;
         for offer in search.offers(version, platform) {
             let offer = offer?;
             let is_alias = offer.address != names.address;
             match self.verify(&offer, request) {
                 Err(BinaryError::Tampered { from, .. }) if is_alias => {
-                    failure.get_or_insert(BinaryError::OtherBuild { from, found: offer.address.to_string(), locked: names.address.to_string() });
+                    failure.get_or_insert(BinaryError::OtherBuild {
+                        from,
+                        found: offer.address.to_string(),
+                        locked: names.address.to_string(),
+                    });
                 }
-                Err(error @ BinaryError::NotLocked { .. }) if is_alias => _ = failure.get_or_insert(error),
+                Err(error @ BinaryError::NotLocked { .. }) if is_alias => {
+                    _ = failure.get_or_insert(error)
+                }
                 Err(error) => return Err(error.of(search.package)),
-                Ok((package, hashes)) => return Ok(VerifiedPackage { offer, package, hashes }),
+                Ok((package, hashes)) => {
+                    return Ok(VerifiedPackage {
+                        offer,
+                        package,
+                        hashes,
+                    });
+                }
             }
         }
-        let unavailable = || BinaryError::Unavailable { version: version.clone(), platform: platform.clone(), searched: search.to_string() };
+        let unavailable = || BinaryError::Unavailable {
+            version: version.clone(),
+            platform: platform.clone(),
+            searched: search.to_string(),
+        };
         Err(failure.unwrap_or_else(unavailable).of(search.package))
     }
 
     /// Unpacks an offer if necessary and checks it. Returns the package with all its hashes.
     fn verify(&self, offer: &BinaryOffer, request: &Request<'_>) -> Result<(Unpacked, Hashes)> {
         let store = &self.terraform.store;
-        let release = &Release { address: &offer.address, version: request.version, platform: request.platform };
+        let release = &Release {
+            address: &offer.address,
+            version: request.version,
+            platform: request.platform,
+        };
         let locked = match offer.payload {
             Payload::Directory(_) => store.contents(request.locked),
             Payload::Archive(_) => request.locked.clone(),
         };
         let from = offer.payload.to_string();
         if locked.is_empty() && !request.may_pin {
-            return Err(BinaryError::NotLocked { from, platform: release.platform.clone() });
+            return Err(BinaryError::NotLocked {
+                from,
+                platform: release.platform.clone(),
+            });
         }
-        let published = offer.hashes.get(release.platform).cloned().unwrap_or_default();
-        let terraform = request.inherited.and_then(|inherited| inherited.hashes(release.address, release.version));
-        let expected = Expected { store, from, published, locked, terraform };
+        let published = offer
+            .hashes
+            .get(release.platform)
+            .cloned()
+            .unwrap_or_default();
+        let terraform = request
+            .inherited
+            .and_then(|inherited| inherited.hashes(release.address, release.version));
+        let expected = Expected {
+            store,
+            from,
+            published,
+            locked,
+            terraform,
+        };
         let (package, archive) = match &offer.payload {
-            Payload::Directory(directory) => (Unpacked { directory: directory.clone(), hash: store.hash(directory)? }, None),
+            Payload::Directory(directory) => (
+                Unpacked {
+                    directory: directory.clone(),
+                    hash: store.hash(directory)?,
+                },
+                None,
+            ),
             Payload::Archive(archive) => self.unpack(release, archive, &expected)?,
         };
         expected.check(archive, Some(package.hash))?;
@@ -114,30 +180,54 @@ impl BinaryInstaller<'_> {
         Ok((package, hashes))
     }
 
-    /// Puts an archive's contents into the cache, unless they are there. Also returns the archive's hash, if that is known.
-    fn unpack(&self, release: &Release<'_>, archive: &Archive, expected: &Expected<'_>) -> Result<(Unpacked, Option<PackageHash>)> {
+    /// Puts an archive's contents into the cache, unless they are there. Also returns the archive's
+    /// hash, if that is known.
+    fn unpack(
+        &self,
+        release: &Release<'_>,
+        archive: &Archive,
+        expected: &Expected<'_>,
+    ) -> Result<(Unpacked, Option<PackageHash>)> {
         let store = &self.terraform.store;
         let staging = store.stage(release)?;
         let cached = |hash: &PackageHash| {
-            let (package, archive) = (store.find(release, &[*hash].into())?, hash.is_archive().then_some(*hash));
-            expected.check(archive, Some(package.hash)).is_ok().then_some((package, archive))
+            let (package, archive) = (
+                store.find(release, &[*hash].into())?,
+                hash.is_archive().then_some(*hash),
+            );
+            expected
+                .check(archive, Some(package.hash))
+                .is_ok()
+                .then_some((package, archive))
         };
         if let Some(found) = expected.published.iter().rev().find_map(cached) {
             return Ok(found);
         }
         if !matches!(archive, Archive::Local(_)) {
-            (self.progress)(&format!("Downloading {} {} for {}", release.address, release.version, release.platform));
+            (self.progress)(&format!(
+                "Downloading {} {} for {}",
+                release.address, release.version, release.platform
+            ));
         }
         let mut file = match archive {
             Archive::Local(path) => File::open(path).map_err(BinaryError::system("read", path))?,
             Archive::Remote(url) => self.terraform.http.download(url, &staging.directory)?,
-            Archive::Oci { repository, layer, .. } => {
-                let downloaded = self.context.oci.repository(repository).download(layer, archive::MAX_BYTES, &staging.directory);
+            Archive::Oci {
+                repository, layer, ..
+            } => {
+                let downloaded = self.context.oci.repository(repository).download(
+                    layer,
+                    archive::MAX_BYTES,
+                    &staging.directory,
+                );
                 downloaded.map_err(|error| BinaryError::Oci(Box::new(error)))?
             }
         };
-        let packed =
-            file.rewind().and_then(|()| sha256(&file)).map(PackageHash::Archive).map_err(BinaryError::system("read", expected.from.as_ref()))?;
+        let packed = file
+            .rewind()
+            .and_then(|()| sha256(&file))
+            .map(PackageHash::Archive)
+            .map_err(BinaryError::system("read", expected.from.as_ref()))?;
         expected.check(Some(packed), None)?;
         if let Some(found) = cached(&packed) {
             return Ok(found);
@@ -145,7 +235,8 @@ impl BinaryInstaller<'_> {
         archive::unpack(&file, &expected.from, &staging.directory)?;
         let contents = store.hash(&staging.directory)?;
         if expected.check(Some(packed), Some(contents)).is_err() {
-            // Terraform's `h1:` hash of an archive covers its directory entries, which that of the unpacked files does not.
+            // Terraform's `h1:` hash of an archive covers its directory entries, which that of the
+            // unpacked files does not.
             store.note_archive(archive::hash_entries(&file, &expected.from)?, contents)?;
         }
         drop(file);

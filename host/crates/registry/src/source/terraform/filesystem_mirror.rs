@@ -1,4 +1,5 @@
-//! A filesystem mirror. Below `HOST/NAMESPACE/TYPE` it has directories `VERSION/OS_ARCH`, zip archives, or both.
+//! A filesystem mirror. Below `HOST/NAMESPACE/TYPE` it has directories `VERSION/OS_ARCH`, zip
+//! archives, or both.
 
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
@@ -17,13 +18,22 @@ pub(super) struct FilesystemMirror<'s> {
 }
 
 impl FilesystemMirror<'_> {
-    /// The provider's directories. Addresses ignore case, and so a mirror may have `DataDog` for `datadog`.
+    /// The provider's directories. Addresses ignore case, and so a mirror may have `DataDog` for
+    /// `datadog`.
     fn directories(&self) -> Result<Vec<PathBuf>> {
         fs::metadata(&self.base).map_err(BinaryError::system("read", &self.base))?;
         let mut directories = vec![self.base.clone()];
         for part in self.address.parts() {
-            let listed = directories.iter().map(|directory| entries(directory)).collect::<Result<Vec<_>>>()?;
-            directories = listed.into_iter().flatten().filter(|(name, _)| name.eq_ignore_ascii_case(part)).map(|(_, path)| path).collect();
+            let listed = directories
+                .iter()
+                .map(|directory| entries(directory))
+                .collect::<Result<Vec<_>>>()?;
+            directories = listed
+                .into_iter()
+                .flatten()
+                .filter(|(name, _)| name.eq_ignore_ascii_case(part))
+                .map(|(_, path)| path)
+                .collect();
         }
         Ok(directories)
     }
@@ -34,10 +44,21 @@ impl FilesystemMirror<'_> {
         for directory in self.directories()? {
             for (name, path) in entries(&directory)? {
                 if let Ok(version) = name.parse::<Version>() {
-                    let platforms = entries(&path)?.into_iter().filter(|(_, path)| path.is_dir());
-                    packages.extend(platforms.filter_map(|(name, path)| Some(((version.clone(), name.parse().ok()?), Payload::Directory(path)))));
-                } else if let Some(release) = archive::parse_name(&name, self.address).filter(|_| path.is_file()) {
-                    packages.entry(release).or_insert(Payload::Archive(Archive::Local(path)));
+                    let platforms = entries(&path)?
+                        .into_iter()
+                        .filter(|(_, path)| path.is_dir());
+                    packages.extend(platforms.filter_map(|(name, path)| {
+                        Some((
+                            (version.clone(), name.parse().ok()?),
+                            Payload::Directory(path),
+                        ))
+                    }));
+                } else if let Some(release) =
+                    archive::parse_name(&name, self.address).filter(|_| path.is_file())
+                {
+                    packages
+                        .entry(release)
+                        .or_insert(Payload::Archive(Archive::Local(path)));
                 }
             }
         }
@@ -47,12 +68,27 @@ impl FilesystemMirror<'_> {
 
 impl Source<BinaryOffer> for FilesystemMirror<'_> {
     fn versions(&self) -> Result<Versions, SourceError> {
-        Ok(self.packages()?.into_keys().map(|(version, _)| version).collect())
+        Ok(self
+            .packages()?
+            .into_keys()
+            .map(|(version, _)| version)
+            .collect())
     }
 
-    fn fetch(&self, version: &Version, platform: &Platform) -> Result<Option<BinaryOffer>, SourceError> {
-        let payload = self.packages()?.remove(&(version.clone(), platform.clone()));
-        Ok(payload.map(|payload| BinaryOffer { address: self.address.clone(), payload, hashes: BTreeMap::new(), signer: None }))
+    fn fetch(
+        &self,
+        version: &Version,
+        platform: &Platform,
+    ) -> Result<Option<BinaryOffer>, SourceError> {
+        let payload = self
+            .packages()?
+            .remove(&(version.clone(), platform.clone()));
+        Ok(payload.map(|payload| BinaryOffer {
+            address: self.address.clone(),
+            payload,
+            hashes: BTreeMap::new(),
+            signer: None,
+        }))
     }
 }
 
@@ -64,9 +100,18 @@ impl fmt::Display for FilesystemMirror<'_> {
 
 /// The entries of a directory by name; none if the path is not a directory.
 fn entries(directory: &Path) -> Result<BTreeMap<String, PathBuf>> {
-    let named = |entry: io::Result<fs::DirEntry>| entry.map(|entry| (entry.file_name().to_string_lossy().into_owned(), entry.path()));
+    let named = |entry: io::Result<fs::DirEntry>| {
+        entry.map(|entry| {
+            (
+                entry.file_name().to_string_lossy().into_owned(),
+                entry.path(),
+            )
+        })
+    };
     match fs::read_dir(directory).and_then(|entries| entries.map(named).collect()) {
-        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(BTreeMap::new()),
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+            Ok(BTreeMap::new())
+        }
         result => result.map_err(BinaryError::system("read", directory)),
     }
 }

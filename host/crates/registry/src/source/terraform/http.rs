@@ -1,5 +1,6 @@
-//! The HTTP side of Terraform's registry and mirror protocols: which login goes with which request, and which URLs a response may
-//! refer to. Plain HTTP is allowed only for files that are verified by a hash, and never carries a credential.
+//! The HTTP side of Terraform's registry and mirror protocols: which login goes with which request,
+//! and which URLs a response may refer to. Plain HTTP is allowed only for files that are verified
+//! by a hash, and never carries a credential.
 
 use std::fs::File;
 use std::path::Path;
@@ -31,7 +32,10 @@ pub struct Login<'l> {
 
 impl<'l> Login<'l> {
     pub(crate) fn new(host: &'l str, config: &'l CliConfig) -> Self {
-        Self { host, token: config.tokens.get(host) }
+        Self {
+            host,
+            token: config.tokens.get(host),
+        }
     }
 }
 
@@ -53,60 +57,118 @@ pub struct Pointer {
 
 impl From<download::Document> for Document {
     fn from(document: download::Document) -> Self {
-        Self { next: document.next_link(), url: document.url, body: document.body }
+        Self {
+            next: document.next_link(),
+            url: document.url,
+            body: document.body,
+        }
     }
 }
 
 impl Document {
     pub fn json<T: DeserializeOwned>(&self) -> Result<T> {
-        let text = pravo_files::decode_text(self.body.clone()).map_err(|error| self.invalid(&error.to_string()))?;
+        let text = pravo_files::decode_text(self.body.clone())
+            .map_err(|error| self.invalid(&error.to_string()))?;
         if text.trim().is_empty() {
             return Err(self.invalid("the response is empty"));
         }
-        serde_json::from_str(&text).map_err(|error| self.invalid(&format!("the response is not the expected JSON: {error}")))
+        serde_json::from_str(&text).map_err(|error| {
+            self.invalid(&format!("the response is not the expected JSON: {error}"))
+        })
     }
 
     pub fn invalid(&self, reason: &str) -> BinaryError {
-        BinaryError::Answer { url: shown(&self.url), reason: printable(reason) }
+        BinaryError::Answer {
+            url: shown(&self.url),
+            reason: printable(reason),
+        }
     }
 }
 
 impl Http {
     pub fn new(environment: &Environment) -> Self {
-        let number = |name| environment.text(name).and_then(|text| text.parse::<u32>().ok());
-        let timeout = Duration::from_secs(number("TF_REGISTRY_CLIENT_TIMEOUT").filter(|seconds| *seconds > 0).unwrap_or(30).into());
-        Self(Client::new(timeout, number("TF_REGISTRY_DISCOVERY_RETRY").unwrap_or(2), environment))
+        let number = |name| {
+            environment
+                .text(name)
+                .and_then(|text| text.parse::<u32>().ok())
+        };
+        let timeout = Duration::from_secs(
+            number("TF_REGISTRY_CLIENT_TIMEOUT")
+                .filter(|seconds| *seconds > 0)
+                .unwrap_or(30)
+                .into(),
+        );
+        Self(Client::new(
+            timeout,
+            number("TF_REGISTRY_DISCOVERY_RETRY").unwrap_or(2),
+            environment,
+        ))
     }
 
     /// Fetches a document. Returns `None` for status 404.
     pub fn get(&self, url: &Url, login: Option<Login<'_>>) -> Result<Option<Document>> {
         let token = login.and_then(|login| login.token);
-        let response = self.0.get(url, token.map_or(download::Login::Anonymous, |token| download::Login::Token(token)), MAX_DOCUMENT);
+        let response = self.0.get(
+            url,
+            token.map_or(download::Login::Anonymous, |token| {
+                download::Login::Token(token)
+            }),
+            MAX_DOCUMENT,
+        );
         found(url, login, response.map(Document::from))
     }
 
-    /// Like [`Http::get`], but accepts status 204 too. A request to another server than a registry logs in with `.netrc`.
+    /// Like [`Http::get`], but accepts status 204 too. A request to another server than a registry
+    /// logs in with `.netrc`.
     pub fn pointer(&self, url: &Url, login: Option<Login<'_>>) -> Result<Option<Pointer>> {
-        let token = login.and_then(|login| login.token).filter(|_| is_https(url));
-        let response = match login.is_none().then(|| self.0.get(url, download::Login::Netrc, MAX_DOCUMENT)) {
-            None | Some(Err(download::Error::Status(StatusCode::NO_CONTENT))) => self.exchange_pointer(url, token),
+        let token = login
+            .and_then(|login| login.token)
+            .filter(|_| is_https(url));
+        let response = match login
+            .is_none()
+            .then(|| self.0.get(url, download::Login::Netrc, MAX_DOCUMENT))
+        {
+            None | Some(Err(download::Error::Status(StatusCode::NO_CONTENT))) => {
+                self.exchange_pointer(url, token)
+            }
             Some(response) => response.map(|document| {
-                let header = document.headers.get(TERRAFORM_GET).and_then(|value| value.to_str().ok()).map(str::to_owned);
-                Pointer { header, document: document.into() }
+                let header = document
+                    .headers
+                    .get(TERRAFORM_GET)
+                    .and_then(|value| value.to_str().ok())
+                    .map(str::to_owned);
+                Pointer {
+                    header,
+                    document: document.into(),
+                }
             }),
         };
         found(url, login, response)
     }
 
-    fn exchange_pointer(&self, url: &Url, token: Option<&String>) -> Result<Pointer, download::Error> {
+    fn exchange_pointer(
+        &self,
+        url: &Url,
+        token: Option<&String>,
+    ) -> Result<Pointer, download::Error> {
         let mut request = Request::new(Method::GET, url.clone(), MAX_DOCUMENT);
         request.authorization = token.map(|token| format!("Bearer {token}"));
         let reply = self.0.exchange(&request, || Ok(Vec::new()))?;
         let header = reply.header(TERRAFORM_GET).next().map(str::to_owned);
         match (reply.body, reply.status) {
-            (Ok(body), _) => Ok(Pointer { document: Document { url: reply.url, body, next: None }, header }),
+            (Ok(body), _) => Ok(Pointer {
+                document: Document {
+                    url: reply.url,
+                    body,
+                    next: None,
+                },
+                header,
+            }),
             (Err(_), status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN)) => {
-                Err(download::Error::Refused { status, had_login: token.is_some() })
+                Err(download::Error::Refused {
+                    status,
+                    had_login: token.is_some(),
+                })
             }
             (Err(_), status) => Err(download::Error::Status(status)),
         }
@@ -114,35 +176,61 @@ impl Http {
 
     /// Fetches a document that another one refers to. No token is sent.
     pub fn require(&self, url: &Url) -> Result<Document> {
-        self.0.get(url, download::Login::Anonymous, MAX_DOCUMENT).map(Document::from).map_err(|error| failure(url, error))
+        self.0
+            .get(url, download::Login::Anonymous, MAX_DOCUMENT)
+            .map(Document::from)
+            .map_err(|error| failure(url, error))
     }
 
-    /// Downloads an archive into an unnamed file in a directory. As in Terraform, the login comes from the URL or from `.netrc`, and no
-    /// token is sent.
+    /// Downloads an archive into an unnamed file in a directory. As in Terraform, the login comes
+    /// from the URL or from `.netrc`, and no token is sent.
     pub fn download(&self, url: &Url, directory: &Path) -> Result<File> {
         self.download_at_most(url, archive::MAX_BYTES, directory)
     }
 
     /// Like [`Http::download`], with another size limit than that of a provider.
     pub fn download_at_most(&self, url: &Url, max_bytes: u64, directory: &Path) -> Result<File> {
-        self.0.download(url, download::Login::Netrc, max_bytes, directory).map_err(|error| match error {
-            download::Error::Refused { .. } if !is_https(url) => network(url, &format!("{error}, and a login is sent only over HTTPS")),
-            download::Error::Refused { status, had_login } => {
-                let machine = url.origin().ascii_serialization().trim_start_matches("https://").to_owned();
-                BinaryError::DownloadRefused { url: shown(url), machine, status: status.as_u16(), has_login: had_login }
-            }
-            error => failure(url, error),
-        })
+        self.0
+            .download(url, download::Login::Netrc, max_bytes, directory)
+            .map_err(|error| match error {
+                download::Error::Refused { .. } if !is_https(url) => network(
+                    url,
+                    &format!("{error}, and a login is sent only over HTTPS"),
+                ),
+                download::Error::Refused { status, had_login } => {
+                    let machine = url
+                        .origin()
+                        .ascii_serialization()
+                        .trim_start_matches("https://")
+                        .to_owned();
+                    BinaryError::DownloadRefused {
+                        url: shown(url),
+                        machine,
+                        status: status.as_u16(),
+                        has_login: had_login,
+                    }
+                }
+                error => failure(url, error),
+            })
     }
 }
 
 /// Turns status 404 into `None`, and explains a refusal by a registry.
-fn found<T>(url: &Url, login: Option<Login<'_>>, response: Result<T, download::Error>) -> Result<Option<T>> {
+fn found<T>(
+    url: &Url,
+    login: Option<Login<'_>>,
+    response: Result<T, download::Error>,
+) -> Result<Option<T>> {
     match (response, login) {
         (Ok(value), _) => Ok(Some(value)),
         (Err(download::Error::Status(status)), _) if status == 404 => Ok(None),
         (Err(download::Error::Refused { status, .. }), Some(Login { host, token })) => {
-            Err(BinaryError::Unauthorized { url: shown(url), host: host.to_owned(), status: status.as_u16(), has_token: token.is_some() })
+            Err(BinaryError::Unauthorized {
+                url: shown(url),
+                host: host.to_owned(),
+                status: status.as_u16(),
+                has_token: token.is_some(),
+            })
         }
         (Err(error), _) => Err(failure(url, error)),
     }
@@ -153,16 +241,25 @@ pub fn join(base: &Url, reference: &str) -> Result<Url> {
     join_if(base, reference, is_https)
 }
 
-/// Resolves a reference to a file that may use plain HTTP, because it will be checked against a hash that came over HTTPS.
+/// Resolves a reference to a file that may use plain HTTP, because it will be checked against a
+/// hash that came over HTTPS.
 pub fn join_verified(base: &Url, reference: &str) -> Result<Url> {
-    join_if(base, reference, |url| is_https(url) || (url.scheme() == "http" && !has_login(url)))
+    join_if(base, reference, |url| {
+        is_https(url) || (url.scheme() == "http" && !has_login(url))
+    })
 }
 
 fn join_if(base: &Url, reference: &str, is_allowed: impl Fn(&Url) -> bool) -> Result<Url> {
-    let invalid = |reason| BinaryError::Answer { url: shown(base), reason };
+    let invalid = |reason| BinaryError::Answer {
+        url: shown(base),
+        reason,
+    };
     match base.join(reference) {
         Ok(url) if is_allowed(&url) => Ok(url),
-        Ok(url) => Err(invalid(format!("it refers to {}, which is not an https URL", shown(&url)))),
+        Ok(url) => Err(invalid(format!(
+            "it refers to {}, which is not an https URL",
+            shown(&url)
+        ))),
         Err(error) => Err(invalid(format!("it refers to an invalid URL: {error}"))),
     }
 }
@@ -170,11 +267,16 @@ fn join_if(base: &Url, reference: &str, is_allowed: impl Fn(&Url) -> bool) -> Re
 fn failure(url: &Url, error: download::Error) -> BinaryError {
     match error {
         download::Error::File { doing, path, error } => BinaryError::System { doing, path, error },
-        download::Error::TimedOut(_) => network(url, &format!("{error} (TF_REGISTRY_CLIENT_TIMEOUT)")),
+        download::Error::TimedOut(_) => {
+            network(url, &format!("{error} (TF_REGISTRY_CLIENT_TIMEOUT)"))
+        }
         _ => network(url, &error.to_string()),
     }
 }
 
 fn network(url: &Url, reason: &str) -> BinaryError {
-    BinaryError::Network { url: shown(url), reason: printable(reason) }
+    BinaryError::Network {
+        url: shown(url),
+        reason: printable(reason),
+    }
 }

@@ -22,9 +22,20 @@ pub(crate) fn open<'s>(
     oci: &'s Client,
 ) -> Box<dyn Source<BinaryOffer> + 's> {
     match location {
-        Location::FilesystemMirror(base) => Box::new(filesystem_mirror::FilesystemMirror { base, address }),
-        Location::NetworkMirror(base) => Box::new(network_mirror::NetworkMirror { base, address, config, http }),
-        Location::OciMirror(template) => Box::new(oci_mirror::OciMirror { template, address, client: oci }),
+        Location::FilesystemMirror(base) => {
+            Box::new(filesystem_mirror::FilesystemMirror { base, address })
+        }
+        Location::NetworkMirror(base) => Box::new(network_mirror::NetworkMirror {
+            base,
+            address,
+            config,
+            http,
+        }),
+        Location::OciMirror(template) => Box::new(oci_mirror::OciMirror {
+            template,
+            address,
+            client: oci,
+        }),
         Location::Direct => Box::new(registry::Registry::new(address, config, http)),
     }
 }

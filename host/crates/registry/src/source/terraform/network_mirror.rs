@@ -1,4 +1,5 @@
-//! The provider network mirror protocol: `index.json` lists versions, `VERSION.json` their archives. Nothing is signed.
+//! The provider network mirror protocol: `index.json` lists versions, `VERSION.json` their
+//! archives. Nothing is signed.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -41,7 +42,11 @@ struct Listed {
 impl Listed {
     /// The hashes of the schemes that pravo knows.
     fn known_hashes(&self) -> Hashes {
-        self.hashes.iter().flatten().filter_map(|hash| hash.parse().ok()).collect()
+        self.hashes
+            .iter()
+            .flatten()
+            .filter_map(|hash| hash.parse().ok())
+            .collect()
     }
 }
 
@@ -50,29 +55,67 @@ impl NetworkMirror<'_> {
         let origin = self.base.origin().ascii_serialization();
         let login = Login::new(origin.trim_start_matches("https://"), self.config);
         // Without `./` a host with a port would read as a scheme.
-        self.http.get(&join(&self.base, &format!("./{}/{file}.json", self.address))?, Some(login))
+        self.http.get(
+            &join(&self.base, &format!("./{}/{file}.json", self.address))?,
+            Some(login),
+        )
     }
 }
 
 impl Source<BinaryOffer> for NetworkMirror<'_> {
     fn versions(&self) -> Result<Versions, SourceError> {
-        let Some(document) = self.get("index")? else { return Ok(Versions::default()) };
-        Ok(document.json::<Index>()?.versions.keys().filter_map(|version| version.parse().ok()).collect())
+        let Some(document) = self.get("index")? else {
+            return Ok(Versions::default());
+        };
+        Ok(document
+            .json::<Index>()?
+            .versions
+            .keys()
+            .filter_map(|version| version.parse().ok())
+            .collect())
     }
 
-    fn fetch(&self, version: &Version, platform: &Platform) -> Result<Option<BinaryOffer>, SourceError> {
-        let Some(document) = self.get(&version.to_string())? else { return Ok(None) };
+    fn fetch(
+        &self,
+        version: &Version,
+        platform: &Platform,
+    ) -> Result<Option<BinaryOffer>, SourceError> {
+        let Some(document) = self.get(&version.to_string())? else {
+            return Ok(None);
+        };
         let Archives { archives } = document.json()?;
-        let Some(listed) = archives.get(&platform.to_string()) else { return Ok(None) };
-        if listed.hashes.as_ref().is_some_and(|hashes| !hashes.is_empty()) && listed.known_hashes().is_empty() {
-            return Err(document.invalid(&format!("none of the hashes for {platform} is a valid h1: or zh: hash")).into());
+        let Some(listed) = archives.get(&platform.to_string()) else {
+            return Ok(None);
+        };
+        if listed
+            .hashes
+            .as_ref()
+            .is_some_and(|hashes| !hashes.is_empty())
+            && listed.known_hashes().is_empty()
+        {
+            return Err(document
+                .invalid(&format!(
+                    "none of the hashes for {platform} is a valid h1: or zh: hash"
+                ))
+                .into());
         }
-        let hashes = archives.iter().filter_map(|(platform, listed)| Some((platform.parse().ok()?, listed.known_hashes())));
+        let hashes = archives
+            .iter()
+            .filter_map(|(platform, listed)| Some((platform.parse().ok()?, listed.known_hashes())));
         let hashes = hashes.filter(|(_, hashes)| !hashes.is_empty()).collect();
-        let url = if listed.known_hashes().is_empty() { join(&document.url, &listed.url) } else { join_verified(&document.url, &listed.url) }?;
+        let url = if listed.known_hashes().is_empty() {
+            join(&document.url, &listed.url)
+        } else {
+            join_verified(&document.url, &listed.url)
+        }?;
         // A response's URL no longer has the login of its request.
         let url = with_login_of(&self.base, url);
-        Ok(Some(BinaryOffer { address: self.address.clone(), payload: Payload::Archive(Archive::Remote(url)), hashes, signer: None }))
+        Ok(Some(BinaryOffer {
+            address: self.address.clone(),
+            payload: Payload::Archive(Archive::Remote(url)),
+            hashes,
+            signer: None,
+        }))
     }
 }
 

@@ -1,4 +1,5 @@
-//! OpenTofu's mirrors in OCI registries: each version is a tag, whose index has a manifest with a zip archive for each platform.
+//! OpenTofu's mirrors in OCI registries: each version is a tag, whose index has a manifest with a
+//! zip archive for each platform.
 
 use std::fmt;
 
@@ -22,48 +23,101 @@ pub(super) struct OciMirror<'s> {
 impl OciMirror<'_> {
     fn repository(&self) -> Result<Repository<'_>, BinaryError> {
         let name = self.template.expand(self.address).parse();
-        name.map(|name| self.client.repository(&name)).map_err(|error| self.invalid(format!("{error}")))
+        name.map(|name| self.client.repository(&name))
+            .map_err(|error| self.invalid(format!("{error}")))
     }
 
     fn invalid(&self, reason: String) -> BinaryError {
-        BinaryError::Answer { url: self.to_string(), reason }
+        BinaryError::Answer {
+            url: self.to_string(),
+            reason,
+        }
     }
 }
 
 impl Source<BinaryOffer> for OciMirror<'_> {
     fn versions(&self) -> Result<Versions, SourceError> {
-        Ok(self.repository()?.tags()?.iter().filter_map(|tag| version_of(tag)).collect())
+        Ok(self
+            .repository()?
+            .tags()?
+            .iter()
+            .filter_map(|tag| version_of(tag))
+            .collect())
     }
 
-    fn fetch(&self, version: &Version, platform: &Platform) -> Result<Option<BinaryOffer>, SourceError> {
+    fn fetch(
+        &self,
+        version: &Version,
+        platform: &Platform,
+    ) -> Result<Option<BinaryOffer>, SourceError> {
         let (repository, tag) = (self.repository()?, tag_of(version));
-        let invalid = |reason: &str| SourceError::from(self.invalid(format!("the tag {tag} {reason}")));
-        let Some(index) = repository.manifest(&tag)?.map(|fetched| fetched.manifest) else { return Ok(None) };
+        let invalid =
+            |reason: &str| SourceError::from(self.invalid(format!("the tag {tag} {reason}")));
+        let Some(index) = repository.manifest(&tag)?.map(|fetched| fetched.manifest) else {
+            return Ok(None);
+        };
         if index.artifact_type.as_deref() != Some(INDEX_TYPE) {
-            return Err(invalid(&format!("is not an index with the artifact type {INDEX_TYPE}")));
+            return Err(invalid(&format!(
+                "is not an index with the artifact type {INDEX_TYPE}"
+            )));
         }
-        let target = match index.manifests.iter().filter(|entry| is_target(entry, platform)).collect::<Vec<_>>()[..] {
+        let target = match index
+            .manifests
+            .iter()
+            .filter(|entry| is_target(entry, platform))
+            .collect::<Vec<_>>()[..]
+        {
             [] => return Ok(None),
-            [entry] => repository.manifest_by_digest(entry.digest)?.ok_or_else(|| invalid(&format!("lists a missing manifest for {platform}")))?,
+            [entry] => repository
+                .manifest_by_digest(entry.digest)?
+                .ok_or_else(|| invalid(&format!("lists a missing manifest for {platform}")))?,
             _ => return Err(invalid(&format!("has several manifests for {platform}"))),
         };
-        let archives: Vec<_> = target.manifest.layers.into_iter().filter(|layer| layer.media_type == ARCHIVE_TYPE).collect();
+        let archives: Vec<_> = target
+            .manifest
+            .layers
+            .into_iter()
+            .filter(|layer| layer.media_type == ARCHIVE_TYPE)
+            .collect();
         let Ok([layer]) = <[Descriptor; 1]>::try_from(archives) else {
-            return Err(invalid(&format!("does not have exactly one layer of type {ARCHIVE_TYPE} for {platform}")));
+            return Err(invalid(&format!(
+                "does not have exactly one layer of type {ARCHIVE_TYPE} for {platform}"
+            )));
         };
-        let hashes = [(platform.clone(), [PackageHash::Archive(layer.digest)].into())].into();
-        let payload = Payload::Archive(Archive::Oci { repository: repository.name().clone(), tag, layer: Box::new(layer) });
-        Ok(Some(BinaryOffer { address: self.address.clone(), payload, hashes, signer: None }))
+        let hashes = [(
+            platform.clone(),
+            [PackageHash::Archive(layer.digest)].into(),
+        )]
+        .into();
+        let payload = Payload::Archive(Archive::Oci {
+            repository: repository.name().clone(),
+            tag,
+            layer: Box::new(layer),
+        });
+        Ok(Some(BinaryOffer {
+            address: self.address.clone(),
+            payload,
+            hashes,
+            signer: None,
+        }))
     }
 }
 
 fn is_target(entry: &Descriptor, platform: &Platform) -> bool {
     entry.artifact_type.as_deref() == Some(TARGET_TYPE)
-        && entry.platform.as_ref().is_some_and(|own| format!("{}_{}", own.os, own.architecture) == platform.to_string())
+        && entry
+            .platform
+            .as_ref()
+            .is_some_and(|own| format!("{}_{}", own.os, own.architecture) == platform.to_string())
 }
 
 impl fmt::Display for OciMirror<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", RepositoryName::SCHEME, self.template.expand(self.address))
+        write!(
+            f,
+            "{}{}",
+            RepositoryName::SCHEME,
+            self.template.expand(self.address)
+        )
     }
 }

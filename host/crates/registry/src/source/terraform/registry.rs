@@ -1,4 +1,5 @@
-//! The provider registry protocol: service discovery, the list of versions, and packages with signed checksums.
+//! The provider registry protocol: service discovery, the list of versions, and packages with
+//! signed checksums.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -77,48 +78,87 @@ struct Key {
 
 impl<'s> Registry<'s> {
     pub fn new(address: &'s ProviderAddress, config: &'s CliConfig, http: &'s Http) -> Self {
-        Self { address, config, http, service: OnceCell::new() }
+        Self {
+            address,
+            config,
+            http,
+            service: OnceCell::new(),
+        }
     }
 
     fn get(&self, url: &Url) -> Result<Option<Document>> {
-        self.http.get(url, Some(Login::new(&self.address.host, self.config)))
+        self.http
+            .get(url, Some(Login::new(&self.address.host, self.config)))
     }
 
     fn endpoint(&self, path: &str) -> Result<Url> {
         let service = match self.service.get() {
             Some(service) => service,
-            None => self.discover().map(|service| self.service.get_or_init(|| with_final_slash(service)))?,
+            None => self
+                .discover()
+                .map(|service| self.service.get_or_init(|| with_final_slash(service)))?,
         };
-        join(service, &format!("{}/{}/{path}", self.address.namespace, self.address.name))
+        join(
+            service,
+            &format!("{}/{}/{path}", self.address.namespace, self.address.name),
+        )
     }
 
     fn discover(&self) -> Result<Url> {
         let host = &self.address.host;
         let no_registry = || BinaryError::NoRegistry { host: host.clone() };
-        let url = Url::parse(&format!("https://{host}/.well-known/terraform.json")).map_err(|_| no_registry())?;
+        let url = Url::parse(&format!("https://{host}/.well-known/terraform.json"))
+            .map_err(|_| no_registry())?;
         if let Some(service) = self.config.services.get(host) {
             return join(&url, service).map_err(|_| BinaryError::HostBlock { host: host.clone() });
         }
         let document = self.get(&url)?.ok_or_else(no_registry)?;
-        join(&document.url, &document.json::<Services>()?.providers.ok_or_else(no_registry)?)
+        join(
+            &document.url,
+            &document
+                .json::<Services>()?
+                .providers
+                .ok_or_else(no_registry)?,
+        )
     }
 
     /// The ID of the key that signed the checksums.
-    fn signer(&self, base: &Url, download: &Download, checksums: &Document) -> Result<Option<String>> {
-        let keys = download.signing_keys.iter().flat_map(|keys| keys.gpg_public_keys.iter().flatten());
+    fn signer(
+        &self,
+        base: &Url,
+        download: &Download,
+        checksums: &Document,
+    ) -> Result<Option<String>> {
+        let keys = download
+            .signing_keys
+            .iter()
+            .flat_map(|keys| keys.gpg_public_keys.iter().flatten());
         let keys: Vec<&str> = keys.map(|key| key.ascii_armor.as_str()).collect();
         // OpenTofu's registry has no keys for some providers. Every other registry must sign.
         if keys.is_empty() && self.address.host == OPENTOFU_HOST {
             return Ok(None);
         }
-        let signature = self.http.require(&join_verified(base, &download.shasums_signature_url)?)?;
-        signature::verify(&checksums.body, &signature.body, &keys).map(Some).map_err(|reason| unverified(&checksums.url, reason))
+        let signature = self
+            .http
+            .require(&join_verified(base, &download.shasums_signature_url)?)?;
+        signature::verify(&checksums.body, &signature.body, &keys)
+            .map(Some)
+            .map_err(|reason| unverified(&checksums.url, reason))
     }
 
     /// The hashes of a version's archives by platform.
-    fn hashes(&self, checksums: &BTreeMap<String, PackageHash>, version: &Version) -> BTreeMap<Platform, Hashes> {
-        let archives = checksums.iter().filter_map(|(name, hash)| Some((archive::parse_name(name, self.address)?, *hash)));
-        archives.filter(|((of, _), _)| of == version).map(|((_, platform), hash)| (platform, Hashes::from([hash]))).collect()
+    fn hashes(
+        &self,
+        checksums: &BTreeMap<String, PackageHash>,
+        version: &Version,
+    ) -> BTreeMap<Platform, Hashes> {
+        let archives = checksums
+            .iter()
+            .filter_map(|(name, hash)| Some((archive::parse_name(name, self.address)?, *hash)));
+        archives
+            .filter(|((of, _), _)| of == version)
+            .map(|((_, platform), hash)| (platform, Hashes::from([hash])))
+            .collect()
     }
 }
 
@@ -126,46 +166,112 @@ impl Source<BinaryOffer> for Registry<'_> {
     fn versions(&self) -> Result<Versions, SourceError> {
         let mut versions = Versions::default();
         let first = self.endpoint("versions")?;
-        let Some(mut document) = self.get(&first)? else { return Ok(versions) };
+        let Some(mut document) = self.get(&first)? else {
+            return Ok(versions);
+        };
         let mut size = 0;
         for _ in 0..MAX_PAGES {
             let page: Page = document.json()?;
-            versions.available.extend(page.versions.iter().flatten().filter_map(|listed| listed.version.parse().ok()));
-            versions.warnings.extend(page.warnings.iter().flatten().take(10).map(|warning| printable(warning)));
-            let next = document.next.take().or(page.meta.and_then(|meta| meta.next_url)).filter(|next| !next.is_empty());
-            let Some(next) = next.map(|next| join(&document.url, &next)).transpose()? else { return Ok(versions) };
+            versions.available.extend(
+                page.versions
+                    .iter()
+                    .flatten()
+                    .filter_map(|listed| listed.version.parse().ok()),
+            );
+            versions.warnings.extend(
+                page.warnings
+                    .iter()
+                    .flatten()
+                    .take(10)
+                    .map(|warning| printable(warning)),
+            );
+            let next = document
+                .next
+                .take()
+                .or(page.meta.and_then(|meta| meta.next_url))
+                .filter(|next| !next.is_empty());
+            let Some(next) = next.map(|next| join(&document.url, &next)).transpose()? else {
+                return Ok(versions);
+            };
             size += document.body.len();
             if size > MAX_LIST || next == document.url {
                 break;
             }
             // The token is sent only to the registry.
-            let response = if next.origin() == first.origin() { self.get(&next) } else { self.http.get(&next, None) };
+            let response = if next.origin() == first.origin() {
+                self.get(&next)
+            } else {
+                self.http.get(&next, None)
+            };
             document = response?.ok_or_else(|| document.invalid("its next page does not exist"))?;
         }
         Err(document.invalid("the list of versions does not end").into())
     }
 
-    fn fetch(&self, version: &Version, platform: &Platform) -> Result<Option<BinaryOffer>, SourceError> {
-        let Some(document) = self.get(&self.endpoint(&format!("{version}/download/{}/{}", platform.os, platform.arch))?)? else { return Ok(None) };
+    fn fetch(
+        &self,
+        version: &Version,
+        platform: &Platform,
+    ) -> Result<Option<BinaryOffer>, SourceError> {
+        let Some(document) = self.get(&self.endpoint(&format!(
+            "{version}/download/{}/{}",
+            platform.os, platform.arch
+        ))?)?
+        else {
+            return Ok(None);
+        };
         let download: Download = document.json()?;
         let protocols = download.protocols.as_deref().unwrap_or_default();
-        if !protocols.is_empty() && !protocols.iter().any(|protocol| matches!(protocol.split('.').next(), Some("5" | "6"))) {
-            return Err(BinaryError::Protocol { version: version.clone(), protocols: printable(&listed(protocols)) }.into());
+        if !protocols.is_empty()
+            && !protocols
+                .iter()
+                .any(|protocol| matches!(protocol.split('.').next(), Some("5" | "6")))
+        {
+            return Err(BinaryError::Protocol {
+                version: version.clone(),
+                protocols: printable(&listed(protocols)),
+            }
+            .into());
         }
-        if archive::parse_name(&download.filename, self.address).is_some_and(|(of, _)| of != *version) {
-            return Err(document.invalid(&format!("it offers {} for version {version}", download.filename)).into());
+        if archive::parse_name(&download.filename, self.address)
+            .is_some_and(|(of, _)| of != *version)
+        {
+            return Err(document
+                .invalid(&format!(
+                    "it offers {} for version {version}",
+                    download.filename
+                ))
+                .into());
         }
         let url = join_verified(&document.url, &download.download_url)?;
         let checksums_url = join_verified(&document.url, &download.shasums_url)?;
         let checksums = self.http.require(&checksums_url)?;
         let signer = self.signer(&document.url, &download, &checksums)?;
         let signed = parse_checksums(&checksums.body);
-        let hash = PackageHash::from_checksum(&download.shasum).filter(|hash| signed.get(&download.filename) == Some(hash));
-        let hash = hash.ok_or_else(|| unverified(&url, &format!("the registry's checksum is not the one in {}", shown(&checksums.url))))?;
+        let hash = PackageHash::from_checksum(&download.shasum)
+            .filter(|hash| signed.get(&download.filename) == Some(hash));
+        let hash = hash.ok_or_else(|| {
+            unverified(
+                &url,
+                &format!(
+                    "the registry's checksum is not the one in {}",
+                    shown(&checksums.url)
+                ),
+            )
+        })?;
         // Without a signature or TLS, the checksums of other platforms cannot be trusted.
-        let mut hashes = if signer.is_some() || is_https(&checksums_url) { self.hashes(&signed, version) } else { BTreeMap::new() };
+        let mut hashes = if signer.is_some() || is_https(&checksums_url) {
+            self.hashes(&signed, version)
+        } else {
+            BTreeMap::new()
+        };
         hashes.insert(platform.clone(), Hashes::from([hash]));
-        Ok(Some(BinaryOffer { address: self.address.clone(), payload: Payload::Archive(Archive::Remote(url)), hashes, signer }))
+        Ok(Some(BinaryOffer {
+            address: self.address.clone(),
+            payload: Payload::Archive(Archive::Remote(url)),
+            hashes,
+            signer,
+        }))
     }
 }
 
@@ -179,11 +285,21 @@ impl fmt::Display for Registry<'_> {
 fn parse_checksums(text: &[u8]) -> BTreeMap<String, PackageHash> {
     let entry = |line: &str| {
         let (digits, name) = line.split_once(' ')?;
-        Some((name.trim().trim_start_matches('*').to_owned(), PackageHash::from_checksum(digits)?))
+        Some((
+            name.trim().trim_start_matches('*').to_owned(),
+            PackageHash::from_checksum(digits)?,
+        ))
     };
-    String::from_utf8_lossy(text).trim_start_matches('\u{feff}').lines().filter_map(entry).collect()
+    String::from_utf8_lossy(text)
+        .trim_start_matches('\u{feff}')
+        .lines()
+        .filter_map(entry)
+        .collect()
 }
 
 fn unverified(url: &Url, reason: &str) -> BinaryError {
-    BinaryError::Unverified { from: shown(url), reason: reason.to_owned() }
+    BinaryError::Unverified {
+        from: shown(url),
+        reason: reason.to_owned(),
+    }
 }

@@ -1,6 +1,7 @@
 //! Detached OpenPGP signatures of checksum files.
 //!
-//! A key that has expired is still accepted, as in Terraform: releases outlive the keys that signed them. A revoked key is refused.
+//! A key that has expired is still accepted, as in Terraform: releases outlive the keys that signed
+//! them. A revoked key is refused.
 
 use pgp::composed::{Deserializable, DetachedSignature, SignedPublicKey, SignedPublicSubKey};
 use pgp::packet::SignatureType;
@@ -8,43 +9,84 @@ use pgp::types::{KeyDetails, PublicParams};
 
 /// The maximum number of signatures, of keys, and of subkeys per key that are tried.
 const MAX_TRIED: usize = 32;
-const UNSUPPORTED_CURVE: &str = "the registry's signing key is on a curve that pravo does not support, such as Brainpool; \
-    install this provider from a mirror, which `tofu providers mirror` creates";
+const UNSUPPORTED_CURVE: &str = "the registry's signing key is on a curve that pravo does not \
+                                 support, such as Brainpool; install this provider from a mirror, \
+                                 which `tofu providers mirror` creates";
 
 /// Returns the ID of the key that signed a document. The keys are in ASCII armor.
-pub(super) fn verify(document: &[u8], signature: &[u8], keys: &[&str]) -> Result<String, &'static str> {
-    let signatures = DetachedSignature::from_reader_many(signature).into_iter().flat_map(|(signatures, _)| signatures).take(MAX_TRIED).flatten();
+pub(super) fn verify(
+    document: &[u8],
+    signature: &[u8],
+    keys: &[&str],
+) -> Result<String, &'static str> {
+    let signatures = DetachedSignature::from_reader_many(signature)
+        .into_iter()
+        .flat_map(|(signatures, _)| signatures)
+        .take(MAX_TRIED)
+        .flatten();
     // Other types of signature do not cover the document.
-    let signatures: Vec<_> = signatures.filter(|one| matches!(one.signature.typ(), Some(SignatureType::Binary | SignatureType::Text))).collect();
+    let signatures: Vec<_> = signatures
+        .filter(|one| {
+            matches!(
+                one.signature.typ(),
+                Some(SignatureType::Binary | SignatureType::Text)
+            )
+        })
+        .collect();
     if signatures.is_empty() {
         return Err("its signature file contains no OpenPGP signature");
     }
-    let keys: Vec<_> =
-        keys.iter().flat_map(|armor| SignedPublicKey::from_string_many(armor)).flat_map(|(keys, _)| keys).take(MAX_TRIED).flatten().collect();
+    let keys: Vec<_> = keys
+        .iter()
+        .flat_map(|armor| SignedPublicKey::from_string_many(armor))
+        .flat_map(|(keys, _)| keys)
+        .take(MAX_TRIED)
+        .flatten()
+        .collect();
     if keys.is_empty() {
         return Err("the registry provides no readable signing key");
     }
-    match keys.iter().find(|key| signatures.iter().any(|signature| is_signed_by(key, signature, document))) {
+    match keys.iter().find(|key| {
+        signatures
+            .iter()
+            .any(|signature| is_signed_by(key, signature, document))
+    }) {
         None if keys.iter().any(has_unsupported_curve) => Err(UNSUPPORTED_CURVE),
         None => Err("its signature does not match any of the registry's signing keys"),
-        Some(key) if !key.details.revocation_signatures.is_empty() => Err("the key that signed it is revoked"),
+        Some(key) if !key.details.revocation_signatures.is_empty() => {
+            Err("the key that signed it is revoked")
+        }
         Some(key) => Ok(key.legacy_key_id().to_string().to_uppercase()),
     }
 }
 
 fn has_unsupported_curve(key: &SignedPublicKey) -> bool {
-    let mut parameters = key.public_subkeys.iter().map(KeyDetails::public_params).chain([key.public_params()]);
-    parameters.any(|parameters| matches!(parameters, PublicParams::ECDSA(ecdsa) if !ecdsa.is_supported()))
+    let mut parameters = key
+        .public_subkeys
+        .iter()
+        .map(KeyDetails::public_params)
+        .chain([key.public_params()]);
+    parameters
+        .any(|parameters| matches!(parameters, PublicParams::ECDSA(ecdsa) if !ecdsa.is_supported()))
 }
 
 fn is_signed_by(key: &SignedPublicKey, signature: &DetachedSignature, document: &[u8]) -> bool {
-    let by_subkey = |subkey: &SignedPublicSubKey| signature.verify(subkey, document).is_ok() && may_sign(subkey, key);
-    signature.verify(key, document).is_ok() || key.public_subkeys.iter().take(MAX_TRIED).any(by_subkey)
+    let by_subkey = |subkey: &SignedPublicSubKey| {
+        signature.verify(subkey, document).is_ok() && may_sign(subkey, key)
+    };
+    signature.verify(key, document).is_ok()
+        || key.public_subkeys.iter().take(MAX_TRIED).any(by_subkey)
 }
 
 fn may_sign(subkey: &SignedPublicSubKey, key: &SignedPublicKey) -> bool {
-    subkey.signatures.iter().all(|binding| binding.typ() != Some(SignatureType::SubkeyRevocation))
-        && subkey.signatures.iter().any(|binding| binding.key_flags().sign())
+    subkey
+        .signatures
+        .iter()
+        .all(|binding| binding.typ() != Some(SignatureType::SubkeyRevocation))
+        && subkey
+            .signatures
+            .iter()
+            .any(|binding| binding.key_flags().sign())
         && subkey.verify_bindings(&key.primary_key).is_ok()
 }
 
@@ -60,22 +102,34 @@ mod tests {
 
     #[test]
     fn an_expired_key_counts_and_a_revoked_one_does_not() {
-        assert_eq!(verify(CHECKSUMS, SIGNATURE, &["no key", EXPIRED]).as_deref(), Ok("9B9C841410728799"));
+        assert_eq!(
+            verify(CHECKSUMS, SIGNATURE, &["no key", EXPIRED]).as_deref(),
+            Ok("9B9C841410728799")
+        );
         assert!(verify(CHECKSUMS, SIGNATURE, &[&EXPIRED.replace('\n', "\r\n")]).is_ok());
-        assert_eq!(verify(CHECKSUMS, SIGNATURE, &[REVOKED]), Err("the key that signed it is revoked"));
+        assert_eq!(
+            verify(CHECKSUMS, SIGNATURE, &[REVOKED]),
+            Err("the key that signed it is revoked")
+        );
         assert!(verify(b"other", SIGNATURE, &[EXPIRED]).is_err());
     }
 
     #[test]
     fn a_brainpool_key_is_named_as_the_cause() {
-        let (signature, key) = (include_bytes!("../../../tests/gnupg/brainpool.sig"), include_str!("../../../tests/gnupg/brainpool.asc"));
+        let (signature, key) = (
+            include_bytes!("../../../tests/gnupg/brainpool.sig"),
+            include_str!("../../../tests/gnupg/brainpool.asc"),
+        );
         assert_eq!(verify(CHECKSUMS, signature, &[key]), Err(UNSUPPORTED_CURVE));
     }
 
     #[test]
     fn a_truncated_signature_is_refused() {
         for length in 0..SIGNATURE.len() {
-            assert!(verify(CHECKSUMS, SIGNATURE.split_at(length).0, &[EXPIRED]).is_err(), "{length}");
+            assert!(
+                verify(CHECKSUMS, SIGNATURE.split_at(length).0, &[EXPIRED]).is_err(),
+                "{length}"
+            );
         }
     }
 }

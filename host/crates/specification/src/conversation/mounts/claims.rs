@@ -16,11 +16,19 @@ impl Claims {
             Event::Instance(instance) => (&instance.address, instance.span),
             _ => return Ok(()),
         };
-        let Some(other) = self.0.insert(address.clone(), span) else { return Ok(()) };
-        Err(Diagnostic::error("specification.address", format!("{address} is declared twice"))
-            .with_path(address.to_string())
-            .at(span, "")
-            .at(other, "the other")
-            .with_help("if it has moved to CUE, remove its block from the .tf file; otherwise rename one of them"))
+        let Some(other) = self.0.insert(address.clone(), span) else {
+            return Ok(());
+        };
+        Err(Diagnostic::error(
+            "specification.address",
+            format!("{address} is declared twice"),
+        )
+        .with_path(address.to_string())
+        .at(span, "")
+        .at(other, "the other")
+        .with_help(
+            "if it has moved to CUE, remove its block from the .tf file; otherwise rename one of \
+             them",
+        ))
     }
 }

@@ -18,7 +18,10 @@ impl Mounts {
     pub(in crate::conversation) fn locate(&self, cx: &Context, path: &Address) -> Option<Span> {
         self.started.iter().find_map(|(id, mount)| {
             let registered = cx.registry.mount(*id);
-            mount.as_ref().filter(|_| registered.called.is_none() || registered.address.contains(path))?.locate(path)
+            mount
+                .as_ref()
+                .filter(|_| registered.called.is_none() || registered.address.contains(path))?
+                .locate(path)
         })
     }
 
@@ -28,29 +31,61 @@ impl Mounts {
     }
 
     /// Adds what each mount waits for, and what waits for all of its resources.
-    pub(in crate::conversation) fn add_waits(&self, cx: &Context, graph: &mut BTreeMap<Address, BTreeSet<Address>>) {
+    pub(in crate::conversation) fn add_waits(
+        &self,
+        cx: &Context,
+        graph: &mut BTreeMap<Address, BTreeSet<Address>>,
+    ) {
         let (registry, session) = (&cx.registry, &cx.evaluator.session);
-        let mut add = |from: &Address, to: BTreeSet<Address>| graph.entry(from.clone()).or_default().extend(to);
-        for (id, node) in self.unstarted.items().map(|id| (id, registry.mount(id).node)).chain(self.inputs.items()) {
-            add(&registry.mount(id).address, awaited_owners(session, registry, node));
+        let mut add = |from: &Address, to: BTreeSet<Address>| {
+            graph.entry(from.clone()).or_default().extend(to)
+        };
+        for (id, node) in self
+            .unstarted
+            .items()
+            .map(|id| (id, registry.mount(id).node))
+            .chain(self.inputs.items())
+        {
+            add(
+                &registry.mount(id).address,
+                awaited_owners(session, registry, node),
+            );
         }
         for (id, _, instance) in &self.providers {
-            add(&registry.mount(*id).address, awaited_owners(session, registry, registry.instance(*instance).node));
+            add(
+                &registry.mount(*id).address,
+                awaited_owners(session, registry, registry.instance(*instance).node),
+            );
         }
         for (id, owner) in self.open.values() {
-            add(&registry.mount(*id).address, owner.iter().cloned().collect());
+            add(
+                &registry.mount(*id).address,
+                owner.iter().cloned().collect(),
+            );
         }
-        for mount in registry.mounts().iter().filter(|mount| mount.resources.is_none()) {
-            mount.dependents.iter().for_each(|dependent| add(dependent, [mount.address.clone()].into()));
+        for mount in registry
+            .mounts()
+            .iter()
+            .filter(|mount| mount.resources.is_none())
+        {
+            mount
+                .dependents
+                .iter()
+                .for_each(|dependent| add(dependent, [mount.address.clone()].into()));
         }
     }
 
-    /// One line for each input that is not there, since a cycle through a module does not say which of them is at fault.
+    /// One line for each input that is not there, since a cycle through a module does not say which
+    /// of them is at fault.
     pub(in crate::conversation) fn awaited_inputs(&self, cx: &Context) -> BTreeSet<String> {
         let session = &cx.evaluator.session;
         let line = |(_, input)| {
             let questions = awaited_questions(session, input);
-            let awaited = Vec::from_iter(questions.into_iter().map(|question| cx.evaluator.describe_question(question)));
+            let awaited = Vec::from_iter(
+                questions
+                    .into_iter()
+                    .map(|question| cx.evaluator.describe_question(question)),
+            );
             format!("{} waits for {}", session.path(input), awaited.join(", "))
         };
         self.inputs.items().map(line).collect()
@@ -69,11 +104,20 @@ pub(in crate::conversation) fn advise(error: &mut Diagnostic, cx: &Context) {
 
 /// The name of the variable that an error is about, if that is written or read like an output.
 fn misplaced_input(error: &Diagnostic, cx: &Context) -> Option<String> {
-    let terraform = cx.terraform.as_ref().filter(|_| error.code.starts_with("cue."))?;
+    let terraform = cx
+        .terraform
+        .as_ref()
+        .filter(|_| error.code.starts_with("cue."))?;
     let segments = error.path.parse::<Address>().ok()?.segments();
-    let (Segment::Field(name), above) = segments.split_last()? else { return None };
-    let (node, []) = lookup::find(&cx.evaluator, above) else { return None };
-    let module = &terraform.tree(called(&cx.evaluator, node).first().copied())?.module;
+    let (Segment::Field(name), above) = segments.split_last()? else {
+        return None;
+    };
+    let (node, []) = lookup::find(&cx.evaluator, above) else {
+        return None;
+    };
+    let module = &terraform
+        .tree(called(&cx.evaluator, node).first().copied())?
+        .module;
     let is_mount = HostKind::of(&cx.evaluator.session, node) == Some(HostKind::Module);
     (is_mount && module.variables.contains_key(name.as_str())).then(|| name.clone())
 }

@@ -20,23 +20,41 @@ use crate::convert::path_from_cue;
 use crate::nodes;
 use crate::tree::{Data, Tree};
 
-pub(super) fn read(cx: &mut Context, parts: Parts<'_>, outputs: &HashMap<(MountId, Name), Value>, input: Node) -> Result<Traced, NotReady> {
+pub(super) fn read(
+    cx: &mut Context,
+    parts: Parts<'_>,
+    outputs: &HashMap<(MountId, Name), Value>,
+    input: Node,
+) -> Result<Traced, NotReady> {
     let (tree, mut scan) = evaluated(&cx.evaluator, input)?;
     let session = &cx.evaluator.session;
     let all = session.parent(input).unwrap_or(input);
     scan.add_reads(session, all);
     let around = session.trace(all).marks;
     let Some(value) = (Converter { cx, outputs }).value(&tree, 0) else {
-        let summary = format!("{} is nested deeper than {VALUE_DEPTH} levels", session.path(input));
-        return Err(Diagnostic::error("specification.depth", summary).at_known(cx.evaluator.span(input)).into());
+        let summary = format!(
+            "{} is nested deeper than {VALUE_DEPTH} levels",
+            session.path(input)
+        );
+        return Err(Diagnostic::error("specification.depth", summary)
+            .at_known(cx.evaluator.span(input))
+            .into());
     };
     let has_failed = parts.questions.any_failed(session, &scan.questions);
-    let resources = cx.edges.dependencies(&mut cx.evaluator.session, &cx.registry, &scan);
+    let resources = cx
+        .edges
+        .dependencies(&mut cx.evaluator.session, &cx.registry, &scan);
     if let Some(unchecked) = parts.ignored.awaited_among(resources.iter()) {
         return Err(NotReady::Held(unchecked));
     }
-    let value = value.marked(Marks { sensitive: around.sensitive, ephemeral: around.ephemeral });
-    Ok(Traced { value, trace: Trace::new(resources, has_failed) })
+    let value = value.marked(Marks {
+        sensitive: around.sensitive,
+        ephemeral: around.ephemeral,
+    });
+    Ok(Traced {
+        value,
+        trace: Trace::new(resources, has_failed),
+    })
 }
 
 struct Converter<'a> {
@@ -54,40 +72,75 @@ impl Converter<'_> {
             return Some(original);
         }
         let value = match &tree.data {
-            Data::List(elements) => Value::tuple(elements.iter().map(|element| self.value(element, depth + 1)).collect::<Option<_>>()?),
-            Data::Struct(fields) => {
-                Value::object(fields.iter().map(|(name, field)| Some((normalized(name), self.value(field, depth + 1)?))).collect::<Option<_>>()?)
-            }
-            _ => from_model(&tree.clone().into_value(), &Type::Dynamic, &MarkedPaths::default()),
+            Data::List(elements) => Value::tuple(
+                elements
+                    .iter()
+                    .map(|element| self.value(element, depth + 1))
+                    .collect::<Option<_>>()?,
+            ),
+            Data::Struct(fields) => Value::object(
+                fields
+                    .iter()
+                    .map(|(name, field)| Some((normalized(name), self.value(field, depth + 1)?)))
+                    .collect::<Option<_>>()?,
+            ),
+            _ => from_model(
+                &tree.clone().into_value(),
+                &Type::Dynamic,
+                &MarkedPaths::default(),
+            ),
         };
         Some(value.marked(self.marks(tree)))
     }
 
     fn marks(&self, tree: &Tree) -> Marks {
         let marks = tree.marks(&self.cx.evaluator.session);
-        Marks { sensitive: marks.sensitive, ephemeral: marks.ephemeral }
+        Marks {
+            sensitive: marks.sensitive,
+            ephemeral: marks.ephemeral,
+        }
     }
 
-    /// The output, or the part of one, that a value merely refers to. Unlike the copy in CUE, that still tells a set from a list, and
-    /// has the types of its unknowns and the places of its marks.
+    /// The output, or the part of one, that a value merely refers to. Unlike the copy in CUE, that
+    /// still tells a set from a list, and has the types of its unknowns and the places of its
+    /// marks.
     fn original(&self, tree: &Tree) -> Option<Value> {
-        let origins = if self.outputs.is_empty() { Vec::new() } else { nodes::origins(&self.cx.evaluator.session, tree.node) };
-        let (part, of_output) = origins.into_iter().find_map(|origin| self.output_at(origin.target))?;
-        if to_model(&part, &mut Path::root(), &mut MarkedPaths::default()).ok()? != tree.clone().into_value() {
+        let origins = if self.outputs.is_empty() {
+            Vec::new()
+        } else {
+            nodes::origins(&self.cx.evaluator.session, tree.node)
+        };
+        let (part, of_output) = origins
+            .into_iter()
+            .find_map(|origin| self.output_at(origin.target))?;
+        if to_model(&part, &mut Path::root(), &mut MarkedPaths::default()).ok()?
+            != tree.clone().into_value()
+        {
             return None;
         }
         let mut of_copy = Vec::new();
-        tree.visit(&mut Path::root(), &mut |_, tree| of_copy.push(self.marks(tree)));
-        let Marks { sensitive, ephemeral } = of_copy.into_iter().collect();
-        Some(part.marked(Marks { sensitive: sensitive && !of_output.sensitive, ephemeral: ephemeral && !of_output.ephemeral }))
+        tree.visit(&mut Path::root(), &mut |_, tree| {
+            of_copy.push(self.marks(tree))
+        });
+        let Marks {
+            sensitive,
+            ephemeral,
+        } = of_copy.into_iter().collect();
+        Some(part.marked(Marks {
+            sensitive: sensitive && !of_output.sensitive,
+            ephemeral: ephemeral && !of_output.ephemeral,
+        }))
     }
 
     /// The value at a node in an output, and all marks of that output.
     fn output_at(&self, node: Node) -> Option<(Value, Marks)> {
         let session = &self.cx.evaluator.session;
-        let (holder, id) = nodes::ancestors(session, node).find_map(|above| Some((above, self.cx.registry.mount_at(session.owner(above)?)?)))?;
+        let (holder, id) = nodes::ancestors(session, node)
+            .find_map(|above| Some((above, self.cx.registry.mount_at(session.owner(above)?)?)))?;
         let path = path_from_cue(session, &nodes::relative_path(session, holder, node));
-        let [PathStep::Attribute(name), rest @ ..] = path.steps() else { return None };
+        let [PathStep::Attribute(name), rest @ ..] = path.steps() else {
+            return None;
+        };
         let output = self.outputs.get(&(id, name.as_str().into()))?;
         let part = rest.iter().try_fold(output.clone(), |whole, step| {
             let part = match step {

@@ -1,7 +1,8 @@
 //! Runs the Terraform modules that the walk has found, and the project, and connects them with CUE.
 //!
-//! A mount starts once the names of its inputs are settled. It then gets each input as soon as that is evaluated, and answers CUE's
-//! questions about its outputs, so two modules can feed each other. Its bodies and questions go to the engine unchanged.
+//! A mount starts once the names of its inputs are settled. It then gets each input as soon as that
+//! is evaluated, and answers CUE's questions about its outputs, so two modules can feed each other.
+//! Its bodies and questions go to the engine unchanged.
 
 mod claims;
 mod explain;
@@ -51,7 +52,8 @@ pub(super) struct Mounts {
     /// How many of the registered ones have been queued.
     seen: usize,
     unstarted: Parked<MountId>,
-    /// `None` for a module about which too little is known, which only a mere look at the specification allows.
+    /// `None` for a module about which too little is known, which only a mere look at the
+    /// specification allows.
     started: BTreeMap<MountId, Option<Mount>>,
     /// The fields of `$inputs` that have not been handed over.
     inputs: Parked<(MountId, Node)>,
@@ -75,37 +77,72 @@ pub(super) struct Mounts {
 impl Mounts {
     /// Starts the mounts that can be started, and hands over what has been evaluated.
     pub(super) fn feed(&mut self, cx: &mut Context, parts: Parts<'_>) {
-        let Some(terraform) = cx.terraform.clone() else { return };
+        let Some(terraform) = cx.terraform.clone() else {
+            return;
+        };
         let mut unstarted = self.unstarted.wake(&cx.evaluator.session);
         unstarted.sort_unstable();
         unstarted.extend(cx.registry.mounts_since(self.seen));
         self.seen = cx.registry.mounts().len();
         let mut inputs = self.inputs.wake(&cx.evaluator.session);
         for id in unstarted {
-            inputs.extend(self.start(cx, &terraform, parts, id).into_iter().map(|input| (id, input)));
+            inputs.extend(
+                self.start(cx, &terraform, parts, id)
+                    .into_iter()
+                    .map(|input| (id, input)),
+            );
         }
         for (id, input) in inputs {
             match inputs::read(cx, parts, &self.outputs, input) {
                 Ok(traced) => {
-                    let (name, span) = (cx.evaluator.session.label_name(cx.evaluator.session.label(input)), cx.evaluator.value_span(input));
-                    self.activate(id).into_iter().for_each(|mount| mount.set_input(&name, traced.clone(), span));
+                    let (name, span) = (
+                        cx.evaluator
+                            .session
+                            .label_name(cx.evaluator.session.label(input)),
+                        cx.evaluator.value_span(input),
+                    );
+                    self.activate(id)
+                        .into_iter()
+                        .for_each(|mount| mount.set_input(&name, traced.clone(), span));
                 }
                 Err(reason) => set_aside(cx, &mut self.inputs, (id, input), reason),
             }
         }
-        let is_emitted = |(.., instance): &mut (_, _, InstanceId)| cx.registry.instance(*instance).dependencies.is_some();
+        let is_emitted = |(.., instance): &mut (_, _, InstanceId)| {
+            cx.registry.instance(*instance).dependencies.is_some()
+        };
         for (id, slot, instance) in Vec::from_iter(self.providers.extract_if(.., is_emitted)) {
-            self.activate(id).into_iter().for_each(|mount| mount.set_provider(slot.clone(), instance));
+            self.activate(id)
+                .into_iter()
+                .for_each(|mount| mount.set_provider(slot.clone(), instance));
         }
     }
 
     /// Returns the fields of the mount's `$inputs`, if it has started.
-    fn start(&mut self, cx: &mut Context, terraform: &Arc<Terraform>, parts: Parts<'_>, id: MountId) -> Vec<Node> {
-        match (Starter { cx: &mut *cx, terraform, parts, id }).start(&mut self.depends_on) {
+    fn start(
+        &mut self,
+        cx: &mut Context,
+        terraform: &Arc<Terraform>,
+        parts: Parts<'_>,
+        id: MountId,
+    ) -> Vec<Node> {
+        match (Starter {
+            cx: &mut *cx,
+            terraform,
+            parts,
+            id,
+        })
+        .start(&mut self.depends_on)
+        {
             Ok(started) => {
                 self.started.insert(id, started.mount);
                 self.active.insert(id);
-                self.providers.extend(started.providers.into_iter().map(|(slot, instance)| (id, slot, instance)));
+                self.providers.extend(
+                    started
+                        .providers
+                        .into_iter()
+                        .map(|(slot, instance)| (id, slot, instance)),
+                );
                 started.inputs
             }
             Err(reason) => {
@@ -123,13 +160,25 @@ impl Mounts {
 
     /// Takes a question of CUE about an output.
     pub(super) fn ask(&mut self, id: MountId, question: CueQuestionId, output: &str) {
-        self.asked.entry(id).or_default().push((question, output.into()));
+        self.asked
+            .entry(id)
+            .or_default()
+            .push((question, output.into()));
         self.activate(id);
     }
 
-    /// Evaluates the mounts until the batch is full. Returns whether anything has happened, and adds to the `answered` questions.
-    pub(super) fn advance(&mut self, cx: &mut Context, questions: &mut Questions, answered: &mut Vec<CueQuestionId>) -> bool {
-        cx.registry.take_newly_awaited_mounts().into_iter().for_each(|id| _ = self.activate(id));
+    /// Evaluates the mounts until the batch is full. Returns whether anything has happened, and
+    /// adds to the `answered` questions.
+    pub(super) fn advance(
+        &mut self,
+        cx: &mut Context,
+        questions: &mut Questions,
+        answered: &mut Vec<CueQuestionId>,
+    ) -> bool {
+        cx.registry
+            .take_newly_awaited_mounts()
+            .into_iter()
+            .for_each(|id| _ = self.activate(id));
         let mut progressed = false;
         while !cx.is_batch_full()
             && let Some(id) = self.active.pop_first()
@@ -144,26 +193,52 @@ impl Mounts {
     }
 
     fn evaluate(&mut self, cx: &mut Context, id: MountId) -> bool {
-        let Some(Some(mount)) = self.started.get_mut(&id) else { return false };
+        let Some(Some(mount)) = self.started.get_mut(&id) else {
+            return false;
+        };
         let (events, errors) = (cx.events.len(), cx.errors.len());
-        let progressed =
-            mount.advance(&mut Turn { events: &mut cx.events, errors: &mut cx.errors, sources: &mut cx.sources, numbers: &mut self.numbers });
+        let progressed = mount.advance(&mut Turn {
+            events: &mut cx.events,
+            errors: &mut cx.errors,
+            sources: &mut cx.sources,
+            numbers: &mut self.numbers,
+        });
         for event in cx.events.iter().skip(events) {
             if let Event::Question(question) = event {
-                let owner = if let QuestionKind::Attribute { owner, .. } = &question.kind { Some(owner.clone()) } else { None };
+                let owner = if let QuestionKind::Attribute { owner, .. } = &question.kind {
+                    Some(owner.clone())
+                } else {
+                    None
+                };
                 self.open.insert(question.id, (id, owner));
             }
         }
-        self.invalid.extend(cx.errors.iter().skip(errors).filter_map(|error| error.path.parse().ok()));
+        self.invalid.extend(
+            cx.errors
+                .iter()
+                .skip(errors)
+                .filter_map(|error| error.path.parse().ok()),
+        );
         progressed
     }
 
     /// Passes on the outputs and the resources that are awaited. Returns whether there were any.
-    fn deliver(&mut self, cx: &mut Context, questions: &mut Questions, id: MountId, answered: &mut Vec<CueQuestionId>) -> bool {
-        let Some(mount) = self.started.get_mut(&id) else { return false };
+    fn deliver(
+        &mut self,
+        cx: &mut Context,
+        questions: &mut Questions,
+        id: MountId,
+        answered: &mut Vec<CueQuestionId>,
+    ) -> bool {
+        let Some(mount) = self.started.get_mut(&id) else {
+            return false;
+        };
         let before = answered.len();
         for (question, name) in self.asked.remove(&id).unwrap_or_default() {
-            match mount.as_mut().map_or_else(|| Some(Trace::default().into()), |mount| mount.output(&name).cloned()) {
+            match mount.as_mut().map_or_else(
+                || Some(Trace::default().into()),
+                |mount| mount.output(&name).cloned(),
+            ) {
                 Some(output) => {
                     answer_with(cx, questions, question, &output);
                     self.outputs.insert((id, name), output.value);
@@ -174,7 +249,10 @@ impl Mounts {
         }
         let registered = cx.registry.mount_mut(id);
         if registered.resources.is_none() && !registered.dependents.is_empty() {
-            registered.resources = mount.as_mut().map_or_else(|| Some(Default::default()), |mount| Some(mount.resources()?.resources.clone()));
+            registered.resources = mount.as_mut().map_or_else(
+                || Some(Default::default()),
+                |mount| Some(mount.resources()?.resources.clone()),
+            );
             return registered.resources.is_some() || answered.len() > before;
         }
         answered.len() > before
@@ -182,14 +260,20 @@ impl Mounts {
 
     /// Takes the engine's answer. If the question is not from a mount, the answer is given back.
     pub(super) fn answer(&mut self, question: QuestionId, answer: Answer) -> Option<Answer> {
-        let Some((id, _)) = self.open.remove(&question) else { return Some(answer) };
+        let Some((id, _)) = self.open.remove(&question) else {
+            return Some(answer);
+        };
         self.activate(id)?.answer(question, answer)
     }
 
     /// Refuses the bodies and instances in the batch whose address is taken.
     pub(super) fn check_addresses(&mut self, cx: &mut Context) {
         if cx.terraform.is_some() {
-            cx.errors.extend(cx.events.iter().filter_map(|event| self.claims.add(event).err()));
+            cx.errors.extend(
+                cx.events
+                    .iter()
+                    .filter_map(|event| self.claims.add(event).err()),
+            );
         }
     }
 
@@ -202,12 +286,20 @@ impl Mounts {
     }
 
     pub(super) fn is_done(&self, cx: &Context) -> bool {
-        let is_waiting = !(self.inputs.is_empty() && self.active.is_empty() && self.asked.is_empty());
-        !is_waiting && self.started.len() == cx.registry.mounts().len() && self.started.values().flatten().all(Mount::is_done)
+        let is_waiting =
+            !(self.inputs.is_empty() && self.active.is_empty() && self.asked.is_empty());
+        !is_waiting
+            && self.started.len() == cx.registry.mounts().len()
+            && self.started.values().flatten().all(Mount::is_done)
     }
 }
 
-fn set_aside<T: Copy + Eq + std::hash::Hash>(cx: &mut Context, parked: &mut Parked<T>, item: T, reason: NotReady) {
+fn set_aside<T: Copy + Eq + std::hash::Hash>(
+    cx: &mut Context,
+    parked: &mut Parked<T>,
+    item: T,
+    reason: NotReady,
+) {
     match reason {
         NotReady::Waiting(question) => parked.park(item, &[question]),
         NotReady::Unconfigured(_) | NotReady::Blocked | NotReady::Held(_) => parked.park(item, &[]),
@@ -215,20 +307,44 @@ fn set_aside<T: Copy + Eq + std::hash::Hash>(cx: &mut Context, parked: &mut Park
     }
 }
 
-/// CUE has no marks on the parts of an answer, so a mark anywhere in an output applies to all of it.
-fn answer_with(cx: &mut Context, questions: &mut Questions, question: CueQuestionId, output: &Traced) {
-    let answer = match to_model(&output.value, &mut Path::root(), &mut MarkedPaths::default()) {
+/// CUE has no marks on the parts of an answer, so a mark anywhere in an output applies to all of
+/// it.
+fn answer_with(
+    cx: &mut Context,
+    questions: &mut Questions,
+    question: CueQuestionId,
+    output: &Traced,
+) {
+    let answer = match to_model(
+        &output.value,
+        &mut Path::root(),
+        &mut MarkedPaths::default(),
+    ) {
         Ok(model::Value::Unknown) => CueAnswer::Unknown,
         Ok(value) => CueAnswer::Known(to_cue(value)),
         Err(_) => {
-            cx.errors.push(Diagnostic::error("specification.number", format!("{}: number out of range", cx.evaluator.describe_question(question))));
+            cx.errors.push(Diagnostic::error(
+                "specification.number",
+                format!(
+                    "{}: number out of range",
+                    cx.evaluator.describe_question(question)
+                ),
+            ));
             CueAnswer::Unknown
         }
     };
     if output.trace.has_failed {
         questions.note_failure(question);
     }
-    cx.edges.add_output(question, output.trace.resources.clone());
+    cx.edges
+        .add_output(question, output.trace.resources.clone());
     let marks = output.value.all_marks();
-    cx.evaluator.session.answer(question, answer, Marks { sensitive: marks.sensitive, ephemeral: marks.ephemeral });
+    cx.evaluator.session.answer(
+        question,
+        answer,
+        Marks {
+            sensitive: marks.sensitive,
+            ephemeral: marks.ephemeral,
+        },
+    );
 }

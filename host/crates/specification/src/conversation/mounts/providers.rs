@@ -1,4 +1,5 @@
-//! `$providers`, which passes instances to a mount, and `$allow`, which holds for those that a project configures itself.
+//! `$providers`, which passes instances to a mount, and `$allow`, which holds for those that a
+//! project configures itself.
 
 use std::collections::BTreeMap;
 
@@ -23,20 +24,44 @@ const CODE: &str = "specification.providers";
 
 impl Starter<'_> {
     /// The instances in `$providers`. `None` if they are unknown and the purpose allows that.
-    pub(super) fn providers(&mut self, tree: &ModuleTree) -> Result<Option<Vec<(Slot, InstanceId)>>, NotReady> {
-        let Some(fields) = self.members_of("$providers")? else { return Ok(None) };
-        let slots = if fields.is_empty() { BTreeMap::new() } else { slots(tree, self.registered().called.is_none()) };
+    pub(super) fn providers(
+        &mut self,
+        tree: &ModuleTree,
+    ) -> Result<Option<Vec<(Slot, InstanceId)>>, NotReady> {
+        let Some(fields) = self.members_of("$providers")? else {
+            return Ok(None);
+        };
+        let slots = if fields.is_empty() {
+            BTreeMap::new()
+        } else {
+            slots(tree, self.registered().called.is_none())
+        };
         let mut passed = Vec::new();
         for (name, node) in fields {
-            let slot = slots.get(&name).ok_or_else(|| self.unknown_slot(&name, node, &slots))?;
-            if let Some(block) = tree.module.providers.values().find(|block| block.name.to_string() == name) {
-                let error = self.error(CODE, node, "replaces a provider block that is still there").at(block.span, "the block");
+            let slot = slots
+                .get(&name)
+                .ok_or_else(|| self.unknown_slot(&name, node, &slots))?;
+            if let Some(block) = tree
+                .module
+                .providers
+                .values()
+                .find(|block| block.name.to_string() == name)
+            {
+                let error = self
+                    .error(CODE, node, "replaces a provider block that is still there")
+                    .at(block.span, "the block");
                 return Err(error.with_help("remove one of the two").into());
             }
             let id = self.instance(node)?;
             let package = &self.cx.registry.instance(id).package;
             if *package != slot.package {
-                return Err(self.error(CODE, node, &format!("must be an instance of {}, not of {package}", slot.package)).into());
+                return Err(self
+                    .error(
+                        CODE,
+                        node,
+                        &format!("must be an instance of {}, not of {package}", slot.package),
+                    )
+                    .into());
             }
             passed.push((slot.clone(), id));
         }
@@ -50,25 +75,48 @@ impl Starter<'_> {
             near if near.is_empty() => format!("it has {}", names.join(", ")),
             near => near,
         };
-        self.error(CODE, node, "is not a provider configuration of the module").with_help(help)
+        self.error(CODE, node, "is not a provider configuration of the module")
+            .with_help(help)
     }
 
     /// The instance that a field refers to.
     fn instance(&mut self, node: Node) -> Result<InstanceId, NotReady> {
-        self.cx.evaluator.evaluate([node], Want::Value).map_err(NotReady::Invalid)?;
+        self.cx
+            .evaluator
+            .evaluate([node], Want::Value)
+            .map_err(NotReady::Invalid)?;
         let session = &self.cx.evaluator.session;
         match session.shape(node) {
             Shape::Waiting => return Err(NotReady::waiting_for(&session.waits_for(node))),
             Shape::Bottom => return Err(NotReady::Invalid(self.cx.evaluator.errors(node))),
             _ => {}
         }
-        let referred = nodes::walked_origins(session, node).next().filter(|origin| origin.bare).map(|origin| origin.target);
-        let aliases =
-            std::iter::successors(referred, |node| if let Relation::Alias(target) = Relation::of(session, *node) { Some(target) } else { None });
-        let Some(instance) = aliases.take(MAXIMUM_ALIASES as usize).last().filter(|node| HostKind::of(session, *node) == Some(HostKind::Provider))
+        let referred = nodes::walked_origins(session, node)
+            .next()
+            .filter(|origin| origin.bare)
+            .map(|origin| origin.target);
+        let aliases = std::iter::successors(referred, |node| {
+            if let Relation::Alias(target) = Relation::of(session, *node) {
+                Some(target)
+            } else {
+                None
+            }
+        });
+        let Some(instance) = aliases
+            .take(MAXIMUM_ALIASES as usize)
+            .last()
+            .filter(|node| HostKind::of(session, *node) == Some(HostKind::Provider))
         else {
-            let help = "declare the instance in a field of its own, and refer to that: $providers: aws: $aws";
-            return Err(self.error(CODE, node, "must be a reference to a provider instance, and nothing else").with_help(help).into());
+            let help = "declare the instance in a field of its own, and refer to that: \
+                        $providers: aws: $aws";
+            return Err(self
+                .error(
+                    CODE,
+                    node,
+                    "must be a reference to a provider instance, and nothing else",
+                )
+                .with_help(help)
+                .into());
         };
         // A failure has been reported.
         instances::register(self.cx, instance).ok_or(NotReady::Invalid(Vec::new()))
@@ -76,17 +124,51 @@ impl Starter<'_> {
 
     /// The canonical `$allow` of each package.
     pub(super) fn grants(&self) -> Result<BTreeMap<String, String>, NotReady> {
-        let Some((project, written)) = self.terraform.project.as_ref().zip(self.value_of("$allow")?) else { return Ok(BTreeMap::new()) };
+        let Some((project, written)) = self
+            .terraform
+            .project
+            .as_ref()
+            .zip(self.value_of("$allow")?)
+        else {
+            return Ok(BTreeMap::new());
+        };
         if written.is_unknown() {
-            return Err(self.error("specification.literal", written.node, "must be a literal").into());
+            return Err(self
+                .error("specification.literal", written.node, "must be a literal")
+                .into());
         }
         let (packages, mut grants) = (project.packages(), BTreeMap::new());
         for (name, field) in Tree::into_fields(written) {
             let allow = InstanceAllow::parse(&json(&field).to_string());
-            let allow = allow.map_err(|error| self.error("specification.allow", field.node, &format!("is not valid: {error}")))?;
-            let is_literal = |package: &&String| self.parts.requirements.allows(package).iter().any(|literal| literal.gateway == allow.gateway);
-            let indirect = || self.error("specification.literal", field.node, "is set indirectly; it must be a literal directly in $terraform");
-            grants.insert(packages.get(name.as_str()).filter(is_literal).ok_or_else(indirect)?.clone(), allow.canonical());
+            let allow = allow.map_err(|error| {
+                self.error(
+                    "specification.allow",
+                    field.node,
+                    &format!("is not valid: {error}"),
+                )
+            })?;
+            let is_literal = |package: &&String| {
+                self.parts
+                    .requirements
+                    .allows(package)
+                    .iter()
+                    .any(|literal| literal.gateway == allow.gateway)
+            };
+            let indirect = || {
+                self.error(
+                    "specification.literal",
+                    field.node,
+                    "is set indirectly; it must be a literal directly in $terraform",
+                )
+            };
+            grants.insert(
+                packages
+                    .get(name.as_str())
+                    .filter(is_literal)
+                    .ok_or_else(indirect)?
+                    .clone(),
+                allow.canonical(),
+            );
         }
         Ok(grants)
     }

@@ -1,4 +1,5 @@
-//! Reads what has to be known before a module can be evaluated: its meta fields, and the names of its inputs.
+//! Reads what has to be known before a module can be evaluated: its meta fields, and the names of
+//! its inputs.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -28,12 +29,27 @@ use crate::terraform::{PROJECT, Terraform};
 use crate::tree::{Data, Tree, missing_fields};
 
 /// Registers the struct of a module or of the project.
-pub(in crate::conversation) fn register(cx: &mut Context, node: Node, address: Address, group: Option<GroupId>) {
+pub(in crate::conversation) fn register(
+    cx: &mut Context,
+    node: Node,
+    address: Address,
+    group: Option<GroupId>,
+) {
     let span = cx.evaluator.span(node).unwrap_or(NO_SPAN);
     let called = called(&cx.evaluator, node);
     if called.len() != usize::from(address.as_str() != PROJECT) {
-        let help = format!("unify it with one #Module; the .tf files of this directory can only be used as {PROJECT}");
-        return cx.errors.push(Diagnostic::error("specification.type", format!("{address} is not exactly one module")).at(span, "").with_help(help));
+        let help = format!(
+            "unify it with one #Module; the .tf files of this directory can only be used as \
+             {PROJECT}"
+        );
+        return cx.errors.push(
+            Diagnostic::error(
+                "specification.type",
+                format!("{address} is not exactly one module"),
+            )
+            .at(span, "")
+            .with_help(help),
+        );
     }
     cx.registry.add_mount(RegisteredMount {
         node,
@@ -49,8 +65,19 @@ pub(in crate::conversation) fn register(cx: &mut Context, node: Node, address: A
 
 /// The indexes of the modules that a struct is unified with.
 pub(super) fn called(evaluator: &RootEvaluator, node: Node) -> BTreeSet<usize> {
-    let index = |attribute: &String| attribute.strip_prefix(CALLED_MARK)?.strip_suffix(')')?.parse().ok();
-    evaluator.session.attributes(node).iter().filter_map(index).collect()
+    let index = |attribute: &String| {
+        attribute
+            .strip_prefix(CALLED_MARK)?
+            .strip_suffix(')')?
+            .parse()
+            .ok()
+    };
+    evaluator
+        .session
+        .attributes(node)
+        .iter()
+        .filter_map(index)
+        .collect()
 }
 
 #[derive(Default)]
@@ -69,30 +96,65 @@ pub(super) struct Starter<'a> {
 
 impl Starter<'_> {
     pub(super) fn start(mut self, depends_on: &mut DependsOn) -> Result<Started, NotReady> {
-        let RegisteredMount { node, called, span, ref address, .. } = *self.registered();
+        let RegisteredMount {
+            node,
+            called,
+            span,
+            ref address,
+            ..
+        } = *self.registered();
         let address = called.map(|_| address.clone());
-        let tree = self.terraform.tree(called).ok_or_else(|| self.error("specification.type", node, "is not a module"))?.clone();
-        let Some(fields) = self.members(node)? else { return Ok(Started::default()) };
+        let tree = self
+            .terraform
+            .tree(called)
+            .ok_or_else(|| self.error("specification.type", node, "is not a module"))?
+            .clone();
+        let Some(fields) = self.members(node)? else {
+            return Ok(Started::default());
+        };
         check_address_marks(&self.cx.evaluator, node, "module", span).map_err(NotReady::Invalid)?;
         self.check_fields(&fields)?;
         self.check_literals()?;
-        let (Some(inputs), Some(providers)) = (self.members_of("$inputs")?, self.providers(&tree)?) else { return Ok(Started::default()) };
+        let (Some(inputs), Some(providers)) = (self.members_of("$inputs")?, self.providers(&tree)?)
+        else {
+            return Ok(Started::default());
+        };
         let variables = self.variables(&tree.module, &inputs)?;
         let (grants, data_refresh, from) = (self.grants()?, self.data_refresh()?, self.from()?);
         let workspace = self.workspace()?;
-        let is_in_cue = |target: &Address| called.is_none() && lookup::find(&self.cx.evaluator, &target.segments()).1.is_empty();
+        let is_in_cue = |target: &Address| {
+            called.is_none()
+                && lookup::find(&self.cx.evaluator, &target.segments())
+                    .1
+                    .is_empty()
+        };
         let moved_to_cue = foreign_targets(&tree).filter(is_in_cue).collect();
         let after = depends_on.of_mount(self.cx, self.parts.walk, self.id)?;
 
-        let Context { evaluator, registry, edges, schemas, purpose, .. } = self.cx;
+        let Context {
+            evaluator,
+            registry,
+            edges,
+            schemas,
+            purpose,
+            ..
+        } = self.cx;
         let presence = Scan::of_node(&evaluator.session, node);
         let mut mount = Mount::new(Setup {
             tree,
             address,
             span,
-            inputs: inputs.iter().map(|(name, _)| name.as_str().into()).chain(variables.iter().map(|(name, ..)| name.clone())).collect(),
+            inputs: inputs
+                .iter()
+                .map(|(name, _)| name.as_str().into())
+                .chain(variables.iter().map(|(name, ..)| name.clone()))
+                .collect(),
             providers: providers.iter().map(|(slot, _)| slot.clone()).collect(),
-            depends_on: after.union(&edges.dependencies(&mut evaluator.session, registry, &presence)),
+            depends_on: after.union(&edges.dependencies(
+                &mut evaluator.session,
+                registry,
+                &presence,
+            )),
             from,
             schemas: Arc::clone(schemas),
             grants,
@@ -104,11 +166,22 @@ impl Starter<'_> {
             moved_to_cue,
             limits: self.terraform.limits,
         });
-        if let Some(inventory) = self.terraform.inventory.as_ref().filter(|_| called.is_none()) {
+        if let Some(inventory) = self
+            .terraform
+            .inventory
+            .as_ref()
+            .filter(|_| called.is_none())
+        {
             mount.keep_inventory(inventory.clone());
         }
-        variables.into_iter().for_each(|(name, value, span)| mount.set_input(&name, value, span));
-        Ok(Started { mount: Some(mount), inputs: inputs.into_iter().map(|(_, node)| node).collect(), providers })
+        variables
+            .into_iter()
+            .for_each(|(name, value, span)| mount.set_input(&name, value, span));
+        Ok(Started {
+            mount: Some(mount),
+            inputs: inputs.into_iter().map(|(_, node)| node).collect(),
+            providers,
+        })
     }
 
     pub(super) fn registered(&self) -> &RegisteredMount {
@@ -118,27 +191,48 @@ impl Starter<'_> {
     /// An error whose summary starts with the path of a node.
     pub(super) fn error(&self, code: &str, node: Node, what: &str) -> Diagnostic {
         let path = self.cx.evaluator.session.path(node);
-        Diagnostic::error(code, format!("{path} {what}")).with_path(path).at_known(self.cx.evaluator.span(node))
+        Diagnostic::error(code, format!("{path} {what}"))
+            .with_path(path)
+            .at_known(self.cx.evaluator.span(node))
     }
 
-    /// The fields of a struct, once their names are settled. `None` if they are unknown and the purpose allows that.
+    /// The fields of a struct, once their names are settled. `None` if they are unknown and the
+    /// purpose allows that.
     fn members(&mut self, node: Node) -> Result<Option<Vec<(String, Node)>>, NotReady> {
         let evaluator = &mut self.cx.evaluator;
-        evaluator.evaluate([node], Want::Value).map_err(NotReady::Invalid)?;
+        evaluator
+            .evaluate([node], Want::Value)
+            .map_err(NotReady::Invalid)?;
         let node = nodes::resolve_default(&evaluator.session, node);
         match evaluator.session.shape(node) {
             Shape::Struct { open_ended: false } => Ok(Some(evaluator.fields(node).collect())),
             Shape::Waiting => Err(NotReady::waiting_for(&evaluator.session.waits_for(node))),
             Shape::Bottom => Err(NotReady::Invalid(evaluator.errors(node))),
-            Shape::Struct { .. } | Shape::Pending(_) if self.cx.purpose.demand == Demand::Nothing => Ok(None),
-            Shape::Struct { .. } | Shape::Pending(_) => Err(unknown_attributes(evaluator, node).into()),
-            _ => Err(self.error("specification.value", node, "is not a concrete struct").into()),
+            Shape::Struct { .. } | Shape::Pending(_)
+                if self.cx.purpose.demand == Demand::Nothing =>
+            {
+                Ok(None)
+            }
+            Shape::Struct { .. } | Shape::Pending(_) => {
+                Err(unknown_attributes(evaluator, node).into())
+            }
+            _ => Err(self
+                .error("specification.value", node, "is not a concrete struct")
+                .into()),
         }
     }
 
     /// Like [`Starter::members`], for a meta field that may be absent.
-    pub(super) fn members_of(&mut self, field: &str) -> Result<Option<Vec<(String, Node)>>, NotReady> {
-        match self.cx.evaluator.session.member(self.registered().node, field) {
+    pub(super) fn members_of(
+        &mut self,
+        field: &str,
+    ) -> Result<Option<Vec<(String, Node)>>, NotReady> {
+        match self
+            .cx
+            .evaluator
+            .session
+            .member(self.registered().node, field)
+        {
             Some(node) => self.members(node),
             None => Ok(Some(Vec::new())),
         }
@@ -147,7 +241,9 @@ impl Starter<'_> {
     /// The value of a meta field, if it is set.
     pub(super) fn value_of(&self, field: &str) -> Result<Option<Tree>, NotReady> {
         let evaluator = &self.cx.evaluator;
-        let Some(node) = evaluator.session.member(self.registered().node, field) else { return Ok(None) };
+        let Some(node) = evaluator.session.member(self.registered().node, field) else {
+            return Ok(None);
+        };
         evaluated(evaluator, node).map(|(tree, _)| Some(tree))
     }
 
@@ -158,12 +254,25 @@ impl Starter<'_> {
             if nodes::is_final_error(&evaluator.session, *node) {
                 errors.extend(evaluator.errors(*node));
             } else if !name.starts_with('$') && !evaluator.session.is_only_declared(*node) {
-                let help =
-                    format!("a module's variables are set in $inputs: $inputs: {}: …", evaluator.session.label_text(evaluator.session.label(*node)));
-                errors.push(self.error("specification.output", *node, "is an output of the module, and cannot be set").with_help(help));
+                let help = format!(
+                    "a module's variables are set in $inputs: $inputs: {}: …",
+                    evaluator.session.label_text(evaluator.session.label(*node))
+                );
+                errors.push(
+                    self.error(
+                        "specification.output",
+                        *node,
+                        "is an output of the module, and cannot be set",
+                    )
+                    .with_help(help),
+                );
             }
         }
-        if errors.is_empty() { Ok(()) } else { Err(NotReady::Invalid(errors)) }
+        if errors.is_empty() {
+            Ok(())
+        } else {
+            Err(NotReady::Invalid(errors))
+        }
     }
 
     /// Refuses values that were not taken into account when the root was loaded.
@@ -171,75 +280,200 @@ impl Starter<'_> {
         let RegisteredMount { node, called, .. } = *self.registered();
         let indirect = |node, what| self.error("specification.literal", node, what);
         if let Some(called) = called.and_then(|index| self.terraform.called.get(index)) {
-            for (field, literal) in [("$source", &called.selection.source), ("$version", &called.selection.version)] {
+            for (field, literal) in [
+                ("$source", &called.selection.source),
+                ("$version", &called.selection.version),
+            ] {
                 let value = self.value_of(field)?;
                 if value.as_ref().map(Tree::as_str) != literal.as_deref().map(Some) {
-                    let error = indirect(value.map_or(node, |value| value.node), "is set indirectly; it must be a literal next to #Module");
-                    return Err(error.with_help(format!("write {field} in the struct that unifies with #Module")).into());
+                    let error = indirect(
+                        value.map_or(node, |value| value.node),
+                        "is set indirectly; it must be a literal next to #Module",
+                    );
+                    return Err(error
+                        .with_help(format!(
+                            "write {field} in the struct that unifies with #Module"
+                        ))
+                        .into());
                 }
             }
         } else if let Some(project) = &self.terraform.project {
             let mut unseen = Vec::new();
-            for (field, literals) in [("$source", &project.sources), ("$version", &project.versions)] {
-                let values = self.value_of(field)?.into_iter().flat_map(Tree::into_fields);
-                unseen.extend(values.filter(|(name, _)| literals.iter().all(|(other, _)| name != other.as_str())).map(|(_, value)| value.node));
+            for (field, literals) in [
+                ("$source", &project.sources),
+                ("$version", &project.versions),
+            ] {
+                let values = self
+                    .value_of(field)?
+                    .into_iter()
+                    .flat_map(Tree::into_fields);
+                unseen.extend(
+                    values
+                        .filter(|(name, _)| {
+                            literals.iter().all(|(other, _)| name != other.as_str())
+                        })
+                        .map(|(_, value)| value.node),
+                );
             }
-            if let Some(Tree { data: Data::List(paths), .. }) = self.value_of("$read")? {
-                unseen.extend(paths.iter().filter(|path| project.readable.iter().all(|read| path.as_str() != Some(read))).map(|path| path.node));
+            if let Some(Tree {
+                data: Data::List(paths),
+                ..
+            }) = self.value_of("$read")?
+            {
+                unseen.extend(
+                    paths
+                        .iter()
+                        .filter(|path| {
+                            project
+                                .readable
+                                .iter()
+                                .all(|read| path.as_str() != Some(read))
+                        })
+                        .map(|path| path.node),
+                );
             }
             if let Some(node) = unseen.first() {
-                return Err(indirect(*node, "is set indirectly; it must be a literal directly in $terraform").into());
+                return Err(indirect(
+                    *node,
+                    "is set indirectly; it must be a literal directly in $terraform",
+                )
+                .into());
             }
         }
         Ok(())
     }
 
     /// The project's variables that are set from outside. Checks the names in `$inputs`.
-    fn variables(&self, module: &Module, inputs: &[(String, Node)]) -> Result<Vec<(Name, Traced, Option<pravo_diag::Span>)>, NotReady> {
-        let outside = Some(&self.terraform.variables).filter(|_| self.registered().called.is_none());
+    fn variables(
+        &self,
+        module: &Module,
+        inputs: &[(String, Node)],
+    ) -> Result<Vec<(Name, Traced, Option<pravo_diag::Span>)>, NotReady> {
+        let outside =
+            Some(&self.terraform.variables).filter(|_| self.registered().called.is_none());
         let mut errors = Vec::new();
         for (name, node) in inputs {
             if !module.variables.contains_key(name.as_str()) {
-                let help = crate::names::suggestion(name, module.variables.keys().map(|name| &**name));
-                errors.push(self.error("specification.input", *node, "is not a variable of the module").with_help(help));
+                let help =
+                    crate::names::suggestion(name, module.variables.keys().map(|name| &**name));
+                errors.push(
+                    self.error(
+                        "specification.input",
+                        *node,
+                        "is not a variable of the module",
+                    )
+                    .with_help(help),
+                );
             } else if let Some((_, span)) = outside.and_then(|outside| outside.get(name.as_str())) {
-                let error = self.error("specification.input", *node, "is also set by -var, a .tfvars file or a TF_VAR_ variable");
-                errors.push(error.at_known(*span).with_help("remove one of the two values"));
+                let error = self.error(
+                    "specification.input",
+                    *node,
+                    "is also set by -var, a .tfvars file or a TF_VAR_ variable",
+                );
+                errors.push(
+                    error
+                        .at_known(*span)
+                        .with_help("remove one of the two values"),
+                );
             }
         }
         let session = &self.cx.evaluator.session;
-        for (_, missing) in session.member(self.registered().node, "$inputs").into_iter().flat_map(|inputs| missing_fields(session, inputs)) {
-            errors.push(self.error("specification.input", missing.node, "is required, but is not set").with_help("give it a value"));
+        for (_, missing) in session
+            .member(self.registered().node, "$inputs")
+            .into_iter()
+            .flat_map(|inputs| missing_fields(session, inputs))
+        {
+            errors.push(
+                self.error(
+                    "specification.input",
+                    missing.node,
+                    "is required, but is not set",
+                )
+                .with_help("give it a value"),
+            );
         }
-        let traced = |value| Traced { value, trace: Trace::default() };
-        let values = outside.into_iter().flatten().map(|(name, (value, span))| (name.clone(), traced(value.clone()), *span));
-        if errors.is_empty() { Ok(values.collect()) } else { Err(NotReady::Invalid(errors)) }
+        let traced = |value| Traced {
+            value,
+            trace: Trace::default(),
+        };
+        let values = outside
+            .into_iter()
+            .flatten()
+            .map(|(name, (value, span))| (name.clone(), traced(value.clone()), *span));
+        if errors.is_empty() {
+            Ok(values.collect())
+        } else {
+            Err(NotReady::Invalid(errors))
+        }
     }
 
     /// `$workspace`, or else that of the project.
     fn workspace(&self) -> Result<Option<String>, NotReady> {
         let Some(written) = self.value_of("$workspace")? else {
-            return Ok(self.terraform.project.as_ref().map(|_| self.terraform.workspace.clone()));
+            return Ok(self
+                .terraform
+                .project
+                .as_ref()
+                .map(|_| self.terraform.workspace.clone()));
         };
-        let unknown = || self.error("specification.value", written.node, "must be known when planning").into();
-        written.as_str().map(|name| Some(name.to_owned())).ok_or_else(unknown)
+        let unknown = || {
+            self.error(
+                "specification.value",
+                written.node,
+                "must be known when planning",
+            )
+            .into()
+        };
+        written
+            .as_str()
+            .map(|name| Some(name.to_owned()))
+            .ok_or_else(unknown)
     }
 
     fn data_refresh(&self) -> Result<Option<RefreshAge>, NotReady> {
-        let is_usable = |lifecycle: &Tree| self.cx.purpose.demand != Demand::Nothing || lifecycle.find(Tree::is_unknown).is_none();
-        let Some(lifecycle) = self.value_of("$lifecycle")?.filter(is_usable) else { return Ok(None) };
+        let is_usable = |lifecycle: &Tree| {
+            self.cx.purpose.demand != Demand::Nothing || lifecycle.find(Tree::is_unknown).is_none()
+        };
+        let Some(lifecycle) = self.value_of("$lifecycle")?.filter(is_usable) else {
+            return Ok(None);
+        };
         let mut errors = Vec::new();
-        let age = MetaReader { evaluator: &self.cx.evaluator, address: &self.registered().address, errors: &mut errors }.data_refresh(&lifecycle);
-        if errors.is_empty() { Ok(age) } else { Err(NotReady::Invalid(errors)) }
+        let age = MetaReader {
+            evaluator: &self.cx.evaluator,
+            address: &self.registered().address,
+            errors: &mut errors,
+        }
+        .data_refresh(&lifecycle);
+        if errors.is_empty() {
+            Ok(age)
+        } else {
+            Err(NotReady::Invalid(errors))
+        }
     }
 
     /// The moves of the mount, by its own `$from` or that of a group around it.
     fn from(&self) -> Result<Vec<Move>, NotReady> {
-        let RegisteredMount { address, group: Some(group), .. } = self.registered() else { return Ok(Vec::new()) };
+        let RegisteredMount {
+            address,
+            group: Some(group),
+            ..
+        } = self.registered()
+        else {
+            return Ok(Vec::new());
+        };
         if !self.cx.groups.is_resolved(*group) {
             return Err(NotReady::Blocked);
         }
-        Ok(self.cx.groups.moves_of(*group, address, address).into_iter().map(|moved| Move { instance: None, ..moved }).collect())
+        Ok(self
+            .cx
+            .groups
+            .moves_of(*group, address, address)
+            .into_iter()
+            .map(|moved| Move {
+                instance: None,
+                ..moved
+            })
+            .collect())
     }
 }
 
@@ -253,5 +487,9 @@ pub(super) fn evaluated(evaluator: &RootEvaluator, node: Node) -> Result<(Tree, 
     let tree = Tree::configured(&evaluator.session, node);
     let scan = Scan::of(&evaluator.session, &tree);
     let errors = scan.errors(evaluator, evaluator.session.path(node));
-    if errors.is_empty() { Ok((tree, scan)) } else { Err(NotReady::Invalid(errors)) }
+    if errors.is_empty() {
+        Ok((tree, scan))
+    } else {
+        Err(NotReady::Invalid(errors))
+    }
 }

@@ -1,4 +1,5 @@
-//! Names that refer to resources in code that cannot be evaluated. Scopes are ignored: a name counts if any of its declarations does.
+//! Names that refer to resources in code that cannot be evaluated. Scopes are ignored: a name
+//! counts if any of its declarations does.
 
 use std::collections::HashSet;
 
@@ -27,10 +28,23 @@ impl Names {
     pub(super) fn of(packages: &[Package]) -> Self {
         let mut open = Vec::new();
         let files = packages.iter().flat_map(|package| package.files.iter());
-        files.flat_map(|file| file.body()).for_each(|declaration| in_declaration(declaration, &mut open));
-        let holders = ["#Resource", "#Data", "#Ephemeral", "#Action"].map(str::to_owned).into();
-        let calls_modules = packages.iter().flat_map(|package| imports_of(&package.files)).any(|(path, _)| path.starts_with(MODULES));
-        let mut names = Self { holders, templates: calls_modules.then(|| "#Module".to_owned()).into_iter().collect() };
+        files
+            .flat_map(|file| file.body())
+            .for_each(|declaration| in_declaration(declaration, &mut open));
+        let holders = ["#Resource", "#Data", "#Ephemeral", "#Action"]
+            .map(str::to_owned)
+            .into();
+        let calls_modules = packages
+            .iter()
+            .flat_map(|package| imports_of(&package.files))
+            .any(|(path, _)| path.starts_with(MODULES));
+        let mut names = Self {
+            holders,
+            templates: calls_modules
+                .then(|| "#Module".to_owned())
+                .into_iter()
+                .collect(),
+        };
         // Names can be defined in terms of each other, in any order.
         loop {
             let before = open.len();
@@ -60,7 +74,11 @@ fn in_declaration<'p>(declaration: &'p Declaration, found: &mut Vec<Named<'p>>) 
     match declaration {
         Declaration::Field(field) => {
             let is_definition = |name: &str| name.trim_start_matches('_').starts_with('#');
-            found.extend(literals::name(&field.label).map(|name| Named { is_template: is_definition(&name), name, value: &field.value }));
+            found.extend(literals::name(&field.label).map(|name| Named {
+                is_template: is_definition(&name),
+                name,
+                value: &field.value,
+            }));
             in_expression(&field.value, found);
         }
         Declaration::Let(binding) => in_let(&binding.name.name, &binding.value, found),
@@ -71,7 +89,11 @@ fn in_declaration<'p>(declaration: &'p Declaration, found: &mut Vec<Named<'p>>) 
 }
 
 fn in_let<'p>(name: &str, value: &'p Expression, found: &mut Vec<Named<'p>>) {
-    found.push(Named { name: name.to_owned(), value, is_template: true });
+    found.push(Named {
+        name: name.to_owned(),
+        value,
+        is_template: true,
+    });
     in_expression(value, found);
 }
 
@@ -82,21 +104,37 @@ fn in_comprehension<'p>(comprehension: &'p Comprehension, found: &mut Vec<Named<
         }
     }
     in_expression(&comprehension.value, found);
-    comprehension.fallback.iter().flat_map(|fallback| &fallback.body.declarations).for_each(|declaration| in_declaration(declaration, found));
+    comprehension
+        .fallback
+        .iter()
+        .flat_map(|fallback| &fallback.body.declarations)
+        .for_each(|declaration| in_declaration(declaration, found));
 }
 
 fn in_expression<'p>(expression: &'p Expression, found: &mut Vec<Named<'p>>) {
     match expression {
-        Expression::Struct(inner) => inner.declarations.iter().for_each(|declaration| in_declaration(declaration, found)),
-        Expression::List(list) => list.elements.iter().for_each(|element| in_expression(element, found)),
+        Expression::Struct(inner) => inner
+            .declarations
+            .iter()
+            .for_each(|declaration| in_declaration(declaration, found)),
+        Expression::List(list) => list
+            .elements
+            .iter()
+            .for_each(|element| in_expression(element, found)),
         Expression::Comprehension(inner) => in_comprehension(inner, found),
         Expression::Parenthesised(inner) => in_expression(&inner.inner, found),
         Expression::Alias(alias) => in_expression(&alias.value, found),
         Expression::Unary(unary) => in_expression(&unary.operand, found),
-        Expression::Binary(binary) => binary.operands().into_iter().for_each(|operand| in_expression(operand, found)),
+        Expression::Binary(binary) => binary
+            .operands()
+            .into_iter()
+            .for_each(|operand| in_expression(operand, found)),
         Expression::Selector(selector) => in_expression(&selector.operand, found),
         Expression::Index(index) => in_expression(&index.operand, found),
-        Expression::Call(call) => call.arguments.iter().for_each(|argument| in_expression(argument, found)),
+        Expression::Call(call) => call
+            .arguments
+            .iter()
+            .for_each(|argument| in_expression(argument, found)),
         _ => {}
     }
 }

@@ -1,8 +1,12 @@
 //! Looks for resources in code that cannot be evaluated, because its guard or its label is unknown.
 //!
-//! A value counts as a resource if it selects a type, or unifies with a definition or a `let` that does.
+//! A value counts as a resource if it selects a type, or unifies with a definition or a `let` that
+//! does.
 
-use pravo_cue::syntax::ast::{BinaryOperator, Clause, Comprehension, Declaration, Expression, Label, SelectorName, UnaryOperator};
+use pravo_cue::syntax::ast::{
+    BinaryOperator, Clause, Comprehension, Declaration, Expression, Label, SelectorName,
+    UnaryOperator,
+};
 use pravo_diag::Span;
 
 use super::names::Names;
@@ -20,7 +24,8 @@ impl<'p> Search<'p> {
         Self { packages, names }
     }
 
-    /// The resources that depend on the clause, label or value at a position, with their names unless those are computed.
+    /// The resources that depend on the clause, label or value at a position, with their names
+    /// unless those are computed.
     pub(super) fn resources_at(&self, at: Span) -> Option<Vec<Option<String>>> {
         let mut names = Vec::new();
         match self.conditional_at(at)? {
@@ -30,7 +35,9 @@ impl<'p> Search<'p> {
                     self.declarations(&fallback.body.declarations, &mut names);
                 }
             }
-            Conditional::Field(value) | Conditional::Value(value) if self.is_resource(value) => names.push(None),
+            Conditional::Field(value) | Conditional::Value(value) if self.is_resource(value) => {
+                names.push(None)
+            }
             Conditional::Field(_) | Conditional::Value(_) => {}
         }
         (!names.is_empty()).then_some(names)
@@ -42,8 +49,16 @@ impl<'p> Search<'p> {
     }
 
     fn conditional_at(&self, at: Span) -> Option<Conditional<'p>> {
-        let mut files = self.packages.iter().flat_map(|package| package.files.iter()).filter(|file| file.span.file == at.file);
-        files.find_map(|file| file.body().into_iter().find_map(|declaration| find_in_declaration(declaration, at)))
+        let mut files = self
+            .packages
+            .iter()
+            .flat_map(|package| package.files.iter())
+            .filter(|file| file.span.file == at.file);
+        files.find_map(|file| {
+            file.body()
+                .into_iter()
+                .find_map(|declaration| find_in_declaration(declaration, at))
+        })
     }
 
     fn yields(&self, value: &'p Expression, names: &mut Vec<Option<String>>) {
@@ -60,7 +75,9 @@ impl<'p> Search<'p> {
                 Declaration::Field(field) if self.is_resource(&field.value) => {
                     names.push(literals::name(&field.label));
                 }
-                Declaration::Embedding(embedding) if self.is_resource(&embedding.value) => names.push(None),
+                Declaration::Embedding(embedding) if self.is_resource(&embedding.value) => {
+                    names.push(None)
+                }
                 Declaration::Comprehension(inner) => self.yields(&inner.value, names),
                 _ => {}
             }
@@ -77,14 +94,21 @@ impl<'p> Search<'p> {
                 self.declarations(&inner.declarations, &mut names);
                 !names.is_empty()
             }
-            Expression::List(list) => list.elements.iter().any(|element| self.is_resource(element)),
+            Expression::List(list) => list
+                .elements
+                .iter()
+                .any(|element| self.is_resource(element)),
             Expression::Comprehension(inner) => self.is_resource(&inner.value),
             Expression::Unary(unary) => self.is_resource(&unary.operand),
-            Expression::Binary(binary) => binary.operands().into_iter().any(|operand| self.is_resource(operand)),
+            Expression::Binary(binary) => binary
+                .operands()
+                .into_iter()
+                .any(|operand| self.is_resource(operand)),
             Expression::Index(index) => self.holds_types(&index.operand),
             Expression::Selector(selector) if self.holds_types(&selector.operand) => true,
             // A `let` cannot be selected.
-            Expression::Selector(_) => last_name(value).is_some_and(|name| name.contains('#') && self.names.templates.contains(name)),
+            Expression::Selector(_) => last_name(value)
+                .is_some_and(|name| name.contains('#') && self.names.templates.contains(name)),
             _ => last_name(value).is_some_and(|name| self.names.templates.contains(name)),
         }
     }
@@ -116,7 +140,8 @@ fn last_name(value: &Expression) -> Option<&str> {
     }
 }
 
-/// Whether the reference at a position is the value itself, an operand of `&` or `|`, an element or an embedding.
+/// Whether the reference at a position is the value itself, an operand of `&` or `|`, an element or
+/// an embedding.
 fn has_reference_conjunct(value: &Expression, at: Span) -> bool {
     if !covers(value.span(), at) {
         return false;
@@ -155,7 +180,9 @@ fn covers(span: Span, at: Span) -> bool {
 fn find_in_declaration(declaration: &Declaration, at: Span) -> Option<Conditional<'_>> {
     match declaration {
         Declaration::Comprehension(inner) => find_in_comprehension(inner, at),
-        Declaration::Field(field) if is_computed_at(&field.label, at) => Some(Conditional::Field(&field.value)),
+        Declaration::Field(field) if is_computed_at(&field.label, at) => {
+            Some(Conditional::Field(&field.value))
+        }
         Declaration::Field(field) => find_in_value(&field.value, at),
         Declaration::Embedding(embedding) => find(&embedding.value, at),
         Declaration::Let(binding) => find_in_value(&binding.value, at),
@@ -176,7 +203,8 @@ fn is_computed_at(label: &Label, at: Span) -> bool {
     }
 }
 
-/// Returns the comprehension itself if the position is in one of its clauses, and otherwise searches its body.
+/// Returns the comprehension itself if the position is in one of its clauses, and otherwise
+/// searches its body.
 fn find_in_comprehension(comprehension: &Comprehension, at: Span) -> Option<Conditional<'_>> {
     if !covers(comprehension.span, at) {
         return None;
@@ -198,16 +226,25 @@ fn find(expression: &Expression, at: Span) -> Option<Conditional<'_>> {
         return None;
     }
     match expression {
-        Expression::Struct(inner) => inner.declarations.iter().find_map(|declaration| find_in_declaration(declaration, at)),
+        Expression::Struct(inner) => inner
+            .declarations
+            .iter()
+            .find_map(|declaration| find_in_declaration(declaration, at)),
         Expression::List(list) => list.elements.iter().find_map(|element| find(element, at)),
         Expression::Comprehension(inner) => find_in_comprehension(inner, at),
         Expression::Parenthesised(inner) => find(&inner.inner, at),
         Expression::Alias(alias) => find(&alias.value, at),
         Expression::Unary(unary) => find(&unary.operand, at),
-        Expression::Binary(binary) => binary.operands().into_iter().find_map(|operand| find(operand, at)),
+        Expression::Binary(binary) => binary
+            .operands()
+            .into_iter()
+            .find_map(|operand| find(operand, at)),
         Expression::Selector(selector) => find(&selector.operand, at),
         Expression::Index(index) => find(&index.operand, at).or_else(|| find(&index.index, at)),
-        Expression::Call(call) => call.arguments.iter().find_map(|argument| find(argument, at)),
+        Expression::Call(call) => call
+            .arguments
+            .iter()
+            .find_map(|argument| find(argument, at)),
         _ => None,
     }
 }
@@ -223,12 +260,25 @@ mod tests {
         let id = sources.add("main.cue", text);
         let parsed = parse_file(&sources, id, &Options::default());
         assert!(parsed.diagnostics.is_empty(), "{:?}", parsed.diagnostics);
-        let start = text.find("if ").or_else(|| text.find("(y)").map(|at| at + 1)).unwrap() as u32;
+        let start = text
+            .find("if ")
+            .or_else(|| text.find("(y)").map(|at| at + 1))
+            .unwrap() as u32;
         let length = if text.contains("if ") { 2 } else { 1 };
-        let packages = [Package { import_path: String::new(), name: String::new(), files: vec![parsed.file].into() }];
+        let packages = [Package {
+            import_path: String::new(),
+            name: String::new(),
+            files: vec![parsed.file].into(),
+        }];
         Search::new(&packages, &Names::of(&packages))
             .resources_at(Span::new(id, start, start + length))
-            .map(|names| names.into_iter().map(|name| name.unwrap_or_else(|| "a resource".to_owned())).collect::<Vec<_>>().join(" "))
+            .map(|names| {
+                names
+                    .into_iter()
+                    .map(|name| name.unwrap_or_else(|| "a resource".to_owned()))
+                    .collect::<Vec<_>>()
+                    .join(" ")
+            })
     }
 
     #[test]
@@ -236,13 +286,27 @@ mod tests {
         let cases = [
             ("if c {note: $p.#Resource.x & {n: 1}}", Some("note")),
             ("a: b: {if c {web: {server: $p.#Data.x}}}", Some("web")),
-            ("if c {site: #Site}\n#Site: {page: $p.#Resource.x}", Some("site")),
+            (
+                "if c {site: #Site}\n#Site: {page: $p.#Resource.x}",
+                Some("site"),
+            ),
             ("a: [if c {$p.#Resource.x & {n: 1}}]", Some("a resource")),
-            ("for x in y {if c {(x): $p.#Resource.x}}", Some("a resource")),
+            (
+                "for x in y {if c {(x): $p.#Resource.x}}",
+                Some("a resource"),
+            ),
             ("a: {(y): b: $p.#Resource.x}", Some("a resource")),
             ("a: {(y): $p.#Resource.x}", Some("a resource")),
-            ("if c {a: R.x, b: _S[t], c: short.T.x, d: other.x}\nlet R = _S\n_S: $p.#Data\nshort: T: R", Some("a b c")),
-            ("web: {let Pet = R.x, #Toy: Pet, if c {a: Pet & {n: 1}, b: #Toy, c: other.Pet}}\nlet R = $p.#Resource", Some("a b")),
+            (
+                "if c {a: R.x, b: _S[t], c: short.T.x, d: other.x}\nlet R = _S\n_S: \
+                 $p.#Data\nshort: T: R",
+                Some("a b c"),
+            ),
+            (
+                "web: {let Pet = R.x, #Toy: Pet, if c {a: Pet & {n: 1}, b: #Toy, c: \
+                 other.Pet}}\nlet R = $p.#Resource",
+                Some("a b"),
+            ),
             ("a: {(y): \"tag\"}", None),
             ("if c {greeting: \"hi \\(pet.id)\"}", None),
             ("if c {size: #Sizes.small}\n#Sizes: {small: 1}", None),

@@ -38,11 +38,18 @@ struct Transcript {
 type Answers<'a> = &'a dyn Fn(&str) -> Answer;
 
 fn known(value: impl Into<Value>) -> Answer {
-    Answer::Known { value: value.into(), sensitive: false, ephemeral: false }
+    Answer::Known {
+        value: value.into(),
+        sensitive: false,
+        ephemeral: false,
+    }
 }
 
 fn unknown(_: &str) -> Answer {
-    Answer::Unknown { sensitive: false, ephemeral: false }
+    Answer::Unknown {
+        sensitive: false,
+        ephemeral: false,
+    }
 }
 
 fn no_answer(question: &str) -> Answer {
@@ -68,18 +75,28 @@ fn open(text: &str) -> Result<Box<dyn Conversation>, String> {
 }
 
 fn open_for(text: &str, purpose: &Purpose) -> Result<Box<dyn Conversation>, String> {
-    load(text)?.converse(&schemas, purpose, None).map_err(rejected)
+    load(text)?
+        .converse(&schemas, purpose, None)
+        .map_err(rejected)
 }
 
 fn rejected(rejected: crate::Rejected) -> String {
-    render_all(&rejected.diagnostics, &rejected.sources, pravo_diag::Style::default())
+    render_all(
+        &rejected.diagnostics,
+        &rejected.sources,
+        pravo_diag::Style::default(),
+    )
 }
 
 fn load(text: &str) -> Result<Root, String> {
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("main.cue"), format!("{HEAD}{text}")).unwrap();
     if text.contains("$old") {
-        std::fs::write(directory.path().join("old.cue"), "package demo\nimport \"pravo.dev/providers/example/old\"\n$old: old.#Provider").unwrap();
+        std::fs::write(
+            directory.path().join("old.cue"),
+            "package demo\nimport \"pravo.dev/providers/example/old\"\n$old: old.#Provider",
+        )
+        .unwrap();
     }
     Root::load(directory.path(), &Options::default()).map_err(rejected)
 }
@@ -90,23 +107,34 @@ fn drive(specification: &mut dyn Conversation, answers: Answers<'_>) -> Result<T
     for _ in 0..1_000 {
         let progress = match specification.advance() {
             Ok(progress) => progress,
-            Err(errors) => return Err(render_all(&errors, specification.sources(), pravo_diag::Style::default())),
+            Err(errors) => {
+                return Err(render_all(
+                    &errors,
+                    specification.sources(),
+                    pravo_diag::Style::default(),
+                ));
+            }
         };
         for event in progress.events {
             match event {
                 Event::Instance(instance) => {
                     told.order.push(instance.address.to_string());
-                    told.instances.insert(instance.address.to_string(), *instance);
+                    told.instances
+                        .insert(instance.address.to_string(), *instance);
                 }
                 Event::Body(body) => {
                     told.order.push(body.address.to_string());
                     told.bodies.insert(body.address.to_string(), *body);
                 }
-                Event::Group(group) => told.groups.push(format!("{} from {}", group.address, group.from.from)),
+                Event::Group(group) => told
+                    .groups
+                    .push(format!("{} from {}", group.address, group.from.from)),
                 Event::Question(question) => open.push(question),
-                Event::ReplaceTrigger(trigger) => {
-                    told.replace_triggers.push(format!("{} by {}", trigger.resource, qualified(trigger.source, &trigger.attribute)))
-                }
+                Event::ReplaceTrigger(trigger) => told.replace_triggers.push(format!(
+                    "{} by {}",
+                    trigger.resource,
+                    qualified(trigger.source, &trigger.attribute)
+                )),
                 Event::Action(_) | Event::Relations(_) => {}
                 other => panic!("unexpected event: {other:?}"),
             }
@@ -122,7 +150,11 @@ fn drive(specification: &mut dyn Conversation, answers: Answers<'_>) -> Result<T
         for question in now {
             let text = match &question.kind {
                 QuestionKind::Attribute { owner, path } => format!("{owner}.{path}"),
-                QuestionKind::Call { function, arguments, .. } => format!("{function}{arguments:?}"),
+                QuestionKind::Call {
+                    function,
+                    arguments,
+                    ..
+                } => format!("{function}{arguments:?}"),
             };
             specification.answer(question.id, answers(&text));
             told.asked.push(text);
@@ -142,7 +174,9 @@ fn tell(text: &str, answers: Answers<'_>) -> Transcript {
 fn refused(text: &str, answers: Answers<'_>) -> String {
     match open(text) {
         Err(error) => error,
-        Ok(mut specification) => drive(&mut *specification, answers).err().unwrap_or_else(|| panic!("nothing is wrong with\n{text}")),
+        Ok(mut specification) => drive(&mut *specification, answers)
+            .err()
+            .unwrap_or_else(|| panic!("nothing is wrong with\n{text}")),
     }
 }
 
@@ -155,12 +189,20 @@ fn check_refused(text: &str, answers: Answers<'_>, expected: &[&str]) {
 
 impl Transcript {
     fn body(&self, address: &str) -> &Body {
-        self.bodies.get(address).unwrap_or_else(|| panic!("{address} is not among {:?}", self.bodies.keys()))
+        self.bodies
+            .get(address)
+            .unwrap_or_else(|| panic!("{address} is not among {:?}", self.bodies.keys()))
     }
 
     fn edges(&self, address: &str) -> String {
         let body = self.body(address);
-        let names = |all: &pravo_model::Dependencies| all.sorted().iter().map(|address| address.to_string()).collect::<Vec<_>>().join(" ");
+        let names = |all: &pravo_model::Dependencies| {
+            all.sorted()
+                .iter()
+                .map(|address| address.to_string())
+                .collect::<Vec<_>>()
+                .join(" ")
+        };
         format!("{} | {}", names(&body.references), names(&body.depends_on))
     }
 
@@ -172,8 +214,16 @@ impl Transcript {
 fn output(text: &str, path: Option<&str>, answers: Answers<'_>) -> Result<Output, String> {
     let mut specification = open_for(text, &Purpose::default().with_output(path))?;
     let show = |specification: &dyn Conversation, errors: Vec<pravo_diag::Diagnostic>| {
-        render_all(&errors, specification.sources(), pravo_diag::Style::default())
+        render_all(
+            &errors,
+            specification.sources(),
+            pravo_diag::Style::default(),
+        )
     };
     drive(&mut *specification, answers)?;
-    specification.outputs().unwrap().output(path).map_err(|errors| show(&*specification, errors))
+    specification
+        .outputs()
+        .unwrap()
+        .output(path)
+        .map_err(|errors| show(&*specification, errors))
 }

@@ -1,7 +1,9 @@
-//! Embedded files: `@embed(file=…)` and `@embed(glob=…)` on fields in files that declare `@extern(embed)`.
+//! Embedded files: `@embed(file=…)` and `@embed(glob=…)` on fields in files that declare
+//! `@extern(embed)`.
 //!
-//! Only files in the source file's directory or below it are read, and never files of another module. Glob matches are sorted by name.
-//! The content of the file is unified with the field's value. All attributes of a field that have `type=kubernetes` form one bundle.
+//! Only files in the source file's directory or below it are read, and never files of another
+//! module. Glob matches are sorted by name. The content of the file is unified with the field's
+//! value. All attributes of a field that have `type=kubernetes` form one bundle.
 
 mod request;
 
@@ -22,16 +24,26 @@ const BUNDLE_IMPORT: &str = "pravoBundle";
 
 /// Unifies the contents of embedded files with the fields that request them.
 pub(super) fn resolve(reader: &mut Reader, path: &Path, file: &mut File) -> Read<()> {
-    let switched_on = |attribute: &Attribute| attribute.name() == "extern" && attribute.body().trim() == "embed";
+    let switched_on =
+        |attribute: &Attribute| attribute.name() == "extern" && attribute.body().trim() == "embed";
     if !file.leading_attributes().any(switched_on) {
         return Ok(());
     }
-    let mut embedder = Embedder { reader, directory: path.parent().unwrap_or(Path::new(".")), first_bundle: None, errors: Vec::new() };
+    let mut embedder = Embedder {
+        reader,
+        directory: path.parent().unwrap_or(Path::new(".")),
+        first_bundle: None,
+        errors: Vec::new(),
+    };
     file.visit_fields(&mut |field, _| embedder.field(field));
     if let Some(at) = embedder.first_bundle {
         synthetic::add_import(file, BUNDLE_IMPORT, BUNDLE, at);
     }
-    if embedder.errors.is_empty() { Ok(()) } else { Err(embedder.errors) }
+    if embedder.errors.is_empty() {
+        Ok(())
+    } else {
+        Err(embedder.errors)
+    }
 }
 
 /// Embeds files in one source file.
@@ -58,17 +70,31 @@ impl From<String> for Failure {
 
 impl Embedder<'_> {
     fn field(&mut self, field: &mut Field) {
-        let attributes: Vec<Attribute> = field.attributes.iter().filter(|attribute| attribute.name() == "embed").cloned().collect();
+        let attributes: Vec<Attribute> = field
+            .attributes
+            .iter()
+            .filter(|attribute| attribute.name() == "embed")
+            .cloned()
+            .collect();
         let (mut bundle, errors_before) = (None, self.errors.len());
         for attribute in &attributes {
             let errors = match self.attribute(field, attribute, &mut bundle) {
                 Ok(()) => continue,
-                Err(Failure::Request(why)) => vec![Diagnostic::error("cue.embed", why).at(attribute.span, "")],
-                Err(Failure::Content(errors)) => errors.into_iter().map(|error| error.at(attribute.span, "embedded here")).collect(),
+                Err(Failure::Request(why)) => {
+                    vec![Diagnostic::error("cue.embed", why).at(attribute.span, "")]
+                }
+                Err(Failure::Content(errors)) => errors
+                    .into_iter()
+                    .map(|error| error.at(attribute.span, "embedded here"))
+                    .collect(),
             };
-            self.errors.extend(errors.into_iter().map(|error| error.with_path(crate::literals::name(&field.label).unwrap_or_default())));
+            self.errors.extend(errors.into_iter().map(|error| {
+                error.with_path(crate::literals::name(&field.label).unwrap_or_default())
+            }));
         }
-        let Some((bundle, at)) = bundle.filter(|_| self.errors.len() == errors_before) else { return };
+        let Some((bundle, at)) = bundle.filter(|_| self.errors.len() == errors_before) else {
+            return;
+        };
         match bundle.finish(at) {
             Ok(objects) => {
                 self.first_bundle.get_or_insert(at);
@@ -78,20 +104,34 @@ impl Embedder<'_> {
         }
     }
 
-    fn attribute(&mut self, field: &mut Field, attribute: &Attribute, bundle: &mut Option<(Bundle, Span)>) -> Result<(), Failure> {
+    fn attribute(
+        &mut self,
+        field: &mut Field,
+        attribute: &Attribute,
+        bundle: &mut Option<(Bundle, Span)>,
+    ) -> Result<(), Failure> {
         if self.reader.module.is_none() {
-            let why = "files can only be embedded within a module, but there is no cue.mod/module.cue in this directory or any parent";
+            let why = "files can only be embedded within a module, but there is no \
+                       cue.mod/module.cue in this directory or any parent";
             return Err(why.to_owned().into());
         }
         let request = Request::parse(attribute.body())?;
         if request.is_bundle() {
-            return Ok(self.add_to_bundle(&request, &mut bundle.get_or_insert_with(|| (Bundle::default(), attribute.span)).0)?);
+            return Ok(self.add_to_bundle(
+                &request,
+                &mut bundle
+                    .get_or_insert_with(|| (Bundle::default(), attribute.span))
+                    .0,
+            )?);
         }
         let kind = request.kind.as_deref();
         let value = if request.files == Files::One {
             self.value(&request.path, kind)?
         } else {
-            let members = self.names(&request)?.into_iter().map(|name| self.value(&name, kind).map(|value| (name, value)));
+            let members = self
+                .names(&request)?
+                .into_iter()
+                .map(|name| self.value(&name, kind).map(|value| (name, value)));
             synthetic::structure(members.collect::<Result<Vec<_>, _>>()?, attribute.span)
         };
         synthetic::unify(field, value);
@@ -99,81 +139,139 @@ impl Embedder<'_> {
     }
 
     fn names(&self, request: &Request) -> Result<Vec<String>, String> {
-        let Request { path, may_be_empty, .. } = request;
+        let Request {
+            path, may_be_empty, ..
+        } = request;
         let (names, why_none) = match request.files {
             Files::One => return Ok(vec![path.clone()]),
-            Files::Glob => (glob::matches(&self.reader.tree, self.directory, path)?, format!("no file matches {path:?}")),
+            Files::Glob => (
+                glob::matches(&self.reader.tree, self.directory, path)?,
+                format!("no file matches {path:?}"),
+            ),
             Files::Directory => {
-                self.reader.tree.check(&self.directory.join(path)).map_err(|error| format!("{path}: {}", reason(&error)))?;
+                self.reader
+                    .tree
+                    .check(&self.directory.join(path))
+                    .map_err(|error| format!("{path}: {}", reason(&error)))?;
                 (
-                    glob::below(&self.reader.tree, self.directory, path, &["yaml", "yml", "json"])?,
+                    glob::below(
+                        &self.reader.tree,
+                        self.directory,
+                        path,
+                        &["yaml", "yml", "json"],
+                    )?,
                     format!("there are no YAML or JSON files in {path:?}"),
                 )
             }
         };
-        if names.is_empty() && !may_be_empty { Err(why_none) } else { Ok(names) }
+        if names.is_empty() && !may_be_empty {
+            Err(why_none)
+        } else {
+            Ok(names)
+        }
     }
 
     /// The path to display for a file, and its content.
     fn read(&mut self, name: &str) -> Result<(PathBuf, Vec<u8>), String> {
         let path = self.directory.join(name);
-        let mut parents = Path::new(name).ancestors().skip(1).filter(|parent| !parent.as_os_str().is_empty());
-        if !self.reader.tree.is_mounted(&path) && parents.any(|parent| self.directory.join(parent).join("cue.mod").exists()) {
+        let mut parents = Path::new(name)
+            .ancestors()
+            .skip(1)
+            .filter(|parent| !parent.as_os_str().is_empty());
+        if !self.reader.tree.is_mounted(&path)
+            && parents.any(|parent| self.directory.join(parent).join("cue.mod").exists())
+        {
             return Err(format!("{name:?} is in another module"));
         }
         if self.reader.tree.is_dir(&path) {
             return Err(format!("{name:?} is a directory"));
         }
         let shown = self.reader.shown(&path);
-        let bytes = self.reader.tree.bytes(&path).map_err(|error| format!("{name}: {}", reason(&error)))?;
+        let bytes = self
+            .reader
+            .tree
+            .bytes(&path)
+            .map_err(|error| format!("{name}: {}", reason(&error)))?;
         self.reader.note(&shown, &bytes);
         Ok((shown, bytes))
     }
 
-    /// A failed `helm template > file` leaves an empty file, and applying that would delete everything.
+    /// A failed `helm template > file` leaves an empty file, and applying that would delete
+    /// everything.
     fn add_to_bundle(&mut self, request: &Request, bundle: &mut Bundle) -> Result<(), String> {
-        let empty = |name: &str| format!("{name:?} contains no objects: check that the command that wrote it succeeded");
+        let empty = |name: &str| {
+            format!("{name:?} contains no objects: check that the command that wrote it succeeded")
+        };
         let mut has_objects = false;
         for name in self.names(request)? {
             let (shown, bytes) = self.read(&name)?;
-            let text = pravo_files::decode_text(bytes).map_err(|error| format!("{name}: {}", reason(&error)))?;
+            let text = pravo_files::decode_text(bytes)
+                .map_err(|error| format!("{name}: {}", reason(&error)))?;
             if text.trim().is_empty() {
                 return Err(empty(&name));
             }
             has_objects |= bundle.add_file(&shown, &text, request.hooks, &mut self.reader.sources);
         }
-        if has_objects { Ok(()) } else { Err(empty(&request.path)) }
+        if has_objects {
+            Ok(())
+        } else {
+            Err(empty(&request.path))
+        }
     }
 
     /// The value of one file.
     fn value(&mut self, name: &str, kind: Option<&str>) -> Result<Expression, Failure> {
         let encoding = encoding(name, kind)?;
         let (shown, bytes) = self.read(name)?;
-        let mut values = self.decode(&shown, encoding, bytes).map_err(Failure::Content)?;
+        let mut values = self
+            .decode(&shown, encoding, bytes)
+            .map_err(Failure::Content)?;
         match (values.pop(), values.len()) {
             (None, _) => Err(format!("{name:?} contains no value").into()),
             (Some(value), 0) => Ok(value),
             (Some(_), others) => Err(Failure::Request(format!(
-                "{name:?} contains {} values, but only one can be embedded: embed it with type=text, and decode that with yaml.UnmarshalStream or json.UnmarshalStream",
+                "{name:?} contains {} values, but only one can be embedded: embed it with \
+                 type=text, and decode that with yaml.UnmarshalStream or json.UnmarshalStream",
                 others + 1
             ))),
         }
     }
 
     /// Decodes a file, and gives it a source in which Secrets are masked.
-    fn decode(&mut self, shown: &Path, encoding: Encoding, bytes: Vec<u8>) -> Read<Vec<Expression>> {
+    fn decode(
+        &mut self,
+        shown: &Path,
+        encoding: Encoding,
+        bytes: Vec<u8>,
+    ) -> Read<Vec<Expression>> {
         let sources = &mut self.reader.sources;
         let mut unmasked = sources.clone();
         let values = data::expressions(shown, encoding, bytes, &mut unmasked).map_err(|errors| {
-            Vec::from_iter(errors.into_iter().map(|error| Diagnostic { code: "cue.embed".to_owned(), help: String::new(), ..error }))
+            Vec::from_iter(errors.into_iter().map(|error| Diagnostic {
+                code: "cue.embed".to_owned(),
+                help: String::new(),
+                ..error
+            }))
         });
-        let Some((file, source)) = unmasked.iter().nth(sources.iter().count()) else { return values };
+        let Some((file, source)) = unmasked.iter().nth(sources.iter().count()) else {
+            return values;
+        };
         let masked = kubernetes::without_secrets(source.text(), sources);
-        sources.add(source.path(), masked.as_deref().map_or_else(|| source.text().clone(), Into::into));
+        sources.add(
+            source.path(),
+            masked
+                .as_deref()
+                .map_or_else(|| source.text().clone(), Into::into),
+        );
         if let Encoding::Data(format @ (Format::Yaml | Format::Text | Format::Binary)) = encoding {
-            self.reader.embedded.push(EmbeddedText { file, text: source.text().clone(), is_yaml: format == Format::Yaml });
+            self.reader.embedded.push(EmbeddedText {
+                file,
+                text: source.text().clone(),
+                is_yaml: format == Format::Yaml,
+            });
             if format != Format::Yaml && masked.is_some() {
-                // No span points into this copy. Advice decodes it to find the file that a call has failed on.
+                // No span points into this copy. Advice decodes it to find the file that a call has
+                // failed on.
                 sources.add(source.path(), source.text().clone());
             }
         }
@@ -183,11 +281,16 @@ impl Embedder<'_> {
 
 fn encoding(name: &str, kind: Option<&str>) -> Result<Encoding, String> {
     let encoding = match kind {
-        Some(kind) => {
-            Encoding::named(kind).ok_or_else(|| format!("unknown file type {kind:?}; expected json, yaml, toml, text, binary or kubernetes"))?
-        }
-        None => Encoding::of(Path::new(name))
-            .ok_or_else(|| format!("cannot infer the file type of {name:?}: add type=json, yaml, toml, text or binary"))?,
+        Some(kind) => Encoding::named(kind).ok_or_else(|| {
+            format!(
+                "unknown file type {kind:?}; expected json, yaml, toml, text, binary or kubernetes"
+            )
+        })?,
+        None => Encoding::of(Path::new(name)).ok_or_else(|| {
+            format!(
+                "cannot infer the file type of {name:?}: add type=json, yaml, toml, text or binary"
+            )
+        })?,
     };
     if matches!(encoding, Encoding::Cue | Encoding::Data(Format::JsonLines)) {
         return Err("CUE files and JSON streams cannot be embedded".to_owned());
@@ -198,5 +301,11 @@ fn encoding(name: &str, kind: Option<&str>) -> Result<Encoding, String> {
 /// `(pravoBundle.template & {objects: …}).bundle`
 fn bundle_of(objects: Expression, at: Span) -> Expression {
     let template = synthetic::select(synthetic::reference(BUNDLE_IMPORT, at), "template");
-    synthetic::select(synthetic::unification(template, synthetic::structure([("objects".to_owned(), objects)], at)), "bundle")
+    synthetic::select(
+        synthetic::unification(
+            template,
+            synthetic::structure([("objects".to_owned(), objects)], at),
+        ),
+        "bundle",
+    )
 }

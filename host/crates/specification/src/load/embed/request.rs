@@ -26,30 +26,71 @@ const BUNDLE_TYPE: &str = "kubernetes";
 impl Request {
     pub(super) fn parse(body: &str) -> Result<Self, String> {
         let arguments: Vec<(String, String)> = arguments(body).collect();
-        let get = |name: &str| arguments.iter().rfind(|(key, _)| key == name).map(|(_, value)| value.clone());
+        let get = |name: &str| {
+            arguments
+                .iter()
+                .rfind(|(key, _)| key == name)
+                .map(|(_, value)| value.clone())
+        };
         let path = |name: &str| get(name).filter(|path| !path.is_empty());
         let (kind, may_be_empty) = (get("type"), get("allowEmptyGlob").is_some());
         let is_bundle = kind.as_deref() == Some(BUNDLE_TYPE);
         let is_known = |key: &str| matches!(key, "file" | "glob" | "dir" | "type" | "hooks" | "");
-        if let Some((key, _)) = arguments.iter().find(|(key, _)| is_bundle && !is_known(key)) {
-            return Err(format!("type=kubernetes takes file=, glob=, dir= and hooks=, but not {key}"));
+        if let Some((key, _)) = arguments
+            .iter()
+            .find(|(key, _)| is_bundle && !is_known(key))
+        {
+            return Err(format!(
+                "type=kubernetes takes file=, glob=, dir= and hooks=, but not {key}"
+            ));
         }
-        let (path, files) = match (path("file"), path("glob"), path("dir").filter(|_| is_bundle)) {
+        let (path, files) = match (
+            path("file"),
+            path("glob"),
+            path("dir").filter(|_| is_bundle),
+        ) {
             (Some(file), None, None) if !may_be_empty => (file, Files::One),
             (None, Some(glob), None) => (glob, Files::Glob),
-            (None, None, Some(directory)) => (directory.trim_end_matches('/').to_owned(), Files::Directory),
-            (Some(_), None, None) => return Err("allowEmptyGlob can only be used with glob=".to_owned()),
-            (None, None, None) => return Err("@embed needs file= or glob=, or dir= with type=kubernetes".to_owned()),
+            (None, None, Some(directory)) => {
+                (directory.trim_end_matches('/').to_owned(), Files::Directory)
+            }
+            (Some(_), None, None) => {
+                return Err("allowEmptyGlob can only be used with glob=".to_owned());
+            }
+            (None, None, None) => {
+                return Err("@embed needs file= or glob=, or dir= with type=kubernetes".to_owned());
+            }
             (Some(_), Some(_), _) => return Err("@embed takes file= or glob=, not both".to_owned()),
-            (_, _, Some(_)) => return Err("@embed takes dir= instead of file= or glob=, not with them".to_owned()),
+            (_, _, Some(_)) => {
+                return Err("@embed takes dir= instead of file= or glob=, not with them".to_owned());
+            }
         };
         plain_path(&path)?;
-        let extension = path.rsplit('/').next().and_then(|name| name.rsplit_once('.')).map(|(_, extension)| extension);
-        if files == Files::Glob && kind.is_none() && extension.is_none_or(|extension| extension.contains(['*', '?', '[', '\\'])) {
-            return Err("cannot infer the file type from the pattern: add type=json, yaml, toml, text or binary".to_owned());
+        let extension = path
+            .rsplit('/')
+            .next()
+            .and_then(|name| name.rsplit_once('.'))
+            .map(|(_, extension)| extension);
+        if files == Files::Glob
+            && kind.is_none()
+            && extension.is_none_or(|extension| extension.contains(['*', '?', '[', '\\']))
+        {
+            return Err(
+                "cannot infer the file type from the pattern: add type=json, yaml, toml, text or \
+                 binary"
+                    .to_owned(),
+            );
         }
-        let hooks = get("hooks").filter(|_| is_bundle).map_or(Ok(Hooks::default()), |hooks| Hooks::parse(&hooks))?;
-        Ok(Self { path, files, kind, may_be_empty, hooks })
+        let hooks = get("hooks")
+            .filter(|_| is_bundle)
+            .map_or(Ok(Hooks::default()), |hooks| Hooks::parse(&hooks))?;
+        Ok(Self {
+            path,
+            files,
+            kind,
+            may_be_empty,
+            hooks,
+        })
     }
 
     pub(super) fn is_bundle(&self) -> bool {
@@ -60,13 +101,22 @@ impl Request {
 /// Checks that a path is relative, normalized, and does not leave the directory.
 fn plain_path(path: &str) -> Result<(), String> {
     if path.starts_with('/') {
-        return Err("the path of an embedded file must be relative, and must be in this file's directory or below it".to_owned());
+        return Err(
+            "the path of an embedded file must be relative, and must be in this file's directory \
+             or below it"
+                .to_owned(),
+        );
     }
     if path.split('/').any(|segment| segment == "..") {
         return Err("files in parent directories cannot be embedded".to_owned());
     }
-    if path.split('/').any(|segment| segment.is_empty() || segment == ".") {
-        return Err(format!("the path {path:?} is not normalized: remove empty and \".\" segments"));
+    if path
+        .split('/')
+        .any(|segment| segment.is_empty() || segment == ".")
+    {
+        return Err(format!(
+            "the path {path:?} is not normalized: remove empty and \".\" segments"
+        ));
     }
     Ok(())
 }
@@ -77,15 +127,45 @@ mod tests {
 
     #[test]
     fn requests_are_checked() {
-        let parse = |body: &str| Request::parse(body).map(|request| (request.path, request.files, request.kind));
-        assert_eq!(parse("file=a.json"), Ok(("a.json".into(), Files::One, None)));
-        assert_eq!(parse("glob=\"x/*.json\", type=text"), Ok(("x/*.json".into(), Files::Glob, Some("text".into()))));
-        assert_eq!(parse("dir=x/,type=kubernetes"), Ok(("x".into(), Files::Directory, Some("kubernetes".into()))));
-        for wrong in ["", "file=a.json,glob=b", "file=/a", "file=../a", "file=a//b", "glob=*", "file=a,allowEmptyGlob", "dir=a"] {
+        let parse = |body: &str| {
+            Request::parse(body).map(|request| (request.path, request.files, request.kind))
+        };
+        assert_eq!(
+            parse("file=a.json"),
+            Ok(("a.json".into(), Files::One, None))
+        );
+        assert_eq!(
+            parse("glob=\"x/*.json\", type=text"),
+            Ok(("x/*.json".into(), Files::Glob, Some("text".into())))
+        );
+        assert_eq!(
+            parse("dir=x/,type=kubernetes"),
+            Ok(("x".into(), Files::Directory, Some("kubernetes".into())))
+        );
+        for wrong in [
+            "",
+            "file=a.json,glob=b",
+            "file=/a",
+            "file=../a",
+            "file=a//b",
+            "glob=*",
+            "file=a,allowEmptyGlob",
+            "dir=a",
+        ] {
             assert!(parse(wrong).is_err(), "{wrong}");
         }
-        for wrong in ["dir=..", "dir=/", "dir=a,file=b", "glob=a,allowEmptyGlob", "file=a,hook=skip", "file=a,hooks=run"] {
-            assert!(parse(&format!("{wrong},type=kubernetes")).is_err(), "{wrong}");
+        for wrong in [
+            "dir=..",
+            "dir=/",
+            "dir=a,file=b",
+            "glob=a,allowEmptyGlob",
+            "file=a,hook=skip",
+            "file=a,hooks=run",
+        ] {
+            assert!(
+                parse(&format!("{wrong},type=kubernetes")).is_err(),
+                "{wrong}"
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Translates the keywords of JSON Schema. Strings from the schema are always quoted in the generated CUE, and numbers are
-//! validated as numbers.
+//! Translates the keywords of JSON Schema. Strings from the schema are always quoted in the
+//! generated CUE, and numbers are validated as numbers.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,12 @@ const TYPES: [&str; 6] = ["null", "boolean", "number", "string", "array", "objec
 /// The translation of a schema that has neither `type` nor any type-specific keyword.
 const ANY_TYPE: &str = "null | bool | number | string | [..._] | {\n...\n}";
 
-const UNSUPPORTED: [&str; 4] = ["unevaluatedProperties", "unevaluatedItems", "$dynamicRef", "$recursiveRef"];
+const UNSUPPORTED: [&str; 4] = [
+    "unevaluatedProperties",
+    "unevaluatedItems",
+    "$dynamicRef",
+    "$recursiveRef",
+];
 
 /// Matches no value, but is not an error until it is unified with one.
 const NOTHING: &str = "matchN(0, [_])";
@@ -25,8 +30,16 @@ const NO_FIELD: &str = "error(\"field not allowed\")";
 struct Keywords<'j>(&'j Map<String, Json>);
 
 impl<'j> Keywords<'j> {
-    fn typed<T>(self, name: &str, kind: &str, read: fn(&'j Json) -> Option<T>) -> Result<Option<T>, String> {
-        self.0.get(name).map(|value| read(value).ok_or_else(|| format!("{name} must be {kind}"))).transpose()
+    fn typed<T>(
+        self,
+        name: &str,
+        kind: &str,
+        read: fn(&'j Json) -> Option<T>,
+    ) -> Result<Option<T>, String> {
+        self.0
+            .get(name)
+            .map(|value| read(value).ok_or_else(|| format!("{name} must be {kind}")))
+            .transpose()
     }
 
     fn number(self, name: &str) -> Result<Option<&'j Number>, String> {
@@ -41,8 +54,14 @@ impl<'j> Keywords<'j> {
         self.typed(name, "an array", Json::as_array)
     }
 
-    fn entries(self, name: &str) -> Result<impl Iterator<Item = (&'j String, &'j Json)> + use<'j>, String> {
-        Ok(self.typed(name, "an object", Json::as_object)?.into_iter().flatten())
+    fn entries(
+        self,
+        name: &str,
+    ) -> Result<impl Iterator<Item = (&'j String, &'j Json)> + use<'j>, String> {
+        Ok(self
+            .typed(name, "an object", Json::as_object)?
+            .into_iter()
+            .flatten())
     }
 
     fn is_true(self, name: &str) -> bool {
@@ -58,18 +77,34 @@ impl Translator<'_> {
             Json::Object(keywords) => Keywords(keywords),
             _ => return Err("a schema must be an object or a boolean".to_owned()),
         };
-        let mut parts: Vec<String> = keywords.text("$ref")?.map(|uri| self.reference(uri)).transpose()?.into_iter().collect();
+        let mut parts: Vec<String> = keywords
+            .text("$ref")?
+            .map(|uri| self.reference(uri))
+            .transpose()?
+            .into_iter()
+            .collect();
         if self.references_stand_alone && !parts.is_empty() {
             return Ok(parts.concat());
         }
-        if let Some(keyword) = UNSUPPORTED.iter().find(|keyword| keywords.0.contains_key(**keyword) && !keywords.is_true(keyword)) {
+        if let Some(keyword) = UNSUPPORTED
+            .iter()
+            .find(|keyword| keywords.0.contains_key(**keyword) && !keywords.is_true(keyword))
+        {
             return Err(format!("the keyword {keyword} is not supported"));
         }
         parts.extend(self.types(keywords)?);
         parts.extend(keywords.0.get("const").map(constant));
-        parts.extend(keywords.list("enum")?.map(|values| any_of(&values.iter().map(constant).collect::<Vec<_>>())));
+        parts.extend(
+            keywords
+                .list("enum")?
+                .map(|values| any_of(&values.iter().map(constant).collect::<Vec<_>>())),
+        );
         parts.extend(self.combinations(keywords)?);
-        Ok(if parts.is_empty() { "_".to_owned() } else { parts.join(" & ") })
+        Ok(if parts.is_empty() {
+            "_".to_owned()
+        } else {
+            parts.join(" & ")
+        })
     }
 
     fn optional(&mut self, keywords: Keywords<'_>, name: &str) -> Translated {
@@ -84,14 +119,22 @@ impl Translator<'_> {
         let mut parts = self.each(keywords.list("allOf")?.map_or(&[], Vec::as_slice))?;
         for (name, count) in [("anyOf", ">=1"), ("oneOf", "1")] {
             if let Some(schemas) = keywords.list(name)? {
-                parts.push(format!("matchN({count}, [{}])", self.each(schemas)?.join(", ")));
+                parts.push(format!(
+                    "matchN({count}, [{}])",
+                    self.each(schemas)?.join(", ")
+                ));
             }
         }
         if let Some(schema) = keywords.0.get("not") {
             parts.push(format!("matchN(0, [{}])", self.schema(schema)?));
         }
         if let Some(condition) = keywords.0.get("if") {
-            parts.push(format!("matchIf({}, {}, {})", self.schema(condition)?, self.optional(keywords, "then")?, self.optional(keywords, "else")?));
+            parts.push(format!(
+                "matchIf({}, {}, {})",
+                self.schema(condition)?,
+                self.optional(keywords, "then")?,
+                self.optional(keywords, "else")?
+            ));
         }
         Ok(parts)
     }
@@ -100,82 +143,159 @@ impl Translator<'_> {
     fn types(&mut self, keywords: Keywords<'_>) -> Result<Option<String>, String> {
         let names = match keywords.0.get("type") {
             Some(Json::String(name)) => vec![name.as_str()],
-            _ => keywords.typed("type", "a string or an array of strings", texts)?.unwrap_or_else(|| TYPES.to_vec()),
+            _ => keywords
+                .typed("type", "a string or an array of strings", texts)?
+                .unwrap_or_else(|| TYPES.to_vec()),
         };
         // Skip duplicate names so that they cannot multiply the work.
         let mut seen = BTreeSet::new();
-        let branches = names.into_iter().filter(|name| seen.insert(*name)).map(|name| match name {
-            "null" => Ok("null".to_owned()),
-            "boolean" => Ok("bool".to_owned()),
-            "integer" => self.number("int", keywords),
-            "number" => self.number("number", keywords),
-            "string" => self.string(keywords),
-            "array" => self.array(keywords),
-            "object" => self.object(keywords),
-            _ => Err(format!("unknown type {name:?}")),
-        });
+        let branches = names
+            .into_iter()
+            .filter(|name| seen.insert(*name))
+            .map(|name| match name {
+                "null" => Ok("null".to_owned()),
+                "boolean" => Ok("bool".to_owned()),
+                "integer" => self.number("int", keywords),
+                "number" => self.number("number", keywords),
+                "string" => self.string(keywords),
+                "array" => self.array(keywords),
+                "object" => self.object(keywords),
+                _ => Err(format!("unknown type {name:?}")),
+            });
         let branches = branches.collect::<Result<Vec<_>, _>>()?;
         Ok((branches.join(" | ") != ANY_TYPE).then(|| any_of(&branches)))
     }
 
     /// Joins parts with the validators of keywords that hold a number.
-    fn limited(&mut self, mut parts: Vec<String>, keywords: Keywords<'_>, limits: &[(&str, &'static str)]) -> Translated {
+    fn limited(
+        &mut self,
+        mut parts: Vec<String>,
+        keywords: Keywords<'_>,
+        limits: &[(&str, &'static str)],
+    ) -> Translated {
         for (name, function) in limits {
-            parts.extend(keywords.number(name)?.map(|limit| self.call(function, limit)));
+            parts.extend(
+                keywords
+                    .number(name)?
+                    .map(|limit| self.call(function, limit)),
+            );
         }
         Ok(parts.join(" & "))
     }
 
     fn number(&mut self, kind: &str, keywords: Keywords<'_>) -> Translated {
         let mut parts = vec![kind.to_owned()];
-        for (inclusive, exclusive, operator) in [("minimum", "exclusiveMinimum", '>'), ("maximum", "exclusiveMaximum", '<')] {
+        for (inclusive, exclusive, operator) in [
+            ("minimum", "exclusiveMinimum", '>'),
+            ("maximum", "exclusiveMaximum", '<'),
+        ] {
             // Draft 4 has a flag where later ones have a bound.
-            let equal = if keywords.is_true(exclusive) { " " } else { "=" };
-            parts.extend(keywords.number(inclusive)?.map(|bound| format!("{operator}{equal}{bound}")));
+            let equal = if keywords.is_true(exclusive) {
+                " "
+            } else {
+                "="
+            };
+            parts.extend(
+                keywords
+                    .number(inclusive)?
+                    .map(|bound| format!("{operator}{equal}{bound}")),
+            );
             if !keywords.0.get(exclusive).is_some_and(Json::is_boolean) {
-                parts.extend(keywords.number(exclusive)?.map(|bound| format!("{operator} {bound}")));
+                parts.extend(
+                    keywords
+                        .number(exclusive)?
+                        .map(|bound| format!("{operator} {bound}")),
+                );
             }
         }
         self.limited(parts, keywords, &[("multipleOf", "math.MultipleOf")])
     }
 
     fn string(&mut self, keywords: Keywords<'_>) -> Translated {
-        let base = keywords.text("pattern")?.map_or_else(|| "string".to_owned(), |pattern| format!("=~{}", quote(pattern)));
-        self.limited(vec![base], keywords, &[("minLength", "strings.MinRunes"), ("maxLength", "strings.MaxRunes")])
+        let base = keywords.text("pattern")?.map_or_else(
+            || "string".to_owned(),
+            |pattern| format!("=~{}", quote(pattern)),
+        );
+        self.limited(
+            vec![base],
+            keywords,
+            &[
+                ("minLength", "strings.MinRunes"),
+                ("maxLength", "strings.MaxRunes"),
+            ],
+        )
     }
 
     fn array(&mut self, keywords: Keywords<'_>) -> Translated {
-        let (first, rest) = if keywords.0.get("items").is_some_and(Json::is_array) { ("items", "additionalItems") } else { ("prefixItems", "items") };
+        let (first, rest) = if keywords.0.get("items").is_some_and(Json::is_array) {
+            ("items", "additionalItems")
+        } else {
+            ("prefixItems", "items")
+        };
         let mut elements = self.each(keywords.list(first)?.map_or(&[], Vec::as_slice))?;
         elements.push(format!("...{}", self.optional(keywords, rest)?));
         let mut parts = vec![format!("[{}]", elements.join(", "))];
-        parts.extend(keywords.is_true("uniqueItems").then(|| self.call("list.UniqueItems", "")));
+        parts.extend(
+            keywords
+                .is_true("uniqueItems")
+                .then(|| self.call("list.UniqueItems", "")),
+        );
         if let Some(schema) = keywords.0.get("contains") {
-            let least = keywords.number("minContains")?.cloned().unwrap_or_else(|| 1.into());
-            let most = keywords.number("maxContains")?.map(|most| format!(" & <={most}")).unwrap_or_default();
+            let least = keywords
+                .number("minContains")?
+                .cloned()
+                .unwrap_or_else(|| 1.into());
+            let most = keywords
+                .number("maxContains")?
+                .map(|most| format!(" & <={most}"))
+                .unwrap_or_default();
             let arguments = format!(">={least}{most}, {}", self.schema(schema)?);
             parts.push(self.call("list.MatchN", arguments));
         }
-        self.limited(parts, keywords, &[("minItems", "list.MinItems"), ("maxItems", "list.MaxItems")])
+        self.limited(
+            parts,
+            keywords,
+            &[("minItems", "list.MinItems"), ("maxItems", "list.MaxItems")],
+        )
     }
 
     fn object(&mut self, keywords: Keywords<'_>) -> Translated {
         let mut parts = vec![format!("{{\n{}...\n}}", self.fields(keywords)?)];
         if let Some(schema) = keywords.0.get("propertyNames") {
-            parts.push(format!("matchN(1, [close({{[string & {}]: _}})])", self.schema(schema)?));
+            parts.push(format!(
+                "matchN(1, [close({{[string & {}]: _}})])",
+                self.schema(schema)?
+            ));
         }
         for holder in ["dependencies", "dependentRequired", "dependentSchemas"] {
             for (name, needed) in keywords.entries(holder)? {
-                let needed = texts(needed).map_or_else(|| self.schema(needed), |names| Ok(format!("{{{}...}}", required(names))))?;
-                parts.push(format!("matchIf({{{}...}}, {needed}, _)", required([name.as_str()])));
+                let needed = texts(needed).map_or_else(
+                    || self.schema(needed),
+                    |names| Ok(format!("{{{}...}}", required(names))),
+                )?;
+                parts.push(format!(
+                    "matchIf({{{}...}}, {needed}, _)",
+                    required([name.as_str()])
+                ));
             }
         }
-        self.limited(parts, keywords, &[("minProperties", "struct.MinFields"), ("maxProperties", "struct.MaxFields")])
+        self.limited(
+            parts,
+            keywords,
+            &[
+                ("minProperties", "struct.MinFields"),
+                ("maxProperties", "struct.MaxFields"),
+            ],
+        )
     }
 
     /// The declarations of an object, one per line.
     fn fields(&mut self, keywords: Keywords<'_>) -> Translated {
-        let mut lines = required(keywords.typed("required", "an array of strings", texts)?.unwrap_or_default());
+        let mut lines = required(
+            keywords
+                .typed("required", "an array of strings", texts)?
+                .unwrap_or_default(),
+        );
         let mut others = "string".to_owned();
         for (name, schema) in keywords.entries("properties")? {
             lines += &format!("{}?: {}\n", quote(name), self.field(schema)?);
@@ -192,7 +312,11 @@ impl Translator<'_> {
     }
 
     fn field(&mut self, schema: &Json) -> Translated {
-        if *schema == false { Ok(NO_FIELD.to_owned()) } else { self.schema(schema) }
+        if *schema == false {
+            Ok(NO_FIELD.to_owned())
+        } else {
+            self.schema(schema)
+        }
     }
 }
 
@@ -201,7 +325,10 @@ fn texts(list: &Json) -> Option<Vec<&str>> {
 }
 
 fn required<'n>(names: impl IntoIterator<Item = &'n str>) -> String {
-    names.into_iter().map(|name| format!("{}!: _\n", quote(name))).collect()
+    names
+        .into_iter()
+        .map(|name| format!("{}!: _\n", quote(name)))
+        .collect()
 }
 
 fn any_of(branches: &[String]) -> String {
@@ -216,9 +343,15 @@ fn any_of(branches: &[String]) -> String {
 fn constant(value: &Json) -> String {
     match value {
         Json::String(text) => quote(text),
-        Json::Array(elements) => format!("[{}]", elements.iter().map(constant).collect::<Vec<_>>().join(", ")),
+        Json::Array(elements) => format!(
+            "[{}]",
+            elements.iter().map(constant).collect::<Vec<_>>().join(", ")
+        ),
         Json::Object(fields) => {
-            let fields: String = fields.iter().map(|(name, value)| format!("{}!: {}, ", quote(name), constant(value))).collect();
+            let fields: String = fields
+                .iter()
+                .map(|(name, value)| format!("{}!: {}, ", quote(name), constant(value)))
+                .collect();
             format!("matchN(1, [close({{{fields}}})])")
         }
         _ => value.to_string(),

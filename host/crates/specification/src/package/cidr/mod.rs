@@ -1,4 +1,5 @@
-//! The package `pravo.dev/cidr`: the address arithmetic of Terraform's `cidrsubnet`, `cidrsubnets`, `cidrhost` and `cidrnetmask`.
+//! The package `pravo.dev/cidr`: the address arithmetic of Terraform's `cidrsubnet`, `cidrsubnets`,
+//! `cidrhost` and `cidrnetmask`.
 
 mod network;
 
@@ -27,8 +28,19 @@ pub(super) static CIDR: Package = Package {
     source: "",
 };
 
-const fn function(name: &'static str, parameters: &'static [Parameter], result: Kinds, code: Code) -> Function {
-    Function { name, parameters, result, validator: false, code }
+const fn function(
+    name: &'static str,
+    parameters: &'static [Parameter],
+    result: Kinds,
+    code: Code,
+) -> Function {
+    Function {
+        name,
+        parameters,
+        result,
+        validator: false,
+        code,
+    }
 }
 
 fn host(arguments: &[Value], _: &mut dyn Host) -> Result<Value, Failure> {
@@ -41,18 +53,36 @@ fn netmask(arguments: &[Value], _: &mut dyn Host) -> Result<Value, Failure> {
 }
 
 fn subnet(arguments: &[Value], _: &mut dyn Host) -> Result<Value, Failure> {
-    let subnet = prefix(arguments)?.subnet(&new_bits(arguments.get(1))?, &integer(arguments.get(2), "the subnet number")?)?;
+    let subnet = prefix(arguments)?.subnet(
+        &new_bits(arguments.get(1))?,
+        &integer(arguments.get(2), "the subnet number")?,
+    )?;
     Ok(Value::string(subnet.to_string()))
 }
 
 fn subnets(arguments: &[Value], _: &mut dyn Host) -> Result<Value, Failure> {
-    let Some(Value::List(sizes)) = arguments.get(1) else { return Err(Failure::eval("the numbers of new bits must be a list")) };
-    let sizes: Vec<BigInt> = sizes.iter().map(|size| new_bits(Some(size))).collect::<Result<_, _>>()?;
-    Ok(Value::List(prefix(arguments)?.subnets(&sizes)?.iter().map(|subnet| Value::string(subnet.to_string())).collect()))
+    let Some(Value::List(sizes)) = arguments.get(1) else {
+        return Err(Failure::eval("the numbers of new bits must be a list"));
+    };
+    let sizes: Vec<BigInt> = sizes
+        .iter()
+        .map(|size| new_bits(Some(size)))
+        .collect::<Result<_, _>>()?;
+    Ok(Value::List(
+        prefix(arguments)?
+            .subnets(&sizes)?
+            .iter()
+            .map(|subnet| Value::string(subnet.to_string()))
+            .collect(),
+    ))
 }
 
 fn prefix(arguments: &[Value]) -> Result<Network, Failure> {
-    arguments.first().and_then(Value::as_str).unwrap_or_default().parse()
+    arguments
+        .first()
+        .and_then(Value::as_str)
+        .unwrap_or_default()
+        .parse()
 }
 
 fn new_bits(argument: Option<&Value>) -> Result<BigInt, Failure> {
@@ -62,10 +92,16 @@ fn new_bits(argument: Option<&Value>) -> Result<BigInt, Failure> {
 /// An integer, or a float without a fraction.
 fn integer(argument: Option<&Value>, name: &str) -> Result<BigInt, Failure> {
     let not_whole = || Failure::eval(format!("{name} must be a whole number"));
-    let Some(Value::Number(number)) = argument else { return Err(not_whole()) };
+    let Some(Value::Number(number)) = argument else {
+        return Err(not_whole());
+    };
     let decimal = number.to_decimal().ok_or_else(not_whole)?;
     if number.bits() > 256 || decimal.fractional_digit_count().unsigned_abs() > LARGEST_EXPONENT {
         return Err(Failure::eval(format!("{name} has too many digits")));
     }
-    if decimal.is_integer() { Ok(decimal.with_scale(0).into_bigint_and_scale().0) } else { Err(not_whole()) }
+    if decimal.is_integer() {
+        Ok(decimal.with_scale(0).into_bigint_and_scale().0)
+    } else {
+        Err(not_whole())
+    }
 }

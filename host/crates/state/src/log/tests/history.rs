@@ -13,16 +13,23 @@ const NOW: TransactionId = TransactionId(u64::MAX);
 pub(super) fn put(name: &str, value: &str) -> Change {
     let mut record = record(name);
     record.head.dependencies = Dependencies::default();
-    record.object.as_mut().unwrap().attributes = serde_json::to_vec(&serde_json::json!({"value": value})).unwrap();
+    record.object.as_mut().unwrap().attributes =
+        serde_json::to_vec(&serde_json::json!({"value": value})).unwrap();
     Change::Put(record)
 }
 
 pub(super) fn before(transaction: u64) -> Prune {
-    Prune { before: Some(transaction), ..Prune::default() }
+    Prune {
+        before: Some(transaction),
+        ..Prune::default()
+    }
 }
 
 pub(super) fn purge(secret: &str) -> Prune {
-    Prune { secret: Some(Secret::new(secret.as_bytes()).unwrap()), ..Prune::default() }
+    Prune {
+        secret: Some(Secret::new(secret.as_bytes()).unwrap()),
+        ..Prune::default()
+    }
 }
 
 pub(super) fn fresh(store: &Memory) -> State {
@@ -36,25 +43,43 @@ fn count(store: &Memory, transactions: RangeInclusive<u64>) {
 }
 
 pub(super) fn value_at(state: &State, name: &str, transaction: u64) -> Result<String, String> {
-    let record = state.view().and_then(|view| view.record_at(&at(name), TransactionId(transaction))).map_err(|error| error.message)?;
-    let attributes = record.map(|record| serde_json::from_slice::<serde_json::Value>(&record.object.unwrap().attributes).unwrap());
-    Ok(attributes.map_or("absent".to_owned(), |attributes| attributes["value"].as_str().unwrap().to_owned()))
+    let record = state
+        .view()
+        .and_then(|view| view.record_at(&at(name), TransactionId(transaction)))
+        .map_err(|error| error.message)?;
+    let attributes = record.map(|record| {
+        serde_json::from_slice::<serde_json::Value>(&record.object.unwrap().attributes).unwrap()
+    });
+    Ok(attributes.map_or("absent".to_owned(), |attributes| {
+        attributes["value"].as_str().unwrap().to_owned()
+    }))
 }
 
 fn transactions(state: &State) -> Vec<u64> {
-    state.view().unwrap().transactions().unwrap().iter().map(|transaction| transaction.id).collect()
+    state
+        .view()
+        .unwrap()
+        .transactions()
+        .unwrap()
+        .iter()
+        .map(|transaction| transaction.id)
+        .collect()
 }
 
 fn edit_manifest(store: &Memory, edit: impl FnOnce(&mut serde_json::Value)) {
     let mut store = store.contents();
     let mut manifest = serde_json::from_slice(&store.objects["manifest"]).unwrap();
     edit(&mut manifest);
-    store.objects.insert("manifest".into(), manifest.to_string().into());
+    store
+        .objects
+        .insert("manifest".into(), manifest.to_string().into());
 }
 
 /// Makes the log look as if a release without segments had written it.
 fn drop_segments(store: &Memory) {
-    edit_manifest(store, |manifest| _ = manifest.as_object_mut().unwrap().remove("segments"));
+    edit_manifest(store, |manifest| {
+        _ = manifest.as_object_mut().unwrap().remove("segments")
+    });
 }
 
 fn requests(store: &Memory, run: impl FnOnce(State)) -> usize {
@@ -68,17 +93,45 @@ fn the_history_of_2000_transactions_takes_at_most_50_requests() {
     let store = Memory::default();
     count(&store, 1..=1);
     // Six entries for each transaction, as a replacement writes them.
-    let log = Log::remote(Client::new(Arc::new(store.clone()), "test", TERM), TERM, Machine::new().context(&[])).unwrap();
+    let log = Log::remote(
+        Client::new(Arc::new(store.clone()), "test", TERM),
+        TERM,
+        Machine::new().context(&[]),
+    )
+    .unwrap();
     let mut session = Session::lock(&log, "apply").unwrap();
     for transaction in 2..=2000 {
-        let record = Some((state::TransactionRecord { ended: Some(1), ..Default::default() }, Default::default()));
+        let record = Some((
+            state::TransactionRecord {
+                ended: Some(1),
+                ..Default::default()
+            },
+            Default::default(),
+        ));
         (0..5).for_each(|_| session.append(Default::default()).unwrap());
-        session.append(crate::commit::Commit { transaction, changes: vec![put("a", "old")], record, ..Default::default() }).unwrap();
+        session
+            .append(crate::commit::Commit {
+                transaction,
+                changes: vec![put("a", "old")],
+                record,
+                ..Default::default()
+            })
+            .unwrap();
         // The snapshot of a large state lags behind.
         session.checkpoint(transaction == 1970).unwrap();
     }
     drop(session);
-    let read_log = |state: State| assert!(state.view().unwrap().history(TransactionId(0), NOW).unwrap().len() >= 2000);
+    let read_log = |state: State| {
+        assert!(
+            state
+                .view()
+                .unwrap()
+                .history(TransactionId(0), NOW)
+                .unwrap()
+                .len()
+                >= 2000
+        )
+    };
     let undo = |state: State| {
         let lock = state.lock("undo").unwrap();
         assert_eq!(value_at(&state, "a", 1).unwrap(), "1");
@@ -98,37 +151,120 @@ fn the_history_of_2000_transactions_takes_at_most_50_requests() {
 #[test]
 fn pruning_keeps_the_records_and_the_way_back_to_the_first_kept_transaction() {
     let store = Memory::default();
-    transact(&fresh(&store), [vec![put("kept", "k"), put("gone", "g"), put("old", "o")]]);
+    transact(
+        &fresh(&store),
+        [vec![put("kept", "k"), put("gone", "g"), put("old", "o")]],
+    );
     transact(&fresh(&store), [vec![Change::Remove(at("gone"))]]);
     count(&store, 3..=5);
-    transact(&fresh(&store), [vec![Change::Move { from: at("old"), to: at("new") }, put("kept", "changed")]]);
-    let (state, records) = (fresh(&store), fresh(&store).view().unwrap().records().unwrap());
+    transact(
+        &fresh(&store),
+        [vec![
+            Change::Move {
+                from: at("old"),
+                to: at("new"),
+            },
+            put("kept", "changed"),
+        ]],
+    );
+    let (state, records) = (
+        fresh(&store),
+        fresh(&store).view().unwrap().records().unwrap(),
+    );
     let unchanged = store.contents().objects.clone();
-    assert_eq!(state.prune(&Prune { dry_run: true, ..before(5) }).unwrap().dropped, 4);
-    assert_eq!(state.prune(&before(9)).unwrap_err().message, "there is no transaction 9: the last one is 6");
+    assert_eq!(
+        state
+            .prune(&Prune {
+                dry_run: true,
+                ..before(5)
+            })
+            .unwrap()
+            .dropped,
+        4
+    );
+    assert_eq!(
+        state.prune(&before(9)).unwrap_err().message,
+        "there is no transaction 9: the last one is 6"
+    );
     assert!(store.contents().objects == unchanged);
-    assert!(!state.prune(&Prune { older_than: Some(Duration::from_secs(3600)), ..Prune::default() }).unwrap().is_rewritten);
+    assert!(
+        !state
+            .prune(&Prune {
+                older_than: Some(Duration::from_secs(3600)),
+                ..Prune::default()
+            })
+            .unwrap()
+            .is_rewritten
+    );
 
     assert_eq!(state.prune(&before(5)).unwrap().start, 4);
     for state in [state, fresh(&store)] {
-        assert_eq!((transactions(&state), state.view().unwrap().records().unwrap()), (vec![5, 6, 7], records.clone()));
-        assert_eq!(["a", "kept", "new", "gone"].map(|name| value_at(&state, name, 4).unwrap()), ["4", "k", "o", "absent"]);
-        assert!(value_at(&state, "a", 3).unwrap_err().ends_with("its history starts after transaction 4"));
-        assert!(state.view().unwrap().history(TransactionId(3), NOW).is_err());
+        assert_eq!(
+            (
+                transactions(&state),
+                state.view().unwrap().records().unwrap()
+            ),
+            (vec![5, 6, 7], records.clone())
+        );
+        assert_eq!(
+            ["a", "kept", "new", "gone"].map(|name| value_at(&state, name, 4).unwrap()),
+            ["4", "k", "o", "absent"]
+        );
+        assert!(
+            value_at(&state, "a", 3)
+                .unwrap_err()
+                .ends_with("its history starts after transaction 4")
+        );
+        assert!(
+            state
+                .view()
+                .unwrap()
+                .history(TransactionId(3), NOW)
+                .is_err()
+        );
     }
-    assert_eq!(fresh(&store).prune(&Prune { older_than: Some(Duration::ZERO), ..Prune::default() }).unwrap().dropped, 3);
+    assert_eq!(
+        fresh(&store)
+            .prune(&Prune {
+                older_than: Some(Duration::ZERO),
+                ..Prune::default()
+            })
+            .unwrap()
+            .dropped,
+        3
+    );
     count(&store, 9..=9);
-    assert_eq!((transactions(&fresh(&store)), value_at(&fresh(&store), "a", 8).unwrap()), (vec![8, 9], "5".into()));
+    assert_eq!(
+        (
+            transactions(&fresh(&store)),
+            value_at(&fresh(&store), "a", 8).unwrap()
+        ),
+        (vec![8, 9], "5".into())
+    );
 }
 
 #[test]
 fn the_annotations_of_a_transaction_are_pruned_with_it() {
     let (store, names) = (Memory::default(), ["ledger 1 1", "ledger 1 2", "published"]);
     for name in names {
-        wait(fresh(&store).write("apply").unwrap().commit_annotated(Vec::new(), vec![(name.into(), Some(Vec::new()))])).unwrap();
+        wait(
+            fresh(&store)
+                .write("apply")
+                .unwrap()
+                .commit_annotated(Vec::new(), vec![(name.into(), Some(Vec::new()))]),
+        )
+        .unwrap();
     }
     fresh(&store).prune(&before(2)).unwrap();
-    assert_eq!(names.map(|name| fresh(&store).view().unwrap().annotation(name).unwrap().is_some()), [false, true, true]);
+    assert_eq!(
+        names.map(|name| fresh(&store)
+            .view()
+            .unwrap()
+            .annotation(name)
+            .unwrap()
+            .is_some()),
+        [false, true, true]
+    );
 }
 
 #[test]
@@ -148,18 +284,42 @@ fn a_writer_that_was_paused_across_a_prune_or_a_restore_gets_no_acknowledgement(
     };
     let expire: Meanwhile = |store, _| {
         fresh(store).break_lock().unwrap();
-        let next = store.contents().objects.keys().filter(|name| name.starts_with("log/")).count() as u64 + 1;
+        let next = store
+            .contents()
+            .objects
+            .keys()
+            .filter(|name| name.starts_with("log/"))
+            .count() as u64
+            + 1;
         count(store, 4..=12);
         store.contents().objects.remove(&entry_name(next));
     };
-    for events in [vec![prune], vec![restore], vec![prune, restore], vec![restore, prune], vec![start_anew], vec![expire]] {
+    for events in [
+        vec![prune],
+        vec![restore],
+        vec![prune, restore],
+        vec![restore, prune],
+        vec![start_anew],
+        vec![expire],
+    ] {
         let (store, here) = (Memory::default(), Machine::new());
         count(&store, 1..=2);
-        let (backup, paused) = (fresh(&store).backup().unwrap().0, here.open(&store).write("paused").unwrap());
+        let (backup, paused) = (
+            fresh(&store).backup().unwrap().0,
+            here.open(&store).write("paused").unwrap(),
+        );
         intend(&*paused, "b").unwrap();
         events.iter().for_each(|event| event(&store, &backup));
-        assert!(wait(paused.commit(result("b"))).unwrap_err().message.ends_with("so this run stops"));
-        assert!(matches!(&here.notices()[..], [Notice::NotRecorded { kept: Ok(_), .. }]));
+        assert!(
+            wait(paused.commit(result("b")))
+                .unwrap_err()
+                .message
+                .ends_with("so this run stops")
+        );
+        assert!(matches!(
+            &here.notices()[..],
+            [Notice::NotRecorded { kept: Ok(_), .. }]
+        ));
         drop(paused);
         transact(&fresh(&store), [vec![put("c", "")]]);
         assert_eq!(names(&fresh(&store)).unwrap(), "ac");
@@ -170,15 +330,30 @@ fn a_writer_that_was_paused_across_a_prune_or_a_restore_gets_no_acknowledgement(
 #[test]
 fn no_number_becomes_free_and_older_releases_are_kept_out() {
     let store = Memory::default();
-    let format = |store: &Memory| serde_json::from_slice::<serde_json::Value>(&store.contents().objects["manifest"]).unwrap()["format"].clone();
-    let entries = |store: &Memory| Vec::from_iter(store.contents().objects.keys().filter(|name| name.starts_with("log/")).cloned());
+    let format = |store: &Memory| {
+        serde_json::from_slice::<serde_json::Value>(&store.contents().objects["manifest"]).unwrap()
+            ["format"]
+            .clone()
+    };
+    let entries = |store: &Memory| {
+        Vec::from_iter(
+            store
+                .contents()
+                .objects
+                .keys()
+                .filter(|name| name.starts_with("log/"))
+                .cloned(),
+        )
+    };
     count(&store, 1..=9);
     let taken = entries(&store);
     assert_eq!(format(&store), 1);
     fresh(&store).prune(&before(9)).unwrap();
     assert!(entries(&store).starts_with(&taken) && format(&store) == 2);
     let restored = Memory::default();
-    fresh(&restored).restore(&fresh(&store).backup().unwrap().0, "backup").unwrap();
+    fresh(&restored)
+        .restore(&fresh(&store).backup().unwrap().0, "backup")
+        .unwrap();
     assert!(entries(&restored).first() > entries(&store).last() && format(&restored) == 2);
 }
 
@@ -187,13 +362,27 @@ fn a_restore_carries_everything_and_can_be_interrupted_anywhere() {
     let store = Memory::default();
     count(&store, 1..=3);
     let writer = fresh(&store).write("apply").unwrap();
-    wait(writer.commit_annotated(Vec::new(), vec![("published".into(), Some(b"values".into()))])).unwrap();
+    wait(writer.commit_annotated(
+        Vec::new(),
+        vec![("published".into(), Some(b"values".into()))],
+    ))
+    .unwrap();
     intend(&*writer, "b").unwrap();
     drop(writer);
     let everything = |state: State| {
         let view = state.view().unwrap();
-        let history = (view.transactions().unwrap(), view.history(TransactionId(0), NOW).unwrap(), view.origin(TransactionId(1)).unwrap());
-        (view.key(), view.records().unwrap(), view.intents().unwrap(), view.annotation("published").unwrap(), history)
+        let history = (
+            view.transactions().unwrap(),
+            view.history(TransactionId(0), NOW).unwrap(),
+            view.origin(TransactionId(1)).unwrap(),
+        );
+        (
+            view.key(),
+            view.records().unwrap(),
+            view.intents().unwrap(),
+            view.annotation("published").unwrap(),
+            history,
+        )
     };
     let backup = fresh(&store).backup().unwrap().0;
     for writes in 0..5 {
@@ -204,13 +393,25 @@ fn a_restore_carries_everything_and_can_be_interrupted_anywhere() {
         if names(&fresh(&target)).as_deref() != Ok("a") {
             fresh(&target).restore(&backup, "backup").unwrap();
         }
-        assert_eq!(everything(fresh(&target)), everything(fresh(&store)), "{writes}");
+        assert_eq!(
+            everything(fresh(&target)),
+            everything(fresh(&store)),
+            "{writes}"
+        );
     }
     let unchanged = store.contents().objects.clone();
-    assert_eq!(fresh(&store).restore(&backup, "backup").unwrap_err().message, "the state test is not empty: it is at transaction 4");
+    assert_eq!(
+        fresh(&store)
+            .restore(&backup, "backup")
+            .unwrap_err()
+            .message,
+        "the state test is not empty: it is at transaction 4"
+    );
     assert!(store.contents().objects == unchanged);
     let empty = Memory::default();
-    (0..backup.len()).step_by(7).for_each(|length| assert!(fresh(&empty).restore(&backup[..length], "backup").is_err()));
+    (0..backup.len())
+        .step_by(7)
+        .for_each(|length| assert!(fresh(&empty).restore(&backup[..length], "backup").is_err()));
     assert!(fresh(&empty).backup().is_err() && empty.contents().objects.is_empty());
 }
 
@@ -226,14 +427,26 @@ fn a_missing_old_entry_breaks_nothing() {
         let is_complete = has_segments || missing == 1;
         let check = |state: &State| {
             assert_eq!(transactions(state)[..8], [1, 2, 3, 4, 5, 6, 7, 8]);
-            assert_eq!((value_at(state, "a", 4).unwrap(), value_at(state, "a", 7).unwrap()), ("4".into(), "7".into()));
+            assert_eq!(
+                (
+                    value_at(state, "a", 4).unwrap(),
+                    value_at(state, "a", 7).unwrap()
+                ),
+                ("4".into(), "7".into())
+            );
             for (transaction, expected) in ["absent", "1", "2", "3"].into_iter().enumerate() {
                 let value = value_at(state, "a", transaction as u64);
-                assert!(value.as_deref() == Ok(expected) || value.is_err() && !is_complete, "{missing} {transaction}: {value:?}");
+                assert!(
+                    value.as_deref() == Ok(expected) || value.is_err() && !is_complete,
+                    "{missing} {transaction}: {value:?}"
+                );
             }
         };
         check(&fresh(&store));
-        Machine::new().open_with(&store, &["key"], TERM).rekey(false).unwrap();
+        Machine::new()
+            .open_with(&store, &["key"], TERM)
+            .rekey(false)
+            .unwrap();
         let target = Memory::default();
         wait(fresh(&store).move_to(&fresh(&target))).unwrap();
         check(&fresh(&target));
@@ -243,39 +456,92 @@ fn a_missing_old_entry_breaks_nothing() {
 #[test]
 fn a_lost_version_is_never_taken_for_an_absent_object() {
     let (store, machine) = (Memory::default(), Machine::new());
-    transact(&fresh(&store), [["changed", "removed", "moved", "kept"].map(|name| put(name, "first")).into()]);
+    transact(
+        &fresh(&store),
+        [["changed", "removed", "moved", "kept"]
+            .map(|name| put(name, "first"))
+            .into()],
+    );
     count(&store, 2..=8);
     let writer = fresh(&store).write("apply").unwrap();
     intend(&*writer, "created").unwrap();
-    let changes = [put("created", "new"), put("changed", "new"), Change::Remove(at("removed")), Change::Move { from: at("moved"), to: at("there") }];
-    wait(writer.commit(changes.into())).and_then(|()| wait(writer.finish(Default::default()))).unwrap();
+    let changes = [
+        put("created", "new"),
+        put("changed", "new"),
+        Change::Remove(at("removed")),
+        Change::Move {
+            from: at("moved"),
+            to: at("there"),
+        },
+    ];
+    wait(writer.commit(changes.into()))
+        .and_then(|()| wait(writer.finish(Default::default())))
+        .unwrap();
     drop_segments(&store);
-    store.contents().objects.retain(|name, _| !(entry_name(1)..=entry_name(4)).contains(name));
+    store
+        .contents()
+        .objects
+        .retain(|name, _| !(entry_name(1)..=entry_name(4)).contains(name));
     let state = machine.open(&store);
-    assert_eq!(["created", "kept", "there"].map(|name| value_at(&state, name, 8).unwrap()), ["absent", "first", "first"]);
+    assert_eq!(
+        ["created", "kept", "there"].map(|name| value_at(&state, name, 8).unwrap()),
+        ["absent", "first", "first"]
+    );
     for name in ["changed", "removed"] {
-        assert!(value_at(&state, name, 8).unwrap_err().ends_with(&format!("the version of {name} at that time is lost")));
+        assert!(
+            value_at(&state, name, 8)
+                .unwrap_err()
+                .ends_with(&format!("the version of {name} at that time is lost"))
+        );
     }
-    assert_eq!(machine.warnings(), ["the state test has lost log/000000000004: its history starts after transaction 1"]);
+    assert_eq!(
+        machine.warnings(),
+        ["the state test has lost log/000000000004: its history starts after transaction 1"]
+    );
     state.prune(&before(2)).unwrap();
-    assert_eq!((value_at(&machine.open(&store), "a", 2).unwrap(), machine.warnings()), ("2".into(), vec![]));
+    assert_eq!(
+        (
+            value_at(&machine.open(&store), "a", 2).unwrap(),
+            machine.warnings()
+        ),
+        ("2".into(), vec![])
+    );
 }
 
 #[test]
 fn a_manifest_cannot_have_other_objects_deleted() {
     let store = Memory::holding(&["a"]);
-    edit_manifest(&store, |manifest| manifest["snapshot"] = "snapshots/manifest".into());
-    assert!(names(&fresh(&store)).unwrap_err().ends_with("its manifest is inconsistent"));
+    edit_manifest(&store, |manifest| {
+        manifest["snapshot"] = "snapshots/manifest".into()
+    });
+    assert!(
+        names(&fresh(&store))
+            .unwrap_err()
+            .ends_with("its manifest is inconsistent")
+    );
 }
 
-const FIXTURE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-2.log.json");
+const FIXTURE: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/tests/fixtures/format-2.log.json"
+);
 
 #[test]
 fn a_pruned_log_of_format_2_is_read_with_its_segment() {
-    let (store, objects) = (Memory::default(), serde_json::from_slice::<BTreeMap<String, String>>(&std::fs::read(FIXTURE).unwrap()).unwrap());
-    store.contents().objects = objects.into_iter().map(|(name, bytes)| (name, STANDARD.decode(bytes).unwrap())).collect();
+    let (store, objects) = (
+        Memory::default(),
+        serde_json::from_slice::<BTreeMap<String, String>>(&std::fs::read(FIXTURE).unwrap())
+            .unwrap(),
+    );
+    store.contents().objects = objects
+        .into_iter()
+        .map(|(name, bytes)| (name, STANDARD.decode(bytes).unwrap()))
+        .collect();
     store.contents().objects.remove(&entry_name(14));
-    assert_eq!([2, 3, 5].map(|transaction| value_at(&fresh(&store), "a", transaction).unwrap()), ["2", "3", "5"]);
+    assert_eq!(
+        [2, 3, 5].map(|transaction| value_at(&fresh(&store), "a", transaction).unwrap()),
+        ["2", "3", "5"]
+    );
     assert_eq!(transactions(&fresh(&store)), [3, 4, 5, 6, 7]);
 }
 
@@ -286,6 +552,16 @@ fn write_the_fixture_of_a_pruned_log() {
     count(&store, 1..=3);
     fresh(&store).prune(&before(3)).unwrap();
     count(&store, 5..=7);
-    let objects = BTreeMap::from_iter(store.contents().objects.iter().map(|(name, bytes)| (name.clone(), STANDARD.encode(bytes))));
-    std::fs::write(FIXTURE, serde_json::to_string_pretty(&objects).unwrap() + "\n").unwrap();
+    let objects = BTreeMap::from_iter(
+        store
+            .contents()
+            .objects
+            .iter()
+            .map(|(name, bytes)| (name.clone(), STANDARD.encode(bytes))),
+    );
+    std::fs::write(
+        FIXTURE,
+        serde_json::to_string_pretty(&objects).unwrap() + "\n",
+    )
+    .unwrap();
 }

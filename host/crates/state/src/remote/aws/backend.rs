@@ -1,4 +1,5 @@
-//! Terraform's `s3` backend. It chooses its login like Terraform's AWS provider, and not like the AWS CLI.
+//! Terraform's `s3` backend. It chooses its login like Terraform's AWS provider, and not like the
+//! AWS CLI.
 
 use std::path::PathBuf;
 
@@ -8,7 +9,10 @@ use object_store::aws::{AmazonS3, AmazonS3Builder, AwsAuthorizer};
 use object_store::path::Path;
 use pravo_files::Environment;
 use pravo_model::capability::AwsScope;
-use pravo_net::aws::{AwsLogin, AwsSource, CONFIG_FILE, CREDENTIALS_FILE, Config, Files, Keys, Role, Selection, WebToken};
+use pravo_net::aws::{
+    AwsLogin, AwsSource, CONFIG_FILE, CREDENTIALS_FILE, Config, Files, Keys, Role, Selection,
+    WebToken,
+};
 use serde_json::{Value as Json, json};
 use url::{Host, Url};
 
@@ -40,8 +44,14 @@ const WITHOUT_EFFECT: [&str; 11] = [
 
 const VARIABLES: [(&str, &str); 9] = [
     ("custom_ca_bundle", "AWS_CA_BUNDLE"),
-    ("ec2_metadata_service_endpoint", "AWS_EC2_METADATA_SERVICE_ENDPOINT"),
-    ("ec2_metadata_service_endpoint_mode", "AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"),
+    (
+        "ec2_metadata_service_endpoint",
+        "AWS_EC2_METADATA_SERVICE_ENDPOINT",
+    ),
+    (
+        "ec2_metadata_service_endpoint_mode",
+        "AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE",
+    ),
     ("http_proxy", "HTTP_PROXY"),
     ("https_proxy", "HTTPS_PROXY"),
     ("no_proxy", "NO_PROXY"),
@@ -66,32 +76,68 @@ struct LockTable {
     client: LoginClient,
 }
 
-pub(in crate::remote) fn open(settings: &mut Settings, workspace: &str, environment: &Environment) -> Result<S3, String> {
+pub(in crate::remote) fn open(
+    settings: &mut Settings,
+    workspace: &str,
+    environment: &Environment,
+) -> Result<S3, String> {
     settings.ignore(&WITHOUT_EFFECT);
     let (name, key) = (settings.required("bucket")?, key(settings, workspace)?);
     let environment = &settings.over(environment, &VARIABLES)?;
     let (config, source) = login(settings, environment)?;
     let (network, own_endpoint) = (network(&config)?, config.endpoint("s3")?);
     let client = LoginClient::new(&network);
-    let lock_table = settings.text("dynamodb_table")?.map(|table| LockTable::new(&config, &table, &format!("{name}/{key}"), &client)).transpose()?;
-    let lock_file = settings.flag("use_lockfile")?.then(|| object_path(&format!("{key}.tflock"))).transpose()?;
+    let lock_table = settings
+        .text("dynamodb_table")?
+        .map(|table| LockTable::new(&config, &table, &format!("{name}/{key}"), &client))
+        .transpose()?;
+    let lock_file = settings
+        .flag("use_lockfile")?
+        .then(|| object_path(&format!("{key}.tflock")))
+        .transpose()?;
 
     let has_path_style = settings.flag("use_path_style")? | settings.flag("force_path_style")?;
-    let url = own_endpoint.clone().unwrap_or_else(|| format!("https://{}", s3_host(&config)));
+    let url = own_endpoint
+        .clone()
+        .unwrap_or_else(|| format!("https://{}", s3_host(&config)));
     let in_host = with_bucket_in_host(&url, label("bucket", &name)?).filter(|_| !has_path_style);
-    let mut builder = AmazonS3Builder::new().with_bucket_name(&name).with_region(&config.region);
-    builder = builder.with_virtual_hosted_style_request(in_host.is_some()).with_endpoint(endpoint(&in_host.unwrap_or(url))?);
-    if let Some(customer_key) = settings.text_or("sse_customer_key", environment, &["AWS_SSE_CUSTOMER_KEY"])? {
+    let mut builder = AmazonS3Builder::new()
+        .with_bucket_name(&name)
+        .with_region(&config.region);
+    builder = builder
+        .with_virtual_hosted_style_request(in_host.is_some())
+        .with_endpoint(endpoint(&in_host.unwrap_or(url))?);
+    if let Some(customer_key) =
+        settings.text_or("sse_customer_key", environment, &["AWS_SSE_CUSTOMER_KEY"])?
+    {
         builder = builder.with_ssec_encryption(customer_key);
     }
-    let builder = builder.with_credentials(provider(BucketLogin { login: AwsLogin { config, source }, client }));
-    let bucket = builder.with_retry(no_retries()).with_http_connector(Connector::new(&network)).build().map_err(|error| root_cause(&error))?;
-    let server = own_endpoint.map(|url| format!(" at {}", without_credentials(&url))).unwrap_or_default();
-    Ok(S3 { place: format!("s3://{name}/{key}{server}"), bucket, key: object_path(&key)?, lock_file, lock_table })
+    let builder = builder.with_credentials(provider(BucketLogin {
+        login: AwsLogin { config, source },
+        client,
+    }));
+    let bucket = builder
+        .with_retry(no_retries())
+        .with_http_connector(Connector::new(&network))
+        .build()
+        .map_err(|error| root_cause(&error))?;
+    let server = own_endpoint
+        .map(|url| format!(" at {}", without_credentials(&url)))
+        .unwrap_or_default();
+    Ok(S3 {
+        place: format!("s3://{name}/{key}{server}"),
+        bucket,
+        key: object_path(&key)?,
+        lock_file,
+        lock_table,
+    })
 }
 
 fn key(settings: &mut Settings, workspace: &str) -> Result<String, String> {
-    let (key, prefix) = (settings.required("key")?, settings.text_or_empty("workspace_key_prefix")?);
+    let (key, prefix) = (
+        settings.required("key")?,
+        settings.text_or_empty("workspace_key_prefix")?,
+    );
     Ok(match prefix.as_deref().unwrap_or("env:") {
         _ if workspace == TerraformBackend::DEFAULT_WORKSPACE => key,
         "" => format!("{workspace}/{key}"),
@@ -102,57 +148,149 @@ fn key(settings: &mut Settings, workspace: &str) -> Result<String, String> {
 /// `None` if the server has only an address, or if a certificate would not cover the bucket's name.
 fn with_bucket_in_host(url: &str, bucket: &str) -> Option<String> {
     let mut url = Url::parse(url).ok()?;
-    let Some(Host::Domain(domain)) = url.host() else { return None };
+    let Some(Host::Domain(domain)) = url.host() else {
+        return None;
+    };
     let host = format!("{bucket}.{domain}");
-    let is_label = bucket.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-');
+    let is_label = bucket
+        .chars()
+        .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-');
     (is_label && url.set_host(Some(&host)).is_ok()).then(|| url.into())
 }
 
-fn login(settings: &mut Settings, environment: &Environment) -> Result<(Config, AwsSource), String> {
+fn login(
+    settings: &mut Settings,
+    environment: &Environment,
+) -> Result<(Config, AwsSource), String> {
     let mut credentials = settings.list("shared_credentials_files")?;
     credentials.extend(settings.text("shared_credentials_file")?);
-    let configs = paths(settings.list("shared_config_files")?, CONFIG_FILE, environment);
-    let files = Files::read_for_provider(&configs, &paths(credentials, CREDENTIALS_FILE, environment))?;
+    let configs = paths(
+        settings.list("shared_config_files")?,
+        CONFIG_FILE,
+        environment,
+    );
+    let files =
+        Files::read_for_provider(&configs, &paths(credentials, CREDENTIALS_FILE, environment))?;
     let profile = settings.text("profile")?.map(|name| ("the backend", name));
     let has_profile = profile.is_some();
-    let mut config = Config::new(files, Selection { profile, region: settings.text("region")? }, environment)?;
-    config.overrides = endpoints(settings, environment)?.into_iter().map(|(service, url)| (format!("{service}.endpoint_url"), url)).collect();
+    let mut config = Config::new(
+        files,
+        Selection {
+            profile,
+            region: settings.text("region")?,
+        },
+        environment,
+    )?;
+    config.overrides = endpoints(settings, environment)?
+        .into_iter()
+        .map(|(service, url)| (format!("{service}.endpoint_url"), url))
+        .collect();
 
-    let keys = match (settings.text("access_key")?, settings.text("secret_key")?, settings.text("token")?) {
+    let keys = match (
+        settings.text("access_key")?,
+        settings.text("secret_key")?,
+        settings.text("token")?,
+    ) {
         (None, None, None) => None,
-        (id, secret, token) => Some(Keys::new(id.unwrap_or_default(), secret.unwrap_or_default(), token)),
+        (id, secret, token) => Some(Keys::new(
+            id.unwrap_or_default(),
+            secret.unwrap_or_default(),
+            token,
+        )),
     };
-    let source = match (settings.nested("assume_role_with_web_identity", |nested| web_identity(nested, environment))?, keys) {
+    let source = match (
+        settings.nested("assume_role_with_web_identity", |nested| {
+            web_identity(nested, environment)
+        })?,
+        keys,
+    ) {
         (Some(identity), _) => identity,
-        (None, Some(keys)) => AwsSource::Keys(keys.validated(["access_key", "secret_key", "token"])?),
+        (None, Some(keys)) => {
+            AwsSource::Keys(keys.validated(["access_key", "secret_key", "token"])?)
+        }
         (None, None) => AwsSource::choose_for_provider(&config, has_profile)?,
     };
-    let role = match (settings.nested("assume_role", role)?, settings.text("role_arn")?) {
+    let role = match (
+        settings.nested("assume_role", role)?,
+        settings.text("role_arn")?,
+    ) {
         (Some(_), Some(_)) => return Err("both assume_role and role_arn are set".to_owned()),
-        (None, Some(arn)) => Some(Role { external_id: settings.text("external_id")?, ..Role::named(arn, settings.text("session_name")?) }),
+        (None, Some(arn)) => Some(Role {
+            external_id: settings.text("external_id")?,
+            ..Role::named(arn, settings.text("session_name")?)
+        }),
         (role, None) => role,
     };
-    Ok((config, role.into_iter().fold(source, |source, role| AwsSource::Role { role, source: Box::new(source) })))
+    Ok((
+        config,
+        role.into_iter()
+            .fold(source, |source, role| AwsSource::Role {
+                role,
+                source: Box::new(source),
+            }),
+    ))
 }
 
-fn paths(named: Vec<String>, (variable, default): (&str, &str), environment: &Environment) -> Vec<PathBuf> {
-    let named = if named.is_empty() { vec![environment.value(&[variable]).unwrap_or_else(|| default.to_owned())] } else { named };
+fn paths(
+    named: Vec<String>,
+    (variable, default): (&str, &str),
+    environment: &Environment,
+) -> Vec<PathBuf> {
+    let named = if named.is_empty() {
+        vec![
+            environment
+                .value(&[variable])
+                .unwrap_or_else(|| default.to_owned()),
+        ]
+    } else {
+        named
+    };
     named.iter().map(|path| environment.resolve(path)).collect()
 }
 
-/// The endpoints that the settings or the backend's own variables name, by service. Older versions allowed them without a scheme.
-fn endpoints(settings: &mut Settings, environment: &Environment) -> Result<Vec<(&'static str, String)>, String> {
+/// The endpoints that the settings or the backend's own variables name, by service. Older versions
+/// allowed them without a scheme.
+fn endpoints(
+    settings: &mut Settings,
+    environment: &Environment,
+) -> Result<Vec<(&'static str, String)>, String> {
     let mut named = settings.map("endpoints")?;
     let mut found = Vec::from_iter(named.remove("sso").map(|url| ("sso", url)));
-    for (service, setting) in [("s3", "endpoint"), ("sts", "sts_endpoint"), ("dynamodb", "dynamodb_endpoint")] {
+    for (service, setting) in [
+        ("s3", "endpoint"),
+        ("sts", "sts_endpoint"),
+        ("dynamodb", "dynamodb_endpoint"),
+    ] {
         let upper = service.to_uppercase();
-        let older = settings.text_or(setting, environment, &[&format!("AWS_ENDPOINT_URL_{upper}"), &format!("AWS_{upper}_ENDPOINT")])?;
+        let older = settings.text_or(
+            setting,
+            environment,
+            &[
+                &format!("AWS_ENDPOINT_URL_{upper}"),
+                &format!("AWS_{upper}_ENDPOINT"),
+            ],
+        )?;
         found.extend(named.remove(service).or(older).map(|url| (service, url)));
     }
     if let Some(other) = named.keys().find(|service| *service != "iam") {
-        return Err(format!("pravo does not support endpoints.{}", other.escape_debug()));
+        return Err(format!(
+            "pravo does not support endpoints.{}",
+            other.escape_debug()
+        ));
     }
-    Ok(found.into_iter().map(|(service, url)| (service, if url.contains("://") { url } else { format!("https://{url}") })).collect())
+    Ok(found
+        .into_iter()
+        .map(|(service, url)| {
+            (
+                service,
+                if url.contains("://") {
+                    url
+                } else {
+                    format!("https://{url}")
+                },
+            )
+        })
+        .collect())
 }
 
 fn role(settings: &mut Settings) -> Result<Role, String> {
@@ -169,38 +307,95 @@ fn role(settings: &mut Settings) -> Result<Role, String> {
 
 /// Adds the settings that both kinds of role have.
 fn restricted(role: Role, settings: &mut Settings) -> Result<Role, String> {
-    let seconds = |text: String| humantime::parse_duration(&text).ok().and_then(|duration| duration.as_secs().try_into().ok());
-    let seconds = settings.text("duration")?.map(|text| seconds(text).ok_or("the duration of the role is not of the form 1h30m")).transpose()?;
-    Ok(Role { seconds, policy: settings.text("policy")?, policy_arns: settings.list("policy_arns")?, ..role })
+    let seconds = |text: String| {
+        humantime::parse_duration(&text)
+            .ok()
+            .and_then(|duration| duration.as_secs().try_into().ok())
+    };
+    let seconds = settings
+        .text("duration")?
+        .map(|text| seconds(text).ok_or("the duration of the role is not of the form 1h30m"))
+        .transpose()?;
+    Ok(Role {
+        seconds,
+        policy: settings.text("policy")?,
+        policy_arns: settings.list("policy_arns")?,
+        ..role
+    })
 }
 
 fn web_identity(settings: &mut Settings, environment: &Environment) -> Result<AwsSource, String> {
-    let arn = settings.text_or("role_arn", environment, &["AWS_ROLE_ARN"])?.ok_or("assume_role_with_web_identity.role_arn is not set")?;
-    let named = Role::named(arn, settings.text_or("session_name", environment, &["AWS_ROLE_SESSION_NAME"])?);
-    let file = settings.text_or("web_identity_token_file", environment, &["AWS_WEB_IDENTITY_TOKEN_FILE"])?;
-    let token = settings.text("web_identity_token")?.map(WebToken::Given).or(file.map(|path| WebToken::File("web_identity_token_file", path)));
-    Ok(AwsSource::WebIdentity { role: restricted(named, settings)?, token: token.ok_or("assume_role_with_web_identity has no token")? })
+    let arn = settings
+        .text_or("role_arn", environment, &["AWS_ROLE_ARN"])?
+        .ok_or("assume_role_with_web_identity.role_arn is not set")?;
+    let named = Role::named(
+        arn,
+        settings.text_or("session_name", environment, &["AWS_ROLE_SESSION_NAME"])?,
+    );
+    let file = settings.text_or(
+        "web_identity_token_file",
+        environment,
+        &["AWS_WEB_IDENTITY_TOKEN_FILE"],
+    )?;
+    let token = settings
+        .text("web_identity_token")?
+        .map(WebToken::Given)
+        .or(file.map(|path| WebToken::File("web_identity_token_file", path)));
+    Ok(AwsSource::WebIdentity {
+        role: restricted(named, settings)?,
+        token: token.ok_or("assume_role_with_web_identity has no token")?,
+    })
 }
 
 impl LockTable {
     fn new(config: &Config, table: &str, id: &str, client: &LoginClient) -> Result<Self, String> {
-        let ([domain, _], fips) = (AwsScope::domains(&config.region), if config.flag("use_fips_endpoint") { "-fips" } else { "" });
-        let url = config.endpoint("dynamodb")?.unwrap_or_else(|| format!("https://dynamodb{fips}.{}.{domain}", config.region));
-        let query = json!({"TableName": table, "Key": {"LockID": {"S": id}}, "ConsistentRead": true});
-        Ok(Self { url, region: config.region.clone(), query, client: client.clone() })
+        let ([domain, _], fips) = (
+            AwsScope::domains(&config.region),
+            if config.flag("use_fips_endpoint") {
+                "-fips"
+            } else {
+                ""
+            },
+        );
+        let url = config
+            .endpoint("dynamodb")?
+            .unwrap_or_else(|| format!("https://dynamodb{fips}.{}.{domain}", config.region));
+        let query =
+            json!({"TableName": table, "Key": {"LockID": {"S": id}}, "ConsistentRead": true});
+        Ok(Self {
+            url,
+            region: config.region.clone(),
+            query,
+            client: client.clone(),
+        })
     }
 
     async fn read(&self, bucket: &AmazonS3) -> Result<Option<Vec<u8>>, Fault> {
         let body = self.query.to_string().into_bytes();
-        let request = Request::post(format!("{}/", self.url)).header("Content-Type", "application/x-amz-json-1.0");
-        let request = request.header("X-Amz-Target", "DynamoDB_20120810.GetItem").body(body.clone().into());
+        let request = Request::post(format!("{}/", self.url))
+            .header("Content-Type", "application/x-amz-json-1.0");
+        let request = request
+            .header("X-Amz-Target", "DynamoDB_20120810.GetItem")
+            .body(body.clone().into());
         let mut request = request.map_err(|error| Fault::Refused(error.to_string()))?;
         let credential = bucket.credentials().get_credential().await?;
-        AwsAuthorizer::new(&credential, "dynamodb", &self.region).try_authorize(&mut request, None)?;
+        AwsAuthorizer::new(&credential, "dynamodb", &self.region)
+            .try_authorize(&mut request, None)?;
         let answer = self.client.send(request.map(|_| body)).await;
-        let answer = answer.map_err(|failure| failure.explain("cannot read dynamodb_table", "The credentials need dynamodb:GetItem."))?;
-        let answer: Json = serde_json::from_slice(&answer).map_err(|_| Fault::Refused("the server did not respond like DynamoDB".to_owned()))?;
-        Ok(answer.get("Item").map(|item| item.pointer("/Info/S").and_then(Json::as_str).unwrap_or_default().into()))
+        let answer = answer.map_err(|failure| {
+            failure.explain(
+                "cannot read dynamodb_table",
+                "The credentials need dynamodb:GetItem.",
+            )
+        })?;
+        let answer: Json = serde_json::from_slice(&answer)
+            .map_err(|_| Fault::Refused("the server did not respond like DynamoDB".to_owned()))?;
+        Ok(answer.get("Item").map(|item| {
+            item.pointer("/Info/S")
+                .and_then(Json::as_str)
+                .unwrap_or_default()
+                .into()
+        }))
     }
 }
 
@@ -220,7 +415,9 @@ impl Reader for S3 {
         {
             return Ok(Some(lock));
         }
-        let Some(table) = &self.lock_table else { return Ok(None) };
+        let Some(table) = &self.lock_table else {
+            return Ok(None);
+        };
         table.read(&self.bucket).await
     }
 }

@@ -21,12 +21,23 @@ impl Login for BucketLogin {
     type Credential = AwsCredential;
 
     async fn fetch(&self) -> Result<Issued<AwsCredential>, Fault> {
-        let IssuedKeys { keys, expiry } = self.login.fetch(self).await.map_err(|failure| match failure {
-            Failure::Step { what, cause, help } => cause.explain(what, help),
-            Failure::Instance(cause) => cause.no_credentials(Failure::LOG_IN),
-            Failure::Unusable { reason, help } => Fault::explained(reason, help),
-        })?;
-        Ok(Issued::until(AwsCredential { key_id: keys.access_key_id, secret_key: keys.secret_access_key, token: keys.session_token }, expiry))
+        let IssuedKeys { keys, expiry } =
+            self.login
+                .fetch(self)
+                .await
+                .map_err(|failure| match failure {
+                    Failure::Step { what, cause, help } => cause.explain(what, help),
+                    Failure::Instance(cause) => cause.no_credentials(Failure::LOG_IN),
+                    Failure::Unusable { reason, help } => Fault::explained(reason, help),
+                })?;
+        Ok(Issued::until(
+            AwsCredential {
+                key_id: keys.access_key_id,
+                secret_key: keys.secret_access_key,
+                token: keys.session_token,
+            },
+            expiry,
+        ))
     }
 }
 
@@ -39,8 +50,20 @@ impl Access for BucketLogin {
         async { LoginClient::for_metadata()?.send(request).await }.boxed()
     }
 
-    fn run<'a>(&'a self, program: &'a str, arguments: &'a [String]) -> BoxFuture<'a, Result<Vec<u8>, LoginError>> {
+    fn run<'a>(
+        &'a self,
+        program: &'a str,
+        arguments: &'a [String],
+    ) -> BoxFuture<'a, Result<Vec<u8>, LoginError>> {
         let command = SecretCommand::new(program, &self.login.config.environment).args(arguments);
-        async { Ok(std::mem::take(&mut *command.output(MAX_SECRET).await.map_err(|error| LoginError::of_program(&error))?)) }.boxed()
+        async {
+            Ok(std::mem::take(
+                &mut *command
+                    .output(MAX_SECRET)
+                    .await
+                    .map_err(|error| LoginError::of_program(&error))?,
+            ))
+        }
+        .boxed()
     }
 }

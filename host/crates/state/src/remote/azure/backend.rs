@@ -1,4 +1,5 @@
-//! Terraform's `azurerm` backend. A principal reads the blob directly, and does not look up the account's access key.
+//! Terraform's `azurerm` backend. A principal reads the blob directly, and does not look up the
+//! account's access key.
 
 use async_trait::async_trait;
 use base64::Engine as _;
@@ -18,7 +19,13 @@ use crate::remote::variables::Variables as _;
 use crate::remote::{Fault, login, root_cause};
 
 /// The settings that are only about writing, or about looking up the access key.
-const WITHOUT_EFFECT: [&str; 5] = ["resource_group_name", "snapshot", "subscription_id", "use_azuread_auth", "use_microsoft_graph"];
+const WITHOUT_EFFECT: [&str; 5] = [
+    "resource_group_name",
+    "snapshot",
+    "subscription_id",
+    "use_azuread_auth",
+    "use_microsoft_graph",
+];
 
 /// Each of these settings has the variable `ARM_NAME`.
 const LOGIN_SETTINGS: [&str; 18] = [
@@ -51,32 +58,79 @@ pub(in crate::remote) struct Azure {
     key: Path,
 }
 
-pub(in crate::remote) fn open(settings: &mut Settings, workspace: &str, environment: &Environment) -> Result<Azure, String> {
+pub(in crate::remote) fn open(
+    settings: &mut Settings,
+    workspace: &str,
+    environment: &Environment,
+) -> Result<Azure, String> {
     settings.ignore(&WITHOUT_EFFECT);
-    if let Some((name, _)) = environment.first(&["ARM_METADATA_HOSTNAME", "ARM_METADATA_HOST", "ARM_ENDPOINT"]) {
+    if let Some((name, _)) =
+        environment.first(&["ARM_METADATA_HOSTNAME", "ARM_METADATA_HOST", "ARM_ENDPOINT"])
+    {
         return Err(format!("pravo does not support {name}"));
     }
-    if settings.flag("lookup_blob_endpoint")? || environment.flag("ARM_USE_DNS_ZONE_ENDPOINT") == Some(true) {
+    if settings.flag("lookup_blob_endpoint")?
+        || environment.flag("ARM_USE_DNS_ZONE_ENDPOINT") == Some(true)
+    {
         return Err("pravo does not support lookup_blob_endpoint".to_owned());
     }
-    let (account, name, key) = (settings.required("storage_account_name")?, settings.required("container_name")?, settings.required("key")?);
-    let key = object_path(&if workspace == TerraformBackend::DEFAULT_WORKSPACE { key } else { format!("{key}env:{workspace}") })?;
-    let overridden = |environment: Environment, name: &&str| settings.over(&environment, &[(name, &format!("ARM_{}", name.to_uppercase()))]);
-    let environment = LOGIN_SETTINGS.iter().try_fold(environment.clone(), overridden)?;
-
-    let (cloud, network) = (Cloud::from_variable(&environment)?, Network::new("AZURE_", &environment));
-    let source = match AzureSource::of_terraform(&Config(MicrosoftAzureBuilder::new()), cloud, &network)? {
-        Some(source) => source,
-        None if environment.flag("ARM_USE_CLI") == Some(false) => return Err("use_cli is false, and no other login is configured".to_owned()),
-        None => AzureSource::Cli(terraform_tenant(&environment)),
+    let (account, name, key) = (
+        settings.required("storage_account_name")?,
+        settings.required("container_name")?,
+        settings.required("key")?,
+    );
+    let key = object_path(&if workspace == TerraformBackend::DEFAULT_WORKSPACE {
+        key
+    } else {
+        format!("{key}env:{workspace}")
+    })?;
+    let overridden = |environment: Environment, name: &&str| {
+        settings.over(
+            &environment,
+            &[(name, &format!("ARM_{}", name.to_uppercase()))],
+        )
     };
-    // Terraform does not read this variable, so it counts only for the account that it names, as in the address of an emulator.
-    let url = environment.value(&["AZURE_STORAGE_ENDPOINT"]).filter(|url| url.trim_end_matches('/').ends_with(&format!("/{account}")));
+    let environment = LOGIN_SETTINGS
+        .iter()
+        .try_fold(environment.clone(), overridden)?;
+
+    let (cloud, network) = (
+        Cloud::from_variable(&environment)?,
+        Network::new("AZURE_", &environment),
+    );
+    let source =
+        match AzureSource::of_terraform(&Config(MicrosoftAzureBuilder::new()), cloud, &network)? {
+            Some(source) => source,
+            None if environment.flag("ARM_USE_CLI") == Some(false) => {
+                return Err("use_cli is false, and no other login is configured".to_owned());
+            }
+            None => AzureSource::Cli(terraform_tenant(&environment)),
+        };
+    // Terraform does not read this variable, so it counts only for the account that it names, as in
+    // the address of an emulator.
+    let url = environment
+        .value(&["AZURE_STORAGE_ENDPOINT"])
+        .filter(|url| url.trim_end_matches('/').ends_with(&format!("/{account}")));
     let url = url.unwrap_or_else(|| format!("https://{account}.blob.{}", cloud.storage));
-    let builder = MicrosoftAzureBuilder::new().with_account(label("account", &account)?).with_container_name(&name);
-    let builder = builder.with_endpoint(endpoint(&url)?.to_owned()).with_credentials(login::provider(AzureLogin { source, environment }));
-    let container = builder.with_retry(no_retries()).with_http_connector(Connector::new(&network)).build().map_err(|error| root_cause(&error))?;
-    Ok(Azure { place: format!("{}/{name}/{key}", without_credentials(&url)), container, key })
+    let builder = MicrosoftAzureBuilder::new()
+        .with_account(label("account", &account)?)
+        .with_container_name(&name);
+    let builder = builder
+        .with_endpoint(endpoint(&url)?.to_owned())
+        .with_credentials(login::provider(AzureLogin {
+            source,
+            environment,
+        }));
+    let container = builder
+        .with_retry(no_retries())
+        .with_http_connector(Connector::new(&network))
+        .build()
+        .map_err(|error| root_cause(&error))?;
+    Ok(Azure {
+        place: format!("{}/{name}/{key}", without_credentials(&url)),
+        container,
+        key,
+    })
 }
 
 #[async_trait]
@@ -90,8 +144,13 @@ impl Reader for Azure {
     }
 
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {
-        let Some(blob) = find(&self.container, &self.key).await? else { return Ok(None) };
-        let lock = blob.attributes.get(&Attribute::Metadata(LOCK.into())).filter(|lock| !lock.is_empty());
+        let Some(blob) = find(&self.container, &self.key).await? else {
+            return Ok(None);
+        };
+        let lock = blob
+            .attributes
+            .get(&Attribute::Metadata(LOCK.into()))
+            .filter(|lock| !lock.is_empty());
         Ok(lock.map(|lock| STANDARD.decode(lock.as_bytes()).unwrap_or_default()))
     }
 }

@@ -1,4 +1,5 @@
-//! Workload identity federation: Microsoft Entra ID exchanges a pipeline's OIDC token for an access token.
+//! Workload identity federation: Microsoft Entra ID exchanges a pipeline's OIDC token for an access
+//! token.
 
 use http::Request;
 use object_store::azure::AzureCredential;
@@ -11,7 +12,8 @@ use crate::remote::Fault;
 use crate::remote::login::{Explain as _, Issued, LoginClient, LoginError};
 use crate::remote::variables::Variables as _;
 
-/// Where the OIDC token comes from. It is valid for only a few minutes, so each renewal fetches a new one.
+/// Where the OIDC token comes from. It is valid for only a few minutes, so each renewal fetches a
+/// new one.
 pub(super) enum Assertion {
     Given(String),
     File(&'static str, String),
@@ -24,23 +26,51 @@ impl Assertion {
         if let Some(token) = environment.value(&["ARM_OIDC_TOKEN"]) {
             return Ok(Some(Self::Given(token)));
         }
-        if let Some((name, path)) = environment.first(&["ARM_OIDC_TOKEN_FILE_PATH", "AZURE_FEDERATED_TOKEN_FILE"]) {
+        if let Some((name, path)) =
+            environment.first(&["ARM_OIDC_TOKEN_FILE_PATH", "AZURE_FEDERATED_TOKEN_FILE"])
+        {
             return Ok(Some(Self::File(name, path)));
         }
-        let url = environment.first(&["ARM_OIDC_REQUEST_URL", "ACTIONS_ID_TOKEN_REQUEST_URL", "SYSTEM_OIDCREQUESTURI"]);
-        let bearer = environment.credential(&["ARM_OIDC_REQUEST_TOKEN", "ACTIONS_ID_TOKEN_REQUEST_TOKEN", "SYSTEM_ACCESSTOKEN"])?;
-        let Some(((name, url), bearer)) = url.zip(bearer) else { return Ok(None) };
+        let url = environment.first(&[
+            "ARM_OIDC_REQUEST_URL",
+            "ACTIONS_ID_TOKEN_REQUEST_URL",
+            "SYSTEM_OIDCREQUESTURI",
+        ]);
+        let bearer = environment.credential(&[
+            "ARM_OIDC_REQUEST_TOKEN",
+            "ACTIONS_ID_TOKEN_REQUEST_TOKEN",
+            "SYSTEM_ACCESSTOKEN",
+        ])?;
+        let Some(((name, url), bearer)) = url.zip(bearer) else {
+            return Ok(None);
+        };
         let url = Url::parse(&url).map_err(|_| format!("{name} is not a URL"))?;
-        let connection =
-            ["ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID", "ARM_OIDC_AZURE_SERVICE_CONNECTION_ID", "AZURESUBSCRIPTION_SERVICE_CONNECTION_ID"];
+        let connection = [
+            "ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID",
+            "ARM_OIDC_AZURE_SERVICE_CONNECTION_ID",
+            "AZURESUBSCRIPTION_SERVICE_CONNECTION_ID",
+        ];
         match environment.value(&connection) {
-            Some(id) => Ok(Some(Self::Pipelines { url: with_defaults(url, &[("api-version", "7.1"), ("serviceConnectionId", &id)]), bearer })),
-            None if name == "SYSTEM_OIDCREQUESTURI" => Err("ARM_USE_OIDC is set, but ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID is not".to_owned()),
-            None => Ok(Some(Self::GitHub { url: with_defaults(url, &[("audience", "api://AzureADTokenExchange")]), bearer })),
+            Some(id) => Ok(Some(Self::Pipelines {
+                url: with_defaults(url, &[("api-version", "7.1"), ("serviceConnectionId", &id)]),
+                bearer,
+            })),
+            None if name == "SYSTEM_OIDCREQUESTURI" => Err("ARM_USE_OIDC is set, but \
+                                                            ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID \
+                                                            is not"
+                .to_owned()),
+            None => Ok(Some(Self::GitHub {
+                url: with_defaults(url, &[("audience", "api://AzureADTokenExchange")]),
+                bearer,
+            })),
         }
     }
 
-    async fn token(&self, client: &LoginClient, environment: &Environment) -> Result<String, LoginError> {
+    async fn token(
+        &self,
+        client: &LoginClient,
+        environment: &Environment,
+    ) -> Result<String, LoginError> {
         #[derive(Deserialize)]
         struct Answer {
             #[serde(alias = "oidcToken")]
@@ -53,11 +83,15 @@ impl Assertion {
             Self::GitHub { url, bearer } => (Request::get(url.as_str()), bearer),
             Self::Pipelines { url, bearer } => {
                 // Without this header, a rejected request is redirected to a sign-in page.
-                let request = Request::post(url.as_str()).header("Content-Type", "application/json").header("Content-Length", "0");
+                let request = Request::post(url.as_str())
+                    .header("Content-Type", "application/json")
+                    .header("Content-Length", "0");
                 (request.header("X-TFS-FedAuthRedirect", "Suppress"), bearer)
             }
         };
-        let request = request.header("Authorization", format!("Bearer {bearer}")).header("Accept", "application/json");
+        let request = request
+            .header("Authorization", format!("Bearer {bearer}"))
+            .header("Accept", "application/json");
         Ok(client.json::<Answer>(request, String::new()).await?.value)
     }
 }
@@ -80,12 +114,21 @@ pub(super) struct Federated {
 }
 
 impl Federated {
-    pub(super) async fn fetch(&self, environment: &Environment) -> Result<Issued<AzureCredential>, Fault> {
+    pub(super) async fn fetch(
+        &self,
+        environment: &Environment,
+    ) -> Result<Issued<AzureCredential>, Fault> {
         let help = "Check that the job may request credentials by OIDC.";
-        let assertion =
-            self.assertion.token(&self.client, environment).await.map_err(|failure| failure.explain("cannot get the OIDC token", help))?;
-        let help = "Check the application's federated credentials: their issuer, subject and audience must match the job.";
-        self.exchange(&assertion).await.map_err(|failure| failure.explain("cannot log in to Azure with the OIDC token", help))
+        let assertion = self
+            .assertion
+            .token(&self.client, environment)
+            .await
+            .map_err(|failure| failure.explain("cannot get the OIDC token", help))?;
+        let help = "Check the application's federated credentials: their issuer, subject and \
+                    audience must match the job.";
+        self.exchange(&assertion)
+            .await
+            .map_err(|failure| failure.explain("cannot log in to Azure with the OIDC token", help))
     }
 
     async fn exchange(&self, assertion: &str) -> Result<Issued<AzureCredential>, LoginError> {
@@ -93,9 +136,15 @@ impl Federated {
             ("grant_type", "client_credentials"),
             ("scope", SCOPE),
             ("client_id", &self.client_id),
-            ("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"),
+            (
+                "client_assertion_type",
+                "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
+            ),
             ("client_assertion", assertion),
         ];
-        self.client.oauth(&self.token_url, &form).await?.issue(AzureCredential::BearerToken)
+        self.client
+            .oauth(&self.token_url, &form)
+            .await?
+            .issue(AzureCredential::BearerToken)
     }
 }

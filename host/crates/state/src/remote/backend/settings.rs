@@ -1,4 +1,5 @@
-//! The settings of a backend. The code that handles one removes it, so that any other is left over and can be refused.
+//! The settings of a backend. The code that handles one removes it, so that any other is left over
+//! and can be refused.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,10 @@ impl Settings {
     /// Null counts as unset, and so do empty values, except in [`Self::text_or_empty`].
     pub(super) fn new(mut values: Map<String, Json>) -> Self {
         values.retain(|_, value| !(value.is_null() || value.as_array().is_some_and(Vec::is_empty)));
-        Self { values, prefix: String::new() }
+        Self {
+            values,
+            prefix: String::new(),
+        }
     }
 
     pub(crate) fn text(&mut self, name: &str) -> Result<Option<String>, String> {
@@ -27,42 +31,73 @@ impl Settings {
     }
 
     pub(crate) fn text_or_empty(&mut self, name: &str) -> Result<Option<String>, String> {
-        self.values.remove(name).map(|value| as_text(&value).ok_or_else(|| self.must_be(name, "a string"))).transpose()
+        self.values
+            .remove(name)
+            .map(|value| as_text(&value).ok_or_else(|| self.must_be(name, "a string")))
+            .transpose()
     }
 
     /// The setting, or else the first of the variables that is set.
-    pub(crate) fn text_or(&mut self, name: &str, environment: &Environment, variables: &[&str]) -> Result<Option<String>, String> {
+    pub(crate) fn text_or(
+        &mut self,
+        name: &str,
+        environment: &Environment,
+        variables: &[&str],
+    ) -> Result<Option<String>, String> {
         Ok(self.text(name)?.or_else(|| environment.value(variables)))
     }
 
     pub(crate) fn required(&mut self, name: &str) -> Result<String, String> {
-        self.text(name)?.ok_or_else(|| format!("{}{name} is not set", self.prefix))
+        self.text(name)?
+            .ok_or_else(|| format!("{}{name} is not set", self.prefix))
     }
 
     pub(crate) fn flag(&mut self, name: &str) -> Result<bool, String> {
         match self.text(name)? {
-            Some(text) if !is_true(&text) && !is_false(&text) => Err(self.must_be(name, "true or false")),
+            Some(text) if !is_true(&text) && !is_false(&text) => {
+                Err(self.must_be(name, "true or false"))
+            }
             text => Ok(text.is_some_and(|text| is_true(&text))),
         }
     }
 
     pub(crate) fn list(&mut self, name: &str) -> Result<Vec<String>, String> {
-        let Some(value) = self.values.remove(name) else { return Ok(Vec::new()) };
-        value.as_array().and_then(|elements| elements.iter().map(as_text).collect()).ok_or_else(|| self.must_be(name, "a list of strings"))
+        let Some(value) = self.values.remove(name) else {
+            return Ok(Vec::new());
+        };
+        value
+            .as_array()
+            .and_then(|elements| elements.iter().map(as_text).collect())
+            .ok_or_else(|| self.must_be(name, "a list of strings"))
     }
 
     pub(crate) fn map(&mut self, name: &str) -> Result<BTreeMap<String, String>, String> {
-        let Some(value) = self.values.remove(name) else { return Ok(BTreeMap::new()) };
-        let set = value.as_object().map(|entries| entries.iter().filter(|(_, value)| !value.is_null()));
-        let entries = set.and_then(|entries| entries.map(|(key, value)| Some((key.clone(), as_text(value)?))).collect());
+        let Some(value) = self.values.remove(name) else {
+            return Ok(BTreeMap::new());
+        };
+        let set = value
+            .as_object()
+            .map(|entries| entries.iter().filter(|(_, value)| !value.is_null()));
+        let entries = set.and_then(|entries| {
+            entries
+                .map(|(key, value)| Some((key.clone(), as_text(value)?)))
+                .collect()
+        });
         entries.ok_or_else(|| self.must_be(name, "a map of strings"))
     }
 
     /// Reads a setting that has settings of its own.
-    pub(crate) fn nested<T>(&mut self, name: &str, read: impl FnOnce(&mut Self) -> Result<T, String>) -> Result<Option<T>, String> {
+    pub(crate) fn nested<T>(
+        &mut self,
+        name: &str,
+        read: impl FnOnce(&mut Self) -> Result<T, String>,
+    ) -> Result<Option<T>, String> {
         let mut nested = match self.values.remove(name) {
             None => return Ok(None),
-            Some(Json::Object(values)) => Self { prefix: format!("{}{name}.", self.prefix), ..Self::new(values) },
+            Some(Json::Object(values)) => Self {
+                prefix: format!("{}{name}.", self.prefix),
+                ..Self::new(values)
+            },
             Some(_) => return Err(self.must_be(name, "an object")),
         };
         let result = read(&mut nested)?;
@@ -70,20 +105,44 @@ impl Settings {
     }
 
     /// Overrides variables with the settings that they stand for.
-    pub(crate) fn over(&mut self, environment: &Environment, variables: &[(&str, &str)]) -> Result<Environment, String> {
-        variables.iter().try_fold(environment.clone(), |environment, (name, variable)| {
-            Ok(self.text(name)?.into_iter().fold(environment, |environment, value| environment.with_variable(variable, value)))
-        })
+    pub(crate) fn over(
+        &mut self,
+        environment: &Environment,
+        variables: &[(&str, &str)],
+    ) -> Result<Environment, String> {
+        variables
+            .iter()
+            .try_fold(environment.clone(), |environment, (name, variable)| {
+                Ok(self
+                    .text(name)?
+                    .into_iter()
+                    .fold(environment, |environment, value| {
+                        environment.with_variable(variable, value)
+                    }))
+            })
     }
 
     /// Accepts settings that affect neither which state is read nor as whom.
     pub(crate) fn ignore(&mut self, names: &[&str]) {
-        self.values.retain(|name, _| !names.contains(&name.as_str()));
+        self.values
+            .retain(|name, _| !names.contains(&name.as_str()));
     }
 
     pub(super) fn finish(self) -> Result<(), String> {
-        let names: Vec<String> = self.values.iter().filter(|(_, value)| *value != "").map(|(name, _)| format!("{}{name}", self.prefix)).collect();
-        if names.is_empty() { Ok(()) } else { Err(printable(&format!("pravo does not support {}", names.join(", ")))) }
+        let names: Vec<String> = self
+            .values
+            .iter()
+            .filter(|(_, value)| *value != "")
+            .map(|(name, _)| format!("{}{name}", self.prefix))
+            .collect();
+        if names.is_empty() {
+            Ok(())
+        } else {
+            Err(printable(&format!(
+                "pravo does not support {}",
+                names.join(", ")
+            )))
+        }
     }
 
     fn must_be(&self, name: &str, what: &str) -> String {

@@ -1,7 +1,8 @@
-//! Workload identity federation as pipelines use it: an OIDC token from a file or a URL is exchanged for an access token (RFC 8693).
+//! Workload identity federation as pipelines use it: an OIDC token from a file or a URL is
+//! exchanged for an access token (RFC 8693).
 //!
-//! `google-cloud-auth` can do this too, but it does not limit the size of what it reads, and it rejects responses that Google's other
-//! libraries accept.
+//! `google-cloud-auth` can do this too, but it does not limit the size of what it reads, and it
+//! rejects responses that Google's other libraries accept.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,8 @@ use crate::remote::Fault;
 use crate::remote::login::{Explain as _, Issued, Login, LoginClient, LoginError};
 use crate::remote::variables::Variables as _;
 
-pub(super) const CHECK_POOL: &str = "Check the credentials, and that the provider of their identity pool accepts this job.";
+pub(super) const CHECK_POOL: &str =
+    "Check the credentials, and that the provider of their identity pool accepts this job.";
 
 pub(super) struct Federation {
     origin: String,
@@ -45,13 +47,31 @@ struct TokenSource {
 }
 
 impl Federation {
-    /// Returns `None` for all other credentials, such as those from workforce pools, AWS or a program.
-    pub(super) fn new(origin: &str, json: &Value, client: &LoginClient, environment: &Environment) -> Option<Self> {
-        let others = ["/client_id", "/workforce_pool_user_project", "/credential_source/environment_id", "/credential_source/executable"];
-        if text(json, "type")? != "external_account" || others.iter().any(|pointer| json.pointer(pointer).is_some()) {
+    /// Returns `None` for all other credentials, such as those from workforce pools, AWS or a
+    /// program.
+    pub(super) fn new(
+        origin: &str,
+        json: &Value,
+        client: &LoginClient,
+        environment: &Environment,
+    ) -> Option<Self> {
+        let others = [
+            "/client_id",
+            "/workforce_pool_user_project",
+            "/credential_source/environment_id",
+            "/credential_source/executable",
+        ];
+        if text(json, "type")? != "external_account"
+            || others.iter().any(|pointer| json.pointer(pointer).is_some())
+        {
             return None;
         }
-        Some(Self { origin: origin.to_owned(), account: Account::deserialize(json).ok()?, client: client.clone(), environment: environment.clone() })
+        Some(Self {
+            origin: origin.to_owned(),
+            account: Account::deserialize(json).ok()?,
+            client: client.clone(),
+            environment: environment.clone(),
+        })
     }
 
     async fn subject_token(&self) -> Result<String, LoginError> {
@@ -59,29 +79,51 @@ impl Federation {
         let contents = match (&source.file, &source.url) {
             (Some(path), _) => self.environment.read_named("credential_source", path)?,
             (None, Some(url)) => {
-                let request = source.headers.iter().fold(Request::get(url), |request, (name, value)| request.header(name, value));
+                let request = source
+                    .headers
+                    .iter()
+                    .fold(Request::get(url), |request, (name, value)| {
+                        request.header(name, value)
+                    });
                 self.client.text(request, String::new()).await?
             }
-            (None, None) => return Err("credential_source names neither a file nor a URL".to_owned().into()),
+            (None, None) => {
+                return Err("credential_source names neither a file nor a URL"
+                    .to_owned()
+                    .into());
+            }
         };
         if text(&source.format, "type").is_none_or(|kind| kind != "json") {
             return Ok(contents);
         }
         let field = text(&source.format, "subject_token_field_name").unwrap_or_default();
-        let token = serde_json::from_str(&contents).ok().and_then(|json| text(&json, &field));
-        Ok(token.ok_or_else(|| format!("credential_source did not return JSON with the field {field:?}"))?)
+        let token = serde_json::from_str(&contents)
+            .ok()
+            .and_then(|json| text(&json, &field));
+        Ok(token.ok_or_else(|| {
+            format!("credential_source did not return JSON with the field {field:?}")
+        })?)
     }
 
     async fn exchange(&self, subject_token: &str) -> Result<Issued<GcpCredential>, LoginError> {
         let form = [
-            ("grant_type", "urn:ietf:params:oauth:grant-type:token-exchange"),
-            ("requested_token_type", "urn:ietf:params:oauth:token-type:access_token"),
+            (
+                "grant_type",
+                "urn:ietf:params:oauth:grant-type:token-exchange",
+            ),
+            (
+                "requested_token_type",
+                "urn:ietf:params:oauth:token-type:access_token",
+            ),
             ("scope", SCOPE),
             ("audience", &self.account.audience),
             ("subject_token_type", &self.account.subject_token_type),
             ("subject_token", subject_token),
         ];
-        self.client.oauth(&self.account.token_url, &form).await?.issue(bearer)
+        self.client
+            .oauth(&self.account.token_url, &form)
+            .await?
+            .issue(bearer)
     }
 }
 
@@ -91,7 +133,14 @@ impl Login for Federation {
 
     async fn fetch(&self) -> Result<Issued<GcpCredential>, Fault> {
         let help = "Check their credential_source, and that the job may request an OIDC token.";
-        let token = self.subject_token().await.map_err(|failure| failure.explain(format!("cannot get the OIDC token of {}", self.origin), help))?;
-        self.exchange(&token).await.map_err(|failure| failure.explain(format!("cannot log in with {}", self.origin), CHECK_POOL))
+        let token = self.subject_token().await.map_err(|failure| {
+            failure.explain(
+                format!("cannot get the OIDC token of {}", self.origin),
+                help,
+            )
+        })?;
+        self.exchange(&token).await.map_err(|failure| {
+            failure.explain(format!("cannot log in with {}", self.origin), CHECK_POOL)
+        })
     }
 }

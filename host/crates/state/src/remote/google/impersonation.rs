@@ -13,7 +13,9 @@ use crate::remote::variables::check_credential;
 
 /// Returns `None` if `account` is not the email address of a service account.
 pub(super) fn url_of(account: &str) -> Option<String> {
-    let is_address = account.chars().all(|c| c.is_ascii_alphanumeric() || "@-._".contains(c));
+    let is_address = account
+        .chars()
+        .all(|c| c.is_ascii_alphanumeric() || "@-._".contains(c));
     is_address.then(|| format!("https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/{account}:generateAccessToken"))
 }
 
@@ -33,10 +35,21 @@ struct Answer {
 
 impl Impersonation {
     async fn token(&self, source: &str) -> Result<Issued<GcpCredential>, LoginError> {
-        let request = Request::post(&self.url).header("Authorization", format!("Bearer {source}")).header("Content-Type", "application/json");
-        let answer: Answer = self.client.json(request, json!({"scope": [SCOPE], "delegates": self.delegates}).to_string()).await?;
+        let request = Request::post(&self.url)
+            .header("Authorization", format!("Bearer {source}"))
+            .header("Content-Type", "application/json");
+        let answer: Answer = self
+            .client
+            .json(
+                request,
+                json!({"scope": [SCOPE], "delegates": self.delegates}).to_string(),
+            )
+            .await?;
         check_credential("the access token", &answer.access_token)?;
-        Ok(Issued::until(bearer(answer.access_token), Some(parse_time(&answer.expire_time))))
+        Ok(Issued::until(
+            bearer(answer.access_token),
+            Some(parse_time(&answer.expire_time)),
+        ))
     }
 }
 
@@ -47,8 +60,14 @@ impl Login for Impersonation {
     async fn fetch(&self) -> Result<Issued<GcpCredential>, Fault> {
         let source = self.source.get_credential().await?;
         self.token(&source.bearer).await.map_err(|failure| {
-            let account = self.url.rsplit('/').next().unwrap_or_default().trim_end_matches(":generateAccessToken");
-            let help = "The credentials need the role Service Account Token Creator or Workload Identity User on that account.";
+            let account = self
+                .url
+                .rsplit('/')
+                .next()
+                .unwrap_or_default()
+                .trim_end_matches(":generateAccessToken");
+            let help = "The credentials need the role Service Account Token Creator or Workload \
+                        Identity User on that account.";
             failure.explain(format!("cannot impersonate {account}"), help)
         })
     }

@@ -35,22 +35,39 @@ pub(in crate::remote) struct Issued<T> {
 
 impl<T> Issued<T> {
     pub(in crate::remote) fn until(credential: T, expiry: Option<SystemTime>) -> Self {
-        Self { credential: Arc::new(credential), expiry }
+        Self {
+            credential: Arc::new(credential),
+            expiry,
+        }
     }
 
-    /// Wraps credentials from a library that has its own cache. The library is asked again for every request.
+    /// Wraps credentials from a library that has its own cache. The library is asked again for
+    /// every request.
     pub(in crate::remote) fn once(credential: Arc<T>) -> Self {
-        Self { credential, expiry: Some(SystemTime::UNIX_EPOCH) }
+        Self {
+            credential,
+            expiry: Some(SystemTime::UNIX_EPOCH),
+        }
     }
 
     fn lasts(&self, margin: Duration) -> bool {
-        self.expiry.is_none_or(|expiry| SystemTime::now() + margin < expiry)
+        self.expiry
+            .is_none_or(|expiry| SystemTime::now() + margin < expiry)
     }
 }
 
 /// Nothing is fetched before the first request to the store.
-pub(in crate::remote) fn provider<L: Login>(login: L) -> Arc<dyn CredentialProvider<Credential = L::Credential>> {
-    Arc::new(Cache { login: Arc::new(login), slot: Mutex::new(Slot { current: None, pending: None, next_renewal: SystemTime::UNIX_EPOCH }) })
+pub(in crate::remote) fn provider<L: Login>(
+    login: L,
+) -> Arc<dyn CredentialProvider<Credential = L::Credential>> {
+    Arc::new(Cache {
+        login: Arc::new(login),
+        slot: Mutex::new(Slot {
+            current: None,
+            pending: None,
+            next_renewal: SystemTime::UNIX_EPOCH,
+        }),
+    })
 }
 
 struct Cache<L: Login> {
@@ -60,7 +77,8 @@ struct Cache<L: Login> {
 
 struct Slot<T> {
     current: Option<Issued<T>>,
-    /// The login runs as a separate task that outlives a timed-out request, so a program that is waiting for the user is not started twice.
+    /// The login runs as a separate task that outlives a timed-out request, so a program that is
+    /// waiting for the user is not started twice.
     pending: Option<JoinHandle<Result<Issued<T>, Fault>>>,
     next_renewal: SystemTime,
 }
@@ -81,15 +99,25 @@ impl<L: Login> Cache<L> {
             slot.current = Some(issued);
         }
         // Requests do not wait for a renewal, so a slow login service cannot make the lease expire.
-        if let Some(current) = slot.current.as_ref().filter(|current| current.lasts(EXPIRY_MARGIN)) {
-            if !current.lasts(RENEWAL_MARGIN) && slot.pending.is_none() && slot.next_renewal <= SystemTime::now() {
-                (slot.pending, slot.next_renewal) = (Some(self.start()), SystemTime::now() + RENEWAL_PAUSE);
+        if let Some(current) = slot
+            .current
+            .as_ref()
+            .filter(|current| current.lasts(EXPIRY_MARGIN))
+        {
+            if !current.lasts(RENEWAL_MARGIN)
+                && slot.pending.is_none()
+                && slot.next_renewal <= SystemTime::now()
+            {
+                (slot.pending, slot.next_renewal) =
+                    (Some(self.start()), SystemTime::now() + RENEWAL_PAUSE);
             }
             return Ok(current.credential.clone());
         }
         let fetched = slot.pending.get_or_insert_with(|| self.start()).await;
         slot.pending = None;
-        let issued = fetched.map_err(|_| Fault::explained("the login ended without a result", "Check the credentials."))??;
+        let issued = fetched.map_err(|_| {
+            Fault::explained("the login ended without a result", "Check the credentials.")
+        })??;
         slot.next_renewal = SystemTime::now() + RENEWAL_PAUSE;
         Ok(slot.current.insert(issued).credential.clone())
     }
@@ -106,7 +134,12 @@ impl<L: Login> CredentialProvider for Cache<L> {
     type Credential = L::Credential;
 
     async fn get_credential(&self) -> object_store::Result<Arc<L::Credential>> {
-        self.get().await.map_err(|fault| object_store::Error::Generic { store: "login", source: fault.into() })
+        self.get()
+            .await
+            .map_err(|fault| object_store::Error::Generic {
+                store: "login",
+                source: fault.into(),
+            })
     }
 }
 
@@ -118,7 +151,8 @@ mod tests {
 
     use super::*;
 
-    /// The lifetime of each credential in seconds, or `None` for a failure. Each credential is the index of its fetch.
+    /// The lifetime of each credential in seconds, or `None` for a failure. Each credential is the
+    /// index of its fetch.
     struct Scripted(&'static [Option<u64>], AtomicUsize);
 
     #[async_trait]
@@ -128,16 +162,27 @@ mod tests {
         async fn fetch(&self) -> Result<Issued<usize>, Fault> {
             let number = self.1.fetch_add(1, Ordering::Relaxed);
             let seconds = self.0[number].ok_or(Fault::Unavailable("down".to_owned()))?;
-            Ok(Issued::until(number, Some(SystemTime::now() + Duration::from_secs(seconds))))
+            Ok(Issued::until(
+                number,
+                Some(SystemTime::now() + Duration::from_secs(seconds)),
+            ))
         }
     }
 
     fn cache(script: &'static [Option<u64>]) -> Cache<Scripted> {
-        let slot = Slot { current: None, pending: None, next_renewal: SystemTime::UNIX_EPOCH };
-        Cache { login: Arc::new(Scripted(script, AtomicUsize::new(0))), slot: Mutex::new(slot) }
+        let slot = Slot {
+            current: None,
+            pending: None,
+            next_renewal: SystemTime::UNIX_EPOCH,
+        };
+        Cache {
+            login: Arc::new(Scripted(script, AtomicUsize::new(0))),
+            slot: Mutex::new(slot),
+        }
     }
 
-    /// Returns the credentials that a series of requests would use, skipping the pause between renewals.
+    /// Returns the credentials that a series of requests would use, skipping the pause between
+    /// renewals.
     async fn requests(cache: &Cache<Scripted>, count: usize) -> Vec<Option<usize>> {
         let mut used = Vec::new();
         for _ in 0..count {
@@ -157,7 +202,10 @@ mod tests {
 
     #[tokio::test]
     async fn expired_credentials_are_not_used_again() {
-        assert_eq!(requests(&cache(&[Some(1), None, Some(3600)]), 4).await, [Some(0), None, Some(2), Some(2)]);
+        assert_eq!(
+            requests(&cache(&[Some(1), None, Some(3600)]), 4).await,
+            [Some(0), None, Some(2), Some(2)]
+        );
     }
 
     #[tokio::test]

@@ -22,22 +22,55 @@ pub(in crate::remote) struct Pg {
     workspace: String,
 }
 
-pub(in crate::remote) fn open(settings: &mut Settings, workspace: &str, environment: &Environment) -> Result<Pg, String> {
-    settings.ignore(&["skip_index_creation", "skip_schema_creation", "skip_table_creation"]);
-    let url = settings.text_or("conn_str", environment, &["PG_CONN_STR"])?.unwrap_or_default();
-    let schema = settings.text_or("schema_name", environment, &["PG_SCHEMA_NAME"])?.unwrap_or_else(|| "terraform_remote_state".to_owned());
+pub(in crate::remote) fn open(
+    settings: &mut Settings,
+    workspace: &str,
+    environment: &Environment,
+) -> Result<Pg, String> {
+    settings.ignore(&[
+        "skip_index_creation",
+        "skip_schema_creation",
+        "skip_table_creation",
+    ]);
+    let url = settings
+        .text_or("conn_str", environment, &["PG_CONN_STR"])?
+        .unwrap_or_default();
+    let schema = settings
+        .text_or("schema_name", environment, &["PG_SCHEMA_NAME"])?
+        .unwrap_or_else(|| "terraform_remote_state".to_owned());
     check_schema(&schema)?;
-    let unset = DEFAULTS.into_iter().filter(|(name, _)| environment.text(name).is_none());
-    let parameters = Parameters::resolve(&url, &unset.fold(environment.clone(), |all, (name, value)| all.with_variable(name, value)))?;
-    let place = format!("{workspace} in {}", describe(&parameters, Some(&schema)).unwrap_or_default());
-    Ok(Pg { place, connector: Connector::new(parameters)?, table: format!("{}.states", quoted(&schema)), workspace: workspace.to_owned() })
+    let unset = DEFAULTS
+        .into_iter()
+        .filter(|(name, _)| environment.text(name).is_none());
+    let parameters = Parameters::resolve(
+        &url,
+        &unset.fold(environment.clone(), |all, (name, value)| {
+            all.with_variable(name, value)
+        }),
+    )?;
+    let place = format!(
+        "{workspace} in {}",
+        describe(&parameters, Some(&schema)).unwrap_or_default()
+    );
+    Ok(Pg {
+        place,
+        connector: Connector::new(parameters)?,
+        table: format!("{}.states", quoted(&schema)),
+        workspace: workspace.to_owned(),
+    })
 }
 
 impl Pg {
     /// Selects columns of the workspace's row.
     async fn select(&self, columns: &str) -> Result<Option<Row>, Fault> {
         let statement = format!("SELECT {columns} FROM {} s WHERE name = $1", self.table);
-        Ok(self.connector.connect().await?.query_typed(&statement, &[(&self.workspace, Type::TEXT)]).await?.pop())
+        Ok(self
+            .connector
+            .connect()
+            .await?
+            .query_typed(&statement, &[(&self.workspace, Type::TEXT)])
+            .await?
+            .pop())
     }
 }
 
@@ -48,17 +81,30 @@ impl Reader for Pg {
     }
 
     async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
-        let Some(row) = self.select(&format!("CASE WHEN octet_length(data) > {MAX_OBJECT} THEN NULL ELSE coalesce(data, '') END")).await? else {
+        let Some(row) = self
+            .select(&format!(
+                "CASE WHEN octet_length(data) > {MAX_OBJECT} THEN NULL ELSE coalesce(data, '') END"
+            ))
+            .await?
+        else {
             return Ok(None);
         };
-        Ok(Some(row.try_get::<_, Option<String>>(0)?.ok_or_else(|| too_large("it"))?.into()))
+        Ok(Some(
+            row.try_get::<_, Option<String>>(0)?
+                .ok_or_else(|| too_large("it"))?
+                .into(),
+        ))
     }
 
     async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {
         let is_locked = "EXISTS (SELECT FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_database d ON d.oid = l.database
             WHERE d.datname = current_database() AND l.locktype = 'advisory' AND l.granted AND l.objsubid = 1
             AND (l.classid::bigint << 32 | l.objid::bigint) = s.id)";
-        let is_locked = self.select(is_locked).await?.map(|row| row.try_get::<_, bool>(0)).transpose()?;
+        let is_locked = self
+            .select(is_locked)
+            .await?
+            .map(|row| row.try_get::<_, bool>(0))
+            .transpose()?;
         Ok((is_locked == Some(true)).then(Vec::new))
     }
 }

@@ -10,10 +10,24 @@ use super::parameters::{Parameters, Server};
 use super::tls;
 use crate::remote::{Fault, causes, root_cause};
 
-/// Parameters that have no effect, because pravo always uses UTF-8 and supports neither compression nor Kerberos.
-const WITHOUT_EFFECT: [&str; 6] = ["client_encoding", "gssdelegation", "gsslib", "krbsrvname", "load_balance_hosts", "sslcompression"];
+/// Parameters that have no effect, because pravo always uses UTF-8 and supports neither compression
+/// nor Kerberos.
+const WITHOUT_EFFECT: [&str; 6] = [
+    "client_encoding",
+    "gssdelegation",
+    "gsslib",
+    "krbsrvname",
+    "load_balance_hosts",
+    "sslcompression",
+];
 /// Parameters that request a protection that pravo does not provide, so they must not be ignored.
-const UNSUPPORTED: [&str; 5] = ["replication", "require_auth", "requirepeer", "sslcrl", "sslcrldir"];
+const UNSUPPORTED: [&str; 5] = [
+    "replication",
+    "require_auth",
+    "requirepeer",
+    "sslcrl",
+    "sslcrldir",
+];
 
 pub(super) struct Connector {
     /// For each server, the configurations to try.
@@ -23,22 +37,48 @@ pub(super) struct Connector {
 
 impl Connector {
     pub(super) fn new(mut parameters: Parameters) -> Result<Self, String> {
-        let servers: Vec<(Option<String>, Server)> = parameters.servers()?.into_iter().map(|server| (parameters.password(&server), server)).collect();
-        let (modes, tls) = tls::configure(&mut parameters, servers.iter().all(|(_, server)| server.is_socket()))?;
+        let servers: Vec<(Option<String>, Server)> = parameters
+            .servers()?
+            .into_iter()
+            .map(|server| (parameters.password(&server), server))
+            .collect();
+        let (modes, tls) = tls::configure(
+            &mut parameters,
+            servers.iter().all(|(_, server)| server.is_socket()),
+        )?;
         let targets = targets(parameters.take("target_session_attrs").as_deref())?;
         let common = common(parameters)?;
         let mut attempts = Vec::new();
-        for (target, (password, server)) in targets.iter().flat_map(|target| servers.iter().map(move |server| (*target, server))) {
+        for (target, (password, server)) in targets
+            .iter()
+            .flat_map(|target| servers.iter().map(move |server| (*target, server)))
+        {
             let mut config = common.clone();
-            config.host(&server.host).port(server.port).target_session_attrs(target);
+            config
+                .host(&server.host)
+                .port(server.port)
+                .target_session_attrs(target);
             if let Some(address) = &server.address {
-                config.hostaddr(address.parse().map_err(|_| "its hostaddr is not an IP address")?);
+                config.hostaddr(
+                    address
+                        .parse()
+                        .map_err(|_| "its hostaddr is not an IP address")?,
+                );
             }
             if let Some(password) = password {
                 config.password(password);
             }
-            let modes = if server.is_socket() { &[SslMode::Disable] } else { modes };
-            attempts.push(modes.iter().map(|mode| config.clone().ssl_mode(*mode).clone()).collect());
+            let modes = if server.is_socket() {
+                &[SslMode::Disable]
+            } else {
+                modes
+            };
+            attempts.push(
+                modes
+                    .iter()
+                    .map(|mode| config.clone().ssl_mode(*mode).clone())
+                    .collect(),
+            );
         }
         Ok(Self { attempts, tls })
     }
@@ -63,14 +103,23 @@ impl Connector {
                 }
             }
         }
-        let first = faults.iter().find(|fault| !matches!(fault, Fault::Unavailable(_))).or(faults.first());
-        Err(first.cloned().unwrap_or_else(|| Fault::Refused("no server is specified".to_owned())))
+        let first = faults
+            .iter()
+            .find(|fault| !matches!(fault, Fault::Unavailable(_)))
+            .or(faults.first());
+        Err(first
+            .cloned()
+            .unwrap_or_else(|| Fault::Refused("no server is specified".to_owned())))
     }
 }
 
 fn fault(error: tokio_postgres::Error) -> Fault {
     if causes(&error).any(|cause| cause.to_string() == "password missing") {
-        return Fault::Denied("the server asks for a password: put it in the url, PGPASSWORD, or ~/.pgpass with mode 0600".to_owned());
+        return Fault::Denied(
+            "the server asks for a password: put it in the url, PGPASSWORD, or ~/.pgpass with \
+             mode 0600"
+                .to_owned(),
+        );
     }
     error.into()
 }
@@ -88,24 +137,54 @@ fn targets(wanted: Option<&str>) -> Result<&'static [TargetSessionAttrs], String
 
 /// The configuration that all servers share.
 fn common(mut parameters: Parameters) -> Result<Config, String> {
-    if parameters.take("gssencmode").is_some_and(|mode| mode == "require") {
+    if parameters
+        .take("gssencmode")
+        .is_some_and(|mode| mode == "require")
+    {
         return Err("pravo does not support gssencmode=require; use sslmode instead".to_owned());
     }
     if let Some(key) = UNSUPPORTED.iter().find(|key| parameters.get(key).is_some()) {
-        return Err(format!("pravo does not support the connection parameter {key}"));
+        return Err(format!(
+            "pravo does not support the connection parameter {key}"
+        ));
     }
     // libpq measures this in milliseconds, and `tokio_postgres` in seconds.
-    let user_timeout =
-        parameters.take("tcp_user_timeout").map(|text| text.parse::<u64>().map_err(|_| "tcp_user_timeout is not a number")).transpose()?;
+    let user_timeout = parameters
+        .take("tcp_user_timeout")
+        .map(|text| {
+            text.parse::<u64>()
+                .map_err(|_| "tcp_user_timeout is not a number")
+        })
+        .transpose()?;
     let fallback_name = parameters.take("fallback_application_name");
     let mut pairs = parameters.into_pairs();
-    pairs.retain(|key, _| !WITHOUT_EFFECT.iter().chain(&["host", "hostaddr", "port", "password", "passfile"]).any(|handled| handled == key));
-    pairs.entry("application_name".to_owned()).or_insert(fallback_name.unwrap_or_else(|| "pravo".to_owned()));
-    if let Some(count) = pairs.remove("keepalives_count").filter(|count| count != "0") {
+    pairs.retain(|key, _| {
+        !WITHOUT_EFFECT
+            .iter()
+            .chain(&["host", "hostaddr", "port", "password", "passfile"])
+            .any(|handled| handled == key)
+    });
+    pairs
+        .entry("application_name".to_owned())
+        .or_insert(fallback_name.unwrap_or_else(|| "pravo".to_owned()));
+    if let Some(count) = pairs
+        .remove("keepalives_count")
+        .filter(|count| count != "0")
+    {
         pairs.insert("keepalives_retries".to_owned(), count);
     }
-    let text: String = pairs.iter().map(|(key, value)| format!("{key}='{}' ", value.replace('\\', r"\\").replace('\'', r"\'"))).collect();
-    let mut config: Config = text.parse().map_err(|error: tokio_postgres::Error| root_cause(&error))?;
+    let text: String = pairs
+        .iter()
+        .map(|(key, value)| {
+            format!(
+                "{key}='{}' ",
+                value.replace('\\', r"\\").replace('\'', r"\'")
+            )
+        })
+        .collect();
+    let mut config: Config = text
+        .parse()
+        .map_err(|error: tokio_postgres::Error| root_cause(&error))?;
     if let Some(milliseconds) = user_timeout.filter(|milliseconds| *milliseconds > 0) {
         config.tcp_user_timeout(Duration::from_millis(milliseconds));
     }

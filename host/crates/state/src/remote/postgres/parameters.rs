@@ -1,4 +1,5 @@
-//! Resolves connection parameters like psql: the URL takes precedence over the named service, and the service over variables.
+//! Resolves connection parameters like psql: the URL takes precedence over the named service, and
+//! the service over variables.
 
 use std::fmt;
 use std::path::Path;
@@ -42,7 +43,8 @@ const VARIABLES: [(&str, &str); 27] = [
 const SOCKET_DIRECTORIES: [&str; 2] = ["/var/run/postgresql", "/tmp"];
 const DEFAULT_PORT: u16 = 5432;
 
-/// The code that handles a parameter removes it, so that any unknown parameter is left over and can be rejected.
+/// The code that handles a parameter removes it, so that any unknown parameter is left over and can
+/// be rejected.
 pub(super) struct Parameters {
     pairs: Pairs,
     /// Where the files that they name are looked up.
@@ -66,24 +68,40 @@ impl Server {
 
 impl fmt::Display for Server {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.address.as_ref().unwrap_or(&self.host), self.port)
+        write!(
+            f,
+            "{}:{}",
+            self.address.as_ref().unwrap_or(&self.host),
+            self.port
+        )
     }
 }
 
 impl Parameters {
     pub(super) fn resolve(url: &str, environment: &Environment) -> Result<Self, String> {
-        let mut given = syntax::parse(url)
-            .ok_or("its url is neither of the form postgres://USER:PASSWORD@HOST:PORT/DATABASE?NAME=VALUE nor a list of NAME=VALUE")?;
+        let mut given = syntax::parse(url).ok_or(
+            "its url is neither of the form \
+             postgres://USER:PASSWORD@HOST:PORT/DATABASE?NAME=VALUE nor a list of NAME=VALUE",
+        )?;
         let variable = |name: &str| environment.text(name).map(str::to_owned);
-        let mut pairs: Pairs = VARIABLES.iter().filter_map(|(key, name)| Some(((*key).to_owned(), variable(name)?))).collect();
+        let mut pairs: Pairs = VARIABLES
+            .iter()
+            .filter_map(|(key, name)| Some(((*key).to_owned(), variable(name)?)))
+            .collect();
         if let Some(service) = given.remove("service").or_else(|| variable("PGSERVICE")) {
             pairs.extend(files::service(&service, environment)?);
         }
         pairs.extend(given);
         if !pairs.contains_key("user") {
-            pairs.insert("user".to_owned(), whoami::username().map_err(|_| "no user is specified: set its url, or PGUSER")?);
+            pairs.insert(
+                "user".to_owned(),
+                whoami::username().map_err(|_| "no user is specified: set its url, or PGUSER")?,
+            );
         }
-        Ok(Self { pairs, environment: environment.clone() })
+        Ok(Self {
+            pairs,
+            environment: environment.clone(),
+        })
     }
 
     pub(super) fn get(&self, key: &str) -> Option<&str> {
@@ -103,30 +121,67 @@ impl Parameters {
     }
 
     pub(super) fn servers(&self) -> Result<Vec<Server>, String> {
-        let [hosts, addresses, ports] =
-            ["host", "hostaddr", "port"].map(|key| Vec::from_iter(self.get(key).into_iter().flat_map(|list| list.split(','))));
+        let [hosts, addresses, ports] = ["host", "hostaddr", "port"]
+            .map(|key| Vec::from_iter(self.get(key).into_iter().flat_map(|list| list.split(','))));
         let count = hosts.len().max(addresses.len()).max(1);
-        if ![0, count].contains(&hosts.len()) || ![0, count].contains(&addresses.len()) || ![0, 1, count].contains(&ports.len()) {
+        if ![0, count].contains(&hosts.len())
+            || ![0, count].contains(&addresses.len())
+            || ![0, 1, count].contains(&ports.len())
+        {
             return Err("host, hostaddr and port list different numbers of servers".to_owned());
         }
         let server = |index| {
-            let at = |list: &[&str], index: usize| list.get(index).map(|item| item.trim().to_owned()).filter(|item| !item.is_empty());
-            let port = at(&ports, if ports.len() == 1 { 0 } else { index }).map_or(Ok(DEFAULT_PORT), |port| port.parse());
-            let (port, address) = (port.map_err(|_| "its port is not a number from 1 to 65535")?, at(&addresses, index));
-            let host = at(&hosts, index).or_else(|| address.clone()).or_else(|| local_socket(port));
-            Ok(Server { host: host.ok_or("no server is specified: set its url, or PGHOST")?, address, port })
+            let at = |list: &[&str], index: usize| {
+                list.get(index)
+                    .map(|item| item.trim().to_owned())
+                    .filter(|item| !item.is_empty())
+            };
+            let port = at(&ports, if ports.len() == 1 { 0 } else { index })
+                .map_or(Ok(DEFAULT_PORT), |port| port.parse());
+            let (port, address) = (
+                port.map_err(|_| "its port is not a number from 1 to 65535")?,
+                at(&addresses, index),
+            );
+            let host = at(&hosts, index)
+                .or_else(|| address.clone())
+                .or_else(|| local_socket(port));
+            Ok(Server {
+                host: host.ok_or("no server is specified: set its url, or PGHOST")?,
+                address,
+                port,
+            })
         };
         (0..count).map(server).collect()
     }
 
     /// The explicit password, or else the server's entry in the password file.
     pub(super) fn password(&self, server: &Server) -> Option<String> {
-        let stored =
-            |host| files::password(self.get("passfile"), [host, &server.port.to_string(), self.database(), self.get("user")?], &self.environment);
-        self.get("password").map(str::to_owned).or_else(|| stored(&server.host)).or_else(|| server.is_socket().then(|| stored("localhost"))?)
+        let stored = |host| {
+            files::password(
+                self.get("passfile"),
+                [
+                    host,
+                    &server.port.to_string(),
+                    self.database(),
+                    self.get("user")?,
+                ],
+                &self.environment,
+            )
+        };
+        self.get("password")
+            .map(str::to_owned)
+            .or_else(|| stored(&server.host))
+            .or_else(|| server.is_socket().then(|| stored("localhost"))?)
     }
 }
 
 fn local_socket(port: u16) -> Option<String> {
-    SOCKET_DIRECTORIES.into_iter().find(|directory| Path::new(directory).join(format!(".s.PGSQL.{port}")).exists()).map(str::to_owned)
+    SOCKET_DIRECTORIES
+        .into_iter()
+        .find(|directory| {
+            Path::new(directory)
+                .join(format!(".s.PGSQL.{port}"))
+                .exists()
+        })
+        .map(str::to_owned)
 }

@@ -9,7 +9,10 @@ pub(super) type Pairs = BTreeMap<String, String>;
 /// Parses a connection string. Parameters with empty values are omitted.
 pub(super) fn parse(text: &str) -> Option<Pairs> {
     let text = text.trim();
-    let mut pairs = match text.strip_prefix("postgres://").or_else(|| text.strip_prefix("postgresql://")) {
+    let mut pairs = match text
+        .strip_prefix("postgres://")
+        .or_else(|| text.strip_prefix("postgresql://"))
+    {
         Some(rest) => url(rest)?,
         None => keywords(text)?,
     };
@@ -22,37 +25,85 @@ fn split(text: &str, separator: char) -> (&str, &str) {
 }
 
 fn is_keyword(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
+    !text.is_empty()
+        && text
+            .bytes()
+            .all(|byte| byte.is_ascii_lowercase() || byte == b'_')
 }
 
-/// These are not standard URLs: they may name several hosts, or a user and no host, and a password may contain a `?`.
+/// These are not standard URLs: they may name several hosts, or a user and no host, and a password
+/// may contain a `?`.
 fn url(text: &str) -> Option<Pairs> {
-    let (rest, query) = query_start(text).map_or(Some((text, "")), |start| text.get(..start).zip(text.get(start + 1..)))?;
+    let (rest, query) = query_start(text).map_or(Some((text, "")), |start| {
+        text.get(..start).zip(text.get(start + 1..))
+    })?;
     let (authority, database) = split(rest, '/');
     let (login, servers) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = split(login, ':');
-    let servers = servers.split(',').map(|server| server.rsplit_once(':').filter(|_| !server.ends_with(']')).unwrap_or((server, "")));
-    let (hosts, ports): (Vec<&str>, Vec<&str>) = servers.map(|(host, port)| (host.trim_matches(['[', ']']), port)).unzip();
+    let servers = servers.split(',').map(|server| {
+        server
+            .rsplit_once(':')
+            .filter(|_| !server.ends_with(']'))
+            .unwrap_or((server, ""))
+    });
+    let (hosts, ports): (Vec<&str>, Vec<&str>) = servers
+        .map(|(host, port)| (host.trim_matches(['[', ']']), port))
+        .unzip();
     let (hosts, ports) = (hosts.join(","), ports.join(","));
-    let parts = [("user", user), ("password", password), ("host", &hosts), ("port", &ports), ("dbname", database)];
-    let options = query.split('&').map(|pair| if pair == "ssl=true" { ("sslmode", "require") } else { split(pair, '=') });
-    let given = parts.into_iter().chain(options).filter(|(_, value)| !value.is_empty());
-    given.map(|(key, value)| Some((is_keyword(key).then(|| key.to_owned())?, percent_decode_str(value).decode_utf8().ok()?.into_owned()))).collect()
+    let parts = [
+        ("user", user),
+        ("password", password),
+        ("host", &hosts),
+        ("port", &ports),
+        ("dbname", database),
+    ];
+    let options = query.split('&').map(|pair| {
+        if pair == "ssl=true" {
+            ("sslmode", "require")
+        } else {
+            split(pair, '=')
+        }
+    });
+    let given = parts
+        .into_iter()
+        .chain(options)
+        .filter(|(_, value)| !value.is_empty());
+    given
+        .map(|(key, value)| {
+            Some((
+                is_keyword(key).then(|| key.to_owned())?,
+                percent_decode_str(value).decode_utf8().ok()?.into_owned(),
+            ))
+        })
+        .collect()
 }
 
 /// The first `?` that is not part of the login.
 fn query_start(text: &str) -> Option<usize> {
     // In `db?user=me@example.com`, the `@` does not mark the end of a login.
-    let is_login = |(before, _): &(&str, &str)| !["user=", "password="].iter().any(|key| split(before, '?').1.contains(key));
-    let login = split(text, '/').0.split_once('@').filter(is_login).map_or(0, |(login, _)| login.len());
+    let is_login = |(before, _): &(&str, &str)| {
+        !["user=", "password="]
+            .iter()
+            .any(|key| split(before, '?').1.contains(key))
+    };
+    let login = split(text, '/')
+        .0
+        .split_once('@')
+        .filter(is_login)
+        .map_or(0, |(login, _)| login.len());
     Some(login + text.get(login..)?.find('?')?)
 }
 
 fn keywords(mut text: &str) -> Option<Pairs> {
     let mut pairs = Pairs::new();
     while !text.is_empty() {
-        let (key, rest) = text.split_once('=').map(|(key, rest)| (key.trim_end(), rest.trim_start())).filter(|(key, _)| is_keyword(key))?;
-        let (is_quoted, rest) = rest.strip_prefix('\'').map_or((false, rest), |rest| (true, rest));
+        let (key, rest) = text
+            .split_once('=')
+            .map(|(key, rest)| (key.trim_end(), rest.trim_start()))
+            .filter(|(key, _)| is_keyword(key))?;
+        let (is_quoted, rest) = rest
+            .strip_prefix('\'')
+            .map_or((false, rest), |rest| (true, rest));
         let (mut value, mut characters) = (String::new(), rest.chars());
         loop {
             match characters.next() {
@@ -78,17 +129,45 @@ mod tests {
         for (text, expected) in [
             ("", ""),
             ("postgres://", ""),
-            ("postgresql://me:p%40ss@db/infra?sslmode=require", "dbname=infra host=db password=p@ss sslmode=require user=me "),
+            (
+                "postgresql://me:p%40ss@db/infra?sslmode=require",
+                "dbname=infra host=db password=p@ss sslmode=require user=me ",
+            ),
             ("postgres://a:1,[::1]:2", "host=a,::1 port=1,2 "),
-            ("postgres://me@/infra?host=/run/db", "dbname=infra host=/run/db user=me "),
-            ("postgres://me:a?b=c@db?ssl=true\n", "host=db password=a?b=c sslmode=require user=me "),
+            (
+                "postgres://me@/infra?host=/run/db",
+                "dbname=infra host=/run/db user=me ",
+            ),
+            (
+                "postgres://me:a?b=c@db?ssl=true\n",
+                "host=db password=a?b=c sslmode=require user=me ",
+            ),
             ("postgres://me:a@b@db", "host=db password=a@b user=me "),
-            ("postgres://db:1?user=me@example.com", "host=db port=1 user=me@example.com "),
-            (r"host = db password='a \'b\\' user=m\ e options=''", r"host=db password=a 'b\ user=m e "),
+            (
+                "postgres://db:1?user=me@example.com",
+                "host=db port=1 user=me@example.com ",
+            ),
+            (
+                r"host = db password='a \'b\\' user=m\ e options=''",
+                r"host=db password=a 'b\ user=m e ",
+            ),
         ] {
-            assert_eq!(parse(text).unwrap().iter().map(|(key, value)| format!("{key}={value} ")).collect::<String>(), expected);
+            assert_eq!(
+                parse(text)
+                    .unwrap()
+                    .iter()
+                    .map(|(key, value)| format!("{key}={value} "))
+                    .collect::<String>(),
+                expected
+            );
         }
-        for text in ["mysql://db", "mysql://db?a=b", "host='db", "host=db infra", "postgres://db?%FF=1"] {
+        for text in [
+            "mysql://db",
+            "mysql://db?a=b",
+            "host='db",
+            "host=db infra",
+            "postgres://db?%FF=1",
+        ] {
             assert_eq!(parse(text), None, "{text}");
         }
     }

@@ -1,7 +1,7 @@
 //! What a schema allows to be written in a block.
 //!
-//! An attribute that holds objects may be written as blocks too. Terraform allows that for its old SDK, and the bundled providers have
-//! such attributes where their originals have blocks.
+//! An attribute that holds objects may be written as blocks too. Terraform allows that for its old
+//! SDK, and the bundled providers have such attributes where their originals have blocks.
 
 use std::collections::BTreeMap;
 
@@ -37,7 +37,12 @@ pub(super) struct Blocks<'s> {
 
 impl<'s> Blocks<'s> {
     fn new(nesting: Nesting, members: Members<'s>) -> Self {
-        Self { nesting, members, minimum: 0, maximum: matches!(nesting, Nesting::Single | Nesting::Group).then_some(1) }
+        Self {
+            nesting,
+            members,
+            minimum: 0,
+            maximum: matches!(nesting, Nesting::Single | Nesting::Group).then_some(1),
+        }
     }
 }
 
@@ -48,17 +53,28 @@ impl<'s> Member<'s> {
 
     fn as_blocks(self) -> Option<Blocks<'s>> {
         let ty = match self {
-            Self::Attribute(Attribute { kind: AttributeKind::Nested(nesting, inner), .. }) => {
+            Self::Attribute(Attribute {
+                kind: AttributeKind::Nested(nesting, inner),
+                ..
+            }) => {
                 return Some(Blocks::new(*nesting, Members::Attributes(inner)));
             }
-            Self::Attribute(Attribute { kind: AttributeKind::Type(ty), .. }) | Self::Field(ty) => ty,
+            Self::Attribute(Attribute {
+                kind: AttributeKind::Type(ty),
+                ..
+            })
+            | Self::Field(ty) => ty,
         };
         let (nesting, element) = match ty {
             Type::List(element) => (Nesting::List, &**element),
             Type::Set(element) => (Nesting::Set, &**element),
             single => (Nesting::Single, single),
         };
-        if let Type::Object(fields) = element { Some(Blocks::new(nesting, Members::Fields(fields))) } else { None }
+        if let Type::Object(fields) = element {
+            Some(Blocks::new(nesting, Members::Fields(fields)))
+        } else {
+            None
+        }
     }
 }
 
@@ -77,29 +93,48 @@ impl<'s> Members<'s> {
             Self::Attributes(attributes) => (Some(attributes), None),
             Self::Fields(_) => (None, None),
         };
-        let attributes = attributes.into_iter().flatten().filter(|(_, attribute)| attribute.required).map(|(name, _)| name);
-        attributes.chain(blocks.into_iter().flatten().filter(|(_, nested)| nested.min_items > 0).map(|(name, _)| name))
+        let attributes = attributes
+            .into_iter()
+            .flatten()
+            .filter(|(_, attribute)| attribute.required)
+            .map(|(name, _)| name);
+        attributes.chain(
+            blocks
+                .into_iter()
+                .flatten()
+                .filter(|(_, nested)| nested.min_items > 0)
+                .map(|(name, _)| name),
+        )
     }
 
     /// The number of labels, if a name is that of a block.
     pub(super) fn labels(self, name: &str) -> Option<usize> {
         match self {
             _ if name == "dynamic" && self.member(name).is_none() => Some(1),
-            Self::Block(block) => block.blocks.get(name).map(|nested| usize::from(nested.nesting == Nesting::Map)),
+            Self::Block(block) => block
+                .blocks
+                .get(name)
+                .map(|nested| usize::from(nested.nesting == Nesting::Map)),
             _ => None,
         }
     }
 
     fn member(self, name: &str) -> Option<Member<'s>> {
         match self {
-            Self::Block(Block { attributes, .. }) | Self::Attributes(attributes) => attributes.get(name).map(Member::Attribute),
+            Self::Block(Block { attributes, .. }) | Self::Attributes(attributes) => {
+                attributes.get(name).map(Member::Attribute)
+            }
             Self::Fields(fields) => fields.get(name).map(Member::Field),
         }
     }
 
-    pub(super) fn attribute(self, Label { text: name, span }: &Label) -> Result<Member<'s>, Diagnostic> {
+    pub(super) fn attribute(
+        self,
+        Label { text: name, span }: &Label,
+    ) -> Result<Member<'s>, Diagnostic> {
         self.member(name).ok_or_else(|| match self.labels(name) {
-            Some(_) => invalid(*span, format!("`{name}` is a block, not an attribute")).with_help(format!("write `{name} {{ … }}`, without `=`")),
+            Some(_) => invalid(*span, format!("`{name}` is a block, not an attribute"))
+                .with_help(format!("write `{name} {{ … }}`, without `=`")),
             None => self.unknown(name, *span),
         })
     }
@@ -109,12 +144,24 @@ impl<'s> Members<'s> {
             && let Some(nested) = block.blocks.get(name)
         {
             let blocks = Blocks::new(nested.nesting, Members::Block(&nested.block));
-            let maximum = blocks.maximum.or(usize::try_from(nested.max_items).ok().filter(|maximum| *maximum > 0));
-            return Ok(Blocks { minimum: usize::try_from(nested.min_items).unwrap_or(usize::MAX), maximum, ..blocks });
+            let maximum = blocks.maximum.or(usize::try_from(nested.max_items)
+                .ok()
+                .filter(|maximum| *maximum > 0));
+            return Ok(Blocks {
+                minimum: usize::try_from(nested.min_items).unwrap_or(usize::MAX),
+                maximum,
+                ..blocks
+            });
         }
         let member = self.member(name).ok_or_else(|| self.unknown(name, span))?;
-        let is_attribute = || invalid(span, format!("`{name}` is an attribute, not a block")).with_help(format!("write `{name} = …`"));
-        member.as_blocks().filter(|_| !member.is_read_only()).ok_or_else(is_attribute)
+        let is_attribute = || {
+            invalid(span, format!("`{name}` is an attribute, not a block"))
+                .with_help(format!("write `{name} = …`"))
+        };
+        member
+            .as_blocks()
+            .filter(|_| !member.is_read_only())
+            .ok_or_else(is_attribute)
     }
 
     fn unknown(self, name: &str, span: Span) -> Diagnostic {

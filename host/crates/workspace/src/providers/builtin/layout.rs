@@ -1,4 +1,5 @@
-//! Writes values in Terraform's syntax, laid out as Terraform does it. The text may end up in an attribute, so every byte counts.
+//! Writes values in Terraform's syntax, laid out as Terraform does it. The text may end up in an
+//! attribute, so every byte counts.
 
 use pravo_model::{Entries, Value};
 use pravo_terraform::hcl::syntax::is_identifier;
@@ -27,7 +28,10 @@ struct Line {
 impl Line {
     /// The width of its key, if its equals sign is aligned with those next to it.
     fn aligned_width(&self) -> Option<usize> {
-        self.key.as_ref().filter(|_| self.opens == 0).map(|key| key.chars().count())
+        self.key
+            .as_ref()
+            .filter(|_| self.opens == 0)
+            .map(|key| key.chars().count())
     }
 }
 
@@ -65,7 +69,11 @@ impl Lines {
 
     fn attributes(&mut self, entries: &Entries) {
         for (name, value) in entries {
-            self.current.key = Some(if is_identifier(name) { name.to_string() } else { quoted(name) });
+            self.current.key = Some(if is_identifier(name) {
+                name.to_string()
+            } else {
+                quoted(name)
+            });
             self.value(value);
             self.end_line();
         }
@@ -83,18 +91,37 @@ impl Lines {
     fn finish(mut self) -> String {
         self.end_line();
         let (mut indentation, mut texts) = (Indentation::default(), Vec::new());
-        for group in self.done.chunk_by(|one, next| one.aligned_width().is_some() && next.aligned_width().is_some()) {
-            let width = group.iter().filter_map(Line::aligned_width).max().unwrap_or(0);
+        for group in self
+            .done
+            .chunk_by(|one, next| one.aligned_width().is_some() && next.aligned_width().is_some())
+        {
+            let width = group
+                .iter()
+                .filter_map(Line::aligned_width)
+                .max()
+                .unwrap_or(0);
             for Line { key, text, opens } in group {
-                let key = key.as_ref().map(|key| format!("{key}{} = ", " ".repeat(width.saturating_sub(key.chars().count())))).unwrap_or_default();
-                texts.push(format!("{}{key}{text}", "  ".repeat(indentation.level(*opens))));
+                let key = key
+                    .as_ref()
+                    .map(|key| {
+                        format!(
+                            "{key}{} = ",
+                            " ".repeat(width.saturating_sub(key.chars().count()))
+                        )
+                    })
+                    .unwrap_or_default();
+                texts.push(format!(
+                    "{}{key}{text}",
+                    "  ".repeat(indentation.level(*opens))
+                ));
             }
         }
         texts.join("\n")
     }
 }
 
-/// The brackets that are still open, for each line that has opened some. Such a line adds one level, however many they are.
+/// The brackets that are still open, for each line that has opened some. Such a line adds one
+/// level, however many they are.
 #[derive(Default)]
 struct Indentation(Vec<isize>);
 
@@ -109,7 +136,10 @@ impl Indentation {
         while let Some(open) = self.0.pop_if(|open| *open <= closes) {
             closes -= open;
         }
-        self.0.last_mut().into_iter().for_each(|open| *open -= closes);
+        self.0
+            .last_mut()
+            .into_iter()
+            .for_each(|open| *open -= closes);
         self.0.len()
     }
 }
@@ -118,7 +148,9 @@ fn quoted(text: &str) -> String {
     let mut quoted = String::from('"');
     for character in text.replace("${", "$${").replace("%{", "%%{").chars() {
         match u32::from(character) {
-            _ if matches!(character, '"' | '\\' | '\n' | '\r' | '\t') => quoted.extend(character.escape_default()),
+            _ if matches!(character, '"' | '\\' | '\n' | '\r' | '\t') => {
+                quoted.extend(character.escape_default())
+            }
             _ if is_printable(character) => quoted.push(character),
             code @ ..=0xffff => quoted.push_str(&format!("\\u{code:04x}")),
             code => quoted.push_str(&format!("\\U{code:08x}")),
@@ -127,7 +159,8 @@ fn quoted(text: &str) -> String {
     quoted + "\""
 }
 
-/// The standard library has this table only behind `escape_debug`, which treats a combining mark at the start of a text differently.
+/// The standard library has this table only behind `escape_debug`, which treats a combining mark at
+/// the start of a text differently.
 fn is_printable(character: char) -> bool {
     character == '\'' || String::from_iter([' ', character]).escape_debug().count() == 2
 }

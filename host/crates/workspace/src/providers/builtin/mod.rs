@@ -1,4 +1,5 @@
-//! The provider that Terraform has built in. It is part of pravo too, so it needs no installation, lock or approval.
+//! The provider that Terraform has built in. It is part of pravo too, so it needs no installation,
+//! lock or approval.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -16,15 +17,18 @@ use std::sync::{Arc, LazyLock};
 
 use async_trait::async_trait;
 use pravo_model::provider::{
-    ApplyRequest, Called, CurrentObject, MoveRequest, OpenedEphemeral, PlanRequest, PlannedObject, Progress, Provider, ProviderFailure, Reply,
-    StoredObject, Subject,
+    ApplyRequest, Called, CurrentObject, MoveRequest, OpenedEphemeral, PlanRequest, PlannedObject,
+    Progress, Provider, ProviderFailure, Reply, StoredObject, Subject,
 };
-use pravo_model::schema::{Attribute, AttributeKind, ProviderSchema, SCHEMA_FORMAT, TerraformFeatures};
+use pravo_model::schema::{
+    Attribute, AttributeKind, ProviderSchema, SCHEMA_FORMAT, TerraformFeatures,
+};
 use pravo_model::{Type, Value};
 
 use crate::Loader;
 
-/// Takes the place of a hash in fingerprints, so it has to change whenever an unchanged resource would be planned differently.
+/// Takes the place of a hash in fingerprints, so it has to change whenever an unchanged resource
+/// would be planned differently.
 pub(super) const VERSION: &str = "1.0.0";
 
 const NO_EPHEMERALS: &str = "the provider terraform has no ephemeral resources";
@@ -37,7 +41,10 @@ pub(crate) fn schema() -> Arc<ProviderSchema> {
             resources: [("terraform_data".to_owned(), data::schema())].into(),
             data_sources: [("terraform_remote_state".to_owned(), remote_state::schema())].into(),
             functions: functions::schemas(),
-            terraform: Some(TerraformFeatures { moves: true, ..TerraformFeatures::default() }),
+            terraform: Some(TerraformFeatures {
+                moves: true,
+                ..TerraformFeatures::default()
+            }),
             ..ProviderSchema::default()
         })
     });
@@ -45,18 +52,27 @@ pub(crate) fn schema() -> Arc<ProviderSchema> {
 }
 
 fn optional(kind: Type, description: &str) -> Attribute {
-    Attribute { optional: true, description: description.to_owned(), ..Attribute::new(AttributeKind::Type(kind)) }
+    Attribute {
+        optional: true,
+        description: description.to_owned(),
+        ..Attribute::new(AttributeKind::Type(kind))
+    }
 }
 
 fn computed(kind: Type, description: &str) -> Attribute {
-    Attribute { optional: false, computed: true, ..optional(kind, description) }
+    Attribute {
+        optional: false,
+        computed: true,
+        ..optional(kind, description)
+    }
 }
 
 fn reply<T>(result: Result<T, String>) -> Called<T> {
     Ok(result.map_or_else(Reply::error, Reply::of))
 }
 
-/// It has one resource type and one data source, and the engine has checked their names against the schema.
+/// It has one resource type and one data source, and the engine has checked their names against the
+/// schema.
 pub(super) struct Builtin {
     /// Without one, it reads no states.
     loader: Option<Loader>,
@@ -64,11 +80,14 @@ pub(super) struct Builtin {
 
 impl Builtin {
     pub(super) fn new(loader: Loader) -> Self {
-        Self { loader: Some(loader) }
+        Self {
+            loader: Some(loader),
+        }
     }
 }
 
-/// The built-in provider without `terraform_remote_state`, which leaves it no access to files or the network.
+/// The built-in provider without `terraform_remote_state`, which leaves it no access to files or
+/// the network.
 pub fn offline_builtin() -> Arc<dyn Provider> {
     Arc::new(Builtin { loader: None })
 }
@@ -91,15 +110,28 @@ impl Provider for Builtin {
         reply(data::decode(stored))
     }
 
-    async fn read(&self, _type_name: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
+    async fn read(
+        &self,
+        _type_name: &str,
+        objects: &[CurrentObject],
+    ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         Ok(objects.iter().cloned().map(Reply::of).collect())
     }
 
-    async fn plan(&self, _type_name: &str, requests: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
+    async fn plan(
+        &self,
+        _type_name: &str,
+        requests: &[PlanRequest],
+    ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         Ok(requests.iter().map(data::plan).map(Reply::of).collect())
     }
 
-    async fn apply(&self, _type_name: &str, request: &ApplyRequest, _progress: Progress) -> Called<CurrentObject> {
+    async fn apply(
+        &self,
+        _type_name: &str,
+        request: &ApplyRequest,
+        _progress: Progress,
+    ) -> Called<CurrentObject> {
         reply(data::apply(&request.planned).map(current))
     }
 
@@ -112,7 +144,10 @@ impl Provider for Builtin {
     }
 
     async fn read_data(&self, _type_name: &str, config: &Value) -> Called<Value> {
-        Ok(self.loader.as_ref().map_or_else(|| Reply::error("no state may be read here"), |loader| remote_state::read(loader, config)))
+        Ok(self.loader.as_ref().map_or_else(
+            || Reply::error("no state may be read here"),
+            |loader| remote_state::read(loader, config),
+        ))
     }
 
     async fn open(&self, _type_name: &str, _config: &Value) -> Called<OpenedEphemeral> {
@@ -135,5 +170,8 @@ impl Provider for Builtin {
 }
 
 fn current(value: Value) -> CurrentObject {
-    CurrentObject { value, private: Vec::new() }
+    CurrentObject {
+        value,
+        private: Vec::new(),
+    }
 }

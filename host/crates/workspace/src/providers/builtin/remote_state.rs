@@ -1,4 +1,5 @@
-//! The data source `terraform_remote_state`, which reads the outputs of a Terraform state or what another root publishes.
+//! The data source `terraform_remote_state`, which reads the outputs of a Terraform state or what
+//! another root publishes.
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::{ProviderDiagnostic, Reply};
@@ -39,17 +40,71 @@ const CREDENTIALS: [&str; 14] = [
 
 pub(super) fn schema() -> ResourceSchema {
     let attributes = [
-        ("backend", Attribute { required: true, optional: false, ..optional(Type::String, "The kind of backend that holds the state.") }),
-        ("config", optional(Type::Dynamic, "The settings of that backend.")),
-        ("defaults", optional(Type::Dynamic, "Values for the outputs that the state lacks.")),
-        ("workspace", optional(Type::String, "The workspace whose state is read.")),
-        (OUTPUTS, computed(Type::Dynamic, "The outputs of the root module that are not sensitive.")),
-        (SENSITIVE_OUTPUTS, Attribute { sensitive: true, ..computed(Type::Dynamic, "The others. In HCL, they are part of `outputs`.") }),
-        (OUTPUT_TYPES, computed(Type::Map(Type::String.into()), "The types of the outputs, as JSON.")),
+        (
+            "backend",
+            Attribute {
+                required: true,
+                optional: false,
+                ..optional(Type::String, "The kind of backend that holds the state.")
+            },
+        ),
+        (
+            "config",
+            optional(Type::Dynamic, "The settings of that backend."),
+        ),
+        (
+            "defaults",
+            optional(
+                Type::Dynamic,
+                "Values for the outputs that the state lacks.",
+            ),
+        ),
+        (
+            "workspace",
+            optional(Type::String, "The workspace whose state is read."),
+        ),
+        (
+            OUTPUTS,
+            computed(
+                Type::Dynamic,
+                "The outputs of the root module that are not sensitive.",
+            ),
+        ),
+        (
+            SENSITIVE_OUTPUTS,
+            Attribute {
+                sensitive: true,
+                ..computed(
+                    Type::Dynamic,
+                    "The others. In HCL, they are part of `outputs`.",
+                )
+            },
+        ),
+        (
+            OUTPUT_TYPES,
+            computed(
+                Type::Map(Type::String.into()),
+                "The types of the outputs, as JSON.",
+            ),
+        ),
     ];
-    let attributes = attributes.into_iter().map(|(name, attribute)| (name.into(), attribute)).collect();
-    let credentials = SensitiveRule { within: "config".to_owned(), paths: CREDENTIALS.map(str::to_owned).into(), ..SensitiveRule::default() };
-    ResourceSchema { block: Block { attributes, ..Block::default() }, sensitive_rules: vec![credentials], ..ResourceSchema::default() }
+    let attributes = attributes
+        .into_iter()
+        .map(|(name, attribute)| (name.into(), attribute))
+        .collect();
+    let credentials = SensitiveRule {
+        within: "config".to_owned(),
+        paths: CREDENTIALS.map(str::to_owned).into(),
+        ..SensitiveRule::default()
+    };
+    ResourceSchema {
+        block: Block {
+            attributes,
+            ..Block::default()
+        },
+        sensitive_rules: vec![credentials],
+        ..ResourceSchema::default()
+    }
 }
 
 #[derive(Default)]
@@ -61,43 +116,90 @@ struct Outputs {
 
 impl Outputs {
     fn add(&mut self, name: &str, value: Value, is_sensitive: bool) {
-        if is_sensitive { &mut self.sensitive } else { &mut self.plain }.insert(name.into(), value);
+        if is_sensitive {
+            &mut self.sensitive
+        } else {
+            &mut self.plain
+        }
+        .insert(name.into(), value);
     }
 }
 
-/// Returns `config`, which is complete and known, with the outputs filled in. The mount adds the defaults, because it knows their types.
+/// Returns `config`, which is complete and known, with the outputs filled in. The mount adds the
+/// defaults, because it knows their types.
 pub(super) fn read(loader: &Loader, config: &Value) -> Reply<Value> {
     match blocking(|| outputs(loader, config)) {
-        Ok(Outputs { plain, sensitive, types }) => {
+        Ok(Outputs {
+            plain,
+            sensitive,
+            types,
+        }) => {
             let mut result = config.as_map().cloned().unwrap_or_default();
-            result
-                .extend([(OUTPUTS, plain), (SENSITIVE_OUTPUTS, sensitive), (OUTPUT_TYPES, types)].map(|(name, map)| (name.into(), Value::Map(map))));
+            result.extend(
+                [
+                    (OUTPUTS, plain),
+                    (SENSITIVE_OUTPUTS, sensitive),
+                    (OUTPUT_TYPES, types),
+                ]
+                .map(|(name, map)| (name.into(), Value::Map(map))),
+            );
             Reply::of(Value::Map(result))
         }
         Err(failure) => {
-            let convert = |Diagnostic { summary, help, .. }| ProviderDiagnostic { error: true, summary, detail: help, path: Path::root() };
-            Reply { value: None, diagnostics: failure.diagnostics.into_iter().map(convert).collect() }
+            let convert = |Diagnostic { summary, help, .. }| ProviderDiagnostic {
+                error: true,
+                summary,
+                detail: help,
+                path: Path::root(),
+            };
+            Reply {
+                value: None,
+                diagnostics: failure.diagnostics.into_iter().map(convert).collect(),
+            }
         }
     }
 }
 
 fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
-    if let Some(name) = ["config", "defaults"].into_iter().find(|name| !matches!(config.attribute(name), Value::Null | Value::Map(_))) {
+    if let Some(name) = ["config", "defaults"]
+        .into_iter()
+        .find(|name| !matches!(config.attribute(name), Value::Null | Value::Map(_)))
+    {
         return Err(Error::message(CODE, format!("{name} must be an object")));
     }
-    let settings = to_json(config.attribute("config")).as_object().cloned().unwrap_or_default();
-    let backend = Backend { kind: config.attribute("backend").as_str().unwrap_or_default().to_owned(), settings };
-    let workspace = config.attribute("workspace").as_str().unwrap_or(TerraformBackend::DEFAULT_WORKSPACE);
+    let settings = to_json(config.attribute("config"))
+        .as_object()
+        .cloned()
+        .unwrap_or_default();
+    let backend = Backend {
+        kind: config
+            .attribute("backend")
+            .as_str()
+            .unwrap_or_default()
+            .to_owned(),
+        settings,
+    };
+    let workspace = config
+        .attribute("workspace")
+        .as_str()
+        .unwrap_or(TerraformBackend::DEFAULT_WORKSPACE);
     if backend.kind == ROOT_BACKEND {
         return of_root(loader, &backend, workspace);
     }
     let ty = schema().block.value_type();
     let is_same = |attributes: &[u8]| {
-        json::decode_bytes(attributes, &ty).is_ok_and(|recorded| SELECTORS.iter().all(|name| recorded.attribute(name) == config.attribute(name)))
+        json::decode_bytes(attributes, &ty).is_ok_and(|recorded| {
+            SELECTORS
+                .iter()
+                .all(|name| recorded.attribute(name) == config.attribute(name))
+        })
     };
     let environment = loader.admit_backend(&backend, is_same)?;
-    let help = "check config; for another backend, save the output of terraform state pull and read that with the backend local";
-    let source = backend.open(workspace, loader.directory(), loader.scope(), &environment).map_err(|error| Error::of(error.with_help(help)))?;
+    let help = "check config; for another backend, save the output of terraform state pull and \
+                read that with the backend local";
+    let source = backend
+        .open(workspace, loader.directory(), loader.scope(), &environment)
+        .map_err(|error| Error::of(error.with_help(help)))?;
     let Fetched { place, text, .. } = source.fetch()?;
     of_tfstate(&text).map_err(|what| Error::message(CODE, format!("{place}: {what}")))
 }
@@ -105,33 +207,53 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
 fn of_tfstate(text: &str) -> Result<Outputs, String> {
     let mut outputs = Outputs::default();
     for (name, output) in tfstate::outputs(text)? {
-        let decoded =
-            json::decode_type_bytes(output.ty.get().as_bytes()).and_then(|ty| Ok((json::decode_bytes(output.value.get().as_bytes(), &ty)?, ty)));
-        let (value, ty) = decoded.map_err(|_| format!("its output {name:?} does not have the type that it states"))?;
-        outputs.types.insert(name.as_str().into(), json::encode_type(&ty).to_string().into());
+        let decoded = json::decode_type_bytes(output.ty.get().as_bytes())
+            .and_then(|ty| Ok((json::decode_bytes(output.value.get().as_bytes(), &ty)?, ty)));
+        let (value, ty) = decoded
+            .map_err(|_| format!("its output {name:?} does not have the type that it states"))?;
+        outputs.types.insert(
+            name.as_str().into(),
+            json::encode_type(&ty).to_string().into(),
+        );
         outputs.add(&name, value, output.sensitive);
     }
     Ok(outputs)
 }
 
 fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Outputs, Error> {
-    let invalid = |summary: String, help: &str| Error::of(Diagnostic::error(CODE, summary).with_help(help));
+    let invalid =
+        |summary: String, help: &str| Error::of(Diagnostic::error(CODE, summary).with_help(help));
     let name = backend.settings.get("root").and_then(|name| name.as_str());
-    let Some(name) = name.filter(|_| backend.settings.len() == 1 && workspace == TerraformBackend::DEFAULT_WORKSPACE) else {
+    let Some(name) = name.filter(|_| {
+        backend.settings.len() == 1 && workspace == TerraformBackend::DEFAULT_WORKSPACE
+    }) else {
         return Err(invalid(
             format!("the backend {ROOT_BACKEND} takes only the name of a root, and no workspace"),
             r#"write config = { root = "NAME" }"#,
         ));
     };
     let roots = loader.settings()?.roots;
-    let settings = roots.get(name).ok_or_else(|| invalid(format!("$settings.roots has no root {name:?}"), "add its state there, in a .cue file"))?;
+    let settings = roots.get(name).ok_or_else(|| {
+        invalid(
+            format!("$settings.roots has no root {name:?}"),
+            "add its state there, in a .cue file",
+        )
+    })?;
     let state = loader.store(settings)?.without_warnings();
-    let unpublished = || invalid(format!("the root {name} has published nothing in the state {state}"), "apply that root with a $publish first");
+    let unpublished = || {
+        invalid(
+            format!("the root {name} has published nothing in the state {state}"),
+            "apply that root with a $publish first",
+        )
+    };
     let published = published::read(&*state.view()?)?.ok_or_else(unpublished)?;
     let mut outputs = Outputs::default();
     for (name, value) in published.value.as_map().into_iter().flatten() {
-        let covers =
-            |mark: &Path| mark.steps().first().is_none_or(|step| matches!(step, PathStep::Attribute(key) | PathStep::Key(key) if key == name));
+        let covers = |mark: &Path| {
+            mark.steps().first().is_none_or(
+                |step| matches!(step, PathStep::Attribute(key) | PathStep::Key(key) if key == name),
+            )
+        };
         outputs.add(name, value.clone(), published.sensitive.iter().any(covers));
     }
     Ok(outputs)

@@ -24,8 +24,20 @@ enum Flow {
 }
 
 /// Executes the main template, and counts its steps.
-pub(super) fn execute(templates: &Templates, data: &Value, budget: usize, steps: &mut usize) -> Result<String> {
-    let mut state = State { templates, out: String::new(), variables: Vec::new(), steps: 0, depth: 0, budget };
+pub(super) fn execute(
+    templates: &Templates,
+    data: &Value,
+    budget: usize,
+    steps: &mut usize,
+) -> Result<String> {
+    let mut state = State {
+        templates,
+        out: String::new(),
+        variables: Vec::new(),
+        steps: 0,
+        depth: 0,
+        budget,
+    };
     let dot = Some(Cow::Borrowed(data));
     let ended = state.call("", dot);
     *steps = state.steps;
@@ -43,9 +55,14 @@ struct State<'d> {
 
 impl<'d> State<'d> {
     fn call(&mut self, name: &str, dot: MaybeValue<'d>) -> Result<()> {
-        let nodes = self.templates.get(name).ok_or_else(|| error(format!("template {name:?} not defined")))?;
+        let nodes = self
+            .templates
+            .get(name)
+            .ok_or_else(|| error(format!("template {name:?} not defined")))?;
         if self.depth >= MAXIMUM_DEPTH {
-            return Err(error(format!("exceeded maximum template depth ({MAXIMUM_DEPTH})")));
+            return Err(error(format!(
+                "exceeded maximum template depth ({MAXIMUM_DEPTH})"
+            )));
         }
         self.depth += 1;
         // The caller's variables are out of scope.
@@ -73,7 +90,9 @@ impl<'d> State<'d> {
     fn step(&mut self) -> Result<()> {
         self.steps += 1;
         if self.steps > MAXIMUM_STEPS {
-            return Err(error(format!("the execution takes more than {MAXIMUM_STEPS} steps")));
+            return Err(error(format!(
+                "the execution takes more than {MAXIMUM_STEPS} steps"
+            )));
         }
         Ok(())
     }
@@ -112,7 +131,14 @@ impl<'d> State<'d> {
         Ok(Flow::Next)
     }
 
-    fn choose(&mut self, pipeline: &'d Pipeline, body: &'d [Node], otherwise: &'d [Node], dot: &MaybeValue<'d>, with: bool) -> Result<Flow> {
+    fn choose(
+        &mut self,
+        pipeline: &'d Pipeline,
+        body: &'d [Node],
+        otherwise: &'d [Node],
+        dot: &MaybeValue<'d>,
+        with: bool,
+    ) -> Result<Flow> {
         let outer = self.variables.len();
         let value = self.pipeline(pipeline, dot)?;
         let flow = match is_true(&value) {
@@ -124,7 +150,13 @@ impl<'d> State<'d> {
         Ok(flow)
     }
 
-    fn range(&mut self, pipeline: &'d Pipeline, body: &'d [Node], otherwise: &'d [Node], dot: &MaybeValue<'d>) -> Result<Flow> {
+    fn range(
+        &mut self,
+        pipeline: &'d Pipeline,
+        body: &'d [Node],
+        otherwise: &'d [Node],
+        dot: &MaybeValue<'d>,
+    ) -> Result<Flow> {
         let outer = self.variables.len();
         let value = self.pipeline(pipeline, dot)?;
         let mut ran = false;
@@ -146,14 +178,30 @@ impl<'d> State<'d> {
                 break;
             }
         }
-        let flow = if ran { Flow::Next } else { self.nodes(otherwise, dot)? };
+        let flow = if ran {
+            Flow::Next
+        } else {
+            self.nodes(otherwise, dot)?
+        };
         self.variables.truncate(outer);
         Ok(flow)
     }
 
-    /// Sets an existing variable. Unless `assigns` is set, only variables from index `from` on are considered.
-    fn bind(&mut self, name: &'d str, value: MaybeValue<'d>, assigns: bool, from: usize) -> Result<()> {
-        let declared = self.variables.iter_mut().skip(if assigns { 0 } else { from }).rev().find(|(own, _)| *own == name);
+    /// Sets an existing variable. Unless `assigns` is set, only variables from index `from` on are
+    /// considered.
+    fn bind(
+        &mut self,
+        name: &'d str,
+        value: MaybeValue<'d>,
+        assigns: bool,
+        from: usize,
+    ) -> Result<()> {
+        let declared = self
+            .variables
+            .iter_mut()
+            .skip(if assigns { 0 } else { from })
+            .rev()
+            .find(|(own, _)| *own == name);
         let slot = declared.ok_or_else(|| error(format!("undefined variable: ${name}")))?;
         slot.1 = value.filter(|value| **value != Value::Null);
         Ok(())
@@ -176,7 +224,12 @@ impl<'d> State<'d> {
         Ok(value)
     }
 
-    fn command(&mut self, operands: &'d [Operand], dot: &MaybeValue<'d>, last: Option<MaybeValue<'d>>) -> Result<MaybeValue<'d>> {
+    fn command(
+        &mut self,
+        operands: &'d [Operand],
+        dot: &MaybeValue<'d>,
+        last: Option<MaybeValue<'d>>,
+    ) -> Result<MaybeValue<'d>> {
         let Some((first, others)) = operands.split_first() else {
             return Ok(None);
         };
@@ -184,7 +237,9 @@ impl<'d> State<'d> {
             return self.function(name, others, dot, last);
         }
         if !others.is_empty() || last.is_some() {
-            return Err(error("can't give an argument to a value that is not a function"));
+            return Err(error(
+                "can't give an argument to a value that is not a function",
+            ));
         }
         if matches!(first, Operand::Nil) {
             return Err(error("nil is not a command"));
@@ -201,7 +256,9 @@ impl<'d> State<'d> {
             Operand::Field(names) => fields(dot.clone(), names),
             Operand::Variable(name, names) => {
                 let found = self.variables.iter().rev().find(|(own, _)| own == name);
-                let value = found.map(|(_, value)| value.clone()).ok_or_else(|| error(format!("undefined variable: ${name}")))?;
+                let value = found
+                    .map(|(_, value)| value.clone())
+                    .ok_or_else(|| error(format!("undefined variable: ${name}")))?;
                 fields(value, names)
             }
             Operand::Pipeline(pipeline, names) => fields(self.pipeline(pipeline, dot)?, names),
@@ -209,12 +266,22 @@ impl<'d> State<'d> {
         }
     }
 
-    fn function(&mut self, name: &str, operands: &'d [Operand], dot: &MaybeValue<'d>, last: Option<MaybeValue<'d>>) -> Result<MaybeValue<'d>> {
+    fn function(
+        &mut self,
+        name: &str,
+        operands: &'d [Operand],
+        dot: &MaybeValue<'d>,
+        last: Option<MaybeValue<'d>>,
+    ) -> Result<MaybeValue<'d>> {
         if name == "and" || name == "or" {
             return self.short_circuit(name == "or", operands, dot, last);
         }
         let mut arguments = Vec::new();
-        let literals: Vec<bool> = operands.iter().skip(1).map(|operand| matches!(operand, Operand::Constant(_))).collect();
+        let literals: Vec<bool> = operands
+            .iter()
+            .skip(1)
+            .map(|operand| matches!(operand, Operand::Constant(_)))
+            .collect();
         for operand in operands {
             let value = self.operand(operand, dot)?;
             arguments.push(value.unwrap_or(Cow::Owned(Value::Null)));
@@ -230,7 +297,13 @@ impl<'d> State<'d> {
         Ok(Some(Cow::Owned(result)))
     }
 
-    fn short_circuit(&mut self, or: bool, operands: &'d [Operand], dot: &MaybeValue<'d>, last: Option<MaybeValue<'d>>) -> Result<MaybeValue<'d>> {
+    fn short_circuit(
+        &mut self,
+        or: bool,
+        operands: &'d [Operand],
+        dot: &MaybeValue<'d>,
+        last: Option<MaybeValue<'d>>,
+    ) -> Result<MaybeValue<'d>> {
         if operands.is_empty() && last.is_none() {
             return Err(error("`and` and `or` need an argument"));
         }
@@ -253,12 +326,22 @@ pub(super) fn fields<'d>(value: MaybeValue<'d>, names: &[String]) -> Result<Mayb
         let Some(receiver) = value else {
             return Ok(None);
         };
-        let find = |fields: &[(std::sync::Arc<str>, Value)]| fields.iter().position(|(own, _)| **own == **name);
+        let find = |fields: &[(std::sync::Arc<str>, Value)]| {
+            fields.iter().position(|(own, _)| **own == **name)
+        };
         value = match receiver {
-            Cow::Borrowed(Value::Struct(fields)) => find(fields).and_then(|at| fields.get(at)).map(|(_, value)| Cow::Borrowed(value)),
-            Cow::Owned(Value::Struct(mut fields)) => find(&fields).map(|at| Cow::Owned(fields.swap_remove(at).1)),
+            Cow::Borrowed(Value::Struct(fields)) => find(fields)
+                .and_then(|at| fields.get(at))
+                .map(|(_, value)| Cow::Borrowed(value)),
+            Cow::Owned(Value::Struct(mut fields)) => {
+                find(&fields).map(|at| Cow::Owned(fields.swap_remove(at).1))
+            }
             other => {
-                let what = if *other == Value::Null { "nil pointer evaluating" } else { "can't evaluate field" };
+                let what = if *other == Value::Null {
+                    "nil pointer evaluating"
+                } else {
+                    "can't evaluate field"
+                };
                 return Err(error(format!("{what} {name} in {}", other.kinds())));
             }
         };
@@ -268,25 +351,44 @@ pub(super) fn fields<'d>(value: MaybeValue<'d>, names: &[String]) -> Result<Mayb
 
 type Element<'d> = (Option<Value>, MaybeValue<'d>);
 
-/// The items of a `range`: list elements or bytes with their indexes, fields sorted by name, or `0..n` for an integer.
-pub(super) fn elements(value: MaybeValue<'_>, pairs: bool) -> Result<Box<dyn Iterator<Item = Element<'_>> + '_>> {
+/// The items of a `range`: list elements or bytes with their indexes, fields sorted by name, or
+/// `0..n` for an integer.
+pub(super) fn elements(
+    value: MaybeValue<'_>,
+    pairs: bool,
+) -> Result<Box<dyn Iterator<Item = Element<'_>> + '_>> {
     let index = |at: usize| Some(Value::integer(at as i64));
     Ok(match value {
         None => Box::new(std::iter::empty()),
-        Some(Cow::Borrowed(Value::List(elements))) => {
-            Box::new(elements.iter().enumerate().map(move |(at, element)| (index(at), Some(Cow::Borrowed(element)))))
-        }
-        Some(Cow::Owned(Value::List(elements))) => {
-            Box::new(elements.into_iter().enumerate().map(move |(at, element)| (index(at), Some(Cow::Owned(element)))))
-        }
+        Some(Cow::Borrowed(Value::List(elements))) => Box::new(
+            elements
+                .iter()
+                .enumerate()
+                .map(move |(at, element)| (index(at), Some(Cow::Borrowed(element)))),
+        ),
+        Some(Cow::Owned(Value::List(elements))) => Box::new(
+            elements
+                .into_iter()
+                .enumerate()
+                .map(move |(at, element)| (index(at), Some(Cow::Owned(element)))),
+        ),
         Some(Cow::Borrowed(Value::Struct(fields))) => {
             let mut fields: Vec<_> = fields.iter().collect();
             fields.sort_by(|(a, _), (b, _)| a.cmp(b));
-            Box::new(fields.into_iter().map(|(name, value)| (Some(Value::String(name.clone())), Some(Cow::Borrowed(value)))))
+            Box::new(fields.into_iter().map(|(name, value)| {
+                (
+                    Some(Value::String(name.clone())),
+                    Some(Cow::Borrowed(value)),
+                )
+            }))
         }
         Some(Cow::Owned(Value::Struct(mut fields))) => {
             fields.sort_by(|(a, _), (b, _)| a.cmp(b));
-            Box::new(fields.into_iter().map(|(name, value)| (Some(Value::String(name)), Some(Cow::Owned(value)))))
+            Box::new(
+                fields
+                    .into_iter()
+                    .map(|(name, value)| (Some(Value::String(name)), Some(Cow::Owned(value)))),
+            )
         }
         Some(value) => match &*value {
             Value::Number(number) if number.is_integer() && !pairs => {
@@ -295,11 +397,16 @@ pub(super) fn elements(value: MaybeValue<'_>, pairs: bool) -> Result<Box<dyn Ite
             }
             Value::Bytes(bytes) => {
                 let bytes: Vec<u8> = bytes.to_vec();
-                let byte = move |(at, byte): (usize, u8)| (index(at), Some(Cow::Owned(Value::integer(i64::from(byte)))));
+                let byte = move |(at, byte): (usize, u8)| {
+                    (index(at), Some(Cow::Owned(Value::integer(i64::from(byte)))))
+                };
                 Box::new(bytes.into_iter().enumerate().map(byte))
             }
             other => {
-                return Err(error(format!("range can't iterate over a value of type {}", other.kinds())));
+                return Err(error(format!(
+                    "range can't iterate over a value of type {}",
+                    other.kinds()
+                )));
             }
         },
     })

@@ -30,19 +30,28 @@ pub(super) fn is_true(value: &MaybeValue<'_>) -> bool {
     }
 }
 
-pub(super) fn builtin(name: &str, arguments: &[&Value], literals: &[bool], budget: usize) -> Result<Value> {
+pub(super) fn builtin(
+    name: &str,
+    arguments: &[&Value],
+    literals: &[bool],
+    budget: usize,
+) -> Result<Value> {
     let text = |text: String| Ok(Value::string(text));
     let boolean = |value: bool| Ok(Value::Bool(value));
     match (name, arguments) {
         ("print", values) => text(print::sprint(values)),
         ("println", values) => text(print::sprintln(values)),
-        ("printf", [Value::String(format), values @ ..]) => text(print::sprintf(format, values, literals, budget)?),
+        ("printf", [Value::String(format), values @ ..]) => {
+            text(print::sprintf(format, values, literals, budget)?)
+        }
         ("html", values) => text(escape_html(&print::sprint(values))),
         ("js", values) => text(escape_js(&print::sprint(values))),
         ("urlquery", values) => text(escape_query(&print::sprint(values))),
         ("len", [value]) => length(value),
         ("not", [value]) => boolean(!is_true(&Some(Cow::Borrowed(*value)))),
-        ("index", [value, indexes @ ..]) => indexes.iter().try_fold((*value).clone(), |value, index| item(&value, index)),
+        ("index", [value, indexes @ ..]) => indexes
+            .iter()
+            .try_fold((*value).clone(), |value, index| item(&value, index)),
         ("slice", [value, indexes @ ..]) => slice(value, indexes),
         ("eq", [first, others @ ..]) if !others.is_empty() => {
             for other in others {
@@ -58,7 +67,9 @@ pub(super) fn builtin(name: &str, arguments: &[&Value], literals: &[bool], budge
         ("gt", [a, b]) => boolean(order(a, b)? == Ordering::Greater),
         ("ge", [a, b]) => boolean(order(a, b)? != Ordering::Less),
         ("call", _) => Err(error("call of a value that is not a function")),
-        _ => Err(error(format!("wrong number or type of arguments for {name}"))),
+        _ => Err(error(format!(
+            "wrong number or type of arguments for {name}"
+        ))),
     }
 }
 
@@ -75,25 +86,35 @@ fn length(value: &Value) -> Result<Value> {
 
 fn position(index: &Value, limit: usize) -> Result<usize> {
     let at = match index {
-        Value::Number(number) if number.is_integer() => number.to_i64().and_then(|at| usize::try_from(at).ok()),
+        Value::Number(number) if number.is_integer() => {
+            number.to_i64().and_then(|at| usize::try_from(at).ok())
+        }
         other => return Err(error(format!("cannot index with type {}", other.kinds()))),
     };
-    at.filter(|at| *at <= limit).ok_or_else(|| error("index out of range"))
+    at.filter(|at| *at <= limit)
+        .ok_or_else(|| error("index out of range"))
 }
 
 fn item(value: &Value, index: &Value) -> Result<Value> {
     let out_of_range = || error("index out of range");
     match (value, index) {
-        (Value::List(elements), index) => elements.get(position(index, elements.len())?).cloned().ok_or_else(out_of_range),
+        (Value::List(elements), index) => elements
+            .get(position(index, elements.len())?)
+            .cloned()
+            .ok_or_else(out_of_range),
         (Value::String(text), index) => {
             let byte = text.as_bytes().get(position(index, text.len())?).copied();
-            byte.map(|byte| Value::integer(i64::from(byte))).ok_or_else(out_of_range)
+            byte.map(|byte| Value::integer(i64::from(byte)))
+                .ok_or_else(out_of_range)
         }
         (Value::Bytes(bytes), index) => {
             let byte = bytes.get(position(index, bytes.len())?).copied();
-            byte.map(|byte| Value::integer(i64::from(byte))).ok_or_else(out_of_range)
+            byte.map(|byte| Value::integer(i64::from(byte)))
+                .ok_or_else(out_of_range)
         }
-        (Value::Struct(_), Value::String(name)) => Ok(value.field(name).cloned().unwrap_or(Value::Null)),
+        (Value::Struct(_), Value::String(name)) => {
+            Ok(value.field(name).cloned().unwrap_or(Value::Null))
+        }
         (Value::Null, _) => Err(error("index of untyped nil")),
         (other, _) => Err(error(format!("can't index item of type {}", other.kinds()))),
     }
@@ -105,7 +126,10 @@ fn slice(value: &Value, indexes: &[&Value]) -> Result<Value> {
         Value::Bytes(bytes) => bytes.len(),
         Value::List(elements) => elements.len(),
         other => {
-            return Err(error(format!("can't slice item of type {} this way", other.kinds())));
+            return Err(error(format!(
+                "can't slice item of type {} this way",
+                other.kinds()
+            )));
         }
     };
     let mut bounds = vec![0, length];
@@ -124,7 +148,9 @@ fn slice(value: &Value, indexes: &[&Value]) -> Result<Value> {
         _ => 0..length,
     };
     Ok(match value {
-        Value::String(text) => Value::string(String::from_utf8_lossy(text.as_bytes().get(range).unwrap_or(&[]))),
+        Value::String(text) => Value::string(String::from_utf8_lossy(
+            text.as_bytes().get(range).unwrap_or(&[]),
+        )),
         Value::Bytes(bytes) => Value::Bytes(bytes.get(range).unwrap_or(&[]).into()),
         Value::List(elements) => Value::List(elements.get(range).unwrap_or(&[]).to_vec()),
         _ => Value::Null,
@@ -132,7 +158,11 @@ fn slice(value: &Value, indexes: &[&Value]) -> Result<Value> {
 }
 
 fn incompatible(a: &Value, b: &Value) -> Failure {
-    error(format!("incompatible types for comparison: {} and {}", a.kinds(), b.kinds()))
+    error(format!(
+        "incompatible types for comparison: {} and {}",
+        a.kinds(),
+        b.kinds()
+    ))
 }
 
 fn same_kind(a: &Number, b: &Number) -> bool {
@@ -142,20 +172,27 @@ fn same_kind(a: &Number, b: &Number) -> bool {
 fn equal(a: &Value, b: &Value) -> Result<bool> {
     match (a, b) {
         (Value::Null, other) | (other, Value::Null) => Ok(*other == Value::Null),
-        (Value::Number(x), Value::Number(y)) if same_kind(x, y) => Ok(x.compare(y) == Some(Ordering::Equal)),
-        (Value::Bool(_), Value::Bool(_)) | (Value::String(_), Value::String(_)) => Ok(a == b),
-        (Value::List(_) | Value::Struct(_) | Value::Bytes(_), Value::List(_) | Value::Struct(_) | Value::Bytes(_)) => {
-            Err(error("lists and maps cannot be compared"))
+        (Value::Number(x), Value::Number(y)) if same_kind(x, y) => {
+            Ok(x.compare(y) == Some(Ordering::Equal))
         }
+        (Value::Bool(_), Value::Bool(_)) | (Value::String(_), Value::String(_)) => Ok(a == b),
+        (
+            Value::List(_) | Value::Struct(_) | Value::Bytes(_),
+            Value::List(_) | Value::Struct(_) | Value::Bytes(_),
+        ) => Err(error("lists and maps cannot be compared")),
         _ => Err(incompatible(a, b)),
     }
 }
 
 fn order(a: &Value, b: &Value) -> Result<Ordering> {
     match (a, b) {
-        (Value::Number(x), Value::Number(y)) if same_kind(x, y) => x.compare(y).ok_or_else(|| incompatible(a, b)),
+        (Value::Number(x), Value::Number(y)) if same_kind(x, y) => {
+            x.compare(y).ok_or_else(|| incompatible(a, b))
+        }
         (Value::String(x), Value::String(y)) => Ok(x.cmp(y)),
-        (Value::Number(_) | Value::String(_), Value::Number(_) | Value::String(_)) => Err(incompatible(a, b)),
+        (Value::Number(_) | Value::String(_), Value::Number(_) | Value::String(_)) => {
+            Err(incompatible(a, b))
+        }
         _ => Err(error("invalid type for comparison")),
     }
 }

@@ -16,11 +16,21 @@ pub(super) fn error(message: impl std::fmt::Display) -> Failure {
 pub(super) fn number(text: &str) -> Result<Number> {
     let invalid = || error(format!("bad number syntax: {text:?}"));
     let negative = text.starts_with('-');
-    let digits = text.strip_prefix(['-', '+']).unwrap_or(text).to_ascii_lowercase();
-    let octal = digits.len() > 1 && digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit() || byte == b'_');
-    let prefixed = [("0x", 16), ("0o", 8), ("0b", 2)].into_iter().find_map(|(prefix, radix)| Some((digits.strip_prefix(prefix)?, radix)));
+    let digits = text
+        .strip_prefix(['-', '+'])
+        .unwrap_or(text)
+        .to_ascii_lowercase();
+    let octal = digits.len() > 1
+        && digits.starts_with('0')
+        && digits
+            .bytes()
+            .all(|byte| byte.is_ascii_digit() || byte == b'_');
+    let prefixed = [("0x", 16), ("0o", 8), ("0b", 2)]
+        .into_iter()
+        .find_map(|(prefix, radix)| Some((digits.strip_prefix(prefix)?, radix)));
     if let Some((digits, radix)) = prefixed.or(octal.then_some((digits.as_str(), 8))) {
-        let value = BigInt::from_str_radix(&digits.replace('_', ""), radix).map_err(|_| invalid())?;
+        let value =
+            BigInt::from_str_radix(&digits.replace('_', ""), radix).map_err(|_| invalid())?;
         return Ok(Number::from(if negative { -value } else { value }));
     }
     if digits.ends_with(|c: char| c.is_ascii_alphabetic()) {
@@ -36,7 +46,10 @@ pub(super) fn number(text: &str) -> Result<Number> {
 }
 
 pub(super) fn character(text: &str) -> Result<Value> {
-    let inner = text.strip_prefix('\'').and_then(|text| text.strip_suffix('\'')).unwrap_or("");
+    let inner = text
+        .strip_prefix('\'')
+        .and_then(|text| text.strip_suffix('\''))
+        .unwrap_or("");
     let text = unescape(inner, '\'')?;
     let mut characters = text.chars();
     match (characters.next(), characters.next()) {
@@ -47,10 +60,18 @@ pub(super) fn character(text: &str) -> Result<Value> {
 
 /// Decodes a quoted or raw Go string literal.
 pub(super) fn unquote(text: &str) -> Result<String> {
-    if let Some(raw) = text.strip_prefix('`').and_then(|text| text.strip_suffix('`')) {
+    if let Some(raw) = text
+        .strip_prefix('`')
+        .and_then(|text| text.strip_suffix('`'))
+    {
         return Ok(raw.replace('\r', ""));
     }
-    unescape(text.strip_prefix('"').and_then(|text| text.strip_suffix('"')).unwrap_or(""), '"')
+    unescape(
+        text.strip_prefix('"')
+            .and_then(|text| text.strip_suffix('"'))
+            .unwrap_or(""),
+        '"',
+    )
 }
 
 fn unescape(text: &str, mark: char) -> Result<String> {
@@ -73,8 +94,14 @@ fn unescape(text: &str, mark: char) -> Result<String> {
         if count > 0 {
             let mut code = escape.to_digit(8).unwrap_or(0);
             for _ in 0..count {
-                let digit = characters.next().and_then(|c| c.to_digit(radix)).ok_or_else(invalid)?;
-                code = code.checked_mul(radix).and_then(|code| code.checked_add(digit)).ok_or_else(invalid)?;
+                let digit = characters
+                    .next()
+                    .and_then(|c| c.to_digit(radix))
+                    .ok_or_else(invalid)?;
+                code = code
+                    .checked_mul(radix)
+                    .and_then(|code| code.checked_add(digit))
+                    .ok_or_else(invalid)?;
             }
             match escape {
                 'u' | 'U' => {

@@ -1,7 +1,8 @@
 //! `text/template`: Go's templates over values.
 //!
-//! A template is parsed ([`lex`], [`parse`]) and then executed ([`execute`]); [`mod@print`] formats values. Nesting depth,
-//! execution steps and output size are limited. Deliberately absent: methods and function values, which CUE data lacks.
+//! A template is parsed ([`lex`], [`parse`]) and then executed ([`execute`]); [`mod@print`] formats
+//! values. Nesting depth, execution steps and output size are limited. Deliberately absent: methods
+//! and function values, which CUE data lacks.
 
 mod escape;
 mod execute;
@@ -29,11 +30,19 @@ const FUNCTIONS: &[Function] = &[
         host.work(steps.saturating_mul(64))?;
         string(written?)
     }),
-    function("HTMLEscape", &[STRING], S, |a, host| escaped(a, host, escape_html)),
-    function("JSEscape", &[STRING], S, |a, host| escaped(a, host, escape_js)),
+    function("HTMLEscape", &[STRING], S, |a, host| {
+        escaped(a, host, escape_html)
+    }),
+    function("JSEscape", &[STRING], S, |a, host| {
+        escaped(a, host, escape_js)
+    }),
 ];
 
-pub(in super::super) static TEMPLATE: Package = Package { path: "text/template", functions: FUNCTIONS, source: "" };
+pub(in super::super) static TEMPLATE: Package = Package {
+    path: "text/template",
+    functions: FUNCTIONS,
+    source: "",
+};
 
 fn escaped(a: &[Value], host: &mut dyn Host, escape: fn(&str) -> String) -> Result {
     let text = args::text(a, 0)?;

@@ -10,7 +10,8 @@ use crate::packages::arguments::Result;
 const MAXIMUM_DEPTH: usize = 200;
 
 pub(super) const FUNCTIONS: &[&str] = &[
-    "and", "call", "html", "index", "slice", "js", "len", "not", "or", "print", "printf", "println", "urlquery", "eq", "ge", "gt", "le", "lt", "ne",
+    "and", "call", "html", "index", "slice", "js", "len", "not", "or", "print", "printf",
+    "println", "urlquery", "eq", "ge", "gt", "le", "lt", "ne",
 ];
 
 /// How a list of nodes ended.
@@ -25,7 +26,14 @@ enum End {
 
 /// Parses the main template and the named templates that it defines.
 pub(super) fn parse(text: &str) -> Result<Templates> {
-    let mut parser = Parser { tokens: lex(text)?, at: 0, depth: 0, ranges: 0, variables: vec![String::new()], templates: Templates::new() };
+    let mut parser = Parser {
+        tokens: lex(text)?,
+        at: 0,
+        depth: 0,
+        ranges: 0,
+        variables: vec![String::new()],
+        templates: Templates::new(),
+    };
     let (nodes, end) = parser.nodes(true)?;
     if end != End::Input {
         return Err(error("unexpected {{end}} or {{else}}"));
@@ -66,21 +74,30 @@ impl<'t> Parser<'t> {
 
     fn close(&mut self, what: &str) -> Result<()> {
         self.spaces();
-        if self.take(&Token::Close) { Ok(()) } else { Err(error(format!("unexpected text in {what}"))) }
+        if self.take(&Token::Close) {
+            Ok(())
+        } else {
+            Err(error(format!("unexpected text in {what}")))
+        }
     }
 
-    /// Parses nodes up to the enclosing `{{end}}` or `{{else}}`, or to the end of the input if `top` is set.
+    /// Parses nodes up to the enclosing `{{end}}` or `{{else}}`, or to the end of the input if
+    /// `top` is set.
     fn nodes(&mut self, top: bool) -> Result<(Vec<Node>, End)> {
         self.depth += 1;
         if self.depth > MAXIMUM_DEPTH {
-            return Err(error(format!("actions are nested deeper than {MAXIMUM_DEPTH} levels")));
+            return Err(error(format!(
+                "actions are nested deeper than {MAXIMUM_DEPTH} levels"
+            )));
         }
         let mut nodes = Vec::new();
         let end = loop {
             match self.next() {
                 None if top => break End::Input,
                 None => {
-                    return Err(error("unexpected end of the template: an {{end}} is missing"));
+                    return Err(error(
+                        "unexpected end of the template: an {{end}} is missing",
+                    ));
                 }
                 Some(Token::Text(text)) => nodes.push(Node::Text(text.to_owned())),
                 Some(_) => match self.action(top, &mut nodes)? {
@@ -108,7 +125,11 @@ impl<'t> Parser<'t> {
             "range" => nodes.push(self.control("range")?),
             "break" | "continue" if self.ranges > 0 => {
                 self.close(word)?;
-                nodes.push(if word == "break" { Node::Break } else { Node::Continue });
+                nodes.push(if word == "break" {
+                    Node::Break
+                } else {
+                    Node::Continue
+                });
             }
             "template" | "block" => nodes.push(self.template(word)?),
             "define" if top && self.depth == 1 => {
@@ -164,7 +185,9 @@ impl<'t> Parser<'t> {
         self.at += 1;
         self.depth += 1;
         if self.depth > MAXIMUM_DEPTH {
-            return Err(error(format!("actions are nested deeper than {MAXIMUM_DEPTH} levels")));
+            return Err(error(format!(
+                "actions are nested deeper than {MAXIMUM_DEPTH} levels"
+            )));
         }
         let node = self.control(word);
         self.depth -= 1;
@@ -217,13 +240,23 @@ impl<'t> Parser<'t> {
                 break;
             }
             let command = self.command()?;
-            let executable = !matches!(command.first(), Some(Operand::Dot | Operand::Nil | Operand::Constant(_)));
+            let executable = !matches!(
+                command.first(),
+                Some(Operand::Dot | Operand::Nil | Operand::Constant(_))
+            );
             if !pipeline.commands.is_empty() && !executable {
-                return Err(error(format!("non executable command in pipeline stage {}", pipeline.commands.len() + 1)));
+                return Err(error(format!(
+                    "non executable command in pipeline stage {}",
+                    pipeline.commands.len() + 1
+                )));
             }
             pipeline.commands.push(command);
         }
-        if pipeline.commands.is_empty() { Err(error(format!("missing value for {context}"))) } else { Ok(pipeline) }
+        if pipeline.commands.is_empty() {
+            Err(error(format!("missing value for {context}")))
+        } else {
+            Ok(pipeline)
+        }
     }
 
     /// `$x :=`, `$x =`, and in a range `$i, $x :=`.
@@ -274,7 +307,11 @@ impl<'t> Parser<'t> {
                 _ => return Err(error("unexpected text in an operand")),
             }
         }
-        if operands.is_empty() { Err(error("empty command")) } else { Ok(operands) }
+        if operands.is_empty() {
+            Err(error("empty command"))
+        } else {
+            Ok(operands)
+        }
     }
 
     fn operand(&mut self) -> Result<Option<Operand>> {
@@ -283,11 +320,17 @@ impl<'t> Parser<'t> {
             Some(Token::Word("true")) => Operand::Constant(Value::Bool(true)),
             Some(Token::Word("false")) => Operand::Constant(Value::Bool(false)),
             Some(Token::Word("nil")) => Operand::Nil,
-            Some(Token::Word(name)) if FUNCTIONS.contains(&name) => Operand::Function(name.to_owned()),
+            Some(Token::Word(name)) if FUNCTIONS.contains(&name) => {
+                Operand::Function(name.to_owned())
+            }
             Some(Token::Word(name)) => return Err(error(format!("function {name:?} not defined"))),
             Some(Token::Dot) => Operand::Dot,
             Some(Token::Field(name)) => Operand::Field(vec![name.to_owned()]),
-            Some(Token::Variable(name)) if self.variables.iter().any(|variable| variable == name) => Operand::Variable(name.to_owned(), Vec::new()),
+            Some(Token::Variable(name))
+                if self.variables.iter().any(|variable| variable == name) =>
+            {
+                Operand::Variable(name.to_owned(), Vec::new())
+            }
             Some(Token::Variable(name)) => {
                 return Err(error(format!("undefined variable \"${name}\"")));
             }

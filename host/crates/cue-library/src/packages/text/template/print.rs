@@ -9,7 +9,14 @@ use crate::{Number, Value};
 
 /// A value as `%v` shows it.
 pub(super) fn value(out: &mut String, value: &Value) {
-    show(out, value, &Verb { letter: 'v', ..Verb::default() });
+    show(
+        out,
+        value,
+        &Verb {
+            letter: 'v',
+            ..Verb::default()
+        },
+    );
 }
 
 /// Go's `fmt.Sprint`: adds a space between two operands if neither is a string.
@@ -51,7 +58,8 @@ struct Verb {
     zero: bool,
     width: Option<usize>,
     precision: Option<usize>,
-    /// Whether the operand is a template literal. Integer literals have the Go type `int`; integers from data have `int64`.
+    /// Whether the operand is a template literal. Integer literals have the Go type `int`; integers
+    /// from data have `int64`.
     literal: bool,
 }
 
@@ -68,9 +76,21 @@ struct Printf<'f> {
 }
 
 /// Go's `fmt.Sprintf`.
-pub(super) fn sprintf(format: &str, values: &[&Value], literals: &[bool], budget: usize) -> Result<String> {
+pub(super) fn sprintf(
+    format: &str,
+    values: &[&Value],
+    literals: &[bool],
+    budget: usize,
+) -> Result<String> {
     let mut out = String::new();
-    let mut format = Printf { rest: format.chars().peekable(), values, literals, next: 0, reordered: false, budget };
+    let mut format = Printf {
+        rest: format.chars().peekable(),
+        values,
+        literals,
+        next: 0,
+        reordered: false,
+        budget,
+    };
     while let Some(c) = format.rest.next() {
         if c == '%' {
             format.verb(&mut out)?
@@ -82,13 +102,24 @@ pub(super) fn sprintf(format: &str, values: &[&Value], literals: &[bool], budget
         }
     }
     if !format.reordered && format.next < values.len() {
-        let extra = values.iter().enumerate().skip(format.next).map(|(at, each)| {
-            let mut text = String::new();
-            value(&mut text, each);
-            let literal = literals.get(at) == Some(&true);
-            if **each == Value::Null { text } else { format!("{}={text}", type_name(each, literal)) }
-        });
-        out.push_str(&format!("%!(EXTRA {})", extra.collect::<Vec<_>>().join(", ")));
+        let extra = values
+            .iter()
+            .enumerate()
+            .skip(format.next)
+            .map(|(at, each)| {
+                let mut text = String::new();
+                value(&mut text, each);
+                let literal = literals.get(at) == Some(&true);
+                if **each == Value::Null {
+                    text
+                } else {
+                    format!("{}={text}", type_name(each, literal))
+                }
+            });
+        out.push_str(&format!(
+            "%!(EXTRA {})",
+            extra.collect::<Vec<_>>().join(", ")
+        ));
     }
     Ok(out)
 }
@@ -145,7 +176,10 @@ impl Printf<'_> {
         let mut digits = String::new();
         for c in self.rest.by_ref() {
             if c == ']' {
-                let index = digits.parse::<usize>().ok().and_then(|index| index.checked_sub(1));
+                let index = digits
+                    .parse::<usize>()
+                    .ok()
+                    .and_then(|index| index.checked_sub(1));
                 let found = index.filter(|index| *index < self.values.len());
                 self.next = found.unwrap_or(self.next);
                 return found.is_some();
@@ -156,7 +190,12 @@ impl Printf<'_> {
     }
 
     /// A width or precision: digits, or `*` for the next value.
-    fn number(&mut self, out: &mut String, bad: &str, negative: &mut bool) -> Result<Option<usize>> {
+    fn number(
+        &mut self,
+        out: &mut String,
+        bad: &str,
+        negative: &mut bool,
+    ) -> Result<Option<usize>> {
         if self.rest.next_if_eq(&'*').is_some() {
             let value = self.values.get(self.next).copied();
             self.next += 1;
@@ -202,7 +241,14 @@ fn type_name(value: &Value, literal: bool) -> &'static str {
 
 fn show(out: &mut String, value: &Value, verb: &Verb) {
     match (value, verb.letter) {
-        (value, 'T') => pad(out, type_name(value, verb.literal), &Verb { zero: false, ..verb.clone() }),
+        (value, 'T') => pad(
+            out,
+            type_name(value, verb.literal),
+            &Verb {
+                zero: false,
+                ..verb.clone()
+            },
+        ),
         (Value::Null, 'v') if verb.sharp => pad(out, "interface {}(nil)", verb),
         (Value::Null, 'v') => pad(out, "<nil>", verb),
         (Value::Bool(value), 'v' | 't') => pad(out, if *value { "true" } else { "false" }, verb),
@@ -211,9 +257,14 @@ fn show(out: &mut String, value: &Value, verb: &Verb) {
             _ => show_float(out, number, verb, value),
         },
         (Value::String(text), _) => show_text(out, text, verb, value),
-        (Value::Bytes(bytes), 's' | 'q' | 'x' | 'X') => show_text(out, &String::from_utf8_lossy(bytes), verb, value),
+        (Value::Bytes(bytes), 's' | 'q' | 'x' | 'X') => {
+            show_text(out, &String::from_utf8_lossy(bytes), verb, value)
+        }
         (Value::Bytes(bytes), _) => {
-            let bytes: Vec<Value> = bytes.iter().map(|byte| Value::integer(i64::from(*byte))).collect();
+            let bytes: Vec<Value> = bytes
+                .iter()
+                .map(|byte| Value::integer(i64::from(*byte)))
+                .collect();
             show_list(out, &bytes, verb, "[]byte");
         }
         (Value::List(elements), _) => show_list(out, elements, verb, "[]interface {}"),
@@ -227,8 +278,19 @@ fn bad_verb(out: &mut String, value: &Value, verb: &Verb) {
         out.push_str(&format!("%!{}(<nil>)", verb.letter));
         return;
     }
-    out.push_str(&format!("%!{}({}=", verb.letter, type_name(value, verb.literal)));
-    show(out, value, &Verb { letter: 'v', ..Verb::default() });
+    out.push_str(&format!(
+        "%!{}({}=",
+        verb.letter,
+        type_name(value, verb.literal)
+    ));
+    show(
+        out,
+        value,
+        &Verb {
+            letter: 'v',
+            ..Verb::default()
+        },
+    );
     out.push(')');
 }
 
@@ -253,7 +315,11 @@ fn show_map(out: &mut String, fields: &[(std::sync::Arc<str>, Value)], verb: &Ve
     let syntax = verb.sharp && verb.letter == 'v';
     let mut fields: Vec<_> = fields.iter().collect();
     fields.sort_by(|(a, _), (b, _)| a.cmp(b));
-    out.push_str(if syntax { "map[string]interface {}{" } else { "map[" });
+    out.push_str(if syntax {
+        "map[string]interface {}{"
+    } else {
+        "map["
+    });
     for (at, (name, value)) in fields.into_iter().enumerate() {
         out.push_str(if at == 0 {
             ""
@@ -284,12 +350,26 @@ fn pad(out: &mut String, text: &str, verb: &Verb) {
 
 /// Writes a number padded to the verb's width; zero padding goes after the sign.
 fn pad_number(out: &mut String, sign: &str, digits: &str, verb: &Verb) {
-    let missing = verb.width.unwrap_or(0).saturating_sub(sign.chars().count() + digits.chars().count());
-    if verb.zero && verb.precision.is_none_or(|_| !matches!(verb.letter, 'd' | 'b' | 'o' | 'O' | 'x' | 'X')) {
+    let missing = verb
+        .width
+        .unwrap_or(0)
+        .saturating_sub(sign.chars().count() + digits.chars().count());
+    if verb.zero
+        && verb
+            .precision
+            .is_none_or(|_| !matches!(verb.letter, 'd' | 'b' | 'o' | 'O' | 'x' | 'X'))
+    {
         let zeros = "0".repeat(missing);
         out.push_str(&format!("{sign}{zeros}{digits}"));
     } else {
-        pad(out, &format!("{sign}{digits}"), &Verb { zero: false, ..verb.clone() });
+        pad(
+            out,
+            &format!("{sign}{digits}"),
+            &Verb {
+                zero: false,
+                ..verb.clone()
+            },
+        );
     }
 }
 
@@ -318,9 +398,18 @@ fn show_integer(out: &mut String, integer: &BigInt, verb: &Verb, value: &Value) 
         digits = digits.to_uppercase();
     }
     if let Some(precision) = verb.precision {
-        digits = if precision == 0 && digits == "0" { String::new() } else { format!("{digits:0>precision$}") };
+        digits = if precision == 0 && digits == "0" {
+            String::new()
+        } else {
+            format!("{digits:0>precision$}")
+        };
     }
-    pad_number(out, &format!("{}{prefix}", sign(integer.sign() == Sign::Minus, verb)), &digits, verb);
+    pad_number(
+        out,
+        &format!("{}{prefix}", sign(integer.sign() == Sign::Minus, verb)),
+        &digits,
+        verb,
+    );
 }
 
 fn show_character(out: &mut String, integer: &BigInt, verb: &Verb) {
@@ -332,12 +421,22 @@ fn show_character(out: &mut String, integer: &BigInt, verb: &Verb) {
         'q' => strconv::quote(&c.to_string(), '\'', strconv::is_printable),
         _ => c.to_string(),
     };
-    pad(out, &text, &Verb { zero: false, ..verb.clone() });
+    pad(
+        out,
+        &text,
+        &Verb {
+            zero: false,
+            ..verb.clone()
+        },
+    );
 }
 
 fn show_float(out: &mut String, number: &Number, verb: &Verb, value: &Value) {
     let float = number.to_f64();
-    if !float.is_finite() && verb.letter == 'v' && !matches!(number, Number::NaN | Number::Infinity(_)) {
+    if !float.is_finite()
+        && verb.letter == 'v'
+        && !matches!(number, Number::NaN | Number::Infinity(_))
+    {
         return pad(out, &number.to_string(), verb);
     }
     let (form, precision) = match verb.letter {
@@ -352,8 +451,17 @@ fn show_float(out: &mut String, number: &Number, verb: &Verb, value: &Value) {
         float => strconv::float_text(float.abs(), None, precision, form),
     };
     let plus = verb.plus || float == f64::INFINITY;
-    let verb = Verb { zero: verb.zero && float.is_finite(), plus, ..verb.clone() };
-    pad_number(out, sign(float.is_sign_negative() && !float.is_nan(), &verb), &text, &verb);
+    let verb = Verb {
+        zero: verb.zero && float.is_finite(),
+        plus,
+        ..verb.clone()
+    };
+    pad_number(
+        out,
+        sign(float.is_sign_negative() && !float.is_nan(), &verb),
+        &text,
+        &verb,
+    );
 }
 
 fn show_text(out: &mut String, text: &str, verb: &Verb, value: &Value) {
@@ -364,7 +472,10 @@ fn show_text(out: &mut String, text: &str, verb: &Verb, value: &Value) {
     let shown = match verb.letter {
         'v' if verb.sharp => strconv::quote(text, '"', strconv::is_printable),
         'v' | 's' => cut(text),
-        'q' if verb.sharp && !text.contains('`') && !text.chars().any(|c| c.is_control() && c != '\t') => {
+        'q' if verb.sharp
+            && !text.contains('`')
+            && !text.chars().any(|c| c.is_control() && c != '\t') =>
+        {
             format!("`{}`", cut(text))
         }
         'q' if verb.plus => strconv::quote(&cut(text), '"', |c| (' '..='~').contains(&c)),
@@ -372,9 +483,16 @@ fn show_text(out: &mut String, text: &str, verb: &Verb, value: &Value) {
         'x' | 'X' => {
             let bytes = text.bytes().take(verb.precision.unwrap_or(usize::MAX));
             let byte = |byte| {
-                if verb.letter == 'x' { format!("{byte:02x}") } else { format!("{byte:02X}") }
+                if verb.letter == 'x' {
+                    format!("{byte:02x}")
+                } else {
+                    format!("{byte:02X}")
+                }
             };
-            bytes.map(byte).collect::<Vec<String>>().join(if verb.space { " " } else { "" })
+            bytes
+                .map(byte)
+                .collect::<Vec<String>>()
+                .join(if verb.space { " " } else { "" })
         }
         _ => return bad_verb(out, value, verb),
     };

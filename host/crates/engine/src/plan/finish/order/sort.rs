@@ -10,18 +10,29 @@ use pravo_model::Address;
 use super::Steps;
 use crate::plan::{Step, cycle};
 
-/// Sorts the steps by their prerequisites, and otherwise by address. Returns `None` if there is a cycle.
+/// Sorts the steps by their prerequisites, and otherwise by address. Returns `None` if there is a
+/// cycle.
 pub(super) fn topological(steps: &Steps<'_>) -> Option<Vec<usize>> {
     let dependents = steps.dependents();
     let mut waiting: Vec<usize> = steps.steps.iter().map(|draft| draft.needs.len()).collect();
-    let mut ready: BinaryHeap<Reverse<usize>> = waiting.iter().enumerate().filter(|(_, needs)| **needs == 0).map(|(step, _)| Reverse(step)).collect();
+    let mut ready: BinaryHeap<Reverse<usize>> = waiting
+        .iter()
+        .enumerate()
+        .filter(|(_, needs)| **needs == 0)
+        .map(|(step, _)| Reverse(step))
+        .collect();
     // Barriers are processed immediately, so that they do not affect the order of other steps.
     let mut joins = Vec::new();
     let mut order = Vec::with_capacity(steps.steps.len());
-    while let Some(step) = joins.pop().or_else(|| ready.pop().map(|Reverse(step)| step)) {
+    while let Some(step) = joins
+        .pop()
+        .or_else(|| ready.pop().map(|Reverse(step)| step))
+    {
         order.push(step);
         for dependent in dependents.get(step).into_iter().flatten() {
-            if let (Some(needs), Some(draft)) = (waiting.get_mut(*dependent), steps.steps.get(*dependent)) {
+            if let (Some(needs), Some(draft)) =
+                (waiting.get_mut(*dependent), steps.steps.get(*dependent))
+            {
                 *needs -= 1;
                 match (*needs, &draft.task) {
                     (0, Some(_)) => ready.push(Reverse(*dependent)),
@@ -45,16 +56,25 @@ pub(super) fn sorted(steps: &Steps<'_>) -> Option<Vec<Step>> {
     }
     let sorted = order.iter().filter_map(|step| {
         let draft = steps.steps.get(*step)?;
-        let mut needs: Vec<usize> = draft.needs.iter().filter_map(|need| position.get(*need).copied()).collect();
+        let mut needs: Vec<usize> = draft
+            .needs
+            .iter()
+            .filter_map(|need| position.get(*need).copied())
+            .collect();
         needs.sort_unstable();
-        Some(Step { task: draft.task.clone(), needs })
+        Some(Step {
+            task: draft.task.clone(),
+            needs,
+        })
     });
     Some(sorted.collect())
 }
 
 pub(super) fn explain(targets: &[&Address], steps: &Steps<'_>) -> Diagnostic {
     let mut graph: DiGraph<usize, ()> = DiGraph::with_capacity(steps.steps.len(), 0);
-    let nodes: Vec<NodeIndex> = (0..steps.steps.len()).map(|step| graph.add_node(step)).collect();
+    let nodes: Vec<NodeIndex> = (0..steps.steps.len())
+        .map(|step| graph.add_node(step))
+        .collect();
     for (step, draft) in steps.steps.iter().enumerate() {
         for need in &draft.needs {
             if let (Some(from), Some(to)) = (nodes.get(*need), nodes.get(step)) {
@@ -62,7 +82,10 @@ pub(super) fn explain(targets: &[&Address], steps: &Steps<'_>) -> Diagnostic {
             }
         }
     }
-    let component = petgraph::algo::tarjan_scc(&graph).into_iter().find(|component| component.len() > 1).unwrap_or_default();
+    let component = petgraph::algo::tarjan_scc(&graph)
+        .into_iter()
+        .find(|component| component.len() > 1)
+        .unwrap_or_default();
     let mut addresses: Vec<Address> = component
         .into_iter()
         .filter_map(|node| steps.steps.get(*graph.node_weight(node)?)?.task.as_ref())

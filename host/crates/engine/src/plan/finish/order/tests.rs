@@ -4,9 +4,15 @@ use proptest::prelude::*;
 
 use super::*;
 
-/// Each target is its name, its change, its dependencies and its stored dependents. Each expected line is `step: prerequisites`.
+/// Each target is its name, its change, its dependencies and its stored dependents. Each expected
+/// line is `step: prerequisites`.
 fn check(targets: &[(&str, Action, &[usize], &[usize])], expected: &[&str]) {
-    let names = |of: &dyn Fn(usize) -> bool| (0..targets.len()).filter(|index| of(*index)).map(|index| targets[index].0.parse().unwrap()).collect();
+    let names = |of: &dyn Fn(usize) -> bool| {
+        (0..targets.len())
+            .filter(|index| of(*index))
+            .map(|index| targets[index].0.parse().unwrap())
+            .collect()
+    };
     let ordered: Vec<OrderInput> = targets
         .iter()
         .enumerate()
@@ -20,14 +26,21 @@ fn check(targets: &[(&str, Action, &[usize], &[usize])], expected: &[&str]) {
         .collect();
     let steps = steps(&ordered, Constraints::default()).unwrap();
     let name = |index: usize| {
-        let task = steps[index].task.as_ref().expect("no junctions among so few");
+        let task = steps[index]
+            .task
+            .as_ref()
+            .expect("no junctions among so few");
         format!("{}{}", sign(&task.work), targets[task.target].0)
     };
     let mut lines: Vec<String> = (0..steps.len())
         .map(|index| {
-            let mut needs: Vec<String> = steps[index].needs.iter().map(|need| name(*need)).collect();
+            let mut needs: Vec<String> =
+                steps[index].needs.iter().map(|need| name(*need)).collect();
             needs.sort();
-            assert!(steps[index].needs.iter().all(|need| *need < index), "in order");
+            assert!(
+                steps[index].needs.iter().all(|need| *need < index),
+                "in order"
+            );
             format!("{}: {}", name(index), needs.join(" "))
         })
         .collect();
@@ -48,29 +61,76 @@ fn sign(work: &Work) -> &'static str {
 
 #[test]
 fn creates_wait_for_what_they_depend_on() {
-    check(&[("a", Action::Create, &[], &[]), ("b", Action::Create, &[0], &[])], &["+a: ", "+b: +a"]);
+    check(
+        &[
+            ("a", Action::Create, &[], &[]),
+            ("b", Action::Create, &[0], &[]),
+        ],
+        &["+a: ", "+b: +a"],
+    );
 }
 
 #[test]
 fn deletes_wait_for_stored_dependents() {
-    check(&[("a", Action::Delete, &[], &[1]), ("b", Action::Delete, &[], &[])], &["-a: -b", "-b: "]);
-    check(&[("a", Action::Delete, &[], &[1]), ("b", Action::Update, &[], &[])], &["-a: ~b", "~b: "]);
+    check(
+        &[
+            ("a", Action::Delete, &[], &[1]),
+            ("b", Action::Delete, &[], &[]),
+        ],
+        &["-a: -b", "-b: "],
+    );
+    check(
+        &[
+            ("a", Action::Delete, &[], &[1]),
+            ("b", Action::Update, &[], &[]),
+        ],
+        &["-a: ~b", "~b: "],
+    );
 }
 
 #[test]
 fn replacements_are_two_steps() {
-    let chain = |action| [("a", action, &[] as &[usize], &[1usize] as &[usize]), ("b", action, &[0], &[])];
-    check(&chain(Action::DeleteThenCreate), &["+a: -a", "+b: +a -b", "-a: -b", "-b: "]);
-    check(&chain(Action::CreateThenDelete), &["+a: ", "+b: +a", "-a: +a -b", "-b: +b"]);
+    let chain = |action| {
+        [
+            ("a", action, &[] as &[usize], &[1usize] as &[usize]),
+            ("b", action, &[0], &[]),
+        ]
+    };
+    check(
+        &chain(Action::DeleteThenCreate),
+        &["+a: -a", "+b: +a -b", "-a: -b", "-b: "],
+    );
+    check(
+        &chain(Action::CreateThenDelete),
+        &["+a: ", "+b: +a", "-a: +a -b", "-b: +b"],
+    );
 }
 
 #[test]
 fn an_update_that_needs_the_replacement_is_not_waited_for() {
     let dependents: &[usize] = &[1];
-    check(&[("a", Action::DeleteThenCreate, &[], dependents), ("b", Action::Update, &[0], &[])], &["+a: -a", "-a: ", "~b: +a"]);
-    check(&[("a", Action::CreateThenDelete, &[], dependents), ("b", Action::Update, &[0], &[])], &["+a: ", "-a: +a ~b", "~b: +a"]);
+    check(
+        &[
+            ("a", Action::DeleteThenCreate, &[], dependents),
+            ("b", Action::Update, &[0], &[]),
+        ],
+        &["+a: -a", "-a: ", "~b: +a"],
+    );
+    check(
+        &[
+            ("a", Action::CreateThenDelete, &[], dependents),
+            ("b", Action::Update, &[0], &[]),
+        ],
+        &["+a: ", "-a: +a ~b", "~b: +a"],
+    );
     // b no longer depends on a.
-    check(&[("a", Action::DeleteThenCreate, &[], dependents), ("b", Action::Update, &[], &[])], &["+a: -a", "-a: ~b", "~b: "]);
+    check(
+        &[
+            ("a", Action::DeleteThenCreate, &[], dependents),
+            ("b", Action::Update, &[], &[]),
+        ],
+        &["+a: -a", "-a: ~b", "~b: "],
+    );
 }
 
 #[test]
@@ -82,7 +142,11 @@ fn cycles_are_named() {
         dependencies: [dependency.parse().unwrap()].into_iter().collect(),
         stored: Dependencies::default(),
     };
-    let error = steps(&[ordered("b", "a"), ordered("a", "b")], Constraints::default()).unwrap_err();
+    let error = steps(
+        &[ordered("b", "a"), ordered("a", "b")],
+        Constraints::default(),
+    )
+    .unwrap_err();
     assert_eq!(error.summary, "cycle: a -> b -> a");
 }
 
@@ -93,10 +157,16 @@ fn address(index: usize) -> Address {
 /// The steps with an explicit edge for every pair that the rules order, without barriers.
 fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
     let mut steps = Steps::default();
-    targets.iter().enumerate().for_each(|(index, target)| steps.begin(index, target));
+    targets
+        .iter()
+        .enumerate()
+        .for_each(|(index, target)| steps.begin(index, target));
     for target in own(targets) {
         for dependency in target.dependencies.iter() {
-            if let (Some(main), Some(other)) = (steps.main.get(&target.address).copied(), steps.main.get(dependency).copied()) {
+            if let (Some(main), Some(other)) = (
+                steps.main.get(&target.address).copied(),
+                steps.main.get(dependency).copied(),
+            ) {
                 steps.need(main, other);
             }
         }
@@ -108,7 +178,9 @@ fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
                 if let Some(delete) = steps.delete.get(&other.address).copied() {
                     steps.need(deletion.step, delete);
                 } else if let Some(main) = steps.main.get(&other.address).copied()
-                    && !deletion.recreate.is_some_and(|recreate| reachable(vec![recreate], &dependents).contains(&main))
+                    && !deletion.recreate.is_some_and(|recreate| {
+                        reachable(vec![recreate], &dependents).contains(&main)
+                    })
                 {
                     steps.need(deletion.step, main);
                 }
@@ -122,17 +194,30 @@ type Named = (usize, &'static str);
 
 /// For each task in order, all tasks that must be done before it.
 fn befores(steps: &[Step]) -> Vec<(Named, BTreeSet<Named>)> {
-    let name = |step: &Step| step.task.as_ref().map(|task| (task.target, sign(&task.work)));
+    let name = |step: &Step| {
+        step.task
+            .as_ref()
+            .map(|task| (task.target, sign(&task.work)))
+    };
     let mut before: BTreeMap<usize, BTreeSet<Named>> = BTreeMap::new();
     for (index, step) in steps.iter().enumerate() {
-        let all = step.needs.iter().flat_map(|need| before[need].iter().copied().chain(name(&steps[*need]))).collect();
+        let all = step
+            .needs
+            .iter()
+            .flat_map(|need| before[need].iter().copied().chain(name(&steps[*need])))
+            .collect();
         before.insert(index, all);
     }
-    steps.iter().enumerate().filter_map(|(index, step)| Some((name(step)?, before[&index].clone()))).collect()
+    steps
+        .iter()
+        .enumerate()
+        .filter_map(|(index, step)| Some((name(step)?, before[&index].clone())))
+        .collect()
 }
 
-/// A target: its change, whether it has a deposed object, and which earlier targets it depends on now and did before. The sets leave out
-/// every nth target, so that there are large and small sets, both equal and different.
+/// A target: its change, whether it has a deposed object, and which earlier targets it depends on
+/// now and did before. The sets leave out every nth target, so that there are large and small sets,
+/// both equal and different.
 fn target() -> impl Strategy<Value = (Action, bool, (usize, usize), (usize, usize))> {
     let action = prop_oneof![
         Just(Action::Create),
@@ -143,7 +228,12 @@ fn target() -> impl Strategy<Value = (Action, bool, (usize, usize), (usize, usiz
         Just(Action::CreateThenDelete),
         Just(Action::Read),
     ];
-    let set = || (prop::sample::select(vec![0usize, 1, 1, 3, 9, 50]), 0usize..5);
+    let set = || {
+        (
+            prop::sample::select(vec![0usize, 1, 1, 3, 9, 50]),
+            0usize..5,
+        )
+    };
     (action, prop::bool::weighted(0.1), set(), set())
 }
 
@@ -154,7 +244,8 @@ proptest! {
     fn junctions_change_nothing(all in prop::collection::vec(target(), 1..50)) {
         let mut targets = Vec::new();
         for (index, (action, has_deposed, now, before)) in all.into_iter().enumerate() {
-            // An `every` of 0 selects nothing and 1 selects everything. Any other value leaves out every nth target.
+            // An `every` of 0 selects nothing and 1 selects everything. Any other value leaves out
+            // every nth target.
             let set = |(every, rest): (usize, usize)| (0..index).filter(|other| every == 1 || every > 1 && other % every != rest % every).map(address).collect();
             let is_new = matches!(action, Action::Create | Action::Read);
             let dependencies = if action == Action::Delete { Dependencies::default() } else { set(now) };

@@ -1,11 +1,14 @@
-//! The seccomp filters of a process behind the gateway. Where several match a call, an error takes precedence over a notification.
+//! The seccomp filters of a process behind the gateway. Where several match a call, an error takes
+//! precedence over a notification.
 
 use libc::{c_int, c_long};
 use seccompiler::SeccompCmpOp::{Eq, MaskedEq, Ne};
 use seccompiler::{BackendError, BpfProgram, SeccompRule, sock_filter};
 
 use super::super::Mode;
-use crate::confine::seccomp::{Rules, TYPE_MASK, argument, compile, implicit_connections, other_sockets};
+use crate::confine::seccomp::{
+    Rules, TYPE_MASK, argument, compile, implicit_connections, other_sockets,
+};
 
 type Result<T> = std::result::Result<T, BackendError>;
 
@@ -50,15 +53,22 @@ const ATTRIBUTE_CHANGES: &[c_long] = &[
     libc::SYS_removexattr,
     libc::SYS_lremovexattr,
     libc::SYS_fremovexattr,
-    // fchmodat2, setxattrat, removexattrat and file_setattr have the same numbers on all architectures.
+    // fchmodat2, setxattrat, removexattrat and file_setattr have the same numbers on all
+    // architectures.
     452,
     463,
     466,
     469,
 ];
 #[cfg(target_arch = "x86_64")]
-const OLD_ATTRIBUTE_CHANGES: &[c_long] =
-    &[libc::SYS_chmod, libc::SYS_chown, libc::SYS_lchown, libc::SYS_utime, libc::SYS_utimes, libc::SYS_futimesat];
+const OLD_ATTRIBUTE_CHANGES: &[c_long] = &[
+    libc::SYS_chmod,
+    libc::SYS_chown,
+    libc::SYS_lchown,
+    libc::SYS_utime,
+    libc::SYS_utimes,
+    libc::SYS_futimesat,
+];
 #[cfg(not(target_arch = "x86_64"))]
 const OLD_ATTRIBUTE_CHANGES: &[c_long] = &[];
 
@@ -70,17 +80,34 @@ const OPENS: &[(c_long, u8)] = &[(libc::SYS_openat, 2)];
 
 /// The filters that keep calls from being executed.
 pub(super) fn denying(mode: Mode, is_reviewed: bool) -> Result<Vec<BpfProgram>> {
-    let mut ignored = if mode == Mode::Seccomp { internet_options()? } else { Rules::new() };
+    let mut ignored = if mode == Mode::Seccomp {
+        internet_options()?
+    } else {
+        Rules::new()
+    };
     if !is_reviewed {
         // Programs set the modes of their temporary files, and would give up if that failed.
-        ignored.extend(always(ATTRIBUTE_CHANGES).into_iter().chain(always(OLD_ATTRIBUTE_CHANGES)));
+        ignored.extend(
+            always(ATTRIBUTE_CHANGES)
+                .into_iter()
+                .chain(always(OLD_ATTRIBUTE_CHANGES)),
+        );
     }
     Ok(vec![
         without_x32(),
         compile(other_sockets()?, libc::EPROTONOSUPPORT)?,
         compile(implicit_connections()?, libc::EOPNOTSUPP)?,
         compile(local_sockets(mode)?, libc::EACCES)?,
-        compile([always(SIDE_CHANNELS), limits_of_others()?, second_listener()?, truncations()?].concat(), libc::EPERM)?,
+        compile(
+            [
+                always(SIDE_CHANNELS),
+                limits_of_others()?,
+                second_listener()?,
+                truncations()?,
+            ]
+            .concat(),
+            libc::EPERM,
+        )?,
         // Its flags are out of a filter's reach. Programs fall back to `openat`.
         compile(always(&[libc::SYS_openat2]), libc::ENOSYS)?,
         compile(ignored, 0)?,
@@ -89,18 +116,32 @@ pub(super) fn denying(mode: Mode, is_reviewed: bool) -> Result<Vec<BpfProgram>> 
 
 /// The filter that passes calls to `notify`.
 pub(super) fn notifying() -> Result<BpfProgram> {
-    let internet = [libc::AF_INET, libc::AF_INET6].map(|family| SeccompRule::new(vec![argument(0, Eq, family)?]));
-    let rules = [vec![(libc::SYS_socket, internet.into_iter().collect::<Result<_>>()?)], always(&[libc::SYS_connect, libc::SYS_getsockname])];
+    let internet = [libc::AF_INET, libc::AF_INET6]
+        .map(|family| SeccompRule::new(vec![argument(0, Eq, family)?]));
+    let rules = [
+        vec![(
+            libc::SYS_socket,
+            internet.into_iter().collect::<Result<_>>()?,
+        )],
+        always(&[libc::SYS_connect, libc::SYS_getsockname]),
+    ];
     // The compiler lacks this action, so it takes the place of another.
     let mut filter = compile(rules.concat(), 0)?;
-    let matches = filter.iter_mut().filter(|step| **step == instruction(libc::BPF_RET, libc::SECCOMP_RET_ERRNO, 0, 0));
+    let matches = filter
+        .iter_mut()
+        .filter(|step| **step == instruction(libc::BPF_RET, libc::SECCOMP_RET_ERRNO, 0, 0));
     matches.for_each(|step| step.k = libc::SECCOMP_RET_USER_NOTIF);
     Ok(filter)
 }
 
 /// An instruction of classic BPF. A jump skips `if_true` or `if_false` instructions.
 pub(super) const fn instruction(code: u32, operand: u32, if_true: u8, if_false: u8) -> sock_filter {
-    sock_filter { code: code as u16, jt: if_true, jf: if_false, k: operand }
+    sock_filter {
+        code: code as u16,
+        jt: if_true,
+        jf: if_false,
+        k: operand,
+    }
 }
 
 fn always(calls: &[c_long]) -> Rules {
@@ -112,54 +153,103 @@ fn without_x32() -> BpfProgram {
     vec![
         instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0, 0),
         instruction(libc::BPF_JMP | libc::BPF_JGE, 0x4000_0000, 0, 1),
-        instruction(libc::BPF_RET, libc::SECCOMP_RET_ERRNO | libc::ENOSYS.unsigned_abs(), 0, 0),
+        instruction(
+            libc::BPF_RET,
+            libc::SECCOMP_RET_ERRNO | libc::ENOSYS.unsigned_abs(),
+            0,
+            0,
+        ),
         instruction(libc::BPF_RET, libc::SECCOMP_RET_ALLOW, 0, 0),
     ]
 }
 
-/// Sockets that can send to any address without `connect`: netlink, Unix datagrams, and UDP unless it ends at the gateway.
+/// Sockets that can send to any address without `connect`: netlink, Unix datagrams, and UDP unless
+/// it ends at the gateway.
 fn local_sockets(mode: Mode) -> Result<Rules> {
-    let of_type = |family, kind| SeccompRule::new(vec![argument(0, Eq, family)?, argument(1, MaskedEq(TYPE_MASK), kind)?]);
+    let of_type = |family, kind| {
+        SeccompRule::new(vec![
+            argument(0, Eq, family)?,
+            argument(1, MaskedEq(TYPE_MASK), kind)?,
+        ])
+    };
     // For this family, the kernel takes `SOCK_RAW` to mean `SOCK_DGRAM`.
-    let datagrams = vec![of_type(libc::AF_UNIX, libc::SOCK_DGRAM)?, of_type(libc::AF_UNIX, libc::SOCK_RAW)?];
-    let mut sockets = [datagrams.clone(), vec![SeccompRule::new(vec![argument(0, Eq, libc::AF_NETLINK)?])?]].concat();
+    let datagrams = vec![
+        of_type(libc::AF_UNIX, libc::SOCK_DGRAM)?,
+        of_type(libc::AF_UNIX, libc::SOCK_RAW)?,
+    ];
+    let mut sockets = [
+        datagrams.clone(),
+        vec![SeccompRule::new(vec![argument(0, Eq, libc::AF_NETLINK)?])?],
+    ]
+    .concat();
     for family in [libc::AF_INET, libc::AF_INET6] {
-        let mut udp = vec![argument(0, Eq, family)?, argument(1, MaskedEq(TYPE_MASK), libc::SOCK_DGRAM)?];
+        let mut udp = vec![
+            argument(0, Eq, family)?,
+            argument(1, MaskedEq(TYPE_MASK), libc::SOCK_DGRAM)?,
+        ];
         if mode != Mode::Landlock {
             udp.extend([argument(2, Ne, 0)?, argument(2, Ne, libc::IPPROTO_UDP)?]);
         }
         sockets.push(SeccompRule::new(udp)?);
     }
-    let pairs = [datagrams, vec![SeccompRule::new(vec![argument(0, Ne, libc::AF_UNIX)?])?]].concat();
-    Ok(vec![(libc::SYS_socket, sockets), (libc::SYS_socketpair, pairs)])
+    let pairs = [
+        datagrams,
+        vec![SeccompRule::new(vec![argument(0, Ne, libc::AF_UNIX)?])?],
+    ]
+    .concat();
+    Ok(vec![
+        (libc::SYS_socket, sockets),
+        (libc::SYS_socketpair, pairs),
+    ])
 }
 
-/// The sockets that pravo hands out belong to the machine's network, so their routing must not change. Those for UDP are Unix sockets,
-/// on which glibc's resolver must seem to be able to set these options.
+/// The sockets that pravo hands out belong to the machine's network, so their routing must not
+/// change. Those for UDP are Unix sockets, on which glibc's resolver must seem to be able to set
+/// these options.
 fn internet_options() -> Result<Rules> {
-    let levels = [libc::SOL_IP, libc::SOL_IPV6].map(|level| SeccompRule::new(vec![argument(1, Eq, level)?]));
-    Ok(vec![(libc::SYS_setsockopt, levels.into_iter().collect::<Result<_>>()?)])
+    let levels =
+        [libc::SOL_IP, libc::SOL_IPV6].map(|level| SeccompRule::new(vec![argument(1, Eq, level)?]));
+    Ok(vec![(
+        libc::SYS_setsockopt,
+        levels.into_iter().collect::<Result<_>>()?,
+    )])
 }
 
 /// Changing pravo's limits could make it fail halfway through a write, or dump its memory.
 fn limits_of_others() -> Result<Rules> {
-    Ok(vec![(libc::SYS_prlimit64, vec![SeccompRule::new(vec![argument(0, Ne, 0)?])?])])
+    Ok(vec![(
+        libc::SYS_prlimit64,
+        vec![SeccompRule::new(vec![argument(0, Ne, 0)?])?],
+    )])
 }
 
 /// A process that outlives pravo's listener could install its own, and have its calls executed.
 fn second_listener() -> Result<Rules> {
     let flag = libc::SECCOMP_FILTER_FLAG_NEW_LISTENER as c_int;
-    Ok(vec![(libc::SYS_seccomp, vec![SeccompRule::new(vec![argument(1, MaskedEq(flag.unsigned_abs().into()), flag)?])?])])
+    Ok(vec![(
+        libc::SYS_seccomp,
+        vec![SeccompRule::new(vec![argument(
+            1,
+            MaskedEq(flag.unsigned_abs().into()),
+            flag,
+        )?])?],
+    )])
 }
 
 /// Before Linux 6.2, Landlock lets a process empty a file without opening it for writing.
 fn truncations() -> Result<Rules> {
-    let mask = MaskedEq((libc::O_TRUNC | libc::O_WRONLY | libc::O_RDWR).unsigned_abs().into());
+    let mask = MaskedEq(
+        (libc::O_TRUNC | libc::O_WRONLY | libc::O_RDWR)
+            .unsigned_abs()
+            .into(),
+    );
     let mut rules = always(&[libc::SYS_truncate]);
     for (call, flags) in OPENS {
         // With both bits set, a file is opened for neither reading nor writing.
         let modes = [libc::O_RDONLY, libc::O_WRONLY | libc::O_RDWR];
-        let without_writing = modes.map(|mode| SeccompRule::new(vec![argument(*flags, mask.clone(), libc::O_TRUNC | mode)?]));
+        let without_writing = modes.map(|mode| {
+            SeccompRule::new(vec![argument(*flags, mask.clone(), libc::O_TRUNC | mode)?])
+        });
         rules.push((*call, without_writing.into_iter().collect::<Result<_>>()?));
     }
     Ok(rules)

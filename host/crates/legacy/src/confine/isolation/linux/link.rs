@@ -14,7 +14,8 @@ use super::monitor::Monitor;
 
 pub(super) const DNS: u16 = 53;
 
-/// The ports on which connections are accepted. The gateway can name a refused request to the usual ports even if they are not granted.
+/// The ports on which connections are accepted. The gateway can name a refused request to the usual
+/// ports even if they are not granted.
 pub(super) fn served_ports(granted: BTreeSet<u16>) -> BTreeSet<u16> {
     granted.into_iter().chain([DNS, 80, 443]).collect()
 }
@@ -29,8 +30,20 @@ pub(crate) struct Link {
 impl Link {
     pub(super) fn new(gateway: &Arc<Gateway>) -> (Self, Delivery) {
         let (closed, is_closed) = watch::channel(());
-        let delivery = Delivery { gateway: Arc::clone(gateway), ports: served_ports(gateway.ports()), runtime: Handle::current(), is_closed };
-        (Self { gateway: Arc::clone(gateway), closed, monitor: None }, delivery)
+        let delivery = Delivery {
+            gateway: Arc::clone(gateway),
+            ports: served_ports(gateway.ports()),
+            runtime: Handle::current(),
+            is_closed,
+        };
+        (
+            Self {
+                gateway: Arc::clone(gateway),
+                closed,
+                monitor: None,
+            },
+            delivery,
+        )
     }
 
     /// Notes every refusal whose effect the process can have seen so far.
@@ -66,18 +79,30 @@ impl Delivery {
         });
     }
 
-    /// Notes that pravo could not take a connection. The provider must not mistake that for an answer of the service.
+    /// Notes that pravo could not take a connection. The provider must not mistake that for an
+    /// answer of the service.
     pub(super) fn fail(&self, error: &io::Error) {
-        self.gateway.gate().refuse(format!("a new connection: {}", pravo_diag::reason(error)));
+        self.gateway
+            .gate()
+            .refuse(format!("a new connection: {}", pravo_diag::reason(error)));
     }
 
     pub(super) fn refuse_datagram(&self, destination: Option<SocketAddr>) {
-        let request = destination.map_or_else(|| "UDP".to_owned(), |destination| format!("UDP {destination}"));
-        self.gateway.gate().refuse(format!("{request}: the gateway answers DNS queries, and no grant allows other uses of UDP"));
+        let request = destination.map_or_else(
+            || "UDP".to_owned(),
+            |destination| format!("UDP {destination}"),
+        );
+        self.gateway.gate().refuse(format!(
+            "{request}: the gateway answers DNS queries, and no grant allows other uses of UDP"
+        ));
     }
 
     /// Passes each connection of a non-blocking listener to `serve`.
-    pub(super) fn accept<F>(&self, listener: std::net::TcpListener, serve: fn(Arc<Gateway>, TcpStream) -> F) -> io::Result<()>
+    pub(super) fn accept<F>(
+        &self,
+        listener: std::net::TcpListener,
+        serve: fn(Arc<Gateway>, TcpStream) -> F,
+    ) -> io::Result<()>
     where
         F: Future<Output = ()> + Send + 'static,
     {

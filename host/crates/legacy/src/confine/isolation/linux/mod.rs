@@ -1,7 +1,7 @@
 //! Starts a process in one of the modes, and connects it to its gateway.
 //!
-//! Between `fork` and `exec`, the `child` passes the descriptors of its mode to pravo and waits. pravo prepares them on a thread that is not
-//! confined, and only then lets it run the provider.
+//! Between `fork` and `exec`, the `child` passes the descriptors of its mode to pravo and waits.
+//! pravo prepares them on a thread that is not confined, and only then lets it run the provider.
 
 mod child;
 mod filter;
@@ -59,14 +59,20 @@ pub(super) fn probe(mode: Mode) -> Result<(), String> {
         let handshake = Handshake::new(&mut command, mode, served_ports(BTreeSet::new()), true)?;
         handshake.run(move || Ok(command.spawn())).map(drop)
     };
-    result.get_or_init(|| attempt().map_err(|error| explain(mode, &error))).clone()
+    result
+        .get_or_init(|| attempt().map_err(|error| explain(mode, &error)))
+        .clone()
 }
 
 /// The kernel's own words for these errors would mislead.
 fn explain(mode: Mode, error: &io::Error) -> String {
     match (mode, Errno::from_io_error(error)) {
-        (Mode::Namespace, Some(Errno::NOSPC)) => "user.max_user_namespaces or user.max_net_namespaces allows no more".to_owned(),
-        (Mode::Seccomp, Some(Errno::BUSY)) => "a program that pravo runs under already uses it".to_owned(),
+        (Mode::Namespace, Some(Errno::NOSPC)) => {
+            "user.max_user_namespaces or user.max_net_namespaces allows no more".to_owned()
+        }
+        (Mode::Seccomp, Some(Errno::BUSY)) => {
+            "a program that pravo runs under already uses it".to_owned()
+        }
         _ => pravo_diag::reason(error),
     }
 }
@@ -79,20 +85,37 @@ pub(in crate::confine) fn spawn(
     private: &Path,
     command: Command,
 ) -> Result<io::Result<(Child, Link)>, String> {
-    start(policy, setup, mode, private, command).map_err(|error| format!("it cannot be put behind the gateway: {}", explain(mode, &error)))
+    start(policy, setup, mode, private, command).map_err(|error| {
+        format!(
+            "it cannot be put behind the gateway: {}",
+            explain(mode, &error)
+        )
+    })
 }
 
-fn start(policy: &Policy, setup: &Setup, mode: Mode, private: &Path, mut command: Command) -> io::Result<io::Result<(Child, Link)>> {
+fn start(
+    policy: &Policy,
+    setup: &Setup,
+    mode: Mode,
+    private: &Path,
+    mut command: Command,
+) -> io::Result<io::Result<(Child, Link)>> {
     let (mut link, delivery) = Link::new(&setup.gateway);
     let open_ports = match mode {
         Mode::Namespace => None,
         Mode::Seccomp => Some(BTreeSet::new()),
         Mode::Landlock => Some(BTreeSet::from([serve_as_proxy(&delivery, &mut command)?])),
     };
-    let handshake = Handshake::new(command.as_std_mut(), mode, delivery.ports.clone(), setup.is_reviewed)?;
+    let handshake = Handshake::new(
+        command.as_std_mut(),
+        mode,
+        delivery.ports.clone(),
+        setup.is_reviewed,
+    )?;
     let runtime = tokio::runtime::Handle::current();
     let (spawned, network) = handshake.run(move || {
-        landlock::restrict_thread(policy, open_ports.as_ref(), private).map_err(io::Error::other)?;
+        landlock::restrict_thread(policy, open_ports.as_ref(), private)
+            .map_err(io::Error::other)?;
         let _context = runtime.enter();
         Ok(command.spawn())
     })?;
@@ -105,7 +128,10 @@ fn serve_as_proxy(delivery: &Delivery, command: &mut Command) -> io::Result<u16>
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     listener.set_nonblocking(true)?;
     let address = listener.local_addr()?;
-    command.envs(["HTTPS_PROXY", "HTTP_PROXY", "https_proxy", "http_proxy"].map(|name| (name, delivery.gateway.proxy_url(address))));
+    command.envs(
+        ["HTTPS_PROXY", "HTTP_PROXY", "https_proxy", "http_proxy"]
+            .map(|name| (name, delivery.gateway.proxy_url(address))),
+    );
     delivery.accept(listener, Gateway::serve_proxy)?;
     Ok(address.port())
 }
@@ -130,33 +156,59 @@ struct Handshake {
 }
 
 impl Handshake {
-    fn new(command: &mut std::process::Command, mode: Mode, ports: BTreeSet<u16>, is_reviewed: bool) -> io::Result<Self> {
+    fn new(
+        command: &mut std::process::Command,
+        mode: Mode,
+        ports: BTreeSet<u16>,
+        is_reviewed: bool,
+    ) -> io::Result<Self> {
         let (ours, theirs) = UnixStream::pair()?;
         theirs.set_read_timeout(Some(CHILD_TIMEOUT))?;
         let entry = match mode {
-            Mode::Namespace => Entry::Namespace { listeners: ports.len() },
+            Mode::Namespace => Entry::Namespace {
+                listeners: ports.len(),
+            },
             Mode::Seccomp => Entry::Notify(filter::notifying().map_err(io::Error::other)?),
             Mode::Landlock => Entry::Nothing,
         };
-        Steps::new(theirs.try_clone()?, entry, filter::denying(mode, is_reviewed).map_err(io::Error::other)?)?.add_to(command);
-        Ok(Self { mode, ports, ours, theirs })
+        Steps::new(
+            theirs.try_clone()?,
+            entry,
+            filter::denying(mode, is_reviewed).map_err(io::Error::other)?,
+        )?
+        .add_to(command);
+        Ok(Self {
+            mode,
+            ports,
+            ours,
+            theirs,
+        })
     }
 
-    /// Calls `spawn` on a thread of its own, which it may confine. It returns once the child has run its program or failed to.
-    fn run<T: Send>(self, spawn: impl FnOnce() -> io::Result<io::Result<T>> + Send) -> io::Result<(io::Result<T>, Network)> {
+    /// Calls `spawn` on a thread of its own, which it may confine. It returns once the child has
+    /// run its program or failed to.
+    fn run<T: Send>(
+        self,
+        spawn: impl FnOnce() -> io::Result<io::Result<T>> + Send,
+    ) -> io::Result<(io::Result<T>, Network)> {
         std::thread::scope(|scope| {
             let thread = std::thread::Builder::new().spawn_scoped(scope, || {
                 let spawned = spawn();
-                // Other children may have inherited copies, so closing a socket would not wake the other side.
+                // Other children may have inherited copies, so closing a socket would not wake the
+                // other side.
                 let _ = self.theirs.shutdown(Shutdown::Both);
                 spawned
             })?;
             let network = self.prepare();
             let _ = self.ours.shutdown(Shutdown::Write);
-            let spawned = thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
+            let spawned = thread
+                .join()
+                .unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
             match network? {
                 Some(network) => Ok((spawned, network)),
-                None => Err(spawned.err().unwrap_or_else(|| io::Error::other("its process was killed"))),
+                None => Err(spawned
+                    .err()
+                    .unwrap_or_else(|| io::Error::other("its process was killed"))),
             }
         })
     }
@@ -172,7 +224,9 @@ impl Handshake {
             }
         };
         let network = match self.mode {
-            Mode::Namespace => Network::Namespace(Namespace::prepare(process, descriptors, &self.ports)?),
+            Mode::Namespace => {
+                Network::Namespace(Namespace::prepare(process, descriptors, &self.ports)?)
+            }
             Mode::Seccomp => Network::Seccomp(Listener::prepare(process, descriptors)?),
             Mode::Landlock => Network::Landlock,
         };
@@ -182,14 +236,30 @@ impl Handshake {
 
     /// Receives the child's process ID, with a descriptor unless this is its last message.
     fn receive(&self) -> io::Result<Option<(u32, Option<OwnedFd>)>> {
-        let (mut process, mut space) = ([0; 4], [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))]);
+        let (mut process, mut space) = (
+            [0; 4],
+            [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))],
+        );
         let mut ancillary = RecvAncillaryBuffer::new(&mut space);
-        let receive = || recvmsg(&self.ours, &mut [IoSliceMut::new(&mut process)], &mut ancillary, RecvFlags::CMSG_CLOEXEC);
+        let receive = || {
+            recvmsg(
+                &self.ours,
+                &mut [IoSliceMut::new(&mut process)],
+                &mut ancillary,
+                RecvFlags::CMSG_CLOEXEC,
+            )
+        };
         let received = rustix::io::retry_on_intr(receive)?;
         if received.flags.contains(ReturnFlags::CTRUNC) {
             return Err(Errno::MFILE.into());
         }
-        let descriptor = ancillary.drain().find_map(|message| if let RecvAncillaryMessage::ScmRights(mut all) = message { all.next() } else { None });
+        let descriptor = ancillary.drain().find_map(|message| {
+            if let RecvAncillaryMessage::ScmRights(mut all) = message {
+                all.next()
+            } else {
+                None
+            }
+        });
         Ok((received.bytes == process.len()).then(|| (u32::from_ne_bytes(process), descriptor)))
     }
 }

@@ -1,14 +1,17 @@
 //! Notices what a process in a namespace sends to ports on which the gateway does not listen.
 //!
-//! The kernel refuses these attempts by itself, but it queues a copy of the packet for the monitor first. So after [`Monitor::drain`],
-//! every refusal that the process has seen is noted.
+//! The kernel refuses these attempts by itself, but it queues a copy of the packet for the monitor
+//! first. So after [`Monitor::drain`], every refusal that the process has seen is noted.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::os::fd::OwnedFd;
 use std::sync::{Arc, Mutex};
 
-use libc::{BPF_ABS, BPF_ALU, BPF_AND, BPF_B, BPF_IND, BPF_JA, BPF_JEQ, BPF_JMP, BPF_LD, BPF_LDX, BPF_MSH, BPF_RET};
+use libc::{
+    BPF_ABS, BPF_ALU, BPF_AND, BPF_B, BPF_IND, BPF_JA, BPF_JEQ, BPF_JMP, BPF_LD, BPF_LDX, BPF_MSH,
+    BPF_RET,
+};
 use rustix::net::RecvFlags;
 use seccompiler::sock_filter;
 use tokio::io::Interest;
@@ -27,7 +30,8 @@ const IPV6_HEADER: usize = 40;
 /// Enough of a packet for the longest IPv4 header and the ports.
 const CAPTURED: usize = 64;
 
-/// More packets than the socket can queue. This ends a drain even if the process never stops sending.
+/// More packets than the socket can queue. This ends a drain even if the process never stops
+/// sending.
 const MAX_DRAINED: usize = 1 << 16;
 
 /// Passes UDP, and the packets that open a TCP connection.
@@ -35,7 +39,8 @@ pub(super) const FILTER: [sock_filter; 16] = [
     instruction(BPF_LD | BPF_B | BPF_ABS, 0, 0, 0),
     instruction(BPF_ALU | BPF_AND, 0xf0, 0, 0),
     instruction(BPF_JMP | BPF_JEQ, 0x40, 0, 3),
-    // IPv4 and IPv6 each load the protocol, and put the length of their header into the index register.
+    // IPv4 and IPv6 each load the protocol, and put the length of their header into the index
+    // register.
     instruction(BPF_LDX | BPF_B | BPF_MSH, 0, 0, 0),
     instruction(BPF_LD | BPF_B | BPF_ABS, 9, 0, 0),
     instruction(BPF_JMP | BPF_JA, 3, 0, 0),
@@ -56,19 +61,26 @@ pub(super) struct Monitor {
     /// A packet socket. This type only lets tokio wait for it.
     packets: UdpSocket,
     delivery: Delivery,
-    /// Held from receiving a packet until it is noted, so that a second drain cannot overtake the first.
+    /// Held from receiving a packet until it is noted, so that a second drain cannot overtake the
+    /// first.
     draining: Mutex<()>,
 }
 
 impl Monitor {
     pub(super) fn start(packets: OwnedFd, delivery: &Delivery) -> io::Result<Arc<Self>> {
         let packets = UdpSocket::from_std(packets.into())?;
-        let monitor = Arc::new(Self { packets, delivery: delivery.clone(), draining: Mutex::default() });
+        let monitor = Arc::new(Self {
+            packets,
+            delivery: delivery.clone(),
+            draining: Mutex::default(),
+        });
         let running = Arc::clone(&monitor);
         delivery.spawn(async move {
             while running.packets.readable().await.is_ok() {
                 // This clears the readiness, which the next packet sets again.
-                let _ = running.packets.try_io(Interest::READABLE, || Err::<(), _>(io::ErrorKind::WouldBlock.into()));
+                let _ = running.packets.try_io(Interest::READABLE, || {
+                    Err::<(), _>(io::ErrorKind::WouldBlock.into())
+                });
                 running.drain();
             }
         });
@@ -83,8 +95,12 @@ impl Monitor {
                 return;
             }
             match parse(&packet) {
-                Some((TCP, _, to)) if !self.delivery.ports.contains(&to.port()) => self.delivery.gateway.refuse_connection(to),
-                Some((UDP, from, to)) if from != DNS && to.port() != DNS => self.delivery.refuse_datagram(Some(to)),
+                Some((TCP, _, to)) if !self.delivery.ports.contains(&to.port()) => {
+                    self.delivery.gateway.refuse_connection(to)
+                }
+                Some((UDP, from, to)) if from != DNS && to.port() != DNS => {
+                    self.delivery.refuse_datagram(Some(to))
+                }
                 _ => {}
             }
         }
@@ -95,10 +111,22 @@ impl Monitor {
 fn parse(packet: &[u8]) -> Option<(u8, u16, SocketAddr)> {
     let first = *packet.first()?;
     let (protocol, address, header) = if first >> 4 == 4 {
-        (packet.get(9)?, IpAddr::from(*packet.get(16..)?.first_chunk::<4>()?), usize::from(first & 0xf) * 4)
+        (
+            packet.get(9)?,
+            IpAddr::from(*packet.get(16..)?.first_chunk::<4>()?),
+            usize::from(first & 0xf) * 4,
+        )
     } else {
-        (packet.get(6)?, IpAddr::from(*packet.get(24..)?.first_chunk::<16>()?), IPV6_HEADER)
+        (
+            packet.get(6)?,
+            IpAddr::from(*packet.get(24..)?.first_chunk::<16>()?),
+            IPV6_HEADER,
+        )
     };
-    let port = |offset: usize| Some(u16::from_be_bytes(*packet.get(header + offset..)?.first_chunk()?));
+    let port = |offset: usize| {
+        Some(u16::from_be_bytes(
+            *packet.get(header + offset..)?.first_chunk()?,
+        ))
+    };
     Some((*protocol, port(0)?, SocketAddr::new(address, port(2)?)))
 }

@@ -1,6 +1,8 @@
-//! A network namespace with only a loopback interface, on which every address is local and pravo holds the listening sockets.
+//! A network namespace with only a loopback interface, on which every address is local and pravo
+//! holds the listening sockets.
 //!
-//! pravo owns the child's user namespace, so it can configure the sockets that the child has created there.
+//! pravo owns the child's user namespace, so it can configure the sockets that the child has
+//! created there.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -31,9 +33,14 @@ pub(super) struct Namespace {
 
 impl Namespace {
     /// Sets up the namespace of a waiting child, with the sockets that it has sent.
-    pub(super) fn prepare(process: u32, mut sockets: Vec<OwnedFd>, ports: &BTreeSet<u16>) -> io::Result<Self> {
+    pub(super) fn prepare(
+        process: u32,
+        mut sockets: Vec<OwnedFd>,
+        ports: &BTreeSet<u16>,
+    ) -> io::Result<Self> {
         let listeners = sockets.split_off(sockets.len().saturating_sub(ports.len()));
-        let [routing, packets, queries] = <[OwnedFd; 3]>::try_from(sockets).map_err(|_| io::ErrorKind::InvalidData)?;
+        let [routing, packets, queries] =
+            <[OwnedFd; 3]>::try_from(sockets).map_err(|_| io::ErrorKind::InvalidData)?;
         map_identities(process);
         sys::attach_filter(&packets, &monitor::FILTER)?;
         configure(&routing)?;
@@ -44,7 +51,11 @@ impl Namespace {
             bind_to_all(listener, *port)?;
             rustix::net::listen(listener, libc::SOMAXCONN)?;
         }
-        Ok(Self { packets, queries, listeners })
+        Ok(Self {
+            packets,
+            queries,
+            listeners,
+        })
     }
 
     pub(super) fn serve(self, delivery: &Delivery) -> io::Result<Arc<Monitor>> {
@@ -55,7 +66,10 @@ impl Namespace {
                 }
             })?;
         }
-        delivery.spawn(answer_queries(UdpSocket::from_std(self.queries.into())?, delivery.clone()));
+        delivery.spawn(answer_queries(
+            UdpSocket::from_std(self.queries.into())?,
+            delivery.clone(),
+        ));
         Monitor::start(self.packets, delivery)
     }
 }
@@ -69,23 +83,39 @@ async fn answer_queries(socket: UdpSocket, delivery: Delivery) {
         answer
     };
     loop {
-        if let Err(error) = socket.async_io(Interest::READABLE, || sys::answer_datagram(&socket, answer)).await {
+        if let Err(error) = socket
+            .async_io(Interest::READABLE, || sys::answer_datagram(&socket, answer))
+            .await
+        {
             return delivery.fail(&error);
         }
     }
 }
 
-/// Gives users and groups the same IDs inside the namespace as outside: all of them if pravo is root, or else its own. Without a map the
-/// process is just as confined, but sees itself as `nobody`, and root cannot enter other users' directories.
+/// Gives users and groups the same IDs inside the namespace as outside: all of them if pravo is
+/// root, or else its own. Without a map the process is just as confined, but sees itself as
+/// `nobody`, and root cannot enter other users' directories.
 fn map_identities(process: u32) {
-    let write = |name: &str, contents: &str| std::fs::write(format!("/proc/{process}/{name}"), contents);
-    let own = [("uid_map", rustix::process::geteuid().as_raw()), ("gid_map", rustix::process::getegid().as_raw())];
+    let write =
+        |name: &str, contents: &str| std::fs::write(format!("/proc/{process}/{name}"), contents);
+    let own = [
+        ("uid_map", rustix::process::geteuid().as_raw()),
+        ("gid_map", rustix::process::getegid().as_raw()),
+    ];
     // An ordinary user can map a group only after this.
     let _ = write("setgroups", "deny");
     for (name, id) in own {
-        let outer = pravo_files::read_text(&Path::new("/proc/self").join(name), MAX_ID_MAP).unwrap_or_default();
-        let ranges = outer.lines().filter_map(|line| Some((line.split_whitespace().next()?, line.split_whitespace().nth(2)?)));
-        let all: String = ranges.map(|(first, count)| format!("{first} {first} {count}\n")).collect();
+        let outer = pravo_files::read_text(&Path::new("/proc/self").join(name), MAX_ID_MAP)
+            .unwrap_or_default();
+        let ranges = outer.lines().filter_map(|line| {
+            Some((
+                line.split_whitespace().next()?,
+                line.split_whitespace().nth(2)?,
+            ))
+        });
+        let all: String = ranges
+            .map(|(first, count)| format!("{first} {first} {count}\n"))
+            .collect();
         if let Err(error) = write(name, &all).or_else(|_| write(name, &format!("{id} {id} 1\n"))) {
             tracing::debug!(name, %error, "cannot map the IDs of a provider's namespace");
         }
@@ -95,11 +125,39 @@ fn map_identities(process: u32) {
 /// Does what `ip link set lo up` and `ip route add local default dev lo` do. See `rtnetlink(7)`.
 fn configure(routing: &OwnedFd) -> io::Result<()> {
     let up = libc::IFF_UP.unsigned_abs().to_ne_bytes();
-    request(routing, libc::RTM_NEWLINK, 0, &[[0; 4], LOOPBACK.to_ne_bytes(), up, up].concat())?;
+    request(
+        routing,
+        libc::RTM_NEWLINK,
+        0,
+        &[[0; 4], LOOPBACK.to_ne_bytes(), up, up].concat(),
+    )?;
     let add_route = |family: libc::c_int| {
-        let route = [family as u8, 0, 0, 0, libc::RT_TABLE_LOCAL, libc::RTPROT_STATIC, libc::RT_SCOPE_HOST, libc::RTN_LOCAL, 0, 0, 0, 0];
-        let interface = [&8_u16.to_ne_bytes()[..], &libc::RTA_OIF.to_ne_bytes(), &LOOPBACK.to_ne_bytes()].concat();
-        request(routing, libc::RTM_NEWROUTE, libc::NLM_F_CREATE, &[&route[..], &interface].concat())
+        let route = [
+            family as u8,
+            0,
+            0,
+            0,
+            libc::RT_TABLE_LOCAL,
+            libc::RTPROT_STATIC,
+            libc::RT_SCOPE_HOST,
+            libc::RTN_LOCAL,
+            0,
+            0,
+            0,
+            0,
+        ];
+        let interface = [
+            &8_u16.to_ne_bytes()[..],
+            &libc::RTA_OIF.to_ne_bytes(),
+            &LOOPBACK.to_ne_bytes(),
+        ]
+        .concat();
+        request(
+            routing,
+            libc::RTM_NEWROUTE,
+            libc::NLM_F_CREATE,
+            &[&route[..], &interface].concat(),
+        )
     };
     if let Err(error) = add_route(libc::AF_INET6) {
         tracing::debug!(%error, "a provider's namespace has no IPv6");
@@ -109,8 +167,22 @@ fn configure(routing: &OwnedFd) -> io::Result<()> {
 
 fn request(routing: &OwnedFd, kind: u16, flags: libc::c_int, body: &[u8]) -> io::Result<()> {
     const HEADER: usize = size_of::<libc::nlmsghdr>();
-    let (length, flags) = ((HEADER + body.len()) as u32, (flags | libc::NLM_F_REQUEST | libc::NLM_F_ACK) as u16);
-    rustix::net::send(routing, &[&length.to_ne_bytes()[..], &kind.to_ne_bytes(), &flags.to_ne_bytes(), &[0; 8], body].concat(), SendFlags::empty())?;
+    let (length, flags) = (
+        (HEADER + body.len()) as u32,
+        (flags | libc::NLM_F_REQUEST | libc::NLM_F_ACK) as u16,
+    );
+    rustix::net::send(
+        routing,
+        &[
+            &length.to_ne_bytes()[..],
+            &kind.to_ne_bytes(),
+            &flags.to_ne_bytes(),
+            &[0; 8],
+            body,
+        ]
+        .concat(),
+        SendFlags::empty(),
+    )?;
     // The kernel has answered by now: with a header, and zero or a negative error number.
     let mut answer = [0; HEADER + 4];
     rustix::net::recv(routing, &mut answer, RecvFlags::empty())?;
@@ -121,7 +193,8 @@ fn request(routing: &OwnedFd, kind: u16, flags: libc::c_int, body: &[u8]) -> io:
     }
 }
 
-/// Binds a socket to a port of all IPv4 addresses, and of all IPv6 addresses if the kernel has IPv6. Returns the socket's family.
+/// Binds a socket to a port of all IPv4 addresses, and of all IPv6 addresses if the kernel has
+/// IPv6. Returns the socket's family.
 fn bind_to_all(socket: &OwnedFd, port: u16) -> io::Result<AddressFamily> {
     let family = sockopt::socket_domain(socket)?;
     let mut address = IpAddr::from(Ipv4Addr::UNSPECIFIED);

@@ -1,7 +1,9 @@
-//! Carries out the `socket` and `connect` calls of a process, which a seccomp filter passes to pravo.
+//! Carries out the `socket` and `connect` calls of a process, which a seccomp filter passes to
+//! pravo.
 //!
-//! The process only gets sockets that are already connected to pravo, and `connect` is never executed. It just tells pravo which address
-//! the process means. So nothing that the process changes after pravo has looked at it can make a socket lead anywhere else.
+//! The process only gets sockets that are already connected to pravo, and `connect` is never
+//! executed. It just tells pravo which address the process means. So nothing that the process
+//! changes after pravo has looked at it can make a socket lead anywhere else.
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -22,7 +24,8 @@ use super::sys::{Answer, MAX_QUERY, Notifications};
 use crate::confine::seccomp::TYPE_MASK;
 use crate::lock;
 
-/// How many sockets a process can make pravo hold, in addition to the connections that the gateway counts.
+/// How many sockets a process can make pravo hold, in addition to the connections that the gateway
+/// counts.
 const MAX_SOCKETS: usize = 512;
 
 type Inode = u64;
@@ -33,15 +36,25 @@ type Peer = Mutex<Option<SocketAddr>>;
 pub(super) struct Listener(Notifications);
 
 impl Listener {
-    /// Takes the listener that a waiting child has sent, and checks that the system offers all that serving it needs.
+    /// Takes the listener that a waiting child has sent, and checks that the system offers all that
+    /// serving it needs.
     pub(super) fn prepare(process: u32, descriptors: Vec<OwnedFd>) -> io::Result<Self> {
-        let [listener] = <[OwnedFd; 1]>::try_from(descriptors).map_err(|_| io::ErrorKind::InvalidData)?;
+        let [listener] =
+            <[OwnedFd; 1]>::try_from(descriptors).map_err(|_| io::ErrorKind::InvalidData)?;
         let listener = Notifications(listener);
         // No call has this ID, but an older kernel rejects the request before it looks.
-        if listener.answer_with(0, &listener.0, false).is_err_and(|error| error.kind() != io::ErrorKind::NotFound) {
+        if listener
+            .answer_with(0, &listener.0, false)
+            .is_err_and(|error| error.kind() != io::ErrorKind::NotFound)
+        {
             return Err(io::Error::other("it needs Linux 5.14"));
         }
-        open_memory(process).map_err(|error| io::Error::other(format!("pravo cannot read its children's memory: {}", pravo_diag::reason(&error))))?;
+        open_memory(process).map_err(|error| {
+            io::Error::other(format!(
+                "pravo cannot read its children's memory: {}",
+                pravo_diag::reason(&error)
+            ))
+        })?;
         tcp_pair()?;
         Ok(Self(listener))
     }
@@ -52,15 +65,24 @@ impl Listener {
             let _open = open;
             std::future::pending::<()>().await;
         });
-        let supervisor = Supervisor { calls: self.0, delivery: delivery.clone(), streams: HashMap::new(), datagrams: HashMap::new() };
-        std::thread::Builder::new().name("gateway".to_owned()).spawn(move || supervisor.run(&closed)).map(drop)
+        let supervisor = Supervisor {
+            calls: self.0,
+            delivery: delivery.clone(),
+            streams: HashMap::new(),
+            datagrams: HashMap::new(),
+        };
+        std::thread::Builder::new()
+            .name("gateway".to_owned())
+            .spawn(move || supervisor.run(&closed))
+            .map(drop)
     }
 }
 
 struct Supervisor {
     calls: Notifications,
     delivery: Delivery,
-    /// pravo's ends of the TCP sockets that `connect` has not been called on, by the inode of the process's end.
+    /// pravo's ends of the TCP sockets that `connect` has not been called on, by the inode of the
+    /// process's end.
     streams: HashMap<Inode, TcpStream>,
     datagrams: HashMap<Inode, Weak<Peer>>,
 }
@@ -80,7 +102,10 @@ impl Supervisor {
 
     /// Returns `true` if a call has arrived.
     fn wait(&self, closed: &PipeReader) -> bool {
-        let mut watched = [PollFd::new(&self.calls.0, PollFlags::IN), PollFd::new(closed, PollFlags::IN)];
+        let mut watched = [
+            PollFd::new(&self.calls.0, PollFlags::IN),
+            PollFd::new(closed, PollFlags::IN),
+        ];
         if let Err(error) = rustix::io::retry_on_intr(|| poll(&mut watched, None)) {
             self.delivery.fail(&error.into());
             return false;
@@ -92,7 +117,9 @@ impl Supervisor {
     fn handle(&mut self, call: &seccomp_notif) {
         let result = match c_long::from(call.data.nr) {
             libc::SYS_socket => self.socket(call),
-            libc::SYS_connect => self.connect(call).and_then(|answer| self.calls.answer(call.id, &answer)),
+            libc::SYS_connect => self
+                .connect(call)
+                .and_then(|answer| self.calls.answer(call.id, &answer)),
             libc::SYS_getsockname => self.calls.answer(call.id, &self.local_address(call)),
             _ => self.calls.answer(call.id, &Answer::Failure(Errno::NOSYS)),
         };
@@ -109,31 +136,50 @@ impl Supervisor {
         let [_, kind, ..] = call.data.args;
         let has = |flag: c_int| kind & u64::from(flag.unsigned_abs()) != 0;
         if self.streams.len() + self.datagrams.len() >= MAX_SOCKETS {
-            return Err(io::Error::other(format!("a provider can have at most {MAX_SOCKETS} sockets without a TCP connection")));
+            return Err(io::Error::other(format!(
+                "a provider can have at most {MAX_SOCKETS} sockets without a TCP connection"
+            )));
         }
-        let theirs = if kind & TYPE_MASK == u64::from(SocketType::STREAM.as_raw()) { self.new_stream()? } else { self.new_datagrams()? };
+        let theirs = if kind & TYPE_MASK == u64::from(SocketType::STREAM.as_raw()) {
+            self.new_stream()?
+        } else {
+            self.new_datagrams()?
+        };
         rustix::io::ioctl_fionbio(&theirs, has(libc::SOCK_NONBLOCK))?;
-        self.calls.answer_with(call.id, theirs, has(libc::SOCK_CLOEXEC))
+        self.calls
+            .answer_with(call.id, theirs, has(libc::SOCK_CLOEXEC))
     }
 
     fn new_stream(&mut self) -> io::Result<OwnedFd> {
         let (ours, theirs) = tcp_pair()?;
         ours.set_nonblocking(true)?;
-        self.streams.insert(rustix::fs::fstat(&theirs)?.st_ino, ours);
+        self.streams
+            .insert(rustix::fs::fstat(&theirs)?.st_ino, ours);
         Ok(theirs.into())
     }
 
-    /// This type of socket keeps messages apart like UDP, but ignores the address that one is sent to.
+    /// This type of socket keeps messages apart like UDP, but ignores the address that one is sent
+    /// to.
     fn new_datagrams(&mut self) -> io::Result<OwnedFd> {
-        let (ours, theirs) = rustix::net::socketpair(AddressFamily::UNIX, SocketType::SEQPACKET, SocketFlags::CLOEXEC | SocketFlags::NONBLOCK, None)?;
+        let (ours, theirs) = rustix::net::socketpair(
+            AddressFamily::UNIX,
+            SocketType::SEQPACKET,
+            SocketFlags::CLOEXEC | SocketFlags::NONBLOCK,
+            None,
+        )?;
         let (peer, delivery) = (Arc::new(Peer::default()), self.delivery.clone());
-        self.datagrams.insert(rustix::fs::fstat(&theirs)?.st_ino, Arc::downgrade(&peer));
-        self.delivery.spawn(async move { answer_queries(ours, &peer, &delivery).await });
+        self.datagrams
+            .insert(rustix::fs::fstat(&theirs)?.st_ino, Arc::downgrade(&peer));
+        self.delivery
+            .spawn(async move { answer_queries(ours, &peer, &delivery).await });
         Ok(theirs)
     }
 
     fn forget_closed_sockets(&mut self) {
-        self.streams.retain(|_, ours| ours.peek(&mut [0]).is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock));
+        self.streams.retain(|_, ours| {
+            ours.peek(&mut [0])
+                .is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock)
+        });
         self.datagrams.retain(|_, peer| peer.strong_count() > 0);
     }
 
@@ -147,13 +193,17 @@ impl Supervisor {
             *lock(&peer) = destination;
             return Ok(Answer::Success);
         }
-        let Some(destination) = destination else { return Ok(Answer::Failure(Errno::ACCESS)) };
+        let Some(destination) = destination else {
+            return Ok(Answer::Failure(Errno::ACCESS));
+        };
         if !self.delivery.ports.contains(&destination.port()) {
             self.delivery.gateway.refuse_connection(destination);
             return Ok(Answer::Failure(Errno::CONNREFUSED));
         }
         // A signal may have restarted a call that has succeeded.
-        let Some(ours) = inode.and_then(|inode| self.streams.remove(&inode)) else { return Ok(Answer::Failure(Errno::ISCONN)) };
+        let Some(ours) = inode.and_then(|inode| self.streams.remove(&inode)) else {
+            return Ok(Answer::Failure(Errno::ISCONN));
+        };
         let delivery = self.delivery.clone();
         self.delivery.spawn(async move {
             match tokio::net::TcpStream::from_std(ours) {
@@ -166,11 +216,16 @@ impl Supervisor {
 
     /// glibc aborts if a UDP socket has the address of a Unix socket, but it can do without one.
     fn local_address(&self, call: &seccomp_notif) -> Answer {
-        if socket_of(call).is_some_and(|inode| self.datagrams.contains_key(&inode)) { Answer::Failure(Errno::NOBUFS) } else { Answer::Execute }
+        if socket_of(call).is_some_and(|inode| self.datagrams.contains_key(&inode)) {
+            Answer::Failure(Errno::NOBUFS)
+        } else {
+            Answer::Execute
+        }
     }
 }
 
-/// Both ends of a new connection over the loopback interface. A connection that anybody else makes to the listener is dropped.
+/// Both ends of a new connection over the loopback interface. A connection that anybody else makes
+/// to the listener is dropped.
 fn tcp_pair() -> io::Result<(TcpStream, TcpStream)> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let theirs = TcpStream::connect(listener.local_addr()?)?;
@@ -187,7 +242,9 @@ async fn answer_queries(socket: OwnedFd, peer: &Peer, delivery: &Delivery) -> io
     let mut query = vec![0; MAX_QUERY];
     loop {
         let length = socket.recv(&mut query).await?;
-        let Some(query) = query.get(..length).filter(|query| !query.is_empty()) else { return Ok(()) };
+        let Some(query) = query.get(..length).filter(|query| !query.is_empty()) else {
+            return Ok(());
+        };
         let destination = *lock(peer);
         let is_dns = destination.is_none_or(|destination| destination.port() == DNS);
         let Some(answer) = is_dns.then(|| delivery.gateway.answer(query)).flatten() else {
@@ -202,7 +259,12 @@ async fn answer_queries(socket: OwnedFd, peer: &Peer, delivery: &Delivery) -> io
 fn socket_of(call: &seccomp_notif) -> Option<Inode> {
     let [descriptor, ..] = call.data.args;
     let target = std::fs::read_link(format!("/proc/{}/fd/{}", call.pid, descriptor as u32)).ok()?;
-    target.to_str()?.strip_prefix("socket:[")?.strip_suffix(']')?.parse().ok()
+    target
+        .to_str()?
+        .strip_prefix("socket:[")?
+        .strip_suffix(']')?
+        .parse()
+        .ok()
 }
 
 /// A copy of the address that a `connect` call points to, if it is an internet address.

@@ -15,64 +15,114 @@ use seccompiler::sock_filter;
 pub(super) const MAX_QUERY: usize = 4096;
 
 fn checked<T: Default + PartialOrd>(result: T) -> io::Result<T> {
-    if result < T::default() { Err(io::Error::last_os_error()) } else { Ok(result) }
+    if result < T::default() {
+        Err(io::Error::last_os_error())
+    } else {
+        Ok(result)
+    }
 }
 
-/// The kernel's description of a filter. It points into `filter`, whose instructions have the kernel's layout.
+/// The kernel's description of a filter. It points into `filter`, whose instructions have the
+/// kernel's layout.
 pub(super) fn program(filter: &[sock_filter]) -> io::Result<libc::sock_fprog> {
-    Ok(libc::sock_fprog { len: filter.len().try_into().map_err(|_| Errno::TOOBIG)?, filter: filter.as_ptr().cast_mut().cast() })
+    Ok(libc::sock_fprog {
+        len: filter.len().try_into().map_err(|_| Errno::TOOBIG)?,
+        filter: filter.as_ptr().cast_mut().cast(),
+    })
 }
 
 /// Makes a socket receive only the packets that pass a filter.
 pub(super) fn attach_filter(socket: impl AsFd, filter: &[sock_filter]) -> io::Result<()> {
     let program = program(filter)?;
     // SAFETY: this option takes a `sock_fprog`, whose instructions outlive the call.
-    unsafe { set_option(socket.as_fd(), libc::SOL_SOCKET, libc::SO_ATTACH_FILTER, &program) }
+    unsafe {
+        set_option(
+            socket.as_fd(),
+            libc::SOL_SOCKET,
+            libc::SO_ATTACH_FILTER,
+            &program,
+        )
+    }
 }
 
 /// Makes a UDP socket report the address that each datagram was sent to, for [`answer_datagram`].
 pub(super) fn report_destinations(socket: impl AsFd, family: AddressFamily) -> io::Result<()> {
-    let (level, name) = if family == AddressFamily::INET6 { (libc::SOL_IPV6, libc::IPV6_RECVPKTINFO) } else { (libc::SOL_IP, libc::IP_PKTINFO) };
+    let (level, name) = if family == AddressFamily::INET6 {
+        (libc::SOL_IPV6, libc::IPV6_RECVPKTINFO)
+    } else {
+        (libc::SOL_IP, libc::IP_PKTINFO)
+    };
     // SAFETY: both options take an integer.
     unsafe { set_option::<c_int>(socket.as_fd(), level, name, &1) }
 }
 
 /// # Safety
 /// `T` must be the type of the option.
-unsafe fn set_option<T>(socket: BorrowedFd<'_>, level: c_int, name: c_int, value: &T) -> io::Result<()> {
+unsafe fn set_option<T>(
+    socket: BorrowedFd<'_>,
+    level: c_int,
+    name: c_int,
+    value: &T,
+) -> io::Result<()> {
     // SAFETY: the kernel reads no more than the given size.
-    checked(unsafe { libc::setsockopt(socket.as_raw_fd(), level, name, std::ptr::from_ref(value).cast(), size_of::<T>() as _) }).map(drop)
+    checked(unsafe {
+        libc::setsockopt(
+            socket.as_raw_fd(),
+            level,
+            name,
+            std::ptr::from_ref(value).cast(),
+            size_of::<T>() as _,
+        )
+    })
+    .map(drop)
 }
 
-/// Receives a datagram, and answers it from the address that it was sent to. A client would discard an answer from any other.
-pub(super) fn answer_datagram(socket: impl AsFd, answer: impl FnOnce(&[u8]) -> Option<Vec<u8>>) -> io::Result<()> {
+/// Receives a datagram, and answers it from the address that it was sent to. A client would discard
+/// an answer from any other.
+pub(super) fn answer_datagram(
+    socket: impl AsFd,
+    answer: impl FnOnce(&[u8]) -> Option<Vec<u8>>,
+) -> io::Result<()> {
     let socket = socket.as_fd().as_raw_fd();
     let (mut query, mut sender, mut ancillary) = ([0_u8; MAX_QUERY], [0_u64; 16], [0_u64; 16]);
-    let mut data = libc::iovec { iov_base: query.as_mut_ptr().cast(), iov_len: query.len() };
+    let mut data = libc::iovec {
+        iov_base: query.as_mut_ptr().cast(),
+        iov_len: query.len(),
+    };
     // SAFETY: all fields are integers or raw pointers.
     let mut message: libc::msghdr = unsafe { zeroed() };
-    (message.msg_name, message.msg_namelen) = (sender.as_mut_ptr().cast(), size_of_val(&sender) as _);
-    (message.msg_control, message.msg_controllen) = (ancillary.as_mut_ptr().cast(), size_of_val(&ancillary) as _);
+    (message.msg_name, message.msg_namelen) =
+        (sender.as_mut_ptr().cast(), size_of_val(&sender) as _);
+    (message.msg_control, message.msg_controllen) =
+        (ancillary.as_mut_ptr().cast(), size_of_val(&ancillary) as _);
     (message.msg_iov, message.msg_iovlen) = (&raw mut data, 1);
     // SAFETY: each pointer in `message` is to a live buffer of the length next to it.
     let length = checked(unsafe { libc::recvmsg(socket, &raw mut message, 0) })?.unsigned_abs();
-    let Some(mut answer) = query.get(..length).and_then(answer) else { return Ok(()) };
+    let Some(mut answer) = query.get(..length).and_then(answer) else {
+        return Ok(());
+    };
     // The ancillary data that reported the destination now selects the source.
-    let mut data = libc::iovec { iov_base: answer.as_mut_ptr().cast(), iov_len: answer.len() };
+    let mut data = libc::iovec {
+        iov_base: answer.as_mut_ptr().cast(),
+        iov_len: answer.len(),
+    };
     message.msg_iov = &raw mut data;
-    // SAFETY: as above. The kernel has shortened the lengths to what it wrote. If the answer is lost, the client asks again.
+    // SAFETY: as above. The kernel has shortened the lengths to what it wrote. If the answer is
+    // lost, the client asks again.
     unsafe { libc::sendmsg(socket, &raw const message, 0) };
     Ok(())
 }
 
-/// The listener of a seccomp filter, which receives system calls and answers them. See `seccomp_unotify(2)`.
+/// The listener of a seccomp filter, which receives system calls and answers them. See
+/// `seccomp_unotify(2)`.
 pub(super) struct Notifications(pub(super) OwnedFd);
 
 /// How a call ends.
 pub(super) enum Answer {
     Success,
     Failure(Errno),
-    /// The kernel executes the call. The caller can change its arguments first, so this is only for calls that are always harmless.
+    /// The kernel executes the call. The caller can change its arguments first, so this is only for
+    /// calls that are always harmless.
     Execute,
 }
 
@@ -99,17 +149,36 @@ impl Notifications {
             Answer::Execute => (0, libc::SECCOMP_USER_NOTIF_FLAG_CONTINUE as u32),
         };
         // SAFETY: this request takes a `seccomp_notif_resp`.
-        unsafe { self.control(libc::SECCOMP_IOCTL_NOTIF_SEND, &mut libc::seccomp_notif_resp { id, val: 0, error, flags }) }
+        unsafe {
+            self.control(
+                libc::SECCOMP_IOCTL_NOTIF_SEND,
+                &mut libc::seccomp_notif_resp {
+                    id,
+                    val: 0,
+                    error,
+                    flags,
+                },
+            )
+        }
     }
 
     /// Ends a call by giving the caller a copy of a descriptor as its result.
-    pub(super) fn answer_with(&self, id: u64, descriptor: impl AsFd, close_on_exec: bool) -> io::Result<()> {
+    pub(super) fn answer_with(
+        &self,
+        id: u64,
+        descriptor: impl AsFd,
+        close_on_exec: bool,
+    ) -> io::Result<()> {
         let mut request = libc::seccomp_notif_addfd {
             id,
             flags: libc::SECCOMP_ADDFD_FLAG_SEND as u32,
             srcfd: descriptor.as_fd().as_raw_fd().unsigned_abs(),
             newfd: 0,
-            newfd_flags: if close_on_exec { libc::O_CLOEXEC.unsigned_abs() } else { 0 },
+            newfd_flags: if close_on_exec {
+                libc::O_CLOEXEC.unsigned_abs()
+            } else {
+                0
+            },
         };
         // SAFETY: this request takes a `seccomp_notif_addfd`.
         unsafe { self.control(libc::SECCOMP_IOCTL_NOTIF_ADDFD, &mut request) }
@@ -120,7 +189,9 @@ impl Notifications {
     unsafe fn control<T>(&self, request: libc::Ioctl, argument: &mut T) -> io::Result<()> {
         loop {
             // SAFETY: the kernel accesses only `argument`.
-            match checked(unsafe { libc::ioctl(self.0.as_raw_fd(), request, std::ptr::from_mut(argument)) }) {
+            match checked(unsafe {
+                libc::ioctl(self.0.as_raw_fd(), request, std::ptr::from_mut(argument))
+            }) {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 result => return result.map(drop),
             }

@@ -12,25 +12,44 @@ use crate::location::Settings;
 use crate::location::aws::{ANY_SERVICE, SharedFiles};
 
 /// The settings of the configuration that override the keys of the same name in a profile.
-const OVERRIDES: [&str; 4] = ["use_fips_endpoint", "use_dualstack_endpoint", "ec2_metadata_service_endpoint", "ec2_metadata_service_endpoint_mode"];
+const OVERRIDES: [&str; 4] = [
+    "use_fips_endpoint",
+    "use_dualstack_endpoint",
+    "ec2_metadata_service_endpoint",
+    "ec2_metadata_service_endpoint_mode",
+];
 
 pub(super) fn find(settings: &Settings<'_>) -> Result<Login, String> {
     let config = config(settings)?;
     let source = match (configured_keys(settings)?, roles::web_identity(settings)?) {
         (Some(keys), _) => AwsSource::Keys(keys),
         (None, Some(identity)) => identity,
-        (None, None) => AwsSource::choose_for_provider(&config, settings.get("profile", &[]).is_some())?,
+        (None, None) => {
+            AwsSource::choose_for_provider(&config, settings.get("profile", &[]).is_some())?
+        }
     };
     let source = roles::assumed(source, settings.config)?;
-    if matches!(source, AwsSource::Role { .. } | AwsSource::WebIdentity { .. }) && config.endpoint("sts")?.is_none() {
+    if matches!(
+        source,
+        AwsSource::Role { .. } | AwsSource::WebIdentity { .. }
+    ) && config.endpoint("sts")?.is_none()
+    {
         check_region(&config.region)?;
     }
-    Ok(Login { tls: tls(settings, &config)?, secret: Secret::Aws(Arc::new(AwsLogin { config, source })) })
+    Ok(Login {
+        tls: tls(settings, &config)?,
+        secret: Secret::Aws(Arc::new(AwsLogin { config, source })),
+    })
 }
 
 /// The config files and the credentials files.
 pub(super) fn shared_paths(settings: &Settings<'_>) -> [Vec<PathBuf>; 2] {
-    expanded_paths(settings).map(|paths| paths.iter().filter_map(|path| settings.path(path)).collect())
+    expanded_paths(settings).map(|paths| {
+        paths
+            .iter()
+            .filter_map(|path| settings.path(path))
+            .collect()
+    })
 }
 
 /// The settings in the shared files that are no credentials.
@@ -39,7 +58,8 @@ pub(super) fn shared_settings(settings: &Settings<'_>) -> SharedFiles {
 }
 
 fn expanded_paths(settings: &Settings<'_>) -> [Vec<String>; 2] {
-    SharedFiles::paths(settings).map(|paths| paths.iter().map(|path| expanded(path, settings)).collect())
+    SharedFiles::paths(settings)
+        .map(|paths| paths.iter().map(|path| expanded(path, settings)).collect())
 }
 
 /// The provider expands variables in paths.
@@ -48,25 +68,62 @@ fn expanded(path: &str, settings: &Settings<'_>) -> String {
 }
 
 fn config(settings: &Settings<'_>) -> Result<Config, String> {
-    let (lenient, [config_files, credentials_files]) = (shared_settings(settings), shared_paths(settings));
-    let mut environment = settings.variables().clone().with_working_directory(settings.root());
+    let (lenient, [config_files, credentials_files]) =
+        (shared_settings(settings), shared_paths(settings));
+    let mut environment = settings
+        .variables()
+        .clone()
+        .with_working_directory(settings.root());
     if settings.flag("skip_metadata_api_check", &[]) == Some(true) {
         environment = environment.with_variable("AWS_EC2_METADATA_DISABLED", "true");
     }
-    let selection = Selection { profile: settings.get("profile", &[]).map(|name| ("the provider's configuration", name)), region: None };
-    let mut config = Config::new(Files::read_for_provider(&config_files, &credentials_files)?, selection, &environment)?;
-    let region = lenient.region(settings).or_else(|| config.profile.all.get("region"));
-    let region = region.ok_or("no region is set, and the provider cannot ask the metadata service; set region or AWS_REGION")?;
+    let selection = Selection {
+        profile: settings
+            .get("profile", &[])
+            .map(|name| ("the provider's configuration", name)),
+        region: None,
+    };
+    let mut config = Config::new(
+        Files::read_for_provider(&config_files, &credentials_files)?,
+        selection,
+        &environment,
+    )?;
+    let region = lenient
+        .region(settings)
+        .or_else(|| config.profile.all.get("region"));
+    let region = region.ok_or(
+        "no region is set, and the provider cannot ask the metadata service; set region or \
+         AWS_REGION",
+    )?;
     config.region = settings.get("sts_region", &[]).unwrap_or(region);
     // The provider treats `false` as not set.
-    config.overrides.extend(OVERRIDES.into_iter().filter_map(|key| Some((key.to_owned(), settings.get(key, &[]).filter(|value| value != "false")?))));
+    config
+        .overrides
+        .extend(OVERRIDES.into_iter().filter_map(|key| {
+            Some((
+                key.to_owned(),
+                settings.get(key, &[]).filter(|value| value != "false")?,
+            ))
+        }));
     if let Some(older) = settings.variable(&["AWS_METADATA_URL"]) {
-        let endpoint = settings.get("ec2_metadata_service_endpoint", &["AWS_EC2_METADATA_SERVICE_ENDPOINT"]).unwrap_or(older);
-        config.overrides.insert("ec2_metadata_service_endpoint".to_owned(), endpoint);
+        let endpoint = settings
+            .get(
+                "ec2_metadata_service_endpoint",
+                &["AWS_EC2_METADATA_SERVICE_ENDPOINT"],
+            )
+            .unwrap_or(older);
+        config
+            .overrides
+            .insert("ec2_metadata_service_endpoint".to_owned(), endpoint);
     }
     let endpoints = lenient.endpoints(settings);
     for (name, key) in LOGIN_SERVICES {
-        config.overrides.extend(endpoints.get(name).or(endpoints.get(ANY_SERVICE)).map(|url| (format!("{key}.endpoint_url"), url.clone())));
+        config.overrides.extend(
+            endpoints
+                .get(name)
+                .or(endpoints.get(ANY_SERVICE))
+                .map(|url| (format!("{key}.endpoint_url"), url.clone())),
+        );
     }
     Ok(config)
 }
@@ -74,23 +131,39 @@ fn config(settings: &Settings<'_>) -> Result<Config, String> {
 fn configured_keys(settings: &Settings<'_>) -> Result<Option<Keys>, String> {
     match ["access_key", "secret_key", "token"].map(|name| settings.get(name, &[])) {
         [None, None, None] => Ok(None),
-        [Some(id), Some(secret), token] => Keys::new(id, secret, token).validated(["access_key", "secret_key", "token"]).map(Some),
-        _ => Err("the configuration has only a part of an access key; set both access_key and secret_key, or none of them".to_owned()),
+        [Some(id), Some(secret), token] => Keys::new(id, secret, token)
+            .validated(["access_key", "secret_key", "token"])
+            .map(Some),
+        _ => Err(
+            "the configuration has only a part of an access key; set both access_key and \
+             secret_key, or none of them"
+                .to_owned(),
+        ),
     }
 }
 
-/// The region becomes a part of STS's host name, and `sts.s3.amazonaws.com` would be somebody's bucket.
+/// The region becomes a part of STS's host name, and `sts.s3.amazonaws.com` would be somebody's
+/// bucket.
 fn check_region(region: &str) -> Result<(), String> {
-    let is_word = |word: &str| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_lowercase());
-    let has_shape = |(words, number): (&str, &str)| words.contains('-') && words.split('-').all(is_word) && number.parse::<u8>().is_ok();
+    let is_word =
+        |word: &str| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_lowercase());
+    let has_shape = |(words, number): (&str, &str)| {
+        words.contains('-') && words.split('-').all(is_word) && number.parse::<u8>().is_ok()
+    };
     if region == "aws-global" || region.rsplit_once('-').is_some_and(has_shape) {
         return Ok(());
     }
-    Err(format!("{region:?} is not a region in which pravo can assume a role; set sts_region, or the endpoint of sts"))
+    Err(format!(
+        "{region:?} is not a region in which pravo can assume a role; set sts_region, or the \
+         endpoint of sts"
+    ))
 }
 
 fn tls(settings: &Settings<'_>, config: &Config) -> Result<TlsOptions, String> {
-    let bundle = settings.get("custom_ca_bundle", &[]).map(|path| expanded(&path, settings)).or_else(|| config.get("ca_bundle"));
+    let bundle = settings
+        .get("custom_ca_bundle", &[])
+        .map(|path| expanded(&path, settings))
+        .or_else(|| config.get("ca_bundle"));
     let mut options = TlsOptions::default();
     options.roots = bundle.map(|path| settings.read_file(&path)).transpose()?;
     options.insecure = settings.flag("insecure", &[]) == Some(true);

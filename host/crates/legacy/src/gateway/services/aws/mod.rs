@@ -1,4 +1,5 @@
-//! The providers `aws` and `awscc`. They sign with a placeholder key, and pravo logs in, assumes their roles and signs again.
+//! The providers `aws` and `awscc`. They sign with a placeholder key, and pravo logs in, assumes
+//! their roles and signs again.
 
 mod login;
 mod redact;
@@ -6,7 +7,9 @@ mod roles;
 
 use std::collections::BTreeMap;
 
-use pravo_model::capability::{self, AwsScope, ExtendedCredential, Host, Needs, ProviderLogin, Terms};
+use pravo_model::capability::{
+    self, AwsScope, ExtendedCredential, Host, Needs, ProviderLogin, Terms,
+};
 use pravo_model::schema::Kind;
 use pravo_net::credential::Login;
 
@@ -20,8 +23,15 @@ use crate::location::settings::{blocks, text};
 /// The public list that the data source `aws_ip_ranges` downloads without a signature.
 const IP_RANGES: &str = "ip-ranges.amazonaws.com";
 
-/// The settings, besides roles and endpoints, by which a configuration chooses among the operator's credentials or decides who may see them.
-const CHOICES: [&str; 5] = ["profile", "sts_region", "custom_ca_bundle", "ec2_metadata_service_endpoint", "ec2_metadata_service_endpoint_mode"];
+/// The settings, besides roles and endpoints, by which a configuration chooses among the operator's
+/// credentials or decides who may see them.
+const CHOICES: [&str; 5] = [
+    "profile",
+    "sts_region",
+    "custom_ca_bundle",
+    "ec2_metadata_service_endpoint",
+    "ec2_metadata_service_endpoint_mode",
+];
 const FILE_LISTS: [&str; 2] = ["shared_config_files", "shared_credentials_files"];
 
 /// The services that logins use, as `endpoints` and as a profile spell them.
@@ -32,22 +42,64 @@ pub(super) struct Aws;
 impl Service for Aws {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
         let settings = &instance.settings;
-        if let Some(name) = ["http_proxy", "https_proxy"].into_iter().find(|name| settings.get(name, &[]).is_some()) {
-            return Err(format!("{name} does not apply, because pravo makes the connections; set HTTPS_PROXY instead, and add $allow: proxies"));
+        if let Some(name) = ["http_proxy", "https_proxy"]
+            .into_iter()
+            .find(|name| settings.get(name, &[]).is_some())
+        {
+            return Err(format!(
+                "{name} does not apply, because pravo makes the connections; set HTTPS_PROXY \
+                 instead, and add $allow: proxies"
+            ));
         }
-        settings.require_known(CHOICES.into_iter().chain(FILE_LISTS).chain(["endpoints", "insecure"]))?;
+        settings.require_known(
+            CHOICES
+                .into_iter()
+                .chain(FILE_LISTS)
+                .chain(["endpoints", "insecure"]),
+        )?;
         roles::require_known(settings.config)?;
         let (files, choices) = (login::shared_settings(settings), choices(settings));
         let mut terms = Terms::default();
-        terms.extended = Some(ExtendedCredential::Provider(ProviderLogin { service: capability::Service::Aws, settings: choices.clone() }));
-        let domains = AwsScope::domains(&files.region(settings).unwrap_or_default()).into_iter().filter_map(subdomains);
-        let mut needs = Needs { net: domains.map(|host| host.with_terms(terms.clone())).chain(IP_RANGES.parse()).collect(), ..Needs::default() };
+        terms.extended = Some(ExtendedCredential::Provider(ProviderLogin {
+            service: capability::Service::Aws,
+            settings: choices.clone(),
+        }));
+        let domains = AwsScope::domains(&files.region(settings).unwrap_or_default())
+            .into_iter()
+            .filter_map(subdomains);
+        let mut needs = Needs {
+            net: domains
+                .map(|host| host.with_terms(terms.clone()))
+                .chain(IP_RANGES.parse())
+                .collect(),
+            ..Needs::default()
+        };
         for (service, url) in files.endpoints(settings) {
             // Any of them may be private, as a VPC endpoint is.
-            let endpoint = Endpoint::parse(&format!("the endpoint of {}", if service == ANY_SERVICE { "AWS" } else { &service }), &url, &[])?;
-            for host in endpoint.needs(capability::Service::Aws, choices.clone()).net {
-                let below = subdomains(&host.to_string()).filter(|_| has_names_below(&service, settings) && !host.terms().plain_http);
-                needs.net.extend(below.map(|below| below.with_terms(host.terms().clone())).into_iter().chain([host]));
+            let endpoint = Endpoint::parse(
+                &format!(
+                    "the endpoint of {}",
+                    if service == ANY_SERVICE {
+                        "AWS"
+                    } else {
+                        &service
+                    }
+                ),
+                &url,
+                &[],
+            )?;
+            for host in endpoint
+                .needs(capability::Service::Aws, choices.clone())
+                .net
+            {
+                let below = subdomains(&host.to_string())
+                    .filter(|_| has_names_below(&service, settings) && !host.terms().plain_http);
+                needs.net.extend(
+                    below
+                        .map(|below| below.with_terms(host.terms().clone()))
+                        .into_iter()
+                        .chain([host]),
+                );
             }
         }
         Ok(needs)
@@ -64,11 +116,14 @@ impl Service for Aws {
     fn unsupported(&self, _: Kind, type_name: &str) -> Option<&'static str> {
         match type_name {
             "aws_eks_cluster_auth" => Some(
-                "its token is a presigned URL, which needs the real key; let the kubernetes or helm provider run \"aws eks get-token\" in its \
-                 exec block instead",
+                "its token is a presigned URL, which needs the real key; let the kubernetes or \
+                 helm provider run \"aws eks get-token\" in its exec block instead",
             ),
             "aws_cloudfrontkeyvaluestore_key" | "aws_cloudfrontkeyvaluestore_keys_exclusive" => {
-                Some("its API needs Signature Version 4A; use an instance of the provider without the gateway for it")
+                Some(
+                    "its API needs Signature Version 4A; use an instance of the provider without \
+                     the gateway for it",
+                )
             }
             _ => None,
         }
@@ -82,17 +137,29 @@ fn subdomains(domain: &str) -> Option<Host> {
 
 /// Whether the provider puts the name of a bucket or an account in front of a service's endpoint.
 fn has_names_below(service: &str, settings: &Settings<'_>) -> bool {
-    service == "s3control" || (matches!(service, ANY_SERVICE | "s3" | "s3api") && settings.flag("s3_use_path_style", &[]) != Some(true))
+    service == "s3control"
+        || (matches!(service, ANY_SERVICE | "s3" | "s3api")
+            && settings.flag("s3_use_path_style", &[]) != Some(true))
 }
 
-/// What is approved with the hosts. The endpoints of logins are part of it, because the wildcard for AWS includes anybody's servers.
+/// What is approved with the hosts. The endpoints of logins are part of it, because the wildcard
+/// for AWS includes anybody's servers.
 fn choices(settings: &Settings<'_>) -> BTreeMap<String, String> {
-    let insecure = settings.flag("insecure", &[]).filter(|is_set| *is_set).map(|is_set| is_set.to_string());
-    let plain = CHOICES.into_iter().map(|name| (name, settings.get(name, &[])));
-    let lists = FILE_LISTS.into_iter().map(|name| (name, settings.list(name).map(|paths| paths.join(", "))));
+    let insecure = settings
+        .flag("insecure", &[])
+        .filter(|is_set| *is_set)
+        .map(|is_set| is_set.to_string());
+    let plain = CHOICES
+        .into_iter()
+        .map(|name| (name, settings.get(name, &[])));
+    let lists = FILE_LISTS
+        .into_iter()
+        .map(|name| (name, settings.list(name).map(|paths| paths.join(", "))));
     let mut choices = approved(plain.chain(lists).chain([("insecure", insecure)]));
     for block in blocks(settings.config.attribute("endpoints")) {
-        choices.extend(LOGIN_SERVICES.into_iter().filter_map(|(name, _)| Some((format!("endpoints.{name}"), text(block.attribute(name))?))));
+        choices.extend(LOGIN_SERVICES.into_iter().filter_map(|(name, _)| {
+            Some((format!("endpoints.{name}"), text(block.attribute(name))?))
+        }));
     }
     choices.extend(roles::choices(settings));
     choices

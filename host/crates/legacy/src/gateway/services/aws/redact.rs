@@ -14,10 +14,20 @@ use crate::location::Settings;
 use crate::location::aws::SharedFiles;
 
 /// The settings that only concern the login or the connection, besides those that need approval.
-const REMOVED: [&str; 9] =
-    ["access_key", "secret_key", "token", "insecure", "http_proxy", "https_proxy", "no_proxy", "skip_metadata_api_check", roles::WEB_IDENTITY];
+const REMOVED: [&str; 9] = [
+    "access_key",
+    "secret_key",
+    "token",
+    "insecure",
+    "http_proxy",
+    "https_proxy",
+    "no_proxy",
+    "skip_metadata_api_check",
+    roles::WEB_IDENTITY,
+];
 
-/// The keys of a profile that the provider gets as variables, which have the same name in upper case after `AWS_`.
+/// The keys of a profile that the provider gets as variables, which have the same name in upper
+/// case after `AWS_`.
 const FROM_PROFILE: [&str; 16] = [
     "defaults_mode",
     "disable_request_compression",
@@ -37,7 +47,8 @@ const FROM_PROFILE: [&str; 16] = [
     "use_fips_endpoint",
 ];
 
-/// The other variables with the prefix `AWS_` that it keeps, besides endpoints. Any further one may hold a secret.
+/// The other variables with the prefix `AWS_` that it keeps, besides endpoints. Any further one may
+/// hold a secret.
 const KEPT: [&str; 8] = [
     "DEFAULT_REGION",
     "DISABLE_HOST_PREFIX_INJECTION",
@@ -59,7 +70,10 @@ const FIXED: [(&str, &str); 6] = [
     ("AWS_S3_DISABLE_EXPRESS_SESSION_AUTH", "true"),
 ];
 
-const TOKEN_FILES: [&str; 2] = ["AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"];
+const TOKEN_FILES: [&str; 2] = [
+    "AWS_WEB_IDENTITY_TOKEN_FILE",
+    "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
+];
 
 pub(super) fn without_login(instance: &Instance<'_>, mut variables: Variables) -> Redacted {
     let settings = &instance.settings;
@@ -69,19 +83,44 @@ pub(super) fn without_login(instance: &Instance<'_>, mut variables: Variables) -
         variables.entry(name).or_insert(value.into());
     }
     variables.extend(FIXED.map(|(name, value)| (name.to_owned(), value.into())));
-    let mut redacted = Redacted { config: settings.config.clone(), variables, secret_files: secret_files(settings, &files) };
+    let mut redacted = Redacted {
+        config: settings.config.clone(),
+        variables,
+        secret_files: secret_files(settings, &files),
+    };
     let chain = Some(roles::CHAIN).filter(|_| !roles::chain(settings.config).is_empty());
     // The provider needs `sts_region` for its own calls to STS.
-    for name in REMOVED.into_iter().chain(CHOICES).chain(FILE_LISTS).chain(chain).filter(|name| *name != "sts_region") {
-        let is_repeated = instance.schema.blocks.get(name).is_some_and(|block| block.nesting != Nesting::Single);
-        redacted.set(name, if is_repeated { Value::List(Vec::new()) } else { Value::Null });
+    for name in REMOVED
+        .into_iter()
+        .chain(CHOICES)
+        .chain(FILE_LISTS)
+        .chain(chain)
+        .filter(|name| *name != "sts_region")
+    {
+        let is_repeated = instance
+            .schema
+            .blocks
+            .get(name)
+            .is_some_and(|block| block.nesting != Nesting::Single);
+        redacted.set(
+            name,
+            if is_repeated {
+                Value::List(Vec::new())
+            } else {
+                Value::Null
+            },
+        );
     }
     redacted
 }
 
 fn is_kept(variable: &str) -> bool {
     match variable.strip_prefix("AWS_") {
-        Some(name) => name.starts_with("ENDPOINT_URL") || KEPT.contains(&name) || FROM_PROFILE.contains(&name.to_lowercase().as_str()),
+        Some(name) => {
+            name.starts_with("ENDPOINT_URL")
+                || KEPT.contains(&name)
+                || FROM_PROFILE.contains(&name.to_lowercase().as_str())
+        }
         None => variable != "TF_AWS_WEB_IDENTITY_TOKEN",
     }
 }
@@ -89,14 +128,40 @@ fn is_kept(variable: &str) -> bool {
 /// The variables that stand in for the profile, unless they are set already.
 fn from_profile(settings: &Settings<'_>, files: &SharedFiles) -> Vec<(String, String)> {
     let variable = |key: &str, value: String| (format!("AWS_{}", key.to_uppercase()), value);
-    let value = |key| if key == "region" { files.region(settings) } else { files.profile.get(key).cloned() };
-    let plain = FROM_PROFILE.into_iter().filter_map(|key| Some(variable(key, value(key)?)));
-    plain.chain(files.services(settings).map(|(service, url)| variable(&format!("endpoint_url_{service}"), url))).collect()
+    let value = |key| {
+        if key == "region" {
+            files.region(settings)
+        } else {
+            files.profile.get(key).cloned()
+        }
+    };
+    let plain = FROM_PROFILE
+        .into_iter()
+        .filter_map(|key| Some(variable(key, value(key)?)));
+    plain
+        .chain(
+            files
+                .services(settings)
+                .map(|(service, url)| variable(&format!("endpoint_url_{service}"), url)),
+        )
+        .collect()
 }
 
 fn secret_files(settings: &Settings<'_>, files: &SharedFiles) -> Vec<PathBuf> {
     let key = "web_identity_token_file";
-    let named = [settings.within(roles::WEB_IDENTITY).get(key, &[]), files.profile.get(key).cloned()];
-    let tokens = TOKEN_FILES.map(|name| settings.variable(&[name])).into_iter().chain(named).filter_map(|path| settings.path(&path?));
-    login::shared_paths(settings).into_iter().flatten().chain(tokens).filter(|path| path.is_file()).collect()
+    let named = [
+        settings.within(roles::WEB_IDENTITY).get(key, &[]),
+        files.profile.get(key).cloned(),
+    ];
+    let tokens = TOKEN_FILES
+        .map(|name| settings.variable(&[name]))
+        .into_iter()
+        .chain(named)
+        .filter_map(|path| settings.path(&path?));
+    login::shared_paths(settings)
+        .into_iter()
+        .flatten()
+        .chain(tokens)
+        .filter(|path| path.is_file())
+        .collect()
 }

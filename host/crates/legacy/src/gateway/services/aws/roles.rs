@@ -9,11 +9,20 @@ use crate::location::settings::{blocks, text};
 pub(super) const CHAIN: &str = "assume_role";
 pub(super) const WEB_IDENTITY: &str = "assume_role_with_web_identity";
 
-/// The attributes that decide what the session may do, or which token is sent. An external ID is often a secret, and the name of a session
-/// often differs between runs.
-const CHOICES: [&str; 7] = ["role_arn", "policy", "policy_arns", "source_identity", "tags", "transitive_tag_keys", "web_identity_token_file"];
+/// The attributes that decide what the session may do, or which token is sent. An external ID is
+/// often a secret, and the name of a session often differs between runs.
+const CHOICES: [&str; 7] = [
+    "role_arn",
+    "policy",
+    "policy_arns",
+    "source_identity",
+    "tags",
+    "transitive_tag_keys",
+    "web_identity_token_file",
+];
 
-/// The roles that are assumed in turn. The provider itself decides what a single block without a role means.
+/// The roles that are assumed in turn. The provider itself decides what a single block without a
+/// role means.
 pub(super) fn chain(config: &Value) -> &[Value] {
     match blocks(config.attribute(CHAIN)) {
         [only] if !only.is_unknown() && text(only.attribute("role_arn")).is_none() => &[],
@@ -23,24 +32,48 @@ pub(super) fn chain(config: &Value) -> &[Value] {
 
 /// Fails if a setting that needs approval is not known yet.
 pub(super) fn require_known(config: &Value) -> Result<(), String> {
-    let is_known = |role: &Value| !role.is_unknown() && CHOICES.iter().all(|name| role.attribute(name).is_wholly_known());
-    let unknown = [CHAIN, WEB_IDENTITY].into_iter().find(|name| !blocks(config.attribute(name)).iter().all(is_known));
+    let is_known = |role: &Value| {
+        !role.is_unknown()
+            && CHOICES
+                .iter()
+                .all(|name| role.attribute(name).is_wholly_known())
+    };
+    let unknown = [CHAIN, WEB_IDENTITY]
+        .into_iter()
+        .find(|name| !blocks(config.attribute(name)).iter().all(is_known));
     unknown.map_or(Ok(()), |name| Err(format!("{name} depends on a resource")))
 }
 
 /// The settings of all roles that need approval.
 pub(super) fn choices(settings: &Settings<'_>) -> Vec<(String, String)> {
-    let (roles, web) = (chain(settings.config), blocks(settings.config.attribute(WEB_IDENTITY)));
-    let name = |index: usize| if roles.len() == 1 { CHAIN.to_owned() } else { format!("{CHAIN}.{index}") };
-    let named = roles.iter().enumerate().map(|(index, role)| (name(index), role)).chain(web.iter().map(|role| (WEB_IDENTITY.to_owned(), role)));
-    let settings_of = |(block, role): (String, &Value)| CHOICES.map(|name| Some((format!("{block}.{name}"), shown(role.attribute(name))?)));
+    let (roles, web) = (
+        chain(settings.config),
+        blocks(settings.config.attribute(WEB_IDENTITY)),
+    );
+    let name = |index: usize| {
+        if roles.len() == 1 {
+            CHAIN.to_owned()
+        } else {
+            format!("{CHAIN}.{index}")
+        }
+    };
+    let named = roles
+        .iter()
+        .enumerate()
+        .map(|(index, role)| (name(index), role))
+        .chain(web.iter().map(|role| (WEB_IDENTITY.to_owned(), role)));
+    let settings_of = |(block, role): (String, &Value)| {
+        CHOICES.map(|name| Some((format!("{block}.{name}"), shown(role.attribute(name))?)))
+    };
     named.flat_map(settings_of).flatten().collect()
 }
 
 fn shown(value: &Value) -> Option<String> {
     let parts: Vec<_> = match value {
         Value::List(_) => strings(value),
-        Value::Map(_) => tags(value).map(|(key, value)| format!("{key}={value}")).collect(),
+        Value::Map(_) => tags(value)
+            .map(|(key, value)| format!("{key}={value}"))
+            .collect(),
         _ => return text(value),
     };
     // The quotes keep one value with a comma apart from two values.
@@ -53,30 +86,66 @@ pub(super) fn web_identity(settings: &Settings<'_>) -> Result<Option<AwsSource>,
         return Ok(None);
     }
     let block = settings.within(WEB_IDENTITY);
-    let arn = block.get("role_arn", &["AWS_ROLE_ARN"]).ok_or_else(|| format!("{WEB_IDENTITY} needs a role_arn"))?;
-    let token = match (block.get("web_identity_token", &[]), block.get("web_identity_token_file", &[])) {
-        (Some(_), Some(_)) => return Err(format!("{WEB_IDENTITY} has both web_identity_token and web_identity_token_file; keep one of them")),
+    let arn = block
+        .get("role_arn", &["AWS_ROLE_ARN"])
+        .ok_or_else(|| format!("{WEB_IDENTITY} needs a role_arn"))?;
+    let token = match (
+        block.get("web_identity_token", &[]),
+        block.get("web_identity_token_file", &[]),
+    ) {
+        (Some(_), Some(_)) => {
+            return Err(format!(
+                "{WEB_IDENTITY} has both web_identity_token and web_identity_token_file; keep one \
+                 of them"
+            ));
+        }
         (None, Some(path)) => Some(WebToken::File("web_identity_token_file", path)),
-        (token, None) => token.or_else(|| block.variable(&["TF_AWS_WEB_IDENTITY_TOKEN"])).map(WebToken::Given),
+        (token, None) => token
+            .or_else(|| block.variable(&["TF_AWS_WEB_IDENTITY_TOKEN"]))
+            .map(WebToken::Given),
     };
-    let in_variable = || Some(WebToken::File("AWS_WEB_IDENTITY_TOKEN_FILE", block.variable(&["AWS_WEB_IDENTITY_TOKEN_FILE"])?));
-    let token = token.or_else(in_variable).ok_or_else(|| format!("{WEB_IDENTITY} needs a web_identity_token or a web_identity_token_file"))?;
+    let in_variable = || {
+        Some(WebToken::File(
+            "AWS_WEB_IDENTITY_TOKEN_FILE",
+            block.variable(&["AWS_WEB_IDENTITY_TOKEN_FILE"])?,
+        ))
+    };
+    let token = token.or_else(in_variable).ok_or_else(|| {
+        format!("{WEB_IDENTITY} needs a web_identity_token or a web_identity_token_file")
+    })?;
     let role = Role::named(arn, block.get("session_name", &["AWS_ROLE_SESSION_NAME"]));
-    Ok(Some(AwsSource::WebIdentity { role: with_parameters(role, block.config)?, token }))
+    Ok(Some(AwsSource::WebIdentity {
+        role: with_parameters(role, block.config)?,
+        token,
+    }))
 }
 
 /// The login that assumes each role of the chain, starting from `source`.
 pub(super) fn assumed(source: AwsSource, config: &Value) -> Result<AwsSource, String> {
     chain(config).iter().try_fold(source, |source, block| {
-        let arn = text(block.attribute("role_arn")).ok_or_else(|| format!("each {CHAIN} of a chain needs a role_arn"))?;
-        Ok(AwsSource::Role { role: with_parameters(Role::named(arn, text(block.attribute("session_name"))), block)?, source: Box::new(source) })
+        let arn = text(block.attribute("role_arn"))
+            .ok_or_else(|| format!("each {CHAIN} of a chain needs a role_arn"))?;
+        Ok(AwsSource::Role {
+            role: with_parameters(
+                Role::named(arn, text(block.attribute("session_name"))),
+                block,
+            )?,
+            source: Box::new(source),
+        })
     })
 }
 
 fn with_parameters(role: Role, block: &Value) -> Result<Role, String> {
     let seconds = |duration: String| {
-        let parsed = humantime::parse_duration(&duration).ok().and_then(|duration| i32::try_from(duration.as_secs()).ok());
-        parsed.ok_or_else(|| format!("the duration {duration:?} of the role {} is not a duration such as \"1h30m\"", role.arn))
+        let parsed = humantime::parse_duration(&duration)
+            .ok()
+            .and_then(|duration| i32::try_from(duration.as_secs()).ok());
+        parsed.ok_or_else(|| {
+            format!(
+                "the duration {duration:?} of the role {} is not a duration such as \"1h30m\"",
+                role.arn
+            )
+        })
     };
     Ok(Role {
         external_id: text(block.attribute("external_id")),
@@ -95,5 +164,8 @@ fn strings(list: &Value) -> Vec<String> {
 }
 
 fn tags(map: &Value) -> impl Iterator<Item = (String, String)> {
-    map.as_map().into_iter().flatten().map(|(key, value)| (key.to_string(), text(value).unwrap_or_default()))
+    map.as_map()
+        .into_iter()
+        .flatten()
+        .map(|(key, value)| (key.to_string(), text(value).unwrap_or_default()))
 }

@@ -1,4 +1,5 @@
-//! Vault. The provider gets a placeholder for its token, and reaches the server without any TLS settings of its own.
+//! Vault. The provider gets a placeholder for its token, and reaches the server without any TLS
+//! settings of its own.
 
 mod tls;
 mod token;
@@ -24,7 +25,10 @@ pub(super) struct Vault;
 const UNSUPPORTED: [(&str, &str); 4] = [
     ("VAULT_PROXY_ADDR", "set HTTPS_PROXY instead"),
     ("VAULT_HTTP_PROXY", "set HTTPS_PROXY instead"),
-    ("VAULT_SRV_LOOKUP", "unset it, and write the port in the address"),
+    (
+        "VAULT_SRV_LOOKUP",
+        "unset it, and write the port in the address",
+    ),
     ("VAULT_MFA", "unset it, and log in with vault login first"),
 ];
 
@@ -34,20 +38,40 @@ impl Service for Vault {
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
         settings.require_known(tls::SETTINGS.into_iter().chain(["address"]))?;
         let names: Vec<_> = configured_headers(settings).map(|(name, _)| name).collect();
-        let mut chosen = approved([("headers", Some(names.join(" ")).filter(|names| !names.is_empty()))]);
-        chosen.extend(tls::approved_settings(settings)?.into_iter().chain(token::approved_settings(settings)?));
+        let mut chosen = approved([(
+            "headers",
+            Some(names.join(" ")).filter(|names| !names.is_empty()),
+        )]);
+        chosen.extend(
+            tls::approved_settings(settings)?
+                .into_iter()
+                .chain(token::approved_settings(settings)?),
+        );
         Ok(endpoint(settings)?.needs(capability::Service::Vault, chosen))
     }
 
     fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
         let settings = &instance.settings;
-        if let Some((name, advice)) = UNSUPPORTED.iter().find(|(name, _)| settings.variable(&[name]).is_some()) {
+        if let Some((name, advice)) = UNSUPPORTED
+            .iter()
+            .find(|(name, _)| settings.variable(&[name]).is_some())
+        {
             return Err(format!("pravo does not support {name}; {advice}"));
         }
         let server = endpoint(settings)?;
-        let token = if instance.has_granted_credential(&server.host)? { None } else { Some(token::find(settings, &server)?) };
-        let login = VaultLogin { token, headers: headers(settings)? };
-        Ok(Login { secret: Secret::Vault(Box::new(login)), tls: tls::options(settings)? })
+        let token = if instance.has_granted_credential(&server.host)? {
+            None
+        } else {
+            Some(token::find(settings, &server)?)
+        };
+        let login = VaultLogin {
+            token,
+            headers: headers(settings)?,
+        };
+        Ok(Login {
+            secret: Secret::Vault(Box::new(login)),
+            tls: tls::options(settings)?,
+        })
     }
 
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
@@ -56,25 +80,54 @@ impl Service for Vault {
 }
 
 fn endpoint(settings: &Settings<'_>) -> Result<Endpoint, String> {
-    Endpoint::parse("Vault's address", &vault_address(settings).ok_or("it has no address; set address or VAULT_ADDR")?, &[])
+    Endpoint::parse(
+        "Vault's address",
+        &vault_address(settings).ok_or("it has no address; set address or VAULT_ADDR")?,
+        &[],
+    )
 }
 
-/// Headers such as `X-Vault-Wrap-TTL` change what a request does. The provider sends those itself, so that the gateway judges them.
+/// Headers such as `X-Vault-Wrap-TTL` change what a request does. The provider sends those itself,
+/// so that the gateway judges them.
 fn is_vaults_own(header: &Value) -> bool {
-    let name = header.attribute("name").as_str().unwrap_or_default().to_ascii_lowercase();
+    let name = header
+        .attribute("name")
+        .as_str()
+        .unwrap_or_default()
+        .to_ascii_lowercase();
     name.starts_with("x-vault-") && !["x-vault-token", "x-vault-mfa"].contains(&name.as_str())
 }
 
-fn configured_headers<'a>(settings: &Settings<'a>) -> impl Iterator<Item = (String, String)> + use<'a> {
-    let headers = blocks(settings.config.attribute("headers")).iter().filter(|header| !is_vaults_own(header));
-    headers.filter_map(|header| Some((text(header.attribute("name"))?, text(header.attribute("value")).unwrap_or_default())))
+fn configured_headers<'a>(
+    settings: &Settings<'a>,
+) -> impl Iterator<Item = (String, String)> + use<'a> {
+    let headers = blocks(settings.config.attribute("headers"))
+        .iter()
+        .filter(|header| !is_vaults_own(header));
+    headers.filter_map(|header| {
+        Some((
+            text(header.attribute("name"))?,
+            text(header.attribute("value")).unwrap_or_default(),
+        ))
+    })
 }
 
 fn headers(settings: &Settings<'_>) -> Result<Vec<(String, String)>, String> {
-    let in_variable = settings.variable(&["VAULT_HEADERS"]).map(|json| serde_json::from_str::<BTreeMap<String, String>>(&json));
-    let in_variable = in_variable.transpose().map_err(|_| "VAULT_HEADERS is not a JSON object of strings")?;
-    let headers: Vec<_> = in_variable.into_iter().flatten().chain(configured_headers(settings)).collect();
-    if headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("x-vault-token")) {
+    let in_variable = settings
+        .variable(&["VAULT_HEADERS"])
+        .map(|json| serde_json::from_str::<BTreeMap<String, String>>(&json));
+    let in_variable = in_variable
+        .transpose()
+        .map_err(|_| "VAULT_HEADERS is not a JSON object of strings")?;
+    let headers: Vec<_> = in_variable
+        .into_iter()
+        .flatten()
+        .chain(configured_headers(settings))
+        .collect();
+    if headers
+        .iter()
+        .any(|(name, _)| name.eq_ignore_ascii_case("x-vault-token"))
+    {
         return Err("its headers include X-Vault-Token; set token instead".to_owned());
     }
     Ok(headers)
@@ -82,14 +135,29 @@ fn headers(settings: &Settings<'_>) -> Result<Vec<(String, String)>, String> {
 
 fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
     let (settings, mut redacted) = (&instance.settings, instance.unredacted(variables));
-    unset(&mut redacted.config, |name| name.starts_with(token::LOGIN) || tls::SETTINGS.contains(&name));
+    unset(&mut redacted.config, |name| {
+        name.starts_with(token::LOGIN) || tls::SETTINGS.contains(&name)
+    });
     if let Some(Value::List(headers)) = setting(&mut redacted.config, "headers") {
         headers.retain(is_vaults_own);
     }
-    redacted.replace_credential("token", &["VAULT_TOKEN", "VAULT_CONFIG_PATH", "VAULT_HEADERS", "VAULT_MFA"], Some(MARK));
+    redacted.replace_credential(
+        "token",
+        &[
+            "VAULT_TOKEN",
+            "VAULT_CONFIG_PATH",
+            "VAULT_HEADERS",
+            "VAULT_MFA",
+        ],
+        Some(MARK),
+    );
     // Creating a child token is a write, and would give the provider a real credential.
     redacted.set("skip_child_token", Value::Bool(true));
     redacted.remove_variables(&tls::VARIABLES);
-    redacted.secret_files.extend(token::files(settings).chain(tls::key_file(settings)).filter_map(|path| settings.path(&path)));
+    redacted.secret_files.extend(
+        token::files(settings)
+            .chain(tls::key_file(settings))
+            .filter_map(|path| settings.path(&path)),
+    );
     redacted
 }

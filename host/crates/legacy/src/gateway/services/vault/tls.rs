@@ -8,21 +8,54 @@ use sha2::{Digest, Sha256};
 use crate::gateway::services::endpoint::approved;
 use crate::location::Settings;
 
-pub(super) const SETTINGS: [&str; 5] = ["ca_cert_file", "ca_cert_dir", "skip_tls_verify", "tls_server_name", "client_auth"];
-pub(super) const VARIABLES: [&str; 7] =
-    ["VAULT_CACERT", "VAULT_CACERT_BYTES", "VAULT_CAPATH", "VAULT_SKIP_VERIFY", "VAULT_TLS_SERVER_NAME", "VAULT_CLIENT_CERT", "VAULT_CLIENT_KEY"];
+pub(super) const SETTINGS: [&str; 5] = [
+    "ca_cert_file",
+    "ca_cert_dir",
+    "skip_tls_verify",
+    "tls_server_name",
+    "client_auth",
+];
+pub(super) const VARIABLES: [&str; 7] = [
+    "VAULT_CACERT",
+    "VAULT_CACERT_BYTES",
+    "VAULT_CAPATH",
+    "VAULT_SKIP_VERIFY",
+    "VAULT_TLS_SERVER_NAME",
+    "VAULT_CLIENT_CERT",
+    "VAULT_CLIENT_KEY",
+];
 
 /// The largest number of files in a directory of certificate authorities.
 const MAX_FILES: usize = 1024;
 
-/// A pull request cannot edit a file that is named here, but it could add one to a directory. So that is pinned by its contents.
-pub(super) fn approved_settings(settings: &Settings<'_>) -> Result<BTreeMap<String, String>, String> {
-    let pinned = |pem: String| format!("sha256:{:x}", Sha256::digest(pem.split_whitespace().collect::<String>()));
+/// A pull request cannot edit a file that is named here, but it could add one to a directory. So
+/// that is pinned by its contents.
+pub(super) fn approved_settings(
+    settings: &Settings<'_>,
+) -> Result<BTreeMap<String, String>, String> {
+    let pinned = |pem: String| {
+        format!(
+            "sha256:{:x}",
+            Sha256::digest(pem.split_whitespace().collect::<String>())
+        )
+    };
     let client = client(settings);
     Ok(approved([
         ("ca_cert_file", settings.get("ca_cert_file", &[])),
-        ("ca_cert_dir", settings.get("ca_cert_dir", &[]).map(|path| read_directory(settings, &path)).transpose()?.map(pinned)),
-        ("skip_tls_verify", settings.get("skip_tls_verify", &[]).filter(|flag| flag == "true")),
+        (
+            "ca_cert_dir",
+            settings
+                .get("ca_cert_dir", &[])
+                .map(|path| read_directory(settings, &path))
+                .transpose()?
+                .map(pinned),
+        ),
+        (
+            "skip_tls_verify",
+            settings
+                .get("skip_tls_verify", &[])
+                .filter(|flag| flag == "true"),
+        ),
         ("tls_server_name", settings.get("tls_server_name", &[])),
         ("cert_file", client.get("cert_file", &[])),
         ("key_file", client.get("key_file", &[])),
@@ -33,15 +66,31 @@ pub(super) fn options(settings: &Settings<'_>) -> Result<TlsOptions, String> {
     let mut options = TlsOptions::default();
     options.insecure = settings.flag("skip_tls_verify", &["VAULT_SKIP_VERIFY"]) == Some(true);
     options.server_name = settings.get("tls_server_name", &["VAULT_TLS_SERVER_NAME"]);
-    options.roots = match (settings.get("ca_cert_file", &["VAULT_CACERT"]), settings.variable(&["VAULT_CACERT_BYTES"])) {
+    options.roots = match (
+        settings.get("ca_cert_file", &["VAULT_CACERT"]),
+        settings.variable(&["VAULT_CACERT_BYTES"]),
+    ) {
         (Some(path), _) => Some(settings.read_file(&path)?),
         (None, Some(pem)) => Some(pem),
-        (None, None) => settings.get("ca_cert_dir", &["VAULT_CAPATH"]).map(|path| read_directory(settings, &path)).transpose()?,
+        (None, None) => settings
+            .get("ca_cert_dir", &["VAULT_CAPATH"])
+            .map(|path| read_directory(settings, &path))
+            .transpose()?,
     };
-    options.identity = match (client(settings).get("cert_file", &["VAULT_CLIENT_CERT"]), key_file(settings)) {
-        (Some(certificate), Some(key)) => Some(Identity::new(&settings.read_file(&certificate)?, &settings.read_file(&key)?)),
+    options.identity = match (
+        client(settings).get("cert_file", &["VAULT_CLIENT_CERT"]),
+        key_file(settings),
+    ) {
+        (Some(certificate), Some(key)) => Some(Identity::new(
+            &settings.read_file(&certificate)?,
+            &settings.read_file(&key)?,
+        )),
         (None, None) => None,
-        _ => return Err("a client certificate needs both its certificate file and its key file".to_owned()),
+        _ => {
+            return Err(
+                "a client certificate needs both its certificate file and its key file".to_owned(),
+            );
+        }
     };
     Ok(options)
 }
@@ -52,15 +101,25 @@ pub(super) fn key_file(settings: &Settings<'_>) -> Option<String> {
 
 /// The block that names the client certificate.
 fn client<'a>(settings: &Settings<'a>) -> Settings<'a> {
-    Some(settings.within("auth_login_cert")).filter(|login| !login.config.is_null()).unwrap_or_else(|| settings.within("client_auth"))
+    Some(settings.within("auth_login_cert"))
+        .filter(|login| !login.config.is_null())
+        .unwrap_or_else(|| settings.within("client_auth"))
 }
 
 fn read_directory(settings: &Settings<'_>, path: &str) -> Result<String, String> {
     let mut pem = String::new();
-    for (count, entry) in walkdir::WalkDir::new(settings.locate(path)?).sort_by_file_name().into_iter().enumerate() {
-        let entry = entry.map_err(|error| format!("cannot read the certificate authorities in {path:?}: {error}"))?;
+    for (count, entry) in walkdir::WalkDir::new(settings.locate(path)?)
+        .sort_by_file_name()
+        .into_iter()
+        .enumerate()
+    {
+        let entry = entry.map_err(|error| {
+            format!("cannot read the certificate authorities in {path:?}: {error}")
+        })?;
         if count > MAX_FILES {
-            return Err(format!("the directory of certificate authorities {path:?} has more than {MAX_FILES} files"));
+            return Err(format!(
+                "the directory of certificate authorities {path:?} has more than {MAX_FILES} files"
+            ));
         }
         if entry.path().is_file() {
             pem += &(settings.read_file(&entry.path().to_string_lossy())? + "\n");

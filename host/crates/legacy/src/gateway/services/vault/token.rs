@@ -1,4 +1,5 @@
-//! Where Vault's provider gets its token: from an `auth_login` block, the setting, the variable, or the token helper, in that order.
+//! Where Vault's provider gets its token: from an `auth_login` block, the setting, the variable, or
+//! the token helper, in that order.
 
 use std::collections::BTreeMap;
 
@@ -22,14 +23,39 @@ struct Block<'a> {
     settings: Settings<'a>,
 }
 
-pub(super) fn approved_settings(settings: &Settings<'_>) -> Result<BTreeMap<String, String>, String> {
-    let Some(block) = Block::of(settings)? else { return Ok(BTreeMap::new()) };
-    block.settings.require_known(["path", "mount", "namespace", "role", "name", "username", "filename", "password_file"])?;
+pub(super) fn approved_settings(
+    settings: &Settings<'_>,
+) -> Result<BTreeMap<String, String>, String> {
+    let Some(block) = Block::of(settings)? else {
+        return Ok(BTreeMap::new());
+    };
+    block.settings.require_known([
+        "path",
+        "mount",
+        "namespace",
+        "role",
+        "name",
+        "username",
+        "filename",
+        "password_file",
+    ])?;
     let own = |name| block.settings.get(name, &[]);
     Ok(approved([
-        ("login", Some(if block.name == TOKEN_FILE { TOKEN_FILE.to_owned() } else { block.path()? })),
+        (
+            "login",
+            Some(if block.name == TOKEN_FILE {
+                TOKEN_FILE.to_owned()
+            } else {
+                block.path()?
+            }),
+        ),
         ("namespace", block.namespace(settings.get("namespace", &[]))),
-        ("role", own("role").or_else(|| own("name")).or_else(|| block.settings.within("parameters").get("role", &[]))),
+        (
+            "role",
+            own("role")
+                .or_else(|| own("name"))
+                .or_else(|| block.settings.within("parameters").get("role", &[])),
+        ),
         ("username", own("username")),
         ("file", own("filename").or_else(|| own("password_file"))),
     ]))
@@ -37,25 +63,56 @@ pub(super) fn approved_settings(settings: &Settings<'_>) -> Result<BTreeMap<Stri
 
 pub(super) fn find(settings: &Settings<'_>, server: &Endpoint) -> Result<VaultToken, String> {
     match Block::of(settings)? {
-        Some(block) if block.name == TOKEN_FILE => file(settings, &block.required("filename", "TERRAFORM_VAULT_TOKEN_FILENAME")?),
+        Some(block) if block.name == TOKEN_FILE => file(
+            settings,
+            &block.required("filename", "TERRAFORM_VAULT_TOKEN_FILENAME")?,
+        ),
         Some(block) => block.method(settings, server).map(VaultToken::Method),
-        None => settings.get("token", &["VAULT_TOKEN"]).map_or_else(|| from_helper(settings), |token| Ok(VaultToken::Given(token))),
+        None => settings.get("token", &["VAULT_TOKEN"]).map_or_else(
+            || from_helper(settings),
+            |token| Ok(VaultToken::Given(token)),
+        ),
     }
 }
 
 /// The files that may hold a token or a password, or name the token helper.
 pub(super) fn files(settings: &Settings<'_>) -> impl Iterator<Item = String> {
-    let token = settings.within(TOKEN_FILE).get("filename", &["TERRAFORM_VAULT_TOKEN_FILENAME"]);
-    let password = settings.within("auth_login_userpass").get("password_file", &["TERRAFORM_VAULT_PASSWORD_FILE"]);
-    [Some(DEFAULT_FILE.to_owned()), token, password, settings.variable(&["VAULT_CONFIG_PATH"])].into_iter().flatten()
+    let token = settings
+        .within(TOKEN_FILE)
+        .get("filename", &["TERRAFORM_VAULT_TOKEN_FILENAME"]);
+    let password = settings
+        .within("auth_login_userpass")
+        .get("password_file", &["TERRAFORM_VAULT_PASSWORD_FILE"]);
+    [
+        Some(DEFAULT_FILE.to_owned()),
+        token,
+        password,
+        settings.variable(&["VAULT_CONFIG_PATH"]),
+    ]
+    .into_iter()
+    .flatten()
 }
 
 impl<'a> Block<'a> {
     fn of(settings: &Settings<'a>) -> Result<Option<Self>, String> {
-        let names = settings.config.as_map().into_iter().flatten().map(|(name, _)| name.as_str()).filter(|name| name.starts_with(LOGIN));
-        let mut blocks = names.map(|name| Self { name, settings: settings.within(name) }).filter(|block| !block.settings.config.is_null());
+        let names = settings
+            .config
+            .as_map()
+            .into_iter()
+            .flatten()
+            .map(|(name, _)| name.as_str())
+            .filter(|name| name.starts_with(LOGIN));
+        let mut blocks = names
+            .map(|name| Self {
+                name,
+                settings: settings.within(name),
+            })
+            .filter(|block| !block.settings.config.is_null());
         match (blocks.next(), blocks.next()) {
-            (Some(one), Some(other)) => Err(format!("it has both {} and {}; keep one of them", one.name, other.name)),
+            (Some(one), Some(other)) => Err(format!(
+                "it has both {} and {}; keep one of them",
+                one.name, other.name
+            )),
             (block, _) => Ok(block),
         }
     }
@@ -64,43 +121,77 @@ impl<'a> Block<'a> {
     fn path(&self) -> Result<String, String> {
         let own = |name| self.settings.get(name, &[]);
         let path = match self.name.strip_prefix("auth_login_") {
-            Some(method @ ("userpass" | "jwt" | "cert")) => format!("auth/{}/login", own("mount").as_deref().unwrap_or(method)),
+            Some(method @ ("userpass" | "jwt" | "cert")) => {
+                format!("auth/{}/login", own("mount").as_deref().unwrap_or(method))
+            }
             // With this method, the provider would sign the request with the keys for AWS.
-            None if own("method").as_deref() != Some("aws") => own("path").unwrap_or_default().trim_matches('/').to_owned(),
+            None if own("method").as_deref() != Some("aws") => {
+                own("path").unwrap_or_default().trim_matches('/').to_owned()
+            }
             _ => {
                 return Err(format!(
-                    "pravo cannot perform {} on the provider's behalf; log in with vault login first, or set VAULT_TOKEN, and remove the block",
+                    "pravo cannot perform {} on the provider's behalf; log in with vault login \
+                     first, or set VAULT_TOKEN, and remove the block",
                     self.name
                 ));
             }
         };
         // This request is sent during a plan.
         let segments: Vec<_> = path.split('/').collect();
-        let is_login = matches!(segments.as_slice(), ["auth", _, .., "login"] | ["auth", _, .., "login", _]);
-        if is_login && segments.into_iter().all(is_segment) { Ok(path) } else { Err(format!("{}: the path must be auth/MOUNT/login", self.name)) }
+        let is_login = matches!(
+            segments.as_slice(),
+            ["auth", _, .., "login"] | ["auth", _, .., "login", _]
+        );
+        if is_login && segments.into_iter().all(is_segment) {
+            Ok(path)
+        } else {
+            Err(format!("{}: the path must be auth/MOUNT/login", self.name))
+        }
     }
 
     fn namespace(&self, of_provider: Option<String>) -> Option<String> {
-        self.settings.get("namespace", &[]).or(of_provider).filter(|_| self.settings.flag("use_root_namespace", &[]) != Some(true))
+        self.settings
+            .get("namespace", &[])
+            .or(of_provider)
+            .filter(|_| self.settings.flag("use_root_namespace", &[]) != Some(true))
     }
 
     fn required(&self, name: &str, variable: &str) -> Result<String, String> {
-        let advice = || format!("set {}.{name}, or set {variable} and list it in $allow: env", self.name);
+        let advice = || {
+            format!(
+                "set {}.{name}, or set {variable} and list it in $allow: env",
+                self.name
+            )
+        };
         self.settings.get(name, &[variable]).ok_or_else(advice)
     }
 
     fn method(&self, provider: &Settings<'_>, server: &Endpoint) -> Result<AuthMethod, String> {
-        let (mut path, own) = (self.path()?, |name: &'a str| (name, self.settings.get(name, &[])));
+        let (mut path, own) = (self.path()?, |name: &'a str| {
+            (name, self.settings.get(name, &[]))
+        });
         let parameters = match self.name {
             "auth_login_userpass" => {
                 let user = self.required("username", "TERRAFORM_VAULT_USERNAME")?;
-                path = is_segment(&user).then(|| format!("{path}/{user}")).ok_or("the user's name cannot be part of a path")?;
+                path = is_segment(&user)
+                    .then(|| format!("{path}/{user}"))
+                    .ok_or("the user's name cannot be part of a path")?;
                 vec![("password", Some(self.password()?))]
             }
             "auth_login_jwt" => {
                 let claims = "distributed_claim_access_token";
-                let access = self.settings.get(claims, &["TERRAFORM_VAULT_AUTH_DISTRIBUTED_CLAIM_ACCESS_TOKEN"]);
-                vec![own("role"), ("jwt", Some(self.required("jwt", "TERRAFORM_VAULT_AUTH_JWT")?)), (claims, access)]
+                let access = self.settings.get(
+                    claims,
+                    &["TERRAFORM_VAULT_AUTH_DISTRIBUTED_CLAIM_ACCESS_TOKEN"],
+                );
+                vec![
+                    own("role"),
+                    (
+                        "jwt",
+                        Some(self.required("jwt", "TERRAFORM_VAULT_AUTH_JWT")?),
+                    ),
+                    (claims, access),
+                ]
             }
             "auth_login_cert" => vec![own("name")],
             _ => self
@@ -116,46 +207,87 @@ impl<'a> Block<'a> {
         Ok(AuthMethod {
             url: format!("{}/v1/{path}", server.base()),
             namespace: self.namespace(provider.get("namespace", &["VAULT_NAMESPACE"])),
-            parameters: parameters.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?.into()))).collect::<Map<_, _>>(),
+            parameters: parameters
+                .into_iter()
+                .filter_map(|(name, value)| Some((name.to_owned(), value?.into())))
+                .collect::<Map<_, _>>(),
         })
     }
 
     fn password(&self) -> Result<String, String> {
-        let in_file = self.settings.get("password_file", &["TERRAFORM_VAULT_PASSWORD_FILE"]);
-        self.required("password", "TERRAFORM_VAULT_PASSWORD").or_else(|missing| self.settings.read_file(&in_file.ok_or(missing)?))
+        let in_file = self
+            .settings
+            .get("password_file", &["TERRAFORM_VAULT_PASSWORD_FILE"]);
+        self.required("password", "TERRAFORM_VAULT_PASSWORD")
+            .or_else(|missing| self.settings.read_file(&in_file.ok_or(missing)?))
     }
 }
 
 fn is_segment(text: &str) -> bool {
-    !matches!(text, "" | "." | "..") && !text.contains(['/', '\\', '?', '#', '%']) && !text.contains(char::is_control)
+    !matches!(text, "" | "." | "..")
+        && !text.contains(['/', '\\', '?', '#', '%'])
+        && !text.contains(char::is_control)
 }
 
 fn file(settings: &Settings<'_>, path: &str) -> Result<VaultToken, String> {
-    Ok(VaultToken::Source(SecretSource::File(settings.locate(path)?.to_string_lossy().into_owned())))
+    Ok(VaultToken::Source(SecretSource::File(
+        settings.locate(path)?.to_string_lossy().into_owned(),
+    )))
 }
 
 fn from_helper(settings: &Settings<'_>) -> Result<VaultToken, String> {
     let missing = || "it has no token; set VAULT_TOKEN, or run vault login".to_owned();
-    let configuration = settings.variable(&["VAULT_CONFIG_PATH"]).or_else(|| settings.usual("~/.vault"));
-    let Some(helper) = configuration.map(|path| helper_in(&settings.read(&path))).transpose()?.flatten() else {
-        let default = settings.usual(DEFAULT_FILE).filter(|path| settings.path(path).is_some_and(|path| path.exists()));
+    let configuration = settings
+        .variable(&["VAULT_CONFIG_PATH"])
+        .or_else(|| settings.usual("~/.vault"));
+    let Some(helper) = configuration
+        .map(|path| helper_in(&settings.read(&path)))
+        .transpose()?
+        .flatten()
+    else {
+        let default = settings
+            .usual(DEFAULT_FILE)
+            .filter(|path| settings.path(path).is_some_and(|path| path.exists()));
         return file(settings, &default.ok_or_else(missing)?);
     };
     // A helper may keep a token for each server.
-    let address = settings.get("address", &[]).filter(|_| settings.get("add_address_to_env", &[]).as_deref() == Some("true"));
-    let prefix = address.into_iter().flat_map(|address| ["env".to_owned(), format!("VAULT_ADDR={address}")]);
-    Ok(VaultToken::Source(SecretSource::Command(prefix.chain([helper, "get".to_owned()]).collect())))
+    let address = settings
+        .get("address", &[])
+        .filter(|_| settings.get("add_address_to_env", &[]).as_deref() == Some("true"));
+    let prefix = address
+        .into_iter()
+        .flat_map(|address| ["env".to_owned(), format!("VAULT_ADDR={address}")]);
+    Ok(VaultToken::Source(SecretSource::Command(
+        prefix.chain([helper, "get".to_owned()]).collect(),
+    )))
 }
 
-/// The program in `token_helper = "/path"`, which is the only setting of the file. It may be written in HCL or in JSON.
+/// The program in `token_helper = "/path"`, which is the only setting of the file. It may be
+/// written in HCL or in JSON.
 fn helper_in(configuration: &str) -> Result<Option<String>, String> {
-    let lines = configuration.lines().map(str::trim).filter(|line| !line.starts_with('#') && !line.starts_with("//"));
+    let lines = configuration
+        .lines()
+        .map(str::trim)
+        .filter(|line| !line.starts_with('#') && !line.starts_with("//"));
     let text: String = lines.collect();
-    let Some((before, after)) = text.split_once("token_helper") else { return Ok(None) };
-    let value = after.trim_start_matches('"').trim_start().strip_prefix(['=', ':']).and_then(|value| value.trim_start().strip_prefix('"'));
-    match value.and_then(|value| value.split_once('"')).filter(|(_, rest)| !before.contains("/*") && !rest.contains("token_helper")) {
+    let Some((before, after)) = text.split_once("token_helper") else {
+        return Ok(None);
+    };
+    let value = after
+        .trim_start_matches('"')
+        .trim_start()
+        .strip_prefix(['=', ':'])
+        .and_then(|value| value.trim_start().strip_prefix('"'));
+    match value
+        .and_then(|value| value.split_once('"'))
+        .filter(|(_, rest)| !before.contains("/*") && !rest.contains("token_helper"))
+    {
         Some(("", _)) => Ok(None),
         Some((program, _)) if program.starts_with('/') => Ok(Some(program.to_owned())),
-        _ => Err("the configuration of Vault's command line must name one token_helper, by its absolute path".to_owned()),
+        _ => Err(
+            "the configuration of Vault's command line must name one token_helper, by its \
+             absolute path"
+                .to_owned(),
+        ),
     }
 }
